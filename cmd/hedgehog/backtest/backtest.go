@@ -52,7 +52,7 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "svg", Usage: "write a picture of the price and the first 1000 orders to `FILE`"},
 			&cli.BoolFlag{Name: "csv", Usage: "print the result as CSV: a header and one line", DisableDefaultText: true},
 			compareFlag(),
-			command.JSONFlag(),
+			command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: func(c *cli.Context) (err error) {
 			symbols, err := command.RequireSymbols(c)

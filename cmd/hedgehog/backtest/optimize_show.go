@@ -20,7 +20,7 @@ func listCommand() *cli.Command {
 		Name:        "list",
 		Usage:       "list the studies",
 		Description: "The studies in the data directory, with the number of their trials. Example:\n\n  hedgehog optimize list",
-		Flags:       []cli.Flag{command.DataDirFlag(), command.JSONFlag()},
+		Flags:       []cli.Flag{command.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
 		Action: func(c *cli.Context) (err error) {
 			if err := command.NoArguments(c); err != nil {
 				return err
@@ -69,7 +69,7 @@ func showCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "objective", Usage: "rank by `FIGURE`: profit, profit_share, realized or drawdown_adjusted", DefaultText: "as in the last run"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
-			command.DataDirFlag(), csvFlag(), command.JSONFlag(),
+			command.DataDirFlag(), csvFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) (err error) {
 			name := c.Args().First()

@@ -42,7 +42,7 @@ func changeCommand(ch change) *cli.Command {
 		flags = append(flags, &cli.BoolFlag{Name: "dry-run", Usage: "show which symbols would move, and change nothing", DisableDefaultText: true})
 	}
 	if ch.choosesOwner {
-		flags = append(flags, ownerFlag(), command.TokenFlag(), command.JSONFlag())
+		flags = append(flags, ownerFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag())
 	} else {
 		flags = command.ClientFlags(flags...)
 	}

@@ -21,6 +21,7 @@ func ClientFlags(own ...cli.Flag) []cli.Flag {
 	return append(own,
 		&cli.StringFlag{Name: "node", Usage: "talk to the node at `URL`", Value: api.DefaultNode, EnvVars: []string{"HEDGEHOG_NODE"}},
 		TokenFlag(),
+		TimezoneFlag(),
 		JSONFlag(),
 	)
 }

@@ -8,12 +8,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // PeriodFlags returns the flags that Period reads.
 func PeriodFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "from", Usage: "start at `TIME`: a date (midnight UTC) or RFC 3339", DefaultText: "the beginning"},
+		&cli.StringFlag{Name: "from", Usage: "start at `TIME`: a date, or a date and a time such as 2019-10-11T08:30", DefaultText: "the beginning"},
 		&cli.StringFlag{Name: "to", Usage: "end before `TIME`: --to 2019-10-12 includes the 11th but not the 12th", DefaultText: "the end"},
 	}
 }
@@ -34,19 +35,19 @@ func Period(c *cli.Context) (from, to exchange.Micros, err error) {
 }
 
 // Time returns the value of a flag that has a date or a time after 1970, and 0 if it is
-// not set.
+// not set. A time without a zone is in that of Zone.
 func Time(c *cli.Context, flag string) (exchange.Micros, error) {
 	text := c.String(flag)
 	if !c.IsSet(flag) {
 		return 0, nil
 	}
-	t, err := time.Parse(time.DateOnly, text)
+	t, err := human.ParseTime(text, Zone(c))
 	if err != nil {
-		t, err = time.Parse(time.RFC3339, text)
+		return 0, UsageErrorf(c, "--%s %.50q: %v", flag, text, err)
 	}
 	at := exchange.MicrosOf(t)
-	if err != nil || at <= 0 {
-		return 0, UsageErrorf(c, "--%s %q: want a date such as 2019-10-11 or a time such as 2019-10-11T08:30:00Z", flag, text)
+	if at <= 0 {
+		return 0, UsageErrorf(c, "--%s %.50q: want a date such as 2019-10-11, after 1970", flag, text)
 	}
 	return at, nil
 }

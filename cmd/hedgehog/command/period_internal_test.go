@@ -16,7 +16,7 @@ func periodIn(tb testing.TB, args ...string) (from, to exchange.Micros, err erro
 	tb.Helper()
 	app := &cli.App{
 		Name: "hedgehog", HideHelpCommand: true, Writer: io.Discard,
-		Flags:          PeriodFlags(),
+		Flags:          append(PeriodFlags(), TimezoneFlag()),
 		ExitErrHandler: func(*cli.Context, error) {},
 		Action: func(c *cli.Context) (err error) {
 			from, to, err = Period(c)
@@ -37,6 +37,7 @@ func TestPeriod(t *testing.T) {
 		{"", 0, 0},
 		{"--from 2019-10-11", day(11), 0},
 		{"--to 2019-10-11", 0, day(11)},
+		{"--timezone Europe/Berlin --from 2019-10-11 --to 2019-10-11T08:00Z", day(11) - 2*hour, day(11) + 8*hour},
 		{"--from 2019-10-11 --to 2019-10-12", day(11), day(12)},
 		{"--from 2019-10-11T08:00:00Z --to 2019-10-11T12:00:00.000001+02:00", day(11) + 8*hour, day(11) + 10*hour + 1},
 	} {
@@ -53,7 +54,7 @@ func TestInvalidPeriods(t *testing.T) {
 		"--from=":                               `--from "": want a date such as`,
 		"--from 2019-13-01":                     `--from "2019-13-01": want`,
 		"--to 1969-01-01":                       `--to "1969-01-01": want`,
-		"--to 2019-10-11T10:00":                 `--to "2019-10-11T10:00": want`,
+		"--to 10/11/2019":                       `--to "10/11/2019": it has two meanings`,
 		"--from 2019-10-11 --to 2019-10-11":     "--to 2019-10-11: want a time after --from 2019-10-11",
 		"--from 2019-10-12 --to 2019-10-11":     "--to 2019-10-11: want a time after --from 2019-10-12",
 		"--from 2019-10-11 --to 2019-10-10T23Z": `--to "2019-10-10T23Z": want`,

@@ -33,7 +33,7 @@ func downloadCommand() *cli.Command {
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
 			restURLFlag(), command.WritableDataDirFlag(),
 			&cli.StringFlag{Name: "keep-files", Usage: "keep the dumps in `DIR`", DefaultText: "delete them after the import"},
-			command.JSONFlag()),
+			command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
 			config, err := downloadConfig(c)
 			if err != nil {

@@ -39,7 +39,7 @@ func exportCommand() *cli.Command {
 			&cli.StringFlag{Name: "format", Usage: "write as `FORMAT` csv or parquet", DefaultText: "by the extension of FILE, otherwise csv"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists", DisableDefaultText: true},
 			&cli.IntFlag{Name: "minutes", Usage: "only candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", DefaultText: "all lengths"},
-			command.DataDirFlag(), command.JSONFlag(),
+			command.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: func(c *cli.Context) error {
 			order, err := exportOf(c)

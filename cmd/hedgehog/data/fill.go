@@ -29,7 +29,7 @@ func fillCommand() *cli.Command {
 			"  hedgehog data fill XRPUSDT --dry-run",
 		Flags: append(command.PeriodFlags(),
 			&cli.BoolFlag{Name: "dry-run", Usage: "list the gaps, and download nothing", DisableDefaultText: true},
-			restURLFlag(), command.WritableDataDirFlag(), command.JSONFlag()),
+			restURLFlag(), command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
 			symbol, err := command.RequireSymbol(c)
 			if err != nil {

@@ -34,7 +34,7 @@ func importCommand() *cli.Command {
 			"  hedgehog data import --data-dir history XRPETH-trades-2019-10-11.csv",
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "jobs", Usage: "read `N` files at once", Value: history.DefaultImport().Jobs},
-			command.WritableDataDirFlag(), command.JSONFlag(),
+			command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) (err error) {
 			config := history.DefaultImport(slices.DeleteFunc(c.Args().Slice(), isChecksum)...)

@@ -24,7 +24,7 @@ func listCommand() *cli.Command {
 			"period, and gaps. A gap in the ids of trades means that trades are missing, which hedgehog\n" +
 			"data fill downloads. A gap between candles can be a period without trades. Example:\n\n" +
 			"  hedgehog data list XRPETH",
-		Flags: []cli.Flag{command.DataDirFlag(), command.JSONFlag()},
+		Flags: []cli.Flag{command.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
 		Action: func(c *cli.Context) (err error) {
 			symbol, err := command.OptionalSymbol(c)
 			if err != nil {

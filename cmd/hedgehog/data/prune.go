@@ -27,10 +27,10 @@ func pruneCommand() *cli.Command {
 			"  hedgehog data prune XRPETH --before 2019-10-01",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "delete data older than `TIME`, such as 90d or 12h"},
-			&cli.StringFlag{Name: "before", Usage: "delete data from before `TIME`: a date (midnight UTC) or RFC 3339"},
+			&cli.StringFlag{Name: "before", Usage: "delete data from before `TIME`: a date, or a date and a time such as 2019-10-11T08:30"},
 			&cli.BoolFlag{Name: "candles", Usage: "delete candles too", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be deleted, and delete nothing", DisableDefaultText: true},
-			command.WritableDataDirFlag(), command.JSONFlag(),
+			command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) (err error) {
 			symbol, err := command.OptionalSymbol(c)

@@ -37,7 +37,7 @@ func InitCommand() *cli.Command {
 			"The machines have to reach each other at the TCP ports 7946 and 7947 and the UDP port 7946.",
 		Flags: append(setupFlags(),
 			&cli.IntFlag{Name: "uses", Usage: "let `N` machines join with the token", Value: 2},
-			command.JSONFlag()),
+			command.TimezoneFlag(), command.JSONFlag()),
 		Action: initialize,
 	}
 }

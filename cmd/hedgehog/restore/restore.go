@@ -37,7 +37,7 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "data-dir", Usage: "create the node's data in `DIR`", Value: usual.DataDir, EnvVars: []string{"HEDGEHOG_DATA_DIR"}},
 			&cli.StringFlag{Name: "name", Usage: "the `NAME` of the new cluster's first node", Value: usual.Name, DefaultText: "the host's name", EnvVars: []string{"HEDGEHOG_NAME"}},
 			&cli.BoolFlag{Name: "yes", Usage: "restore the backup; without it nothing is changed", DisableDefaultText: true},
-			command.JSONFlag(),
+			command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: run,
 	}

@@ -1,0 +1,33 @@
+package human
+
+import (
+	"errors"
+	"strings"
+
+	"hedgehog/exchange"
+)
+
+var errSymbol = errors.New("want a symbol such as XRPUSDT or XRP/USDT")
+
+// ParseSymbol returns the exchange's name for a symbol in any common spelling: btcusdt, btc-usdt, BTC/USDT
+// and BTC_USDT are BTCUSDT.
+func ParseSymbol(text string) (string, error) {
+	name := strings.ToUpper(strings.TrimSpace(text))
+	if i := strings.IndexAny(name, "/-_"); i > 0 && name[0] != '.' && i < len(name)-1 && !strings.ContainsAny(name[i+1:], "/-_") {
+		name = name[:i] + name[i+1:]
+	}
+	if !exchange.ValidSymbolName(name) {
+		return "", errSymbol
+	}
+	return name, nil
+}
+
+// FindSymbol is ParseSymbol where symbols exist already. Their names can have a hyphen or an underscore, which
+// stays if exists reports the name with it. It calls exists only for such names.
+func FindSymbol(text string, exists func(name string) bool) (string, error) {
+	name, err := ParseSymbol(text)
+	if exact := strings.ToUpper(strings.TrimSpace(text)); exact != name && exchange.ValidSymbolName(exact) && exists(exact) {
+		return exact, nil
+	}
+	return name, err
+}

@@ -1,0 +1,66 @@
+package human
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"unicode"
+
+	textunicode "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// SplitList returns the values of a list, between which are commas, semicolons, spaces or line ends.
+func SplitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
+}
+
+// ExpandHome replaces the ~ of a path such as ~/data with the home directory, as a shell does. Other paths
+// stay as they are.
+func ExpandHome(path string) (string, error) {
+	if path != "~" && !strings.HasPrefix(path, "~/") {
+		return path, nil
+	}
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return "", fmt.Errorf("want a path without ~: %w", err)
+	}
+	return home + path[1:], nil
+}
+
+// DecodeText returns the content of a text file in UTF-8 without a byte order mark. The file can be in
+// UTF-16, as Windows writes it. Content without the signs of that is not changed.
+func DecodeText(content []byte) []byte {
+	var unmarked transform.Transformer = transform.Nop
+	if len(content) >= 4 && content[0] != 0 && content[1] == 0 && content[2] != 0 && content[3] == 0 {
+		unmarked = textunicode.UTF16(textunicode.LittleEndian, textunicode.IgnoreBOM).NewDecoder()
+	}
+	text, _, err := transform.Bytes(textunicode.BOMOverride(unmarked), content)
+	if err != nil {
+		return content
+	}
+	return text
+}
+
+// ReadText returns the text of a file, see DecodeText. The path can begin with ~. A file of more than limit
+// bytes is an error. Errors name the file.
+func ReadText(path string, limit int64) ([]byte, error) {
+	expanded, err := ExpandHome(path)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	file, err := os.Open(expanded)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, limit+1))
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(content)) > limit {
+		return nil, fmt.Errorf("%s: the file is larger than %d KiB", path, limit>>10)
+	}
+	return DecodeText(content), nil
+}
