@@ -16,7 +16,7 @@ const (
 	upsertCandle = `INSERT INTO candles (symbol, minutes, start_time, open, high, low, close, volume, trades)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET open = excluded.open, high = excluded.high,
 		low = excluded.low, close = excluded.close, volume = excluded.volume, trades = excluded.trades
-		WHERE excluded.trades > candles.trades`
+		WHERE (CAST(excluded.volume AS REAL), excluded.trades) > (CAST(candles.volume AS REAL), candles.trades)`
 )
 
 func upsertCandles(ctx context.Context, tx writeTx, candles []*exchange.Candle) (int64, error) {

@@ -146,18 +146,21 @@ func TestHolesBetweenTwoQueriesAreFound(t *testing.T) {
 	}
 }
 
-func TestImportedCandlesDoNotReplaceStoredOnes(t *testing.T) {
+func TestCompleteCandleReplacesUnfinishedOne(t *testing.T) {
 	db := newDB(t)
-	own := minute(5)
-	mustWrite(t, db, storage.Batch{Candles: []*exchange.Candle{&own}})
-	old := minute(5)
-	old.Trades, old.Close = 40, amount("1")
-	if n, err := db.PutCandles(t.Context(), []exchange.Candle{old, minute(6)}); err != nil || n != 1 {
-		t.Fatalf("wrote %d, %v; want 1", n, err)
-	}
-	got, err := db.Candles(t.Context(), "A", 1, storage.CandleRange{})
-	if err != nil || len(got) != 2 || !got[0].Close.Equal(own.Close) || got[0].Trades != own.Trades {
-		t.Errorf("stored %+v, %v; want the candle that was stored first", got, err)
+	complete, unfinished := minute(5), minute(5)
+	unfinished.Trades, unfinished.Volume, unfinished.Close = 1, amount("9"), amount("1")
+	for i, step := range []struct {
+		given, stored exchange.Candle
+		written       int64
+	}{{unfinished, unfinished, 1}, {complete, complete, 1}, {unfinished, complete, 0}, {complete, complete, 0}} {
+		if n, err := db.PutCandles(t.Context(), []exchange.Candle{step.given}); err != nil || n != step.written {
+			t.Fatalf("step %d: wrote %d, %v; want %d", i, n, err, step.written)
+		}
+		got, err := db.Candles(t.Context(), "A", 1, storage.CandleRange{})
+		if err != nil || len(got) != 1 || !got[0].Close.Equal(step.stored.Close) || got[0].Trades != step.stored.Trades {
+			t.Errorf("step %d: stored %+v, %v; want %+v", i, got, err, step.stored)
+		}
 	}
 }
 

@@ -15,15 +15,13 @@ const (
 	KindCandles   = "candles"
 )
 
-const insertCandle = `INSERT INTO candles (symbol, minutes, start_time, open, high, low, close, volume, trades)
-	VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`
-
-// PutCandles stores imported candles in one transaction and returns the number of new ones.
-// It does not change candles that are stored already.
+// PutCandles stores imported candles in one transaction and returns the number of those that are
+// new or have replaced an unfinished one. Of two candles with the same start, the one with the greater
+// volume is kept, and at equal volumes the one with more trades.
 func (db *DB) PutCandles(ctx context.Context, candles []exchange.Candle) (written int64, err error) {
 	err = db.update(ctx, syncNormal, func(tx writeTx) (err error) {
 		for i := range candles {
-			n, err := putCandle(ctx, tx, insertCandle, &candles[i])
+			n, err := putCandle(ctx, tx, upsertCandle, &candles[i])
 			if err != nil {
 				return err
 			}
