@@ -79,7 +79,7 @@ func TestDaysWithoutTradesHaveNoReturn(t *testing.T) {
 
 func TestCyclesByMonthAndReason(t *testing.T) {
 	c := config(t, "XRPUSDT", "100", "chunks=1", "buy_down_interval=0")
-	c.Settings.StopLoss, c.Settings.Pause = d("0.2"), 0
+	c.Settings.StopLoss, c.Settings.Pause, c.LargeAccount = d("0.2"), 0, true
 	// A cycle takes several trades. It buys below 0.5, and sells above 0.502 or by stop-loss.
 	got := mustRun(t, c, backtest.Memory(dailyTrades(t, 60, "0.5", "0.49", "0.51", "0.5", "0.5", "0.49", "0.3", "0.5")))
 	months, exits, profit := 0, 0, d("0")

@@ -3,7 +3,11 @@ package backtest_test
 import (
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/strategy"
 )
 
 // With a budget as large as the account, the fee and the loss of the first cycle made every later purchase too large.
@@ -15,4 +19,70 @@ func TestBudgetOfTheWholeAccountIsSpentAgain(t *testing.T) {
 	if p.Cycles != 3 || p.Results[0].Refused != 1 {
 		t.Errorf("%d cycles, %d refusals (%s), want 3 and the first one", p.Cycles, p.Results[0].Refused, p.Results[0].LastRefusal)
 	}
+}
+
+// byTheHour buys for 1000 at midnight and sells at noon.
+type byTheHour struct{}
+
+func (byTheHour) Decide(in *strategy.Input) (strategy.Plan, error) {
+	hour := in.Time.Time().Hour()
+	return strategy.SignalPlan(in, d("1000"), hour == 0, hour == 12), nil
+}
+
+// halving returns a backtest in which the price halves between each purchase and its sale, on each of 39 days.
+func halving(t *testing.T) (backtest.Config, backtest.Trades) {
+	var trades []exchange.Trade
+	for hour := range int64(39*24 + 1) {
+		price := exchange.Units(1e8)
+		if hour%24 >= 12 {
+			price /= 2
+		}
+		trades = append(trades, exchange.Trade{ID: hour + 1, Time: exchange.Micros(1704067200+hour*3600) * 1e6, Price: price, Quantity: 1e8})
+	}
+	c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), &strategy.Definition{
+		Name: "hours", Series: func(strategy.Params) []strategy.Series { return []strategy.Series{{Minutes: 60, Count: 1}} },
+		New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return byTheHour{}, nil },
+	})
+	return c, backtest.Memory(trades)
+}
+
+func TestStrategyLostMoreThanItsBudget(t *testing.T) {
+	c, trades := halving(t)
+	got := mustRun(t, c, trades)
+	// 1000 × 0.999 × 0.5 × 0.999 = 499.0005 are left, which buy 499 whole steps.
+	if second := got.fills[2]; !second.Quantity.Equal(d("499")) {
+		t.Errorf("the second purchase is of %s, want 499", second.Quantity)
+	}
+	// What the eighth purchase has bought is worth less than the minimum of an order.
+	if got.Cycles != 7 || got.Reduced != 7 || !got.Profit.Equal(d("-992.22745")) || !got.MaxDrawdownShare.Equal(d("0.99608335")) {
+		t.Errorf("%d cycles, %d reduced orders, profit %s, drawdown %s; want 7, 7, -992.22745 and 0.99608335",
+			got.Cycles, got.Reduced, got.Profit, got.MaxDrawdownShare)
+	}
+}
+
+func TestLargeAccountMakesUpForLosses(t *testing.T) {
+	c, trades := halving(t)
+	c.LargeAccount = true
+	if got := mustRun(t, c, trades); got.Cycles != 38 || got.Reduced != 0 || !got.Realized.Equal(d("-500.9995").Mul(d("38"))) {
+		t.Errorf("%d cycles with %s, %d reduced orders; want 38 that lose 500.9995 each", got.Cycles, got.Realized, got.Reduced)
+	}
+}
+
+func TestLimitOrdersSpendNoMoreThanLossesHaveLeft(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		c := config(t, "XRPUSDT", "100", "buy_down_interval=0", "chunks="+rapid.SampledFrom([]string{"1", "3"}).Draw(t, "chunks"))
+		c.Settings.StopLoss, c.Settings.Pause, c.Commission = d("0.001"), 0, d("0.02")
+		c.Settings.Params["profit_target"] = d("0.1")
+		cash := c.Settings.Budget
+		for _, f := range mustRun(t, c, backtest.Memory(walk(t, 60))).fills {
+			if value := f.Price.Mul(f.Quantity); f.Side == exchange.Buy {
+				cash = cash.Sub(value)
+			} else {
+				cash = cash.Add(value).Sub(f.Commission)
+			}
+			if cash.IsNegative() {
+				t.Fatalf("%s are left after %+v", cash, f)
+			}
+		}
+	})
 }

@@ -22,7 +22,10 @@ type Config struct {
 	// Commission is the fee of every fill as a fraction of the amount received: 0.001 is 0.1 %. The
 	// strategy uses the same fee.
 	Commission decimal.Decimal
-	// PartialFills limits a fill to the quantity of the trade that causes it.
+	// LargeAccount lets the strategy spend its whole budget again after losses, as live trading does if the account has more
+	// than the budget. It can then lose more than the budget.
+	LargeAccount bool
+	// PartialFills limits all fills that a trade causes to its quantity.
 	PartialFills bool
 	// Latency is the time that an order or a cancellation takes to reach the exchange.
 	Latency time.Duration
@@ -37,6 +40,13 @@ type Config struct {
 	// NoCurve leaves out the Curve of the result, which has thousands of decimals. A search for settings
 	// does not need it.
 	NoCurve bool
+	// KeepPositions is how many closed positions the result lists: the latest ones.
+	KeepPositions int
+	// From and To are the period that was asked for, or 0 for no limit. They only affect the Coverage of the result.
+	From, To exchange.Micros
+	// MissingCandles, if set, has the gaps between the candles when the trades have ended. The trades do not show them: a
+	// candle without volume has none either.
+	MissingCandles *Gaps
 
 	// Candles returns the latest s.Count candles of another symbol that closed before the given time. If it
 	// is nil, Run returns an error if the strategy needs such candles.

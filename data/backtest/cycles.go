@@ -16,6 +16,9 @@ type cycles struct {
 	earned, lost  decimal.Decimal // by the cycles with a profit and by the others
 	exits         []Exit          // sorted by reason
 	months        []Month         // sorted
+
+	keep   int              // how many positions to list
+	latest []ClosedPosition // up to twice as many
 }
 
 // count adds the positions that have ended and sold something.
@@ -34,7 +37,27 @@ func (c *cycles) count(changed []*strategy.Position) {
 		}
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
 		c.addMonth(Month{Month: p.End.Time().Format("2006-01"), Cycles: 1, Profit: profit})
+		c.list(p)
 	}
+}
+
+// list adds a position to the latest ones.
+func (c *cycles) list(p *strategy.Position) {
+	if c.keep <= 0 {
+		return
+	}
+	if len(c.latest)/2 >= c.keep {
+		c.latest = slices.Delete(c.latest, 0, c.keep)
+	}
+	c.latest = append(c.latest, closedPosition(p))
+}
+
+// positions returns the latest positions, in the order in which they were closed, or nil if none are to be listed.
+func (c *cycles) positions() []ClosedPosition {
+	if c.keep > 0 && c.latest == nil {
+		return []ClosedPosition{}
+	}
+	return c.latest[max(len(c.latest)-max(c.keep, 0), 0):]
 }
 
 func (c *cycles) addExit(e Exit) {

@@ -61,7 +61,7 @@ func TestExits(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := config(t, "XRPUSDT", "100", "chunks=1", "buy_down_interval=0")
-			c.Settings.Exits = tt.exits
+			c.Settings.Exits, c.LargeAccount = tt.exits, true
 			trades := minuteTrades(t, tt.prices...)
 			got := mustRun(t, c, backtest.Memory(trades))
 			if !slices.Equal(lines(got.orders), tt.want) || !slices.Equal(times(got.orders, trades[0].Time), tt.times) {

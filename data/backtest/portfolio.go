@@ -37,8 +37,8 @@ type Portfolio struct {
 
 // RunPortfolio runs backtests of several symbols or strategies with one wallet. All symbols must have the
 // same quote asset. amount is the initial balance of the wallet. A buy order is refused if it costs more than
-// the free balance. If amount is 0, the balance is unlimited, and the results are those of Run. The functions
-// of the configs are called in the calling goroutine.
+// the free balance, so one backtest can lose what another has left. If amount is 0, each has its own budget, and the
+// results are those of Run. The functions of the configs are called in the calling goroutine.
 func RunPortfolio(ctx context.Context, amount decimal.Decimal, tasks []Task) (Portfolio, error) {
 	if len(tasks) == 0 {
 		return Portfolio{}, errors.New("backtest: no tasks")
@@ -107,27 +107,11 @@ func (w *wallet) run(ctx context.Context) error {
 	return nil
 }
 
-// check returns an error if a buy order costs more than the free balance. price is the current market price,
-// for orders without a limit. If w is nil, the balance is unlimited.
-func (w *wallet) check(o *exchange.OrderRequest, price exchange.Units) error {
-	if w == nil || o.Side == exchange.Sell {
-		return nil
-	}
-	cost := o.QuoteAmount
-	if cost.IsZero() {
-		limit := o.Price
-		if limit.IsZero() {
-			limit = price.Decimal()
-		}
-		cost = limit.Mul(o.Quantity)
-	}
+// check returns an error if the cost of a buy order is more than the free balance.
+func (w *wallet) check(cost decimal.Decimal) error {
 	free := w.amount
 	for _, r := range w.runs {
-		for _, b := range r.engine.Account(account).Balances {
-			if b.Asset == w.asset {
-				free = free.Add(b.Free.Sub(unlimited))
-			}
-		}
+		free = free.Add(r.cash())
 	}
 	if cost.GreaterThan(free) {
 		return fmt.Errorf("buy for %s %s: the wallet has %s %s free: %w: %w", cost, w.asset, free, w.asset, exchange.ErrInsufficientBalance, exchange.ErrOrderRejected)

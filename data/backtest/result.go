@@ -26,12 +26,16 @@ type Result struct {
 	To         exchange.Micros `json:"to"`             // time of the last trade
 	FirstPrice decimal.Decimal `json:"first_price"`
 	LastPrice  decimal.Decimal `json:"last_price"`
+	// Missing in results of releases that did not compute it.
+	Coverage Coverage `json:"coverage,omitzero"`
 
 	Performance
 	// Candles that have reached a stop and a target of the same position. The stop counted.
 	//
 	// Nobody knows which came first. Only for backtests from candles.
 	BothHit int `json:"both_hit,omitempty"`
+	// Market orders that have spent less than the strategy wanted, because losses had left less of the budget.
+	Reduced int `json:"reduced,omitempty"`
 	Refused int `json:"refused"` // orders that could not be placed
 	// Why the latest of these orders could not be placed.
 	LastRefusal string `json:"last_refusal,omitempty"`
@@ -44,6 +48,8 @@ type Result struct {
 	// A remainder alone does not count.
 	TimeInMarket decimal.Decimal `json:"time_in_market"`
 	Open         []OpenPosition  `json:"open"` // positions that hold something at the end
+	// The cycles, in the order in which they were closed. If there are fewer than cycles, these are the latest.
+	Positions []ClosedPosition `json:"positions,omitzero"`
 	// What the cycles have left, in the base asset, because it was less than the exchange sells.
 	//
 	// The next sell order would include it.
@@ -123,8 +129,9 @@ func (r *run) result() Result {
 	out := Result{
 		Symbol: r.config.Symbol.Name, Definition: r.config.Definition, Settings: r.config.Settings, Commission: r.config.Commission,
 		Trades: r.feed.trades, Missing: r.feed.missing, From: r.first.Time, To: last.Time,
-		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(),
-		Performance: r.cycles.performance(), BothHit: r.path.both, Refused: r.refused, LastRefusal: r.lastProblem,
+		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(), Coverage: r.coverage(),
+		Performance: r.cycles.performance(), Positions: r.cycles.positions(),
+		BothHit: r.path.both, Reduced: r.reduced, Refused: r.refused, LastRefusal: r.lastProblem,
 		Open: r.open(last.Price.Decimal()), Remainder: r.book.Remainder(), RemainderCost: r.book.RemainderCost(),
 		Curve: r.curve.finished(&r.ledger.budget),
 	}

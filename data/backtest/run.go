@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -39,7 +40,7 @@ type run struct {
 	feed   feed
 	path   path
 	stop   func()      // ends the feed
-	wallet *wallet     // nil: unlimited
+	wallet *wallet     // nil: the account has the budget
 	limits *riskLimits // nil: none
 	ledger *ledger
 	curve  curve
@@ -56,7 +57,7 @@ type run struct {
 	skip    skipRange
 	hookErr error // of Config.Fill; report cannot return it
 
-	refused              int
+	refused, reduced     int
 	problem, lastProblem string
 	nextProgress         int64
 }
@@ -97,6 +98,7 @@ func newRun(config Config, trades Trades) (*run, error) {
 		path:         path{minutes: config.CandleMinutes, tick: 1},
 		stop:         stop,
 		log:          orderLog{emit: config.Order},
+		cycles:       cycles{keep: config.KeepPositions},
 		nextProgress: progressEvery,
 	}
 	if tick, ok := exchange.UnitsOf(config.Symbol.Filters.TickSize); ok && tick > 0 {
@@ -124,11 +126,9 @@ func (r *run) close() {
 func (r *run) start() error {
 	market := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{r.config.Symbol}))
 	market.Commission = r.config.Commission
-	market.PartialFills = r.config.PartialFills
+	market.PartialFills, market.ShareTrades = r.config.PartialFills, r.config.PartialFills
 	market.KeepTrades, market.KeepOrders, market.KeepFills = historySize, historySize, historySize
-	// The budget and the wallet limit spending. A balance equal to the budget would refuse orders after
-	// losses that the settings allow, and that an account with more than the budget can place.
-	market.Balances = map[string]decimal.Decimal{r.config.Symbol.QuoteAsset: unlimited}
+	market.Balances = map[string]decimal.Decimal{r.config.Symbol.QuoteAsset: unlimited} // pay limits spending
 	market.Now = r.clock
 	var err error
 	if r.engine, err = sim.New(market); err != nil {
@@ -398,7 +398,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 	case trader.Send:
 		a.Order.Deadline, a.Stop.Deadline = 0, 0 // the latency may be longer than the deadline
 		var updates []exchange.OrderUpdate
-		err := r.wallet.check(&a.Order, r.feed.last.Price)
+		err := r.pay(&a.Order)
 		if err == nil {
 			updates, err = trader.Place(ctx, r.client, a)
 		}
@@ -435,10 +435,10 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 }
 
 // countRefusals counts the orders that could not be placed. The same reason is counted again only if it
-// was gone in between.
+// was gone in between. An order that has expired is a problem for the trader too, but it was placed.
 func (r *run) countRefusals() {
 	if problem := r.book.Problem(); problem != r.problem {
-		if r.problem = problem; problem != "" {
+		if r.problem = problem; problem != "" && (r.log.expired == "" || !strings.Contains(problem, r.log.expired)) {
 			r.refused++
 			r.lastProblem = problem
 		}
@@ -520,15 +520,20 @@ func (r *run) wait(ctx context.Context, until exchange.Micros) error {
 
 // orderLog calls emit for each order, in the order of creation, when the order is done or the run ends.
 type orderLog struct {
-	emit   func(exchange.Order) error
-	placed int
+	emit    func(exchange.Order) error
+	placed  int
+	lastID  int64  // of the latest order
+	expired string // client id of the latest order that has expired
 	// waiting has the orders that were not emitted yet. The first one is still open; later ones may be done.
 	waiting []exchange.Order
 }
 
 func (l *orderLog) record(o exchange.Order) {
-	if o.Status == exchange.New {
-		l.placed++
+	if o.ID > l.lastID { // a stop order is reported as new again when it is triggered
+		l.placed, l.lastID = l.placed+1, o.ID
+	}
+	if o.Status == exchange.Expired {
+		l.expired = o.ClientID
 	}
 	if l.emit == nil {
 		return

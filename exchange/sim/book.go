@@ -24,12 +24,12 @@ type match struct {
 }
 
 // matches returns the orders accepted until a time that a trade at price fills, in order of
-// priority. It does not change them. The orders of each side share quantity; a negative
+// priority. It does not change them. The orders share quantity; a negative
 // quantity means no limit.
 func (b *book) matches(price, quantity decimal.Decimal, until exchange.Micros) []match {
 	var found []match
+	left := quantity
 	for _, side := range [...][]*order{b.bids, b.asks} {
-		left := quantity
 		for _, o := range side {
 			if !o.crossedBy(price) || left.IsZero() {
 				break

@@ -21,6 +21,9 @@ type Config struct {
 	// PartialFills limits fills to the quantity of the trade. If false, orders fill
 	// completely.
 	PartialFills bool
+	// ShareTrades, with PartialFills, gives a market order only what other orders have left of
+	// the trade, so that no quantity is filled twice. If false, each can get all of it.
+	ShareTrades bool
 	// Balances are the initial free balances of every account, by asset.
 	Balances map[string]decimal.Decimal
 	// AnyBalance accepts orders whatever the balances are, which can fall below 0.

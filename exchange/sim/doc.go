@@ -15,7 +15,7 @@
 //
 // A limit order rests until a trade goes strictly through its price: below that of a buy,
 // above that of a sell. Then it fills completely, at its own price and as maker. With
-// Config.PartialFills, the orders on each side share the quantity of the trade in
+// Config.PartialFills, the orders share the quantity of the trade in
 // price-time priority instead. Orders never match each other: an order priced through
 // the market also waits for the next trade.
 //

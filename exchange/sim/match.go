@@ -22,6 +22,18 @@ type liquidity struct {
 	tradeID  int64           // of the trade that made the price
 }
 
+// use takes the quantity of the fills among the changes from what is available.
+func (s *state) use(l *liquidity, changes []change) {
+	if !s.cfg.ShareTrades || l.quantity.IsNegative() {
+		return
+	}
+	for i := range changes {
+		if f := changes[i].Fill; f != nil {
+			l.quantity = l.quantity.Sub(f.Quantity)
+		}
+	}
+}
+
 // match returns the changes that a trade causes. Limit orders fill at their own price.
 func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
 	m := s.markets[t.Symbol]
@@ -37,6 +49,7 @@ func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
 		changes = append(changes, s.filled(o.Order, available.tradeID, o.Price, match.quantity, true, now))
 	}
 	if len(m.book.stops) > 0 {
+		s.use(&available, changes)
 		changes = append(changes, s.trigger(m, available, until, now)...)
 	}
 	return changes
@@ -69,7 +82,9 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 			}
 			spent[o.account] = total
 		}
-		changes = append(changes, s.take(working, available, now)...)
+		taken := s.take(working, available, now)
+		s.use(&available, taken)
+		changes = append(changes, taken...)
 	}
 	return changes
 }
@@ -80,7 +95,15 @@ func (s *state) liquidity(m *market, tradeID int64, price, quantity decimal.Deci
 		return liquidity{price: price, quantity: decimal.New(-1, 0), tradeID: tradeID}
 	}
 	// Whole steps, so that the remaining quantity of an order stays valid.
-	return liquidity{price: price, quantity: m.rules.FloorQuantity(quantity), tradeID: tradeID}
+	return liquidity{price: price, quantity: m.rules.FloorQuantity(quantity.Sub(m.takenOf(tradeID))), tradeID: tradeID}
+}
+
+// takenOf returns the quantity that fills have taken of a trade, which must be the last one or a new one.
+func (m *market) takenOf(tradeID int64) decimal.Decimal {
+	if tradeID != m.takenFrom {
+		return decimal.Zero
+	}
+	return m.taken
 }
 
 // latest returns what the last trade of a symbol makes available.

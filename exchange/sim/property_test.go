@@ -51,6 +51,7 @@ func newModel(t *rapid.T) *model {
 	cfg.Now = newClock().Now
 	cfg.Balances = map[string]decimal.Decimal{"XRP": dec("1000"), "USDT": dec("1000")}
 	cfg.PartialFills = rapid.Bool().Draw(t, "partial fills")
+	cfg.ShareTrades = true
 	m := &model{partial: cfg.PartialFills}
 	if m.engine, err = sim.New(cfg); err != nil {
 		t.Fatal(err)
@@ -156,7 +157,7 @@ func (m *model) trade(t *rapid.T) {
 }
 
 // checkFills checks the fills of the limit orders on one side: they follow price-time priority, each order but the
-// last is filled completely and at its own price, and with partial fills they do not exceed the
+// last is filled completely and at its own price, and with partial fills all fills together do not exceed the
 // quantity of the trade.
 func (m *model) checkFills(t *rapid.T, side exchange.Side, before []sim.Order, price, quantity decimal.Decimal) {
 	queue := slices.DeleteFunc(slices.Clone(before), func(o sim.Order) bool { return o.Side != side || o.WorkingTime == 0 })
@@ -168,7 +169,6 @@ func (m *model) checkFills(t *rapid.T, side exchange.Side, before []sim.Order, p
 		return cmp.Or(c, cmp.Compare(a.ID, b.ID))
 	})
 	fills := slices.DeleteFunc(slices.Clone(m.fills), func(f exchange.Fill) bool { return f.Side != side || !f.Maker })
-	total := decimal.Zero
 	for i, f := range fills {
 		o := queue[i]
 		if f.OrderID != o.ID {
@@ -181,6 +181,9 @@ func (m *model) checkFills(t *rapid.T, side exchange.Side, before []sim.Order, p
 		if f.Quantity.Sign() <= 0 || f.Quantity.GreaterThan(left) || i < len(fills)-1 && !f.Quantity.Equal(left) {
 			t.Fatalf("fill %d of %s, where %s is left of order %d", i, f.Quantity, left, o.ID)
 		}
+	}
+	total := decimal.Zero
+	for _, f := range m.fills {
 		total = total.Add(f.Quantity)
 	}
 	limit := quantity.Truncate(1)

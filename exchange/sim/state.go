@@ -29,6 +29,10 @@ type market struct {
 	book    book
 	history history
 	average average
+
+	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom.
+	taken     decimal.Decimal
+	takenFrom int64
 }
 
 func newMarket(rules exchange.Symbol, listed bool, keep int) *market {
@@ -195,6 +199,9 @@ func (s *state) applyChange(r *record, c *change) {
 	a := s.account(o.account)
 	a.lock(lockedAsset(m.rules, o.Side), o.lockedWithOther().Sub(before))
 	if c.Fill != nil {
+		if s.cfg.ShareTrades {
+			m.taken, m.takenFrom = m.takenOf(c.Fill.TradeID).Add(c.Fill.Quantity), c.Fill.TradeID
+		}
 		a.settle(m.rules, *c.Fill)
 		a.ledger(o.Symbol).addFill(*c.Fill, s.cfg.KeepFills)
 	}

@@ -229,7 +229,7 @@ func TestPaperTradingGivesTheOrdersOfABacktest(t *testing.T) {
 			}
 			c := backtest.DefaultConfig(symbol, definition)
 			c.Settings.Status, c.Settings.Budget = strategy.On, decimal.New(10, 0)
-			c.Settings.Exits.Pause = 0
+			c.Settings.Exits.Pause, c.LargeAccount = 0, true
 			tt.change(&c.Settings)
 			var orders, fills []string
 			c.Order = func(o exchange.Order) error { orders = append(orders, describeOrder(o)); return nil }

@@ -36,7 +36,7 @@ func ordersOf(t *testing.T, definition *strategy.Definition, change func(*strate
 		t.Fatal(err)
 	}
 	c := backtest.DefaultConfig(symbol, definition)
-	c.Settings.Budget = d("100")
+	c.Settings.Budget, c.LargeAccount = d("100"), true
 	change(&c.Settings)
 	var orders []string
 	c.Order = func(o exchange.Order) error {

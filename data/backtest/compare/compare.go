@@ -61,7 +61,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 		return Result{}, errors.New("the positions have no orders")
 	}
 	config.Definition = delay(config.Definition, config.Symbol, positions[0].Start, first[0].Price)
-	config.NoCurve = true
+	config.NoCurve, config.LargeAccount = true, true
 	repeated := make(decisions)
 	config.Order = func(o exchange.Order) error {
 		id, err := trader.ParseOrderID(o.ClientID)

@@ -50,6 +50,8 @@ func CSV(w io.Writer, r backtest.Result) error {
 		{"buy_and_hold", r.BuyAndHold.String()}, {"buy_and_hold_share", r.BuyAndHoldShare.String()},
 		{"open", integer(len(r.Open))}, {"open_cost", cost.String()}, {"open_value", value.String()},
 		{"remainder", r.Remainder.String()}, {"remainder_cost", r.RemainderCost.String()},
+		{"coverage_share", r.Coverage.Share.String()}, {"coverage_gaps", integer(r.Coverage.Gaps)},
+		{"both_hit", integer(r.BothHit)}, {"reduced", integer(r.Reduced)},
 	}...)
 	out := csv.NewWriter(w)
 	for i := range 2 {

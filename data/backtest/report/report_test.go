@@ -278,7 +278,7 @@ func TestCSVMatchesJSON(t *testing.T) {
 	own := map[string]string{
 		"from": "2019-10-11T12:00:00.000000Z", "to": "2019-10-11T13:23:19.000000Z",
 		"open": strconv.Itoa(len(p.Result.Open)), "win_rate": p.Result.WinRate.String(), "profit_factor": "",
-		"cagr": "", "sharpe": "", "sortino": "", "calmar": "",
+		"cagr": "", "sharpe": "", "sortino": "", "calmar": "", "coverage_share": "1", "coverage_gaps": "0", "both_hit": "0", "reduced": "0",
 	}
 	for name, got := range seen {
 		want, special := own[name]
@@ -292,7 +292,7 @@ func TestCSVMatchesJSON(t *testing.T) {
 		}
 	}
 	for name := range fields {
-		if _, there := seen[name]; !there && !slices.Contains([]string{"settings", "params", "book", "status", "exits", "months"}, name) {
+		if _, there := seen[name]; !there && !slices.Contains([]string{"settings", "params", "book", "status", "exits", "months", "coverage", "positions"}, name) {
 			t.Errorf("there is no column %s", name)
 		}
 	}

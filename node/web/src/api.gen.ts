@@ -739,6 +739,8 @@ export type Result = {
   to: Micros;
   first_price: Decimal;
   last_price: Decimal;
+  /** Missing in results of releases that did not compute it. */
+  coverage?: Coverage;
   orders: number;
   fills: number;
   /** Positions that bought and sold. */
@@ -780,6 +782,8 @@ export type Result = {
   months: Month[];
   /** Candles that have reached a stop and a target of the same position. The stop counted. */
   both_hit?: number;
+  /** Market orders that have spent less than the strategy wanted, because losses had left less of the budget. */
+  reduced?: number;
   /** Orders that could not be placed. */
   refused: number;
   /** Why the latest of these orders could not be placed. */
@@ -792,9 +796,30 @@ export type Result = {
   time_in_market: Decimal;
   /** Positions that hold something at the end. */
   open: OpenPosition[];
+  /** The cycles, in the order in which they were closed. If there are fewer than cycles, these are the latest. */
+  positions?: ClosedPosition[];
   /** What the cycles have left, in the base asset, because it was less than the exchange sells. */
   remainder: Decimal;
   remainder_cost: Decimal;
+};
+
+/** Says for how much of its period a backtest had trades or candles. */
+export type Coverage = {
+  /** The period that was asked for. Where none was given, it begins or ends with the data. */
+  from: Micros;
+  to: Micros;
+  /** Fraction of the period that is not in a gap. */
+  share: Decimal;
+  /** Number of gaps. */
+  gaps: number;
+  /** Missing without gaps. */
+  longest_gap?: Gap;
+};
+
+/** A time whose trades or candles are missing. */
+export type Gap = {
+  from: Micros;
+  to: Micros;
 };
 
 /** Cycles of a backtest that were closed for the same reason. */
@@ -828,6 +853,30 @@ export type OpenPosition = {
   /** Value minus cost. */
   profit: Decimal;
   since: Micros;
+};
+
+/** A cycle of a backtest: a position that has bought and sold. Other tools call it a trade. */
+export type ClosedPosition = {
+  /** Of the first purchase. */
+  entry_time: Micros;
+  /** Average price of the purchases. */
+  entry_price: Decimal;
+  /** When everything was sold. */
+  exit_time: Micros;
+  /** Average price of the sales. */
+  exit_price: Decimal;
+  /** An exit of the settings, or the strategy itself. */
+  reason: "strategy" | "stop_loss" | "trailing_stop" | "take_profit" | "max_age";
+  /** From the entry to the exit. */
+  duration_us: Micros;
+  /** Sold, in the base asset. */
+  quantity: Decimal;
+  /** Of that quantity, with the commission. */
+  cost: Decimal;
+  /** Profit after commissions. That of all positions adds up to realized. */
+  profit: Decimal;
+  /** As a fraction of the cost. */
+  profit_share: Decimal;
 };
 
 /** State of the cluster from one node's point of view: GET /cluster. */

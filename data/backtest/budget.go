@@ -1,0 +1,60 @@
+package backtest
+
+import (
+	"fmt"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+// pay returns an error if the account cannot pay for an order.
+//
+// Without a wallet, the account has the budget and nothing else. Until the cycles add up to a loss, the trader's own limit
+// sees to that. From then on, a market order for an amount is reduced to what is left. Other buy orders are refused if they
+// cost more, and the trader makes its next ones smaller, as it does in live trading.
+func (r *run) pay(o *exchange.OrderRequest) error {
+	switch {
+	case o.Side == exchange.Sell:
+		return nil
+	case r.wallet != nil:
+		return r.wallet.check(costOf(o, r.feed.last.Price))
+	case r.config.LargeAccount || r.cycles.lost.LessThanOrEqual(r.cycles.earned):
+		return nil
+	}
+	symbol := &r.config.Symbol
+	cost, left := costOf(o, r.feed.last.Price), r.config.Settings.Budget.Add(r.cash()).RoundFloor(int32(symbol.QuoteAssetPrecision))
+	switch {
+	case cost.LessThanOrEqual(left):
+		return nil
+	case o.QuoteAmount.Sign() > 0 && left.Sign() > 0 && left.GreaterThanOrEqual(symbol.Filters.MinNotional):
+		o.QuoteAmount = left
+		r.reduced++
+		return nil
+	default:
+		return fmt.Errorf("buy for %s %s: after losses, %s %[2]s of the budget are free: %[4]w: %[5]w",
+			cost, symbol.QuoteAsset, left, exchange.ErrInsufficientBalance, exchange.ErrOrderRejected)
+	}
+}
+
+// costOf returns what a buy order costs. price is the current market price, for orders without a limit.
+func costOf(o *exchange.OrderRequest, price exchange.Units) decimal.Decimal {
+	switch {
+	case o.QuoteAmount.Sign() > 0:
+		return o.QuoteAmount
+	case o.Price.Sign() > 0:
+		return o.Price.Mul(o.Quantity)
+	default:
+		return price.Decimal().Mul(o.Quantity)
+	}
+}
+
+// cash returns by how much fills and open orders have changed the free balance of the quote asset.
+func (r *run) cash() decimal.Decimal {
+	for _, b := range r.engine.Account(account).Balances {
+		if b.Asset == r.config.Symbol.QuoteAsset {
+			return b.Free.Sub(unlimited)
+		}
+	}
+	return decimal.Zero
+}

@@ -1,0 +1,38 @@
+package backtest_test
+
+import (
+	"fmt"
+	"testing"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+)
+
+func TestCoverage(t *testing.T) {
+	at := func(hour int64) exchange.Micros { return exchange.Micros(1704067200+hour*3600) * 1e6 }
+	gap := func(from, to int64) backtest.Gap { return backtest.Gap{From: at(from), To: at(to)} }
+	for _, tt := range []struct {
+		name     string
+		trades   [][2]int64 // id and hour
+		from, to exchange.Micros
+		want     backtest.Coverage
+	}{
+		{"a quiet market", [][2]int64{{1, 0}, {2, 10}}, 0, 0, backtest.Coverage{From: at(0), To: at(10), Share: d("1")}},
+		{"a single trade", [][2]int64{{1, 0}}, 0, 0, backtest.Coverage{From: at(0), To: at(0), Share: d("1")}},
+		{"missing ids", [][2]int64{{1, 0}, {5, 1}, {6, 5}, {9, 8}, {10, 10}}, 0, 0, backtest.Coverage{From: at(0), To: at(10), Share: d("0.6"), Gaps: 2, Longest: gap(5, 8)}},
+		{"quiet at both ends", [][2]int64{{1, 1}, {2, 9}}, at(0), at(10), backtest.Coverage{From: at(0), To: at(10), Share: d("1")}},
+		{"a longer period", [][2]int64{{1, 2}, {2, 5}}, at(0), at(10), backtest.Coverage{From: at(0), To: at(10), Share: d("0.3"), Gaps: 2, Longest: gap(5, 10)}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var trades []exchange.Trade
+			for _, trade := range tt.trades {
+				trades = append(trades, exchange.Trade{ID: trade[0], Time: at(trade[1]), Price: 5000e4, Quantity: 1e8})
+			}
+			c := config(t, "XRPUSDT", "100")
+			c.AllowHoles, c.From, c.To = true, tt.from, tt.to
+			if got := mustRun(t, c, backtest.Memory(trades)).Coverage; fmt.Sprint(got) != fmt.Sprint(tt.want) {
+				t.Errorf("coverage %+v, want %+v", got, tt.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,52 @@
+package backtest
+
+import (
+	"cmp"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// ClosedPosition is a cycle of a backtest: a position that has bought and sold. Other tools call it a trade.
+type ClosedPosition struct {
+	EntryTime  exchange.Micros `json:"entry_time"`  // of the first purchase
+	EntryPrice decimal.Decimal `json:"entry_price"` // average price of the purchases
+	ExitTime   exchange.Micros `json:"exit_time"`   // when everything was sold
+	ExitPrice  decimal.Decimal `json:"exit_price"`  // average price of the sales
+	// An exit of the settings, or the strategy itself.
+	Reason   strategy.ExitReason `json:"reason" enum:"strategy,stop_loss,trailing_stop,take_profit,max_age"`
+	Duration exchange.Micros     `json:"duration_us"` // from the entry to the exit
+	Quantity decimal.Decimal     `json:"quantity"`    // sold, in the base asset
+	Cost     decimal.Decimal     `json:"cost"`        // of that quantity, with the commission
+	// Profit after commissions. That of all positions adds up to realized.
+	Profit      decimal.Decimal `json:"profit"`
+	ProfitShare decimal.Decimal `json:"profit_share"` // as a fraction of the cost
+}
+
+func closedPosition(p *strategy.Position) ClosedPosition {
+	c := ClosedPosition{
+		EntryTime: p.Since, EntryPrice: fillPrice(p, exchange.Buy), ExitTime: p.End, ExitPrice: fillPrice(p, exchange.Sell),
+		Reason: cmp.Or(p.Exit, ByStrategy), Duration: p.End - p.Since, Quantity: p.Sold, Cost: p.Cost, Profit: p.Profit(),
+	}
+	if c.Cost.Sign() > 0 {
+		c.ProfitShare = c.Profit.DivRound(c.Cost, sharePlaces)
+	}
+	return c
+}
+
+// fillPrice returns the average price of a position's fills on one side, or 0. Unlike AveragePrice, it does not change when
+// the position takes over a remainder.
+func fillPrice(p *strategy.Position, side exchange.Side) decimal.Decimal {
+	var quantity, value decimal.Decimal
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Side == side && o.ExecutedQuantity.Sign() > 0 {
+			quantity, value = quantity.Add(o.ExecutedQuantity), value.Add(o.QuoteQuantity)
+		}
+	}
+	if quantity.IsZero() {
+		return decimal.Zero
+	}
+	return value.DivRound(quantity, exchange.UnitPlaces)
+}
