@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	errTime = errors.New("want a date such as 2019-10-11 or a time such as 2019-10-11T08:30 or 2019-10-11T08:30:00Z")
+	errTime = errors.New("want a date such as 2019-10-11 or a time such as 2019-10-11T08:30:00Z")
 	errZone = errors.New("want a time zone such as UTC, Europe/Berlin, +02:00 or local")
 )
 

@@ -86,17 +86,17 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 		if err != nil {
 			return err
 		}
-		return command.Print(c, account, func(w io.Writer) { writeHalt(w, account) })
+		return command.Print(c, account, func(w io.Writer) { writeHalt(w, account, command.Zone(c)) })
 	}
 	return stop(c, node, halt)
 }
 
-func writeHalt(w io.Writer, account api.Account) {
-	fmt.Fprintf(w, "%s: %s\n", account.Money.Label(), formatHalt(account.Halt))
+func writeHalt(w io.Writer, account api.Account, zone *time.Location) {
+	fmt.Fprintf(w, "%s: %s\n", account.Money.Label(), formatHalt(account.Halt, zone))
 }
 
 // formatHalt says what is halted in the whole cluster, by whom and why.
-func formatHalt(h api.Halt) string {
+func formatHalt(h api.Halt, zone *time.Location) string {
 	text := map[strategy.HaltLevel]string{
 		strategy.NotHalted:  "trading is allowed",
 		strategy.HaltBuying: "nothing is bought",
@@ -111,7 +111,7 @@ func formatHalt(h api.Halt) string {
 		why = append(why, "by "+h.By)
 	}
 	if h.TimeUS != 0 {
-		why = append(why, "since "+command.FormatTime(h.TimeUS))
+		why = append(why, "since "+command.FormatTime(h.TimeUS, zone))
 	}
 	if h.Reason != "" {
 		why = append(why, "reason: "+h.Reason)

@@ -77,7 +77,7 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	for _, f := range buying {
 		result.addOrders(f)
 	}
-	return errors.Join(command.Print(c, result, result.write), errLeft(result.Sales))
+	return errors.Join(command.Print(c, result, func(w io.Writer) { result.write(w, command.Zone(c)) }), errLeft(result.Sales))
 }
 
 // add adds the positions that the list lacks.
@@ -105,8 +105,8 @@ func (h *halted) addOrders(f *followed) {
 	}
 }
 
-func (h *halted) write(w io.Writer) {
-	writeHalt(w, h.Account)
+func (h *halted) write(w io.Writer, zone *time.Location) {
+	writeHalt(w, h.Account, zone)
 	fmt.Fprintf(w, "buy orders cancelled: %d\n", h.Canceled)
 	for _, s := range h.Sales {
 		fmt.Fprintf(w, "%s: %s\n", s.Symbol, s)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -38,7 +39,7 @@ func listCommand() *cli.Command {
 			for i, s := range stored {
 				studies[i] = studyEntry{s.Name, s.Symbol, s.Objective, s.Trials, s.Changed}
 			}
-			return command.Print(c, studies, func(w io.Writer) { writeStudies(w, studies) })
+			return command.Print(c, studies, func(w io.Writer) { writeStudies(w, studies, command.Zone(c)) })
 		},
 	}
 }
@@ -52,10 +53,10 @@ type studyEntry struct {
 	Changed   exchange.Micros `json:"changed"`
 }
 
-func writeStudies(w io.Writer, studies []studyEntry) {
+func writeStudies(w io.Writer, studies []studyEntry, zone *time.Location) {
 	command.Row(w, "STUDY", "SYMBOL", "OBJECTIVE", "TRIALS", "LAST RUN")
 	for _, s := range studies {
-		command.Row(w, s.Name, s.Symbol, s.Objective, s.Trials, command.FormatTime(s.Changed))
+		command.Row(w, s.Name, s.Symbol, s.Objective, s.Trials, command.FormatTime(s.Changed, zone))
 	}
 }
 

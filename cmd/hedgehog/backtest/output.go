@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -123,11 +124,11 @@ func printResult(c *cli.Context, t setup, r backtest.Result) error {
 	if c.Bool("csv") {
 		return report.CSV(c.App.Writer, r)
 	}
-	return command.Print(c, r, func(w io.Writer) { writeResult(w, t, r) })
+	return command.Print(c, r, func(w io.Writer) { writeResult(w, t, r, command.Zone(c)) })
 }
 
-func writeResult(w io.Writer, t setup, r backtest.Result) {
-	fmt.Fprintf(w, "%s from %s to %s\n\n", r.Symbol, command.FormatTime(r.From), command.FormatTime(r.To))
+func writeResult(w io.Writer, t setup, r backtest.Result, zone *time.Location) {
+	fmt.Fprintf(w, "%s from %s to %s\n\n", r.Symbol, command.FormatTime(r.From, zone), command.FormatTime(r.To, zone))
 	_ = report.Plot(w, r.Curve, r.To) // Flush returns the error
 	fmt.Fprintln(w)
 	quote := t.config.Symbol.QuoteAsset
@@ -147,7 +148,7 @@ func writeResult(w io.Writer, t setup, r backtest.Result) {
 		if o.SellPrice != nil {
 			sell = o.SellPrice.String()
 		}
-		command.Row(w, command.FormatTime(o.Since), o.Quantity, o.BuyPrice.Round(exchange.UnitPlaces), sell, o.Cost.Round(exchange.UnitPlaces), o.Value.Round(exchange.UnitPlaces), o.Profit.Round(exchange.UnitPlaces))
+		command.Row(w, command.FormatTime(o.Since, zone), o.Quantity, o.BuyPrice.Round(exchange.UnitPlaces), sell, o.Cost.Round(exchange.UnitPlaces), o.Value.Round(exchange.UnitPlaces), o.Profit.Round(exchange.UnitPlaces))
 	}
 }
 

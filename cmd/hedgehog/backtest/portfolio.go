@@ -75,7 +75,7 @@ func runPortfolio(c *cli.Context, symbols []string, out outputs) (err error) {
 	if err != nil {
 		return err
 	}
-	return command.Print(c, result, func(w io.Writer) { writePortfolio(w, result, portfolioNotes(parts)) })
+	return command.Print(c, result, func(w io.Writer) { writePortfolio(w, result, portfolioNotes(parts), command.Zone(c)) })
 }
 
 // portfolioFlags returns the initial amount of the wallet, or 0 if it is unlimited. It returns an error if a
@@ -160,8 +160,8 @@ func portfolioNotes(parts []part) []string {
 	return notes
 }
 
-func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string) {
-	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From), command.FormatTime(p.To))
+func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *time.Location) {
+	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From, zone), command.FormatTime(p.To, zone))
 	_ = report.Plot(w, p.Curve, p.To) // Flush returns the error
 	fmt.Fprintln(w)
 	fmt.Fprintln(w, strings.ToUpper(strings.Join(report.Columns, "\t")))

@@ -32,7 +32,7 @@ func inviteCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return command.Print(c, invitation, func(w io.Writer) { join.WriteJoin(w, invitation) })
+			return command.Print(c, invitation, func(w io.Writer) { join.WriteJoin(w, invitation, command.Zone(c)) })
 		},
 	}
 }

@@ -60,11 +60,11 @@ func watchCommand() *cli.Command {
 				writeCluster(w, now)
 				if len(now.Symbols) > 0 {
 					fmt.Fprintln(w)
-					writeOwners(w, now.Symbols)
+					writeOwners(w, now.Symbols, command.Zone(c))
 				}
 				if len(now.Events) > 0 {
 					fmt.Fprintln(w)
-					writeEvents(w, now.Events)
+					writeEvents(w, now.Events, command.Zone(c))
 				}
 			}, err
 		},
@@ -80,7 +80,7 @@ func nodesCommand() *cli.Command {
 			"  hedgehog cluster nodes --watch",
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
 			status, err := node.Cluster(c.Context)
-			return status.Nodes, func(w io.Writer) { writeNodes(w, status.Nodes) }, err
+			return status.Nodes, func(w io.Writer) { writeNodes(w, status.Nodes, command.Zone(c)) }, err
 		},
 	})
 }
@@ -139,10 +139,10 @@ func ownership(symbols []api.ClusterSymbol) string {
 	return fmt.Sprintf("%d assigned, %d without an owner", len(symbols), without)
 }
 
-func writeNodes(w io.Writer, nodes []api.ClusterNode) {
+func writeNodes(w io.Writer, nodes []api.ClusterNode, zone *time.Location) {
 	command.Row(w, "NODE", "STATE", "ROLE", "ZONE", "WEIGHT", "GOSSIP", "PEER", "HTTP", "SINCE")
 	for _, n := range nodes {
-		command.Row(w, n.Name, stateOf(n), n.Role, orNone(n.Zone), n.Weight, orNone(n.Address), orNone(n.Peer), orNone(n.HTTP), command.FormatTime(n.SinceUS))
+		command.Row(w, n.Name, stateOf(n), n.Role, orNone(n.Zone), n.Weight, orNone(n.Address), orNone(n.Peer), orNone(n.HTTP), command.FormatTime(n.SinceUS, zone))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -31,7 +32,7 @@ func symbolsCommand() *cli.Command {
 			if len(patterns) > 0 {
 				symbols = slices.DeleteFunc(symbols, func(s api.ClusterSymbol) bool { return !matchesAny(patterns, s.Symbol) })
 			}
-			return symbols, func(w io.Writer) { writeOwners(w, symbols) }, err
+			return symbols, func(w io.Writer) { writeOwners(w, symbols, command.Zone(c)) }, err
 		},
 	})
 }
@@ -58,14 +59,14 @@ func matchesAny(patterns []string, symbol string) bool {
 	})
 }
 
-func writeOwners(w io.Writer, symbols []api.ClusterSymbol) {
+func writeOwners(w io.Writer, symbols []api.ClusterSymbol, zone *time.Location) {
 	if len(symbols) == 0 {
 		fmt.Fprintln(w, "no assigned symbols found; to assign some: hedgehog cluster assign SYMBOL…")
 		return
 	}
 	command.Row(w, "SYMBOL", "NODE", "EPOCH", "SINCE", "WEIGHT", "PIN", "NEXT")
 	for _, s := range symbols {
-		command.Row(w, s.Symbol, ownerOf(s), s.Epoch, command.FormatTime(s.SinceUS), s.Weight, orNone(s.Pin), orNone(s.Next))
+		command.Row(w, s.Symbol, ownerOf(s), s.Epoch, command.FormatTime(s.SinceUS, zone), s.Weight, orNone(s.Pin), orNone(s.Next))
 	}
 }
 
@@ -93,18 +94,18 @@ func eventsCommand() *cli.Command {
 				return nil, nil, err
 			}
 			events, err := node.ClusterEvents(c.Context, limit)
-			return events, func(w io.Writer) { writeEvents(w, events) }, err
+			return events, func(w io.Writer) { writeEvents(w, events, command.Zone(c)) }, err
 		},
 	})
 }
 
-func writeEvents(w io.Writer, events []api.ClusterEvent) {
+func writeEvents(w io.Writer, events []api.ClusterEvent, zone *time.Location) {
 	if len(events) == 0 {
 		fmt.Fprintln(w, "no events since the node started")
 		return
 	}
 	command.Row(w, "TIME", "KIND", "NODE", "SYMBOL", "EVENT")
 	for _, e := range events {
-		command.Row(w, command.FormatTime(e.TimeUS), e.Kind, orNone(e.Node), orNone(e.Symbol), e.Text)
+		command.Row(w, command.FormatTime(e.TimeUS, zone), e.Kind, orNone(e.Node), orNone(e.Symbol), e.Text)
 	}
 }

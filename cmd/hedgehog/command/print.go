@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
@@ -61,26 +62,18 @@ func Round(d decimal.Decimal) string {
 	return d.StringFixed(places)
 }
 
-// FormatTime formats a time in milliseconds and in the local time zone, and 0 as "-".
-func FormatTime(t exchange.Micros) string {
-	if t == 0 {
-		return "-"
-	}
-	return t.Time().Local().Format("2006-01-02 15:04:05.000")
-}
-
 // FormatStatus formats PARTIALLY_FILLED as "partially filled".
 func FormatStatus(s exchange.Status) string {
 	return strings.ToLower(strings.ReplaceAll(string(s), "_", " "))
 }
 
 // FormatHalt says why the exchange accepts no new orders of a symbol, and since when if that is
-// known: "trading halted by the exchange since 2026-01-02 15:04:05.000".
-func FormatHalt(s api.SymbolStatus) string {
+// known: "trading halted by the exchange since 2026-01-02 15:04:05.000 UTC".
+func FormatHalt(s api.SymbolStatus, zone *time.Location) string {
 	if s.HaltedSinceUS == 0 {
 		return s.Halted
 	}
-	return s.Halted + " since " + FormatTime(s.HaltedSinceUS)
+	return s.Halted + " since " + FormatTime(s.HaltedSinceUS, zone)
 }
 
 // FormatIssue formats an issue with the symbol or node that it is about.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 )
 
@@ -29,4 +30,17 @@ func Zone(c *cli.Context) *time.Location {
 		return time.UTC
 	}
 	return zone
+}
+
+// FormatTime formats a time in milliseconds with the name of its zone, and 0 as "-".
+func FormatTime(t exchange.Micros, zone *time.Location) string {
+	if t == 0 {
+		return "-"
+	}
+	return t.Time().In(zone).Format("2006-01-02 15:04:05.000 MST")
+}
+
+// FormatMinute formats a time without seconds, with the name of its zone.
+func FormatMinute(t exchange.Micros, zone *time.Location) string {
+	return t.Time().In(zone).Format("2006-01-02 15:04 MST")
 }

@@ -106,7 +106,7 @@ func TestPrune(t *testing.T) {
 	commandtest.CheckGolden(t, "data_prune_dry_run", programtest.MustRun(t, append(args, "--dry-run", "--candles")...))
 	commandtest.CheckGolden(t, "data_prune", programtest.MustRun(t, append(args, "XRPETH")...))
 	commandtest.CheckGolden(t, "data_list_pruned", programtest.MustRun(t, "data", "list", "--data-dir", dir))
-	if again := programtest.MustRun(t, args...); again != "nothing is older than 2019-10-11 00:00:14.000\n" {
+	if again := programtest.MustRun(t, args...); again != "nothing is older than 2019-10-11 00:00:14.000 UTC\n" {
 		t.Errorf("once more: %q", again)
 	}
 	// Everything is years old. The newest row of each kind is kept.

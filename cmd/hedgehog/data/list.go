@@ -39,7 +39,7 @@ func listCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return command.Print(c, ranges, func(w io.Writer) { writeRanges(w, ranges) })
+			return command.Print(c, ranges, func(w io.Writer) { writeRanges(w, ranges, command.Zone(c)) })
 		},
 	}
 }
@@ -68,14 +68,14 @@ func ranges(c *cli.Context, db *storage.DB, symbol string) ([]storage.Range, err
 	return all, nil
 }
 
-func writeRanges(w io.Writer, ranges []storage.Range) {
+func writeRanges(w io.Writer, ranges []storage.Range, zone *time.Location) {
 	if len(ranges) == 0 {
 		fmt.Fprintln(w, "no history stored; to get some: hedgehog data download SYMBOL --from DATE")
 		return
 	}
 	command.Row(w, "SYMBOL", "KIND", "COUNT", "FROM", "TO", "IDS", "MISSING", "GAPS")
 	for _, r := range ranges {
-		command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Count, command.FormatTime(r.FirstTime), command.FormatTime(r.LastTime), idsText(r.FirstID, r.LastID), r.Missing, r.HoleCount)
+		command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Count, command.FormatTime(r.FirstTime, zone), command.FormatTime(r.LastTime, zone), idsText(r.FirstID, r.LastID), r.Missing, r.HoleCount)
 	}
 	for _, r := range ranges {
 		if r.HoleCount == 0 {
@@ -84,7 +84,7 @@ func writeRanges(w io.Writer, ranges []storage.Range) {
 		fmt.Fprintf(w, "\ngaps in the %s of %s:\n", kindText(r.Kind, r.Minutes), r.Symbol)
 		command.Row(w, "MISSING", "BETWEEN", "AND", "IDS")
 		for _, h := range r.Holes[:min(maxHoles, len(r.Holes))] {
-			command.Row(w, h.Missing, command.FormatTime(h.After), command.FormatTime(h.Before), idsText(h.FirstID, h.LastID))
+			command.Row(w, h.Missing, command.FormatTime(h.After, zone), command.FormatTime(h.Before, zone), idsText(h.FirstID, h.LastID))
 		}
 		if more := r.HoleCount - maxHoles; more > 0 {
 			fmt.Fprintf(w, "and %d more\n", more)

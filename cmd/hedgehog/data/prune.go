@@ -92,21 +92,21 @@ func prune(c *cli.Context, db *storage.DB, symbol string, options storage.PruneO
 		all = append(all, pruned...)
 	}
 	stop()
-	return command.Print(c, all, func(w io.Writer) { writePruned(w, all, options) })
+	return command.Print(c, all, func(w io.Writer) { writePruned(w, all, options, command.Zone(c)) })
 }
 
-func writePruned(w io.Writer, all []storage.Pruned, options storage.PruneOptions) {
+func writePruned(w io.Writer, all []storage.Pruned, options storage.PruneOptions, zone *time.Location) {
 	done := "deleted rows"
 	if options.DryRun {
 		done = "dry run, would delete rows"
 	}
 	if len(all) == 0 {
-		fmt.Fprintf(w, "nothing is older than %s\n", command.FormatTime(options.Before))
+		fmt.Fprintf(w, "nothing is older than %s\n", command.FormatTime(options.Before, zone))
 		return
 	}
-	fmt.Fprintf(w, "%s older than %s:\n", done, command.FormatTime(options.Before))
+	fmt.Fprintf(w, "%s older than %s:\n", done, command.FormatTime(options.Before, zone))
 	command.Row(w, "SYMBOL", "KIND", "ROWS", "FROM")
 	for _, r := range all {
-		command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Rows, command.FormatTime(r.From))
+		command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Rows, command.FormatTime(r.From, zone))
 	}
 }

@@ -58,24 +58,24 @@ func replayOf(c *cli.Context) (what api.Replay, err error) {
 func replay(c *cli.Context, node *api.Client, what api.Replay) error {
 	var now atomic.Pointer[api.ReplayProgress]
 	now.Store(&api.ReplayProgress{})
-	stop := command.ShowProgress(c, func() string { return progressText(*now.Load()) })
+	stop := command.ShowProgress(c, func() string { return progressText(*now.Load(), command.Zone(c)) })
 	defer stop()
 	last, err := node.Replay(c.Context, what, func(progress api.ReplayProgress) { now.Store(&progress) })
 	stop()
 	if errors.Is(err, context.Canceled) && last.Published > 0 {
-		return replayInterrupted(last)
+		return replayInterrupted(last, command.Zone(c))
 	}
 	if err != nil {
 		return err
 	}
-	return command.Print(c, last, func(w io.Writer) { fmt.Fprintln(w, progressText(last)) })
+	return command.Print(c, last, func(w io.Writer) { fmt.Fprintln(w, progressText(last, command.Zone(c))) })
 }
 
-func replayInterrupted(last api.ReplayProgress) error {
-	return fmt.Errorf("interrupted: %s; continue with --from %s", progressText(last), last.AtUS.Time().Format(time.RFC3339Nano))
+func replayInterrupted(last api.ReplayProgress, zone *time.Location) error {
+	return fmt.Errorf("interrupted: %s; continue with --from %s", progressText(last, zone), last.AtUS.Time().Format(time.RFC3339Nano))
 }
 
 // progressText returns the progress of a replay.
-func progressText(progress api.ReplayProgress) string {
-	return fmt.Sprintf("%d trades replayed, up to %s", progress.Published, command.FormatTime(progress.AtUS))
+func progressText(progress api.ReplayProgress, zone *time.Location) string {
+	return fmt.Sprintf("%d trades replayed, up to %s", progress.Published, command.FormatTime(progress.AtUS, zone))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/data"
@@ -22,7 +23,7 @@ func TestReplay(t *testing.T) {
 		`{"symbol":"XRPETH","published":0,"done":false}`,
 		`{"symbol":"XRPETH","published":7,"at_us":1570795200000000,"done":true}`,
 	}
-	if got, want := programtest.MustRun(t, "data", "replay", "xrpeth"), "7 trades replayed, up to 2019-10-11 12:00:00.000\n"; got != want {
+	if got, want := programtest.MustRun(t, "data", "replay", "xrpeth"), "7 trades replayed, up to 2019-10-11 12:00:00.000 UTC\n"; got != want {
 		t.Errorf("printed %q, want %q", got, want)
 	}
 	var last api.ReplayProgress
@@ -74,8 +75,8 @@ func TestInterruptedReplaySaysHowToContinue(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || last.Published != 7 || last.AtUS != commandtest.Noon+1 {
 		t.Fatalf("%+v, %v", last, err)
 	}
-	want := "interrupted: 7 trades replayed, up to 2019-10-11 12:00:00.000; continue with --from 2019-10-11T12:00:00.000001Z"
-	if got := data.ReplayInterrupted(last).Error(); got != want {
+	want := "interrupted: 7 trades replayed, up to 2019-10-11 12:00:00.000 UTC; continue with --from 2019-10-11T12:00:00.000001Z"
+	if got := data.ReplayInterrupted(last, time.UTC).Error(); got != want {
 		t.Errorf("said %q, want %q", got, want)
 	}
 	node.Changes, node.Endless = nil, false

@@ -75,7 +75,7 @@ func initialize(c *cli.Context) error {
 	document := api.Invitation{Token: token.Text(), Uses: uses, ExpiresUS: exchange.MicrosOf(expires)}
 	return command.Print(c, document, func(w io.Writer) {
 		fmt.Fprintf(w, "This machine is ready to be the first of a cluster, at %s.\n\n1. Start its node:\n     %s\n2. ", s.host, command.StartCommand(c))
-		WriteJoin(w, document)
+		WriteJoin(w, document, command.Zone(c))
 	})
 }
 
@@ -114,10 +114,10 @@ func newCluster(c *cli.Context, s setup) (member.Saved, error) {
 
 // WriteJoin writes how other machines join with the token. They have probably been installed in the
 // same way as this one.
-func WriteJoin(w io.Writer, i api.Invitation) {
+func WriteJoin(w io.Writer, i api.Invitation, zone *time.Location) {
 	machines := fmt.Sprintf("each of %d other machines", i.Uses)
 	if i.Uses == 1 {
 		machines = "another machine"
 	}
-	fmt.Fprintf(w, "On %s, until %s:\n     %shedgehog join %s\n", machines, i.ExpiresUS.Time().Local().Format("15:04 MST"), command.Sudo(), i.Token)
+	fmt.Fprintf(w, "On %s, until %s:\n     %shedgehog join %s\n", machines, i.ExpiresUS.Time().In(zone).Format("15:04 MST"), command.Sudo(), i.Token)
 }

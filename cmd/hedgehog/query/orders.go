@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -28,8 +29,8 @@ func OrdersCommand() *cli.Command {
 				return "no orders found; to start trading: hedgehog trade start SYMBOL"
 			},
 			header: []any{"TIME", "SYMBOL", "SIDE", "PRICE", "QUANTITY", "FILLED", "STATUS", "ORDER", "CLIENT ORDER"},
-			cells: func(o exchange.Order) []any {
-				return []any{command.FormatTime(o.Time), o.Symbol, o.Side, command.FormatPrice(&o), o.OriginalQuantity, o.ExecutedQuantity, o.Status, o.ID, o.ClientID}
+			cells: func(o exchange.Order, zone *time.Location) []any {
+				return []any{command.FormatTime(o.Time, zone), o.Symbol, o.Side, command.FormatPrice(&o), o.OriginalQuantity, o.ExecutedQuantity, o.Status, o.ID, o.ClientID}
 			},
 		}.print,
 	}
@@ -52,8 +53,8 @@ func FillsCommand() *cli.Command {
 				return fmt.Sprintf("no fills found; to see open orders: hedgehog orders %s --open", symbol)
 			},
 			header: []any{"TIME", "SIDE", "PRICE", "QUANTITY", "COMMISSION", "ORDER", "TRADE"},
-			cells: func(f exchange.Fill) []any {
-				return []any{command.FormatTime(f.Time), f.Side, f.Price, f.Quantity, f.Commission.String() + " " + f.CommissionAsset, f.OrderID, f.TradeID}
+			cells: func(f exchange.Fill, zone *time.Location) []any {
+				return []any{command.FormatTime(f.Time, zone), f.Side, f.Price, f.Quantity, f.Commission.String() + " " + f.CommissionAsset, f.OrderID, f.TradeID}
 			},
 		}.print,
 	}

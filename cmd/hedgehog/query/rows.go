@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -18,7 +19,7 @@ type rows[T any] struct {
 	// none returns the text for no rows.
 	none   func(symbol string) string
 	header []any
-	cells  func(T) []any
+	cells  func(T, *time.Location) []any
 }
 
 func (r rows[T]) print(c *cli.Context) error {
@@ -44,8 +45,9 @@ func (r rows[T]) print(c *cli.Context) error {
 			return
 		}
 		command.Row(w, r.header...)
+		zone := command.Zone(c)
 		for _, row := range found {
-			command.Row(w, r.cells(row)...)
+			command.Row(w, r.cells(row, zone)...)
 		}
 	})
 }

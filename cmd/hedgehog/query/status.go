@@ -63,7 +63,7 @@ func StatusCommand() *cli.Command {
 			}{status, overview.Account, overview.Assets, overview.Issues, overview.Protection}
 			return command.Print(c, document, func(w io.Writer) {
 				writeOverview(w, overview)
-				writeStatus(w, status)
+				writeStatus(w, status, command.Zone(c))
 			})
 		},
 	}
@@ -111,7 +111,7 @@ func writeOverview(w io.Writer, o api.Overview) {
 	}
 }
 
-func writeStatus(w io.Writer, s api.Status) {
+func writeStatus(w io.Writer, s api.Status, zone *time.Location) {
 	command.Row(w, "node", fmt.Sprintf("%s, version %s, up %s", s.Node, s.Version, time.Duration(s.UptimeSeconds)*time.Second))
 	command.Row(w, "data", s.DataDir)
 	if s.Access == api.AccessOpen {
@@ -136,7 +136,7 @@ func writeStatus(w io.Writer, s api.Status) {
 		command.Row(w, symbol.Symbol, running(symbol.Parts), known(symbol.LastPrice), symbol.TradesPublished, symbol.TradesBackfilled,
 			symbol.TradesMissing, symbol.OpenPositions, trading(symbol.Books), symbol.TickSize, symbol.StepSize)
 	}
-	writeErrors(w, s.Symbols)
+	writeErrors(w, s.Symbols, zone)
 }
 
 // trading lists the books that are not off, with their status.
@@ -163,10 +163,10 @@ func running(parts []api.PartStatus) string {
 }
 
 // writeErrors writes what keeps each symbol from trading, and its latest errors.
-func writeErrors(w io.Writer, symbols []api.SymbolStatus) {
+func writeErrors(w io.Writer, symbols []api.SymbolStatus, zone *time.Location) {
 	for _, s := range symbols {
 		if s.Halted != "" {
-			fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatHalt(s))
+			fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatHalt(s, zone))
 		} else if s.TradingError != "" {
 			fmt.Fprintf(w, "%s: %s\n", s.Symbol, s.TradingError)
 		}

@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -28,8 +29,8 @@ func TradesCommand() *cli.Command {
 				return fmt.Sprintf("no trades stored; to store them: hedgehog stream start %s && hedgehog collect start %[1]s", symbol)
 			},
 			header: []any{"TIME", "TRADE", "PRICE", "QUANTITY"},
-			cells: func(t exchange.TradeEvent) []any {
-				return []any{command.FormatTime(t.TradeTime), t.ID, t.Price, t.Quantity}
+			cells: func(t exchange.TradeEvent, zone *time.Location) []any {
+				return []any{command.FormatTime(t.TradeTime, zone), t.ID, t.Price, t.Quantity}
 			},
 		}.print,
 	}
@@ -59,8 +60,8 @@ func CandlesCommand() *cli.Command {
 				return fmt.Sprintf("no candles of this length stored; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)
 			},
 			header: []any{"START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES"},
-			cells: func(k exchange.Candle) []any {
-				return []any{k.StartTime.Time().Local().Format("2006-01-02 15:04"), k.Open, k.High, k.Low, k.Close, k.Volume, k.Trades}
+			cells: func(k exchange.Candle, zone *time.Location) []any {
+				return []any{command.FormatMinute(k.StartTime, zone), k.Open, k.High, k.Low, k.Close, k.Volume, k.Trades}
 			},
 		}.print,
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -87,7 +88,7 @@ func printMessage(c *cli.Context, topic bus.Topic, line []byte) (event bool, err
 	case message.Event == nil:
 		text = fmt.Sprintf("(%d events skipped)", message.Dropped)
 	default:
-		if text, err = describe(topic, message.Event); err != nil {
+		if text, err = describe(topic, message.Event, command.Zone(c)); err != nil {
 			return false, fmt.Errorf("watch %s: event %s: %w", topic, message.Event, err)
 		}
 	}
@@ -98,23 +99,23 @@ func printMessage(c *cli.Context, topic bus.Topic, line []byte) (event bool, err
 }
 
 // describe formats an event of the topic as a line of text.
-func describe(topic bus.Topic, event []byte) (string, error) {
+func describe(topic bus.Topic, event []byte, zone *time.Location) (string, error) {
 	kind, _, _ := strings.Cut(string(topic), ":")
 	switch kind {
 	case bus.KindTradeEvents:
 		t, err := decode[exchange.TradeEvent](event)
-		text := fmt.Sprintf("%s  trade %d  %s × %s", command.FormatTime(t.TradeTime), t.ID, t.Price, t.Quantity)
+		text := fmt.Sprintf("%s  trade %d  %s × %s", command.FormatTime(t.TradeTime, zone), t.ID, t.Price, t.Quantity)
 		if t.Source != exchange.Live {
 			text += "  (" + t.Source.String() + ")"
 		}
 		return text, err
 	case bus.KindOrders:
 		o, err := decode[exchange.OrderUpdate](event)
-		return fmt.Sprintf("%s  order %d  %s %s at %s  %s, %s filled", command.FormatTime(o.UpdateTime), o.ID,
+		return fmt.Sprintf("%s  order %d  %s %s at %s  %s, %s filled", command.FormatTime(o.UpdateTime, zone), o.ID,
 			strings.ToLower(string(o.Side)), o.OriginalQuantity, o.Price, command.FormatStatus(o.Status), o.ExecutedQuantity), err
 	case bus.KindOHLC:
 		k, err := decode[exchange.Candle](event)
-		return fmt.Sprintf("%s  %d min  open %s  high %s  low %s  close %s  volume %s  trades %d", command.FormatTime(k.StartTime),
+		return fmt.Sprintf("%s  %d min  open %s  high %s  low %s  close %s  volume %s  trades %d", command.FormatTime(k.StartTime, zone),
 			k.Minutes, k.Open, k.High, k.Low, k.Close, k.Volume, k.Trades), err
 	case bus.KindPositions:
 		p, err := decode[strategy.Position](event)

@@ -22,9 +22,9 @@ var watched = map[string]string{
 
 func TestWatchFormatsEveryKindOfEvent(t *testing.T) {
 	for topic, want := range map[string]string{
-		"TRADE_EVENTS:XRPETH": "2019-10-11 12:00:00.000  trade 7  0.0014 × 12\n",
-		"ORDERS:XRPETH":       "2019-10-11 12:00:00.000  order 3  buy 12 at 0.0014  partially filled, 5 filled\n",
-		"OHLC:XRPETH":         "2019-10-11 12:00:00.000  5 min  open 1  high 4  low 0.5  close 2  volume 9  trades 3\n",
+		"TRADE_EVENTS:XRPETH": "2019-10-11 12:00:00.000 UTC  trade 7  0.0014 × 12\n",
+		"ORDERS:XRPETH":       "2019-10-11 12:00:00.000 UTC  order 3  buy 12 at 0.0014  partially filled, 5 filled\n",
+		"OHLC:XRPETH":         "2019-10-11 12:00:00.000 UTC  5 min  open 1  high 4  low 0.5  close 2  volume 9  trades 3\n",
 		"POSITIONS:XRPETH":    "naive 10  buying  holds 0  orders buy 12 at 0.0014\n",
 		"SETTINGS:XRPETH":     "naive on, budget 10, profit_target 0.2, stop_loss 0.05\n",
 		"RULES:XRPETH":        "trading halted by the exchange  tick 0.00000001  step 1  minimum value 0.005 ETH\n",
@@ -43,7 +43,7 @@ func TestWatchMarksTradesThatAreNotLive(t *testing.T) {
 	node := commandtest.NewNode(t)
 	trade := strings.Replace(watched["TRADE_EVENTS:XRPETH"], `"live"`, `"replay"`, 1)
 	node.Lines = []string{`{"topic":"TRADE_EVENTS:XRPETH","event":` + trade + `}`}
-	want := "2019-10-11 12:00:00.000  trade 7  0.0014 × 12  (replay)\n"
+	want := "2019-10-11 12:00:00.000 UTC  trade 7  0.0014 × 12  (replay)\n"
 	if got := programtest.MustRun(t, "watch", "TRADE_EVENTS:XRPETH", "--count", "1", "--node", node.URL); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

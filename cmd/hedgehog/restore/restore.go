@@ -85,7 +85,7 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 		fmt.Fprintf(w, "Skipped: %s\n", d)
 	}
 	command.Row(w, "backup", r.File)
-	command.Row(w, "written", fmt.Sprintf("%s, %s ago, by node %s", command.FormatTime(r.Time), time.Duration(r.AgeSeconds)*time.Second, r.WrittenBy))
+	command.Row(w, "written", fmt.Sprintf("%s, %s ago, by node %s", command.FormatTime(r.Time, command.Zone(c)), time.Duration(r.AgeSeconds)*time.Second, r.WrittenBy))
 	command.Row(w, "exchange", cmp.Or(r.Exchange, "none yet"))
 	command.Row(w, "strategies on", r.Trading)
 	command.Row(w, "open positions", r.Positions)

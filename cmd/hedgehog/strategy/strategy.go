@@ -135,7 +135,7 @@ func listCommand() *cli.Command {
 			return command.Print(c, all, func(w io.Writer) {
 				command.Row(w, "STRATEGY", "ADDED", "WHAT IT DOES")
 				for _, s := range all {
-					command.Row(w, s.Name, command.FormatTime(s.AddedUS), s.Summary)
+					command.Row(w, s.Name, command.FormatTime(s.AddedUS, command.Zone(c)), s.Summary)
 				}
 			})
 		},

@@ -133,7 +133,7 @@ func listCommand() *cli.Command {
 				}
 				command.Row(w, "NAME", "ROLE", "CREATED", "EXPIRES")
 				for _, t := range tokens {
-					command.Row(w, t.Name, t.Role, command.FormatTime(t.CreatedUS), command.FormatTime(t.ExpiresUS))
+					command.Row(w, t.Name, t.Role, command.FormatTime(t.CreatedUS, command.Zone(c)), command.FormatTime(t.ExpiresUS, command.Zone(c)))
 				}
 			})
 		},

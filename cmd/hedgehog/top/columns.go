@@ -131,10 +131,13 @@ func votersOf(c *api.ClusterStatus) string {
 	return fmt.Sprintf("%d of %d voters", alive, voters)
 }
 
+// clockLayout is the layout of times of day.
+const clockLayout = "15:04:05 MST"
+
 // formatEvent formats an event as a line.
 func formatEvent(e api.ClusterEvent, zone *time.Location) string {
 	about := strings.TrimSpace(clean(e.Node + " " + e.Symbol))
-	return strings.TrimSpace(fmt.Sprintf("%s  %-7s %s  %s", e.TimeUS.Time().In(zone).Format(time.TimeOnly), clean(e.Kind), fit(about, 18, false), clean(e.Text)))
+	return strings.TrimSpace(fmt.Sprintf("%s  %-7s %s  %s", e.TimeUS.Time().In(zone).Format(clockLayout), clean(e.Kind), fit(about, 18, false), clean(e.Text)))
 }
 
 // line returns a row with the columns that fit the width.

@@ -2,7 +2,6 @@ package top
 
 import (
 	"io"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -37,13 +36,13 @@ func Command() *cli.Command {
 			}
 			node.OnMissing(nil) // the screen shows them
 			if !once {
-				return Run(c.Context, Config{Client: node, Zone: time.Local, Output: command.Raw(c.App.Writer)})
+				return Run(c.Context, Config{Client: node, Zone: command.Zone(c), Output: command.Raw(c.App.Writer)})
 			}
-			seen, err := Once(c.Context, node)
+			seen, err := Once(c.Context, node, command.Zone(c))
 			if err != nil {
 				return err
 			}
-			return command.Print(c, seen, func(w io.Writer) { seen.Write(w, time.Local) })
+			return command.Print(c, seen, func(w io.Writer) { seen.Write(w, command.Zone(c)) })
 		},
 	}
 }

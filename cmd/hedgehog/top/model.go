@@ -15,7 +15,6 @@ type model struct {
 	*state
 	watch func(topics []string) // subscribes to topics
 	call  func(request) tea.Cmd // runs a request in its own goroutine
-	zone  *time.Location        // of the output
 	now   time.Time             // as of the last tick
 
 	width, height int

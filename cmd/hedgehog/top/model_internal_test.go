@@ -38,7 +38,7 @@ func newScreen(tb testing.TB, node string, width, height int) *screen {
 		tb.Fatal(err)
 	}
 	s := &screen{tb: tb, client: client}
-	s.model = &model{state: newState(client.Address()), zone: time.UTC, now: start, watch: func(topics []string) { s.topics = topics }}
+	s.model = &model{state: newState(client.Address(), time.UTC), now: start, watch: func(topics []string) { s.topics = topics }}
 	s.call = func(what request) tea.Cmd {
 		node := s.model.client
 		return func() tea.Msg { return what(context.Background(), node) }
@@ -322,7 +322,7 @@ func TestTopSubscribesToVisibleSymbols(t *testing.T) {
 }
 
 func TestTradesPerSecond(t *testing.T) {
-	s := newState(nowhere)
+	s := newState(nowhere, time.UTC)
 	rate := func(trades int64, after time.Duration) float64 {
 		s.apply(frame(api.LiveStatus, toptest.Status(trades), after))
 		got, known := s.rate("BTCUSDT")
@@ -397,7 +397,7 @@ func TestControlCharactersAreRemoved(t *testing.T) {
 }
 
 func TestScreenShowedThePasswordOfTheURL(t *testing.T) {
-	s := newState("http://anna:hush@192.0.2.1:8080")
+	s := newState("http://anna:hush@192.0.2.1:8080", time.UTC)
 	const want = "http://192.0.2.1:8080"
 	if s.address != want {
 		t.Errorf("address %q, want %q", s.address, want)

@@ -38,7 +38,7 @@ const (
 
 // Once returns a snapshot of the cluster. It takes one or two seconds, because it waits for
 // prices and for a second status, from which it computes trades per second.
-func Once(ctx context.Context, client *api.Client) (Snapshot, error) {
+func Once(ctx context.Context, client *api.Client, zone *time.Location) (Snapshot, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, snapshotTimeout, fmt.Errorf("%s did not send everything within %s", exchange.RedactURL(client.Address()), snapshotTimeout))
 	defer cancel()
 	news := make(chan any)
@@ -52,12 +52,12 @@ func Once(ctx context.Context, client *api.Client) (Snapshot, error) {
 	defer following.Wait()
 	defer cancel()
 	following.Go(func() { f.run(ctx) })
-	return collect(ctx, f, news)
+	return collect(ctx, f, news, zone)
 }
 
 // collect applies messages of the follower until the state is complete.
-func collect(ctx context.Context, f *follower, news <-chan any) (Snapshot, error) {
-	s := newState(f.client.Address())
+func collect(ctx context.Context, f *follower, news <-chan any, zone *time.Location) (Snapshot, error) {
+	s := newState(f.client.Address(), zone)
 	var enough <-chan time.Time
 	for !s.complete() || enough == nil {
 		select {

@@ -20,7 +20,7 @@ func once(t *testing.T, address string) (Snapshot, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Once(t.Context(), client)
+	return Once(t.Context(), client, time.UTC)
 }
 
 func TestOnceWaitsForEverything(t *testing.T) {
@@ -85,7 +85,7 @@ func TestOnceFailsWithoutANodeAndWhenInterrupted(t *testing.T) {
 		<-quiet.Watching() // the client is connected
 		interrupt()
 	}()
-	if _, err := Once(ctx, client); !errors.Is(err, context.Canceled) {
+	if _, err := Once(ctx, client, time.UTC); !errors.Is(err, context.Canceled) {
 		t.Errorf("interrupted: %v", err)
 	}
 }

@@ -29,6 +29,8 @@ const (
 
 // state is what the follower has received about the cluster.
 type state struct {
+	zone *time.Location // of the output
+
 	client      *api.Client // of the connected node, nil if there is none
 	address     string      // of that node, or of the last one tried
 	problem     string      // why there is none
@@ -60,8 +62,8 @@ type count struct {
 	trades int64
 }
 
-func newState(address string) *state {
-	return &state{address: exchange.RedactURL(address), prices: make(map[string]decimal.Decimal), counts: make(map[string][]count)}
+func newState(address string, zone *time.Location) *state {
+	return &state{zone: zone, address: exchange.RedactURL(address), prices: make(map[string]decimal.Decimal), counts: make(map[string][]count)}
 }
 
 // apply applies a message of the follower.
@@ -238,7 +240,7 @@ func (s *state) rows() []Row {
 	for _, symbol := range slices.Sorted(maps.Keys(rows)) {
 		row := rows[symbol]
 		row.Protection = s.protection[symbol]
-		row.Problem = row.findProblem(s.nodeTime)
+		row.Problem = row.findProblem(s.nodeTime, s.zone)
 		s.addFigures(&row)
 		sorted = append(sorted, row)
 	}
@@ -280,7 +282,7 @@ func activity(s *api.SymbolStatus) string {
 }
 
 // findProblem returns what is wrong with a symbol at a time, and "" if nothing is.
-func (r Row) findProblem(now exchange.Micros) string {
+func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
 	switch {
 	case r.Protection != nil && r.Protection.State == strategy.Unprotected:
 		return clean(command.FormatProtection(r.Protection, now))
@@ -291,7 +293,7 @@ func (r Row) findProblem(now exchange.Micros) string {
 	case r.status == nil:
 		return ""
 	case r.status.Halted != "":
-		return clean(command.FormatHalt(*r.status))
+		return clean(command.FormatHalt(*r.status, zone))
 	case r.status.TradingError != "":
 		return clean(r.status.TradingError)
 	case !r.status.Streaming && r.status.Traded():

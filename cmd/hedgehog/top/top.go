@@ -33,7 +33,7 @@ func Run(ctx context.Context, c Config) error {
 	ctx, stop := context.WithCancel(ctx)
 	var screen *tea.Program
 	f := newFollower(c.Client, defaultTiming(), func(what any) { screen.Send(what) })
-	m := &model{state: newState(c.Client.Address()), watch: f.watch, zone: c.Zone, now: time.Now()}
+	m := &model{state: newState(c.Client.Address(), c.Zone), watch: f.watch, now: time.Now()}
 	m.call = func(what request) tea.Cmd {
 		node := m.client
 		return func() tea.Msg { return what(ctx, node) }

@@ -180,7 +180,7 @@ func TestTopWithoutATerminal(t *testing.T) {
 	node := toptest.New(t)
 	node.SendAll()
 	text := programtest.MustRun(t, "top", "--once", "--node", node.URL)
-	for _, part := range []string{"leader   n1 (term 4)\n", "\nXRPUSDT  n2→n3  0.5 ", "12:00:01  owner   n2 XRPUSDT          moved here from n1 (epoch 12)\n"} {
+	for _, part := range []string{"leader   n1 (term 4)\n", "\nXRPUSDT  n2→n3  0.5 ", "12:00:01 UTC  owner   n2 XRPUSDT          moved here from n1 (epoch 12)\n"} {
 		if !strings.Contains(text, part) {
 			t.Errorf("one look lacks %q:\n%s", part, text)
 		}

@@ -90,7 +90,7 @@ func (m *model) header() []string {
 		}
 		first += "   leader " + leaderOf(c) + "   " + quorum
 		if m.nodeTime != 0 {
-			first += "   " + m.nodeTime.Time().In(m.zone).Format(time.TimeOnly)
+			first += "   " + m.nodeTime.Time().In(m.zone).Format(clockLayout)
 		}
 	}
 	return []string{first, m.connectionLine()}

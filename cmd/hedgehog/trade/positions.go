@@ -39,14 +39,14 @@ func positionsCommand() *cli.Command {
 					fmt.Fprintln(w, "there are no positions; to start trading: hedgehog trade start SYMBOL")
 					return
 				}
-				writePositions(w, positions)
+				writePositions(w, positions, command.Zone(c))
 			})
 		},
 	}
 }
 
 // writePositions writes a table of positions.
-func writePositions(w io.Writer, positions []*api.Position) {
+func writePositions(w io.Writer, positions []*api.Position, zone *time.Location) {
 	now := exchange.MicrosOf(time.Now())
 	command.Row(w, "POSITION", "STATE", "HELD", "AVERAGE PRICE", "ORDERS", "STOP-LOSS", "PROFIT", "STARTED", "ENDED")
 	for _, p := range positions {
@@ -55,6 +55,6 @@ func writePositions(w io.Writer, positions []*api.Position) {
 			profit = command.Round(p.Profit())
 		}
 		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, p.AveragePrice().Round(exchange.UnitPlaces),
-			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start), command.FormatTime(p.End))
+			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))
 	}
 }

@@ -59,7 +59,7 @@ func stopCommand() *cli.Command {
 				}
 				if len(left) > 0 {
 					fmt.Fprintln(w, "\nThese positions are left, with their sell orders and exits:")
-					writePositions(w, left)
+					writePositions(w, left, command.Zone(c))
 				}
 			}), failed)
 		},
