@@ -206,12 +206,12 @@ var mutants = mutanttest.Mutants{
 		`if b.in.Memory != nil && !MUTANT {`}},
 
 	"places for stops that were full stay full": {{"strategy/trader/resting.go",
-		`		return most - b.stops() - b.others
+		`		return most - b.stops() - b.others.open
 `,
 		`		if MUTANT && b.stops() >= most {
-			b.others = most
+			b.others.open = most
 		}
-		return most - b.stops() - b.others
+		return most - b.stops() - b.others.open
 `}},
 	"no stop-loss beside a plain sell order": {{"strategy/trader/resting.go",
 		`return !ok || !b.sellable(`,

@@ -1,0 +1,63 @@
+package trader
+
+import (
+	"maps"
+
+	"hedgehog/exchange"
+)
+
+// otherStops are the symbol's orders with a stop price that other books and the user have placed. They take the same
+// few places at the exchange as those of the book.
+type otherStops struct {
+	// orders also has those that have ended since the latest Reconcile, because updates can arrive out of order.
+	orders map[int64]otherStop // by the exchange's id
+	open   int
+}
+
+type otherStop struct {
+	ended bool
+	at    exchange.Micros // when that became known
+}
+
+// noteOther takes the state of an order that no position has, and reports whether it has freed a place for a stop.
+func (b *Book) noteOther(o *exchange.Order) (freed bool) {
+	if !o.Type.HasStopPrice() {
+		return false
+	}
+	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, b.prefix) {
+		return false // a repeated update of an order that the book has replaced
+	}
+	s, ended := &b.others, o.Status.Done()
+	before, known := s.orders[o.ID]
+	if known && (before.ended || !ended) {
+		return false
+	}
+	if s.orders == nil {
+		s.orders = make(map[int64]otherStop)
+	}
+	s.orders[o.ID] = otherStop{ended: ended, at: b.in.Time}
+	if !ended {
+		s.open++
+	} else if known {
+		s.open--
+		// Two books can try to take the same place. The one that was refused need not wait any longer.
+		maps.DeleteFunc(b.failures, func(of lotSide, _ failure) bool { return of.side == restSide })
+	}
+	return ended && known
+}
+
+// countOthers replaces what was known of other stops before asOf with the orders that were open then.
+func (b *Book) countOthers(asOf exchange.Micros, open []exchange.Order) {
+	s := &b.others
+	maps.DeleteFunc(s.orders, func(_ int64, o otherStop) bool {
+		if o.at <= asOf && !o.ended {
+			s.open--
+		}
+		return o.at <= asOf
+	})
+	for i := range open {
+		if _, o := b.find(open[i].ClientID); o == nil {
+			b.noteOther(&open[i])
+		}
+	}
+}
