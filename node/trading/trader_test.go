@@ -135,7 +135,20 @@ func start(t *testing.T, change func(*fixture)) *fixture {
 	}
 	settings := strategy.DefaultSettings("naive")
 	settings.Status = strategy.On
+	f.run(settings, strategy.BookState{})
+	return f
+}
+
+// run starts a trader that continues with a state.
+func (f *fixture) run(settings strategy.Settings, state strategy.BookState, positions ...*strategy.Position) {
+	t := f.t
+	t.Helper()
+	symbol, err := f.engine.Symbol("XRPUSDT")
+	if err != nil {
+		t.Fatal(err)
+	}
 	b := trader.New(trader.Config{
+		State: state, Positions: positions,
 		Definition: f.definition, Settings: settings, Market: strategy.Market{Symbol: symbol, Fee: decimal.New(1, -3)},
 		Prefix: trader.Prefix("abcde", 1, symbol.Name, "naive"),
 	})
@@ -167,7 +180,6 @@ func start(t *testing.T, change func(*fixture)) *fixture {
 		f.ended <- f.trader.Run(ctx)
 	}()
 	synctest.Wait()
-	return f
 }
 
 // miss makes a trade that the trader does not receive.
@@ -327,6 +339,28 @@ func TestLastNodeCancelsBuyOrdersOfBooksWithAStopLoss(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNewOwnerOfAQuietSymbolSellsWithoutATrade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := start(t, nil)
+		f.trade("0.4")
+		f.trade("0.39")
+		if err := f.stop(); !errors.Is(err, errStop) {
+			t.Fatalf("run: %v", err)
+		}
+		s := strategy.DefaultSettings("naive")
+		s.Status, s.Halt = strategy.On, strategy.HaltSell
+		f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())
+		time.Sleep(2 * time.Second)
+		synctest.Wait()
+		if p := f.log.last(t); p.End == 0 || p.Exit != strategy.ExitHalt {
+			t.Errorf("the position was not sold: %+v", p)
+		}
+		if err := f.stop(); !errors.Is(err, errStop) {
+			t.Errorf("run: %v", err)
+		}
+	})
 }
 
 func TestTraderEndsWhenTheLogRefusesAStep(t *testing.T) {
