@@ -3,6 +3,10 @@ package storage
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/shopspring/decimal"
 )
 
 const versionDocument = "version"
@@ -31,6 +35,9 @@ func (c *UpgradeChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 		if err := turnExitsOff(ctx, tx); err != nil {
 			return Result{}, fmt.Errorf("exits of stopped books: %w", err)
 		}
+		if err := exemptEarlierFees(ctx, tx); err != nil {
+			return Result{}, fmt.Errorf("commissions: %w", err)
+		}
 	}
 	return Result{Applied: 1}, putDocument(ctx, tx, versionDocument, c)
 }
@@ -54,4 +61,24 @@ func turnExitsOff(ctx context.Context, tx writeTx) error {
 		WHERE settings ->> 'status' IN ('off', 'stopping') AND settings ->> 'reason' IS NULL
 		AND EXISTS (SELECT 1 FROM positions p WHERE p.symbol = books.symbol AND p.book = books.book AND p.end_time = 0)`)
 	return err
+}
+
+// exemptEarlierFees keeps the commissions that were paid in other assets so far from becoming a loss of the day of the
+// upgrade: they have counted at the price 0.
+func exemptEarlierFees(ctx context.Context, tx writeTx) error {
+	assets, err := assetRisks(ctx, tx.conn)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(assets)) {
+		a := assets[name]
+		a.FeePrices = make(map[string]decimal.Decimal)
+		for asset := range a.Fees {
+			a.FeePrices[asset] = decimal.Zero
+		}
+		if err := putRisk(ctx, tx, "asset", name, a); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -4,8 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/storage"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 func upgrade() storage.Command {
@@ -59,4 +62,31 @@ func TestSnapshotHasTheVersionOfTheCluster(t *testing.T) {
 	if s := string(mustSnapshot(t, db)); !strings.Contains(s, `"version":4,`) {
 		t.Errorf("snapshot after the upgrade: %.200s", s)
 	}
+}
+
+func TestCommissionsInBNBAreALossOfTheDayOnWhichTheyArePaid(t *testing.T) {
+	db := owned(t)
+	mustApply(t, db, storage.Command{Limits: &strategy.Limits{Assets: map[string]strategy.AssetLimits{"USDT": {DailyLoss: amount("20"), Drawdown: amount("20")}}}})
+	const now = 1_700_000_000 * second
+	pay := func(revision int64, total string) {
+		s := step(revision, 1, position(0))
+		s.Time, s.Totals.Asset, s.Totals.Fees = now, "USDT", map[string]decimal.Decimal{"BNB": amount(total)}
+		mustStep(t, db, s)
+	}
+	wantAt := func(price, want, when string) {
+		t.Helper()
+		mustApply(t, db, storage.Command{Marks: &storage.MarksChange{Node: "n1", Time: now, FeePrices: map[string]map[string]decimal.Decimal{"USDT": {"BNB": amount(price)}}}})
+		if a := mustSafety(t, db).Assets["USDT"]; a.Lost != want {
+			t.Errorf("%s: %+v, want the limit %q reached", when, a, want)
+		}
+	}
+	pay(1, "10")
+	mustApply(t, db, upgrade())
+	wantAt("300", "", "commissions before the upgrade")
+	wantAt("400", "", "a higher price of BNB")
+	pay(2, "10.049")
+	wantAt("400", "", "19.60 USDT of commissions")
+	pay(3, "10.05")
+	wantAt("400", risk.DailyLoss, "20 USDT of commissions")
+	wantAt("1", risk.DailyLoss, "a lower price of BNB")
 }

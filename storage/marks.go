@@ -87,7 +87,7 @@ func (m *MarksChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 	}
 	for asset, prices := range m.FeePrices {
 		if assets[asset] != nil {
-			assets[asset].FeePrices = prices
+			setFeePrices(assets[asset], prices)
 			changed[asset] = true
 		}
 	}
@@ -112,6 +112,16 @@ func (m *MarksChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 		}
 	}
 	return Result{Applied: len(changed)}, nil
+}
+
+// setFeePrices replaces the prices of the assets in which commissions are paid. For the limits of losses, a commission
+// counts at the price that was known when it was paid, or else at the first one: those of last year are no loss today.
+func setFeePrices(a *risk.Asset, prices map[string]decimal.Decimal) {
+	for asset, before := range a.FeePrices {
+		change := a.Fees[asset].Mul(prices[asset].Sub(before))
+		a.Midnight, a.High = a.Midnight.Sub(change), a.High.Sub(change)
+	}
+	a.FeePrices = prices
 }
 
 const (
