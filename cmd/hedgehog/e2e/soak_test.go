@@ -109,10 +109,11 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: "local",
 			members: make(map[string]*member),
 			more: []string{
-				"trade start --strategy dca --set deviation=0.002 --set profit_target=0.002 --max-age 5m --pause 10s",
+				"trade start --strategy dca --set deviation=0.002 --set profit_target=0.002 --max-age 5m --stop-loss 3% --pause 10s",
 				"trade start --strategy grid --set width=0.01 --stop-loss 2% --pause 10s",
-				"trade start --strategy reversion --set minutes=1 --set period=3 --take-profit 0.3% --trailing-stop 1% --pause 10s",
+				"trade start --strategy reversion --set minutes=1 --set period=3 --take-profit 0.3% --trailing-stop 1% --stop-loss 2% --pause 10s",
 				"trade start --strategy trend --set minutes=1 --set fast=2 --set slow=4 --stop-loss 1%",
+				"trade settings --book naive --stop-loss 2% --pause 10s",
 			},
 		},
 	}
