@@ -87,7 +87,7 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 		if o.status == exchange.New && b.selling.GreaterThan(b.held) {
 			c.violate(SoldIsBought, o.Symbol, "%s: the book sells %s in all and has %s after commissions", describe(o.JournalEntry), b.selling, b.held)
 		}
-	case b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)):
+	case b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)) && !s.foreignSale:
 		c.violate(WithinBudget, o.Symbol, "%s: %s of the budget of %s is in use", describe(o.JournalEntry), b.budget, c.cfg.Budget)
 	case b.status.off:
 		c.violate(StoppedMeansStopped, o.Symbol, "%s is %s while the book is off", describe(o.JournalEntry), o.status)

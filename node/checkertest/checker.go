@@ -19,6 +19,7 @@ type Checker struct {
 	mu         sync.Mutex // guards the following fields
 	symbols    map[string]*symbolState
 	late       map[string]bool // see ExpectLate
+	foreign    map[string]bool // see ExpectForeign
 	now        exchange.Micros // time of the latest entry
 	limits     strategy.Limits
 	halted     bool
@@ -45,6 +46,8 @@ type symbolState struct {
 	intents    map[string]*strategy.Order // first version in the log, by client order id
 	books      map[string]*book           // by bookKey
 	logged     map[string]*loggedBook     // by book
+	// foreignSale means that somebody else has sold coins. Books then end positions that the journal shows as open.
+	foreignSale bool
 }
 
 // New returns a Checker, or an error if cfg is invalid.
@@ -52,7 +55,7 @@ func New(cfg Config) (*Checker, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("checkertest: %w", err)
 	}
-	c := &Checker{cfg: cfg, symbols: make(map[string]*symbolState), late: make(map[string]bool)}
+	c := &Checker{cfg: cfg, symbols: make(map[string]*symbolState), late: make(map[string]bool), foreign: make(map[string]bool)}
 	for _, s := range cfg.Symbols {
 		c.symbols[s.Name] = &symbolState{
 			rules:    s,

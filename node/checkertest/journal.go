@@ -70,7 +70,18 @@ func (c *Checker) RecordEntry(e sim.JournalEntry) {
 	}
 }
 
+// ExpectForeign records that somebody else will sell coins of the account with an order.
+func (c *Checker) ExpectForeign(clientID string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.foreign[clientID] = true
+}
+
 func (c *Checker) orderAccepted(s *symbolState, e sim.JournalEntry) {
+	if c.foreign[e.ClientOrderID] {
+		s.orders[e.OrderID], s.foreignSale = &order{JournalEntry: e, status: e.Status, updated: e.Time}, true
+		return
+	}
 	node, ours := c.cfg.ParseUserAgent(e.UserAgent)
 	switch {
 	case !ours:

@@ -62,6 +62,7 @@ func (c *Checker) checkBooks(s *symbolState, stored map[string]*storedBook, sett
 	for _, key := range slices.Sorted(maps.Keys(stored)) {
 		c.checkStoredOrders(s, stored[key], settled)
 	}
+	c.checkWithdrawn(s, stored)
 	for _, key := range slices.Sorted(maps.Keys(s.books)) {
 		b, at := s.books[key], stored[key]
 		if at == nil {
@@ -74,6 +75,30 @@ func (c *Checker) checkBooks(s *symbolState, stored map[string]*storedBook, sett
 			c.checkTotals(s, b, at)
 		}
 	}
+}
+
+// checkWithdrawn checks that the books have written off no more than others have sold.
+func (c *Checker) checkWithdrawn(s *symbolState, stored map[string]*storedBook) {
+	var withdrawn, sold decimal.Decimal
+	for _, b := range stored {
+		withdrawn = withdrawn.Add(b.withdrawn())
+	}
+	for _, o := range s.orders {
+		if c.foreign[o.ClientOrderID] || o.givenUp && o.Side == exchange.Sell { // that may have sold the coins of another book
+			sold = sold.Add(o.executed)
+		}
+	}
+	if withdrawn.GreaterThan(sold) {
+		c.violate(ProfitsExact, s.rules.Name, "the books have written off %s, and others have sold %s", withdrawn, sold)
+	}
+}
+
+// withdrawn returns the quantity that the book has written off.
+func (b *storedBook) withdrawn() (quantity decimal.Decimal) {
+	for _, p := range b.positions {
+		quantity = quantity.Add(p.Withdrawn)
+	}
+	return quantity
 }
 
 // checkPosition checks that the replicated log has a position with all its orders.
@@ -98,7 +123,7 @@ func (c *Checker) checkPosition(p *position, stored *storedBook, settled exchang
 		}
 		c.checkStoredOrder(o, at)
 	}
-	if exact && !at.Sold.Equal(sold) {
+	if exact && !at.Sold.Equal(sold.Add(at.Withdrawn)) {
 		c.violate(ProfitsExact, at.Symbol, "position %d has sold %s according to the log, and %s according to its fills", p.number, at.Sold, sold)
 	}
 }
@@ -165,6 +190,10 @@ func (c *Checker) checkTotals(s *symbolState, b *book, stored *storedBook) {
 		for asset, fee := range p.Fees {
 			got.add(asset, fee.Neg())
 		}
+	}
+	if withdrawn := stored.withdrawn(); withdrawn.Sign() > 0 {
+		got.add(base, withdrawn)
+		got[quote] = want[quote] // no fill has the price at which it was written off
 	}
 	for asset := range got {
 		want.add(asset, decimal.Zero)

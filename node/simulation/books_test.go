@@ -39,6 +39,9 @@ func (w *world) bookSettings(name string, symbol int) strategy.Settings {
 			s.StopLoss, s.TakeProfit = decimal.New(5, -3), decimal.New(2, -3)
 		}
 	}
+	if name != "dca" && w.randomInt("stop-loss of "+name, 2) == 0 { // the books compete for the exchange's five stops
+		s.StopLoss = decimal.New(2, -2)
+	}
 	s.Params = make(strategy.Params)
 	for param, value := range params {
 		s.Params[param] = decimal.RequireFromString(value)

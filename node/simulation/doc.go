@@ -25,8 +25,8 @@
 //
 // To find them:
 //
-//  1. Look up the violated rule in package checkertest (node/checkertest/rule.go). Here it
-//     is one-trader: only the owner of a symbol may send orders.
+//  1. Look up the violated rule in package checkertest (node/checkertest/rule.go), or in
+//     protection_test.go. Here it is one-trader: only the owner of a symbol may send orders.
 //  2. Go to the time of the first violation, and search backwards for the symbol and the
 //     client order id.
 //  3. Look for the faults before it, such as nodes that are killed, paused or disconnected.
@@ -53,6 +53,7 @@
 // changes the runs of all seeds.
 //
 // The main types are world (the whole run), machine and incarnation (a computer, and each
-// run of the node on it), faultInjector, recorder (passes events to the checker), venue (the
-// exchange), and raftGroup and gossipNet (the models of Raft and gossip).
+// run of the node on it), faultInjector, recorder (passes events to the checker), inspector
+// (watches stop-losses and buy orders), venue (the exchange), and raftGroup and gossipNet (the
+// models of Raft and gossip).
 package simulation

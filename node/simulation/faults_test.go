@@ -74,6 +74,7 @@ func (f *faultInjector) heal() {
 	w.recorder.clearHooks()
 	w.mu.Lock()
 	w.venue.slow, w.venue.errorPercent, w.venue.reorder = 0, 0, false
+	w.healed = true
 	clear(w.links)
 	for _, m := range w.machines {
 		m.slow, m.full = 0, false
@@ -102,7 +103,7 @@ func (f *faultInjector) faults() []func() {
 		f.isolateNode, f.isolateNode, f.isolateNode, f.cutPair, f.cutFromExchange, f.cutFromExchange,
 		f.slowLinks, f.lossyLinks,
 		f.slowExchange, f.failingExchange, f.failingExchange, f.dropStreams, f.reorderUpdates,
-		f.refuseOrders, f.expireOrders, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.haltSymbol, f.coarsenFilters,
+		f.refuseOrders, f.expireOrders, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.haltSymbol, f.coarsenFilters, f.sellByHand,
 		f.setClock, f.slowDisk, f.fullDisk, f.drain, f.transfer,
 	}
 	if *busy {

@@ -162,6 +162,20 @@ var mutants = mutanttest.Mutants{
 				t.book.Refused(refused)
 			}`}},
 
+	// The protection of positions. Package trader has the mutants that a single book shows.
+	"traders are not told of a halt": {{"node/parts/settings.go",
+		`all := r.halt != stored.Halt.Level ||`,
+		`all := r.halt != stored.Halt.Level && !MUTANT ||`}},
+	"traders are not told of a limit of losses": {{"node/parts/settings.go",
+		`if r.halt == strategy.NotHalted && r.lost[symbol] {`,
+		`if r.halt == strategy.NotHalted && r.lost[symbol] && !MUTANT {`}},
+	"places for stops that other books free stay taken": {{"strategy/trader/others.go",
+		`if known && (before.ended || !ended) {`,
+		`if known && (before.ended || !ended || MUTANT) {`}},
+	"stop-loss that is set later is not placed": {{"strategy/trader/resting.go",
+		`return !ok || !b.sellable(`,
+		`return MUTANT || !ok || !b.sellable(`}},
+
 	// Stored orders.
 	"orders of the former owner not stored": {{"node/parts/orders.go",
 		`if v.completeIn.Load() != epoch {`,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,8 +31,20 @@ type recorder struct {
 	proposals       map[string]bool            // changes of limits that were committed, and of settings that were applied, with the node
 	last            uint64                     // index of the latest step, halt or change of limits that a node has applied
 	unknown         map[string]bool            // positions with orders whose outcome is not known
+	settings        map[bookKey]appliedSettings
+	positions       map[bookKey]map[int64]*strategy.Position // open ones, by number
+	fills           map[string][]sim.JournalEntry            // of the latest trade that has filled orders, by symbol
+	halt            strategy.HaltLevel
 	hooks           map[hook][]func()
 	otherViolations []string // not found by the checker
+}
+
+type bookKey struct{ symbol, book string }
+
+// appliedSettings are the settings of a book after the log entry at index.
+type appliedSettings struct {
+	strategy.Settings
+	index uint64
 }
 
 // hook is an event of a node.
@@ -57,6 +70,7 @@ func newRecorder(w *world, symbols []exchange.Symbol) (*recorder, error) {
 	return &recorder{
 		w: w, checker: checker, owners: make(map[string]storage.Assignment), commands: make(map[uint64]storage.Command),
 		proposals: make(map[string]bool), unknown: make(map[string]bool), hooks: make(map[hook][]func()),
+		fills: make(map[string][]sim.JournalEntry), settings: make(map[bookKey]appliedSettings), positions: make(map[bookKey]map[int64]*strategy.Position),
 	}, err
 }
 
@@ -137,12 +151,15 @@ func (r *recorder) applied(node string, entries []consensus.Command, results []a
 		case command.Settings != nil:
 			r.mu.Lock()
 			r.proposals[node+command.ProposalID] = true
-			r.mu.Unlock()
 			for _, s := range result.Settings {
 				for _, b := range s.Books {
 					r.checker.RecordStatus(now, node, e.Index, s.Symbol, b.Book, b.Status)
+					if key := (bookKey{s.Symbol, b.Book}); e.Index > r.settings[key].index {
+						r.settings[key] = appliedSettings{b, e.Index}
+					}
 				}
 			}
+			r.mu.Unlock()
 		}
 	}
 }
@@ -161,6 +178,7 @@ func (r *recorder) firstApplied(index uint64, c storage.Command, refused map[str
 		r.checker.RecordLimits(*c.Limits)
 	case c.Halt != nil:
 		r.checker.RecordHalt(c.Halt.Level)
+		r.halt = c.Halt.Level
 	default:
 		r.stepApplied(c.Step, refused)
 	}
@@ -168,8 +186,14 @@ func (r *recorder) firstApplied(index uint64, c storage.Command, refused map[str
 
 func (r *recorder) stepApplied(s *storage.StepChange, refused map[string]string) {
 	r.checker.RecordStep(&s.Step, refused)
-	sends := false
+	sends, book := false, bookKey{s.Symbol, s.Book}
+	if r.positions[book] == nil {
+		r.positions[book] = make(map[int64]*strategy.Position)
+	}
 	for _, p := range s.Positions {
+		if r.positions[book][p.Number] = p; p.End != 0 {
+			delete(r.positions[book], p.Number)
+		}
 		unknown := false
 		for _, o := range p.Orders {
 			sends = sends || o.State == strategy.Pending
@@ -196,13 +220,14 @@ func (r *recorder) undecided() bool {
 
 func (r *recorder) recordEntry(e sim.JournalEntry) {
 	r.checker.RecordEntry(e)
-	sender, ok := checkertest.ParseUserAgent(e.UserAgent)
-	if e.Event != sim.JournalOrder || !ok {
-		return
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.callHooksLocked(hook{sender, orderAccepted})
+	if e.Event == sim.JournalFill {
+		r.fills[e.Symbol] = append(slices.DeleteFunc(r.fills[e.Symbol], func(f sim.JournalEntry) bool { return f.TradeID != e.TradeID }), e)
+	}
+	if sender, ok := checkertest.ParseUserAgent(e.UserAgent); ok && e.Event == sim.JournalOrder {
+		r.callHooksLocked(hook{sender, orderAccepted})
+	}
 }
 
 func (r *recorder) callHooksLocked(h hook) {

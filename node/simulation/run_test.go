@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -9,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,8 +34,8 @@ const (
 	// them again after 20 seconds.
 	storeBound = 22 * time.Second
 	// outcomeBound is the maximum time until the outcome of every order is known: a trader
-	// gives an order up 60 seconds after it could be sent.
-	outcomeBound = 75 * time.Second
+	// gives an order up 60 seconds after it could be sent, and the exchange can accept it later still.
+	outcomeBound = maxLateness + 15*time.Second
 )
 
 // allSymbols are the symbols that a run can trade.
@@ -90,6 +92,7 @@ func (w *world) run() error {
 	if err := w.startCluster(); err != nil {
 		return err
 	}
+	defer w.startInspector()()
 	f := &faultInjector{w: w, random: rand.New(rand.NewPCG(w.seed, 1))}
 	using, stopUsing := context.WithCancel(context.Background())
 	wait := w.startUsers(using)
@@ -105,7 +108,13 @@ func (w *world) run() error {
 		w.recorder.addViolation("recovers", "not all symbols are trading %v after the last fault", healBound)
 	}
 	w.recovery = w.now() - healed
+	if err := w.lastChange(); err != nil {
+		return err
+	}
 	w.rest()
+	if err := errors.Join(w.checkShownProtection(), w.checkLosses()); err != nil {
+		return err
+	}
 	last := make(map[string]int64)
 	for _, symbol := range w.symbols {
 		trades, err := w.venue.engine.Trades(symbol, 0, 1)
@@ -120,6 +129,19 @@ func (w *world) run() error {
 		synctest.Wait() // until everything that depended on the node has noticed
 	}
 	return w.recorder.checkFinalState(last)
+}
+
+// startInspector starts an inspector. The returned function stops it.
+func (w *world) startInspector() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	in := &inspector{w: w}
+	var running sync.WaitGroup
+	running.Go(func() { in.run(ctx) })
+	return func() {
+		cancel()
+		running.Wait()
+		w.coverage = in.coverage
+	}
 }
 
 // rest ends the trades, and waits until the outcome of every order is known and everything is

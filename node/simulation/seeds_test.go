@@ -54,6 +54,7 @@ type result struct {
 	timeline   string
 	history    *checkertest.History
 	counts     checkertest.Counts
+	coverage   coverage
 	faults     int
 	recovery   time.Duration // from the last fault until all symbols were trading again
 	err        error
@@ -62,6 +63,7 @@ type result struct {
 // summary adds up the results of a worker.
 type summary struct {
 	seeds, faults, orders, cycles int
+	coverage                      coverage
 	recoveries                    []time.Duration
 }
 
@@ -70,6 +72,8 @@ func (s *summary) add(r result) {
 	s.faults += r.faults
 	s.orders += r.counts.Orders
 	s.cycles += r.counts.Cycles
+	s.coverage.possible += r.coverage.possible
+	s.coverage.covered += r.coverage.covered
 	s.recoveries = append(s.recoveries, r.recovery)
 }
 
@@ -78,8 +82,9 @@ func (s *summary) String() string {
 	at := func(share int) time.Duration {
 		return s.recoveries[(len(s.recoveries)-1)*share/100].Round(10 * time.Millisecond)
 	}
-	return fmt.Sprintf("%d seeds: %d faults, %d orders, %d cycles; recovery after the last fault: median %v, 99th percentile %v, maximum %v",
-		s.seeds, s.faults, s.orders, s.cycles, at(50), at(99), at(100))
+	return fmt.Sprintf("%d seeds: %d faults, %d orders, %d cycles; recovery after the last fault: median %v, 99th percentile %v, maximum %v; "+
+		"stop-losses were at the exchange in %d of %d looks at which they could be",
+		s.seeds, s.faults, s.orders, s.cycles, at(50), at(99), at(100), s.coverage.covered, s.coverage.possible)
 }
 
 // runSeed runs one seed in a synctest bubble. It writes the timeline to verbose while
@@ -107,7 +112,7 @@ func runSeed(t *testing.T, seed uint64, verbose io.Writer) (r result) {
 			err = w.run()
 			r = result{
 				seed: seed, violations: w.recorder.violations(), timeline: w.timeline(), history: &w.history, err: err,
-				counts: w.recorder.checker.Counts(), faults: w.faults, recovery: w.recovery,
+				counts: w.recorder.checker.Counts(), coverage: w.coverage, faults: w.faults, recovery: w.recovery,
 			}
 		})
 	})
@@ -198,7 +203,13 @@ func runWorkerSeeds(t *testing.T) {
 			}
 		}
 	}
+	if c := all.coverage; all.seeds >= coverageSeeds && c.covered*100 < c.possible*99 {
+		t.Error("want stop-losses at the exchange 99 % of the time")
+	}
 }
+
+// coverageSeeds is the number of seeds from which the coverage of stop-losses says something.
+const coverageSeeds = 100
 
 // timelineWriter returns where to write timelines while a seed runs: to standard output
 // with -seed, else nowhere.

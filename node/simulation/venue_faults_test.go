@@ -8,6 +8,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/server"
 )
 
@@ -70,27 +71,36 @@ func (f *faultInjector) expireOrders() {
 		func(v *server.Faults) { v.Expire = nil })
 }
 
-// These are the bounds of what the exchange documents for an order whose outcome it could not tell:
-// how much later it accepts the order, and for how long queries deny that the order exists.
+// These are the bounds for an order whose outcome the exchange could not tell: how much later it accepts
+// the order, usually and at most, and for how long queries deny that the order exists.
 const (
-	maxLateness = 30 * time.Second
-	maxHidden   = 15 * time.Second
+	usualLateness = 30 * time.Second
+	maxLateness   = 90 * time.Second // after the trader has given the order up
+	maxHidden     = 15 * time.Second
 )
 
 func (f *faultInjector) acceptLate() {
-	w, percent := f.w, 10+f.random.IntN(50)
+	w, percent, most := f.w, 10+f.random.IntN(50), usualLateness
+	if f.oneIn(4) {
+		most = maxLateness
+	}
 	f.serverFault(f.randomDuration(500*time.Millisecond, 4*time.Second), fmt.Sprintf("accepts %d %% of the orders late", percent),
 		func(v *server.Faults) {
 			v.AcceptLate = func(clientID string) time.Duration {
 				if w.randomInt("late "+clientID, 100) >= percent {
 					return 0
 				}
-				lateness := w.randomDuration("how late "+clientID, 500*time.Millisecond, maxLateness)
+				lateness := w.randomDuration("how late "+clientID, 500*time.Millisecond, most)
 				w.logf("exchange: accepts %s in %v", clientID, lateness)
 				w.recorder.checker.ExpectLate(clientID)
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				w.venue.lateUntil = max(w.venue.lateUntil, w.now()+lateness)
+				for _, symbol := range w.symbols { // a sale that was given up sells the same coins again
+					if lateness > time.Minute && bookOf(&exchange.Order{Symbol: symbol, ClientID: clientID}) != "" {
+						w.venue.shortOf[symbol] = true
+					}
+				}
 				return lateness
 			}
 		},
@@ -122,6 +132,37 @@ func (f *faultInjector) lagQueries() {
 }
 
 func (f *faultInjector) randomSymbol() string { return f.w.symbols[f.random.IntN(len(f.w.symbols))] }
+
+// sellByHand has somebody else cancel a sell order at the exchange, and sell some of the free coins.
+func (f *faultInjector) sellByHand() {
+	w, symbol, percent := f.w, f.randomSymbol(), 1+f.random.Int64N(100)
+	engine := w.venue.engine
+	rules, err := engine.Symbol(symbol)
+	if err != nil {
+		w.recorder.addViolation("exchange", "%v", err)
+		return
+	}
+	w.logf("somebody sells %d %% of the free %s", percent, rules.BaseAsset)
+	for _, o := range engine.OpenOrders(account, symbol) {
+		if o.Side == exchange.Sell { // like the sale, this fails while the symbol is halted
+			_, _ = engine.Cancel(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol, ID: o.ID}, UserAgent: "browser"})
+			break
+		}
+	}
+	for _, b := range engine.Account(account).Balances {
+		if b.Asset != rules.BaseAsset {
+			continue
+		}
+		o := exchange.OrderRequest{Symbol: symbol, ClientID: fmt.Sprint("by-hand-", w.faults), Side: exchange.Sell, Type: exchange.Market,
+			Quantity: rules.FloorQuantity(b.Free.Mul(decimal.New(percent, -2)))}
+		w.recorder.checker.ExpectForeign(o.ClientID)
+		if _, err := engine.Place(sim.PlaceRequest{Account: account, Order: o, UserAgent: "browser"}); err == nil {
+			w.mu.Lock()
+			w.venue.shortOf[symbol] = true
+			w.mu.Unlock()
+		}
+	}
+}
 
 func (f *faultInjector) haltSymbol() {
 	status := []string{"HALT", "BREAK", "CANCEL_ONLY"}[f.random.IntN(3)]

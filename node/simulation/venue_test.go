@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -33,10 +34,11 @@ type venue struct {
 	stopTrades context.CancelFunc
 
 	// Guarded by the world's mu.
-	slow         time.Duration // maximum delay before and after each request is processed
-	errorPercent int           // percentage of requests answered with status 500; half of these are processed
-	reorder      bool          // order updates are duplicated and reordered
-	lateUntil    time.Duration // when the last order is accepted that was answered before
+	slow         time.Duration   // maximum delay before and after each request is processed
+	errorPercent int             // percentage of requests answered with status 500; half of these are processed
+	reorder      bool            // order updates are duplicated and reordered
+	lateUntil    time.Duration   // when the last order is accepted that was answered before
+	shortOf      map[string]bool // symbols of which the account may have less than the books hold
 }
 
 // perSecond returns the number of trades per symbol and second.
@@ -54,12 +56,26 @@ func (v *venue) acceptsLate() bool {
 	return v.w.now() <= v.lateUntil
 }
 
+// lacksCoins reports whether the account may have less of a symbol's base asset than the books hold.
+func (v *venue) lacksCoins(symbol string) bool {
+	v.w.mu.Lock()
+	defer v.w.mu.Unlock()
+	return v.shortOf[symbol]
+}
+
+// checkBalance checks that the answer to a request does not refuse a sale of coins that the account should have.
+func (v *venue) checkBalance(request url.Values, answer string) {
+	if symbol := request.Get("symbol"); request.Get("side") == string(exchange.Sell) && strings.Contains(answer, "insufficient balance") && !v.lacksCoins(symbol) {
+		v.w.recorder.addViolation("sellable", "the account has what the books hold of %s, but not enough for %s%s", symbol, request.Get("newClientOrderId"), request.Get("aboveClientOrderId"))
+	}
+}
+
 func openVenue(w *world, rules []exchange.Symbol) (*venue, error) {
 	bnb, err := sim.SymbolFor("BNBUSDT")
 	if err != nil {
 		return nil, err
 	}
-	v := &venue{w: w, listener: newListener(nil, &net.TCPAddr{IP: net.IPv4(10, 0, 0, 250), Port: 80}), ended: make(chan error, 2)}
+	v := &venue{w: w, listener: newListener(nil, &net.TCPAddr{IP: net.IPv4(10, 0, 0, 250), Port: 80}), ended: make(chan error, 2), shortOf: make(map[string]bool)}
 	info := sim.InfoFor(append(slices.Clip(rules), bnb))
 	for i := range info.RateLimits {
 		if *busy { // with several times as many orders, nodes would often have to wait for a minute
@@ -191,6 +207,7 @@ func (c venueCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 		answer := httptest.NewRecorder()
 		if !fails || after {
 			v.handler.ServeHTTP(answer, r)
+			v.checkBalance(r.URL.Query(), answer.Body.String())
 		}
 		if fails {
 			answer = httptest.NewRecorder()

@@ -40,6 +40,7 @@ type world struct {
 	gossip   *gossipNet
 	recorder *recorder
 	history  checkertest.History
+	coverage coverage // set when the run has ended
 
 	mu           sync.Mutex // guards the following fields, and fields of machines and incarnations
 	links        map[link]linkConditions
@@ -47,6 +48,7 @@ type world struct {
 	off          map[string]int // by symbol: whether its trading may be off
 	lines        []line
 	verbose      io.Writer      // receives the timeline while the seed runs; may be nil
+	healed       bool           // all faults have ended
 	over         bool           // the run has ended: nothing is logged or scheduled any more
 	faults       int            // number of injected faults
 	recovery     time.Duration  // from the last fault until all symbols were trading

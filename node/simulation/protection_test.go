@@ -1,0 +1,235 @@
+package simulation_test
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+const (
+	// inspectEvery is the interval at which the inspector compares the replicated log with the exchange.
+	inspectEvery = 250*time.Millisecond + 1
+	// reactionBound is how long a cluster without faults may take to place a stop-loss or to cancel a buy order.
+	reactionBound = 20 * time.Second
+)
+
+// inspector checks throughout a run that positions have their stop-losses at the exchange, and that no buy order stays
+// open without permission.
+type inspector struct {
+	w        *world
+	wrong    map[string]time.Duration // since when something has been wrong while there were no faults
+	coverage coverage
+}
+
+// coverage counts how often a position could have its stop-loss at the exchange, reactionBound after its last fill, and
+// how often it did.
+type coverage struct{ possible, covered int }
+
+// run inspects until ctx is canceled.
+func (in *inspector) run(ctx context.Context) {
+	ticker := time.NewTicker(inspectEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			in.inspect()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (in *inspector) inspect() {
+	w, wrong := in.w, make(map[string]time.Duration)
+	w.mu.Lock()
+	healed := w.healed
+	w.mu.Unlock()
+	found := func(rule, what string) {
+		if !healed {
+			return
+		}
+		since, known := in.wrong[what]
+		if !known {
+			since = w.now()
+		}
+		wrong[what] = since
+		if age := w.now() - since; age >= reactionBound && age < reactionBound+inspectEvery {
+			w.recorder.addViolation(rule, "for %v, %s", reactionBound, what)
+		}
+	}
+	for _, symbol := range w.symbols {
+		open := make(map[string][]exchange.Order) // by book
+		stops := 0
+		for _, o := range w.venue.engine.OpenOrders(account, symbol) {
+			book := bookOf(&o.Order)
+			open[book] = append(open[book], o.Order)
+			if o.Type.HasStopPrice() {
+				stops++
+			}
+		}
+		for _, book := range bookNames {
+			s, positions := w.recorder.book(symbol, book)
+			for _, o := range open[book] {
+				if o.Side == exchange.Buy && !s.MayBuy() {
+					found("no-buy-orders", fmt.Sprintf("%s of %s has been open without permission to buy", o.ClientID, symbol))
+				}
+			}
+			for _, p := range positions {
+				if in.lacksStop(p, &s, open[book], stops) {
+					found("protected", fmt.Sprintf("position %d of %s %s could have had its stop-loss at the exchange", p.Number, symbol, book))
+				}
+			}
+		}
+	}
+	in.wrong = wrong
+}
+
+// bookOf returns the book that has placed an order, or "".
+func bookOf(o *exchange.Order) string {
+	id, err := trader.ParseOrderID(o.ClientID)
+	cluster, _, _ := strings.Cut(id.Prefix, "-")
+	for _, book := range bookNames {
+		if err == nil && trader.SameBook(id.Prefix, trader.Prefix(cluster, 1, o.Symbol, book)) {
+			return book
+		}
+	}
+	return ""
+}
+
+// lacksStop reports whether the exchange has no stop-loss for all of a position although it could: a place is free, no
+// outcome is unknown, and the price is between the stop and the targets. It adds the position to the coverage. open are
+// the book's open orders, and stops is the number of the symbol's orders with a stop price.
+func (in *inspector) lacksStop(p *strategy.Position, s *strategy.Settings, open []exchange.Order, stops int) bool {
+	v := in.w.venue
+	if s.StopLoss.IsZero() || p.Exit != "" || v.lacksCoins(p.Symbol) {
+		return false
+	}
+	rules, err := v.engine.Symbol(p.Symbol)
+	trades, _ := v.engine.Trades(p.Symbol, 0, 1)
+	if err != nil || len(trades) == 0 || rules.Halted() != "" || stops >= rules.Filters.MaxNumAlgoOrders {
+		return false
+	}
+	price, high := in.w.recorder.pricesOf(&trades[0])
+	rest, filled := p.Held, p.Since
+	if !rules.Sellable(rest, price) || !price.GreaterThan(p.AveragePrice().Mul(decimal.NewFromInt(1).Sub(s.StopLoss))) {
+		return false
+	}
+	for _, o := range p.Orders {
+		if o.State == strategy.Pending || o.State == strategy.Unknown || o.Live() && o.Side == exchange.Sell && o.Type.HasPrice() && !o.Price.GreaterThan(high) {
+			return false
+		}
+		if o.ExecutedQuantity.Sign() > 0 {
+			filled = max(filled, o.UpdateTime)
+		}
+		if o.Type.HasStopPrice() && slices.ContainsFunc(open, func(k exchange.Order) bool { return k.ClientID == o.ClientID }) {
+			rest = rest.Sub(o.OriginalQuantity)
+		}
+	}
+	lacks := rules.Sellable(rest, price)
+	if v.now().Sub(filled.Time()) >= reactionBound {
+		in.coverage.possible++
+		if !lacks {
+			in.coverage.covered++
+		}
+	}
+	return lacks
+}
+
+// pricesOf returns the lowest and the highest price that traders can know a trade by: the simulated exchange fills limit
+// orders at their own price.
+func (r *recorder) pricesOf(t *exchange.TradeEvent) (low, high decimal.Decimal) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	low, high = t.Price.Decimal(), t.Price.Decimal()
+	for _, f := range r.fills[t.Symbol] {
+		if f.TradeID == t.ID {
+			low, high = decimal.Min(low, f.Price), decimal.Max(high, f.Price)
+		}
+	}
+	return low, high
+}
+
+// book returns the settings and the open positions of a book according to the replicated log.
+func (r *recorder) book(symbol, name string) (strategy.Settings, []*strategy.Position) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s, open := r.settings[bookKey{symbol, name}], r.positions[bookKey{symbol, name}]
+	s.Halt = r.halt
+	var positions []*strategy.Position
+	for _, number := range slices.Sorted(maps.Keys(open)) {
+		positions = append(positions, open[number])
+	}
+	return s.Settings, positions
+}
+
+// lastChange makes a change that stays until the end of the run, in most runs: a halt, a limit of losses, a stop of
+// all books, or a stop-loss for positions that were bought without.
+func (w *world) lastChange() error {
+	first := w.machines[w.names[0]]
+	var change api.Change
+	switch w.randomInt("last change", 5) {
+	case 0:
+		return nil
+	case 1:
+		w.logf("operator: halts to the end")
+		return w.retryAPI(first, http.MethodPost, "/halt", api.Halt{Level: strategy.HaltBuying})
+	case 2:
+		w.logf("operator: allows no drawdown")
+		limits := strategy.DefaultLimits()
+		limits.Assets = map[string]strategy.AssetLimits{"USDT": {Drawdown: decimal.New(1, -8)}}
+		return w.retryAPI(first, http.MethodPut, "/limits", limits)
+	case 3:
+		change = statusChange(strategy.Stopping)
+	case 4:
+		change = bookChange("", map[string]any{"stop_loss": "0.03"})
+	}
+	for _, symbol := range w.symbols {
+		if err := w.retryAPI(first, http.MethodPatch, "/symbols/"+symbol, change); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkLosses checks that no buy order is open if users are told that a limit of losses was reached. Traders must have
+// had the time for two reports of prices.
+func (w *world) checkLosses() error {
+	var o api.Overview
+	if err := w.callAPI(context.Background(), w.machines[w.names[0]], http.MethodGet, "/overview", nil, &o); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(o.Issues, func(i api.Issue) bool { return strings.Contains(i.Text, "limit was reached") }) {
+		return nil
+	}
+	for _, open := range w.venue.engine.OpenOrders(account, "") {
+		if open.Side == exchange.Buy && w.venue.now().Sub(open.Time.Time()) > reactionBound {
+			w.recorder.addViolation("no-buy-orders", "%s of %s is open after a limit of losses was reached", open.ClientID, open.Symbol)
+		}
+	}
+	return nil
+}
+
+// checkShownProtection checks that users see no unprotected position in a cluster without faults.
+func (w *world) checkShownProtection() error {
+	var positions []*api.Position
+	if err := w.callAPI(context.Background(), w.machines[w.names[0]], http.MethodGet, "/positions", nil, &positions); err != nil {
+		return err
+	}
+	for _, p := range positions {
+		if p.Protection.State == strategy.Unprotected {
+			w.recorder.addViolation("protected", "position %d of %s %s is unprotected: %s", p.Number, p.Symbol, p.Book, p.Protection.Reason)
+		}
+	}
+	return nil
+}
