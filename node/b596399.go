@@ -21,13 +21,13 @@ import (
 // progressEvery is the interval at which the progress of a conversion is logged.
 const progressEvery = 5 * time.Second
 
-// logConversion returns a function that logs the progress of converting the database of release b596399.
+// logConversion returns a function that logs the progress of converting the database of an earlier release.
 func (n *Node) logConversion() func(done float64) {
 	var logged time.Time
 	return func(done float64) {
 		if now := time.Now(); done == 1 || now.Sub(logged) >= progressEvery {
 			logged = now
-			n.log.Info("converting the database of an earlier release; it can be interrupted, and begins again at the next start", "percent", int(100*done))
+			n.log.Info("converting the database of an earlier release; it can be interrupted without loss", "percent", int(100*done))
 		}
 	}
 }

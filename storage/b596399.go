@@ -124,8 +124,15 @@ func (db *DB) copyB596399(ctx context.Context, path string, progress func(done f
 	if err != nil {
 		return classify(err)
 	}
-	if err := db.copyTradesB596399(ctx, progress); err != nil {
+	work := &tally{report: progress}
+	if err := db.writer.row(ctx, "SELECT count(*) FROM b596399.candles").Scan(&work.total); err != nil {
+		return fmt.Errorf("count candles: %w", err)
+	}
+	if err := db.copyTradesB596399(ctx, work); err != nil {
 		return err
+	}
+	if err := db.convertCandleRows(ctx, "b596399.candles", false, work); err != nil {
+		return fmt.Errorf("candles: %w", err)
 	}
 	return db.update(ctx, syncFull, func(tx writeTx) error {
 		for _, text := range copiesB596399 {
@@ -146,8 +153,6 @@ func (db *DB) copyB596399(ctx context.Context, path string, progress func(done f
 // copiesB596399 copy what differs in a few columns at most. Nobody owns a symbol in the new cluster, but its epoch
 // must not go back.
 var copiesB596399 = []string{
-	`INSERT INTO candles (symbol, minutes, start_time, open, high, low, close, volume, trades)
-		SELECT symbol, minutes, start_time, open, high, low, close, volume, trades FROM b596399.candles`,
 	`INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time)
 		SELECT sha256, name, symbol, kind, minutes, first_time FROM b596399.imported_dumps`,
 	`INSERT INTO orders (symbol, order_id, client_order_id, order_list_id, side, type, status, price, stop_price,
@@ -196,14 +201,13 @@ var historiesB596399 = []historyB596399{
 }
 
 // copyTradesB596399 copies the trades and aggregate trades, page by page.
-func (db *DB) copyTradesB596399(ctx context.Context, progress func(done float64)) error {
+func (db *DB) copyTradesB596399(ctx context.Context, work *tally) error {
 	type part struct {
 		historyB596399
 		symbol      string
 		first, last int64 // ids
 	}
 	var parts []part
-	var total, done int64
 	for _, h := range historiesB596399 {
 		for symbol := ""; ; {
 			p := part{historyB596399: h}
@@ -218,7 +222,8 @@ func (db *DB) copyTradesB596399(ctx context.Context, progress func(done float64)
 				return fmt.Errorf("%s: %w", h.table, err)
 			}
 			symbol = p.symbol
-			parts, total = append(parts, p), total+p.last-p.first+1
+			parts = append(parts, p)
+			work.total += p.last - p.first + 1
 		}
 	}
 	for _, p := range parts {
@@ -227,8 +232,8 @@ func (db *DB) copyTradesB596399(ctx context.Context, progress func(done float64)
 			if err != nil {
 				return fmt.Errorf("%s of %s: %w", p.table, p.symbol, err)
 			}
-			next, done = last+1, done+last+1-next
-			progress(float64(done) / float64(total))
+			work.add(last + 1 - next)
+			next = last + 1
 		}
 	}
 	return nil

@@ -12,7 +12,7 @@ const (
 	// maxBlock is the maximum number of trades in a block. Larger blocks are hardly smaller on
 	// disk, and reading a single trade takes longer.
 	maxBlock = 8192
-	// minBlock is the number of trades below which rewriting a block takes no longer than
+	// minBlock is the number of trades or candles below which rewriting a block takes no longer than
 	// adding another one.
 	minBlock = 64
 )
@@ -34,10 +34,19 @@ type block struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksum returns the checksum of the columns. It depends on the first id too, so that the
-// trades of a block cannot get other ids.
-func (b block) checksum(columns []byte) uint32 {
-	return crc32.Update(uint32(b.first), castagnoli, columns)
+// seal appends the checksum to the content of the block. It depends on the first key too, so that the
+// trades of a block cannot get other ids, nor its candles other times.
+func (b block) seal(content []byte) []byte {
+	return binary.LittleEndian.AppendUint32(content, crc32.Update(uint32(b.first), castagnoli, content))
+}
+
+// unseal returns the data without the checksum. ok is false if that is wrong.
+func (b block) unseal() (content []byte, ok bool) {
+	end := len(b.data) - 4
+	if end < 0 {
+		return nil, false
+	}
+	return b.data[:end], binary.LittleEndian.Uint32(b.data[end:]) == crc32.Update(uint32(b.first), castagnoli, b.data[:end])
 }
 
 // tradeList are trades or aggregate trades with ascending ids.
@@ -99,7 +108,7 @@ func newBlock(s series, t tradeList) block {
 		data = binary.AppendUvarint(data, uint64(part.last-part.first))
 		before = part
 	}
-	b.data = binary.LittleEndian.AppendUint32(data, b.checksum(data))
+	b.data = b.seal(data)
 	return b
 }
 
@@ -116,11 +125,8 @@ func gcd(a, b uint64) uint64 {
 
 // columns returns the data without the checksum. ok is false if the block is damaged.
 func (b block) columns() (columns []byte, ok bool) {
-	end := len(b.data) - 4
-	if end < 0 || b.last < b.first || b.last-b.first >= maxBlock {
-		return nil, false
-	}
-	return b.data[:end], binary.LittleEndian.Uint32(b.data[end:]) == b.checksum(b.data[:end])
+	columns, ok = b.unseal()
+	return columns, ok && b.last >= b.first && b.last-b.first < maxBlock
 }
 
 // decodeTrades decodes the trades, or what a Trade has of aggregate trades. It reuses the memory of
@@ -203,6 +209,38 @@ func (r *columnReader) uvarint() uint64 {
 	}
 	r.data = r.data[n:]
 	return v
+}
+
+// uvarints fills v. It is faster than a call of uvarint for each.
+func (r *columnReader) uvarints(v []uint64) {
+	data, at := r.data, 0
+	for i := range v {
+		var n uint64
+		for shift := uint(0); ; shift += 7 {
+			if at >= len(data) || shift > 63 {
+				r.data, r.failed = nil, true
+				return
+			}
+			b := data[at]
+			at++
+			n |= uint64(b&0x7f) << shift
+			if b < 0x80 {
+				break
+			}
+		}
+		v[i] = n
+	}
+	r.data = r.data[at:]
+}
+
+// text reads a length and as many bytes.
+func (r *columnReader) text() (text []byte) {
+	if n := r.uvarint(); n <= uint64(len(r.data)) {
+		text, r.data = r.data[:n], r.data[n:]
+	} else {
+		r.data, r.failed = nil, true
+	}
+	return text
 }
 
 // unzigzag returns the number that binary.AppendVarint has encoded as u.

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"encoding/binary"
 	"errors"
 	"math"
 	"reflect"
@@ -13,7 +12,7 @@ import (
 // sealed returns a block with the given columns and a valid checksum.
 func sealed(s series, count int64, columns []byte) block {
 	b := block{series: s, first: 5, last: 4 + count}
-	b.data = binary.LittleEndian.AppendUint32(columns[:len(columns):len(columns)], b.checksum(columns))
+	b.data = b.seal(columns[:len(columns):len(columns)])
 	return b
 }
 

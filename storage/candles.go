@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -10,51 +12,33 @@ import (
 	"hedgehog/strategy"
 )
 
-const (
-	selectCandles = "SELECT symbol, minutes, start_time, open, high, low, close, volume, trades FROM candles"
-
-	upsertCandle = `INSERT INTO candles (symbol, minutes, start_time, open, high, low, close, volume, trades)
-		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET open = excluded.open, high = excluded.high,
-		low = excluded.low, close = excluded.close, volume = excluded.volume, trades = excluded.trades
-		WHERE (CAST(excluded.volume AS REAL), excluded.trades) > (CAST(candles.volume AS REAL), candles.trades)`
-)
-
-func upsertCandles(ctx context.Context, tx writeTx, candles []*exchange.Candle) (int64, error) {
-	var written int64
-	for _, c := range candles {
-		n, err := putCandle(ctx, tx, upsertCandle, c)
-		if err != nil {
-			return 0, err
-		}
-		written += n
-	}
-	return written, nil
-}
-
-// putCandle runs the statement with the candle's values and returns the number of changed
-// rows.
-func putCandle(ctx context.Context, tx writeTx, statement string, c *exchange.Candle) (int64, error) {
-	n, err := tx.exec(ctx, statement, c.Symbol, c.Minutes, int64(c.StartTime), amountText(c.Open), amountText(c.High),
-		amountText(c.Low), amountText(c.Close), amountText(c.Volume), c.Trades)
-	if err != nil {
-		return 0, fmt.Errorf("%s candle of %d minutes at %d: %w", c.Symbol, c.Minutes, c.StartTime, err)
-	}
-	return n, nil
-}
-
 // LastCandle returns the latest stored candle of symbol with the given length; ok is false
-// if there is none.
+// if there is none. It skips damaged blocks, so that their candles are built again.
 func (db *DB) LastCandle(ctx context.Context, symbol string, minutes int) (c exchange.Candle, ok bool, err error) {
-	c, err = scanCandle(db.reader.row(ctx,
-		selectCandles+" WHERE symbol = ? AND minutes = ? ORDER BY start_time DESC LIMIT 1", symbol, minutes))
-	switch {
-	case isNoRows(err):
-		return exchange.Candle{}, false, nil
-	case err != nil:
-		return exchange.Candle{}, false, fmt.Errorf("last %s candle of %d minutes: %w", symbol, minutes, err)
-	default:
-		return c, true, nil
+	for upTo := int64(math.MaxInt64); upTo >= 0; {
+		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.reader, upTo)
+		if err != nil {
+			return exchange.Candle{}, false, fmt.Errorf("last %s candle of %d minutes: %w", symbol, minutes, err)
+		}
+		if b.row == 0 {
+			break
+		}
+		if candles, err := b.decode(nil); err == nil {
+			return candles[b.count-1].Candle(symbol, minutes), true, nil
+		}
+		upTo = b.first - 1
 	}
+	return exchange.Candle{}, false, nil
+}
+
+// CandlePeriod returns the start times of the first and the last stored candle of symbol with the
+// given length; ok is false if there are none.
+func (db *DB) CandlePeriod(ctx context.Context, symbol string, minutes int) (first, last exchange.Micros, ok bool, err error) {
+	all, ok, err := candleSeries(symbol, minutes).extent(ctx, db.reader)
+	if err != nil {
+		return 0, 0, false, fmt.Errorf("read extent of the %s candles of %d minutes: %w", symbol, minutes, err)
+	}
+	return all.firstTime, all.lastTime, ok, nil
 }
 
 // CandleRange selects stored candles. Zero fields select all.
@@ -66,25 +50,66 @@ type CandleRange struct {
 
 // Candles returns the selected candles of symbol with the given length, sorted by time.
 func (db *DB) Candles(ctx context.Context, symbol string, minutes int, r CandleRange) ([]exchange.Candle, error) {
-	where, args := " WHERE symbol = ? AND minutes = ? AND start_time >= ?", []any{symbol, minutes, int64(r.From)}
-	if r.To > 0 {
-		where, args = where+" AND start_time < ?", append(args, int64(r.To))
+	var candles []exchange.Candle // latest first
+	var buffer []exchange.UnitCandle
+	from, end, limit := int64(r.From), cmp.Or(int64(r.To), math.MaxInt64), cmp.Or(r.Limit, math.MaxInt)
+	for from < end && len(candles) < limit {
+		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.reader, end-1)
+		if err != nil {
+			return nil, fmt.Errorf("read %s candles of %d minutes: %w", symbol, minutes, err)
+		}
+		if b.row == 0 || b.last < from {
+			break
+		}
+		if buffer, err = b.decode(buffer); err != nil {
+			return nil, err
+		}
+		first, last := countBefore(buffer, from), countBefore(buffer, end)-1
+		for i := last; i >= first && len(candles) < limit; i-- {
+			candles = append(candles, buffer[i].Candle(symbol, minutes))
+		}
+		end = b.first
 	}
-	limit := -1 // no limit
-	if r.Limit > 0 {
-		limit = r.Limit
-	}
-	candles, err := collect(ctx, db.reader, scanCandle,
-		"SELECT * FROM ("+selectCandles+where+" ORDER BY start_time DESC LIMIT ?) ORDER BY start_time", append(args, limit)...)
-	if err != nil {
-		return nil, fmt.Errorf("read %s candles of %d minutes: %w", symbol, minutes, err)
-	}
+	slices.Reverse(candles)
 	return candles, nil
 }
 
-func scanCandle(row scanner) (c exchange.Candle, err error) {
-	err = row.Scan(&c.Symbol, &c.Minutes, &c.StartTime, &c.Open, &c.High, &c.Low, &c.Close, &c.Volume, &c.Trades)
-	return c, err
+// CandleBatches calls batch with the candles of symbol with the given length that start in [from, to), sorted
+// by time, up to two thousand at a time. to is 0 for no end. batch must not keep the slice. If batch returns an
+// error, CandleBatches stops and returns it unchanged. It needs little memory and holds no connection while
+// batch runs.
+func (db *DB) CandleBatches(ctx context.Context, symbol string, minutes int, from, to exchange.Micros, batch func([]exchange.UnitCandle) error) error {
+	var buffer []exchange.UnitCandle
+	end := cmp.Or(int64(to), math.MaxInt64)
+	return db.eachCandleBlock(ctx, candleSeries(symbol, minutes), int64(from), end, func(b candleBlock, from int64) (err error) {
+		if buffer, err = b.decode(buffer); err != nil {
+			return err
+		}
+		if page := buffer[countBefore(buffer, from):countBefore(buffer, end)]; len(page) > 0 {
+			return batch(page)
+		}
+		return nil
+	})
+}
+
+// eachCandleBlock calls visit with each block that reaches into [from, end), in order of time. If visit returns
+// an error, eachCandleBlock stops and returns it unchanged. Blocks can be joined meanwhile, so visit gets the
+// time from which on it has not seen the candles.
+func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, visit func(b candleBlock, from int64) error) error {
+	for from < end {
+		b, err := s.candleBlockFrom(ctx, db.reader, from)
+		if err != nil {
+			return fmt.Errorf("read %s candles of %d minutes: %w", s.symbol, s.minutes, err)
+		}
+		if b.row == 0 || b.first >= end {
+			break
+		}
+		if err := visit(b, from); err != nil {
+			return err
+		}
+		from = min(b.last, end-1) + 1
+	}
+	return nil
 }
 
 const (

@@ -71,13 +71,13 @@ func (db *DB) open(ctx context.Context, progress func(done float64)) (err error)
 	if db.lock, err = lockFile(db.path + ".lock"); err != nil {
 		return err
 	}
-	if err = db.openWriter(ctx); errors.Is(err, errB596399) {
+	if err = db.openWriter(ctx, progress); errors.Is(err, errB596399) {
 		former := db.writer
 		db.writer = nil
 		if err = convertB596399(ctx, former, db.path, progress); err != nil {
 			return fmt.Errorf("convert from release b596399: %w", err)
 		}
-		err = db.openWriter(ctx)
+		err = db.openWriter(ctx, progress)
 	}
 	if err != nil {
 		return err
@@ -86,11 +86,11 @@ func (db *DB) open(ctx context.Context, progress func(done float64)) (err error)
 	return err
 }
 
-func (db *DB) openWriter(ctx context.Context) (err error) {
+func (db *DB) openWriter(ctx context.Context, progress func(done float64)) (err error) {
 	if db.writer, err = newPool(db.path, 1, "journal_mode(WAL)", "journal_size_limit(67108864)"); err != nil {
 		return err
 	}
-	db.version, err = migrate(ctx, db.writer.db)
+	db.version, err = db.migrate(ctx, progress)
 	return err
 }
 

@@ -55,5 +55,6 @@
 // strings: compare amounts in Go, or with CAST where an approximation is enough. Booleans
 // are 0 or 1. All tables are STRICT, and CHECK constraints reject invalid values.
 //
-// Trades are the exception: they are stored in compressed blocks of up to 8,192, with a checksum.
+// Trades and candles are the exception: they are stored in compressed blocks with a checksum, up to
+// 8,192 trades or 2,048 candles in each.
 package storage

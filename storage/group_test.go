@@ -79,7 +79,7 @@ func TestFrequentWritesShareFewTransactions(t *testing.T) {
 func TestInvalidBatchDoesNotHoldUpConcurrentWrites(t *testing.T) {
 	whileWriting(t, func(t *testing.T, db *storage.DB, writes *sync.WaitGroup) {
 		writes.Go(func() {
-			if _, err := db.Write(t.Context(), storage.Batch{Candles: []*exchange.Candle{candle(0, 0, "2")}}); !errors.Is(err, storage.ErrInvalid) {
+			if _, err := db.Write(t.Context(), storage.Batch{Candles: []*exchange.Candle{candle(0, 1, "0")}}); !errors.Is(err, storage.ErrInvalid) {
 				t.Errorf("invalid batch: %v, want ErrInvalid", err)
 			}
 		})

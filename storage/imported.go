@@ -3,7 +3,9 @@ package storage
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"math"
 
 	"hedgehog/exchange"
 )
@@ -14,26 +16,6 @@ const (
 	KindAggTrades = "aggTrades"
 	KindCandles   = "candles"
 )
-
-// PutCandles stores imported candles in one transaction and returns the number of those that are
-// new or have replaced an unfinished one. Of two candles with the same start, the one with the greater
-// volume is kept, and at equal volumes the one with more trades.
-func (db *DB) PutCandles(ctx context.Context, candles []exchange.Candle) (written int64, err error) {
-	err = db.update(ctx, syncNormal, func(tx writeTx) (err error) {
-		for i := range candles {
-			n, err := putCandle(ctx, tx, upsertCandle, &candles[i])
-			if err != nil {
-				return err
-			}
-			written += n
-		}
-		return nil
-	})
-	if err != nil {
-		return 0, fmt.Errorf("write %d candles: %w", len(candles), err)
-	}
-	return written, nil
-}
 
 // ImportedDump is a dump file that was imported completely.
 type ImportedDump struct {
@@ -58,15 +40,37 @@ func (db *DB) PutImported(ctx context.Context, d ImportedDump) error {
 	return nil
 }
 
-// Imported reports whether the dump with this name and SHA-256 was imported completely and
-// none of its data has been pruned.
+// Imported reports whether the dump with this name and SHA-256 was imported completely, none of
+// its data has been pruned, and none of its candles are damaged.
 func (db *DB) Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error) {
-	var imported bool
-	err := db.reader.row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE sha256 = ? AND name = ?)", sum[:], name).Scan(&imported)
-	if err != nil {
+	// The end of a dump is not recorded. Those of a month's days can overlap with that of the month.
+	const month = 31 * 24 * 60 * 60_000_000
+	var s series
+	var from, end int64
+	err := db.reader.row(ctx, `SELECT symbol, kind, minutes, first_time, iif(kind <> ?3, 0, (SELECT coalesce(min(first_time), ?5) FROM imported_dumps
+			WHERE symbol = d.symbol AND minutes = d.minutes AND first_time >= d.first_time + ?4))
+		FROM imported_dumps AS d WHERE sha256 = ?1 AND name = ?2`, sum[:], name, KindCandles, int64(month), int64(math.MaxInt64)).
+		Scan(&s.symbol, &s.kind, &s.minutes, &from, &end)
+	if err == nil && s.kind == KindCandles {
+		err = db.eachCandleBlock(ctx, s, from, end, func(b candleBlock, _ int64) error {
+			if _, ok := b.unseal(); !ok {
+				return errStop
+			}
+			return nil
+		})
+	}
+	if err != nil && !isNoRows(err) && !errors.Is(err, errStop) {
 		return false, fmt.Errorf("look up import of %s: %w", name, err)
 	}
-	return imported, nil
+	return err == nil, nil
+}
+
+// deleteImportRecords deletes the records of dumps with data older than before, so that
+// they can be imported again.
+func (s series) deleteImportRecords(ctx context.Context, tx writeTx, before exchange.Micros) error {
+	_, err := tx.exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ? AND kind = ? AND minutes = ? AND first_time < ?",
+		s.symbol, s.kind, s.minutes, int64(before))
+	return err
 }
 
 // HasImported reports whether the database has imported history of symbol.

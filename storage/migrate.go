@@ -16,15 +16,35 @@ var migrations embed.FS
 // migrate applies the migrations that the database lacks and returns the schema's version.
 // It returns ErrNewerVersion, and changes nothing, if the database has migrations that this
 // release does not know.
-func migrate(ctx context.Context, db *sql.DB) (int64, error) {
-	provider, have, known, err := schemaVersions(ctx, db)
+func (db *DB) migrate(ctx context.Context, progress func(done float64)) (int64, error) {
+	provider, have, known, err := schemaVersions(ctx, db.writer.db)
 	if err != nil {
 		return 0, err
 	}
-	if _, err := provider.Up(ctx); err != nil {
+	if have > 0 && have <= movingCandlesVersion {
+		err = db.convert8bdc121(ctx, have, func() error {
+			_, err := provider.UpTo(ctx, movingCandlesVersion)
+			return err
+		}, progress)
+	}
+	if err == nil {
+		_, err = provider.Up(ctx)
+	}
+	if err != nil {
 		return 0, fmt.Errorf("migrate schema from version %d to %d: %w", have, known, err)
 	}
 	return known, nil
+}
+
+// tally reports the progress of a conversion.
+type tally struct {
+	done, total int64
+	report      func(done float64)
+}
+
+func (t *tally) add(n int64) {
+	t.done += n
+	t.report(float64(t.done) / float64(t.total))
 }
 
 // currentVersion returns the schema's version, or ErrOlderVersion if migrations are

@@ -82,11 +82,15 @@ func (p *pool) each(ctx context.Context, visit func(scanner) error, text string,
 	return c.each(ctx, visit, text, args...)
 }
 
-// close closes all connections. They must have been released.
-func (p *pool) close() error {
+// closeIdle closes the connections that are not in use, so that p.db can open others.
+func (p *pool) closeIdle() error {
 	var errs []error
 	for range len(p.idle) {
 		errs = append(errs, (<-p.idle).close())
+		<-p.open
 	}
-	return errors.Join(append(errs, p.db.Close())...)
+	return errors.Join(errs...)
 }
+
+// close closes all connections. They must have been released.
+func (p *pool) close() error { return errors.Join(p.closeIdle(), p.db.Close()) }

@@ -62,11 +62,10 @@ func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, erro
 		return p, err
 	}
 	if o.DryRun {
-		err := db.reader.row(ctx, fmt.Sprintf("SELECT sum((min(last, ?3 - ?4) - first) / ?4 + 1) FROM (%s) WHERE first < ?3", s.spans()),
-			s.args(end, s.step)...).Scan(&p.Rows)
+		p.Rows, err = s.countBefore(ctx, db.reader, end)
 		return p, err
 	}
-	err = db.deleteImportRecords(ctx, s, o.Before)
+	err = db.update(ctx, syncNormal, func(tx writeTx) error { return s.deleteImportRecords(ctx, tx, o.Before) })
 	for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; {
 		if n, err = db.deleteBefore(ctx, s, end); err == nil && n > 0 {
 			p.Rows += n
@@ -78,28 +77,31 @@ func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, erro
 	return p, err
 }
 
-// deleteImportRecords deletes the records of dumps with data older than before, so that
-// they can be imported again.
-func (db *DB) deleteImportRecords(ctx context.Context, s series, before exchange.Micros) error {
-	return db.update(ctx, syncNormal, func(tx writeTx) error {
-		_, err := tx.exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ? AND kind = ? AND minutes = ? AND first_time < ?",
-			s.symbol, s.kind, s.minutes, int64(before))
-		return err
-	})
+// countBefore returns the number of rows with keys below end.
+func (s series) countBefore(ctx context.Context, q querier, end int64) (n int64, err error) {
+	if s.kind != KindCandles {
+		err = q.row(ctx, "SELECT sum(min(last_id, ?3 - 1) - first_id + 1) FROM trades WHERE symbol = ?1 AND kind = ?2 AND first_id < ?3", s.args(end)...).Scan(&n)
+		return n, err
+	}
+	b, err := s.candleBlockFrom(ctx, q, end)
+	if err != nil {
+		return 0, err
+	}
+	err = q.row(ctx, "SELECT coalesce(sum(count), 0) FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 AND first_time < ?3", s.args(b.first)...).Scan(&n)
+	candles, _ := b.decode(nil) // a damaged block stays
+	return n + int64(countBefore(candles, end)), err
 }
 
 // deleteBefore deletes the first rows with keys below end, about rowsPerPrune at a
 // time, and returns their number.
 func (db *DB) deleteBefore(ctx context.Context, s series, end int64) (n int64, err error) {
+	deleteFirst := s.deleteFirstTrades
+	if s.kind == KindCandles {
+		deleteFirst = s.deleteFirstCandles
+	}
 	err = db.update(ctx, syncNormal, func(tx writeTx) error {
-		if s.kind == KindCandles {
-			n, err = tx.exec(ctx, `DELETE FROM candles WHERE symbol = ?1 AND minutes = ?2 AND start_time <= (SELECT max(start_time) FROM
-				(SELECT start_time FROM candles WHERE symbol = ?1 AND minutes = ?2 AND start_time < ?3 ORDER BY start_time LIMIT ?4))`,
-				s.args(end, rowsPerPrune)...)
-			return err
-		}
 		for n < rowsPerPrune {
-			deleted, err := s.deleteFirst(ctx, tx, end)
+			deleted, err := deleteFirst(ctx, tx, end)
 			if err != nil || deleted == 0 {
 				return err
 			}
@@ -113,9 +115,9 @@ func (db *DB) deleteBefore(ctx context.Context, s series, end int64) (n int64, e
 	return n, nil
 }
 
-// deleteFirst deletes the trades with ids below end in the first block, and returns their
+// deleteFirstTrades deletes the trades with ids below end in the first block, and returns their
 // number. A damaged block stays until all its trades are to be deleted.
-func (s series) deleteFirst(ctx context.Context, tx writeTx, end int64) (n int64, err error) {
+func (s series) deleteFirstTrades(ctx context.Context, tx writeTx, end int64) (n int64, err error) {
 	b, err := s.blockFrom(ctx, tx, 0)
 	if err != nil || b.row == 0 || b.first >= end {
 		return 0, err
@@ -131,4 +133,21 @@ func (s series) deleteFirst(ctx context.Context, tx writeTx, end int64) (n int64
 		return 0, err
 	}
 	return end - b.first, s.insert(ctx, tx, block{}, t.slice(int(end-b.first), len(t.trades)))
+}
+
+// deleteFirstCandles is deleteFirstTrades for the candles that start before end.
+func (s series) deleteFirstCandles(ctx context.Context, tx writeTx, end int64) (n int64, err error) {
+	b, err := s.candleBlockFrom(ctx, tx, 0)
+	if err != nil || b.row == 0 || b.first >= end {
+		return 0, err
+	}
+	if b.last < end {
+		return int64(b.count), b.delete(ctx, tx)
+	}
+	candles, err := b.decode(nil)
+	if err != nil {
+		return 0, nil
+	}
+	old := countBefore(candles, end)
+	return int64(old), b.replace(ctx, tx, candles[old:])
 }

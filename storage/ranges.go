@@ -38,8 +38,8 @@ type Hole struct {
 }
 
 // Ranges describes the stored history of symbol: trades, aggregate trades and the candles
-// of each length, without those that have no rows. It reads a row for several thousand trades,
-// but one for each candle, about a million per second.
+// of each length, without those that have no rows. It decodes only blocks in which candles
+// are missing.
 func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 	var all []Range
 	for _, s := range allSeries(symbol) {
@@ -73,7 +73,7 @@ func (db *DB) TradePeriod(ctx context.Context, symbol string) (first, last excha
 // sorted.
 func (db *DB) HistorySymbols(ctx context.Context) ([]string, error) {
 	all := make(map[string]bool)
-	for _, table := range []string{"trades", "candles"} {
+	for _, table := range []string{"trades", "candle_blocks"} {
 		symbols, err := db.symbolsIn(ctx, table)
 		if err != nil {
 			return nil, fmt.Errorf("symbols with history: %w", err)
@@ -99,21 +99,50 @@ func (db *DB) symbolsIn(ctx context.Context, table string) ([]string, error) {
 func (db *DB) readRange(ctx context.Context, s series) (Range, error) {
 	r := Range{Symbol: s.symbol, Kind: s.kind, Minutes: s.minutes, Holes: []Hole{}}
 	var last span
-	err := db.reader.each(ctx, func(row scanner) error {
-		p, err := scanSpan(row)
+	add := func(p span, count int64) {
 		if r.Count == 0 {
 			r.FirstID, r.FirstTime = p.first, p.firstTime
 		} else if p.first > last.last+s.step {
 			r.addHole(s, last, p)
 		}
-		r.Count += (p.last-p.first)/s.step + 1
+		r.Count += count
 		r.LastID, r.LastTime, last = p.last, p.lastTime, p
-		return err
-	}, s.spans()+" ORDER BY last", s.args()...)
-	if s.kind == KindCandles {
-		r.FirstID, r.LastID = 0, 0
 	}
+	if s.kind == KindCandles {
+		err := db.eachCandleRun(ctx, s, add)
+		r.FirstID, r.LastID = 0, 0
+		return r, err
+	}
+	err := db.reader.each(ctx, func(row scanner) error {
+		p, err := scanSpan(row)
+		add(p, p.last-p.first+1)
+		return err
+	}, s.spans()+s.order(), s.args()...)
 	return r, err
+}
+
+// eachCandleRun calls visit with runs of consecutive candles and their number, in order of time. A damaged
+// block counts as one run.
+func (db *DB) eachCandleRun(ctx context.Context, s series, visit func(p span, count int64)) error {
+	var buffer []exchange.UnitCandle
+	return db.reader.each(ctx, func(row scanner) (err error) {
+		b := candleBlock{block: block{series: s}}
+		if err := row.Scan(&b.first, &b.last, &b.count, &b.data); err != nil {
+			return err
+		}
+		if b.data != nil {
+			buffer, err = b.decode(buffer)
+		}
+		if b.data == nil || err != nil {
+			visit(span{b.first, b.last, exchange.Micros(b.first), exchange.Micros(b.last)}, int64(b.count))
+			return nil
+		}
+		for _, c := range buffer {
+			visit(span{int64(c.StartTime), int64(c.StartTime), c.StartTime, c.StartTime}, 1)
+		}
+		return nil
+	}, `SELECT first_time, last_time, count, iif(last_time - first_time = (count - 1) * ?3, NULL, data)
+		FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 ORDER BY first_time`, s.args(s.step)...)
 }
 
 // addHole counts the hole between two spans, and lists it unless the list is full.

@@ -96,6 +96,32 @@ func (db *DB) SelectAggTrades(ctx context.Context, s Selection) iter.Seq2[AggTra
 	}
 }
 
+// SelectCandles returns an iterator over the selected candles of the given length, or of
+// all lengths if minutes is 0, sorted by symbol, length and start time. It reads like CandleBatches.
+func (db *DB) SelectCandles(ctx context.Context, s Selection, minutes int) iter.Seq2[exchange.Candle, error] {
+	return func(yield func(exchange.Candle, error) bool) {
+		all, err := collect(ctx, db.reader, func(row scanner) (s series, err error) { return s, row.Scan(&s.symbol, &s.minutes) },
+			"SELECT DISTINCT symbol, minutes FROM candle_blocks WHERE ?1 IN ('', symbol) AND ?2 IN (0, minutes) ORDER BY symbol, minutes", s.Symbol, minutes)
+		if err != nil {
+			err = fmt.Errorf("read candles: %w", classify(err))
+		}
+		for i := 0; err == nil && i < len(all); i++ {
+			symbol, minutes := all[i].symbol, all[i].minutes
+			err = db.CandleBatches(ctx, symbol, minutes, s.From, s.To, func(page []exchange.UnitCandle) error {
+				for _, c := range page {
+					if !yield(c.Candle(symbol, minutes), nil) {
+						return errStop
+					}
+				}
+				return nil
+			})
+		}
+		if err != nil && !errors.Is(err, errStop) {
+			yield(exchange.Candle{}, err)
+		}
+	}
+}
+
 // SelectOrders returns an iterator over the selected orders, sorted by symbol and id. Their
 // time is when the exchange accepted them. Unlike SelectTrades, this and the following methods
 // hold a connection until the loop ends.
@@ -109,16 +135,6 @@ func (db *DB) SelectOrders(ctx context.Context, s Selection) iter.Seq2[exchange.
 func (db *DB) SelectFills(ctx context.Context, s Selection) iter.Seq2[exchange.Fill, error] {
 	where, args := s.where("fill_time")
 	return stream(ctx, db, "fills", scanFill, selectFills+where+" ORDER BY symbol, order_id, trade_id", args...)
-}
-
-// SelectCandles returns an iterator over the selected candles of the given length, or of
-// all lengths if minutes is 0, sorted by symbol, length and start time.
-func (db *DB) SelectCandles(ctx context.Context, s Selection, minutes int) iter.Seq2[exchange.Candle, error] {
-	where, args := s.where("start_time")
-	if minutes != 0 {
-		where, args = where+" AND minutes = ?", append(args, minutes)
-	}
-	return stream(ctx, db, "candles", scanCandle, selectCandles+where+" ORDER BY symbol, minutes, start_time", args...)
 }
 
 // SelectFinishedPositions returns an iterator over the selected finished positions (see

@@ -35,7 +35,7 @@ func allSeries(symbol string) []series {
 	return all
 }
 
-// span is a run of consecutive rows: a block of trades, or a candle.
+// span is the range of a block, or of all blocks of a series.
 type span struct {
 	first, last         int64 // keys
 	firstTime, lastTime exchange.Micros
@@ -45,10 +45,26 @@ func scanSpan(row scanner) (p span, err error) {
 	return p, row.Scan(&p.first, &p.last, &p.firstTime, &p.lastTime)
 }
 
+// table returns the table with the blocks of the series.
+func (s series) table() string {
+	if s.kind == KindCandles {
+		return "candle_blocks"
+	}
+	return "trades"
+}
+
+// order returns the clause that sorts the spans of the series by means of the table's index.
+func (s series) order() string {
+	if s.kind == KindCandles {
+		return " ORDER BY first"
+	}
+	return " ORDER BY last"
+}
+
 // spans returns a query for the spans of the series. Its parameters are ?1 and ?2, for args.
 func (s series) spans() string {
 	if s.kind == KindCandles {
-		return "SELECT start_time AS first, start_time AS last, start_time AS first_time, start_time AS last_time FROM candles WHERE symbol = ?1 AND minutes = ?2"
+		return "SELECT first_time AS first, last_time AS last, first_time, last_time FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2"
 	}
 	return "SELECT first_id AS first, last_id AS last, first_time, last_time FROM trades WHERE symbol = ?1 AND kind = ?2"
 }
@@ -64,7 +80,7 @@ func (s series) args(further ...any) []any {
 // extent returns a span from the first to the last row; ok is false if there are no rows.
 func (s series) extent(ctx context.Context, q querier) (all span, ok bool, err error) {
 	all, err = scanSpan(q.row(ctx, fmt.Sprintf(`SELECT a.first, b.last, a.first_time, b.last_time
-		FROM (%[1]s ORDER BY last LIMIT 1) AS a, (%[1]s ORDER BY last DESC LIMIT 1) AS b`, s.spans()), s.args()...))
+		FROM (%[1]s LIMIT 1) AS a, (%[1]s DESC LIMIT 1) AS b`, s.spans()+s.order()), s.args()...))
 	if isNoRows(err) {
 		return span{}, false, nil
 	}

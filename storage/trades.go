@@ -201,7 +201,7 @@ func (s series) blockFrom(ctx context.Context, q rowQuerier, id int64) (block, e
 }
 
 func (b block) delete(ctx context.Context, tx writeTx) error {
-	_, err := tx.exec(ctx, "DELETE FROM trades WHERE rowid = ?", b.row)
+	_, err := tx.exec(ctx, "DELETE FROM "+b.table()+" WHERE rowid = ?", b.row)
 	return err
 }
 

@@ -42,6 +42,6 @@ func putBatch(ctx context.Context, tx writeTx, data Batch) (w Written, err error
 	if w.Orders, w.Fills, err = putOrders(ctx, tx, data.Orders); err != nil {
 		return w, err
 	}
-	w.Candles, err = upsertCandles(ctx, tx, data.Candles)
+	w.Candles, err = putCandles(ctx, tx, data.Candles)
 	return w, err
 }

@@ -74,7 +74,7 @@ func TestBatchIsAtomic(t *testing.T) {
 		"order without a side":           func(b *storage.Batch) { b.Orders[0].Side = "" },
 		"order with an unknown status":   func(b *storage.Batch) { b.Orders[0].Status = "DREAMT" },
 		"fill with quantity 0":           func(b *storage.Batch) { b.Orders[0].Fills[0].Quantity = amount("0") },
-		"candle without trades":          func(b *storage.Batch) { b.Candles[0].Trades = 0 },
+		"candle without volume":          func(b *storage.Batch) { b.Candles[0].Volume = amount("0") },
 	}
 	db := newDB(t)
 	for name, spoil := range tests {

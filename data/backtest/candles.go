@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"math"
+	"slices"
 
 	"github.com/shopspring/decimal"
 
@@ -13,32 +14,48 @@ import (
 // and the others have the ids after it. If the volume is too large for four trades, each is repeated. For a
 // candle without volume, AppendCandle appends nothing.
 func AppendCandle(trades []exchange.Trade, id int64, c *exchange.Candle) []exchange.Trade {
-	if c.Volume.IsZero() {
-		return trades
-	}
-	first, second := c.Low, c.High
-	if c.Close.LessThan(c.Open) {
-		first, second = c.High, c.Low
-	}
-	volume, fits := exchange.UnitsOf(c.Volume.Truncate(exchange.UnitPlaces))
-	repeats := 1
-	for ; !fits && repeats < maxRepeats; repeats *= 2 {
-		volume, fits = exchange.UnitsOf(c.Volume.Div(decimal.NewFromInt(int64(2 * repeats))).Truncate(exchange.UnitPlaces))
-	}
-	if !fits {
-		volume = math.MaxInt64
-	}
-	length := exchange.Micros(c.Minutes) * 60 * 1_000_000
+	return AppendCandles(trades, id, c.Minutes, []exchange.UnitCandle{c.InUnits()})
+}
+
+// AppendCandles is AppendCandle for many candles of the given length.
+func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exchange.UnitCandle) []exchange.Trade {
+	length := exchange.Micros(minutes) * 60 * 1_000_000
 	at := [...]exchange.Micros{0, length / 4, length / 2, length - 1}
-	for i, price := range [...]decimal.Decimal{c.Open, first, second, c.Close} {
-		price, _ := exchange.UnitsOf(price) // a run refuses 0
-		for range repeats {
-			trades = append(trades, exchange.Trade{ID: id, Time: c.StartTime + at[i], Price: price, Quantity: max(volume/4, 1)})
-			id++
+	for i := range candles {
+		c := &candles[i]
+		volume, repeats := c.Volume, 1
+		if volume == 0 {
+			if c.Exact == nil || c.Exact.Volume.IsZero() {
+				continue
+			}
+			volume, repeats = splitVolume(c.Exact.Volume)
+		}
+		prices := [...]exchange.Units{c.Open, c.Low, c.High, c.Close} // 0 if one does not fit, which a run refuses
+		if c.Close < c.Open {
+			prices[1], prices[2] = c.High, c.Low
+		}
+		n := len(trades)
+		trades = slices.Grow(trades, 4*repeats)[:n+4*repeats]
+		for j := range prices {
+			for range repeats {
+				t := &trades[n]
+				t.ID, t.Time, t.Price, t.Quantity, t.BuyerIsMaker = id, c.StartTime+at[j], prices[j], max(volume/4, 1), false
+				id, n = id+1, n+1
+			}
 		}
 	}
 	return trades
 }
 
-// maxRepeats allows for a volume of 377 trillion, more than any coin has in a day.
-const maxRepeats = 4096
+// splitVolume halves a volume until a part fits into Units.
+func splitVolume(volume decimal.Decimal) (part exchange.Units, parts int) {
+	units := volume.Shift(exchange.UnitPlaces).BigInt()
+	halvings := max(units.BitLen()-63, 0)
+	if halvings > maxHalvings {
+		return math.MaxInt64, 1 << maxHalvings
+	}
+	return exchange.Units(units.Rsh(units, uint(halvings)).Int64()), 1 << halvings
+}
+
+// maxHalvings allows for a volume of 377 trillion, more than any coin has in a day.
+const maxHalvings = 12

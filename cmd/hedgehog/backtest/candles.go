@@ -1,32 +1,30 @@
 package backtest
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/storage"
 )
-
-// candlesPerPage is the number of candles that are read at once.
-const candlesPerPage = 4096
 
 // chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they
 // begin earlier by more than their length.
 func (src *tradeSource) chooseCandles(ctx context.Context) error {
-	ranges, err := src.db.Ranges(ctx, src.symbol)
-	if err != nil {
-		return err
-	}
-	for _, r := range ranges { // shorter candles first
-		if r.Kind != storage.KindCandles || r.LastTime < src.from || src.to > 0 && r.FirstTime >= src.to {
+	for _, length := range exchange.CandleMinutes { // shorter candles first
+		first, last, ok, err := src.db.CandlePeriod(ctx, src.symbol, length)
+		if err != nil {
+			return err
+		}
+		if !ok || last < src.from || src.to > 0 && first >= src.to {
 			continue
 		}
-		first := max(r.FirstTime, src.from)
-		if src.minutes == 0 || first+minutes(r.Minutes) < src.firstCandle {
-			src.minutes, src.firstCandle, src.lastCandle = r.Minutes, first, r.LastTime
+		first = max(first, src.from)
+		if src.minutes == 0 || first+minutes(length) < src.firstCandle {
+			src.minutes, src.firstCandle, src.lastCandle = length, first, last
 		}
 	}
 	if src.minutes == 0 {
@@ -49,30 +47,22 @@ func (src *tradeSource) candleWarning() string {
 
 // eachCandlePage is eachPage for trades that are estimated from candles.
 func (src *tradeSource) eachCandlePage(ctx context.Context, limit int, batch func([]exchange.Trade) error) error {
-	if limit == 0 {
-		limit = math.MaxInt
-	}
+	enough := errors.New("enough trades")
+	limit = cmp.Or(limit, math.MaxInt)
 	var page []exchange.Trade
 	id := int64(1)
-	span := minutes(src.minutes) * candlesPerPage
-	for from := src.firstCandle; from <= src.lastCandle && limit > 0; from += span {
-		candles, err := src.db.Candles(ctx, src.symbol, src.minutes, storage.CandleRange{From: from, To: min(from+span, src.lastCandle+1)})
-		if err != nil {
-			return err
-		}
-		page = page[:0]
-		for i := range candles {
-			page = backtest.AppendCandle(page, id+int64(len(page)), &candles[i])
-		}
+	err := src.db.CandleBatches(ctx, src.symbol, src.minutes, src.firstCandle, src.lastCandle+1, func(candles []exchange.UnitCandle) error {
+		page = backtest.AppendCandles(page[:0], id, src.minutes, candles)
 		page = page[:min(len(page), limit)]
-		if len(page) == 0 {
-			continue
-		}
 		id += int64(len(page))
 		limit -= len(page)
-		if err := batch(page); err != nil {
+		if err := batch(page); err != nil || limit > 0 {
 			return err
 		}
+		return enough
+	})
+	if errors.Is(err, enough) {
+		return nil
 	}
-	return nil
+	return err
 }

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -53,11 +55,26 @@ func OpenFileToRead(c *cli.Context, file string, missing error) (*storage.DB, er
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, missing
 	case errors.Is(err, storage.ErrOlderVersion):
-		if migrated, err := storage.Open(c.Context, path); err == nil {
-			return migrated, nil
+		migrated, openErr := openToWrite(c, path)
+		if !errors.Is(openErr, storage.ErrLocked) && !errors.Is(openErr, storage.ErrNotWritable) {
+			db, err = migrated, openErr
 		}
 	}
 	return db, withDataDir(c, err)
+}
+
+// openToWrite opens a database, and shows the progress if it has to be converted.
+func openToWrite(c *cli.Context, path string) (*storage.DB, error) {
+	var done Fraction
+	began, stop := time.Now(), func() {}
+	defer func() { stop() }()
+	show := sync.OnceFunc(func() {
+		stop = ShowProgress(c, func() string { return "converting the database: " + FormatProgress(began, done.Get()) })
+	})
+	return storage.OpenWithProgress(c.Context, path, func(fraction float64) {
+		done.Set(fraction)
+		show()
+	})
 }
 
 // OpenDatabase opens the node's database in the data directory for writing. It fails if a
@@ -85,7 +102,7 @@ func OpenOrCreateFile(c *cli.Context, file string) (*storage.DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	db, err := storage.Open(c.Context, path)
+	db, err := openToWrite(c, path)
 	return db, withDataDir(c, err)
 }
 

@@ -5,12 +5,15 @@ import (
 	"database/sql"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/shopspring/decimal"
 	_ "modernc.org/sqlite"
@@ -235,12 +238,24 @@ func storedTrades(t testing.TB, path string) []trade {
 	return storedOf("XRPETH", []checkertest.Database{stored})
 }
 
-func storedCandles(t testing.TB, db *sql.DB) []candle {
+// storedCandles returns the candles as the command exports them, since SQL cannot read their blocks.
+func storedCandles(t testing.TB, path string) (candles []candle) {
 	t.Helper()
-	return query(t, db, "SELECT minutes, start_time, open, high, low, close, volume, trades FROM candles WHERE symbol = 'XRPETH' ORDER BY minutes, start_time",
-		func(row *sql.Rows, c *candle) error {
-			return row.Scan(&c.minutes, &c.startUS, &c.open, &c.high, &c.low, &c.close, &c.volume, &c.trades)
-		})
+	o := run(t, "data", "export", "candles", "XRPETH", "--data-dir", filepath.Dir(path), "--output", "-")
+	rows, err := csv.NewReader(strings.NewReader(o.stdout)).ReadAll()
+	if o.code != 0 || err != nil {
+		t.Fatalf("export candles: %s, %v", o.stderr, err)
+	}
+	for _, row := range rows[1:] {
+		minutes, err1 := strconv.ParseInt(row[1], 10, 64)
+		start, err2 := time.Parse(time.RFC3339, row[2])
+		trades, err3 := strconv.ParseInt(row[8], 10, 64)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			t.Fatal(err)
+		}
+		candles = append(candles, candle{minutes, start.UnixMicro(), row[3], row[4], row[5], row[6], row[7], trades})
+	}
+	return candles
 }
 
 func storedOrders(t testing.TB, db *sql.DB) map[int64]order {
@@ -265,7 +280,7 @@ func (r *recording) checkDatabase() {
 	t.Helper()
 	db := openDatabase(t, r.database())
 	checkSame(t, "trade", storedTrades(t, r.database()), r.trades)
-	checkSame(t, "candle", storedCandles(t, db), candlesOf(r.trades))
+	checkSame(t, "candle", storedCandles(t, r.database()), candlesOf(r.trades))
 
 	j := r.readJournal()
 	for _, fault := range j.faults {

@@ -91,7 +91,7 @@ func sampleOf(t testing.TB, m *member) (s sample) {
 	s.database = int(info.Size())
 	db := openDatabase(t, m.database())
 	defer db.Close()
-	for _, rows := range []string{"coalesce(sum(last_id - first_id + 1), 0) FROM trades", "count(*) FROM orders", "count(*) FROM fills", "count(*) FROM candles", "count(*) FROM positions"} {
+	for _, rows := range []string{"coalesce(sum(last_id - first_id + 1), 0) FROM trades", "count(*) FROM orders", "count(*) FROM fills", "coalesce(sum(count), 0) FROM candle_blocks", "count(*) FROM positions"} {
 		for _, count := range query(t, db, "SELECT "+rows, func(row *sql.Rows, n *int) error { return row.Scan(n) }) {
 			s.rows += count
 		}

@@ -1,0 +1,5 @@
+-- All candles have been moved to candle_blocks.
+
+-- +goose Up
+
+DROP TABLE candles;
