@@ -37,16 +37,15 @@ type Config struct {
 	// AllowHoles continues the run if trades are missing, which is seen from their ids. Otherwise Run
 	// returns a HoleError.
 	AllowHoles bool
-	// NoCurve leaves out the Curve of the result, which has thousands of decimals. A search for settings
-	// does not need it.
+	// NoCurve leaves out the Curve of the result, which has thousands of decimals, and the gaps between
+	// candles. A search for settings does not need them.
 	NoCurve bool
 	// KeepPositions is how many closed positions the result lists: the latest ones.
 	KeepPositions int
 	// From and To are the period that was asked for, or 0 for no limit. They only affect the Coverage of the result.
 	From, To exchange.Micros
-	// MissingCandles, if set, has the gaps between the candles when the trades have ended. The trades do not show them: a
-	// candle without volume has none either.
-	MissingCandles *Gaps
+	// candleGaps is set by watchCandles.
+	candleGaps *gaps
 
 	// Candles returns the latest s.Count candles of another symbol that closed before the given time. If it
 	// is nil, Run returns an error if the strategy needs such candles.

@@ -1,8 +1,6 @@
 package backtest
 
 import (
-	"time"
-
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
@@ -19,21 +17,21 @@ type Coverage struct {
 	Longest Gap             `json:"longest_gap,omitzero"` // missing without gaps
 }
 
-// Gap is a time whose trades or candles are missing.
+// Gap is a time whose trades or candles are missing. Candles without trades count as missing.
 type Gap struct {
 	From exchange.Micros `json:"from"`
 	To   exchange.Micros `json:"to"`
 }
 
-// Gaps counts gaps that do not overlap. The zero value has none.
-type Gaps struct {
+// gaps counts gaps that do not overlap. The zero value has none.
+type gaps struct {
 	count   int
 	length  exchange.Micros // of all together
 	longest Gap
 }
 
-// Add adds the gap between two times.
-func (g *Gaps) Add(from, to exchange.Micros) {
+// add adds the gap between two times.
+func (g *gaps) add(from, to exchange.Micros) {
 	if g.count == 0 || to-from > g.longest.To-g.longest.From {
 		g.longest = Gap{from, to}
 	}
@@ -41,29 +39,58 @@ func (g *Gaps) Add(from, to exchange.Micros) {
 	g.length += to - from
 }
 
+// watchCandles returns the trades. If they stand for candles, their ids have no holes, so it adds the gaps between the
+// candles to candleGaps while they are read.
+func (c *Config) watchCandles(trades Trades) Trades {
+	if c.CandleMinutes == 0 || c.NoCurve {
+		return trades
+	}
+	c.candleGaps = new(gaps)
+	g, minutes := c.candleGaps, c.CandleMinutes
+	return func(yield func([]exchange.Trade, error) bool) {
+		var end exchange.Micros // of the latest candle
+		for batch, err := range trades {
+			for i := range batch {
+				if at := batch[i].Time; at >= end {
+					start := exchange.CandleStart(at, minutes)
+					if end > 0 && start > end {
+						g.add(end, start)
+					}
+					end = start + exchange.Micros(minutes)*minute
+				}
+			}
+			if !yield(batch, err) {
+				return
+			}
+		}
+	}
+}
+
+const minute exchange.Micros = 60 * 1_000_000
+
 // maxQuiet is the longest time without trades at the start or end of a period that is not a gap. No ids show there whether
 // trades are missing or there were none.
-const maxQuiet = exchange.Micros(time.Hour / time.Microsecond)
+const maxQuiet = 60 * minute
 
 // coverage returns the coverage after the last trade.
 func (r *run) coverage() Coverage {
 	gaps, first, last, quiet := r.feed.gaps, r.first.Time, r.feed.last.Time, maxQuiet
+	if r.config.candleGaps != nil {
+		gaps = *r.config.candleGaps
+	}
 	if minutes := r.config.CandleMinutes; minutes > 0 {
-		length := exchange.Micros(minutes) * 60 * 1_000_000
-		first, last, quiet = exchange.CandleStart(first, minutes), exchange.CandleStart(last, minutes)+length, max(quiet, length-1)
-		if r.config.MissingCandles != nil {
-			gaps = *r.config.MissingCandles
-		}
+		length := exchange.Micros(minutes) * minute
+		first, last, quiet = exchange.CandleStart(first, minutes), exchange.CandleStart(last, minutes)+length, length-1
 	}
 	c := Coverage{From: first, To: max(last, r.config.To), Share: decimal.New(1, 0)}
 	if r.config.From > 0 {
 		c.From = min(first, r.config.From)
 	}
 	if first-c.From > quiet {
-		gaps.Add(c.From, first)
+		gaps.add(c.From, first)
 	}
 	if c.To-last > quiet {
-		gaps.Add(last, c.To)
+		gaps.add(last, c.To)
 	}
 	if c.Gaps, c.Longest = gaps.count, gaps.longest; gaps.length > 0 {
 		span := c.To - c.From

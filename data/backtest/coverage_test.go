@@ -36,3 +36,19 @@ func TestCoverage(t *testing.T) {
 		})
 	}
 }
+
+func TestCoverageOfCandles(t *testing.T) {
+	const hour, start = exchange.Micros(3600_000_000), exchange.Micros(1704067200_000_000)
+	c := config(t, "XRPUSDT", "100")
+	c.CandleMinutes, c.From, c.To = 60, start-hour/2, start+19*hour/2
+	var trades []exchange.Trade
+	for _, h := range []exchange.Micros{0, 1, 2, 3, 6, 7} {
+		candle := exchange.Candle{Minutes: 60, StartTime: start + h*hour, Open: d("1"), High: d("1"), Low: d("1"), Close: d("1"), Volume: d("5")}
+		trades = backtest.AppendCandle(trades, int64(len(trades))+1, &candle)
+	}
+	// No candle begins in the first half hour. Two hours are missing in between, and an hour and a half at the end.
+	want := backtest.Coverage{From: c.From, To: c.To, Share: d("0.65"), Gaps: 2, Longest: backtest.Gap{From: start + 4*hour, To: start + 6*hour}}
+	if got := mustRun(t, c, inBatches(trades, 3)).Coverage; fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("coverage %+v, want %+v", got, want)
+	}
+}

@@ -85,6 +85,7 @@ func (r *run) wrap(err error) error { return fmt.Errorf("backtest %s: %w", r.con
 
 // newRun returns a run that has not processed any trade. The caller must close it.
 func newRun(config Config, trades Trades) (*run, error) {
+	trades = config.watchCandles(trades)
 	config.Settings.Status = strategy.On
 	if err := config.Validate(); err != nil {
 		return nil, fmt.Errorf("backtest: %w", err)

@@ -45,7 +45,7 @@ type feed struct {
 	last    exchange.Trade // latest trade taken
 	trades  int64          // number of trades taken
 	missing int64          // number of missing ids between them
-	gaps    Gaps           // the times of those
+	gaps    gaps           // the times of those
 }
 
 // rest returns the remaining trades of the batch. If there are none, call more.
@@ -114,7 +114,7 @@ func (f *feed) check(t exchange.Trade) error {
 			return &HoleError{Symbol: f.symbol, First: f.last.ID + 1, Last: t.ID - 1}
 		}
 		f.missing += t.ID - f.last.ID - 1
-		f.gaps.Add(f.last.Time, t.Time)
+		f.gaps.add(f.last.Time, t.Time)
 	}
 	if t.Price <= 0 || t.Quantity <= 0 {
 		return fmt.Errorf("trade %d of %s: price %s and quantity %s must be above 0", t.ID, f.symbol, t.Price, t.Quantity)

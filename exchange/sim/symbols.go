@@ -119,6 +119,18 @@ func places(u exchange.Units) int32 {
 	return n
 }
 
+// SymbolOfTrades is SymbolOfDump for trades that have been read already.
+func SymbolOfTrades(name string, trades []exchange.Trade) (exchange.Symbol, error) {
+	if _, known := knownSymbols[name]; known || len(trades) == 0 {
+		return SymbolFor(name)
+	}
+	var pricePlaces, quantityPlaces int32
+	for _, t := range trades {
+		pricePlaces, quantityPlaces = max(pricePlaces, places(t.Price)), max(quantityPlaces, places(t.Quantity))
+	}
+	return newSymbol(name, decimal.New(1, -pricePlaces), decimal.New(1, -quantityPlaces))
+}
+
 func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error) {
 	if !exchange.ValidSymbolName(name) {
 		return exchange.Symbol{}, fmt.Errorf("%q is not a symbol's name", name)

@@ -78,12 +78,14 @@ type BacktestSummary struct {
 	Expectancy *decimal.Decimal `json:"expectancy"`
 	// Annual Sharpe ratio of the daily returns, null if the backtest is shorter than 30 days.
 	Sharpe *decimal.Decimal `json:"sharpe"`
+	// Missing in results of releases that did not compute it.
+	Coverage backtest.Coverage `json:"coverage,omitzero"`
 }
 
 // BacktestResult is a backtest with its full result: GET /backtests/ID.
 type BacktestResult struct {
 	Backtest
-	// Missing until the backtest is done.
+	// Missing until the backtest is done. It lists the latest 500 closed positions.
 	Result *backtest.Result `json:"result,omitempty"`
 }
 

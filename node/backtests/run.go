@@ -55,7 +55,7 @@ func (r *Runner) execute(ctx context.Context, id string, j *job) (backtest.Resul
 	if err != nil {
 		return backtest.Result{}, err
 	}
-	config.Limits = &limits
+	config.Limits, config.From, config.To, config.KeepPositions = &limits, j.task.From, j.task.To, report.MaxPositions
 	var marks report.Marks
 	var indicators report.Indicators
 	config.Indicators = indicators.Add
@@ -140,6 +140,6 @@ func summary(r backtest.Result) *api.BacktestSummary {
 		Trades: r.Trades, Missing: r.Missing, Orders: r.Orders, Cycles: r.Cycles, Won: r.Won,
 		Profit: r.Profit, ProfitPercent: percent(r.ProfitShare), Realized: r.Realized, Fees: r.Fees,
 		MaxDrawdown: r.MaxDrawdown, MaxDrawdownPercent: percent(r.MaxDrawdownShare), BuyAndHoldPercent: percent(r.BuyAndHoldShare),
-		Expectancy: r.Expectancy, Sharpe: r.Sharpe,
+		Expectancy: r.Expectancy, Sharpe: r.Sharpe, Coverage: r.Coverage,
 	}
 }

@@ -190,6 +190,9 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	if b.Summary.Trades != 3_900 || want.Cycles == 0 || b.Summary.Cycles != want.Cycles || !b.Summary.Profit.Equal(want.Profit) || !b.Result.Fees.Equal(want.Fees) {
 		t.Errorf("summary %+v, want %d cycles of 3900 trades and a profit of %s", b.Summary, want.Cycles, want.Profit)
 	}
+	if c := b.Summary.Coverage; want.Cycles <= 500 || len(b.Result.Positions) != 500 || c.From != request.From || c.To != request.To || c.Gaps != 0 {
+		t.Errorf("%d positions and coverage %+v, want 500 of %d and the whole period", len(b.Result.Positions), c, want.Cycles)
+	}
 	if percent := want.ProfitShare.Mul(decimal.New(100, 0)); !b.Summary.ProfitPercent.Equal(percent) {
 		t.Errorf("profit %s %%, want %s", b.Summary.ProfitPercent, percent)
 	}

@@ -39,13 +39,18 @@ func Command() *cli.Command {
 			"  hedgehog backtest XRPETH --file XRPETH-trades-2019-10-11.zip --budget 10 --orders orders.csv\n\n" +
 			"With several symbols, or several strategies separated by commas, each symbol is traded with each\n" +
 			"strategy at the same time. Each has its own --budget, and all spend the same --wallet.\n\n" +
+			"A strategy buys with what its losses have left of the budget. With a larger --wallet it spends\n" +
+			"the whole budget again, as in live trading on a larger account.\n\n" +
+			"The result lists the latest closed positions with entry, exit, reason, duration and profit.\n" +
+			"--json and --positions have all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
 			"--fills a line time,side,price,quantity,commission,asset for each fill, without headers.\n" +
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),
 		Flags: slices.Concat(tradeFlags(), setupFlags(), []cli.Flag{
 			&cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true},
-			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "enough for every budget"},
+			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "each has its budget"},
+			&cli.StringFlag{Name: "positions", Usage: "write every closed position (trade) to `FILE`, as CSV"},
 			&cli.StringFlag{Name: "orders", Usage: "write every order to `FILE`"},
 			&cli.StringFlag{Name: "fills", Usage: "write every fill to `FILE`"},
 			&cli.StringFlag{Name: "html", Usage: "write an HTML report with charts to `FILE`"},
@@ -79,6 +84,7 @@ func Command() *cli.Command {
 			if c.Bool("compare-live") {
 				return compareLive(c, src, t)
 			}
+			t.config.KeepPositions = out.keepPositions(c)
 			result, err := run(c, src, t, out)
 			if err != nil {
 				return err
@@ -101,7 +107,7 @@ func setupFlags() []cli.Flag {
 	return append(settings.Flags(),
 		&cli.StringFlag{Name: "book", Usage: "start with the settings of the book `NAME` in the database"},
 		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.001"},
-		&cli.BoolFlag{Name: "partial-fills", Usage: "limit fills to the quantity of the trade that causes them", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "partial-fills", Usage: "let all orders together get no more than the quantity of a trade", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
 		rulesFlag())
@@ -119,6 +125,7 @@ func setupOf(c *cli.Context, src *tradeSource, memory int64, print func(text str
 	}
 	t.config = backtest.Config{
 		CandleMinutes: src.minutes, PartialFills: c.Bool("partial-fills"), Latency: c.Duration("latency"), AllowHoles: c.Bool("allow-holes"),
+		From: src.from, To: src.to,
 	}
 	if t.config.Commission, err = commissionOf(c, src); err != nil {
 		return t, err

@@ -85,7 +85,7 @@ func TestBacktestOutputAsJSONAndCSV(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := strings.Fields("buy_and_hold buy_and_hold_share cagr calmar commission coverage cycles exits expectancy exposure fees fills first_price from last_price max_drawdown " +
-		"max_drawdown_share missing_trades months open orders profit profit_factor profit_share realized refused remainder remainder_cost settings sharpe sortino symbol time_in_market to trades win_rate won")
+		"max_drawdown_share missing_trades months open orders positions profit profit_factor profit_share realized refused remainder remainder_cost settings sharpe sortino symbol time_in_market to trades win_rate won")
 	if got := slices.Sorted(maps.Keys(fields)); !slices.Equal(got, want) {
 		t.Errorf("fields\n got %q\nwant %q", got, want)
 	}
@@ -109,7 +109,7 @@ func TestBacktestOfSeveralSymbolsAndStrategies(t *testing.T) {
 	}
 	commandtest.CheckGolden(t, "portfolio", r.Stdout)
 	content, err := os.ReadFile(page)
-	if text := string(content); err != nil || strings.Count(text, ">LTCETH grid<") != 2 || strings.Count(text, "<td>LTCETH</td><td>grid</td>") != 1 {
+	if text := string(content); err != nil || strings.Count(text, ">LTCETH grid<") != 2 || strings.Count(text, "<td>LTCETH</td><td>grid</td><td>10</td>") != 1 {
 		t.Errorf("the page lacks the curve, the settings or the result of LTCETH with the strategy grid: %v", err)
 	}
 	r = programtest.Run(t.Context(), append(args, "--json")...)
@@ -442,15 +442,18 @@ func TestBacktestOfAnotherStrategyWithExits(t *testing.T) {
 	}
 }
 
-func TestBacktestRejectsImpossibleRules(t *testing.T) {
-	dir := t.TempDir()
+func TestUnknownRulesAreFoundInStoredTradesAsInAFile(t *testing.T) {
+	dir, trades := t.TempDir(), []exchange.Trade{{ID: 1, Time: commandtest.Noon, Price: 2345, Quantity: 12e8}}
 	db := commandtest.MustOpenDatabase(t, dir)
-	if _, err := db.PutTrades(t.Context(), "SHIBUSDT", []exchange.Trade{{ID: 1, Time: commandtest.Noon, Price: 2345, Quantity: 1e8}}); err != nil {
+	if _, err := db.PutTrades(t.Context(), "SHIBUSDT", trades); err != nil {
 		t.Fatal(err)
 	}
 	commandtest.MustClose(t, db)
-	r := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--data-dir", dir)
-	programtest.CheckFailure(t, r, program.ExitFailure, "the rules of SHIBUSDT are not known: give them with --exchange-info FILE: trade 1 has the price 0.00002345, no multiple of the built-in tick 0.0001")
+	stored := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--data-dir", dir)
+	file := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--file", commandtest.MustDump(t, "SHIBUSDT-trades-2019-10-11.csv", trades))
+	if !strings.Contains(stored.Stdout, "Rules of SHIBUSDT: built in; tick 0.00000001, step 1.") || stored.Stdout != file.Stdout {
+		t.Errorf("from the database:\n%s%s\nfrom the file:\n%s", stored.Stderr, stored.Stdout, file.Stdout)
+	}
 }
 
 // A backtest that fails or is interrupted must not change existing files either.

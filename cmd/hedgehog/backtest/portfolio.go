@@ -62,13 +62,23 @@ func runPortfolio(c *cli.Context, symbols []string, out outputs) (err error) {
 			if err != nil {
 				return err
 			}
+			p.setup.config.KeepPositions = out.keepPositions(c)
 			parts[len(parts)-1] = p
 		}
 	}
 	var result backtest.Portfolio
-	err = writeFile(out.html, func(page io.Writer) error {
-		if result, err = testPortfolio(c, wallet, parts); err != nil || out.html == "" {
+	err = writeFiles([]string{out.positions, out.html}, func(w []io.Writer) error {
+		positions, page := w[0], w[1]
+		if result, err = testPortfolio(c, wallet, parts); err != nil {
 			return err
+		}
+		if out.positions != "" {
+			if err := report.PositionsCSV(positions, result.Results); err != nil {
+				return err
+			}
+		}
+		if out.html == "" {
+			return nil
 		}
 		return report.PortfolioHTML(c.Context, page, result, portfolioNotes(parts))
 	})
@@ -164,14 +174,12 @@ func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *tim
 	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From, zone), command.FormatTime(p.To, zone))
 	_ = report.Plot(w, p.Curve, p.To) // Flush returns the error
 	fmt.Fprintln(w)
-	fmt.Fprintln(w, strings.ToUpper(strings.Join(report.Columns, "\t")))
-	for _, row := range report.PortfolioRows(p) {
-		fmt.Fprintln(w, strings.Join(row, "\t"))
-	}
+	writeTable(w, report.PortfolioTable(p))
 	fmt.Fprintln(w)
-	writeFigures(w, report.PortfolioFigures(p))
+	writeFigures(w, report.PortfolioFigures(p, zone))
 	writeMonths(w, p.Months, p.Asset)
 	for _, note := range notes {
 		fmt.Fprintln(w, note)
 	}
+	writePositions(w, report.Positions(p.Results, textPositions, p.Asset, zone), p.Cycles)
 }

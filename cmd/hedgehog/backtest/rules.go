@@ -45,8 +45,8 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 	}
 	if len(src.files) > 0 {
 		rules, err = sim.SymbolOfDump(src.files[0])
-	} else if rules, err = sim.SymbolFor(src.symbol); err == nil {
-		err = checkRules(c.Context, src, rules)
+	} else {
+		rules, err = rulesOfStored(c.Context, src)
 	}
 	if err != nil {
 		return rules, "", fmt.Errorf("the rules of %s are not known: give them with --exchange-info FILE: %w", src.symbol, err)
@@ -56,19 +56,17 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 	return rules, "built in", nil
 }
 
-// checkRules returns an error if the first stored trades are impossible under the rules.
-func checkRules(ctx context.Context, src *tradeSource, rules exchange.Symbol) error {
-	return src.eachPage(ctx, 1000, func(trades []exchange.Trade) error {
-		for _, t := range trades {
-			if price := t.Price.Decimal(); !price.Mod(rules.Filters.TickSize).IsZero() {
-				return fmt.Errorf("trade %d has the price %s, no multiple of the built-in tick %s", t.ID, price, rules.Filters.TickSize)
-			}
-			if quantity := t.Quantity.Decimal(); src.minutes == 0 && !quantity.Mod(rules.Filters.StepSize).IsZero() {
-				return fmt.Errorf("trade %d has the quantity %s, no multiple of the built-in step %s", t.ID, quantity, rules.Filters.StepSize)
-			}
-		}
+// rulesOfStored returns built-in rules whose tick and step fit the first stored trades.
+func rulesOfStored(ctx context.Context, src *tradeSource) (exchange.Symbol, error) {
+	var first []exchange.Trade
+	err := src.eachPage(ctx, 1000, func(trades []exchange.Trade) error {
+		first = append(first, trades...)
 		return nil
 	})
+	if err != nil {
+		return exchange.Symbol{}, err
+	}
+	return sim.SymbolOfTrades(src.symbol, first)
 }
 
 // commissionOf returns the commission of each fill: that of the flag, that with which the node trades the symbol, or

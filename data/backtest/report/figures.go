@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/shopspring/decimal"
 
@@ -19,15 +20,14 @@ type Figure struct {
 	Name, Value, Share, Note string
 }
 
-// Figures returns the figures of a result. symbol is the symbol of the backtest.
-func Figures(r backtest.Result, symbol exchange.Symbol) []Figure {
-	figures := append(money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, percent(r.Commission)+" of each fill"),
+// Figures returns the figures of a result. symbol is the symbol of the backtest. Times are shown in zone.
+func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []Figure {
+	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, percent(r.Commission)+" of each fill")...)
+	figures = append(figures,
 		Figure{"exposure", "", percent(r.Exposure), "of the budget was spent, on average over time"},
 		Figure{"time in market", "", percent(r.TimeInMarket), "of the time something was held"})
 	figures = append(figures, cycles(&r.Performance, symbol.QuoteAsset)...)
-	if r.BothHit > 0 {
-		figures = append(figures, Figure{"stop or target", strconv.Itoa(r.BothHit), "", "candles have reached both, and the stop counted"})
-	}
+	figures = append(figures, assumptions(r.BothHit, r.Reduced)...)
 	if r.Refused > 0 {
 		figures = append(figures, Figure{"refused orders", strconv.Itoa(r.Refused), "", "the last one: " + r.LastRefusal})
 	}
@@ -44,10 +44,42 @@ func Figures(r backtest.Result, symbol exchange.Symbol) []Figure {
 	return figures
 }
 
-// PortfolioFigures returns the figures of a portfolio as a whole.
-func PortfolioFigures(p backtest.Portfolio) []Figure {
-	return slices.Concat([]Figure{{"wallet", in(p.Asset, p.Wallet), "", "initial"}},
-		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), cycles(&p.Performance, p.Asset))
+// PortfolioFigures returns the figures of a portfolio as a whole. Times are shown in zone.
+func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
+	var gaps []Figure
+	var bothHit, reduced int
+	for i := range p.Results {
+		r := &p.Results[i]
+		gaps = append(gaps, coverage(r.Coverage, " in "+r.Symbol, zone)...)
+		bothHit, reduced = bothHit+r.BothHit, reduced+r.Reduced
+	}
+	return slices.Concat(slices.Compact(gaps), []Figure{{"wallet", in(p.Asset, p.Wallet), "", "initial"}},
+		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), cycles(&p.Performance, p.Asset), assumptions(bothHit, reduced))
+}
+
+// coverage returns a figure for the gaps, if there are any. where follows their number.
+func coverage(c backtest.Coverage, where string, zone *time.Location) []Figure {
+	if c.Gaps == 0 {
+		return nil
+	}
+	gaps, which := "1 gap", "nothing"
+	if c.Gaps > 1 {
+		gaps, which = fmt.Sprintf("%d gaps", c.Gaps), "the longest gap is"
+	}
+	return []Figure{{"coverage", gaps + where, percent(c.Share.Truncate(4)), // never rounded up to 100 %
+		fmt.Sprintf("of the period has data; %s from %s to %s", which, clockIn(c.Longest.From, zone), clockIn(c.Longest.To, zone))}}
+}
+
+// assumptions returns figures for how often a backtest had to decide what the strategy or the data leave open.
+func assumptions(bothHit, reduced int) []Figure {
+	var figures []Figure
+	if bothHit > 0 {
+		figures = append(figures, Figure{"stop or target", strconv.Itoa(bothHit), "", "candles have reached both, and the stop counted"})
+	}
+	if reduced > 0 {
+		figures = append(figures, Figure{"reduced orders", strconv.Itoa(reduced), "", "bought for what losses had left of the budget"})
+	}
+	return figures
 }
 
 // in formats an amount of an asset.

@@ -31,7 +31,7 @@ var pageText string
 // HTML writes the page. If ctx is cancelled before it is complete, the error wraps the cause.
 func HTML(ctx context.Context, w io.Writer, p Page) error {
 	r := p.Result
-	figures := Figures(r, p.Symbol)
+	figures := Figures(r, p.Symbol, time.UTC)
 	return execute(ctx, w, map[string]any{
 		"Title":    r.Symbol,
 		"From":     clock(r.From),
@@ -41,6 +41,8 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"Figures":  figures,
 		"Settings": Settings(r, p.Symbol),
 		"Months":   r.Months,
+		"Closed":   Positions([]backtest.Result{r}, MaxPositions, p.Symbol.QuoteAsset, time.UTC),
+		"Cycles":   r.Cycles,
 		"Open":     openRows(r.Open),
 		"Quote":    p.Symbol.QuoteAsset,
 		"Base":     p.Symbol.BaseAsset,
@@ -67,7 +69,7 @@ func tiles(figures []Figure) []Figure {
 	var all []Figure
 	for _, f := range figures {
 		switch f.Name {
-		case "profit", "buy and hold", "maximum drawdown":
+		case "coverage", "profit", "buy and hold", "maximum drawdown":
 			all = append(all, Figure{Name: f.Name, Value: f.Share, Note: f.Value})
 		case "cycles":
 			all = append(all, f)
@@ -91,10 +93,6 @@ func (w contextWriter) Write(b []byte) (int, error) {
 
 // clock formats a time in UTC.
 func clock(t exchange.Micros) string { return t.Time().Format("2006-01-02 15:04:05") }
-
-func span(from, to exchange.Micros) string {
-	return (time.Duration(to-from) * time.Microsecond).Round(time.Second).String()
-}
 
 // sampling returns notes about the points and fills that the charts merge.
 func (p *Page) sampling() []string {

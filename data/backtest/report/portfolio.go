@@ -7,16 +7,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 )
 
-// Columns are the column names of PortfolioRows.
-var Columns = []string{"symbol", "strategy", "budget", "profit", "%", "buy and hold", "max drawdown", "cycles", "win rate", "Sharpe", "refused"}
-
-// PortfolioRows returns a row for each backtest of a portfolio, followed by a row for the whole portfolio.
-func PortfolioRows(p backtest.Portfolio) [][]string {
+// PortfolioTable returns a row for each backtest of a portfolio, followed by a row for the whole portfolio.
+func PortfolioTable(p backtest.Portfolio) Table {
 	var rows [][]string
 	refused := 0
 	for i := range p.Results {
@@ -24,7 +22,10 @@ func PortfolioRows(p backtest.Portfolio) [][]string {
 		refused += r.Refused
 		rows = append(rows, portfolioRow(r.Symbol, r.Settings.Strategy, amount(r.Settings.Budget), &r.Performance, r.Refused))
 	}
-	return append(rows, portfolioRow("all", "", amount(p.Wallet), &p.Performance, refused))
+	return Table{
+		Columns: []string{"symbol", "strategy", "budget", "profit", "%", "buy and hold", "max drawdown", "cycles", "win rate", "Sharpe", "refused"},
+		Rows:    append(rows, portfolioRow("all", "", amount(p.Wallet), &p.Performance, refused)),
+	}
 }
 
 func portfolioRow(symbol, strategy, budget string, p *backtest.Performance, refused int) []string {
@@ -53,7 +54,7 @@ func PortfolioTitle(p backtest.Portfolio) string {
 // PortfolioHTML writes an HTML page that compares the backtests of a portfolio. If ctx is cancelled before it
 // is complete, the error wraps the cause.
 func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes []string) error {
-	figures := PortfolioFigures(p)
+	figures := PortfolioFigures(p, time.UTC)
 	var settings []Figure
 	for i := range p.Results {
 		r := &p.Results[i]
@@ -76,10 +77,11 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 		"Span":     span(p.From, p.To),
 		"Tiles":    tiles(figures),
 		"Figures":  figures,
-		"Columns":  Columns,
-		"Results":  PortfolioRows(p),
+		"Results":  PortfolioTable(p),
 		"Settings": settings,
 		"Months":   p.Months,
+		"Closed":   Positions(p.Results, MaxPositions, p.Asset, time.UTC),
+		"Cycles":   p.Cycles,
 		"Quote":    p.Asset,
 		"Charts":   []chart{profitChart(p), walletChart(p), drawdownChart(p.Curve, p.From, p.To)},
 		"Notes":    notes,

@@ -446,6 +446,19 @@ await run([
     }, async (page) => {
       await page.frameLocator("iframe.report").getByText("kept out").waitFor();
     }, { at: "#/backtests/b1", expected: [/Blocked a frame|sandbox/] })],
+  ["a backtest shows its gaps and closed positions", () =>
+    within((w) => {
+      const [b] = w.backtests;
+      const position = { entry_time: b.from_us, entry_price: "100", exit_time: b.to_us, exit_price: "95", reason: "stop_loss", duration_us: 5400e6, quantity: "9.99", cost: "1000", profit: "-51.89905", profit_share: "-0.05189905" };
+      b.summary.coverage = { from: b.from_us, to: b.to_us, share: "0.99999", gaps: 2, longest_gap: { from: b.from_us, to: b.to_us } };
+      b.result = { cycles: 12, positions: [{ ...position, reason: "strategy" }, position] };
+    }, async (page) => {
+      await page.getByText(/trades for 99\.99\s% of the period\. The longest of 2\sgaps/).waitFor();
+      await page.getByText("the latest 2 of 12").waitFor();
+      const latest = await page.getByRole("table", { name: "Closed positions" }).getByRole("row").nth(1).innerText();
+      check(/^12\s.*100\s.*95\s+stop loss\s+1\sh 30\smin\s+9\.99\s+.51\.90 .5\.19\s%/s.test(latest), latest);
+      await sound(page, "backtest with positions");
+    }, { at: "#/backtests/b1" })],
   ["backtests are compared", () =>
     within((w) => {
       const [first] = w.backtests;

@@ -684,6 +684,27 @@ export type BacktestSummary = {
   expectancy: Decimal | null;
   /** Annual Sharpe ratio of the daily returns, null if the backtest is shorter than 30 days. */
   sharpe: Decimal | null;
+  /** Missing in results of releases that did not compute it. */
+  coverage?: Coverage;
+};
+
+/** Says for how much of its period a backtest had trades or candles. */
+export type Coverage = {
+  /** The period that was asked for. Where none was given, it begins or ends with the data. */
+  from: Micros;
+  to: Micros;
+  /** Fraction of the period that is not in a gap. */
+  share: Decimal;
+  /** Number of gaps. */
+  gaps: number;
+  /** Missing without gaps. */
+  longest_gap?: Gap;
+};
+
+/** A time whose trades or candles are missing. Candles without trades count as missing. */
+export type Gap = {
+  from: Micros;
+  to: Micros;
 };
 
 /** Requests a backtest on the trades that the node has stored: POST /backtests. */
@@ -720,7 +741,7 @@ export type BacktestResult = {
   error?: string;
   /** Missing until the backtest is done. */
   summary?: BacktestSummary;
-  /** Missing until the backtest is done. */
+  /** Missing until the backtest is done. It lists the latest 500 closed positions. */
   result?: Result;
 };
 
@@ -801,25 +822,6 @@ export type Result = {
   /** What the cycles have left, in the base asset, because it was less than the exchange sells. */
   remainder: Decimal;
   remainder_cost: Decimal;
-};
-
-/** Says for how much of its period a backtest had trades or candles. */
-export type Coverage = {
-  /** The period that was asked for. Where none was given, it begins or ends with the data. */
-  from: Micros;
-  to: Micros;
-  /** Fraction of the period that is not in a gap. */
-  share: Decimal;
-  /** Number of gaps. */
-  gaps: number;
-  /** Missing without gaps. */
-  longest_gap?: Gap;
-};
-
-/** A time whose trades or candles are missing. */
-export type Gap = {
-  from: Micros;
-  to: Micros;
 };
 
 /** Cycles of a backtest that were closed for the same reason. */

@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Backtest, BacktestRequest, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
+  Account, AssignRequest, Backtest, BacktestRequest, BacktestResult, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
   Profit, Session, Settings, Strategy, TradeEvent,
 } from "./api.gen";
 
@@ -98,7 +98,7 @@ export const rebalance = (dryRun: boolean) =>
   call<Plan>("POST", "/cluster/rebalance" + query({ dry_run: dryRun })).then(data);
 
 export const backtests = () => call<Backtest[]>("GET", "/backtests").then(data);
-export const backtest = (id: string) => call<Backtest>("GET", `/backtests/${encodeURIComponent(id)}`).then(data);
+export const backtest = (id: string) => call<BacktestResult>("GET", `/backtests/${encodeURIComponent(id)}`).then(data);
 export const startBacktest = (r: BacktestRequest) => call<Backtest>("POST", "/backtests", r).then(data);
 export const removeBacktest = (id: string) => call<unknown>("DELETE", `/backtests/${encodeURIComponent(id)}`);
 export const reportPath = (id: string) => `${base}/backtests/${encodeURIComponent(id)}/report`;

@@ -5,12 +5,12 @@ import * as api from "./api";
 import { group, round, trim } from "./decimal";
 import { differences } from "./compare";
 import { draftOf, faultsOf, settingsOf, type Draft } from "./draft";
-import { moment, span } from "./format";
+import { count, moment, percent, price, quantity, span } from "./format";
 import { backtestPath } from "./route";
 import { BookFields } from "./settings";
 import { status } from "./store";
 import { Badge, Button, DialogForm, Figure, Gain, Money, Section, Table, confirm, openDialog } from "./ui";
-import type { Backtest, BacktestSummary, Book, Strategy } from "./api.gen";
+import type { Backtest, BacktestResult, BacktestSummary, Book, ClosedPosition, Coverage, Strategy } from "./api.gen";
 
 /** Loads the backtests periodically, more often while one is waiting or running. reload loads them now. */
 function useBacktests(): { list: Backtest[] | null; error: string; reload: () => void } {
@@ -158,11 +158,68 @@ function Comparison({ backtests }: { backtests: Backtest[] }) {
 }
 
 function Period({ backtest: b }: { backtest: Backtest }) {
-  if (!b.from_us || !b.to_us) return <>all stored trades</>;
+  const coverage = b.summary?.coverage;
   return (
     <>
-      {moment(b.from_us)} <span class="unit">for {span((b.to_us - b.from_us) / 1_000_000)}</span>
+      {!b.from_us || !b.to_us ? (
+        "all stored trades"
+      ) : (
+        <>
+          {moment(b.from_us)} <span class="unit">for {span((b.to_us - b.from_us) / 1_000_000)}</span>
+        </>
+      )}{" "}
+      {coverage && coverage.gaps > 0 && <Badge tone="warn">{covered(coverage)} covered</Badge>}
     </>
+  );
+}
+
+/** Formats the part of the period that has trades. It is cut after two places, so that it is never rounded up to 100 %. */
+const covered = (c: Coverage) => percent(c.share.slice(0, "0.9999".length));
+
+/** Says which trades a backtest had to do without, if any. */
+function Gaps({ coverage: c }: { coverage: Coverage }) {
+  if (!c.longest_gap) return null;
+  return (
+    <p>
+      This node has trades for {covered(c)} of the period. {c.gaps > 1 ? `The longest of ${count(c.gaps, "gap")}` : "The gap"} is from{" "}
+      {moment(c.longest_gap.from)} to {moment(c.longest_gap.to)}.
+    </p>
+  );
+}
+
+/** The closed positions of a backtest, latest first. If there were more cycles, the node has kept only these. */
+function Positions({ positions, cycles }: { positions: ClosedPosition[]; cycles: number }) {
+  const rows = positions.map((p, i) => ({ ...p, number: cycles - positions.length + i + 1 })).reverse();
+  return (
+    <Section title="Closed positions" extra={positions.length < cycles && <span class="unit">the latest {positions.length} of {group(String(cycles))}</span>}>
+      <Table
+        caption="Closed positions, latest first"
+        rows={rows}
+        id={(p) => p.number}
+        empty="No position was closed."
+        page={10}
+        columns={[
+          { head: "No.", main: true, cell: (p) => p.number, sort: (p) => p.number },
+          { head: "Entry", cell: (p) => moment(p.entry_time), sort: (p) => p.entry_time },
+          { head: "Entry price", end: true, cell: (p) => price(p.entry_price, 0) },
+          { head: "Exit", cell: (p) => moment(p.exit_time), sort: (p) => p.exit_time },
+          { head: "Exit price", end: true, cell: (p) => price(p.exit_price, 0) },
+          { head: "Closed by", cell: (p) => p.reason.replaceAll("_", " "), sort: (p) => p.reason },
+          { head: "Duration", end: true, cell: (p) => span(p.duration_us / 1_000_000), sort: (p) => p.duration_us },
+          { head: "Quantity", end: true, wide: true, cell: (p) => quantity(p.quantity) },
+          {
+            head: "Profit",
+            end: true,
+            cell: (p) => (
+              <span>
+                <Gain amount={p.profit} asset="" /> <span class="unit">{percent(round(p.profit_share, 4))}</span>
+              </span>
+            ),
+            sort: (p) => Number(p.profit),
+          },
+        ]}
+      />
+    </Section>
   );
 }
 
@@ -306,7 +363,7 @@ function Summary({ summary: s }: { summary: BacktestSummary }) {
 
 /** One backtest: its figures and its report. */
 export function BacktestView({ id }: { id: string }) {
-  const [b, setB] = useState<Backtest | null>(null);
+  const [b, setB] = useState<BacktestResult | null>(null);
   const [error, setError] = useState("");
   useEffect(() => {
     let current = true;
@@ -355,7 +412,9 @@ export function BacktestView({ id }: { id: string }) {
         </div>
       </div>
       {b.error && <p class="error" role="alert">{b.error}</p>}
+      {b.summary?.coverage && <Gaps coverage={b.summary.coverage} />}
       {b.summary && <Summary summary={b.summary} />}
+      {b.result?.positions && <Positions positions={b.result.positions} cycles={b.result.cycles} />}
       {b.state === "done" && (
         // The report is a separate page. The sandbox prevents it from calling the API.
         <iframe class="report" sandbox="allow-scripts" src={api.reportPath(id)} title={`Report of the backtest of ${b.symbol}`} />

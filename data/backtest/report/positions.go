@@ -1,0 +1,86 @@
+package report
+
+import (
+	"cmp"
+	"encoding/csv"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+)
+
+// MaxPositions is the number of closed positions that a page lists: the latest ones.
+const MaxPositions = 500
+
+// Table is a table that is formatted for people.
+type Table struct {
+	Columns []string
+	Rows    [][]string
+}
+
+// position is a closed position with the result that has it.
+type position struct {
+	*backtest.ClosedPosition
+	of *backtest.Result
+}
+
+// positionsOf returns the closed positions of all results, in the order in which they were closed.
+func positionsOf(results []backtest.Result) []position {
+	var all []position
+	for i := range results {
+		for n := range results[i].Positions {
+			all = append(all, position{&results[i].Positions[n], &results[i]})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b position) int { return cmp.Compare(a.ExitTime, b.ExitTime) })
+	return all
+}
+
+// Positions returns a table of up to limit closed positions of the results: the latest ones. If there are several results,
+// each row begins with the symbol and the strategy.
+func Positions(results []backtest.Result, limit int, quote string, zone *time.Location) Table {
+	first := 2
+	if len(results) > 1 {
+		first = 0
+	}
+	t := Table{Columns: []string{"symbol", "strategy", "entry", "at", "exit", "at", "closed by", "duration", "quantity", "profit " + quote, "%"}[first:]}
+	all := positionsOf(results)
+	for _, p := range all[max(len(all)-limit, 0):] {
+		t.Rows = append(t.Rows, []string{
+			p.of.Symbol, p.of.Settings.Strategy, clockIn(p.EntryTime, zone), p.EntryPrice.String(), clockIn(p.ExitTime, zone), p.ExitPrice.String(),
+			words(string(p.Reason)), span(p.EntryTime, p.ExitTime), p.Quantity.String(), amount(p.Profit), percent(p.ProfitShare.Round(4)),
+		}[first:])
+	}
+	return t
+}
+
+// PositionsCSV writes a header and a record for each closed position of the results, in the order in which they were closed.
+func PositionsCSV(w io.Writer, results []backtest.Result) error {
+	out := csv.NewWriter(w) // Error returns the errors of Write
+	_ = out.Write([]string{
+		"symbol", "strategy", "entry_time", "entry_price", "exit_time", "exit_price", "reason", "duration_seconds", "quantity", "cost", "profit", "profit_share",
+	})
+	for _, p := range positionsOf(results) {
+		_ = out.Write([]string{
+			p.of.Symbol, p.of.Settings.Strategy, p.EntryTime.Time().Format(csvTime), p.EntryPrice.String(), p.ExitTime.Time().Format(csvTime), p.ExitPrice.String(),
+			string(p.Reason), decimal.New(int64(p.Duration), -6).String(), p.Quantity.String(), p.Cost.String(), p.Profit.String(), p.ProfitShare.String(),
+		})
+	}
+	out.Flush()
+	return out.Error()
+}
+
+// clockIn formats a time with the name of its zone.
+func clockIn(t exchange.Micros, zone *time.Location) string {
+	return t.Time().In(zone).Format("2006-01-02 15:04:05 MST")
+}
+
+// span formats the time between two times, in whole seconds.
+func span(from, to exchange.Micros) string {
+	return human.Duration((time.Duration(to-from) * time.Microsecond).Round(time.Second))
+}
