@@ -148,6 +148,19 @@ func (c *child) respond(r *request) *response {
 // the whole request.
 const maxBatchTime = 100 * time.Millisecond
 
+// update is the part of an input for one series; see request.Inputs.
+type update struct {
+	time     exchange.Micros
+	replaces bool
+	candles  []float64
+}
+
+// nextUpdate returns the update with which in begins, and what follows it.
+func nextUpdate(in []float64) (update, []float64) {
+	end := 3 + columns*int(in[2])
+	return update{time: exchange.Micros(in[0]), replaces: in[1] == 1, candles: in[3:end]}, in[end:]
+}
+
 // decideAll decides for one input after the other.
 func (i *instance) decideAll(r *request) *response {
 	out, memory, began := new(response), r.Memory, time.Now()
@@ -155,14 +168,14 @@ func (i *instance) decideAll(r *request) *response {
 		price := in[0]
 		in = in[1:]
 		for _, s := range i.series {
-			s.time = exchange.Micros(in[0])
-			if in[1] == 1 {
-				s.kept = [columns][]float64{}
+			var u update
+			if u, in = nextUpdate(in); u.replaces {
+				s.kept, i.calls = [columns][]float64{}, nil
 			}
-			end := 3 + columns*int(in[2])
-			s.add(in[3:end])
-			in = in[end:]
+			s.time = u.time
+			s.add(u.candles)
 		}
+		i.later = in
 		a := i.run(&market{series: i.series[0], symbol: r.Symbol, price: price, budget: r.Budget, lots: r.Lots}, memory)
 		memory = a.Memory
 		out.Answers = append(out.Answers, a)

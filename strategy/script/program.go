@@ -70,6 +70,8 @@ type instance struct {
 	log     []string
 	orders  []order // of the latest decision
 	noted   []strategy.Indicator
+	later   []float64 // the inputs of the request after the present one
+	calls   []*call   // the latest calls of indicators, oldest first
 }
 
 // instanceKey is the name of the thread's local value that has its instance.

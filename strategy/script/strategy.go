@@ -86,11 +86,7 @@ func (s *scripted) load() error {
 }
 
 // SetUpcoming implements strategy.Batcher.
-func (s *scripted) SetUpcoming(next func(n int) []strategy.Input) {
-	if !s.host.local {
-		s.next = next
-	}
-}
+func (s *scripted) SetUpcoming(next func(n int) []strategy.Input) { s.next = next }
 
 // Decide implements strategy.Strategy.
 func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {

@@ -190,7 +190,7 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		}
 		given[at] = pair[1]
 	}
-	var real, windows [][]float64
+	real, windows := make([][]float64, 0, maxColumns), make([]*column, 0, maxColumns)
 	var numbers [maxPeriods]float64
 	n := 0
 	for at, name := range i.params {
@@ -199,8 +199,8 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 			var values []float64
 			values, err = valuesOf(given[at])
 			real = append(real, values)
-			if c, ok := given[at].(*column); ok && c.window != nil && (len(windows) == 0 || len(c.window) == len(windows[0])) {
-				windows = append(windows, c.window)
+			if c, ok := given[at].(*column); ok && c.window != nil && (len(windows) == 0 || len(c.window) == len(windows[0].window)) {
+				windows = append(windows, c)
 			}
 			if err == nil && len(values) != len(real[0]) {
 				err = fmt.Errorf("%d numbers, but %s has %d: want the same length", len(values), i.params[0], len(real[0]))
@@ -223,12 +223,26 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 	}
 	length := len(real[0])
 	widened := len(windows) == len(real) && !strings.HasSuffix(i.name, "index") // those results are positions in the arguments
+	caller, _ := thread.Local(instanceKey).(*instance)
+	var shared *call
 	if widened {
-		real = windows
+		for at, c := range windows {
+			real[at] = c.window
+		}
+		if caller != nil {
+			shared = caller.ahead(i, windows, numbers, lookback)
+		}
 	}
-	results, err := i.results(real, numbers, lookback)
-	if err != nil {
-		return nil, err
+	var results [][]float64
+	if shared != nil {
+		for _, values := range shared.results {
+			results = append(results, values[:len(real[0])])
+		}
+	} else {
+		var err error
+		if results, err = i.results(slices.Clone(real), numbers, lookback); err != nil {
+			return nil, err
+		}
 	}
 	var from source
 	if c, ok := given[0].(*column); ok {
@@ -241,9 +255,12 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		if widened {
 			c.window = values
 		}
+		if shared != nil {
+			c.origin = origin{series: shared.arguments[0].series, call: shared, index: r}
+		}
 		tuple[r] = c
 	}
-	if caller, ok := thread.Local(instanceKey).(*instance); ok {
+	if caller != nil {
 		caller.note(i.title(n, title{numbers, from.symbol}), from, results)
 	}
 	if len(tuple) == 1 {
@@ -255,15 +272,7 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 // results computes the function. It is not defined before the first number of an argument, such as the result of
 // another function, and then for as many more values as lookback.
 func (i *indicator) results(real [][]float64, numbers [maxPeriods]float64, lookback int) ([][]float64, error) {
-	undefined := 0
-	for _, values := range real {
-		for undefined < len(values) && math.IsNaN(values[undefined]) {
-			undefined++
-		}
-		if undefined == len(values) {
-			undefined = 0 // there is no number at all
-		}
-	}
+	undefined := undefinedOf(real)
 	if len(real[0])-undefined <= lookback {
 		return nil, i.tooFew(len(real[0]), undefined+lookback+1)
 	}
@@ -283,6 +292,19 @@ func (i *indicator) results(real [][]float64, numbers [maxPeriods]float64, lookb
 		}
 	}
 	return results, err
+}
+
+// undefinedOf returns how many values come before the first at which all arguments are numbers.
+func undefinedOf(real [][]float64) (undefined int) {
+	for _, values := range real {
+		for undefined < len(values) && math.IsNaN(values[undefined]) {
+			undefined++
+		}
+		if undefined == len(values) {
+			undefined = 0 // there is no number at all
+		}
+	}
+	return undefined
 }
 
 func (i *indicator) tooFew(values, needed int) error {

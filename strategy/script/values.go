@@ -25,6 +25,7 @@ type column struct {
 	// window has earlier numbers before the values, for indicators, which need more than a script has asked for.
 	// Nil: there are none.
 	window []float64
+	origin origin // of the window
 	source source
 }
 
@@ -102,7 +103,7 @@ func (s *series) Attr(name string) (starlark.Value, error) {
 		if n == name {
 			kept := s.kept[i]
 			window := kept[max(len(kept)-s.Window(s.time), 0):]
-			return &column{values: latest(window, s.Count), window: window, source: source{i != volume, s.Symbol}}, nil
+			return &column{values: latest(window, s.Count), window: window, origin: origin{series: s, index: i}, source: source{i != volume, s.Symbol}}, nil
 		}
 	}
 	return nil, nil
