@@ -106,6 +106,11 @@ vet:
 lint:
 	$(GO) tool staticcheck ./...
 	for module in $(NATS) $(GOBINANCE); do (cd $$module && $(GO) tool -modfile=$(CURDIR)/go.mod staticcheck ./...) || exit; done
+	@if command -v mypy >/dev/null && command -v pyflakes3 >/dev/null; then \
+	  pyflakes3 data/backtest/peers && mypy --strict --ignore-missing-imports --cache-dir /dev/null data/backtest/peers; \
+	else \
+	  echo "mypy or pyflakes3 is not installed: skipping the checks of Python" >&2; \
+	fi
 
 # A new report says nothing about the commit, so it does not fail the check.
 .PHONY: vulnerabilities
@@ -172,6 +177,15 @@ upgrade-check: ## run a cluster of new nodes and those of RELEASED, if the histo
 bench: ## measure; BENCH=regexp chooses
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 	$(GO) -C $(NATS) test -mod=mod -run '^$$' -bench '$(BENCH)' -benchmem ./...
+
+# Installs vectorbt in bin/peers with micromamba, unless PYTHON names an interpreter that has it.
+PYTHON ?= bin/peers/bin/python
+.PHONY: bench-peers
+bench-peers: build ## measure a search and a backtest beside vectorbt, RUNS (3) times each
+	@command -v $(PYTHON) >/dev/null || { \
+	  command -v micromamba >/dev/null || { echo "install micromamba, or name a Python that has vectorbt: make bench-peers PYTHON=python3" >&2; exit 1; }; \
+	  micromamba create -y -q -p $(CURDIR)/bin/peers -c conda-forge vectorbt=0.28; }
+	$(GO) run ./data/backtest/peers -program $(BIN) -python $(PYTHON) -runs $(or $(RUNS),3)
 
 # What is built is installed: a user who may write to PREFIX need not be able to build. RUN is the
 # program for this machine, where BIN is for another one.

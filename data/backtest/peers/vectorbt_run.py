@@ -1,0 +1,52 @@
+"""Trades crossings of two averages with vectorbt, as Hedgehog's strategy trend does, and prints the results as JSON.
+
+Usage: vectorbt_run.py CANDLES.csv FEE SPLIT FAST,... SLOW,...
+
+SPLIT is the number of candles in sample. The others are a second backtest, as in a search of Hedgehog.
+"""
+
+import itertools
+import json
+import sys
+
+import numpy as np
+import pandas as pd
+import vectorbt as vbt
+
+BUDGET = 1000.0
+WARM_UP = 5  # periods of the slow average
+
+
+def backtest(close: pd.Series, pairs: list[tuple[int, int]], fee: float) -> vbt.Portfolio:
+    """Returns a portfolio with a column for each pair of periods."""
+    periods = sorted({period for pair in pairs for period in pair})
+    averages = vbt.MA.run(close, periods, ewm=True).ma.to_numpy()  # each of them once
+    fast = averages[:, [periods.index(pair[0]) for pair in pairs]]
+    slow = averages[:, [periods.index(pair[1]) for pair in pairs]]
+    rises = fast > slow
+    ready = np.arange(1, len(close) + 1)[:, None] >= np.array([WARM_UP * pair[1] for pair in pairs])
+    entries = rises & ~np.roll(rises, 1, axis=0) & ready
+    exits = ~rises
+    entries[-1] = exits[-1] = False  # Hedgehog decides when the next candle begins
+    return vbt.Portfolio.from_signals(close, entries, exits, init_cash=BUDGET, size=BUDGET, size_type="value", fees=fee)
+
+
+def main() -> None:
+    path, fee, split, fast, slow = sys.argv[1:]
+    close = pd.read_csv(path, header=None, usecols=[4])[4]
+    pairs = list(itertools.product(map(int, fast.split(",")), map(int, slow.split(","))))
+    results = []
+    for sample, part in (("in", close[: int(split)]), ("out", close[int(split) :])):
+        if part.empty:
+            continue
+        portfolio = backtest(part.reset_index(drop=True), pairs, float(fee))
+        cycles, profits = np.atleast_1d(portfolio.trades.closed.count()), np.atleast_1d(portfolio.total_profit())
+        orders = portfolio.order_records["idx"].tolist() if len(pairs) == 1 else []
+        for (fast_period, slow_period), count, profit in zip(pairs, cycles, profits):
+            name = f"{fast_period} {slow_period} {sample}"
+            results.append({"name": name, "cycles": int(count), "profit": float(profit), "orders": orders})
+    json.dump(results, sys.stdout)
+
+
+if __name__ == "__main__":
+    main()
