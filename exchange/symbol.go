@@ -202,6 +202,9 @@ func floorInt64(d, unit decimal.Decimal) (floored decimal.Decimal, ok bool) {
 	if !ok || !fits || value < 0 {
 		return d, false
 	}
+	if value%step == 0 && d.Exponent() == exponent && exponent >= -places {
+		return d, true
+	}
 	value -= value % step
 	for ; exponent < -places; exponent++ {
 		value /= 10 // drops only zeros, as value is a multiple of unit

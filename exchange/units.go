@@ -156,6 +156,14 @@ func (v *Volume) Add(quantity Units) {
 // Decimal returns the sum.
 func (v Volume) Decimal() decimal.Decimal { return v.beyond.Add(v.units.Decimal()) }
 
+// Float returns the float that is nearest to the sum.
+func (v Volume) Float() float64 {
+	if v.beyond.IsZero() && v.units < 1<<53 {
+		return float64(v.units) / 1e8 // both are exact, so the quotient is rounded once
+	}
+	return v.Decimal().InexactFloat64()
+}
+
 // VolumeOf returns d as a Volume.
 func VolumeOf(d decimal.Decimal) Volume { return Volume{beyond: d} }
 

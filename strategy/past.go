@@ -52,9 +52,12 @@ type PastSeries struct {
 // pastColumn has the results of a function, by block. Blocks are computed when they are needed.
 type pastColumn []atomic.Pointer[[]float64]
 
+// Closed returns the number of candles that have closed until a time.
+func (s *PastSeries) Closed(until exchange.Micros) int { return int(until/s.length) - s.first }
+
 // Until returns the candles that a strategy sees when the latest one has closed at a time.
 func (s *PastSeries) Until(closed exchange.Micros, wanted Series) Candles {
-	to := int(closed/s.length) - s.first
+	to := s.Closed(closed)
 	c := s.all.slice(max(to-wanted.Window(closed), 0), to)
 	c.Time = closed
 	if wanted.Count <= FullWindow {

@@ -50,10 +50,10 @@ func (s *Signals) Decide(in *Input) (Plan, error) {
 	}
 	buy, sell := s.signals(latest)
 	plan := SignalPlan(in, s.Budget, buy, sell)
-	for at, indicator := range s.Indicators {
-		indicator.Values = s.known.values[at][latest-s.known.first:][:1]
-		plan.Indicators = append(plan.Indicators, indicator)
+	for at := range s.Indicators {
+		s.Indicators[at].Values = s.known.values[at][latest-s.known.first:][:1]
 	}
+	plan.Indicators = s.Indicators
 	if c.past != nil && len(plan.Orders) == 0 {
 		p := in.Position(0)
 		plan.Wake.Candle = s.nextSignal(latest, p != nil && p.Held.Sign() > 0)
@@ -112,7 +112,8 @@ func (s *Signals) signals(candle int) (buy, sell bool) {
 	return s.Rule(latest, previous)
 }
 
-// nextSignal returns when the next candle closes that gives a signal to sell what is held, or to buy.
+// nextSignal returns when the next candle closes that gives a signal to buy, or to sell what is held. One to buy counts
+// also while something is held, since the memory must know of it after an exit.
 func (s *Signals) nextSignal(latest int, held bool) exchange.Micros {
 	end := s.past.first + len(s.past.all.Close)
 	next := latest + 1
@@ -120,7 +121,7 @@ func (s *Signals) nextSignal(latest int, held bool) exchange.Micros {
 		if !s.known.has(next) {
 			s.loadBlock(s.past, next/blockLength)
 		}
-		if buy, sell := s.signals(next); held && sell || !held && buy {
+		if buy, sell := s.signals(next); buy || held && sell {
 			break
 		}
 	}

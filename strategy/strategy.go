@@ -87,8 +87,8 @@ type Strategy interface {
 	Decide(in *Input) (Plan, error)
 }
 
-// Batcher is a Strategy that runs in another process, where several decisions at once are cheaper than
-// one after the other.
+// Batcher is a Strategy for which several decisions at once are cheaper than one after the other, because it
+// computes indicators or runs in another process.
 type Batcher interface {
 	Strategy
 	// SetUpcoming is called before the first Decide if the market's future is known, as in a backtest.
@@ -192,7 +192,7 @@ type Plan struct {
 	Memory any
 	Wake   Wake
 	// Indicators are what the strategy has decided from, for the charts of a backtest. The trader
-	// ignores them.
+	// ignores them. They are valid until the next decision.
 	Indicators []Indicator
 }
 

@@ -88,8 +88,8 @@ func newDays(start exchange.Micros, budget decimal.Decimal) days {
 }
 
 // advance ends all days that are over at the time now, with the given equity.
-func (d *days) advance(now exchange.Micros, equity decimal.Decimal) {
-	for value := equity.InexactFloat64(); d.end <= now; d.end += day {
-		d.equity = append(d.equity, value)
+func (d *days) advance(now exchange.Micros, equity float64) {
+	for ; d.end <= now; d.end += day {
+		d.equity = append(d.equity, equity)
 	}
 }

@@ -18,12 +18,12 @@ func (r *run) pay(o *exchange.OrderRequest) error {
 	case o.Side == exchange.Sell:
 		return nil
 	case r.wallet != nil:
-		return r.wallet.check(costOf(o, r.feed.last.Price))
+		return r.wallet.check(costOf(o, r.feed.current.Price))
 	case r.config.LargeAccount || r.cycles.lost.LessThanOrEqual(r.cycles.earned):
 		return nil
 	}
 	symbol := &r.config.Symbol
-	cost, left := costOf(o, r.feed.last.Price), r.config.Settings.Budget.Add(r.cash()).RoundFloor(int32(symbol.QuoteAssetPrecision))
+	cost, left := costOf(o, r.feed.current.Price), r.config.Settings.Budget.Add(r.cash()).RoundFloor(int32(symbol.QuoteAssetPrecision))
 	switch {
 	case cost.LessThanOrEqual(left):
 		return nil
@@ -51,10 +51,5 @@ func costOf(o *exchange.OrderRequest, price exchange.Units) decimal.Decimal {
 
 // cash returns by how much fills and open orders have changed the free balance of the quote asset.
 func (r *run) cash() decimal.Decimal {
-	for _, b := range r.engine.Account(account).Balances {
-		if b.Asset == r.config.Symbol.QuoteAsset {
-			return b.Free.Sub(unlimited)
-		}
-	}
-	return decimal.Zero
+	return r.engine.Free(account, r.config.Symbol.QuoteAsset).Sub(unlimited)
 }

@@ -86,3 +86,27 @@ func TestLimitOrdersSpendNoMoreThanLossesHaveLeft(t *testing.T) {
 		}
 	})
 }
+
+// What 5 USDT buy is worth less than the minimum of 5 after the fee. Each such position ended at once, and the next one began.
+func TestPurchaseTooSmallToSellWasRepeatedWithoutEnd(t *testing.T) {
+	c, trades := halving(t)
+	c.Definition.New = func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return tooLittle{}, nil }
+	orders := 0
+	c.Fill = func(exchange.Fill) error {
+		if orders++; orders > 2 {
+			t.Fatal("it has bought a third time")
+		}
+		return nil
+	}
+	got, err := backtest.Run(t.Context(), c, trades)
+	if err != nil || len(got.Open) != 1 || !got.Open[0].Quantity.Equal(d("9.99")) {
+		t.Errorf("open positions %+v, error %v; want one with both purchases", got.Open, err)
+	}
+}
+
+// tooLittle buys for 5 at midnight, and never sells.
+type tooLittle struct{}
+
+func (tooLittle) Decide(in *strategy.Input) (strategy.Plan, error) {
+	return strategy.SignalPlan(in, d("5"), in.Time.Time().Hour() == 0, false), nil
+}

@@ -61,6 +61,8 @@ type Config struct {
 	// Progress, if set, is called about once in a million trades, with the number of trades so far and the
 	// time of the latest.
 	Progress func(trades int64, at exchange.Micros)
+
+	period *Period // that the trades are from, or nil
 }
 
 // DefaultConfig returns the configuration for a symbol with the default settings of a strategy and

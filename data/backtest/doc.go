@@ -13,6 +13,9 @@
 // trade within the range costs a few comparisons of integers (see skipRange). Memory use does not grow
 // with the number of trades.
 //
+// The backtests of a search share a Period. Its index lets them skip trades without looking at them, and its
+// indicators let a strategy.Signals say at which candle it acts next, so that they skip candles too.
+//
 // # Fill model
 //
 // Fills are those of exchange/sim. A limit order stays open until a trade is strictly beyond its price. Then

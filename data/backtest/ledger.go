@@ -3,6 +3,8 @@ package backtest
 import (
 	"math"
 	"math/big"
+	"math/bits"
+	"slices"
 
 	"github.com/shopspring/decimal"
 
@@ -171,16 +173,19 @@ func (l *ledger) profit(price exchange.Units) decimal.Decimal {
 	return amountOf(l.value.Sub(&l.value, &l.budget))
 }
 
-// equity returns the equity at the price, in the quote asset.
-func (l *ledger) equity(price exchange.Units) decimal.Decimal {
+// equity returns the equity at the price, in the quote asset, for statistics.
+func (l *ledger) equity(price exchange.Units) float64 {
 	l.valueAt(price, &l.value)
-	return amountOf(&l.value)
+	value := 0.0
+	for _, word := range slices.Backward(l.value.Bits()) { // unlike Float64, without allocating
+		value = math.Ldexp(value, bits.UintSize) + float64(word)
+	}
+	return float64(l.value.Sign()) * value / math.Pow10(valuePlaces)
 }
 
 // valueAt sets value to the value of the holding at the price.
 func (h *holding) valueAt(price exchange.Units, value *big.Int) {
-	var p big.Int
-	value.Mul(&h.units, p.SetInt64(int64(price)))
+	value.Mul(&h.units, big.NewInt(int64(price)))
 	value.Add(value, &h.cash)
 }
 

@@ -25,19 +25,15 @@ func (r *run) nextTrade() (exchange.Trade, error) {
 			return r.feed.takePart(price), nil
 		}
 	}
-	taken, err := r.feed.take(1)
-	if err != nil {
-		return exchange.Trade{}, err
-	}
-	return taken[0], nil
+	return r.feed.takeOne()
 }
 
 // priceOnTheWay returns the first price between the last trade and the next one that changes something, or 0. The price of
 // a new candle can begin anywhere.
 func (r *run) priceOnTheWay() exchange.Units {
-	p, last, next := &r.path, &r.feed.last, &r.feed.rest()[0]
+	p, last, next := &r.path, &r.feed.current, &r.feed.rest()[0]
 	start := exchange.CandleStart(next.Time, p.minutes)
-	if last.Time < start || next.ID == last.ID+1 {
+	if last.Time < start || r.feed.parts == maxParts {
 		return 0
 	}
 	if last.Time == start && next.Time > start {
@@ -56,7 +52,7 @@ func (r *run) priceOnTheWay() exchange.Units {
 // lookForBoth counts the candle if it reaches a stop and a target of the same position. Nobody knows which came first, so
 // the worse is assumed: the stop.
 func (r *run) lookForBoth(start exchange.Micros) {
-	low, high := r.feed.last.Price, r.feed.last.Price
+	low, high := r.feed.current.Price, r.feed.current.Price
 	for _, t := range r.feed.rest() {
 		if exchange.CandleStart(t.Time, r.path.minutes) != start {
 			break

@@ -24,9 +24,6 @@ const (
 	historySize = 1000
 	// progressEvery is the number of trades between two calls of Config.Progress.
 	progressEvery = 1 << 20
-	// maxSkip is the maximum number of trades that are skipped at once. They are still in the CPU's
-	// cache when the engine counts them.
-	maxSkip = 2048
 )
 
 // unlimited is the initial balance of the simulated account.
@@ -53,6 +50,7 @@ type run struct {
 	client  *sim.Client
 	one     [1]exchange.Trade
 	queue   []event         // events that the trader has not seen yet
+	unseen  int             // number of trades among them
 	actions []trader.Action // being performed
 	skip    skipRange
 	hookErr error // of Config.Fill; report cannot return it
@@ -95,7 +93,7 @@ func newRun(config Config, trades Trades) (*run, error) {
 	r := &run{
 		config:       config,
 		ledger:       newLedger(config.Symbol, config.Settings.Budget),
-		feed:         feed{symbol: config.Symbol.Name, holes: config.AllowHoles, step: 1, pull: pull},
+		feed:         feed{symbol: config.Symbol.Name, holes: config.AllowHoles, pull: pull},
 		path:         path{minutes: config.CandleMinutes, tick: 1},
 		stop:         stop,
 		log:          orderLog{emit: config.Order},
@@ -105,8 +103,8 @@ func newRun(config Config, trades Trades) (*run, error) {
 	if tick, ok := exchange.UnitsOf(config.Symbol.Filters.TickSize); ok && tick > 0 {
 		r.path.tick = tick
 	}
-	if config.CandleMinutes > 0 {
-		r.feed.step = maxParts
+	if config.period != nil {
+		r.feed.index = config.period.spans
 	}
 	if config.Limits != nil {
 		newSharedRisk(*config.Limits, config.Symbol.QuoteAsset, decimal.Zero).add(r)
@@ -130,6 +128,7 @@ func (r *run) start() error {
 	market.PartialFills, market.ShareTrades = r.config.PartialFills, r.config.PartialFills
 	market.KeepTrades, market.KeepOrders, market.KeepFills = historySize, historySize, historySize
 	market.Balances = map[string]decimal.Decimal{r.config.Symbol.QuoteAsset: unlimited} // pay limits spending
+	market.ForgetImmediate = true
 	market.Now = r.clock
 	var err error
 	if r.engine, err = sim.New(market); err != nil {
@@ -137,14 +136,27 @@ func (r *run) start() error {
 	}
 	r.engine.SubscribeReports(account, r.report)
 	r.client = sim.NewClient(r.engine, account, account)
-	r.book = trader.New(trader.Config{
+	book := trader.Config{
 		Definition: r.config.observed(),
 		Settings:   r.config.Settings,
 		Market:     strategy.Market{Symbol: r.config.Symbol, Fee: r.config.Commission},
 		Prefix:     trader.Prefix(account, 0, r.config.Symbol.Name, r.config.Settings.Book),
-		Upcoming:   r.feed.rest,
-	})
+		Upcoming:   r.upcoming,
+	}
+	if r.config.period != nil {
+		book.Past = r.config.period.past
+	}
+	r.book = trader.New(book)
 	return nil
+}
+
+// upcoming returns trades that follow the latest one that the trader has seen. It returns none if others come between,
+// because of latency, or if the next one is being split.
+func (r *run) upcoming() []exchange.Trade {
+	if r.unseen > 0 || r.feed.parts > 0 {
+		return nil
+	}
+	return r.feed.rest()
 }
 
 func (r *run) clock() time.Time { return r.now.Time() }
@@ -206,49 +218,6 @@ func (r *run) finish() error {
 	return r.log.flush(true)
 }
 
-// skipTrades skips trades of the current batch up to the first that may change something. Skipped trades
-// do not change the account, but they can begin a new day or a new point of the equity curve.
-func (r *run) skipTrades() error {
-	if r.skip.low > r.skip.high {
-		return nil
-	}
-	rest := r.feed.rest()
-	rest = rest[:min(len(rest), maxSkip)]
-	id, at := r.feed.last.ID, r.feed.last.Time
-	open, skip, due := &r.curve.open, r.skip, min(r.periodEnd(), r.skip.until)
-	low, high, last := open.Low, open.High, open.Close
-	n, prices := 0, uint64(skip.high-skip.low) // a price below low wraps around, which saves a comparison
-	step := uint64(r.feed.step)                // and so does an id that does not rise
-	for ; n < len(rest); n++ {
-		t := &rest[n]
-		if uint64(t.Price-skip.low) > prices || uint64(t.ID-id-1) >= step || t.Time < at {
-			break
-		}
-		if t.Time >= due {
-			if t.Time >= skip.until {
-				break
-			}
-			open.Low, open.High, open.Close = low, high, last
-			r.beginPeriods(*t)
-			low, high, due = open.Low, open.High, min(r.periodEnd(), skip.until)
-		}
-		id, at, last = t.ID, t.Time, t.Price
-		low, high = min(low, last), max(high, last)
-	}
-	if n == 0 {
-		return nil
-	}
-	open.Low, open.High, open.Close = low, high, last
-	skipped, err := r.feed.take(n)
-	if err != nil {
-		return err
-	}
-	r.now = at
-	r.progress()
-	r.book.Skip(skipped)
-	return r.engine.AddTrades(r.config.Symbol.Name, skipped)
-}
-
 // periodEnd returns the end of the current day or of the current point of the equity curve, whichever is
 // earlier.
 func (r *run) periodEnd() exchange.Micros { return min(r.curve.end, r.days.end) }
@@ -287,6 +256,7 @@ func (r *run) process() error {
 		return r.engine.AddTrades(r.config.Symbol.Name, taken)
 	}
 	r.queue = append(r.queue, event{trade: t})
+	r.unseen++
 	r.ledger.record(t.Price)
 	if t.Price >= r.skip.noFillLow && t.Price <= r.skip.noFillHigh {
 		err = r.engine.AddTrades(r.config.Symbol.Name, taken)
@@ -323,6 +293,7 @@ func (r *run) deliver(ctx context.Context) error {
 		if e.update != nil {
 			r.book.Update(r.now, e.update)
 		} else {
+			r.unseen--
 			r.book.Trade(r.now, e.trade)
 		}
 		if err := r.perform(ctx); err != nil {
@@ -337,7 +308,7 @@ func (r *run) deliver(ctx context.Context) error {
 		r.countRefusals()
 	}
 	r.queue = r.queue[:0]
-	r.ledger.record(r.feed.last.Price) // market orders may have filled
+	r.ledger.record(r.feed.current.Price) // market orders may have filled
 	if err := r.log.flush(false); err != nil {
 		return err
 	}
@@ -408,6 +379,9 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 			return nil
 		}
 		for i := range updates {
+			if updates[i].Status.Done() { // there is no report
+				r.record(&updates[i])
+			}
 			r.book.Update(r.now, &updates[i])
 		}
 	case trader.Cancel:
@@ -446,28 +420,19 @@ func (r *run) countRefusals() {
 	}
 }
 
-// updateSkipRange computes the range of trades that change nothing.
-func (r *run) updateSkipRange() error {
-	low, high, err := r.engine.NoFillRange(r.config.Symbol.Name)
-	if err != nil {
-		return err
-	}
-	traderLow, traderHigh, until := r.book.SkipRange()
-	if r.limits != nil {
-		until = min(until, r.limits.due)
-	}
-	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: max(low, traderLow), traderHigh: min(high, traderHigh), until: until}
-	r.skip.narrow(r.ledger)
-	return nil
-}
-
 // report handles a report of the engine about an order. It is called with the engine locked.
 func (r *run) report(report *sim.Report) {
-	r.log.record(report.Update.Order.Order)
+	update := report.Update.OrderUpdate()
 	if report.Execution != sim.ExecutionNew { // the trader learns of new orders when it places them
-		r.queue = append(r.queue, event{update: report.Update.OrderUpdate()})
+		r.queue = append(r.queue, event{update: update})
 	}
-	for _, f := range report.Update.Fills {
+	r.record(update)
+}
+
+// record records the new state of an order and its fills, before the trader learns of them.
+func (r *run) record(update *exchange.OrderUpdate) {
+	r.log.record(update.Order)
+	for _, f := range update.Fills {
 		r.ledger.apply(f, r.book.Remainder())
 		if r.config.Fill != nil && r.hookErr == nil {
 			r.hookErr = r.config.Fill(f)
@@ -480,25 +445,6 @@ func (r *run) progress() {
 		r.nextProgress = r.feed.trades + progressEvery
 		r.config.Progress(r.feed.trades, r.now)
 	}
-}
-
-// skipRange says which trades change nothing: those before until, at a price from low to high. Each pair
-// of prices is inclusive, and lies within the pair before it.
-type skipRange struct {
-	noFillLow, noFillHigh exchange.Units // no order is filled
-	traderLow, traderHigh exchange.Units // and the trader does nothing
-	low, high             exchange.Units // and neither the highest equity nor the maximum drawdown changes
-	until                 exchange.Micros
-}
-
-// mayAct reports whether the trader may act on the trade.
-func (q *skipRange) mayAct(t exchange.Trade) bool {
-	return t.Price < q.traderLow || t.Price > q.traderHigh || t.Time >= q.until
-}
-
-// narrow computes low and high from the ledger's range.
-func (q *skipRange) narrow(l *ledger) {
-	q.low, q.high = max(q.traderLow, l.low), min(q.traderHigh, l.high)
 }
 
 // wait processes the trades before the time until. The trader sees them later.
@@ -517,48 +463,4 @@ func (r *run) wait(ctx context.Context, until exchange.Micros) error {
 			return err
 		}
 	}
-}
-
-// orderLog calls emit for each order, in the order of creation, when the order is done or the run ends.
-type orderLog struct {
-	emit    func(exchange.Order) error
-	placed  int
-	lastID  int64  // of the latest order
-	expired string // client id of the latest order that has expired
-	// waiting has the orders that were not emitted yet. The first one is still open; later ones may be done.
-	waiting []exchange.Order
-}
-
-func (l *orderLog) record(o exchange.Order) {
-	if o.ID > l.lastID { // a stop order is reported as new again when it is triggered
-		l.placed, l.lastID = l.placed+1, o.ID
-	}
-	if o.Status == exchange.Expired {
-		l.expired = o.ClientID
-	}
-	if l.emit == nil {
-		return
-	}
-	for i := len(l.waiting) - 1; i >= 0; i-- {
-		if l.waiting[i].ID == o.ID {
-			l.waiting[i] = o
-			return
-		}
-	}
-	l.waiting = append(l.waiting, o)
-}
-
-// flush emits orders up to the first that is still open, or all of them.
-func (l *orderLog) flush(all bool) error {
-	n := 0
-	for n < len(l.waiting) && (all || l.waiting[n].Status.Done()) {
-		if err := l.emit(l.waiting[n]); err != nil {
-			return err
-		}
-		n++
-	}
-	if n > 0 {
-		l.waiting = append(l.waiting[:0], l.waiting[n:]...)
-	}
-	return nil
 }

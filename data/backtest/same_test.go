@@ -1,10 +1,16 @@
 package backtest_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
+
+	"github.com/shopspring/decimal"
+	"pgregory.net/rapid"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -75,4 +81,56 @@ func TestSingleTradesLeadToTheSameOrders(t *testing.T) {
 			t.Errorf("%s: %d and %d orders, want the same, and 10 or more", name, len(known), len(single))
 		}
 	}
+}
+
+// A search skips the candles without a signal, and trades by an index.
+func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
+	trades := signalTrades(1500)
+	period := backtest.NewPeriod(slices.Collect(slices.Chunk(trades, 1500)), 20_000) // some indicators do not fit
+	configs := signalConfigs(t)
+	configs["naive"] = config(t, "XRPUSDT", "1000")
+	rapid.Check(t, func(rt *rapid.T) {
+		c := configs[rapid.SampledFrom([]string{"trend", "trend", "reversion", "reversion", "naive"}).Draw(rt, "strategy")]
+		fraction := func(name string) decimal.Decimal {
+			return d(rapid.SampledFrom([]string{"0", "0", "0.003", "0.01"}).Draw(rt, name))
+		}
+		minutes := func(name string) time.Duration {
+			return rapid.SampledFrom([]time.Duration{0, 0, 2, 30}).Draw(rt, name) * time.Minute
+		}
+		s := &c.Settings
+		s.StopLoss, s.TrailingStop, s.TakeProfit = fraction("stop-loss"), fraction("trailing stop"), fraction("take-profit")
+		s.MaxAge, s.Pause = strategy.Duration(minutes("age")), strategy.Duration(minutes("pause"))
+		if c.Definition.Series != nil {
+			s.Budget = d(rapid.SampledFrom([]string{"1000", "1000", "5.1", "3000"}).Draw(rt, "budget")) // dust, and more than a trade has
+		}
+		c.PartialFills, c.NoCurve, c.LargeAccount = rapid.Bool().Draw(rt, "partial fills"), rapid.Bool().Draw(rt, "no curve"), rapid.Bool().Draw(rt, "large account")
+		c.Latency = rapid.SampledFrom([]time.Duration{0, 0, 40 * time.Second}).Draw(rt, "latency")
+		c.CandleMinutes = rapid.IntRange(0, 1).Draw(rt, "candles")
+		var results [2][]byte
+		keep := func(at int, r backtest.Result, err error) (backtest.Result, error) {
+			results[at], _ = json.Marshal([]any{r, r.Curve})
+			return r, err
+		}
+		alone := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
+			r, err := backtest.Run(t.Context(), c, func(yield func([]exchange.Trade, error) bool) {
+				for batch := range slices.Chunk(trades, 1500) {
+					if !yield(batch, nil) {
+						return
+					}
+				}
+			})
+			return keep(0, r, err)
+		}, c)
+		shared := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
+			task := period.Task(c)
+			r, err := backtest.Run(t.Context(), task.Config, task.Trades)
+			return keep(1, r, err)
+		}, c)
+		if len(alone) == 0 || !slices.Equal(alone, shared) {
+			rt.Fatalf("orders of a backtest\n%q\nof a search\n%q", alone, shared)
+		}
+		if len(results[0]) == 0 || !bytes.Equal(results[0], results[1]) {
+			rt.Fatalf("result of a backtest\n%.2000s\nof a search\n%.2000s", results[0], results[1])
+		}
+	})
 }

@@ -35,17 +35,24 @@ func (e *HoleError) Error() string {
 // feed reads the trades of a Trades and checks their order.
 type feed struct {
 	symbol string
-	holes  bool  // missing trades are allowed
-	step   int64 // between the ids of trades: 1, or maxParts if they can be split
+	holes  bool // missing trades are allowed
 	pull   func() ([]exchange.Trade, error, bool)
+	index  [][]span // of the batches that follow; nil: there is none
 
-	parts   []exchange.Trade // the batch, if trades can be split
 	batch   []exchange.Trade
+	spans   []span         // of batch, or nil
 	at      int            // index of the next trade in batch
 	last    exchange.Trade // latest trade taken
 	trades  int64          // number of trades taken
 	missing int64          // number of missing ids between them
 	gaps    gaps           // the times of those
+
+	// A trade from a candle can be split into parts. Each moves the ids of all later trades by one.
+	current exchange.Trade   // latest trade or part, with the id that the exchange and the trader see
+	parts   int              // number of parts that were taken of the next trade
+	left    exchange.Units   // quantity that they have left
+	moved   int64            // number of all parts
+	numbers []exchange.Trade // result of numbered
 }
 
 // rest returns the remaining trades of the batch. If there are none, call more.
@@ -62,29 +69,50 @@ func (f *feed) more(ctx context.Context) (bool, error) {
 		if !ok || err != nil {
 			return false, err
 		}
-		if f.step > 1 {
-			f.parts = append(f.parts[:0], batch...)
-			for i := range f.parts {
-				f.parts[i].ID *= f.step
-			}
-			batch = f.parts
+		if f.batch, f.at = batch, 0; f.index != nil {
+			f.spans, f.index = f.index[0], f.index[1:]
 		}
-		f.batch, f.at = batch, 0
 	}
 	return true, nil
 }
 
-// maxParts is into how many parts a trade can be split. Their ids lie between those of two trades.
+// maxParts is into how many parts a trade can be split.
 const maxParts = 1 << 16
 
 // takePart takes half of the next trade, at another price.
 func (f *feed) takePart(price exchange.Units) exchange.Trade {
-	next := &f.batch[f.at]
-	part := *next
-	part.ID, part.Price, part.Quantity = f.last.ID+1, price, max(next.Quantity/2, 1)
-	next.Quantity = max(next.Quantity-part.Quantity, 1)
-	f.last = part
-	return part
+	if f.parts == 0 {
+		f.left = f.batch[f.at].Quantity
+	}
+	f.parts++
+	f.moved++
+	f.current = f.batch[f.at]
+	f.current.ID, f.current.Price, f.current.Quantity = f.last.ID+f.moved, price, max(f.left/2, 1)
+	f.left = max(f.left-f.current.Quantity, 1)
+	return f.current
+}
+
+// takeOne takes the next trade, or what its parts have left of it.
+func (f *feed) takeOne() (exchange.Trade, error) {
+	if _, err := f.take(1); err != nil {
+		return exchange.Trade{}, err
+	}
+	if f.parts > 0 {
+		f.current.Quantity, f.parts = f.left, 0
+	}
+	return f.current, nil
+}
+
+// numbered returns trades of the batch with the ids that the exchange and the trader see. They are valid until the next call.
+func (f *feed) numbered(trades []exchange.Trade) []exchange.Trade {
+	if f.moved == 0 {
+		return trades
+	}
+	f.numbers = append(f.numbers[:0], trades...)
+	for i := range f.numbers {
+		f.numbers[i].ID += f.moved
+	}
+	return f.numbers
 }
 
 // take returns the next n trades of the batch. It checks only the first; the caller must have checked that
@@ -95,7 +123,8 @@ func (f *feed) take(n int) ([]exchange.Trade, error) {
 		return nil, err
 	}
 	f.at += n
-	f.last = taken[n-1]
+	f.last, f.current = taken[n-1], taken[n-1]
+	f.current.ID += f.moved
 	f.trades += int64(n)
 	return taken, nil
 }
@@ -109,7 +138,7 @@ func (f *feed) check(t exchange.Trade) error {
 	case t.Time < f.last.Time:
 		return fmt.Errorf("trade %d of %s is of %s, the one before of %s: times must not go backwards",
 			t.ID, f.symbol, stamp(t.Time), stamp(f.last.Time))
-	case t.ID > f.last.ID+f.step:
+	case t.ID > f.last.ID+1:
 		if !f.holes {
 			return &HoleError{Symbol: f.symbol, First: f.last.ID + 1, Last: t.ID - 1}
 		}

@@ -1,13 +1,20 @@
 package optimize_test
 
 import (
+	"errors"
 	"math/rand/v2"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trend"
 )
 
 // randomWalk returns n trades, most of which have the same price as the one before, like real trades.
@@ -66,4 +73,46 @@ func BenchmarkJobs(b *testing.B) {
 	b.ReportMetric(float64(one)/float64(two)/2, "of_linear")
 	b.ReportMetric(float64(oneUsed)/float64(twoUsed), "of_linear_cpu")
 	b.ReportMetric(float64(b.N)*21*n/two.Seconds(), "trades/s")
+}
+
+// BenchmarkAverages searches 100 pairs of averages on a year of 15-minute candles. make bench-peers measures the whole
+// program with 1,000 pairs.
+func BenchmarkAverages(b *testing.B) {
+	trades, rng, price := optimize.NewTrades(1<<30), rand.New(rand.NewPCG(1, 1)), 40_000.0
+	var all []exchange.Trade
+	for n := range 365 * 96 {
+		cents := func(price float64) decimal.Decimal { return decimal.New(int64(100*price), -2) }
+		next := price * (1 + 0.003*rng.NormFloat64())
+		all = backtest.AppendCandle(all, int64(len(all))+1, &exchange.Candle{
+			Minutes: 15, StartTime: 1_735_689_600e6 + exchange.Micros(n)*900e6, Volume: d("100"),
+			Open: cents(price), High: cents(max(price, next) * 1.001), Low: cents(min(price, next) * 0.999), Close: cents(next),
+		})
+		price = next
+	}
+	symbol, err := sim.SymbolFor("BTCUSDT")
+	if err := errors.Join(err, trades.Add(all)); err != nil {
+		b.Fatal(err)
+	}
+	c := optimize.DefaultConfig(backtest.DefaultConfig(symbol, &trend.Definition))
+	c.Backtest.CandleMinutes, c.Backtest.Settings.Params = 15, strategy.Params{"minutes": d("15")}
+	for _, text := range []string{"fast=5:29:5", "slow=30:144:20"} {
+		p, err := optimize.ParseParameter(&trend.Definition, text)
+		if err != nil {
+			b.Fatal(err)
+		}
+		c.Parameters = append(c.Parameters, p)
+	}
+	b.ReportAllocs()
+	cycles, before := 0, cpuTime(b)
+	for b.Loop() {
+		store := &memoryStore{}
+		if _, err := mustStudy(b, c, trades, store).Run(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		for _, t := range store.kept {
+			cycles += t.In.Cycles + t.Out.Cycles
+		}
+	}
+	b.ReportMetric(float64(cycles)/float64(b.N), "cycles/op")
+	b.ReportMetric(float64(cpuTime(b)-before)/float64(cycles), "cpu-ns/cycle")
 }

@@ -45,6 +45,8 @@ type Config struct {
 	Split decimal.Decimal
 	// Jobs is the maximum number of concurrent trials.
 	Jobs int
+	// Memory is about how many bytes the indicators that trials share may use.
+	Memory int64
 }
 
 // DefaultConfig returns a configuration for a grid search in one window, with one job per CPU
@@ -52,7 +54,7 @@ type Config struct {
 func DefaultConfig(b backtest.Config) Config {
 	return Config{
 		Backtest: b, Method: Grid, Trials: 100, Seed: 1, Objective: Profit,
-		Windows: 1, Split: decimal.New(7, -1), Jobs: runtime.GOMAXPROCS(0),
+		Windows: 1, Split: decimal.New(7, -1), Jobs: runtime.GOMAXPROCS(0), Memory: 1 << 30,
 	}
 }
 

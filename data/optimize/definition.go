@@ -21,36 +21,56 @@ const definitionVersion = 4
 // Definition contains everything besides the settings that determines the results of a trial. Studies
 // with equal definitions can share their trials.
 type Definition struct {
-	Version      int             `json:"version"`
-	Strategy     string          `json:"strategy"`
-	Source       string          `json:"source,omitempty"` // digest of the script, if the strategy is one
-	Rules        exchange.Symbol `json:"rules"`
-	Commission   decimal.Decimal `json:"commission"`
-	PartialFills bool            `json:"partial_fills"`
-	Latency      time.Duration   `json:"latency"` // in nanoseconds
-	Trades       int64           `json:"trades"`
-	Digest       string          `json:"digest"`            // of the trades
-	Candles      string          `json:"candles,omitempty"` // digest of the candles of other symbols, if the strategy needs any
-	Windows      []Window        `json:"windows"`
+	Version  int    `json:"version"`
+	Strategy string `json:"strategy"`
+	Source   string `json:"source,omitempty"` // digest of the script, if the strategy is one
+	MarketDefinition
+	Others       []MarketDefinition `json:"others,omitempty"` // the markets after the first
+	PartialFills bool               `json:"partial_fills"`
+	LargeAccount bool               `json:"large_account,omitempty"`
+	Latency      time.Duration      `json:"latency"`           // in nanoseconds
+	Candles      string             `json:"candles,omitempty"` // digest of the candles of other symbols, if the strategy needs any
+	Windows      []Window           `json:"windows"`
 }
 
-// Define returns the definition of a study with this configuration, trades and windows. It reads all
+// MarketDefinition is the part of a Definition about one market.
+type MarketDefinition struct {
+	Rules         exchange.Symbol `json:"rules"`
+	Commission    decimal.Decimal `json:"commission"`
+	CandleMinutes int             `json:"candle_minutes,omitempty"`
+	Trades        int64           `json:"trades"`
+	Digest        string          `json:"digest"` // of the trades
+}
+
+// Define returns the definition of a study with this configuration, markets and windows. It reads all
 // trades, and the candles of other symbols that the strategy needs, to compute their digests. If ctx is canceled,
 // it returns the cause.
-func Define(ctx context.Context, config backtest.Config, trades *Trades, windows []Window) (Definition, error) {
-	digest, err := trades.Digest(ctx)
-	if err != nil {
-		return Definition{}, err
+func Define(ctx context.Context, config backtest.Config, markets []Market, windows []Window) (Definition, error) {
+	all := make([]MarketDefinition, len(markets))
+	for i, m := range markets {
+		digest, err := m.Trades.Digest(ctx)
+		if err != nil {
+			return Definition{}, err
+		}
+		all[i] = MarketDefinition{Rules: m.Symbol, Commission: m.Commission, CandleMinutes: m.CandleMinutes, Trades: m.Trades.Count(), Digest: digest}
 	}
-	candles, err := digestCandles(ctx, config, trades.First().Time, trades.Last().Time)
+	candles, err := digestCandles(ctx, config, markets[0].Trades.First().Time, markets[0].Trades.Last().Time)
 	if err != nil {
 		return Definition{}, err
 	}
 	return Definition{
-		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest,
-		Rules: config.Symbol, Commission: config.Commission, PartialFills: config.PartialFills, Latency: config.Latency,
-		Trades: trades.Count(), Digest: digest, Candles: candles, Windows: windows,
+		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest, MarketDefinition: all[0], Others: all[1:],
+		PartialFills: config.PartialFills, LargeAccount: config.LargeAccount, Latency: config.Latency, Candles: candles, Windows: windows,
 	}, nil
+}
+
+// AllTrades returns the number of trades of all markets.
+func (d *Definition) AllTrades() int64 {
+	n := d.Trades
+	for i := range d.Others {
+		n += d.Others[i].Trades
+	}
+	return n
 }
 
 // digestCandles returns the SHA-256 of the candles of other symbols that the strategy needs from the time first
@@ -99,7 +119,7 @@ func (d *Definition) JSON() (string, error) {
 	return string(text), nil
 }
 
-// Name returns a default name for a study with this definition: the symbol and the first 8 hexadecimal
+// Name returns a default name for a study with this definition: the first symbol and the first 8 hexadecimal
 // digits of the definition's SHA-256.
 func (d *Definition) Name() (string, error) {
 	text, err := d.JSON()

@@ -20,7 +20,8 @@ func TestDefinitionMissedCandlesOfOtherSymbols(t *testing.T) {
 		return []strategy.Series{{Symbol: "BTCUSDT", Minutes: 1, Count: 2}}
 	}
 	c.Definition = &withCandles
-	windows, err := optimize.Windows(trades, 1, d("0.7"))
+	all := markets(config(t), trades)
+	windows, err := optimize.Windows(all, 1, d("0.7"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +40,7 @@ func TestDefinitionMissedCandlesOfOtherSymbols(t *testing.T) {
 			}
 			return candles, nil
 		}
-		definition, err := optimize.Define(t.Context(), c, trades, windows)
+		definition, err := optimize.Define(t.Context(), c, all, windows)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -30,7 +30,8 @@ type account struct {
 // fill updates the account with a fill. It is used as backtest.Config.Fill.
 func (a *account) fill(f exchange.Fill) error {
 	a.advance(f.Time)
-	quantity, amount := f.Quantity.InexactFloat64(), f.Quantity.Mul(f.Price).InexactFloat64()
+	quantity := f.Quantity.InexactFloat64()
+	amount := quantity * f.Price.InexactFloat64()
 	if f.Side == exchange.Buy {
 		a.units, a.cash = a.units+quantity, a.cash-amount
 	} else {
@@ -60,10 +61,17 @@ func (a *account) advance(now exchange.Micros) {
 	}
 }
 
-// returns returns the distribution of the returns of the whole backtest.
-func (a *account) returns() Returns {
-	a.advance(a.to)
-	return returnsOf(a.changes)
+// returnsOfAll returns the distribution of the returns of the accounts together, at the end of their backtests.
+func returnsOfAll(accounts []account) Returns {
+	changes := make([]float64, periods)
+	for i := range accounts {
+		a := &accounts[i]
+		a.advance(a.to)
+		for n, change := range a.changes {
+			changes[n] += change
+		}
+	}
+	return returnsOf(changes)
 }
 
 func returnsOf(changes []float64) Returns {

@@ -63,7 +63,7 @@ func TestAccountIsValuedAtTheEndOfEachPeriod(t *testing.T) {
 	if err := a.fill(fill); err != nil {
 		t.Fatal(err)
 	}
-	a.returns()
+	a.advance(a.to)
 	var sum float64
 	for i, change := range a.changes {
 		sum += change

@@ -75,6 +75,9 @@ func (r *Report) warn(window int) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("window %d: ", window+1)+fmt.Sprintf(format, args...))
 	}
 	best := w.Trials[0]
+	if r.Objective.Score(&best.In) == nil {
+		warn("the objective has no value for any trial, so their order means nothing: cagr, sharpe, sortino and calmar need 30 days in sample")
+	}
 	in, out := perDay(&best.In, w.Window.Split-w.Window.From), perDay(&best.Out, w.Window.To-w.Window.Split)
 	if in.Sign() > 0 && out.LessThan(in.Div(decimal.New(2, 0))) {
 		warn("the best settings made %s %% of the budget a day in sample and %s %% out of sample: they may be overfitted",

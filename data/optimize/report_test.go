@@ -50,18 +50,3 @@ func TestReportWarnings(t *testing.T) {
 		})
 	}
 }
-
-func TestObjectiveScore(t *testing.T) {
-	f := optimize.Figures{Profit: d("12"), ProfitShare: d("0.012"), Realized: d("15"), MaxDrawdownShare: d("0.004")}
-	for objective, want := range map[optimize.Objective]string{
-		optimize.Profit: "12", optimize.ProfitShare: "0.012", optimize.Realized: "15", optimize.DrawdownAdjusted: "3",
-	} {
-		if got := objective.Score(&f); !got.Equal(d(want)) {
-			t.Errorf("%s scores %s, want %s", objective, got, want)
-		}
-	}
-	f.MaxDrawdownShare = d("0") // counts as 0.0001
-	if got := optimize.DrawdownAdjusted.Score(&f); !got.Equal(d("120")) {
-		t.Errorf("drawdown_adjusted scores %s without a drawdown, want 120", got)
-	}
-}

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,11 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/shopspring/decimal"
 	"golang.org/x/sync/errgroup"
 
-	"hedgehog/data/backtest"
-	"hedgehog/exchange"
 	"hedgehog/strategy"
 )
 
@@ -27,8 +25,9 @@ type Store interface {
 // Study searches for the best settings.
 type Study struct {
 	config   Config
-	trades   *Trades
+	markets  []Market
 	windows  []Window
+	in, out  []*part // by window
 	store    Store
 	searches []search        // by window
 	observed [][]observation // by window
@@ -62,23 +61,37 @@ func keyOf(window int, s strategy.Settings) key {
 	return key{window, settings.String()}
 }
 
-// New returns a study of the trades, or an error if config is invalid. windows must be the result of Windows
-// for the same trades and config.
-func New(config Config, trades *Trades, windows []Window, store Store) (*Study, error) {
-	if err := config.Validate(); err != nil {
-		return nil, fmt.Errorf("optimize: %w", err)
-	}
-	config.Backtest.Settings = complete(config.Backtest.Definition, config.Backtest.Settings)
+// New returns a study of the markets, or an error if config is invalid for one of them. windows must be the result of
+// Windows for the same markets and config.
+func New(config Config, markets []Market, windows []Window, store Store) (*Study, error) {
 	s := &Study{
-		config: config, trades: trades, windows: windows, store: store,
+		config: config, markets: markets, windows: windows, store: store,
 		observed: make([][]observation, len(windows)), known: make(map[key]Trial),
 	}
-	for range windows {
+	if err := cmp.Or(config.Validate(), s.validate(config.Backtest.Settings)); err != nil {
+		return nil, fmt.Errorf("optimize: %w", err)
+	}
+	s.config.Backtest.Settings = complete(config.Backtest.Definition, config.Backtest.Settings)
+	memory := config.Memory / int64(2*len(windows))
+	for _, w := range windows {
+		s.in, s.out = append(s.in, newPart(markets, w.From, w.Split, memory)), append(s.out, newPart(markets, w.Split, w.To, memory))
 		s.searches = append(s.searches, config.search())
 	}
 	perWindow, _ := config.trialsPerWindow()
 	s.progress.Trials = perWindow * len(windows)
 	return s, nil
+}
+
+// validate returns an error if the strategy does not allow the settings in one of the markets.
+func (s *Study) validate(settings strategy.Settings) error {
+	for _, m := range s.markets {
+		c := m.backtest(s.config.Backtest)
+		c.Settings = settings
+		if err := c.Validate(); err != nil {
+			return fmt.Errorf("%s: %w", m.Symbol.Name, err)
+		}
+	}
+	return nil
 }
 
 // Run runs all trials that are not in the store and returns a report. It must be called only once. If ctx is
@@ -121,9 +134,7 @@ func (s *Study) propose(trials *[]Trial) []proposal {
 	for window, search := range s.searches {
 		for _, n := range search.next(s.observed[window]) {
 			p := proposal{window: window, combination: n, settings: space(s.config.Parameters).settings(s.config.Backtest.Settings, n)}
-			config := s.config.Backtest
-			config.Settings = p.settings
-			p.invalid = config.Validate() != nil
+			p.invalid = s.validate(p.settings) != nil
 			proposals = append(proposals, p)
 			if k := keyOf(window, p.settings); !planned[k] && !p.invalid {
 				planned[k] = true
@@ -143,16 +154,13 @@ type proposal struct {
 	invalid             bool // the strategy does not allow this combination, so it has no trial
 }
 
-// worst is the score of invalid proposals. It is below the score of any trial.
-var worst = decimal.New(-1, 100)
-
 // observe records the in-sample scores of the proposals for the searches.
 func (s *Study) observe(proposals []proposal) {
 	for _, p := range proposals {
 		score := worst
 		if !p.invalid {
 			t := s.known[keyOf(p.window, p.settings)]
-			score = s.config.Objective.Score(&t.In)
+			score = s.config.Objective.order(&t.In)
 		}
 		s.observed[p.window] = append(s.observed[p.window], observation{p.combination, score})
 	}
@@ -199,12 +207,13 @@ func (s *Study) runTrial(ctx context.Context, t *Trial) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	w := s.windows[t.Window]
+	config := s.config.Backtest
+	config.Settings = t.Settings
 	var err error
-	if t.In, err = s.backtest(ctx, t.Settings, w.From, w.Split); err != nil {
+	if t.In, err = s.in[t.Window].run(ctx, config); err != nil {
 		return fmt.Errorf("in sample: %w", err)
 	}
-	if t.Out, err = s.backtest(ctx, t.Settings, w.Split, w.To); err != nil {
+	if t.Out, err = s.out[t.Window].run(ctx, config); err != nil {
 		return fmt.Errorf("out of sample: %w", err)
 	}
 	s.mu.Lock()
@@ -215,21 +224,6 @@ func (s *Study) runTrial(ctx context.Context, t *Trial) error {
 	s.known[keyOf(t.Window, t.Settings)] = *t
 	s.addDone(t)
 	return nil
-}
-
-// backtest runs a backtest on the trades from from (inclusive) to to (exclusive).
-func (s *Study) backtest(ctx context.Context, settings strategy.Settings, from, to exchange.Micros) (Figures, error) {
-	config := s.config.Backtest
-	config.Settings = settings
-	a := account{trades: s.trades, from: from, to: to, base: config.Symbol.BaseAsset}
-	config.Order, config.Fill, config.Progress, config.NoCurve = nil, a.fill, nil, true
-	result, err := backtest.Run(ctx, config, s.trades.Between(from, to))
-	if err != nil {
-		return Figures{}, err
-	}
-	figures := figuresOf(&result)
-	figures.Returns = a.returns()
-	return figures, nil
 }
 
 // addExpected adds n, which may be negative, to the total number of trials.
@@ -243,7 +237,7 @@ func (s *Study) addExpected(n int) {
 func (s *Study) addDone(t *Trial) {
 	s.progress.Done++
 	objective := s.config.Objective
-	if best := s.progress.Best; best == nil || objective.Score(&t.In).GreaterThan(objective.Score(&best.In)) {
+	if best := s.progress.Best; best == nil || objective.order(&t.In).GreaterThan(objective.order(&best.In)) {
 		done := *t
 		s.progress.Best = &done
 	}

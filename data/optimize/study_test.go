@@ -72,13 +72,18 @@ func (m *memoryStore) Keep(_ context.Context, t optimize.Trial) error {
 	return nil
 }
 
+// markets returns the market of a configuration.
+func markets(c optimize.Config, trades *optimize.Trades) []optimize.Market {
+	return []optimize.Market{optimize.MarketOf(c.Backtest, trades)}
+}
+
 func mustStudy(tb testing.TB, c optimize.Config, trades *optimize.Trades, store optimize.Store) *optimize.Study {
 	tb.Helper()
-	windows, err := optimize.Windows(trades, c.Windows, c.Split)
+	windows, err := optimize.Windows(markets(c, trades), c.Windows, c.Split)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	study, err := optimize.New(c, trades, windows, store)
+	study, err := optimize.New(c, markets(c, trades), windows, store)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -106,7 +111,7 @@ func targets(w optimize.WindowReport) []string {
 func TestTrialHasTheResultsOfItsBacktests(t *testing.T) {
 	trades := waves(t, 1000)
 	c := config(t, "profit_target=0.0005:0.002:4", "chunks=1,3")
-	c.Windows, c.Objective = 2, optimize.Realized
+	c.Windows, c.Objective = 2, "realized"
 	report := mustRun(t, c, trades)
 	if len(report.Windows) != 2 {
 		t.Fatalf("%d windows, want 2", len(report.Windows))
@@ -122,7 +127,7 @@ func TestTrialHasTheResultsOfItsBacktests(t *testing.T) {
 				from, to exchange.Micros
 				got      optimize.Figures
 			}{"in sample": {w.From, w.Split, trial.In}, "out of sample": {w.Split, w.To, trial.Out}} {
-				result, err := backtest.Run(t.Context(), alone, trades.Between(want.from, want.to))
+				result, err := backtest.Run(t.Context(), alone, backtest.Memory(slices.Concat(trades.Between(want.from, want.to)...)))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -142,7 +147,7 @@ func TestTrialHasTheResultsOfItsBacktests(t *testing.T) {
 
 func TestWindowsAreConsecutiveAndSplitByTime(t *testing.T) {
 	trades := waves(t, 1000)
-	windows, err := optimize.Windows(trades, 4, d("0.6"))
+	windows, err := optimize.Windows(markets(config(t), trades), 4, d("0.6"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +161,7 @@ func TestWindowsAreConsecutiveAndSplitByTime(t *testing.T) {
 	if next != trades.Last().Time+1 {
 		t.Errorf("the last window ends at %d, want the time after the last trade, %d", next, trades.Last().Time)
 	}
-	if _, err := optimize.Windows(waves(t, 5), 4, d("0.6")); !errors.Is(err, optimize.ErrTooFewTrades) {
+	if _, err := optimize.Windows(markets(config(t), waves(t, 5)), 4, d("0.6")); !errors.Is(err, optimize.ErrTooFewTrades) {
 		t.Errorf("four windows of five trades: %v, want ErrTooFewTrades", err)
 	}
 }
@@ -183,7 +188,7 @@ func swinging(tb testing.TB, ticks int) *optimize.Trades {
 	tb.Helper()
 	const n = 300
 	trades := optimize.NewTrades(1 << 20)
-	for batch := range waves(tb, n).Between(0, 1<<62) {
+	for _, batch := range waves(tb, n).Between(0, 1<<62) {
 		batch = slices.Clone(batch)
 		for i := n*7/10 + 1; i < n; i++ {
 			batch[i].Price = exchange.Units(5000+i%2*ticks) * 1e4
@@ -338,5 +343,32 @@ func TestInvalidConfig(t *testing.T) {
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error %v, want one with %q", err, want)
 		}
+	}
+}
+
+func TestTrialOfSeveralSymbolsHasTheirSum(t *testing.T) {
+	c := config(t, "profit_target=0.001,0.002")
+	all := slices.Concat(markets(c, waves(t, 1000)), markets(c, swinging(t, 60)))
+	all[1].Symbol.Name, all[1].Commission = "ADAUSDT", d("0.0001")
+	windows, err := optimize.Windows(all, 1, c.Split)
+	if err != nil || windows[0].To != all[1].Trades.Last().Time+1 {
+		t.Fatalf("windows %+v, error %v; want them to end with the shorter trades", windows, err)
+	}
+	best := func(markets []optimize.Market) optimize.Figures {
+		study, err := optimize.New(c, markets, windows, &memoryStore{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		report, err := study.Run(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return report.Windows[0].Base.Out
+	}
+	a, b, both := best(all[:1]), best(all[1:]), best(all)
+	profit := a.Profit.Add(b.Profit)
+	share := profit.DivRound(c.Backtest.Settings.Budget.Mul(d("2")), 8)
+	if a.Profit.Equal(b.Profit) || !both.Profit.Equal(profit) || !both.ProfitShare.Equal(share) || both.Cycles != a.Cycles+b.Cycles || both.Trades != a.Trades+b.Trades {
+		t.Errorf("together %+v\nwant the sum of %+v\nand %+v", both, a, b)
 	}
 }

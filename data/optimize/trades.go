@@ -13,7 +13,6 @@ import (
 	"time"
 	"unsafe"
 
-	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 )
 
@@ -41,6 +40,9 @@ func NewTrades(memory int64) *Trades { return &Trades{limit: memory / tradeBytes
 
 // Count returns the number of trades.
 func (t *Trades) Count() int64 { return t.count }
+
+// Size returns the size of the trades in bytes.
+func (t *Trades) Size() int64 { return t.count * tradeBytes }
 
 // First returns the first trade. It panics if there are no trades.
 func (t *Trades) First() exchange.Trade { return t.blocks[0][0] }
@@ -98,24 +100,15 @@ func (t *Trades) lastOf(block *[]exchange.Trade) *exchange.Trade {
 	return &t.blocks[len(t.blocks)-2][blockLength-1]
 }
 
-// Between returns the trades from from (inclusive) to to (exclusive).
-func (t *Trades) Between(from, to exchange.Micros) backtest.Trades {
-	return func(yield func([]exchange.Trade, error) bool) {
-		for _, block := range t.blocks {
-			block = block[indexAt(block, from):indexAt(block, to)]
-			if len(block) > 0 && !yield(block, nil) {
-				return
-			}
+// Between returns the trades from from (inclusive) to to (exclusive), in batches that are not empty.
+func (t *Trades) Between(from, to exchange.Micros) [][]exchange.Trade {
+	var batches [][]exchange.Trade
+	for _, block := range t.blocks {
+		if block = block[indexAt(block, from):indexAt(block, to)]; len(block) > 0 {
+			batches = append(batches, block)
 		}
 	}
-}
-
-// hasBetween reports whether there are trades from from (inclusive) to to (exclusive).
-func (t *Trades) hasBetween(from, to exchange.Micros) bool {
-	for range t.Between(from, to) {
-		return true
-	}
-	return false
+	return batches
 }
 
 // before returns the last trade before the given time, or the first trade if there is none.

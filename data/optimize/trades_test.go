@@ -29,7 +29,7 @@ func TestBetweenReturnsTheTradesOfAPeriod(t *testing.T) {
 		from, to := exchange.Micros(rapid.Int64Range(0, int64(at)+2).Draw(t, "from")), exchange.Micros(rapid.Int64Range(0, int64(at)+2).Draw(t, "to"))
 		to = max(from, to)
 		var got, want []exchange.Trade
-		for batch := range trades.Between(from, to) {
+		for _, batch := range trades.Between(from, to) {
 			got = append(got, batch...)
 		}
 		for _, trade := range all {
@@ -47,7 +47,7 @@ func TestManyTradesStayInOrder(t *testing.T) {
 	const n = 200_000 // several blocks
 	trades := waves(t, n)
 	next := int64(1)
-	for batch := range trades.Between(0, 1<<62) {
+	for _, batch := range trades.Between(0, 1<<62) {
 		for _, trade := range batch {
 			if trade.ID != next {
 				t.Fatalf("trade %d, want %d", trade.ID, next)

@@ -1,11 +1,6 @@
 package optimize
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/shopspring/decimal"
 
 	"hedgehog/data/backtest"
@@ -22,7 +17,7 @@ type Trial struct {
 }
 
 // Figures are the results of one of a trial's two backtests. Amounts are in the quote asset. Shares are
-// fractions: 0.01 is 1 %.
+// fractions: 0.01 is 1 %. With several symbols, they are those of all together, each with its own budget.
 type Figures struct {
 	From             exchange.Micros `json:"from"` // time of the first trade
 	To               exchange.Micros `json:"to"`   // time of the last trade
@@ -37,65 +32,24 @@ type Figures struct {
 	Exposure         decimal.Decimal `json:"exposure"` // average cost of open positions, as a fraction of the budget
 	BuyAndHoldShare  decimal.Decimal `json:"buy_and_hold_share"`
 	Returns          Returns         `json:"returns"`
+	// These are nil as in backtest.Performance, and in trials of releases that did not store them.
+	WinRate      *decimal.Decimal `json:"win_rate"`
+	ProfitFactor *decimal.Decimal `json:"profit_factor"`
+	backtest.Annual
 }
 
-func figuresOf(r *backtest.Result) Figures {
-	return Figures{
-		From: r.From, To: r.To, Trades: r.Trades, Cycles: r.Cycles, Refused: r.Refused,
-		Profit: r.Profit, ProfitShare: r.ProfitShare, Realized: r.Realized, Fees: r.Fees,
-		MaxDrawdownShare: r.MaxDrawdownShare, Exposure: r.Exposure, BuyAndHoldShare: r.BuyAndHoldShare,
+// figuresOf returns the figures of backtests with the same budget. all is their performance together.
+func figuresOf(all *backtest.Performance, results []backtest.Result) Figures {
+	f := Figures{
+		From: results[0].From, Cycles: all.Cycles, Profit: all.Profit, ProfitShare: all.ProfitShare, Realized: all.Realized, Fees: all.Fees,
+		MaxDrawdownShare: all.MaxDrawdownShare, BuyAndHoldShare: all.BuyAndHoldShare, WinRate: all.WinRate, ProfitFactor: all.ProfitFactor,
+		Annual: all.Annual,
 	}
-}
-
-// Objective selects the figure to maximize.
-type Objective string
-
-// The supported objectives.
-const (
-	// Profit is the profit in the quote asset, including open positions at the last price.
-	Profit Objective = "profit"
-	// ProfitShare is the profit as a fraction of the budget.
-	ProfitShare Objective = "profit_share"
-	// Realized is the profit of finished cycles.
-	Realized Objective = "realized"
-	// DrawdownAdjusted is the profit divided by the maximum drawdown, both as fractions. A drawdown
-	// below 0.01 % counts as 0.01 %.
-	DrawdownAdjusted Objective = "drawdown_adjusted"
-)
-
-// Objectives returns the supported objectives.
-func Objectives() []Objective { return []Objective{Profit, ProfitShare, Realized, DrawdownAdjusted} }
-
-// Validate returns an error if o is not a supported objective.
-func (o Objective) Validate() error {
-	if slices.Contains(Objectives(), o) {
-		return nil
+	for i := range results {
+		r := &results[i]
+		f.From, f.To = min(f.From, r.From), max(f.To, r.To)
+		f.Trades, f.Refused, f.Exposure = f.Trades+r.Trades, f.Refused+r.Refused, f.Exposure.Add(r.Exposure)
 	}
-	var names []string
-	for _, known := range Objectives() {
-		names = append(names, string(known))
-	}
-	return fmt.Errorf("objective %q: want one of %s", string(o), strings.Join(names, ", "))
-}
-
-// Score returns the figure that o selects. Higher is better.
-func (o Objective) Score(f *Figures) decimal.Decimal {
-	switch o {
-	case Profit:
-		return f.Profit
-	case Realized:
-		return f.Realized
-	case DrawdownAdjusted:
-		return f.ProfitShare.DivRound(decimal.Max(f.MaxDrawdownShare, decimal.New(1, -4)), 8)
-	default:
-		return f.ProfitShare
-	}
-}
-
-// rank sorts trials of one window by their in-sample score, best first. Trials with equal scores are
-// sorted by their settings.
-func (o Objective) rank(trials []Trial) {
-	slices.SortFunc(trials, func(a, b Trial) int {
-		return cmp.Or(o.Score(&b.In).Cmp(o.Score(&a.In)), compareSettings(&a.Settings, &b.Settings))
-	})
+	f.Exposure = f.Exposure.DivRound(decimal.NewFromInt(int64(len(results))), scorePlaces)
+	return f
 }

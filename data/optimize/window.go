@@ -3,6 +3,7 @@ package optimize
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/shopspring/decimal"
 
@@ -20,15 +21,21 @@ type Window struct {
 // ErrTooFewTrades is returned when the in-sample or out-of-sample part of a window has no trades.
 var ErrTooFewTrades = errors.New("too few trades for these windows")
 
-// Windows divides the period of the trades into the given number of windows of equal length. split is
-// the in-sample part of each window as a fraction of its length. Windows returns ErrTooFewTrades if a part
-// of a window has no trades.
-func Windows(trades *Trades, windows int, split decimal.Decimal) ([]Window, error) {
-	if trades.Count() == 0 {
-		return nil, fmt.Errorf("%w: there are none", ErrTooFewTrades)
+// Windows divides the period in which all markets have trades into the given number of windows of equal length. split is
+// the in-sample part of each window as a fraction of its length. Windows returns ErrTooFewTrades if a market has no
+// trades in a part of a window.
+func Windows(markets []Market, windows int, split decimal.Decimal) ([]Window, error) {
+	begin, end := exchange.Micros(0), exchange.Micros(math.MaxInt64)
+	for _, m := range markets {
+		if m.Trades.Count() == 0 {
+			return nil, fmt.Errorf("%w: there are none of %s", ErrTooFewTrades, m.Symbol.Name)
+		}
+		begin, end = max(begin, m.Trades.First().Time), min(end, m.Trades.Last().Time+1)
 	}
-	begin := trades.First().Time
-	span := decimal.NewFromInt(int64(trades.Last().Time + 1 - begin))
+	if begin >= end {
+		return nil, fmt.Errorf("%w: there is no time with trades of all symbols", ErrTooFewTrades)
+	}
+	span := decimal.NewFromInt(int64(end - begin))
 	// at returns the time at the given fraction of window n.
 	at := func(n int, fraction decimal.Decimal) exchange.Micros {
 		offset := span.Mul(decimal.NewFromInt(int64(n)).Add(fraction)).DivRound(decimal.NewFromInt(int64(windows)), 0)
@@ -37,11 +44,13 @@ func Windows(trades *Trades, windows int, split decimal.Decimal) ([]Window, erro
 	all := make([]Window, windows)
 	for i := range all {
 		w := Window{From: at(i, decimal.Zero), Split: at(i, split), To: at(i+1, decimal.Zero)}
-		switch {
-		case !trades.hasBetween(w.From, w.Split):
-			return nil, fmt.Errorf("%w: window %d of %d has none in its first part", ErrTooFewTrades, i+1, windows)
-		case !trades.hasBetween(w.Split, w.To):
-			return nil, fmt.Errorf("%w: window %d of %d has none in its second part", ErrTooFewTrades, i+1, windows)
+		for _, m := range markets {
+			switch {
+			case m.Trades.Between(w.From, w.Split) == nil:
+				return nil, fmt.Errorf("%w: window %d of %d has none in its first part (%s)", ErrTooFewTrades, i+1, windows, m.Symbol.Name)
+			case m.Trades.Between(w.Split, w.To) == nil:
+				return nil, fmt.Errorf("%w: window %d of %d has none in its second part (%s)", ErrTooFewTrades, i+1, windows, m.Symbol.Name)
+			}
 		}
 		all[i] = w
 	}

@@ -39,6 +39,9 @@ type Config struct {
 	// KeepOrders is the number of orders kept for each account and symbol; open orders
 	// are always kept. KeepFills is the number of fills.
 	KeepOrders, KeepFills int
+	// ForgetImmediate neither keeps, journals nor reports orders that are executed when they are placed: Place returns all
+	// about them. That saves a backtest most of their cost. It cannot be used with a DataDir.
+	ForgetImmediate bool
 	// DataDir is the directory for the state, which one process at a time may use. If
 	// empty, the state is kept in memory only.
 	DataDir string

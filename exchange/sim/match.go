@@ -22,6 +22,8 @@ type liquidity struct {
 	tradeID  int64           // of the trade that made the price
 }
 
+var noLimit = decimal.New(-1, 0)
+
 // use takes the quantity of the fills among the changes from what is available.
 func (s *state) use(l *liquidity, changes []change) {
 	if !s.cfg.ShareTrades || l.quantity.IsNegative() {
@@ -37,7 +39,7 @@ func (s *state) use(l *liquidity, changes []change) {
 // match returns the changes that a trade causes. Limit orders fill at their own price.
 func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
 	m := s.markets[t.Symbol]
-	available := s.liquidity(m, t.ID, t.Price.Decimal(), t.Quantity.Decimal())
+	available := s.liquidity(m, t.ID, t.Price, t.Quantity)
 	until := exchange.Micros(math.MaxInt64)
 	if s.cfg.LateTrades {
 		until = t.TradeTime
@@ -90,12 +92,12 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 }
 
 // liquidity returns what a trade makes available to market orders.
-func (s *state) liquidity(m *market, tradeID int64, price, quantity decimal.Decimal) liquidity {
+func (s *state) liquidity(m *market, tradeID int64, price, quantity exchange.Units) liquidity {
 	if !s.cfg.PartialFills {
-		return liquidity{price: price, quantity: decimal.New(-1, 0), tradeID: tradeID}
+		return liquidity{price: price.Decimal(), quantity: noLimit, tradeID: tradeID}
 	}
 	// Whole steps, so that the remaining quantity of an order stays valid.
-	return liquidity{price: price, quantity: m.rules.FloorQuantity(quantity.Sub(m.takenOf(tradeID))), tradeID: tradeID}
+	return liquidity{price: price.Decimal(), quantity: m.rules.FloorQuantity(quantity.Decimal().Sub(m.takenOf(tradeID))), tradeID: tradeID}
 }
 
 // takenOf returns the quantity that fills have taken of a trade, which must be the last one or a new one.
@@ -110,7 +112,7 @@ func (m *market) takenOf(tradeID int64) decimal.Decimal {
 func (s *state) latest(symbol string) liquidity {
 	m := s.markets[symbol]
 	last := m.average.last
-	return s.liquidity(m, last.ID, last.Price.Decimal(), last.Quantity.Decimal())
+	return s.liquidity(m, last.ID, last.Price, last.Quantity)
 }
 
 // take returns the changes of an order that takes what is available. The rest of the order
@@ -160,8 +162,8 @@ func (s *state) filled(o Order, tradeID int64, price, quantity decimal.Decimal, 
 
 // withFill returns the order after the fill.
 func withFill(o Order, f exchange.Fill) Order {
-	o.ExecutedQuantity = o.ExecutedQuantity.Add(f.Quantity)
-	o.QuoteQuantity = o.QuoteQuantity.Add(f.Price.Mul(f.Quantity))
+	o.ExecutedQuantity = exchange.Plus(o.ExecutedQuantity, f.Quantity)
+	o.QuoteQuantity = exchange.Plus(o.QuoteQuantity, f.Price.Mul(f.Quantity))
 	o.UpdateTime = f.Time
 	o.Status = exchange.PartiallyFilled
 	if o.ExecutedQuantity.Equal(o.OriginalQuantity) {

@@ -93,7 +93,9 @@ func states(orders []*order) []Order {
 	return all
 }
 
-func (o *Order) remaining() decimal.Decimal { return o.OriginalQuantity.Sub(o.ExecutedQuantity) }
+func (o *Order) remaining() decimal.Decimal {
+	return exchange.Minus(o.OriginalQuantity, o.ExecutedQuantity)
+}
 
 // immediate reports whether the order takes what is available once it is executable, and never rests.
 func (o *Order) immediate() bool {

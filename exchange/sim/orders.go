@@ -38,6 +38,9 @@ func (e *Engine) placeOne(r PlaceRequest) (Update, error) {
 		e.journalReject(r, rejected)
 		return Update{}, rejected
 	}
+	if e.cfg.ForgetImmediate && r.Expire == "" && !o.waiting() && o.immediate() {
+		return e.execute(r.Account, &o, now), nil
+	}
 	changes := []change{{Execution: ExecutionNew, Order: o}}
 	switch {
 	case r.Expire == exchange.Expired:
@@ -57,6 +60,21 @@ func (e *Engine) placeOne(r PlaceRequest) (Update, error) {
 		}
 	}
 	return update, nil
+}
+
+// execute executes an immediate order, and keeps only its effect on the account.
+func (e *Engine) execute(account string, o *Order, now exchange.Micros) Update {
+	changes := e.state.take(*o, e.state.latest(o.Symbol), now)
+	e.discount(account, changes)
+	a, update := e.state.account(account), Update{Order: changes[len(changes)-1].Order}
+	e.state.lastOrderID = o.ID
+	a.counts.change(now, 1)
+	if f := changes[0].Fill; f != nil {
+		a.counts.change(now, -fillCredit(*f))
+		e.state.settle(a, f)
+		update.Fills = []exchange.Fill{*f}
+	}
+	return update
 }
 
 // place commits and reports the changes of new orders. If the first order of its account is
@@ -93,10 +111,10 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 	}
 	o := newOrder(r.Order, e.nextOrderID(now), now)
 	o.Terms = r.Terms
-	last := e.state.latest(o.Symbol).price
+	last := m.average.last.Price.Decimal()
 	cost := o.locked()
 	if o.Type == exchange.Market {
-		if rejected := setQuantity(&o, m.rules, last); rejected != nil {
+		if rejected := setQuantity(&o, &m.rules, last); rejected != nil {
 			return Order{}, rejected
 		}
 		if cost = o.locked(); o.Side == exchange.Buy {
@@ -167,7 +185,7 @@ func newOrder(r exchange.OrderRequest, id int64, now exchange.Micros) Order {
 
 // setQuantity sets the quantity of an order with a quote amount: what the amount pays for at
 // the price, in whole steps.
-func setQuantity(o *Order, rules exchange.Symbol, price decimal.Decimal) *wire.Error {
+func setQuantity(o *Order, rules *exchange.Symbol, price decimal.Decimal) *wire.Error {
 	if o.QuoteAmount.IsZero() {
 		return nil
 	}
@@ -224,8 +242,7 @@ func (e *Engine) checkOrder(a *account, m *market, o exchange.OrderRequest, earl
 }
 
 func checkFilters(rules exchange.Symbol, o exchange.OrderRequest, m exchange.MarketState) *wire.Error {
-	var broken *exchange.FilterError
-	if errors.As(rules.CheckOrder(o, m), &broken) {
+	if broken, ok := errors.AsType[*exchange.FilterError](rules.CheckOrder(o, m)); ok {
 		return wire.FilterFailure(broken.Filter)
 	}
 	return nil

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/wire"
 )
@@ -124,6 +126,16 @@ func (e *Engine) Account(account string) exchange.Account {
 		TakerCommission: e.cfg.Commission,
 		Balances:        e.state.account(account).allBalances(),
 	}
+}
+
+// Free returns the account's free balance of an asset.
+func (e *Engine) Free(account, asset string) decimal.Decimal {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if b := e.state.account(account).balances[asset]; b != nil {
+		return b.Free
+	}
+	return decimal.Zero
 }
 
 // accountID returns the id of the account with a name. Like on the real exchange, it is a number.

@@ -199,16 +199,22 @@ func (s *state) applyChange(r *record, c *change) {
 	a := s.account(o.account)
 	a.lock(lockedAsset(m.rules, o.Side), o.lockedWithOther().Sub(before))
 	if c.Fill != nil {
-		if s.cfg.ShareTrades {
-			m.taken, m.takenFrom = m.takenOf(c.Fill.TradeID).Add(c.Fill.Quantity), c.Fill.TradeID
-		}
-		a.settle(m.rules, *c.Fill)
+		s.settle(a, c.Fill)
 		a.ledger(o.Symbol).addFill(*c.Fill, s.cfg.KeepFills)
 	}
 	if o.Status.Done() {
 		delete(a.open, o.ClientID)
 	}
 	s.lastExecutionID++
+}
+
+// settle books a fill on the account and on its trade.
+func (s *state) settle(a *account, f *exchange.Fill) {
+	m := s.markets[f.Symbol]
+	if s.cfg.ShareTrades {
+		m.taken, m.takenFrom = m.takenOf(f.TradeID).Add(f.Quantity), f.TradeID
+	}
+	a.settle(m.rules, *f)
 }
 
 // restoreOrder adds an order of a snapshot, whose balances are in another record.

@@ -20,6 +20,8 @@ type series struct {
 
 	// The columns have a few more candles than MaxCandles, the latest last.
 	open, high, low, close, volume []float64
+	// past has all candles in place of the columns, if they are known. Trades then only tell the time.
+	past *strategy.PastSeries
 
 	start                      exchange.Micros // of the current candle; 0 before the first trade
 	first, highest, lowest, at exchange.Units  // prices of the current candle
@@ -28,6 +30,19 @@ type series struct {
 
 func newSeries(s strategy.Series) *series {
 	return &series{Series: s, length: exchange.Micros(s.Minutes) * 60_000_000, keep: strategy.MaxCandles + spare}
+}
+
+// Candles returns the candles of a length in minutes that a book builds from the trades, without the last one, which
+// has not closed.
+func Candles(trades [][]exchange.Trade, minutes int) strategy.Candles {
+	s := newSeries(strategy.Series{Minutes: minutes})
+	s.keep = math.MaxInt
+	for _, batch := range trades {
+		for i := range batch {
+			s.add(&batch[i])
+		}
+	}
+	return s.from(0)
 }
 
 // spare is the number of candles after which the oldest ones are dropped, all at once.
@@ -53,8 +68,14 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	if s.start == 0 {
 		s.begin(exchange.CandleStart(t.Time, s.Minutes), t.Price)
 	}
+	if s.past != nil {
+		if closed = t.Time >= s.end(); closed {
+			s.start = exchange.CandleStart(t.Time, s.Minutes)
+		}
+		return closed
+	}
 	for t.Time >= s.start+s.length {
-		s.append(float(s.first), float(s.highest), float(s.lowest), float(s.at), s.traded.Decimal().InexactFloat64())
+		s.append(float(s.first), float(s.highest), float(s.lowest), float(s.at), s.traded.Float())
 		s.begin(s.start+s.length, s.at) // one without trades has the previous close as its prices
 		closed = true
 	}
@@ -99,18 +120,23 @@ func (b *Book) upcomingInputs(n int) []strategy.Input {
 		copies[i] = s.copy()
 	}
 	var inputs []strategy.Input
+	var views []strategy.Candles // of all inputs
+	price := b.latest.Price
 	for i := 0; i < len(trades) && len(inputs) < n; i++ {
-		price, closed := copies[0].at, false
+		closed := false
 		for _, s := range copies {
 			closed = s.add(&trades[i]) || closed
 		}
 		if closed {
-			next := strategy.Input{Price: price.Decimal(), Candles: make([]strategy.Candles, len(copies))}
-			for i, s := range copies {
-				next.Candles[i] = s.view()
+			if inputs == nil {
+				inputs, views = make([]strategy.Input, 0, n), make([]strategy.Candles, 0, n*len(copies))
 			}
-			inputs = append(inputs, next)
+			for _, s := range copies {
+				views = append(views, s.view())
+			}
+			inputs = append(inputs, strategy.Input{Price: price.Decimal(), Candles: views[len(views)-len(copies):]})
 		}
+		price = trades[i].Price
 	}
 	return inputs
 }
@@ -118,13 +144,10 @@ func (b *Book) upcomingInputs(n int) []strategy.Input {
 // maxUpcoming is the maximum number of trades that upcomingInputs looks at.
 const maxUpcoming = 4096
 
-// copy returns a copy that keeps all candles, so that add leaves
-// the arrays of earlier views as they are.
+// copy returns a copy that keeps all candles, so that add leaves earlier views as they are. It writes only beyond the
+// candles of s.
 func (s *series) copy() *series {
 	c := *s
-	for _, column := range []*[]float64{&c.open, &c.high, &c.low, &c.close, &c.volume} {
-		*column = slices.Clone((*column)[max(len(*column)-strategy.MaxCandles, 0):])
-	}
 	c.keep = math.MaxInt
 	return &c
 }
@@ -162,7 +185,12 @@ func (s *series) load(candles []exchange.Candle) bool {
 }
 
 // complete reports whether there are as many closed candles as the strategy needs.
-func (s *series) complete() bool { return len(s.close) >= s.Count && (s.Symbol == "" || s.start != 0) }
+func (s *series) complete() bool {
+	if s.past != nil {
+		return s.past.Closed(s.start) >= s.Count
+	}
+	return len(s.close) >= s.Count && (s.Symbol == "" || s.start != 0)
+}
 
 // loadOther replaces all candles of another symbol by those of the exchange that have closed.
 func (s *series) loadOther(now exchange.Micros, candles []exchange.Candle) {
@@ -177,10 +205,30 @@ func (s *series) loadOther(now exchange.Micros, candles []exchange.Candle) {
 
 // view returns the latest closed candles, which are valid until the next call of add.
 func (s *series) view() strategy.Candles {
-	from := max(len(s.close)-s.Window(s.start), 0)
-	return strategy.Candles{
-		Open: s.open[from:], High: s.high[from:], Low: s.low[from:], Close: s.close[from:], Volume: s.volume[from:], Time: s.start,
+	if s.past != nil {
+		return s.past.Until(s.start, s.Series)
 	}
+	return s.from(max(len(s.close)-s.Window(s.start), 0))
+}
+
+// from returns the closed candles from an index on.
+func (s *series) from(i int) strategy.Candles {
+	return strategy.Candles{Open: s.open[i:], High: s.high[i:], Low: s.low[i:], Close: s.close[i:], Volume: s.volume[i:], Time: s.start}
+}
+
+// nextCandle returns when the next candle of a series closes that can change something.
+func (b *Book) nextCandle(s *series) exchange.Micros {
+	if b.wake.Candle == 0 || b.problem != "" || b.blocked || slices.ContainsFunc(b.positions, b.needsCandles) {
+		return s.end()
+	}
+	return max(s.end(), b.wake.Candle)
+}
+
+// needsCandles reports whether the trader itself may act on a position when any candle closes: it is being closed, or it
+// lacks an exit at the exchange that it could get at another price, because it is worth too little now, for example.
+func (b *Book) needsCandles(p *position) bool {
+	stop := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Type.HasStopPrice() && o.Live() })
+	return p.Exit != "" || b.settings.StopLoss.Sign() > 0 && !stop || b.settings.TakeProfit.Sign() > 0 && !p.selling()
 }
 
 // Series returns the candles that the strategy needs before it can decide. Pass them to LoadCandles.
@@ -239,6 +287,9 @@ func (b *Book) resetSeries(p strategy.Params) {
 	b.candles, b.in.Candles = nil, make([]strategy.Candles, len(wanted))
 	for _, w := range wanted {
 		s := newSeries(w)
+		if b.past != nil && w.Symbol == "" {
+			s.past = b.past.Series(w.Minutes)
+		}
 		for _, old := range before {
 			if old.Series == w {
 				s = old

@@ -48,7 +48,7 @@ func Command() *cli.Command {
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),
 		Flags: slices.Concat(tradeFlags(), setupFlags(), []cli.Flag{
-			&cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true},
+			candlesFlag(),
 			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "each has its budget"},
 			&cli.StringFlag{Name: "positions", Usage: "write every closed position (trade) to `FILE`, as CSV"},
 			&cli.StringFlag{Name: "orders", Usage: "write every order to `FILE`"},
@@ -111,6 +111,10 @@ func setupFlags() []cli.Flag {
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
 		rulesFlag())
+}
+
+func candlesFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true}
 }
 
 // setupOf returns the configuration for the flags and the trades of src. memory is the size of the trades

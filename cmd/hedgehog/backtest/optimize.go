@@ -1,16 +1,15 @@
 package backtest
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
@@ -26,16 +25,20 @@ func OptimizeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "optimize",
 		Usage:     "search for the best settings of a strategy on past trades",
-		ArgsUsage: "SYMBOL",
+		ArgsUsage: "SYMBOL…",
 		Description: "It backtests combinations of settings. The period is split in two: settings are ranked by\n" +
 			"their result in the first part (in sample), and the result in the second part (out of sample)\n" +
 			"is shown next to it. Settings that are good only in sample are overfitted. With\n" +
 			"--walk-forward 5 the period has five windows, each of which is split like that.\n\n" +
+			"With several symbols, each trial trades all of them with the same settings and a budget for\n" +
+			"each, in the period in which all have trades.\n\n" +
+			objectiveHelp() + "\n\n" +
 			"Completed trials are stored as a study beside the database. If the command is interrupted,\n" +
 			"run it again to continue. All trials of a study have the same trades, rules and costs.\n" +
 			"Examples:\n\n" +
 			"  hedgehog optimize XRPETH --param profit_target=0.0005:0.01:20 --param chunks=1,3,5\n" +
-			"  hedgehog optimize XRPETH --strategy trend --param fast --param slow --param stop_loss --method tpe\n\n" +
+			"  hedgehog optimize XRPETH --strategy trend --param fast --param slow --param stop_loss --method tpe\n" +
+			"  hedgehog optimize BTCUSDT ETHUSDT --candles --strategy trend --param slow --objective sharpe\n\n" +
 			settings.Strategies(),
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringSliceFlag{Name: "param", Usage: "vary a parameter of the strategy, the budget or an exit: `NAME=LOW:HIGH:STEPS`, evenly spaced, " +
@@ -43,13 +46,14 @@ func OptimizeCommand() *cli.Command {
 			&cli.StringFlag{Name: "method", Usage: "choose trials by `METHOD` grid (all combinations), random or tpe (Tree-structured Parzen Estimator)", Value: "grid"},
 			&cli.IntFlag{Name: "trials", Usage: "with random and tpe, run `N` trials in each window", Value: 100},
 			&cli.Uint64Flag{Name: "seed", Usage: "with random and tpe, use the random seed `N`", Value: 1},
-			&cli.StringFlag{Name: "objective", Usage: "rank by `FIGURE`: profit, profit_share, realized or drawdown_adjusted", Value: "profit"},
+			&cli.StringFlag{Name: "objective", Usage: objectiveUsage, Value: "profit"},
 			&cli.StringFlag{Name: "split", Usage: "use a `SHARE` of the period as in sample", Value: "0.7"},
 			&cli.IntFlag{Name: "walk-forward", Usage: "split the period into `K` windows", Value: 1},
 			&cli.IntFlag{Name: "jobs", Usage: "run `N` backtests in parallel", DefaultText: "one per core"},
-			&cli.StringFlag{Name: "memory", Usage: "use at most `SIZE` of memory for trades, 40 bytes each", Value: "4GiB"},
+			&cli.StringFlag{Name: "memory", Usage: "use at most `SIZE` of memory for trades, 40 bytes each, and indicators", Value: "4GiB"},
 			&cli.StringFlag{Name: "name", Usage: "store the trials in the study `NAME`", DefaultText: "derived from symbol, trades, rules and costs"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
+			candlesFlag(),
 		}, tradeFlags(), setupFlags(), command.ClientFlags(csvFlag())),
 		Action: runOptimize,
 		Subcommands: []*cli.Command{
@@ -59,22 +63,33 @@ func OptimizeCommand() *cli.Command {
 	}
 }
 
+const objectiveUsage = "rank by `FIGURE`, such as profit, sharpe, sortino or calmar, or by an expression of figures"
+
+// objectiveHelp describes what --objective can be.
+func objectiveHelp() string {
+	return ansi.Wordwrap("--objective is one of the figures "+strings.Join(optimize.FigureNames(), ", ")+
+		`, or an expression of them such as "profit_share - 2*max_drawdown_share" or "sharpe * (cycles >= 30)".`, 95, "")
+}
+
 // search is the configuration of an optimization.
 type search struct {
-	symbol string
-	config optimize.Config // its Backtest is not set
-	memory int64           // bytes
-	name   string
-	top    int
+	symbols []string
+	config  optimize.Config // its Backtest is not set
+	memory  int64           // bytes
+	name    string
+	top     int
 }
+
+// symbol returns the symbols, separated by commas.
+func (s *search) symbol() string { return strings.Join(s.symbols, ",") }
 
 // searchOf returns the search for the flags.
 func searchOf(c *cli.Context) (search, error) {
-	symbol, err := command.RequireSymbol(c)
+	symbols, err := command.RequireSymbols(c)
 	if err != nil {
 		return search{}, err
 	}
-	s := search{symbol: symbol, config: optimize.DefaultConfig(backtest.Config{}), name: c.String("name"), top: c.Int("top")}
+	s := search{symbols: symbols, config: optimize.DefaultConfig(backtest.Config{}), name: c.String("name"), top: c.Int("top")}
 	s.config.Method, s.config.Objective = optimize.Method(c.String("method")), optimize.Objective(c.String("objective"))
 	s.config.Trials, s.config.Seed, s.config.Windows = c.Int("trials"), c.Uint64("seed"), c.Int("walk-forward")
 	if s.config.Split, err = command.Decimal(c, "split", c.String("split")); err != nil {
@@ -105,24 +120,20 @@ func runOptimize(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	src, err := openTrades(c, s.symbol)
-	if errors.Is(err, command.ErrNoDatabase) && len(src.files) > 0 {
-		err = nil // the directory is only for studies
+	var parts []part
+	defer func() {
+		for _, p := range parts {
+			err = errors.Join(err, p.src.Close())
+		}
+	}()
+	strategy := c.String("strategy")
+	for range s.symbols {
+		if err := s.addPart(c, &parts, strategy); err != nil {
+			return err
+		}
 	}
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, src.Close()) }()
-	studies, err := command.OpenOrCreateFile(c, studiesFile)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, studies.Close()) }()
-	t, err := setupOf(c, src, s.memory, nil)
+	t := parts[0].setup
 	t.config.Limits = nil // limits would hide how good the settings are
-	if err != nil {
-		return err
-	}
 	s.config.Backtest = t.config
 	for _, text := range c.StringSlice("param") {
 		parameter, err := optimize.ParseParameter(t.config.Definition, text)
@@ -134,11 +145,26 @@ func runOptimize(c *cli.Context) (err error) {
 	if err := s.config.Validate(); err != nil {
 		return command.UsageErrorf(c, "%v", err)
 	}
-	trades, err := load(c, src, s.memory)
+	studies, err := command.OpenOrCreateFile(c, studiesFile)
 	if err != nil {
 		return err
 	}
-	o, err := runStudy(c, src, s, trades, studies)
+	defer func() { err = errors.Join(err, studies.Close()) }()
+	var h heap
+	defer h.restore()
+	var markets []optimize.Market
+	for _, p := range parts {
+		trades, err := load(c, p.src, s.memory, &h)
+		if err != nil {
+			return err
+		}
+		markets = append(markets, optimize.MarketOf(p.setup.config, trades))
+	}
+	s.config.Memory = min(s.config.Memory, s.memory-h.kept)
+	o, err := runStudy(c, s, markets, studies)
+	if hole, ok := errors.AsType[*backtest.HoleError](err); ok {
+		return parts[slices.Index(s.symbols, hole.Symbol)].src.withAdvice(c.Context, err)
+	}
 	if err != nil {
 		return err
 	}
@@ -149,33 +175,41 @@ func runOptimize(c *cli.Context) (err error) {
 	return command.Print(c, o, o.text(s.top))
 }
 
-// load reads all trades into memory.
-func load(c *cli.Context, src *tradeSource, memory int64) (*optimize.Trades, error) {
-	trades := optimize.NewTrades(memory)
-	var read atomic.Int64
-	began := time.Now()
-	defer command.ShowProgress(c, func() string {
-		return fmt.Sprintf("%s: %d trades read, %s", src.symbol, read.Load(), command.FormatProgress(began, src.done.Get()))
-	})()
-	for batch, err := range src.trades(c.Context) {
-		if err == nil {
-			err = trades.Add(batch)
-		}
-		if err == nil {
-			err = context.Cause(c.Context)
-		}
-		if errors.Is(err, optimize.ErrMemory) {
-			return nil, fmt.Errorf("%w: choose a shorter period with --from and --to, or allow more with --memory", err)
-		}
-		if err != nil {
-			return nil, err
-		}
-		read.Store(trades.Count())
+// addPart opens the trades of the next symbol and appends them to parts. The caller closes them, also after an error.
+// strategy is the value that the user has given to --strategy.
+func (s *search) addPart(c *cli.Context, parts *[]part, strategy string) error {
+	symbol, files := s.symbols[len(*parts)], c.StringSlice("file")
+	var err error
+	if slices.Index(s.symbols, symbol) < len(*parts) {
+		return command.UsageErrorf(c, "%s is given twice", symbol)
 	}
-	if trades.Count() == 0 {
-		return nil, src.noTradesError(c.Context)
+	if len(s.symbols) > 1 {
+		if files, err = dumpsOf(c, symbol); err != nil {
+			return err
+		}
 	}
-	return trades, nil
+	src, err := openTradesOf(c, symbol, files)
+	if errors.Is(err, command.ErrNoDatabase) && len(src.files) > 0 {
+		err = nil // the directory is only for studies
+	}
+	if err != nil {
+		return err
+	}
+	*parts = append(*parts, part{src: src})
+	if c.IsSet("strategy") { // setupOf replaces a file by the name of its script
+		if err := c.Set("strategy", strategy); err != nil {
+			return err
+		}
+	}
+	p := &(*parts)[len(*parts)-1]
+	if p.setup, err = setupOf(c, src, s.memory, nil); err != nil {
+		return err
+	}
+	if first, own := (*parts)[0].setup.config.Symbol, p.setup.config.Symbol; own.QuoteAsset != first.QuoteAsset {
+		return command.UsageErrorf(c, "%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
+			first.Name, first.QuoteAsset, own.Name, own.QuoteAsset)
+	}
+	return nil
 }
 
 // csvFlag returns the flag for output as CSV.
@@ -199,12 +233,12 @@ func sizeOf(c *cli.Context, flag string) (int64, error) {
 }
 
 // runStudy runs the trials of the search that the study does not have yet.
-func runStudy(c *cli.Context, src *tradeSource, s search, trades *optimize.Trades, studies *storage.DB) (*outcome, error) {
-	windows, err := optimize.Windows(trades, s.config.Windows, s.config.Split)
+func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *storage.DB) (*outcome, error) {
+	windows, err := optimize.Windows(markets, s.config.Windows, s.config.Split)
 	if err != nil {
 		return nil, fmt.Errorf("%w: choose a longer period, or fewer windows with --walk-forward", err)
 	}
-	definition, err := optimize.Define(c.Context, s.config.Backtest, trades, windows)
+	definition, err := optimize.Define(c.Context, s.config.Backtest, markets, windows)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +251,7 @@ func runStudy(c *cli.Context, src *tradeSource, s search, trades *optimize.Trade
 	if err != nil {
 		return nil, err
 	}
-	study, err := optimize.New(s.config, trades, windows, store)
+	study, err := optimize.New(s.config, markets, windows, store)
 	if err != nil {
 		return nil, err
 	}
@@ -231,14 +265,14 @@ func runStudy(c *cli.Context, src *tradeSource, s search, trades *optimize.Trade
 		if done := study.Progress().Done; c.Context.Err() != nil && done > 0 {
 			fmt.Fprintf(c.App.ErrWriter, "%s; run the command again to continue, or use hedgehog optimize show %s to see them\n", line(), s.name)
 		}
-		return nil, src.withAdvice(c.Context, err)
+		return nil, err
 	}
-	return &outcome{Study: s.name, Symbol: s.symbol, Trades: trades.Count(), Kept: study.Progress().Kept, Report: report}, nil
+	return &outcome{Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Report: report}, nil
 }
 
 // progressLine returns the progress of a study.
 func progressLine(s search, p optimize.Progress, began time.Time) string {
-	text := fmt.Sprintf("%s: %d of %d trials", s.symbol, p.Done, p.Trials)
+	text := fmt.Sprintf("%s: %d of %d trials", s.symbol(), p.Done, p.Trials)
 	if toMake := p.Trials - p.Kept; toMake > 0 {
 		text += command.TimeLeft(began, float64(p.Done-p.Kept)/float64(toMake))
 	}
@@ -247,7 +281,7 @@ func progressLine(s search, p optimize.Progress, began time.Time) string {
 		for _, parameter := range s.config.Parameters {
 			values = append(values, parameter.Name+"="+optimize.Text(&p.Best.Settings, parameter.Name))
 		}
-		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, s.config.Objective.Score(&p.Best.In), strings.Join(values, " "))
+		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, "-"), strings.Join(values, " "))
 	}
 	return text
 }

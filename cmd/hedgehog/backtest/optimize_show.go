@@ -65,10 +65,10 @@ func showCommand() *cli.Command {
 		Name:      "show",
 		Usage:     "show the results of a study",
 		ArgsUsage: "STUDY",
-		Description: "It includes the trials of runs that were interrupted. Example:\n\n" +
+		Description: "It includes the trials of runs that were interrupted.\n\n" + objectiveHelp() + " Example:\n\n" +
 			"  hedgehog optimize show XRPETH-1f2e3d4c --top 3",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "objective", Usage: "rank by `FIGURE`: profit, profit_share, realized or drawdown_adjusted", DefaultText: "as in the last run"},
+			&cli.StringFlag{Name: "objective", Usage: objectiveUsage, DefaultText: "as in the last run"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
 			command.DataDirFlag(), csvFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
@@ -125,7 +125,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 		return nil, err
 	}
 	return &outcome{
-		Study: name, Symbol: study.Symbol, Trades: definition.Trades, Kept: len(trials),
+		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),
 		Report: optimize.NewReport(objective, base, definition.Windows, trials, trials), Source: "the last run",
 	}, nil
 }

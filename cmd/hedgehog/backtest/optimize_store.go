@@ -42,7 +42,7 @@ func openStudy(c *cli.Context, db *storage.DB, s search, definition optimize.Def
 		return studyStore{}, fmt.Errorf("write settings: %w", err)
 	}
 	err = db.PutStudy(c.Context, storage.Study{
-		Name: s.name, Symbol: s.symbol, Definition: text, Objective: string(s.config.Objective), Base: string(base), Changed: now,
+		Name: s.name, Symbol: s.symbol(), Definition: text, Objective: string(s.config.Objective), Base: string(base), Changed: now,
 	})
 	if errors.Is(err, storage.ErrConflict) {
 		return studyStore{}, fmt.Errorf("%w: give it another --name, or none", err)

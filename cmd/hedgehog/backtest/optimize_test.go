@@ -4,14 +4,19 @@ import (
 	"context"
 	"encoding/csv"
 	"encoding/json"
+	"math"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/shopspring/decimal"
 
 	"hedgehog/cmd/hedgehog/backtest"
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
@@ -191,7 +196,7 @@ func TestOptimizeErrors(t *testing.T) {
 		{"--param chunks=1:2:3", `"chunks=1:2:3": chunks 1.5: want whole numbers` + usage, program.ExitUsage},
 		{"--param profit_target=0.5:1.5:3", "parameter profit_target 1: want 0.0001 to 0.5" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --method guess", `method "guess": want grid, random or tpe` + usage, program.ExitUsage},
-		{"--param chunks=1,2 --objective luck", `objective "luck": want one of profit, profit_share, realized, drawdown_adjusted` + usage, program.ExitUsage},
+		{"--param chunks=1,2 --objective luck", `objective "luck": there is no figure luck: want one of ` + strings.Join(optimize.FigureNames(), ", ") + usage, program.ExitUsage},
 		{"--param chunks=1,2 --split half", `--split "half": want a decimal number such as 0.001` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --split 1", "split 1: want a share of the time above 0 and below 1, such as 0.7" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --walk-forward 0", "windows 0: want 1 to 1000" + usage, program.ExitUsage},
@@ -200,7 +205,7 @@ func TestOptimizeErrors(t *testing.T) {
 		{"--param chunks=1,2 --memory 4", `--memory "4": want a size such as 500MiB or 4GiB` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --name a/b", `"a/b" is no study's name: want 1 to 64 letters, digits, '.', '_' or '-', the first a letter or digit` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --top 0", "--top 0: want 1 or more" + usage, program.ExitUsage},
-		{"--param chunks=1,2 --walk-forward 90", "too few trades for these windows: window 2 of 90 has none in its first part: choose a longer period, or fewer windows with --walk-forward", program.ExitFailure},
+		{"--param chunks=1,2 --walk-forward 90", "too few trades for these windows: window 2 of 90 has none in its first part (XRPUSDT): choose a longer period, or fewer windows with --walk-forward", program.ExitFailure},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			r := programtest.Run(t.Context(), append([]string{"optimize", "XRPUSDT", "--data-dir", dir}, strings.Fields(test.args)...)...)
@@ -222,5 +227,44 @@ func TestOptimizeMemoryLimit(t *testing.T) {
 	}
 	if r := programtest.Run(t.Context(), "optimize", "XRPUSDT", "--data-dir", dir, "--param", "chunks=1,2", "--memory", "9999999999GiB"); r.Code != program.ExitUsage {
 		t.Errorf("a size that does not fit: exit code %d, %q; want wrong usage", r.Code, r.Stderr)
+	}
+}
+
+func TestOptimizeOnCandlesOfSeveralSymbols(t *testing.T) {
+	dir := t.TempDir()
+	db := commandtest.MustOpenDatabase(t, dir)
+	for n, symbol := range []string{"XRPUSDT", "ADAUSDT", "XRPETH"} {
+		var candles []exchange.Candle
+		for hour := range 60 * 24 {
+			price := decimal.New(int64(5000+500*math.Sin(float64(hour)/float64(20+7*n))), -4)
+			candles = append(candles, exchange.Candle{Symbol: symbol, Minutes: 60, StartTime: 1_704_067_200e6 + exchange.Micros(hour)*3600e6,
+				Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0), Trades: 5})
+		}
+		if _, err := db.PutCandles(t.Context(), candles); err != nil {
+			t.Fatal(err)
+		}
+	}
+	commandtest.MustClose(t, db)
+	run := func(command string) programtest.Result {
+		return programtest.Run(t.Context(), strings.Fields(command+" --candles --strategy trend --set minutes=60 --data-dir "+dir)...)
+	}
+	var o backtest.Outcome
+	r := run("optimize XRPUSDT ADAUSDT --param fast=3,6 --objective sharpe*(cycles>=5) --json")
+	if err := json.Unmarshal([]byte(r.Stdout), &o); err != nil {
+		t.Fatalf("%v: %s", err, r.Stderr)
+	}
+	w := o.Windows[0]
+	if o.Symbol != "XRPUSDT,ADAUSDT" || o.Trades != 2*4*60*24 || len(w.Trials) != 3 || !w.Trials[0].In.Sharpe.GreaterThan(*w.Trials[1].In.Sharpe) {
+		t.Errorf("%s\nwant three trials of both symbols, ranked by their Sharpe ratio", r.Stdout)
+	}
+	var alone struct{ Profit, Sharpe decimal.Decimal }
+	r = run("backtest XRPUSDT ADAUSDT --json --to " + w.Split.Time().Format(time.RFC3339))
+	if err := json.Unmarshal([]byte(r.Stdout), &alone); err != nil || !alone.Profit.Equal(w.Base.In.Profit) || !alone.Sharpe.Equal(*w.Base.In.Sharpe) {
+		t.Errorf("a backtest has %v (%v), the trial %s and %s", alone, err, w.Base.In.Profit, w.Base.In.Sharpe)
+	}
+	for command, want := range map[string]string{"XRPUSDT XRPETH": "the same quote asset", "XRPUSDT XRPUSDT": "given twice", "XRPUSDT BTCUSDT": "no candles of BTCUSDT"} {
+		if r := run("optimize --param fast=3 " + command); r.Code == program.ExitOK || !strings.Contains(r.Stderr, want) {
+			t.Errorf("%s: exit code %d, errors %q, want %q", command, r.Code, r.Stderr, want)
+		}
 	}
 }

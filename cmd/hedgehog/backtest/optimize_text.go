@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,9 @@ func (o *outcome) text(top int) func(io.Writer) {
 		}
 		fmt.Fprintf(w, "study %s: %d trials on %d trades of %s, %d of them from earlier runs\n", o.Study, trials, o.Trades, o.Symbol, o.Kept)
 		fmt.Fprintf(w, "present settings, from %s: %s\n", o.Source, settingsText(&o.Base))
+		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
+			fmt.Fprintf(w, "score: %s\n", o.Objective)
+		}
 		varied := o.Varied()
 		for i := range o.Windows {
 			writeWindow(w, o, i, varied, top)
@@ -63,7 +67,11 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int) {
 	for _, name := range varied {
 		head = append(head, strings.ToUpper(strings.ReplaceAll(name, "_", " ")))
 	}
-	command.Row(w, append(head, strings.ToUpper(strings.ReplaceAll(string(o.Objective), "_", " ")), "IN SAMPLE", "CYCLES", "DRAWDOWN", "OUT OF SAMPLE", "CYCLES", "DRAWDOWN")...)
+	score := "score"
+	if slices.Contains(optimize.FigureNames(), string(o.Objective)) {
+		score = string(o.Objective)
+	}
+	command.Row(w, append(head, strings.ToUpper(strings.ReplaceAll(score, "_", " ")), "IN SAMPLE", "CYCLES", "DRAWDOWN", "OUT OF SAMPLE", "CYCLES", "DRAWDOWN")...)
 	for i := range window.Trials {
 		t := &window.Trials[i]
 		present := t == window.Base
@@ -74,7 +82,7 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int) {
 		for _, name := range varied {
 			cells = append(cells, optimize.Text(&t.Settings, name))
 		}
-		cells = append(cells, o.Objective.Score(&t.In), percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
+		cells = append(cells, scoreText(o.Objective, t, "-"), percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
 			percent(t.Out.ProfitShare), t.Out.Cycles, percent(t.Out.MaxDrawdownShare))
 		if present {
 			cells = append(cells, "present settings")
@@ -89,6 +97,18 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int) {
 		}
 		command.Row(w, append(cells, "", percent(t.In.BuyAndHoldShare), "", "", percent(t.Out.BuyAndHoldShare), "", "", "buying and holding")...)
 	}
+}
+
+// scoreText returns the score of a trial, or none if it has no value.
+func scoreText(o optimize.Objective, t *optimize.Trial, none string) string {
+	return textOr(o.Score(&t.In), none)
+}
+
+func textOr(d *decimal.Decimal, none string) string {
+	if d == nil {
+		return none
+	}
+	return d.String()
 }
 
 // writeSum writes the out-of-sample result of all windows.
@@ -121,10 +141,8 @@ func writeTrialsCSV(w io.Writer, r optimize.Report) error {
 	names := optimize.Names(&r.Base)
 	head := append([]string{"window", "rank"}, names...)
 	head = append(head, "score")
-	for _, part := range []string{"in_", "out_"} {
-		for _, figure := range figuresOf(&optimize.Figures{}) {
-			head = append(head, part+figure.name)
-		}
+	for _, f := range figuresOf(&optimize.Trial{}) {
+		head = append(head, f.name)
 	}
 	lines := [][]string{head}
 	for n, window := range r.Windows {
@@ -134,11 +152,9 @@ func writeTrialsCSV(w io.Writer, r optimize.Report) error {
 			for _, name := range names {
 				line = append(line, optimize.Text(&t.Settings, name))
 			}
-			line = append(line, r.Objective.Score(&t.In).String())
-			for _, part := range []*optimize.Figures{&t.In, &t.Out} {
-				for _, figure := range figuresOf(part) {
-					line = append(line, figure.value)
-				}
+			line = append(line, scoreText(r.Objective, t, ""))
+			for _, f := range figuresOf(t) {
+				line = append(line, f.value)
 			}
 			lines = append(lines, line)
 		}
@@ -152,11 +168,31 @@ func writeTrialsCSV(w io.Writer, r optimize.Report) error {
 // figure is a column of the CSV output.
 type figure struct{ name, value string }
 
-func figuresOf(f *optimize.Figures) []figure {
+// figuresOf returns the columns of a trial. Programs count on their places, so new ones go to the end.
+func figuresOf(t *optimize.Trial) (all []figure) {
+	for _, group := range []func(*optimize.Figures) []figure{sumsOf, ratiosOf} {
+		for _, f := range group(&t.In) {
+			all = append(all, figure{"in_" + f.name, f.value})
+		}
+		for _, f := range group(&t.Out) {
+			all = append(all, figure{"out_" + f.name, f.value})
+		}
+	}
+	return all
+}
+
+func sumsOf(f *optimize.Figures) []figure {
 	return []figure{
 		{"trades", strconv.FormatInt(f.Trades, 10)}, {"cycles", strconv.Itoa(f.Cycles)}, {"refused", strconv.Itoa(f.Refused)},
 		{"profit", f.Profit.String()}, {"profit_share", f.ProfitShare.String()}, {"realized", f.Realized.String()},
 		{"fees", f.Fees.String()}, {"max_drawdown_share", f.MaxDrawdownShare.String()}, {"exposure", f.Exposure.String()},
 		{"buy_and_hold_share", f.BuyAndHoldShare.String()},
+	}
+}
+
+func ratiosOf(f *optimize.Figures) []figure {
+	return []figure{
+		{"win_rate", textOr(f.WinRate, "")}, {"profit_factor", textOr(f.ProfitFactor, "")}, {"cagr", textOr(f.CAGR, "")},
+		{"sharpe", textOr(f.Sharpe, "")}, {"sortino", textOr(f.Sortino, "")}, {"calmar", textOr(f.Calmar, "")},
 	}
 }

@@ -1,0 +1,60 @@
+package backtest
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// Period has trades in memory for the backtests of a search. These have the same results as on their own, but share the
+// candles, the indicators of built-in strategies, and an index of the prices. It is safe for concurrent use.
+type Period struct {
+	batches [][]exchange.Trade
+	spans   [][]span // by batch
+	past    *strategy.Past
+}
+
+// span summarizes spanLength trades, or the last ones of a batch.
+type span struct {
+	low, high exchange.Units // low is 0 if trades are missing or invalid
+	close     exchange.Units
+	time      exchange.Micros // of the last trade
+}
+
+const spanLength = 32
+
+// NewPeriod returns the period of the trades, which must not change. Indicators use up to about memory bytes.
+func NewPeriod(batches [][]exchange.Trade, memory int64) *Period {
+	candles := func(minutes int) strategy.Candles { return trader.Candles(batches, minutes) }
+	p := &Period{batches: batches, spans: make([][]span, len(batches)), past: strategy.NewPast(candles, memory)}
+	var before exchange.Trade
+	for i, batch := range batches {
+		p.spans[i] = make([]span, 0, len(batch)/spanLength+1)
+		for trades := range slices.Chunk(batch, spanLength) {
+			s := span{low: trades[0].Price}
+			for _, t := range trades {
+				if s.low, s.high = min(s.low, t.Price), max(s.high, t.Price); t.ID != before.ID+1 || t.Time < before.Time || t.Quantity <= 0 {
+					s.low = 0
+				}
+				before = t
+			}
+			s.close, s.time = before.Price, before.Time
+			p.spans[i] = append(p.spans[i], s)
+		}
+	}
+	return p
+}
+
+// Task returns the backtest of the period with a configuration. Its Config must be used only with its Trades.
+func (p *Period) Task(config Config) Task {
+	config.period = p
+	return Task{Config: config, Trades: func(yield func([]exchange.Trade, error) bool) {
+		for _, batch := range p.batches {
+			if !yield(batch, nil) {
+				return
+			}
+		}
+	}}
+}

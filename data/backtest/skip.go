@@ -1,0 +1,122 @@
+package backtest
+
+import (
+	"sort"
+
+	"hedgehog/exchange"
+)
+
+// skipRange says which trades change nothing: those before until, at a price from low to high. Each pair
+// of prices is inclusive, and lies within the pair before it.
+type skipRange struct {
+	noFillLow, noFillHigh exchange.Units // no order is filled
+	traderLow, traderHigh exchange.Units // and the trader does nothing
+	low, high             exchange.Units // and neither the highest equity nor the maximum drawdown changes
+	until                 exchange.Micros
+}
+
+// mayAct reports whether the trader may act on the trade.
+func (q *skipRange) mayAct(t exchange.Trade) bool {
+	return t.Price < q.traderLow || t.Price > q.traderHigh || t.Time >= q.until
+}
+
+// narrow computes low and high from the ledger's range.
+func (q *skipRange) narrow(l *ledger) {
+	q.low, q.high = max(q.traderLow, l.low, 1), min(q.traderHigh, l.high)
+}
+
+// updateSkipRange computes the range of trades that change nothing.
+func (r *run) updateSkipRange() error {
+	low, high, err := r.engine.NoFillRange(r.config.Symbol.Name)
+	if err != nil {
+		return err
+	}
+	traderLow, traderHigh, until := r.book.SkipRange()
+	if r.limits != nil {
+		until = min(until, r.limits.due)
+	}
+	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: max(low, traderLow), traderHigh: min(high, traderHigh), until: until}
+	r.skip.narrow(r.ledger)
+	return nil
+}
+
+// maxScan is the maximum number of trades that are looked at before they are skipped. They are still in the CPU's cache
+// when the engine counts them.
+const maxScan = 2048
+
+// skipTrades skips trades of the current batch up to the first that may change something. Skipped trades
+// do not change the account, but they can begin a new day or a new point of the equity curve.
+func (r *run) skipTrades() error {
+	if r.skip.low > r.skip.high || r.feed.parts > 0 {
+		return nil
+	}
+	rest, n := r.feed.rest(), 0
+	if r.feed.spans == nil {
+		n = r.scan(rest[:min(len(rest), maxScan)], &r.feed.last)
+	} else {
+		n = r.leap()
+	}
+	if n == 0 {
+		return nil
+	}
+	skipped, err := r.feed.take(n)
+	if err != nil {
+		return err
+	}
+	r.now = r.feed.last.Time
+	r.progress()
+	return r.pass(skipped)
+}
+
+// scan returns how many of the trades change nothing, and adds them to the curve. They follow the trade before.
+func (r *run) scan(trades []exchange.Trade, before *exchange.Trade) int {
+	id, at := before.ID, before.Time
+	open, skip, due := &r.curve.open, r.skip, min(r.periodEnd(), r.skip.until)
+	low, high, last := open.Low, open.High, open.Close
+	n, prices := 0, uint64(skip.high-skip.low) // a price below low wraps around, which saves a comparison
+	for ; n < len(trades); n++ {
+		t := &trades[n]
+		if uint64(t.Price-skip.low) > prices || t.ID != id+1 || t.Time < at || t.Quantity <= 0 {
+			break
+		}
+		if t.Time >= due {
+			if t.Time >= skip.until {
+				break
+			}
+			open.Low, open.High, open.Close = low, high, last
+			r.beginPeriods(*t)
+			low, high, due = open.Low, open.High, min(r.periodEnd(), skip.until)
+		}
+		id, at, last = t.ID, t.Time, t.Price
+		low, high = min(low, last), max(high, last)
+	}
+	open.Low, open.High, open.Close = low, high, last
+	return n
+}
+
+// leap is scan for the rest of a batch with spans. It looks only at the trades of spans in which something may change.
+func (r *run) leap() int {
+	f, open := &r.feed, &r.curve.open
+	at, before := f.at, &f.last
+	for at < len(f.batch) {
+		end := min(at-at%spanLength+spanLength, len(f.batch))
+		if s := &f.spans[at/spanLength]; at%spanLength == 0 && s.low >= r.skip.low && s.high <= r.skip.high && s.time < min(r.periodEnd(), r.skip.until) {
+			open.Low, open.High, open.Close = min(open.Low, s.low), max(open.High, s.high), s.close
+			at = end
+		} else if at += r.scan(f.batch[at:end], before); at < end {
+			break
+		}
+		before = &f.batch[at-1]
+	}
+	return at - f.at
+}
+
+// pass passes trades that change nothing to the trader and the exchange. The exchange needs only those of its average price.
+func (r *run) pass(trades []exchange.Trade) error {
+	since := trades[len(trades)-1].Time - exchange.Micros(r.config.Symbol.Filters.AvgPriceMinutes)*60_000_000
+	n := sort.Search(len(trades)-1, func(i int) bool { return trades[i].Time >= since })
+	latest := r.feed.numbered(trades[n:])
+	r.book.Skip(trades[:n])
+	r.book.Skip(latest)
+	return r.engine.AddTrades(r.config.Symbol.Name, latest)
+}

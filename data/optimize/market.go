@@ -1,0 +1,72 @@
+package optimize
+
+import (
+	"context"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+)
+
+// Market is a symbol of a study with its trades. Its fields replace those of Config.Backtest.
+type Market struct {
+	Symbol        exchange.Symbol
+	Commission    decimal.Decimal
+	CandleMinutes int
+	Trades        *Trades
+}
+
+// MarketOf returns the market of a backtest.
+func MarketOf(c backtest.Config, trades *Trades) Market {
+	return Market{Symbol: c.Symbol, Commission: c.Commission, CandleMinutes: c.CandleMinutes, Trades: trades}
+}
+
+// backtest returns c for the market.
+func (m *Market) backtest(c backtest.Config) backtest.Config {
+	c.Symbol, c.Commission, c.CandleMinutes = m.Symbol, m.Commission, m.CandleMinutes
+	return c
+}
+
+// part is the in-sample or out-of-sample part of a window.
+type part struct {
+	from, to exchange.Micros
+	markets  []Market
+	periods  []*backtest.Period // by market
+}
+
+// newPart returns the part from from (inclusive) to to (exclusive). Its indicators use about memory bytes.
+func newPart(markets []Market, from, to exchange.Micros, memory int64) *part {
+	p := &part{from: from, to: to, markets: markets}
+	for _, m := range markets {
+		p.periods = append(p.periods, backtest.NewPeriod(m.Trades.Between(from, to), memory/int64(len(markets))))
+	}
+	return p
+}
+
+// run runs a backtest on each market.
+func (p *part) run(ctx context.Context, config backtest.Config) (Figures, error) {
+	config.Order, config.Progress, config.NoCurve = nil, nil, true
+	tasks, accounts := make([]backtest.Task, len(p.markets)), make([]account, len(p.markets))
+	for i, m := range p.markets {
+		accounts[i] = account{trades: m.Trades, from: p.from, to: p.to, base: m.Symbol.BaseAsset}
+		config.Fill = accounts[i].fill
+		tasks[i] = p.periods[i].Task(m.backtest(config))
+	}
+	var figures Figures
+	if len(tasks) == 1 { // its drawdown is exact, and needs no curve
+		r, err := backtest.Run(ctx, tasks[0].Config, tasks[0].Trades)
+		if err != nil {
+			return Figures{}, err
+		}
+		figures = figuresOf(&r.Performance, []backtest.Result{r})
+	} else {
+		all, err := backtest.RunPortfolio(ctx, decimal.Zero, tasks)
+		if err != nil {
+			return Figures{}, err
+		}
+		figures = figuresOf(&all.Performance, all.Results)
+	}
+	figures.Returns = returnsOfAll(accounts)
+	return figures, nil
+}
