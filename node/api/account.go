@@ -21,7 +21,7 @@ type Overview struct {
 	Assets []AssetOverview `json:"assets"`
 	// Current problems, the most severe first.
 	Issues []Issue `json:"issues"`
-	// Number of open positions by the state of their protection.
+	// Number of positions that hold something, by the state of their protection.
 	Protection map[strategy.ProtectionState]int `json:"protection"`
 }
 

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/shopspring/decimal"
 
@@ -178,14 +179,33 @@ func hasMajority(servers []consensus.Server, living []cluster.Peer) bool {
 	return 2*alive > voters
 }
 
-// countProtection returns the number of positions by the state of their protection.
+// leaveTimeout is how long the last node waits until buy orders are cancelled.
+const leaveTimeout = 3 * time.Second
+
+// ProtectAtEnd waits until ctx ends. If the other nodes cannot trade without this one, it then cancels the buy orders of
+// its books with a stop-loss: nobody would place one for what they buy. The node must keep its lease meanwhile.
+func (app *App) ProtectAtEnd(ctx context.Context) error {
+	<-ctx.Done()
+	servers, living := app.member.Raft().Servers, app.member.Peers()
+	others := slices.DeleteFunc(slices.Clone(living), func(p cluster.Peer) bool { return p.Name == app.config.Node })
+	if hasMajority(servers, living) && !hasMajority(servers, others) {
+		limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
+		defer cancel()
+		app.parts.CancelUnprotectedBuys(limited)
+	}
+	return context.Cause(ctx)
+}
+
+// countProtection returns the number of positions that hold something by the state of their protection.
 func countProtection(open []*api.Position) map[strategy.ProtectionState]int {
 	count := make(map[strategy.ProtectionState]int)
 	for _, state := range strategy.ProtectionStates() {
 		count[state] = 0
 	}
 	for _, p := range open {
-		count[p.Protection.State]++
+		if p.Held.Sign() > 0 {
+			count[p.Protection.State]++
+		}
 	}
 	return count
 }

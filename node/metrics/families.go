@@ -118,7 +118,7 @@ func clusterFamilies() []family {
 				emit(float64(count), state)
 			}
 		}, "state"),
-		gauge("positions_protection", "Open positions of the whole cluster by who protects them. It is the same on every node.", func(s Snapshot, emit emitFunc) {
+		gauge("positions_protection", "Positions of the whole cluster that hold something, by who protects them. It is the same on every node.", func(s Snapshot, emit emitFunc) {
 			for state, count := range s.Protection {
 				emit(float64(count), string(state))
 			}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -129,7 +130,6 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		Fee:            func(ctx context.Context) decimal.Decimal { return r.storedFee(ctx, symbol, config.Market.Fee) },
 		ReconcileEvery: reconcileEvery,
 		Source:         exchange.Live,
-		Alone:          func() bool { return !errors.Is(context.Cause(ctx), lease.ErrLost) && len(r.member.Peers()) <= 1 },
 		StopTimeout:    r.config.RecvWindow + clockMargin,
 		OnOrder:        r.decided(symbol),
 		OnRefused:      r.metrics.ObserveRefusal,
@@ -147,6 +147,22 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 	v.traders.Store(book, t)
 	defer v.traders.Delete(book)
 	return t.Run(ctx)
+}
+
+// CancelUnprotectedBuys has all traders with a stop-loss stop buying, and waits until their buy orders have ended or ctx
+// has.
+func (r *Runner) CancelUnprotectedBuys(ctx context.Context) {
+	var leaving sync.WaitGroup
+	for _, symbol := range r.traded() {
+		for _, t := range r.view(symbol).running() {
+			leaving.Go(func() {
+				if err := t.Leave(ctx); err != nil {
+					r.log.Warn("buy orders may stay open while no node trades", "symbol", symbol, "book", t.Status().Book, "error", err)
+				}
+			})
+		}
+	}
+	leaving.Wait()
 }
 
 // balanceOf returns the free balance of an asset, and how much less the account has in all than the books hold.

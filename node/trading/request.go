@@ -102,6 +102,26 @@ func placed(p *strategy.Position, clientID, refusal string) (bool, error) {
 	}
 }
 
+// Leave cancels the orders that could buy something that nobody protects, and waits until they have ended; see
+// trader.Book.Leave. It is safe for concurrent use.
+func (t *Trader) Leave(ctx context.Context) error {
+	for {
+		done := false // may change after an error
+		err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
+			done = b.Leave(now)
+			return nil
+		})
+		if err != nil || done {
+			return err
+		}
+		select {
+		case <-time.After(answerPause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
 // takeRequests passes new requests to the book, and ends those whose results are in the log.
 func (t *Trader) takeRequests() {
 	t.mu.Lock()

@@ -34,7 +34,6 @@ type fixture struct {
 	// definition is that of the strategy, by default the naive one.
 	definition *strategy.Definition
 	deaf       bool // order updates are lost
-	alone      func() bool
 	fee        func(context.Context) decimal.Decimal
 	cancel     context.CancelCauseFunc
 	ended      chan error
@@ -170,7 +169,6 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 		Fee:            f.fee,
 		ReconcileEvery: time.Minute,
 		Source:         exchange.Live,
-		Alone:          f.alone,
 		StopTimeout:    time.Second,
 	}, f.client, f.log, sub, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -320,27 +318,6 @@ func TestStoppingTraderWaitsForTheResponseToItsCancellation(t *testing.T) {
 }
 
 // Without any node, a buy order could be filled and its position would have no stop-loss.
-func TestLastNodeCancelsBuyOrdersOfBooksWithAStopLoss(t *testing.T) {
-	for _, alone := range []bool{true, false} {
-		synctest.Test(t, func(t *testing.T) {
-			f := start(t, func(f *fixture) { f.alone = func() bool { return alone } })
-			s := strategy.DefaultSettings("naive")
-			s.Status, s.StopLoss = strategy.On, decimal.New(5, -2)
-			if err := f.bus.Publish(t.Context(), bus.Settings("XRPUSDT"), &s); err != nil {
-				t.Fatal(err)
-			}
-			f.trade("0.4")
-			if err := f.stop(); !errors.Is(err, errStop) {
-				t.Errorf("run: %v", err)
-			}
-			open, err := f.client.OpenOrders(t.Context(), "XRPUSDT")
-			if err != nil || (len(open) == 0) != alone {
-				t.Errorf("no other node: %t: open orders %v, %v after the end", alone, open, err)
-			}
-		})
-	}
-}
-
 func TestNewOwnerOfAQuietSymbolSellsWithoutATrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := start(t, nil)

@@ -478,7 +478,7 @@ export type Overview = {
   assets: AssetOverview[];
   /** Current problems, the most severe first. */
   issues: Issue[];
-  /** Number of open positions by the state of their protection. */
+  /** Number of positions that hold something, by the state of their protection. */
   protection: Record<string, number>;
 };
 
