@@ -10,6 +10,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/server"
@@ -32,7 +33,7 @@ const (
 func newRecordedExchange(t *testing.T) *testExchange {
 	t.Helper()
 	dumpPath := exchangetest.Recorded(t, exchangetest.FirstDay)
-	rules, err := sim.SymbolOfDump(dumpPath)
+	rules, err := sim.SymbolOfDump(t.Context(), dumpPath, dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

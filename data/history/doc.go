@@ -1,6 +1,6 @@
 // Package history imports historical market data into a node's database.
 //
-// An Importer stores the exchange's public dump files. A Downloader fetches these files
+// An Importer stores files of trades and candles. A Downloader fetches such files
 // from the exchange's archive and imports them. A Filler requests trades that are missing
 // between stored ones from the exchange's API.
 //

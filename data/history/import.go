@@ -45,8 +45,10 @@ type ImportedDump struct {
 
 // ImportConfig configures an Importer. Start from DefaultImport.
 type ImportConfig struct {
-	// Files are the paths of the dumps. Their names determine symbol, kind and period.
+	// Files are the paths of the files, in any form that package dump reads.
 	Files []string
+	// Options decide what the files leave open.
+	Options dump.Options
 	// Jobs is the number of files that are read concurrently, 1 to 64. Only one file at a
 	// time is stored.
 	Jobs int
@@ -75,6 +77,11 @@ type FileResult struct {
 	Rows    int64     `json:"rows"`              // rows that were read and are stored now
 	Written int64     `json:"written"`           // rows that were not stored before
 	Empty   int64     `json:"empty,omitempty"`   // candles without trades, which are not stored
+	// Contents describe the symbols and kinds in the file, such as "BTCUSDT 1h candles". The fields above have the first.
+	Contents []string `json:"contents,omitempty"`
+	// Zone is the zone in which times were read because the file has none for them.
+	Zone    string       `json:"zone,omitempty"`
+	LeftOut dump.LeftOut `json:"left_out,omitzero"`
 	// Skipped is set if the file was imported before.
 	Skipped bool `json:"skipped,omitempty"`
 	// Error is the reason why the file was not imported completely; empty: it was.
@@ -89,7 +96,7 @@ type ImportProgress struct {
 	Rows        int64   // number of rows read that are stored, including rows that were stored before
 }
 
-// Importer imports the exchange's public dumps. It reads several files concurrently, but
+// Importer imports files of trades and candles. It reads several files concurrently, but
 // stores them one after the other in order, so that the rows of a symbol are close to each
 // other in the database.
 type Importer struct {
@@ -167,8 +174,7 @@ func (m *Importer) Run(ctx context.Context) error {
 // order is that of symbol, kind, length and name, which contains the date.
 func (m *Importer) files() (files []*importFile, bytes int64) {
 	for _, path := range m.cfg.Files {
-		f := &importFile{path: path, stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
-		f.name, f.err = dump.ParseName(path)
+		f := &importFile{path: path, opts: m.cfg.Options, named: dump.NameOf(path), stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
 		if stat, err := os.Stat(path); err == nil {
 			f.size = stat.Size()
 		}
@@ -176,8 +182,8 @@ func (m *Importer) files() (files []*importFile, bytes int64) {
 		files = append(files, f)
 	}
 	slices.SortStableFunc(files, func(a, b *importFile) int {
-		return cmp.Or(cmp.Compare(a.name.Symbol, b.name.Symbol), cmp.Compare(a.name.Kind, b.name.Kind),
-			cmp.Compare(a.name.Minutes, b.name.Minutes), cmp.Compare(filepath.Base(a.path), filepath.Base(b.path)))
+		return cmp.Or(cmp.Compare(a.named.Symbol, b.named.Symbol), cmp.Compare(a.named.Kind, b.named.Kind),
+			cmp.Compare(a.named.Minutes, b.named.Minutes), cmp.Compare(filepath.Base(a.path), filepath.Base(b.path)))
 	})
 	return files, max(bytes, 1) // avoids a division by zero in Share
 }
@@ -185,11 +191,11 @@ func (m *Importer) files() (files []*importFile, bytes int64) {
 // processFile stores the rows of a file and records the result.
 func (m *Importer) processFile(ctx context.Context, f *importFile, bytes int64) error {
 	defer f.stop()
-	result := FileResult{File: f.path, Symbol: f.name.Symbol, Kind: f.name.Kind, Minutes: f.name.Minutes}
+	result := FileResult{File: f.path, Symbol: f.named.Symbol, Kind: f.named.Kind, Minutes: f.named.Minutes}
 	m.update(func() { m.progress.File = f.path })
-	err := m.storeFile(ctx, f, &result, func(c chunk) {
-		m.progress.Rows += c.rows()
-		m.progress.Share = (float64(m.done) + c.share*float64(f.size)) / float64(bytes)
+	err := m.storeFile(ctx, f, &result, func(rows int64, share float64) {
+		m.progress.Rows += rows
+		m.progress.Share = (float64(m.done) + share*float64(f.size)) / float64(bytes)
 	})
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -208,23 +214,43 @@ func (m *Importer) processFile(ctx context.Context, f *importFile, bytes int64) 
 }
 
 // storeFile stores the rows of a file and then records the file as imported. It calls
-// stored after each chunk, with m.mu held.
-func (m *Importer) storeFile(ctx context.Context, f *importFile, result *FileResult, stored func(chunk)) error {
+// stored after each transaction, with m.mu held.
+func (m *Importer) storeFile(ctx context.Context, f *importFile, result *FileResult, stored func(rows int64, share float64)) error {
+	first := make(map[dump.Name]exchange.Micros)
 	for c := range f.chunks {
-		n, err := c.store(ctx, m.store, f.name.Symbol)
-		if err != nil {
-			return f.wrapStoreError(err)
-		}
-		result.Rows += c.rows()
-		result.Written += n
 		result.Empty += c.empty
-		m.update(func() { stored(c) })
+		for _, p := range c.parts {
+			if _, known := first[p.name]; !known {
+				first[p.name] = p.firstTime()
+				result.addContent(p.name)
+			}
+			read := p.rows()
+			n, err := p.store(ctx, m.store)
+			if err != nil {
+				return f.wrapStoreError(err)
+			}
+			result.Rows += p.rows()
+			result.Written += n
+			result.LeftOut.ReusedID += read - p.rows()
+			m.update(func() { stored(p.rows(), c.share) })
+		}
+	}
+	f.leftOut.ReusedID += result.LeftOut.ReusedID
+	result.LeftOut = f.leftOut
+	if f.zone != nil {
+		result.Zone = f.zone.String()
 	}
 	if f.err != nil || f.skipped {
 		return f.err
 	}
-	err := m.store.PutImported(ctx, ImportedDump{Name: f.name, File: filepath.Base(f.path), Sum: f.sum, FirstTime: f.firstTime})
-	return f.wrapStoreError(err)
+	return f.record(ctx, m.store, first)
+}
+
+func (r *FileResult) addContent(name dump.Name) {
+	if r.Contents == nil {
+		r.Symbol, r.Kind, r.Minutes = name.Symbol, name.Kind, name.Minutes
+	}
+	r.Contents = append(r.Contents, name.String())
 }
 
 func (m *Importer) update(change func()) {

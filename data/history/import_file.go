@@ -7,28 +7,29 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
+	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/dump"
 )
 
-// rowsPerChunk is the number of rows that one transaction stores. More are not faster.
-const rowsPerChunk = 8192
-
-// importFile is a dump that is being imported. One goroutine reads the file, sends its rows
+// importFile is a file that is being imported. One goroutine reads the file, sends its rows
 // to chunks and closes chunks. The fields after chunks must not be read before that.
 type importFile struct {
 	path    string
-	name    dump.Name
+	opts    dump.Options
+	named   dump.Name // what the file's name says
 	size    int64
 	stopped chan struct{} // closed when no more chunks are received
 	chunks  chan chunk
 
-	sum       [sha256.Size]byte
-	firstTime exchange.Micros
-	skipped   bool  // it was imported before
-	err       error // why the file was not read completely
+	sum     [sha256.Size]byte
+	name    dump.Name      // of the first row
+	zone    *time.Location // in which times without a zone were read; nil: there are none
+	leftOut dump.LeftOut
+	skipped bool  // it was imported before
+	err     error // why the file was not read completely
 }
 
 // errStopped ends the reading of a file after stop was called.
@@ -63,35 +64,35 @@ func (f *importFile) wrapStoreError(err error) error {
 // read reads the file and sends its rows to f.chunks.
 func (f *importFile) read(ctx context.Context, store ImportStore) {
 	defer close(f.chunks)
-	if f.err == nil {
-		f.err = f.readAll(ctx, store)
+	if f.sum, f.err = dump.Verify(ctx, f.path); f.err != nil {
+		return
 	}
+	if f.nameDecides() {
+		imported, err := store.Imported(ctx, filepath.Base(f.path), f.sum)
+		if f.skipped, f.err = imported, f.wrapStoreError(err); f.skipped || f.err != nil {
+			return
+		}
+	}
+	r, err := dump.OpenContext(ctx, f.path, f.opts)
+	if err != nil {
+		f.err = err
+		return
+	}
+	f.name, f.zone = r.Name(), r.Zone()
+	f.err = errors.Join(f.send(ctx, r), r.Close())
+	f.leftOut = r.LeftOut()
 }
 
-func (f *importFile) readAll(ctx context.Context, store ImportStore) (err error) {
-	if f.sum, err = dump.Verify(ctx, f.path); err != nil {
-		return err
-	}
-	if f.skipped, err = store.Imported(ctx, filepath.Base(f.path), f.sum); err != nil || f.skipped {
-		return f.wrapStoreError(err)
-	}
-	r, err := dump.Open(f.path, dump.Options{})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	for rows := int64(0); ; {
+// nameDecides reports whether the file is named as in the exchange's archive, and no option changes what it is read as.
+func (f *importFile) nameDecides() bool {
+	return strings.HasPrefix(filepath.Base(f.path), f.named.Symbol+"-") && f.opts.Symbol == "" && f.opts.Minutes == 0 && f.opts.Columns == nil
+}
+
+// send sends the rows of r to f.chunks.
+func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
+	for found := false; ; {
 		c, err := readChunk(r)
-		if first, ok := c.firstTime(); ok && f.firstTime == 0 {
-			f.firstTime = first
-		}
-		rows += c.rows() + c.empty
-		switch {
-		case err == io.EOF && rows == 0:
-			return fmt.Errorf("dump %s: the file has no %s", f.path, f.name.Kind)
-		case err != nil && err != io.EOF && c.rows() == 0:
-			return err
-		}
+		found = found || len(c.parts) > 0 || c.empty > 0
 		select {
 		case f.chunks <- c:
 		case <-f.stopped:
@@ -99,79 +100,36 @@ func (f *importFile) readAll(ctx context.Context, store ImportStore) (err error)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		if err == io.EOF {
+		switch left := r.LeftOut(); {
+		case err == nil:
+		case err != io.EOF:
+			return err
+		case !found && left.NotSelected > 0:
+			return fmt.Errorf("%s: the file has no %s: correct --symbol or --interval", f.path, f.name)
+		case !found && left == dump.LeftOut{}:
+			return fmt.Errorf("%s: the file has no rows", f.path)
+		default:
 			return nil
 		}
-		if err != nil {
-			return err
+	}
+}
+
+// record records that the file was imported completely. first has the first time of each series in it.
+//
+// Only a file with the one series that its name says is recorded by that name, and skipped from then on.
+// Others are read again, since options can give another result and a series can be pruned alone.
+func (f *importFile) record(ctx context.Context, store ImportStore, first map[dump.Name]exchange.Micros) error {
+	if len(first) == 0 {
+		first[f.name] = 0
+	}
+	for name, at := range first {
+		d := ImportedDump{Name: name, File: filepath.Base(f.path), Sum: f.sum, FirstTime: at}
+		if len(first) > 1 || name != f.named || !f.nameDecides() || f.zone != nil {
+			d.File += ": " + name.String()
+		}
+		if err := store.PutImported(ctx, d); err != nil {
+			return f.wrapStoreError(err)
 		}
 	}
-}
-
-// chunk is a part of a dump. All its rows are of one kind.
-type chunk struct {
-	trades  []exchange.Trade
-	agg     []exchange.AggTrade
-	candles []exchange.Candle
-	empty   int64   // number of candles without trades, which are left out
-	share   float64 // part of the dump that has been read, 0 to 1
-}
-
-// readChunk reads the next rows. If it returns an error, the chunk has the rows before it.
-func readChunk(r *dump.Reader) (c chunk, err error) {
-	switch r.Name().Kind {
-	case dump.AggTrades:
-		c.agg, err = collect(r.NextAggTrade)
-	case dump.Klines:
-		c.candles, err = collect(r.NextCandle)
-		all := len(c.candles)
-		c.candles = slices.DeleteFunc(c.candles, func(k exchange.Candle) bool { return k.Trades == 0 })
-		c.empty = int64(all - len(c.candles))
-	default:
-		c.trades = make([]exchange.Trade, rowsPerChunk)
-		var n int
-		n, err = r.ReadTrades(c.trades)
-		c.trades = c.trades[:n]
-	}
-	c.share = r.Progress()
-	return c, err
-}
-
-func collect[T any](next func() (T, error)) ([]T, error) {
-	rows := make([]T, 0, rowsPerChunk)
-	for len(rows) < rowsPerChunk {
-		row, err := next()
-		if err != nil {
-			return rows, err
-		}
-		rows = append(rows, row)
-	}
-	return rows, nil
-}
-
-func (c chunk) rows() int64 { return int64(len(c.trades) + len(c.agg) + len(c.candles)) }
-
-func (c chunk) firstTime() (t exchange.Micros, ok bool) {
-	switch {
-	case len(c.trades) > 0:
-		return c.trades[0].Time, true
-	case len(c.agg) > 0:
-		return c.agg[0].Time, true
-	case len(c.candles) > 0:
-		return c.candles[0].StartTime, true
-	}
-	return 0, false
-}
-
-// store stores the rows and returns the number of new ones.
-func (c chunk) store(ctx context.Context, store ImportStore, symbol string) (int64, error) {
-	switch {
-	case len(c.trades) > 0:
-		return store.PutTrades(ctx, symbol, c.trades)
-	case len(c.agg) > 0:
-		return store.PutAggTrades(ctx, symbol, c.agg)
-	case len(c.candles) > 0:
-		return store.PutCandles(ctx, c.candles)
-	}
-	return 0, nil
+	return nil
 }

@@ -229,16 +229,16 @@ func TestInvalidFileDoesNotStopTheImport(t *testing.T) {
 		stored  int64  // number of stored trades
 	}{
 		"wrong columns":            {"XRPETH-trades-1.csv", append(slices.Clone(whole), "10001,1,1\n"...), "", "line 10001", 10_000},
-		"a bad first line":         {"XRPETH-trades-1.csv", []byte("hello\n"), "", `line 1: "hello"`, 0},
+		"a bad first line":         {"XRPETH-trades-1.csv", []byte("hello\n"), "", `begins with "hello"`, 0},
 		"descending times":         {"XRPETH-trades-1.csv", append(slices.Clone(whole), "10001,1,1,1,1570752011620,True,True\n"...), "", "times must not fall", 10_000},
 		"wrong checksum":           {"XRPETH-trades-1.csv", whole, strings.Repeat("0", 64) + "  XRPETH-trades-1.csv", "wrong checksum", 0},
 		"checksum of another file": {"XRPETH-trades-1.csv", whole, strings.Repeat("0", 64) + "  XRPETH-trades-2.csv", "wrong checksum", 0},
 		"a truncated zip":          {"XRPETH-trades-1.zip", mustZipOf(t, whole)[:5000], "", "not a valid zip file", 0},
-		"a zip bomb":               {"XRPETH-trades-1.zip", mustZipOf(t, bytes.Repeat([]byte{'0'}, 8<<20)), "", "the zip is not a dump", 0},
-		"an empty file":            {"XRPETH-trades-1.csv", nil, "", "the file has no trades", 0},
-		"only a header":            {"XRPETH-trades-1.csv", []byte("id,price,qty,quote_qty,time,is_buyer_maker\n"), "", "the file has no trades", 0},
-		"a name without symbol":    {"trades.csv", whole, "", "does not start with a symbol", 0},
-		"3-minute candles":         {"XRPETH-3m-1.csv", whole, "", "klines of 3m", 0},
+		"a zip bomb":               {"XRPETH-trades-1.zip", mustZipOf(t, bytes.Repeat([]byte{'0'}, 8<<20)), "", "unpacks to too much", 0},
+		"an empty file":            {"XRPETH-trades-1.csv", nil, "", "the file has no rows", 0},
+		"only a header":            {"XRPETH-trades-1.csv", []byte("id,price,qty,quote_qty,time,is_buyer_maker\n"), "", "the file has no rows", 0},
+		"a name without symbol":    {"trades.csv", whole, "", "give it with --symbol", 0},
+		"3-minute candles":         {"XRPETH-3m-1.csv", []byte("1570752000000,2,3,1,2,9\n"), "", "candles of 3m", 0},
 		"a contradiction":          {"XRPETH-trades-1.csv", []byte("20000,7,7,49,1570752011620,True,True\n"), "", "differs from stored data: trade 20000", 0},
 	} {
 		t.Run(name, func(t *testing.T) {

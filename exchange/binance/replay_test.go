@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
+	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/server"
@@ -48,7 +49,7 @@ func (s *sequence) Trade(_ context.Context, trade *exchange.TradeEvent) error {
 // TestReplayAtFullSpeedLosesNoTrade replays a recorded day over loopback without pauses.
 func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
 	recorded := exchangetest.Recorded(t, exchangetest.FirstDay)
-	market, err := sim.SymbolOfDump(recorded)
+	market, err := sim.SymbolOfDump(t.Context(), recorded, dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,13 @@
-// Package dump reads the historical market data that the exchange publishes as files:
-// CSV, plain or in a zip, with one trade, aggregate trade or candle per line.
+// Package dump reads files of past trades, aggregate trades and candles: those that the exchange
+// publishes, those that hedgehog exports, and those of other programs and spreadsheets.
 //
-// The file name determines the symbol and the kind of data: SYMBOL-trades-…,
-// SYMBOL-aggTrades-… or SYMBOL-1m-…. The columns are:
+// Open first looks at the beginning of a file, whose format package table finds. It takes the
+// columns by the names in the header, or by their form if there is none (columns.go), and finds how
+// numbers and times are written, the length of the candles and the order of the rows (survey.go).
+// The symbol comes from a column or else from the file's name (name.go). Where a file can be
+// read in two ways, Open returns an error that names the option that decides.
+//
+// Files without a header have the columns of the exchange's archive, or the first six of its candles:
 //
 //   - trades: id, price, quantity, quote quantity, time, buyer is maker, best match;
 //   - aggregate trades: id, price, quantity, first trade id, last trade id, time, buyer is
@@ -10,12 +15,11 @@
 //   - candles (klines): open time, open, high, low, close, volume, close time, quote volume,
 //     number of trades, taker buy volume, taker buy quote volume, an unused column.
 //
-// Some files lack the column "best match", and some have a header line. Times are in
-// milliseconds, or in microseconds since 2025.
+// A Reader must be used by a single goroutine. It returns the rows oldest first, and validates each
+// (row.go). It leaves out and counts the irregular rows that the exchange's own files have; see LeftOut.
 //
-// Open returns a Reader, which must be used by a single goroutine. It validates every
-// line: ids rise and times do not decrease within a file. Some files repeat trades, or have
-// aggregate trades that the exchange has marked as invalid; the Reader leaves these out. Reading trades does not
-// allocate. Reader.Batches parses the file on all cores. Open refuses zip bombs, and
+// Trades in the form of the archive are parsed without splitting their lines and without
+// allocating (trade.go), and by Reader.Batches on all cores. Any other line takes the general way.
+//
 // Verify compares a file with the checksum that the exchange publishes.
 package dump

@@ -2,9 +2,11 @@ package dump_test
 
 import (
 	"archive/zip"
+	"fmt"
 	"io"
 	"iter"
 	"os"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -21,6 +23,32 @@ func trades(r *dump.Reader) iter.Seq2[exchange.TradeEvent, error] {
 			}
 		}
 	}
+}
+
+// newReader returns a Reader of a file with the name and the text.
+func newReader(tb testing.TB, file, text string, opts dump.Options) (*dump.Reader, error) {
+	r, err := dump.NewReader(tb.Context(), strings.NewReader(text), int64(len(text)), file, opts)
+	if err == nil {
+		tb.Cleanup(func() { closeReader(tb, r) })
+	}
+	return r, err
+}
+
+func mustRead(tb testing.TB, file, text string, opts dump.Options) *dump.Reader {
+	tb.Helper()
+	r, err := newReader(tb, file, text, opts)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return r
+}
+
+// fileOf returns the name of a file of the archive.
+func fileOf(name dump.Name) string {
+	if name.Kind == dump.Klines {
+		return fmt.Sprintf("%s-%dm.csv", name.Symbol, name.Minutes)
+	}
+	return name.Symbol + "-" + name.Kind.String() + ".csv"
 }
 
 func closeReader(tb testing.TB, r *dump.Reader) {

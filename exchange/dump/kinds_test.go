@@ -91,7 +91,7 @@ func TestTradesMatchASimpleParser(t *testing.T) {
 		if rapid.Bool().Draw(rt, "no end of line") {
 			whole = strings.TrimSuffix(whole, end)
 		}
-		r := dump.NewReader(strings.NewReader(whole), "X-trades.csv", xrpeth, dump.Options{})
+		r := mustRead(t, fileOf(xrpeth), whole, dump.Options{})
 		got := make([]exchange.Trade, len(want)+1)
 		n, err := r.ReadTrades(got)
 		if err != io.EOF || !slices.Equal(got[:n], want) {
@@ -106,7 +106,7 @@ func TestReadsCanEndInTheMiddleOfALine(t *testing.T) {
 		fmt.Fprintf(&text, "%d,0.00141342,%d.50000000,0.03250866,%d,True,True\n", id+1, id+1, 1570752011620+id)
 	}
 	for _, size := range []int{97, 4096, 300_000} {
-		r := dump.NewReader(&slow{strings.NewReader(text.String()), size}, "X-trades.csv", xrpeth, dump.Options{})
+		r := dump.ArchiveReader(&slow{strings.NewReader(text.String()), size}, xrpeth, dump.Options{})
 		trades := make([]exchange.Trade, 20_001)
 		n, err := r.ReadTrades(trades)
 		if n != 20_000 || err != io.EOF {
@@ -130,7 +130,7 @@ func (s *slow) Read(p []byte) (int, error) { return s.r.Read(p[:min(s.size, len(
 
 func TestDecreasingTimeIsAnErrorWithBothTimes(t *testing.T) {
 	text := goodLine + "8,0.1,1,0.1,1570752011620,True,True\n9,0.1,1,0.1,1570752011619,True,True\n"
-	r := dump.NewReader(strings.NewReader(text), "X-trades.csv", xrpeth, dump.Options{})
+	r := mustRead(t, fileOf(xrpeth), text, dump.Options{})
 	n, err := r.ReadTrades(make([]exchange.Trade, 5))
 	if n != 2 || err == nil || !strings.Contains(err.Error(), "line 3") || !strings.Contains(err.Error(), "1570752011619") || !strings.Contains(err.Error(), "1570752011620000") {
 		t.Errorf("%d trades, %v; want 2 and an error with both times", n, err)
@@ -155,7 +155,7 @@ func TestNextAggTrade(t *testing.T) {
 		"microseconds":  strings.Replace(aggLine, "1570752011620", "1570752011620000", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := dump.NewReader(strings.NewReader(text), "X-aggTrades.csv", aggregate, dump.Options{})
+			r := mustRead(t, fileOf(aggregate), text, dump.Options{})
 			got, err := r.NextAggTrade()
 			want := exchange.AggTrade{Trade: exchange.Trade{ID: 7, Price: 141342, Quantity: 2_300_000_000, Time: 1570752011620000, BuyerIsMaker: true}, FirstID: 11, LastID: 13}
 			if err != nil || got != want {
@@ -175,7 +175,7 @@ func TestNextCandle(t *testing.T) {
 		"header line":  "open_time,open,high,low,close,volume,close_time,quote_volume,count,taker_buy_volume,taker_buy_quote_volume,ignore\r\n" + strings.Replace(klineLine, "\n", "\r\n", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := dump.NewReader(strings.NewReader(text), "X-1m.csv", minutes, dump.Options{})
+			r := mustRead(t, fileOf(minutes), text, dump.Options{})
 			c, err := r.NextCandle()
 			got := fmt.Sprintln(c.Symbol, c.Minutes, int64(c.StartTime), c.Open, c.High, c.Low, c.Close, c.Volume, c.Trades)
 			if want := "XRPETH 1 1570752000000000 0.0014 0.0016 0.0013 0.0015 123456789012345.5 3\n"; err != nil || got != want {
@@ -205,7 +205,7 @@ func TestIrregularFilesOfTheExchangeAreRead(t *testing.T) {
 		"repeated after another": first + second + first,
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := dump.NewReader(strings.NewReader(text), "X-aggTrades.csv", aggregate, dump.Options{})
+			r := mustRead(t, fileOf(aggregate), text, dump.Options{})
 			var got []exchange.AggTrade
 			for {
 				a, err := r.NextAggTrade()
@@ -231,24 +231,20 @@ func TestErrorsForAggTradesAndCandlesNameTheColumn(t *testing.T) {
 		line, column, text string
 	}{
 		"trades instead of aggregate trades": {aggregate, "8,0.1,1,0.1,5,1570752011620,True,True", "first id", "whole number"},
-		"aggregate trades instead of trades": {xrpeth, "8,0.1,1,5,6,1570752011620,True", "time", "13 digits"},
+		"aggregate trades instead of trades": {xrpeth, "8,0.1,1,5,6,1570752011620,True", "time", "want a time"},
 		"last id below the first id":         {aggregate, "8,0.1,1,6,5,1570752011620,True,True", "last id", "6, or more"},
-		"decreasing aggregate id":            {aggregate, "6,0.1,1,14,15,1570752011620,True,True", "id", "previous one is 7"},
+		"decreasing aggregate id":            {aggregate, "6,0.1,1,14,15,1570752011620,True,True\n8" + aggLine[1:] + "9" + aggLine[1:], "id", "previous one is 7"},
 		"price of zero with trades":          {aggregate, "8,0,0,14,15,1570752011620,True,True", "price", "above 0"},
 		"decreasing time":                    {aggregate, "8,0.1,1,14,15,1570752011619,True,True", "time", "1570752011620000"},
-		"trades instead of candles":          {minutes, "8,0.1,1,0.1,1570752011620,True,True", "", "7 columns, want the 12 of klines"},
-		"start within a minute":              {minutes, strings.Replace(start, "060000", "061000", 1), "start", "not the start of a candle of 1 minutes"},
-		"candle of another length":           {minutes, strings.Replace(start, "119999", "359999", 1), "end", "not the end of a candle of 1 minutes"},
+		"trades instead of candles":          {minutes, "8,0.1,1,0.1,1570752011620,True,True", "", "7 columns, want the 12"},
 		"high below the open price":          {minutes, strings.Replace(start, ",3,", ",1.5,", 1), "high", "highest"},
 		"low above the open price":           {minutes, strings.Replace(start, ",3,1,", ",3,2.5,", 1), "low", "lowest"},
-		"volume without trades":              {minutes, strings.Replace(start, "119999,1,1,", "119999,1,0,", 1), "trades", "volume of 1"},
-		"repeated candle":                    {minutes, strings.TrimSuffix(klineLine, "\n"), "start", "must rise"},
 		"price of zero":                      {minutes, strings.Replace(start, ",2,3", ",0,3", 1), "open", "above 0"},
-		"volume with an exponent":            {minutes, strings.Replace(start, ",1,1570", ",1e9,1570", 1), "volume", "decimal number"},
+		"negative volume":                    {minutes, strings.Replace(start, ",1,1570", ",-1,1570", 1), "volume", "decimal number"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			first := map[dump.Kind]string{dump.Trades: goodLine, dump.AggTrades: aggLine, dump.Klines: klineLine}[c.kind.Kind]
-			r := dump.NewReader(strings.NewReader(first+c.line+"\n"), "X.csv", c.kind, dump.Options{})
+			r := mustRead(t, fileOf(c.kind), first+c.line+"\n", dump.Options{})
 			err := readAll(r)
 			var bad *dump.LineError
 			if !errors.As(err, &bad) || bad.Line != 2 || bad.Column != c.column || !strings.Contains(bad.Reason, c.text) {
@@ -274,41 +270,41 @@ func readAll(r *dump.Reader) (err error) {
 }
 
 func TestReadingAnotherKindIsAnError(t *testing.T) {
-	r := dump.NewReader(strings.NewReader(aggLine), "X-aggTrades.csv", aggregate, dump.Options{SkipBad: true})
+	r := mustRead(t, fileOf(aggregate), aggLine, dump.Options{SkipBad: true})
 	for name, read := range map[string]func() error{
 		"trades":  func() error { _, err := r.NextEvent(); return err },
 		"ticks":   func() error { _, err := r.ReadTrades(make([]exchange.Trade, 1)); return err },
 		"candles": func() error { _, err := r.NextCandle(); return err },
 	} {
-		if err := read(); err == nil || !strings.Contains(err.Error(), "it contains aggTrades") {
+		if err := read(); err == nil || !strings.Contains(err.Error(), "it has aggregate trades") {
 			t.Errorf("read as %s: %v, want an error about the kind", name, err)
 		}
 	}
 }
 
 func TestNameOf(t *testing.T) {
-	for path, want := range map[string]dump.Name{
-		"XRPETH-trades-2019-10-11.csv":        {Symbol: "XRPETH"},
-		"dir/XRPETH-trades-2019-10.zip":       {Symbol: "XRPETH"},
-		"XRPETH-mine.csv":                     {Symbol: "XRPETH"},
-		"XRPETH-aggTrades-2019-10-11.zip":     {Symbol: "XRPETH", Kind: dump.AggTrades},
-		"XRPETH-aggTrades.csv":                {Symbol: "XRPETH", Kind: dump.AggTrades},
-		"BTCUSDT-1m-2019-10-11.zip":           {Symbol: "BTCUSDT", Kind: dump.Klines, Minutes: 1},
-		"BTCUSDT-4h-2019-10.csv":              {Symbol: "BTCUSDT", Kind: dump.Klines, Minutes: 240},
-		"aggTrades-1m/BTCUSDT-1d-2019-10.csv": {Symbol: "BTCUSDT", Kind: dump.Klines, Minutes: 1440},
-	} {
-		if got, err := dump.ParseName(path); err != nil || got != want {
-			t.Errorf("%s: %+v, %v; want %+v", path, got, err, want)
-		}
-	}
 	for path, want := range map[string]string{
-		"XRPETH-3m-2019-10-11.zip":  "klines of 3m: want 1m, 5m, 15m, 1h, 4h or 1d",
-		"XRPETH-1mo-2019-10-11.zip": "klines of 1mo",
-		"trades.csv":                "does not start with a symbol",
-		"xrp/eth-trades.csv":        "does not start with a symbol",
+		"XRPETH-trades-2019-10-11.csv":        "XRPETH trades",
+		"XRPETH-mine.csv":                     "XRPETH trades",
+		"ABCXYZ-mine.csv":                     "ABCXYZ trades",
+		"ABCXYZ-trades-usd.csv":               "ABCXYZ trades",
+		"ABC-XYZ-trades.csv":                  "ABCXYZ trades",
+		"xrp_eth-AGGTRADES-2019-10 (1).ZIP":   "XRPETH aggTrades",
+		"XRP-ETH-trades-2019-10-11.csv":       "XRPETH trades",
+		"WBTC-BTC-1d.csv":                     "WBTCBTC 1d candles",
+		"aggTrades-1m/BTCUSDT-4H-2019-10.csv": "BTCUSDT 4h candles",
+		"1000SATS_USDT-15m.json.gz":           "1000SATSUSDT 15m candles",
+		"1INCHUSDT-1m-2024-01.zip":            "1INCHUSDT 1m candles",
+		"Binance_BTCUSDT_d.csv":               "BTCUSDT 1d candles",
+		"binance_eth_btc_2023_minute.csv":     "ETHBTC 1m candles",
+		"BINANCE_BTCUSDT, 1D_a1b2c.csv":       "BTCUSDT 1d candles",
+		"Copy of btcusdt1h.csv":               "BTCUSDT 1h candles",
+		"my-btc.csv":                          " trades",
+		"2024-01-01.csv":                      " trades",
+		"OHLCV-1h.csv":                        " 1h candles",
 	} {
-		if _, err := dump.ParseName(path); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", path, err, want)
+		if got := dump.NameOf(path).String(); got != want {
+			t.Errorf("%s: %q, want %q", path, got, want)
 		}
 	}
 }
@@ -318,7 +314,7 @@ func TestReadingTradesDoesNotAllocate(t *testing.T) {
 	for id := range 50_000 {
 		fmt.Fprintf(&text, "%d,0.00141342,23.00000000,0.03250866,1570752011620,True,True\n", id+1)
 	}
-	r := dump.NewReader(strings.NewReader(text.String()), "X-trades.csv", xrpeth, dump.Options{})
+	r := mustRead(t, fileOf(xrpeth), text.String(), dump.Options{})
 	if n := testing.AllocsPerRun(40_000, func() {
 		if _, err := r.NextTrade(); err != nil {
 			t.Fatal(err)

@@ -22,7 +22,6 @@ type lineBuffer struct {
 	r                  io.Reader
 	buf                []byte
 	pos, complete, end int
-	consumed           int64 // bytes of r before buf
 	err                error // of r; io.EOF after the last byte
 }
 
@@ -38,7 +37,6 @@ func (s *lineBuffer) fill() error { return s.fillInto(s.buf) }
 
 // fillInto is like fill but continues in buf and leaves the previous buffer unchanged.
 func (s *lineBuffer) fillInto(buf []byte) error {
-	s.consumed += int64(s.complete)
 	s.end = copy(buf, s.buf[s.complete:s.end])
 	s.buf, s.pos, s.complete = buf, 0, 0
 	for s.complete == 0 {

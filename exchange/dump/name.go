@@ -1,10 +1,12 @@
 package dump
 
 import (
-	"fmt"
+	"cmp"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"hedgehog/exchange"
 )
@@ -38,52 +40,105 @@ func (k Kind) String() string {
 // MarshalText implements encoding.TextMarshaler with the result of String.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Name is the information in the file name of a dump.
+// Name says what rows are of.
 type Name struct {
 	Symbol  string
 	Kind    Kind
 	Minutes int // candle length, one of exchange.CandleMinutes; 0 unless Kind is Klines
 }
 
-// intervals are the exchange's names of candle lengths, with the length in minutes if it
-// is one of exchange.CandleMinutes.
-var intervals = map[string]int{
-	"1m": 1, "5m": 5, "15m": 15, "1h": 60, "4h": 240, "1d": 1440,
-	"1s": 0, "3m": 0, "30m": 0, "2h": 0, "6h": 0, "8h": 0, "12h": 0, "3d": 0, "1w": 0, "1mo": 0,
+// String returns a description such as "XRPETH trades" or "BTCUSDT 1h candles".
+func (n Name) String() string {
+	if n.Kind == Klines {
+		return n.Symbol + " " + formatLength(lengthOf(n.Minutes)) + " candles"
+	}
+	return n.Symbol + " " + n.Kind.String()
 }
 
-// ParseName parses the file name of a dump, such as XRPETH-aggTrades-2019-10-11.zip or
-// XRPETH-1m-2019-10.csv. If the name contains a symbol but no kind, the kind is Trades.
-// Unsupported candle lengths are an error.
-func ParseName(path string) (Name, error) {
-	symbol, err := SymbolOf(path)
-	if err != nil {
-		return Name{}, err
-	}
-	kind := filepath.Base(path)[len(symbol)+1:]
-	if end := strings.IndexAny(kind, "-."); end >= 0 {
-		kind = kind[:end]
-	}
-	minutes, klines := intervals[kind]
-	switch {
-	case kind == AggTrades.String():
-		return Name{Symbol: symbol, Kind: AggTrades}, nil
-	case klines && !slices.Contains(exchange.CandleMinutes[:], minutes):
-		return Name{}, fmt.Errorf("dump %s: klines of %s: want 1m, 5m, 15m, 1h, 4h or 1d", path, kind)
-	case klines:
-		return Name{Symbol: symbol, Kind: Klines, Minutes: minutes}, nil
-	default:
-		return Name{Symbol: symbol, Kind: Trades}, nil
-	}
+// fileName is what the name of a file says about its content.
+type fileName struct {
+	symbol  string // empty: it has none
+	kind    Kind   // Trades if it has none
+	length  exchange.Micros
+	futures bool
 }
 
-// SymbolOf returns the symbol of a dump, which is the part of the file name before the
-// first "-".
-func SymbolOf(path string) (string, error) {
-	name := filepath.Base(path)
-	symbol, _, found := strings.Cut(name, "-")
-	if !found || !exchange.ValidSymbolName(symbol) {
-		return "", fmt.Errorf("dump %s: the file name does not start with a symbol and a \"-\", as in XRPETH-trades-2019-10-11.csv", path)
+var (
+	// quoteAssets are the assets that the end of a symbol is recognized by.
+	quoteAssets = strings.Fields("USDT USDC FDUSD BUSD TUSD USDP USD DAI EUR EURI GBP TRY BRL JPY AUD CAD CHF PLN ARS MXN ZAR UAH RUB KRW BTC ETH BNB")
+	// otherWords are common in the names of files, and are no assets or symbols.
+	otherWords = strings.Fields("BINANCE BYBIT KRAKEN COINBASE BITSTAMP BITFINEX KUCOIN OKX GEMINI SPOT MY IN OF DATA EXPORT HISTORY " +
+		"PRICE PRICES CANDLES KLINES OHLC OHLCV TRADES AGGTRADES ENTRY RETRY COUNTRY")
+	// symbolAndInterval matches a name such as BTCUSDT1H.
+	symbolAndInterval = regexp.MustCompile(`([A-Z]{5})(\d+[MHD])\b`)
+)
+
+// parseFileName finds the symbol, the kind and the length of the candles in the name of a file, such as
+// XRPETH-aggTrades-2019-10-11.zip, btc_usdt-1h (1).json or Binance_BTCUSDT_d.csv.
+func parseFileName(path string) (n fileName) {
+	base := filepath.Base(path)
+	split := func(s string) []string {
+		return strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	}
-	return symbol, nil
+	words := split(symbolAndInterval.ReplaceAllString(strings.ToUpper(base), "$1 $2"))
+	kindAt := -1
+	for i, word := range slices.Backward(words) { // the first one counts
+		length, isLength := parseLength(word)
+		switch {
+		case word == "AGGTRADES", word == "AGG":
+			n.kind, kindAt = AggTrades, i
+		case word == "TRADES":
+			kindAt = i
+		case isLength && i > 0:
+			n.kind, n.length, kindAt = Klines, length, i
+		case word == "FUTURES", word == "PERP", word == "MARK", word == "FUNDING":
+			n.futures = true
+		}
+	}
+	first, rest, _ := strings.Cut(base, "-")
+	archived := rest != "" && len(words) > 1 && first == words[0] && isAsset(first) && exchange.ValidSymbolName(first)
+	if archived && kindAt == 1 {
+		n.symbol = first
+	} else if n.symbol = findSymbol(words); n.symbol == "" && kindAt == 2 && isAsset(words[0]) && isAsset(words[1]) &&
+		slices.Equal(words[:2], split(base)[:2]) {
+		n.symbol = words[0] + words[1] // in capitals, with a quote asset that is not common
+	} else if n.symbol == "" && archived {
+		n.symbol = first
+	}
+	if !exchange.ValidSymbolName(n.symbol) {
+		n.symbol = ""
+	}
+	return n
+}
+
+// findSymbol returns the first word, or pair of words, that is an asset followed by a quote asset.
+func findSymbol(words []string) string {
+	isQuote := func(i int) bool { return i < len(words) && slices.Contains(quoteAssets, words[i]) }
+	for i, word := range words {
+		switch {
+		case !isAsset(word):
+		case isQuote(i+1) && !isQuote(i+2):
+			return word + words[i+1]
+		case !isQuote(i) && slices.ContainsFunc(quoteAssets, func(quote string) bool { return strings.HasSuffix(word, quote) }):
+			return word
+		}
+	}
+	return ""
+}
+
+// isAsset reports whether a word of a file's name can be an asset or a symbol.
+func isAsset(word string) bool {
+	return strings.ContainsFunc(word, unicode.IsLetter) && !slices.Contains(otherWords, word) && !lengthText.MatchString(word)
+}
+
+// NameOf returns what the name of a file says, without reading it. The symbol is empty if it has none. The
+// content can show that the name is wrong.
+func NameOf(path string) Name {
+	n := parseFileName(path)
+	return Name{Symbol: n.symbol, Kind: n.kind, Minutes: int(n.length / minute)}
+}
+
+// with returns what the name of a zip and that of the file in it say together.
+func (n fileName) with(inner fileName) fileName {
+	return fileName{cmp.Or(inner.symbol, n.symbol), cmp.Or(inner.kind, n.kind), cmp.Or(inner.length, n.length), inner.futures || n.futures}
 }

@@ -1,85 +1,127 @@
 package dump
 
 import (
-	"archive/zip"
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"iter"
 	"os"
-	"path/filepath"
-	"strings"
+	"time"
+
+	"hedgehog/exchange/dump/table"
 )
 
-const (
-	// maxUnzipped is the maximum unpacked size of a zip in bytes. A month of trades of
-	// the busiest symbol is several times smaller.
-	maxUnzipped = 64 << 30
-	// maxRatio is the maximum ratio of unpacked to packed size. Real dumps have 5 to 10,
-	// a zip bomb up to 1000.
-	maxRatio = 100
-	// alwaysUnzipped is the size in bytes up to which maxRatio does not apply.
-	alwaysUnzipped = 1 << 20
-)
+// Options configure a Reader. The zero value reads every file that can be read in only one way.
+type Options struct {
+	// Symbol is the symbol of the rows, whatever the file's name says. If the file has a column of
+	// symbols, it selects the rows.
+	Symbol string
+	// Minutes is the length of the candles, one of exchange.CandleMinutes, whatever the file's name
+	// says. If the file has a column of lengths, it selects the rows.
+	Minutes int
+	// Columns replace the header. They come from ParseColumns.
+	Columns []string
+	// Zone is the zone of times that have none; nil: UTC. A date without a time is a day in UTC.
+	Zone *time.Location
+	// Dates is the order of dates that end with the year; empty: the one that the file shows.
+	Dates DateOrder
+	// Decimal is the decimal sign, '.' or ','; 0: the one that the file shows.
+	Decimal byte
+	// SkipBad skips invalid lines instead of returning an error. Reader.Skipped counts
+	// them. Errors of the file system or the zip are still returned.
+	SkipBad bool
+}
 
-// ErrTooLarge is returned for a zip that unpacks to more than any real dump.
-var ErrTooLarge = errors.New("the zip is not a dump")
-
-// Open opens the dump at path. Its name must be valid for ParseName; a name that ends with
-// .zip is a zip with one CSV file. The caller must close the Reader.
+// Open is OpenContext without a context.
 func Open(path string, opts Options) (*Reader, error) {
-	name, err := ParseName(path)
-	if err != nil {
-		return nil, err
-	}
-	if strings.EqualFold(filepath.Ext(path), ".zip") {
-		return openZip(path, name, opts)
-	}
+	return OpenContext(context.Background(), path, opts)
+}
+
+// OpenContext returns a Reader of the file at path, as NewReader does.
+func OpenContext(ctx context.Context, path string, opts Options) (*Reader, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("open dump: %w", err)
+		return nil, err
 	}
 	stat, err := f.Stat()
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open dump: %w", err), f.Close())
+	if err == nil && !stat.Mode().IsRegular() {
+		err = fmt.Errorf("%s: want a file, not a directory or a pipe", path)
 	}
-	r := NewReader(f, path, name, opts)
-	r.size, r.close = stat.Size(), f.Close
+	var r *Reader
+	if err == nil {
+		r, err = NewReader(ctx, f, stat.Size(), path, opts)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	r.closer = f
 	return r, nil
 }
 
-func openZip(path string, name Name, opts Options) (*Reader, error) {
-	archive, err := zip.OpenReader(path)
+// NewReader returns a Reader of content, such as an upload, which has size bytes. file is its name, which can
+// have the symbol. Reading fails when ctx ends. The caller must close the Reader.
+func NewReader(ctx context.Context, content io.ReaderAt, size int64, file string, opts Options) (*Reader, error) {
+	r, err := newReader(ctx, content, size, file, opts)
 	if err != nil {
-		return nil, fmt.Errorf("open dump %s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	r, err := newZipReader(path, &archive.Reader, name, opts)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open dump %s: %w", path, err), archive.Close())
-	}
-	closeFile := r.close
-	r.close = func() error { return errors.Join(closeFile(), archive.Close()) }
 	return r, nil
 }
 
-// newZipReader returns a reader of the single CSV file in the archive at path.
-func newZipReader(path string, archive *zip.Reader, name Name, opts Options) (*Reader, error) {
-	if len(archive.File) != 1 || !strings.EqualFold(filepath.Ext(archive.File[0].Name), ".csv") {
-		return nil, fmt.Errorf("want one .csv file in the zip, which has %d files", len(archive.File))
-	}
-	stat, err := os.Stat(path)
+func newReader(ctx context.Context, content io.ReaderAt, size int64, file string, opts Options) (*Reader, error) {
+	f, err := table.Open(ctx, content, size, file)
 	if err != nil {
 		return nil, err
 	}
-	// If the size in the directory of the archive is too small, reading fails at that
-	// size.
-	size, limit := archive.File[0].UncompressedSize64, min(maxUnzipped, max(alwaysUnzipped, maxRatio*stat.Size()))
-	if size > uint64(limit) {
-		return nil, fmt.Errorf("%w: it unpacks to %d bytes, want at most %d", ErrTooLarge, size, limit)
+	outer, inner := parseFileName(file), parseFileName(f.Name)
+	s := &survey{file: f, named: outer.with(inner), opts: opts}
+	if err := s.run(); err != nil {
+		return nil, cmp.Or(s.readErr, err)
 	}
-	f, err := archive.File[0].Open()
-	if err != nil {
-		return nil, err
+	if outer.symbol != "" && outer.symbol != s.named.symbol && opts.Symbol == "" && !s.has(colSymbol) {
+		return nil, fmt.Errorf("its name says %s, but the file in it is %.100q: say which symbol is right with --symbol", outer.symbol, f.Name)
 	}
-	r := NewReader(f, path, name, opts)
-	r.size, r.close = int64(size), f.Close
+	r := &Reader{form: s.form, opts: opts, file: file, name: s.name, orders: make(map[Name]sequence)}
+	if f.Plain() && r.likeArchive() {
+		return r, r.readLines(f)
+	}
+	rows := func(yield func(table.Row, error) bool) {
+		for row, err := range f.Rows() {
+			if (err != nil || r.firstLine > 0 && row.Line >= r.firstLine) && !yield(row, err) {
+				return
+			}
+		}
+	}
+	if r.newestFirst {
+		r.nextRow, r.stop = iter.Pull2(table.Reverse(ctx, rows))
+	} else {
+		r.nextRow, r.stop = iter.Pull2(rows)
+	}
 	return r, nil
+}
+
+// likeArchive reports whether the rows begin as trades or aggregate trades of the archive do.
+func (f *form) likeArchive() bool {
+	archive := &archiveLayouts[f.kind]
+	return f.kind != Klines && f.at == archive.at && f.width <= archive.width+1 && f.sign == '.' && f.timestamps && !f.newestFirst
+}
+
+// readLines makes r read the lines of a plain file itself.
+func (r *Reader) readLines(f *table.File) error {
+	text, share, err := f.Text()
+	if err != nil {
+		return err
+	}
+	r.lineBuffer, r.textShare = newLineBuffer(text), share
+	for ; r.line < r.firstLine-1; r.line++ {
+		if r.pos == r.complete {
+			if err := r.fill(); err != nil {
+				return err
+			}
+		}
+		r.skipLine()
+	}
+	return nil
 }

@@ -13,7 +13,9 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/dump"
+	"hedgehog/exchange/dump/table"
 )
 
 // mustWriteFile writes a file to a temporary directory and returns its path.
@@ -65,8 +67,8 @@ func TestTruncatedZipIsAnError(t *testing.T) {
 func TestZipBombIsRejected(t *testing.T) {
 	zeros := []byte(strings.Repeat("0", 127) + "\n")
 	bomb := mustZip(t, bytes.Repeat(zeros, 8<<13))
-	if err := readFile(t, mustWriteFile(t, "XRPETH-trades.zip", bomb)); !errors.Is(err, dump.ErrTooLarge) {
-		t.Errorf("with the true size in the directory: %v, want %v", err, dump.ErrTooLarge)
+	if err := readFile(t, mustWriteFile(t, "XRPETH-trades.zip", bomb)); !errors.Is(err, table.ErrTooLarge) {
+		t.Errorf("with the true size in the directory: %v, want %v", err, table.ErrTooLarge)
 	}
 	// The unpacked size is 24 bytes after the signature of the directory entry.
 	at := bytes.Index(bomb, []byte("PK\x01\x02")) + 24
@@ -74,7 +76,7 @@ func TestZipBombIsRejected(t *testing.T) {
 	if err := readFile(t, mustWriteFile(t, "XRPETH-trades.zip", bomb)); !errors.Is(err, zip.ErrFormat) {
 		t.Errorf("with a wrong size in the directory: %v, want %v", err, zip.ErrFormat)
 	}
-	if err := readFile(t, mustWriteFile(t, "XRPETH-trades.zip", mustZip(t, bytes.Repeat(zeros, 1<<13)))); errors.Is(err, dump.ErrTooLarge) {
+	if err := readFile(t, mustWriteFile(t, "XRPETH-trades.zip", mustZip(t, bytes.Repeat(zeros, 1<<13)))); errors.Is(err, table.ErrTooLarge) {
 		t.Errorf("1 MB is rejected: %v", err)
 	}
 }
@@ -135,21 +137,21 @@ func TestVerifyStopsWhenTheContextEnds(t *testing.T) {
 	}
 }
 
-func TestShareIsTheFractionRead(t *testing.T) {
-	lines := make([]byte, 0, 1000*len(goodLine))
-	for id := range 1000 {
-		lines = fmt.Appendf(lines, "%d%s", 1000+id, goodLine[1:])
+func TestProgressIsTheFractionRead(t *testing.T) {
+	var lines []byte
+	for id := range 40_000 {
+		lines = fmt.Appendf(lines, "%d%s", 10_000+id, goodLine[1:])
 	}
-	for name, content := range map[string][]byte{"XRPETH-trades.csv": lines, "XRPETH-trades.zip": mustZip(t, lines)} {
+	for name, content := range map[string][]byte{
+		"XRPETH-trades.csv": lines, "XRPETH-trades.zip": mustZip(t, lines), "XRPETH-tabs.csv": bytes.ReplaceAll(lines, []byte(","), []byte("\t")),
+	} {
 		r := mustOpen(t, mustWriteFile(t, name, content))
 		defer closeReader(t, r)
-		for range 500 {
-			if _, err := r.NextTrade(); err != nil {
-				t.Fatal(err)
-			}
+		if _, err := r.ReadTrades(make([]exchange.Trade, 20_000)); err != nil {
+			t.Fatal(err)
 		}
-		if share := r.Progress(); share != 0.5 {
-			t.Errorf("%s: %v, want half", name, share)
+		if share := r.Progress(); share < 0.5 || share > 0.65 {
+			t.Errorf("%s: %v, want half and what is read ahead", name, share)
 		}
 	}
 }
@@ -175,8 +177,7 @@ func FuzzName(f *testing.F) {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, path string) {
-		name, err := dump.ParseName(path)
-		if err == nil && (name.Symbol == "" || !strings.HasPrefix(filepath.Base(path), name.Symbol+"-") || (name.Kind == dump.Klines) != (name.Minutes > 0)) {
+		if name := dump.NameOf(path); name.Symbol != "" && !exchange.ValidSymbolName(name.Symbol) {
 			t.Errorf("%q: %+v", path, name)
 		}
 	})

@@ -1,68 +1,86 @@
 package dump
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
 	"io"
-	"regexp"
-	"strings"
+	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/dump/table"
 )
 
-// Options configure a Reader.
-type Options struct {
-	// SkipBad skips invalid lines instead of returning an error. Reader.Skipped counts
-	// them. Errors of the file system or the zip are still returned.
-	SkipBad bool
-}
-
-// Reader reads a dump line by line.
+// Reader reads the rows of a file, oldest first.
 type Reader struct {
+	form
+	opts   Options
+	file   string    // for errors
+	closer io.Closer // can be nil
+
+	// Rows come from lineBuffer if the file is like those of the archive, and from nextRow otherwise.
 	lineBuffer
-	opts  Options
-	file  string // for errors
-	name  Name
-	size  int64 // unpacked size in bytes; 0 if unknown
-	close func() error
-
-	line       int             // number of the current line, starting at 1
-	columns    int             // number of columns; 0 before the first valid line
-	firstID    int64           // of the first valid line; the start time of a candle
-	lastID     int64           // of the last valid line; the start time of a candle
-	lastTime   exchange.Micros // of the last valid line
+	textShare  func() float64
 	timePrefix timePrefix
-	skipped    int
-	firstBad   error
-}
+	nextRow    func() (table.Row, error, bool)
+	stop       func()
+	rowShare   float64
 
-// NewReader returns a Reader of uncompressed data. name describes the data, and errors
-// contain file.
-func NewReader(r io.Reader, file string, name Name, opts Options) *Reader {
-	return &Reader{lineBuffer: newLineBuffer(r), opts: opts, file: file, name: name, close: func() error { return nil }}
+	line   int               // number of the last line, starting at 1
+	name   Name              // of the last row
+	order  sequence          // of the rows with that name
+	orders map[Name]sequence // of the rows with other names
+
+	held    exchange.Candle // the next candle, which the row after it may complete; Minutes is 0 if there is none
+	heldErr error           // the error after it
+
+	leftOut  LeftOut
+	skipped  int
+	firstBad error
 }
 
 // Close closes the file.
-func (r *Reader) Close() error { return r.close() }
+func (r *Reader) Close() error {
+	if r.stop != nil {
+		r.stop()
+	}
+	if r.closer == nil {
+		return nil
+	}
+	return r.closer.Close()
+}
 
-// Name returns the symbol and the kind of the data.
+// Name returns what the rows are of. If the file has symbols, that is the first row before reading, and then
+// the last trade that was returned. Candles have their own symbol and length.
 func (r *Reader) Name() Name { return r.name }
 
-// Progress returns the fraction of the dump that has been read, from 0 to 1. It is always 0
-// for a Reader that was not returned by Open.
-func (r *Reader) Progress() float64 {
-	if r.size == 0 {
-		return 0
+// HasSymbols reports whether the file has a column of symbols, so that they can differ from row to row.
+func (r *Reader) HasSymbols() bool { return r.has(colSymbol) }
+
+// Zone returns the zone in which the times are read if the file does not have theirs, and otherwise nil.
+func (r *Reader) Zone() *time.Location {
+	if !r.localTimes {
+		return nil
 	}
-	return float64(r.consumed+int64(r.pos)) / float64(r.size)
+	return r.zone
 }
+
+// Progress returns the fraction of the file that has been read, from 0 to 1.
+func (r *Reader) Progress() float64 {
+	if r.textShare != nil {
+		return r.textShare()
+	}
+	return r.rowShare
+}
+
+// LeftOut returns the numbers of irregular rows so far.
+func (r *Reader) LeftOut() LeftOut { return r.leftOut }
 
 // Skipped returns the number of lines skipped because of Options.SkipBad, and the error
 // of the first one.
 func (r *Reader) Skipped() (lines int, first error) { return r.skipped, r.firstBad }
 
 // NextEvent returns the next trade, or io.EOF after the last one. For an invalid line it
-// returns a *LineError, and the next call continues with the following line. If the dump
+// returns a *LineError, and the next call continues with the following line. If the file
 // does not contain trades, every call returns an error. The Source of the event is
 // exchange.Live; callers that replay events set their own.
 func (r *Reader) NextEvent() (exchange.TradeEvent, error) {
@@ -94,73 +112,105 @@ func (r *Reader) ReadTrades(trades []exchange.Trade) (n int, err error) {
 }
 
 func (r *Reader) nextTrade(t *exchange.Trade) error {
+	if r.pos < r.complete && r.kind == Trades && r.parseTrade(t) {
+		return nil
+	}
+	agg, err := next(r, Trades, row.asTrade)
+	*t = agg.Trade
+	return err
+}
+
+// NextAggTrade is like NextEvent for files of aggregate trades.
+func (r *Reader) NextAggTrade() (t exchange.AggTrade, err error) {
+	if r.pos < r.complete && r.kind == AggTrades && r.parseAggTrade(&t) {
+		return t, nil
+	}
+	return next(r, AggTrades, row.asTrade)
+}
+
+// NextCandle is like NextEvent for files of candles. A candle without volume has no trades. One whose
+// number of trades is not in the file has 1.
+func (r *Reader) NextCandle() (exchange.Candle, error) {
+	if r.held.Minutes == 0 && r.heldErr == nil {
+		r.held, r.heldErr = next(r, Klines, row.asCandle)
+	}
+	if err := r.heldErr; err != nil {
+		r.heldErr = nil
+		return exchange.Candle{}, err
+	}
+	after, err := next(r, Klines, row.asCandle)
+	c := r.held
+	r.held, r.heldErr = after, err
+	return c, nil
+}
+
+// next returns what parse makes of the next row that is neither left out nor skipped.
+func next[T any](r *Reader, kind Kind, parse func(row) (T, error)) (none T, err error) {
+	if r.kind != kind {
+		return none, fmt.Errorf("%s: it has %s, want %s", r.file, r.kind.plain(), kind.plain())
+	}
 	for {
-		if r.pos == r.complete || r.name.Kind != Trades {
-			if err := r.nextLine(Trades); err != nil {
-				return err
+		w, err := r.readRow()
+		if err != nil {
+			return none, err
+		}
+		if err = w.err; err == nil {
+			var value T
+			if value, err = parse(w); err == nil {
+				return value, nil
 			}
 		}
-		r.line++
-		badColumn, reason := r.parseTrade(t)
-		if badColumn == noColumn {
-			return nil
-		}
-		if err := r.rejectLine(badColumn, reason); err != nil {
-			*t = exchange.Trade{}
-			return err
+		switch {
+		case err == errLeftOut:
+		case !r.opts.SkipBad:
+			return none, err
+		default:
+			if r.skipped++; r.firstBad == nil {
+				r.firstBad = err
+			}
 		}
 	}
 }
 
-// NextAggTrade is like NextEvent for dumps of aggregate trades.
-func (r *Reader) NextAggTrade() (t exchange.AggTrade, err error) {
+// readRow returns the next row of data, whose err is set if it cannot be parsed.
+func (r *Reader) readRow() (row, error) {
 	for {
-		if err := r.nextLine(AggTrades); err != nil {
-			return exchange.AggTrade{}, err
+		cells, err := r.readCells()
+		if long, ok := errors.AsType[*LineError](err); ok {
+			return row{err: long}, nil
 		}
-		r.line++
-		badColumn, reason := r.parseAggTrade(&t)
-		if badColumn == noColumn {
-			return t, nil
+		if err != nil {
+			return row{}, r.readError(err)
 		}
-		if err := r.rejectLine(badColumn, reason); err != nil {
-			return exchange.AggTrade{}, err
-		}
-	}
-}
-
-// NextCandle is like NextEvent for dumps of candles. A candle without trades has the last
-// price before it.
-func (r *Reader) NextCandle() (c exchange.Candle, err error) {
-	for {
-		if err := r.nextLine(Klines); err != nil {
-			return exchange.Candle{}, err
-		}
-		r.line++
-		badColumn, reason := r.parseCandle(&c)
-		if badColumn == noColumn {
-			return c, nil
-		}
-		if err := r.rejectLine(badColumn, reason); err != nil {
-			return exchange.Candle{}, err
+		if w := (row{Reader: r, cells: clean(cells)}); isData(w.cells) {
+			w.begin(len(cells))
+			return w, nil
 		}
 	}
 }
 
-// nextLine ensures that there is a complete line at r.pos. It returns an error if the
-// dump is not of the given kind.
-//
-// The line is then parsed by parseTrade, parseAggTrade or parseCandle. These move r.pos
-// to the next line, or return the index of the invalid column. Their reason is empty if
-// the column's description in columnsOf explains the error.
-func (r *Reader) nextLine(kind Kind) error {
-	if r.name.Kind != kind {
-		return fmt.Errorf("dump %s: it contains %s, want %s", r.file, r.name.Kind, kind)
+func (r *Reader) readCells() ([]string, error) {
+	if r.nextRow != nil {
+		row, err, ok := r.nextRow()
+		if !ok {
+			return nil, io.EOF
+		}
+		if err == nil {
+			r.line, r.rowShare = row.Line, row.Share
+		}
+		return row.Cells, err
 	}
 	if r.pos == r.complete {
-		return r.readError(r.fill())
+		if err := r.fill(); err != nil {
+			return nil, err
+		}
 	}
-	return nil
+	r.line++
+	line := r.skipLine()
+	if len(line) > maxLine {
+		return nil, &LineError{File: r.file, Line: r.line, Value: string(line[:40]) + "…", Reason: fmt.Sprintf("the line is longer than %d bytes", maxLine)}
+	}
+	return table.SplitLine(string(line)), nil
 }
 
 // readError adds the position to an error of the underlying reader.
@@ -168,72 +218,5 @@ func (r *Reader) readError(err error) error {
 	if err == nil || err == io.EOF {
 		return err
 	}
-	return fmt.Errorf("read dump %s after line %d: %w", r.file, r.line, err)
-}
-
-const (
-	// noColumn is the column index that means that a line is valid.
-	noColumn = -1
-	// repeatedLine is the column index for a line that is in the file already.
-	repeatedLine = -2
-)
-
-// finishLine compares a line, whose fields are valid, with the previous lines and moves
-// to the next one, which starts at end.
-func (r *Reader) finishLine(columns, end int, id int64, at exchange.Micros) (badColumn int, reason string) {
-	timeColumn := 0
-	switch r.name.Kind {
-	case Trades:
-		timeColumn = 4
-	case AggTrades:
-		timeColumn = 5
-	}
-	switch {
-	case r.columns != columns && r.columns != 0, end-r.pos > maxLine+2:
-		return 0, "" // explain finds the reason
-	case id <= r.lastID && id >= r.firstID && r.columns != 0 && at <= r.lastTime && r.name.Kind != Klines:
-		return repeatedLine, ""
-	case id <= r.lastID && r.columns != 0:
-		return 0, fmt.Sprintf("must rise from line to line, the previous one is %d", r.lastID)
-	case at < r.lastTime:
-		return timeColumn, fmt.Sprintf("times must not fall, the previous one is %d µs", r.lastTime)
-	}
-	if r.columns == 0 {
-		r.firstID = id
-	}
-	r.columns, r.pos, r.lastID, r.lastTime = columns, end, id, at
-	return noColumn, ""
-}
-
-// placeholder is the beginning of an aggregate trade that the exchange has marked as invalid. It has no
-// price, no quantity and no trades.
-var placeholder = regexp.MustCompile(`^[0-9]+,0(\.0+)?,0(\.0+)?,-1,-1,`)
-
-// rejectLine moves past a line that could not be parsed. It returns the error, unless the
-// line is the header, has no trade of its own, or invalid lines are skipped.
-func (r *Reader) rejectLine(badColumn int, reason string) error {
-	line := r.skipLine()
-	if r.line == 1 && isHeader(line) || badColumn == repeatedLine || r.name.Kind == AggTrades && placeholder.Match(line) {
-		return nil
-	}
-	err := r.explain(line, badColumn, reason)
-	if !r.opts.SkipBad {
-		return err
-	}
-	r.skipped++
-	if r.firstBad == nil {
-		r.firstBad = err
-	}
-	return nil
-}
-
-// isHeader reports whether the line contains the names of the columns.
-func isHeader(line []byte) bool {
-	first, _, _ := bytes.Cut(line, []byte{','})
-	switch strings.NewReplacer("_", "", " ", "").Replace(strings.ToLower(string(first))) {
-	case "id", "tradeid", "aggtradeid", "aggregatetradeid", "opentime":
-		return true
-	default:
-		return false
-	}
+	return fmt.Errorf("%s: after line %d: %w", r.file, r.line, err)
 }

@@ -57,7 +57,7 @@ func TestNext(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			r := dump.NewReader(strings.NewReader(c.text), "X-trades.csv", xrpeth, dump.Options{})
+			r := mustRead(t, fileOf(xrpeth), c.text, dump.Options{})
 			event, err := r.NextEvent()
 			if err != nil {
 				t.Fatal(err)
@@ -76,7 +76,7 @@ func TestNext(t *testing.T) {
 }
 
 func TestTradeIDsStartAtZero(t *testing.T) {
-	r := dump.NewReader(strings.NewReader("0"+goodLine[1:]+"1"+goodLine[1:]), "X-trades.csv", xrpeth, dump.Options{})
+	r := mustRead(t, fileOf(xrpeth), "0"+goodLine[1:]+"1"+goodLine[1:], dump.Options{})
 	for id := range int64(2) {
 		if event, err := r.NextEvent(); err != nil || event.ID != id {
 			t.Errorf("trade %d, %v; want %d", event.ID, err, id)
@@ -88,7 +88,7 @@ func TestTradeIDsStartAtZero(t *testing.T) {
 // match.
 func TestInvalidTimeOnTheFirstLineIsAnError(t *testing.T) {
 	time := strings.Repeat("\x00", 8) + "52011620"
-	r := dump.NewReader(strings.NewReader("7,0.1,1,0.1,"+time+",True,True\n"), "X-trades.csv", xrpeth, dump.Options{})
+	r := dump.ArchiveReader(strings.NewReader("7,0.1,1,0.1,"+time+",True,True\n"), xrpeth, dump.Options{})
 	_, err := r.NextEvent()
 	var bad *dump.LineError
 	if !errors.As(err, &bad) || bad.Column != "time" || bad.Value != time {
@@ -98,33 +98,28 @@ func TestInvalidTimeOnTheFirstLineIsAnError(t *testing.T) {
 
 func TestLineErrorNamesTheColumnAndTheValue(t *testing.T) {
 	cases := map[string]struct{ line, column, value string }{
-		"empty line":                {"", "", ""},
 		"few columns":               {"8,0.1,1,0.1,1570752011620", "", "8,0.1,1,0.1,1570752011620"},
 		"many columns":              {"8,0.1,1,0.1,1570752011620,True,True,1", "", "8,0.1,1,0.1,1570752011620,True,True,1"},
 		"fewer columns than before": {"8,0.1,1,0.1,1570752011620,True", "", "8,0.1,1,0.1,1570752011620,True"},
 		"id not a number":           {"x,0.1,1,0.1,1570752011620,True,True", "id", "x"},
-		"id below the first one":    {"6,0.1,1,0.1,1570752011620,True,True", "id", "6"},
-		"repeated id at a new time": {"7,0.1,1,0.1,1570752011621,True,True", "id", "7"},
 		"negative id":               {"-8,0.1,1,0.1,1570752011620,True,True", "id", "-8"},
 		"zero price":                {"8,0.000,1,0.1,1570752011620,True,True", "price", "0.000"},
 		"negative price":            {"8,-0.1,1,0.1,1570752011620,True,True", "price", "-0.1"},
-		"price with an exponent":    {"8,1e9,1,0.1,1570752011620,True,True", "price", "1e9"},
 		"price with two points":     {"8,1.0.0,1,0.1,1570752011620,True,True", "price", "1.0.0"},
 		"price without digits":      {"8,.,1,0.1,1570752011620,True,True", "price", "."},
-		"price of 19 digits":        {"8,1234567890.123456789,1,0.1,1570752011620,True,True", "price", "1234567890.123456789"},
 		"price of nine places":      {"8,1.000000001,1,0.1,1570752011620,True,True", "price", "1.000000001"},
 		"price of 100 billion":      {"8,100000000000.5,1,0.1,1570752011620,True,True", "price", "100000000000.5"},
 		"no quantity":               {"8,0.1,,0.1,1570752011620,True,True", "quantity", ""},
 		"zero quantity":             {"8,0.1,0,0.1,1570752011620,True,True", "quantity", "0"},
-		"bad quote quantity":        {"8,0.1,1,nan,1570752011620,True,True", "quote quantity", "nan"},
-		"time in seconds":           {"8,0.1,1,0.1,1570752011,True,True", "time", "1570752011"},
-		"time in nanoseconds":       {"8,0.1,1,0.1,1570752011620000000,True,True", "time", "1570752011620000000"},
-		"bad flag":                  {"8,0.1,1,0.1,1570752011620,yes,True", "buyer is maker", "yes"},
-		"truncated last flag":       {"8,0.1,1,0.1,1570752011620,True,Tr", "best match", "Tr"},
+		"bad flag":                  {"8,0.1,1,0.1,1570752011620,maybe,True", "buyer is maker", "maybe"},
+		"time of 11 digits":         {"8,0.1,1,0.1,15707520116,True,True", "time", "15707520116"},
+		"time cut by a spreadsheet": {"8,0.1,1,0.1,1.57076E+12,True,True", "time", "1.57076E+12"},
+		"id cut by a spreadsheet":   {"8.001E+08,0.1,1,0.1,1570752011620,True,True", "id", "8.001E+08"},
+		"error of a spreadsheet":    {"#N/A,0.1,1,0.1,1570752011620,True,True", "id", "#N/A"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			r := dump.NewReader(strings.NewReader(goodLine+c.line+"\n"), "X-trades.csv", xrpeth, dump.Options{})
+			r := mustRead(t, fileOf(xrpeth), goodLine+c.line+"\n", dump.Options{})
 			if _, err := r.NextEvent(); err != nil {
 				t.Fatal(err)
 			}
@@ -133,7 +128,7 @@ func TestLineErrorNamesTheColumnAndTheValue(t *testing.T) {
 			if !errors.As(err, &bad) {
 				t.Fatalf("error %v, want a *LineError", err)
 			}
-			if bad.File != "X-trades.csv" || bad.Line != 2 || bad.Column != c.column || bad.Value != c.value || bad.Reason == "" {
+			if bad.File != "XRPETH-trades.csv" || bad.Line != 2 || bad.Column != c.column || bad.Value != c.value || bad.Reason == "" {
 				t.Errorf("error %+v", bad)
 			}
 		})
@@ -142,7 +137,7 @@ func TestLineErrorNamesTheColumnAndTheValue(t *testing.T) {
 
 func TestOverlongLineIsSkipped(t *testing.T) {
 	text := goodLine + strings.Repeat("9", 100_000) + "\n" + "8" + goodLine[1:]
-	r := dump.NewReader(strings.NewReader(text), "X-trades.csv", xrpeth, dump.Options{SkipBad: true})
+	r := mustRead(t, fileOf(xrpeth), text, dump.Options{SkipBad: true})
 	var ids []int64
 	for event, err := range trades(r) {
 		if err != nil {
@@ -203,12 +198,12 @@ func TestOpenRejectsOtherFiles(t *testing.T) {
 	two := filepath.Join(dir, "XRPETH-two.zip")
 	writeZip(t, two, map[string]string{"a.csv": goodLine, "b.csv": goodLine})
 	text := filepath.Join(dir, "XRPETH-text.zip")
-	writeZip(t, text, map[string]string{"readme.txt": goodLine})
+	writeZip(t, text, map[string]string{"readme.pdf": goodLine})
 	plain := filepath.Join(dir, "XRPETH-plain.zip")
 	if err := os.WriteFile(plain, []byte(goodLine), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{two, text, plain, filepath.Join(dir, "XRPETH-none.csv"), filepath.Join(dir, "trades.csv"), filepath.Join(dir, "xrp-trades.csv")} {
+	for _, path := range []string{two, text, plain, filepath.Join(dir, "XRPETH-none.csv"), dir} {
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			if r, err := dump.Open(path, dump.Options{}); err == nil {
 				closeReader(t, r)
@@ -220,7 +215,7 @@ func TestOpenRejectsOtherFiles(t *testing.T) {
 
 func TestReadErrorIsNotABadLine(t *testing.T) {
 	broken := errors.New("the disk is gone")
-	r := dump.NewReader(io.MultiReader(strings.NewReader(goodLine), failing{broken}), "X-trades.csv", xrpeth, dump.Options{SkipBad: true})
+	r := dump.ArchiveReader(io.MultiReader(strings.NewReader(goodLine), failing{broken}), xrpeth, dump.Options{SkipBad: true})
 	if _, err := r.NextEvent(); err != nil {
 		t.Fatal(err)
 	}
@@ -230,52 +225,55 @@ func TestReadErrorIsNotABadLine(t *testing.T) {
 }
 
 func FuzzReader(f *testing.F) {
-	f.Add([]byte(goodLine), false, uint8(0))
-	f.Add([]byte("id,price\n"+goodLine+"8,0.1,1,0.1,1735689600000001,False,Tr"), true, uint8(0))
-	f.Add([]byte("\n\r\n,,,,,,\n9223372036854775807,1,1,1,1570752011620,True"), true, uint8(0))
-	f.Add([]byte(aggLine+"8,1,1,14,14,1570752011620,False"), true, uint8(1))
-	f.Add([]byte(klineLine+"1570752060000,1,1,1,1,0,1570752119999,0,0,0,0,0"), true, uint8(2))
-	f.Fuzz(func(t *testing.T, text []byte, skip bool, kind uint8) {
-		name := []dump.Name{xrpeth, aggregate, minutes}[kind%3]
-		r := dump.NewReader(bytes.NewReader(text), "X.csv", name, dump.Options{SkipBad: skip})
-		last := exchange.Trade{ID: -1}
+	f.Add(goodLine, false)
+	f.Add("id,price\n"+goodLine+"8,0.1,1,0.1,1735689600000001,False,Tr", true)
+	f.Add("\n\r\n,,,,,,\n9223372036854775807,1,1,1,1570752011620,True", true)
+	f.Add(aggLine+"8,1,1,14,14,1570752011620,False", true)
+	f.Add(klineLine+"1570752060000,1,1,1,1,0,1570752119999,0,0,0,0,0", true)
+	for _, text := range candleForms {
+		f.Add(text, true)
+	}
+	f.Fuzz(func(t *testing.T, text string, skip bool) {
+		r, err := newReader(t, "BTCUSDT.csv", text, dump.Options{SkipBad: skip, Symbol: "BTCUSDT"})
+		if err != nil {
+			return
+		}
+		last := make(map[int]exchange.Trade)
 		for {
-			next, err := fuzzed(t, r)
-			if err == io.EOF {
-				return
+			next, minutes, err := fuzzed(t, r)
+			if _, bad := errors.AsType[*dump.LineError](err); bad && skip {
+				t.Fatalf("not skipped: %v", err)
 			}
 			if err != nil {
-				var bad *dump.LineError
-				if !errors.As(err, &bad) || skip {
-					t.Fatalf("unexpected error %v", err)
-				}
 				return
 			}
-			if next.ID <= last.ID || next.Time < last.Time || next.Price <= 0 || next.Quantity <= 0 || next.Time < 1e15 || next.Time >= 1e16 {
-				t.Fatalf("invalid trade after %+v: %+v", last, next)
+			before, ok := last[minutes]
+			if ok && next.ID <= before.ID || next.Time < before.Time || next.Price <= 0 || next.Quantity <= 0 || next.Time < 1e15 || next.Time >= 1e16 {
+				t.Fatalf("invalid trade after %+v: %+v", before, next)
 			}
-			last = next
+			last[minutes] = next
 		}
 	})
 }
 
 // fuzzed reads a line of any kind, checks the fields that only its kind has, and returns
-// the others as a Trade.
-func fuzzed(t *testing.T, r *dump.Reader) (exchange.Trade, error) {
+// the others as a Trade, with the length of a candle.
+func fuzzed(t *testing.T, r *dump.Reader) (_ exchange.Trade, minutes int, err error) {
 	switch r.Name().Kind {
 	case dump.AggTrades:
 		a, err := r.NextAggTrade()
 		if err == nil && (a.FirstID < 0 || a.LastID < a.FirstID) {
 			t.Fatalf("invalid aggregate trade: %+v", a)
 		}
-		return a.Trade, err
+		return a.Trade, 0, err
 	case dump.Klines:
 		c, err := r.NextCandle()
 		if err == nil && (c.Low.Sign() <= 0 || c.High.LessThan(c.Low) || c.Volume.IsNegative() || c.Trades < 0) {
 			t.Fatalf("invalid candle: %+v", c)
 		}
-		return exchange.Trade{ID: int64(c.StartTime), Time: c.StartTime, Price: 1, Quantity: 1}, err
+		return exchange.Trade{ID: int64(c.StartTime), Time: c.StartTime, Price: 1, Quantity: 1}, c.Minutes, err
 	default:
-		return r.NextTrade()
+		trade, err := r.NextTrade()
+		return trade, 0, err
 	}
 }

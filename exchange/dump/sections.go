@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"bytes"
 	"io"
 	"iter"
 	"runtime"
@@ -22,8 +23,8 @@ const (
 
 // Batches returns an iterator over the trades or aggregate trades of the dump in
 // non-empty batches. It yields the same trades, in the same order, and the same error as
-// reading them one by one, but parses the file on all cores. A batch is valid until the
-// next one. An error ends the iteration.
+// reading them one by one, but parses a file of the archive on all cores. A batch is valid
+// until the next one. An error ends the iteration.
 //
 // Batches must be called on a new Reader and replaces the other methods that read. Progress
 // can be called between batches. The goroutines end with the loop.
@@ -32,8 +33,8 @@ func (r *Reader) Batches() iter.Seq2[[]exchange.Trade, error] { return r.batches
 // batches is Batches with sections of up to size bytes, which must be more than maxLine.
 func (r *Reader) batches(size int) iter.Seq2[[]exchange.Trade, error] {
 	return func(yield func([]exchange.Trade, error) bool) {
-		if r.name.Kind == Klines {
-			yield(nil, r.nextLine(Trades))
+		if r.nextRow != nil {
+			r.rowBatches(yield)
 			return
 		}
 		s := r.startSectionReader(runtime.GOMAXPROCS(0), size)
@@ -53,19 +54,31 @@ func (r *Reader) batches(size int) iter.Seq2[[]exchange.Trade, error] {
 	}
 }
 
+// rowBatches is Batches for a file that is not like those of the archive.
+func (r *Reader) rowBatches(yield func([]exchange.Trade, error) bool) {
+	trades := make([]exchange.Trade, 4096)
+	for {
+		n, err := r.readEither(trades)
+		if n > 0 && !yield(trades[:n], nil) || err == io.EOF {
+			return
+		}
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+	}
+}
+
 // section is a part of the dump that consists of complete lines.
 type section struct {
 	buf      []byte
 	complete int   // length of the complete lines in buf
-	first    bool  // this is the first section of the dump
 	err      error // read error; the section then has no lines
 
 	// The results of parseSection, available after a receive from parsed.
 	parsed      chan struct{}
 	trades      []exchange.Trade
-	lines       int
-	columns     int
-	needsReread bool // it contains an invalid line or a header
+	needsReread bool // it contains a line that only the Reader of the whole file can judge
 }
 
 // sectionReader cuts a dump into sections and parses them concurrently. Each section goes
@@ -89,11 +102,12 @@ func (r *Reader) startSectionReader(cores, size int) *sectionReader {
 	for range n {
 		s.free <- &section{buf: newBuffer(size), parsed: make(chan struct{}, 1)}
 	}
-	src := r.lineBuffer
-	src.r = fullReader{src.r}
+	// The lines after the header may be in the buffer already.
+	src := lineBuffer{r: fullReader{io.MultiReader(bytes.NewReader(r.buf[r.pos:r.end]), remaining{r.r, r.err})}}
+	r.lineBuffer = lineBuffer{err: io.EOF}
 	s.goroutines.Go(func() { s.split(src) })
 	for range cores {
-		own := &Reader{file: r.file, name: r.name}
+		own := &Reader{form: r.form}
 		s.goroutines.Go(func() {
 			for sec := range s.unparsed {
 				own.parseSection(sec)
@@ -114,7 +128,7 @@ func (s *sectionReader) stop() {
 func (s *sectionReader) split(src lineBuffer) {
 	defer close(s.ordered)
 	defer close(s.unparsed)
-	for first := true; ; first = false {
+	for {
 		var sec *section
 		select {
 		case <-s.stopped:
@@ -124,7 +138,7 @@ func (s *sectionReader) split(src lineBuffer) {
 		if sec.err = src.fillInto(sec.buf); sec.err == io.EOF {
 			return
 		}
-		sec.first, sec.complete = first, src.complete
+		sec.complete = src.complete
 		// These sends do not block: the channels have room for all sections.
 		s.unparsed <- sec
 		s.ordered <- sec
@@ -134,51 +148,74 @@ func (s *sectionReader) split(src lineBuffer) {
 	}
 }
 
+// remaining is what is left of a reader that has returned err, which can be nil.
+type remaining struct {
+	r   io.Reader
+	err error
+}
+
+func (r remaining) Read(p []byte) (int, error) {
+	if r.err != nil {
+		return 0, r.err
+	}
+	return r.r.Read(p)
+}
+
 // fullReader fills the buffer on every call of Read, as io.ReadFull does. A zip returns
 // little data per call, which would make the sections small.
 type fullReader struct{ io.Reader }
 
 func (f fullReader) Read(p []byte) (n int, err error) {
-	n, err = io.ReadFull(f.Reader, p)
-	if err == io.ErrUnexpectedEOF {
-		err = io.EOF
+	// io.ReadFull would not tell the end of the file from that of a truncated zip.
+	for n < len(p) && err == nil {
+		var more int
+		more, err = f.Reader.Read(p[n:])
+		n += more
 	}
 	return n, err
 }
 
-// parseSection parses a section without knowledge of the previous ones.
+// parseSection parses a section without knowledge of the previous ones, as far as its lines have the form of
+// the archive.
 func (r *Reader) parseSection(sec *section) {
-	r.line, r.columns, r.firstID, r.lastID, r.lastTime = 0, 0, 0, 0, 0
-	if !sec.first {
-		r.line = 1 // rejectLine accepts a header only in line 1
+	r.lineBuffer, r.order = lineBuffer{buf: sec.buf, complete: sec.complete}, sequence{gaps: r.order.gaps[:0]}
+	trades := sec.trades[:0]
+	var agg exchange.AggTrade
+	for ok := true; ok && r.pos < r.complete; {
+		trades = append(trades, exchange.Trade{})
+		if t := &trades[len(trades)-1]; r.kind == Trades {
+			ok = r.parseTrade(t)
+		} else {
+			ok = r.parseAggTrade(&agg)
+			*t = agg.Trade
+		}
 	}
-	before := r.line
-	sec.needsReread = r.readSection(sec) != io.EOF
-	sec.lines, sec.columns = r.line-before, r.columns
+	sec.trades, sec.needsReread = trades, r.pos < r.complete
 }
 
-// readSection parses the section up to its end, where it returns io.EOF, or to the first
-// error.
+// readSection reads the section line by line up to its end, or to the first error.
 func (r *Reader) readSection(sec *section) error {
 	r.lineBuffer = lineBuffer{buf: sec.buf, complete: sec.complete, end: sec.complete, err: io.EOF}
 	sec.trades = sec.trades[:0]
-	read := r.ReadTrades
-	if r.name.Kind == AggTrades {
-		read = r.readAggTrades
-	}
 	for {
 		n := len(sec.trades)
 		sec.trades = slices.Grow(sec.trades, 1)
-		more, err := read(sec.trades[n:cap(sec.trades)])
+		more, err := r.readEither(sec.trades[n:cap(sec.trades)])
 		sec.trades = sec.trades[:n+more]
+		if err == io.EOF {
+			return nil
+		}
 		if err != nil {
 			return err
 		}
 	}
 }
 
-// readAggTrades is like ReadTrades for dumps of aggregate trades.
-func (r *Reader) readAggTrades(into []exchange.Trade) (n int, err error) {
+// readEither is like ReadTrades, but also reads aggregate trades.
+func (r *Reader) readEither(into []exchange.Trade) (n int, err error) {
+	if r.kind != AggTrades {
+		return r.ReadTrades(into)
+	}
 	for n < len(into) {
 		agg, err := r.NextAggTrade()
 		if err != nil {
@@ -191,28 +228,26 @@ func (r *Reader) readAggTrades(into []exchange.Trade) (n int, err error) {
 }
 
 // merge validates a section against the previous ones and returns its trades. If the
-// section has an invalid line or does not continue the previous one correctly, merge
-// parses it again with the state of r, so that errors and skipped lines are the same as
-// when reading line by line.
+// section has an irregular line or does not continue the previous one, merge parses it
+// again with the state of r, so that errors and skipped lines are the same as when
+// reading line by line.
 func (r *Reader) merge(sec *section) ([]exchange.Trade, error) {
 	if sec.err != nil {
 		return nil, r.readError(sec.err)
 	}
-	taken := r.consumed + int64(sec.complete)
-	defer func() { r.lineBuffer = lineBuffer{consumed: taken, err: io.EOF} }()
-	n := len(sec.trades)
-	if sec.needsReread || n > 0 && (r.columns != 0 && sec.columns != r.columns || sec.trades[0].ID <= r.lastID || sec.trades[0].Time < r.lastTime) {
-		if err := r.readSection(sec); err != io.EOF {
-			return sec.trades, err
-		}
+	if sec.needsReread || !r.order.follows(sec.trades[0].ID, sec.trades[0].Time) {
+		err := r.readSection(sec)
+		return sec.trades, err
+	}
+	r.line += len(sec.trades)
+	first, last := &sec.trades[0], &sec.trades[len(sec.trades)-1]
+	if last.ID-first.ID == int64(len(sec.trades)-1) { // no gaps
+		r.order.add(first.ID, first.Time)
+		r.order.next, r.order.lastTime = last.ID+1, last.Time
 		return sec.trades, nil
 	}
-	r.line += sec.lines
-	if n > 0 {
-		if r.columns == 0 {
-			r.firstID = sec.trades[0].ID
-		}
-		r.columns, r.lastID, r.lastTime = sec.columns, sec.trades[n-1].ID, sec.trades[n-1].Time
+	for i := range sec.trades {
+		r.order.add(sec.trades[i].ID, sec.trades[i].Time)
 	}
 	return sec.trades, nil
 }

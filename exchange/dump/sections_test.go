@@ -89,11 +89,13 @@ var invalidLines = map[string]func(kind dump.Kind, n int) string{
 	"a decreasing time": func(kind dump.Kind, n int) string {
 		return strings.Replace(tradeLine(kind, n), fmt.Sprint(1570752011620+n), fmt.Sprint(1570752011620+n-2), 1)
 	},
-	"a missing column": func(kind dump.Kind, n int) string { return strings.Replace(tradeLine(kind, n), ",True\n", "\n", 1) },
-	"an invalid price": func(kind dump.Kind, n int) string { return strings.Replace(tradeLine(kind, n), ",0.", ",x.", 1) },
-	"a header line":    func(dump.Kind, int) string { return "id,price,qty\n" },
-	"an empty line":    func(dump.Kind, int) string { return "\n" },
-	"a very long line": func(dump.Kind, int) string { return strings.Repeat("1", 10_000) + "\n" },
+	"a missing column":          func(kind dump.Kind, n int) string { return strings.Replace(tradeLine(kind, n), ",True\n", "\n", 1) },
+	"an invalid price":          func(kind dump.Kind, n int) string { return strings.Replace(tradeLine(kind, n), ",0.", ",x.", 1) },
+	"a later line":              func(kind dump.Kind, n int) string { return tradeLine(kind, n+2) },
+	"a number with an exponent": func(kind dump.Kind, n int) string { return strings.Replace(tradeLine(kind, n), ",", "e0,", 2) },
+	"a header line":             func(dump.Kind, int) string { return "id,price,qty\n" },
+	"an empty line":             func(dump.Kind, int) string { return "\n" },
+	"a very long line":          func(dump.Kind, int) string { return strings.Repeat("1", 10_000) + "\n" },
 	"a windows line ending": func(kind dump.Kind, n int) string {
 		return strings.Replace(tradeLine(kind, n), "\n", "\r\n", 1)
 	},
@@ -101,8 +103,8 @@ var invalidLines = map[string]func(kind dump.Kind, n int) string{
 
 // compareReaders compares readBatches with readLines.
 func compareReaders(t interface{ Errorf(string, ...any) }, title string, name dump.Name, opts dump.Options, size int, text func() io.Reader) {
-	want := readLines(dump.NewReader(text(), "X.csv", name, opts))
-	if got := readBatches(dump.NewReader(text(), "X.csv", name, opts), size); !got.equal(want) {
+	want := readLines(dump.ArchiveReader(text(), name, opts))
+	if got := readBatches(dump.ArchiveReader(text(), name, opts), size); !got.equal(want) {
 		t.Errorf("%s: %d trades, error %q, %d skipped, the first %q\nwant %d, %q, %d, %q", title,
 			len(got.trades), got.err, got.skipped, got.first, len(want.trades), want.err, want.skipped, want.first)
 	}
@@ -181,7 +183,7 @@ func TestSectionsAreFullWhenReadsAreShort(t *testing.T) {
 		b.WriteString(tradeLine(dump.Trades, n))
 	}
 	batches := 0
-	r := dump.NewReader(iotest.OneByteReader(strings.NewReader(b.String())), "X.csv", dump.Name{Symbol: "X"}, dump.Options{})
+	r := dump.ArchiveReader(iotest.OneByteReader(strings.NewReader(b.String())), dump.Name{Symbol: "X"}, dump.Options{})
 	for _, err := range r.BatchesOf(dump.SmallestSection) {
 		if err != nil {
 			t.Fatal(err)
@@ -198,7 +200,7 @@ func TestBatchesOfZipAndPlainFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := readLines(dump.NewReader(strings.NewReader(string(text)), "X.csv", xrpeth, dump.Options{}))
+	want := readLines(dump.ArchiveReader(strings.NewReader(string(text)), xrpeth, dump.Options{}))
 	for name, content := range map[string][]byte{"XRPETH-trades.csv": text, "XRPETH-trades.zip": mustZip(t, text)} {
 		r := mustOpen(t, mustWriteFile(t, name, content))
 		defer closeReader(t, r)
@@ -209,7 +211,7 @@ func TestBatchesOfZipAndPlainFile(t *testing.T) {
 				t.Fatal(err)
 			}
 			got.trades = append(got.trades, trades...)
-			if r.Progress() <= share {
+			if r.Progress() < share {
 				t.Errorf("%s: share %v after %v", name, r.Progress(), share)
 			}
 			share = r.Progress()
@@ -224,8 +226,8 @@ func TestBatchesOfZipAndPlainFile(t *testing.T) {
 }
 
 func TestBatchesRejectCandles(t *testing.T) {
-	r := dump.NewReader(strings.NewReader(""), "X-1m.csv", dump.Name{Symbol: "X", Kind: dump.Klines, Minutes: 1}, dump.Options{})
-	if got := readBatches(r, dump.SmallestSection); got.err != "dump X-1m.csv: it contains klines, want trades" {
+	r := mustRead(t, "X-1m.csv", klineLine, dump.Options{})
+	if got := readBatches(r, dump.SmallestSection); got.err != "X-1m.csv: it has candles, want trades" {
 		t.Errorf("error %q", got.err)
 	}
 }
@@ -254,7 +256,7 @@ func (e *endless) Read(p []byte) (n int, err error) {
 func TestLeavingTheLoopStopsReading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &endless{}
-		for trades, err := range dump.NewReader(source, "X.csv", dump.Name{Symbol: "X"}, dump.Options{}).Batches() {
+		for trades, err := range dump.ArchiveReader(source, dump.Name{Symbol: "X"}, dump.Options{}).Batches() {
 			if err != nil || trades[0].ID != 1 {
 				t.Fatalf("the first of %d trades is %d, %v", len(trades), trades[0].ID, err)
 			}
@@ -272,7 +274,7 @@ func TestReadAheadIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &endless{}
 		batches := 0
-		for _, err := range dump.NewReader(source, "X.csv", dump.Name{Symbol: "X"}, dump.Options{}).Batches() {
+		for _, err := range dump.ArchiveReader(source, dump.Name{Symbol: "X"}, dump.Options{}).Batches() {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -2,86 +2,77 @@ package dump
 
 import (
 	"encoding/binary"
-	"fmt"
 
 	"hedgehog/exchange"
 )
 
-// parseTrade parses the current line as a trade.
-func (r *Reader) parseTrade(t *exchange.Trade) (badColumn int, reason string) {
+// parseTrade parses the line at r.pos as a trade in the form of the archive, and moves to the next
+// line. It returns false if the line has another form or does not follow the previous one.
+func (r *Reader) parseTrade(t *exchange.Trade) bool {
 	b, i := r.buf, r.pos
 	if t.ID, i = parseInt(b, i); i < 0 || b[i] != ',' {
-		return 0, ""
+		return false
 	}
 	if t.Price, i = parseUnits(b, i+1); i < 0 || t.Price == 0 || b[i] != ',' {
-		return 1, ""
+		return false
 	}
 	if t.Quantity, i = parseUnits(b, i+1); i < 0 || t.Quantity == 0 || b[i] != ',' {
-		return 2, ""
+		return false
 	}
 	if i = skipNumber(b, i+1); i < 0 || b[i] != ',' {
-		return 3, ""
+		return false
 	}
-	badColumn, columns, end := r.parseTail(b, i+1, 4, t)
-	if badColumn != noColumn {
-		return badColumn, ""
-	}
-	return r.finishLine(columns, end, t.ID, t.Time)
+	return r.parseTail(b, i+1, 6, t)
 }
 
-// parseAggTrade parses the current line as an aggregate trade.
-func (r *Reader) parseAggTrade(t *exchange.AggTrade) (badColumn int, reason string) {
+// parseAggTrade is parseTrade for an aggregate trade.
+func (r *Reader) parseAggTrade(t *exchange.AggTrade) bool {
 	b, i := r.buf, r.pos
 	if t.ID, i = parseInt(b, i); i < 0 || b[i] != ',' {
-		return 0, ""
+		return false
 	}
 	if t.Price, i = parseUnits(b, i+1); i < 0 || t.Price == 0 || b[i] != ',' {
-		return 1, ""
+		return false
 	}
 	if t.Quantity, i = parseUnits(b, i+1); i < 0 || t.Quantity == 0 || b[i] != ',' {
-		return 2, ""
+		return false
 	}
 	if t.FirstID, i = parseInt(b, i+1); i < 0 || b[i] != ',' {
-		return 3, ""
+		return false
 	}
-	if t.LastID, i = parseInt(b, i+1); i < 0 || b[i] != ',' {
-		return 4, ""
+	if t.LastID, i = parseInt(b, i+1); i < 0 || t.LastID < t.FirstID || b[i] != ',' {
+		return false
 	}
-	if t.LastID < t.FirstID {
-		return 4, fmt.Sprintf("want the first id, %d, or more", t.FirstID)
-	}
-	badColumn, columns, end := r.parseTail(b, i+1, 5, &t.Trade)
-	if badColumn != noColumn {
-		return badColumn, ""
-	}
-	return r.finishLine(columns, end, t.ID, t.Time)
+	return r.parseTail(b, i+1, 7, &t.Trade)
 }
 
-// parseTail parses the rest of a line from the time, which is the given column, to the
-// optional best match. It returns the number of columns in the line and the start of the
-// next line.
-func (r *Reader) parseTail(b []byte, i, column int, t *exchange.Trade) (badColumn, columns, end int) {
+// parseTail parses the rest of a line from the time on. columns is their number without the
+// best match, which old files lack.
+func (r *Reader) parseTail(b []byte, i, columns int, t *exchange.Trade) bool {
 	if t.Time, i = r.timePrefix.parseTime(b, i); i < 0 || b[i] != ',' {
-		return column, 0, 0
+		return false
 	}
-	column++
 	if t.BuyerIsMaker, i = parseBool(b, i+1); i < 0 {
-		return column, 0, 0
+		return false
 	}
 	if binary.LittleEndian.Uint64(b[i:])&(1<<48-1) == textLast {
-		return noColumn, column + 2, i + len(",True\n")
-	}
-	if b[i] == ',' {
-		column++
-		if _, i = parseBool(b, i+1); i < 0 {
-			return column, 0, 0
+		columns, i = columns+1, i+len(",True")
+	} else {
+		if b[i] == ',' {
+			columns++
+			if _, i = parseBool(b, i+1); i < 0 {
+				return false
+			}
+		}
+		if b[i] == '\r' {
+			i++
 		}
 	}
-	if b[i] == '\r' {
-		i++
+	if b[i] != '\n' || columns != r.width || i-r.pos > maxLine || !r.order.follows(t.ID, t.Time) {
+		return false
 	}
-	if b[i] != '\n' {
-		return column, 0, 0
-	}
-	return noColumn, column + 1, i + 1
+	r.order.add(t.ID, t.Time)
+	r.pos = i + 1
+	r.line++
+	return true
 }

@@ -35,7 +35,7 @@ const (
 // ReplayConfig configures a Replay.
 type ReplayConfig struct {
 	Symbol string // must be listed by the Engine
-	Path   string // of the dump, a CSV or ZIP file
+	Path   string // of a file of trades that package dump reads
 	// Speed is the factor by which the replay is faster than the original trades. 0 means
 	// full speed: as fast as the listeners receive the trades. The replay then waits for
 	// all listeners after every few trades. With StartOnSubscriber it also pauses while
@@ -46,7 +46,8 @@ type ReplayConfig struct {
 	Lockstep bool
 	Times    Times
 	Start    Start
-	SkipBad  bool // skip invalid lines instead of returning an error
+	// Options are for reading the file. Their Symbol is that of the replay.
+	Options dump.Options
 }
 
 // DefaultReplay returns a configuration that replays the dump at path at full speed, with its
@@ -101,7 +102,9 @@ func NewReplay(cfg ReplayConfig, engine *Engine, log *slog.Logger) (*Replay, err
 // Run replays the dump. It returns nil at its end, or the cause of ctx if ctx ends first. It
 // skips trades up to the newest id of the Engine, so that a replay continues after a restart.
 func (r *Replay) Run(ctx context.Context) (err error) {
-	reader, err := dump.Open(r.cfg.Path, dump.Options{SkipBad: r.cfg.SkipBad})
+	options := r.cfg.Options
+	options.Symbol = r.cfg.Symbol
+	reader, err := dump.OpenContext(ctx, r.cfg.Path, options)
 	if err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
@@ -150,7 +153,6 @@ func (p *playback) run(ctx context.Context, reader *dump.Reader) error {
 		if t.ID <= p.last.ID && p.last.Price != 0 {
 			continue
 		}
-		t.Symbol = p.cfg.Symbol
 		if p.trades == 0 {
 			p.begin(t)
 		}

@@ -283,7 +283,7 @@ func TestInvalidLineEndsReplayUnlessSkipped(t *testing.T) {
 			e := mustOpen(t, ethConfig(t))
 			var log bytes.Buffer
 			cfg := sim.DefaultReplay("XRPETH", path)
-			cfg.Start, cfg.SkipBad = sim.StartNow, skip
+			cfg.Start, cfg.Options.SkipBad = sim.StartNow, skip
 			replay, err := sim.NewReplay(cfg, e, slog.New(slog.NewTextHandler(&log, nil)))
 			if err != nil {
 				t.Fatal(err)

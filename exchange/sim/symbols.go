@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -69,45 +70,65 @@ func SymbolFor(name string) (exchange.Symbol, error) {
 	return newSymbol(name, decimal.RequireFromString(units.tickSize), decimal.RequireFromString(units.step))
 }
 
-// SymbolOfDump returns the symbol of the dump at path with built-in filters. If the symbol
-// is not well known, the tick and step sizes are derived from the first thousand trades.
-func SymbolOfDump(path string) (exchange.Symbol, error) {
-	name, err := dump.SymbolOf(path)
+// SymbolOfDump returns the symbol of the file at path with built-in filters. If the symbol
+// is not well known, the tick and step sizes are derived from the first thousand rows.
+func SymbolOfDump(ctx context.Context, path string, opts dump.Options) (s exchange.Symbol, err error) {
+	opts.SkipBad = true // invalid lines are reported when the file is replayed
+	reader, err := dump.OpenContext(ctx, path, opts)
 	if err != nil {
-		return exchange.Symbol{}, err
-	}
-	if _, known := knownSymbols[name]; known {
-		return SymbolFor(name)
-	}
-	tick, step, err := unitsOf(path)
-	if err != nil {
-		return exchange.Symbol{}, err
-	}
-	return newSymbol(name, tick, step)
-}
-
-// unitsOf returns the largest powers of ten, up to one, of which the first thousand prices
-// and quantities of the dump are multiples. It ignores invalid lines, which are reported when
-// the dump is replayed.
-func unitsOf(path string) (tick, step decimal.Decimal, err error) {
-	reader, err := dump.Open(path, dump.Options{SkipBad: true})
-	if err != nil {
-		return tick, step, err
+		return s, err
 	}
 	defer func() { err = errors.Join(err, reader.Close()) }()
+	name := reader.Name()
+	if _, known := knownSymbols[name.Symbol]; known {
+		return SymbolFor(name.Symbol)
+	}
+	tick, step, err := unitsOf(reader)
+	if err != nil {
+		return s, err
+	}
+	return newSymbol(name.Symbol, tick, step)
+}
+
+// unitsOf returns the largest powers of ten, up to one, of which the prices and quantities of the
+// first thousand rows are multiples.
+func unitsOf(reader *dump.Reader) (tick, step decimal.Decimal, err error) {
 	var pricePlaces, quantityPlaces int32
 	for range 1000 {
-		t, err := reader.NextTrade()
+		prices, quantity, err := nextAmounts(reader)
 		if err == io.EOF {
 			break
 		}
 		if err != nil {
 			return tick, step, err
 		}
-		pricePlaces = max(pricePlaces, places(t.Price))
-		quantityPlaces = max(quantityPlaces, places(t.Quantity))
+		for _, price := range prices {
+			pricePlaces = max(pricePlaces, places(price))
+		}
+		quantityPlaces = max(quantityPlaces, places(quantity))
 	}
 	return decimal.New(1, -pricePlaces), decimal.New(1, -quantityPlaces), nil
+}
+
+// nextAmounts returns the prices and the quantity of the next row. Of a candle's volume, which can be too
+// large, it returns the fraction.
+func nextAmounts(reader *dump.Reader) (prices []exchange.Units, quantity exchange.Units, err error) {
+	switch reader.Name().Kind {
+	case dump.Klines:
+		c, err := reader.NextCandle()
+		for _, price := range []decimal.Decimal{c.Open, c.High, c.Low, c.Close} {
+			units, _ := exchange.UnitsOf(price.Truncate(exchange.UnitPlaces))
+			prices = append(prices, units)
+		}
+		quantity, _ = exchange.UnitsOf(c.Volume.Sub(c.Volume.Floor()))
+		return prices, quantity, err
+	case dump.AggTrades:
+		t, err := reader.NextAggTrade()
+		return []exchange.Units{t.Price}, t.Quantity, err
+	default:
+		t, err := reader.NextTrade()
+		return []exchange.Units{t.Price}, t.Quantity, err
+	}
 }
 
 // places returns the number of decimal places of u without trailing zeros.

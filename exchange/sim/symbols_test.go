@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/dump"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/wire"
 )
@@ -28,18 +29,18 @@ func TestAssetsAreFoundInTheNameOfASymbol(t *testing.T) {
 func TestUnitsOfUnknownSymbolAreDerivedFromDump(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ABCETH-trades-2019-10-11.csv")
 	writeFile(t, path, "1,0.00141000,23.00,0.03,1570752011620,True,True\nnonsense\n2,0.0014250,23.10,0.03,1570752011620,True,True\n")
-	s, err := sim.SymbolOfDump(path)
+	s, err := sim.SymbolOfDump(t.Context(), path, dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if s.Name != "ABCETH" || !s.Filters.TickSize.Equal(dec("0.000001")) || !s.Filters.StepSize.Equal(dec("0.1")) {
 		t.Errorf("%s has the tick %s and the step %s", s.Name, s.Filters.TickSize, s.Filters.StepSize)
 	}
-	known, err := sim.SymbolOfDump("XRPUSDT-trades-2019-10-11.csv")
+	known, err := sim.SymbolOfDump(t.Context(), path, dump.Options{Symbol: "XRPUSDT"})
 	if err != nil || !known.Filters.TickSize.Equal(dec("0.0001")) {
 		t.Errorf("%+v, %v", known, err)
 	}
-	if _, err := sim.SymbolOfDump(filepath.Join(t.TempDir(), "ABCETH-none.csv")); !errors.Is(err, os.ErrNotExist) {
+	if _, err := sim.SymbolOfDump(t.Context(), path+".none", dump.Options{}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("error %v, want one that the file does not exist", err)
 	}
 }

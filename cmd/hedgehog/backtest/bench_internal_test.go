@@ -32,7 +32,7 @@ const benchTrades = 1_000_000
 func recordedTrades(b *testing.B) []exchange.Trade {
 	files := []string{exchangetest.Recorded(b, exchangetest.FirstDay), exchangetest.Recorded(b, exchangetest.SecondDay)}
 	var days []exchange.Trade
-	for trades, err := range dumpTrades(files, 0, 0, func(float64) {}) {
+	for trades, err := range (&tradeSource{files: files}).fileTrades(context.Background(), 0, 0) {
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -184,7 +184,7 @@ func (s *search) addPart(c *cli.Context, parts *[]part, strategy string) error {
 		return command.UsageErrorf(c, "%s is given twice", symbol)
 	}
 	if len(s.symbols) > 1 {
-		if files, err = dumpsOf(c, symbol); err != nil {
+		if files, err = filesOf(c, symbol); err != nil {
 			return err
 		}
 	}

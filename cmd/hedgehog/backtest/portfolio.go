@@ -15,7 +15,6 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // part is one of several backtests with the same wallet.
@@ -41,7 +40,7 @@ func runPortfolio(c *cli.Context, symbols []string, out outputs) (err error) {
 		if slices.Contains(symbols[:i], symbol) {
 			return command.UsageErrorf(c, "%s is given twice", symbol)
 		}
-		files, err := dumpsOf(c, symbol)
+		files, err := filesOf(c, symbol)
 		if err != nil {
 			return err
 		}
@@ -106,25 +105,6 @@ func portfolioFlags(c *cli.Context, out outputs) (wallet decimal.Decimal, err er
 		err = command.UsageErrorf(c, "--wallet %s: want an amount above 0", wallet)
 	}
 	return wallet, err
-}
-
-// dumpsOf returns the dumps of --file that have trades of the symbol.
-func dumpsOf(c *cli.Context, symbol string) ([]string, error) {
-	all := c.StringSlice("file")
-	var own []string
-	for _, path := range all {
-		name, err := dump.ParseName(path)
-		if err != nil {
-			return nil, command.UsageErrorf(c, "--file: %v", err)
-		}
-		if name.Symbol == symbol {
-			own = append(own, path)
-		}
-	}
-	if len(all) > 0 && len(own) == 0 {
-		return nil, command.UsageErrorf(c, "--file: there is no dump of %s", symbol)
-	}
-	return own, nil
 }
 
 func testPortfolio(c *cli.Context, wallet decimal.Decimal, parts []part) (backtest.Portfolio, error) {

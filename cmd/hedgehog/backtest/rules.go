@@ -44,7 +44,7 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 		}
 	}
 	if len(src.files) > 0 {
-		rules, err = sim.SymbolOfDump(src.files[0])
+		rules, err = sim.SymbolOfDump(c.Context, src.files[0], src.options)
 	} else {
 		rules, err = rulesOfStored(c.Context, src)
 	}

@@ -5,11 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"math"
-	"os"
 	"slices"
-	"sort"
 
 	"github.com/urfave/cli/v2"
 
@@ -20,12 +16,13 @@ import (
 	"hedgehog/storage"
 )
 
-// tradeSource reads the past trades of a symbol, from dumps or from the database.
+// tradeSource reads the past trades of a symbol, from files or from the database.
 type tradeSource struct {
 	symbol    string
 	from, to  exchange.Micros // as command.Period returns them
-	files     []string        // dumps in the order of their trades; empty for the database
-	db        *storage.DB     // nil for dumps without --data-dir
+	files     []string        // in the order of their trades; empty for the database
+	options   dump.Options    // for reading the files
+	db        *storage.DB     // nil for files without --data-dir
 	aggregate bool            // read the database's aggregate trades
 	dir       string          // data directory, for messages
 	quiet     bool            // inform prints nothing
@@ -38,30 +35,27 @@ type tradeSource struct {
 
 // tradeFlags returns the flags that openTrades reads.
 func tradeFlags() []cli.Flag {
-	return append(command.PeriodFlags(),
-		&cli.StringSliceFlag{Name: "file", Usage: "use the trades of `DUMP`, a file of the exchange's trades or aggTrades, .csv or .zip; can be repeated",
+	return slices.Concat(command.PeriodFlags(), []cli.Flag{
+		&cli.StringSliceFlag{Name: "file", Usage: "use the trades or candles of `FILE`, in any form that hedgehog data import reads; can be repeated",
 			DefaultText: "the trades in the database"},
-		command.DataDirFlag())
+	}, command.TableFlags(), []cli.Flag{command.DataDirFlag()})
 }
 
-// openTrades opens the dumps of --file, or the database. With dumps it opens the database only
+// openTrades opens the files of --file, or the database. With files it opens the database only
 // if --data-dir is set, for settings and rules. The caller closes the source.
 func openTrades(c *cli.Context, symbol string) (*tradeSource, error) {
 	return openTradesOf(c, symbol, c.StringSlice("file"))
 }
 
-// openTradesOf is openTrades with the dumps that have the symbol.
+// openTradesOf is openTrades with the files that have the symbol.
 func openTradesOf(c *cli.Context, symbol string, files []string) (*tradeSource, error) {
 	src := &tradeSource{symbol: symbol, dir: c.String("data-dir")}
 	var err error
 	if src.from, src.to, err = command.Period(c); err != nil {
 		return nil, err
 	}
-	if len(files) > 0 && c.Bool("candles") {
-		return nil, command.UsageErrorf(c, "--candles uses stored candles: import dumps of klines with hedgehog data import, and leave out --file")
-	}
 	if len(files) > 0 {
-		if src.files, err = sortDumps(c, symbol, files); err != nil || !c.IsSet("data-dir") {
+		if err := src.openFiles(c, files); err != nil || !c.IsSet("data-dir") {
 			return src, err
 		}
 	}
@@ -125,7 +119,7 @@ func (src *tradeSource) Close() error {
 // trades returns the trades. A second goroutine reads ahead.
 func (src *tradeSource) trades(ctx context.Context) backtest.Trades {
 	if len(src.files) > 0 {
-		return dumpTrades(src.files, src.from, src.to, src.done.Set)
+		return src.fileTrades(ctx, src.from, src.to)
 	}
 	return readAhead(func(yield func([]exchange.Trade, error) bool) {
 		stopped := errors.New("stopped")
@@ -162,146 +156,6 @@ func (src *tradeSource) idRange(ctx context.Context) (first, last int64, err err
 		return src.db.AggTradeIDs(ctx, src.symbol, chosen)
 	}
 	return src.db.TradeIDs(ctx, src.symbol, chosen)
-}
-
-// sortDumps returns the dumps in the order of their first trades, without empty ones. It
-// checks that all are of the symbol and of one kind, and verifies the checksums that are
-// beside them.
-func sortDumps(c *cli.Context, symbol string, paths []string) ([]string, error) {
-	type begun struct {
-		path  string
-		first exchange.Trade
-	}
-	var files []begun
-	var kind dump.Kind
-	for i, path := range paths {
-		name, err := dump.ParseName(path)
-		switch {
-		case err != nil:
-			return nil, command.UsageErrorf(c, "--file: %v", err)
-		case name.Symbol != symbol:
-			return nil, command.UsageErrorf(c, "--file %s: it is of %s, not of %s", path, name.Symbol, symbol)
-		case name.Kind == dump.Klines:
-			return nil, command.UsageErrorf(c, "--file %s: it has candles; a backtest needs trades or aggTrades", path)
-		case i > 0 && name.Kind != kind:
-			return nil, command.UsageErrorf(c, "--file %s: it has %s, but the file before has %s: use files of one kind", path, name.Kind, kind)
-		}
-		kind = name.Kind
-		if err := dump.Check(c.Context, path); err != nil {
-			return nil, err
-		}
-		first, ok, err := firstTrade(path)
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			files = append(files, begun{path, first})
-		}
-	}
-	if len(files) == 0 {
-		return nil, fmt.Errorf("%w in the dumps", backtest.ErrNoTrades)
-	}
-	slices.SortStableFunc(files, func(a, b begun) int { return cmp.Compare(a.first.ID, b.first.ID) })
-	ordered := make([]string, len(files))
-	for i, f := range files {
-		ordered[i] = f.path
-	}
-	return ordered, nil
-}
-
-// dumpTrades returns the trades of sorted dumps in the period [from, to), without duplicates
-// where dumps overlap. A bound is 0 for none. It reports the completed share to read.
-func dumpTrades(paths []string, from, to exchange.Micros, read func(share float64)) backtest.Trades {
-	if to == 0 {
-		to = math.MaxInt64
-	}
-	return func(yield func([]exchange.Trade, error) bool) {
-		last, over := int64(0), false
-		var done, all float64
-		for _, path := range paths {
-			all += fileSize(path)
-		}
-		for _, path := range paths {
-			size := fileSize(path)
-			err := eachBatch(path, func(trades []exchange.Trade, share float64) bool {
-				read((done + share*size) / all)
-				over = trades[len(trades)-1].Time >= to
-				wanted := clip(trades, last, from, to)
-				if len(wanted) > 0 {
-					last = wanted[len(wanted)-1].ID
-					over = !yield(wanted, nil) || over
-				}
-				return !over
-			})
-			if err != nil && !over {
-				yield(nil, err)
-				return
-			}
-			if over {
-				return
-			}
-			done += size
-		}
-	}
-}
-
-// fileSize returns the size of the file in bytes, and 1 if it is unknown.
-func fileSize(path string) float64 {
-	stat, err := os.Stat(path)
-	if err != nil {
-		return 1 // opening it returns the error
-	}
-	return float64(max(stat.Size(), 1))
-}
-
-// clip returns the trades with ids after the given one and times in [from, to).
-func clip(trades []exchange.Trade, after int64, from, to exchange.Micros) []exchange.Trade {
-	if t := trades[0]; t.ID <= after || t.Time < from {
-		trades = trades[sort.Search(len(trades), func(i int) bool { return trades[i].ID > after && trades[i].Time >= from }):]
-	}
-	if n := len(trades); n > 0 && trades[n-1].Time >= to {
-		trades = trades[:sort.Search(n, func(i int) bool { return trades[i].Time >= to })]
-	}
-	return trades
-}
-
-// eachBatch calls next with batches of the trades of a dump, and the share of the dump that has
-// been read, until next returns false. No batch is empty.
-func eachBatch(path string, next func(trades []exchange.Trade, share float64) bool) (err error) {
-	r, err := dump.Open(path, dump.Options{})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	for trades, err := range r.Batches() {
-		if err != nil {
-			return err
-		}
-		if !next(trades, r.Progress()) {
-			return nil
-		}
-	}
-	return nil
-}
-
-// firstTrade returns the first trade of a dump, and false if it has none.
-func firstTrade(path string) (first exchange.Trade, ok bool, err error) {
-	r, err := dump.Open(path, dump.Options{})
-	if err != nil {
-		return first, false, err
-	}
-	defer func() { err = errors.Join(err, r.Close()) }()
-	if r.Name().Kind == dump.AggTrades {
-		var agg exchange.AggTrade
-		agg, err = r.NextAggTrade()
-		first = agg.Trade
-	} else {
-		first, err = r.NextTrade()
-	}
-	if err == io.EOF {
-		return first, false, nil
-	}
-	return first, err == nil, err
 }
 
 // withAdvice adds to an error of a backtest what the user can do about it.
@@ -346,7 +200,7 @@ func (src *tradeSource) extent(ctx context.Context) (first, last exchange.Micros
 	if len(src.files) == 0 {
 		return src.db.TradePeriod(ctx, src.symbol)
 	}
-	for trades, err := range dumpTrades(src.files, 0, 0, func(float64) {}) {
+	for trades, err := range src.fileTrades(ctx, 0, 0) {
 		if err = cmp.Or(err, context.Cause(ctx)); err != nil {
 			return 0, 0, err
 		}

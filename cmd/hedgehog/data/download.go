@@ -49,11 +49,16 @@ func downloadCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			downloader, err := history.NewDownloader(config, importSink{importStore{db}}, rest, tradeStore{db})
+			sink := &importSink{importStore: importStore{db}}
+			downloader, err := history.NewDownloader(config, sink, rest, tradeStore{db})
 			if err != nil {
 				return err
 			}
-			return download(c, downloader, config)
+			err = download(c, downloader, config)
+			for _, note := range sink.notes {
+				fmt.Fprintln(c.App.ErrWriter, "note:", note)
+			}
+			return err
 		},
 	}
 }
@@ -155,15 +160,24 @@ func downloadLine(config history.DownloadConfig, p history.DownloadProgress, beg
 }
 
 // importSink implements history.Sink with the database.
-type importSink struct{ importStore }
+type importSink struct {
+	importStore
+	notes []string // about rows that were left out
+}
 
 // Import imports a dump.
-func (s importSink) Import(ctx context.Context, path string) error {
+func (s *importSink) Import(ctx context.Context, path string) error {
 	importer, err := history.NewImporter(history.DefaultImport(path), s.importStore)
 	if err != nil {
 		return err
 	}
-	return importer.Run(ctx)
+	err = importer.Run(ctx)
+	for _, r := range importer.Results() {
+		for _, note := range r.LeftOut.Notes() {
+			s.notes = append(s.notes, filepath.Base(path)+": "+note)
+		}
+	}
+	return err
 }
 
 // megabytes formats a number of bytes.

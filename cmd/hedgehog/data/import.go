@@ -1,6 +1,7 @@
 package data
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,20 +23,22 @@ import (
 func importCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "import",
-		Usage:     "import the exchange's public dumps",
+		Usage:     "import files of trades or candles",
 		ArgsUsage: "FILE...",
-		Description: "Files must have the names that the exchange gives them, and can be zipped:\n" +
-			"XRPETH-trades-2019-10-11.zip, XRPETH-aggTrades-2019-10.csv, XRPETH-1m-2019-10.zip (candles).\n" +
-			"If there is a checksum next to a file (FILE.CHECKSUM), it is verified first.\n\n" +
+		Description: "Reads the files of Binance's archive, of hedgehog data export, and candles of freqtrade,\n" +
+			"CryptoDataDownload, TradingView, ccxt, pandas or a spreadsheet: CSV or JSON, also as .zip or .gz,\n" +
+			"feather and Parquet. Columns are found by their names. The symbol comes from a column or from the\n" +
+			"file's name. Times without a zone are in that of --timezone. If a file can be read in two ways,\n" +
+			"the error names the flag that decides. A checksum next to a file (FILE.CHECKSUM) is verified first.\n\n" +
 			"Files can overlap, and importing one again changes nothing. If the command is interrupted, run\n" +
 			"it again to continue. If a file is invalid, the rows before the error are stored, the other\n" +
 			"files are imported, and the exit code is 1. Examples:\n\n" +
 			"  hedgehog data import XRPETH-trades-2019-10-*.zip\n" +
-			"  hedgehog data import --data-dir history XRPETH-trades-2019-10-11.csv",
-		Flags: []cli.Flag{
+			"  hedgehog data import user_data/data/binance/*.feather\n" +
+			"  hedgehog data import --symbol BTCUSDT --timezone Europe/Berlin prices.csv",
+		Flags: append(command.TableFlags(),
 			&cli.IntFlag{Name: "jobs", Usage: "read `N` files at once", Value: history.DefaultImport().Jobs},
-			command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
-		},
+			command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
 			config := history.DefaultImport(slices.DeleteFunc(c.Args().Slice(), isChecksum)...)
 			config.Jobs = c.Int("jobs")
@@ -44,6 +47,9 @@ func importCommand() *cli.Command {
 				return command.UsageErrorf(c, "no files given")
 			case config.Validate() != nil:
 				return command.UsageErrorf(c, "--jobs %d: want 1 to 64", config.Jobs)
+			}
+			if config.Options, err = command.TableOptions(c); err != nil {
+				return err
 			}
 			db, err := command.OpenOrCreateDatabase(c)
 			if err != nil {
@@ -87,10 +93,18 @@ func importLine(i history.ImportProgress, began time.Time) string {
 }
 
 func writeImported(w io.Writer, results []history.FileResult) {
-	command.Row(w, "FILE", "ROWS", "NEW", "NOTE")
+	command.Row(w, "FILE", "CONTENT", "ROWS", "NEW", "NOTE")
 	for _, r := range results {
-		command.Row(w, filepath.Base(r.File), r.Rows, r.Written, importNote(r))
+		command.Row(w, filepath.Base(r.File), importedContent(r), r.Rows, r.Written, importNote(r))
 	}
+}
+
+// importedContent returns the symbols and kinds that a file was read as.
+func importedContent(r history.FileResult) string {
+	if len(r.Contents) > 3 {
+		return fmt.Sprintf("%s and %d more", r.Contents[0], len(r.Contents)-1)
+	}
+	return cmp.Or(strings.Join(r.Contents, ", "), "-")
 }
 
 // importNote returns remarks on the import of a file.
@@ -101,6 +115,10 @@ func importNote(r history.FileResult) string {
 	}
 	if r.Empty > 0 {
 		notes = append(notes, fmt.Sprintf("candles without trades skipped: %d", r.Empty))
+	}
+	notes = append(notes, r.LeftOut.Notes()...)
+	if r.Zone != "" {
+		notes = append(notes, "times read as "+r.Zone+" (--timezone)")
 	}
 	if r.Error != "" {
 		notes = append(notes, "incomplete, see the error")

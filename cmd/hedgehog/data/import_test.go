@@ -94,7 +94,7 @@ func TestImportContinuesAfterABadFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := programtest.Run(t.Context(), "data", "import", "--data-dir", dir, bad, good)
-	if want := fmt.Sprintf("hedgehog: dump %s: line 1: \"1,2,3\": 3 columns, want the 6 or 7 of trades\n", bad); r.Code != program.ExitFailure || r.Stderr != want {
+	if want := fmt.Sprintf(`hedgehog: %s: there is no header, and the 3 columns of "1,2,3" are not`, bad); r.Code != program.ExitFailure || !strings.HasPrefix(r.Stderr, want) {
 		t.Errorf("exit code %d, errors %q; want %q", r.Code, r.Stderr, want)
 	}
 	commandtest.CheckGolden(t, "data_import_bad", r.Stdout)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
@@ -62,9 +63,11 @@ func Command() *cli.Command {
 }
 
 func exchangeFlags() []cli.Flag {
-	return []cli.Flag{
+	// Candles cannot be replayed.
+	table := slices.DeleteFunc(command.TableFlags(), func(f cli.Flag) bool { return f.Names()[0] == "interval" })
+	return append([]cli.Flag{
 		&cli.StringFlag{Name: "listen", Usage: "listen at `ADDR`", Value: "127.0.0.1:9090"},
-		&cli.StringSliceFlag{Name: "replay", Usage: "replay the trades of the dump `FILE`; can be repeated, files of a symbol are replayed in order"},
+		&cli.StringSliceFlag{Name: "replay", Usage: "replay the trades of `FILE`, in any form that hedgehog data import reads; can be repeated, files of a symbol are replayed in order"},
 		&cli.StringFlag{Name: "speed", Usage: "replay at `N` times the original speed, max (as fast as subscribers read) or lockstep (the next trade waits until subscribers have read the one before)", Value: "1"},
 		&cli.StringFlag{Name: "start", Usage: "start replays `WHEN`: subscriber (with the first subscriber to the trades) or now", Value: string(sim.StartOnSubscriber)},
 		&cli.StringFlag{Name: "times", Usage: "replay with `TIMES` kept (as in the dump) or now (shifted to start now)", Value: "kept"},
@@ -84,7 +87,8 @@ func exchangeFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "key-rights", Usage: "let the API keys do `RIGHTS`, separated by commas: read, trade, withdraw, any-address", Value: cli.NewStringSlice("read", "trade")},
 		&cli.StringSliceFlag{Name: "fault", Usage: "cause the fault `NAME[=DURATION]`; can be repeated"},
 		&cli.StringSliceFlag{Name: "ed25519-key", Usage: "add the API key `NAME=FILE` to the account, with its public key (PEM) in the file"},
-	}
+		command.TimezoneFlag(),
+	}, table...)
 }
 
 // runExchange serves the market until ctx is canceled or one of its feeds or faults fails.

@@ -132,7 +132,7 @@ func TestExchangeStartupErrors(t *testing.T) {
 	}{
 		{"port in use", []string{"--listen", taken.Addr().String()}, program.ExitFailure, []string{"address already in use", "--listen"}},
 		{"no such dump", []string{"--replay", "XRPETH-none.csv"}, program.ExitFailure, []string{"XRPETH-none.csv", "no such file"}},
-		{"dump without a symbol", []string{"--replay", file}, program.ExitFailure, []string{"does not start with a symbol"}},
+		{"empty dump", []string{"--replay", file}, program.ExitFailure, []string{"the file has no rows"}},
 		{"bad line", []string{"--replay", bad, "--speed", "max", "--start", "now"}, program.ExitFailure, []string{"line 5", `"nothing"`, "--skip-bad"}},
 		{"truncated line", []string{"--replay", cut, "--speed", "max", "--start", "now"}, program.ExitFailure, []string{"line 5", "--skip-bad"}},
 		{"data directory is a file", []string{"--data-dir", file}, program.ExitFailure, []string{file}},

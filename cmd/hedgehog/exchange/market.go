@@ -70,14 +70,19 @@ func (m *market) addReplays(c *cli.Context) ([]exchange.Symbol, error) {
 	if _, known := times[c.String("times")]; !known {
 		return nil, command.UsageErrorf(c, "--times %q: want kept or now", c.String("times"))
 	}
+	options, err := command.TableOptions(c)
+	if err != nil {
+		return nil, err
+	}
+	options.SkipBad = c.Bool("skip-bad")
 	var symbols []exchange.Symbol
 	for _, path := range c.StringSlice("replay") {
-		symbol, err := sim.SymbolOfDump(path)
+		symbol, err := sim.SymbolOfDump(c.Context, path, options)
 		if err != nil {
 			return nil, err
 		}
 		replay := sim.DefaultReplay(symbol.Name, path)
-		replay.Speed, replay.Lockstep, replay.SkipBad = speed, lockstep, c.Bool("skip-bad")
+		replay.Speed, replay.Lockstep, replay.Options = speed, lockstep, options
 		replay.Times, replay.Start = times[c.String("times")], sim.Start(c.String("start"))
 		if err := replay.Validate(); err != nil {
 			return nil, command.UsageErrorf(c, "%v", err)

@@ -1,0 +1,250 @@
+package dump
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// role is the meaning of a column.
+type role int
+
+const (
+	colID role = iota
+	colPrice
+	colQuantity
+	colFirstID
+	colLastID
+	colTime
+	colMaker
+	colOpen
+	colHigh
+	colLow
+	colClose
+	colVolume
+	colEnd
+	colTrades
+	colInterval
+	colSymbol
+	colClock // the time of day, if colTime has only the date
+	roles
+)
+
+// roleNames are the names of the columns in messages and in Options.Columns.
+var roleNames = [roles]string{
+	"id", "price", "quantity", "first id", "last id", "time", "buyer is maker",
+	"open", "high", "low", "close", "volume", "end", "trades", "interval", "symbol", "time of day",
+}
+
+// headerNames are the names that programs give the columns, as normalize returns them. If a header has
+// several for one role, the first counts. Times as numbers come before those that may lack a zone.
+var headerNames = [roles][]string{
+	colID:       {"aggid", "aggtradeid", "aggregatetradeid", "tradeid", "id", "a"},
+	colPrice:    {"price", "p"},
+	colQuantity: {"quantity", "qty", "baseqty", "amount", "size", "volume", "q"},
+	colFirstID:  {"firsttradeid", "firstid", "f"},
+	colLastID:   {"lasttradeid", "lastid", "l"},
+	colTime: {"unix", "unixtimestamp", "unixtime", "opentime", "opentimestamp", "klineopentime", "starttime", "tradetime", "transacttime",
+		"timestamp", "timestampms", "ts", "datetime", "start", "date", "time", "gmttime", "t", unnamedIndex},
+	colMaker:    {"isbuyermaker", "buyerismaker", "buyermaker", "wasthebuyerthemaker", "m"},
+	colOpen:     {"open", "openprice", "o"},
+	colHigh:     {"high", "highprice", "h"},
+	colLow:      {"low", "lowprice", "l"},
+	colClose:    {"close", "closeprice", "c"},
+	colVolume:   {"volume", "basevolume", "baseassetvolume", "volumefrom", "vol", "v"},
+	colEnd:      {"closetime", "closetimestamp", "klineclosetime", "endtime", "end"},
+	colTrades:   {"trades", "numberoftrades", "numtrades", "tradecount", "count", "n"},
+	colInterval: {"minutes", "interval", "timeframe"},
+	colSymbol:   {"symbol", "pair", "ticker"},
+	colClock:    {"timeofday"},
+}
+
+// unnamedIndex stands for a first column without a name, in which pandas writes its index.
+const unnamedIndex = "indexlevel0"
+
+// rolesOf are the columns that each kind needs, and those that it can have.
+var rolesOf = [...]struct{ needed, optional []role }{
+	Trades:    {[]role{colID, colPrice, colQuantity, colTime, colMaker}, []role{colSymbol, colClock}},
+	AggTrades: {[]role{colID, colPrice, colQuantity, colFirstID, colLastID, colTime, colMaker}, []role{colSymbol, colClock}},
+	Klines:    {[]role{colTime, colOpen, colHigh, colLow, colClose, colVolume}, []role{colEnd, colTrades, colInterval, colSymbol, colClock}},
+}
+
+// layout says where the columns of a file are.
+type layout struct {
+	kind  Kind
+	at    [roles]int // index of the cell; -1: there is none
+	width int        // number of columns; cells after them must be empty
+}
+
+func (l *layout) has(r role) bool { return l.at[r] >= 0 }
+
+// archiveLayouts are the columns of files without a header.
+var archiveLayouts = [...]layout{
+	Trades:    layoutOf(Trades, strings.Split("id,price,qty,,time,m", ",")),
+	AggTrades: layoutOf(AggTrades, strings.Split("id,price,qty,f,l,time,m", ",")),
+	Klines:    layoutOf(Klines, strings.Split("time,open,high,low,close,volume,end,,trades", ",")),
+}
+
+// layoutOf returns the layout of a kind for normalized names, even if columns are missing.
+func layoutOf(kind Kind, names []string) layout {
+	l := layout{kind: kind, width: len(names)}
+	for r := range roles {
+		l.at[r] = -1
+	}
+	for _, r := range slices.Concat(rolesOf[kind].needed, rolesOf[kind].optional) {
+		for _, name := range headerNames[r] {
+			if l.at[r] = slices.Index(names, name); l.has(r) {
+				break
+			}
+		}
+	}
+	return l
+}
+
+// missing returns the names of the needed columns that l lacks.
+func (l *layout) missing() (names []string) {
+	for _, r := range rolesOf[l.kind].needed {
+		if !l.has(r) {
+			names = append(names, roleNames[r])
+		}
+	}
+	return names
+}
+
+// closestLayout returns the layout of the kind that fits the normalized names best, and the number of
+// needed columns that it has.
+func closestLayout(names []string) (best layout, found int) {
+	found = -1
+	for _, kind := range []Kind{Trades, Klines, AggTrades} {
+		l := layoutOf(kind, names)
+		n := len(rolesOf[kind].needed) - len(l.missing())
+		if n > found && (kind != AggTrades || l.has(colFirstID)) {
+			best, found = l, n
+		}
+	}
+	return best, found
+}
+
+// unitInName matches a unit such as "(UTC)" or "[ms]".
+var unitInName = regexp.MustCompile(`\(.*\)|\[.*\]`)
+
+// normalize returns the names of columns in lower case, and with nothing but letters and digits.
+func normalize(header []string) []string {
+	names := make([]string, len(header))
+	for i, name := range header {
+		switch {
+		case name == "M": // in the exchange's API, "m" is the buyer and "M" the best match
+			continue
+		case i == 0 && (name == "" || name == "Unnamed: 0"):
+			name = unnamedIndex
+		case !strings.HasPrefix(strings.ToLower(name), "vol"): // the unit of a volume says which one it is
+			name = unitInName.ReplaceAllString(name, "")
+		}
+		names[i] = strings.Map(func(r rune) rune {
+			if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
+				return -1
+			}
+			return unicode.ToLower(r)
+		}, name)
+	}
+	return names
+}
+
+// ParseColumns parses the names of all columns of a file, separated by commas, for Options.Columns. A
+// column that is not needed has the name "-" or none.
+func ParseColumns(text string) ([]string, error) {
+	columns := strings.Split(text, ",")
+	for i := range columns {
+		if columns[i] = strings.TrimSpace(columns[i]); columns[i] == "" {
+			columns[i] = "-"
+		}
+	}
+	names := normalize(columns)
+	for i, name := range names {
+		if name != "" && !slices.ContainsFunc(headerNames[:], func(known []string) bool { return slices.Contains(known, name) }) {
+			return nil, fmt.Errorf("there is no column %.40q: want %s, or - for one that is not needed", columns[i], listColumns(roleNames[:colClock]))
+		}
+	}
+	l, _ := closestLayout(names)
+	if missing := l.missing(); missing != nil {
+		return nil, fmt.Errorf("%s also need %s", l.kind.plain(), listColumns(missing))
+	}
+	return columns, l.checkUnique(names)
+}
+
+// listColumns returns names of columns as they are typed.
+func listColumns(names []string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(strings.Join(names, ","), " ", "_"), ",", ", ")
+}
+
+// plain returns the kind in the words of messages.
+func (k Kind) plain() string { return [...]string{"trades", "aggregate trades", "candles"}[k] }
+
+// checkUnique returns an error if two of the normalized names claim to be the same column of l.
+func (l *layout) checkUnique(names []string) error {
+	for _, i := range l.at {
+		if i >= 0 && slices.Contains(names[i+1:], names[i]) {
+			return fmt.Errorf("two columns are named %q", names[i])
+		}
+	}
+	return nil
+}
+
+// nameColumns is the advice for a file whose columns are not clear.
+const nameColumns = "name the columns in their order with --columns, such as --columns time,open,high,low,close,volume"
+
+// checkMarketData returns an error if the normalized names are those of an export of an account's own data.
+func checkMarketData(names []string) error {
+	for _, export := range [][2]string{{"clientorderid", "orders"}, {"commissionasset", "fills"}, {"cumulatedprofit", "profits"}} {
+		if slices.Contains(names, export[0]) {
+			return errors.New("it has the " + export[1] + " of an account, and only trades, aggregate trades and candles of the market can be read: " +
+				"to move an account's data, restore a backup with hedgehog restore")
+		}
+	}
+	return nil
+}
+
+// layoutByForm returns the layout of a row without a header, and false if it has none of the known forms.
+// named is the kind in the file's name.
+func layoutByForm(cells []string, named Kind) (l layout, ok bool) {
+	flagAt := func(i int, kind Kind) bool {
+		if len(cells) != i+1 && len(cells) != i+2 {
+			return false
+		}
+		_, isFlag := parseFlag(cells[i])
+		return isFlag && (len(cells[i]) > 1 || kind == named && len(cells[i-1]) >= 10) // 0 and 1 can also be volumes
+	}
+	switch {
+	case flagAt(5, Trades):
+		l = archiveLayouts[Trades]
+	case flagAt(6, AggTrades):
+		l = archiveLayouts[AggTrades]
+	case len(cells) == 11 || len(cells) == 12:
+		l = archiveLayouts[Klines]
+	case len(cells) == 6:
+		l = archiveLayouts[Klines]
+		l.at[colEnd], l.at[colTrades] = -1, -1
+	default:
+		return l, false
+	}
+	l.width = len(cells)
+	return l, true
+}
+
+// confirms reports whether a header, which lacks needed names, agrees with the layout that the rows have by
+// their form. It must name one of the columns that their form cannot tell apart.
+func (l *layout) confirms(names []string) bool {
+	if l.kind == Klines && !l.has(colEnd) { // the sixth column can be any number
+		return false
+	}
+	named := layoutOf(l.kind, names)
+	for r, i := range named.at {
+		if i >= 0 && i != l.at[r] {
+			return false
+		}
+	}
+	return slices.ContainsFunc([]role{colPrice, colQuantity, colOpen, colClose}, named.has)
+}

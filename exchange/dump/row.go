@@ -1,0 +1,294 @@
+package dump
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+)
+
+// LineError is returned for an invalid line.
+type LineError struct {
+	File   string
+	Line   int    // starting at 1; the number of the row if the file has no lines
+	Column string // name of the column; empty if the whole line is invalid
+	Value  string // invalid value
+	Reason string
+}
+
+// Error returns the file, the line, the column and the value with the reason.
+func (e *LineError) Error() string {
+	return fmt.Sprintf("%s: line %d: %s%.200q: %s", e.File, e.Line, strings.TrimPrefix(e.Column+" ", " "), e.Value, e.Reason)
+}
+
+// errLeftOut is the result of a row that is irregular or has no data. It is not an error of the file.
+var errLeftOut = errors.New("left out")
+
+// maxSeries is the maximum number of symbols and lengths of candles in a file.
+const maxSeries = 30_000
+
+// row is the row that a Reader is parsing. Its methods keep the first error.
+type row struct {
+	*Reader
+	cells []string
+	err   error
+}
+
+// cell returns the text of a column, which is empty if the file or the row lacks it.
+func (l *layout) cell(cells []string, r role) string {
+	if i := l.at[r]; i >= 0 && i < len(cells) {
+		return cells[i]
+	}
+	return ""
+}
+
+// timeText returns the text of the time, which can be in two columns.
+func (l *layout) timeText(cells []string) string {
+	if l.has(colClock) {
+		return l.cell(cells, colTime) + " " + l.cell(cells, colClock)
+	}
+	return l.cell(cells, colTime)
+}
+
+func (w *row) text(r role) string { return w.cell(w.cells, r) }
+
+// fail records that a column is invalid.
+func (w *row) fail(r role, format string, args ...any) {
+	if w.err == nil {
+		w.err = &LineError{File: w.file, Line: w.line, Column: roleNames[r], Value: w.text(r), Reason: fmt.Sprintf(format, args...)}
+	}
+}
+
+// leaveOut counts the row, unless it has an error already.
+func (w *row) leaveOut(count *int64) {
+	if w.err == nil {
+		w.err = errLeftOut
+		*count++
+	}
+}
+
+func (w *row) whole(r role) int64 {
+	n, ok := parseWhole(w.text(r), w.sign)
+	if !ok || n == math.MaxInt64 {
+		w.fail(r, "want a whole number with all its digits")
+	}
+	return n
+}
+
+func (w *row) amount(r role) exchange.Units {
+	u, ok := parseAmount(w.text(r), w.sign)
+	if !ok || u == 0 {
+		w.fail(r, "want a decimal number above 0 and below 92 billion, with at most 8 decimal places")
+	}
+	return u
+}
+
+func (w *row) price(r role) decimal.Decimal {
+	d, ok := parseNumber(w.text(r), w.sign)
+	if d = withoutNoise(d); !ok || d.IsZero() {
+		w.fail(r, "want a decimal number above 0")
+	}
+	return d
+}
+
+func (w *row) time(notBefore exchange.Micros) exchange.Micros {
+	t, err := w.parseTime(w.timeText(w.cells), notBefore)
+	if err != nil {
+		w.fail(colTime, "%v", err)
+	}
+	return t
+}
+
+// begin checks the number of cells, of which the row had the given number with the empty ones at its end. It
+// makes the row's symbol and length of candles those of the Reader.
+func (w *row) begin(cells int) {
+	if len(w.cells) > w.width || cells < w.filled {
+		w.err = &LineError{File: w.file, Line: w.line, Value: strings.Join(w.cells, string(cmp.Or(w.separator, ','))),
+			Reason: fmt.Sprintf("%d columns, want the %d of the other lines", len(w.cells), w.width)}
+		return
+	}
+	if !w.has(colSymbol) && !w.has(colInterval) {
+		return
+	}
+	name := w.name
+	if text := w.text(colSymbol); w.has(colSymbol) && text != name.Symbol {
+		var err error
+		if name.Symbol, err = parseSymbol(text); err != nil {
+			w.fail(colSymbol, "%v", err)
+		}
+	}
+	if w.has(colInterval) {
+		var err error
+		if name.Minutes, err = ParseInterval(w.text(colInterval)); err != nil {
+			w.fail(colInterval, "%v", err)
+		}
+	}
+	if w.opts.Symbol != "" && name.Symbol != w.opts.Symbol || w.has(colInterval) && w.opts.Minutes != 0 && name.Minutes != w.opts.Minutes {
+		w.leaveOut(&w.leftOut.NotSelected)
+	}
+	if w.err != nil || name == w.name {
+		return
+	}
+	if len(w.orders) == maxSeries {
+		w.fail(colSymbol, "the file has too many symbols")
+		return
+	}
+	w.orders[w.name] = w.order
+	w.name, w.order = name, w.orders[name]
+}
+
+// parseSymbol parses a symbol in any spelling, also after the name of an exchange, as in BINANCE:BTCUSDT.
+func parseSymbol(text string) (string, error) {
+	if before, after, found := strings.Cut(text, ":"); found && !strings.Contains(before, "/") {
+		text = after
+	}
+	symbol, err := human.ParseSymbol(text)
+	return strings.Clone(symbol), err
+}
+
+// asTrade parses a trade or an aggregate trade.
+func (w row) asTrade() (t exchange.AggTrade, err error) {
+	aggregate := w.kind == AggTrades
+	if aggregate && w.markedInvalid() {
+		w.leaveOut(&w.leftOut.Invalid)
+	}
+	t.ID, t.Price, t.Quantity = w.whole(colID), w.amount(colPrice), w.amount(colQuantity)
+	if aggregate {
+		if t.FirstID, t.LastID = w.whole(colFirstID), w.whole(colLastID); t.LastID < t.FirstID {
+			w.fail(colLastID, "want the first id, %d, or more", t.FirstID)
+		}
+	}
+	t.Time = w.time(w.order.lastTime)
+	var ok bool
+	if t.BuyerIsMaker, ok = parseFlag(w.text(colMaker)); !ok {
+		w.fail(colMaker, "want True or False")
+	}
+	switch {
+	case w.err != nil:
+	case w.order.follows(t.ID, t.Time):
+		w.order.add(t.ID, t.Time)
+	case t.ID >= w.order.next:
+		w.fail(colTime, "times must not fall, the previous one is %d µs", w.order.lastTime)
+	case w.order.had(t.ID) && t.Time <= w.order.lastTime:
+		w.leaveOut(&w.leftOut.Repeated)
+	case t.ID == w.order.next-1:
+		w.leaveOut(&w.leftOut.ReusedID)
+	default:
+		w.fail(colID, "the previous one is %d: sort the rows by id", w.order.next-1)
+	}
+	return t, w.err
+}
+
+// markedInvalid reports whether the exchange has marked an aggregate trade as invalid. It then has no price,
+// no quantity and no trades.
+func (w *row) markedInvalid() bool {
+	if !strings.HasPrefix(w.text(colFirstID), "-1") || !strings.HasPrefix(w.text(colLastID), "-1") {
+		return false
+	}
+	price, ok := parseAmount(w.text(colPrice), w.sign)
+	return ok && price == 0
+}
+
+// asCandle parses a candle. If it has the same start as the candle before it, which the Reader still holds, the
+// more complete one of them is held and the row is left out.
+func (w row) asCandle() (c exchange.Candle, err error) {
+	held := &w.held
+	c = exchange.Candle{Symbol: w.name.Symbol, Minutes: w.name.Minutes, StartTime: w.time(w.order.lastTime + 1)}
+	if !slices.ContainsFunc([]role{colOpen, colHigh, colLow, colClose}, func(r role) bool { return !isBlank(w.text(r)) }) {
+		w.leaveOut(&w.leftOut.NoPrices)
+	}
+	c.Open, c.High, c.Low, c.Close = w.price(colOpen), w.price(colHigh), w.price(colLow), w.price(colClose)
+	c.Volume, c.Trades = w.volume()
+	length := lengthOf(c.Minutes)
+	id, end := int64(c.StartTime/length), w.end(c.StartTime)
+	switch {
+	case w.err != nil:
+	case c.High.LessThan(c.Open) || c.High.LessThan(c.Close) || c.High.LessThan(c.Low):
+		w.fail(colHigh, "want the highest of the prices; if the columns have another order, name them with --columns")
+	case c.Low.GreaterThan(c.Open) || c.Low.GreaterThan(c.Close):
+		w.fail(colLow, "want the lowest of the prices; if the columns have another order, name them with --columns")
+	case c.StartTime%length != 0 || end > c.StartTime+length:
+		w.leaveOut(&w.leftOut.OffGrid)
+	case w.order.follows(id, c.StartTime):
+		w.order.add(id, c.StartTime)
+	case !w.order.had(id):
+		w.fail(colTime, "the previous one is %s: sort the rows by time", w.order.lastTime.Time().Format("2006-01-02 15:04 UTC"))
+	case held.StartTime != c.StartTime || held.Symbol != c.Symbol || held.Minutes != c.Minutes:
+		w.leaveOut(&w.leftOut.Repeated)
+	case !held.Open.Equal(c.Open):
+		w.fail(colTime, "another candle has this time too; if the times are local, give their zone with --timezone")
+	default:
+		if c.Volume.GreaterThan(held.Volume) {
+			*held = c
+		}
+		w.leaveOut(&w.leftOut.Repeated)
+	}
+	return c, w.err
+}
+
+// volume returns the volume of a candle and its number of trades. That is 1 if the file does not have it.
+func (w *row) volume() (volume decimal.Decimal, trades int64) {
+	volume, ok := parseNumber(w.text(colVolume), w.sign)
+	if !ok {
+		w.fail(colVolume, "want a decimal number of 0 or more")
+	}
+	if volume.Exponent() < -exchange.UnitPlaces {
+		volume = volume.Round(exchange.UnitPlaces)
+	}
+	if !isBlank(w.text(colTrades)) {
+		trades = w.whole(colTrades)
+	}
+	if volume.IsZero() {
+		return volume, 0
+	}
+	return volume, max(trades, 1)
+}
+
+// end returns the end of a candle, or 0 if the file does not have it.
+func (w *row) end(start exchange.Micros) exchange.Micros {
+	if isBlank(w.text(colEnd)) {
+		return 0
+	}
+	t, err := w.parseTime(w.text(colEnd), start)
+	if err != nil {
+		w.fail(colEnd, "%v", err)
+	}
+	return t
+}
+
+// isData reports whether a cleaned row below the first one is data. Others are empty, comments, the fence of a
+// code block, totals, or the header again.
+func isData(cells []string) bool {
+	if len(cells) == 0 {
+		return false
+	}
+	first := cells[0]
+	if first != "" && isDigit(first[0]) {
+		return true
+	}
+	switch strings.ToLower(strings.TrimSuffix(first, ":")) {
+	case "total", "totals", "sum", "summe", "gesamt", "grand total", "average":
+		return false
+	}
+	if isComment(cells) {
+		return false
+	}
+	if slices.ContainsFunc(cells, func(cell string) bool { return cell != "" && isDigit(cell[0]) }) {
+		return true
+	}
+	_, found := closestLayout(normalize(cells))
+	return found < 3
+}
+
+// isComment reports whether a row is a comment or the fence of a code block. A row of data can begin with
+// a spreadsheet's #N/A.
+func isComment(cells []string) bool {
+	return strings.HasPrefix(cells[0], "```") || strings.HasPrefix(cells[0], "#") && countNumbers(cells) < 3
+}
