@@ -25,10 +25,11 @@ var start = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // result is a backtest of vectorbt.
 type result struct {
-	Name   string // both periods, and "in" or "out" of sample
-	Cycles int
-	Profit float64
-	Orders []int // after which candles it has traded; only for a single pair of periods
+	Name     string // both periods, and "in" or "out" of sample
+	Cycles   int
+	Profit   float64
+	Drawdown float64 // as a fraction
+	Orders   []int   // after which candles it has traded; only for a single pair of periods
 }
 
 // candles writes a year of candles of a random walk, imports them, and returns the file and the flags that use them. A
@@ -97,7 +98,8 @@ func (b *bench) search(ctx context.Context) error {
 }
 
 // compareTrials checks the CSV of a search. A few crossings differ, since the averages begin with other candles. Profits
-// differ a little, since vectorbt does not round orders to the exchange's step.
+// differ a little, since vectorbt does not round orders to the exchange's step, and so do drawdowns, since
+// it sees only closing prices.
 func compareTrials(text []byte, want []result) error {
 	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
 	if err != nil {
@@ -109,18 +111,19 @@ func compareTrials(text []byte, want []result) error {
 		for _, sample := range []string{"in", "out"} {
 			cycles, _ := strconv.Atoi(cell(sample + "_cycles")) // a wrong number does not agree
 			profit, _ := strconv.ParseFloat(cell(sample+"_profit"), 64)
-			got[cell("fast")+" "+cell("slow")+" "+sample] = result{Cycles: cycles, Profit: profit}
+			drawdown, _ := strconv.ParseFloat(cell(sample+"_max_drawdown_share"), 64)
+			got[cell("fast")+" "+cell("slow")+" "+sample] = result{Cycles: cycles, Profit: profit, Drawdown: drawdown}
 		}
 	}
 	same, cycles, worst := 0, 0, 0.0
 	for _, w := range want {
 		g := got[w.Name]
 		difference := math.Abs(g.Profit-w.Profit) / budget
-		if cycles, worst = cycles+g.Cycles, max(worst, difference); g.Cycles == w.Cycles && difference <= 0.001 {
+		if cycles, worst = cycles+g.Cycles, max(worst, difference); g.Cycles == w.Cycles && difference <= 0.001 && math.Abs(g.Drawdown-w.Drawdown) <= 0.01 {
 			same++
 		}
 	}
-	fmt.Printf("  %d cycles; %d of %d backtests have the same number, and the same profit within 0.1 %% of the budget; the largest difference is %.2f %%\n",
+	fmt.Printf("  %d cycles; %d of %d backtests agree in cycles, profit and drawdown; profits differ by at most %.2f %% of the budget\n",
 		cycles, same, len(want), 100*worst)
 	if len(got) != len(want) || same < len(want)*95/100 || worst > 0.02 {
 		return fmt.Errorf("the results of %d and %d backtests do not agree", len(got), len(want))

@@ -1,4 +1,5 @@
-"""Trades crossings of two averages with vectorbt, as Hedgehog's strategy trend does, and prints the results as JSON.
+"""Trades crossings of two averages with vectorbt, as Hedgehog's strategy trend does, and prints JSON with the
+figures that the table of a search shows: cycles, profit and maximum drawdown.
 
 Usage: vectorbt_run.py CANDLES.csv FEE SPLIT FAST,... SLOW,...
 
@@ -15,6 +16,7 @@ import vectorbt as vbt
 
 BUDGET = 1000.0
 WARM_UP = 5  # periods of the slow average
+ROUNDING = 1e-9  # a smaller relative difference between the averages is no crossing
 
 
 def backtest(close: pd.Series, pairs: list[tuple[int, int]], fee: float) -> vbt.Portfolio:
@@ -23,7 +25,7 @@ def backtest(close: pd.Series, pairs: list[tuple[int, int]], fee: float) -> vbt.
     averages = vbt.MA.run(close, periods, ewm=True).ma.to_numpy()  # each of them once
     fast = averages[:, [periods.index(pair[0]) for pair in pairs]]
     slow = averages[:, [periods.index(pair[1]) for pair in pairs]]
-    rises = fast > slow
+    rises = fast > slow * (1 + ROUNDING)
     ready = np.arange(1, len(close) + 1)[:, None] >= np.array([WARM_UP * pair[1] for pair in pairs])
     entries = rises & ~np.roll(rises, 1, axis=0) & ready
     exits = ~rises
@@ -40,11 +42,11 @@ def main() -> None:
         if part.empty:
             continue
         portfolio = backtest(part.reset_index(drop=True), pairs, float(fee))
-        cycles, profits = np.atleast_1d(portfolio.trades.closed.count()), np.atleast_1d(portfolio.total_profit())
+        figures = portfolio.trades.closed.count(), portfolio.total_profit(), portfolio.max_drawdown()
         orders = portfolio.order_records["idx"].tolist() if len(pairs) == 1 else []
-        for (fast_period, slow_period), count, profit in zip(pairs, cycles, profits):
-            name = f"{fast_period} {slow_period} {sample}"
-            results.append({"name": name, "cycles": int(count), "profit": float(profit), "orders": orders})
+        for pair, cycles, profit, drawdown in zip(pairs, *map(np.atleast_1d, figures)):
+            name = f"{pair[0]} {pair[1]} {sample}"
+            results.append({"name": name, "cycles": int(cycles), "profit": profit, "drawdown": -drawdown, "orders": orders})
     json.dump(results, sys.stdout)
 
 
