@@ -6,23 +6,24 @@ import (
 	"hedgehog/exchange"
 )
 
-const maxFunctions = 2
-
 // Signals is a strategy that buys for Budget and sells everything at the market price, on signals from indicators of the
 // closing prices of its only Series. It implements Batcher.
 type Signals struct {
 	Budget     decimal.Decimal
 	Minutes    int         // length of a candle
-	Functions  []Function  // up to maxFunctions
+	Functions  []Function  // one or two
 	Indicators []Indicator // of the Functions, without values, for charts
-	// Rule returns the signals after a candle, given the result of each function for it and for the candle before.
-	Rule func(latest, previous [maxFunctions]float64) (buy, sell bool)
+	// Rule returns the signals after a candle, given the results for it and for the candle before.
+	Rule func(latest, previous Values) (buy, sell bool)
 
 	upcoming func(n int) []Input // nil: the future is not known
 	past     *PastSeries         // of the latest decision; nil: none
 	columns  []*pastColumn       // of past, by function
 	known    results
 }
+
+// Values has the results of the first and the last function for a candle.
+type Values struct{ First, Last float64 }
 
 // Function is an indicator of closing prices. Equal values of a type compute the same.
 type Function interface {
@@ -48,7 +49,7 @@ func (s *Signals) Decide(in *Input) (Plan, error) {
 	} else if s.upcoming == nil || !s.known.has(latest) {
 		s.compute(c, latest)
 	}
-	buy, sell := s.signals(latest)
+	buy, sell := s.Rule(s.known.at(latest), s.known.at(latest-1))
 	plan := SignalPlan(in, s.Budget, buy, sell)
 	for at := range s.Indicators {
 		s.Indicators[at].Values = s.known.values[at][latest-s.known.first:][:1]
@@ -66,6 +67,11 @@ func (s *Signals) length() exchange.Micros { return Series{Minutes: s.Minutes}.l
 // has reports whether there are results for a candle and for the one before.
 func (r *results) has(candle int) bool {
 	return len(r.values) > 0 && candle > r.first && candle < r.first+len(r.values[0])
+}
+
+// at returns the results for a candle.
+func (r *results) at(candle int) Values {
+	return Values{r.values[0][candle-r.first], r.values[len(r.values)-1][candle-r.first]}
 }
 
 // compute computes the functions for the latest candle, and for those of its block that are known to follow.
@@ -102,27 +108,19 @@ func (s *Signals) loadBlock(past *PastSeries, block int) {
 	}
 }
 
-// signals applies the rule to a candle with known results.
-func (s *Signals) signals(candle int) (buy, sell bool) {
-	var latest, previous [maxFunctions]float64
-	at := candle - s.known.first
-	for f, values := range s.known.values {
-		latest[f], previous[f] = values[at], values[at-1]
-	}
-	return s.Rule(latest, previous)
-}
-
 // nextSignal returns when the next candle closes that gives a signal to buy, or to sell what is held. One to buy counts
 // also while something is held, since the memory must know of it after an exit.
 func (s *Signals) nextSignal(latest int, held bool) exchange.Micros {
 	end := s.past.first + len(s.past.all.Close)
 	next := latest + 1
-	for ; next < end; next++ {
-		if !s.known.has(next) {
-			s.loadBlock(s.past, next/blockLength)
-		}
-		if buy, sell := s.signals(next); buy || held && sell {
-			break
+	for next < end {
+		s.loadBlock(s.past, next/blockLength)
+		first, last := s.known.values[0], s.known.values[len(s.Functions)-1]
+		for at := next - s.known.first; at < len(first); at++ {
+			if buy, sell := s.Rule(Values{first[at], last[at]}, Values{first[at-1], last[at-1]}); buy || held && sell {
+				return exchange.Micros(next+1) * s.length()
+			}
+			next++
 		}
 	}
 	return exchange.Micros(next+1) * s.length()

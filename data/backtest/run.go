@@ -53,7 +53,8 @@ type run struct {
 	unseen  int             // number of trades among them
 	actions []trader.Action // being performed
 	skip    skipRange
-	hookErr error // of Config.Fill; report cannot return it
+	lowest  exchange.Units // price of the trades that are being skipped
+	hookErr error          // of Config.Fill; report cannot return it
 
 	refused, reduced     int
 	problem, lastProblem string

@@ -1,7 +1,7 @@
 package backtest
 
 import (
-	"sort"
+	"math"
 
 	"hedgehog/exchange"
 )
@@ -11,7 +11,7 @@ import (
 type skipRange struct {
 	noFillLow, noFillHigh exchange.Units // no order is filled
 	traderLow, traderHigh exchange.Units // and the trader does nothing
-	low, high             exchange.Units // and neither the highest equity nor the maximum drawdown changes
+	low, high             exchange.Units // and the equity has no new peak
 	until                 exchange.Micros
 }
 
@@ -22,7 +22,7 @@ func (q *skipRange) mayAct(t exchange.Trade) bool {
 
 // narrow computes low and high from the ledger's range.
 func (q *skipRange) narrow(l *ledger) {
-	q.low, q.high = max(q.traderLow, l.low, 1), min(q.traderHigh, l.high)
+	q.low, q.high = max(q.traderLow, 1), min(q.traderHigh, l.high)
 }
 
 // updateSkipRange computes the range of trades that change nothing.
@@ -45,12 +45,14 @@ func (r *run) updateSkipRange() error {
 const maxScan = 2048
 
 // skipTrades skips trades of the current batch up to the first that may change something. Skipped trades
-// do not change the account, but they can begin a new day or a new point of the equity curve.
+// do not change the account, but they can begin a new day or a new point of the equity curve, and the lowest can
+// deepen the drawdown.
 func (r *run) skipTrades() error {
 	if r.skip.low > r.skip.high || r.feed.parts > 0 {
 		return nil
 	}
 	rest, n := r.feed.rest(), 0
+	r.lowest = math.MaxInt64
 	if r.feed.spans == nil {
 		n = r.scan(rest[:min(len(rest), maxScan)], &r.feed.last)
 	} else {
@@ -65,6 +67,7 @@ func (r *run) skipTrades() error {
 	}
 	r.now = r.feed.last.Time
 	r.progress()
+	r.ledger.record(r.lowest)
 	return r.pass(skipped)
 }
 
@@ -72,7 +75,7 @@ func (r *run) skipTrades() error {
 func (r *run) scan(trades []exchange.Trade, before *exchange.Trade) int {
 	id, at := before.ID, before.Time
 	open, skip, due := &r.curve.open, r.skip, min(r.periodEnd(), r.skip.until)
-	low, high, last := open.Low, open.High, open.Close
+	low, high, last := exchange.Units(math.MaxInt64), open.High, open.Close
 	n, prices := 0, uint64(skip.high-skip.low) // a price below low wraps around, which saves a comparison
 	for ; n < len(trades); n++ {
 		t := &trades[n]
@@ -83,25 +86,31 @@ func (r *run) scan(trades []exchange.Trade, before *exchange.Trade) int {
 			if t.Time >= skip.until {
 				break
 			}
-			open.Low, open.High, open.Close = low, high, last
+			r.addPrices(low, high, last)
 			r.beginPeriods(*t)
-			low, high, due = open.Low, open.High, min(r.periodEnd(), skip.until)
+			low, high, due = t.Price, open.High, min(r.periodEnd(), skip.until)
 		}
 		id, at, last = t.ID, t.Time, t.Price
 		low, high = min(low, last), max(high, last)
 	}
-	open.Low, open.High, open.Close = low, high, last
+	r.addPrices(low, high, last)
 	return n
+}
+
+// addPrices notes the lowest, highest and last price of skipped trades.
+func (r *run) addPrices(low, high, last exchange.Units) {
+	open := &r.curve.open
+	open.Low, open.High, open.Close, r.lowest = min(open.Low, low), max(open.High, high), last, min(r.lowest, low)
 }
 
 // leap is scan for the rest of a batch with spans. It looks only at the trades of spans in which something may change.
 func (r *run) leap() int {
-	f, open := &r.feed, &r.curve.open
+	f := &r.feed
 	at, before := f.at, &f.last
 	for at < len(f.batch) {
 		end := min(at-at%spanLength+spanLength, len(f.batch))
 		if s := &f.spans[at/spanLength]; at%spanLength == 0 && s.low >= r.skip.low && s.high <= r.skip.high && s.time < min(r.periodEnd(), r.skip.until) {
-			open.Low, open.High, open.Close = min(open.Low, s.low), max(open.High, s.high), s.close
+			r.addPrices(s.low, s.high, s.close)
 			at = end
 		} else if at += r.scan(f.batch[at:end], before); at < end {
 			break
@@ -114,7 +123,10 @@ func (r *run) leap() int {
 // pass passes trades that change nothing to the trader and the exchange. The exchange needs only those of its average price.
 func (r *run) pass(trades []exchange.Trade) error {
 	since := trades[len(trades)-1].Time - exchange.Micros(r.config.Symbol.Filters.AvgPriceMinutes)*60_000_000
-	n := sort.Search(len(trades)-1, func(i int) bool { return trades[i].Time >= since })
+	n := len(trades) - 1
+	for step := 1; n > 0 && trades[n].Time >= since; step *= 2 { // a few more do no harm
+		n = max(n-step, 0)
+	}
 	latest := r.feed.numbered(trades[n:])
 	r.book.Skip(trades[:n])
 	r.book.Skip(latest)

@@ -75,18 +75,18 @@ func (a *account) lock(asset string, amount decimal.Decimal) {
 
 // settle books a fill: it deducts the amount paid from the free balance, to which the order
 // has returned it, adds the amount received, and deducts the commission.
-func (a *account) settle(rules exchange.Symbol, f exchange.Fill) {
-	paid, amount := rules.BaseAsset, f.Quantity
+func (a *account) settle(rules *exchange.Symbol, f *exchange.Fill) {
+	from, paid, to, got := rules.BaseAsset, f.Quantity, rules.QuoteAsset, f.Price.Mul(f.Quantity)
 	if f.Side == exchange.Buy {
-		paid, amount = rules.QuoteAsset, f.Price.Mul(f.Quantity)
+		from, paid, to, got = to, got, from, paid
 	}
-	b := a.balance(paid)
-	b.Free = b.Free.Sub(amount)
-	asset, amount := received(rules, f.Side, f.Price, f.Quantity)
-	b = a.balance(asset)
-	b.Free = b.Free.Add(amount)
-	b = a.balance(f.CommissionAsset)
-	b.Free = b.Free.Sub(f.Commission)
+	b := a.balance(from)
+	b.Free = b.Free.Sub(paid)
+	b = a.balance(to)
+	if b.Free = b.Free.Add(got); f.CommissionAsset != to {
+		b = a.balance(f.CommissionAsset)
+	}
+	b.Free = exchange.Minus(b.Free, f.Commission)
 }
 
 // received returns the amount that a fill brings before commission: base asset for a buy,

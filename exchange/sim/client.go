@@ -227,8 +227,8 @@ func plain(orders []Order) []exchange.Order {
 
 // orderError converts the error of a violated filter to *exchange.FilterError.
 func orderError(symbol string, err error) error {
-	var refused *wire.Error
-	if !errors.As(err, &refused) {
+	refused, ok := errors.AsType[*wire.Error](err)
+	if !ok {
 		return err
 	}
 	if filter, broken := refused.Filter(); broken {

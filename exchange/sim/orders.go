@@ -112,12 +112,14 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 	o := newOrder(r.Order, e.nextOrderID(now), now)
 	o.Terms = r.Terms
 	last := m.average.last.Price.Decimal()
-	cost := o.locked()
-	if o.Type == exchange.Market {
+	var cost decimal.Decimal
+	if o.Type != exchange.Market {
+		cost = o.locked()
+	} else {
 		if rejected := setQuantity(&o, &m.rules, last); rejected != nil {
 			return Order{}, rejected
 		}
-		if cost = o.locked(); o.Side == exchange.Buy {
+		if cost = o.OriginalQuantity; o.Side == exchange.Buy {
 			cost = o.OriginalQuantity.Mul(last)
 		}
 	}

@@ -214,7 +214,7 @@ func (s *state) settle(a *account, f *exchange.Fill) {
 	if s.cfg.ShareTrades {
 		m.taken, m.takenFrom = m.takenOf(f.TradeID).Add(f.Quantity), f.TradeID
 	}
-	a.settle(m.rules, *f)
+	a.settle(&m.rules, f)
 }
 
 // restoreOrder adds an order of a snapshot, whose balances are in another record.

@@ -53,9 +53,9 @@ func newReversion(m strategy.Market, p strategy.Params) (strategy.Strategy, erro
 	return &strategy.Signals{
 		Budget: m.Budget, Minutes: p.Int("minutes"), Functions: []strategy.Function{rsi(p.Int("period"))},
 		Indicators: []strategy.Indicator{{Name: "RSI"}},
-		Rule: func(latest, previous [2]float64) (buy, sell bool) {
+		Rule: func(latest, previous strategy.Values) (buy, sell bool) {
 			// talib returns 0 if the price has not changed.
-			return latest[0] > 0 && latest[0] < buyBelow && previous[0] >= buyBelow, latest[0] > sellAbove
+			return latest.First > 0 && latest.First < buyBelow && previous.First >= buyBelow, latest.First > sellAbove
 		},
 	}, m.CheckBudget(decimal.New(1, 0))
 }

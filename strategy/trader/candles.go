@@ -218,6 +218,9 @@ func (s *series) from(i int) strategy.Candles {
 
 // nextCandle returns when the next candle of a series closes that can change something.
 func (b *Book) nextCandle(s *series) exchange.Micros {
+	if s.past != nil && s.start != 0 && !s.complete() {
+		return s.start + exchange.Micros(s.Count-s.past.Closed(s.start))*s.length
+	}
 	if b.wake.Candle == 0 || b.problem != "" || b.blocked || slices.ContainsFunc(b.positions, b.needsCandles) {
 		return s.end()
 	}

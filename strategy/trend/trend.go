@@ -52,14 +52,14 @@ func newTrend(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 	return &strategy.Signals{
 		Budget: m.Budget, Minutes: p.Int("minutes"), Functions: []strategy.Function{average(fast), average(slow)},
 		Indicators: []strategy.Indicator{{Name: "fast average", Price: true}, {Name: "slow average", Price: true}},
-		Rule: func(latest, previous [2]float64) (buy, sell bool) {
+		Rule: func(latest, previous strategy.Values) (buy, sell bool) {
 			return rises(latest) && !rises(previous), !rises(latest)
 		},
 	}, m.CheckBudget(decimal.New(1, 0))
 }
 
 // rises reports whether the fast average is above the slow one.
-func rises(averages [2]float64) bool { return averages[0] > averages[1]*(1+rounding) }
+func rises(averages strategy.Values) bool { return averages.First > averages.Last*(1+rounding) }
 
 // rounding is the relative difference between two averages that can be a rounding error.
 const rounding = 1e-9
