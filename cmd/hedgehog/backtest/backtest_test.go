@@ -453,6 +453,19 @@ func TestUnknownRulesAreFoundInStoredTradesAsInAFile(t *testing.T) {
 	}
 }
 
+func TestUnknownRulesAreFoundInStoredCandles(t *testing.T) {
+	dir, price := t.TempDir(), decimal.RequireFromString("0.00002345")
+	db := commandtest.MustOpenDatabase(t, dir)
+	candle := exchange.Candle{Symbol: "SHIBUSDT", Minutes: 60, StartTime: commandtest.Noon, Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0), Trades: 1}
+	if _, err := db.PutCandles(t.Context(), []exchange.Candle{candle}); err != nil {
+		t.Fatal(err)
+	}
+	commandtest.MustClose(t, db)
+	if r := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--data-dir", dir, "--candles"); !strings.Contains(r.Stdout, "tick 0.00000001, step 1.") {
+		t.Errorf("output %s%s, want the tick of the prices and the step of the volume", r.Stderr, r.Stdout)
+	}
+}
+
 // A backtest that fails or is interrupted must not change existing files either.
 func TestFailedBacktestCreatesNoFile(t *testing.T) {
 	trades := commandtest.PastTrades(3000)

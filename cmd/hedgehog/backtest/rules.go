@@ -56,11 +56,18 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 	return rules, "built in", nil
 }
 
-// rulesOfStored returns built-in rules whose tick and step fit the first stored trades.
+// rulesOfStored returns built-in rules whose tick and step fit the first thousand stored trades or candles.
 func rulesOfStored(ctx context.Context, src *tradeSource) (exchange.Symbol, error) {
+	parts := 1
+	if src.minutes > 0 {
+		parts = 4 // trades that share the volume of a candle
+	}
 	var first []exchange.Trade
-	err := src.eachPage(ctx, 1000, func(trades []exchange.Trade) error {
-		first = append(first, trades...)
+	err := src.eachPage(ctx, 1000*parts, func(trades []exchange.Trade) error {
+		for _, t := range trades {
+			t.Quantity *= exchange.Units(parts)
+			first = append(first, t)
+		}
 		return nil
 	})
 	if err != nil {

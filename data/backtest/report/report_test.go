@@ -51,6 +51,7 @@ func mustRun(tb testing.TB, trades []exchange.Trade) report.Page {
 	}
 	p := report.Page{Symbol: symbol, Notes: []string{"Settings: those of a <test> & nothing else."}}
 	c := backtest.DefaultConfig(symbol, &naive.Definition)
+	c.KeepPositions = report.MaxPositions
 	c.Fill = func(f exchange.Fill) error { p.Marks.Add(f); return nil }
 	if p.Result, err = backtest.Run(context.Background(), c, backtest.Memory(trades)); err != nil {
 		tb.Fatal(err)

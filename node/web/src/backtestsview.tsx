@@ -201,9 +201,9 @@ function Positions({ positions, cycles }: { positions: ClosedPosition[]; cycles:
         columns={[
           { head: "No.", main: true, cell: (p) => p.number, sort: (p) => p.number },
           { head: "Entry", cell: (p) => moment(p.entry_time), sort: (p) => p.entry_time },
-          { head: "Entry price", end: true, cell: (p) => price(p.entry_price, 0) },
+          { head: "Entry price", cell: (p) => price(p.entry_price, 0) },
           { head: "Exit", cell: (p) => moment(p.exit_time), sort: (p) => p.exit_time },
-          { head: "Exit price", end: true, cell: (p) => price(p.exit_price, 0) },
+          { head: "Exit price", cell: (p) => price(p.exit_price, 0) },
           { head: "Closed by", cell: (p) => p.reason.replaceAll("_", " "), sort: (p) => p.reason },
           { head: "Duration", end: true, cell: (p) => span(p.duration_us / 1_000_000), sort: (p) => p.duration_us },
           { head: "Quantity", end: true, wide: true, cell: (p) => quantity(p.quantity) },
