@@ -17,7 +17,8 @@ const (
 	minBlock = 64
 )
 
-// block is a row of the table trades: trades with consecutive ids.
+// block is a row of the table trades: trades with consecutive ids. A candleBlock has the same fields
+// and checksum, but other data.
 //
 // Its data has a column for each field of the trades: the differences between the times, the
 // differences between the prices, and the quantities, all as varints, then one bit per trade
@@ -28,7 +29,7 @@ const (
 type block struct {
 	series
 	row         int64 // SQLite's row id; 0 for no block
-	first, last int64 // ids
+	first, last int64 // keys
 	data        []byte
 }
 
