@@ -10,6 +10,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // Unit is the unit of a parameter's value.
@@ -23,6 +24,18 @@ const (
 	Minutes  Unit = "minutes"  // the length of a candle
 	Number   Unit = "number"   // any other number
 )
+
+// Format formats a value for people: a fraction as a percentage, and minutes with their unit.
+func (u Unit) Format(v decimal.Decimal) string {
+	switch u {
+	case Fraction:
+		return human.Percent(v)
+	case Minutes:
+		return v.String() + " min"
+	default:
+		return v.String()
+	}
+}
 
 // Param is a parameter of a strategy.
 type Param struct {

@@ -11,6 +11,9 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 var (
@@ -78,7 +81,8 @@ func ReadSecretFile(path string) (Secret, error) {
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
 		return Secret{}, fmt.Errorf("%w: %s has mode %#o, not 0600", ErrExposedSecret, path, mode)
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxFileSize))
+	decoded := transform.NewReader(f, unicode.BOMOverride(transform.Nop)) // Windows writes a byte order mark
+	text, err := io.ReadAll(io.LimitReader(decoded, maxFileSize))
 	if err != nil {
 		return Secret{}, fmt.Errorf("secret file: %w", err)
 	}

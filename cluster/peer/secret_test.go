@@ -136,7 +136,7 @@ func TestDifferentSecretsHaveDifferentKeys(t *testing.T) {
 func TestSecretFilesOpenToOthersAreRejected(t *testing.T) {
 	s := fixedSecret(t)
 	path := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(path, []byte(s.Text()+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte("\ufeff"+s.Text()+"\r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, mode := range []os.FileMode{0o600, 0o400} {

@@ -4,10 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/shopspring/decimal"
 
-	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -128,12 +129,17 @@ func compareSettings(a, b *strategy.Settings) int {
 }
 
 // parseValue parses the value of a setting. Durations are converted to nanoseconds.
-func parseValue(p strategy.Param, text string) (decimal.Decimal, error) {
-	if p.Unit == durationUnit {
-		d, err := strategy.ParseDuration(text)
-		return decimal.NewFromInt(int64(d)), err
+func parseValue(p strategy.Param, text string) (v decimal.Decimal, err error) {
+	switch {
+	case p.Unit == durationUnit:
+		var d time.Duration
+		d, err = human.ParseDuration(text)
+		v = decimal.NewFromInt(int64(d))
+	case p.Unit == strategy.Fraction, p.Unit == strategy.Number && p.Name != "budget": // scripts have no other unit for fractions
+		v, err = human.ParseFraction(text)
+	default:
+		v, err = human.ParseNumber(text)
 	}
-	v, err := exchange.ParseAmount(text)
 	if err != nil {
 		return v, fmt.Errorf("%.50q: %w", text, err)
 	}

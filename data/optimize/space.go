@@ -6,12 +6,12 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -75,11 +75,11 @@ func parseRange(p strategy.Param, text string) ([]decimal.Decimal, error) {
 	if !low.LessThan(high) {
 		return nil, fmt.Errorf("%s:%s: want a high end above the low one", fields[0], fields[1])
 	}
-	steps, err := strconv.Atoi(fields[2])
+	steps, err := human.ParseInt(fields[2])
 	if err != nil || steps < 2 || steps > MaxValues {
 		return nil, fmt.Errorf("%q steps: want 2 to %d", fields[2], MaxValues)
 	}
-	return spaced(low, high, steps), nil
+	return spaced(low, high, int(steps)), nil
 }
 
 // spaced returns evenly spaced values from low to high, rounded to eight decimal places.
@@ -94,13 +94,16 @@ func spaced(low, high decimal.Decimal, steps int) []decimal.Decimal {
 
 // parseList parses VALUE,VALUE….
 func parseList(p strategy.Param, text string) ([]decimal.Decimal, error) {
-	fields := strings.Split(text, ",")
+	fields := human.SplitList(text)
+	if len(fields) == 0 {
+		return nil, errors.New("want values after the =")
+	}
 	if len(fields) > MaxValues {
 		return nil, fmt.Errorf("%d values: want at most %d", len(fields), MaxValues)
 	}
 	var values []decimal.Decimal
 	for _, field := range fields {
-		v, err := parseValue(p, strings.TrimSpace(field))
+		v, err := parseValue(p, field)
 		if err != nil {
 			return nil, err
 		}

@@ -119,9 +119,9 @@ func TestParseSymbol(t *testing.T) {
 }
 
 func TestSplitList(t *testing.T) {
-	if got := strings.Join(human.SplitList(" a,b, c;d\r\ne,"), "|"); got != "a|b|c|d|e" {
-		t.Errorf("got %s", got)
-	}
+	check(t, func(text string) (string, error) { return strings.Join(human.SplitList(text), "|"), nil }, map[string]string{
+		" a,b, c;d\r\ne,": "a|b|c|d|e", "api key\n": "api key", "1 %, 2 %": "1 %|2 %",
+	})
 }
 
 func TestReadText(t *testing.T) {
@@ -138,6 +138,11 @@ func TestReadText(t *testing.T) {
 		"k\xe9y": "k\xe9y", "eleven byte": "",
 	})
 	check(t, human.ExpandHome, map[string]string{"~": home, "~/a": home + "/a", "~a": "~a", "a/~": "a/~", "./~": "./~"})
+	t.Chdir(t.TempDir())
+	if err := os.MkdirAll("~/old", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	check(t, human.ExpandHome, map[string]string{"~/old": "./~/old", "~/new": home + "/new"})
 }
 
 // FuzzParse checks that what is formatted reads as the same value, and that the forms of the standard library

@@ -55,8 +55,8 @@ func ParseFraction(text string) (decimal.Decimal, error) {
 	return n, nil
 }
 
-// Percent formats a fraction as a percentage with all its digits: 0.005 is "0.5%".
-func Percent(fraction decimal.Decimal) string { return fraction.Shift(2).String() + "%" }
+// Percent formats a fraction as a percentage with all its digits: 0.005 is "0.5 %".
+func Percent(fraction decimal.Decimal) string { return fraction.Shift(2).String() + " %" }
 
 // ParseInt parses a whole number such as 42 or 1_000. Leading zeros mean nothing: 010 is ten. Other bases
 // need their prefix, as in 0x2A.

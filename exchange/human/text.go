@@ -5,22 +5,31 @@ import (
 	"io"
 	"os"
 	"strings"
-	"unicode"
 
-	textunicode "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
 
-// SplitList returns the values of a list, between which are commas, semicolons, spaces or line ends.
+// SplitList returns the values of a list, without empty ones. Commas, semicolons or line ends separate them.
 func SplitList(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
+	var values []string
+	for value := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == ',' || r == ';' || r == '\n' }) {
+		if value = strings.TrimSpace(value); value != "" {
+			values = append(values, value)
+		}
+	}
+	return values
 }
 
 // ExpandHome replaces the ~ of a path such as ~/data with the home directory, as a shell does. Other paths
-// stay as they are.
+// stay as they are. So does a path that exists in a directory with the name ~, where earlier releases have put
+// the data of nodes.
 func ExpandHome(path string) (string, error) {
 	if path != "~" && !strings.HasPrefix(path, "~/") {
 		return path, nil
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return "./" + path, nil
 	}
 	home, err := os.UserHomeDir()
 	if err != nil {
@@ -34,9 +43,9 @@ func ExpandHome(path string) (string, error) {
 func DecodeText(content []byte) []byte {
 	var unmarked transform.Transformer = transform.Nop
 	if len(content) >= 4 && content[0] != 0 && content[1] == 0 && content[2] != 0 && content[3] == 0 {
-		unmarked = textunicode.UTF16(textunicode.LittleEndian, textunicode.IgnoreBOM).NewDecoder()
+		unmarked = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM).NewDecoder()
 	}
-	text, _, err := transform.Bytes(textunicode.BOMOverride(unmarked), content)
+	text, _, err := transform.Bytes(unicode.BOMOverride(unmarked), content)
 	if err != nil {
 		return content
 	}

@@ -13,6 +13,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"hedgehog/exchange/human"
 )
 
 // Token is an access token as the cluster stores it.
@@ -92,7 +94,7 @@ func ReadFile(path string) (Secret, error) {
 	if err != nil {
 		return "", err
 	}
-	text := string(bytes.TrimSpace(content))
+	text := string(bytes.TrimSpace(human.DecodeText(content)))
 	if !LooksLikeToken(text) {
 		return "", fmt.Errorf("%s holds no token: tokens start with %s", path, tokenPrefix)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -105,6 +106,27 @@ func serviceName(u exchange.Secret) string {
 		return ""
 	}
 	return strings.ToLower(name)
+}
+
+// nextURL matches a comma or a semicolon before what may be a URL.
+var nextURL = regexp.MustCompile(`[,;][A-Za-z][A-Za-z0-9+]*://`)
+
+// SplitURLs splits a list of the URLs of services. These can contain commas, so a comma or a semicolon only
+// separates them where a space or the URL of a service follows.
+func SplitURLs(list exchange.Secret) []exchange.Secret {
+	spaced := nextURL.ReplaceAllStringFunc(string(list), func(text string) string {
+		if serviceName(exchange.Secret(text[1:]+"host")) == "" {
+			return text
+		}
+		return " " + text[1:]
+	})
+	var urls []exchange.Secret
+	for text := range strings.FieldsSeq(spaced) {
+		if text = strings.TrimRight(text, ",;"); text != "" {
+			urls = append(urls, exchange.Secret(text))
+		}
+	}
+	return urls
 }
 
 // selects reports whether an issue is one that the configuration selects.

@@ -147,7 +147,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 			if now.Sub(from) >= 24*time.Hour {
 				layout = "Jan 2 15:04"
 			}
-			solved = append(solved, fmt.Sprintf("Solved: %s (%s to %s)", i.id(), from.Format(layout), to.Format(layout)))
+			solved = append(solved, fmt.Sprintf("Solved: %s (%s to %s)", i.id(), from.Format(layout), to.Format(layout+" MST")))
 			if i.Reported {
 				continue
 			}

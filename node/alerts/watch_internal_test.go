@@ -40,7 +40,7 @@ func TestIssuesAreReportedAndSolved(t *testing.T) {
 		w.check("") // it was gone for a moment only
 		w.cluster.setIssues()
 		time.Sleep(settleTime + watchEvery)
-		w.check(head + "Solved: order refused XRPUSDT (00:00 to 00:10)\nSolved: new version (00:00 to 00:10)")
+		w.check(head + "Solved: order refused XRPUSDT (00:00 to 00:10 UTC)\nSolved: new version (00:00 to 00:10 UTC)")
 		w.cluster.setIssues(issue(api.Notice, "new version", ""))
 		time.Sleep(10 * time.Minute)
 		w.check(head + "NOTICE: new version: check it")
@@ -150,7 +150,7 @@ func TestIssuesOfOneKindAreCombined(t *testing.T) {
 		w.check(head + "WARNING: disk full: check it")
 		w.check("")
 		time.Sleep(w.config.Interval)
-		w.check(head + "WARNING: order refused C: check it\nSolved: order refused B (00:00 to 00:01)")
+		w.check(head + "WARNING: order refused C: check it\nSolved: order refused B (00:00 to 00:01 UTC)")
 		w.check("")
 	})
 }
@@ -187,13 +187,13 @@ func TestQuietHours(t *testing.T) {
 		w.check(head + "CRITICAL: halted: check it")
 		w.cluster.setIssues(issue(api.Warning, "slow", "B"))
 		time.Sleep(time.Hour)
-		w.check(head + "Solved: halted (22:00 to 23:00)")
+		w.check(head + "Solved: halted (22:00 to 23:00 -0200)")
 		stop()
 		defer w.lead()() // the next leader knows what was held back
 		time.Sleep(6*time.Hour + 59*time.Minute)
 		w.check("")
 		time.Sleep(time.Minute + watchEvery)
-		w.check(head + "WARNING: slow B: check it\nSolved: slow A (22:00 to 23:00)")
+		w.check(head + "WARNING: slow B: check it\nSolved: slow A (22:00 to 23:00 -0200)")
 		w.check("")
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -53,10 +54,13 @@ type File struct {
 	Size int64
 }
 
+// copyMark matches what browsers and file managers add to the name of a copy, such as " (1)" or " - Copy".
+var copyMark = regexp.MustCompile(`(?i)(?: ?\(\d+\)|(?: -)? copy(?: \d+)?)+((?:\.backup)?\.gz)$`)
+
 // List returns the backups in a directory, that with the latest state first. The time does not tell which
 // one that is: a node that was down writes its old state when it starts.
 func List(dir string) ([]File, error) {
-	files, _, err := list(dir)
+	files, _, err := list(dir, func(name string) string { return copyMark.ReplaceAllString(name, "$1") })
 	if err != nil {
 		return nil, err
 	}
@@ -104,14 +108,14 @@ func readState(path string) state {
 }
 
 // list returns the backups in a directory, that with the latest time first, and the files that are being
-// written, or were when their node was killed.
-func list(dir string) (files, partial []File, err error) {
+// written, or were when their node was killed. original returns the name by which a file is judged.
+func list(dir string, original func(name string) string) (files, partial []File, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, nil, err
 	}
 	for _, e := range entries {
-		name, rest, ok := strings.Cut(e.Name(), suffix)
+		name, rest, ok := strings.Cut(original(e.Name()), suffix)
 		dash := strings.LastIndexByte(name, '-')
 		if !ok || dash < 0 {
 			continue

@@ -108,7 +108,7 @@ func (w *Writer) backUp(ctx context.Context) error {
 
 // deleteOld deletes this node's backups that are not kept, and what a write has left that was interrupted.
 func (w *Writer) deleteOld() error {
-	files, partial, err := list(w.config.Dir)
+	files, partial, err := list(w.config.Dir, func(name string) string { return name }) // copies are the user's
 	if err != nil {
 		return err
 	}

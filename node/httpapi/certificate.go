@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
@@ -8,6 +10,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"hedgehog/exchange/human"
 )
 
 // certificate is the API's TLS certificate. A renewed one is used without a restart, since its
@@ -28,12 +32,26 @@ func openCertificate(cert, key string, log *slog.Logger) (*certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := tls.LoadX509KeyPair(cert, key)
+	loaded, err := LoadCertificate(cert, key)
 	if err != nil {
 		return nil, err
 	}
 	c.loaded, c.stamp = &loaded, stamp
 	return c, nil
+}
+
+// maxPEM is the maximum size of a certificate's files in bytes.
+const maxPEM = 1 << 20
+
+// LoadCertificate is tls.LoadX509KeyPair for files that can have a byte order mark, and spaces around their
+// content.
+func LoadCertificate(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := human.ReadText(certFile, maxPEM)
+	key, keyErr := human.ReadText(keyFile, maxPEM)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(bytes.TrimSpace(cert), bytes.TrimSpace(key))
 }
 
 func (c *certificate) stamps() (stamp [2]time.Time, err error) {
@@ -57,7 +75,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return c.loaded, nil
 	}
 	c.stamp = stamp
-	loaded, err := tls.LoadX509KeyPair(c.cert, c.key)
+	loaded, err := LoadCertificate(c.cert, c.key)
 	if err != nil {
 		c.log.Error("the API's new certificate is invalid, the previous one stays in use", "cert", c.cert, "error", err)
 		return c.loaded, nil

@@ -130,7 +130,7 @@ func TestLimitsChangeOnlyWhatIsGiven(t *testing.T) {
 			`{"assets":{"USDT":{"budget":"5000","symbol_budget":"500","daily_loss":"0","drawdown":"0","reserve":"200"}},"positions":50,"orders_per_minute":0,"distance":"0.5","price_age":"5m"}`},
 		{"--asset ETH --drawdown 1.5",
 			`{"assets":{"ETH":{"budget":"0","symbol_budget":"0","daily_loss":"0","drawdown":"1.5","reserve":"0"},` + usdt + `},"positions":50,"orders_per_minute":0,"distance":"0.5","price_age":"5m"}`},
-		{"--positions 0 --orders-per-minute 60 --distance 10% --price-age 90s",
+		{"--positions 0 --orders-per-minute 060 --distance 10% --price-age 90s",
 			`{"assets":{` + usdt + `},"positions":0,"orders_per_minute":60,"distance":"0.1","price_age":"1m30s"}`},
 	} {
 		programtest.MustRun(t, append([]string{"limits", "set"}, strings.Fields(test.args)...)...)
@@ -236,7 +236,7 @@ func TestUsageErrors(t *testing.T) {
 		{"limits set", "no limit given"},
 		{"limits set --budget 100", "--budget needs --asset with a quote asset, such as USDT"},
 		{"limits set --distance 5", `--distance "5": want a percentage such as 5%`},
-		{"limits set --price-age soon", "--price-age: duration"},
+		{"limits set --price-age soon", `--price-age "soon": want a number with a unit`},
 		{"limits set --positions -1", "positions -1: want 1 to"},
 		{"buy XRPETH", "want --spend or --quantity"},
 		{"buy XRPETH --spend 1 --quantity 1", "want --spend or --quantity"},

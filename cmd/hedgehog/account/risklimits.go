@@ -2,7 +2,6 @@ package account
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -188,8 +188,8 @@ func changeLimits(c *cli.Context, limits *strategy.Limits) (err error) {
 		given++
 	}
 	if c.IsSet("price-age") {
-		if limits.PriceAge, err = strategy.ParseDuration(c.String("price-age")); err != nil {
-			return command.UsageErrorf(c, "--price-age: %v", err)
+		if limits.PriceAge, err = settings.ParseDuration(c.String("price-age")); err != nil {
+			return command.UsageErrorf(c, "--price-age %v", err)
 		}
 		given++
 	}
@@ -255,6 +255,6 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 	}
 	row("positions", limits.Positions, positions, limits.Positions == 0)
 	row("orders-per-minute", limits.OrdersPerMinute, orders, limits.OrdersPerMinute == 0)
-	row("distance", fmt.Sprintf("%s%%", limits.Distance.Shift(2)), "-", limits.Distance.IsZero())
+	row("distance", human.Percent(limits.Distance), "-", limits.Distance.IsZero())
 	row("price-age", limits.PriceAge, "-", limits.PriceAge == 0)
 }

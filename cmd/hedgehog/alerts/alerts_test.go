@@ -4,9 +4,11 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
+	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/alerts/telegramtest"
@@ -53,6 +55,23 @@ heartbeat              ok
 	got := <-requests + <-requests + <-requests
 	if strings.Count(got, text) != 2 || !strings.Contains(got, "/heartbeat ") {
 		t.Errorf("the other services got %q", got)
+	}
+}
+
+func TestCommasSeparateURLsButNotTheirParts(t *testing.T) {
+	paths := make(chan string, 10)
+	service := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { paths <- r.URL.Path }))
+	defer service.Close()
+	list := strings.ReplaceAll("\ufeff URL/a,URL/b, URL/c,d;URL/e,https://f\r\n", "URL", "generic+"+service.URL)
+	t.Setenv("HEDGEHOG_ALERT_URLS_FILE", commandtest.WriteFile(t, "urls.txt", list))
+	programtest.MustRun(t, "alerts", "test")
+	close(paths)
+	var got []string
+	for path := range paths {
+		got = append(got, path)
+	}
+	if slices.Sort(got); !slices.Equal(got, []string{"/a", "/b", "/c,d", "/e,https://f"}) {
+		t.Errorf("messages to %q", got)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -106,7 +105,7 @@ type setup struct {
 func setupFlags() []cli.Flag {
 	return append(settings.Flags(),
 		&cli.StringFlag{Name: "book", Usage: "start with the settings of the book `NAME` in the database"},
-		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.001"},
+		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.1%", Action: command.WarnOfHighFee},
 		&cli.BoolFlag{Name: "partial-fills", Usage: "let all orders together get no more than the quantity of a trade", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
@@ -135,8 +134,10 @@ func setupOf(c *cli.Context, src *tradeSource, memory int64, print func(text str
 		return t, err
 	}
 	file := c.String("strategy")
-	if name, isFile := strings.CutSuffix(filepath.Base(file), ".star"); !isFile {
+	if name, isFile := command.ScriptName(file); !isFile {
 		file = ""
+	} else if _, err := command.ReadScript(file); err != nil { // before its name is taken for that of a book
+		return t, command.UsageErrorf(c, "%v", err)
 	} else if err := c.Set("strategy", name); err != nil {
 		return t, err
 	}

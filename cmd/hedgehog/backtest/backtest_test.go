@@ -372,7 +372,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such book; see`},
 		{"XRPETH --budget 1e9 --file " + dump, program.ExitUsage, `--budget "1e9": want a decimal number such as 0.001`},
 		{"XRPETH --commission 1 --file " + dump, program.ExitUsage, "commission 1: want a share from 0 up to below 1"},
-		{"XRPETH --commission all --file " + dump, program.ExitUsage, `--commission "all": want a decimal number`},
+		{"XRPETH --commission all --file " + dump, program.ExitUsage, `--commission "all": want a percentage`},
 		{"XRPETH --latency 2h --file " + dump, program.ExitUsage, "latency 2h0m0s: want 0 to 1m"},
 		{"XRPETH --json --csv --file " + dump, program.ExitUsage, "want --json or --csv, not both"},
 		{"XRPETH --orders x --html x --file " + dump, program.ExitUsage, "--orders and --html: want two files, not x for both"},

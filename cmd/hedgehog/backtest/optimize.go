@@ -92,7 +92,7 @@ func searchOf(c *cli.Context) (search, error) {
 	s := search{symbols: symbols, config: optimize.DefaultConfig(backtest.Config{}), name: c.String("name"), top: c.Int("top")}
 	s.config.Method, s.config.Objective = optimize.Method(c.String("method")), optimize.Objective(c.String("objective"))
 	s.config.Trials, s.config.Seed, s.config.Windows = c.Int("trials"), c.Uint64("seed"), c.Int("walk-forward")
-	if s.config.Split, err = command.Decimal(c, "split", c.String("split")); err != nil {
+	if s.config.Split, err = command.Share(c, "split"); err != nil {
 		return search{}, err
 	}
 	if c.IsSet("jobs") {

@@ -197,7 +197,7 @@ func TestOptimizeErrors(t *testing.T) {
 		{"--param profit_target=0.5:1.5:3", "parameter profit_target 1: want 0.0001 to 0.5" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --method guess", `method "guess": want grid, random or tpe` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --objective luck", `objective "luck": there is no figure luck: want one of ` + strings.Join(optimize.FigureNames(), ", ") + usage, program.ExitUsage},
-		{"--param chunks=1,2 --split half", `--split "half": want a decimal number such as 0.001` + usage, program.ExitUsage},
+		{"--param chunks=1,2 --split half", `--split "half": want a percentage such as 0.5% or a fraction such as 0.005` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --split 1", "split 1: want a share of the time above 0 and below 1, such as 0.7" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --walk-forward 0", "windows 0: want 1 to 1000" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --jobs 0", "jobs 0: want 1 to 1024" + usage, program.ExitUsage},

@@ -80,7 +80,7 @@ func rulesOfStored(ctx context.Context, src *tradeSource) (exchange.Symbol, erro
 // 0.1 %.
 func commissionOf(c *cli.Context, src *tradeSource) (decimal.Decimal, error) {
 	if c.IsSet("commission") {
-		return command.Decimal(c, "commission", c.String("commission"))
+		return command.Share(c, "commission")
 	}
 	if src.db != nil {
 		stored, err := src.db.Commissions(c.Context)

@@ -60,7 +60,7 @@ func changeCommand(ch change) *cli.Command {
 			if err := checkWait(c); err != nil {
 				return err
 			}
-			node, err := client(c, ch.choosesOwner)
+			node, err := command.Client(c)
 			if err != nil {
 				return err
 			}
@@ -113,20 +113,6 @@ func owner(c *cli.Context) (string, error) {
 		}
 	}
 	return name, nil
-}
-
-// client returns a client of the node to talk to.
-func client(c *cli.Context, choosesOwner bool) (*api.Client, error) {
-	if !choosesOwner {
-		return command.Client(c)
-	}
-	at := command.Getenv(c, "HEDGEHOG_NODE")
-	for _, value := range c.StringSlice("node") {
-		if strings.Contains(value, ":") {
-			at = value
-		}
-	}
-	return command.ClientAt(c, at)
 }
 
 // writePlan writes what was changed, or would be, and which symbols move.

@@ -43,6 +43,9 @@ func patterns(c *cli.Context) ([]string, error) {
 	plain := strings.NewReplacer("*", "", "?", "X")
 	for _, arg := range c.Args().Slice() {
 		pattern := strings.ToUpper(arg)
+		if symbol, err := command.Symbol(c, arg); err == nil {
+			pattern = symbol
+		}
 		if named := plain.Replace(pattern); !exchange.ValidSymbolName(named) && strings.Trim(pattern, "*") != "" || pattern == "" {
 			return nil, command.UsageErrorf(c, "%q is neither a symbol, such as XRPUSDT, nor a pattern, such as XRP*", arg)
 		}

@@ -1,12 +1,13 @@
 package command
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
 
-	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // NoArguments returns a usage error if there are arguments.
@@ -17,17 +18,49 @@ func NoArguments(c *cli.Context) error {
 	return nil
 }
 
-// Symbols returns the arguments, all of which must be symbols, in upper case.
+// Symbols returns the arguments, all of which must be symbols; see Symbol.
 func Symbols(c *cli.Context) ([]string, error) {
 	symbols := make([]string, 0, c.NArg())
 	for _, arg := range c.Args().Slice() {
-		symbol := strings.ToUpper(arg)
-		if !exchange.ValidSymbolName(symbol) {
-			return nil, UsageErrorf(c, "%q is not a symbol, such as XRPUSDT", arg)
+		symbol, err := Symbol(c, arg)
+		if err != nil {
+			return nil, err
 		}
 		symbols = append(symbols, symbol)
 	}
 	return symbols, nil
+}
+
+// Symbol returns the name of a symbol in any common spelling.
+func Symbol(c *cli.Context, text string) (string, error) {
+	symbol, err := human.FindSymbol(text, func(name string) bool { return symbolExists(c, name) })
+	if err != nil {
+		return "", UsageErrorf(c, "%q is not a symbol, such as XRPUSDT", text)
+	}
+	return symbol, nil
+}
+
+// symbolExists reports whether the command's database, or else its node, has a symbol with exactly this name.
+// If they cannot be read, the command reports that when it needs them.
+func symbolExists(c *cli.Context, name string) bool {
+	if c.String("data-dir") != "" {
+		db, err := OpenDatabaseToRead(c)
+		if err != nil {
+			return false
+		}
+		defer db.Close()
+		if _, err := db.Settings(c.Context, name); err == nil {
+			return true
+		}
+		stored, _ := db.Ranges(c.Context, name)
+		return len(stored) > 0
+	}
+	node, err := Client(c)
+	if err != nil {
+		return false
+	}
+	s, err := node.Symbol(c.Context, name)
+	return err == nil && s.Symbol == name
 }
 
 // RequireSymbols is Symbols for commands that need at least one.
@@ -59,24 +92,27 @@ func OptionalSymbol(c *cli.Context) (string, error) {
 	return RequireSymbol(c)
 }
 
-// List returns the values of a flag that can be repeated and can have several values
-// separated by commas.
+// List returns the values of a flag that can be repeated and can have a list of values. A flag without
+// any has the value "", so that it is refused.
 func List(c *cli.Context, flag string) []string {
 	var values []string
 	for _, text := range c.StringSlice(flag) {
-		for value := range strings.SplitSeq(text, ",") {
-			values = append(values, strings.TrimSpace(value))
+		list := human.SplitList(text)
+		if len(list) == 0 {
+			list = []string{""}
 		}
+		values = append(values, list...)
 	}
 	return values
 }
 
-// SymbolList is List for symbols, which it returns in upper case.
+// SymbolList is List for the symbols that a simulated exchange is to have. Their names keep hyphens and
+// underscores.
 func SymbolList(c *cli.Context, flag string) ([]string, error) {
 	var symbols []string
 	for _, value := range List(c, flag) {
-		symbol := strings.ToUpper(value)
-		if !exchange.ValidSymbolName(symbol) {
+		symbol, err := human.FindSymbol(value, func(string) bool { return true })
+		if err != nil {
 			return nil, UsageErrorf(c, "--%s: %q is not a symbol, such as XRPUSDT", flag, value)
 		}
 		symbols = append(symbols, symbol)
@@ -96,16 +132,35 @@ func Balances(c *cli.Context, flag string) (map[string]decimal.Decimal, error) {
 		if err != nil {
 			return nil, err
 		}
-		balances[strings.ToUpper(asset)] = amount
+		balances[strings.ToUpper(strings.TrimSpace(asset))] = amount
 	}
 	return balances, nil
 }
 
 // Decimal parses text, the value of a flag or a part of it.
 func Decimal(c *cli.Context, flag, text string) (decimal.Decimal, error) {
-	value, err := exchange.ParseAmount(text)
+	value, err := human.ParseNumber(text)
 	if err != nil {
-		return decimal.Decimal{}, UsageErrorf(c, "--%s %.50q: want a decimal number such as 0.001", flag, text)
+		return value, UsageErrorf(c, "--%s %.50q: %v", flag, text, err)
 	}
 	return value, nil
+}
+
+// Share returns the value of a flag that has a fraction or a percentage.
+func Share(c *cli.Context, flag string) (decimal.Decimal, error) {
+	value, err := human.ParseFraction(c.String(flag))
+	if err != nil {
+		return value, UsageErrorf(c, "--%s %.50q: %v", flag, c.String(flag), err)
+	}
+	return value, nil
+}
+
+// WarnOfHighFee is the action of a flag with a commission. No exchange takes 1 % or more, so a fraction like that
+// was probably meant as a percentage.
+func WarnOfHighFee(c *cli.Context, text string) error {
+	fee, err := human.ParseNumber(text)
+	if err == nil && fee.GreaterThanOrEqual(decimal.New(1, -2)) && fee.LessThan(decimal.New(1, 0)) {
+		fmt.Fprintf(c.App.ErrWriter, "warning: --commission %s is a fee of %s on each fill: did you mean %[1]s%%?\n", fee, human.Percent(fee))
+	}
+	return nil
 }

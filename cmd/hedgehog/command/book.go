@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 )
 
 // FormatBooks describes the books of a symbol.
@@ -27,23 +27,27 @@ func FormatBooks(books []strategy.Settings) string {
 }
 
 // FormatBook formats the status and settings of a book, without those that have their defaults:
-// "grid on, budget 500, levels 20, stop_loss 0.05".
+// "grid on, budget 500, levels 20, stop_loss 5 %".
 func FormatBook(b strategy.Settings) string {
 	texts := []string{fmt.Sprintf("%s %s", b.Book, b.Status), "budget " + b.Budget.String()}
 	if b.Strategy != b.Book {
 		texts = slices.Insert(texts, 1, "strategy "+b.Strategy)
 	}
-	for _, name := range slices.Sorted(maps.Keys(b.Params)) {
-		texts = append(texts, name+" "+b.Params[name].String())
+	units := make(map[string]strategy.Unit) // parameters of scripts have none
+	if d, err := builtin.Find(b.Strategy); err == nil {
+		for _, p := range d.Params {
+			units[p.Name] = p.Unit
+		}
 	}
-	for _, e := range []struct {
-		name  string
-		value fmt.Stringer
-	}{
-		{"stop_loss", b.StopLoss}, {"trailing_stop", b.TrailingStop}, {"take_profit", b.TakeProfit}, {"max_age", b.MaxAge}, {"buy_timeout", b.BuyTimeout},
+	for _, name := range slices.Sorted(maps.Keys(b.Params)) {
+		texts = append(texts, name+" "+units[name].Format(b.Params[name]))
+	}
+	for _, e := range []struct{ name, value string }{
+		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"take_profit", human.Percent(b.TakeProfit)},
+		{"max_age", b.MaxAge.String()}, {"buy_timeout", b.BuyTimeout.String()},
 	} {
-		if text := e.value.String(); text != decimal.Zero.String() && text != strategy.Duration(0).String() {
-			texts = append(texts, e.name+" "+text)
+		if e.value != "0 %" && e.value != "0s" {
+			texts = append(texts, e.name+" "+e.value)
 		}
 	}
 	if b.ExitsOff {

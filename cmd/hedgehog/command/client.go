@@ -46,7 +46,22 @@ func Limit(c *cli.Context) (int, error) {
 }
 
 // Client returns a client of the node that the flags name.
-func Client(c *cli.Context) (*api.Client, error) { return ClientAt(c, c.String("node")) }
+func Client(c *cli.Context) (*api.Client, error) { return ClientAt(c, nodeAddress(c)) }
+
+// nodeAddress returns the address of the node to talk to. Where --node also names the new owner of
+// symbols, addresses are the values with a colon.
+func nodeAddress(c *cli.Context) string {
+	if _, namesOwner := c.Value("node").(cli.StringSlice); !namesOwner {
+		return c.String("node")
+	}
+	address := Getenv(c, "HEDGEHOG_NODE")
+	for _, value := range c.StringSlice("node") {
+		if strings.Contains(value, ":") {
+			address = value
+		}
+	}
+	return address
+}
 
 // ClientAt returns a client of the node at the address, with the token that the flags or
 // the environment give. It prints a warning if nodes do not answer, and if the token is
@@ -90,7 +105,7 @@ func TokenFlag() cli.Flag {
 // none. Its errors do not contain the token.
 func clientToken(c *cli.Context) (access.Secret, error) {
 	path := c.String("token-file")
-	text, err := access.Secret(os.Getenv(tokenVariable)), error(nil)
+	text, err := access.Secret(strings.TrimSpace(os.Getenv(tokenVariable))), error(nil)
 	switch {
 	case path != "" && text != "":
 		return "", fmt.Errorf("--token-file (or %s_FILE) and %[1]s are both set: use one", tokenVariable)

@@ -1,21 +1,36 @@
 package command
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/wire"
 	"hedgehog/strategy"
 )
 
+// The maximum sizes of files in bytes.
+const (
+	maxExchangeInfo = 256 << 20
+	maxTextFile     = 1 << 20
+)
+
+// ReadText returns the text of a small file, such as a key, without the spaces around it.
+func ReadText(path string) ([]byte, error) {
+	text, err := human.ReadText(path, maxTextFile)
+	return bytes.TrimSpace(text), err
+}
+
 // ReadExchangeInfo reads a file that has the exchange's answer to an exchangeInfo request.
 func ReadExchangeInfo(path string) (exchange.ExchangeInfo, error) {
-	document, err := os.ReadFile(path)
+	document, err := human.ReadText(path, maxExchangeInfo)
 	if err != nil {
 		return exchange.ExchangeInfo{}, err
 	}
@@ -39,13 +54,28 @@ func CreateSecretFile(path string) (*os.File, error) {
 	return file, nil
 }
 
-// ReadScript returns the script in a file, whose name without ".star" is the strategy's.
+// scriptFile matches the name of a script's file in lower case, with what browsers and editors add to it.
+var scriptFile = regexp.MustCompile(`(?s)^(.*?)(?: ?\(\d+\))?(\.star)?(?: ?\(\d+\))?(?:\.txt)?$`)
+
+// ScriptName returns the name of the strategy in a file: "my-cross" for "My Cross (1).star.txt". isScript
+// is false if the name lacks ".star".
+func ScriptName(path string) (name string, isScript bool) {
+	m := scriptFile.FindStringSubmatch(strings.ToLower(filepath.Base(path)))
+	return strings.Join(strings.Fields(m[1]), "-"), m[2] != ""
+}
+
+// ReadScript returns the script in a file, with the name that ScriptName returns.
 func ReadScript(path string) (strategy.Script, error) {
-	text, err := os.ReadFile(path)
+	text, err := human.ReadText(path, maxTextFile)
 	if err != nil {
 		return strategy.Script{}, err
 	}
-	s := strategy.Script{Name: strings.TrimSuffix(filepath.Base(path), ".star"), Source: string(text)}
+	var s strategy.Script
+	s.Name, _ = ScriptName(path)
+	if err := s.Validate(); err != nil {
+		return s, fmt.Errorf("%s: %w: rename the file", path, err)
+	}
+	s.Source = strings.TrimLeft(string(text), " \t") // empty lines stay, since errors have numbers of lines
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}

@@ -52,16 +52,10 @@ func Time(c *cli.Context, flag string) (exchange.Micros, error) {
 	return at, nil
 }
 
-// ParseAge parses a positive duration of up to 100 years, which can be in days, such as
-// 90d.
+// ParseAge parses a positive duration of up to 100 years.
 func ParseAge(text string) (age time.Duration, ok bool) {
-	const day, maxDays = 24 * time.Hour, 36500
-	if days, found := strings.CutSuffix(text, "d"); found {
-		n, err := strconv.Atoi(days)
-		return time.Duration(n) * day, err == nil && n > 0 && n <= maxDays
-	}
-	age, err := time.ParseDuration(text)
-	return age, err == nil && age > 0 && age <= maxDays*day
+	age, err := human.ParseDuration(text)
+	return age, err == nil && age > 0 && age <= 36500*24*time.Hour
 }
 
 // ReplaySpeed returns the value of the flag "speed": a factor, or 0 for max and lockstep.

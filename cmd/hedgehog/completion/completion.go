@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/bus"
 	"hedgehog/exchange/registry"
 	"hedgehog/strategy/builtin"
@@ -145,9 +146,7 @@ func (c completer) flag(flags []cli.Flag, word, prefix string) []Candidate {
 	if f == nil {
 		return nil
 	}
-	usage := f.(cli.DocGenerationFlag).GetUsage()
-	_, usage, _ = strings.Cut(usage, "`")
-	placeholder, _, _ := strings.Cut(usage, "`")
+	placeholder := command.Placeholder(f)
 	switch placeholder {
 	case "FILE", "DUMP":
 		return []Candidate{{Word: files}}

@@ -130,7 +130,7 @@ api-secret-file: nowhere
 sim-symbols: [XRPUSDT]
 profile: fast
 alert-interval: soon
-alert-quiet-critical: yes
+alert-quiet-critical: maybe
 join:
   - n2
   - 192.0.2.3:7946

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
+
+	"hedgehog/exchange/human"
 )
 
 // maxSize is the largest size of a configuration file in bytes.
@@ -39,21 +40,13 @@ func (p problem) in(path string) string {
 // read returns the settings of a configuration file and everything that is wrong with them. The error
 // says why the file cannot be read.
 func read(path string) ([]entry, []problem, error) {
-	file, err := os.Open(path)
+	document, err := human.ReadText(path, maxSize)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer file.Close()
-	info, err := file.Stat()
+	info, err := os.Stat(path)
 	if err != nil {
 		return nil, nil, err
-	}
-	document, err := io.ReadAll(io.LimitReader(file, maxSize+1))
-	if err != nil {
-		return nil, nil, err
-	}
-	if len(document) > maxSize {
-		return nil, nil, fmt.Errorf("%s: the file is larger than %d KiB", path, maxSize>>10)
 	}
 	entries, problems := parse(document)
 	for _, e := range entries {
@@ -138,10 +131,10 @@ func (s setting) text(value *yaml.Node) (string, error) {
 		case v.Kind != yaml.ScalarNode:
 			return "", fmt.Errorf("%s: want one value, not %s", s.name, kind(v))
 		}
-		if err := s.check(v.Value); err != nil {
+		var err error
+		if texts[i], err = s.plain(v.Value); err != nil {
 			return "", fmt.Errorf("%s %.50q: %w", s.name, v.Value, err)
 		}
-		texts[i] = v.Value
 	}
 	return strings.Join(texts, s.separator), nil
 }

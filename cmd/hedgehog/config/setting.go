@@ -1,17 +1,16 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/node"
+	"hedgehog/exchange/human"
 )
 
 // setting is a setting that the configuration file can have.
@@ -24,8 +23,8 @@ type setting struct {
 	initialText string
 	// separator separates the values of a list; "" if the setting is no list.
 	separator string
-	// check returns an error that says what is wanted instead of the text.
-	check func(text string) error
+	// plain returns a value in the form that the flag parser reads, or an error that says what is wanted.
+	plain func(text string) (string, error)
 	// secret is whether the value itself is a secret.
 	secret bool
 	flag   bool // there is a flag of this name
@@ -70,9 +69,9 @@ func settings() []setting {
 				continue
 			}
 			if x.name+"-file" != s.name {
-				all = append(all, setting{name: x.name + "-file", usage: "FILE with " + x.usage, check: anyText})
+				all = append(all, setting{name: x.name + "-file", usage: "FILE with " + x.usage, plain: human.ExpandHome})
 			}
-			all = append(all, setting{name: x.name, usage: x.usage, separator: x.separator, check: anyText, secret: true})
+			all = append(all, setting{name: x.name, usage: x.usage, separator: x.separator, plain: unchanged, secret: true})
 		}
 	}
 	return all
@@ -81,7 +80,7 @@ func settings() []setting {
 // fromFlag returns the setting of a flag. Flags without an environment variable are none: they do
 // something once.
 func fromFlag(f cli.Flag) (setting, bool) {
-	s := setting{name: f.Names()[0], flag: true, check: anyText}
+	s := setting{name: f.Names()[0], flag: true, plain: func(text string) (string, error) { return command.PlainValue(f, text) }}
 	documented, ok := f.(cli.DocGenerationFlag)
 	if !ok || !slices.Contains(documented.GetEnvVars(), s.variable()) || s.variable() == command.ConfigVariable {
 		return s, false
@@ -97,29 +96,17 @@ func fromFlag(f cli.Flag) (setting, bool) {
 		}
 	case *cli.BoolFlag:
 		s.initial = strconv.FormatBool(f.Value)
-		s.check = want("true or false", strconv.ParseBool)
 	case *cli.DurationFlag:
 		s.initial = f.Value.String()
-		s.check = want("a time such as 90s or 15m", time.ParseDuration)
 	case *cli.Uint64Flag:
 		s.initial = strconv.FormatUint(f.Value, 10)
-		s.check = want("a whole number, 0 or more", func(text string) (uint64, error) { return strconv.ParseUint(text, 0, 64) })
 	default:
 		panic(fmt.Sprintf("--%s: no setting can be a %T", s.name, f))
 	}
 	return s, true
 }
 
-func anyText(string) error { return nil }
-
-func want[T any](what string, parse func(string) (T, error)) func(string) error {
-	return func(text string) error {
-		if _, err := parse(text); err != nil {
-			return errors.New("want " + what)
-		}
-		return nil
-	}
-}
+func unchanged(text string) (string, error) { return text, nil }
 
 // find returns the setting with the name. If there is none, the error suggests another one.
 func find(all []setting, name string) (setting, error) {

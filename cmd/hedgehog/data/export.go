@@ -76,9 +76,9 @@ func exportOf(c *cli.Context) (exportRequest, error) {
 	case c.NArg() > 2:
 		return order, command.UsageErrorf(c, "want a kind and at most one symbol, not %d arguments", c.NArg())
 	case c.NArg() == 2:
-		order.Symbol = strings.ToUpper(c.Args().Get(1))
-		if !exchange.ValidSymbolName(order.Symbol) {
-			return order, command.UsageErrorf(c, "%q is not a symbol, such as XRPUSDT", c.Args().Get(1))
+		var err error
+		if order.Symbol, err = command.Symbol(c, c.Args().Get(1)); err != nil {
+			return order, err
 		}
 	}
 	if order.File == "" {

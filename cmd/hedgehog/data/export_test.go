@@ -157,7 +157,7 @@ func TestExportErrors(t *testing.T) {
 		"":                                               `"": want one of the kinds trades, aggtrades, orders, fills, candles, equity`,
 		"trade --output x":                               `"trade": want one of the kinds`,
 		"trades A B --output x":                          "want a kind and at most one symbol, not 3 arguments",
-		"trades xrp/eth --output x":                      `"xrp/eth" is not a symbol`,
+		"trades xrp+eth --output x":                      `"xrp+eth" is not a symbol`,
 		"trades":                                         "no output given: use --output FILE",
 		"trades --output x --format x":                   `--format "x": want csv or parquet`,
 		"trades --output - --format parquet":             "--output - is for CSV without --json",

@@ -132,7 +132,7 @@ func TestUsageErrors(t *testing.T) {
 		{"data import X-trades.csv.CHECKSUM", "no files given; see hedgehog data import --help"},
 		{"data import X-trades.csv --jobs 0", "--jobs 0: want 1 to 64; see hedgehog data import --help"},
 		{"data import X-trades.csv --data-dir=", `--data-dir "": want a directory; see hedgehog data import --help`},
-		{"data list x/y", `"x/y" is not a symbol, such as XRPUSDT; see hedgehog data list --help`},
+		{"data list x+y", `"x+y" is not a symbol, such as XRPUSDT; see hedgehog data list --help`},
 		{"data prune", "want either --keep or --before; see hedgehog data prune --help"},
 		{"data prune --keep 1d --before 2019-10-11", "want either --keep or --before; see hedgehog data prune --help"},
 		{"data prune --keep soon", `--keep "soon": want a time such as 90d or 12h, more than 0; see hedgehog data prune --help`},

@@ -46,6 +46,13 @@ func TestCheckKey(t *testing.T) {
 	}
 }
 
+func TestKeyFilesOfWindows(t *testing.T) {
+	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0")
+	t.Setenv("HEDGEHOG_API_KEY_FILE", commandtest.WriteFile(t, "key.txt", "\ufeff hedgehog-sim\r\n"))
+	t.Setenv("HEDGEHOG_API_SECRET_FILE", commandtest.WriteFile(t, "secret.txt", "\xff\xfe"+strings.Join(strings.Split("hedgehog-sim-secret\r\n", ""), "\x00")+"\x00"))
+	programtest.MustRun(t, "exchange", "check-key", "--exchange", x.Await("simulated exchange listening")["url"].(string))
+}
+
 func TestCheckKeyNeedsAnExchangeThatAnswers(t *testing.T) {
 	r := programtest.Run(t.Context(), "exchange", "check-key", "--exchange", "http://127.0.0.1:1")
 	programtest.CheckFailureContains(t, r, program.ExitFailure, "check the API key: account:")

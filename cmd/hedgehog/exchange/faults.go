@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/server"
 )
@@ -173,7 +174,7 @@ func faultsOf(c *cli.Context) ([]func(context.Context, venue) error, error) {
 		if !hasValue {
 			value = f.value
 		}
-		d, err := time.ParseDuration(value)
+		d, err := human.ParseDuration(value)
 		if err != nil || d <= 0 {
 			return nil, command.UsageErrorf(c, "--fault %q: want a duration above 0, such as %s=%s", text, name, f.value)
 		}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -144,7 +143,7 @@ func (m *market) configure(c *cli.Context, info exchange.ExchangeInfo) error {
 	m.config.DataDir = c.String("data-dir")
 	m.config.Journal = c.String("journal")
 	var err error
-	if m.config.Commission, err = command.Decimal(c, "commission", c.String("commission")); err != nil {
+	if m.config.Commission, err = command.Share(c, "commission"); err != nil {
 		return err
 	}
 	balances, err := command.Balances(c, "balance")
@@ -255,7 +254,7 @@ func keyRights(c *cli.Context) (rights exchange.KeyRights, err error) {
 // readPublicKey reads an Ed25519 public key from a PEM file as written by
 // "openssl pkey -pubout".
 func readPublicKey(path string) (ed25519.PublicKey, error) {
-	content, err := os.ReadFile(path)
+	content, err := command.ReadText(path)
 	if err != nil {
 		return nil, err
 	}

@@ -1,15 +1,10 @@
 package node
 
 import (
-	"strconv"
-	"strings"
-	"time"
-	_ "time/tzdata" // for --alert-timezone on machines without time zones
-
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
-	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/alerts"
 )
 
@@ -37,7 +32,7 @@ func AlertConfig(c *cli.Context) (alerts.Config, error) {
 	config.Interval = c.Duration("alert-interval")
 	config.QuietCritical = c.Bool("alert-quiet-critical")
 	for _, text := range command.List(c, "telegram-chat") {
-		id, err := strconv.ParseInt(text, 10, 64)
+		id, err := human.ParseInt(text)
 		if err != nil {
 			return config, command.UsageErrorf(c, "--telegram-chat %.30q: want the id of a chat, such as 123456789; send the bot a message to learn it", text)
 		}
@@ -57,7 +52,7 @@ func AlertConfig(c *cli.Context) (alerts.Config, error) {
 		config.Summary = &at
 	}
 	if text := c.String("alert-timezone"); text != "" {
-		if config.Location, err = time.LoadLocation(text); err != nil {
+		if config.Location, err = human.ParseZone(text); err != nil {
 			return config, command.UsageErrorf(c, "--alert-timezone %.50q: want a time zone such as Europe/Berlin", text)
 		}
 	}
@@ -68,8 +63,6 @@ func AlertConfig(c *cli.Context) (alerts.Config, error) {
 		return config, err
 	}
 	urls, err := readSecret(c, "HEDGEHOG_ALERT_URLS")
-	for text := range strings.FieldsSeq(string(urls)) {
-		config.URLs = append(config.URLs, exchange.Secret(text))
-	}
+	config.URLs = alerts.SplitURLs(urls)
 	return config, err
 }

@@ -1,12 +1,12 @@
 package node
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -97,13 +97,13 @@ func readSecret(c *cli.Context, name string) (exchange.Secret, error) {
 	value, path := command.Getenv(c, name), command.Getenv(c, name+"_FILE")
 	switch {
 	case path == "":
-		return exchange.Secret(value), nil
+		return exchange.Secret(strings.TrimSpace(value)), nil
 	case value != "":
 		return "", fmt.Errorf("%s and %[1]s_FILE are both set: use one", name)
 	}
-	content, err := os.ReadFile(path)
+	content, err := command.ReadText(path)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", command.Origin(c, name+"_FILE"), err)
 	}
-	return exchange.Secret(bytes.TrimSpace(content)), nil
+	return exchange.Secret(content), nil
 }

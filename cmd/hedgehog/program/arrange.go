@@ -13,20 +13,8 @@ func arrange(app *cli.App, args []string) []string {
 	if len(args) > 0 && args[0] == "help" {
 		args = append(slices.Clone(args[1:]), "--help")
 	}
-	var path []string
-	var command *cli.Command
-	commands := app.Commands
-	for len(args) > 0 {
-		i := slices.IndexFunc(commands, func(c *cli.Command) bool { return c.HasName(args[0]) })
-		if i < 0 {
-			break
-		}
-		command = commands[i]
-		commands = command.Subcommands
-		path = append(path, args[0])
-		args = args[1:]
-	}
-	if command == nil || len(commands) > 0 && !takesArguments(command) {
+	command, path, args := findCommand(app, args)
+	if command == nil || len(command.Subcommands) > 0 && !takesArguments(command) {
 		return append(path, args...) // there is no command whose flags could be moved
 	}
 	flags, arguments := split(command, args)
@@ -38,6 +26,23 @@ func arrange(app *cli.App, args []string) []string {
 		path = append(path, "--") // arguments can begin with a dash
 	}
 	return append(path, arguments...)
+}
+
+// findCommand returns the command that the first arguments name, nil if there is none, these arguments, and
+// the others.
+func findCommand(app *cli.App, args []string) (command *cli.Command, path, rest []string) {
+	commands := app.Commands
+	for len(args) > 0 {
+		i := slices.IndexFunc(commands, func(c *cli.Command) bool { return c.HasName(args[0]) })
+		if i < 0 {
+			break
+		}
+		command = commands[i]
+		commands = command.Subcommands
+		path = append(path, args[0])
+		args = args[1:]
+	}
+	return command, path, args
 }
 
 // split separates the flags of a command and their values from its arguments. If the
@@ -69,12 +74,16 @@ func split(command *cli.Command, args []string) (flags, arguments []string) {
 
 // takesNext reports whether the flag arg is followed by its value.
 func takesNext(command *cli.Command, arg string) bool {
-	name := strings.TrimLeft(arg, "-")
+	valued, ok := findFlag(command, arg).(cli.DocGenerationFlag)
+	return ok && valued.TakesValue()
+}
+
+// findFlag returns the flag that arg names, and nil if the command has none.
+func findFlag(command *cli.Command, arg string) cli.Flag {
 	for _, f := range command.Flags {
-		if slices.Contains(f.Names(), name) {
-			valued, ok := f.(cli.DocGenerationFlag)
-			return ok && valued.TakesValue()
+		if slices.Contains(f.Names(), strings.TrimLeft(arg, "-")) {
+			return f
 		}
 	}
-	return false
+	return nil
 }

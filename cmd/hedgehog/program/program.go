@@ -59,7 +59,10 @@ func Main() {
 func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	stdout, stderr = command.Output{Raw: stdout}, command.Output{Raw: stderr}
 	app := NewApp(stdout, stderr)
-	err := app.RunContext(ctx, append([]string{app.Name}, arrange(app, translateB596399(args, stderr))...))
+	args, err := plainValues(app, arrange(app, translateB596399(args, stderr)))
+	if err == nil {
+		err = app.RunContext(ctx, append([]string{app.Name}, args...))
+	}
 	if err == nil {
 		return ExitOK
 	}

@@ -31,7 +31,13 @@ func WatchCommand() *cli.Command {
 			if c.NArg() != 1 {
 				return command.UsageErrorf(c, "want one topic, such as TRADE_EVENTS:XRPUSDT")
 			}
-			topic, err := bus.ParseTopic(strings.ToUpper(c.Args().First()))
+			name := strings.ToUpper(c.Args().First())
+			if kind, text, found := strings.Cut(name, ":"); found {
+				if symbol, err := command.Symbol(c, text); err == nil {
+					name = kind + ":" + symbol
+				}
+			}
+			topic, err := bus.ParseTopic(name)
 			if err != nil {
 				return command.UsageErrorf(c, "%v", err)
 			}

@@ -46,6 +46,15 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 		t.Errorf("a directory for backups that are written elsewhere: %v", err)
 	}
 
+	files, err := backup.List(backups)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range files { // as a browser names a second download
+		if err := os.Rename(f.Path, strings.Replace(f.Path, ".backup.gz", " (1).backup.gz", 1)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	dir := filepath.Join(t.TempDir(), "new")
 	args := []string{"restore", backups, "--data-dir", dir, "--name", "n2"}
 	said := programtest.MustRun(t, args...)

@@ -9,7 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
-	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
@@ -27,9 +27,9 @@ var fields = []field{
 	{"stop_loss", "sell when the price has fallen by `PERCENT` below the average price of a position, such as 5%", percent},
 	{"trailing_stop", "sell when the price has fallen by `PERCENT` from its highest since the purchase", percent},
 	{"take_profit", "sell when the price has risen by `PERCENT` above the average price", percent},
-	{"max_age", "sell a position after `TIME`, such as 12h or 3d", parseDuration},
-	{"pause", "buy nothing for `TIME` after one of these sales", parseDuration},
-	{"buy_timeout", "cancel a buy order that has bought nothing for `TIME`", parseDuration},
+	{"max_age", "sell a position after `TIME`, such as 12h or 3d", duration},
+	{"pause", "buy nothing for `TIME` after one of these sales", duration},
+	{"buy_timeout", "cancel a buy order that has bought nothing for `TIME`", duration},
 }
 
 func (f field) flag() string { return strings.ReplaceAll(f.name, "_", "-") }
@@ -83,7 +83,7 @@ func Change(c *cli.Context) (json.RawMessage, error) {
 
 // parseName refuses the file of a script. Commands that run one replace the flag's value by its name.
 func parseName(text string) (any, error) {
-	if strings.HasSuffix(text, ".star") {
+	if _, isScript := command.ScriptName(text); isScript {
 		return nil, fmt.Errorf("%.50q: want a name; to store the file first: hedgehog strategy add %[1]s", text)
 	}
 	return text, nil
@@ -91,13 +91,10 @@ func parseName(text string) (any, error) {
 
 // parseNumber parses a number such as 0.05 or 5%.
 func parseNumber(text string) (any, error) {
-	digits, percent := strings.CutSuffix(text, "%")
-	n, err := exchange.ParseAmount(digits)
+	n, err := human.ParseFraction(text)
 	if err != nil {
-		return nil, fmt.Errorf("%.50q: want a decimal number such as 0.001", text)
-	}
-	if percent {
-		n = n.Shift(-2)
+		_, err = human.ParseNumber(text) // most values are no percentages
+		return nil, fmt.Errorf("%.50q: %w", text, err)
 	}
 	return n, nil
 }
@@ -106,23 +103,22 @@ func percent(text string) (any, error) { return ParsePercent(text) }
 
 // ParsePercent parses a fraction such as 5% or 0.05. It refuses 5, where either may be meant.
 func ParsePercent(text string) (decimal.Decimal, error) {
-	parsed, err := parseNumber(text)
-	if err != nil {
-		return decimal.Decimal{}, err
-	}
-	n := parsed.(decimal.Decimal)
-	if !strings.HasSuffix(text, "%") && n.GreaterThanOrEqual(decimal.New(1, 0)) {
+	n, err := human.ParseFraction(text)
+	if err != nil || !strings.Contains(text, "%") && n.GreaterThanOrEqual(decimal.New(1, 0)) {
 		return decimal.Decimal{}, fmt.Errorf("%.50q: want a percentage such as 5%%", text)
 	}
 	return n, nil
 }
 
-func parseDuration(text string) (any, error) {
-	d, err := strategy.ParseDuration(text)
-	if err != nil {
-		return nil, fmt.Errorf("%.50q: want a number with a unit, such as 90s, 12h or 3d", text)
+func duration(text string) (any, error) { return ParseDuration(text) }
+
+// ParseDuration parses a duration that is not negative.
+func ParseDuration(text string) (strategy.Duration, error) {
+	d, err := human.ParseDuration(text)
+	if err != nil || d < 0 {
+		return 0, fmt.Errorf("%.50q: want a number with a unit, such as 90s, 12h or 3d", text)
 	}
-	return d, nil
+	return strategy.Duration(d), nil
 }
 
 // Strategies describes the strategies and their parameters, for the help of commands.

@@ -33,6 +33,7 @@ func TestChangeHasOnlyGivenSettings(t *testing.T) {
 		{"--budget 10", `{"budget":"10"}`},
 		{"--strategy grid --set levels=20 --set width=5% --set lower=default", `{"params":{"levels":"20","lower":null,"width":"0.05"},"strategy":"grid"}`},
 		{"--stop-loss 5% --trailing-stop 0.02 --take-profit 300%", `{"stop_loss":"0.05","take_profit":"3","trailing_stop":"0.02"}`},
+		{"--budget 1_000 --stop-loss .5% --max-age 2w --pause 15min", `{"budget":"1000","max_age":"14d","pause":"15m","stop_loss":"0.005"}`},
 		{"--max-age 3d --pause 1h30m --buy-timeout 0", `{"buy_timeout":"0s","max_age":"3d","pause":"1h30m"}`},
 	} {
 		t.Run(tt.flags, func(t *testing.T) {
@@ -54,7 +55,7 @@ func TestInvalidFlags(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--budget ten":              `--budget "ten": want a decimal number such as 0.001; see`,
 		"--stop-loss 5":             `--stop-loss "5": want a percentage such as 5%; see`,
-		"--take-profit x%":          `--take-profit "x%": want a decimal number`,
+		"--take-profit x%":          `--take-profit "x%": want a percentage`,
 		"--max-age 3":               `--max-age "3": want a number with a unit, such as 90s, 12h or 3d; see`,
 		"--set levels":              `--set "levels": want NAME=VALUE, such as profit_target=0.001; see`,
 		"--set levels=many":         `--set levels="many": want a decimal number`,

@@ -180,7 +180,7 @@ func writeParams(w io.Writer, params []strategy.Param) {
 	}
 	command.Row(w, "  PARAMETER", "DEFAULT", "RANGE", "MEANING")
 	for _, p := range params {
-		command.Row(w, "  "+p.Name, p.Default, fmt.Sprintf("%s to %s", p.Low, p.High), p.Help)
+		command.Row(w, "  "+p.Name, p.Unit.Format(p.Default), p.Unit.Format(p.Low)+" to "+p.Unit.Format(p.High), p.Help)
 	}
 }
 

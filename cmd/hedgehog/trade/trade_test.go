@@ -50,7 +50,7 @@ func TestStartSwitchesOnWhatTradingNeeds(t *testing.T) {
 			"XRPETH: grid on, budget 500, levels 20\nBNBBTC: grid on, budget 500, levels 20\n"},
 		{"XRPETH --strategy grid --book tight --stop-loss 5% --trailing-stop 2% --take-profit 3% --max-age 3d",
 			`XRPETH {` + parts + `"book":"tight","trading":{"max_age":"3d","status":"on","stop_loss":"0.05","strategy":"grid","take_profit":"0.03","trailing_stop":"0.02"}}`,
-			"XRPETH: tight on, strategy grid, budget 1000, stop_loss 0.05, trailing_stop 0.02, take_profit 0.03, max_age 3d\n"},
+			"XRPETH: tight on, strategy grid, budget 1000, stop_loss 5 %, trailing_stop 2 %, take_profit 3 %, max_age 3d\n"},
 		// The name of a book has no version.
 		{"XRPETH --strategy cross@1", `XRPETH {` + parts + `"book":"cross","trading":{"status":"on","strategy":"cross@1"}}`,
 			"XRPETH: cross on, strategy cross@1, budget 1000\n"},

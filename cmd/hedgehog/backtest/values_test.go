@@ -1,0 +1,62 @@
+package backtest_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program"
+	"hedgehog/cmd/hedgehog/program/programtest"
+)
+
+func TestPercentagesAreFractions(t *testing.T) {
+	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(300))
+	want := mustBacktest(t, "--file", dump, "--take-profit", "0.5", "--commission", "0.0002", "--set", "chunks=10")
+	got := mustBacktest(t, "--file", dump, "--take-profit", "50%", "--commission", "0.02%", "--set", "chunks=010")
+	if got != want || !strings.Contains(got, " 50 % ") {
+		t.Errorf("output\n%s\nwant, with 50 %%,\n%s", got, want)
+	}
+}
+
+func TestAFeeOfTenPercentIsQuestioned(t *testing.T) {
+	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(300))
+	const warning = "warning: --commission 0.1 is a fee of 10 % on each fill: did you mean 0.1%?\n"
+	for fee, want := range map[string]int{"0.1": 1, "10%": 0, "0.001": 0} {
+		r := programtest.Run(t.Context(), "backtest", "XRPETH", "--file", dump, "--strategy", "dca", "--commission", fee, "--json")
+		if strings.Count(r.Stderr, warning) != want || strings.Count(r.Stderr, "fee of") != want {
+			t.Errorf("%s: errors %q, want %d warnings", fee, r.Stderr, want)
+		}
+	}
+}
+
+func TestSymbolsAreFoundInAnySpelling(t *testing.T) {
+	dir := commandtest.MustStore(t, commandtest.PastTrades(300))
+	want := programtest.Run(t.Context(), "backtest", "XRPETH", "--data-dir", dir, "--budget", "10")
+	for _, symbol := range []string{"xrp-eth", "XRP/ETH", "Xrp_Eth"} {
+		if got := programtest.Run(t.Context(), "backtest", symbol, "--data-dir", dir, "--budget", "10"); got.Code != program.ExitOK || got.Stdout != want.Stdout {
+			t.Errorf("%s: %+v, want %+v", symbol, got, want)
+		}
+	}
+}
+
+func TestScriptsAsBrowsersAndEditorsSaveThem(t *testing.T) {
+	source, err := os.ReadFile("../../../strategy/script/testdata/trend.star")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(300))
+	run := func(name, content string) programtest.Result {
+		return programtest.Run(t.Context(), "backtest", "XRPETH", "--file", dump, "--csv", "--strategy", commandtest.WriteFile(t, name, content))
+	}
+	want := run("my-cross.star", string(source))
+	for _, name := range []string{"my-cross (1).star", "my-cross.star.txt", "My Cross.STAR"} {
+		if got := run(name, "\ufeff "+string(source)); got.Code != program.ExitOK || got.Stdout != want.Stdout {
+			t.Errorf("%s: %+v, want %+v", name, got, want)
+		}
+	}
+	programtest.CheckFailureContains(t, run("2nd try!.star", string(source)), program.ExitUsage, "rename the file")
+	programtest.CheckFailureContains(t, run("empty.star", ""), program.ExitUsage, "it has no function decide")
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "strategy", "check", commandtest.WriteFile(t, "empty.star", "")),
+		program.ExitFailure, "it has no function decide")
+}
