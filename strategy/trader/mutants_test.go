@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"bytes"
 	"errors"
 	"flag"
 	"maps"
@@ -32,6 +33,9 @@ func TestEveryMutantIsFound(t *testing.T) {
 			output, err := binary.Run(t.Context(), name, "-test.failfast", "-test.timeout", "3m", "-seeds", "1000", "-most", "1", "-trace", "0")
 			if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) {
 				t.Fatalf("not detected: %v", err)
+			}
+			if bytes.Contains(output, []byte("test timed out")) {
+				t.Fatal("not detected in time")
 			}
 			t.Logf("%s after %.1f s", regexp.MustCompile(`(?m)^ *--- FAIL: \S+|seed \d+: .*|panic: .*`).FindAll(output, 3), time.Since(began).Seconds())
 		})
