@@ -36,6 +36,8 @@ type Environment struct {
 	// Lease is the timing of leases; zero: that of the profile. Tests run on busy machines, where a lease of
 	// one second can expire at any time.
 	Lease lease.Timing
+	// SendTimeout is how long after the decision an order may be sent; 0: one second, which a busy machine can miss too.
+	SendTimeout time.Duration
 	// RecoverAfter is how long a cluster that was recovered or restored waits before it trades; 0:
 	// trader.RecoverAfter. Only tests can wait for less: they know that no order is on its way.
 	RecoverAfter time.Duration

@@ -73,7 +73,7 @@ var patientLease = lease.Timing{
 func startNode(t testing.TB, change func(*node.Config)) *testNode {
 	t.Helper()
 	env := node.DefaultEnvironment()
-	env.Lease = patientLease
+	env.Lease, env.SendTimeout = patientLease, patientLease.Lease
 	return startNodeIn(t, env, change)
 }
 

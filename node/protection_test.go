@@ -36,7 +36,7 @@ func buyByHand(t *testing.T, n *testNode, positions int) {
 
 func TestEveryNodeShowsWhoProtectsPositions(t *testing.T) {
 	c := startCluster(t, newActiveExchange(t, "XRPUSDT"))
-	c.env.Lease = patientLease // with an expired lease, the trader would stop while it buys
+	c.env.Lease, c.env.SendTimeout = patientLease, patientLease.Lease // with an expired lease, the trader would stop while it buys
 	c.startAll("n1", "n2")
 	buyByHand(t, c.nodes["n1"], 6)
 	want := func(when string, want map[string]int) {

@@ -290,7 +290,7 @@ func (r *Runner) bookConfig(ctx context.Context, symbol, book string, epoch uint
 	if c.State, c.Positions, err = r.readBook(ctx, symbol, book, epoch, restarted); err != nil {
 		return c, nil, err
 	}
-	c.State.Epoch = int64(epoch)
+	c.State.Epoch, c.SendTimeout = int64(epoch), exchange.Micros(r.config.SendTimeout.Microseconds())
 	cluster, generation := r.member.Cluster()
 	c.Prefix = trader.Prefix(cluster, generation, symbol, book)
 	c.Definition, closeStrategy, err = script.Find(ctx, r.db, c.Settings.Strategy, r.logOf(symbol, book))
