@@ -85,14 +85,28 @@ func (in *inspector) inspect() {
 					found("no-buy-orders", fmt.Sprintf("%s of %s has been open without permission to buy", o.ClientID, symbol))
 				}
 			}
+			taken := stops + undecidedStops(positions)
 			for _, p := range positions {
-				if in.lacksStop(p, &s, open[book], stops) {
+				if in.lacksStop(p, &s, open[book], taken) {
 					found("protected", fmt.Sprintf("position %d of %s %s could have had its stop-loss at the exchange", p.Number, symbol, book))
 				}
 			}
 		}
 	}
 	in.wrong = wrong
+}
+
+// undecidedStops returns the number of stops of which it is not known whether the exchange has them. Their book keeps
+// places for them.
+func undecidedStops(positions []*strategy.Position) (n int) {
+	for _, p := range positions {
+		for _, o := range p.Orders {
+			if o.Type.HasStopPrice() && (o.State == strategy.Pending || o.State == strategy.Unknown) {
+				n++
+			}
+		}
+	}
+	return n
 }
 
 // bookOf returns the book that has placed an order, or "".
@@ -109,7 +123,7 @@ func bookOf(o *exchange.Order) string {
 
 // lacksStop reports whether the exchange has no stop-loss for all of a position although it could: a place is free, no
 // outcome is unknown, and the price is between the stop and the targets. It adds the position to the coverage. open are
-// the book's open orders, and stops is the number of the symbol's orders with a stop price.
+// the book's open orders, and stops is the number of the symbol's places for stops that are taken.
 func (in *inspector) lacksStop(p *strategy.Position, s *strategy.Settings, open []exchange.Order, stops int) bool {
 	v := in.w.venue
 	if s.StopLoss.IsZero() || p.Exit != "" || v.lacksCoins(p.Symbol) {
