@@ -113,7 +113,7 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 				"trade start --strategy grid --set width=0.01 --stop-loss 2% --pause 10s",
 				"trade start --strategy reversion --set minutes=1 --set period=3 --take-profit 0.3% --trailing-stop 1% --stop-loss 2% --pause 10s",
 				"trade start --strategy trend --set minutes=1 --set fast=2 --set slow=4 --stop-loss 1%",
-				"trade settings --book naive --stop-loss 2% --pause 10s",
+				"trade start --strategy naive --stop-loss 2% --pause 10s",
 			},
 		},
 	}
