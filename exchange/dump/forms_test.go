@@ -230,6 +230,7 @@ func TestFilesThatCannotBeReadSayWhy(t *testing.T) {
 		"no table of trades or candles":        "<html>\n<h1>Not found</h1>\n",
 		"no column for volume":                 "date,open,high,low,close\n2024-01-01,2,3,1,2\n",
 		`header "date,open,high,low,close,MA"`: strings.Replace(plainCandles, "volume", "MA", 1),
+		"a candle begins at 23:59:59":          ohlcv("2024-01-01 23:59:59", "2024-01-02 23:59:59"),
 		"two columns are named":                "date,open,high,low,close,volume,close\n2024-01-01,2,3,1,2,1,3\n",
 		"candles of 30m: want 1m":              ohlcv("2024-01-01 00:00", "2024-01-01 00:30"),
 		"has cut off the last digits":          ohlcv("1.70519E+12", "1.70519E+12"),

@@ -96,9 +96,10 @@ func (s *survey) findInterval() (err error) {
 		return fmt.Errorf("it has candles of %s, not of %s: correct --interval", formatLength(length), formatLength(claimed))
 	case claimed != 0 && claimed != length:
 		return fmt.Errorf("its name says %s, but its times are those of candles of %s: say which is right with --interval", formatLength(claimed), formatLength(length))
-	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool { return t%length == 0 || t%minute != 0 }):
+	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool { return t%length == 0 || t%minute != 0 && s.has(colEnd) }):
+		// Whole days of the archive are off the minute. They have ends, and their rows are left out.
 		return fmt.Errorf("a candle begins at %s, but those of %s are counted from midnight UTC; if the times are local, give their zone with --timezone",
-			starts[0].Time().Format("15:04 UTC"), formatLength(length))
+			starts[0].Time().Format("15:04:05 UTC"), formatLength(length))
 	default:
 		s.name.Minutes = minutes
 		return nil

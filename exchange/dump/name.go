@@ -88,10 +88,10 @@ func parseFileName(path string) (n fileName) {
 		case word == "AGGTRADES", word == "AGG":
 			n.kind, kindAt = AggTrades, i
 		case word == "TRADES":
-			kindAt = i
+			n.kind, kindAt = Trades, i
 		case isLength && i > 0:
 			n.kind, n.length, kindAt = Klines, length, i
-		case word == "FUTURES", word == "PERP", word == "MARK", word == "FUNDING":
+		case i > 0 && (word == "FUTURES" || word == "PERP" || word == "MARK" || word == "FUNDING"):
 			n.futures = true
 		}
 	}

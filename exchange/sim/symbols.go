@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/shopspring/decimal"
@@ -70,8 +69,8 @@ func SymbolFor(name string) (exchange.Symbol, error) {
 	return newSymbol(name, decimal.RequireFromString(units.tickSize), decimal.RequireFromString(units.step))
 }
 
-// SymbolOfDump returns the symbol of the file at path with built-in filters. If the symbol
-// is not well known, the tick and step sizes are derived from the first thousand rows.
+// SymbolOfDump returns the symbol of the file of trades at path with built-in filters. If the symbol
+// is not well known, the tick and step sizes are derived from the first thousand trades.
 func SymbolOfDump(ctx context.Context, path string, opts dump.Options) (s exchange.Symbol, err error) {
 	opts.SkipBad = true // invalid lines are reported when the file is replayed
 	reader, err := dump.OpenContext(ctx, path, opts)
@@ -79,56 +78,18 @@ func SymbolOfDump(ctx context.Context, path string, opts dump.Options) (s exchan
 		return s, err
 	}
 	defer func() { err = errors.Join(err, reader.Close()) }()
-	name := reader.Name()
-	if _, known := knownSymbols[name.Symbol]; known {
-		return SymbolFor(name.Symbol)
-	}
-	tick, step, err := unitsOf(reader)
-	if err != nil {
-		return s, err
-	}
-	return newSymbol(name.Symbol, tick, step)
-}
-
-// unitsOf returns the largest powers of ten, up to one, of which the prices and quantities of the
-// first thousand rows are multiples.
-func unitsOf(reader *dump.Reader) (tick, step decimal.Decimal, err error) {
-	var pricePlaces, quantityPlaces int32
-	for range 1000 {
-		prices, quantity, err := nextAmounts(reader)
-		if err == io.EOF {
+	name := reader.Name().Symbol
+	var first []exchange.Trade
+	for trades, err := range reader.Batches() {
+		if err != nil {
+			return s, err
+		}
+		if first = append(first, trades...); len(first) >= 1000 {
+			first = first[:1000]
 			break
 		}
-		if err != nil {
-			return tick, step, err
-		}
-		for _, price := range prices {
-			pricePlaces = max(pricePlaces, places(price))
-		}
-		quantityPlaces = max(quantityPlaces, places(quantity))
 	}
-	return decimal.New(1, -pricePlaces), decimal.New(1, -quantityPlaces), nil
-}
-
-// nextAmounts returns the prices and the quantity of the next row. Of a candle's volume, which can be too
-// large, it returns the fraction.
-func nextAmounts(reader *dump.Reader) (prices []exchange.Units, quantity exchange.Units, err error) {
-	switch reader.Name().Kind {
-	case dump.Klines:
-		c, err := reader.NextCandle()
-		for _, price := range []decimal.Decimal{c.Open, c.High, c.Low, c.Close} {
-			units, _ := exchange.UnitsOf(price.Truncate(exchange.UnitPlaces))
-			prices = append(prices, units)
-		}
-		quantity, _ = exchange.UnitsOf(c.Volume.Sub(c.Volume.Floor()))
-		return prices, quantity, err
-	case dump.AggTrades:
-		t, err := reader.NextAggTrade()
-		return []exchange.Units{t.Price}, t.Quantity, err
-	default:
-		t, err := reader.NextTrade()
-		return []exchange.Units{t.Price}, t.Quantity, err
-	}
+	return SymbolOfTrades(name, first)
 }
 
 // places returns the number of decimal places of u without trailing zeros.

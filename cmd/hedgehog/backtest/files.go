@@ -17,6 +17,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/dump"
+	"hedgehog/exchange/sim"
 )
 
 // fileHead is what the beginning of a file says.
@@ -212,6 +213,17 @@ func (src *tradeSource) fileCandles(ctx context.Context, from, to exchange.Micro
 			add(true)
 		}
 	}
+}
+
+// rulesOfCandleFiles returns built-in rules whose tick and step fit the first candles of the period.
+func rulesOfCandleFiles(ctx context.Context, src *tradeSource) (exchange.Symbol, error) {
+	for trades, err := range src.trades(ctx) {
+		if err != nil {
+			return exchange.Symbol{}, err
+		}
+		return sim.SymbolOfTrades(src.symbol, trades[:min(len(trades), 1000)])
+	}
+	return sim.SymbolFor(src.symbol)
 }
 
 // eachFile calls read with each file until it returns false or an error. progress updates src.done.

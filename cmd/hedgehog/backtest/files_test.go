@@ -30,17 +30,17 @@ func TestFilesOfCandlesGiveTheResultOfStoredOnes(t *testing.T) {
 		return path
 	}
 	// The first file ends with an unfinished candle. The second overlaps it, and has the newest candle first.
-	early, late := write("xrp_usdt.csv", 0, 600, 1, 10), write("later.csv", 700, 590, -1, 9000)
-	programtest.MustRun(t, "data", "import", "--data-dir", dir, "--symbol", "XRPUSDT", early, late)
-	args := []string{"backtest", "XRPUSDT", "--strategy", "grid", "--from", "2024-01-02", "--to", "2024-01-29", "--csv"}
+	early, late := write("abc_usdt.csv", 0, 600, 1, 10), write("later.csv", 700, 590, -1, 9000)
+	programtest.MustRun(t, "data", "import", "--data-dir", dir, "--symbol", "ABCUSDT", early, late)
+	args := []string{"backtest", "ABCUSDT", "--strategy", "grid", "--from", "2024-01-02", "--to", "2024-01-29", "--csv"}
 	want := programtest.Run(t.Context(), append(args, "--data-dir", dir, "--candles")...).Stdout
 	r := programtest.Run(t.Context(), append(args, "--file", late, "--file", early)...)
 	if r.Code != program.ExitOK || r.Stdout != want || !strings.Contains(r.Stderr, "estimated from candles of 60 minutes") {
 		t.Errorf("%+v\nwant %s", r, want)
 	}
-	trades := commandtest.MustDump(t, "XRPUSDT-trades.csv", commandtest.PastTrades(10))
+	trades := commandtest.MustDump(t, "ABCUSDT-trades.csv", commandtest.PastTrades(10))
 	r = programtest.Run(t.Context(), append(args, "--file", early, "--file", trades)...)
-	if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "it has XRPUSDT trades, but the file before has XRPUSDT 1h candles") {
+	if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "it has ABCUSDT trades, but the file before has ABCUSDT 1h candles") {
 		t.Errorf("with trades too: %+v", r)
 	}
 }

@@ -43,9 +43,12 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 			return rules, "the database", err
 		}
 	}
-	if len(src.files) > 0 {
+	switch {
+	case len(src.files) > 0 && src.minutes > 0:
+		rules, err = rulesOfCandleFiles(c.Context, src)
+	case len(src.files) > 0:
 		rules, err = sim.SymbolOfDump(c.Context, src.files[0], src.options)
-	} else {
+	default:
 		rules, err = rulesOfStored(c.Context, src)
 	}
 	if err != nil {

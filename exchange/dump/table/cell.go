@@ -9,7 +9,7 @@ import (
 	"github.com/shopspring/decimal"
 )
 
-// maxColumns is the maximum number of keys that are taken from a JSON object.
+// maxColumns is the maximum number of columns of a feather file, and of keys that are taken from a JSON object.
 const maxColumns = 1000
 
 // timeCell formats a time as RFC 3339, without a zone if the file has none for it.

@@ -1,25 +1,41 @@
 package table
 
 import (
+	"bytes"
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
+	flatbuffers "github.com/google/flatbuffers/go"
 )
 
 // maxBuffer is the maximum size in bytes of a batch of a feather file, and of each unpacked
 // column in it. pandas writes batches of 65,536 rows.
 const maxBuffer = 256 << 20
 
+// maxFooter is the maximum size in bytes of the footer of a feather file, which has 24 bytes for each batch.
+const maxFooter = 4 << 20
+
 // readFeather reads a feather file, one batch of rows at a time.
 func (f *File) readFeather(yield func(Row) bool) error {
 	var r *ipc.FileReader
+	var batches int
 	err := decoding("feather", func() (err error) {
+		if err := checkFeatherSchema(f.content); err != nil {
+			return err
+		}
 		content := io.NewSectionReader(f.content, 0, f.content.Size())
-		r, err = ipc.NewFileReader(content, ipc.WithAllocator(boundedAllocator{memory.NewGoAllocator()}), ipc.WithBodySizeLimit(maxBuffer))
+		r, err = ipc.NewFileReader(content, ipc.WithAllocator(boundedAllocator{memory.NewGoAllocator()}),
+			ipc.WithBodySizeLimit(maxBuffer), ipc.WithMetadataSizeLimit(maxFooter))
+		if err == nil {
+			batches = r.NumRecords()
+		}
 		return err
 	})
 	if err != nil {
@@ -34,10 +50,13 @@ func (f *File) readFeather(yield func(Row) bool) error {
 		return nil
 	}
 	line := 0
-	for n := range r.NumRecords() {
+	for n := range batches {
 		var batch arrow.RecordBatch
 		if err := decoding("feather", func() (err error) { batch, err = r.RecordBatch(n); return err }); err != nil {
 			return err
+		}
+		if batch.NumRows() > maxBuffer/8 {
+			return fmt.Errorf("a batch has %d rows, want at most %d", batch.NumRows(), maxBuffer/8)
 		}
 		for row := range int(batch.NumRows()) {
 			err := decoding("feather", func() error {
@@ -47,10 +66,55 @@ func (f *File) readFeather(yield func(Row) bool) error {
 				return nil
 			})
 			line++
-			share := (float64(n) + float64(row)/float64(batch.NumRows())) / float64(r.NumRecords())
+			share := (float64(n) + float64(row)/float64(batch.NumRows())) / float64(batches)
 			if err != nil || !yield(Row{Line: line, Cells: cells, Share: share}) {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// flatTypes are the numbers in Arrow's Schema.fbs of the types that have a fixed number of buffers and no
+// children: null, numbers, text, flags, dates and times.
+var flatTypes = []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 18, 19, 20}
+
+// checkFeatherSchema returns an error or panics unless the footer describes a flat table of a sane size. The
+// library allocates whatever the lengths in it ask for, and running out of memory ends the program.
+func checkFeatherSchema(content *io.SectionReader) error {
+	const trailer = 4 + len("ARROW1") // the size of the footer and the magic
+	data := make([]byte, min(content.Size(), maxFooter))
+	if _, err := content.ReadAt(data, content.Size()-int64(len(data))); err != nil {
+		return err
+	}
+	end := len(data) - trailer
+	if !bytes.HasSuffix(data, []byte("ARROW1")) || end < 0 || int64(binary.LittleEndian.Uint32(data[end:])) > int64(end) {
+		return errors.New("its end is missing or damaged")
+	}
+	data = data[end-int(binary.LittleEndian.Uint32(data[end:])) : end]
+	tableAt := func(offset flatbuffers.UOffsetT) *flatbuffers.Table {
+		return &flatbuffers.Table{Bytes: data, Pos: offset + flatbuffers.GetUOffsetT(data[offset:])}
+	}
+	member := func(t *flatbuffers.Table, n int) flatbuffers.UOffsetT {
+		return flatbuffers.UOffsetT(t.Offset(flatbuffers.VOffsetT(4 + 2*n)))
+	}
+	length := func(t *flatbuffers.Table, n int) int {
+		if member(t, n) == 0 {
+			return 0
+		}
+		return t.VectorLen(member(t, n))
+	}
+	// The numbers of members in File.fbs and Schema.fbs.
+	const footerSchema, schemaFields, schemaMetadata, fieldType, fieldChildren, fieldMetadata = 1, 1, 2, 2, 5, 6
+	footer := tableAt(0)
+	schema := tableAt(footer.Pos + member(footer, footerSchema))
+	if max(length(schema, schemaFields), length(schema, schemaMetadata)) > maxColumns {
+		return fmt.Errorf("it has more than %d columns", maxColumns)
+	}
+	for i := range length(schema, schemaFields) {
+		field := tableAt(schema.Vector(member(schema, schemaFields)) + flatbuffers.UOffsetT(4*i))
+		if !slices.Contains(flatTypes, field.GetByteSlot(4+2*fieldType, 0)) || length(field, fieldChildren) > 0 || length(field, fieldMetadata) > maxColumns {
+			return fmt.Errorf("column %d has a type that is not supported: save the table without it, or as Parquet", i+1)
 		}
 	}
 	return nil
@@ -73,7 +137,7 @@ func arrowCell(column arrow.Array, row int) string {
 		return decimalCell(c.Value(row).BigInt(), c.DataType().(*arrow.Decimal128Type).Scale)
 	case *array.Dictionary:
 		return arrowCell(c.Dictionary(), c.GetValueIndex(row))
-	case *array.Boolean, *array.String, *array.LargeString, *array.StringView, *array.Date32, *array.Date64:
+	case *array.Boolean, *array.String, *array.LargeString, *array.Date32, *array.Date64:
 		return c.ValueStr(row)
 	}
 	if arrow.IsInteger(column.DataType().ID()) {
