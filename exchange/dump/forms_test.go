@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -120,6 +121,22 @@ func TestFilesOfPandas(t *testing.T) {
 		defer closeReader(t, r)
 		if got := describe(r); got != want || r.Zone() != nil {
 			t.Errorf("%s in zone %v:\n%s\nwant\n%s", path, r.Zone(), got, want)
+		}
+	}
+}
+
+func TestParquetPageThatClaimsGigabytesIsRefused(t *testing.T) {
+	content, err := os.ReadFile(pandasFiles[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, at := range []int{9, 18} { // the packed size of the first page, and the unpacked size in its data
+		damaged := string(content[:at]) + "\xfe\xff\xff\xff\x07" + string(content[at+5:])
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := newReader(t, "BTCUSDT-1h.parquet", damaged, dump.Options{})
+		if runtime.ReadMemStats(&after); err == nil || after.TotalAlloc-before.TotalAlloc > 100<<20 {
+			t.Errorf("damaged at %d: %v after allocating %d bytes", at, err, after.TotalAlloc-before.TotalAlloc)
 		}
 	}
 }

@@ -15,8 +15,8 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 )
 
-// maxBuffer is the maximum size in bytes of a batch of a feather file, and of each unpacked
-// column in it. pandas writes batches of 65,536 rows.
+// maxBuffer is the maximum size in bytes of a page of a Parquet file, of a batch of a feather file, and of
+// each unpacked column in it. pandas writes batches of 65,536 rows.
 const maxBuffer = 256 << 20
 
 // maxFooter is the maximum size in bytes of the footer of a feather file, which has 24 bytes for each batch.

@@ -30,7 +30,12 @@ func (f *File) readParquet(yield func(Row) bool) error {
 		return err
 	}
 	line, more := 0, true
-	for _, group := range file.RowGroups() {
+	for i, group := range file.RowGroups() {
+		for _, column := range file.Metadata().RowGroups[i].Columns {
+			if err := decoding("Parquet", func() error { return checkParquetPages(f.content, &column.MetaData) }); err != nil {
+				return err
+			}
+		}
 		err := eachParquetRow(group, func(row parquet.Row) bool {
 			clear(cells)
 			for _, v := range row {
