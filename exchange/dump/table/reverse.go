@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy"
 )
 
 // blockSize is the approximate size in bytes of the rows that Reverse holds in memory.
@@ -80,7 +80,7 @@ func (s *blockStack) push(block []Row) (err error) {
 	if err := gob.NewEncoder(&encoded).Encode(block); err != nil {
 		return err
 	}
-	n, err := s.file.WriteAt(s2.Encode(nil, encoded.Bytes()), s.top())
+	n, err := s.file.WriteAt(snappy.Encode(nil, encoded.Bytes()), s.top())
 	s.ends = append(s.ends, s.top()+int64(n))
 	return err
 }
@@ -92,7 +92,7 @@ func (s *blockStack) pop() (block []Row, err error) {
 	if _, err := s.file.ReadAt(data, s.top()); err != nil {
 		return nil, err
 	}
-	if data, err = s2.Decode(nil, data); err != nil {
+	if data, err = snappy.Decode(nil, data); err != nil {
 		return nil, err
 	}
 	err = gob.NewDecoder(bytes.NewReader(data)).Decode(&block)
