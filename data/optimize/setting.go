@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 )
 
 // common are the settings that a study can vary besides the parameters of the strategy. Low and High are
@@ -91,6 +92,20 @@ func Text(s *strategy.Settings, name string) string {
 		}
 	}
 	return value(s, name).String()
+}
+
+// Format is Text for people: it has percentages and units.
+func Format(s *strategy.Settings, name string) string {
+	unit := builtin.Unit(s.Strategy, name)
+	for _, c := range common {
+		if c.Name == name {
+			unit = c.Unit
+		}
+	}
+	if unit == durationUnit {
+		return Text(s, name)
+	}
+	return unit.Format(value(s, name))
 }
 
 // set changes a setting. It modifies the map s.Params, which must not be shared.

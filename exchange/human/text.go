@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+	"golang.org/x/text/width"
 )
 
 // SplitList returns the values of a list, without empty ones. Commas, semicolons or line ends separate them.
@@ -20,6 +21,10 @@ func SplitList(text string) []string {
 	}
 	return values
 }
+
+// Keyword returns a word from a fixed set, such as an exchange's name, in lower case and without the full-width
+// letters of Asian keyboards.
+func Keyword(text string) string { return strings.ToLower(width.Fold.String(strings.TrimSpace(text))) }
 
 // ExpandHome replaces the ~ of a path such as ~/data with the home directory, as a shell does. Other paths
 // stay as they are. So does a path that exists in a directory with the name ~, where earlier releases have put

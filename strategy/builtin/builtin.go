@@ -34,3 +34,15 @@ func Find(name string) (*strategy.Definition, error) {
 	}
 	return nil, fmt.Errorf("strategy %.50q: want one of %s", name, strings.Join(names, ", "))
 }
+
+// Unit returns the unit of a strategy's parameter. Those of scripts are numbers.
+func Unit(name, param string) strategy.Unit {
+	if d, err := Find(name); err == nil {
+		for _, p := range d.Params {
+			if p.Name == param {
+				return p.Unit
+			}
+		}
+	}
+	return strategy.Number
+}

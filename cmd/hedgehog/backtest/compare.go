@@ -44,7 +44,7 @@ func compareLive(c *cli.Context, src *tradeSource, t setup) error {
 	if err != nil {
 		return src.withAdvice(c.Context, err)
 	}
-	return command.Print(c, result, func(w io.Writer) { writeComparison(w, result) })
+	return command.Print(c, result, func(w io.Writer) { writeComparison(w, result, command.Zone(c)) })
 }
 
 // tradedPositions returns the positions of a book in the period of src. It leaves out those before the first
@@ -117,17 +117,17 @@ func tradesSince(ctx context.Context, src *tradeSource, config backtest.Config, 
 	}, nil
 }
 
-func writeComparison(w io.Writer, r compare.Result) {
+func writeComparison(w io.Writer, r compare.Result, zone *time.Location) {
 	if r.Live == nil && r.Backtest == nil {
-		fmt.Fprintf(w, "The backtest makes the same %d decisions, from %s to %s.\n", r.Same, formatISO(r.From), formatISO(r.To))
+		fmt.Fprintf(w, "The backtest makes the same %d decisions, from %s to %s.\n", r.Same, command.FormatTime(r.From, zone), command.FormatTime(r.To, zone))
 		return
 	}
-	fmt.Fprintf(w, "The backtest makes the same %d decisions from %s on. The next one differs:\n", r.Same, formatISO(r.From))
-	fmt.Fprintf(w, "  live:     %s\n  backtest: %s\n", formatDecision(r.Live), formatDecision(r.Backtest))
+	fmt.Fprintf(w, "The backtest makes the same %d decisions from %s on. The next one differs:\n", r.Same, command.FormatTime(r.From, zone))
+	fmt.Fprintf(w, "  live:     %s\n  backtest: %s\n", formatDecision(r.Live, zone), formatDecision(r.Backtest, zone))
 }
 
 // formatDecision describes a decision, which may be nil.
-func formatDecision(d *compare.Decision) string {
+func formatDecision(d *compare.Decision, zone *time.Location) string {
 	if d == nil {
 		return "no such order"
 	}
@@ -135,5 +135,5 @@ func formatDecision(d *compare.Decision) string {
 	if !d.Price.IsZero() {
 		price = d.Price.String()
 	}
-	return fmt.Sprintf("%s %s %s at %s for position %d", d.Time.Time().UTC().Format("2006-01-02T15:04:05.000Z"), d.Side, d.Quantity, price, d.Position)
+	return fmt.Sprintf("%s %s %s at %s for position %d", command.FormatTime(d.Time, zone), d.Side, d.Quantity, price, d.Position)
 }

@@ -172,7 +172,7 @@ func runOptimize(c *cli.Context) (err error) {
 	if c.Bool("csv") {
 		return writeTrialsCSV(c.App.Writer, o.Report)
 	}
-	return command.Print(c, o, o.text(s.top))
+	return command.Print(c, o, o.text(s.top, command.Zone(c)))
 }
 
 // addPart opens the trades of the next symbol and appends them to parts. The caller closes them, also after an error.
@@ -279,9 +279,9 @@ func progressLine(s search, p optimize.Progress, began time.Time) string {
 	if p.Best != nil {
 		var values []string
 		for _, parameter := range s.config.Parameters {
-			values = append(values, parameter.Name+"="+optimize.Text(&p.Best.Settings, parameter.Name))
+			values = append(values, parameter.Name+" "+optimize.Format(&p.Best.Settings, parameter.Name))
 		}
-		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, "-"), strings.Join(values, " "))
+		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, "-"), strings.Join(values, ", "))
 	}
 	return text
 }

@@ -94,7 +94,7 @@ func showCommand() *cli.Command {
 			if c.Bool("csv") {
 				return writeTrialsCSV(c.App.Writer, o.Report)
 			}
-			return command.Print(c, o, o.text(c.Int("top")))
+			return command.Print(c, o, o.text(c.Int("top"), command.Zone(c)))
 		},
 	}
 }

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/optimize"
-	"hedgehog/exchange"
 	"hedgehog/strategy"
 )
 
@@ -27,7 +27,7 @@ type outcome struct {
 }
 
 // text returns a function that writes the top trials of each window as tables.
-func (o *outcome) text(top int) func(io.Writer) {
+func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 	return func(w io.Writer) {
 		trials := 0
 		for _, window := range o.Windows {
@@ -40,7 +40,7 @@ func (o *outcome) text(top int) func(io.Writer) {
 		}
 		varied := o.Varied()
 		for i := range o.Windows {
-			writeWindow(w, o, i, varied, top)
+			writeWindow(w, o, i, varied, top, zone)
 		}
 		o.writeSum(w)
 		for _, warning := range o.Warnings {
@@ -51,18 +51,18 @@ func (o *outcome) text(top int) func(io.Writer) {
 
 // settingsText lists the settings that can be varied.
 func settingsText(s *strategy.Settings) string {
-	text := "strategy=" + s.Strategy
+	text := "strategy " + s.Strategy
 	for _, name := range optimize.Names(s) {
-		text += " " + name + "=" + optimize.Text(s, name)
+		text += ", " + name + " " + optimize.Format(s, name)
 	}
 	return text
 }
 
 // writeWindow writes the top trials of a window, and the rank of the present settings.
-func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int) {
+func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone *time.Location) {
 	window := o.Windows[n]
 	fmt.Fprintf(w, "\nwindow %d: in sample from %s, out of sample from %s to before %s\n", n+1,
-		minute(window.From), minute(window.Split), minute(window.To))
+		command.FormatMinute(window.From, zone), command.FormatMinute(window.Split, zone), command.FormatMinute(window.To, zone))
 	head := []any{"RANK"}
 	for _, name := range varied {
 		head = append(head, strings.ToUpper(strings.ReplaceAll(name, "_", " ")))
@@ -80,7 +80,7 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int) {
 		}
 		cells := []any{i + 1}
 		for _, name := range varied {
-			cells = append(cells, optimize.Text(&t.Settings, name))
+			cells = append(cells, optimize.Format(&t.Settings, name))
 		}
 		cells = append(cells, scoreText(o.Objective, t, "-"), percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
 			percent(t.Out.ProfitShare), t.Out.Cycles, percent(t.Out.MaxDrawdownShare))
@@ -125,11 +125,6 @@ func (o *outcome) writeSum(w io.Writer) {
 				i+1, window.Tried, decimal.NewFromFloat(100**window.Luck).StringFixed(1))
 		}
 	}
-}
-
-// minute formats a time without seconds.
-func minute(t exchange.Micros) string {
-	return t.Time().Local().Format("2006-01-02 15:04")
 }
 
 // percent formats a share as a percentage.

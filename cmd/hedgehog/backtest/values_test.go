@@ -8,6 +8,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange/exchangetest"
 )
 
 func TestPercentagesAreFractions(t *testing.T) {
@@ -16,6 +17,17 @@ func TestPercentagesAreFractions(t *testing.T) {
 	got := mustBacktest(t, "--file", dump, "--take-profit", "50%", "--commission", "0.02%", "--set", "chunks=010")
 	if got != want || !strings.Contains(got, " 50 % ") {
 		t.Errorf("output\n%s\nwant, with 50 %%,\n%s", got, want)
+	}
+}
+
+func TestOptimizeShowsPercentagesAndTheZone(t *testing.T) {
+	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(300))
+	r := programtest.Run(t.Context(), "optimize", "XRPETH", "--file", dump, "--data-dir", t.TempDir(), "--budget", "10",
+		"--param", "take_profit=1%,3", "--split", "50%", "--timezone", "Asia/Tokyo")
+	for _, want := range []string{"  1 %  ", "  300 %  ", "in sample from 2019-10-11 21:00 JST"} {
+		if !strings.Contains(r.Stdout, want) {
+			t.Errorf("no %q in %+v", want, r)
+		}
 	}
 }
 
@@ -37,6 +49,18 @@ func TestSymbolsAreFoundInAnySpelling(t *testing.T) {
 		if got := programtest.Run(t.Context(), "backtest", symbol, "--data-dir", dir, "--budget", "10"); got.Code != program.ExitOK || got.Stdout != want.Stdout {
 			t.Errorf("%s: %+v, want %+v", symbol, got, want)
 		}
+	}
+}
+
+func TestExchangeInfoWithAByteOrderMark(t *testing.T) {
+	info, err := os.ReadFile(exchangetest.Recorded(t, exchangetest.Info2021))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(10))
+	got := mustBacktest(t, "--file", dump, "--exchange-info", commandtest.WriteFile(t, "info.json", "\ufeff"+string(info)))
+	if !strings.Contains(got, "Rules of XRPETH: info.json") {
+		t.Error(got)
 	}
 }
 

@@ -33,14 +33,8 @@ func FormatBook(b strategy.Settings) string {
 	if b.Strategy != b.Book {
 		texts = slices.Insert(texts, 1, "strategy "+b.Strategy)
 	}
-	units := make(map[string]strategy.Unit) // parameters of scripts have none
-	if d, err := builtin.Find(b.Strategy); err == nil {
-		for _, p := range d.Params {
-			units[p.Name] = p.Unit
-		}
-	}
 	for _, name := range slices.Sorted(maps.Keys(b.Params)) {
-		texts = append(texts, name+" "+units[name].Format(b.Params[name]))
+		texts = append(texts, name+" "+builtin.Unit(b.Strategy, name).Format(b.Params[name]))
 	}
 	for _, e := range []struct{ name, value string }{
 		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"take_profit", human.Percent(b.TakeProfit)},

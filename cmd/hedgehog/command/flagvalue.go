@@ -45,6 +45,10 @@ func PlainValue(f cli.Flag, text string) (string, error) {
 	switch Placeholder(f) {
 	case "FILE", "DIR", "DUMP":
 		return human.ExpandHome(text)
+	case "EXCHANGE", "PROFILE", "LEVEL", "FORMAT", "METHOD", "ROLE":
+		if !strings.Contains(text, "://") { // a URL is no keyword
+			return human.Keyword(text), nil
+		}
 	}
 	return text, nil
 }

@@ -66,6 +66,9 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 		for _, e := range entries {
+			if strings.Contains(e.value, "\u00a0") {
+				continue // a no-break space after the key is a space
+			}
 			again, problems := parse([]byte(e.setting.line(e.value)))
 			if len(problems) > 0 || len(again) != 1 || again[0].value != e.value {
 				t.Errorf("%s %q is read as %+v, %+v", e.name, e.value, again, problems)

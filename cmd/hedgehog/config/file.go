@@ -1,10 +1,12 @@
 package config
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,8 +59,18 @@ func read(path string) ([]entry, []problem, error) {
 	return entries, problems, nil
 }
 
+// Text that is copied from a web page can have the fence of a code block, and no-break spaces in its indentation
+// and after its keys.
+var (
+	fence     = regexp.MustCompile("(?m)^```.*")
+	lineStart = regexp.MustCompile(`(?m)^[ \x{A0}]*(?:[\w-]+:|-)?[ \x{A0}]*`)
+)
+
 // parse returns the valid settings in a YAML document, and a problem for each of the others.
 func parse(document []byte) ([]entry, []problem) {
+	document = lineStart.ReplaceAllFunc(fence.ReplaceAll(document, nil), func(start []byte) []byte {
+		return bytes.ReplaceAll(start, []byte("\u00a0"), []byte(" "))
+	})
 	var documents []yaml.Node
 	if err := yaml.Load(document, &documents, yaml.WithAllDocuments()); err != nil {
 		var invalid *yaml.LoadError

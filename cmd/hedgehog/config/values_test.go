@@ -19,6 +19,7 @@ func TestValuesMeanTheSameInTheFileTheEnvironmentAndFlags(t *testing.T) {
 		{"data-dir", "~/data", home + "/data"},
 		{"alert-interval", "1 day", "24h0m0s"},
 		{"allow-withdrawals", "yes", "true"},
+		{"exchange", "Ｐaper", "paper"},
 		{"timezone", "Asia/Tokyo", "Asia/Tokyo"},
 	} {
 		for _, source := range []string{"file", "environment", "flag"} {
@@ -43,6 +44,13 @@ func TestValuesMeanTheSameInTheFileTheEnvironmentAndFlags(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestFileCopiedFromAWebPage(t *testing.T) {
+	inDirectory(t, "\ufeff```yaml\r\nname:\u00a0alpha\r\nsim-symbols:\r\n\u00a0\u00a0-\u00a0XRPUSDT\r\n```\r\n")
+	if got := programtest.MustRun(t, "config", "check", "hedgehog.yaml"); got != "hedgehog.yaml: no mistakes in 2 settings\n" {
+		t.Errorf("output %q", got)
 	}
 }
 

@@ -2,8 +2,8 @@
 
 import { useState } from "preact/hooks";
 import * as api from "./api";
-import { isDecimal, sign } from "./decimal";
-import { faultOf, type Field } from "./draft";
+import { sign } from "./decimal";
+import { faultOf, numberOf, type Field } from "./draft";
 import { quantity, stamp } from "./format";
 import { FieldInput } from "./settings";
 import { may, moneyName, now, overview, refresh, say } from "./store";
@@ -98,7 +98,7 @@ function LimitsForm({ limits, assets }: { limits: Limits; assets: string[] }) {
         await api.setLimits({
           ...limits,
           assets: amounts as Record<string, AssetLimits>,
-          positions: Number(common["positions"]), orders_per_minute: Number(common["orders_per_minute"]), distance: common["distance"]!, price_age: common["price_age"]!,
+          positions: Number(numberOf(common["positions"]!)), orders_per_minute: Number(numberOf(common["orders_per_minute"]!)), distance: common["distance"]!, price_age: common["price_age"]!,
         });
         void refresh();
         return "The risk limits are saved";
@@ -135,7 +135,7 @@ function OrderForm({ symbol, side, base, quote }: { symbol: string; side: Order[
   const [amount, setAmount] = useState("");
   const [price, setPrice] = useState("");
   const buys = side === "BUY";
-  const valid = (text: string, optional: boolean) => (text === "" ? optional : isDecimal(text) && sign(text) > 0);
+  const valid = (text: string, optional: boolean) => (text === "" ? optional : sign(numberOf(text) ?? "0") > 0);
   const ready = valid(amount, !buys) && valid(price, true);
   const what = buys ? `buy ${symbol} for ${amount} ${quote}` : `sell ${amount === "" ? "all that was bought by hand" : `${amount} ${base}`} on ${symbol}`;
   const input = (text: string, set: (text: string) => void, fine: boolean) => (

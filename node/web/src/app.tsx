@@ -12,6 +12,7 @@ import { titleOf, type Route } from "./route";
 import { connection, leave, notice, role, route, session } from "./store";
 import { SymbolView } from "./symbolview";
 import { switchTheme, theme } from "./theme";
+import { browserZone, switchZone, zone } from "./zone";
 import { Button, DialogPlace } from "./ui";
 
 const navigation: { view: Route["view"]; also?: Route["view"]; href: string; name: string }[] = [
@@ -73,6 +74,10 @@ export function App() {
           Hedgehog {session.value?.version}
           {role.value === "read" && " · your role is read: changes need the role trade or admin"}
           {role.value === "trade" && " · your role is trade: changes of the cluster need the role admin"}
+        </span>
+        <span>
+          Times are in {zone}{" "}
+          {browserZone !== "UTC" && <Button small onClick={switchZone}>Use {zone === "UTC" ? browserZone : "UTC"}</Button>}
         </span>
         <span>
           Charts by{" "}

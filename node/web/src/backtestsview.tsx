@@ -10,6 +10,7 @@ import { backtestPath } from "./route";
 import { BookFields } from "./settings";
 import { status } from "./store";
 import { Badge, Button, DialogForm, Figure, Gain, Money, Section, Table, confirm, openDialog } from "./ui";
+import { parseWallTime, wallTime, zone } from "./zone";
 import type { Backtest, BacktestResult, BacktestSummary, Book, ClosedPosition, Coverage, Strategy } from "./api.gen";
 
 /** Loads the backtests periodically, more often while one is waiting or running. reload loads them now. */
@@ -246,16 +247,13 @@ function remove(b: Backtest, done: () => void): void {
   });
 }
 
-const local = (ms: number) => {
-  const d = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
-  return d.toISOString().slice(0, 16);
-};
+const minute = (ms: number) => wallTime(ms).slice(0, 16);
 
 function NewForm({ done }: { done: () => void }) {
   const symbols = (status.value?.symbols ?? []).map((s) => s.symbol);
   const [symbol, setSymbol] = useState(symbols[0] ?? "");
-  const [from, setFrom] = useState(() => local(Date.now() - 86_400_000));
-  const [to, setTo] = useState(() => local(Date.now()));
+  const [from, setFrom] = useState(() => minute(Date.now() - 86_400_000));
+  const [to, setTo] = useState(() => minute(Date.now()));
   const [holes, setHoles] = useState(false);
   const [strategies, setStrategies] = useState<Strategy[]>([]);
   const [books, setBooks] = useState<Book[]>([]);
@@ -286,7 +284,7 @@ function NewForm({ done }: { done: () => void }) {
       action="Run"
       ready={draft !== null && faults.length === 0}
       run={async () => {
-        const micros = (text: string) => (text === "" ? 0 : new Date(text).getTime() * 1000);
+        const micros = (text: string) => (text === "" ? 0 : parseWallTime(text) * 1000);
         await api.startBacktest({
           symbol,
           from_us: micros(from),
@@ -299,7 +297,7 @@ function NewForm({ done }: { done: () => void }) {
         return `The backtest of ${symbol} has started`;
       }}
     >
-      <p>This tests a strategy on the past trades that this node has stored.</p>
+      <p>This tests a strategy on the past trades that this node has stored. Times are in {zone}.</p>
       <label class="field">
         <span>Symbol</span>
         <input list="backtest-symbols" required autoComplete="off" value={symbol} onInput={(e) => setSymbol(e.currentTarget.value.trim().toUpperCase())} />

@@ -30,7 +30,7 @@ export function colour(element: HTMLElement, name: string): string {
   return found;
 }
 
-/** Labels the time axis in the browser's time zone. The library's own labels are in UTC. */
+/** Labels the time axis in the page's time zone. The library's own labels are in UTC. */
 function tickLabel(time: Time, type: TickMarkType): string {
   const us = (time as number) * 1_000_000;
   switch (type) {

@@ -2,6 +2,7 @@
 
 import type { Account } from "./api.gen";
 import { group, multiply, places, round, sign, trim } from "./decimal";
+import { wallTime } from "./zone";
 
 // These currencies have two decimal places. Other assets have up to eight, like on exchanges.
 const cents = new Set(["USDT", "USDC", "BUSD", "FDUSD", "TUSD", "USD", "EUR", "GBP", "TRY", "DAI"]);
@@ -42,23 +43,18 @@ export function percent(share: string): string {
   return group(trim(multiply(share, "100"))) + "\u00a0%";
 }
 
-const two = (n: number) => String(n).padStart(2, "0");
-
-/** Formats the time of day of a time in microseconds, in the browser's time zone. */
+/** Formats the time of day of a time in microseconds, in the page's time zone. */
 export function clock(us: number): string {
-  const d = new Date(us / 1000);
-  return `${two(d.getHours())}:${two(d.getMinutes())}:${two(d.getSeconds())}`;
+  return wallTime(us / 1000).slice(11);
 }
 
 /** Formats the date and the time of day, without seconds. */
 export function moment(us: number): string {
-  const d = new Date(us / 1000);
-  return `${day(us)} ${two(d.getHours())}:${two(d.getMinutes())}`;
+  return wallTime(us / 1000).slice(0, 16).replace("T", " ");
 }
 
 export function day(us: number): string {
-  const d = new Date(us / 1000);
-  return `${d.getFullYear()}-${two(d.getMonth() + 1)}-${two(d.getDate())}`;
+  return wallTime(us / 1000).slice(0, 10);
 }
 
 /**

@@ -2,9 +2,8 @@
 
 import { useEffect, useState } from "preact/hooks";
 import * as api from "./api";
-import { isDecimal } from "./decimal";
-import { budget, changesOf, draftOf, exits, faultOf, faultsOf, settingsOf, type Draft, type Field } from "./draft";
-import { lengthName, percent } from "./format";
+import { budget, changesOf, draftOf, exits, faultOf, faultsOf, numberOf, settingsOf, shown, type Draft, type Field } from "./draft";
+import { lengthName } from "./format";
 import { lengths } from "./series";
 import { moneyName } from "./store";
 import { Button, DialogForm, closeDialog, confirm, openDialog } from "./ui";
@@ -174,7 +173,7 @@ export function BookFields({ strategies, draft, set, fixed }: { strategies: Stra
         <FieldInput key={p.name} field={p} text={draft.params[p.name]!} set={(text) => set({ ...draft, params: { ...draft.params, [p.name]: text } })} />
       ))}
       <details>
-        <summary>Exits: {active.map((f) => `${title(f.name).toLowerCase()} ${draft.common[f.name]}`).join(", ") || "none"}</summary>
+        <summary>Exits: {active.map((f) => `${title(f.name).toLowerCase()} ${shown(f, draft.common[f.name]!)}`).join(", ") || "none"}</summary>
         {exits.map(common)}
       </details>
     </>
@@ -200,8 +199,8 @@ export function FieldInput({ field: f, text, set }: { field: Field; text: string
         </select>
       ) : (
         <span class="with-hint">
-          <input inputMode={f.unit === "duration" ? "text" : "decimal"} autoComplete="off" value={text} onInput={(e) => set(e.currentTarget.value.trim())} aria-invalid={faultOf(f, text) !== ""} />
-          {f.unit === "fraction" && isDecimal(text) && <output>{percent(text)}</output>}
+          <input inputMode={f.unit === "duration" || f.unit === "fraction" ? "text" : "decimal"} autoComplete="off" value={text} onInput={(e) => set(e.currentTarget.value.trim())} aria-invalid={faultOf(f, text) !== ""} />
+          {f.unit === "fraction" && numberOf(text, true) !== null && <output>{shown(f, text)}</output>}
         </span>
       )}
     </label>

@@ -58,6 +58,7 @@ export function SymbolTable() {
   const [text, setText] = useState("");
   const [chosen, setChosen] = useState<(typeof filters)[number] | null>(null);
   const sought = text.trim().toUpperCase();
+  const matches = (symbol: string) => symbol.includes(sought) || symbol.includes(sought.replace(/[/_-]/, "")); // BTC/USDT finds BTCUSDT
   const filter = chosen ?? (status.value && active.length === 0 ? "all" : "active");
   const profits = useAnswer(api.profits, overview.value); // reloaded with the overview, since they add up to its totals
   // Only this filter needs the settings of inactive symbols.
@@ -67,7 +68,7 @@ export function SymbolTable() {
   const owners = new Map((symbols.value ?? []).map((s) => [s.symbol, s.node]));
   const running = new Map(active.map((s) => [s.symbol, s]));
   const rows = (filter === "all" ? (everything ?? []) : active)
-    .filter((s) => s.symbol.includes(sought))
+    .filter((s) => matches(s.symbol))
     .map((s): Row => ({ settings: running.get(s.symbol) ?? s, status: running.get(s.symbol), node: owners.get(s.symbol) ?? "", profit: profitOf.get(s.symbol) }))
     .filter(({ status: s }) => (filter === "with positions" ? s!.open_positions > 0 : filter === "with problems" ? s!.halted || s!.trading_error : true));
   // The status arrives every second. Render the table again only if its content has changed.

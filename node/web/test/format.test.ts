@@ -52,7 +52,7 @@ test.each([
 ])("%f seconds are %s", (seconds, want) => expect(plain(span(seconds))).toBe(want));
 
 test("times of another day are shown with their date", () => {
-  const noon = new Date(2026, 5, 15, 12, 30, 5);
+  const noon = new Date("2026-06-15T12:30:05Z");
   expect(stamp(noon.getTime() * 1000, noon.getTime())).toBe("12:30:05");
   expect(stamp(noon.getTime() * 1000, noon.getTime() + 86_400_000)).toBe("2026-06-15 12:30");
   expect(day(noon.getTime() * 1000)).toBe("2026-06-15");

@@ -163,6 +163,16 @@ describe("a draft of a book", () => {
     expect(list).toEqual(["budget 1000 → 2000", "max_age 0s → 3d", "levels 20 → 30"]);
   });
 
+  test("takes percentages and underscores, and shows fractions as percentages", () => {
+    const d = draftOf(grid, book);
+    const typed = { ...d, common: { ...d.common, budget: "1_000", stop_loss: "5%", take_profit: "0.5", max_age: "2weeks" }, params: { ...d.params, width: "10%" } };
+    expect(faultsOf(grid, typed)).toEqual([]);
+    const { trading, list } = changesOf(grid, book, typed);
+    expect(trading).toEqual({ stop_loss: "5%", take_profit: "0.5", max_age: "2weeks" });
+    expect(list[1]).toBe("take_profit 0\u00a0% → 50\u00a0%");
+    expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "5%" } })).toHaveLength(1);
+  });
+
   test("reports values that are out of range or not a number", () => {
     const d = draftOf(grid);
     expect(faultsOf(grid, d)).toEqual([]);
