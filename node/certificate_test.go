@@ -48,7 +48,11 @@ func writeCertificate(t *testing.T, dir string, serial int64, later time.Duratio
 	}
 	cert, key = filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	for path, block := range map[string]*pem.Block{cert: {Type: "CERTIFICATE", Bytes: der}, key: {Type: "PRIVATE KEY", Bytes: keyDER}} {
-		if err := os.WriteFile(path, pem.EncodeToMemory(block), 0o600); err != nil {
+		content := pem.EncodeToMemory(block)
+		if path == key {
+			content = append([]byte("\ufeff"), content...) // as Notepad saves it
+		}
+		if err := os.WriteFile(path, content, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if at := time.Now().Add(later); os.Chtimes(path, at, at) != nil {
