@@ -32,7 +32,9 @@ func (l *limitsChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 }
 
 // Limits returns the risk limits.
-func (db *DB) Limits(ctx context.Context) (strategy.Limits, error) { return storedLimits(ctx, db.reader) }
+func (db *DB) Limits(ctx context.Context) (strategy.Limits, error) {
+	return storedLimits(ctx, db.reader)
+}
 
 func storedLimits(ctx context.Context, q rowQuerier) (strategy.Limits, error) {
 	l, exists, err := document[strategy.Limits](ctx, q, limitsDocument)
