@@ -108,12 +108,12 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 		c: &cluster{
 			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: "local",
 			members: make(map[string]*member),
+			exits:   "--stop-loss 2% --pause 10s",
 			more: []string{
 				"trade start --strategy dca --set deviation=0.002 --set profit_target=0.002 --max-age 5m --stop-loss 3% --pause 10s",
 				"trade start --strategy grid --set width=0.01 --stop-loss 2% --pause 10s",
 				"trade start --strategy reversion --set minutes=1 --set period=3 --take-profit 0.3% --trailing-stop 1% --stop-loss 2% --pause 10s",
 				"trade start --strategy trend --set minutes=1 --set fast=2 --set slow=4 --stop-loss 1%",
-				"trade start --strategy naive --stop-loss 2% --pause 10s",
 			},
 		},
 	}
