@@ -48,18 +48,16 @@ func (r *Runner) tradePart(symbol, book string, epoch uint64) *part {
 }
 
 // tradePartOf is tradePart with the function that runs a trader. restarted reports whether an
-// earlier trader has run in the same epoch.
+// earlier trader has run in the same epoch, also in another part.
 func (r *Runner) tradePartOf(symbol, book string, epoch uint64, trade func(ctx context.Context, symbol, book string, epoch uint64, restarted bool) error) *part {
-	restarted := false
 	hold := func(ctx context.Context) error {
 		held, done := r.member.Guard().Hold(ctx, symbol, epoch)
 		defer done()
 		if held.Err() != nil {
 			return context.Cause(held)
 		}
-		again := restarted
-		restarted = true
-		err := trade(held, symbol, book, epoch, again)
+		before, _ := r.view(symbol).tradedIn.Swap(book, epoch)
+		err := trade(held, symbol, book, epoch, before == epoch)
 		if errors.Is(err, lease.ErrLost) {
 			r.log.Info("trading stopped with the lease", "symbol", symbol, "book", book, "reason", err)
 		}

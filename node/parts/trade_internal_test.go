@@ -54,12 +54,12 @@ func TestRestartedTraderKnowsOfThePreviousOne(t *testing.T) {
 		r.member.Guard().Renewed(time.Now(), time.Hour, map[string]uint64{"XRPETH": 1})
 		var got []bool
 		failure := errors.New("the trader fails")
-		p := r.tradePartOf("XRPETH", "naive", 1, func(_ context.Context, _, _ string, _ uint64, restarted bool) error {
+		trade := func(_ context.Context, _, _ string, _ uint64, restarted bool) error {
 			got = append(got, restarted)
 			return failure
-		})
-		defer p.release()
-		for range 3 {
+		}
+		first, second := r.tradePartOf("XRPETH", "naive", 1, trade), r.tradePartOf("XRPETH", "naive", 1, trade)
+		for _, p := range []*part{first, first, second} {
 			if err := p.run(t.Context()); !errors.Is(err, failure) {
 				t.Fatalf("ended with %v, want %v", err, failure)
 			}
