@@ -22,6 +22,8 @@ const (
 	inspectEvery = 250*time.Millisecond + 1
 	// reactionBound is how long a cluster without faults may take to place a stop-loss or to cancel a buy order.
 	reactionBound = 20 * time.Second
+	// lossBound is how long buy orders may stay open after a limit of losses was reached.
+	lossBound = 10 * time.Second
 )
 
 // inspector checks throughout a run that positions have their stop-losses at the exchange, and that no buy order stays
@@ -216,8 +218,7 @@ func (w *world) lastChange() error {
 	return nil
 }
 
-// checkLosses checks that no buy order is open if users are told that a limit of losses was reached. Traders must have
-// had the time for two reports of prices.
+// checkLosses checks that no buy order is open if users are told that a limit of losses was reached.
 func (w *world) checkLosses() error {
 	var o api.Overview
 	if err := w.callAPI(context.Background(), w.machines[w.names[0]], http.MethodGet, "/overview", nil, &o); err != nil {
@@ -226,8 +227,9 @@ func (w *world) checkLosses() error {
 	if !slices.ContainsFunc(o.Issues, func(i api.Issue) bool { return strings.Contains(i.Text, "limit was reached") }) {
 		return nil
 	}
+	time.Sleep(lossBound) // it may just have been reached
 	for _, open := range w.venue.engine.OpenOrders(account, "") {
-		if open.Side == exchange.Buy && w.venue.now().Sub(open.Time.Time()) > reactionBound {
+		if open.Side == exchange.Buy {
 			w.recorder.addViolation("no-buy-orders", "%s of %s is open after a limit of losses was reached", open.ClientID, open.Symbol)
 		}
 	}
