@@ -1,0 +1,141 @@
+package wire
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+)
+
+// The codes of answers, of results (sCode) and of events.
+const (
+	CodeOK            = "0"
+	CodeAllFailed     = "1" // the results have the reasons
+	CodePartialResult = "2" // some of the results have failed
+
+	CodeUnavailable       = "50001"
+	CodeJSON              = "50002"
+	CodeTimeout           = "50004"
+	CodeNoEndpoint        = "50005"
+	CodeRateLimit         = "50011"
+	CodeBusy              = "50013"
+	CodeMissingParameter  = "50014"
+	CodeSystemError       = "50026"
+	CodeDeadlinePassed    = "50036" // expTime had passed on arrival
+	CodeOrderExpired      = "50037" // expTime passed later
+	CodeAccountRateLimit  = "50061"
+	CodeKeyFrozen         = "50100"
+	CodeWrongEnvironment  = "50101" // a key of the demo mode for real trading, or the reverse
+	CodeTimestampExpired  = "50102"
+	CodeNoKey             = "50103"
+	CodeNoPassphrase      = "50104"
+	CodeWrongPassphrase   = "50105"
+	CodeNoSignature       = "50106"
+	CodeNoTimestamp       = "50107"
+	CodeWrongAddress      = "50110"
+	CodeInvalidKey        = "50111"
+	CodeInvalidTimestamp  = "50112"
+	CodeInvalidSignature  = "50113"
+	CodeInvalidAuthority  = "50114"
+	CodeUnknownKey        = "50119"
+	CodeNoPermission      = "50120"
+	CodeParameter         = "51000"
+	CodeUnknownInstrument = "51001"
+	CodePriceLimit        = "51006"
+	CodeBalance           = "51008"
+	CodeAccountMode       = "51010"
+	CodeDuplicateOrder    = "51016"
+	CodeBelowMinimum      = "51020"
+	CodeSuspended         = "51022"
+	CodeTooManyOrders     = "51025"
+	CodeMatchTimeout      = "51054"
+	CodeDuplicateAlgo     = "51065"
+	CodeLotSize           = "51121"
+	CodeNoBalance         = "51131"
+	CodeOrderTimeout      = "51149"
+	CodeRegion            = "51155"
+	CodeTakeProfitTooLow  = "51277" // the trigger price of a sell is not above the last price
+	CodeStopLossTooLow    = "51278" // the trigger price of a buy is not above the last price
+	CodeTakeProfitTooHigh = "51279"
+	CodeStopLossTooHigh   = "51280"
+	CodeCancelFailed      = "51400" // the order is filled, cancelled or does not exist
+	CodeUnknownOrder      = "51603"
+
+	CodeLoginTimestamp  = "60004"
+	CodeLoginKey        = "60005"
+	CodeLoginExpired    = "60006"
+	CodeLoginSignature  = "60007"
+	CodeLoginFailed     = "60009"
+	CodeNotLoggedIn     = "60011"
+	CodeInvalidRequest  = "60012"
+	CodeTooManyRequests = "60014"
+	CodeUnknownChannel  = "60018" // also for an unknown instrument
+	CodeLoginPassphrase = "60024"
+	CodeLoginUnknownKey = "60032"
+	CodeUpgradeNotice   = "64008" // the connection ends in a minute
+)
+
+// codesOf has the codes of each sentinel, except for exchange.ErrOrderRejected.
+var codesOf = map[error][]string{
+	exchange.ErrUnknownSymbol:       {CodeUnknownInstrument},
+	exchange.ErrUnknownOrder:        {CodeUnknownOrder, CodeCancelFailed},
+	exchange.ErrDuplicateOrder:      {CodeDuplicateOrder, CodeDuplicateAlgo},
+	exchange.ErrInsufficientBalance: {CodeBalance, CodeNoBalance},
+	exchange.ErrStaleTimestamp:      {CodeTimestampExpired, CodeDeadlinePassed, CodeOrderExpired, CodeLoginExpired},
+	exchange.ErrRateLimited:         {CodeRateLimit, CodeAccountRateLimit, CodeTooManyRequests},
+	exchange.ErrUnavailable:         {CodeUnavailable, CodeBusy},
+	exchange.ErrUnauthorized: {
+		CodeKeyFrozen, CodeWrongEnvironment, CodeNoKey, CodeNoPassphrase, CodeWrongPassphrase, CodeNoSignature, CodeNoTimestamp,
+		CodeWrongAddress, CodeInvalidKey, CodeInvalidTimestamp, CodeInvalidSignature, CodeInvalidAuthority, CodeUnknownKey, CodeNoPermission,
+		CodeLoginKey, CodeLoginSignature, CodeLoginFailed, CodeLoginPassphrase, CodeLoginUnknownKey,
+	},
+}
+
+// Error is an error answer, result or event. It wraps the sentinels of package exchange that correspond to its code.
+type Error struct {
+	Status  int // of HTTP, which is 200 for many errors; 0 on a websocket
+	Code    string
+	Message string
+}
+
+// Error returns the message with the code.
+func (e *Error) Error() string {
+	return fmt.Sprintf("%.300s (code %.20s)", strings.TrimRight(e.Message, ". "), e.Code)
+}
+
+// MayHaveExecuted reports whether the exchange may have executed the request, or may still do so.
+func (e *Error) MayHaveExecuted() bool {
+	switch e.code() {
+	case CodeTimeout, CodeSystemError, CodeMatchTimeout, CodeOrderTimeout:
+		return true
+	default:
+		return e.Status >= http.StatusInternalServerError && e.code() != CodeUnavailable
+	}
+}
+
+// Is reports whether e corresponds to target, a sentinel of package exchange. After an error for which
+// MayHaveExecuted is true, nothing is known but that the exchange is unavailable.
+func (e *Error) Is(target error) bool {
+	switch {
+	case e.MayHaveExecuted():
+		return target == exchange.ErrUnavailable
+	case target == exchange.ErrOrderRejected:
+		return strings.HasPrefix(e.Code, "51") && !e.Is(exchange.ErrUnknownOrder) && !e.Is(exchange.ErrDuplicateOrder)
+	case target == exchange.ErrRateLimited && e.Status == http.StatusTooManyRequests:
+		return true
+	}
+	for sentinel, codes := range codesOf { // no lookup: the type of target may not be comparable
+		if sentinel == target {
+			return slices.Contains(codes, e.code())
+		}
+	}
+	return false
+}
+
+// code returns the code without a sub-code, as in 51008_1000.
+func (e *Error) code() string {
+	code, _, _ := strings.Cut(e.Code, "_")
+	return code
+}

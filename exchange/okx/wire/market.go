@@ -1,0 +1,40 @@
+package wire
+
+// Spot is the instType of the spot market.
+const Spot = "SPOT"
+
+// Time is the exchange's clock.
+type Time struct {
+	Time string `json:"ts"`
+}
+
+// Instrument is a symbol.
+type Instrument struct {
+	InstType       string   `json:"instType"`
+	InstID         string   `json:"instId"`
+	BaseCcy        string   `json:"baseCcy"`
+	QuoteCcy       string   `json:"quoteCcy"`
+	TradeQuoteCcys []string `json:"tradeQuoteCcyList"`
+	State          string   `json:"state"` // live, suspend, preopen or test
+	TickSize       string   `json:"tickSz"`
+	LotSize        string   `json:"lotSz"`
+	MinSize        string   `json:"minSz"`
+	MaxLimitSize   string   `json:"maxLmtSz"`
+	MaxMarketSize  string   `json:"maxMktSz"` // in USDT
+	FeeGroup       string   `json:"groupId"`
+	Listed         string   `json:"listTime"`
+}
+
+// Trade is a public trade in answers and in the channel "trades-all".
+type Trade struct {
+	InstID  string `json:"instId"`
+	TradeID string `json:"tradeId"`
+	Price   string `json:"px"`
+	Size    string `json:"sz"`
+	Side    string `json:"side"` // of the taker
+	Time    string `json:"ts"`
+}
+
+// Candle has the start time, open, high, low, close, the volume in the base asset, twice that in the quote
+// asset, and 1 if the candle is closed or else 0.
+type Candle [9]string
