@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Config is the configuration of a Client. The package of each exchange has one with defaults.
@@ -27,6 +28,8 @@ type Config struct {
 	// Secret signs requests; an APIKey requires it. For Binance it is the key's secret for
 	// HMAC-SHA256, or an Ed25519 private key as PKCS #8 in PEM.
 	Secret Secret
+	// Passphrase is what the user has chosen for the key. Only some exchanges have one, such as OKX.
+	Passphrase Secret
 
 	// RecvWindow is how long after its timestamp the exchange accepts a signed request,
 	// from 1 ms to 60 s. If it is too short, requests fail on a slow network. The node's
@@ -34,6 +37,8 @@ type Config struct {
 	RecvWindow time.Duration
 	// UserAgent is sent with every request.
 	UserAgent string
+	// Header has further headers of every request, such as the one that selects a demo mode.
+	Header http.Header
 
 	// DialTimeout limits the time to connect, including the TLS and websocket handshakes.
 	DialTimeout time.Duration
@@ -104,6 +109,8 @@ func (c Config) Validate() error {
 		return fmt.Errorf("UserAgent %q: want one line", c.UserAgent)
 	case strings.ContainsAny(string(c.APIKey), "\r\n\t "):
 		return errors.New("APIKey contains white space: want the key that the exchange shows, not a PEM file")
+	case strings.ContainsFunc(string(c.Passphrase), unicode.IsControl):
+		return errors.New("invalid Passphrase: want one line")
 	case (c.APIKey == "") != (c.Secret == ""):
 		return errors.New("APIKey and Secret: want both or none")
 	}

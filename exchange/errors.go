@@ -1,6 +1,9 @@
 package exchange
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Errors to test for with errors.Is.
 var (
@@ -70,3 +73,30 @@ func (e *FilterError) Error() string {
 
 // Is reports whether target is ErrOrderRejected.
 func (e *FilterError) Is(target error) bool { return target == ErrOrderRejected }
+
+// KeyField is the reason why an exchange does not accept an API key.
+type KeyField int
+
+// The reasons of a KeyError.
+const (
+	KeyRejected   KeyField = iota // the key does not exist, or may not be used for this or from here
+	KeyMissing                    // no key is configured
+	KeyMalformed                  // Config.APIKey is not a key of the exchange
+	KeySecret                     // Config.Secret does not belong to the key
+	KeyPassphrase                 // Config.Passphrase does not belong to the key
+)
+
+// KeyError is an ErrUnauthorized that says what is wrong with the API key.
+type KeyError struct {
+	Field KeyField
+	Err   error // the exchange's answer
+}
+
+// Error returns the text of Err.
+func (e *KeyError) Error() string { return e.Err.Error() }
+
+// Unwrap returns ErrUnauthorized and Err.
+func (e *KeyError) Unwrap() []error { return []error{ErrUnauthorized, e.Err} }
+
+// ErrNoKey is returned for signed requests when no API key is configured.
+var ErrNoKey error = &KeyError{KeyMissing, fmt.Errorf("%w: no API key is configured", ErrUnauthorized)}

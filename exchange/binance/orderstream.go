@@ -19,7 +19,7 @@ import (
 // It also returns when the exchange rejects the API key.
 func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) error {
 	if c.sign == nil {
-		return fmt.Errorf("stream orders: %w", errNoKey)
+		return fmt.Errorf("stream orders: %w", exchange.ErrNoKey)
 	}
 	return c.stream(ctx, &orderFeed{client: c, sink: sink}, c.log.With("stream", "orders"))
 }

@@ -178,7 +178,7 @@ func (c *Client) send(ctx context.Context, r request) (response, error) {
 // timestamp after the wait.
 func (c *Client) attempt(ctx context.Context, r request) (resp response, err error) {
 	if r.signed && c.sign == nil {
-		return response{}, errNoKey
+		return response{}, exchange.ErrNoKey
 	}
 	reserved, err := c.reserve(ctx, r)
 	if err != nil {

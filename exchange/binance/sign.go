@@ -20,9 +20,6 @@ import (
 // request.
 type signer func(payload string) string
 
-// errNoKey is returned for signed requests when no API key is configured.
-var errNoKey = fmt.Errorf("%w: no API key is configured", exchange.ErrUnauthorized)
-
 // ValidateSecret returns an error that says what is wrong with a value for exchange.Config.Secret.
 // The error does not contain the value.
 func ValidateSecret(secret exchange.Secret) error {

@@ -41,6 +41,7 @@ const (
 	WrongClock     = "wrong-clock"
 
 	RestrictedLocation = "restricted-location"
+	PassphraseInvalid  = "passphrase-invalid"
 )
 
 const (
@@ -138,14 +139,16 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 
 // rejection returns the finding for a key that the exchange rejects with err.
 func rejection(err error) Finding {
-	var answer *wire.Error
-	if !errors.As(err, &answer) {
+	key, ok := errors.AsType[*exchange.KeyError](err)
+	if !ok || key.Field == exchange.KeyMissing {
 		return Finding{KeyMissing, Error, "There is no API key: set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
 	}
-	switch answer.Code {
-	case wire.CodeKeyFormat:
+	switch key.Field {
+	case exchange.KeyPassphrase:
+		return Finding{PassphraseInvalid, Error, "HEDGEHOG_API_PASSPHRASE does not belong to the API key: set it to the passphrase that you chose for the key, or create a new key if you have lost it."}
+	case exchange.KeyMalformed:
 		return Finding{KeyInvalid, Error, "HEDGEHOG_API_KEY is not an API key of this exchange: copy the whole key again."}
-	case wire.CodeSignature:
+	case exchange.KeySecret:
 		return Finding{SecretInvalid, Error, "HEDGEHOG_API_SECRET does not belong to the API key: copy the secret again, or create a new key if the exchange no longer shows it."}
 	default:
 		return Finding{KeyRejected, Error, "The exchange rejects the API key: check that the key still exists, belongs to this exchange " +

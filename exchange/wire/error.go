@@ -95,6 +95,22 @@ func (e *Error) Filter() (name string, ok bool) {
 	return strings.CutPrefix(e.Message, filterFailure)
 }
 
+// As converts an error about the API key to an *exchange.KeyError.
+func (e *Error) As(target any) bool {
+	key, ok := target.(**exchange.KeyError)
+	if !ok || !e.Is(exchange.ErrUnauthorized) {
+		return false
+	}
+	*key = &exchange.KeyError{Field: exchange.KeyRejected, Err: e}
+	switch e.Code {
+	case CodeKeyFormat:
+		(*key).Field = exchange.KeyMalformed
+	case CodeSignature:
+		(*key).Field = exchange.KeySecret
+	}
+	return true
+}
+
 // Is reports whether e corresponds to target, a sentinel of package exchange.
 func (e *Error) Is(target error) bool {
 	switch target {
