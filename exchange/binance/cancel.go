@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 // CancelOrder cancels an open order and returns its final state. Time is 0 if the
@@ -41,10 +42,10 @@ func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Or
 	})
 	if err == nil {
 		var order exchange.Order
-		if order, err = decodeCancelled(resp.body, ref); err == nil {
+		if order, err = decodeCancelled(resp.Body, ref); err == nil {
 			return order, nil
 		}
-		err = &unknownOutcomeError{fmt.Errorf("response: %w", err)}
+		err = link.Unanswered(fmt.Errorf("response: %w", err))
 	}
 	if !mayHaveExecuted(err) {
 		return exchange.Order{}, err
@@ -78,14 +79,14 @@ func decodeCancelled(body []byte, ref exchange.OrderRef) (exchange.Order, error)
 func (c *Client) findCancelled(ctx context.Context, ref exchange.OrderRef, cause error) (exchange.Order, error) {
 	c.log.Warn("unknown whether an order was cancelled, querying it", "symbol", ref.Symbol, "order_id", ref.ID,
 		"client_order_id", ref.ClientID, "error", cause)
-	ctx, cancel := context.WithTimeout(ctx, c.responseTimeout())
+	ctx, cancel := context.WithTimeout(ctx, c.link.ResponseTimeout())
 	defer cancel()
 	found, err := c.Order(ctx, ref)
 	switch {
 	case err != nil:
-		return exchange.Order{}, unknownOutcome(cause, err)
+		return exchange.Order{}, link.UnknownOutcome(cause, err)
 	case !found.Status.Done():
-		return exchange.Order{}, unknownOutcome(cause, errors.New("the order is still open"))
+		return exchange.Order{}, link.UnknownOutcome(cause, errors.New("the order is still open"))
 	case found.Status != exchange.Canceled:
 		return exchange.Order{}, fmt.Errorf("%w: its status is %s", exchange.ErrUnknownOrder, found.Status)
 	default:

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 // intervals are the exchange's names of exchange.CandleMinutes.
@@ -19,7 +20,7 @@ var intervals = map[int]string{1: "1m", 5: "5m", 15: "15m", 60: "1h", 240: "4h",
 // exchange.Exchange. The exchange has none for times at which it was down. They are filled in
 // as candles without trades.
 func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
-	if err := checkPage(symbol, limit); err != nil {
+	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, fmt.Errorf("candles: %w", err)
 	}
 	interval, known := intervals[minutes]
@@ -34,7 +35,7 @@ func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int)
 	}
 	candles, err := fetch(ctx, c, r, func(body []byte) ([]exchange.Candle, error) { return decodeCandles(body, symbol, minutes, limit) })
 	if err == nil && len(candles) > 0 {
-		err = c.checkTime(ctx, candles[len(candles)-1].StartTime)
+		err = c.link.CheckTime(ctx, candles[len(candles)-1].StartTime)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("candles %s of %s: %w", symbol, interval, err)
@@ -60,15 +61,8 @@ func decodeCandles(body []byte, symbol string, minutes, limit int) ([]exchange.C
 			if candle.StartTime < next.StartTime {
 				return nil, fmt.Errorf("kline %d: want a time of %d or later", candle.StartTime, next.StartTime)
 			}
-			// More than limit candles are not needed, however long the gap is.
-			length := next.StartTime - candles[n-1].StartTime
-			next.StartTime = max(next.StartTime, candle.StartTime-exchange.Micros(limit)*length)
-			for ; next.StartTime < candle.StartTime; next = next.Next() {
-				candles = append(candles, next)
-			}
 		}
-		candles = append(candles, candle)
-		candles = candles[max(0, len(candles)-limit):]
+		candles = link.AppendCandle(candles, candle, limit)
 	}
 	return candles, nil
 }

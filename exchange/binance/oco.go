@@ -11,6 +11,7 @@ import (
 	"net/url"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/wire"
 )
 
@@ -37,13 +38,13 @@ func (c *Client) PlaceOCO(ctx context.Context, o exchange.OCORequest) (above, be
 		clientID: o.ClientID,
 		decode:   func(body []byte) (pair, error) { return decodePair(body, o) },
 		same: func(p pair) bool {
-			return sameTerms(p.above.Order, o.Above) && sameTerms(p.below.Order, o.Below) &&
+			return link.SameTerms(p.above.Order, o.Above) && link.SameTerms(p.below.Order, o.Below) &&
 				p.above.ListID == p.below.ListID && p.above.ListID != exchange.NoList
 		},
 		find: func(ctx context.Context) (pair, error) { return c.findPair(ctx, o) },
 	})
 	if err != nil {
-		return fail(fmt.Errorf("%s, %s: %w", terms(o.Above), terms(o.Below), err))
+		return fail(fmt.Errorf("%s, %s: %w", link.Terms(o.Above), link.Terms(o.Below), err))
 	}
 	return both.above, both.below, nil
 }
@@ -112,7 +113,7 @@ func (c *Client) findPair(ctx context.Context, o exchange.OCORequest) (p pair, e
 		return pair{}, errAbove
 	case errBelow != nil && !belowUnknown:
 		return pair{}, errBelow
-	case aboveUnknown && sameTerms(p.below.Order, o.Below), belowUnknown && sameTerms(p.above.Order, o.Above):
+	case aboveUnknown && link.SameTerms(p.below.Order, o.Below), belowUnknown && link.SameTerms(p.above.Order, o.Above):
 		// The exchange accepts both or none, so it has not told about the other one yet.
 		return pair{}, errHalfFound
 	default:

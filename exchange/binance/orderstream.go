@@ -10,9 +10,9 @@ import (
 	"net/url"
 	"strconv"
 	"sync"
-	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 // StreamOrders passes the updates of the account's orders to sink; see exchange.Exchange.
@@ -21,7 +21,7 @@ func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) erro
 	if c.sign == nil {
 		return fmt.Errorf("stream orders: %w", exchange.ErrNoKey)
 	}
-	return c.stream(ctx, &orderFeed{client: c, sink: sink}, c.log.With("stream", "orders"))
+	return c.link.Stream(ctx, &orderFeed{client: c, sink: sink}, c.log.With("stream", "orders"))
 }
 
 // orderFeed is the feed of the account's order updates. While a connection is being
@@ -33,17 +33,17 @@ type orderFeed struct {
 	sink exchange.OrderSink
 }
 
-// open connects to the WebSocket API and subscribes to the user data stream.
-func (f *orderFeed) open(ctx context.Context) (*conn, error) {
+// Open connects to the WebSocket API and subscribes to the user data stream.
+func (f *orderFeed) Open(ctx context.Context) (*link.Conn, error) {
 	c := f.client
-	clock, err := c.clock.current(ctx)
+	clock, err := c.link.Clock.Current(ctx)
 	if err != nil {
 		return nil, err
 	}
 	price := cost{weight: 4, highPriority: true} // 2 for the connection, 2 for the subscription
-	cn, err := c.dialAndSubscribe(ctx, c.cfg.APIURL+"?timeUnit=MICROSECOND", price, func(cn *conn) error { return f.subscribe(ctx, cn, clock) })
+	cn, err := c.dial(ctx, c.cfg.APIURL+"?timeUnit=MICROSECOND", price, func(cn *link.Conn) error { return f.subscribe(ctx, cn, clock) })
 	if errors.Is(err, exchange.ErrStaleTimestamp) {
-		_, clockErr := c.clock.replace(ctx, clock)
+		_, clockErr := c.link.Clock.Replace(ctx, clock)
 		return nil, errors.Join(err, clockErr)
 	}
 	return cn, err
@@ -52,14 +52,14 @@ func (f *orderFeed) open(ctx context.Context) (*conn, error) {
 // subscribe sends the signed subscription and waits for the response. Events that arrive
 // before it can be ignored: the sink's Connected is called later and queries the orders,
 // or the connection that is being replaced delivers them.
-func (f *orderFeed) subscribe(ctx context.Context, cn *conn, clock exchange.ClockEstimate) error {
+func (f *orderFeed) subscribe(ctx context.Context, cn *link.Conn, clock exchange.ClockEstimate) error {
 	const id, method = "subscribe", "userDataStream.subscribe.signature"
 	c := f.client
 	params, err := c.addTimestamp(ctx, clock, request{params: url.Values{"apiKey": {string(c.cfg.APIKey)}}})
 	if err != nil {
 		return err
 	}
-	err = cn.send(map[string]any{
+	err = cn.Send(map[string]any{
 		"id":     id,
 		"method": method,
 		"params": map[string]any{
@@ -73,7 +73,7 @@ func (f *orderFeed) subscribe(ctx context.Context, cn *conn, clock exchange.Cloc
 		return err
 	}
 	for {
-		message, err := cn.readMessage()
+		message, err := cn.ReadMessage()
 		if err != nil {
 			return err
 		}
@@ -119,20 +119,16 @@ func retryHeader(rejected []byte) http.Header {
 	return http.Header{"Retry-After": {strconv.FormatFloat(seconds, 'f', 0, 64)}}
 }
 
-func (f *orderFeed) connected(ctx context.Context) error {
+func (f *orderFeed) Connected(ctx context.Context) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.sink.Connected(ctx)
 }
 
-func (f *orderFeed) read(ctx context.Context, sc *streamConn) error {
-	if sc.replaces != nil {
-		// Updates that the exchange has sent on the old connection may still arrive.
-		overlap := time.AfterFunc(f.client.cfg.Overlap, sc.replaces.conn.close)
-		defer overlap.Stop()
-	}
+func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
+	defer sc.EndReplaced(f.client.cfg.Overlap)()
 	for {
-		message, err := sc.conn.readMessage()
+		message, err := sc.ReadMessage()
 		if err != nil {
 			return err
 		}
@@ -140,7 +136,7 @@ func (f *orderFeed) read(ctx context.Context, sc *streamConn) error {
 		isUpdate, err := decodeOrderUpdate(message, u)
 		switch {
 		case errors.Is(err, errServerShutdown):
-			sc.replaceSoon()
+			sc.ReplaceSoon()
 		case errors.Is(err, errSubscriptionEnded):
 			return err
 		case errors.Is(err, errSymbolName):
@@ -148,10 +144,10 @@ func (f *orderFeed) read(ctx context.Context, sc *streamConn) error {
 			// and query all orders, as after other invalid messages.
 			f.client.log.Warn("order update skipped", "error", err)
 		case err != nil:
-			return badFrameError{err}
+			return link.BadFrameError{Err: err}
 		case isUpdate:
 			if err := f.deliver(ctx, u); err != nil {
-				return sinkError{err}
+				return link.SinkError(err)
 			}
 		}
 	}

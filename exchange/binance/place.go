@@ -7,9 +7,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/wire"
 )
 
@@ -36,13 +35,13 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 		},
 		clientID: o.ClientID,
 		decode:   decodePlaced,
-		same:     func(u exchange.OrderUpdate) bool { return sameTerms(u.Order, o) },
+		same:     func(u exchange.OrderUpdate) bool { return link.SameTerms(u.Order, o) },
 		find: func(ctx context.Context) (exchange.OrderUpdate, error) {
 			return c.orderWithFills(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID})
 		},
 	})
 	if err != nil {
-		return exchange.OrderUpdate{}, fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, terms(o), err)
+		return exchange.OrderUpdate{}, fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), err)
 	}
 	return update, nil
 }
@@ -60,23 +59,9 @@ func (c *Client) TestOrder(ctx context.Context, o exchange.OrderRequest) error {
 		signed: true,
 	})
 	if err != nil {
-		return fmt.Errorf("test order %q %s %s: %w", o.ClientID, o.Symbol, terms(o), filterError(o.Symbol, err))
+		return fmt.Errorf("test order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), filterError(o.Symbol, err))
 	}
 	return nil
-}
-
-// terms describes an order for errors, for example "SELL STOP_LOSS 25 stop 0.4".
-func terms(o exchange.OrderRequest) string {
-	text := fmt.Sprintf("%s %s", o.Side, o.Type)
-	for _, part := range []struct {
-		name  string
-		value decimal.Decimal
-	}{{" ", o.Quantity}, {" for ", o.QuoteAmount}, {" at ", o.Price}, {" stop ", o.StopPrice}} {
-		if !part.value.IsZero() {
-			text += part.name + part.value.String()
-		}
-	}
-	return text
 }
 
 func orderParams(o exchange.OrderRequest) url.Values {
@@ -111,13 +96,6 @@ func setType(params url.Values, o exchange.OrderRequest, leg string) {
 	}
 }
 
-// sameTerms reports whether the order have has the terms of the request want.
-func sameTerms(have exchange.Order, want exchange.OrderRequest) bool {
-	return have.Symbol == want.Symbol && have.ClientID == want.ClientID && have.Side == want.Side && have.Type == want.Type &&
-		have.Price.Equal(want.Price) && have.StopPrice.Equal(want.StopPrice) &&
-		(have.OriginalQuantity.Equal(want.Quantity) || !want.QuoteAmount.IsZero())
-}
-
 // placement is a request that places orders. T is what the caller gets.
 type placement[T any] struct {
 	request  request
@@ -131,23 +109,20 @@ type placement[T any] struct {
 
 // place sends p and finds out what became of it; see PlaceOrder.
 func place[T any](ctx context.Context, c *Client, p placement[T]) (T, error) {
-	var none T
-	resp, err := c.send(ctx, p.request)
-	if err == nil {
-		placed, invalid := p.decode(resp.body)
-		switch {
-		case invalid != nil:
-			err = &unknownOutcomeError{fmt.Errorf("invalid response: %w", invalid)}
-		case !p.same(placed):
-			err = &unknownOutcomeError{errors.New("the response is for another order")}
-		default:
-			return placed, nil
-		}
-	}
-	if mayHaveExecuted(err) || errors.Is(err, exchange.ErrDuplicateOrder) {
-		return findPlaced(ctx, c, p, err)
-	}
-	return none, filterError(p.request.guarded, err)
+	placed, err := link.Place(ctx, c.link, link.Placement[T]{
+		Symbol: p.request.guarded, ClientID: p.clientID, Same: p.same, Find: p.find,
+		Send: func(ctx context.Context) (placed T, err error) {
+			resp, err := c.send(ctx, p.request)
+			if err != nil {
+				return placed, err
+			}
+			if placed, err = p.decode(resp.Body); err != nil {
+				err = link.Unanswered(fmt.Errorf("invalid response: %w", err))
+			}
+			return placed, err
+		},
+	})
+	return placed, filterError(p.request.guarded, err)
 }
 
 // filterError converts the error for an order that violates a filter to an
@@ -160,32 +135,4 @@ func filterError(symbol string, err error) error {
 		}
 	}
 	return err
-}
-
-// findPlaced returns the orders of p after the request has failed with cause: it may have
-// been executed, or an open order has the same client order id, as after a request that the
-// network has delivered twice. If a query does not find the orders, the exchange may still
-// accept them.
-func findPlaced[T any](ctx context.Context, c *Client, p placement[T], cause error) (T, error) {
-	c.log.Warn("unknown whether an order was placed, querying it", "symbol", p.request.guarded, "client_order_id", p.clientID, "error", cause)
-	ctx, cancel := context.WithTimeout(ctx, c.responseTimeout())
-	defer cancel()
-	var none T
-	found, err := p.find(ctx)
-	switch {
-	case err == nil && p.same(found):
-		return found, nil
-	case err == nil && errors.Is(cause, exchange.ErrDuplicateOrder):
-		return none, cause
-	case err == nil:
-		err = errors.New("another order has the client order id")
-	}
-	return none, unknownOutcome(cause, err)
-}
-
-// unknownOutcome returns the error for a request that has failed with cause and may have been
-// executed, if a query cannot tell. It wraps neither cause nor query, whose sentinels would
-// say that the request was not executed.
-func unknownOutcome(cause, query error) error {
-	return fmt.Errorf("%w: %v; query: %v", exchange.ErrUnknownOutcome, cause, query)
 }

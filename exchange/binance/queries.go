@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 // Order returns the state of an order, or exchange.ErrUnknownOrder if it does not exist.
@@ -54,7 +55,7 @@ func (c *Client) OpenOrders(ctx context.Context, symbol string) ([]exchange.Orde
 // AllOrders returns up to limit (1 to 1000) orders of symbol with ids from fromID, sorted
 // by id. If fromID is 0, it returns the most recent ones.
 func (c *Client) AllOrders(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.Order, error) {
-	if err := checkPage(symbol, limit); err != nil {
+	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, fmt.Errorf("all orders: %w", err)
 	}
 	params := url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}
@@ -135,7 +136,7 @@ func (c *Client) fillsFrom(ctx context.Context, symbol string, orderID, fromID i
 // RecentFills returns up to limit (1 to 1000) of the account's most recent fills in
 // symbol, sorted by trade id. Its request weight is that of four calls of Fills.
 func (c *Client) RecentFills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error) {
-	if err := checkPage(symbol, limit); err != nil {
+	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, fmt.Errorf("recent fills: %w", err)
 	}
 	r := signedRead("/api/v3/myTrades", url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}, cost{weight: 20})

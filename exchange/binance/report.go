@@ -203,3 +203,7 @@ func (r *executionReport) update(u *exchange.OrderUpdate) error {
 	u.Fills = []exchange.Fill{fill}
 	return checkFill(fill)
 }
+
+// errServerShutdown is returned for the event with which the exchange announces that it
+// will close the connection.
+var errServerShutdown = errors.New("the exchange will close the connection")

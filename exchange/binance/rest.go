@@ -1,34 +1,19 @@
 package binance
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
-	"net/http/httptrace"
 	"net/url"
 	"strconv"
-	"sync/atomic"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/wire"
-)
-
-const (
-	// maxReadAttempts is how often a read request is sent before it fails.
-	maxReadAttempts = 4
-	// defaultMaxBody is the maximum size of a response in bytes.
-	defaultMaxBody = 16 << 20
-	// responseGrace is how long a response may take, beyond the time for which the
-	// request is valid.
-	responseGrace = time.Second
 )
 
 // request is a call of the REST API.
@@ -45,46 +30,27 @@ type request struct {
 	deadline exchange.Micros
 	// wholeMillis reports whether the endpoint takes times in whole milliseconds only.
 	wholeMillis bool
-	maxBody     int64 // in bytes; 0: defaultMaxBody
+	maxBody     int64 // in bytes; 0: the default
 }
 
-// response is the response to a request. If the request fails, header and clock are still
+// response is the response to a request. If the request fails, its header and clock are still
 // set as far as they are known.
 type response struct {
-	header         http.Header
-	body           []byte
-	sent, received time.Time // local clock
-
+	link.Response
 	clock exchange.ClockEstimate // that the timestamp of a signed request was derived from
 }
 
-// unknownOutcomeError is returned for a request that may have been executed: it was sent,
-// and there was no response or an invalid one.
-type unknownOutcomeError struct{ err error }
-
-func (e *unknownOutcomeError) Error() string   { return e.err.Error() }
-func (e *unknownOutcomeError) Unwrap() []error { return []error{exchange.ErrUnavailable, e.err} }
-
-// errResponseTimeout is returned when a response does not start in time.
-var errResponseTimeout = errors.New("no response within two receive windows and a second")
-
 // badResponse returns the error for an invalid response to r.
-func badResponse(r request, err error) error {
-	return &unknownOutcomeError{fmt.Errorf("response to %s %s: %w", r.method, r.path, err)}
-}
+func badResponse(r request, err error) error { return link.BadResponse(r.method, r.path, err) }
 
 // mayHaveExecuted reports whether the exchange may have executed a request that failed
 // with err, or may still execute it.
-func mayHaveExecuted(err error) bool {
-	var notSent *clockError
-	var unknown *unknownOutcomeError
+func mayHaveExecuted(err error) bool { return link.MayHaveExecuted(err, leavesOutcomeOpen) }
+
+// leavesOutcomeOpen is mayHaveExecuted for the exchange's error responses.
+func leavesOutcomeOpen(err error) bool {
 	var rejected *wire.Error
-	switch {
-	case errors.As(err, &notSent):
-		return false
-	case errors.As(err, &unknown):
-		return true
-	case !errors.As(err, &rejected):
+	if !errors.As(err, &rejected) {
 		return false
 	}
 	switch rejected.Code {
@@ -112,20 +78,7 @@ func blocked(status int) bool {
 
 // read sends a request that changes nothing, and repeats it after temporary errors.
 func (c *Client) read(ctx context.Context, r request) (response, error) {
-	pause := backoff.NewExponentialBackOff()
-	pause.InitialInterval, pause.Multiplier = 200*time.Millisecond, 2
-	pause.RandomizationFactor = c.cfg.Jitter
-	resp, err := backoff.Retry(ctx, func() (response, error) {
-		resp, err := c.send(ctx, r)
-		if err != nil && !retryable(err) {
-			err = backoff.Permanent(err)
-		}
-		return resp, err
-	}, backoff.WithBackOff(pause), backoff.WithMaxTries(maxReadAttempts))
-	if err != nil && ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
-	return resp, err
+	return link.Read(ctx, c.link, retryable, func() (response, error) { return c.send(ctx, r) })
 }
 
 // fetch sends a read request and decodes the body of the response.
@@ -135,7 +88,7 @@ func fetch[T any](ctx context.Context, c *Client, r request, decode func(body []
 	if err != nil {
 		return zero, err
 	}
-	v, err := decode(resp.body)
+	v, err := decode(resp.Body)
 	if err != nil {
 		return zero, badResponse(r, err)
 	}
@@ -168,7 +121,7 @@ func (c *Client) send(ctx context.Context, r request) (response, error) {
 		return resp, err
 	}
 	c.log.Info("exchange rejected a timestamp, measuring its clock", "path", r.path)
-	if _, err := c.clock.replace(ctx, resp.clock); err != nil {
+	if _, err := c.link.Clock.Replace(ctx, resp.clock); err != nil {
 		return response{}, err
 	}
 	return c.attempt(ctx, r)
@@ -185,12 +138,12 @@ func (c *Client) attempt(ctx context.Context, r request) (resp response, err err
 		return response{}, err
 	}
 	defer func() {
-		c.limits.release(reserved, r.used(err), resp.header)
+		c.limits.release(reserved, r.used(err), resp.Header)
 	}()
 
 	query, clock := r.params.Encode(), exchange.ClockEstimate{}
 	if r.signed {
-		if clock, err = c.clock.current(ctx); err != nil {
+		if clock, err = c.link.Clock.Current(ctx); err != nil {
 			return response{}, err
 		}
 		var params url.Values
@@ -224,41 +177,22 @@ func (r request) used(err error) cost {
 
 // reserve waits for the rate limits. It fails at once if that would take until the deadline.
 func (c *Client) reserve(ctx context.Context, r request) (reservation, error) {
-	if r.deadline != 0 {
-		clock, err := c.clock.current(ctx)
-		if err != nil {
-			return reservation{}, err
-		}
-		left := r.deadline.Time().Sub(clock.Exchange(c.cfg.Now()))
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, left, deadlineError(r.deadline))
-		defer cancel()
+	ctx, cancel, err := c.link.WithDeadline(ctx, r.deadline)
+	if err != nil {
+		return reservation{}, err
 	}
+	defer cancel()
 	cost := r.cost
 	cost.highPriority = cost.highPriority && !exchange.LowPriority(ctx)
 	return c.limits.acquire(ctx, cost)
 }
 
-// deadlineError returns the error for a request that is not sent because of its deadline.
-func deadlineError(deadline exchange.Micros) error {
-	return fmt.Errorf("not sent, the deadline %s has passed: %w", deadline.Time().Format(time.RFC3339Nano), exchange.ErrStaleTimestamp)
-}
-
 // addTimestamp returns a copy of the parameters with the timestamp and the receive window, which
 // ends at the deadline at the latest. If the request is guarded, the Guard must allow it.
 func (c *Client) addTimestamp(ctx context.Context, clock exchange.ClockEstimate, r request) (url.Values, error) {
-	now := c.cfg.Now()
-	timestamp, window := exchange.MicrosOf(clock.Exchange(now)), c.cfg.RecvWindow
-	if r.deadline != 0 {
-		window = min(window, r.deadline.Time().Sub(timestamp.Time()))
-	}
-	if window < time.Millisecond { // the shortest receive window
-		return nil, deadlineError(r.deadline)
-	}
-	if r.guarded != "" && c.cfg.Guard != nil {
-		if err := c.cfg.Guard(ctx, r.guarded, now, window+clock.MaxError(now.Add(window))); err != nil {
-			return nil, err
-		}
+	timestamp, window, err := c.link.Window(ctx, clock, r.guarded, r.deadline)
+	if err != nil {
+		return nil, err
 	}
 	stamped := maps.Clone(r.params)
 	stamped.Set("timestamp", strconv.FormatInt(int64(timestamp), 10))
@@ -275,73 +209,30 @@ func milliseconds(d time.Duration) string {
 	return strconv.FormatFloat(float64(d.Microseconds())/1000, 'f', -1, 64)
 }
 
-// responseTimeout returns how long a request may take until its response starts. After
-// that it is most likely lost. Waiting longer would delay a takeover, or all orders if
-// the request is for the exchange's time.
-func (c *Client) responseTimeout() time.Duration {
-	return min(2*c.cfg.RecvWindow+responseGrace, c.cfg.RequestTimeout)
-}
-
 // roundTrip sends an HTTP request and reads the response. If the exchange rejected the
-// request, it returns the error response. Other errors wrap exchange.ErrUnavailable; they
-// are an *unknownOutcomeError if the exchange may have received the request.
+// request, it returns the error response.
 func (c *Client) roundTrip(ctx context.Context, r request, query string) (response, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.RequestTimeout)
-	defer cancel()
-	var connected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
-	address := c.cfg.RESTURL + r.path
-	if query != "" {
-		address += "?" + query
-	}
-	req, err := http.NewRequestWithContext(ctx, r.method, address, nil)
-	if err != nil {
-		return response{}, fmt.Errorf("%s %s: %w", r.method, r.path, withoutURL(err))
-	}
-	req.Header.Set("User-Agent", c.cfg.UserAgent)
-	req.Header.Set("X-MBX-TIME-UNIT", "MICROSECOND")
+	header := http.Header{}
+	header.Set("X-MBX-TIME-UNIT", "MICROSECOND")
 	if c.cfg.APIKey != "" {
-		req.Header.Set("X-MBX-APIKEY", string(c.cfg.APIKey))
+		header.Set("X-MBX-APIKEY", string(c.cfg.APIKey))
 	}
-	c.stats.requests.Add(1)
-	sent := c.cfg.Now()
-	timeout := time.AfterFunc(c.responseTimeout(), cancel)
-	httpResponse, err := c.http.Do(req)
-	if !timeout.Stop() && errors.Is(err, context.Canceled) {
-		err = errResponseTimeout
+	resp, err := c.link.Do(ctx, link.Request{Method: r.method, Path: r.path, Query: query, Header: header, MaxBody: r.maxBody})
+	if err == nil && resp.Status != http.StatusOK {
+		err = c.responseError(r, resp)
 	}
-	if err != nil {
-		err = fmt.Errorf("%s %s: %w", r.method, r.path, withoutURL(err))
-		if connected.Load() {
-			return response{}, &unknownOutcomeError{err}
-		}
-		return response{}, fmt.Errorf("%w: %w", exchange.ErrUnavailable, err)
-	}
-	defer httpResponse.Body.Close()
-	resp := response{header: httpResponse.Header, sent: sent}
-	maxBody := cmp.Or(r.maxBody, defaultMaxBody)
-	resp.body, err = io.ReadAll(io.LimitReader(httpResponse.Body, maxBody+1))
-	resp.received = c.cfg.Now()
-	switch {
-	case err != nil:
-		return resp, badResponse(r, err)
-	case int64(len(resp.body)) > maxBody:
-		return resp, badResponse(r, fmt.Errorf("longer than %d bytes", maxBody))
-	case httpResponse.StatusCode != http.StatusOK:
-		return resp, c.responseError(r, httpResponse, resp.body)
-	}
-	return resp, nil
+	return response{Response: resp}, err
 }
 
 // responseError returns the error for a response whose status is not 200, and pauses
 // requests if necessary.
-func (c *Client) responseError(r request, httpResponse *http.Response, body []byte) error {
-	status := httpResponse.StatusCode
+func (c *Client) responseError(r request, resp link.Response) error {
+	status := resp.Status
 	if status < 400 {
 		return badResponse(r, fmt.Errorf("status %d", status))
 	}
-	rejected := parseError(status, body)
-	c.backOff(rejected, httpResponse.Header, r.path)
+	rejected := parseError(status, resp.Body)
+	c.backOff(rejected, resp.Header, r.path)
 	return rejected
 }
 
@@ -381,13 +272,4 @@ func parseError(status int, body []byte) *wire.Error {
 	}
 	e.Status = status
 	return &e
-}
-
-// withoutURL removes the URL, which contains the signature, from an error of net/http.
-func withoutURL(err error) error {
-	var u *url.Error
-	if errors.As(err, &u) {
-		return u.Err
-	}
-	return err
 }

@@ -2,72 +2,101 @@ package binance
 
 import (
 	"context"
-	"errors"
-	"slices"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
+// maxStreams is the exchange's limit of streams on a connection.
+const maxStreams = 1024
+
 // StreamTrades passes the trades of symbol to sink as they happen; see exchange.Exchange.
-// Up to maxStreams symbols share a connection. If sink is slow, only its own trades wait.
-//
-// Between two calls of sink.Connected no trade is repeated. Trade ids rise, except when
-// the exchange restarts them or sends a wrong one, which the sink has to handle.
 func (c *Client) StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error {
-	log := c.log.With("symbol", symbol)
-	if err := c.retry(ctx, log, func(ctx context.Context) error { return c.checkSymbol(ctx, symbol) }); err != nil {
-		return err
-	}
-	g, f := c.joinGroup(symbol)
-	defer c.leaveGroup(g, symbol)
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	defer context.AfterFunc(g.running, func() { cancel(context.Cause(g.running)) })()
-	return f.queue.Deliver(ctx, plausibleTrades{sink, c})
+	return c.trades.Stream(ctx, symbol, sink)
 }
 
-// joinGroup adds a feed of the symbol to a group that has room, or to a new one.
-func (c *Client) joinGroup(symbol string) (*tradeGroup, *tradeFeed) {
-	c.groupsMu.Lock()
-	defer c.groupsMu.Unlock()
-	for _, g := range c.groups {
-		if f := g.join(symbol); f != nil {
-			return g, f
+// tradeProtocol describes the market streams. Naming the streams in the URL would need no request, but no response
+// would tell when they are active. Trades between the handshake and that moment would be lost.
+func (c *Client) tradeProtocol() link.TradeProtocol {
+	return link.TradeProtocol{
+		MaxStreams: maxStreams, SymbolsPerRequest: 200,
+		// The exchange allows 5 messages a second, of which one is left for a pong.
+		RequestEvery: 400 * time.Millisecond, RequestsAtOnce: 2,
+		CheckSymbol: c.checkSymbol,
+		Dial: func(ctx context.Context) (*link.Conn, error) {
+			return c.dial(ctx, c.cfg.StreamURL+"/ws?timeUnit=MICROSECOND", cost{highPriority: true}, nil)
+		},
+		Request:    newStreamRequest,
+		NewHandler: c.newTradeHandler,
+	}
+}
+
+// dial opens a websocket and calls subscribe with it, unless that is nil. price is the cost of both.
+func (c *Client) dial(ctx context.Context, address string, price cost, subscribe func(*link.Conn) error) (*link.Conn, error) {
+	return c.link.Dial(ctx, link.Socket{
+		URL: address, Subscribe: subscribe,
+		Reserve: func(ctx context.Context) (func(), error) {
+			reserved, err := c.limits.acquire(ctx, price)
+			return func() { c.limits.release(reserved, price, nil) }, err
+		},
+		Rejected: func(path string, r link.Response) error {
+			return c.responseError(request{method: http.MethodGet, path: path}, r)
+		},
+	})
+}
+
+// streamRequest is a request on a connection of market streams.
+type streamRequest struct {
+	ID     int64    `json:"id"`
+	Method string   `json:"method"`
+	Params []string `json:"params"`
+}
+
+func newStreamRequest(id int64, subscribe bool, symbols []string) any {
+	r := streamRequest{ID: id, Method: "UNSUBSCRIBE"}
+	if subscribe {
+		r.Method = "SUBSCRIBE"
+	}
+	for _, symbol := range symbols {
+		r.Params = append(r.Params, strings.ToLower(symbol)+"@trade")
+	}
+	return r
+}
+
+func (c *Client) newTradeHandler(conn *link.TradeConn) func([]byte) error {
+	var decoder TradeDecoder
+	return func(frame []byte) error {
+		switch t, kind, err := decoder.decode(frame); {
+		case err != nil:
+			c.link.BadFrame(err)
+		case kind == frameShutdown:
+			conn.ReplaceSoon()
+		case kind == frameResponse:
+			return handleResponse(conn, frame)
+		default:
+			conn.Trade(t)
 		}
-	}
-	g := newTradeGroup(c)
-	c.groups = append(c.groups, g)
-	return g, g.join(symbol)
-}
-
-// leaveGroup removes the symbol's feed. If the group has no others, leaveGroup closes its
-// connection.
-func (c *Client) leaveGroup(g *tradeGroup, symbol string) {
-	c.groupsMu.Lock()
-	empty := g.leave(symbol)
-	if empty {
-		c.groups = slices.DeleteFunc(c.groups, func(other *tradeGroup) bool { return other == g })
-	}
-	c.groupsMu.Unlock()
-	if empty {
-		g.close()
-	}
-}
-
-// plausibleTrades is a sink that skips trades that cannot be real.
-type plausibleTrades struct {
-	exchange.TradeSink
-	client *Client
-}
-
-func (p plausibleTrades) Trade(ctx context.Context, t *exchange.TradeEvent) error {
-	err := p.client.checkTrade(ctx, t)
-	if errors.Is(err, errImplausible) {
-		p.client.badFrame(err)
 		return nil
 	}
-	if err != nil {
-		return err
+}
+
+// handleResponse handles the response to a streamRequest.
+func handleResponse(conn *link.TradeConn, frame []byte) error {
+	var response struct {
+		ID    int64           `json:"id"`
+		Error json.RawMessage `json:"error"`
 	}
-	return p.TradeSink.Trade(ctx, t)
+	if err := json.Unmarshal(frame, &response); err != nil {
+		return link.BadFrameError{Err: fmt.Errorf("response to a stream request: %w", err)}
+	}
+	if response.Error != nil {
+		return fmt.Errorf("stream request rejected: %.200s", response.Error)
+	}
+	conn.Answered(response.ID)
+	return nil
 }

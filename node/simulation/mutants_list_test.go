@@ -74,16 +74,16 @@ var mutants = mutanttest.Mutants{
 	}
 	return c.attempt(ctx, r)
 `}},
-	"order sent again after a time-out": {{"exchange/binance/place.go",
-		`return findPlaced(ctx, c, p, err)`,
+	"order sent again after a time-out": {{"exchange/link/place.go",
+		`return findPlaced(ctx, l, p, err)`,
 		`if MUTANT {
-			return place(ctx, c, p)
+			return Place(ctx, l, p)
 		}
-		return findPlaced(ctx, c, p, err)`}},
-	"receive window ends after the deadline": {{"exchange/binance/rest.go",
-		`window = min(window, r.deadline.Time().Sub(timestamp.Time()))`,
+		return findPlaced(ctx, l, p, err)`}},
+	"receive window ends after the deadline": {{"exchange/link/request.go",
+		`window = min(window, deadline.Time().Sub(timestamp.Time()))`,
 		`if !MUTANT {
-			window = min(window, r.deadline.Time().Sub(timestamp.Time()))
+			window = min(window, deadline.Time().Sub(timestamp.Time()))
 		}`}},
 	"stopped trader leaves its request behind": {{"node/trading/trader.go",
 		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)

@@ -1,4 +1,4 @@
-package binance
+package link
 
 import (
 	"context"
@@ -9,9 +9,6 @@ import (
 	"hedgehog/exchange"
 )
 
-// maxStreams is the exchange's limit of streams on a connection.
-const maxStreams = 1024
-
 // tradeGroup is a group of trade streams that share a connection. Its goroutines run from
 // newTradeGroup to close.
 //
@@ -19,14 +16,15 @@ const maxStreams = 1024
 // The old one has precedence: the trades of the new one are held back until the old one
 // has ended.
 type tradeGroup struct {
-	client  *Client
-	running context.Context // its cause is the error that ended the streams
-	stop    context.CancelCauseFunc
-	ended   sync.WaitGroup
+	link     *Link
+	protocol TradeProtocol
+	running  context.Context // its cause is the error that ended the streams
+	stop     context.CancelCauseFunc
+	ended    sync.WaitGroup
 
 	mu    sync.Mutex
 	feeds map[string]*tradeFeed      // by symbol
-	conns map[*streamConn]*tradeConn // one, or two while it is being replaced
+	conns map[*StreamConn]*TradeConn // one, or two while it is being replaced
 }
 
 // tradeFeed is the feed of one symbol's trades.
@@ -36,10 +34,10 @@ type tradeFeed struct {
 	lastTime exchange.Micros // of the same trade; 0: none since Connected
 }
 
-func newTradeGroup(c *Client) *tradeGroup {
-	g := &tradeGroup{client: c, feeds: make(map[string]*tradeFeed), conns: make(map[*streamConn]*tradeConn)}
+func newTradeGroup(l *Link, p TradeProtocol) *tradeGroup {
+	g := &tradeGroup{link: l, protocol: p, feeds: make(map[string]*tradeFeed), conns: make(map[*StreamConn]*TradeConn)}
 	g.running, g.stop = context.WithCancelCause(context.Background())
-	g.ended.Go(func() { g.stop(c.stream(g.running, g, c.log.With("stream", "trades"))) })
+	g.ended.Go(func() { g.stop(l.Stream(g.running, g, l.log.With("stream", "trades"))) })
 	return g
 }
 
@@ -54,7 +52,7 @@ func (g *tradeGroup) close() {
 func (g *tradeGroup) join(symbol string) *tradeFeed {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.feeds) == maxStreams || g.feeds[symbol] != nil || g.running.Err() != nil {
+	if len(g.feeds) == g.protocol.MaxStreams || g.feeds[symbol] != nil || g.running.Err() != nil {
 		return nil
 	}
 	f := &tradeFeed{queue: exchange.NewTradeQueue()}
@@ -79,16 +77,16 @@ func (g *tradeGroup) leave(symbol string) bool {
 	return len(g.feeds) == 0
 }
 
-// open implements feed. The streams are subscribed by read.
-func (g *tradeGroup) open(ctx context.Context) (*conn, error) {
-	return g.client.dial(ctx, g.client.cfg.StreamURL+"/ws?timeUnit=MICROSECOND", cost{highPriority: true})
+// Open implements Feed. The streams are subscribed by Read.
+func (g *tradeGroup) Open(ctx context.Context) (*Conn, error) {
+	return g.protocol.Dial(ctx)
 }
 
-// connected implements feed. Each sink's Connected is called when its stream is active.
-func (g *tradeGroup) connected(context.Context) error { return nil }
+// Connected implements Feed. Each sink's Connected is called when its stream is active.
+func (g *tradeGroup) Connected(context.Context) error { return nil }
 
-// read implements feed.
-func (g *tradeGroup) read(ctx context.Context, sc *streamConn) error {
+// Read implements Feed.
+func (g *tradeGroup) Read(ctx context.Context, sc *StreamConn) error {
 	c := g.addConn(sc)
 	defer g.removeConn(c)
 	ctx, cancel := context.WithCancel(ctx)
@@ -98,29 +96,20 @@ func (g *tradeGroup) read(ctx context.Context, sc *streamConn) error {
 	defer cancel()
 	helpers.Go(func() { c.subscribe(ctx) })
 	helpers.Go(func() { c.answerPings(ctx) })
-	var decoder TradeDecoder
+	handle := g.protocol.NewHandler(c)
 	for {
-		frame, err := sc.conn.readMessage()
+		frame, err := sc.conn.ReadMessage()
 		if err != nil {
 			return err
 		}
-		switch t, kind, err := decoder.decode(frame); {
-		case err != nil:
-			g.client.badFrame(err)
-		case kind == frameShutdown:
-			sc.replaceSoon()
-		case kind == frameResponse:
-			if err := c.handleResponse(frame); err != nil {
-				return err
-			}
-		default:
-			g.deliver(c, t)
+		if err := handle(frame); err != nil {
+			return err
 		}
 	}
 }
 
 // deliver passes a trade to the feed of its symbol.
-func (g *tradeGroup) deliver(c *tradeConn, t *exchange.TradeEvent) {
+func (g *tradeGroup) deliver(c *TradeConn, t *exchange.TradeEvent) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	c.activate(t.Symbol) // the first trade can arrive before the response
@@ -158,11 +147,11 @@ func (g *tradeGroup) waitIdle(ctx context.Context) {
 	}
 }
 
-func (g *tradeGroup) addConn(sc *streamConn) *tradeConn {
+func (g *tradeGroup) addConn(sc *StreamConn) *TradeConn {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	c := &tradeConn{
-		streamConn: sc, group: g, replaces: g.conns[sc.replaces],
+	c := &TradeConn{
+		StreamConn: sc, group: g, replaces: g.conns[sc.replaces],
 		changed: make(chan struct{}, 1), pings: make(chan string, 1),
 		streams: make(map[string]bool), pending: make(map[int64][]string),
 	}
@@ -174,10 +163,10 @@ func (g *tradeGroup) addConn(sc *streamConn) *tradeConn {
 
 // removeConn removes a connection that has ended. The connection that replaces it then
 // delivers the trades that it has held back.
-func (g *tradeGroup) removeConn(c *tradeConn) {
+func (g *tradeGroup) removeConn(c *TradeConn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	delete(g.conns, c.streamConn)
+	delete(g.conns, c.StreamConn)
 	for _, next := range g.conns {
 		if next.replaces != c {
 			continue

@@ -1,4 +1,4 @@
-package binance
+package link
 
 import (
 	"context"
@@ -24,48 +24,47 @@ const (
 	replaceRetry = 15 * time.Second
 )
 
-// feed is the part of a stream that depends on its kind: trades of a group of symbols, or
+// Feed is the part of a stream that depends on its kind: trades of a group of symbols, or
 // updates of the account's orders.
-type feed interface {
-	// open returns a connection.
-	open(ctx context.Context) (*conn, error)
-	// connected calls the sink's Connected.
-	connected(ctx context.Context) error
-	// read passes the events of sc to the sink until the connection or ctx ends.
-	read(ctx context.Context, sc *streamConn) error
+type Feed interface {
+	// Open returns a connection.
+	Open(ctx context.Context) (*Conn, error)
+	// Connected calls the sink's Connected.
+	Connected(ctx context.Context) error
+	// Read passes the events of sc to the sink until the connection or ctx ends.
+	Read(ctx context.Context, sc *StreamConn) error
 }
 
-// streamConn is one of the successive connections of a stream.
-type streamConn struct {
-	conn   *conn
+// StreamConn is one of the successive connections of a stream.
+type StreamConn struct {
+	conn   *Conn
 	opened time.Time
 	// replaces is the previous connection, which is still read for a while. It is nil if
 	// that was lost.
-	replaces *streamConn
+	replaces *StreamConn
 	// expiring receives a value when the exchange announces that it will close the
 	// connection.
 	expiring chan struct{}
 }
 
-// errServerShutdown is returned for the event with which the exchange announces that it
-// will close the connection.
-var errServerShutdown = errors.New("the exchange will close the connection")
-
 // sinkError wraps an error of the sink, which ends the stream.
 type sinkError struct{ error }
 
-// stream reads f, and reconnects with back-off, until ctx ends, the sink returns an
+// SinkError marks an error of Feed.Read as one of the sink, which ends the stream.
+func SinkError(err error) error { return sinkError{err} }
+
+// Stream reads f, and reconnects with back-off, until ctx ends, the sink returns an
 // error, or the exchange rejects the API key. It returns that error.
-func (c *Client) stream(ctx context.Context, f feed, log *slog.Logger) error {
-	return c.retry(ctx, log, func(ctx context.Context) error { return c.streamOnce(ctx, f, log) })
+func (l *Link) Stream(ctx context.Context, f Feed, log *slog.Logger) error {
+	return l.retry(ctx, log, func(ctx context.Context) error { return l.streamOnce(ctx, f, log) })
 }
 
 // retry calls connect with back-off until it succeeds, ctx ends, a sink returns an error,
 // or the exchange rejects the symbol or the API key. It returns that error.
-func (c *Client) retry(ctx context.Context, log *slog.Logger, connect func(context.Context) error) error {
+func (l *Link) retry(ctx context.Context, log *slog.Logger, connect func(context.Context) error) error {
 	pause := backoff.NewExponentialBackOff()
 	pause.InitialInterval, pause.Multiplier, pause.MaxInterval = 100*time.Millisecond, 2, 10*time.Second
-	pause.RandomizationFactor = c.cfg.Jitter
+	pause.RandomizationFactor = l.cfg.Jitter
 	for {
 		start := time.Now()
 		err := connect(ctx)
@@ -84,11 +83,13 @@ func (c *Client) retry(ctx context.Context, log *slog.Logger, connect func(conte
 			pause.Reset()
 		}
 		d := pause.NextBackOff()
-		if left, err := c.limits.restriction(); err != nil {
-			d = left
+		if l.protocol.Restriction != nil {
+			if left, err := l.protocol.Restriction(); err != nil {
+				d = left
+			}
 		}
 		log.Warn("stream disconnected, reconnecting", "error", err, "pause", d)
-		if err := sleep(ctx, d); err != nil {
+		if err := Sleep(ctx, d); err != nil {
 			return err
 		}
 	}
@@ -97,22 +98,27 @@ func (c *Client) retry(ctx context.Context, log *slog.Logger, connect func(conte
 // streamOnce connects and reads f until the connection is lost. Meanwhile it replaces the
 // connection when it gets old or the exchange announces its end. All goroutines have
 // ended when streamOnce returns.
-func (c *Client) streamOnce(ctx context.Context, f feed, log *slog.Logger) error {
+func (l *Link) streamOnce(ctx context.Context, f Feed, log *slog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var readers sync.WaitGroup
 	defer readers.Wait()
 	defer cancel()
 
 	type result struct {
-		conn *streamConn
+		conn *StreamConn
 		err  error
 	}
 	results := make(chan result)
-	start := func(sc *streamConn) {
+	start := func(sc *StreamConn) {
 		readers.Go(func() {
+			beating, stopBeating := context.WithCancel(ctx)
+			defer stopBeating()
+			if sc.conn.heartbeat != "" {
+				readers.Go(func() { sc.conn.sendHeartbeats(beating) })
+			}
 			// Closing the connection interrupts a blocked read.
 			stop := context.AfterFunc(ctx, sc.conn.close)
-			err := f.read(ctx, sc)
+			err := f.Read(ctx, sc)
 			stop()
 			sc.conn.close()
 			select {
@@ -122,13 +128,13 @@ func (c *Client) streamOnce(ctx context.Context, f feed, log *slog.Logger) error
 		})
 	}
 
-	current, err := c.connect(ctx, f, nil)
+	current, err := l.connect(ctx, f, nil)
 	if err != nil {
 		return err
 	}
 	start(current)
 	log.Debug("stream connected")
-	replace := time.NewTimer(c.cfg.MaxConnectionAge)
+	replace := time.NewTimer(l.cfg.MaxConnectionAge)
 	defer replace.Stop()
 	replacing := false // the previous connection is still read
 	for {
@@ -138,16 +144,16 @@ func (c *Client) streamOnce(ctx context.Context, f feed, log *slog.Logger) error
 		}
 		select {
 		case r := <-results:
-			if errors.As(r.err, new(badFrameError)) {
-				c.stats.badFrames.Add(1)
+			if errors.As(r.err, new(BadFrameError)) {
+				l.stats.badFrames.Add(1)
 			}
 			if r.conn == current || errors.As(r.err, new(sinkError)) {
 				return r.err
 			}
 			replacing = false
 			// The old connection may have ended before the new one was open.
-			if time.Since(current.opened) < c.cfg.Overlap {
-				if err := f.connected(ctx); err != nil {
+			if time.Since(current.opened) < l.cfg.Overlap {
+				if err := f.Connected(ctx); err != nil {
 					return sinkError{err}
 				}
 			}
@@ -159,7 +165,7 @@ func (c *Client) streamOnce(ctx context.Context, f feed, log *slog.Logger) error
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		next, err := c.connect(ctx, f, current)
+		next, err := l.connect(ctx, f, current)
 		if err != nil {
 			log.Warn("failed to replace the stream's connection, keeping the old one", "error", err)
 			replace.Reset(replaceRetry)
@@ -168,38 +174,50 @@ func (c *Client) streamOnce(ctx context.Context, f feed, log *slog.Logger) error
 		log.Debug("stream connection replaced", "age", time.Since(current.opened))
 		start(next)
 		current, replacing = next, true
-		replace.Reset(c.cfg.MaxConnectionAge)
+		replace.Reset(l.cfg.MaxConnectionAge)
 	}
 }
 
 // connect opens a connection. If it does not replace another one, events may have been
 // missed, and connect calls the sink's Connected.
-func (c *Client) connect(ctx context.Context, f feed, replaces *streamConn) (*streamConn, error) {
-	openCtx, cancel := context.WithTimeout(ctx, 2*c.cfg.DialTimeout)
+func (l *Link) connect(ctx context.Context, f Feed, replaces *StreamConn) (*StreamConn, error) {
+	openCtx, cancel := context.WithTimeout(ctx, 2*l.cfg.DialTimeout)
 	defer cancel()
-	cn, err := f.open(openCtx)
+	cn, err := f.Open(openCtx)
 	if err != nil {
 		return nil, fmt.Errorf("connect: %w", err)
 	}
 	if replaces == nil {
-		if err := f.connected(ctx); err != nil {
+		if err := f.Connected(ctx); err != nil {
 			cn.close()
 			return nil, sinkError{err}
 		}
 	}
-	return &streamConn{conn: cn, opened: time.Now(), replaces: replaces, expiring: make(chan struct{}, 1)}, nil
+	return &StreamConn{conn: cn, opened: time.Now(), replaces: replaces, expiring: make(chan struct{}, 1)}, nil
 }
 
-// replaceSoon requests that the connection is replaced.
-func (sc *streamConn) replaceSoon() {
+// ReadMessage waits for the next text message. The bytes are valid until the next call.
+func (sc *StreamConn) ReadMessage() ([]byte, error) { return sc.conn.ReadMessage() }
+
+// EndReplaced closes the previous connection after d, unless stop is called before. Until then, events that the exchange
+// has sent on it can still arrive.
+func (sc *StreamConn) EndReplaced(d time.Duration) (stop func() bool) {
+	if sc.replaces == nil {
+		return func() bool { return false }
+	}
+	return time.AfterFunc(d, sc.replaces.conn.close).Stop
+}
+
+// ReplaceSoon requests that the connection is replaced.
+func (sc *StreamConn) ReplaceSoon() {
 	select {
 	case sc.expiring <- struct{}{}:
 	default:
 	}
 }
 
-// sleep waits for d. If ctx ends first, it returns the cause.
-func sleep(ctx context.Context, d time.Duration) error {
+// Sleep waits for d. If ctx ends first, it returns the cause.
+func Sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

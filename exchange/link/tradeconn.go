@@ -1,11 +1,8 @@
-package binance
+package link
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -14,22 +11,16 @@ import (
 )
 
 const (
-	// requestEvery and requestsAtOnce keep a connection below the exchange's limit of 5
-	// messages a second, with one to spare for a pong.
-	requestEvery   = 400 * time.Millisecond
-	requestsAtOnce = 2
 	// joinPause is how long a request waits for further symbols, which often join together.
 	joinPause = 7 * time.Millisecond
-	// namesPerRequest is the maximum number of streams in a request.
-	namesPerRequest = 200
-	// maxPongDelay is how long a pong waits for the sinks. The exchange closes a connection
+	// maxPongDelay is how long a pong waits for the sinks. Binance closes a connection
 	// that has not answered a ping for a minute.
 	maxPongDelay = 10 * time.Second
 )
 
-// tradeConn is a connection of a tradeGroup, whose mutex guards the fields after pings.
-type tradeConn struct {
-	*streamConn
+// TradeConn is a connection for trade streams. The mutex of its group guards the fields after pings.
+type TradeConn struct {
+	*StreamConn
 	group   *tradeGroup
 	changed chan struct{} // has a value when the group's feeds have changed
 	pings   chan string   // has the payload of the latest ping
@@ -37,14 +28,14 @@ type tradeConn struct {
 	streams  map[string]bool        // by symbol: whether the requested stream is active
 	pending  map[int64][]string     // symbols of unanswered requests to subscribe, by id
 	requests int64                  // number of requests
-	replaces *tradeConn             // the previous connection while it is still being read
+	replaces *TradeConn             // the previous connection while it is still being read
 	replaced bool                   // the next connection has had all trades for Config.Overlap
 	overlap  *time.Timer            // closes replaces
 	held     []*exchange.TradeEvent // trades that replaces delivers as well
 }
 
 // update makes subscribe compare the streams with the group's feeds.
-func (c *tradeConn) update() {
+func (c *TradeConn) update() {
 	select {
 	case c.changed <- struct{}{}:
 	default:
@@ -52,8 +43,8 @@ func (c *tradeConn) update() {
 }
 
 // subscribe keeps the connection's streams equal to the group's feeds until ctx ends.
-func (c *tradeConn) subscribe(ctx context.Context) {
-	limit := rate.NewLimiter(rate.Every(requestEvery), requestsAtOnce)
+func (c *TradeConn) subscribe(ctx context.Context) {
+	limit := rate.NewLimiter(rate.Every(c.group.protocol.RequestEvery), c.group.protocol.RequestsAtOnce)
 	for {
 		select {
 		case <-c.changed:
@@ -61,14 +52,14 @@ func (c *tradeConn) subscribe(ctx context.Context) {
 			return
 		}
 		for c.outdated() {
-			if sleep(ctx, joinPause) != nil || limit.Wait(ctx) != nil {
+			if Sleep(ctx, joinPause) != nil || limit.Wait(ctx) != nil {
 				return
 			}
 			r := c.nextRequest()
-			if len(r.Params) == 0 {
+			if r == nil {
 				break // the feeds have changed while limit made it wait
 			}
-			if err := c.conn.send(r); err != nil {
+			if err := c.conn.Send(r); err != nil {
 				c.conn.close() // ends read as well
 				return
 			}
@@ -78,7 +69,7 @@ func (c *tradeConn) subscribe(ctx context.Context) {
 
 // difference returns the symbols to subscribe and those to unsubscribe, sorted. The caller
 // holds the group's mutex.
-func (c *tradeConn) difference() (missing, surplus []string) {
+func (c *TradeConn) difference() (missing, surplus []string) {
 	for symbol := range c.group.feeds {
 		if _, ok := c.streams[symbol]; !ok {
 			missing = append(missing, symbol)
@@ -96,7 +87,7 @@ func (c *tradeConn) difference() (missing, surplus []string) {
 
 // outdated reports whether a request is necessary. If all streams are active, it ends the
 // previous connection.
-func (c *tradeConn) outdated() bool {
+func (c *TradeConn) outdated() bool {
 	c.group.mu.Lock()
 	defer c.group.mu.Unlock()
 	missing, surplus := c.difference()
@@ -106,66 +97,63 @@ func (c *tradeConn) outdated() bool {
 	return len(missing)+len(surplus) > 0
 }
 
-// streamRequest is a request on a connection of market streams.
-type streamRequest struct {
-	ID     int64    `json:"id"`
-	Method string   `json:"method"`
-	Params []string `json:"params"`
-}
-
-// nextRequest returns a request that reduces the difference. It unsubscribes first,
+// nextRequest returns a request that reduces the difference, or nil. It unsubscribes first,
 // because the number of streams is limited.
-func (c *tradeConn) nextRequest() streamRequest {
+func (c *TradeConn) nextRequest() any {
 	c.group.mu.Lock()
 	defer c.group.mu.Unlock()
 	missing, surplus := c.difference()
 	c.requests++
-	r := streamRequest{ID: c.requests, Method: "UNSUBSCRIBE", Params: []string{}}
-	symbols := surplus
-	if len(surplus) == 0 {
-		r.Method, symbols = "SUBSCRIBE", missing
+	symbols, subscribe := surplus, len(surplus) == 0
+	if subscribe {
+		symbols = missing
 	}
-	symbols = symbols[:min(len(symbols), namesPerRequest)]
+	if len(symbols) == 0 {
+		return nil
+	}
+	symbols = symbols[:min(len(symbols), c.group.protocol.SymbolsPerRequest)]
 	for _, symbol := range symbols {
-		r.Params = append(r.Params, strings.ToLower(symbol)+"@trade")
-		if len(surplus) > 0 {
-			delete(c.streams, symbol)
-		} else {
+		if subscribe {
 			c.streams[symbol] = false
+		} else {
+			delete(c.streams, symbol)
 		}
 	}
-	if len(surplus) == 0 {
-		c.pending[r.ID] = symbols
+	if subscribe {
+		c.pending[c.requests] = symbols
 	}
-	return r
+	return c.group.protocol.Request(c.requests, subscribe, symbols)
 }
 
-// handleResponse handles the response to a request. Naming the streams in the URL would
-// need no request, but no response would tell when they are active. Trades between the
-// handshake and that moment would be lost.
-func (c *tradeConn) handleResponse(frame []byte) error {
-	var response struct {
-		ID    int64           `json:"id"`
-		Error json.RawMessage `json:"error"`
-	}
-	if err := json.Unmarshal(frame, &response); err != nil {
-		return badFrameError{fmt.Errorf("response to a stream request: %w", err)}
-	}
-	if response.Error != nil {
-		return fmt.Errorf("stream request rejected: %.200s", response.Error)
-	}
+// Answered reports the response to the request with the id: all its streams are active.
+func (c *TradeConn) Answered(id int64) {
 	c.group.mu.Lock()
 	defer c.group.mu.Unlock()
-	for _, symbol := range c.pending[response.ID] {
+	for _, symbol := range c.pending[id] {
 		c.activate(symbol)
 	}
-	delete(c.pending, response.ID)
+	delete(c.pending, id)
 	c.update() // all streams may be active now
-	return nil
 }
 
+// Subscribed is Answered for an exchange that confirms each stream of a request by itself.
+func (c *TradeConn) Subscribed(symbol string) {
+	c.group.mu.Lock()
+	defer c.group.mu.Unlock()
+	c.activate(symbol)
+	for id, symbols := range c.pending {
+		if c.pending[id] = slices.DeleteFunc(symbols, func(s string) bool { return s == symbol }); len(c.pending[id]) == 0 {
+			delete(c.pending, id)
+		}
+	}
+	c.update()
+}
+
+// Trade passes a trade to the sink of its symbol.
+func (c *TradeConn) Trade(t *exchange.TradeEvent) { c.group.deliver(c, t) }
+
 // activate marks the symbol's stream as active. The caller holds the group's mutex.
-func (c *tradeConn) activate(symbol string) {
+func (c *TradeConn) activate(symbol string) {
 	if active, requested := c.streams[symbol]; active || !requested {
 		return
 	}
@@ -176,18 +164,18 @@ func (c *tradeConn) activate(symbol string) {
 }
 
 // holds reports whether the previous connection delivers the symbol's trades.
-func (c *tradeConn) holds(symbol string) bool {
+func (c *TradeConn) holds(symbol string) bool {
 	return c.replaces != nil && c.replaces.streams[symbol]
 }
 
 // endReplaced closes the previous connection once it has had time to deliver what was
 // sent before all streams of this one were active. The caller holds the group's mutex.
-func (c *tradeConn) endReplaced() {
+func (c *TradeConn) endReplaced() {
 	old := c.replaces
 	if old == nil || c.overlap != nil {
 		return
 	}
-	c.overlap = time.AfterFunc(c.group.client.cfg.Overlap, func() {
+	c.overlap = time.AfterFunc(c.group.link.cfg.Overlap, func() {
 		c.group.mu.Lock()
 		old.replaced = true
 		c.group.mu.Unlock()
@@ -196,7 +184,7 @@ func (c *tradeConn) endReplaced() {
 }
 
 // queuePing replaces the ping to answer next.
-func (c *tradeConn) queuePing(payload string) error {
+func (c *TradeConn) queuePing(payload string) error {
 	select {
 	case <-c.pings:
 	default:
@@ -207,7 +195,7 @@ func (c *tradeConn) queuePing(payload string) error {
 
 // answerPings answers each ping after the sinks have processed all earlier trades, which
 // slows down a replay that is faster than they are.
-func (c *tradeConn) answerPings(ctx context.Context) {
+func (c *TradeConn) answerPings(ctx context.Context) {
 	for {
 		select {
 		case payload := <-c.pings:

@@ -1,0 +1,89 @@
+package link
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+)
+
+// Clock holds the latest estimate of the exchange's clock and renews it when it is
+// too old.
+type Clock struct {
+	sample func(context.Context) (exchange.ClockSample, error)
+	now    func() time.Time
+	maxAge time.Duration
+
+	measuring chan struct{} // semaphore: one measurement at a time
+
+	mu       sync.Mutex
+	estimate exchange.ClockEstimate
+}
+
+// clockError is returned when the exchange's clock could not be measured. The request that
+// needed the time was not sent.
+type clockError struct{ err error }
+
+func (e *clockError) Error() string { return "measure the exchange's clock: " + e.err.Error() }
+func (e *clockError) Unwrap() error { return e.err }
+
+// Last returns the latest estimate, or the zero estimate if there is none.
+func (c *Clock) Last() exchange.ClockEstimate {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.estimate
+}
+
+// Current returns an estimate that is not older than two Config.ClockRefresh. It measures the clock if
+// necessary.
+func (c *Clock) Current(ctx context.Context) (exchange.ClockEstimate, error) {
+	e := c.Last()
+	if !e.IsZero() && e.Age(c.now()) <= c.maxAge {
+		return e, nil
+	}
+	return c.Replace(ctx, e)
+}
+
+// Replace measures the clock, unless another goroutine has already replaced old.
+func (c *Clock) Replace(ctx context.Context, old exchange.ClockEstimate) (exchange.ClockEstimate, error) {
+	select {
+	case c.measuring <- struct{}{}:
+		defer func() { <-c.measuring }()
+	case <-ctx.Done():
+		return exchange.ClockEstimate{}, context.Cause(ctx)
+	}
+	if e := c.Last(); e != old {
+		return e, nil
+	}
+	e, err := c.measure(ctx)
+	if err != nil {
+		return exchange.ClockEstimate{}, &clockError{err}
+	}
+	c.mu.Lock()
+	c.estimate = e
+	c.mu.Unlock()
+	return e, nil
+}
+
+// Now returns the estimated time of the exchange's clock, or the local time if
+// there is no estimate yet.
+func (c *Clock) Now() time.Time {
+	now := c.now()
+	if e := c.Last(); !e.IsZero() {
+		return e.Exchange(now)
+	}
+	return now
+}
+
+// measure requests the time three times and uses the most accurate response.
+func (c *Clock) measure(ctx context.Context) (exchange.ClockEstimate, error) {
+	samples := make([]exchange.ClockSample, 3)
+	for i := range samples {
+		var err error
+		if samples[i], err = c.sample(ctx); err != nil {
+			return exchange.ClockEstimate{}, err
+		}
+	}
+	return exchange.EstimateClock(samples...), nil
+}
