@@ -24,14 +24,7 @@
 //
 // # Market streams
 //
-// Trades are sent in the order in which the Engine made them. Each connection has a queue
-// and one goroutine that writes all queued frames at once. When a slow client exceeds
-// Config.QueueLimit, its connection is closed; other clients are not affected.
-//
-// A connection implements sim.TradeListener. Await sends a websocket ping after the queued
-// trades and returns when the pong arrives: a client that processes frames in order has then
-// received all of these trades.
-//
+// Trades are sent in the order in which the Engine made them. Package socket describes their queues.
 // The events of the other streams are created from the trades, by one goroutine for each stream.
 //
 // # Faults

@@ -104,7 +104,7 @@ func (f *eventFeed) run() {
 				// The events are plain structs of numbers and strings.
 				panic(fmt.Sprintf("event of %s does not marshal: %v", f.stream, err))
 			}
-			f.send(f.wrap(f.stream, payload))
+			f.Send(f.wrap(f.stream, payload))
 		}
 		select {
 		case <-time.After(f.interval):

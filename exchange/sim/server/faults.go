@@ -3,49 +3,21 @@ package server
 import (
 	"io"
 	"net/http"
-	"slices"
-	"time"
 
 	"github.com/gorilla/websocket"
-	"github.com/shopspring/decimal"
 
-	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/fault"
 	"hedgehog/exchange/wire"
 )
 
-// Faults are documented ways in which the real exchange fails its clients. The zero value has none. Times
-// are those of the exchange's clock. Engine.SetSymbol changes the status and filters of a symbol.
-type Faults struct {
-	// BlockedUntil is the time until which the firewall answers all requests with status 403, as
-	// after too many or suspicious requests. Open websockets are not affected.
-	BlockedUntil time.Time
-	// KeysRejected refuses all API keys with code -2015, as after they were deleted. Open websockets
-	// are not affected.
-	KeysRejected bool
-	// OrdersRefusedUntil is the time until which new orders are refused with code -1015, as after
-	// too many orders.
-	OrdersRefusedUntil time.Time
-	// AcceptLate returns how long after its answer an order or an order list is accepted, 0 for one
-	// without this fault. For a list, clientID is that of the order above the price. The answer is code
-	// -1007, for an unknown outcome. Until it is accepted, the order does not exist.
-	AcceptLate func(clientID string) time.Duration
-	// Hide returns how long after its acceptance queries deny that an order exists, 0 for an order
-	// without this fault. Order updates and fills are not hidden.
-	Hide func(clientID string) time.Duration
-	// Expire returns how an order ends as soon as it is accepted, see sim.PlaceRequest; "" for an
-	// order without this fault.
-	Expire func(clientID string) exchange.Status
-	// QueryLag is the age of the data in answers about all orders and fills of an account, which
-	// come from a database. Answers about single and open orders are up to date.
-	QueryLag time.Duration
-}
+// Faults are the faults of a Server. It answers with status 403 while it is blocked, and with the codes -2015 for
+// rejected keys, -1015 for refused orders and -1007 for an order that it accepts late.
+type Faults = fault.Set
 
 // ChangeFaults calls change with the present faults. It is safe for concurrent use.
 func (s *Server) ChangeFaults(change func(*Faults)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	change(&s.faults)
+	s.faults.Change(change)
 }
 
 // Reset resets the Engine and closes all websocket connections.
@@ -53,24 +25,14 @@ func (s *Server) Reset() error {
 	if err := s.engine.Reset(); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for c := range s.conns {
-		c.enqueue(closeFrame(websocket.CloseServiceRestart, "the exchange was reset"))
-	}
+	s.conns.Disconnect(websocket.CloseServiceRestart, "the exchange was reset")
 	return nil
-}
-
-func (s *Server) currentFaults() Faults {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.faults
 }
 
 // firewall answers requests while they are blocked, and passes all others to next.
 func (s *Server) firewall(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !s.now().Before(s.currentFaults().BlockedUntil) {
+		if !s.now().Before(s.faults.Current().BlockedUntil) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -82,7 +44,7 @@ func (s *Server) firewall(next http.Handler) http.Handler {
 
 // refuseOrder returns the error for a new order while orders are refused.
 func (s *Server) refuseOrder() error {
-	until := s.currentFaults().OrdersRefusedUntil
+	until := s.faults.Current().OrdersRefusedUntil
 	if !s.now().Before(until) {
 		return nil
 	}
@@ -93,7 +55,7 @@ func (s *Server) refuseOrder() error {
 
 // place places an order in the Engine.
 func (s *Server) place(r sim.PlaceRequest) (sim.Update, error) {
-	if expire := s.currentFaults().Expire; expire != nil {
+	if expire := s.faults.Current().Expire; expire != nil {
 		r.Expire = expire(r.Order.ClientID)
 	}
 	if err := s.acceptLate(r.Order.ClientID, func() {
@@ -107,7 +69,7 @@ func (s *Server) place(r sim.PlaceRequest) (sim.Update, error) {
 
 // replace replaces an order in the Engine.
 func (s *Server) replace(r sim.ReplaceRequest) (sim.Replacement, error) {
-	if expire := s.currentFaults().Expire; expire != nil {
+	if expire := s.faults.Current().Expire; expire != nil {
 		r.Place.Expire = expire(r.Place.Order.ClientID)
 	}
 	if err := s.acceptLate(r.Place.Order.ClientID, func() {
@@ -134,71 +96,11 @@ func (s *Server) placeList(r sim.OCORequest) ([2]sim.Order, error) {
 // answer, and calls accept later, unless the Server is closed before. Then the receive window no longer
 // applies, and if the Engine rejects the order, only its journal shows it.
 func (s *Server) acceptLate(clientID string, accept func()) error {
-	lateness := s.currentFaults().AcceptLate
-	if lateness == nil {
+	if !s.faults.AcceptLate(clientID, accept) {
 		return nil
-	}
-	late := lateness(clientID)
-	if late <= 0 {
-		return nil
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.closed {
-		s.ended.Go(func() {
-			select {
-			case <-time.After(late):
-				accept()
-			case <-s.closing:
-			}
-		})
 	}
 	return &wire.Error{
 		Status: http.StatusGatewayTimeout, Code: wire.CodeTimeout,
 		Message: "Timeout waiting for response from backend server. Send status unknown; execution status unknown.",
 	}
-}
-
-// hidden reports whether queries deny that the order exists.
-func (s *Server) hidden(o sim.Order) bool {
-	hide := s.currentFaults().Hide
-	return hide != nil && s.now().Before(o.Time.Time().Add(hide(o.ClientID)))
-}
-
-// laggingOrders returns the orders as they were QueryLag ago. Their fills tell the earlier state.
-func (s *Server) laggingOrders(account string, orders []sim.Order) []sim.Order {
-	lag := s.currentFaults().QueryLag
-	if lag <= 0 {
-		return orders
-	}
-	then := exchange.MicrosOf(s.now().Add(-lag))
-	var visible []sim.Order
-	for _, o := range orders {
-		if o.Time > then {
-			continue
-		}
-		if o.UpdateTime > then {
-			o.Status, o.ExpiryReason, o.UpdateTime = exchange.New, "", o.Time
-			o.ExecutedQuantity, o.QuoteQuantity = decimal.Zero, decimal.Zero
-			if o.WorkingTime > then {
-				o.WorkingTime = 0
-			}
-			for _, f := range s.laggingFills(s.engine.Fills(account, o.Symbol, sim.FillQuery{OrderID: o.ID})) {
-				o.Status, o.UpdateTime = exchange.PartiallyFilled, f.Time
-				o.ExecutedQuantity, o.QuoteQuantity = o.ExecutedQuantity.Add(f.Quantity), o.QuoteQuantity.Add(f.Price.Mul(f.Quantity))
-			}
-		}
-		visible = append(visible, o)
-	}
-	return visible
-}
-
-// laggingFills returns the fills that are older than QueryLag.
-func (s *Server) laggingFills(fills []exchange.Fill) []exchange.Fill {
-	lag := s.currentFaults().QueryLag
-	if lag <= 0 {
-		return fills
-	}
-	then := exchange.MicrosOf(s.now().Add(-lag))
-	return slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Time > then })
 }

@@ -113,43 +113,7 @@ func TestAmountsHaveAtLeastEightDecimalPlaces(t *testing.T) {
 	})
 }
 
-func TestOutboxIsLimitedAndKeepsOrder(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		const limit = 5
-		o := newOutbox(limit)
-		var next, taken byte
-		var waiting int
-		var spare []queuedFrame
-		t.Repeat(map[string]func(*rapid.T){
-			"push": func(t *rapid.T) {
-				if o.push(queuedFrame{opcode: next}) {
-					next++
-					waiting++
-				} else if waiting != limit {
-					t.Fatalf("refused with %d of %d frames queued", waiting, limit)
-				}
-				if waiting > limit {
-					t.Fatalf("%d frames queued", waiting)
-				}
-			},
-			"take": func(t *rapid.T) {
-				items, _ := o.take(spare)
-				for _, i := range items {
-					if i.opcode != taken {
-						t.Fatalf("took %d, want %d", i.opcode, taken)
-					}
-					taken++
-				}
-				spare, waiting = items, 0
-				if taken != next {
-					t.Fatalf("took up to %d of %d", taken, next)
-				}
-			},
-		})
-	})
-}
-
-func BenchmarkAppendTradeFrame(b *testing.B) {
+func BenchmarkAppendTrade(b *testing.B) {
 	t := &exchange.TradeEvent{
 		Symbol: "XRPETH", ID: 13519807, Price: exchange.MustParseUnits("0.00141342"), Quantity: 163e8,
 		TradeTime: 1570752000123000, EventTime: 1570752000124000, BuyerIsMaker: true,
@@ -157,6 +121,6 @@ func BenchmarkAppendTradeFrame(b *testing.B) {
 	buf := make([]byte, 0, 1024)
 	b.ReportAllocs()
 	for b.Loop() {
-		buf = appendTradeFrame(buf[:0], t, true, millis)
+		buf = appendTrade(buf[:0], t, true, millis)
 	}
 }

@@ -27,7 +27,7 @@ func (s *Server) keyRights(r *request) (any, error) {
 
 // rights returns the rights of all API keys.
 func (s *Server) rights() exchange.KeyRights {
-	if s.currentFaults().KeysRejected {
+	if s.faults.Current().KeysRejected {
 		return exchange.KeyRights{}
 	}
 	return s.cfg.KeyRights

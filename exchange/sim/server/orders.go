@@ -176,7 +176,7 @@ func (s *Server) orderStatus(r *request) (any, error) {
 		return nil, r.err
 	}
 	order, err := s.engine.Order(r.account, ref)
-	if err == nil && s.hidden(order) {
+	if err == nil && s.faults.Hidden(order) {
 		err = refuse(wire.CodeNoSuchOrder, wire.MessageNoSuchOrder)
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func (s *Server) openOrders(r *request) (any, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	return orderAnswers(slices.DeleteFunc(s.engine.OpenOrders(r.account, symbol.Name), s.hidden), r.unit), nil
+	return orderAnswers(slices.DeleteFunc(s.engine.OpenOrders(r.account, symbol.Name), s.faults.Hidden), r.unit), nil
 }
 
 func (s *Server) allOrders(r *request) (any, error) {
@@ -200,8 +200,8 @@ func (s *Server) allOrders(r *request) (any, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	orders := slices.DeleteFunc(s.engine.AllOrders(r.account, symbol.Name, query), s.hidden)
-	return orderAnswers(s.laggingOrders(r.account, orders), r.unit), nil
+	orders := slices.DeleteFunc(s.engine.AllOrders(r.account, symbol.Name, query), s.faults.Hidden)
+	return orderAnswers(s.faults.LaggingOrders(r.account, orders), r.unit), nil
 }
 
 func (s *Server) myTrades(r *request) (any, error) {
@@ -214,7 +214,7 @@ func (s *Server) myTrades(r *request) (any, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	return fillAnswers(s.laggingFills(s.engine.Fills(r.account, symbol.Name, query)), r.unit), nil
+	return fillAnswers(s.faults.LaggingFills(s.engine.Fills(r.account, symbol.Name, query)), r.unit), nil
 }
 
 func (s *Server) accountStatus(r *request) (any, error) {

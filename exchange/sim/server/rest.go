@@ -10,12 +10,13 @@ import (
 	"strconv"
 	"time"
 
+	"hedgehog/exchange/sim/socket"
 	"hedgehog/exchange/wire"
 )
 
 // serveREST handles a REST request to e.
 func (s *Server) serveREST(w http.ResponseWriter, hr *http.Request, e *endpoint) {
-	r := &request{apiKey: hr.Header.Get("X-MBX-APIKEY"), client: clientOf(hr), agent: hr.UserAgent()}
+	r := &request{apiKey: hr.Header.Get("X-MBX-APIKEY"), client: socket.ClientOf(hr), agent: hr.UserAgent()}
 	var err error
 	if r.unit, err = parseTimeUnit(hr.Header.Get("X-MBX-TIME-UNIT")); err != nil {
 		r.fail(err)
@@ -104,7 +105,7 @@ func (s *Server) withRetry(r *request, err error) error {
 
 // serveUnknown answers requests with an unknown path or method.
 func (s *Server) serveUnknown(w http.ResponseWriter, r *http.Request) {
-	s.writeError(w, clientOf(r), unsupported(http.StatusNotFound))
+	s.writeError(w, socket.ClientOf(r), unsupported(http.StatusNotFound))
 }
 
 // intervalName returns the interval of a limit as in the headers: 1M, 10S, 1D.

@@ -6,19 +6,17 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gorilla/websocket"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/fault"
+	"hedgehog/exchange/sim/socket"
 	"hedgehog/exchange/wire"
 )
-
-// shutdownWait is the longest time that Run waits for running requests when it ends. A connection
-// without a request counts as running.
-const shutdownWait = 2 * time.Second
 
 // Server serves one simulated exchange. It is safe for concurrent use.
 type Server struct {
@@ -31,14 +29,8 @@ type Server struct {
 	methods  map[string]*endpoint // by WebSocket API method
 	limiter  *limiter
 	upgrader websocket.Upgrader
-
-	closing chan struct{} // closed when connections must end
-	ended   sync.WaitGroup
-
-	mu     sync.Mutex
-	conns  map[*conn]struct{} // guarded by mu
-	closed bool               // guarded by mu
-	faults Faults             // guarded by mu
+	conns    *socket.Group
+	faults   *fault.Injector
 }
 
 // New returns a Server for engine.
@@ -50,12 +42,12 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 		cfg: cfg, engine: engine, log: log, now: cfg.Now, limits: engine.Info().RateLimits,
 		keys:    make(map[string]Key),
 		methods: make(map[string]*endpoint),
-		closing: make(chan struct{}),
-		conns:   make(map[*conn]struct{}),
+		conns:   socket.NewGroup(),
 	}
 	if s.now == nil {
 		s.now = engine.Now
 	}
+	s.faults = fault.NewInjector(engine, s.now)
 	var err error
 	if s.limiter, err = newLimiter(s.limits, cfg.ConnectionsPer5Minutes); err != nil {
 		return nil, fmt.Errorf("simulated exchange: %w", err)
@@ -92,94 +84,58 @@ func (s *Server) Handler() http.Handler {
 // serverShutdown event to all websocket clients, closes their connections, and returns nil. It
 // returns an error if l fails. It always closes l.
 func (s *Server) Run(ctx context.Context, l net.Listener) error {
-	web := &http.Server{
-		Handler:           s.Handler(),
-		ReadHeaderTimeout: 10 * time.Second,
-		ReadTimeout:       30 * time.Second,
-		WriteTimeout:      time.Minute, // does not apply to websockets
-		IdleTimeout:       2 * time.Minute,
-		MaxHeaderBytes:    64 << 10,
-		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	served := make(chan error, 1)
-	go func() { served <- web.Serve(l) }()
-	var failed error
-	select {
-	case err := <-served:
-		failed = fmt.Errorf("serve %s: %w", l.Addr(), err)
-	case <-ctx.Done():
-		// Shutdown closes the listener first, so there are no new connections after Close.
-		wait, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownWait)
-		defer cancel()
-		if err := web.Shutdown(wait); err != nil {
-			s.log.Debug("requests aborted", "after", shutdownWait)
-			failed = web.Close()
-		}
-		<-served
-	}
-	s.Close()
-	return failed
+	defer s.Close()
+	return socket.Serve(ctx, l, s.Handler(), s.log)
 }
 
 // Close closes all websocket connections with a close frame and waits until they have ended. After
 // Close, new ones are refused.
 func (s *Server) Close() {
-	s.mu.Lock()
-	if !s.closed {
-		s.closed = true
-		close(s.closing)
-		for c := range s.conns {
-			c.shortenWriteTimeout()
-		}
+	s.faults.Close()
+	s.conns.Close()
+}
+
+// conn is a websocket connection with the format that its client wants.
+type conn struct {
+	*socket.Conn
+	unit     timeUnit
+	combined atomic.Bool // wrap events with the name of their stream
+}
+
+// newConn returns a connection, which the caller must remove from s.conns, or an error if the Server is closed.
+func (s *Server) newConn(unit timeUnit) (*conn, error) {
+	c := &conn{unit: unit}
+	c.Conn = s.conns.Add(socket.Config{
+		MaxAge: s.cfg.MaxConnectionAge, Notice: s.cfg.ShutdownNotice, PingInterval: s.cfg.PingInterval, PongWait: s.cfg.PongWait,
+		QueueLimit: s.cfg.QueueLimit, MaxFrame: s.cfg.MaxFrame,
+		AppendTrade: func(b []byte, t *exchange.TradeEvent) []byte { return appendTrade(b, t, c.combined.Load(), unit) },
+	})
+	if c.Conn == nil {
+		return nil, &wire.Error{Status: http.StatusServiceUnavailable, Code: codeShuttingDown, Message: "This service is no longer available."}
 	}
-	s.mu.Unlock()
-	s.ended.Wait()
+	return c, nil
 }
 
-// register adds c to the connections that Close ends. It returns an error if the Server is closed.
-func (s *Server) register(c *conn) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		return &wire.Error{Status: http.StatusServiceUnavailable, Code: codeShuttingDown, Message: "This service is no longer available."}
+// wrap adds the name of its stream to an event if the client wants it.
+func (c *conn) wrap(stream string, event []byte) []byte {
+	if !c.combined.Load() {
+		return event
 	}
-	s.conns[c] = struct{}{}
-	s.ended.Add(1)
-	return nil
+	return fmt.Appendf(nil, `{"stream":"%s","data":%s}`, stream, event)
 }
 
-// unregister removes c. It must be called after the subscriptions of c have ended: it unblocks a
-// replay that waits for c, which then checks whether there are other listeners.
-func (s *Server) unregister(c *conn) {
-	close(c.ended)
-	s.mu.Lock()
-	delete(s.conns, c)
-	s.mu.Unlock()
-	s.ended.Done()
-}
-
-// handshake charges price to the client's limits and upgrades the request to the websocket of c.
-// If that fails, it answers the request and returns false.
-func (s *Server) handshake(w http.ResponseWriter, r *http.Request, price cost, c *conn) bool {
-	client := clientOf(r)
+// handshake charges price to the client's limits and upgrades the request to a websocket.
+// If that fails, it answers the request and returns nil.
+func (s *Server) handshake(w http.ResponseWriter, r *http.Request, price cost) *websocket.Conn {
+	client := socket.ClientOf(r)
 	if err := s.limiter.charge(client, price, s.now()); err != nil {
 		s.writeError(w, client, err)
-		return false
+		return nil
 	}
 	ws, err := s.upgrader.Upgrade(w, r, nil) // answers the request on error
 	if err != nil {
 		s.log.Debug("websocket handshake failed", "client", client, "error", err)
-		return false
+		return nil
 	}
-	c.connected(ws)
-	return true
-}
-
-// clientOf returns the IP address of the client, to which the limits apply.
-func clientOf(r *http.Request) string {
-	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil {
-		return r.RemoteAddr
-	}
-	return host
+	return ws
 }

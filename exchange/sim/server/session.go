@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim/socket"
 )
 
 // session is a client of the WebSocket API. Only the goroutine that serves it uses its fields.
@@ -30,19 +31,20 @@ type session struct {
 
 // serveAPI handles one connection until it ends.
 func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
-	client := clientOf(r)
+	client := socket.ClientOf(r)
 	unit, err := parseTimeUnit(r.URL.Query().Get("timeUnit"))
 	if err != nil {
 		s.writeError(w, client, err)
 		return
 	}
-	conn := newConn(s.cfg, unit)
-	if err := s.register(conn); err != nil {
+	conn, err := s.newConn(unit)
+	if err != nil {
 		s.writeError(w, client, err)
 		return
 	}
-	defer s.unregister(conn)
-	if !s.handshake(w, r, cost{connections: 1, weight: 2}, conn) {
+	defer s.conns.Remove(conn.Conn)
+	ws := s.handshake(w, r, cost{connections: 1, weight: 2})
+	if ws == nil {
 		return
 	}
 	c := &session{
@@ -52,7 +54,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 		subscriptions:  make(map[int]*subscription),
 	}
 	defer c.cancelSubscriptions(func(*subscription) bool { return true })
-	err = conn.run(s.closing, 0, c.handleMessage, c.shutdownEvent)
+	err = conn.Run(ws, 0, c.handleMessage, c.shutdownEvent)
 	s.log.Debug("websocket API connection ended", "client", client, "reason", err)
 }
 
@@ -128,7 +130,7 @@ func (c *session) handleMessage(message []byte) error {
 	if err != nil {
 		return fmt.Errorf("answer to %s: %w", req.Method, err)
 	}
-	c.send(payload)
+	c.Send(payload)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"hedgehog/exchange/sim/socket"
 	"hedgehog/exchange/wire"
 )
 
@@ -34,7 +35,7 @@ func (s *Server) serveCombinedStream(w http.ResponseWriter, r *http.Request) {
 // serveStreams handles one connection until it ends. names are the initial streams, separated by
 // slashes.
 func (s *Server) serveStreams(w http.ResponseWriter, r *http.Request, names string, combined bool) {
-	client := clientOf(r)
+	client := socket.ClientOf(r)
 	unit, err := parseTimeUnit(r.URL.Query().Get("timeUnit"))
 	if err != nil {
 		s.writeError(w, client, err)
@@ -45,12 +46,12 @@ func (s *Server) serveStreams(w http.ResponseWriter, r *http.Request, names stri
 		s.writeError(w, client, unsupported(http.StatusUpgradeRequired))
 		return
 	}
-	conn := newConn(s.cfg, unit)
-	if err := s.register(conn); err != nil {
+	conn, err := s.newConn(unit)
+	if err != nil {
 		s.writeError(w, client, err)
 		return
 	}
-	defer s.unregister(conn)
+	defer s.conns.Remove(conn.Conn)
 	conn.combined.Store(combined)
 	c := &streamClient{conn: conn, server: s, streams: make(map[string]func())}
 	defer c.unsubscribeAll()
@@ -59,10 +60,11 @@ func (s *Server) serveStreams(w http.ResponseWriter, r *http.Request, names stri
 		s.writeError(w, client, refuse(wire.CodeInvalidParameter, "%s", failure.Message))
 		return
 	}
-	if !s.handshake(w, r, cost{connections: 1}, conn) {
+	ws := s.handshake(w, r, cost{connections: 1})
+	if ws == nil {
 		return
 	}
-	err = conn.run(s.closing, s.cfg.MessagesPerSecond, c.handleMessage, c.shutdownEvent)
+	err = conn.Run(ws, s.cfg.MessagesPerSecond, c.handleMessage, c.shutdownEvent)
 	s.log.Debug("stream connection ended", "client", client, "reason", err)
 }
 
@@ -132,7 +134,7 @@ func (c *streamClient) handleMessage(message []byte) error {
 	if err != nil {
 		return fmt.Errorf("answer to stream request: %w", err)
 	}
-	c.send(answer)
+	c.Send(answer)
 	return nil
 }
 

@@ -48,7 +48,7 @@ func (s *subscription) send(event any) {
 		// The events are plain structs of numbers and strings.
 		panic(fmt.Sprintf("user data event does not marshal: %v", err))
 	}
-	s.conn.send(payload)
+	s.conn.Send(payload)
 }
 
 // executionJSON is an executionReport event. The fields are in the exchange's order.

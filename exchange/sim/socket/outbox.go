@@ -1,4 +1,4 @@
-package server
+package socket
 
 import (
 	"sync"
@@ -6,9 +6,10 @@ import (
 	"hedgehog/exchange"
 )
 
-// queuedFrame is a frame to be written: either a trade, which the writer encodes, or a payload.
+// queuedFrame is a frame to be written: a trade or a function, which the writer encodes, or a payload.
 type queuedFrame struct {
 	trade   *exchange.TradeEvent
+	build   func() [][]byte
 	opcode  byte // of payload
 	payload []byte
 }

@@ -1,6 +1,7 @@
-package server
+package socket
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,18 +32,37 @@ type protocolError struct {
 
 func (e *protocolError) Error() string { return fmt.Sprintf("%s (close code %d)", e.reason, e.code) }
 
-// conn is a websocket connection. run reads from it, and starts a second goroutine that writes. Any
-// goroutine may queue frames with Trade, send and ping, even before the handshake is complete.
-type conn struct {
+// Config configures a Conn. A limit or interval of 0 means none, except for PongWait and QueueLimit.
+type Config struct {
+	// MaxAge is the time after which the connection is closed.
+	MaxAge time.Duration
+	// Notice is the time between the announcement and the end of a connection that has reached MaxAge or is retired.
+	Notice time.Duration
+	// MaxSilence is the time after which the connection is closed if nothing was sent to the client.
+	MaxSilence time.Duration
+	// PingInterval is the time between two pings.
+	PingInterval time.Duration
+	// PongWait is the longest time to wait for a pong, and for a write, before the connection is closed.
+	PongWait time.Duration
+	// QueueLimit is the largest number of queued frames.
+	QueueLimit int
+	// MaxFrame is the largest message accepted from the client, in bytes.
+	MaxFrame int64
+	// AppendTrade appends the message for a trade. Only Conn.Trade needs it.
+	AppendTrade func(b []byte, t *exchange.TradeEvent) []byte
+}
+
+// Conn is a websocket connection of a Group. Any goroutine may queue messages, even before the handshake is complete.
+type Conn struct {
 	cfg    Config
 	out    *outbox
-	ws     *websocket.Conn                // set before run
-	socket atomic.Pointer[websocket.Conn] // the same, for other goroutines; nil before the handshake
+	ws     *websocket.Conn                // set by Run
+	socket atomic.Pointer[websocket.Conn] // the same, for other goroutines; nil before Run
 
-	unit         timeUnit
-	combined     atomic.Bool   // wrap trades with the name of their stream
-	ended        chan struct{} // closed when the connection and its subscriptions have ended
-	messageTimes []time.Time   // of the latest messages; used by the reader only
+	closing      <-chan struct{} // closed when the Group closes
+	retired      chan struct{}   // receives a value to end the connection after Config.Notice
+	ended        chan struct{}   // closed when the connection and its subscriptions have ended
+	messageTimes []time.Time     // of the latest messages; used by the reader only
 
 	mu          sync.Mutex
 	pings       []sentPing // guarded by mu: unanswered pings, oldest first
@@ -57,35 +77,24 @@ type sentPing struct {
 	answered chan struct{} // closed with the pong
 }
 
-func newConn(cfg Config, unit timeUnit) *conn {
-	return &conn{cfg: cfg, unit: unit, out: newOutbox(cfg.QueueLimit), ended: make(chan struct{})}
-}
-
-// connected sets the websocket after the handshake.
-func (c *conn) connected(ws *websocket.Conn) {
-	c.ws = ws
-	c.socket.Store(ws)
-}
-
 // Trade implements sim.TradeListener. It queues the trade.
-func (c *conn) Trade(t *exchange.TradeEvent) { c.enqueue(queuedFrame{trade: t}) }
+func (c *Conn) Trade(t *exchange.TradeEvent) { c.enqueue(queuedFrame{trade: t}) }
 
-// send queues a text message.
-func (c *conn) send(payload []byte) {
+// Send queues a text message.
+func (c *Conn) Send(payload []byte) {
 	c.enqueue(queuedFrame{opcode: websocket.TextMessage, payload: payload})
 }
 
-// wrap adds the name of its stream to an event if the client wants it.
-func (c *conn) wrap(stream string, event []byte) []byte {
-	if !c.combined.Load() {
-		return event
-	}
-	return fmt.Appendf(nil, `{"stream":"%s","data":%s}`, stream, event)
-}
+// SendLater queues the text messages that build returns. The writer calls build when their turn has come,
+// so it may call the Engine although the caller may not.
+func (c *Conn) SendLater(build func() [][]byte) { c.enqueue(queuedFrame{build: build}) }
+
+// Disconnect closes the connection with a close frame, after the queued messages.
+func (c *Conn) Disconnect(code int, reason string) { c.enqueue(closeFrame(code, reason)) }
 
 // enqueue adds a frame. If the queue is full, it closes the connection without a close frame: the
 // client would not read one behind the queued frames.
-func (c *conn) enqueue(f queuedFrame) {
+func (c *Conn) enqueue(f queuedFrame) {
 	if c.out.push(f) {
 		return
 	}
@@ -96,7 +105,7 @@ func (c *conn) enqueue(f queuedFrame) {
 
 // Await implements sim.TradeListener. It blocks until the client has answered a ping that follows all
 // queued trades, the connection has ended, or ctx ends.
-func (c *conn) Await(ctx context.Context) error {
+func (c *Conn) Await(ctx context.Context) error {
 	answered := c.ping()
 	select {
 	case <-answered:
@@ -109,7 +118,7 @@ func (c *conn) Await(ctx context.Context) error {
 }
 
 // ping queues a ping and returns a channel that is closed when the pong arrives.
-func (c *conn) ping() <-chan struct{} {
+func (c *Conn) ping() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lastPing++
@@ -121,7 +130,7 @@ func (c *conn) ping() <-chan struct{} {
 
 // pong reports whether payload answers one of our pings, and marks that ping as answered. A client may
 // answer only the latest of several pings, so earlier ones are marked too.
-func (c *conn) pong(payload string) bool {
+func (c *Conn) pong(payload string) bool {
 	number, err := strconv.ParseUint(payload, 10, 64)
 	if err != nil {
 		return false
@@ -139,20 +148,22 @@ func (c *conn) pong(payload string) bool {
 }
 
 // overdue reports whether a ping has been unanswered for longer than PongWait.
-func (c *conn) overdue() bool {
+func (c *Conn) overdue() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.pings) > 0 && time.Since(c.pings[0].sent) > c.cfg.PongWait
 }
 
-// run calls handle for each text message of the client until the connection ends. perSecond limits the
-// frames that the client may send per second; 0 means no limit. shutdownEvent returns the message to send
-// before the server closes the connection. run returns nil if the server closed the connection, otherwise
+// Run takes over ws and calls handle for each text message of the client until the connection ends. perSecond
+// limits the frames that the client may send per second; 0 means no limit. announcement returns the message to send
+// before the server closes the connection. Run returns nil if the server closed the connection, otherwise
 // the reason for its end.
-func (c *conn) run(closing <-chan struct{}, perSecond int, handle func([]byte) error, shutdownEvent func() []byte) error {
+func (c *Conn) Run(ws *websocket.Conn, perSecond int, handle func([]byte) error, announcement func() []byte) error {
+	c.ws = ws
+	c.socket.Store(ws)
 	readerDone := make(chan struct{})
 	written := make(chan error, 1)
-	go func() { written <- c.write(closing, readerDone, shutdownEvent) }()
+	go func() { written <- c.write(readerDone, announcement) }()
 
 	err := c.read(perSecond, handle)
 	var violation *protocolError
@@ -181,13 +192,13 @@ func (c *conn) run(closing <-chan struct{}, perSecond int, handle func([]byte) e
 
 // drain discards what the client sends until it disconnects, for up to closeWait. Closing a socket with
 // unread data resets the connection, and the client may not receive the close frame.
-func (c *conn) drain() {
+func (c *Conn) drain() {
 	socket := c.ws.NetConn()
 	socket.SetReadDeadline(time.Now().Add(closeWait))
 	io.Copy(io.Discard, socket)
 }
 
-func (c *conn) read(perSecond int, handle func([]byte) error) error {
+func (c *Conn) read(perSecond int, handle func([]byte) error) error {
 	c.ws.SetReadLimit(c.cfg.MaxFrame)
 	c.ws.SetPingHandler(func(payload string) error {
 		c.enqueue(queuedFrame{opcode: websocket.PongMessage, payload: []byte(payload)})
@@ -219,7 +230,7 @@ func (c *conn) read(perSecond int, handle func([]byte) error) error {
 }
 
 // count counts a message of the client. It returns an error if there are more than perSecond in a second.
-func (c *conn) count(perSecond int) error {
+func (c *Conn) count(perSecond int) error {
 	if perSecond == 0 {
 		return nil
 	}
@@ -240,32 +251,50 @@ var (
 	errTooSlow = errors.New("client is too slow: too many frames queued")
 )
 
-// write writes queued frames, sends pings, and closes the connection when it has reached its maximum age
+// closeSilence is the close code after Config.MaxSilence.
+const closeSilence = 4004
+
+// orNever returns d, or a time that never passes if d is 0.
+func orNever(d time.Duration) time.Duration { return cmp.Or(d, 100*365*24*time.Hour) }
+
+// write writes queued frames, sends pings, and closes the connection when it has reached a limit of time
 // or the server closes.
-func (c *conn) write(closing, readerDone <-chan struct{}, shutdownEvent func() []byte) error {
-	ping := time.NewTicker(c.cfg.PingInterval)
+func (c *Conn) write(readerDone <-chan struct{}, announcement func() []byte) error {
+	ping := time.NewTicker(orNever(c.cfg.PingInterval))
 	defer ping.Stop()
-	notice := time.NewTimer(c.cfg.MaxConnectionAge - c.cfg.ShutdownNotice)
+	notice := time.NewTimer(orNever(c.cfg.MaxAge) - c.cfg.Notice)
 	defer notice.Stop()
-	age := time.NewTimer(c.cfg.MaxConnectionAge)
+	age := time.NewTimer(orNever(c.cfg.MaxAge))
 	defer age.Stop()
+	silence := time.NewTimer(orNever(c.cfg.MaxSilence))
+	defer silence.Stop()
 	w := frameWriter{conn: c}
 	for {
 		select {
 		case <-c.out.ready:
+			if c.cfg.MaxSilence > 0 {
+				silence.Reset(c.cfg.MaxSilence)
+			}
 		case <-ping.C:
 			if c.overdue() {
 				c.ws.NetConn().Close()
 				return fmt.Errorf("no pong within %s", c.cfg.PongWait)
 			}
 			c.ping()
+		case <-c.retired:
+			if notice.Stop() { // not announced yet
+				c.Send(announcement())
+				age.Reset(c.cfg.Notice)
+			}
 		case <-notice.C:
-			c.send(shutdownEvent())
+			c.Send(announcement())
 		case <-age.C:
-			c.enqueue(closeFrame(websocket.CloseNormalClosure, "connection has reached its maximum age"))
-		case <-closing:
-			c.send(shutdownEvent())
-			c.enqueue(closeFrame(websocket.CloseGoingAway, "server shuts down"))
+			c.Disconnect(websocket.CloseNormalClosure, "connection has reached its maximum age")
+		case <-silence.C:
+			c.Disconnect(closeSilence, "No data received in "+c.cfg.MaxSilence.String()+".")
+		case <-c.closing:
+			c.Send(announcement())
+			c.Disconnect(websocket.CloseGoingAway, "server shuts down")
 		case <-readerDone:
 			return nil
 		}
@@ -281,53 +310,9 @@ func (c *conn) write(closing, readerDone <-chan struct{}, shutdownEvent func() [
 	}
 }
 
-func closeFrame(code int, reason string) queuedFrame {
-	return queuedFrame{opcode: websocket.CloseMessage, payload: websocket.FormatCloseMessage(code, reason)}
-}
-
-// frameWriter encodes queued frames and writes many of them at once.
-type frameWriter struct {
-	conn   *conn
-	frames []queuedFrame
-	buf    []byte
-}
-
-// flush writes all queued frames. closed is true if one of them was a close frame; later frames are not
-// written.
-func (w *frameWriter) flush() (closed bool, err error) {
-	c := w.conn
-	clear(w.frames) // so that the trades can be garbage collected
-	var full bool
-	if w.frames, full = c.out.take(w.frames); full {
-		return false, errTooSlow
-	}
-	combined := c.combined.Load()
-	w.buf = w.buf[:0]
-	for i, frame := range w.frames {
-		if frame.trade != nil {
-			w.buf = appendTradeFrame(w.buf, frame.trade, combined, c.unit)
-		} else {
-			w.buf = appendFrame(w.buf, frame.opcode, frame.payload)
-		}
-		closed = frame.opcode == websocket.CloseMessage
-		if len(w.buf) < writeChunk && i < len(w.frames)-1 && !closed {
-			continue
-		}
-		c.extendDeadline()
-		if _, err := c.ws.NetConn().Write(w.buf); err != nil {
-			return false, err
-		}
-		if closed {
-			return true, nil
-		}
-		w.buf = w.buf[:0]
-	}
-	return false, nil
-}
-
 // extendDeadline sets the deadline of the next write: PongWait, or closeWait if the connection is about
 // to end.
-func (c *conn) extendDeadline() {
+func (c *Conn) extendDeadline() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wait := c.cfg.PongWait
@@ -339,7 +324,7 @@ func (c *conn) extendDeadline() {
 
 // shortenWriteTimeout limits all writes, including a running one, to closeWait, so that a client that
 // does not read cannot delay the end of the connection.
-func (c *conn) shortenWriteTimeout() {
+func (c *Conn) shortenWriteTimeout() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closingSoon = true

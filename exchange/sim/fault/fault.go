@@ -1,0 +1,168 @@
+// Package fault has the faults that the servers of the simulated exchange cause on request, apart from how each
+// protocol shows them.
+package fault
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+)
+
+// Set has documented ways in which real exchanges fail their clients. The zero value has none. Times
+// are those of the exchange's clock. Engine.SetSymbol changes the status and filters of a symbol.
+type Set struct {
+	// BlockedUntil is the time until which all requests are refused, as after too many or suspicious
+	// requests. Open websockets are not affected.
+	BlockedUntil time.Time
+	// KeysRejected refuses all API keys, as after they were deleted. Open websockets are not affected.
+	KeysRejected bool
+	// OrdersRefusedUntil is the time until which new orders are refused, as after too many orders.
+	OrdersRefusedUntil time.Time
+	// AcceptLate returns how long after its answer an order or an order list is accepted, 0 for one
+	// without this fault. For a list, clientID is that of the order above the price, or that of OKX's algo order.
+	// The answer is that the outcome is unknown. Until it is accepted, the order does not exist.
+	AcceptLate func(clientID string) time.Duration
+	// Hide returns how long after its acceptance queries deny that an order exists, 0 for an order
+	// without this fault. Order updates and fills are not hidden.
+	Hide func(clientID string) time.Duration
+	// Expire returns how an order ends as soon as it is accepted, see sim.PlaceRequest; "" for an
+	// order without this fault.
+	Expire func(clientID string) exchange.Status
+	// QueryLag is the age of the data in answers about all orders and fills of an account, which
+	// come from a database. Answers about single and open orders are up to date.
+	QueryLag time.Duration
+
+	// Only OKX has the following faults.
+
+	// CancelLate returns how long after its answer a cancellation is executed, 0 for one without this fault.
+	// The order can fill meanwhile.
+	CancelLate func(clientID string) time.Duration
+	// ForgetCanceled is the time after which queries no longer find a cancelled order without fills.
+	// 0 means two hours, as at OKX.
+	ForgetCanceled time.Duration
+	// RepeatFrames sends each update of an order twice.
+	RepeatFrames bool
+}
+
+// Injector has the present faults of a server, and does the work that they delay. It is safe for concurrent use.
+type Injector struct {
+	engine  *sim.Engine
+	now     func() time.Time
+	closing chan struct{}
+	delayed sync.WaitGroup
+
+	mu     sync.Mutex
+	faults Set  // guarded by mu
+	closed bool // guarded by mu
+}
+
+// NewInjector returns an Injector without faults. The caller must close it.
+func NewInjector(engine *sim.Engine, now func() time.Time) *Injector {
+	return &Injector{engine: engine, now: now, closing: make(chan struct{})}
+}
+
+// Close drops the delayed work, and waits for that which has begun.
+func (i *Injector) Close() {
+	i.mu.Lock()
+	if !i.closed {
+		i.closed = true
+		close(i.closing)
+	}
+	i.mu.Unlock()
+	i.delayed.Wait()
+}
+
+// Change calls change with the present faults.
+func (i *Injector) Change(change func(*Set)) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	change(&i.faults)
+}
+
+// Current returns the present faults.
+func (i *Injector) Current() Set {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.faults
+}
+
+// AcceptLate reports whether an order is accepted late. If so, it calls accept then.
+func (i *Injector) AcceptLate(clientID string, accept func()) bool {
+	return i.delay(i.Current().AcceptLate, clientID, accept)
+}
+
+// CancelLate reports whether an order is cancelled late. If so, it calls cancel then.
+func (i *Injector) CancelLate(clientID string, cancel func()) bool {
+	return i.delay(i.Current().CancelLate, clientID, cancel)
+}
+
+func (i *Injector) delay(lateness func(string) time.Duration, clientID string, work func()) bool {
+	if lateness == nil {
+		return false
+	}
+	late := lateness(clientID)
+	if late <= 0 {
+		return false
+	}
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if !i.closed {
+		i.delayed.Go(func() {
+			select {
+			case <-time.After(late):
+				work()
+			case <-i.closing:
+			}
+		})
+	}
+	return true
+}
+
+// Hidden reports whether queries deny that the order exists.
+func (i *Injector) Hidden(o sim.Order) bool {
+	hide := i.Current().Hide
+	return hide != nil && i.now().Before(o.Time.Time().Add(hide(o.ClientID)))
+}
+
+// LaggingOrders returns the orders as they were QueryLag ago. Their fills tell the earlier state.
+func (i *Injector) LaggingOrders(account string, orders []sim.Order) []sim.Order {
+	lag := i.Current().QueryLag
+	if lag <= 0 {
+		return orders
+	}
+	then := exchange.MicrosOf(i.now().Add(-lag))
+	var visible []sim.Order
+	for _, o := range orders {
+		if o.Time > then {
+			continue
+		}
+		if o.UpdateTime > then {
+			o.Status, o.ExpiryReason, o.UpdateTime = exchange.New, "", o.Time
+			o.ExecutedQuantity, o.QuoteQuantity = decimal.Zero, decimal.Zero
+			if o.WorkingTime > then {
+				o.WorkingTime = 0
+			}
+			for _, f := range i.LaggingFills(i.engine.Fills(account, o.Symbol, sim.FillQuery{OrderID: o.ID})) {
+				o.Status, o.UpdateTime = exchange.PartiallyFilled, f.Time
+				o.ExecutedQuantity, o.QuoteQuantity = o.ExecutedQuantity.Add(f.Quantity), o.QuoteQuantity.Add(f.Price.Mul(f.Quantity))
+			}
+		}
+		visible = append(visible, o)
+	}
+	return visible
+}
+
+// LaggingFills returns the fills that are older than QueryLag.
+func (i *Injector) LaggingFills(fills []exchange.Fill) []exchange.Fill {
+	lag := i.Current().QueryLag
+	if lag <= 0 {
+		return fills
+	}
+	then := exchange.MicrosOf(i.now().Add(-lag))
+	return slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Time > then })
+}
