@@ -11,12 +11,13 @@ import (
 
 // CancelRequest is a request to cancel open orders.
 type CancelRequest struct {
-	Account   string
-	Ref       exchange.OrderRef
-	Only      exchange.Status // of the order; empty means any
-	ClientID  string          // id of the cancel request; generated if empty
-	UserAgent string
-	Deadline  exchange.Micros // as in exchange.OrderRequest
+	Account     string
+	Ref         exchange.OrderRef
+	Only        exchange.Status // of the order; empty means any
+	OnlyWaiting bool            // a stop order that has been triggered counts as unknown
+	ClientID    string          // id of the cancel request; generated if empty
+	UserAgent   string
+	Deadline    exchange.Micros // as in exchange.OrderRequest
 }
 
 // Cancel cancels an open order, with the other order of its list, if any. It returns their
@@ -30,7 +31,7 @@ func (e *Engine) Cancel(r CancelRequest) ([]Order, error) {
 // cancelOne is Cancel for callers that hold e.mu.
 func (e *Engine) cancelOne(r CancelRequest) ([]Order, error) {
 	found := e.find(r.Account, r.Ref)
-	if found == nil || found.Status.Done() || r.Ref.ClientID != "" && found.ClientID != r.Ref.ClientID {
+	if found == nil || found.Status.Done() || r.OnlyWaiting && !found.waiting() || r.Ref.ClientID != "" && found.ClientID != r.Ref.ClientID {
 		return e.cancel(r, nil)
 	}
 	if r.Only != "" && found.Status != r.Only {

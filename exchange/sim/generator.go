@@ -54,7 +54,7 @@ func NewGenerator(rules exchange.Symbol, seed uint64, interval exchange.Micros) 
 		center: 20_000, lots: otherSymbols.lots / 2,
 		interval: interval, phase: exchange.Micros(name.Sum64() % uint64(interval)),
 	}
-	if known, found := knownSymbols[rules.Name]; found {
+	if known, found := defaultsOf(rules.Name); found {
 		g.center, g.lots = int64(exchange.MustParseUnits(known.start)/g.tickSize), known.lots/2
 	}
 	deviation := int64(firstDeviation)

@@ -23,6 +23,7 @@ type JournalEntry struct {
 	Symbol          string             `json:"symbol"`
 	OrderID         int64              `json:"order_id,omitempty"`
 	ClientOrderID   string             `json:"client_order_id"`
+	Tag             string             `json:"tag,omitempty"` // see Terms
 	OrderListID     int64              `json:"order_list_id"` // exchange.NoList if none
 	Side            exchange.Side      `json:"side"`
 	Type            exchange.OrderType `json:"type"`
@@ -113,6 +114,7 @@ func (s *state) journalEntries(r *record) []JournalEntry {
 			}
 		}
 		entry := orderEntry(event, account, userAgent, c.Order.Order, c.Order.UpdateTime)
+		entry.Tag = c.Order.Tag
 		if c.Fill != nil {
 			entry.Price, entry.Quantity, entry.TradeID = c.Fill.Price, c.Fill.Quantity, c.Fill.TradeID
 			entry.Commission, entry.CommissionAsset = c.Fill.Commission, c.Fill.CommissionAsset
@@ -170,7 +172,7 @@ func (e *Engine) journalReject(r PlaceRequest, rejected *wire.Error) {
 	o := newOrder(r.Order, 0, e.micros())
 	o.Status = exchange.Rejected
 	entry := orderEntry(JournalReject, r.Account, r.UserAgent, o.Order, o.Time)
-	entry.Code = rejected.Code
+	entry.Code, entry.Tag = rejected.Code, r.Terms.Tag
 	entries := []JournalEntry{entry}
 	if err := e.writeJournal(entries); err != nil {
 		e.cfg.Log.Error("rejected order not journalled", "symbol", r.Order.Symbol, "client_order_id", r.Order.ClientID, "error", err)

@@ -62,7 +62,7 @@ func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
 // available.
 func (s *state) trigger(m *market, available liquidity, until, now exchange.Micros) []change {
 	var changes []change
-	spent := make(map[string]decimal.Decimal) // free balance, by account
+	spent := make(map[holding]decimal.Decimal) // of the free balances
 	for _, o := range m.book.stops {
 		if !o.triggeredBy(available.price) || o.Time > until {
 			continue
@@ -70,25 +70,51 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 		changes = expireOther(changes, o, now)
 		working := o.Order
 		working.WorkingTime, working.UpdateTime = now, now
+		if o.Unreserved {
+			cost := working.locked()
+			if o.Side == exchange.Buy && !o.Type.HasPrice() {
+				cost = available.price.Mul(o.remaining())
+			}
+			if !s.spend(spent, m, o, cost) {
+				changes = append(changes, expired(o.Order, NoFunds, now))
+				continue
+			}
+		}
 		changes = append(changes, change{Execution: ExecutionNew, Order: working})
 		if !o.immediate() {
 			continue
 		}
 		missing := available.price.Mul(o.remaining()).Sub(o.lockedWithOther())
-		if o.Side == exchange.Buy && !o.Type.HasPrice() && missing.Sign() > 0 && !s.cfg.AnyBalance {
+		if o.Side == exchange.Buy && !o.Type.HasPrice() && missing.Sign() > 0 && !o.Unreserved {
 			// The price has jumped over the stop price, so the order costs more than it locks.
-			total := spent[o.account].Add(missing)
-			if total.GreaterThan(s.account(o.account).balance(m.rules.QuoteAsset).Free) {
+			if !s.spend(spent, m, o, missing) {
 				changes = append(changes, expired(working, NoFunds, now))
 				continue
 			}
-			spent[o.account] = total
 		}
 		taken := s.take(working, available, now)
 		s.use(&available, taken)
 		changes = append(changes, taken...)
 	}
 	return changes
+}
+
+// holding names the balance of an asset in an account.
+type holding struct{ account, asset string }
+
+// spend reports whether the free balance covers an amount for a triggered order, besides what earlier orders have
+// spent. If so, it adds the amount to that.
+func (s *state) spend(spent map[holding]decimal.Decimal, m *market, o *order, amount decimal.Decimal) bool {
+	if s.cfg.AnyBalance {
+		return true
+	}
+	h := holding{o.account, lockedAsset(m.rules, o.Side)}
+	total := spent[h].Add(amount)
+	if total.GreaterThan(s.account(h.account).balance(h.asset).Free) {
+		return false
+	}
+	spent[h] = total
+	return true
 }
 
 // liquidity returns what a trade makes available to market orders.

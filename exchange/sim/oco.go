@@ -17,13 +17,14 @@ type OCORequest struct {
 	UserAgent string
 	// AboveTerms and BelowTerms are the terms of the two orders.
 	AboveTerms, BelowTerms Terms
+	Filters                *exchange.Filters // as in PlaceRequest
 }
 
 // legs returns the requests for the two orders.
 func (r OCORequest) legs() [2]PlaceRequest {
 	return [2]PlaceRequest{
-		{Account: r.Account, Order: r.OCO.Above, Terms: r.AboveTerms, UserAgent: r.UserAgent},
-		{Account: r.Account, Order: r.OCO.Below, Terms: r.BelowTerms, UserAgent: r.UserAgent},
+		{Account: r.Account, Order: r.OCO.Above, Terms: r.AboveTerms, UserAgent: r.UserAgent, Filters: r.Filters},
+		{Account: r.Account, Order: r.OCO.Below, Terms: r.BelowTerms, UserAgent: r.UserAgent, Filters: r.Filters},
 	}
 }
 
@@ -69,7 +70,7 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 		if rejected := checkPosition(*o, i == 0); rejected != nil {
 			return orders, rejected
 		}
-		if rejected := e.checkOrder(a, m, *o, checked...); rejected != nil {
+		if rejected := e.checkOrder(a, m, r.Filters, *o, checked...); rejected != nil {
 			return orders, rejected
 		}
 		orders[i] = newOrder(*o, 0, now)

@@ -27,6 +27,11 @@ type Terms struct {
 	// SelfTradePrevention is the requested mode, as the exchange writes it. It has no effect, since
 	// orders never match each other.
 	SelfTradePrevention string `json:"self_trade_prevention,omitempty"`
+	// Tag is a text of the client that the exchange only keeps.
+	Tag string `json:"tag,omitempty"`
+	// Unreserved makes a stop order lock nothing while it waits. It expires if the account cannot pay for it when
+	// it is triggered.
+	Unreserved bool `json:"unreserved,omitempty"`
 }
 
 // TimeInForce is how long an order stays open, as the exchange writes it. Empty is GoodTillCancelled.
@@ -50,6 +55,7 @@ const (
 	UnfilledFOK ExpiryReason = "UNFILLED_FOK_ORDER_EXPIRED"
 	OCOTrigger  ExpiryReason = "OCO_TRIGGER" // the other order of the list fills or is triggered
 	NoFunds     ExpiryReason = "REJECTED"    // a triggered order costs more than the account has
+	WouldTake   ExpiryReason = "WOULD_TAKE"  // see PlaceRequest.ExpireIfTaking
 	PriceRange  ExpiryReason = "EXECUTION_RULE_PRICE_RANGE_EXCEEDED"
 )
 
@@ -132,7 +138,7 @@ func (o *Order) crossedBy(price decimal.Decimal) bool {
 // sell. A buy without a limit price locks what it costs at its stop price.
 func (o *Order) locked() decimal.Decimal {
 	switch {
-	case o.Status.Done():
+	case o.Status.Done(), o.Unreserved && o.WorkingTime == 0:
 		return decimal.Zero
 	case o.Side == exchange.Sell:
 		return o.remaining()

@@ -19,6 +19,10 @@ type PlaceRequest struct {
 	// Expire ends the order as soon as it is accepted, if it is set: with Expired as an order
 	// outside of the price range, and with ExpiredInMatch as by self-trade prevention.
 	Expire exchange.Status
+	// ExpireIfTaking accepts and expires a limit maker that would take, instead of rejecting it.
+	ExpireIfTaking bool
+	// Filters, if set, replace those of the symbol and the limits of order counts, for a server with rules of its own.
+	Filters *exchange.Filters
 }
 
 // Place places an order, or returns the reason why it is rejected. Either is in the
@@ -47,6 +51,8 @@ func (e *Engine) placeOne(r PlaceRequest) (Update, error) {
 		changes = append(changes, expired(o, PriceRange, now))
 	case r.Expire == exchange.ExpiredInMatch:
 		changes = append(changes, prevented(o, now))
+	case r.ExpireIfTaking && checkImmediate(&o, e.state.latest(o.Symbol).price) != nil:
+		changes = append(changes, expired(o, WouldTake, now))
 	case !o.waiting() && o.immediate():
 		changes = append(changes, e.state.take(o, e.state.latest(o.Symbol), now)...)
 	}
@@ -106,7 +112,7 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 		r.Order.ClientID = e.unusedClientID(r.Account, e.state.lastOrderID+1)
 	}
 	a := e.state.account(r.Account)
-	if rejected := e.checkOrder(a, m, r.Order); rejected != nil {
+	if rejected := e.checkOrder(a, m, r.Filters, r.Order); rejected != nil {
 		return Order{}, rejected
 	}
 	o := newOrder(r.Order, e.nextOrderID(now), now)
@@ -123,7 +129,7 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 			cost = o.OriginalQuantity.Mul(last)
 		}
 	}
-	if rejected := checkImmediate(&o, last); rejected != nil {
+	if rejected := checkImmediate(&o, last); rejected != nil && !r.ExpireIfTaking {
 		return Order{}, rejected
 	}
 	if !e.covers(a, lockedAsset(m.rules, o.Side), cost) {
@@ -214,7 +220,7 @@ func (e *Engine) checkMarket(r PlaceRequest, n int, now exchange.Micros) (*marke
 	case m.rules.Status != "TRADING":
 		return nil, refusal(wire.CodeOrderRejected, wire.MessageMarketClosed)
 	}
-	if limit, exceeded := e.state.account(r.Account).counts.exceeded(e.cfg.Info.RateLimits, n, now); exceeded {
+	if limit, exceeded := e.state.account(r.Account).counts.exceeded(e.cfg.Info.RateLimits, n, now); exceeded && r.Filters == nil {
 		return nil, &wire.Error{Status: 429, Code: wire.CodeTooManyOrders, Message: fmt.Sprintf(
 			"Too many new orders; current limit is %d orders per %d %s.", limit.Limit, limit.IntervalNum, limit.Interval)}
 	}
@@ -223,7 +229,7 @@ func (e *Engine) checkMarket(r PlaceRequest, n int, now exchange.Micros) (*marke
 
 // checkOrder checks the fields of an order, the filters and the client id. The earlier orders
 // of the same request count as open.
-func (e *Engine) checkOrder(a *account, m *market, o exchange.OrderRequest, earlier ...exchange.OrderRequest) *wire.Error {
+func (e *Engine) checkOrder(a *account, m *market, filters *exchange.Filters, o exchange.OrderRequest, earlier ...exchange.OrderRequest) *wire.Error {
 	if rejected := checkFields(o); rejected != nil {
 		return rejected
 	}
@@ -234,7 +240,11 @@ func (e *Engine) checkOrder(a *account, m *market, o exchange.OrderRequest, earl
 			state.OpenAlgoOrders++
 		}
 	}
-	if rejected := checkFilters(m.rules, o, state); rejected != nil {
+	rules := m.rules
+	if filters != nil {
+		rules.Filters = *filters
+	}
+	if rejected := checkFilters(rules, o, state); rejected != nil {
 		return rejected
 	}
 	if a.open[o.ClientID] != nil {

@@ -36,6 +36,12 @@ var knownSymbols = map[string]symbolDefaults{
 	"BNBBTC":   {tickSize: "0.000001", step: "0.001", start: "0.01", lots: 20_000},
 }
 
+// defaultsOf returns the defaults of a well-known symbol, whose name may have OKX's dash.
+func defaultsOf(name string) (d symbolDefaults, known bool) {
+	d, known = knownSymbols[strings.Replace(name, "-", "", 1)]
+	return d, known
+}
+
 // otherSymbols are the defaults of all other symbols.
 var otherSymbols = symbolDefaults{tickSize: "0.0001", step: "0.1", lots: 10_000}
 
@@ -63,7 +69,7 @@ func InfoFor(symbols []exchange.Symbol) exchange.ExchangeInfo {
 // SymbolFor returns the named symbol with built-in filters. If the symbol is not well known,
 // they are defaults. The name must end with a known quote asset.
 func SymbolFor(name string) (exchange.Symbol, error) {
-	units, known := knownSymbols[name]
+	units, known := defaultsOf(name)
 	if !known {
 		units = otherSymbols
 	}
@@ -80,7 +86,7 @@ func SymbolOfDump(ctx context.Context, path string, opts dump.Options) (s exchan
 	}
 	defer func() { err = errors.Join(err, reader.Close()) }()
 	name := reader.Name()
-	if _, known := knownSymbols[name.Symbol]; known {
+	if _, known := defaultsOf(name.Symbol); known {
 		return SymbolFor(name.Symbol)
 	}
 	tick, step, err := unitsOf(reader)
@@ -142,7 +148,7 @@ func places(u exchange.Units) int32 {
 
 // SymbolOfTrades is SymbolOfDump for trades that have been read already.
 func SymbolOfTrades(name string, trades []exchange.Trade) (exchange.Symbol, error) {
-	if _, known := knownSymbols[name]; known || len(trades) == 0 {
+	if _, known := defaultsOf(name); known || len(trades) == 0 {
 		return SymbolFor(name)
 	}
 	var pricePlaces, quantityPlaces int32
@@ -158,7 +164,7 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 	}
 	for _, quote := range quoteAssets {
 		base, found := strings.CutSuffix(name, quote.asset)
-		if !found || base == "" {
+		if base = strings.TrimSuffix(base, "-"); !found || base == "" { // OKX writes BTC-USDT
 			continue
 		}
 		five, fifth := decimal.New(5, 0), decimal.New(2, -1)

@@ -14,7 +14,9 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange/dump"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/socket"
 )
 
 // Command returns "hedgehog exchange".
@@ -23,12 +25,14 @@ func Command() *cli.Command {
 		Name:      "exchange",
 		Usage:     "run a simulated exchange until it is interrupted",
 		ArgsUsage: "[COMMAND]",
-		Description: "It has the API of the real exchange. Prices are a random walk, or come from the exchange's\n" +
-			"public trade dumps (.csv or .zip), whose names begin with the symbol. Orders fill when a\n" +
-			"trade passes their price.\n\n" +
-			"The API key is " + server.DefaultAPIKey + ", its secret " + server.DefaultAPISecret + ".\n\n" +
+		Description: "It has the APIs of Binance and OKX, on one port and with the same market and account: BTCUSDT is\n" +
+			"BTC-USDT at OKX. Prices are a random walk, or come from the exchange's public trade dumps (.csv\n" +
+			"or .zip), whose names begin with the symbol. Orders fill when a trade passes their price.\n\n" +
+			"The API key is " + server.DefaultAPIKey + ", its secret " + server.DefaultAPISecret + ". OKX's passphrase is\n" +
+			okxserver.DefaultPassphrase + ".\n\n" +
 			"--fault causes faults of the real exchange. Those that go on and off begin after their\n" +
-			"duration, last as long, and so on. The faults with their default durations are:\n\n" +
+			"duration, last as long, and so on. The codes are Binance's; OKX's API has its own. The faults\n" +
+			"with their default durations are:\n\n" +
 			faultHelp() + "\n" +
 			"Examples:\n\n" +
 			"  hedgehog exchange\n" +
@@ -49,6 +53,11 @@ func Command() *cli.Command {
 			if err != nil {
 				return err
 			}
+			okx := okxserver.DefaultConfig()
+			okx.KeyRights, okx.Demo, okx.LimitFactor = front.KeyRights, c.Bool("okx-demo"), c.Int("okx-limit-factor")
+			if okx.LimitFactor < 1 || okx.LimitFactor > 1000 {
+				return command.UsageErrorf(c, "--okx-limit-factor %d: want 1 to 1000", okx.LimitFactor)
+			}
 			faults, err := faultsOf(c)
 			if err != nil {
 				return err
@@ -57,7 +66,7 @@ func Command() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return runExchange(c.Context, c.String("listen"), market, front, faults, log)
+			return runExchange(c.Context, c.String("listen"), market, front, okx, faults, log)
 		},
 	}
 }
@@ -84,6 +93,8 @@ func exchangeFlags() []cli.Flag {
 		&cli.IntFlag{Name: "weight-limit", Usage: "allow a request weight of `N` per minute and address", DefaultText: "6000, or as in --exchange-info"},
 		&cli.IntFlag{Name: "connection-limit", Usage: "allow `N` new websocket connections per 5 minutes and address", Value: server.DefaultConfig().ConnectionsPer5Minutes},
 		&cli.IntFlag{Name: "order-limit", Usage: "allow `N` unfilled orders per 10 seconds and account", DefaultText: "100, or as in --exchange-info"},
+		&cli.IntFlag{Name: "okx-limit-factor", Usage: "allow `N` times as many requests and connections as OKX, in its API", Value: 1},
+		&cli.BoolFlag{Name: "okx-demo", Usage: "make the API key that of a demo account, in OKX's API", DisableDefaultText: true},
 		&cli.StringSliceFlag{Name: "key-rights", Usage: "let the API keys do `RIGHTS`, separated by commas: read, trade, withdraw, any-address", Value: cli.NewStringSlice("read", "trade")},
 		&cli.StringSliceFlag{Name: "fault", Usage: "cause the fault `NAME[=DURATION]`; can be repeated"},
 		&cli.StringSliceFlag{Name: "ed25519-key", Usage: "add the API key `NAME=FILE` to the account, with its public key (PEM) in the file"},
@@ -92,7 +103,7 @@ func exchangeFlags() []cli.Flag {
 }
 
 // runExchange serves the market until ctx is canceled or one of its feeds or faults fails.
-func runExchange(ctx context.Context, address string, m market, front server.Config, faults []func(context.Context, venue) error, log *slog.Logger) (err error) {
+func runExchange(ctx context.Context, address string, m market, front server.Config, okx okxserver.Config, faults []func(context.Context, venue) error, log *slog.Logger) (err error) {
 	m.config.Log = log
 	for _, s := range m.config.Info.Skipped {
 		log.Warn("symbol skipped: its exchange info is invalid", "symbol", s.Name, "reason", s.Reason)
@@ -110,8 +121,14 @@ func runExchange(ctx context.Context, address string, m market, front server.Con
 	if err != nil {
 		return err
 	}
+	defer srv.Close()
+	okxServer, err := okxserver.New(okx, engine, log)
+	if err != nil {
+		return err
+	}
+	defer okxServer.Close()
 	for _, cause := range faults {
-		feeds = append(feeds, func(ctx context.Context) error { return cause(ctx, venue{engine, srv}) })
+		feeds = append(feeds, func(ctx context.Context) error { return cause(ctx, venue{engine, srv, okxServer}) })
 	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 	if err != nil {
@@ -121,7 +138,7 @@ func runExchange(ctx context.Context, address string, m market, front server.Con
 		"symbols", len(m.config.Info.Symbols), "walking", m.walk.Symbols, "replaying", m.replayed(), "api_key", server.DefaultAPIKey)
 
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return srv.Run(ctx, listener) })
+	group.Go(func() error { return socket.Serve(ctx, listener, okxServer.Handler(srv.Handler()), log) })
 	for _, run := range feeds {
 		group.Go(func() error {
 			err := run(ctx)

@@ -51,6 +51,9 @@ func TestExchangeReplaysADump(t *testing.T) {
 	if len(trades) != 4 || trades[0].ID != 1 || trades[3].ID != 4 || trades[3].Time != 1570752003000 {
 		t.Errorf("trades %+v, want the four of the dump with their own times", trades)
 	}
+	if got := get(t, url+"/api/v5/market/trades?instId=XRP-ETH&limit=1"); !bytes.Contains(got, []byte(`"tradeId":"4"`)) {
+		t.Errorf("OKX's protocol has the trades %s, want the same", got)
+	}
 	if code := x.Stop(); code != program.ExitOK {
 		t.Errorf("exit code %d, want %d", code, program.ExitOK)
 	}

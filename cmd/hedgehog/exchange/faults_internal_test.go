@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -9,6 +10,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http/httptest"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,7 +19,9 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/server"
 )
 
@@ -59,6 +64,79 @@ func (v venue) probe(tb testing.TB) string {
 	return result
 }
 
+// openVenue returns an exchange without feeds.
+func openVenue(t *testing.T) venue {
+	t.Helper()
+	var symbols []exchange.Symbol
+	for _, name := range []string{"XRPUSDT", "BNBUSDT"} {
+		symbol, err := sim.SymbolFor(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		symbols = append(symbols, symbol)
+	}
+	config := sim.DefaultConfig(sim.InfoFor(symbols))
+	config.Balances["BNB"] = decimal.New(10, 0)
+	engine, err := sim.New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	v := venue{engine: engine}
+	t.Cleanup(func() { v.engine.Close() })
+	if v.server, err = server.New(server.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(v.server.Close)
+	if v.okx, err = okxserver.New(okxserver.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(v.okx.Close)
+	return v
+}
+
+// signedOKX sends a signed request in OKX's protocol. It returns the code that counts, and the state of the first order.
+func (v venue) signedOKX(method, path, body string) string {
+	r, now := httptest.NewRequest(method, "/api/v5/trade/"+path, strings.NewReader(body)), time.Now().UTC().Format(wire.TimeFormat)
+	r.Header.Set(wire.HeaderKey, okxserver.DefaultAPIKey)
+	r.Header.Set(wire.HeaderPassphrase, okxserver.DefaultPassphrase)
+	r.Header.Set(wire.HeaderTimestamp, now)
+	r.Header.Set(wire.HeaderSign, wire.Sign(okxserver.DefaultAPISecret, now, method, r.URL.RequestURI(), body))
+	w := httptest.NewRecorder()
+	v.okx.Handler(nil).ServeHTTP(w, r)
+	var answer struct {
+		Code string
+		Data [1]struct{ SCode, State string }
+	}
+	json.Unmarshal(w.Body.Bytes(), &answer)
+	return cmp.Or(answer.Data[0].State, answer.Data[0].SCode, answer.Code)
+}
+
+func TestFaultsInOKXProtocol(t *testing.T) {
+	// The answers to an order and to its cancellation, and to queries at once and after one and a half durations.
+	for name, want := range map[string]string{
+		"late-orders": "50004 51400 51603 live", "hidden-orders": "0 0 51603 canceled", "firewall": "50011 50011 50011 51603",
+		"rejected-keys": "50111 50111 50111 51603", "order-limit": "50061 51400 51603 51603", "price-range": "0 51400 canceled canceled",
+		"halt": "51022 51400 51603 51603", "late-cancels": "0 0 live canceled", "vanishing-orders": "0 0 canceled 51603",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			const duration, order = 10 * time.Second, `{"instId":"XRP-USDT","clOrdId":"a","tdMode":"cash","side":"buy","ordType":"limit","sz":"20","px":"0.5"}`
+			v := openVenue(t)
+			ctx, stop := context.WithCancel(t.Context())
+			defer stop()
+			go faults[slices.IndexFunc(faults, func(f fault) bool { return f.name == name })].run(ctx, v, duration) // the test waits for its end
+			time.Sleep(duration + time.Second)
+			got := []string{v.signedOKX("POST", "order", order), v.signedOKX("POST", "cancel-order", order)}
+			for range 2 {
+				got = append(got, v.signedOKX("GET", "order?instId=XRP-USDT&clOrdId=a", ""))
+				time.Sleep(duration * 3 / 2)
+			}
+			if got := strings.Join(got, " "); got != want {
+				t.Errorf("%s: %s, want %s", name, got, want)
+			}
+		})
+	}
+}
+
 func TestFaults(t *testing.T) {
 	wants := map[string][3]string{ // after half a duration, one and a half, and two and a half
 		"late-orders":     {"504 -1007 , 0 orders", "504 -1007 , 1 orders", "504 -1007 , 2 orders"},
@@ -77,28 +155,12 @@ func TestFaults(t *testing.T) {
 		"coarse-filters":  {"200 0 NEW, 1 orders", "400 -1013 , 1 orders", "200 0 NEW, 2 orders"},
 	}
 	for _, f := range faults {
+		if strings.HasPrefix(f.usage, "OKX: ") { // they leave Binance's protocol alone
+			wants[f.name] = [3]string{"200 0 NEW, 1 orders", "200 0 NEW, 2 orders", "200 0 NEW, 3 orders"}
+		}
 		t.Run(f.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var symbols []exchange.Symbol
-				for _, name := range []string{"XRPUSDT", "BNBUSDT"} {
-					symbol, err := sim.SymbolFor(name)
-					if err != nil {
-						t.Fatal(err)
-					}
-					symbols = append(symbols, symbol)
-				}
-				config := sim.DefaultConfig(sim.InfoFor(symbols))
-				config.Balances["BNB"] = decimal.New(10, 0)
-				engine, err := sim.New(config)
-				if err != nil {
-					t.Fatal(err)
-				}
-				v := venue{engine: engine}
-				defer v.engine.Close()
-				if v.server, err = server.New(server.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
-					t.Fatal(err)
-				}
-				defer v.server.Close()
+				v := openVenue(t)
 				const duration = 10 * time.Second
 				ctx, stop := context.WithCancel(t.Context())
 				ended := make(chan error, 1)

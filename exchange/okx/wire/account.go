@@ -23,6 +23,7 @@ type Balance struct {
 	Available string `json:"availBal"`
 	Frozen    string `json:"frozenBal"`
 	Total     string `json:"cashBal"`
+	Equity    string `json:"eq"`
 }
 
 // Fees are an account's fee rates. Negative is a cost.

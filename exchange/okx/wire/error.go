@@ -43,6 +43,8 @@ const (
 	CodeNoPermission      = "50120"
 	CodeParameter         = "51000"
 	CodeUnknownInstrument = "51001"
+	CodeNoOrderID         = "51003"
+	CodeAboveMaximum      = "51005"
 	CodePriceLimit        = "51006"
 	CodeBalance           = "51008"
 	CodeAccountMode       = "51010"
@@ -56,9 +58,9 @@ const (
 	CodeNoBalance         = "51131"
 	CodeOrderTimeout      = "51149"
 	CodeRegion            = "51155"
-	CodeTakeProfitTooLow  = "51277" // the trigger price of a sell is not above the last price
-	CodeStopLossTooLow    = "51278" // the trigger price of a buy is not above the last price
-	CodeTakeProfitTooHigh = "51279"
+	CodeTakeProfitTooHigh = "51277" // this and the next three: a trigger price is on the wrong side of the last price
+	CodeStopLossTooLow    = "51278"
+	CodeTakeProfitTooLow  = "51279"
 	CodeStopLossTooHigh   = "51280"
 	CodeCancelFailed      = "51400" // the order is filled, cancelled or does not exist
 	CodeUnknownOrder      = "51603"

@@ -1,0 +1,163 @@
+package okxserver
+
+import (
+	"errors"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim"
+)
+
+// trigger describes the parameters of a stop-loss or take-profit.
+type trigger struct {
+	prefix, name    string
+	market, limit   exchange.OrderType
+	above           exchange.Side // the side for which the trigger price is above the market
+	tooLow, tooHigh string        // codes
+}
+
+var (
+	stopLoss   = trigger{"sl", "SL", exchange.StopLoss, exchange.StopLossLimit, exchange.Buy, wire.CodeStopLossTooLow, wire.CodeStopLossTooHigh}
+	takeProfit = trigger{"tp", "TP", exchange.TakeProfit, exchange.TakeProfitLimit, exchange.Sell, wire.CodeTakeProfitTooLow, wire.CodeTakeProfitTooHigh}
+)
+
+// stopOrder returns o with the type and the prices of a trigger.
+func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderRequest, t trigger) exchange.OrderRequest {
+	r.require(t.prefix+"TriggerPx", t.prefix+"OrdPx")
+	r.oneOf(t.prefix+"TriggerPxType", "last")
+	o.Type, o.StopPrice = t.market, r.amount(t.prefix+"TriggerPx")
+	if r.params[t.prefix+"OrdPx"] != wire.AtMarket {
+		o.Type, o.Price = t.limit, r.amount(t.prefix+"OrdPx")
+	} else if r.inQuote() {
+		r.fail(invalid("tgtCcy")) // the stop orders of the Engine have a quantity
+	}
+	switch last, traded := s.quote(symbol); {
+	case !traded:
+	case o.Side == t.above && !o.StopPrice.GreaterThan(last.Price.Decimal()):
+		r.fail(refusal(t.tooLow, t.name+" trigger price cannot be lower than the last price."))
+	case o.Side != t.above && !o.StopPrice.LessThan(last.Price.Decimal()):
+		r.fail(refusal(t.tooHigh, t.name+" trigger price cannot be higher than the last price."))
+	}
+	return o
+}
+
+func (s *Server) placeAlgo(r *request) (result wire.Result, err error) {
+	p, symbol := s.newOrder(r, "algoClOrdId")
+	result = wire.Result{AlgoClOrdID: p.Order.ClientID, Tag: p.Terms.Tag}
+	p.Terms.Unreserved = true
+	r.oneOf("tdMode", cash, "cross") // ccxt sends cross for the spot market too
+	r.checkQuantity(p)
+	switch kind := r.oneOf("ordType", wire.TypeConditional, wire.TypeOCO); {
+	case kind == wire.TypeOCO:
+		result.AlgoID, err = s.submitOCO(r, p, s.stopOrder(r, symbol, p.Order, stopLoss), s.stopOrder(r, symbol, p.Order, takeProfit))
+	case r.params["slTriggerPx"] != "": // OKX ignores a take-profit beside it
+		p.Order = s.stopOrder(r, symbol, p.Order, stopLoss)
+		result.AlgoID, err = s.submit(r, p)
+	default:
+		p.Order = s.stopOrder(r, symbol, p.Order, takeProfit)
+		result.AlgoID, err = s.submit(r, p)
+	}
+	if errors.Is(err, exchange.ErrDuplicateOrder) {
+		err = refusal(wire.CodeDuplicateAlgo, "algoClOrdId already exists.")
+	}
+	return result, err
+}
+
+// submitOCO places an OCO in the Engine and returns its algoId.
+func (s *Server) submitOCO(r *request, p sim.PlaceRequest, stop, profit exchange.OrderRequest) (string, error) {
+	if err := s.admit(r); err != nil {
+		return "", err
+	}
+	profit.ClientID = ""
+	list := sim.OCORequest{
+		Account: p.Account, UserAgent: p.UserAgent, Filters: p.Filters, AboveTerms: p.Terms, BelowTerms: p.Terms,
+		OCO: exchange.OCORequest{Above: profit, Below: stop},
+	}
+	if stop.Side == exchange.Buy {
+		list.OCO.Above, list.OCO.Below = stop, profit
+	}
+	if s.faults.AcceptLate(stop.ClientID, func() {
+		list.OCO.Above.Deadline, list.OCO.Below.Deadline = 0, 0
+		s.engine.PlaceOCO(list) // only the journal shows a rejection
+	}) {
+		return "", unknownOutcome()
+	}
+	orders, err := s.engine.PlaceOCO(list)
+	if err != nil {
+		return "", err
+	}
+	return itoa(ID(min(orders[0].ID, orders[1].ID))), nil
+}
+
+// isAlgo reports whether o is the head of an algo order.
+func isAlgo(o sim.Order) bool { return o.Type.HasStopPrice() && !follows(o) }
+
+// findAlgo returns the head of the algo order that the parameter algoId names, or else algoClOrdId.
+func (r *request) findAlgo(v view) (sim.Order, bool) {
+	if r.params["algoId"] != "" {
+		id := r.number("algoId", 0)
+		o, found := v.find(engineID(id), "")
+		return o, found && isAlgo(o) && ID(o.ID) == id
+	}
+	r.require("algoClOrdId")
+	o, found := v.find(0, r.id("algoClOrdId", wire.MaxClientID))
+	return o, found && isAlgo(o)
+}
+
+func (s *Server) cancelAlgo(r *request) (wire.Result, error) {
+	o, found := r.findAlgo(s.view(r.account, s.requiredSymbol(r)))
+	switch {
+	case r.err != nil:
+		return wire.Result{}, r.err
+	case !found || o.Status.Done() || placed(o):
+		return wire.Result{AlgoID: r.params["algoId"], AlgoClOrdID: r.params["algoClOrdId"]}, cancelFailed()
+	}
+	return wire.Result{AlgoID: itoa(ID(o.ID)), AlgoClOrdID: clientID(o)}, s.withdraw(r, o, true)
+}
+
+func (s *Server) algoOrder(r *request) (any, error) {
+	var newest entry
+	for _, symbol := range s.symbols(r) {
+		v := s.view(r.account, symbol)
+		if o, found := r.findAlgo(v); found && o.ID > newest.ID && !s.faults.Hidden(o) {
+			newest = entry{o, v}
+		}
+	}
+	if newest.ID == 0 {
+		return nil, unknownOrder()
+	}
+	return []wire.Algo{newest.view.algo(newest.view.legs(newest.Order))}, nil
+}
+
+func (s *Server) pendingAlgos(r *request) (any, error) {
+	return algos(r, s.openOrders(r), wire.StateLive), nil
+}
+
+func (s *Server) closedAlgos(r *request) (any, error) {
+	if r.params["algoId"] == "" {
+		r.require("state")
+	}
+	return algos(r, s.allOrders(r), wire.StateEffective, wire.StateCanceled, wire.StateOrderFailed), nil
+}
+
+// algos returns the page of algo orders that r selects, of those among the entries that have one of the states.
+func algos(r *request, entries []entry, states ...string) []wire.Algo {
+	r.require("ordType")
+	type row struct {
+		id   int64
+		algo wire.Algo
+	}
+	var rows []row
+	for _, e := range entries {
+		if !isAlgo(e.Order) {
+			continue
+		}
+		a := e.view.algo(e.view.legs(e.Order))
+		if slices.Contains(states, a.State) && r.selects("ordType", a.OrdType) && r.selects("state", a.State) &&
+			r.selects("algoId", a.AlgoID) && r.selects("algoClOrdId", a.AlgoClOrdID) {
+			rows = append(rows, row{ID(e.ID), a})
+		}
+	}
+	return convert(page(r, rows, 100, func(x row) int64 { return x.id }), func(x row) wire.Algo { return x.algo })
+}

@@ -1,0 +1,120 @@
+package okxserver
+
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/socket"
+)
+
+// paths has the path of each channel. The channel "trades" may combine trades, but never does so here.
+var paths = map[string]string{"trades": public, wire.ChannelTrades: business, wire.ChannelOrders: private, wire.ChannelAlgos: business}
+
+// channel returns a function that subscribes to the channel of arg, and returns one that cancels the subscription.
+func (c *session) channel(arg wire.Arg) (start func() (cancel func()), refused *wire.Error) {
+	engine := c.server.engine
+	symbol, err := c.server.symbol(arg.InstID)
+	ofAccount := arg.Channel == wire.ChannelOrders || arg.Channel == wire.ChannelAlgos
+	switch {
+	case paths[arg.Channel] != c.path, err != nil && (!ofAccount || arg.InstID != ""), ofAccount && arg.InstType != wire.Spot && arg.InstType != "ANY":
+		return nil, refusal(wire.CodeUnknownChannel, fmt.Sprintf("Wrong URL or channel:%.50s,instId:%.50s doesn't exist. Please use the correct URL, channel and parameters referring to API document.", arg.Channel, arg.InstID))
+	case !ofAccount:
+		return func() func() {
+			cancel, err := engine.SubscribeTrades(symbol.Name, tradeFeed{c.Conn, arg})
+			if err != nil { // no longer listed
+				return func() {}
+			}
+			return cancel
+		}, nil
+	case c.account == "":
+		return nil, refusal(wire.CodeNotLoggedIn, "Please log in.")
+	}
+	return func() func() {
+		return engine.SubscribeReports(c.account, func(r *sim.Report) {
+			if arg.InstID == "" || r.Update.Symbol == symbol.Name {
+				c.SendLater(func() [][]byte { return c.server.frames(arg, r) })
+			}
+		})
+	}, nil
+}
+
+// tradeFeed implements sim.TradeListener for the subscription to a channel of trades.
+type tradeFeed struct {
+	*socket.Conn
+	arg wire.Arg
+}
+
+// Trade queues the trade.
+func (f tradeFeed) Trade(t *exchange.TradeEvent) {
+	f.SendLater(func() [][]byte { return [][]byte{push(f.arg, tradeOf(f.arg.InstID, t))} })
+}
+
+// push returns the frame with an item of a channel.
+func push(arg wire.Arg, item any) []byte {
+	return encode(wire.Frame{Arg: arg, Data: encode([]any{item})})
+}
+
+// frames returns the frames of a channel for the change of an order.
+func (s *Server) frames(arg wire.Arg, r *sim.Report) [][]byte {
+	symbol, err := s.engine.Symbol(r.Update.Symbol)
+	if err != nil { // no longer listed
+		return nil
+	}
+	var frames [][]byte
+	if v := s.view(r.Account, symbol); arg.Channel == wire.ChannelOrders {
+		frames = convert(v.orderUpdates(r.Update), func(o wire.Order) []byte { return push(arg, o) })
+	} else if legs := v.changedAlgo(r); legs != nil {
+		frames = append(frames, push(arg, v.algo(legs)))
+	}
+	if s.faults.Current().RepeatFrames {
+		return append(frames, frames...)
+	}
+	return frames
+}
+
+// orderUpdates returns the items of the channel "orders" for an update. A market order has its last fill while it
+// is still partially filled.
+func (v view) orderUpdates(u sim.Update) []wire.Order {
+	if !placed(u.Order) {
+		return nil
+	}
+	plain := v.order(u.Order)
+	plain.TradeID, plain.FillPrice, plain.FillSize, plain.FillTime, plain.FillFee = "", "", "0", "", "0"
+	if plain.AvgPrice == "" {
+		plain.AvgPrice = "0"
+	}
+	if len(u.Fills) == 0 {
+		return []wire.Order{plain}
+	}
+	f, filled := u.Fills[0], plain
+	filled.TradeID, filled.FillPrice, filled.FillSize, filled.FillTime = itoa(f.TradeID), f.Price.String(), f.Quantity.String(), millis(f.Time)
+	filled.FillFee, filled.FillFeeCcy, filled.ExecType = f.Commission.Neg().String(), f.CommissionAsset, execType(f)
+	if u.Status != exchange.Filled || u.Type.HasPrice() {
+		return []wire.Order{filled}
+	}
+	filled.State = wire.StatePartiallyFilled
+	return []wire.Order{filled, plain}
+}
+
+// changedAlgo returns the legs of the algo order whose state a report changes, or nil.
+func (v view) changedAlgo(r *sim.Report) []sim.Order {
+	o := r.Update.Order
+	fired := placed(o) && r.Execution == sim.ExecutionNew || !placed(o) && o.ExpiryReason == sim.NoFunds
+	if !o.Type.HasStopPrice() || !fired && (placed(o) || follows(o)) {
+		return nil
+	}
+	legs := v.legs(v.head(o))
+	if len(legs) > 1 && o.ExpiryReason == sim.OCOTrigger { // the report of the other leg follows
+		return nil
+	}
+	for i := range legs { // they may have changed since
+		if legs[i].ID == o.ID {
+			legs[i] = o
+		} else {
+			legs[i].Status, legs[i].WorkingTime, legs[i].ExpiryReason = exchange.New, 0, ""
+		}
+	}
+	return legs
+}

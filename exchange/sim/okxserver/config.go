@@ -1,0 +1,70 @@
+package okxserver
+
+import (
+	"fmt"
+	"time"
+
+	"hedgehog/exchange"
+)
+
+// The API key of DefaultConfig. It is only valid on a simulated exchange.
+const (
+	DefaultAPIKey     = "hedgehog-sim"
+	DefaultAPISecret  = "hedgehog-sim-secret"
+	DefaultPassphrase = "hedgehog-sim-passphrase"
+)
+
+// Key is an API key of an account.
+type Key struct {
+	APIKey     string
+	Account    string
+	Secret     exchange.Secret
+	Passphrase exchange.Secret
+}
+
+// Config configures a Server.
+type Config struct {
+	Keys []Key
+	// KeyRights are the rights of all Keys. Each key of OKX can read: without that right, keys are unknown.
+	KeyRights exchange.KeyRights
+	// Demo makes the Keys those of demo accounts, whose requests need the header of the demo mode.
+	Demo bool
+	// AccountMode is that of all accounts, from 1 to 4. In 3 and 4, orders with the trade mode cash are rejected.
+	AccountMode int
+	// LimitFactor multiplies the limits of requests and connections.
+	LimitFactor int
+	// MaxSilence is the time after which a websocket is closed if nothing was sent to the client.
+	MaxSilence time.Duration
+	// ShutdownNotice is the time between the notice of Server.Upgrade and the end of a connection.
+	ShutdownNotice time.Duration
+}
+
+// DefaultConfig returns the limits of OKX and the default API key.
+func DefaultConfig() Config {
+	return Config{
+		Keys:           []Key{{APIKey: DefaultAPIKey, Account: "hedgehog", Secret: DefaultAPISecret, Passphrase: DefaultPassphrase}},
+		KeyRights:      exchange.KeyRights{Read: true, Trade: true, IPRestricted: true},
+		AccountMode:    1,
+		LimitFactor:    1,
+		MaxSilence:     30 * time.Second,
+		ShutdownNotice: time.Minute,
+	}
+}
+
+// Validate returns an error that names the first invalid field.
+func (c Config) Validate() error {
+	seen := make(map[string]bool)
+	for _, k := range c.Keys {
+		if k.APIKey == "" || k.Account == "" || k.Secret == "" || k.Passphrase == "" || seen[k.APIKey] {
+			return fmt.Errorf("config field Keys: %q: want a unique APIKey, an Account, a Secret and a Passphrase", k.APIKey)
+		}
+		seen[k.APIKey] = true
+	}
+	switch {
+	case c.AccountMode < 1 || c.AccountMode > 4:
+		return fmt.Errorf("config field AccountMode %d: want 1 to 4", c.AccountMode)
+	case c.LimitFactor < 1:
+		return fmt.Errorf("config field LimitFactor %d: want 1 or more", c.LimitFactor)
+	}
+	return nil
+}

@@ -1,0 +1,187 @@
+package okxserver
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim"
+)
+
+// instID returns OKX's name of a symbol.
+func instID(s exchange.Symbol) string { return s.BaseAsset + "-" + s.QuoteAsset }
+
+// symbol returns the Engine's symbol for an instrument. Its name is that of the instrument, with or without the dash.
+func (s *Server) symbol(instrument string) (exchange.Symbol, error) {
+	for _, name := range []string{instrument, strings.Replace(instrument, "-", "", 1)} {
+		if symbol, err := s.engine.Symbol(name); err == nil && instID(symbol) == instrument {
+			return symbol, nil
+		}
+	}
+	return exchange.Symbol{}, unknownInstrument()
+}
+
+// requiredSymbol returns the symbol of the parameter instId.
+func (s *Server) requiredSymbol(r *request) exchange.Symbol {
+	r.require("instId")
+	symbol, err := s.symbol(r.params["instId"])
+	r.fail(err)
+	return symbol
+}
+
+// symbols returns the symbols that the parameters instType and instId select.
+func (s *Server) symbols(r *request) []exchange.Symbol {
+	switch {
+	case !r.spot():
+		return nil
+	case r.params["instId"] != "":
+		return []exchange.Symbol{s.requiredSymbol(r)}
+	}
+	return slices.DeleteFunc(slices.Clone(s.engine.Info().Symbols), func(listed exchange.Symbol) bool {
+		symbol, _ := s.symbol(instID(listed))
+		return symbol.Name != listed.Name
+	})
+}
+
+// priceLimit is the name of the filter for prices that are too far through the market.
+const priceLimit = "PRICE_LIMIT"
+
+// filtersOf returns the rules of an instrument. Unlike the symbol, it has no minimum value.
+func filtersOf(s exchange.Symbol) *exchange.Filters {
+	f, unit := s.Filters, decimal.New(1, -exchange.UnitPlaces)
+	tick, step := decimal.Max(f.TickSize, unit), decimal.Max(f.StepSize, unit)
+	if f.MaxQuantity.IsZero() {
+		f.MaxQuantity = decimal.New(9_999_999_999, 0)
+	}
+	return &exchange.Filters{
+		TickSize: tick, StepSize: step, MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity,
+		PercentPriceFilter: priceLimit, BidMultiplierUp: f.BidMultiplierUp, AskMultiplierDown: f.AskMultiplierDown,
+		MaxNumOrders: 500, MaxNumAlgoOrders: 100,
+	}
+}
+
+func (s *Server) time(*request) (any, error) {
+	return []wire.Time{{Time: itoa(s.engine.Now().UnixMilli())}}, nil
+}
+
+// feeGroup is that of all instruments.
+const feeGroup = "1"
+
+func (s *Server) instruments(r *request) (any, error) {
+	r.require("instType")
+	return convert(s.symbols(r), func(symbol exchange.Symbol) wire.Instrument {
+		f, state := filtersOf(symbol), "suspend"
+		if symbol.Status == exchange.StatusTrading {
+			state = "live"
+		}
+		return wire.Instrument{
+			InstType: wire.Spot, InstID: instID(symbol), BaseCcy: symbol.BaseAsset, QuoteCcy: symbol.QuoteAsset, TradeQuoteCcys: []string{symbol.QuoteAsset},
+			State: state, TickSize: f.TickSize.String(), LotSize: f.StepSize.String(), MinSize: f.MinQuantity.String(), MaxLimitSize: f.MaxQuantity.String(),
+			FeeGroup: feeGroup,
+		}
+	}), nil
+}
+
+// quote is the newest trade of a symbol. It was made at the best bid or ask, and the other is one tick away.
+type quote struct {
+	exchange.TradeEvent
+	bid, ask decimal.Decimal
+}
+
+// quote returns false before the first trade.
+func (s *Server) quote(symbol exchange.Symbol) (quote, bool) {
+	trades, _ := s.engine.Trades(symbol.Name, 0, 1) // an unknown symbol has none
+	if len(trades) == 0 {
+		return quote{}, false
+	}
+	price, tick := trades[0].Price.Decimal(), filtersOf(symbol).TickSize
+	if trades[0].BuyerIsMaker {
+		return quote{trades[0], price, price.Add(tick)}, true
+	}
+	return quote{trades[0], price.Sub(tick), price}, true
+}
+
+func (s *Server) ticker(r *request) (any, error) {
+	r.require("instId")
+	return s.tickers(r)
+}
+
+func (s *Server) tickers(r *request) (any, error) {
+	var list []map[string]string
+	for _, symbol := range s.symbols(r) {
+		q, traded := s.quote(symbol)
+		sum, _, err := s.engine.Summary(symbol.Name, sim.Day)
+		if !traded || err != nil {
+			continue
+		}
+		size := q.Quantity.String()
+		list = append(list, map[string]string{
+			"instType": wire.Spot, "instId": instID(symbol), "last": q.Price.String(), "lastSz": size, "ts": millis(q.TradeTime),
+			"bidPx": q.bid.String(), "bidSz": size, "askPx": q.ask.String(), "askSz": size,
+			"open24h": sum.Open.String(), "high24h": sum.High.String(), "low24h": sum.Low.String(), "vol24h": sum.Volume.String(), "volCcy24h": sum.Quote.String(),
+		})
+	}
+	return list, nil
+}
+
+func (s *Server) book(r *request) (any, error) {
+	bids, asks := [][4]string{}, [][4]string{}
+	if q, traded := s.quote(s.requiredSymbol(r)); traded {
+		bids = append(bids, [4]string{q.bid.String(), q.Quantity.String(), "0", "1"})
+		asks = append(asks, [4]string{q.ask.String(), q.Quantity.String(), "0", "1"})
+	}
+	return []map[string]any{{"bids": bids, "asks": asks, "ts": itoa(s.engine.Now().UnixMilli())}}, nil
+}
+
+// trades returns the handler for pages of at most most trades.
+func trades(most int64) func(*Server, *request) (any, error) {
+	return func(s *Server, r *request) (any, error) {
+		symbol, limit := s.requiredSymbol(r), r.limit(most)
+		r.oneOf("type", "1") // pages by id
+		found, err := s.engine.Trades(symbol.Name, 0, limit)
+		if after := r.number("after", math.MaxInt64); len(found) > 0 && after <= found[len(found)-1].ID {
+			found, err = s.engine.Trades(symbol.Name, cmp.Or(after-int64(limit), -1), limit)
+		}
+		found = page(r, found, most, func(t exchange.TradeEvent) int64 { return t.ID })
+		return convert(found, func(t exchange.TradeEvent) wire.Trade { return tradeOf(instID(symbol), &t) }), err
+	}
+}
+
+func tradeOf(instrument string, t *exchange.TradeEvent) wire.Trade {
+	side := "buy"
+	if t.BuyerIsMaker {
+		side = "sell"
+	}
+	return wire.Trade{InstID: instrument, TradeID: itoa(t.ID), Price: t.Price.String(), Size: t.Quantity.String(), Side: side, Time: millis(t.TradeTime)}
+}
+
+// bars has the lengths of candles. Those that begin at midnight in Hong Kong, such as 1D, are missing.
+var bars = map[string]sim.Interval{
+	"1s": sim.Second, "1m": sim.Minute, "3m": 3 * sim.Minute, "5m": 5 * sim.Minute, "15m": 15 * sim.Minute, "30m": 30 * sim.Minute,
+	"1H": sim.Hour, "2H": 2 * sim.Hour, "4H": 4 * sim.Hour, "6Hutc": 6 * sim.Hour, "12Hutc": 12 * sim.Hour,
+	"1Dutc": sim.Day, "1Wutc": sim.Week, "1Mutc": sim.Month,
+}
+
+func (s *Server) candles(r *request) (any, error) {
+	const most, never = 300, 1 << 52
+	symbol := s.requiredSymbol(r)
+	interval, known := bars[cmp.Or(r.params["bar"], "1m")]
+	if !known {
+		return nil, invalid("bar")
+	}
+	end := exchange.MicrosOfMillis(min(max(r.number("after", never), 1), never)) - 1
+	klines, err := s.engine.Klines(symbol.Name, sim.KlineQuery{Interval: interval, End: end, Limit: r.limit(most)})
+	now := exchange.MicrosOf(s.engine.Now())
+	return convert(page(r, klines, most, func(k sim.Kline) int64 { return k.StartTime.Millis() }), func(k sim.Kline) wire.Candle {
+		closed := "0"
+		if k.End <= now {
+			closed = "1"
+		}
+		return wire.Candle{millis(k.StartTime), k.Open.String(), k.High.String(), k.Low.String(), k.Close.String(), k.Volume.String(), k.Quote.String(), k.Quote.String(), closed}
+	}), err
+}

@@ -1,0 +1,182 @@
+package okxserver
+
+import (
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim"
+)
+
+// cash is the trade mode of spot orders without margin.
+const cash = "cash"
+
+// newOrder returns the request for an order with the parameters that all kinds have. Its size is the quantity.
+func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exchange.Symbol) {
+	r.require("instId", "tdMode", "side", "ordType", "sz")
+	symbol := s.requiredSymbol(r)
+	r.oneOf("tradeQuoteCcy", symbol.QuoteAsset)
+	r.oneOf("attachAlgoOrds", "[]")
+	if s.cfg.AccountMode > 2 {
+		r.fail(refusal(wire.CodeAccountMode, "You can't complete this request under your current account mode."))
+	}
+	return sim.PlaceRequest{
+		Account: r.account, UserAgent: r.agent, Filters: filtersOf(symbol), Terms: sim.Terms{Tag: r.id("tag", wire.MaxTag)},
+		Order: exchange.OrderRequest{
+			Symbol: symbol.Name, ClientID: r.id(idParameter, wire.MaxClientID), Side: exchange.Side(strings.ToUpper(r.oneOf("side", "buy", "sell"))),
+			Quantity: r.amount("sz"), Deadline: r.deadline,
+		},
+	}, symbol
+}
+
+// inQuote reports whether the size of a market order is an amount of the quote asset.
+func (r *request) inQuote() bool {
+	target := r.oneOf("tgtCcy", wire.TargetBase, wire.TargetQuote)
+	return target == wire.TargetQuote || target == "" && r.params["side"] == "buy"
+}
+
+// checkQuantity tells apart what is one filter in the Engine.
+func (r *request) checkQuantity(p sim.PlaceRequest) {
+	switch quantity := p.Order.Quantity; {
+	case r.err != nil:
+	case quantity.LessThan(p.Filters.MinQuantity):
+		r.fail(belowMinimum())
+	case quantity.GreaterThan(p.Filters.MaxQuantity):
+		r.fail(refusal(wire.CodeAboveMaximum, "Order amount exceeds the limit."))
+	case !quantity.Mod(p.Filters.StepSize).IsZero():
+		r.fail(refusal(wire.CodeLotSize, "Order quantity must be a multiple of the lot size."))
+	}
+}
+
+func (s *Server) place(r *request) (wire.Result, error) {
+	p, symbol := s.newOrder(r, "clOrdId")
+	o, result := &p.Order, wire.Result{ClOrdID: p.Order.ClientID, Tag: p.Terms.Tag}
+	for _, attached := range []string{"slTriggerPx", "tpTriggerPx"} {
+		r.oneOf(attached)
+	}
+	r.oneOf("tdMode", cash)
+	o.Type = exchange.Limit
+	switch r.oneOf("ordType", wire.TypeLimit, wire.TypePostOnly, wire.TypeMarket, wire.TypeIOC, wire.TypeFOK) {
+	case wire.TypeMarket:
+		o.Type = exchange.Market
+	case wire.TypePostOnly:
+		o.Type, p.ExpireIfTaking = exchange.LimitMaker, true
+	case wire.TypeIOC:
+		p.Terms.TimeInForce = sim.ImmediateOrCancel
+	case wire.TypeFOK:
+		p.Terms.TimeInForce = sim.FillOrKill
+	}
+	if o.Type.HasPrice() {
+		r.require("px")
+		o.Price = r.amount("px")
+	}
+	if o.Type == exchange.Market && r.inQuote() {
+		o.Quantity, o.QuoteAmount = decimal.Zero, o.Quantity
+	} else {
+		r.checkQuantity(p)
+	}
+	if r.expTime != 0 {
+		if o.Deadline = min(o.Deadline, r.expTime); r.expTime < exchange.MicrosOf(s.engine.Now()) {
+			r.fail(refusal(wire.CodeDeadlinePassed, "The expTime can't be earlier than the current system time. Please adjust the expTime and try again."))
+		}
+	}
+	if o.Type == exchange.Market && r.oneOf("banAmend", "true", "false") != "true" && r.err == nil {
+		s.shrink(r.account, symbol, o)
+	}
+	id, err := s.submit(r, p)
+	if errors.Is(err, exchange.ErrStaleTimestamp) && o.Deadline == r.expTime && r.err == nil {
+		return result, refusal(wire.CodeOrderExpired, "Order expired.")
+	}
+	result.OrdID = id
+	return result, err
+}
+
+// shrink reduces a market order whose size is in the asset that it spends to the free balance, if there is any.
+func (s *Server) shrink(account string, symbol exchange.Symbol, o *exchange.OrderRequest) {
+	size, free := &o.QuoteAmount, s.engine.Free(account, symbol.QuoteAsset)
+	if o.Side == exchange.Sell {
+		size, free = &o.Quantity, symbol.FloorQuantity(s.engine.Free(account, symbol.BaseAsset))
+	}
+	if free.Sign() > 0 {
+		*size = decimal.Min(*size, free)
+	}
+}
+
+// admit returns the reason to refuse a new order before it reaches the Engine.
+func (s *Server) admit(r *request) error {
+	switch {
+	case r.err != nil:
+		return r.err
+	case s.engine.Now().Before(s.faults.Current().OrdersRefusedUntil), !s.limiter.allow(limitKey{what: "new orders", who: r.account}, 1000, 2*time.Second):
+		return refusal(wire.CodeAccountRateLimit, "You've reached the maximum order rate limit for this account.")
+	default:
+		return nil
+	}
+}
+
+// submit places an order in the Engine and returns its ordId or algoId.
+func (s *Server) submit(r *request, p sim.PlaceRequest) (string, error) {
+	if err := s.admit(r); err != nil {
+		return "", err
+	}
+	if expire := s.faults.Current().Expire; expire != nil {
+		p.Expire = expire(p.Order.ClientID)
+	}
+	if s.faults.AcceptLate(p.Order.ClientID, func() {
+		p.Order.Deadline = 0
+		s.engine.Place(p) // only the journal shows a rejection
+	}) {
+		return "", unknownOutcome()
+	}
+	u, err := s.engine.Place(p)
+	if err != nil {
+		return "", err
+	}
+	return itoa(ID(u.ID)), nil
+}
+
+// findOrder returns the placed order that the parameter ordId names, or else clOrdId.
+func (r *request) findOrder(v view) (sim.Order, bool) {
+	id, name := r.number("ordId", 0), r.id("clOrdId", wire.MaxClientID)
+	if r.params["ordId"] == "" {
+		if name == "" {
+			r.fail(refusal(wire.CodeNoOrderID, "Either client order ID or order ID is required."))
+		}
+		if o, found := v.find(0, name); found && !o.Type.HasStopPrice() {
+			return o, true
+		}
+		id, _ = strconv.ParseInt(strings.TrimPrefix(name, triggeredPrefix), 10, 64) // no order has the id 0
+	}
+	o, found := v.find(engineID(id), "")
+	return o, found && placed(o) && ordID(o) == id && (r.params["ordId"] != "" || clOrdID(o) == name)
+}
+
+func (s *Server) cancel(r *request) (wire.Result, error) {
+	o, found := r.findOrder(s.view(r.account, s.requiredSymbol(r)))
+	switch {
+	case r.err != nil:
+		return wire.Result{}, r.err
+	case !found || o.Status.Done():
+		return wire.Result{OrdID: r.params["ordId"], ClOrdID: r.params["clOrdId"]}, cancelFailed()
+	}
+	return wire.Result{OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o)}, s.withdraw(r, o, false)
+}
+
+// withdraw cancels an open order in the Engine, now or later. If waiting is true, it does so only until the order is triggered.
+func (s *Server) withdraw(r *request, o sim.Order, waiting bool) error {
+	c := sim.CancelRequest{Account: r.account, Ref: exchange.OrderRef{Symbol: o.Symbol, ID: o.ID}, OnlyWaiting: waiting, UserAgent: r.agent}
+	if s.faults.CancelLate(o.ClientID, func() { s.engine.Cancel(c) }) { // the client is not told of a failure
+		return nil
+	}
+	c.Deadline = r.deadline
+	_, err := s.engine.Cancel(c)
+	if errors.Is(err, exchange.ErrUnknownOrder) {
+		return cancelFailed()
+	}
+	return err
+}

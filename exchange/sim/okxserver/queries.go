@@ -1,0 +1,127 @@
+package okxserver
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim"
+)
+
+// all is the limit of a query for all rows that the Engine keeps.
+const all = math.MaxInt
+
+// keepCanceled is how long OKX keeps a cancelled order without fills.
+const keepCanceled = 2 * time.Hour
+
+// entry is an order with the view of its symbol.
+type entry struct {
+	sim.Order
+	view view
+}
+
+// visible reports whether queries find a placed order.
+func (s *Server) visible(o sim.Order) bool {
+	forgotten := o.Status.Done() && o.ExecutedQuantity.IsZero() && s.older(o.UpdateTime, cmp.Or(s.faults.Current().ForgetCanceled, keepCanceled))
+	return placed(o) && !forgotten && !s.faults.Hidden(o)
+}
+
+func (s *Server) older(t exchange.Micros, age time.Duration) bool {
+	return s.engine.Now().Sub(t.Time()) > age
+}
+
+// entries returns the orders of each symbol that r selects, but for hidden ones.
+func (s *Server) entries(r *request, orders func(symbol string) []sim.Order) []entry {
+	var entries []entry
+	for _, symbol := range s.symbols(r) {
+		for _, o := range orders(symbol.Name) {
+			if !s.faults.Hidden(o) {
+				entries = append(entries, entry{o, s.view(r.account, symbol)})
+			}
+		}
+	}
+	return entries
+}
+
+func (s *Server) openOrders(r *request) []entry {
+	return s.entries(r, func(symbol string) []sim.Order { return s.engine.OpenOrders(r.account, symbol) })
+}
+
+func (s *Server) allOrders(r *request) []entry {
+	return s.entries(r, func(symbol string) []sim.Order {
+		return s.faults.LaggingOrders(r.account, s.engine.AllOrders(r.account, symbol, sim.OrderQuery{Limit: all}))
+	})
+}
+
+// orders returns the page of normal orders that r selects.
+func (s *Server) orders(r *request, entries []entry) []wire.Order {
+	entries = slices.DeleteFunc(entries, func(e entry) bool {
+		return !s.visible(e.Order) || !r.selects("ordType", ordType(e.Order)) || !r.selects("state", state(e.Order)) || !r.during(e.WorkingTime)
+	})
+	entries = page(r, entries, 100, func(e entry) int64 { return ordID(e.Order) })
+	return convert(entries, func(e entry) wire.Order { return e.view.order(e.Order) })
+}
+
+func (s *Server) order(r *request) (any, error) {
+	v := s.view(r.account, s.requiredSymbol(r))
+	o, found := r.findOrder(v)
+	if !found || !s.visible(o) {
+		return nil, unknownOrder()
+	}
+	return []wire.Order{v.order(o)}, nil
+}
+
+func (s *Server) pendingOrders(r *request) (any, error) { return s.orders(r, s.openOrders(r)), nil }
+
+// closedOrders returns the handler for the orders that have ended within a period.
+func closedOrders(period time.Duration) func(*Server, *request) (any, error) {
+	return func(s *Server, r *request) (any, error) {
+		r.require("instType")
+		return s.orders(r, slices.DeleteFunc(s.allOrders(r), func(e entry) bool { return !e.Status.Done() || s.older(e.UpdateTime, period) })), nil
+	}
+}
+
+// bill is a fill with an id that increases with time.
+type bill struct {
+	exchange.Fill
+	id   int64
+	view *view
+}
+
+// fills returns the handler for the fills within a period.
+func fills(period time.Duration) func(*Server, *request) (any, error) {
+	return func(s *Server, r *request) (any, error) {
+		var bills []bill
+		wanted := r.number("ordId", 0)
+		for _, symbol := range s.symbols(r) {
+			v := s.view(r.account, symbol)
+			only, found := v.find(engineID(wanted), "")
+			if wanted != 0 && (!found || ordID(only) != wanted) {
+				continue
+			}
+			var id int64
+			for _, f := range s.faults.LaggingFills(s.engine.Fills(r.account, symbol.Name, sim.FillQuery{Limit: all})) {
+				id = max(id+1, int64(f.Time)*1000)
+				if (wanted == 0 || f.OrderID == only.ID) && !s.older(f.Time, period) && r.during(f.Time) {
+					bills = append(bills, bill{f, id, &v})
+				}
+			}
+		}
+		return convert(page(r, bills, 100, func(b bill) int64 { return b.id }), bill.wire), nil
+	}
+}
+
+func (b bill) wire() wire.Fill {
+	o, found := b.view.find(b.OrderID, "")
+	if !found { // the Engine no longer keeps it
+		o.ID = b.OrderID
+	}
+	return wire.Fill{
+		InstType: wire.Spot, InstID: instID(b.view.symbol), OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o), Tag: o.Tag, BillID: itoa(b.id),
+		TradeID: itoa(b.TradeID), Side: side(b.Side), Price: b.Price.String(), Size: b.Quantity.String(),
+		Fee: b.Commission.Neg().String(), FeeCcy: b.CommissionAsset, ExecType: execType(b.Fill), Time: millis(b.Time), Recorded: millis(b.Time),
+	}
+}
