@@ -10,6 +10,9 @@ var (
 	// ErrUnknownSymbol is returned when the exchange does not list the symbol.
 	ErrUnknownSymbol = errors.New("unknown symbol")
 
+	// ErrSymbolNotSupported is the reason of a SkippedSymbol that is valid, but that Hedgehog cannot trade.
+	ErrSymbolNotSupported = errors.New("not supported by Hedgehog")
+
 	// ErrUnknownOrder is returned when the order does not exist, or when it can no
 	// longer be cancelled.
 	ErrUnknownOrder = errors.New("unknown order")
@@ -90,6 +93,8 @@ const (
 type KeyError struct {
 	Field KeyField
 	Err   error // the exchange's answer
+	// Advice is a sentence that says what to do about KeyRejected at this exchange. It can be empty.
+	Advice string
 }
 
 // Error returns the text of Err.
@@ -99,4 +104,4 @@ func (e *KeyError) Error() string { return e.Err.Error() }
 func (e *KeyError) Unwrap() []error { return []error{ErrUnauthorized, e.Err} }
 
 // ErrNoKey is returned for signed requests when no API key is configured.
-var ErrNoKey error = &KeyError{KeyMissing, fmt.Errorf("%w: no API key is configured", ErrUnauthorized)}
+var ErrNoKey error = &KeyError{Field: KeyMissing, Err: fmt.Errorf("%w: no API key is configured", ErrUnauthorized)}

@@ -20,7 +20,7 @@ const timeout = 20 * time.Second
 // trades.
 type Fixture struct {
 	Exchange exchange.Exchange
-	// Symbol is the traded symbol, equal to the result of the function Symbol.
+	// Symbol is the traded symbol, equal to the result of the function Symbol but for its name.
 	Symbol exchange.Symbol
 	// Trade makes a trade between other users and returns its id, which is one more than
 	// the previous id. It fills the account's orders with a better price, and triggers those
@@ -28,6 +28,9 @@ type Fixture struct {
 	Trade func(price, quantity string) (id int64)
 	// AnyBalance says that orders are accepted whatever the balances are.
 	AnyBalance bool
+	// OKX says that the exchange has OKX's rules instead of Binance's: orders have no minimum value, candles count no
+	// trades, orders with a stop price reserve nothing, and a limit maker that would take expires.
+	OKX bool
 	// Verify has the optional fields of the target for package verify.
 	Verify verify.Target
 }

@@ -23,7 +23,9 @@ func returnsRules(ctx context.Context, t *testing.T, f Fixture) {
 	}
 	wantAmount(t, "tick size", symbol.Filters.TickSize, "0.0001")
 	wantAmount(t, "step size", symbol.Filters.StepSize, "0.1")
-	wantAmount(t, "minimum notional", symbol.Filters.MinNotional, "5")
+	if !f.OKX {
+		wantAmount(t, "minimum notional", symbol.Filters.MinNotional, "5")
+	}
 	if len(info.RateLimits) == 0 {
 		t.Error("no rate limits")
 	}
@@ -69,7 +71,7 @@ func returnsCandles(ctx context.Context, t *testing.T, f Fixture) {
 		wantAmount(t, "low", sum.Low, "0.4")
 		wantAmount(t, "close", sum.Close, "0.6")
 		wantAmount(t, "volume", sum.Volume, "100.5")
-		if sum.Trades != 4 {
+		if sum.Trades != 4 && !f.OKX || sum.Trades == 0 {
 			t.Errorf("%d trades, want 4", sum.Trades)
 		}
 		latest, err := f.Exchange.Candles(ctx, f.Symbol.Name, minutes, 1)

@@ -44,9 +44,14 @@ func (f Fixture) mustPlaceOCO(ctx context.Context, tb testing.TB, o exchange.OCO
 func placesOCO(ctx context.Context, t *testing.T, f Fixture) {
 	f.Trade("0.5", "1000")
 	above, below := f.mustPlaceOCO(ctx, t, f.oco("first", exchange.Sell, "100"))
-	f.wantBalance(ctx, t, "币安人生", "900", "100") // both orders sell the same
 	other, _ := f.mustPlaceOCO(ctx, t, f.oco("second", exchange.Buy, "100"))
-	f.wantBalance(ctx, t, "USDT", "940", "60") // the higher price
+	if f.OKX {
+		f.wantBalance(ctx, t, "币安人生", "1000", "0")
+		f.wantBalance(ctx, t, "USDT", "1000", "0")
+	} else {
+		f.wantBalance(ctx, t, "币安人生", "900", "100") // both orders sell the same
+		f.wantBalance(ctx, t, "USDT", "940", "60")  // the higher price
+	}
 	if other.ListID == above.ListID {
 		t.Errorf("both OCOs have the list id %d", other.ListID)
 	}
@@ -77,6 +82,9 @@ func endsOCO(ctx context.Context, t *testing.T, f Fixture) {
 		f.Trade("0.5", "1000")
 		above, below := f.mustPlaceOCO(ctx, t, f.oco("pair", c.side, "100")) // the ids can be used again
 		f.Trade(c.trade, "1000")
+		if f.OKX {
+			f.Trade(c.trade, "1000") // the first one has only placed the target
+		}
 		if got := f.state(ctx, t, above.ID).Status; got != c.above {
 			t.Errorf("%s: the order above is %s, want %s", c.name, got, c.above)
 		}
@@ -106,7 +114,7 @@ func rejectsOCO(ctx context.Context, t *testing.T, f Fixture) {
 			o.Below.Type, o.Below.Price = exchange.StopLossLimit, dec("0.4") // without a maximum for market orders
 		}, exchange.ErrInsufficientBalance},
 	} {
-		if f.AnyBalance && c.err == exchange.ErrInsufficientBalance {
+		if (f.AnyBalance || f.OKX) && c.err == exchange.ErrInsufficientBalance {
 			continue
 		}
 		o := f.oco("rejected", exchange.Sell, "100")
@@ -114,10 +122,14 @@ func rejectsOCO(ctx context.Context, t *testing.T, f Fixture) {
 		_, _, err := f.Exchange.PlaceOCO(ctx, o)
 		wantError(t, c.name, err, c.err, exchange.ErrOrderRejected)
 	}
-	for _, change := range []func(*exchange.OCORequest){
+	duplicates := []func(*exchange.OCORequest){
 		func(o *exchange.OCORequest) { o.ClientID = "open" },
 		func(o *exchange.OCORequest) { o.Below.ClientID = "open.below" },
-	} {
+	}
+	if f.OKX { // it knows only the id of the stop-loss
+		duplicates = []func(*exchange.OCORequest){func(o *exchange.OCORequest) { o.Above.ClientID, o.Below.ClientID = "open.other", "open.below" }}
+	}
+	for _, change := range duplicates {
 		o := f.oco("duplicate", exchange.Sell, "100")
 		change(&o)
 		// The open orders could be those of the request, if the network has delivered it twice.
@@ -141,6 +153,14 @@ func streamsOCO(ctx context.Context, t *testing.T, f Fixture) {
 	receive(ctx, t, sink.got)
 	above, below := f.mustPlaceOCO(ctx, t, f.oco("pair", exchange.Sell, "100"))
 	f.Trade("0.61", "1000")
+	if f.OKX {
+		f.Trade("0.61", "1000")
+		last, fills := awaitEnd(ctx, t, sink, above, below)
+		if last[above.ID].Status != exchange.Filled || last[below.ID].Status != exchange.Expired || len(fills) != 1 || fills[0].OrderID != above.ID {
+			t.Errorf("last states %+v with the fills %+v", last, fills)
+		}
+		return
+	}
 	last := make(map[int64]exchange.Status)
 	for range 4 { // two new orders, one that expires and one that fills
 		u := receive(ctx, t, sink.got)

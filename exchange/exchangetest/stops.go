@@ -3,6 +3,7 @@ package exchangetest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 
 	"hedgehog/exchange"
@@ -93,19 +94,29 @@ func rejectsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
 
 func limitsStops(ctx context.Context, t *testing.T, f Fixture) {
 	f.Trade("0.5", "1000")
-	for i := range f.Symbol.Filters.MaxNumAlgoOrders {
+	most := f.Symbol.Filters.MaxNumAlgoOrders
+	if f.OKX {
+		most = 100 // for every symbol
+	}
+	for i := range most {
 		f.mustPlace(ctx, t, f.stop(fmt.Sprint("stop-", i), exchange.Sell, exchange.StopLoss, "0.4", "", "20"))
 	}
 	one := f.stop("one-more", exchange.Sell, exchange.TakeProfit, "0.6", "", "20")
 	_, err := f.Exchange.PlaceOrder(ctx, one)
-	f.wantFilter(t, "one more stop order", err, "MAX_NUM_ALGO_ORDERS")
+	free, locked := "880", "120"
+	if f.OKX {
+		free, locked = "980", "20"
+		wantError(t, "one more stop order", err, exchange.ErrOrderRejected)
+	} else {
+		f.wantFilter(t, "one more stop order", err, "MAX_NUM_ALGO_ORDERS")
+	}
 	f.place(ctx, t, "limit", exchange.Sell, "0.6", "20")
-	f.wantBalance(ctx, t, "币安人生", "880", "120")
+	f.wantBalance(ctx, t, "币安人生", free, locked)
 	if _, err := f.Exchange.CancelOrder(ctx, exchange.OrderRef{Symbol: f.Symbol.Name, ClientID: "stop-0"}); err != nil {
 		t.Fatalf("cancel: %v", err)
 	}
 	f.mustPlace(ctx, t, one)
-	f.wantBalance(ctx, t, "币安人生", "880", "120")
+	f.wantBalance(ctx, t, "币安人生", free, locked)
 }
 
 func streamsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
@@ -116,6 +127,13 @@ func streamsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
 	receive(ctx, t, sink.got)
 	placed := f.mustPlace(ctx, t, f.stop("stop", exchange.Sell, exchange.StopLoss, "0.45", "", "20"))
 	f.Trade("0.44", "1000")
+	if f.OKX {
+		last, fills := awaitEnd(ctx, t, sink, placed.Order)
+		if o := last[placed.ID]; o.Status != exchange.Filled || o.Type != exchange.StopLoss || o.ClientID != "stop" || len(fills) != 1 || fills[0].OrderID != placed.ID {
+			t.Errorf("last state %+v with the fills %+v", o, fills)
+		}
+		return
+	}
 	for _, want := range []exchange.Status{exchange.New, exchange.New, exchange.Filled} { // placed, triggered, filled
 		u := receive(ctx, t, sink.got)
 		if u == nil || u.ID != placed.ID || u.Status != want || u.Type != exchange.StopLoss || !u.StopPrice.Equal(dec("0.45")) || u.ListID != exchange.NoList {
@@ -125,4 +143,24 @@ func streamsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
 			t.Errorf("%d fills in an update to %s", fills, want)
 		}
 	}
+}
+
+// awaitEnd receives updates, in any order and of no other orders, until the orders have ended. It returns their last states
+// by id, and their fills.
+func awaitEnd(ctx context.Context, tb testing.TB, sink *orderRecorder, orders ...exchange.Order) (last map[int64]exchange.Order, fills []exchange.Fill) {
+	tb.Helper()
+	last = make(map[int64]exchange.Order)
+	for _, o := range orders {
+		last[o.ID] = o
+	}
+	for slices.ContainsFunc(orders, func(o exchange.Order) bool { return !last[o.ID].Status.Done() }) {
+		u := receive(ctx, tb, sink.got)
+		if u == nil || u.ClientID != last[u.ID].ClientID || u.ListID != last[u.ID].ListID {
+			tb.Fatalf("update %+v, want one of %+v", u, orders)
+		}
+		if fills = append(fills, u.Fills...); u.Supersedes(last[u.ID]) {
+			last[u.ID] = u.Order
+		}
+	}
+	return last, fills
 }

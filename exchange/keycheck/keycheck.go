@@ -5,6 +5,7 @@
 package keycheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,6 +43,7 @@ const (
 
 	RestrictedLocation = "restricted-location"
 	PassphraseInvalid  = "passphrase-invalid"
+	KeyExpires         = "key-expires"
 )
 
 const (
@@ -151,8 +153,8 @@ func rejection(err error) Finding {
 	case exchange.KeySecret:
 		return Finding{SecretInvalid, Error, "HEDGEHOG_API_SECRET does not belong to the API key: copy the secret again, or create a new key if the exchange no longer shows it."}
 	default:
-		return Finding{KeyRejected, Error, "The exchange rejects the API key: check that the key still exists, belongs to this exchange " +
-			"(demo mode and testnet have keys of their own), may read, and may be used from this machine's public IP address."}
+		return Finding{KeyRejected, Error, cmp.Or(key.Advice, "The exchange rejects the API key: check that the key still exists, belongs to this exchange "+
+			"(demo mode and testnet have keys of their own), may read, and may be used from this machine's public IP address.")}
 	}
 }
 
@@ -178,6 +180,9 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 	} else if until := rights.TradeUntil; until != 0 && until.Time().Before(now.Add(expiryNotice)) {
 		r.add(Warning, TradingExpires, "The API key may trade only until %s: restrict it to IP addresses at the exchange, then it does not expire.", until.Time().Format("2006-01-02 15:04 MST"))
 	}
+	if rights.ExpiresUnused > 0 {
+		r.add(Notice, KeyExpires, "The exchange deletes the API key when it has not been used for %d days: restrict it to IP addresses, then it does not expire.", rights.ExpiresUnused/(24*time.Hour))
+	}
 	if !rights.IPRestricted {
 		r.add(Warning, AnyAddress, "The API key can be used from any IP address: restrict it to those of your nodes at the exchange.")
 	}
@@ -185,7 +190,7 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 
 func (r *Report) checkAccount() {
 	if !r.Account.CanTrade {
-		r.add(Error, AccountBlocked, "The account may not trade: log in at the exchange to see why.")
+		r.add(Error, AccountBlocked, "%s", cmp.Or(r.Account.Obstacle, "The account may not trade: log in at the exchange to see why."))
 	}
 	if !slices.ContainsFunc(r.Account.Balances, func(b exchange.Balance) bool { return b.Free.Add(b.Locked).IsPositive() }) {
 		r.add(Notice, AccountEmpty, "The account is empty: deposit money before you start trading.")

@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -23,8 +24,16 @@ var marketChecks = []check{
 	{"stream requests and pings", streamRequests},
 }
 
-// unlisted is a valid name of a symbol that no exchange lists.
-const unlisted = "NOBODYUSDT"
+// binanceChecks are those of marketChecks that only Binance's protocol can pass.
+var binanceChecks = []string{"request weight", "stream requests and pings"}
+
+// unlisted returns a valid name of a symbol that the exchange does not list.
+func (s *session) unlisted() string {
+	if s.OKX != nil {
+		return "NOBODY-USDT"
+	}
+	return "NOBODYUSDT"
+}
 
 // maxCandles is the number of candles that are requested, the largest possible one.
 const maxCandles = 1000
@@ -54,15 +63,16 @@ func exchangeInfo(ctx context.Context, s *session) error {
 		return s.stop(err)
 	}
 	s.result.Note = fmt.Sprintf("%d symbols", len(info.Symbols))
-	for i, skipped := range info.Skipped {
+	invalid := slices.DeleteFunc(slices.Clone(info.Skipped), func(s exchange.SkippedSymbol) bool { return errors.Is(s.Reason, exchange.ErrSymbolNotSupported) })
+	for i, skipped := range invalid {
 		if i == maxSkipped {
-			s.differ("all symbols are valid", "%d more are not", len(info.Skipped)-maxSkipped)
+			s.differ("all symbols are valid", "%d more are not", len(invalid)-maxSkipped)
 			break
 		}
 		s.differ("all symbols are valid", "%q: %v", skipped.Name, skipped.Reason)
 	}
 	for _, kind := range []string{"REQUEST_WEIGHT", "ORDERS"} {
-		if !slices.ContainsFunc(info.RateLimits, func(l exchange.RateLimit) bool { return l.Type == kind && l.Limit > 0 }) {
+		if s.OKX == nil && !slices.ContainsFunc(info.RateLimits, func(l exchange.RateLimit) bool { return l.Type == kind && l.Limit > 0 }) {
 			s.differ("a rate limit "+kind, "%+v", info.RateLimits)
 		}
 	}
@@ -81,7 +91,7 @@ func exchangeInfo(ctx context.Context, s *session) error {
 		}
 	}
 	f := symbol.Filters
-	if f.TickSize.Sign() <= 0 || f.StepSize.Sign() <= 0 || f.NotionalFilter == "" || f.MinNotional.Sign() <= 0 {
+	if f.TickSize.Sign() <= 0 || f.StepSize.Sign() <= 0 || s.OKX == nil && (f.NotionalFilter == "" || f.MinNotional.Sign() <= 0) {
 		s.differ("the filters PRICE_FILTER, LOT_SIZE and NOTIONAL or MIN_NOTIONAL of "+symbol.Name, "%+v", f)
 	}
 	return nil
@@ -109,7 +119,7 @@ func requestWeight(ctx context.Context, s *session) error {
 
 // checkCount checks that the last response has a count in the header, which it returns.
 func (s *session) checkCount(header string) string {
-	if s.Traffic == nil {
+	if s.Traffic == nil || s.OKX != nil {
 		return ""
 	}
 	all, _ := s.Traffic.lastResponse()
@@ -232,6 +242,7 @@ func (s *session) checkCandles(minutes int, candles []exchange.Candle) {
 }
 
 func unknownSymbol(ctx context.Context, s *session) error {
+	unlisted := s.unlisted()
 	_, err := s.Exchange.TradesFrom(ctx, unlisted, 0, 10)
 	s.wantError("trades of "+unlisted, err, exchange.ErrUnknownSymbol)
 	_, err = s.Exchange.Candles(ctx, unlisted, 1, 10)

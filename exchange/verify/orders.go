@@ -42,7 +42,7 @@ func testOrders(ctx context.Context, s *session) error {
 }
 
 func unknownSymbolInOrders(ctx context.Context, s *session) error {
-	o := s.order(exchange.Limit)
+	o, unlisted := s.order(exchange.Limit), s.unlisted()
 	o.Symbol = unlisted
 	_, err := s.place(ctx, o)
 	s.wantError("order", err, exchange.ErrUnknownSymbol)

@@ -6,10 +6,11 @@ import (
 	"net/http"
 	"time"
 
+	"hedgehog/exchange/okx"
 	"hedgehog/exchange/registry"
 )
 
-// NewTarget returns a Target for an exchange with the API of Binance, and a configuration with URLs.
+// NewTarget returns a Target for an exchange whose configuration has URLs.
 // Symbol and Orders are left to the caller, who must also call closeIdle when the checks have ended.
 func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle func(), err error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true}
@@ -26,7 +27,11 @@ func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle fun
 	if err != nil {
 		return Target{}, nil, err
 	}
-	return Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL}, transport.CloseIdleConnections, nil
+	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL}
+	if c, ok := client.(*okx.Client); ok {
+		target.OKX = new(c.Probe())
+	}
+	return target, transport.CloseIdleConnections, nil
 }
 
 // sendLate is an exchange.Guard that returns when the exchange no longer accepts the request.

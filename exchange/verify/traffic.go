@@ -41,7 +41,10 @@ func (t *Traffic) RoundTrip(r *http.Request) (*http.Response, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.request, t.status, t.header, t.body = request, response.StatusCode, response.Header, nil
-	if r.URL.Path != "/api/v3/account" || response.StatusCode != http.StatusOK {
+	// OKX's errors about a key can quote it.
+	private := r.URL.Path == "/api/v3/account" && response.StatusCode == http.StatusOK ||
+		strings.HasPrefix(r.URL.Path, "/api/v5/account/") || strings.HasPrefix(r.URL.Path, "/api/v5/") && response.StatusCode == http.StatusUnauthorized
+	if !private {
 		response.Body = &recordedBody{response.Body, t, request}
 	}
 	return response, nil

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/okx"
 )
 
 // Target is the exchange to check. The optional fields are for what Exchange does not show.
@@ -28,6 +30,10 @@ type Target struct {
 	Traffic *Traffic
 	// StreamURL is the base URL of the market streams. Optional.
 	StreamURL string
+	// OKX has the same account as Exchange if that has the API of OKX. Otherwise it is nil.
+	OKX *okx.Probe
+	// Rounds is how often the questions to OKX repeat a request; 0: they are not asked. They need Orders, and play money.
+	Rounds int
 }
 
 // Result is the result of a check. A check without differences and Skipped has passed.
@@ -65,11 +71,18 @@ type check struct {
 // error says which ones the user has to cancel.
 func Run(ctx context.Context, target Target, done func(Result)) (err error) {
 	s := &session{Target: target, prefix: fmt.Sprintf("verify-%x-", time.Now().UnixMilli())}
-	if err := s.runAll(ctx, marketChecks, done); err != nil || !target.Orders {
+	market, orders := marketChecks, orderChecks
+	if target.OKX != nil {
+		market = slices.DeleteFunc(slices.Clone(market), func(c check) bool { return slices.Contains(binanceChecks, c.name) })
+	}
+	if target.OKX != nil && target.Rounds > 0 {
+		orders = slices.Concat(orders, questions)
+	}
+	if err := s.runAll(ctx, market, done); err != nil || !target.Orders {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.cancelOrders(context.WithoutCancel(ctx))) }()
-	return s.runAll(ctx, orderChecks, done)
+	return s.runAll(ctx, orders, done)
 }
 
 // session is a run of the checks.

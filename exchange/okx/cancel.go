@@ -1,0 +1,98 @@
+package okx
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/link"
+)
+
+// CancelOrder implements exchange.Exchange. The exchange only confirms that it has received the request, so CancelOrder
+// queries the order until it has ended. It returns exchange.ErrUnknownOrder if the order has ended in another way, such as by
+// being filled, and exchange.ErrUnknownOutcome if it stays open.
+func (c *Client) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+	order, err := c.cancel(ctx, ref)
+	if err != nil {
+		return exchange.Order{}, fmt.Errorf("cancel %s: %w", ref, err)
+	}
+	return order, nil
+}
+
+func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+	v, err := c.find(ctx, ref)
+	var r request
+	switch id, invalid := encodeID(ref.ClientID); {
+	case err == nil && v.Status.Done():
+		return exchange.Order{}, ended(v)
+	case err == nil:
+		ref.ID = v.ID
+		var ok bool
+		if r, ok = cancelRequest(v); !ok {
+			return exchange.Order{}, fmt.Errorf("%w: it was triggered, and its order is not known yet", exchange.ErrUnavailable)
+		}
+	case errors.Is(err, exchange.ErrUnknownOrder) && ref.ID == 0 && invalid == nil:
+		// Queries can lag behind the matching engine.
+		r = request{endpoint: postCancel, symbol: ref.Symbol, body: map[string]string{"instId": ref.Symbol, "clOrdId": id}}
+	default:
+		return exchange.Order{}, err
+	}
+	_, err = c.send(ctx, r)
+	switch {
+	case err == nil:
+		return c.awaitCancelled(ctx, ref, v, errors.New("the exchange has received the cancellation"))
+	case mayHaveExecuted(err):
+		c.log.Warn("unknown whether an order was cancelled, querying it", "symbol", ref.Symbol, "order_id", ref.ID, "client_order_id", ref.ClientID, "error", err)
+		return c.awaitCancelled(ctx, ref, v, err)
+	case v.waiting != 0 && (errors.Is(err, exchange.ErrUnknownOrder) || errors.Is(err, exchange.ErrOrderRejected)):
+		if now, queryErr := c.find(ctx, ref); queryErr == nil && now.waiting == 0 {
+			return c.cancel(ctx, ref) // it was triggered or has ended meanwhile
+		}
+	}
+	return exchange.Order{}, err
+}
+
+// cancelRequest returns the request that cancels an open order. ok is false if nothing stands for it at the moment.
+func cancelRequest(v view) (r request, ok bool) {
+	if v.waiting != 0 {
+		return request{endpoint: postCancelAlgo, symbol: v.Symbol, body: []map[string]string{{"instId": v.Symbol, "algoId": formatID(v.waiting)}}}, true
+	}
+	for _, part := range v.parts {
+		if !part.Status.Done() {
+			return request{endpoint: postCancel, symbol: v.Symbol, body: map[string]string{"instId": v.Symbol, "ordId": formatID(part.ID)}}, true
+		}
+	}
+	return request{}, false
+}
+
+// awaitCancelled waits for the end of an order whose cancellation may be executed. before is its state before the request,
+// and cause what is known about that.
+func (c *Client) awaitCancelled(ctx context.Context, ref exchange.OrderRef, before view, cause error) (exchange.Order, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.link.ResponseTimeout())
+	defer cancel()
+	var v view
+	err := poll(ctx, func() (done bool, err error) {
+		switch v, err = c.find(ctx, ref); {
+		case errors.Is(err, exchange.ErrUnknownOrder):
+			return false, nil
+		case err == nil && before.waiting != 0 && v.waiting == 0 && !v.Status.Done():
+			return false, errors.New("the order was triggered meanwhile")
+		default:
+			return v.Status.Done(), err
+		}
+	})
+	switch {
+	case err != nil:
+		return exchange.Order{}, link.UnknownOutcome(cause, err)
+	case v.Status != exchange.Canceled:
+		return exchange.Order{}, ended(v)
+	default:
+		return v.Order, nil
+	}
+}
+
+// ended returns the error for an order that cannot be cancelled any more.
+func ended(v view) error {
+	return fmt.Errorf("%w: its status is %s", exchange.ErrUnknownOrder, v.Status)
+}

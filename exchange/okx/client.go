@@ -1,0 +1,100 @@
+package okx
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/shopspring/decimal"
+	"golang.org/x/time/rate"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/link"
+	"hedgehog/exchange/okx/wire"
+)
+
+var _ exchange.Client = (*Client)(nil)
+
+// Client implements exchange.Client with the REST and websocket APIs of OKX. It is safe for concurrent use.
+type Client struct {
+	cfg    exchange.Config
+	log    *slog.Logger
+	link   *link.Link
+	limits limiter
+	trades *link.TradeStreams
+
+	mu          sync.Mutex
+	instruments map[string]instrument // by name
+	algos       map[int64]algo        // recently seen, by id; their states can be outdated
+}
+
+// New returns a client. It connects when its methods are called.
+func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
+	err := errors.Join(cfg.Validate(), ValidateSecret(cfg.Secret))
+	switch {
+	case err != nil:
+	case cfg.APIKey != "" && cfg.Passphrase == "":
+		err = errors.New("the API key has no Passphrase")
+	case cfg.RecvWindow > wire.TimestampLimit:
+		err = fmt.Errorf("RecvWindow %s: want at most %s", cfg.RecvWindow, wire.TimestampLimit)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("configuration of the exchange: %w", err)
+	}
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	c := &Client{cfg: cfg, log: log, instruments: map[string]instrument{}, algos: map[int64]algo{}}
+	c.link = link.New(cfg, link.Protocol{
+		SampleClock:     c.sampleClock,
+		MayHaveExecuted: leavesOutcomeOpen,
+		Dials:           rate.NewLimiter(1, 3), // the exchange allows three a second for each address
+	}, log)
+	c.trades = link.NewTradeStreams(c.link, c.tradeProtocol())
+	return c, nil
+}
+
+// Close implements exchange.Client.
+func (c *Client) Close() { c.link.Close() }
+
+// Run implements exchange.Client.
+func (c *Client) Run(ctx context.Context) error { return c.link.Run(ctx) }
+
+// Clock implements exchange.Client.
+func (c *Client) Clock() exchange.ClockEstimate { return c.link.Clock.Last() }
+
+// Stats implements exchange.Client.
+func (c *Client) Stats() exchange.ClientStats { return c.link.Stats(c.limits.usage(), 0) }
+
+// ShareLimits implements exchange.Client. The limits of a symbol are not divided, since one client trades it.
+func (c *Client) ShareLimits(account, address int) { c.limits.share(account, address) }
+
+// LowestSale implements exchange.Client. OKX has no such price for market orders.
+func (c *Client) LowestSale(context.Context, string) (decimal.Decimal, error) {
+	return decimal.Zero, nil
+}
+
+// ServerTime implements exchange.Exchange.
+func (c *Client) ServerTime(ctx context.Context) (time.Time, error) { return c.link.ServerTime(ctx) }
+
+func (c *Client) sampleClock(ctx context.Context) (exchange.ClockSample, error) {
+	resp, err := c.read(ctx, request{endpoint: getTime})
+	if err != nil {
+		return exchange.ClockSample{}, err
+	}
+	now, err := first(decodeList(resp.data, func(t wire.Time) (exchange.Micros, error) {
+		var p parser
+		now := p.time("ts", t.Time)
+		return now, p.err
+	}))
+	if err != nil {
+		return exchange.ClockSample{}, getTime.badResponse(err)
+	}
+	return exchange.ClockSample{Sent: resp.Sent, Received: resp.Received, Server: now.Time(), Resolution: time.Millisecond}, nil
+}
+
+// now returns the estimated time of the exchange's clock.
+func (c *Client) now() exchange.Micros { return exchange.MicrosOf(c.link.Clock.Now()) }

@@ -1,0 +1,188 @@
+package okx_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/keycheck"
+	"hedgehog/exchange/okx"
+	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim/fault"
+	"hedgehog/exchange/sim/okxserver"
+)
+
+// changes are the calls that place or cancel orders, for a canned exchange whose orders stay open.
+var changes = map[string]func(context.Context, *okx.Client) error{
+	"order": func(ctx context.Context, c *okx.Client) error {
+		_, err := c.PlaceOrder(ctx, buy)
+		return err
+	},
+	"stop-loss": func(ctx context.Context, c *okx.Client) error {
+		_, err := c.PlaceOrder(ctx, oco("SOL-EUR", "110", "130").Below)
+		return err
+	},
+	"OCO": func(ctx context.Context, c *okx.Client) error {
+		_, _, err := c.PlaceOCO(ctx, oco("SOL-EUR", "110", "130"))
+		return err
+	},
+	"cancellation": func(ctx context.Context, c *okx.Client) error {
+		_, err := c.CancelOrder(ctx, exchange.OrderRef{Symbol: "SOL-EUR", ClientID: "a-1"})
+		return err
+	},
+	"cancellation of a stop-loss": func(ctx context.Context, c *okx.Client) error {
+		_, err := c.CancelOrder(ctx, exchange.OrderRef{Symbol: "SOL-EUR", ClientID: "a-s2"})
+		return err
+	},
+}
+
+func withOpenOrders() *canned {
+	return &canned{answers: map[string]string{"trade/order": "[" + limitOrder + "]", "trade/order-algo": "[" + stopOrder + "]"}}
+}
+
+func oco(symbol, stop, profit string) exchange.OCORequest {
+	return exchange.OCORequest{
+		ClientID: "a-s0",
+		Above:    exchange.OrderRequest{Symbol: symbol, ClientID: "a-s0", Side: exchange.Sell, Type: exchange.LimitMaker, Quantity: dec("20"), Price: dec(profit)},
+		Below:    exchange.OrderRequest{Symbol: symbol, ClientID: "a-s2", Side: exchange.Sell, Type: exchange.StopLoss, Quantity: dec("20"), StopPrice: dec(stop)},
+	}
+}
+
+func TestEveryChangeExpiresWithinTheWindowThatTheGuardAllowed(t *testing.T) {
+	for name, change := range changes {
+		synctest.Test(t, func(t *testing.T) {
+			x, allowed := withOpenOrders(), time.Time{}
+			_ = change(t.Context(), x.client(t, func(c *exchange.Config) {
+				c.RecvWindow = 700 * time.Millisecond
+				c.Guard = func(_ context.Context, _ string, at time.Time, window time.Duration) error {
+					allowed = at.Add(window)
+					return nil
+				}
+			}))
+			if len(x.requests) != 1 {
+				t.Fatalf("%s: %d requests", name, len(x.requests))
+			}
+			timestamp, err := time.Parse(wire.TimeFormat, x.requests[0].Header.Get(wire.HeaderTimestamp))
+			must(t, err)
+			end := timestamp.Add(30 * time.Second)
+			if spare := allowed.Sub(end); spare < 0 || spare > 5*time.Millisecond {
+				t.Errorf("%s: it expires %s before the end of the window", name, spare)
+			}
+			if deadline := x.requests[0].Header.Get(wire.HeaderDeadline); name == "order" && deadline != fmt.Sprint(end.UnixMilli()) {
+				t.Errorf("expTime %q, want %d", deadline, end.UnixMilli())
+			}
+		})
+	}
+}
+
+func TestNoChangeIsSentWithoutTheGuard(t *testing.T) {
+	noLease := errors.New("no lease")
+	for name, change := range changes {
+		x := withOpenOrders()
+		err := change(t.Context(), x.client(t, func(c *exchange.Config) {
+			c.Guard = func(context.Context, string, time.Time, time.Duration) error { return noLease }
+		}))
+		if !errors.Is(err, noLease) || len(x.requests) > 0 {
+			t.Errorf("%s: %d requests, error %v", name, len(x.requests), err)
+		}
+	}
+}
+
+func TestCancellationThatIsOnlyReceivedHasAnUnknownOutcome(t *testing.T) {
+	for _, name := range []string{"cancellation", "cancellation of a stop-loss"} {
+		synctest.Test(t, func(t *testing.T) {
+			if err := changes[name](t.Context(), withOpenOrders().client(t)); !errors.Is(err, exchange.ErrUnknownOutcome) {
+				t.Errorf("%s: error %v", name, err)
+			}
+		})
+	}
+}
+
+func TestCancelOrderWaitsForALateCancellation(t *testing.T) {
+	m := serve(t)
+	c := newClient(t, m.config)
+	m.trade("0.5", "1000")
+	m.server.ChangeFaults(func(f *fault.Set) { f.CancelLate = func(string) time.Duration { return 50 * time.Millisecond } })
+	placed, err := c.PlaceOrder(t.Context(), oco(m.symbol.Name, "0.4", "0.6").Above)
+	must(t, err)
+	o, err := c.CancelOrder(t.Context(), exchange.OrderRef{Symbol: placed.Symbol, ID: placed.ID})
+	want(t, o.Status, err, "CANCELED")
+}
+
+func TestAnotherNodeFindsAndCancelsATriggeredOCOByClientIDs(t *testing.T) {
+	m := serve(t)
+	m.trade("0.5", "1000")
+	above, _, err := newClient(t, m.config).PlaceOCO(t.Context(), oco(m.symbol.Name, "0.4", "0.6"))
+	must(t, err)
+	m.trade("0.6", "1000")
+	stop, err := newClient(t, m.config).Order(t.Context(), exchange.OrderRef{Symbol: m.symbol.Name, ClientID: "a-s2"})
+	want(t, stop.Status, err, "EXPIRED")
+	open, err := newClient(t, m.config).OpenOrders(t.Context(), "")
+	if err != nil || len(open) != 1 || describe(open[0]) != describe(above.Order) {
+		t.Errorf("open orders %+v, %v, want %+v", open, err, above.Order)
+	}
+	o, err := newClient(t, m.config).CancelOrder(t.Context(), exchange.OrderRef{Symbol: m.symbol.Name, ClientID: "a-s0"})
+	want(t, []any{o.ID == above.ID, o.Status}, err, "[true CANCELED]")
+}
+
+func TestListsAreReadInPages(t *testing.T) {
+	m := serve(t)
+	c := newClient(t, m.config)
+	for range 250 {
+		m.trade("0.5", "1")
+	}
+	for from, text := range map[int64]string{-1: "220 1 220", 0: "220 31 250", 140: "111 140 250"} {
+		trades, err := c.TradesFrom(t.Context(), m.symbol.Name, from, 220)
+		must(t, err)
+		want(t, fmt.Sprint(len(trades), trades[0].ID, trades[len(trades)-1].ID), nil, text)
+	}
+	for i := range 120 {
+		o := exchange.OrderRequest{Symbol: m.symbol.Name, ClientID: fmt.Sprint("o", i), Side: exchange.Buy, Type: exchange.Limit, Price: dec("0.1"), Quantity: dec("50")}
+		_, err := c.PlaceOrder(t.Context(), o)
+		must(t, err)
+	}
+	open, err := c.OpenOrders(t.Context(), m.symbol.Name)
+	want(t, len(open), err, "120")
+	all, err := c.AllOrders(t.Context(), m.symbol.Name, open[5].ID, 2)
+	must(t, err)
+	want(t, all[0].ClientID+all[1].ClientID, nil, "o5o6")
+}
+
+func TestRequestsStayWithinTheShareOfTheirLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := okx.At("http://okx.test")
+		cfg.Transport = new(canned)
+		c, err := okx.New(cfg, quiet)
+		must(t, err)
+		c.ShareLimits(1, 2)
+		start := time.Now()
+		for range 11 { // 5 of the 10 in each interval
+			_, err := c.ServerTime(t.Context())
+			must(t, err)
+		}
+		want(t, time.Since(start), nil, "4.4s")
+	})
+}
+
+func TestKeyCheckNamesWhatIsWrong(t *testing.T) {
+	for text, change := range map[string]func(*exchange.Config, *okxserver.Config){
+		"HEDGEHOG_API_PASSPHRASE does not": func(c *exchange.Config, _ *okxserver.Config) { c.Passphrase = "other" },
+		"HEDGEHOG_API_SECRET does not":     func(c *exchange.Config, _ *okxserver.Config) { c.Secret = "other" },
+		"the region and the mode":          func(_ *exchange.Config, s *okxserver.Config) { s.Demo = true },
+		"account mode Spot":                func(_ *exchange.Config, s *okxserver.Config) { s.AccountMode = 3 },
+		"may withdraw":                     func(_ *exchange.Config, s *okxserver.Config) { s.KeyRights.Withdraw = true },
+		"not been used for 14 days":        func(_ *exchange.Config, s *okxserver.Config) { s.KeyRights.IPRestricted = false },
+	} {
+		m := serve(t, func(s *okxserver.Config) { change(new(exchange.Config), s) })
+		change(&m.config, new(okxserver.Config))
+		report, err := keycheck.Check(t.Context(), newClient(t, m.config), keycheck.Options{})
+		if err != nil || len(report.Findings) == 0 || !strings.Contains(report.Findings[0].Text, text) {
+			t.Errorf("findings %+v, %v, want one with %q", report.Findings, err, text)
+		}
+	}
+}

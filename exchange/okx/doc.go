@@ -1,0 +1,16 @@
+// Package okx is the client of OKX's spot market (API v5). It connects to a Region, to its demo mode, or to a simulated
+// exchange (At). New returns a Client, which implements exchange.Client with the guarantees of package link.
+//
+// The client translates what OKX does in its own way:
+//
+//   - OKX accepts a signed request for 30 seconds, longer than a lease lasts. Requests that place or cancel orders
+//     therefore get a timestamp that is almost 30 seconds old, and expire with their receive window (rest.go).
+//   - Client order ids have letters and digits only, so others are escaped (ids.go).
+//   - An order with a stop price is an algo order, which places a new order when it is triggered. Callers see both as one
+//     order with the algo order's ids. An OCO is one algo order, and callers see two (algo.go). Algo orders reserve no
+//     balance. The LimitMaker of an OCO is placed only when the market reaches its price, and can then take liquidity.
+//   - OKX only confirms that it has received a cancellation, so the client queries the order until it has ended (cancel.go).
+//   - A LimitMaker that would take liquidity is not rejected, but expires.
+//
+// Some of this is not documented by OKX. Package verify asks a demo account about it, with a Probe.
+package okx

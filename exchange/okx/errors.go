@@ -1,0 +1,90 @@
+package okx
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/link"
+	"hedgehog/exchange/okx/wire"
+)
+
+// codeBlockedAddress is the code for an IP address in a country that the exchange does not serve.
+const codeBlockedAddress = "50121"
+
+// keyAdvice is what to do about a key that the exchange rejects.
+const keyAdvice = "OKX rejects the API key: check that it still exists and may be used from this machine's public IP address, and " +
+	"that --exchange has the region and the mode of its account (okx, okx-eea or okx-us, each also with -demo)."
+
+// openEnvelope returns the data of a response, or the exchange's error. The result of an order counts before the code of the
+// envelope.
+func openEnvelope(e endpoint, resp link.Response) (json.RawMessage, error) {
+	var body wire.Envelope
+	if err := json.Unmarshal(resp.Body, &body); err != nil || body.Code == "" {
+		return nil, statusError(e, resp.Status)
+	}
+	rejected := &wire.Error{Status: resp.Status, Code: body.Code, Message: body.Message}
+	var results []wire.Result
+	if e.method == http.MethodPost && json.Unmarshal(body.Data, &results) == nil && len(results) > 0 &&
+		results[0].Code != "" && results[0].Code != wire.CodeOK {
+		rejected.Code, rejected.Message = results[0].Code, results[0].Message
+	}
+	switch {
+	case rejected.Code == wire.CodeOK && resp.Status == http.StatusOK:
+		return body.Data, nil
+	case rejected.Code == wire.CodeOK, rejected.Code == wire.CodeAllFailed, rejected.Code == wire.CodePartialResult:
+		return nil, e.badResponse(fmt.Errorf("status %d and code %s without a reason", resp.Status, rejected.Code))
+	default:
+		return nil, explain(rejected)
+	}
+}
+
+// statusError returns the error for a response that is not from the exchange's API, but from a firewall or a proxy. Only
+// those that block a request say that it was not executed.
+func statusError(e endpoint, status int) error {
+	rejected := &wire.Error{Status: status, Code: strconv.Itoa(status), Message: "no error details: " + http.StatusText(status)}
+	switch status {
+	case http.StatusTooManyRequests:
+		return rejected
+	case http.StatusForbidden:
+		return fmt.Errorf("%w: blocked by a firewall: %w", exchange.ErrUnavailable, rejected)
+	case http.StatusUnavailableForLegalReasons:
+		return fmt.Errorf("%w: %w", exchange.ErrRestrictedLocation, rejected)
+	default:
+		return e.badResponse(fmt.Errorf("status %d without a code of the exchange", status))
+	}
+}
+
+// explain adds to an error of the exchange what its code says about the API key or the location.
+func explain(e *wire.Error) error {
+	switch {
+	case e.Code == codeBlockedAddress:
+		return fmt.Errorf("%w: %w", exchange.ErrRestrictedLocation, e)
+	case !e.Is(exchange.ErrUnauthorized):
+		return e
+	}
+	key := &exchange.KeyError{Err: e}
+	switch e.Code {
+	case wire.CodeInvalidKey, wire.CodeLoginKey:
+		key.Field = exchange.KeyMalformed
+	case wire.CodeInvalidSignature, wire.CodeLoginSignature:
+		key.Field = exchange.KeySecret
+	case wire.CodeNoPassphrase, wire.CodeWrongPassphrase, wire.CodeLoginPassphrase:
+		key.Field = exchange.KeyPassphrase
+	default:
+		key.Advice = keyAdvice
+	}
+	return key
+}
+
+// mayHaveExecuted reports whether the exchange may have executed a request that failed with err, or may still execute it.
+func mayHaveExecuted(err error) bool { return link.MayHaveExecuted(err, leavesOutcomeOpen) }
+
+// leavesOutcomeOpen is mayHaveExecuted for the exchange's error responses.
+func leavesOutcomeOpen(err error) bool {
+	rejected, ok := errors.AsType[*wire.Error](err)
+	return ok && rejected.MayHaveExecuted()
+}

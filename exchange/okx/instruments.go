@@ -1,0 +1,103 @@
+package okx
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+)
+
+// The numbers of orders that an account can have open in a symbol.
+const (
+	maxOpenOrders = 500
+	maxOpenAlgos  = 100
+)
+
+// instrument is a symbol with what only the client needs.
+type instrument struct {
+	exchange.Symbol
+	feeGroup string
+}
+
+// ExchangeInfo implements exchange.Exchange. It skips the symbols whose prices or quantities have more than 8 decimal places.
+func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {
+	return c.exchangeInfo(ctx, "")
+}
+
+// exchangeInfo returns one symbol, or all if it is empty, and keeps them for instrument.
+func (c *Client) exchangeInfo(ctx context.Context, symbol string) (exchange.ExchangeInfo, error) {
+	listed, err := fetch(ctx, c, getInstruments, inSpot(symbol), asIs[wire.Instrument])
+	if err != nil {
+		return exchange.ExchangeInfo{}, fmt.Errorf("exchange info: %w", err)
+	}
+	info := exchange.ExchangeInfo{ServerTime: c.now(), RateLimits: []exchange.RateLimit{orderLimit}}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, w := range listed {
+		in, err := parseInstrument(w)
+		if err != nil {
+			info.Skipped = append(info.Skipped, exchange.SkippedSymbol{Name: fmt.Sprintf("%.60s", w.InstID), Reason: err})
+			continue
+		}
+		c.instruments[in.Name] = in
+		info.Symbols = append(info.Symbols, in.Symbol)
+	}
+	return info, nil
+}
+
+// instrument returns a symbol as ExchangeInfo has last returned it, and asks for one that it has not.
+func (c *Client) instrument(ctx context.Context, symbol string) (instrument, error) {
+	if err := checkSymbol(symbol); err != nil {
+		return instrument{}, err
+	}
+	if in, ok := c.knownInstrument(symbol); ok {
+		return in, nil
+	}
+	info, err := c.exchangeInfo(ctx, symbol)
+	if err == nil {
+		_, err = info.Symbol(symbol)
+	}
+	in, _ := c.knownInstrument(symbol)
+	return in, err
+}
+
+func (c *Client) knownInstrument(symbol string) (instrument, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	in, ok := c.instruments[symbol]
+	return in, ok
+}
+
+func parseInstrument(w wire.Instrument) (instrument, error) {
+	var p parser
+	tick, step := p.positive("tickSz", w.TickSize), p.positive("lotSz", w.LotSize)
+	s := exchange.Symbol{
+		Name: p.name("instId", w.InstID), Status: exchange.StatusBreak, BaseAsset: p.name("baseCcy", w.BaseCcy), QuoteAsset: p.name("quoteCcy", w.QuoteCcy),
+		BaseAssetPrecision: exchange.UnitPlaces, QuoteAssetPrecision: exchange.UnitPlaces,
+		Filters: exchange.Filters{
+			MinPrice: tick, TickSize: tick,
+			MinQuantity: p.amount("minSz", w.MinSize), MaxQuantity: p.amount("maxLmtSz", w.MaxLimitSize).Truncate(exchange.UnitPlaces), StepSize: step,
+			MaxNumOrders: maxOpenOrders, MaxNumAlgoOrders: maxOpenAlgos,
+		},
+	}
+	switch w.State {
+	case "live":
+		s.Status = exchange.StatusTrading
+	case "suspend":
+		s.Status = exchange.StatusHalt
+	}
+	_, tickFits := exchange.UnitsOf(tick)
+	_, stepFits := exchange.UnitsOf(step)
+	switch {
+	case p.err != nil && w.State == "preopen": // its rules come later
+		p.err = fmt.Errorf("%w: it is not open yet", exchange.ErrSymbolNotSupported)
+	case p.err != nil:
+	case !tickFits || !stepFits:
+		p.err = fmt.Errorf("%w: tick size %s, step size %s: want at most %d decimal places", exchange.ErrSymbolNotSupported, tick, step, exchange.UnitPlaces)
+	case len(w.TradeQuoteCcys) > 0 && !slices.Contains(w.TradeQuoteCcys, s.QuoteAsset):
+		p.err = fmt.Errorf("%w: it cannot be paid in %s", exchange.ErrSymbolNotSupported, s.QuoteAsset)
+	}
+	return instrument{s, w.FeeGroup}, p.err
+}

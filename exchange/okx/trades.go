@@ -1,0 +1,94 @@
+package okx
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/link"
+	"hedgehog/exchange/okx/wire"
+)
+
+// TradesFrom implements exchange.Exchange. The exchange has the trades of three months. Implausible trades are left out and logged.
+func (c *Client) TradesFrom(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.TradeEvent, error) {
+	if err := link.CheckPage(symbol, limit); err != nil {
+		return nil, fmt.Errorf("trades: %w", err)
+	}
+	var trades []exchange.TradeEvent
+	var err error
+	if fromID == 0 {
+		trades, err = c.latestTrades(ctx, symbol, limit)
+	} else {
+		trades, err = c.tradesFrom(ctx, symbol, max(fromID, 0), limit)
+	}
+	if err == nil {
+		trades, err = c.link.PlausibleTrades(ctx, trades)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("trades %s from %d: %w", symbol, fromID, err)
+	}
+	return trades, nil
+}
+
+func (c *Client) latestTrades(ctx context.Context, symbol string, limit int) ([]exchange.TradeEvent, error) {
+	var trades []exchange.TradeEvent
+	for before := int64(0); len(trades) < limit; before = trades[0].ID {
+		page, err := c.tradesBefore(ctx, symbol, before)
+		if err != nil {
+			return nil, err
+		}
+		if trades = append(page, trades...); len(page) < pageSize || trades[0].ID == 0 {
+			break
+		}
+	}
+	return trades[max(0, len(trades)-limit):], nil
+}
+
+// tradesFrom reads pages until one has no further trades. A short one can also be due to a gap in the ids.
+func (c *Client) tradesFrom(ctx context.Context, symbol string, next int64, limit int) ([]exchange.TradeEvent, error) {
+	var trades []exchange.TradeEvent
+	for ; len(trades) < limit && next < math.MaxInt64-pageSize; next = trades[len(trades)-1].ID + 1 {
+		page, err := c.tradesBefore(ctx, symbol, next+pageSize)
+		if err != nil {
+			return nil, err
+		}
+		if page = slices.DeleteFunc(page, func(t exchange.TradeEvent) bool { return t.ID < next }); len(page) == 0 {
+			break
+		}
+		trades = append(trades, page...)
+	}
+	return trades[:min(limit, len(trades))], nil
+}
+
+// tradesBefore returns a page of the latest trades with ids below before, or of all if that is 0. It is sorted by id.
+func (c *Client) tradesBefore(ctx context.Context, symbol string, before int64) ([]exchange.TradeEvent, error) {
+	params := url.Values{"instId": {symbol}, "limit": {strconv.Itoa(pageSize)}}
+	if before != 0 {
+		params.Set("after", formatID(before))
+	}
+	below := cmp.Or(before, math.MaxInt64)
+	trades, err := fetch(ctx, c, getTrades, params, func(w wire.Trade) (exchange.TradeEvent, error) {
+		t, err := parseTrade(w)
+		if err == nil && (t.Symbol != symbol || t.ID >= below) {
+			err = fmt.Errorf("trade %d of %s: want one of %s with an id below %d", t.ID, t.Symbol, symbol, below)
+		}
+		t.Source, below = exchange.Backfill, t.ID
+		return t, err
+	})
+	slices.Reverse(trades)
+	return trades, err
+}
+
+func parseTrade(w wire.Trade) (exchange.TradeEvent, error) {
+	var p parser
+	t := exchange.TradeEvent{
+		Symbol: p.name("instId", w.InstID), ID: p.number("tradeId", w.TradeID, 0), Price: p.units("px", w.Price), Quantity: p.units("sz", w.Size),
+		TradeTime: p.time("ts", w.Time), BuyerIsMaker: p.side(w.Side) == exchange.Sell,
+	}
+	return t, p.err
+}

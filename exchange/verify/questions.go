@@ -1,0 +1,160 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/okx/wire"
+)
+
+// questions ask OKX what Hedgehog relies on and its documentation leaves open. Two of them buy and sell, so they need play money.
+var questions = []check{
+	{"question 1, oldest timestamp", oldestTimestamp},
+	{"question 2, deadline of orders", orderDeadline},
+	{"question 3, triggered OCO", triggeredOCO},
+	{"question 4, stop-loss without coins", stopWithoutCoins},
+	{"question 5, exceeded limit", exceededLimit},
+	{"question 6, query of a new order", queryOfNewOrder},
+}
+
+// oldestTimestamp checks what keeps a cancellation or a stop-loss from arriving after the lease of its node.
+func oldestTimestamp(ctx context.Context, s *session) error {
+	var notes []string
+	for _, r := range []struct {
+		name string
+		send func(age time.Duration) error
+	}{
+		{"query", func(age time.Duration) error { return s.OKX.Read(ctx, age) }},
+		{"cancellation", func(age time.Duration) error { return s.OKX.Cancel(ctx, s.symbol.Name, age) }},
+	} {
+		var oldest time.Duration
+		for age := wire.TimestampLimit - time.Second; age <= wire.TimestampLimit+time.Second; age += time.Second / 2 {
+			for range s.Rounds {
+				if err := r.send(age); err == nil {
+					oldest = age
+				} else if !errors.Is(err, exchange.ErrStaleTimestamp) {
+					return err
+				}
+			}
+		}
+		switch {
+		case oldest == 0:
+			s.differ("a "+r.name+" with a timestamp that is 29s old is accepted", "none is, so Hedgehog could not trade from this network")
+		case oldest >= wire.TimestampLimit:
+			s.differ("no "+r.name+" with a timestamp that is 30s old is accepted", "one of %s was, so a node could change orders after its lease has ended", oldest)
+		}
+		notes = append(notes, fmt.Sprintf("%s for a %s", oldest, r.name))
+	}
+	s.result.Note = "the oldest that passed: " + strings.Join(notes, ", ") + "; below 30s, requests expire with the lease"
+	return nil
+}
+
+func orderDeadline(ctx context.Context, s *session) error {
+	accepted := 0
+	for i := range s.Rounds {
+		id, expires, err := s.probePlace(ctx, time.Duration(i+1)*time.Millisecond)
+		if errors.Is(err, exchange.ErrStaleTimestamp) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		accepted++
+		o, _, err := s.awaitAndCancel(ctx, id)
+		if err != nil {
+			return err
+		}
+		if o.Time > expires {
+			s.differ("no order is created after its expTime", "one was, by %s", o.Time.Time().Sub(expires.Time()))
+		}
+	}
+	own, _, err := s.openOrders(ctx)
+	if len(own) > 0 {
+		s.differ("an order that was rejected as too late does not exist", "%d are open", len(own))
+	}
+	s.result.Note = fmt.Sprintf("%d of %d orders with a deadline of milliseconds were in time, and the others were rejected, so an order cannot outlast the lease", accepted, s.Rounds)
+	return err
+}
+
+func queryOfNewOrder(ctx context.Context, s *session) error {
+	late, longest := 0, time.Duration(0)
+	for range s.Rounds {
+		id, _, err := s.probePlace(ctx, lag)
+		if err != nil {
+			return err
+		}
+		_, unknownFor, err := s.awaitAndCancel(ctx, id)
+		if err != nil {
+			return err
+		}
+		if unknownFor > 0 {
+			late, longest = late+1, max(longest, unknownFor)
+		}
+	}
+	s.result.Note = fmt.Sprintf("%d of %d were unknown at first, for up to %s; Hedgehog asks again for longer than that", late, s.Rounds, longest.Round(time.Millisecond))
+	return nil
+}
+
+// probePlace places a limit order of the plan that expires after d. It finishes even if ctx ends meanwhile.
+func (s *session) probePlace(ctx context.Context, d time.Duration) (id int64, expires exchange.Micros, err error) {
+	if ctx.Err() != nil {
+		return 0, 0, context.Cause(ctx)
+	}
+	id, expires, err = s.OKX.Place(context.WithoutCancel(ctx), s.order(exchange.Limit), d)
+	s.unanswered = s.unanswered || errors.Is(err, exchange.ErrUnavailable)
+	return id, expires, err
+}
+
+// awaitAndCancel queries a new order until the exchange knows it, and cancels it.
+func (s *session) awaitAndCancel(ctx context.Context, id int64) (o exchange.Order, unknownFor time.Duration, err error) {
+	start, queries := time.Now(), 0
+	found, err := await(ctx, func() (bool, error) {
+		if queries++; queries > 1 {
+			unknownFor = time.Since(start)
+		}
+		if o, err = s.OKX.Query(ctx, s.symbol.Name, id); errors.Is(err, exchange.ErrUnknownOrder) {
+			return false, nil
+		}
+		return true, err
+	})
+	switch {
+	case err != nil:
+	case !found:
+		err = fmt.Errorf("order %d is still unknown %s after it was accepted", id, lag)
+	case !o.Status.Done():
+		_, err = s.Exchange.CancelOrder(ctx, exchange.OrderRef{Symbol: o.Symbol, ID: id})
+	}
+	return o, unknownFor, err
+}
+
+func exceededLimit(ctx context.Context, s *session) error {
+	const most, expected = 30, 3 * time.Second // the limit is 5 in 2 seconds
+	var err error
+	for i := 0; i < most && err == nil; i++ {
+		err = s.OKX.ReadNow(ctx)
+	}
+	rejected, ok := errors.AsType[*wire.Error](err)
+	switch {
+	case err == nil:
+		return skipError(fmt.Sprintf("%d requests in a row did not exceed the limit", most))
+	case !ok || !errors.Is(err, exchange.ErrRateLimited):
+		return err
+	}
+	start := time.Now()
+	_, err = await(ctx, func() (bool, error) {
+		if err := s.OKX.ReadNow(ctx); !errors.Is(err, exchange.ErrRateLimited) {
+			return true, err
+		}
+		return false, nil
+	})
+	took := time.Since(start).Round(100 * time.Millisecond)
+	if err == nil && took > expected {
+		s.differ("requests pass again after the 2 seconds for which Hedgehog pauses", "they were rejected for at least %s", took)
+	}
+	s.result.Note = fmt.Sprintf("code %s with HTTP status %d, for %s; Hedgehog pauses such requests for 2 seconds", rejected.Code, rejected.Status, took)
+	return err
+}
