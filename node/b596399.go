@@ -91,7 +91,7 @@ func (n *Node) adoptAccount(ctx context.Context, db *storage.DB, state storage.C
 	trades := slices.ContainsFunc(state.Settings, func(s storage.Settings) bool {
 		return slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
 	})
-	if trades && account.Money == strategy.RealMoney {
+	if trades && account.Money == strategy.RealMoney && !n.exchange.Unverified {
 		commands = append(commands, storage.Command{Account: &storage.AccountChange{AllowRealMoney: true}})
 	}
 	if account.Wallet != nil {

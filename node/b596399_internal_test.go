@@ -19,6 +19,7 @@ func TestConvertedBooksKeepTheirMoney(t *testing.T) {
 	}{
 		{"binance", true, ""},
 		{"binance-testnet", false, ""},
+		{"okx", false, ""},
 		{registry.Sim, false, "8210.66159103"},
 	} {
 		t.Run(test.exchange, func(t *testing.T) {

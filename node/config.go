@@ -20,6 +20,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/server"
 	"hedgehog/node/alerts"
 	"hedgehog/node/member"
@@ -50,6 +51,8 @@ type Config struct {
 	// Without them the node has market data but cannot trade. Simulated exchanges have default
 	// credentials.
 	APIKey, APISecret exchange.Secret
+	// APIPassphrase belongs to the API key, if the exchange has passphrases.
+	APIPassphrase exchange.Secret
 	// AllowWithdrawals lets the node trade with an API key that may also withdraw.
 	AllowWithdrawals bool
 	// RecvWindow is how long after its timestamp the exchange may accept an order; 0: the
@@ -241,8 +244,12 @@ func (c Config) exchange() (registry.Entry, error) {
 		return x, err // without the API key, so that nothing can be bought
 	}
 	x.Config.APIKey, x.Config.Secret = c.APIKey, c.APISecret
-	if x.Simulated && c.APIKey == "" {
-		x.Config.APIKey, x.Config.Secret = server.DefaultAPIKey, server.DefaultAPISecret
+	x.Config.Passphrase = c.APIPassphrase
+	switch {
+	case x.Simulated && c.APIKey == "":
+		x.Config.APIKey, x.Config.Secret, x.Config.Passphrase = server.DefaultAPIKey, server.DefaultAPISecret, okxserver.DefaultPassphrase
+	case x.NeedsPassphrase && c.APIKey != "" && c.APIPassphrase == "":
+		err = errors.Join(err, errors.New("the API key needs the passphrase that you chose for it: set HEDGEHOG_API_PASSPHRASE or HEDGEHOG_API_PASSPHRASE_FILE"))
 	}
 	if invalid := x.ValidateSecret(c.APISecret); invalid != nil {
 		err = errors.Join(err, fmt.Errorf("API secret: %w", invalid))

@@ -31,3 +31,21 @@ func FindSymbol(text string, exists func(name string) bool) (string, error) {
 	}
 	return name, err
 }
+
+// hyphenQuotes are the quote assets that Hyphenate knows, each before those that it ends with.
+var hyphenQuotes = strings.Fields("USDT USDC USDG USD EUR BTC ETH OKB AED AUD BRL SGD TRY")
+
+// Hyphenate returns a symbol in any common spelling with a hyphen before its quote asset, as OKX names it: btcusdt and
+// BTC/USDT are BTC-USDT. Without a separator or a known quote asset, it returns the text in upper case.
+func Hyphenate(text string) string {
+	name := strings.ToUpper(strings.TrimSpace(text))
+	if strings.ContainsAny(name, "/-_") {
+		return strings.NewReplacer("/", "-", "_", "-").Replace(name)
+	}
+	for _, quote := range hyphenQuotes {
+		if base, ok := strings.CutSuffix(name, quote); ok && base != "" {
+			return base + "-" + quote
+		}
+	}
+	return name
+}

@@ -10,20 +10,30 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
+	"hedgehog/exchange/okx"
 )
 
 // Sim is the name of the market with generated prices, which has no URLs.
 const Sim = "sim"
 
+// okxScheme starts the URL of a simulated exchange that is reached with OKX's protocol. There is none with TLS, which
+// would reach the real exchange as if it had play money.
+const okxScheme = "okx+http"
+
 // Entry is an exchange that users can choose.
 type Entry struct {
-	Name        string // "url" for an exchange that is chosen by its URL
+	Name        string // "url" or "okx-url" for an exchange that is chosen by its URL
 	Description string // prices and money
 	// Paper says that nodes keep the orders themselves, with package paper. NewClient then returns a
 	// client for the market data only.
 	Paper     bool
 	Simulated bool // it has the default credentials of simulated exchanges
 	TestMoney bool // its accounts have play money
+	// Unverified says that no user has sent a report of "hedgehog exchange verify" for its protocol yet. Orders with real
+	// money then need a permission of their own.
+	Unverified bool
+	// NeedsPassphrase says that its API keys have a passphrase.
+	NeedsPassphrase bool
 	// KeepsTradeIDs says that the exchange's trade ids never start again. Lower ids than the stored
 	// ones then mean that the stored trades are from another exchange, and they are kept.
 	KeepsTradeIDs bool
@@ -46,8 +56,23 @@ func exchanges() []Entry {
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
+		{Name: "paper-okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, Config: okx.Global.Production(), NewClient: newOKX},
+		atOKX(Entry{Name: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
+		atOKX(Entry{Name: "okx-eea", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
+		atOKX(Entry{Name: "okx-us", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
+		atOKX(Entry{Name: "okx-demo", Description: "play money at OKX, with realistic prices", TestMoney: true, Config: okx.Global.Demo()}),
+		atOKX(Entry{Name: "okx-eea-demo", Description: "okx-demo for accounts in the European Economic Area", TestMoney: true, Config: okx.EEA.Demo()}),
+		atOKX(Entry{Name: "okx-us-demo", Description: "okx-demo for accounts in the USA", TestMoney: true, Config: okx.US.Demo()}),
 	}
 }
+
+// atOKX completes the entry of an exchange that has accounts and the API of OKX.
+func atOKX(e Entry) Entry {
+	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
+	return e
+}
+
+func newOKX(c exchange.Config, log *slog.Logger) (exchange.Client, error) { return okx.New(c, log) }
 
 func newBinance(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
 	return binance.New(c, log)
@@ -70,10 +95,20 @@ func Find(nameOrURL string) (Entry, error) {
 		}
 	}
 	u, err := url.Parse(nameOrURL)
+	if err == nil && u.Host != "" && u.Scheme == okxScheme {
+		u.Scheme = "http"
+		return atOKX(Entry{Name: "okx-url", Simulated: true, Config: okx.At(u.String())}), nil
+	}
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return Entry{}, fmt.Errorf("exchange %q: want %s or the URL of a simulated exchange such as http://127.0.0.1:9090", exchange.RedactURL(nameOrURL), strings.Join(Names(), ", "))
 	}
 	return At(nameOrURL), nil
+}
+
+// Unverified reports whether the exchange with the name is Entry.Unverified.
+func Unverified(name string) bool {
+	e, _ := Find(name)
+	return e.Unverified
 }
 
 // At returns the exchange at a URL, which has the API of Binance, such as a simulated exchange.

@@ -38,3 +38,18 @@ func TestErrorForAnUnknownExchangeHasAllNames(t *testing.T) {
 		}
 	}
 }
+
+func TestRealMoneyAtOKXIsUnverified(t *testing.T) {
+	for _, name := range registry.Names() {
+		e, _ := registry.Find(name)
+		if want := strings.Contains(e.Config.RESTURL, "okx") && !e.Paper && e.Config.Header.Get("x-simulated-trading") != "1"; registry.Unverified(name) != want {
+			t.Errorf("%s: unverified is %t", name, !want)
+		}
+	}
+	if e, err := registry.Find("okx+http://127.0.0.1:9090"); err != nil || !e.Simulated || e.Config.APIURL != "ws://127.0.0.1:9090/ws/v5/private" {
+		t.Errorf("simulated exchange: %+v, %v", e, err)
+	}
+	if _, err := registry.Find("okx+https://exchange.example"); err == nil {
+		t.Error("a URL with TLS passes for a simulated exchange")
+	}
+}

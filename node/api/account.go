@@ -28,12 +28,14 @@ type Overview struct {
 // Account is the account at the exchange that the cluster trades with: GET /account.
 type Account struct {
 	// Name of the exchange. Empty before a node has had access to an account.
-	Exchange         string          `json:"exchange"`
-	ID               string          `json:"id,omitempty"` // the exchange's id of the account
-	Money            strategy.Money  `json:"money"`
-	RealMoneyAllowed bool            `json:"real_money_allowed"` // whether orders with real money are allowed
-	Halt             Halt            `json:"halt"`
-	Limits           strategy.Limits `json:"limits"`
+	Exchange         string         `json:"exchange"`
+	ID               string         `json:"id,omitempty"` // the exchange's id of the account
+	Money            strategy.Money `json:"money"`
+	RealMoneyAllowed bool           `json:"real_money_allowed"` // whether orders with real money are allowed
+	// Whether nobody has verified Hedgehog at the exchange yet. To allow real money then needs the parameter unverified.
+	Unverified bool            `json:"unverified,omitempty"`
+	Halt       Halt            `json:"halt"`
+	Limits     strategy.Limits `json:"limits"`
 }
 
 // Halt is the state of the emergency stop, and the request that changes it: POST /halt. Exits stay active at every
@@ -180,6 +182,11 @@ func (c *Client) SetLimits(ctx context.Context, l strategy.Limits) (a Account, e
 // AllowRealMoney allows orders with real money.
 func (c *Client) AllowRealMoney(ctx context.Context) (a Account, err error) {
 	return a, c.call(ctx, http.MethodPost, "/allow-real-money", nil, struct{}{}, &a)
+}
+
+// AllowUnverifiedRealMoney is AllowRealMoney, also at an exchange that is Account.Unverified.
+func (c *Client) AllowUnverifiedRealMoney(ctx context.Context) (a Account, err error) {
+	return a, c.call(ctx, http.MethodPost, "/allow-real-money", url.Values{"unverified": {"true"}}, struct{}{}, &a)
 }
 
 // Equity returns the profit over time since a time, oldest first.

@@ -122,6 +122,15 @@ func TestAllowRealMoneyNeedsARealAccount(t *testing.T) {
 		"the cluster has no account with real money: it trades with PAPER")
 }
 
+func TestAllowRealMoneyAtAnUnverifiedExchangeNeedsTheFlag(t *testing.T) {
+	node := newNode(t)
+	node.Answers["/api/v1/account"] = api.Account{Exchange: "okx-eea", Money: strategy.RealMoney, Unverified: true}
+	if r := programtest.Run(t.Context(), "trade", "allow-real-money", "--yes"); r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "--exchange okx-eea-demo --orders") {
+		t.Errorf("exit code %d, errors %q", r.Code, r.Stderr)
+	}
+	checkChanges(t, node)
+}
+
 func TestLimitsChangeOnlyWhatIsGiven(t *testing.T) {
 	node := newNode(t)
 	const usdt = `"USDT":{"budget":"5000","symbol_budget":"0","daily_loss":"100","drawdown":"0","reserve":"200"}`

@@ -20,7 +20,7 @@ const (
 // Credentials returns the names of the service's secrets by the environment variables that can have them.
 func Credentials() map[string]string {
 	return map[string]string{
-		"HEDGEHOG_API_KEY": "api-key", "HEDGEHOG_API_SECRET": "api-secret", "HEDGEHOG_SECRET": "cluster-secret",
+		"HEDGEHOG_API_KEY": "api-key", "HEDGEHOG_API_SECRET": "api-secret", "HEDGEHOG_API_PASSPHRASE": "api-passphrase", "HEDGEHOG_SECRET": "cluster-secret",
 		"HEDGEHOG_TELEGRAM_TOKEN": "telegram-token", "HEDGEHOG_ALERT_URLS": "alert-urls", "HEDGEHOG_HEARTBEAT_URL": "heartbeat-url",
 	}
 }

@@ -139,10 +139,8 @@ func unused(c *cli.Context, entries []entry) []problem {
 
 // withoutEffect says why a setting has no effect beside the others; "" if it has one.
 func withoutEffect(name string, values map[string]string) string {
-	paper := false
-	if x, err := registry.Find(values["exchange"]); err == nil {
-		paper = x.Paper
-	}
+	x, unknown := registry.Find(values["exchange"])
+	paper := x.Paper
 	telegram := values["telegram-token"]+values["telegram-token-file"] != ""
 	switch name {
 	case "sim-symbols", "sim-seed":
@@ -156,6 +154,10 @@ func withoutEffect(name string, values map[string]string) string {
 	case "api-key", "api-key-file", "api-secret", "api-secret-file", "allow-withdrawals":
 		if paper {
 			return "exchange: " + values["exchange"] + " needs no API key"
+		}
+	case "api-passphrase", "api-passphrase-file":
+		if unknown == nil && !x.NeedsPassphrase {
+			return "exchange: " + values["exchange"] + " needs no passphrase"
 		}
 	case "telegram-url":
 		if !telegram {

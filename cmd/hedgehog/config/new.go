@@ -82,6 +82,9 @@ func answers(c *cli.Context, dir string) (map[string]string, error) {
 	if x, err := registry.Find(q.values["exchange"]); err == nil && !x.Paper && !x.Simulated {
 		q.ask("api-key-file", "File with the API key", filepath.Join(dir, "api-key"))
 		q.ask("api-secret-file", "File with the secret of the API key, or its private key", filepath.Join(dir, "api-secret"))
+		if x.NeedsPassphrase {
+			q.ask("api-passphrase-file", "File with the passphrase of the API key", filepath.Join(dir, "api-passphrase"))
+		}
 	}
 	if q.confirm("Do nodes on other machines belong to the cluster?") {
 		host, _ := sockaddr.GetPrivateIP()

@@ -50,6 +50,7 @@ func (s setting) alternative() string {
 var secrets = []struct{ after, name, usage, separator string }{
 	{"exchange", "api-key", "the API key of the account at the exchange", ""},
 	{"exchange", "api-secret", "the secret of the API key, or its private key (PEM)", ""},
+	{"exchange", "api-passphrase", "the passphrase of the API key, at OKX", ""},
 	{"secret-file", "secret", "the cluster's secret", ""},
 	{"telegram-chat", "telegram-token", "the token of the Telegram bot that sends alerts", ""},
 	{"telegram-url", "alert-urls", "the URLs of other services that get alerts", " "},

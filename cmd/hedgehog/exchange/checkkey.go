@@ -21,14 +21,15 @@ func checkKeyCommand() *cli.Command {
 		Usage: "check whether an API key is safe and can trade",
 		Description: "It checks what the API key may do, whether it is restricted to IP addresses, the account, and\n" +
 			"this machine's clock. It places no orders. Set the API key as for a node: HEDGEHOG_API_KEY and\n" +
-			"HEDGEHOG_API_SECRET. A node makes the same check when it starts, and every hour.\n\n" +
-			"The exit code is 1 if the key must not or cannot trade. The demo mode and the testnet do not\n" +
+			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
+			"starts, and every hour.\n\n" +
+			"The exit code is 1 if the key must not or cannot trade. Binance's demo mode and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
 			"  sudo hedgehog exchange check-key    # with the API key of the Debian package's service\n" +
 			"  hedgehog exchange check-key --exchange binance-demo --json",
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "exchange", Usage: "the key's `EXCHANGE`: binance, binance-demo, binance-testnet or the URL of a simulated exchange", Value: "binance", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
+			&cli.StringFlag{Name: "exchange", Usage: "the key's `EXCHANGE`: binance, binance-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
 			command.AllowWithdrawalsFlag(),
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON", DisableDefaultText: true},
 		}, command.ExchangeURLFlags()),

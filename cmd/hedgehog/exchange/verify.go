@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	nodecommand "hedgehog/cmd/hedgehog/node"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/verify"
 	"hedgehog/node"
@@ -29,12 +30,15 @@ func verifyCommand() *cli.Command {
 			"With --orders it also checks the account. It places small buy orders far below the market\n" +
 			"price, and cancels them at once, also when you interrupt it. Nothing is bought. Set the API\n" +
 			"key as for a node: HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET.\n\n" +
+			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks six questions\n" +
+			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
+			"takes about three minutes.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
 			"attach the file that --json writes. It contains no keys and no balances. Examples:\n\n" +
 			"  hedgehog exchange verify --exchange binance\n" +
 			"  hedgehog exchange verify --exchange binance-demo --orders --json > report.json",
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "exchange", Usage: "check `EXCHANGE`: binance, binance-demo, binance-testnet or the URL of a simulated exchange", Value: "binance-demo", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
+			&cli.StringFlag{Name: "exchange", Usage: "check `EXCHANGE`: binance, binance-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance-demo", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
 			&cli.BoolFlag{Name: "orders", Usage: "also place small orders and cancel them", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "json", Usage: "print the report as JSON", DisableDefaultText: true},
 		}, command.ExchangeURLFlags()),
@@ -43,6 +47,9 @@ func verifyCommand() *cli.Command {
 }
 
 const defaultSymbol = "BTCUSDT"
+
+// questionRounds is how often each request of the questions to OKX is sent.
+const questionRounds = 20
 
 // verifyReport is the output of --json.
 type verifyReport struct {
@@ -68,7 +75,9 @@ func runVerify(c *cli.Context) error {
 		progress = c.App.ErrWriter
 	}
 	fmt.Fprintf(progress, "Checking %s with %s.\n", report.Exchange, report.Symbol)
-	if report.Orders {
+	if report.Orders && target.OKX != nil {
+		fmt.Fprintln(progress, "Small orders are placed with play money, and a few of them fill. Do not trade this symbol meanwhile.")
+	} else if report.Orders {
 		fmt.Fprintln(progress, "Small buy orders are placed far below the market price and cancelled. Do not trade this symbol meanwhile.")
 	}
 	err = verify.Run(c.Context, target, func(r verify.Result) {
@@ -102,10 +111,16 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
+	if orders && x.Unverified {
+		return target, nil, command.UsageErrorf(c, "--orders would use real money at %[1]s: choose --exchange %[1]s-demo, with the API key of a demo account", x.Name)
+	}
 	if orders && x.Config.APIKey == "" {
 		return target, nil, command.UsageErrorf(c, "--orders needs an API key of %s: set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET", c.String("exchange"))
 	}
 	target, closeIdle, err = verify.NewTarget(x, warnings(c))
+	if target.OKX != nil {
+		symbol, target.Rounds = human.Hyphenate(symbol), questionRounds
+	}
 	target.Symbol, target.Orders = symbol, orders
 	return target, closeIdle, err
 }
@@ -120,7 +135,7 @@ func chosenExchange(c *cli.Context, withKey bool) (x registry.Entry, err error) 
 		return x, command.UsageErrorf(c, "--exchange %s runs only in a node: choose binance-demo, or start 'hedgehog exchange' and use its URL", x.Name)
 	}
 	if withKey {
-		if config.APIKey, config.APISecret, err = nodecommand.APIKey(c); err != nil {
+		if err := nodecommand.ReadAPIKey(c, &config); err != nil {
 			return x, err
 		}
 	}

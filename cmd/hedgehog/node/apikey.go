@@ -3,15 +3,18 @@ package node
 import (
 	"github.com/urfave/cli/v2"
 
-	"hedgehog/exchange"
+	"hedgehog/node"
 )
 
-// APIKey returns the API key of the exchange account and its secret from the environment or
-// the configuration file. Both are empty if they are not set.
-func APIKey(c *cli.Context) (key, secret exchange.Secret, err error) {
-	if key, err = readSecret(c, "HEDGEHOG_API_KEY"); err != nil {
-		return "", "", err
+// ReadAPIKey sets the API key of the exchange account, its secret and its passphrase from the environment or
+// the configuration file. Those that are not set are empty.
+func ReadAPIKey(c *cli.Context, config *node.Config) (err error) {
+	if config.APIKey, err = readSecret(c, "HEDGEHOG_API_KEY"); err != nil {
+		return err
 	}
-	secret, err = readSecret(c, "HEDGEHOG_API_SECRET")
-	return key, secret, err
+	if config.APISecret, err = readSecret(c, "HEDGEHOG_API_SECRET"); err != nil {
+		return err
+	}
+	config.APIPassphrase, err = readSecret(c, "HEDGEHOG_API_PASSPHRASE")
+	return err
 }

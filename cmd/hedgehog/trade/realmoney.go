@@ -15,9 +15,13 @@ func allowRealMoneyCommand() *cli.Command {
 		Name:  "allow-real-money",
 		Usage: "allow orders with real money",
 		Description: "A cluster with the key of a real account buys nothing until you allow it once for that account.\n" +
-			"Set the risk limits first: hedgehog limits set. Example:\n\n" +
-			"  hedgehog trade allow-real-money",
-		Flags: command.ClientFlags(command.YesFlag()),
+			"Set the risk limits first: hedgehog limits set.\n\n" +
+			"At OKX it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
+			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
+			"  hedgehog trade allow-real-money\n" +
+			"  hedgehog trade allow-real-money --unverified",
+		Flags: command.ClientFlags(command.YesFlag(),
+			&cli.BoolFlag{Name: "unverified", Usage: "allow it although nobody has verified Hedgehog at the exchange", DisableDefaultText: true}),
 		Action: func(c *cli.Context) error {
 			if err := command.NoArguments(c); err != nil {
 				return err
@@ -35,10 +39,18 @@ func allowRealMoneyCommand() *cli.Command {
 			}
 			name := fmt.Sprintf("account %s at %s", account.ID, account.Exchange)
 			if !account.RealMoneyAllowed {
-				if err := command.Confirm(c, "This allows orders with REAL MONEY on "+name+".", "REAL MONEY"); err != nil {
+				text, allow := "This allows orders with REAL MONEY on "+name+".", node.AllowRealMoney
+				if account.Unverified {
+					if !c.Bool("unverified") {
+						return fmt.Errorf("nobody has verified Hedgehog at %[1]s yet, so two nodes might trade the same symbol, or a stop-loss might fail: "+
+							"run 'hedgehog exchange verify --exchange %[1]s-demo --orders' with the key of a demo account, then accept the risk with --unverified", account.Exchange)
+					}
+					text, allow = text+" Nobody has verified Hedgehog there yet.", node.AllowUnverifiedRealMoney
+				}
+				if err := command.Confirm(c, text, "REAL MONEY"); err != nil {
 					return err
 				}
-				if account, err = node.AllowRealMoney(c.Context); err != nil {
+				if account, err = allow(c.Context); err != nil {
 					return err
 				}
 			}
