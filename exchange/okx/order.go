@@ -12,6 +12,7 @@ import (
 type order struct {
 	exchange.Order
 	algoID int64 // of the algo order that has placed it; 0: none
+	ofStop bool  // that is a stop-loss, a take-profit or an OCO
 }
 
 func parseOrder(w wire.Order) (order, error) {
@@ -27,7 +28,7 @@ func parseOrder(w wire.Order) (order, error) {
 	o.ClientID, o.QuoteQuantity = decodeID(w.ClOrdID, o.ID), p.amount("avgPx", w.AvgPrice).Mul(o.ExecutedQuantity)
 	p.check(exchange.CheckAmount("value", o.QuoteQuantity) == nil, "avgPx", w.AvgPrice, "fewer digits")
 	if w.AlgoID != "" {
-		o.algoID = p.number("algoId", w.AlgoID, 0)
+		o.algoID, o.ofStop = p.number("algoId", w.AlgoID, 0), w.Source == wire.SourceStop
 	}
 	switch w.OrdType {
 	case wire.TypeMarket:

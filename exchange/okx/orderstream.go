@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,7 +19,7 @@ func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) erro
 	if c.cfg.APIKey == "" {
 		return fmt.Errorf("stream orders: %w", exchange.ErrNoKey)
 	}
-	shared := &orderSink{sink: sink, connected: map[string]bool{}}
+	shared := &orderSink{turn: make(chan struct{}, 1), sink: sink, connected: map[string]bool{}}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, f := range []*orderFeed{
 		{c, shared, c.cfg.APIURL, wire.ChannelOrders, c.orderUpdates},
@@ -37,15 +36,19 @@ const orderChannels = 2
 
 // orderSink calls a sink for both feeds, one call at a time, from when both have connected.
 type orderSink struct {
-	mu        sync.Mutex
+	turn      chan struct{} // has a value during a call; unlike a mutex, a context can end the wait
 	sink      exchange.OrderSink
 	connected map[string]bool // by channel
 }
 
 // call calls f unless a channel has not connected yet. Updates before that are not needed, as the sink then queries its orders.
-func (s *orderSink) call(channel string, f func(exchange.OrderSink) error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (s *orderSink) call(ctx context.Context, channel string, f func(exchange.OrderSink) error) error {
+	select {
+	case s.turn <- struct{}{}:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	defer func() { <-s.turn }()
 	if s.connected[channel] = true; len(s.connected) < orderChannels {
 		return nil
 	}
@@ -104,7 +107,7 @@ func ask(conn *link.Conn, op string, arg wire.Arg) error {
 }
 
 func (f *orderFeed) Connected(ctx context.Context) error {
-	return f.sink.call(f.channel, func(sink exchange.OrderSink) error { return sink.Connected(ctx) })
+	return f.sink.call(ctx, f.channel, func(sink exchange.OrderSink) error { return sink.Connected(ctx) })
 }
 
 func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
@@ -129,7 +132,7 @@ func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
 			return link.BadFrameError{Err: err} // after the reconnect, the sink queries its orders
 		}
 		for i := range updates {
-			if err := f.sink.call(f.channel, func(sink exchange.OrderSink) error { return sink.OrderUpdate(ctx, &updates[i]) }); err != nil {
+			if err := f.sink.call(ctx, f.channel, func(sink exchange.OrderSink) error { return sink.OrderUpdate(ctx, &updates[i]) }); err != nil {
 				return link.SinkError(err)
 			}
 		}

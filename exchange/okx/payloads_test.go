@@ -224,6 +224,16 @@ func TestAcceptedOrderIsNoErrorWhileQueriesLag(t *testing.T) {
 	want(t, x.bodies, nil, `[{"instId":"SOL-EUR","tdMode":"cash","side":"buy","ordType":"limit","sz":"2","clOrdId":"aZ1","px":"120.5"}]`)
 }
 
+func TestOrderOfAStopThatQueriesDenyIsNoOrderOfItsOwn(t *testing.T) {
+	c, child := new(canned).client(t), with(limitOrder, sold+fmt.Sprintf(`,"cTime":"%d"`, time.Now().UnixMilli()))
+	if updates, err := c.OrderUpdates(t.Context(), []byte("["+with(child, `"source":"7"`)+"]")); !errors.Is(err, exchange.ErrUnavailable) {
+		t.Errorf("of a stop: %+v, %v", updates, err)
+	}
+	if updates, err := c.OrderUpdates(t.Context(), []byte("["+with(child, `"source":"13"`)+"]")); err != nil || len(updates) != 1 || updates[0].ID != 8192 {
+		t.Errorf("of a trading bot: %+v, %v", updates, err)
+	}
+}
+
 func FuzzResponses(f *testing.F) {
 	for _, seed := range []string{limitOrder, with(limitOrder, sold), with(stopOrder, ocoFields), fill, solEUR, `["1760000040000","1","3","1","3","7","9","9","1"]`} {
 		f.Add([]byte("[" + seed + "]"))

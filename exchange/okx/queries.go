@@ -159,7 +159,7 @@ func (c *Client) combine(ctx context.Context, orders []order, algos []algo) ([]v
 	for _, o := range orders {
 		parent := cmp.Or(parents[o.ID], o.algoID)
 		if _, ok := byID[parent]; !ok && parent != 0 {
-			a, err := c.queryAlgo(ctx, "algoId", formatID(parent))
+			a, err := c.parentOf(ctx, o)
 			if err == nil {
 				byID[parent] = a
 			} else if !errors.Is(err, exchange.ErrUnknownOrder) {
@@ -181,6 +181,25 @@ func (c *Client) combine(ctx context.Context, orders []order, algos []algo) ([]v
 	}
 	slices.SortFunc(views, func(a, b view) int { return cmp.Compare(a.ID, b.ID) })
 	return views, nil
+}
+
+// parentLag is how long after its trigger queries may deny that an algo order exists.
+const parentLag = time.Minute
+
+// parentOf returns the algo order that has placed o. It returns exchange.ErrUnknownOrder if o stands for itself, such as one
+// of a trading bot. The order of a stop-loss must not: its trader would take it for a sale by somebody else.
+func (c *Client) parentOf(ctx context.Context, o order) (algo, error) {
+	a, err := c.queryAlgo(ctx, "algoId", formatID(o.algoID))
+	if !errors.Is(err, exchange.ErrUnknownOrder) {
+		return a, err
+	}
+	if known, ok := c.knownAlgo(o.algoID); ok {
+		return known, nil
+	}
+	if o.ofStop && c.now().Time().Sub(o.Time.Time()) < parentLag {
+		return a, fmt.Errorf("%w: it does not list the stop order %d yet, which has placed order %d", exchange.ErrUnavailable, o.algoID, o.ID)
+	}
+	return a, err
 }
 
 func checkSymbol(symbol string) error {

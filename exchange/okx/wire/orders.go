@@ -51,6 +51,9 @@ const (
 // AtMarket is the order price of an algo order that places a market order.
 const AtMarket = "-1"
 
+// SourceStop is the source of an order that a stop-loss or take-profit has placed.
+const SourceStop = "7"
+
 // CancelPostOnly is the cancelSource of a post-only order that would have taken liquidity.
 const CancelPostOnly = "31"
 
@@ -63,6 +66,7 @@ type Order struct {
 	ClOrdID      string `json:"clOrdId"`
 	AlgoID       string `json:"algoId"` // of the algo order that has placed this one
 	AlgoClOrdID  string `json:"algoClOrdId"`
+	Source       string `json:"source"`
 	Tag          string `json:"tag"`
 	TradeMode    string `json:"tdMode"`
 	Side         string `json:"side"`

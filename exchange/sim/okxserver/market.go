@@ -48,6 +48,12 @@ func (s *Server) symbols(r *request) []exchange.Symbol {
 	})
 }
 
+// Instrument returns a symbol with the name and the rules that it has in OKX's protocol.
+func Instrument(s exchange.Symbol) exchange.Symbol {
+	s.Name, s.Filters = instID(s), *filtersOf(s)
+	return s
+}
+
 // priceLimit is the name of the filter for prices that are too far through the market.
 const priceLimit = "PRICE_LIMIT"
 

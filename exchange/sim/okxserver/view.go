@@ -173,7 +173,7 @@ func (v view) order(o sim.Order) wire.Order {
 	}
 	if o.Type.HasStopPrice() {
 		head := v.head(o)
-		w.AlgoID, w.AlgoClOrdID = itoa(ID(head.ID)), clientID(head)
+		w.AlgoID, w.AlgoClOrdID, w.Source = itoa(ID(head.ID)), clientID(head), wire.SourceStop
 	}
 	if o.ExecutedQuantity.IsZero() {
 		return w
