@@ -118,6 +118,14 @@ func TestParseSymbol(t *testing.T) {
 	check(t, find, map[string]string{"xrp_eth": "XRP_ETH", "XRP-ETH": "XRPETH", "btc_usdt": "BTCUSDT"})
 }
 
+func TestFindSymbolFindsTheNamesOfOKX(t *testing.T) {
+	check(t, func(text string) (string, error) {
+		return human.FindSymbol(text, func(name string) bool {
+			return strings.Contains(" BTC-USDT BTC-USD SOL-XYZ ETH-EUR ETHEUR ", " "+name+" ")
+		})
+	}, map[string]string{"btcusdt": "BTC-USDT", "BTC/USDT": "BTC-USDT", "btcusd": "BTC-USD", "sol_xyz": "SOL-XYZ", "etheur": "ETHEUR", "xrpusdt": "XRPUSDT"})
+}
+
 func TestSplitList(t *testing.T) {
 	if got := strings.Join(human.SplitList(" a,b, c;d\r\ne,"), "|"); got != "a|b|c|d|e" {
 		t.Errorf("got %s", got)

@@ -23,11 +23,15 @@ func ParseSymbol(text string) (string, error) {
 }
 
 // FindSymbol is ParseSymbol where symbols exist already. Their names can have a hyphen or an underscore, which
-// stays if exists reports the name with it. It calls exists only for such names.
+// stays if exists reports the name with it. If only the result of Hyphenate exists, it returns that.
 func FindSymbol(text string, exists func(name string) bool) (string, error) {
 	name, err := ParseSymbol(text)
-	if exact := strings.ToUpper(strings.TrimSpace(text)); exact != name && exchange.ValidSymbolName(exact) && exists(exact) {
+	exact := strings.ToUpper(strings.TrimSpace(text))
+	if exact != name && exchange.ValidSymbolName(exact) && exists(exact) {
 		return exact, nil
+	}
+	if other := Hyphenate(text); err == nil && other != exact && exchange.ValidSymbolName(other) && exists(other) && !exists(name) {
+		return other, nil
 	}
 	return name, err
 }
