@@ -4,6 +4,7 @@ import type {
   Account, AssignRequest, Backtest, BacktestRequest, BacktestResult, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
   Profit, Session, Settings, Strategy, TradeEvent,
 } from "./api.gen";
+import { parseJSON } from "./json";
 
 /** A failed request, with the error message of the node. The status is 0 if there was no response. */
 export class Refusal extends Error {
@@ -39,7 +40,7 @@ async function call<T>(method: string, path: string, body?: unknown): Promise<An
   if (!response.ok) throw new Refusal(response.status, reason(response, text));
   const missing = response.headers.get("Hedgehog-Missing")?.split(",").filter(Boolean) ?? [];
   try {
-    return { data: (text === "" ? undefined : JSON.parse(text)) as T, missing };
+    return { data: (text === "" ? undefined : parseJSON(text)) as T, missing };
   } catch {
     throw new Refusal(response.status, "invalid answer from the node");
   }

@@ -1,6 +1,7 @@
 // The WebSocket connection over which the node sends its state and events. It reconnects automatically.
 
 import type { ClusterEvent, ClusterStatus, ClusterSymbol, LiveFrame, Status } from "./api.gen";
+import { parseJSON } from "./json";
 
 /** A LiveFrame, with the fields of its kind. */
 export type Frame = LiveFrame &
@@ -156,7 +157,7 @@ export class Live {
   private receive(text: string): void {
     let frame: Frame;
     try {
-      frame = JSON.parse(text) as Frame;
+      frame = parseJSON(text) as Frame;
     } catch {
       return; // not sent by a node
     }
