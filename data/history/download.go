@@ -32,6 +32,8 @@ type DownloadConfig struct {
 	// by the current time.
 	From, To exchange.Micros
 
+	// OKX says that the archive is that of OKX, whose days are those of Hong Kong. Kind must be dump.Trades.
+	OKX bool
 	// BaseURL is the URL to which the archive's paths (data/spot/…) are appended.
 	BaseURL string
 	// UserAgent is sent with every request.
@@ -159,6 +161,9 @@ func (d *Downloader) Run(ctx context.Context) error {
 		return fmt.Errorf("download: %w", err)
 	}
 	plan := d.cfg.series().plan(d.cfg.From.Time(), d.cfg.To.Time(), d.cfg.Now())
+	if d.cfg.OKX {
+		plan = planOKX(d.cfg.Symbol, d.cfg.From.Time(), d.cfg.To.Time(), d.cfg.Now())
+	}
 	d.state.begin(plan)
 	if err := d.downloadFiles(ctx, plan); err != nil {
 		return err
@@ -267,6 +272,13 @@ func (d *Downloader) downloadFile(ctx context.Context, f archiveFile, complete c
 // fetchFile downloads a dump unless it was imported or is in Dir already. got reports
 // whether it must be imported.
 func (d *Downloader) fetchFile(ctx context.Context, f archiveFile) (got bool, err error) {
+	t := transfer{
+		onStart: func(at, total int64) { d.state.started(f, at, total) },
+		onData:  func(n int64) { d.state.received(f, n) },
+	}
+	if d.cfg.OKX {
+		return d.fetchOKX(ctx, f, t)
+	}
 	sum, err := d.archive.checksum(ctx, f)
 	if err != nil {
 		return false, err
@@ -274,10 +286,6 @@ func (d *Downloader) fetchFile(ctx context.Context, f archiveFile) (got bool, er
 	imported, err := d.sink.Imported(ctx, f.name, sum)
 	if err != nil || imported && !d.cfg.Keep {
 		return false, err
-	}
-	t := transfer{
-		onStart: func(at, total int64) { d.state.started(f, at, total) },
-		onData:  func(n int64) { d.state.received(f, n) },
 	}
 	fetched, err := d.archive.fetch(ctx, f, sum, d.path(f), t)
 	if fetched {
@@ -302,6 +310,9 @@ func (d *Downloader) importFile(ctx context.Context, f archiveFile) error {
 	d.state.addDone(f)
 	if d.cfg.Keep {
 		return nil
+	}
+	if d.cfg.OKX {
+		return os.Remove(path)
 	}
 	return errors.Join(os.Remove(path), os.Remove(path+".CHECKSUM"))
 }

@@ -73,8 +73,16 @@ func (a *archiveClient) complete(ctx context.Context, sum [sha256.Size]byte, t t
 	if same, err := hasChecksum(ctx, t.partial, sum); same || err != nil {
 		return same, err
 	}
+	if err := a.transfer(ctx, t); err != nil {
+		return false, err
+	}
+	return hasChecksum(ctx, t.partial, sum)
+}
+
+// transfer downloads the missing part of the file.
+func (a *archiveClient) transfer(ctx context.Context, t transfer) error {
 	largest := t.size()
-	err = a.retry(ctx, func() (progress bool, err error) {
+	return a.retry(ctx, func() (progress bool, err error) {
 		err = t.attempt(ctx, a.client, a.cfg.UserAgent)
 		// If the server does not support ranges, downloading the same bytes again is no
 		// progress.
@@ -82,10 +90,6 @@ func (a *archiveClient) complete(ctx context.Context, sum [sha256.Size]byte, t t
 		largest = max(largest, t.size())
 		return progress, err
 	})
-	if err != nil {
-		return false, err
-	}
-	return hasChecksum(ctx, t.partial, sum)
 }
 
 // finishFile gives a complete download its final name and writes its checksum file.

@@ -83,6 +83,9 @@ func (f *importFile) read(ctx context.Context, store ImportStore) {
 	f.leftOut = r.LeftOut()
 }
 
+// withContent returns the name under which a file is recorded if its own does not say what it has.
+func withContent(file string, content dump.Name) string { return file + ": " + content.String() }
+
 // nameDecides reports whether the file is named as in the exchange's archive, and no option changes what it is read as.
 func (f *importFile) nameDecides() bool {
 	return strings.HasPrefix(filepath.Base(f.path), f.named.Symbol+"-") && f.opts.Symbol == "" && f.opts.Minutes == 0 && f.opts.Columns == nil
@@ -125,7 +128,7 @@ func (f *importFile) record(ctx context.Context, store ImportStore, first map[du
 	for name, at := range first {
 		d := ImportedDump{Name: name, File: filepath.Base(f.path), Sum: f.sum, FirstTime: at}
 		if len(first) > 1 || name != f.named || !f.nameDecides() || f.zone != nil {
-			d.File += ": " + name.String()
+			d.File = withContent(d.File, name)
 		}
 		if err := store.PutImported(ctx, d); err != nil {
 			return f.wrapStoreError(err)

@@ -77,6 +77,8 @@ type layout struct {
 	kind  Kind
 	at    [roles]int // index of the cell; -1: there is none
 	width int        // number of columns; cells after them must be empty
+	// okx says that the file is from OKX's archive: colMaker has the side of the taker, and symbols keep their hyphen.
+	okx bool
 }
 
 func (l *layout) has(r role) bool { return l.at[r] >= 0 }
@@ -87,6 +89,9 @@ var archiveLayouts = [...]layout{
 	AggTrades: layoutOf(AggTrades, strings.Split("id,price,qty,f,l,time,m", ",")),
 	Klines:    layoutOf(Klines, strings.Split("time,open,high,low,close,volume,end,,trades", ",")),
 }
+
+// okxHeader has the first columns of the files in OKX's archive.
+var okxHeader = []string{"instrumentname", "tradeid", "side", "price", "size", "createdtime"}
 
 // layoutOf returns the layout of a kind for normalized names, even if columns are missing.
 func layoutOf(kind Kind, names []string) layout {
@@ -100,6 +105,9 @@ func layoutOf(kind Kind, names []string) layout {
 				break
 			}
 		}
+	}
+	if l.okx = kind == Trades && len(names) >= len(okxHeader) && slices.Equal(names[:len(okxHeader)], okxHeader); l.okx {
+		l.at[colSymbol], l.at[colMaker], l.at[colTime] = 0, 2, 5
 	}
 	return l
 }

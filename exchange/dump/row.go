@@ -120,7 +120,7 @@ func (w *row) begin(cells int) {
 	name := w.name
 	if text := w.text(colSymbol); w.has(colSymbol) && text != name.Symbol {
 		var err error
-		if name.Symbol, err = parseSymbol(text); err != nil {
+		if name.Symbol, err = w.symbol(text); err != nil {
 			w.fail(colSymbol, "%v", err)
 		}
 	}
@@ -142,6 +142,17 @@ func (w *row) begin(cells int) {
 	}
 	w.orders[w.name] = w.order
 	w.name, w.order = name, w.orders[name]
+}
+
+// symbol parses the symbol of a row.
+func (w *row) symbol(text string) (string, error) {
+	if !w.okx {
+		return parseSymbol(text)
+	}
+	if strings.Count(text, "-") != 1 || !exchange.ValidSymbolName(text) {
+		return "", errors.New("want a symbol of the spot market, such as BTC-USDT")
+	}
+	return strings.Clone(text), nil
 }
 
 // parseSymbol parses a symbol in any spelling, also after the name of an exchange, as in BINANCE:BTCUSDT.
@@ -167,7 +178,11 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 	}
 	t.Time = w.time(w.order.lastTime)
 	var ok bool
-	if t.BuyerIsMaker, ok = parseFlag(w.text(colMaker)); !ok {
+	if text := w.text(colMaker); w.okx {
+		if t.BuyerIsMaker = strings.EqualFold(text, "sell"); !t.BuyerIsMaker && !strings.EqualFold(text, "buy") {
+			w.fail(colMaker, "want buy or sell")
+		}
+	} else if t.BuyerIsMaker, ok = parseFlag(text); !ok {
 		w.fail(colMaker, "want True or False")
 	}
 	switch {

@@ -25,13 +25,14 @@ func downloadCommand() *cli.Command {
 		Description: "It downloads the exchange's public dumps, verifies their checksums and imports them. Recent\n" +
 			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
-			"listed at the end and the exit code is 1. Example:\n\n" +
-			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15",
+			"listed at the end and the exit code is 1. Examples:\n\n" +
+			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15\n" +
+			"  hedgehog data download XRP-USDT --exchange okx --from 2026-01-01",
 		Flags: append(command.PeriodFlags(),
 			&cli.StringFlag{Name: "kind", Usage: "download `KIND` trades, aggTrades or klines", Value: dump.Trades.String()},
 			&cli.IntFlag{Name: "minutes", Usage: "klines of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
-			restURLFlag(), command.WritableDataDirFlag(),
+			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(),
 			&cli.StringFlag{Name: "keep-files", Usage: "keep the dumps in `DIR`", DefaultText: "delete them after the import"},
 			command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
@@ -67,7 +68,7 @@ func downloadCommand() *cli.Command {
 func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 	config := history.DefaultDownload()
 	var err error
-	if config.Symbol, err = command.RequireSymbol(c); err != nil {
+	if config.Symbol, err = symbolAtExchange(c); err != nil {
 		return config, err
 	}
 	if config.From, config.To, err = command.Period(c); err != nil {
@@ -94,6 +95,12 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 		return config, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440", config.Minutes)
 	}
 	config.BaseURL, config.UserAgent = c.String("base-url"), userAgent(c)
+	if config.OKX = c.String("exchange") == okx; config.OKX && config.Kind != dump.Trades {
+		return config, command.UsageErrorf(c, "--kind %s: only trades can be downloaded from OKX", config.Kind)
+	}
+	if config.OKX && !c.IsSet("base-url") {
+		config.BaseURL = history.ArchiveOfOKX
+	}
 	config.Dir, config.Keep = c.String("keep-files"), c.IsSet("keep-files")
 	if !config.Keep {
 		config.Dir = filepath.Join(c.String("data-dir"), "downloads")

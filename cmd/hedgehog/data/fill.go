@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,6 +14,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	"hedgehog/storage"
 )
@@ -29,9 +31,9 @@ func fillCommand() *cli.Command {
 			"  hedgehog data fill XRPUSDT --dry-run",
 		Flags: append(command.PeriodFlags(),
 			&cli.BoolFlag{Name: "dry-run", Usage: "list the gaps, and download nothing", DisableDefaultText: true},
-			restURLFlag(), command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
+			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
-			symbol, err := command.RequireSymbol(c)
+			symbol, err := symbolAtExchange(c)
 			if err != nil {
 				return err
 			}
@@ -115,8 +117,31 @@ func fillLine(symbol string, p history.FillProgress, began time.Time) string {
 	return line
 }
 
+// The values of --exchange.
+const (
+	binance = "binance"
+	okx     = "okx"
+)
+
+func exchangeFlag() cli.Flag {
+	return &cli.StringFlag{Name: "exchange", Usage: "get the trades of `EXCHANGE`: binance or okx", Value: binance}
+}
+
+// symbolAtExchange returns the only argument as --exchange names that symbol.
+func symbolAtExchange(c *cli.Context) (string, error) {
+	symbol, err := command.RequireSymbol(c)
+	switch name := c.String("exchange"); {
+	case err != nil || name == binance:
+		return symbol, err
+	case name == okx:
+		return human.Hyphenate(c.Args().First()), nil
+	default:
+		return "", command.UsageErrorf(c, "--exchange %q: want binance or okx", name)
+	}
+}
+
 func restURLFlag() cli.Flag {
-	x, _ := registry.Find("binance") // history.Archive has its trades
+	x, _ := registry.Find(binance) // history.Archive has its trades
 	return command.RESTURLFlag(x.Config.RESTURL)
 }
 
@@ -124,6 +149,12 @@ func restURLFlag() cli.Flag {
 // closes it.
 func restClient(c *cli.Context) (exchange.Client, error) {
 	x := registry.At(c.String("rest-url"))
+	if c.String("exchange") == okx {
+		x, _ = registry.Find(okx)
+		if c.IsSet("rest-url") {
+			x.Config.RESTURL = strings.TrimRight(c.String("rest-url"), "/")
+		}
+	}
 	x.Config.UserAgent = userAgent(c)
 	client, err := x.NewClient(x.Config, slog.New(slog.NewTextHandler(c.App.ErrWriter, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
