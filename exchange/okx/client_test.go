@@ -186,3 +186,16 @@ func TestKeyCheckNamesWhatIsWrong(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestsPauseAfterTheExchangeHasRejectedOneForItsLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := (&canned{answers: map[string]string{"POST trade/order": `200 {"code":"50011","msg":"Too many.","data":[]}`}}).client(t)
+		start := time.Now()
+		for range 2 {
+			if _, err := c.PlaceOrder(t.Context(), buy); !errors.Is(err, exchange.ErrRateLimited) {
+				t.Errorf("error %v", err)
+			}
+		}
+		want(t, time.Since(start), nil, "2.2s")
+	})
+}

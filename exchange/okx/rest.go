@@ -72,21 +72,21 @@ func (c *Client) send(ctx context.Context, r request) (response, error) {
 }
 
 // attempt waits for the rate limits and sends the request once. A signed request gets its timestamp after the wait.
-func (c *Client) attempt(ctx context.Context, r request) (response, error) {
+func (c *Client) attempt(ctx context.Context, r request) (resp response, err error) {
 	if r.signed() && c.cfg.APIKey == "" {
 		return response{}, exchange.ErrNoKey
 	}
 	if err := c.reserve(ctx, r); err != nil {
 		return response{}, err
 	}
-	if !r.signed() {
-		return c.roundTrip(ctx, r, stamp{})
+	var s stamp
+	var clock exchange.ClockEstimate
+	if r.signed() {
+		if clock, err = c.link.Clock.Current(ctx); err != nil {
+			return response{}, err
+		}
+		s.timestamp = clock.Exchange(c.cfg.Now())
 	}
-	clock, err := c.link.Clock.Current(ctx)
-	if err != nil {
-		return response{}, err
-	}
-	s := stamp{timestamp: clock.Exchange(c.cfg.Now())}
 	if r.method == http.MethodPost {
 		now, window, err := c.link.Window(ctx, clock, r.symbol, r.deadline)
 		if err != nil {
@@ -94,9 +94,21 @@ func (c *Client) attempt(ctx context.Context, r request) (response, error) {
 		}
 		s = expiringAt(now.Time().Add(window))
 	}
-	resp, err := c.roundTrip(ctx, r, s)
+	resp, err = c.roundTrip(ctx, r, s)
 	resp.clock = clock
+	c.backOff(r, err)
 	return resp, err
+}
+
+// backOff pauses requests like r if the exchange has rejected it for a rate limit.
+func (c *Client) backOff(r request, err error) {
+	if rejected, ok := errors.AsType[*wire.Error](err); ok && errors.Is(err, exchange.ErrRateLimited) {
+		c.log.Warn("rate limited by the exchange, pausing such requests", "path", r.path, "pause", limitInterval)
+		c.limits.pause(r.endpoint, r.instrument())
+		if rejected.Code == wire.CodeAccountRateLimit {
+			c.limits.pause(newOrders, "")
+		}
+	}
 }
 
 // stamp has the times of a signed request, by the exchange's clock.
@@ -153,13 +165,6 @@ func (c *Client) roundTrip(ctx context.Context, r request, s stamp) (response, e
 	data, err := openEnvelope(r.endpoint, resp)
 	if rejected, ok := errors.AsType[*wire.Error](err); ok && c.cfg.APIKey != "" { // some messages quote the key
 		rejected.Message = strings.ReplaceAll(rejected.Message, string(c.cfg.APIKey), fmt.Sprint(c.cfg.APIKey))
-	}
-	if rejected, ok := errors.AsType[*wire.Error](err); ok && errors.Is(err, exchange.ErrRateLimited) {
-		c.log.Warn("rate limited by the exchange, pausing such requests", "path", r.path, "pause", limitInterval)
-		c.limits.pause(r.endpoint, r.instrument())
-		if rejected.Code == wire.CodeAccountRateLimit {
-			c.limits.pause(newOrders, "")
-		}
 	}
 	return response{Response: resp, data: data}, err
 }

@@ -49,12 +49,12 @@ func oldestTimestamp(ctx context.Context, s *session) error {
 		}
 		notes = append(notes, fmt.Sprintf("%s for a %s", oldest, r.name))
 	}
-	s.result.Note = "the oldest that passed: " + strings.Join(notes, ", ") + "; below 30s, requests expire with the lease"
+	s.result.Note = "the oldest that passed: " + strings.Join(notes, ", ") + "; below 30s, cancellations and stop-losses expire with the lease"
 	return nil
 }
 
 func orderDeadline(ctx context.Context, s *session) error {
-	accepted := 0
+	accepted, late := 0, 0
 	for i := range s.Rounds {
 		id, expires, err := s.probePlace(ctx, time.Duration(i+1)*time.Millisecond)
 		if errors.Is(err, exchange.ErrStaleTimestamp) {
@@ -69,6 +69,7 @@ func orderDeadline(ctx context.Context, s *session) error {
 			return err
 		}
 		if o.Time > expires {
+			late++
 			s.differ("no order is created after its expTime", "one was, by %s", o.Time.Time().Sub(expires.Time()))
 		}
 	}
@@ -76,7 +77,8 @@ func orderDeadline(ctx context.Context, s *session) error {
 	if len(own) > 0 {
 		s.differ("an order that was rejected as too late does not exist", "%d are open", len(own))
 	}
-	s.result.Note = fmt.Sprintf("%d of %d orders with a deadline of milliseconds were in time, and the others were rejected, so an order cannot outlast the lease", accepted, s.Rounds)
+	s.result.Note = fmt.Sprintf("%d of %d orders with a deadline of milliseconds were accepted, %d of them too late; with 0, no order outlasts the lease",
+		accepted, s.Rounds, late)
 	return err
 }
 

@@ -124,7 +124,11 @@ func (s *session) runAll(ctx context.Context, checks []check, done func(Result))
 }
 
 func (s *session) run(ctx context.Context, c check) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("the check took longer than %s", checkTimeout))
+	timeout := checkTimeout
+	if s.Rounds > 0 {
+		timeout *= 3 // the questions wait for rate limits and for the market
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the check took longer than %s", timeout))
 	defer cancel()
 	return c.run(ctx, s)
 }
