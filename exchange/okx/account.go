@@ -19,7 +19,7 @@ const keyIdleTime = 14 * 24 * time.Hour
 
 // Account implements exchange.Exchange. It has the balances of the trading account, not those of the funding account.
 func (c *Client) Account(ctx context.Context) (exchange.Account, error) {
-	config, err := c.accountConfig(ctx)
+	config, err := c.accountConfig(ctx, memoAge)
 	if err != nil {
 		return exchange.Account{}, fmt.Errorf("account: %w", err)
 	}
@@ -40,7 +40,7 @@ func (c *Client) Account(ctx context.Context) (exchange.Account, error) {
 
 // KeyRights implements exchange.Client.
 func (c *Client) KeyRights(ctx context.Context) (exchange.KeyRights, error) {
-	config, err := c.accountConfig(ctx)
+	config, err := c.accountConfig(ctx, 0)
 	if err == nil && config.Permissions == "" {
 		err = getConfig.badResponse(errors.New("no perm"))
 	}
@@ -65,7 +65,7 @@ func (c *Client) Commission(ctx context.Context, symbol string) (exchange.Commis
 	if err != nil {
 		return fail(err)
 	}
-	config, err := c.accountConfig(ctx)
+	config, err := c.accountConfig(ctx, memoAge)
 	if err != nil {
 		return fail(err)
 	}
@@ -82,7 +82,12 @@ func (c *Client) Commission(ctx context.Context, symbol string) (exchange.Commis
 	return commission, nil
 }
 
-func (c *Client) accountConfig(ctx context.Context) (wire.AccountConfig, error) {
+// accountConfig returns the settings of the account, which may be as old as age.
+func (c *Client) accountConfig(ctx context.Context, age time.Duration) (wire.AccountConfig, error) {
+	return c.configs.get(ctx, "", time.Now().Add(-age), func() (wire.AccountConfig, error) { return c.queryConfig(ctx) })
+}
+
+func (c *Client) queryConfig(ctx context.Context) (wire.AccountConfig, error) {
 	return first(fetch(ctx, c, getConfig, nil, func(w wire.AccountConfig) (wire.AccountConfig, error) {
 		var p parser
 		p.check(w.UID != "" && wire.ValidID(w.UID, 40), "uid", w.UID, "an id")
@@ -92,6 +97,14 @@ func (c *Client) accountConfig(ctx context.Context) (wire.AccountConfig, error) 
 
 // feeRates returns the rates of an instrument, or the account's usual ones for the zero value.
 func (c *Client) feeRates(ctx context.Context, in instrument) (exchange.CommissionRates, error) {
+	key := in.Name
+	if in.feeGroup != "" {
+		key = "group " + in.feeGroup
+	}
+	return c.fees.get(ctx, key, time.Now().Add(-memoAge), func() (exchange.CommissionRates, error) { return c.queryFees(ctx, in) })
+}
+
+func (c *Client) queryFees(ctx context.Context, in instrument) (exchange.CommissionRates, error) {
 	return first(fetch(ctx, c, getFees, inSpot(in.Name), func(w wire.Fees) (exchange.CommissionRates, error) {
 		group := wire.FeeGroup{Maker: w.Maker, Taker: w.Taker}
 		if len(w.Groups) > 0 {

@@ -20,11 +20,14 @@ var _ exchange.Client = (*Client)(nil)
 
 // Client implements exchange.Client with the REST and websocket APIs of OKX. It is safe for concurrent use.
 type Client struct {
-	cfg    exchange.Config
-	log    *slog.Logger
-	link   *link.Link
-	limits limiter
-	trades *link.TradeStreams
+	cfg      exchange.Config
+	log      *slog.Logger
+	link     *link.Link
+	limits   limiter
+	trades   *link.TradeStreams
+	configs  *memo[wire.AccountConfig]
+	fees     *memo[exchange.CommissionRates]
+	searched *memo[[]algo] // by state and symbol
 
 	mu          sync.Mutex
 	instruments map[string]instrument // by name
@@ -48,6 +51,7 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 		cfg.Now = time.Now
 	}
 	c := &Client{cfg: cfg, log: log, instruments: map[string]instrument{}, algos: map[int64]algo{}}
+	c.configs, c.fees, c.searched = newMemo[wire.AccountConfig](), newMemo[exchange.CommissionRates](), newMemo[[]algo]()
 	c.link = link.New(cfg, link.Protocol{
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
@@ -231,6 +232,27 @@ func TestOrderOfAStopThatQueriesDenyIsNoOrderOfItsOwn(t *testing.T) {
 	}
 	if updates, err := c.OrderUpdates(t.Context(), []byte("["+with(child, `"source":"13"`)+"]")); err != nil || len(updates) != 1 || updates[0].ID != 8192 {
 		t.Errorf("of a trading bot: %+v, %v", updates, err)
+	}
+}
+
+func TestSettingsAndFeesAreAskedForAgainOnlyAfterAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := &canned{answers: map[string]string{"account/config": `[{"uid":"1"}]`}}
+		c := x.client(t)
+		for _, step := range [][2]string{{"-0.001", "0.001"}, {"-0.002", "0.001"}, {"-0.002", "0.002"}} {
+			x.answers["account/trade-fee"] = `[{"maker":"0","taker":"` + step[0] + `"}]`
+			commission, err := c.Commission(t.Context(), "SOL-EUR")
+			want(t, commission.Standard.Taker, err, step[1])
+			time.Sleep(6 * time.Minute)
+		}
+	})
+}
+
+func TestUnknownLimitOrderIsNotLookedForAmongAlgoOrders(t *testing.T) {
+	const refused = `401 {"code":"50120","msg":"","data":[]}`
+	x := &canned{answers: map[string]string{"trade/order-algo": refused, "trade/orders-algo-pending": refused}}
+	if _, err := x.client(t).Order(t.Context(), exchange.OrderRef{Symbol: "SOL-EUR", ClientID: "a-1", Type: exchange.Limit}); !errors.Is(err, exchange.ErrUnknownOrder) {
+		t.Error(err)
 	}
 }
 

@@ -43,7 +43,7 @@ func (c *Client) placeOrder(ctx context.Context, o exchange.OrderRequest) (excha
 		},
 		Same: func(u exchange.OrderUpdate) bool { return link.SameTerms(u.Order, o) },
 		Find: func(ctx context.Context) (exchange.OrderUpdate, error) {
-			return c.findWithFills(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID})
+			return c.findWithFills(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID, Type: o.Type})
 		},
 	})
 }

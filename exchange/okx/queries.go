@@ -80,20 +80,37 @@ func (c *Client) placesOf(ctx context.Context, ref exchange.OrderRef) ([]lookup,
 		if a, ok := c.knownAlgo(ref.ID - 1); ok && len(a.legs) == 2 {
 			return []lookup{ofOCO}, nil
 		}
-		return []lookup{normal("ordId", formatID(ref.ID)), own, ofOCO}, nil
+		return forType(ref.Type, normal("ordId", formatID(ref.ID)), own, ofOCO), nil
 	}
 	id, err := encodeID(ref.ClientID)
 	if err != nil || ref.ID < 0 {
 		return nil, fmt.Errorf("%w: neither an order id nor a client order id", exchange.ErrUnknownOrder)
 	}
-	return []lookup{normal("clOrdId", id), algos("algoClOrdId", id), func() ([]view, error) { return c.searchOCO(ctx, ref) }}, nil
+	return forType(ref.Type, normal("clOrdId", id), algos("algoClOrdId", id), func() ([]view, error) { return c.searchOCO(ctx, ref) }), nil
+}
+
+// forType returns those of the queries that can find an order of a type. The limits for algo orders are low, and
+// traders ask again and again for an order that was never sent.
+func forType(t exchange.OrderType, normal, algo, ofOCO lookup) []lookup {
+	switch t {
+	case exchange.Limit, exchange.Market:
+		return []lookup{normal}
+	case exchange.StopLoss, exchange.StopLossLimit:
+		return []lookup{algo}
+	case exchange.LimitMaker:
+		return []lookup{normal, ofOCO}
+	default:
+		return []lookup{normal, algo, ofOCO}
+	}
 }
 
 // searchOCO looks for the second order of an OCO among the open and the latest ones. The exchange does not know its client
-// order id.
+// order id. Concurrent searches share the lists, but none uses one that was asked for before it needs it.
 func (c *Client) searchOCO(ctx context.Context, ref exchange.OrderRef) ([]view, error) {
 	for _, state := range algoStates {
-		algos, err := c.listAlgos(ctx, ref.Symbol, state, span{limit: pageSize})
+		algos, err := c.searched.get(ctx, state+" "+ref.Symbol, time.Now(), func() ([]algo, error) {
+			return c.listAlgos(ctx, ref.Symbol, state, span{limit: pageSize})
+		})
 		if err != nil {
 			return nil, err
 		}
