@@ -1,11 +1,17 @@
 package exchange
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 // Errors to test for with errors.Is.
 var (
 	// ErrUnknownSymbol is returned when the exchange does not list the symbol.
 	ErrUnknownSymbol = errors.New("unknown symbol")
+
+	// ErrSymbolNotSupported is the reason of a SkippedSymbol that is valid, but that Hedgehog cannot trade.
+	ErrSymbolNotSupported = errors.New("not supported by Hedgehog")
 
 	// ErrUnknownOrder is returned when the order does not exist, or when it can no
 	// longer be cancelled.
@@ -70,3 +76,32 @@ func (e *FilterError) Error() string {
 
 // Is reports whether target is ErrOrderRejected.
 func (e *FilterError) Is(target error) bool { return target == ErrOrderRejected }
+
+// KeyField is the reason why an exchange does not accept an API key.
+type KeyField int
+
+// The reasons of a KeyError.
+const (
+	KeyRejected   KeyField = iota // the key does not exist, or may not be used for this or from here
+	KeyMissing                    // no key is configured
+	KeyMalformed                  // Config.APIKey is not a key of the exchange
+	KeySecret                     // Config.Secret does not belong to the key
+	KeyPassphrase                 // Config.Passphrase does not belong to the key
+)
+
+// KeyError is an ErrUnauthorized that says what is wrong with the API key.
+type KeyError struct {
+	Field KeyField
+	Err   error // the exchange's answer
+	// Advice is a sentence that says what to do about KeyRejected at this exchange. It can be empty.
+	Advice string
+}
+
+// Error returns the text of Err.
+func (e *KeyError) Error() string { return e.Err.Error() }
+
+// Unwrap returns ErrUnauthorized and Err.
+func (e *KeyError) Unwrap() []error { return []error{ErrUnauthorized, e.Err} }
+
+// ErrNoKey is returned for signed requests when no API key is configured.
+var ErrNoKey error = &KeyError{Field: KeyMissing, Err: fmt.Errorf("%w: no API key is configured", ErrUnauthorized)}

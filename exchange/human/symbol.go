@@ -23,11 +23,33 @@ func ParseSymbol(text string) (string, error) {
 }
 
 // FindSymbol is ParseSymbol where symbols exist already. Their names can have a hyphen or an underscore, which
-// stays if exists reports the name with it. It calls exists only for such names.
+// stays if exists reports the name with it. If only the result of Hyphenate exists, it returns that.
 func FindSymbol(text string, exists func(name string) bool) (string, error) {
 	name, err := ParseSymbol(text)
-	if exact := strings.ToUpper(strings.TrimSpace(text)); exact != name && exchange.ValidSymbolName(exact) && exists(exact) {
+	exact := strings.ToUpper(strings.TrimSpace(text))
+	if exact != name && exchange.ValidSymbolName(exact) && exists(exact) {
 		return exact, nil
 	}
+	if other := Hyphenate(text); err == nil && other != exact && exchange.ValidSymbolName(other) && exists(other) && !exists(name) {
+		return other, nil
+	}
 	return name, err
+}
+
+// hyphenQuotes are the quote assets that Hyphenate knows, each before those that it ends with.
+var hyphenQuotes = strings.Fields("USDT USDC USDG USD EUR BTC ETH OKB AED AUD BRL SGD TRY")
+
+// Hyphenate returns a symbol in any common spelling with a hyphen before its quote asset, as OKX names it: btcusdt and
+// BTC/USDT are BTC-USDT. Without a separator or a known quote asset, it returns the text in upper case.
+func Hyphenate(text string) string {
+	name := strings.ToUpper(strings.TrimSpace(text))
+	if strings.ContainsAny(name, "/-_") {
+		return strings.NewReplacer("/", "-", "_", "-").Replace(name)
+	}
+	for _, quote := range hyphenQuotes {
+		if base, ok := strings.CutSuffix(name, quote); ok && base != "" {
+			return base + "-" + quote
+		}
+	}
+	return name
 }
