@@ -141,10 +141,11 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 
 # Whole clusters on a virtual clock and network; docs/reliability.md.
 SEEDS ?= 300
+OKX   ?= false
 .PHONY: simulate mutants
-simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300)
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -seeds $(SEEDS)
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -busy -seeds $$(($(SEEDS) / 5))
+simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -seeds $(SEEDS)
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -busy -seeds $$(($(SEEDS) / 5))
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
@@ -155,9 +156,9 @@ MINUTES ?= 30
 NODES   ?= 3
 SYMBOLS ?= 0
 SEED    ?= 1
-FAULTS   = $(GO) test -count=1 -v -run '^TestSoak$$' ./cmd/hedgehog/e2e
+FAULTS   = $(GO) test -count=1 -v -run '^TestSoak$$' ./cmd/hedgehog/e2e -okx=$(OKX)
 .PHONY: soak faults
-soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1)
+soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1); OKX=true as above
 	$(FAULTS) -timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
 faults: ## the same for about a minute

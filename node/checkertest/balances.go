@@ -33,9 +33,11 @@ func (a amounts) addFills(rules exchange.Symbol, o *order) {
 func (a amounts) addLocked(rules exchange.Symbol, orders map[int64]*order) {
 	sells := make([]*order, 0, len(orders))
 	for _, o := range orders {
-		if o.Side == exchange.Buy {
+		switch {
+		case o.unreserved:
+		case o.Side == exchange.Buy:
 			a.add(rules.QuoteAsset, o.Price.Mul(o.open()))
-		} else {
+		default:
 			sells = append(sells, o)
 		}
 	}

@@ -19,6 +19,7 @@ type Checker struct {
 	mu         sync.Mutex // guards the following fields
 	symbols    map[string]*symbolState
 	late       map[string]bool // see ExpectLate
+	lateCancel map[string]bool // see ExpectLateCancel
 	foreign    map[string]bool // see ExpectForeign
 	now        exchange.Micros // time of the latest entry
 	limits     strategy.Limits
@@ -55,7 +56,7 @@ func New(cfg Config) (*Checker, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("checkertest: %w", err)
 	}
-	c := &Checker{cfg: cfg, symbols: make(map[string]*symbolState), late: make(map[string]bool), foreign: make(map[string]bool)}
+	c := &Checker{cfg: cfg, symbols: make(map[string]*symbolState), late: make(map[string]bool), lateCancel: make(map[string]bool), foreign: make(map[string]bool)}
 	for _, s := range cfg.Symbols {
 		c.symbols[s.Name] = &symbolState{
 			rules:    s,

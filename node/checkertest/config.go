@@ -22,6 +22,9 @@ type Config struct {
 	// LogRecorded means that RecordStep and RecordStatus are called. Otherwise the rules that
 	// need them are not checked, or only at the end.
 	LogRecorded bool
+	// OKX means that the nodes trade in OKX's protocol, where stop orders and OCOs lock nothing until they are
+	// triggered. The entries of the journal must come from an OKXJournal.
+	OKX bool
 	// ClockUncertainty is the maximum error of the times passed to RecordAssignment. If
 	// it is 0, the times are exact and the assignments come in order, so a decreasing
 	// epoch is a violation.

@@ -134,7 +134,7 @@ func (c *Checker) checkOrders(s *symbolState, data storedData, settled exchange.
 			c.violate(OrdersKnown, o.Symbol, "%s has not stored %s", at.node, describe(o.JournalEntry))
 			continue
 		}
-		if !o.matches(row) {
+		if !c.matches(o, row) {
 			c.violate(OrdersExact, o.Symbol, "%s has stored %s %s, %s of %s executed at %s for %s; the exchange has %s with %s executed for %s", at.node,
 				row.ClientID, row.Status, row.ExecutedQuantity, row.OriginalQuantity, row.Price, row.QuoteQuantity, describe(o.JournalEntry), o.executed, o.quote)
 		}
@@ -143,9 +143,9 @@ func (c *Checker) checkOrders(s *symbolState, data storedData, settled exchange.
 }
 
 // matches reports whether the stored order equals the exchange's.
-func (o *order) matches(row exchange.Order) bool {
-	return row.ClientID == o.ClientOrderID && row.Side == o.Side && row.Status == o.status && row.Price.Equal(o.Price) &&
-		row.OriginalQuantity.Equal(o.Quantity) && row.ExecutedQuantity.Equal(o.executed) && row.QuoteQuantity.Equal(o.quote)
+func (c *Checker) matches(o *order, row exchange.Order) bool {
+	return row.ClientID == o.ClientOrderID && row.Side == o.Side && c.sameStatus(row.Status, o.status) && row.Price.Equal(o.Price) &&
+		c.sameQuantity(row.OriginalQuantity, o) && row.ExecutedQuantity.Equal(o.executed) && row.QuoteQuantity.Equal(o.quote)
 }
 
 // checkFills checks that the stored fills of an order are those in the journal.

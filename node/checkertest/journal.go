@@ -24,6 +24,8 @@ type order struct {
 	// givenUp means that the order was accepted after the trader had given it up and could
 	// have replaced it.
 	givenUp bool
+	// unreserved means that the order locks nothing until it is triggered.
+	unreserved bool
 }
 
 // open returns the quantity that can still be filled.
@@ -55,7 +57,10 @@ func (c *Checker) RecordEntry(e sim.JournalEntry) {
 	case sim.JournalOrder:
 		c.counts.Orders++
 		c.orderAccepted(s, e)
-	case sim.JournalTrigger: // changes no amount
+	case sim.JournalTrigger:
+		if o := s.orders[e.OrderID]; o != nil {
+			o.unreserved = false
+		}
 	case sim.JournalFill:
 		c.counts.Fills++
 		c.orderFilled(s, e)
@@ -86,7 +91,7 @@ func (c *Checker) orderAccepted(s *symbolState, e sim.JournalEntry) {
 	switch {
 	case !ours:
 		c.violate(OwnOrders, e.Symbol, "%s was not sent by a node", describe(e))
-	case !c.isLate(s, e.ClientOrderID) && !s.mayOwn(node, e.Time, c.clockUncertainty()):
+	case !s.among(c.late, e.ClientOrderID) && !s.mayOwn(node, e.Time, c.clockUncertainty()):
 		c.violate(OneTrader, e.Symbol, "%s was accepted from %q, owners are %s", describe(e), node, s.describeOwners())
 	}
 	request := exchange.OrderRequest{Type: e.Type, Symbol: e.Symbol, Side: e.Side, Price: e.Price, StopPrice: e.StopPrice, Quantity: e.Quantity}
@@ -98,6 +103,7 @@ func (c *Checker) orderAccepted(s *symbolState, e sim.JournalEntry) {
 		return
 	}
 	o := &order{JournalEntry: e, status: e.Status, updated: e.Time}
+	o.unreserved = c.cfg.OKX && (e.Type.HasStopPrice() || e.OrderListID != exchange.NoList)
 	s.orders[e.OrderID] = o
 	id, err := trader.ParseOrderID(e.ClientOrderID)
 	if err != nil || id.Side != e.Side {
@@ -152,7 +158,8 @@ func (c *Checker) orderEnded(s *symbolState, e sim.JournalEntry) {
 		return
 	}
 	// Users may cancel any order by hand.
-	if node, ours := c.cfg.ParseUserAgent(e.UserAgent); e.Event == sim.JournalCancel && ours && !s.mayOwn(node, e.Time, c.clockUncertainty()) {
+	node, ours := c.cfg.ParseUserAgent(e.UserAgent)
+	if e.Event == sim.JournalCancel && ours && !s.among(c.lateCancel, e.ClientOrderID) && !s.mayOwn(node, e.Time, c.clockUncertainty()) {
 		c.violate(OneTrader, e.Symbol, "%s was accepted from %q, owners are %s", describe(e), node, s.describeOwners())
 	}
 	o.status, o.updated = e.Status, e.Time

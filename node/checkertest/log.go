@@ -77,10 +77,18 @@ func (c *Checker) ExpectLate(clientID string) {
 	c.late[clientID] = true
 }
 
-// isLate reports whether ExpectLate was called for an order or the other one of its list.
-func (c *Checker) isLate(s *symbolState, clientID string) bool {
+// ExpectLateCancel records that the exchange will cancel an order, and the other one of its list, after it has answered
+// the request. By then the symbol can have another owner.
+func (c *Checker) ExpectLateCancel(clientID string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lateCancel[clientID] = true
+}
+
+// among reports whether a set of client order ids has an order or the other one of its list.
+func (s *symbolState) among(ids map[string]bool, clientID string) bool {
 	intent := s.intents[clientID]
-	return c.late[clientID] || intent != nil && c.late[intent.Pair]
+	return ids[clientID] || intent != nil && ids[intent.Pair]
 }
 
 // checkIntent checks a newly accepted order of a node against the replicated log.
@@ -96,7 +104,7 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 	if intent.Refused != "" {
 		c.violate(WithinLimits, o.Symbol, "%s, but the log has refused it: %s", describe(o.JournalEntry), intent.Refused)
 	}
-	if o.Time > intent.SendBy && !c.isLate(s, o.ClientOrderID) {
+	if o.Time > intent.SendBy && !s.among(c.late, o.ClientOrderID) {
 		c.violate(InTime, o.Symbol, "%s, %s after its deadline", describe(o.JournalEntry), o.Time.Time().Sub(intent.SendBy.Time()))
 	}
 	o.givenUp = o.Time > intent.SendBy+giveUpAfter

@@ -39,8 +39,8 @@
 // # What is simulated
 //
 // The nodes run their production code, including the database, the exchange client and the
-// HTTP API. They trade on the simulated exchange (exchange/sim) over its REST and websocket
-// protocol. Time, the network, Raft, gossip, and failures of disks are simulated. TLS, the
+// HTTP API. They trade on the simulated exchange (exchange/sim) over Binance's REST and websocket
+// protocol, or OKX's with -okx. Time, the network, Raft, gossip, and failures of disks are simulated. TLS, the
 // libraries for Raft and gossip, and the operating system are not covered; the fault tests
 // with real processes in cmd/hedgehog cover them.
 //

@@ -109,6 +109,9 @@ func (f *faultInjector) faults() []func() {
 	if *busy {
 		list = append(list, f.delayLeases, f.delayLeases, f.delayLeases, f.delayLeases)
 	}
+	if *okx {
+		list = append(list, f.cancelLate, f.cancelLate, f.cancelLate, f.forgetCanceled, f.repeatFrames, f.upgradeExchange, f.upgradeExchange)
+	}
 	return list
 }
 

@@ -17,6 +17,7 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/server"
 	"hedgehog/node"
 	"hedgehog/node/member"
@@ -113,6 +114,9 @@ func (m *machine) start() {
 	config.Join = join
 	config.Secret, config.LoopbackOnly = w.secret, false
 	config.APIKey, config.APISecret = server.DefaultAPIKey, server.DefaultAPISecret
+	if *okx {
+		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
+	}
 	n, err := node.NewIn(inc.environment(), config, w.log)
 	if err != nil {
 		panic(err)

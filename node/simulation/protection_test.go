@@ -71,7 +71,7 @@ func (in *inspector) inspect() {
 	for _, symbol := range w.symbols {
 		open := make(map[string][]exchange.Order) // by book
 		stops := 0
-		for _, o := range w.venue.engine.OpenOrders(account, symbol) {
+		for _, o := range w.venue.openOrders(symbol) {
 			book := bookOf(&o.Order)
 			open[book] = append(open[book], o.Order)
 			if o.Type.HasStopPrice() {

@@ -65,7 +65,7 @@ const account = "hedgehog"
 
 func newRecorder(w *world, symbols []exchange.Symbol) (*recorder, error) {
 	config := checkertest.DefaultConfig(symbols)
-	config.Budget, config.LogRecorded = budget.Add(decimal.NewFromInt(1)), true
+	config.Budget, config.LogRecorded, config.OKX = budget.Add(decimal.NewFromInt(1)), true, *okx
 	checker, err := checkertest.New(config)
 	return &recorder{
 		w: w, checker: checker, owners: make(map[string]storage.Assignment), commands: make(map[uint64]storage.Command),
@@ -310,7 +310,7 @@ var (
 const priceOfBNB = exchange.Units(300e8)
 
 // paysInBNB reports whether the account pays its commissions in BNB.
-func (w *world) paysInBNB() bool { return w.seed%4 == 1 }
+func (w *world) paysInBNB() bool { return w.seed%4 == 1 && !*okx }
 
 // now returns the time of the exchange's clock.
 func (v *venue) now() time.Time { return v.w.began.Add(v.w.now()) }

@@ -18,7 +18,6 @@ import (
 	"hedgehog/cluster/lease"
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/storage/storagetest"
 )
@@ -55,7 +54,6 @@ func newWorld(tb testing.TB, seed uint64, dir string, power *storagetest.Disk, v
 		return nil, err
 	}
 	nodes := []int{3, 3, 3, 3, 4, 5, 5, 7}[w.randomInt("nodes", 8)]
-	w.symbols = allSymbols[:2+w.randomInt("symbols", len(allSymbols)-1)]
 	for i := range nodes {
 		name := fmt.Sprintf("n%d", i+1)
 		w.names = append(w.names, name)
@@ -69,12 +67,12 @@ func newWorld(tb testing.TB, seed uint64, dir string, power *storagetest.Disk, v
 		}
 	}
 	var rules []exchange.Symbol
-	for _, name := range w.symbols {
-		s, err := sim.SymbolFor(name)
+	for _, name := range allSymbols[:2+w.randomInt("symbols", len(allSymbols)-1)] {
+		s, err := rulesOf(name)
 		if err != nil {
 			return nil, err
 		}
-		rules = append(rules, s)
+		rules, w.symbols = append(rules, s), append(w.symbols, s.Name)
 	}
 	if w.recorder, err = newRecorder(w, rules); err != nil {
 		return nil, err

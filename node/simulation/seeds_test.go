@@ -29,6 +29,7 @@ var (
 	oneOf  = flag.Uint64("seed", 0, "run only this seed and print its timeline (use with -v)")
 	first  = flag.Bool("first", false, "stop at the first seed with a violation")
 	busy   = flag.Bool("busy", false, "generate several times as many trades and orders")
+	okx    = flag.Bool("okx", false, "trade in OKX's protocol, with its faults, instead of Binance's")
 	traced = flag.Bool("messages", false, "include every message in the timeline")
 	logged = flag.Bool("logs", false, "include the log messages of the nodes in the timeline")
 	worker = flag.String("worker", "", "for internal use: run every STEP-th seed from FIRST on in this process, as FIRST/STEP")
@@ -174,7 +175,8 @@ func startWorkers(t *testing.T) {
 func startWorker(t *testing.T, output io.Writer, steps string) {
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.timeout", "0", "-worker", steps,
 		"-seeds", strconv.Itoa(*seeds), "-seed", strconv.FormatUint(*oneOf, 10),
-		"-first="+strconv.FormatBool(*first), "-busy="+strconv.FormatBool(*busy), "-messages="+strconv.FormatBool(*traced), "-logs="+strconv.FormatBool(*logged))
+		"-first="+strconv.FormatBool(*first), "-busy="+strconv.FormatBool(*busy), "-okx="+strconv.FormatBool(*okx),
+		"-messages="+strconv.FormatBool(*traced), "-logs="+strconv.FormatBool(*logged))
 	c.Env = append(os.Environ(), "GOMAXPROCS=1", "GODEBUG=asyncpreemptoff=1")
 	c.Stdout, c.Stderr = output, output
 	err := c.Run()
@@ -196,7 +198,7 @@ func runWorkerSeeds(t *testing.T) {
 		all.add(r)
 		if failed := r.failure(); failed != "" {
 			fmt.Println(failed)
-			fmt.Printf("    replay: go test ./node/simulation -run TestSeeds -v -busy=%t -seed %d -logs\n    how to read its output: node/simulation/doc.go\n", *busy, seed)
+			fmt.Printf("    replay: go test ./node/simulation -run TestSeeds -v -busy=%t -okx=%t -seed %d -logs\n    how to read its output: node/simulation/doc.go\n", *busy, *okx, seed)
 			t.Fail()
 			if *first {
 				return

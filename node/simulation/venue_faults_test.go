@@ -3,6 +3,7 @@ package simulation_test
 import (
 	"fmt"
 	"hash/fnv"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -45,8 +46,8 @@ func (f *faultInjector) reorderUpdates() {
 // serverFault changes the faults of the exchange's server for the duration d.
 func (f *faultInjector) serverFault(d time.Duration, what string, begin, end func(*server.Faults)) {
 	f.w.logf("the exchange %s, for %v", what, d)
-	f.w.venue.front.ChangeFaults(begin)
-	f.after(d, func() { f.w.venue.front.ChangeFaults(end) })
+	f.w.venue.changeFaults(begin)
+	f.after(d, func() { f.w.venue.changeFaults(end) })
 }
 
 func (f *faultInjector) refuseOrders() {
@@ -87,6 +88,7 @@ func (f *faultInjector) acceptLate() {
 	f.serverFault(f.randomDuration(500*time.Millisecond, 4*time.Second), fmt.Sprintf("accepts %d %% of the orders late", percent),
 		func(v *server.Faults) {
 			v.AcceptLate = func(clientID string) time.Duration {
+				clientID = clientIDOf(clientID)
 				if w.randomInt("late "+clientID, 100) >= percent {
 					return 0
 				}
@@ -156,6 +158,9 @@ func (f *faultInjector) sellByHand() {
 		o := exchange.OrderRequest{Symbol: symbol, ClientID: fmt.Sprint("by-hand-", w.faults), Side: exchange.Sell, Type: exchange.Market,
 			Quantity: rules.FloorQuantity(b.Free.Mul(decimal.New(percent, -2)))}
 		w.recorder.checker.ExpectForeign(o.ClientID)
+		if *okx {
+			o.ClientID = strings.ReplaceAll(o.ClientID, "-", "Z")
+		}
 		if _, err := engine.Place(sim.PlaceRequest{Account: account, Order: o, UserAgent: "browser"}); err == nil {
 			w.mu.Lock()
 			w.venue.shortOf[symbol] = true

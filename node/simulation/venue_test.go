@@ -3,8 +3,10 @@ package simulation_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -15,7 +17,10 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/socket"
+	"hedgehog/node/checkertest"
 )
 
 // venueName is the exchange's name as a participant of the network.
@@ -28,6 +33,7 @@ type venue struct {
 	handler  http.Handler
 	listener *listener
 	front    *server.Server
+	okx      *okxserver.Server
 	stop     context.CancelFunc
 	ended    chan error
 
@@ -64,9 +70,15 @@ func (v *venue) lacksCoins(symbol string) bool {
 }
 
 // checkBalance checks that the answer to a request does not refuse a sale of coins that the account should have.
-func (v *venue) checkBalance(request url.Values, answer string) {
-	if symbol := request.Get("symbol"); request.Get("side") == string(exchange.Sell) && strings.Contains(answer, "insufficient balance") && !v.lacksCoins(symbol) {
-		v.w.recorder.addViolation("sellable", "the account has what the books hold of %s, but not enough for %s%s", symbol, request.Get("newClientOrderId"), request.Get("aboveClientOrderId"))
+// Binance has the order in the query, and OKX in the body.
+func (v *venue) checkBalance(query url.Values, body []byte, answer string) {
+	if !strings.Contains(answer, "nsufficient balance") {
+		return
+	}
+	o := struct{ InstID, Side, ClOrdID string }{query.Get("symbol"), query.Get("side"), query.Get("newClientOrderId") + query.Get("aboveClientOrderId")}
+	_ = json.Unmarshal(body, &o) // an empty body changes nothing
+	if strings.EqualFold(o.Side, string(exchange.Sell)) && !v.lacksCoins(o.InstID) {
+		v.w.recorder.addViolation("sellable", "the account has what the books hold of %s, but not enough for %s", o.InstID, clientIDOf(o.ClOrdID))
 	}
 }
 
@@ -87,7 +99,11 @@ func openVenue(w *world, rules []exchange.Symbol) (*venue, error) {
 	config.PartialFills = w.seed%2 == 0
 	config.Now = v.now
 	config.Log = w.log
+	journal := checkertest.NewOKXJournal(rules)
 	config.OnJournalEntry = func(e sim.JournalEntry) {
+		if *okx {
+			e = journal.Translate(e)
+		}
 		w.logf("exchange: %s %s %s %s %s at %s %s%s, from %s", e.Event, e.Symbol, e.ClientOrderID, e.Side, e.Quantity, e.Price, e.Status, reason(e), e.UserAgent)
 		w.recorder.recordEntry(e)
 	}
@@ -106,7 +122,12 @@ func openVenue(w *world, rules []exchange.Symbol) (*venue, error) {
 	if v.front, err = server.New(front, v.engine, w.log); err != nil {
 		return nil, err
 	}
-	v.handler = v.front.Handler()
+	okxConfig := okxserver.DefaultConfig()
+	okxConfig.ShutdownNotice = 15 * time.Second // within a run
+	if v.okx, err = okxserver.New(okxConfig, v.engine, w.log); err != nil {
+		return nil, err
+	}
+	v.handler = v.okx.Handler(v.front.Handler())
 	walk := sim.DefaultWalk(w.symbols)
 	walk.Seed, walk.PerSecond = w.seed, perSecond()
 	prices, err := sim.NewWalk(walk, v.engine)
@@ -116,7 +137,7 @@ func openVenue(w *world, rules []exchange.Symbol) (*venue, error) {
 	var ctx, trading context.Context
 	ctx, v.stop = context.WithCancel(context.Background())
 	trading, v.stopTrades = context.WithCancel(ctx)
-	go func() { v.ended <- v.front.Run(ctx, v.listener) }()
+	go func() { v.ended <- socket.Serve(ctx, v.listener, v.handler, w.log) }()
 	go func() { v.ended <- prices.Run(trading) }()
 	return v, nil
 }
@@ -137,6 +158,14 @@ func (v *venue) close() {
 			panic(err)
 		}
 	}
+	v.front.Close()
+	v.okx.Close()
+}
+
+// changeFaults changes the faults of both protocols.
+func (v *venue) changeFaults(change func(*server.Faults)) {
+	v.front.ChangeFaults(change)
+	v.okx.ChangeFaults(change)
 }
 
 // dialVenue connects the node to the exchange's websocket server.
@@ -155,7 +184,7 @@ func (v *venue) reorderFrames(s *stream, chunk []byte) [][]byte {
 	v.w.mu.Lock()
 	rough := v.reorder
 	v.w.mu.Unlock()
-	if !rough || !bytes.Contains(chunk, []byte("executionReport")) {
+	if !rough || !bytes.Contains(chunk, []byte("executionReport")) && !bytes.Contains(chunk, []byte(`"algoClOrdId"`)) {
 		return [][]byte{chunk}
 	}
 	switch v.w.randomInt("order updates to "+s.to, 3) {
@@ -200,18 +229,27 @@ func (c venueCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 		w.mu.Lock()
 		slow, share := v.slow, v.errorPercent
 		w.mu.Unlock()
-		what := c.incarnation.name + r.URL.RequestURI()
+		var body []byte
+		if *okx {
+			body, _ = io.ReadAll(r.Body) // it is in memory
+			r.Body = io.NopCloser(bytes.NewReader(body))
+		}
+		what := c.incarnation.name + r.URL.RequestURI() + string(body)
 		fails := w.randomInt(what+" fails", 100) < share
 		after := w.randomInt(what+" after", 2) == 0
 		v.sleep(what, slow)
 		answer := httptest.NewRecorder()
 		if !fails || after {
 			v.handler.ServeHTTP(answer, r)
-			v.checkBalance(r.URL.Query(), answer.Body.String())
+			v.checkBalance(r.URL.Query(), body, answer.Body.String())
 		}
 		if fails {
 			answer = httptest.NewRecorder()
-			http.Error(answer, `{"code":-1000,"msg":"An unknown error occurred while processing the request."}`, http.StatusInternalServerError)
+			message := `{"code":-1000,"msg":"An unknown error occurred while processing the request."}`
+			if *okx {
+				message = `{"code":"50026","msg":"System error. Try again later.","data":[]}`
+			}
+			http.Error(answer, message, http.StatusInternalServerError)
 		}
 		v.sleep(what+" answered", slow)
 		if strings.Contains(r.URL.Path, "/order") && fails {

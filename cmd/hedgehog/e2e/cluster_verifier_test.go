@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/server"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"
@@ -26,6 +27,7 @@ type verifier struct {
 	*checkertest.Checker
 	client   *binance.Client            // uses the same account as the nodes
 	initial  map[string]decimal.Decimal // free balances of the account before the first order
+	symbols  []exchange.Symbol          // of the exchange
 	recorded int                        // number of journal entries passed to the checker
 	reported int                        // number of violations reported to the test
 }
@@ -35,6 +37,8 @@ const (
 	commission = "0.0001"
 	// clockUncertainty is the tolerance when times from different processes are compared.
 	clockUncertainty = time.Millisecond
+	// cancelDelay is how long after its answer OKX executes a cancellation.
+	cancelDelay = 30 * time.Millisecond
 	// storedWithin is the maximum time, on a busy machine, until the owner has stored an order update and
 	// sent it to the cluster.
 	storedWithin = 3 * time.Second
@@ -56,11 +60,17 @@ func (c *cluster) newVerifier(url string) {
 	}
 	rules := checkertest.DefaultConfig(info.Symbols)
 	rules.ClockUncertainty = clockUncertainty
+	if c.okx {
+		rules.OKX, rules.Symbols, rules.ClockUncertainty = true, nil, clockUncertainty+cancelDelay
+		for _, s := range info.Symbols {
+			rules.Symbols = append(rules.Symbols, okxserver.Instrument(s))
+		}
+	}
 	j, err := checkertest.New(rules)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	c.verifier = verifier{Checker: j, client: client, initial: make(map[string]decimal.Decimal)}
+	c.verifier = verifier{Checker: j, client: client, symbols: info.Symbols, initial: make(map[string]decimal.Decimal)}
 	for _, b := range c.balances() {
 		c.verifier.initial[b.Asset] = b.Free
 	}
@@ -86,6 +96,12 @@ func (c *cluster) entries() []sim.JournalEntry {
 	entries, err := checkertest.ReadJournal(f)
 	if err != nil {
 		c.t.Fatal(err)
+	}
+	if c.okx {
+		journal := checkertest.NewOKXJournal(c.verifier.symbols)
+		for i := range entries {
+			entries[i] = journal.Translate(entries[i])
+		}
 	}
 	return entries
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node/api"
 )
 
@@ -22,6 +23,7 @@ var (
 	soakNodes = flag.Int("nodes", 3, "how many nodes TestSoak has: 3 or 5")
 	soakCount = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
 	soakSeed  = flag.Uint64("seed", 1, "what the faults of TestSoak are drawn from")
+	soakOKX   = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
 )
 
 // TestSoak runs a cluster under random faults, which a seed determines. Each machine is a network namespace.
@@ -45,8 +47,8 @@ func TestSoak(t *testing.T) {
 	needNamespaces(t)
 	defer func() {
 		if t.Failed() {
-			t.Logf("the same faults again: make soak MINUTES=%d NODES=%d SYMBOLS=%d SEED=%d",
-				int((*soakTime+time.Minute-1)/time.Minute), *soakNodes, count, *soakSeed)
+			t.Logf("the same faults again: make soak MINUTES=%d NODES=%d SYMBOLS=%d SEED=%d OKX=%t",
+				int((*soakTime+time.Minute-1)/time.Minute), *soakNodes, count, *soakSeed, *soakOKX)
 		}
 	}()
 	s := newSoak(t, *soakNodes, twentySymbols[:count], *soakSeed)
@@ -106,14 +108,14 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 		disk:   filepath.Join(dir, fmt.Sprint("n", nodes)),
 		report: report{faults: make(map[faultKind]int), samples: make(map[string][]sample)},
 		c: &cluster{
-			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: "local",
+			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: "local", okx: *soakOKX,
 			members: make(map[string]*member),
+			exits:   "--stop-loss 2% --pause 10s",
 			more: []string{
 				"trade start --strategy dca --set deviation=0.002 --set profit_target=0.002 --max-age 5m --stop-loss 3% --pause 10s",
 				"trade start --strategy grid --set width=0.01 --stop-loss 2% --pause 10s",
 				"trade start --strategy reversion --set minutes=1 --set period=3 --take-profit 0.3% --trailing-stop 1% --stop-loss 2% --pause 10s",
 				"trade start --strategy trend --set minutes=1 --set fast=2 --set slow=4 --stop-loss 1%",
-				"trade settings --book naive --stop-loss 2% --pause 10s",
 			},
 		},
 	}
@@ -163,10 +165,23 @@ func (s *soak) startAll() {
 	// Five strategies send far more orders than the exchange's usual limits for an account allow.
 	s.args = []string{"exchange", "--order-limit", "1000", "--weight-limit", "60000", "--listen", at + ":9090", "--journal", s.c.journal, "--data-dir", filepath.Join(s.c.dir, exchangeMachine),
 		"--seed", fmt.Sprint(s.seed), "--rate", fmt.Sprint(rate), "--commission", commission, "--symbols", strings.Join(s.c.symbols, ","),
-		"--balance", "BNB=1000000", "--fault", "bnb-fees=20s"}
+		"--balance", "BNB=1000000"}
+	faults := []string{"bnb-fees=20s"}
+	if s.c.okx {
+		faults = []string{"late-cancels=" + cancelDelay.String(), "repeated-frames=10s", "upgrades=20s"}
+	}
+	for _, fault := range faults {
+		s.args = append(s.args, "--fault", fault)
+	}
 	s.openExchange()
 	s.c.exchange = s.c.market.url
 	s.c.newVerifier("http://" + s.lan.proxy(namespace, at+":9090"))
+	if s.c.okx {
+		s.c.exchange, s.c.symbols = "okx+"+s.c.exchange, nil
+		for _, symbol := range s.c.verifier.symbols {
+			s.c.symbols = append(s.c.symbols, okxserver.Instrument(symbol).Name)
+		}
+	}
 	must(s.t, "cluster", "keygen", "--out", s.c.secret())
 	s.c.startCluster(s.names...)
 }

@@ -1,0 +1,73 @@
+package simulation_test
+
+import (
+	"fmt"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
+	"hedgehog/exchange/sim/server"
+	"hedgehog/node/checkertest"
+)
+
+// rulesOf returns a symbol with the name and the filters that it has at the exchange of the run.
+func rulesOf(name string) (exchange.Symbol, error) {
+	s, err := sim.SymbolFor(name)
+	if *okx {
+		s = okxserver.Instrument(s)
+	}
+	return s, err
+}
+
+// clientIDOf returns the client order id of a trader for the one that the exchange has.
+func clientIDOf(id string) string {
+	if *okx {
+		return checkertest.OKXClientID(id)
+	}
+	return id
+}
+
+// openOrders returns the open orders of a symbol with the client order ids of the traders.
+func (v *venue) openOrders(symbol string) []sim.Order {
+	orders := v.engine.OpenOrders(account, symbol)
+	for i := range orders {
+		orders[i].ClientID = clientIDOf(orders[i].ClientID)
+	}
+	return orders
+}
+
+func (f *faultInjector) cancelLate() {
+	w, percent := f.w, 10+f.random.IntN(90)
+	f.serverFault(f.randomDuration(500*time.Millisecond, 6*time.Second), fmt.Sprintf("executes %d %% of the cancellations late", percent),
+		func(v *server.Faults) {
+			v.CancelLate = func(id string) time.Duration {
+				if w.randomInt("cancels late "+id, 100) >= percent {
+					return 0
+				}
+				lateness := w.randomDuration("how late it cancels "+id, 10*time.Millisecond, 5*time.Second)
+				w.logf("exchange: cancels %s in %v", clientIDOf(id), lateness)
+				w.recorder.checker.ExpectLateCancel(clientIDOf(id))
+				return lateness
+			}
+		},
+		func(v *server.Faults) { v.CancelLate = nil })
+}
+
+// forgetCanceled has cancelled orders vanish, as they do for a node that was away for hours. They return when the
+// fault ends, so that the databases can be compared with the journal.
+func (f *faultInjector) forgetCanceled() {
+	age := f.randomDuration(time.Millisecond, time.Second)
+	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "forgets cancelled orders after "+age.String(),
+		func(v *server.Faults) { v.ForgetCanceled = age }, func(v *server.Faults) { v.ForgetCanceled = 0 })
+}
+
+func (f *faultInjector) repeatFrames() {
+	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "sends each order update twice",
+		func(v *server.Faults) { v.RepeatFrames = true }, func(v *server.Faults) { v.RepeatFrames = false })
+}
+
+func (f *faultInjector) upgradeExchange() {
+	f.w.logf("the exchange announces the end of all streams")
+	f.w.venue.okx.Upgrade()
+}
