@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -128,6 +129,23 @@ func TestAnotherNodeFindsAndCancelsATriggeredOCOByClientIDs(t *testing.T) {
 	}
 	o, err := newClient(t, m.config).CancelOrder(t.Context(), exchange.OrderRef{Symbol: m.symbol.Name, ClientID: "a-s0"})
 	want(t, []any{o.ID == above.ID, o.Status}, err, "[true CANCELED]")
+}
+
+// busy makes a trade before each request.
+type busy struct{ *market }
+
+func (b busy) RoundTrip(r *http.Request) (*http.Response, error) {
+	b.trade("0.5", "1")
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestTradesFromDoesNotChaseABusyMarket(t *testing.T) {
+	m := serve(t)
+	m.config.Transport = busy{m}
+	trades, err := newClient(t, m.config).TradesFrom(t.Context(), m.symbol.Name, 1, 1000)
+	if err != nil || len(trades) == 0 || len(trades) > 10 {
+		t.Errorf("%d trades, %v, want the first few", len(trades), err)
+	}
 }
 
 func TestListsAreReadInPages(t *testing.T) {

@@ -49,10 +49,11 @@ func (c *Client) latestTrades(ctx context.Context, symbol string, limit int) ([]
 	return trades[max(0, len(trades)-limit):], nil
 }
 
-// tradesFrom reads pages until one has no further trades. A short one can also be due to a gap in the ids.
+// tradesFrom reads pages until one is empty, or two in a row are short. One short page can be due to a gap in the ids, and in a busy
+// market none is ever empty.
 func (c *Client) tradesFrom(ctx context.Context, symbol string, next int64, limit int) ([]exchange.TradeEvent, error) {
 	var trades []exchange.TradeEvent
-	for ; len(trades) < limit && next < math.MaxInt64-pageSize; next = trades[len(trades)-1].ID + 1 {
+	for short := 0; short < 2 && len(trades) < limit && next < math.MaxInt64-pageSize; next = trades[len(trades)-1].ID + 1 {
 		page, err := c.tradesBefore(ctx, symbol, next+pageSize)
 		if err != nil {
 			return nil, err
@@ -60,7 +61,9 @@ func (c *Client) tradesFrom(ctx context.Context, symbol string, next int64, limi
 		if page = slices.DeleteFunc(page, func(t exchange.TradeEvent) bool { return t.ID < next }); len(page) == 0 {
 			break
 		}
-		trades = append(trades, page...)
+		if trades, short = append(trades, page...), short+1; page[len(page)-1].ID == next+pageSize-1 {
+			short = 0
+		}
 	}
 	return trades[:min(limit, len(trades))], nil
 }
