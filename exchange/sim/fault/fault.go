@@ -40,7 +40,7 @@ type Set struct {
 	// Only OKX has the following faults.
 
 	// CancelLate returns how long after its answer a cancellation is executed, 0 for one without this fault.
-	// The order can fill meanwhile.
+	// The order can fill meanwhile. For the order of an algo order, clientID is that of the latter.
 	CancelLate func(clientID string) time.Duration
 	// ForgetCanceled is the time after which queries no longer find a cancelled order without fills.
 	// 0 means two hours, as at OKX.

@@ -106,14 +106,15 @@ func (r *request) findAlgo(v view) (sim.Order, bool) {
 }
 
 func (s *Server) cancelAlgo(r *request) (wire.Result, error) {
-	o, found := r.findAlgo(s.view(r.account, s.requiredSymbol(r)))
+	v := s.view(r.account, s.requiredSymbol(r))
+	o, found := r.findAlgo(v)
 	switch {
 	case r.err != nil:
 		return wire.Result{}, r.err
 	case !found || o.Status.Done() || placed(o):
 		return wire.Result{AlgoID: r.params["algoId"], AlgoClOrdID: r.params["algoClOrdId"]}, cancelFailed()
 	}
-	return wire.Result{AlgoID: itoa(ID(o.ID)), AlgoClOrdID: clientID(o)}, s.withdraw(r, o, true)
+	return wire.Result{AlgoID: itoa(ID(o.ID)), AlgoClOrdID: clientID(o)}, s.withdraw(r, v, o, true)
 }
 
 func (s *Server) algoOrder(r *request) (any, error) {

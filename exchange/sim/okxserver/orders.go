@@ -157,20 +157,21 @@ func (r *request) findOrder(v view) (sim.Order, bool) {
 }
 
 func (s *Server) cancel(r *request) (wire.Result, error) {
-	o, found := r.findOrder(s.view(r.account, s.requiredSymbol(r)))
+	v := s.view(r.account, s.requiredSymbol(r))
+	o, found := r.findOrder(v)
 	switch {
 	case r.err != nil:
 		return wire.Result{}, r.err
 	case !found || o.Status.Done():
 		return wire.Result{OrdID: r.params["ordId"], ClOrdID: r.params["clOrdId"]}, cancelFailed()
 	}
-	return wire.Result{OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o)}, s.withdraw(r, o, false)
+	return wire.Result{OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o)}, s.withdraw(r, v, o, false)
 }
 
 // withdraw cancels an open order in the Engine, now or later. If waiting is true, it does so only until the order is triggered.
-func (s *Server) withdraw(r *request, o sim.Order, waiting bool) error {
+func (s *Server) withdraw(r *request, v view, o sim.Order, waiting bool) error {
 	c := sim.CancelRequest{Account: r.account, Ref: exchange.OrderRef{Symbol: o.Symbol, ID: o.ID}, OnlyWaiting: waiting, UserAgent: r.agent}
-	if s.faults.CancelLate(o.ClientID, func() { s.engine.Cancel(c) }) { // the client is not told of a failure
+	if s.faults.CancelLate(v.head(o).ClientID, func() { s.engine.Cancel(c) }) { // the client is not told of a failure
 		return nil
 	}
 	c.Deadline = r.deadline
