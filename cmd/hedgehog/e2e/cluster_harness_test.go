@@ -27,6 +27,7 @@ type cluster struct {
 	more     []string           // additional commands that start trading, run with all symbols
 	exits    string             // flags of the strategy naive, which always trades
 	exchange string             // URL of the exchange that the nodes use
+	okx      bool               // the nodes use OKX's protocol
 	profile  string             // of all nodes
 	members  map[string]*member // all nodes that were ever started, by name
 	tap      *wiretap           // between the nodes; nil for none
