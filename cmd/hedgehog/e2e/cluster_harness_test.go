@@ -267,10 +267,11 @@ func (c *cluster) awaitTrading(symbols ...string) {
 	})
 }
 
-// limited reports whether the symbol's current trading error is a risk limit that prevents buying.
+// limited reports whether the symbol's current trading error is a limit that prevents buying: a risk limit, or that of a
+// strategy's unfilled orders, which includes those that a risk limit has refused.
 func limited(s api.SymbolStatus) bool {
 	_, reason, _ := strings.Cut(s.TradingError, ": ") // the error begins with the book
-	return slices.Contains(risk.Kinds(), risk.Kind(reason))
+	return slices.Contains(risk.Kinds(), risk.Kind(reason)) || strings.Contains(reason, "buy orders of the strategy have ended")
 }
 
 // replayEnded reports whether the node has received the last recorded trade of the symbol.
