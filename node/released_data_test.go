@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"maps"
@@ -165,7 +166,7 @@ func sellPrices(open map[positionKey]*strategy.Position) map[string]exchange.Uni
 				highest[p.Symbol] = max(highest[p.Symbol], price+price/1000)
 			}
 			if o.Live() && stopPrice > 0 {
-				stop[p.Symbol] = stopPrice - stopPrice/1000
+				stop[p.Symbol] = min(cmp.Or(stop[p.Symbol], stopPrice), stopPrice-stopPrice/1000)
 			}
 		}
 	}

@@ -6,11 +6,15 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 )
 
 func TestWatchStreamsEachOrderUpdateOnce(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2", "n3")
+	c := startCluster(t, newFallingExchange(t), "n1", "n2", "n3")
 	// This opens more positions as soon as the price falls.
 	c.any().mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"50","buy_down_interval":"0.0001","rebuy_interval":"0"}`))
 	c.waitForTrading("XRPUSDT")
@@ -19,6 +23,30 @@ func TestWatchStreamsEachOrderUpdateOnce(t *testing.T) {
 		watching.Go(func() { watchOrders(t, name, r) })
 	}
 	watching.Wait()
+}
+
+// newFallingExchange serves an exchange at which XRPUSDT falls and jumps back every second, each time a little lower. Unlike a
+// random walk, that soon fills a buy order at any price.
+func newFallingExchange(t *testing.T) *testExchange {
+	t.Helper()
+	rules, err := sim.SymbolFor("XRPUSDT")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, ctx := serveExchange(t, sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))), t.Context()
+	var trading sync.WaitGroup
+	trading.Go(func() {
+		for id, tick := int64(1), time.Tick(50*time.Millisecond); ctx.Err() == nil; id++ {
+			price := exchange.Units(5000-2*(id%20)-2*(id/20)) * 1e4
+			trade := exchange.TradeEvent{Symbol: rules.Name, ID: id, Price: price, Quantity: 1e10, TradeTime: exchange.MicrosOf(<-tick)}
+			if err := m.engine.Trade(trade); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	t.Cleanup(trading.Wait)
+	return m
 }
 
 // watchOrders checks that a watch receives four order updates, each once. It ignores the first
