@@ -72,7 +72,8 @@ TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg --
 
 # The tests of whole clusters wait half of the time, so there are more packages and tests at a time than processors.
 # The packages that take longest begin first. make check runs vet.
-TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 ./node ./cmd/hedgehog/e2e ./...
+TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 ./node ./cmd/hedgehog/e2e $(PACKAGES)
+PACKAGES ?= ./...
 
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
@@ -89,6 +90,7 @@ test-all: ## run all tests
 record-release: ## record what the commit stores, answers and takes as NAME (its id), for the tests of later releases
 	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
 
+check: SEEDS = 100
 check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate faults upgrade-check ## everything that has to hold before a commit
 
 format:
@@ -117,9 +119,10 @@ lint:
 vulnerabilities: ## report known vulnerabilities that the program can reach, if their database can be
 	@$(GO) tool govulncheck ./cmd/hedgehog || echo "see above: a vulnerability was found, or the database was not reached" >&2
 
+# SQLite is translated from C, and would take most of the time if the detector watched it too.
 .PHONY: race
 race: ## run the tests with the race detector, but for the longest
-	$(TEST) -race -short -count=1 ./...
+	$(TEST) -race -gcflags='modernc.org/...=-race=false' -vet=off -short -count=1 ./...
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed.
