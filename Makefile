@@ -119,10 +119,11 @@ lint:
 vulnerabilities: ## report known vulnerabilities that the program can reach, if their database can be
 	@$(GO) tool govulncheck ./cmd/hedgehog || echo "see above: a vulnerability was found, or the database was not reached" >&2
 
-# SQLite is translated from C, and would take most of the time if the detector watched it too.
+# Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
+CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 .PHONY: race
-race: ## run the tests with the race detector, but for the longest
-	$(TEST) -race -gcflags='modernc.org/...=-race=false' -vet=off -short -count=1 ./...
+race: ## run the tests of concurrent code with the race detector, but for the longest
+	$(TEST) -race -vet=off -short -count=1 $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed.
