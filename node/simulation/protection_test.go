@@ -98,7 +98,7 @@ func (in *inspector) inspect() {
 	in.wrong = wrong
 }
 
-// undecidedStops returns the number of stops of which it is not known whether the exchange has them. Their book keeps
+// undecidedStops returns the number of stop orders whose outcome is unknown. Their book keeps
 // places for them.
 func undecidedStops(positions []*strategy.Position) (n int) {
 	for _, p := range positions {

@@ -21,7 +21,7 @@ const (
 	// cancelTimeout is how long "hedgehog halt" waits until buy orders are cancelled. Another node may have to take over
 	// first.
 	cancelTimeout = 25 * time.Second
-	// outcomeTimeout is how long it waits for orders of which it is not known whether the exchange has accepted them.
+	// outcomeTimeout is how long it waits for orders whose outcome is unknown.
 	// That can take a minute to find out.
 	outcomeTimeout = 10 * time.Second
 )

@@ -66,7 +66,7 @@ func NewInjector(engine *sim.Engine, now func() time.Time) *Injector {
 	return &Injector{engine: engine, now: now, closing: make(chan struct{})}
 }
 
-// Close drops the delayed work, and waits for that which has begun.
+// Close drops delayed work, and waits for running work to finish.
 func (i *Injector) Close() {
 	i.mu.Lock()
 	if !i.closed {
