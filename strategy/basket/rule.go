@@ -1,0 +1,65 @@
+// Package basket chooses the symbols of a basket: one strategy that trades the most active symbols with one budget.
+// The choice is a function of the exchange's rules, closed daily candles and the present members. The leader of a
+// cluster and backtests both call Rule.Choose, so they choose alike.
+package basket
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+)
+
+const (
+	// MaxTop is the most members of a basket. Each needs requests to the exchange when it joins.
+	MaxTop = 100
+	// DefaultHold is the default number of symbols that a basket may have open.
+	DefaultHold = 5
+	// Candles is the number of a symbol's latest candles that Choose needs, with the current one.
+	Candles = historyDays + 1
+
+	maxWithout = 2000
+)
+
+// Rule selects the members of a basket.
+type Rule struct {
+	// Quote is the quote asset of all members, such as USDT.
+	Quote string `json:"quote"`
+	// Top is the number of members.
+	Top int `json:"top"`
+	// Without has base assets and symbols that are never members.
+	Without []string `json:"without,omitempty"`
+	// Minutes is the length of the candles, and the time between two choices: 1440, a day. With less, the days of
+	// the rule are that short.
+	Minutes int `json:"minutes"`
+}
+
+// DefaultRule returns the rule for the 20 most active symbols in USDT.
+func DefaultRule() Rule { return Rule{Quote: "USDT", Top: 20, Minutes: 24 * 60} }
+
+// Validate returns an error that names every invalid field and its value.
+func (r Rule) Validate() error {
+	var errs []error
+	if !exchange.ValidSymbolName(r.Quote) {
+		errs = append(errs, fmt.Errorf("quote %.60q: want an asset such as USDT", r.Quote))
+	}
+	if r.Top < 1 || r.Top > MaxTop {
+		errs = append(errs, fmt.Errorf("top %d: want 1 to %d", r.Top, MaxTop))
+	}
+	if len(r.Without) > maxWithout {
+		errs = append(errs, fmt.Errorf("without has %d names: want at most %d", len(r.Without), maxWithout))
+	} else if i := slices.IndexFunc(r.Without, func(name string) bool { return !exchange.ValidSymbolName(name) }); i >= 0 {
+		errs = append(errs, fmt.Errorf("without %.60q: want an asset such as WBTC, or a symbol such as WBTCUSDT", r.Without[i]))
+	}
+	if !slices.Contains(exchange.CandleMinutes[:], r.Minutes) {
+		errs = append(errs, fmt.Errorf("minutes %d: want one of %v", r.Minutes, exchange.CandleMinutes))
+	}
+	return errors.Join(errs...)
+}
+
+// Day returns the start of the day that contains a time. The choice is the same for all times of a day.
+func (r Rule) Day(at exchange.Micros) exchange.Micros { return exchange.CandleStart(at, r.Minutes) }
+
+// Length returns the length of a day.
+func (r Rule) Length() exchange.Micros { return exchange.Micros(r.Minutes) * 60 * 1_000_000 }
