@@ -30,6 +30,7 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	merged := struct {
 		Settings
 		Params map[string]*decimal.Decimal `json:"params"` // takes precedence over Settings.Params
+		Basket json.RawMessage             `json:"basket"` // and this over Settings.Basket
 	}{Settings: s}
 	d := json.NewDecoder(bytes.NewReader(change))
 	d.DisallowUnknownFields()
@@ -41,6 +42,9 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	}
 	if merged.Book != s.Book {
 		return Settings{}, fmt.Errorf("book %.50q: the name of book %s cannot change", merged.Book, s.Book)
+	}
+	if merged.Basket != nil {
+		return Settings{}, errors.New("basket: only a basket sets it")
 	}
 	after := merged.Settings
 	if after.Status == On {

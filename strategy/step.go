@@ -44,6 +44,8 @@ type Totals struct {
 	Invested decimal.Decimal `json:"invested"`
 	// Buying is what open buy orders can still spend.
 	Buying decimal.Decimal `json:"buying"`
+	// Used is what the open positions count against the budget. Only the books of baskets have it.
+	Used decimal.Decimal `json:"used,omitzero"`
 	// Positions is the number of open positions.
 	Positions int `json:"positions"`
 	// Fees are the commissions that were paid in other assets, such as BNB, by asset. A map is never
@@ -71,5 +73,6 @@ type Step struct {
 // Equal reports whether the totals are the same.
 func (t *Totals) Equal(other *Totals) bool {
 	return t.Asset == other.Asset && t.Positions == other.Positions && t.Cash.Equal(other.Cash) && t.Held.Equal(other.Held) &&
-		t.Invested.Equal(other.Invested) && t.Buying.Equal(other.Buying) && maps.EqualFunc(t.Fees, other.Fees, decimal.Decimal.Equal)
+		t.Invested.Equal(other.Invested) && t.Buying.Equal(other.Buying) && t.Used.Equal(other.Used) &&
+		maps.EqualFunc(t.Fees, other.Fees, decimal.Decimal.Equal)
 }

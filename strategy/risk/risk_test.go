@@ -41,6 +41,9 @@ func (l *ledger) buy(quantity, price string) string {
 	step.NextNumber++
 	step.Totals.Asset = "USDT"
 	step.Totals.Buying = step.Totals.Buying.Add(o.Unspent())
+	if l.rules.Basket != nil {
+		step.Totals.Used = step.Totals.Used.Add(o.Unspent())
+	}
 	step.Totals.Positions++
 	reason := l.rules.Apply(&step, &l.state, &step.Totals, &l.symbol, l.assets)["x"]
 	if got := step.Positions[0].Orders[0]; (reason != "") != (got.State == strategy.Void) || got.Refused != reason {

@@ -116,6 +116,8 @@ export type Book = {
   buy_timeout: Duration;
   /** Whether the exits are off while the book is stopped. An upgrade turns them off in books that had none then, until the user changes an exit or starts the book. */
   exits_off?: boolean;
+  /** Whether the book belongs to the basket with the same name. Only the basket changes its settings. */
+  basket?: boolean;
 };
 
 /** An exact decimal number. */
