@@ -117,6 +117,11 @@ func (s *uint128) add(o uint128) {
 	s.high, _ = bits.Add64(s.high, o.high, carry)
 }
 
+func (s uint128) times(n uint64) uint128 {
+	high, low := bits.Mul64(s.low, n)
+	return uint128{high + s.high*n, low}
+}
+
 func (s *uint128) subtract(o uint128) {
 	var borrow uint64
 	s.low, borrow = bits.Sub64(s.low, o.low, 0)

@@ -27,6 +27,7 @@ type Engine struct {
 	journal   *appendFile // nil without a journal file
 	listeners map[string]*listeners
 	reporters map[string][]*reporter // by account
+	pasts     map[string]past        // by symbol
 	counts    Counts
 	payInBNB  bool
 }
@@ -41,6 +42,7 @@ func New(cfg Config) (*Engine, error) {
 		state:     newState(cfg),
 		listeners: make(map[string]*listeners),
 		reporters: make(map[string][]*reporter),
+		pasts:     make(map[string]past),
 	}
 	for _, s := range cfg.Info.Symbols {
 		e.listeners[s.Name] = newListeners()

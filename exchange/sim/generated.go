@@ -32,7 +32,7 @@ func NewGeneratedMarket(symbols []string, seed uint64, now func() time.Time) (*G
 		}
 		if m.generators[name] == nil {
 			listed = append(listed, rules)
-			m.generators[name] = NewGenerator(rules, seed, generatedInterval)
+			m.generators[name] = NewGenerator(rules, seed, generatedInterval).varyVolume()
 		}
 	}
 	m.info = InfoFor(listed)

@@ -24,6 +24,8 @@ type Generator struct {
 	lots           int64           // average quantity of a trade, in steps
 	interval       exchange.Micros // between two trades
 	phase          exchange.Micros // of the trade with the id 0; not all symbols trade at the same time
+	// extra is the average quantity that varyVolume adds to a trade, in steps. It changes after every spell trades.
+	extra, spell int64
 
 	// deviation is the largest deviation in the middle of 1<<level trades, and reach the sum of
 	// those of all levels up to this one, in billionths of center.
@@ -66,6 +68,13 @@ func NewGenerator(rules exchange.Symbol, seed uint64, interval exchange.Micros) 
 			deviation = deviation * 106 / 100
 		}
 	}
+	return g
+}
+
+// varyVolume makes the volume differ between symbols and change every five days, so that the most active symbols are
+// not always the same. Call it before the Generator is used.
+func (g *Generator) varyVolume() *Generator {
+	g.extra, g.spell = g.lots*int64(1+scramble(g.seed)%4), max(1, int64(5*Day)/int64(g.interval))
 	return g
 }
 
@@ -112,7 +121,14 @@ func (g *Generator) Candle(minutes int, start exchange.Micros, first, last int64
 // volume returns the total quantity of the trades before id, in steps. The quantity of a trade is the
 // difference of two volumes, so that the volume of a candle takes no loop over its trades.
 func (g *Generator) volume(id int64) int64 {
-	return id*g.lots + int64(g.random(^id)%uint64(g.lots))
+	volume := id*g.lots + int64(g.random(^id)%uint64(g.lots))
+	if g.extra == 0 {
+		return volume
+	}
+	// In each spell, the sum of the extra quantities goes straight from one random lead over its average to the next.
+	lead := func(spell int64) int64 { return int64(scramble(g.random(spell)) % uint64(g.extra)) }
+	n := id / g.spell
+	return volume + id*g.extra + g.spell*lead(n) + id%g.spell*(lead(n+1)-lead(n))
 }
 
 // price returns the price at a point of the path.

@@ -70,9 +70,11 @@ func events(symbol string, trades []exchange.Trade) []exchange.TradeEvent {
 }
 
 // bars returns the bars from a time on of which klines of the interval consist, and the last price before
-// them, or the first price if there is none. Those of klines of a second end before to. There must be a
-// trade.
+// them, or the first price if there is none. Those of klines of a second end before to.
 func (h *history) bars(i Interval, from, to exchange.Micros) (bars []bar, before exchange.Units) {
+	if len(h.trades) == 0 {
+		return nil, 0
+	}
 	if i != Month && i < Minute {
 		trades := h.kept()
 		first := sort.Search(len(trades), func(i int) bool { return trades[i].Time >= from })

@@ -15,6 +15,8 @@ type WalkConfig struct {
 	Seed    uint64   // determines prices and quantities, together with the time
 	// PerSecond is the number of trades per second and symbol, evenly spaced.
 	PerSecond float64
+	// Past gives the symbols klines from before their first trade, for pastDays, and volumes that change over days.
+	Past bool
 }
 
 // DefaultWalk returns a configuration with five trades per second and symbol.
@@ -42,8 +44,9 @@ func (c WalkConfig) Validate() error {
 
 // Walk is a feed that makes the trades of Generators on an Engine.
 type Walk struct {
-	cfg    WalkConfig
-	engine *Engine
+	cfg        WalkConfig
+	engine     *Engine
+	generators []*Generator
 }
 
 // NewWalk returns a Walk, or an error if cfg is invalid or the Engine does not list a symbol.
@@ -51,12 +54,18 @@ func NewWalk(cfg WalkConfig, engine *Engine) (*Walk, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("random walk: %w", err)
 	}
-	for _, s := range cfg.Symbols {
-		if _, err := engine.Info().Symbol(s); err != nil {
+	w, info := &Walk{cfg: cfg, engine: engine}, engine.Info()
+	for _, name := range cfg.Symbols {
+		rules, err := info.Symbol(name)
+		if err != nil {
 			return nil, fmt.Errorf("random walk: %w", err)
 		}
+		g := NewGenerator(rules, cfg.Seed, exchange.Micros(1e6/cfg.PerSecond))
+		if w.generators = append(w.generators, g); cfg.Past {
+			engine.setPast(g.varyVolume())
+		}
 	}
-	return &Walk{cfg: cfg, engine: engine}, nil
+	return w, nil
 }
 
 // maxWalkDelay is how far a Walk may fall behind before it skips trades.
@@ -65,14 +74,7 @@ const maxWalkDelay = time.Second
 // Run makes trades until ctx ends, and returns the cause of ctx. The ids continue from the newest
 // trade of the Engine.
 func (w *Walk) Run(ctx context.Context) error {
-	generators := make([]*Generator, 0, len(w.cfg.Symbols))
-	for _, name := range w.cfg.Symbols {
-		rules, err := w.engine.Info().Symbol(name)
-		if err != nil {
-			return fmt.Errorf("random walk: %w", err)
-		}
-		generators = append(generators, NewGenerator(rules, w.cfg.Seed, exchange.Micros(1e6/w.cfg.PerSecond)))
-	}
+	generators := w.generators
 	// Symbols take turns, so that all trades together are evenly spaced too.
 	interval := time.Duration(float64(time.Second) / w.cfg.PerSecond / float64(len(generators)))
 	due := time.Now()

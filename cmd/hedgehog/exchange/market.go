@@ -48,7 +48,7 @@ func marketOf(c *cli.Context) (market, error) {
 		}
 	}
 	m.walk = sim.DefaultWalk(walked)
-	m.walk.Seed, m.walk.PerSecond = c.Uint64("seed"), c.Float64("rate")
+	m.walk.Seed, m.walk.PerSecond, m.walk.Past = c.Uint64("seed"), c.Float64("rate"), true
 	if err := m.walk.Validate(); len(walked) > 0 && err != nil {
 		return m, command.UsageErrorf(c, "random walk: %v", err)
 	}
