@@ -77,8 +77,10 @@ type layout struct {
 	kind  Kind
 	at    [roles]int // index of the cell; -1: there is none
 	width int        // number of columns; cells after them must be empty
-	// okx says that the file is from OKX's archive: colMaker has the side of the taker, and symbols keep their hyphen.
+	// okx says that the file is from OKX's archive: colMaker has the side of the taker.
 	okx bool
+	// exact says that the symbols are written as their exchange names them, so that a hyphen stays.
+	exact bool
 }
 
 func (l *layout) has(r role) bool { return l.at[r] >= 0 }
@@ -90,8 +92,19 @@ var archiveLayouts = [...]layout{
 	Klines:    layoutOf(Klines, strings.Split("time,open,high,low,close,volume,end,,trades", ",")),
 }
 
-// okxHeader has the first columns of the files in OKX's archive.
-var okxHeader = []string{"instrumentname", "tradeid", "side", "price", "size", "createdtime"}
+// oldOKX reports whether the file is an older one from OKX's archive. These have no column of symbols, and are not sorted.
+func (l *layout) oldOKX() bool { return l.okx && !l.has(colSymbol) }
+
+// The first columns of the files in OKX's archive, of its older ones, and of Hedgehog's exports.
+var (
+	okxHeader     = strings.Fields("instrumentname tradeid side price size createdtime")
+	oldOKXHeader  = strings.Fields("tradeid side size price createdtime")
+	exportHeaders = [...][]string{
+		Trades:    strings.Fields("symbol tradeid price quantity tradetime buyerismaker"),
+		AggTrades: strings.Fields("symbol aggid price quantity firsttradeid lasttradeid tradetime buyerismaker"),
+		Klines:    strings.Fields("symbol minutes starttime open high low close volume trades"),
+	}
+)
 
 // layoutOf returns the layout of a kind for normalized names, even if columns are missing.
 func layoutOf(kind Kind, names []string) layout {
@@ -106,8 +119,14 @@ func layoutOf(kind Kind, names []string) layout {
 			}
 		}
 	}
-	if l.okx = kind == Trades && len(names) >= len(okxHeader) && slices.Equal(names[:len(okxHeader)], okxHeader); l.okx {
-		l.at[colSymbol], l.at[colMaker], l.at[colTime] = 0, 2, 5
+	begins := func(header []string) bool { return slices.Equal(names[:min(len(names), len(header))], header) }
+	switch {
+	case kind == Trades && begins(okxHeader):
+		l.okx, l.exact, l.at[colSymbol], l.at[colMaker], l.at[colTime] = true, true, 0, 2, 5
+	case kind == Trades && slices.Equal(names, oldOKXHeader):
+		l.okx, l.at[colMaker], l.at[colTime] = true, 1, 4
+	default:
+		l.exact = begins(exportHeaders[kind])
 	}
 	return l
 }
@@ -136,8 +155,8 @@ func closestLayout(names []string) (best layout, found int) {
 	return best, found
 }
 
-// unitInName matches a unit such as "(UTC)" or "[ms]".
-var unitInName = regexp.MustCompile(`\(.*\)|\[.*\]`)
+// unitInName matches a unit such as "(UTC)" or "[ms]", and a translation such as in "price/价格", in any encoding.
+var unitInName = regexp.MustCompile(`\(.*\)|\[.*\]|/[^[:ascii:]].*`)
 
 // normalize returns the names of columns in lower case, and with nothing but letters and digits.
 func normalize(header []string) []string {
@@ -216,16 +235,17 @@ func checkMarketData(names []string) error {
 }
 
 // layoutByForm returns the layout of a row without a header, and false if it has none of the known forms.
-// named is the kind in the file's name.
-func layoutByForm(cells []string, named Kind) (l layout, ok bool) {
+func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 	flagAt := func(i int, kind Kind) bool {
 		if len(cells) != i+1 && len(cells) != i+2 {
 			return false
 		}
 		_, isFlag := parseFlag(cells[i])
-		return isFlag && (len(cells[i]) > 1 || kind == named && len(cells[i-1]) >= 10) // 0 and 1 can also be volumes
+		return isFlag && (len(cells[i]) > 1 || kind == named.kind && len(cells[i-1]) >= 10) // 0 and 1 can also be volumes
 	}
 	switch {
+	case len(cells) == len(oldOKXHeader) && named.okxSymbol != "" && isSide(cells[1]):
+		l = layoutOf(Trades, oldOKXHeader)
 	case flagAt(5, Trades):
 		l = archiveLayouts[Trades]
 	case flagAt(6, AggTrades):

@@ -55,12 +55,19 @@ func (n Name) String() string {
 	return n.Symbol + " " + n.Kind.String()
 }
 
+// SameSymbol reports whether two symbols differ at most by a hyphen, as BTCUSDT and BTC-USDT do.
+func SameSymbol(a, b string) bool {
+	return a == b || strings.ReplaceAll(a, "-", "") == strings.ReplaceAll(b, "-", "")
+}
+
 // fileName is what the name of a file says about its content.
 type fileName struct {
 	symbol  string // empty: it has none
 	kind    Kind   // Trades if it has none
 	length  exchange.Micros
 	futures bool
+	// okxSymbol is the symbol with its hyphen, if the name is that of spot trades in OKX's archive.
+	okxSymbol string
 }
 
 var (
@@ -69,6 +76,8 @@ var (
 	// otherWords are common in the names of files, and are no assets or symbols.
 	otherWords = strings.Fields("BINANCE BYBIT KRAKEN COINBASE BITSTAMP BITFINEX KUCOIN OKX GEMINI SPOT MY IN OF DATA EXPORT HISTORY " +
 		"PRICE PRICES CANDLES KLINES OHLC OHLCV TRADES AGGTRADES ENTRY RETRY COUNTRY")
+	// okxName matches a name such as BTC-USDT-trades-2023-05-01.zip.
+	okxName = regexp.MustCompile(`^([A-Z0-9]{1,20}-[A-Z0-9]{1,10})-trades-\d{4}-`)
 	// symbolAndInterval matches a name such as BTCUSDT1H.
 	symbolAndInterval = regexp.MustCompile(`([A-Z]{5})(\d+[MHD])\b`)
 )
@@ -94,6 +103,9 @@ func parseFileName(path string) (n fileName) {
 		case i > 0 && (word == "FUTURES" || word == "PERP" || word == "MARK" || word == "FUNDING"):
 			n.futures = true
 		}
+	}
+	if match := okxName.FindStringSubmatch(base); match != nil && exchange.ValidSymbolName(match[1]) {
+		n.okxSymbol = match[1]
 	}
 	first, rest, _ := strings.Cut(base, "-")
 	archived := rest != "" && len(words) > 1 && first == words[0] && isAsset(first) && exchange.ValidSymbolName(first)
@@ -140,5 +152,8 @@ func NameOf(path string) Name {
 
 // with returns what the name of a zip and that of the file in it say together.
 func (n fileName) with(inner fileName) fileName {
-	return fileName{cmp.Or(inner.symbol, n.symbol), cmp.Or(inner.kind, n.kind), cmp.Or(inner.length, n.length), inner.futures || n.futures}
+	return fileName{
+		cmp.Or(inner.symbol, n.symbol), cmp.Or(inner.kind, n.kind), cmp.Or(inner.length, n.length), inner.futures || n.futures,
+		cmp.Or(inner.okxSymbol, n.okxSymbol),
+	}
 }

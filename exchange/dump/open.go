@@ -16,7 +16,7 @@ import (
 // Options configure a Reader. The zero value reads every file that can be read in only one way.
 type Options struct {
 	// Symbol is the symbol of the rows, whatever the file's name says. If the file has a column of
-	// symbols, it selects the rows.
+	// symbols, it selects the rows that have the SameSymbol.
 	Symbol string
 	// Minutes is the length of the candles, one of exchange.CandleMinutes, whatever the file's name
 	// says. If the file has a column of lengths, it selects the rows.
@@ -94,9 +94,15 @@ func newReader(ctx context.Context, content io.ReaderAt, size int64, file string
 			}
 		}
 	}
-	if r.newestFirst {
+	switch {
+	case r.oldOKX():
+		r.nextRow, r.stop = iter.Pull2(table.Sort(ctx, rows, func(cells []string) int64 {
+			id, _ := parseWhole(r.cell(clean(cells), colID), r.sign) // the Reader reports an invalid one
+			return id
+		}))
+	case r.newestFirst:
 		r.nextRow, r.stop = iter.Pull2(table.Reverse(ctx, rows))
-	} else {
+	default:
 		r.nextRow, r.stop = iter.Pull2(rows)
 	}
 	return r, nil

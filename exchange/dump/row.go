@@ -130,7 +130,7 @@ func (w *row) begin(cells int) {
 			w.fail(colInterval, "%v", err)
 		}
 	}
-	if w.opts.Symbol != "" && name.Symbol != w.opts.Symbol || w.has(colInterval) && w.opts.Minutes != 0 && name.Minutes != w.opts.Minutes {
+	if w.opts.Symbol != "" && !SameSymbol(name.Symbol, w.opts.Symbol) || w.has(colInterval) && w.opts.Minutes != 0 && name.Minutes != w.opts.Minutes {
 		w.leaveOut(&w.leftOut.NotSelected)
 	}
 	if w.err != nil || name == w.name {
@@ -145,14 +145,20 @@ func (w *row) begin(cells int) {
 }
 
 // symbol parses the symbol of a row.
-func (w *row) symbol(text string) (string, error) {
-	if !w.okx {
+func (l *layout) symbol(text string) (string, error) {
+	switch {
+	case l.exact && strings.Count(text, "-") == 1 && exchange.ValidSymbolName(text):
+		return strings.Clone(text), nil
+	case l.okx:
+		return "", errors.New("want a symbol of the spot market, such as BTC-USDT")
+	default:
 		return parseSymbol(text)
 	}
-	if strings.Count(text, "-") != 1 || !exchange.ValidSymbolName(text) {
-		return "", errors.New("want a symbol of the spot market, such as BTC-USDT")
-	}
-	return strings.Clone(text), nil
+}
+
+// isSide reports whether a cell is the side of a trade.
+func isSide(text string) bool {
+	return strings.EqualFold(text, "buy") || strings.EqualFold(text, "sell")
 }
 
 // parseSymbol parses a symbol in any spelling, also after the name of an exchange, as in BINANCE:BTCUSDT.
@@ -179,7 +185,7 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 	t.Time = w.time(w.order.lastTime)
 	var ok bool
 	if text := w.text(colMaker); w.okx {
-		if t.BuyerIsMaker = strings.EqualFold(text, "sell"); !t.BuyerIsMaker && !strings.EqualFold(text, "buy") {
+		if t.BuyerIsMaker = strings.EqualFold(text, "sell"); !isSide(text) {
 			w.fail(colMaker, "want buy or sell")
 		}
 	} else if t.BuyerIsMaker, ok = parseFlag(text); !ok {

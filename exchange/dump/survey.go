@@ -232,7 +232,7 @@ func (s *survey) layoutWithoutNames(typical []string) (known bool, err error) {
 		if len(cells) != len(typical) {
 			continue
 		}
-		if l, ok := layoutByForm(cells[index:], s.named.kind); ok && (!known || s.kind == Klines) { // a damaged trade looks like a candle
+		if l, ok := layoutByForm(cells[index:], s.named); ok && (!known || s.kind == Klines) { // a damaged trade looks like a candle
 			s.layout, known = l, true
 		}
 	}
@@ -253,11 +253,18 @@ func (s *survey) layoutWithoutNames(typical []string) (known bool, err error) {
 // findSymbol sets the symbol of s.name.
 func (s *survey) findSymbol() (err error) {
 	switch {
+	case s.oldOKX():
+		if s.name.Symbol = s.named.okxSymbol; s.opts.Symbol != "" && !SameSymbol(s.opts.Symbol, s.name.Symbol) {
+			s.name.Symbol = human.Hyphenate(s.opts.Symbol)
+		}
+		if s.name.Symbol == "" {
+			return fmt.Errorf("%w: give it with --symbol, or name the file as OKX names those of the spot market, as in BTC-USDT-trades-2023-05-01.zip", ErrNoSymbol)
+		}
 	case s.opts.Symbol != "":
 		s.name.Symbol = s.opts.Symbol
 	case s.has(colSymbol):
 		text := s.cell(s.sample[0], colSymbol)
-		if s.name.Symbol, err = parseSymbol(text); err != nil {
+		if s.name.Symbol, err = s.symbol(text); err != nil {
 			return fmt.Errorf("line %d: symbol %.60q: %w", s.firstLine, text, err)
 		}
 	case s.named.futures:

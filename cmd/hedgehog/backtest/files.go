@@ -72,7 +72,7 @@ func (src *tradeSource) readHead(c *cli.Context, path string) (head fileHead, er
 	if err != nil && !errors.Is(err, dump.ErrNoSymbol) {
 		return head, err
 	}
-	if symbol != "" && symbol != src.symbol {
+	if symbol != "" && !dump.SameSymbol(symbol, src.symbol) {
 		return head, command.UsageErrorf(c, "--file %s: it is of %s, not of %s", path, symbol, src.symbol)
 	}
 	options := src.options
@@ -131,7 +131,7 @@ func filesOf(c *cli.Context, symbol string) (own []string, err error) {
 		if err != nil && !(errors.Is(err, dump.ErrNoSymbol) && c.NArg() == 1) {
 			return nil, err
 		}
-		if of == "" || of == symbol {
+		if of == "" || dump.SameSymbol(of, symbol) {
 			own = append(own, path)
 		}
 	}
