@@ -21,24 +21,56 @@ func (c *Client) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exchan
 }
 
 func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+	if v, ok := c.assumeOpen(ref); ok {
+		return c.cancelView(ctx, v)
+	}
 	v, err := c.find(ctx, ref)
-	var r request
 	switch id, invalid := encodeID(ref.ClientID); {
-	case err == nil && v.Status.Done():
-		return exchange.Order{}, ended(v)
 	case err == nil:
-		ref.ID = v.ID
-		var ok bool
-		if r, ok = cancelRequest(v); !ok {
-			return exchange.Order{}, fmt.Errorf("%w: it was triggered, and its order is not known yet", exchange.ErrUnavailable)
-		}
+		return c.cancelView(ctx, v)
 	case errors.Is(err, exchange.ErrUnknownOrder) && ref.ID == 0 && invalid == nil:
 		// Queries can lag behind the matching engine.
-		r = request{endpoint: postCancel, symbol: ref.Symbol, body: map[string]string{"instId": ref.Symbol, "clOrdId": id}}
+		return c.sendCancel(ctx, ref, v, request{endpoint: postCancel, symbol: ref.Symbol, body: map[string]string{"instId": ref.Symbol, "clOrdId": id}})
 	default:
 		return exchange.Order{}, err
 	}
-	_, err = c.send(ctx, r)
+}
+
+// assumeOpen returns enough of an order to cancel it without a query, if that is known. The order may have changed since.
+func (c *Client) assumeOpen(ref exchange.OrderRef) (view, bool) {
+	if ref.ID <= 0 || checkSymbol(ref.Symbol) != nil {
+		return view{}, false
+	}
+	if ref.Type == exchange.Limit {
+		return order{Order: exchange.Order{Symbol: ref.Symbol, ID: ref.ID, ClientID: ref.ClientID, Type: ref.Type, Status: exchange.New}}.view(), true
+	}
+	for _, id := range []int64{ref.ID, ref.ID - 1} { // it can be the second order of an OCO
+		if a, ok := c.knownAlgo(id); ok {
+			for _, v := range a.views(nil) {
+				if v.is(ref) && v.waiting != 0 {
+					return v, true
+				}
+			}
+		}
+	}
+	return view{}, false
+}
+
+// cancelView cancels what stands for an order at the exchange.
+func (c *Client) cancelView(ctx context.Context, v view) (exchange.Order, error) {
+	if v.Status.Done() {
+		return exchange.Order{}, ended(v)
+	}
+	r, ok := cancelRequest(v)
+	if !ok {
+		return exchange.Order{}, fmt.Errorf("%w: it was triggered, and its order is not known yet", exchange.ErrUnavailable)
+	}
+	return c.sendCancel(ctx, exchange.OrderRef{Symbol: v.Symbol, ID: v.ID, ClientID: v.ClientID, Type: v.Type}, v, r)
+}
+
+// sendCancel sends the cancellation of an order whose last known state is v, and finds out its result.
+func (c *Client) sendCancel(ctx context.Context, ref exchange.OrderRef, v view, r request) (exchange.Order, error) {
+	_, err := c.send(ctx, r)
 	switch {
 	case err == nil:
 		return c.awaitCancelled(ctx, ref, v, errors.New("the exchange has received the cancellation"))
@@ -47,7 +79,7 @@ func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Or
 		return c.awaitCancelled(ctx, ref, v, err)
 	case v.waiting != 0 && (errors.Is(err, exchange.ErrUnknownOrder) || errors.Is(err, exchange.ErrOrderRejected)):
 		if now, queryErr := c.find(ctx, ref); queryErr == nil && now.waiting == 0 {
-			return c.cancel(ctx, ref) // it was triggered or has ended meanwhile
+			return c.cancelView(ctx, now) // it was triggered or has ended meanwhile
 		}
 	}
 	return exchange.Order{}, err

@@ -25,9 +25,9 @@ type Client struct {
 	link     *link.Link
 	limits   limiter
 	trades   *link.TradeStreams
-	configs  *memo[wire.AccountConfig]
-	fees     *memo[exchange.CommissionRates]
-	searched *memo[[]algo] // by state and symbol
+	configs  memo[wire.AccountConfig]
+	fees     memo[exchange.CommissionRates]
+	searched memo[[]algo] // by state and symbol
 
 	mu          sync.Mutex
 	instruments map[string]instrument // by name
@@ -51,7 +51,6 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 		cfg.Now = time.Now
 	}
 	c := &Client{cfg: cfg, log: log, instruments: map[string]instrument{}, algos: map[int64]algo{}}
-	c.configs, c.fees, c.searched = newMemo[wire.AccountConfig](), newMemo[exchange.CommissionRates](), newMemo[[]algo]()
 	c.link = link.New(cfg, link.Protocol{
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -216,4 +217,89 @@ func TestRequestsPauseAfterTheExchangeHasRejectedOneForItsLimit(t *testing.T) {
 		}
 		want(t, time.Since(start), nil, "2.2s")
 	})
+}
+
+func TestWaitingRequestsPassInTheOrderOfTheirArrival(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := okx.At("http://okx.test")
+		cfg.Transport = new(canned)
+		c, err := okx.New(cfg, quiet)
+		must(t, err)
+		c.ShareLimits(1, 20) // one in each interval
+		passed := make(chan int)
+		for i := range 8 {
+			go func() {
+				_, _ = c.TradesFrom(t.Context(), "SOL-EUR", 0, 1)
+				passed <- i
+			}()
+			synctest.Wait()
+		}
+		var order []int
+		for range 8 {
+			order = append(order, <-passed)
+		}
+		want(t, order, nil, "[0 1 2 3 4 5 6 7]")
+	})
+}
+
+// paths records the requests for orders.
+type paths struct{ seen *[]string }
+
+func (p paths) RoundTrip(r *http.Request) (*http.Response, error) {
+	if path, ok := strings.CutPrefix(r.URL.Path, "/api/v5/trade/"); ok {
+		*p.seen = append(*p.seen, path)
+	}
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestKnownOrderIsCancelledWithoutAQueryBefore(t *testing.T) {
+	for name, test := range map[string]struct {
+		kind        exchange.OrderType
+		price, want string // of a trade that the client does not know of
+	}{
+		"limit":          {exchange.Limit, "0.5", "CANCELED false [cancel-order order]"},
+		"filled limit":   {exchange.Limit, "0.2", " true [cancel-order]"},
+		"stop-loss":      {exchange.StopLoss, "0.5", "CANCELED false [cancel-algos order-algo]"},
+		"OCO":            {exchange.LimitMaker, "0.5", "CANCELED false [cancel-algos order-algo]"},
+		"triggered OCO":  {exchange.LimitMaker, "0.6", "CANCELED false [cancel-algos order-algo order cancel-order order-algo order]"},
+		"stop that sold": {exchange.StopLoss, "0.39", " true [cancel-algos order-algo order]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var seen []string
+			m := serve(t)
+			m.config.Transport = paths{&seen}
+			c := newClient(t, m.config)
+			m.trade("0.5", "1000")
+			_, _, err := c.PlaceOCO(t.Context(), oco(m.symbol.Name, "0.4", "0.6"))
+			must(t, err)
+			_, err = c.PlaceOrder(t.Context(), exchange.OrderRequest{Symbol: m.symbol.Name, ClientID: "b", Side: exchange.Buy, Type: exchange.Limit, Price: dec("0.3"), Quantity: dec("50")})
+			must(t, err)
+			open, err := c.OpenOrders(t.Context(), m.symbol.Name)
+			must(t, err)
+			o := open[slices.IndexFunc(open, func(o exchange.Order) bool { return o.Type == test.kind })]
+			m.trade(test.price, "1000")
+			seen = nil
+			o, err = c.CancelOrder(t.Context(), exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type})
+			want(t, fmt.Sprintf("%s %t %s", o.Status, errors.Is(err, exchange.ErrUnknownOrder), seen), nil, test.want)
+		})
+	}
+}
+
+func TestCancellationThatMayStillBeExecutedHasAnUnknownOutcome(t *testing.T) {
+	for _, code := range []string{wire.CodeCanceling, wire.CodeCancelTimeout} {
+		synctest.Test(t, func(t *testing.T) {
+			x := withOpenOrders()
+			x.answers["POST trade/cancel-order"] = `200 {"code":"1","data":[{"sCode":"` + code + `"}]}`
+			if err := changes["cancellation"](t.Context(), x.client(t)); !errors.Is(err, exchange.ErrUnknownOutcome) {
+				t.Errorf("%s: error %v", code, err)
+			}
+		})
+	}
+}
+
+func TestQuoteAssetThatTheAccountMayNotUseIsExplained(t *testing.T) {
+	x := &canned{answers: map[string]string{"POST trade/order": `400 {"code":"51000","msg":"Parameter tradeQuoteCcy error","data":[]}`}}
+	if _, err := x.client(t).PlaceOrder(t.Context(), buy); !errors.Is(err, exchange.ErrOrderRejected) || !strings.Contains(err.Error(), "choose a symbol") {
+		t.Errorf("error %v", err)
+	}
 }

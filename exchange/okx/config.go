@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
@@ -19,6 +20,10 @@ var (
 	EEA    = Region{"eea", "wseea", "wseeapap"} // the European Economic Area
 	US     = Region{"us", "wsus", "wsuspap"}
 )
+
+// LateChanges is how long after a symbol's takeover a cancellation or a stop order of its former owner could arrive, if such
+// requests did not expire with the lease. It includes a reserve for the errors of clocks and for the exchange's lists.
+const LateChanges = wire.TimestampLimit + 2*time.Second
 
 // The paths of the websockets.
 const (

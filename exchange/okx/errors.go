@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
 	"hedgehog/exchange/okx/wire"
 )
-
-// codeBlockedAddress is the code for an IP address in a country that the exchange does not serve.
-const codeBlockedAddress = "50121"
 
 // keyAdvice is what to do about a key that the exchange rejects.
 const keyAdvice = "OKX rejects the API key: check that it still exists and may be used from this machine's public IP address, and " +
@@ -58,11 +56,13 @@ func statusError(e endpoint, status int) error {
 	}
 }
 
-// explain adds to an error of the exchange what its code says about the API key or the location.
+// explain adds to an error of the exchange what its code says about the API key or the account.
 func explain(e *wire.Error) error {
 	switch {
-	case e.Code == codeBlockedAddress:
+	case e.Code == wire.CodeBlockedAddress:
 		return fmt.Errorf("%w: %w", exchange.ErrRestrictedLocation, e)
+	case e.Code == wire.CodeParameter && strings.Contains(e.Message, "tradeQuoteCcy"):
+		return fmt.Errorf("%w: the account may not pay in this symbol's quote asset, so choose a symbol with another one", e)
 	case !e.Is(exchange.ErrUnauthorized):
 		return e
 	}

@@ -37,16 +37,29 @@ type windowKey struct {
 type window struct {
 	sent        []time.Time // oldest first
 	pausedUntil time.Time
+	// The first request of normal priority and that of low priority have these while they wait.
+	urgent, patient turn
 }
 
-// wait blocks until a request may be sent, and counts it.
+// wait blocks until a request may be sent, and counts it. Requests of the same priority pass in the order of their arrival.
 func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
+	l.mu.Lock()
+	w := l.window(e, symbol)
+	l.mu.Unlock()
+	queue, yield := w.urgent, time.Duration(0)
+	if exchange.LowPriority(ctx) {
+		queue, yield = w.patient, time.Microsecond // the other queue is first if both wait for the same time
+	}
+	if err := queue.take(ctx); err != nil {
+		return err
+	}
+	defer queue.give()
 	for {
 		pause := l.take(e, symbol, exchange.LowPriority(ctx))
 		if pause <= 0 {
 			return nil
 		}
-		if err := link.Sleep(ctx, pause); err != nil {
+		if err := link.Sleep(ctx, pause+yield); err != nil {
 			return err
 		}
 	}
@@ -101,7 +114,7 @@ func (l *limiter) window(e endpoint, symbol string) *window {
 	}
 	w := l.windows[key]
 	if w == nil {
-		w = new(window)
+		w = &window{urgent: newTurn(), patient: newTurn()}
 		l.windows[key] = w
 	}
 	for len(w.sent) > 0 && time.Since(w.sent[0]) >= limitInterval {

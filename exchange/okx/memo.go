@@ -2,6 +2,7 @@ package okx
 
 import (
 	"context"
+	"sync"
 	"time"
 )
 
@@ -9,35 +10,32 @@ import (
 // five times in two seconds, and traders that take over a symbol would wait for that.
 const memoAge = 10 * time.Minute
 
-// memo keeps answers by key. It is safe for concurrent use.
+// memo keeps answers by key. It is safe for concurrent use, and the zero value is empty.
 type memo[T any] struct {
-	turn    chan struct{} // has a value while a caller uses answers
-	answers map[string]answer[T]
+	answers sync.Map // of *answer[T]
 }
 
 type answer[T any] struct {
+	turn  turn // guards the other fields
 	value T
 	asked time.Time
 }
 
-func newMemo[T any]() *memo[T] {
-	return &memo[T]{turn: make(chan struct{}, 1), answers: map[string]answer[T]{}}
-}
-
-// get returns the answer for a key if it was asked for since a time, and otherwise asks for it. Concurrent callers wait for that.
+// get returns the answer for a key if it was asked for since a time, and otherwise asks for it. Concurrent callers with the
+// same key wait for that.
 func (m *memo[T]) get(ctx context.Context, key string, since time.Time, ask func() (T, error)) (value T, err error) {
-	select {
-	case m.turn <- struct{}{}:
-		defer func() { <-m.turn }()
-	case <-ctx.Done():
-		return value, context.Cause(ctx)
+	stored, _ := m.answers.LoadOrStore(key, &answer[T]{turn: newTurn()})
+	a := stored.(*answer[T])
+	if err := a.turn.take(ctx); err != nil {
+		return value, err
 	}
-	if a, ok := m.answers[key]; ok && !a.asked.Before(since) {
+	defer a.turn.give()
+	if !a.asked.Before(since) {
 		return a.value, nil
 	}
 	asked := time.Now()
 	if value, err = ask(); err == nil {
-		m.answers[key] = answer[T]{value, asked}
+		a.value, a.asked = value, asked
 	}
 	return value, err
 }

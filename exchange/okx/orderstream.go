@@ -19,7 +19,7 @@ func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) erro
 	if c.cfg.APIKey == "" {
 		return fmt.Errorf("stream orders: %w", exchange.ErrNoKey)
 	}
-	shared := &orderSink{turn: make(chan struct{}, 1), sink: sink, connected: map[string]bool{}}
+	shared := &orderSink{turn: newTurn(), sink: sink, connected: map[string]bool{}}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, f := range []*orderFeed{
 		{c, shared, c.cfg.APIURL, wire.ChannelOrders, c.orderUpdates},
@@ -36,19 +36,17 @@ const orderChannels = 2
 
 // orderSink calls a sink for both feeds, one call at a time, from when both have connected.
 type orderSink struct {
-	turn      chan struct{} // has a value during a call; unlike a mutex, a context can end the wait
+	turn      turn // taken during a call
 	sink      exchange.OrderSink
 	connected map[string]bool // by channel
 }
 
 // call calls f unless a channel has not connected yet. Updates before that are not needed, as the sink then queries its orders.
 func (s *orderSink) call(ctx context.Context, channel string, f func(exchange.OrderSink) error) error {
-	select {
-	case s.turn <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := s.turn.take(ctx); err != nil {
+		return err
 	}
-	defer func() { <-s.turn }()
+	defer s.turn.give()
 	if s.connected[channel] = true; len(s.connected) < orderChannels {
 		return nil
 	}

@@ -80,6 +80,8 @@ type orderBody struct {
 	OrdType   string `json:"ordType"`
 	Size      string `json:"sz"`
 	TargetCcy string `json:"tgtCcy,omitempty"`
+	// QuoteCcy is the asset to pay in. Accounts in some countries must name it.
+	QuoteCcy string `json:"tradeQuoteCcy"`
 
 	ClOrdID string `json:"clOrdId,omitempty"`
 	Price   string `json:"px,omitempty"`
@@ -97,7 +99,8 @@ type orderBody struct {
 // orderRequest returns the request for an order that has passed check. Its body is an *orderBody.
 func orderRequest(o exchange.OrderRequest) request {
 	id := escaper.Replace(o.ClientID)
-	b := &orderBody{InstID: o.Symbol, TradeMode: "cash", Side: strings.ToLower(string(o.Side)), Size: o.Quantity.String()}
+	_, quote, _ := strings.Cut(o.Symbol, "-")
+	b := &orderBody{InstID: o.Symbol, TradeMode: wire.Cash, Side: strings.ToLower(string(o.Side)), Size: o.Quantity.String(), QuoteCcy: quote}
 	r := request{endpoint: postOrder, body: b, symbol: o.Symbol, deadline: o.Deadline}
 	switch o.Type {
 	case exchange.Limit:

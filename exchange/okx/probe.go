@@ -70,6 +70,12 @@ func (p Probe) Triggered(ctx context.Context, id int64) (wire.Algo, []wire.Order
 	return a, orders, err
 }
 
+// AccountMode returns the account's mode: 1 is Spot, and 2 is Futures.
+func (p Probe) AccountMode(ctx context.Context) (string, error) {
+	config, err := p.c.accountConfig(ctx, memoAge)
+	return config.Level, err
+}
+
 // ReadNow reads the account's configuration without waiting for its rate limit.
 func (p Probe) ReadNow(ctx context.Context) error {
 	_, err := p.c.roundTrip(ctx, request{endpoint: getConfig}, stamp{timestamp: p.c.now().Time()})

@@ -131,7 +131,8 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 			answers = append(answers, r.Note+r.Skipped)
 		}
 	}))
-	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "T`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown"}
+	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "T`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown",
+		"mode 1 accepts it with the trade mode cash"}
 	if !slices.EqualFunc(answers, want, strings.Contains) {
 		t.Errorf("answers %q, want them with %q", answers, want)
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/url"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
@@ -37,6 +38,9 @@ type Entry struct {
 	// KeepsTradeIDs says that the exchange's trade ids never start again. Lower ids than the stored
 	// ones then mean that the stored trades are from another exchange, and they are kept.
 	KeepsTradeIDs bool
+	// LateChanges is for how long requests of a symbol's former owner could change orders, where the exchange does not promise
+	// that they expire earlier; 0: they do. The new owner lists the open orders again after that time.
+	LateChanges time.Duration
 	// Config is the default configuration of a client, without keys. It is empty for Sim.
 	Config exchange.Config
 	// ValidateSecret returns an error that says what is wrong with a value for Config.Secret. The
@@ -69,6 +73,7 @@ func exchanges() []Entry {
 // atOKX completes the entry of an exchange that has accounts and the API of OKX.
 func atOKX(e Entry) Entry {
 	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
+	e.LateChanges = okx.LateChanges
 	return e
 }
 

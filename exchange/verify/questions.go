@@ -19,6 +19,7 @@ var questions = []check{
 	{"question 4, stop-loss without coins", stopWithoutCoins},
 	{"question 5, exceeded limit", exceededLimit},
 	{"question 6, query of a new order", queryOfNewOrder},
+	{"question 7, stop-loss without margin", stopWithoutMargin},
 }
 
 // oldestTimestamp checks what keeps a cancellation or a stop-loss from arriving after the lease of its node.

@@ -69,6 +69,32 @@ func stopWithoutCoins(ctx context.Context, s *session) error {
 	})
 }
 
+// stopWithoutMargin checks the trade mode of stop orders. OKX documents cash, but other programs report that it is rejected.
+func stopWithoutMargin(ctx context.Context, s *session) error {
+	mode, err := s.OKX.AccountMode(ctx)
+	if err != nil {
+		return err
+	}
+	placed, err := s.place(ctx, s.order(exchange.StopLossLimit))
+	if err != nil {
+		return fmt.Errorf("in account mode %.10s: %w", mode, err)
+	}
+	var a wire.Algo
+	if _, err = await(ctx, func() (bool, error) {
+		if a, _, err = s.OKX.Triggered(ctx, placed.ID); errors.Is(err, exchange.ErrUnknownOrder) {
+			return false, nil
+		}
+		return true, err
+	}); err != nil {
+		return err
+	}
+	if a.InstType != wire.Spot || a.TradeMode != wire.Cash {
+		s.differ("a stop-loss of the spot market with the trade mode cash, which never borrows", "instType %q, tdMode %q", a.InstType, a.TradeMode)
+	}
+	s.result.Note = fmt.Sprintf("account mode %.10s accepts it with the trade mode %.10s", mode, a.TradeMode)
+	return s.cancelOpen(ctx)
+}
+
 // withCoins buys a few coins and calls f with a quantity of them. Then it cancels all orders, and sells what is left of them.
 func (s *session) withCoins(ctx context.Context, f func(quantity decimal.Decimal) error) error {
 	before, err := s.freeCoins(ctx)

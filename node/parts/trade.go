@@ -127,6 +127,7 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		},
 		Fee:            func(ctx context.Context) decimal.Decimal { return r.storedFee(ctx, symbol, config.Market.Fee) },
 		ReconcileEvery: reconcileEvery,
+		ReconcileAfter: r.config.LateChanges,
 		Source:         exchange.Live,
 		StopTimeout:    r.config.RecvWindow + clockMargin,
 		OnOrder:        r.decided(symbol),

@@ -32,11 +32,12 @@ type fixture struct {
 	trader *trading.Trader
 	trades int64
 	// definition is that of the strategy, by default the naive one.
-	definition *strategy.Definition
-	deaf       bool // order updates are lost
-	fee        func(context.Context) decimal.Decimal
-	cancel     context.CancelCauseFunc
-	ended      chan error
+	definition  *strategy.Definition
+	deaf        bool // order updates are lost
+	lateChanges time.Duration
+	fee         func(context.Context) decimal.Decimal
+	cancel      context.CancelCauseFunc
+	ended       chan error
 }
 
 // slowClient delays the responses to orders and cancellations.
@@ -168,6 +169,7 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 		},
 		Fee:            f.fee,
 		ReconcileEvery: time.Minute,
+		ReconcileAfter: f.lateChanges,
 		Source:         exchange.Live,
 		StopTimeout:    time.Second,
 	}, f.client, f.log, sub, slog.New(slog.DiscardHandler))
@@ -533,6 +535,30 @@ func TestRunningTraderLearnsTheNewFee(t *testing.T) {
 		}
 		if err := f.stop(); !errors.Is(err, errStop) {
 			t.Error(err)
+		}
+	})
+}
+
+func TestTraderFindsALateCancellationOfTheFormerOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := start(t, func(f *fixture) { f.deaf, f.lateChanges = true, 32*time.Second })
+		defer f.stop()
+		f.trade("0.5")
+		id := f.log.last(t).Orders[0].ClientID
+		time.Sleep(10 * time.Second)
+		f.trader.Reconcile() // does not replace the later one
+		time.Sleep(20 * time.Second)
+		if _, err := f.client.CancelOrder(t.Context(), exchange.OrderRef{Symbol: "XRPUSDT", ClientID: id}); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []bool{true, false} { // after 31.5 and 33 seconds
+			time.Sleep(1500 * time.Millisecond)
+			live := slices.ContainsFunc(f.trader.Status().Positions, func(p *strategy.Position) bool {
+				return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == id && o.Live() })
+			})
+			if live != want {
+				t.Errorf("the order is live: %t, want %t", live, want)
+			}
 		}
 	})
 }

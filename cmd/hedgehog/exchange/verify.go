@@ -30,7 +30,7 @@ func verifyCommand() *cli.Command {
 			"With --orders it also checks the account. It places small buy orders far below the market\n" +
 			"price, and cancels them at once, also when you interrupt it. Nothing is bought. Set the API\n" +
 			"key as for a node: HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET.\n\n" +
-			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks six questions\n" +
+			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks seven questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +

@@ -25,7 +25,9 @@ const (
 	CodeSystemError       = "50026"
 	CodeDeadlinePassed    = "50036" // expTime had passed on arrival
 	CodeOrderExpired      = "50037" // expTime passed later
+	CodeTooFrequent       = "50040"
 	CodeAccountRateLimit  = "50061"
+	CodeDuplicateID       = "50071"
 	CodeKeyFrozen         = "50100"
 	CodeWrongEnvironment  = "50101" // a key of the demo mode for real trading, or the reverse
 	CodeTimestampExpired  = "50102"
@@ -41,6 +43,8 @@ const (
 	CodeInvalidAuthority  = "50114"
 	CodeUnknownKey        = "50119"
 	CodeNoPermission      = "50120"
+	CodeBlockedAddress    = "50121" // the exchange serves nobody at this IP address
+	CodeBelowMinimumValue = "50122"
 	CodeParameter         = "51000"
 	CodeUnknownInstrument = "51001"
 	CodeNoOrderID         = "51003"
@@ -63,6 +67,8 @@ const (
 	CodeTakeProfitTooLow  = "51279"
 	CodeStopLossTooHigh   = "51280"
 	CodeCancelFailed      = "51400" // the order is filled, cancelled or does not exist
+	CodeCanceling         = "51410" // an earlier cancellation is being executed
+	CodeCancelTimeout     = "51412" // also for an algo order that was triggered
 	CodeUnknownOrder      = "51603"
 
 	CodeLoginTimestamp  = "60004"
@@ -83,10 +89,10 @@ const (
 var codesOf = map[error][]string{
 	exchange.ErrUnknownSymbol:       {CodeUnknownInstrument},
 	exchange.ErrUnknownOrder:        {CodeUnknownOrder, CodeCancelFailed},
-	exchange.ErrDuplicateOrder:      {CodeDuplicateOrder, CodeDuplicateAlgo},
+	exchange.ErrDuplicateOrder:      {CodeDuplicateOrder, CodeDuplicateAlgo, CodeDuplicateID},
 	exchange.ErrInsufficientBalance: {CodeBalance, CodeNoBalance},
 	exchange.ErrStaleTimestamp:      {CodeTimestampExpired, CodeDeadlinePassed, CodeOrderExpired, CodeLoginExpired},
-	exchange.ErrRateLimited:         {CodeRateLimit, CodeAccountRateLimit, CodeTooManyRequests},
+	exchange.ErrRateLimited:         {CodeRateLimit, CodeTooFrequent, CodeAccountRateLimit, CodeTooManyRequests},
 	exchange.ErrUnavailable:         {CodeUnavailable, CodeBusy},
 	exchange.ErrUnauthorized: {
 		CodeKeyFrozen, CodeWrongEnvironment, CodeNoKey, CodeNoPassphrase, CodeWrongPassphrase, CodeNoSignature, CodeNoTimestamp,
@@ -110,7 +116,7 @@ func (e *Error) Error() string {
 // MayHaveExecuted reports whether the exchange may have executed the request, or may still do so.
 func (e *Error) MayHaveExecuted() bool {
 	switch e.code() {
-	case CodeTimeout, CodeSystemError, CodeMatchTimeout, CodeOrderTimeout:
+	case CodeTimeout, CodeSystemError, CodeMatchTimeout, CodeOrderTimeout, CodeCanceling, CodeCancelTimeout:
 		return true
 	default:
 		return e.Status >= http.StatusInternalServerError && e.code() != CodeUnavailable
@@ -124,7 +130,7 @@ func (e *Error) Is(target error) bool {
 	case e.MayHaveExecuted():
 		return target == exchange.ErrUnavailable
 	case target == exchange.ErrOrderRejected:
-		return strings.HasPrefix(e.Code, "51") && !e.Is(exchange.ErrUnknownOrder) && !e.Is(exchange.ErrDuplicateOrder)
+		return e.Code == CodeBelowMinimumValue || strings.HasPrefix(e.Code, "51") && !e.Is(exchange.ErrUnknownOrder) && !e.Is(exchange.ErrDuplicateOrder)
 	case target == exchange.ErrRateLimited && e.Status == http.StatusTooManyRequests:
 		return true
 	}

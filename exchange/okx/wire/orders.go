@@ -57,6 +57,10 @@ const SourceStop = "7"
 // CancelPostOnly is the cancelSource of a post-only order that would have taken liquidity.
 const CancelPostOnly = "31"
 
+// Cash is the trade mode of all spot orders without margin, also of algo orders, in the account modes 1 and 2. In mode 2,
+// an order with the trade mode cross would borrow.
+const Cash = "cash"
+
 // Order is an order in answers and in the channel "orders". The fields of a fill are those of the latest one in
 // answers. In the channel they are those of the fill that has caused the frame, if there is one.
 type Order struct {

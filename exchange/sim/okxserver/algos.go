@@ -46,7 +46,7 @@ func (s *Server) placeAlgo(r *request) (result wire.Result, err error) {
 	p, symbol := s.newOrder(r, "algoClOrdId")
 	result = wire.Result{AlgoClOrdID: p.Order.ClientID, Tag: p.Terms.Tag}
 	p.Terms.Unreserved = true
-	r.oneOf("tdMode", cash, "cross") // ccxt sends cross for the spot market too
+	r.oneOf("tdMode", wire.Cash, "cross") // ccxt sends cross for the spot market too
 	r.checkQuantity(p)
 	switch kind := r.oneOf("ordType", wire.TypeConditional, wire.TypeOCO); {
 	case kind == wire.TypeOCO:

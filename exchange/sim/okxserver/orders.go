@@ -13,9 +13,6 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-// cash is the trade mode of spot orders without margin.
-const cash = "cash"
-
 // newOrder returns the request for an order with the parameters that all kinds have. Its size is the quantity.
 func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exchange.Symbol) {
 	r.require("instId", "tdMode", "side", "ordType", "sz")
@@ -59,7 +56,7 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	for _, attached := range []string{"slTriggerPx", "tpTriggerPx"} {
 		r.oneOf(attached)
 	}
-	r.oneOf("tdMode", cash)
+	r.oneOf("tdMode", wire.Cash)
 	o.Type = exchange.Limit
 	switch r.oneOf("ordType", wire.TypeLimit, wire.TypePostOnly, wire.TypeMarket, wire.TypeIOC, wire.TypeFOK) {
 	case wire.TypeMarket:

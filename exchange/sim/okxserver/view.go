@@ -155,7 +155,7 @@ func execType(f exchange.Fill) string {
 // order returns a placed order as in answers. o may be an earlier state.
 func (v view) order(o sim.Order) wire.Order {
 	w := wire.Order{
-		InstType: wire.Spot, InstID: instID(v.symbol), OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o), Tag: o.Tag, TradeMode: cash,
+		InstType: wire.Spot, InstID: instID(v.symbol), OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o), Tag: o.Tag, TradeMode: wire.Cash,
 		Side: side(o.Side), OrdType: ordType(o), State: state(o), CancelSource: cancelSource(o),
 		Size: o.OriginalQuantity.String(), AccFillSize: o.ExecutedQuantity.String(), FillSize: "0", Fee: "0", FeeCcy: v.symbol.BaseAsset,
 		Created: millis(o.WorkingTime), Updated: millis(o.UpdateTime),
@@ -196,7 +196,7 @@ func (v view) algo(legs []sim.Order) wire.Algo {
 	head := legs[0]
 	w := wire.Algo{
 		InstType: wire.Spot, InstID: instID(v.symbol), AlgoID: itoa(ID(head.ID)), AlgoClOrdID: clientID(head), OrdIDs: []string{}, Tag: head.Tag,
-		TradeMode: cash, Side: side(head.Side), OrdType: wire.TypeConditional, State: wire.StateLive, Size: head.OriginalQuantity.String(),
+		TradeMode: wire.Cash, Side: side(head.Side), OrdType: wire.TypeConditional, State: wire.StateLive, Size: head.OriginalQuantity.String(),
 		TargetCcy: wire.TargetBase, ActualSize: "0", Created: millis(head.Time), Updated: millis(head.Time),
 	}
 	if len(legs) > 1 {
