@@ -71,7 +71,7 @@ func allFlag(usage string) cli.Flag {
 
 // assignRequest returns the request for the symbols in the arguments, or for --all.
 func assignRequest(c *cli.Context) (api.AssignRequest, error) {
-	patterns, err := patterns(c)
+	patterns, err := command.Patterns(c)
 	switch {
 	case err != nil:
 		return api.AssignRequest{}, err
@@ -94,7 +94,7 @@ func pinCommand() *cli.Command {
 			"Example:\n\n" +
 			"  hedgehog cluster pin XRPUSDT --node n2 --wait",
 		parse: func(c *cli.Context) (request, error) {
-			patterns, err := requirePatterns(c)
+			patterns, err := command.RequirePatterns(c)
 			if err != nil {
 				return request{}, err
 			}
@@ -120,7 +120,7 @@ func unpinCommand() *cli.Command {
 		description: "Any node can own them again. They move only when needed. Example:\n\n" +
 			"  hedgehog cluster unpin XRPUSDT",
 		parse: func(c *cli.Context) (request, error) {
-			patterns, err := requirePatterns(c)
+			patterns, err := command.RequirePatterns(c)
 			if err != nil {
 				return request{}, err
 			}
@@ -131,14 +131,6 @@ func unpinCommand() *cli.Command {
 			}, nil
 		},
 	})
-}
-
-func requirePatterns(c *cli.Context) ([]string, error) {
-	patterns, err := patterns(c)
-	if err == nil && len(patterns) == 0 {
-		err = command.UsageErrorf(c, "no symbol given")
-	}
-	return patterns, err
 }
 
 func sendPin(patterns []string, name string) func(*cli.Context, *api.Client) (api.Plan, error) {

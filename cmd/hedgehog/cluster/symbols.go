@@ -3,15 +3,12 @@ package cluster
 import (
 	"fmt"
 	"io"
-	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
-	"hedgehog/exchange"
 	"hedgehog/node/api"
 )
 
@@ -24,41 +21,16 @@ func symbolsCommand() *cli.Command {
 			"  hedgehog cluster symbols 'XRP*' --watch",
 		flags: []cli.Flag{&cli.BoolFlag{Name: "all", Usage: "include symbols that are no longer assigned", DisableDefaultText: true}},
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
-			patterns, err := patterns(c)
+			patterns, err := command.Patterns(c)
 			if err != nil {
 				return nil, nil, err
 			}
 			symbols, err := node.ClusterSymbols(c.Context, c.Bool("all"))
 			if len(patterns) > 0 {
-				symbols = slices.DeleteFunc(symbols, func(s api.ClusterSymbol) bool { return !matchesAny(patterns, s.Symbol) })
+				symbols = slices.DeleteFunc(symbols, func(s api.ClusterSymbol) bool { return !command.Matches(s.Symbol, patterns...) })
 			}
 			return symbols, func(w io.Writer) { writeOwners(w, symbols, command.Zone(c)) }, err
 		},
-	})
-}
-
-// patterns returns the arguments, all of which must be symbols or patterns, in upper case.
-func patterns(c *cli.Context) ([]string, error) {
-	var patterns []string
-	plain := strings.NewReplacer("*", "", "?", "X")
-	for _, arg := range c.Args().Slice() {
-		pattern := strings.ToUpper(arg)
-		if symbol, err := command.Symbol(c, arg); err == nil {
-			pattern = symbol
-		}
-		if named := plain.Replace(pattern); !exchange.ValidSymbolName(named) && strings.Trim(pattern, "*") != "" || pattern == "" {
-			return nil, command.UsageErrorf(c, "%q is neither a symbol, such as XRPUSDT, nor a pattern, such as XRP*", arg)
-		}
-		patterns = append(patterns, pattern)
-	}
-	return patterns, nil
-}
-
-func matchesAny(patterns []string, symbol string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		// The only error is for a malformed pattern, which patterns refuses.
-		matched, _ := path.Match(pattern, symbol)
-		return matched
 	})
 }
 

@@ -17,6 +17,8 @@ type change struct {
 	name, usage string
 	example     string
 	flags       []cli.Flag
+	// needsBook limits patterns to the symbols that have the book.
+	needsBook bool
 	// to returns the change that the flags ask for.
 	to func(c *cli.Context) (api.Change, error)
 	// done describes the new settings.
@@ -28,19 +30,19 @@ func changeCommand(ch change) *cli.Command {
 	return &cli.Command{
 		Name:        ch.name,
 		Usage:       ch.usage,
-		ArgsUsage:   "SYMBOL…",
+		ArgsUsage:   patternArgs,
 		Description: "Example:\n\n  " + ch.example,
 		Flags:       command.ClientFlags(ch.flags...),
 		Action: func(c *cli.Context) error {
-			symbols, err := command.RequireSymbols(c)
-			if err != nil {
-				return err
-			}
 			what, err := ch.to(c)
 			if err != nil {
 				return err
 			}
-			node, err := command.Client(c)
+			within := anySymbol
+			if ch.needsBook {
+				within = withBook(c)
+			}
+			node, symbols, err := selectSymbols(c, within)
 			if err != nil {
 				return err
 			}

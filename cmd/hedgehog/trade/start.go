@@ -9,11 +9,14 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
@@ -23,19 +26,19 @@ func startCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "start",
 		Usage:     "start trading, also after restarts",
-		ArgsUsage: "SYMBOL…",
+		ArgsUsage: patternArgs,
 		Description: "It also starts streaming the symbols' trades. Without --strategy and --book it starts the symbol's\n" +
 			"only book, or the strategy " + command.DefaultStrategy + " if there is none. The book manual, for orders by hand, does\n" +
-			"not count. Examples:\n\n" +
+			"not count.\n\n" +
+			"A pattern matches symbols of the exchange: * matches any characters, ? a single one. Each symbol gets\n" +
+			"the whole budget: 20 symbols with --budget 100 can spend 2000. Examples:\n\n" +
 			"  hedgehog trade start XRPUSDT --budget 100 --stop-loss 5%\n" +
-			"  hedgehog trade start XRPUSDT BTCUSDT --strategy grid --set levels=20 --max-age 3d\n\n" +
+			"  hedgehog trade start XRPUSDT BTCUSDT --strategy grid --set levels=20 --max-age 3d\n" +
+			"  hedgehog trade start '*USDT' --budget 100 --dry-run\n\n" +
 			settings.Strategies(),
-		Flags: command.ClientFlags(bookFlags()...),
+		Flags: command.ClientFlags(append(bookFlags(),
+			&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be started", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
-			symbols, err := command.RequireSymbols(c)
-			if err != nil {
-				return err
-			}
 			what := command.StatusChange("", strategy.On)
 			chosen, err := settings.Change(c)
 			if err == nil {
@@ -44,22 +47,76 @@ func startCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			node, err := command.Client(c)
+			node, symbols, err := selectSymbols(c, anySymbol)
 			if err != nil {
 				return err
+			}
+			if c.Bool("dry-run") {
+				return previewStart(c, node, symbols, what)
 			}
 			changed, err := changeBooks(c, node, symbols, what, manual.Name)
 			if len(changed) == 0 {
 				return err
 			}
-			err = errors.Join(command.Print(c, changed, func(w io.Writer) {
-				for _, s := range changed {
-					fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatBooks(s.Books))
-				}
-			}), err)
+			err = errors.Join(command.Print(c, changed, func(w io.Writer) { writeStarted(w, c, changed) }), err)
 			warnIfNothingIsBought(c, node)
 			return err
 		},
+	}
+}
+
+// chosenBook returns the name of the book that the flags choose, or "" if they choose none.
+func chosenBook(c *cli.Context) string {
+	name, _ := strategy.SplitID(c.String("strategy"))
+	return cmp.Or(c.String("book"), name)
+}
+
+// startedBook returns the book of a symbol that the command starts, which may not exist yet.
+func startedBook(c *cli.Context, s api.Settings) strategy.Settings {
+	name := chosenBook(c)
+	for _, b := range s.Books {
+		if b.Book == name || name == "" && b.Strategy != manual.Name {
+			return b
+		}
+	}
+	return strategy.DefaultSettings(cmp.Or(name, command.DefaultStrategy))
+}
+
+// previewStart prints the books that the command would start.
+func previewStart(c *cli.Context, node *api.Client, symbols []string, what api.Change) error {
+	list, failed := readEach(c.Context, node, symbols)
+	if len(list) == 0 {
+		return failed
+	}
+	for i, s := range list {
+		book, err := startedBook(c, s).Merge(what.Trading)
+		if err != nil {
+			return withSymbol(s.Symbol, err)
+		}
+		list[i].Books = []strategy.Settings{book}
+	}
+	return errors.Join(command.Print(c, list, func(w io.Writer) {
+		writeStarted(w, c, list)
+		fmt.Fprintln(w, "dry run, nothing changed")
+	}), failed)
+}
+
+// writeStarted writes the books of the symbols and, if there are several symbols, the sum of their budgets.
+func writeStarted(w io.Writer, c *cli.Context, list []api.Settings) {
+	var sum decimal.Decimal
+	quotes := make(map[string]bool)
+	for _, s := range list {
+		fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatBooks(s.Books))
+		sum = sum.Add(startedBook(c, s).Budget)
+		_, quote, _ := strings.Cut(human.Hyphenate(s.Symbol), "-")
+		quotes[quote] = true
+	}
+	switch {
+	case len(list) < 2:
+	case len(quotes) > 1 || quotes[""]:
+		fmt.Fprintf(w, "the budget is per symbol, in the quote asset of each of the %d\n", len(list))
+	default:
+		fmt.Fprintf(w, "the budget is per symbol: these %d can spend %s together\n", len(list), sum)
 	}
 }
 
@@ -110,8 +167,7 @@ func changeBooks(c *cli.Context, node *api.Client, symbols []string, what api.Ch
 			}
 		}
 	}()
-	name, _ := strategy.SplitID(c.String("strategy"))
-	if what.Book = cmp.Or(c.String("book"), name); what.Book != "" {
+	if what.Book = chosenBook(c); what.Book != "" {
 		return node.ChangeAll(c.Context, symbols, what)
 	}
 	byBook, err := onlyBooks(c.Context, node, symbols, ignored)

@@ -24,17 +24,14 @@ func stopCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "stop",
 		Usage:     "stop trading and cancel open buy orders",
-		ArgsUsage: "SYMBOL…",
+		ArgsUsage: patternArgs,
 		Description: "It waits until the buy orders are cancelled, and shows the positions that are left. These keep their sell\n" +
-			"orders, stop-losses and other exits. To sell them as the strategy would: hedgehog trade shutdown. Example:\n\n" +
-			"  hedgehog trade stop XRPUSDT",
+			"orders, stop-losses and other exits. To sell them as the strategy would: hedgehog trade shutdown. Examples:\n\n" +
+			"  hedgehog trade stop XRPUSDT\n" +
+			"  hedgehog trade stop '*USDT' --book grid",
 		Flags: command.ClientFlags(bookFlag(allBooks)),
 		Action: func(c *cli.Context) error {
-			symbols, err := command.RequireSymbols(c)
-			if err != nil {
-				return err
-			}
-			node, err := command.Client(c)
+			node, symbols, err := selectSymbols(c, withBook(c))
 			if err != nil {
 				return err
 			}
@@ -108,7 +105,7 @@ func positionsOf(ctx context.Context, node *api.Client, symbols []api.Settings, 
 
 func shutdownCommand() *cli.Command {
 	return changeCommand(change{
-		name: "shutdown", usage: "buy nothing more, and stop when the last position is sold",
+		name: "shutdown", usage: "buy nothing more, and stop when the last position is sold", needsBook: true,
 		example: "hedgehog trade shutdown XRPUSDT",
 		flags:   []cli.Flag{bookFlag(allBooks)},
 		to: func(c *cli.Context) (api.Change, error) {
@@ -128,7 +125,7 @@ func shutdownCommand() *cli.Command {
 
 func removeCommand() *cli.Command {
 	return changeCommand(change{
-		name: "remove", usage: "remove a book that is off; its profit stays in the history",
+		name: "remove", usage: "remove a book that is off; its profit stays in the history", needsBook: true,
 		example: "hedgehog trade remove XRPUSDT --book grid",
 		flags:   []cli.Flag{bookFlag("remove the book `NAME`")},
 		to: func(c *cli.Context) (api.Change, error) {

@@ -41,13 +41,16 @@ func TestCommandsChangeOnlyTheirSetting(t *testing.T) {
 	}
 }
 
+// perSymbol ends the output of a start of XRPETH and BNBBTC.
+const perSymbol = "the budget is per symbol, in the quote asset of each of the 2\n"
+
 func TestStartSwitchesOnWhatTradingNeeds(t *testing.T) {
 	const parts = `"streaming":true,`
 	for _, test := range []struct{ args, change, says string }{
 		{"XRPETH", `XRPETH {` + parts + `"book":"naive","trading":{"status":"on"}}`, "XRPETH: naive on, budget 1000\n"},
 		{"XRPETH BNBBTC --strategy grid --budget 500 --set levels=20",
 			`XRPETH BNBBTC {` + parts + `"book":"grid","trading":{"budget":"500","params":{"levels":"20"},"status":"on","strategy":"grid"}}`,
-			"XRPETH: grid on, budget 500, levels 20\nBNBBTC: grid on, budget 500, levels 20\n"},
+			"XRPETH: grid on, budget 500, levels 20\nBNBBTC: grid on, budget 500, levels 20\n" + perSymbol},
 		{"XRPETH --strategy grid --book tight --stop-loss 5% --trailing-stop 2% --take-profit 3% --max-age 3d",
 			`XRPETH {` + parts + `"book":"tight","trading":{"max_age":"3d","status":"on","stop_loss":"0.05","strategy":"grid","take_profit":"0.03","trailing_stop":"0.02"}}`,
 			"XRPETH: tight on, strategy grid, budget 1000, stop_loss 5 %, trailing_stop 2 %, take_profit 3 %, max_age 3d\n"},
@@ -74,7 +77,7 @@ func TestStartWithoutABook(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "grid", "--budget", "500")
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--set", "levels=7")
-	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid on, budget 500, levels 7\nBNBBTC: naive on, budget 1000\n"; said != want {
+	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid on, budget 500, levels 7\nBNBBTC: naive on, budget 1000\n"+perSymbol; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
 	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -66,7 +67,7 @@ func NewNode(t testing.TB) *Node {
 		}
 	})
 	mux.HandleFunc("GET /api/v1/symbols", func(w http.ResponseWriter, _ *http.Request) {
-		Answer(w, http.StatusOK, []api.Settings{f.Settings["BNBBTC"], f.Settings["XRPETH"]})
+		Answer(w, http.StatusOK, slices.SortedFunc(maps.Values(f.Settings), func(a, b api.Settings) int { return strings.Compare(a.Symbol, b.Symbol) }))
 	})
 	mux.HandleFunc("GET /api/v1/symbols/{symbol}", f.symbol)
 	mux.HandleFunc("PATCH /api/v1/symbols", f.symbols)

@@ -1,0 +1,74 @@
+package trade_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program"
+	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/node/api"
+)
+
+// nodeWithUSDT returns a node that also has BTCUSDT and XRPUSDT, and makes commands use it.
+func nodeWithUSDT(t *testing.T) *commandtest.Node {
+	node := commandtest.NewNode(t)
+	t.Setenv("HEDGEHOG_NODE", node.URL)
+	for _, symbol := range []string{"BTCUSDT", "XRPUSDT"} {
+		node.Settings[symbol] = api.Settings{Symbol: symbol}
+	}
+	return node
+}
+
+func TestPatternsAndListsSelectEachSymbolOnce(t *testing.T) {
+	for args, want := range map[string]string{
+		"trade start *usdt":                "BTCUSDT XRPUSDT",
+		"trade start XRPUSDT XRP* XRPUSDT": "XRPUSDT XRPETH",
+		"trade start btc/usdt,XRP???":      "BTCUSDT XRPETH",
+		"stream start *":                   "BNBBTC BTCUSDT XRPETH XRPUSDT",
+	} {
+		t.Run(args, func(t *testing.T) {
+			node := nodeWithUSDT(t)
+			programtest.MustRun(t, strings.Fields(args)...)
+			if len(node.Changes) != 1 || !strings.HasPrefix(node.Changes[0], want+" {") {
+				t.Errorf("changes %q, want one of %s", node.Changes, want)
+			}
+		})
+	}
+}
+
+func TestPatternWithoutAMatchChangesNothing(t *testing.T) {
+	node := nodeWithUSDT(t)
+	for args, want := range map[string]string{
+		"trade start XRPUSDT *EUR":     `no symbol of the exchange matches "*EUR"`,
+		"trade stop *":                 `no symbol with a book matches "*"`,
+		"trade shutdown * --book grid": `no symbol with the book grid matches "*"`,
+	} {
+		programtest.CheckFailure(t, programtest.Run(t.Context(), strings.Fields(args)...), program.ExitFailure, want)
+	}
+	if len(node.Changes) > 0 {
+		t.Errorf("changes %q", node.Changes)
+	}
+}
+
+func TestPatternEndsOnlySymbolsWithTheBook(t *testing.T) {
+	node := nodeWithUSDT(t)
+	programtest.MustRun(t, "trade", "start", "XRP*", "--strategy", "grid")
+	programtest.MustRun(t, "trade", "start", "BTCUSDT")
+	programtest.MustRun(t, "trade", "shutdown", "*USDT", "--book", "grid")
+	if last := node.Changes[len(node.Changes)-1]; !strings.HasPrefix(last, "XRPUSDT {") {
+		t.Errorf("change %s, want one of XRPUSDT", last)
+	}
+}
+
+func TestStartAddsUpTheBudgetsAlsoInADryRun(t *testing.T) {
+	node := nodeWithUSDT(t)
+	programtest.MustRun(t, "trade", "settings", "XRPUSDT", "--strategy", "grid", "--budget", "50")
+	const want = "XRPUSDT: grid on, budget 50\nBTCUSDT: naive on, budget 1000\nthe budget is per symbol: these 2 can spend 1050 together\n"
+	if said := programtest.MustRun(t, "trade", "start", "XRPUSDT", "*USDT", "--dry-run"); said != want+"dry run, nothing changed\n" || len(node.Changes) != 1 {
+		t.Errorf("dry run says %q, changes %q", said, node.Changes)
+	}
+	if said := programtest.MustRun(t, "trade", "start", "*USDT"); said != want {
+		t.Errorf("says %q, want %q", said, want)
+	}
+}
