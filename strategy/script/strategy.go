@@ -29,7 +29,7 @@ func (h *Host) Definition() *strategy.Definition {
 			return r.Series
 		},
 		New: func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
-			s := &scripted{host: h.own(), symbol: m.Symbol.Name, budget: floatOf(m.Budget), params: floats(p)}
+			s := &scripted{host: h.own(), symbol: m.Symbol.Name, budget: m.Budget.InexactFloat64(), params: floats(p)}
 			if err := s.load(); err != nil {
 				return nil, err
 			}
@@ -42,7 +42,7 @@ func (h *Host) Definition() *strategy.Definition {
 func floats(p strategy.Params) map[string]float64 {
 	all := make(map[string]float64, len(p))
 	for name, v := range p {
-		all[name] = floatOf(v)
+		all[name] = v.InexactFloat64()
 	}
 	return all
 }
@@ -132,7 +132,7 @@ func (s *scripted) expected(in *strategy.Input, lots []lot, memory []byte) bool 
 		return false
 	}
 	f := &s.upcoming[0]
-	same := f.price == floatOf(in.Price) && slices.Equal(lots, s.lots) && bytes.Equal(memory, s.memory)
+	same := f.price == in.Price.InexactFloat64() && slices.Equal(lots, s.lots) && bytes.Equal(memory, s.memory)
 	for i := range in.Candles {
 		same = same && in.Candles[i].Time == f.times[i]
 	}
@@ -147,12 +147,12 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 	if len(in.Candles) != len(s.series) {
 		return errors.New("the candles are not those of the script")
 	}
-	expected := []upcomingAnswer{{price: floatOf(in.Price), times: timesOf(in)}}
+	expected := []upcomingAnswer{{price: in.Price.InexactFloat64(), times: timesOf(in)}}
 	inputs := s.appendInput(nil, in, s.sent)
 	if s.next != nil {
 		for _, next := range s.next(s.upcomingCount) {
 			inputs = s.appendInput(inputs, &next, expected[len(expected)-1].times)
-			expected = append(expected, upcomingAnswer{price: floatOf(next.Price), times: timesOf(&next)})
+			expected = append(expected, upcomingAnswer{price: next.Price.InexactFloat64(), times: timesOf(&next)})
 		}
 	}
 	answers, err := s.host.decide(s.id, &request{Symbol: s.symbol, Budget: s.budget, Lots: lots, Memory: memory, Inputs: inputs})
@@ -184,7 +184,7 @@ func timesOf(in *strategy.Input) []exchange.Micros {
 // appendInput appends an input to those of a request, with the candles that are newer than those of a time
 // for each series, or with all.
 func (s *scripted) appendInput(to []float64, in *strategy.Input, since []exchange.Micros) []float64 {
-	to = append(to, floatOf(in.Price))
+	to = append(to, in.Price.InexactFloat64())
 	for i, c := range in.Candles {
 		added, reset := len(c.Close), 1.0
 		if since != nil {
@@ -204,10 +204,10 @@ func (s *scripted) appendInput(to []float64, in *strategy.Input, since []exchang
 func lotsOf(positions []*strategy.Position) []lot {
 	var lots []lot
 	for _, p := range positions {
-		l := lot{Lot: p.Lot, Held: floatOf(p.Held),
+		l := lot{Lot: p.Lot, Held: p.Held.InexactFloat64(),
 			Buying: slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Buy && o.Live() })}
 		if !p.Bought.IsZero() {
-			l.Price = floatOf(p.Cost) / floatOf(p.Bought)
+			l.Price = p.Cost.InexactFloat64() / p.Bought.InexactFloat64()
 		}
 		lots = append(lots, l)
 	}
@@ -232,17 +232,6 @@ func targets(orders []order, positions []*strategy.Position) []strategy.TargetOr
 	}
 	return all
 }
-
-// floatOf returns the float that is nearest to d. It is faster than decimal.Decimal.InexactFloat64 for usual
-// numbers: both the coefficient and the power of ten are exact, so their quotient is rounded once.
-func floatOf(d decimal.Decimal) float64 {
-	if e := int(-d.Exponent()); e >= 0 && e < len(powers) && d.NumDigits() <= 15 {
-		return float64(d.CoefficientInt64()) / powers[e]
-	}
-	return d.InexactFloat64()
-}
-
-var powers = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16}
 
 // amount returns a finite number of a script as a decimal. The trader rounds it to the exchange's rules.
 func amount(f float64) decimal.Decimal {
