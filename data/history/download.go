@@ -107,6 +107,20 @@ func (c DownloadConfig) Validate() error {
 	return nil
 }
 
+// ForBasket returns the configuration for many symbols of which a basket chooses. Daily candles begin 30 days earlier,
+// for the first choice. The period grows to whole months, since a month is one dump instead of thirty.
+func (c DownloadConfig) ForBasket() DownloadConfig {
+	from, last := c.From.Time(), (c.To - 1).Time()
+	if c.Minutes == 24*60 {
+		from = from.AddDate(0, 0, -30)
+	}
+	c.From = max(exchange.MicrosOf(midnight(from).AddDate(0, 0, 1-from.Day())), exchange.MicrosOf(archiveStart))
+	if end := midnight(last).AddDate(0, 0, 1-last.Day()).AddDate(0, 1, 0); end.Before(c.Now()) {
+		c.To = exchange.MicrosOf(end)
+	}
+	return c
+}
+
 func (c DownloadConfig) series() series { return series{c.Symbol, c.Kind, c.Minutes} }
 
 // Sink imports downloaded dumps.

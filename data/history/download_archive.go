@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"sync"
@@ -88,6 +89,29 @@ func newRequest(ctx context.Context, address, agent string) (*http.Request, erro
 	// Checksum and size are those of the uncompressed response.
 	request.Header.Set("Accept-Encoding", "identity")
 	return request, nil
+}
+
+// get returns up to limit bytes of a small file.
+func (a *archiveClient) get(ctx context.Context, address string, limit int64) (text []byte, err error) {
+	err = a.retry(ctx, func() (progress bool, err error) {
+		ctx, cancel := context.WithTimeout(ctx, a.cfg.StallTimeout)
+		defer cancel()
+		request, err := newRequest(ctx, address, a.cfg.UserAgent)
+		if err != nil {
+			return false, err
+		}
+		response, err := a.client.Do(request)
+		if err != nil {
+			return false, err
+		}
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return false, statusError(response)
+		}
+		text, err = io.ReadAll(io.LimitReader(response.Body, limit))
+		return false, err
+	})
+	return text, err
 }
 
 // statusError returns the error for a response that is not the requested file.

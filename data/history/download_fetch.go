@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"strings"
 
@@ -15,25 +14,7 @@ import (
 
 // checksum returns the SHA-256 of a dump according to the archive.
 func (a *archiveClient) checksum(ctx context.Context, f archiveFile) (sum [sha256.Size]byte, err error) {
-	var text []byte
-	err = a.retry(ctx, func() (progress bool, err error) {
-		ctx, cancel := context.WithTimeout(ctx, a.cfg.StallTimeout)
-		defer cancel()
-		request, err := newRequest(ctx, a.address(f)+".CHECKSUM", a.cfg.UserAgent)
-		if err != nil {
-			return false, err
-		}
-		response, err := a.client.Do(request)
-		if err != nil {
-			return false, err
-		}
-		defer response.Body.Close()
-		if response.StatusCode != http.StatusOK {
-			return false, statusError(response)
-		}
-		text, err = io.ReadAll(io.LimitReader(response.Body, dump.MaxChecksumSize+1))
-		return false, err
-	})
+	text, err := a.get(ctx, a.address(f)+".CHECKSUM", dump.MaxChecksumSize+1)
 	if err != nil {
 		return sum, fmt.Errorf("download %s.CHECKSUM: %w", f.name, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -21,16 +22,20 @@ func downloadCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "download",
 		Usage:     "download the history of a symbol",
-		ArgsUsage: "SYMBOL",
+		ArgsUsage: "[SYMBOL]",
 		Description: "It downloads the exchange's public dumps, verifies their checksums and imports them. Recent\n" +
 			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
-			"listed at the end and the exit code is 1. Examples:\n\n" +
+			"listed at the end and the exit code is 1.\n\n" +
+			"--quote downloads the candles of all symbols of a quote asset, delisted ones too, for the\n" +
+			"backtest of a basket. It takes whole months, and daily candles from 30 days earlier. Examples:\n\n" +
 			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15\n" +
+			"  hedgehog data download --quote USDT --kind klines --minutes 1440 --from 2025-01-01\n" +
 			"  hedgehog data download XRP-USDT --exchange okx --from 2026-01-01",
 		Flags: append(command.PeriodFlags(),
 			&cli.StringFlag{Name: "kind", Usage: "download `KIND` trades, aggTrades or klines", Value: dump.Trades.String()},
 			&cli.IntFlag{Name: "minutes", Usage: "klines of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
+			&cli.StringFlag{Name: "quote", Usage: "instead of one symbol, download the klines of all with the quote `ASSET`"},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
 			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(),
 			&cli.StringFlag{Name: "keep-files", Usage: "keep the dumps in `DIR`", DefaultText: "delete them after the import"},
@@ -51,15 +56,19 @@ func downloadCommand() *cli.Command {
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
 			sink := &importSink{importStore: importStore{db}}
+			defer func() {
+				for _, note := range sink.notes {
+					fmt.Fprintln(c.App.ErrWriter, "note:", note)
+				}
+			}()
+			if c.IsSet("quote") {
+				return downloadQuote(c, config, rest, sink)
+			}
 			downloader, err := history.NewDownloader(config, sink, rest, tradeStore{db})
 			if err != nil {
 				return err
 			}
-			err = download(c, downloader, config)
-			for _, note := range sink.notes {
-				fmt.Fprintln(c.App.ErrWriter, "note:", note)
-			}
-			return err
+			return download(c, downloader, config)
 		},
 	}
 }
@@ -68,7 +77,7 @@ func downloadCommand() *cli.Command {
 func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 	config := history.DefaultDownload()
 	var err error
-	if config.Symbol, err = symbolAtExchange(c); err != nil {
+	if config.Symbol, err = symbolOrQuote(c); err != nil {
 		return config, err
 	}
 	if config.From, config.To, err = command.Period(c); err != nil {
@@ -109,6 +118,22 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 		return config, command.UsageErrorf(c, "%v", err)
 	}
 	return config, nil
+}
+
+// symbolOrQuote returns the symbol to download, or the asset of --quote, which stands for its symbols until they are known.
+func symbolOrQuote(c *cli.Context) (string, error) {
+	switch quote := strings.ToUpper(c.String("quote")); {
+	case !c.IsSet("quote"):
+		return symbolAtExchange(c)
+	case c.NArg() > 0:
+		return "", command.UsageErrorf(c, "want a symbol or --quote, not both")
+	case !exchange.ValidSymbolName(quote):
+		return "", command.UsageErrorf(c, "--quote %.50q: want an asset such as USDT", c.String("quote"))
+	case c.String("kind") != dump.Klines.String() || c.String("exchange") != binance:
+		return "", command.UsageErrorf(c, "--quote downloads only candles of Binance: use --kind klines --minutes 1440")
+	default:
+		return quote, nil
+	}
 }
 
 func download(c *cli.Context, downloader *history.Downloader, config history.DownloadConfig) error {
