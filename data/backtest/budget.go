@@ -12,18 +12,24 @@ import (
 //
 // Without a wallet, the account has the budget and nothing else. Until the cycles add up to a loss, the trader's own limit
 // sees to that. From then on, a market order for an amount is reduced to what is left. Other buy orders are refused if they
-// cost more, and the trader makes its next ones smaller, as it does in live trading.
+// cost more, and the trader makes its next ones smaller, as it does in live trading. The budget of a basket is treated
+// alike.
 func (r *run) pay(o *exchange.OrderRequest) error {
+	var left decimal.Decimal
 	switch {
 	case o.Side == exchange.Sell:
 		return nil
+	case r.wallet != nil && r.wallet.reduces:
+		left = r.wallet.free()
 	case r.wallet != nil:
 		return r.wallet.check(costOf(o, r.feed.current.Price))
 	case r.config.LargeAccount || r.cycles.lost.LessThanOrEqual(r.cycles.earned):
 		return nil
+	default:
+		left = r.config.Settings.Budget.Add(r.cash())
 	}
 	symbol := &r.config.Symbol
-	cost, left := costOf(o, r.feed.current.Price), r.config.Settings.Budget.Add(r.cash()).RoundFloor(int32(symbol.QuoteAssetPrecision))
+	cost, left := costOf(o, r.feed.current.Price), left.RoundFloor(int32(symbol.QuoteAssetPrecision))
 	switch {
 	case cost.LessThanOrEqual(left):
 		return nil

@@ -29,7 +29,8 @@ type Portfolio struct {
 	// MaxDrawdown is computed from Curve. Between two points, the drawdown can have been larger. BuyAndHold
 	// spends the wallet in proportion to the budgets.
 	Performance
-	Results []Result `json:"results"` // in the order of the tasks
+	Results []Result `json:"results"`          // in the order of the tasks
+	Basket  *Basket  `json:"basket,omitempty"` // only from RunBasket
 
 	// Curve has only times, equity and drawdown. It has at most 2048 points for each result.
 	Curve []Point `json:"-"`
@@ -40,33 +41,11 @@ type Portfolio struct {
 // the free balance, so one backtest can lose what another has left. If amount is 0, each has its own budget, and the
 // results are those of Run. The functions of the configs are called in the calling goroutine.
 func RunPortfolio(ctx context.Context, amount decimal.Decimal, tasks []Task) (Portfolio, error) {
-	if len(tasks) == 0 {
-		return Portfolio{}, errors.New("backtest: no tasks")
+	w, err := newWallet(amount, tasks)
+	if err != nil {
+		return Portfolio{}, err
 	}
-	w := &wallet{amount: amount, asset: tasks[0].Config.Symbol.QuoteAsset}
-	for _, t := range tasks {
-		c := t.Config
-		c.NoCurve = false
-		if c.Symbol.QuoteAsset != w.asset {
-			return Portfolio{}, fmt.Errorf("%s is traded for %s, but %s for %s: one wallet needs symbols with the same quote asset",
-				tasks[0].Config.Symbol.Name, w.asset, c.Symbol.Name, c.Symbol.QuoteAsset)
-		}
-		r, err := newRun(c, t.Trades)
-		if err != nil {
-			return Portfolio{}, err
-		}
-		defer r.close()
-		if amount.Sign() > 0 {
-			r.wallet = w
-		}
-		if r.limits != nil {
-			if w.limits == nil {
-				w.limits = newSharedRisk(*c.Limits, w.asset, amount)
-			}
-			w.limits.add(r)
-		}
-		w.runs = append(w.runs, r)
-	}
+	defer w.close()
 	if err := w.run(ctx); err != nil {
 		return Portfolio{}, err
 	}
@@ -75,10 +54,56 @@ func RunPortfolio(ctx context.Context, amount decimal.Decimal, tasks []Task) (Po
 
 // wallet is the balance that several runs share.
 type wallet struct {
-	amount decimal.Decimal // initial balance
-	asset  string
-	runs   []*run
-	limits *sharedRisk // nil: none
+	amount  decimal.Decimal // initial balance
+	reduces bool            // it is a budget: see pay
+	asset   string
+	runs    []*run
+	limits  *sharedRisk // nil: none
+}
+
+// newWallet returns a wallet with a run for each task. The caller must close it.
+func newWallet(amount decimal.Decimal, tasks []Task) (*wallet, error) {
+	if len(tasks) == 0 {
+		return nil, errors.New("backtest: no tasks")
+	}
+	w := &wallet{amount: amount, asset: tasks[0].Config.Symbol.QuoteAsset}
+	for _, t := range tasks {
+		if err := w.add(t); err != nil {
+			w.close()
+			return nil, err
+		}
+	}
+	return w, nil
+}
+
+func (w *wallet) add(t Task) error {
+	c := t.Config
+	c.NoCurve = false
+	if c.Symbol.QuoteAsset != w.asset {
+		return fmt.Errorf("%s is traded for %s, but %s for %s: one wallet needs symbols with the same quote asset",
+			w.runs[0].config.Symbol.Name, w.asset, c.Symbol.Name, c.Symbol.QuoteAsset)
+	}
+	r, err := newRun(c, t.Trades)
+	if err != nil {
+		return err
+	}
+	if w.amount.Sign() > 0 {
+		r.wallet = w
+	}
+	if r.limits != nil {
+		if w.limits == nil {
+			w.limits = newSharedRisk(*c.Limits, w.asset, w.amount)
+		}
+		w.limits.add(r)
+	}
+	w.runs = append(w.runs, r)
+	return nil
+}
+
+func (w *wallet) close() {
+	for _, r := range w.runs {
+		r.close()
+	}
 }
 
 // run processes the trades of all runs in the order of their times. Only trades that change nothing may be
@@ -101,19 +126,24 @@ func (w *wallet) run(ctx context.Context) error {
 			return r.wrap(err)
 		}
 		if !more {
-			active = slices.DeleteFunc(active, func(other *run) bool { return other == r })
+			active = without(active, r)
 		}
 	}
 	return nil
 }
 
-// check returns an error if the cost of a buy order is more than the free balance.
-func (w *wallet) check(cost decimal.Decimal) error {
+// free returns the free balance.
+func (w *wallet) free() decimal.Decimal {
 	free := w.amount
 	for _, r := range w.runs {
 		free = free.Add(r.cash())
 	}
-	if cost.GreaterThan(free) {
+	return free
+}
+
+// check returns an error if the cost of a buy order is more than the free balance.
+func (w *wallet) check(cost decimal.Decimal) error {
+	if free := w.free(); cost.GreaterThan(free) {
 		return fmt.Errorf("buy for %s %s: the wallet has %s %s free: %w: %w", cost, w.asset, free, w.asset, exchange.ErrInsufficientBalance, exchange.ErrOrderRejected)
 	}
 	return nil

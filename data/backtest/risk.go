@@ -9,7 +9,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
-	"hedgehog/strategy/trader"
 )
 
 // riskLimits applies the cluster's risk limits to a run, as the replicated log does in live trading.
@@ -75,16 +74,27 @@ func (l *sharedRisk) mark(now exchange.Micros) {
 }
 
 // commit returns the positions that have changed since the previous call. It refuses the orders that exceed
-// a limit. If l is nil, there are no limits.
-func (l *riskLimits) commit(b *trader.Book) ([]*strategy.Position, error) {
+// a limit. A book that is refused a place in its basket waits for one.
+func (r *run) commit() ([]*strategy.Position, error) {
+	l := r.limits
 	if l == nil {
-		return b.Changed(), nil
+		return r.book.Changed(), nil
 	}
-	step, err := b.Step()
+	step, err := r.book.Step()
 	if err != nil {
 		return nil, err
 	}
-	b.Refused(l.rules.Apply(&step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets))
+	if r.member != nil {
+		l.rules.Basket = r.member.places.used(r)
+	}
+	refused := l.rules.Apply(&step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
+	r.book.Refused(refused)
+	for _, reason := range refused {
+		if risk.Kind(reason) == risk.BasketFull {
+			r.member.wake = 0
+			r.book.SetBasketFull(r.now, true)
+		}
+	}
 	l.state = step.BookState
 	return step.Positions, nil
 }

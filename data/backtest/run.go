@@ -39,6 +39,7 @@ type run struct {
 	stop   func()      // ends the feed
 	wallet *wallet     // nil: the account has the budget
 	limits *riskLimits // nil: none
+	member *member     // nil: it is in no basket
 	ledger *ledger
 	curve  curve
 	days   days
@@ -179,6 +180,9 @@ func (r *run) begin(ctx context.Context) (more bool, err error) {
 	if err := r.book.Start(r.now); err != nil {
 		return false, err
 	}
+	if r.member != nil {
+		r.setStatus(strategy.Shutdown) // until it joins
+	}
 	return r.advance(ctx)
 }
 
@@ -277,10 +281,11 @@ func (r *run) recordEquity(price exchange.Units) {
 	r.skip.narrow(r.ledger)
 }
 
-// event is a trade or the new state of an order.
+// event is a trade, the new state of an order, or a change of the book's settings.
 type event struct {
 	trade  exchange.Trade
-	update *exchange.OrderUpdate // nil for a trade
+	update *exchange.OrderUpdate // nil for the others
+	change func()                // likewise
 }
 
 // deliver passes the queued events to the trader and performs its actions. Then it updates the range of
@@ -291,9 +296,12 @@ func (r *run) deliver(ctx context.Context) error {
 	}
 	for i := 0; i < len(r.queue); i++ { // actions append to the queue
 		e := r.queue[i]
-		if e.update != nil {
+		switch {
+		case e.update != nil:
 			r.book.Update(r.now, e.update)
-		} else {
+		case e.change != nil:
+			e.change()
+		default:
 			r.unseen--
 			r.book.Trade(r.now, e.trade)
 		}
@@ -362,7 +370,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 	}
 	switch a.Kind {
 	case trader.Commit:
-		changed, err := r.limits.commit(r.book)
+		changed, err := r.commit()
 		if err != nil {
 			return err
 		}

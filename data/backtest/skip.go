@@ -35,6 +35,9 @@ func (r *run) updateSkipRange() error {
 	if r.limits != nil {
 		until = min(until, r.limits.due)
 	}
+	if r.member != nil {
+		until = min(until, r.member.due())
+	}
 	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: max(low, traderLow), traderHigh: min(high, traderHigh), until: until}
 	r.skip.narrow(r.ledger)
 	return nil

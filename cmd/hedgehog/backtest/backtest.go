@@ -25,7 +25,7 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:      "backtest",
 		Usage:     "test a strategy on past trades",
-		ArgsUsage: "SYMBOL…",
+		ArgsUsage: "[SYMBOL…]",
 		Description: "It runs the trader and the simulated exchange on stored trades, or on dumps of the exchange\n" +
 			"(--file). The same trades and settings always give the same result. It starts with the settings of\n" +
 			"the symbol's book in the database, or with the defaults. With --file, settings and rules come from\n" +
@@ -34,10 +34,14 @@ func Command() *cli.Command {
 			"  hedgehog backtest XRPETH --strategy grid --set levels=20 --budget 10 --stop-loss 5%\n" +
 			"  hedgehog backtest XRPETH --strategy cross.star --set fast=5\n" +
 			"  hedgehog backtest BTCUSDT ETHUSDT --strategy grid,trend --budget 500 --wallet 1000\n" +
+			"  hedgehog backtest --strategy trend --budget 1000 --top 20 --hold 5 --from 2025-01-01\n" +
 			"  hedgehog backtest XRPETH --compare-live\n" +
 			"  hedgehog backtest XRPETH --file XRPETH-trades-2019-10-11.zip --budget 10 --orders orders.csv\n\n" +
 			"With several symbols, or several strategies separated by commas, each symbol is traded with each\n" +
 			"strategy at the same time. Each has its own --budget, and all spend the same --wallet.\n\n" +
+			"With --top or --hold instead of symbols, it tests a basket: each day it chooses the most active\n" +
+			"symbols, which share --budget. That needs the daily candles of all symbols (hedgehog data download\n" +
+			"--quote USDT). Members are traded on their stored trades, or else on their shortest candles.\n\n" +
 			"A strategy buys with what its losses have left of the budget. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
 			"The result lists the latest closed positions with entry, exit, reason, duration and profit.\n" +
@@ -46,7 +50,7 @@ func Command() *cli.Command {
 			"--fills a line time,side,price,quantity,commission,asset for each fill, without headers.\n" +
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),
-		Flags: slices.Concat(tradeFlags(), setupFlags(), []cli.Flag{
+		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), []cli.Flag{
 			candlesFlag(),
 			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "each has its budget"},
 			&cli.StringFlag{Name: "positions", Usage: "write every closed position (trade) to `FILE`, as CSV"},
@@ -59,11 +63,14 @@ func Command() *cli.Command {
 			command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: func(c *cli.Context) (err error) {
-			symbols, err := command.RequireSymbols(c)
+			out, err := outputsOf(c)
 			if err != nil {
 				return err
 			}
-			out, err := outputsOf(c)
+			if isBasket(c) {
+				return runBasket(c, out)
+			}
+			symbols, err := command.RequireSymbols(c)
 			if err != nil {
 				return err
 			}
@@ -76,7 +83,7 @@ func Command() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, src.Close()) }()
-			t, err := setupOf(c, src, 0, func(text string) { fmt.Fprintln(c.App.ErrWriter, text) })
+			t, err := setupOf(c, src, c.String("strategy"), 0, func(text string) { fmt.Fprintln(c.App.ErrWriter, text) })
 			if err != nil {
 				return err
 			}
@@ -116,9 +123,10 @@ func candlesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true}
 }
 
-// setupOf returns the configuration for the flags and the trades of src. memory is the size of the trades
-// that are kept, in bytes. print is called with the lines that a script prints; it may be nil.
-func setupOf(c *cli.Context, src *tradeSource, memory int64, print func(text string)) (t setup, err error) {
+// setupOf returns the configuration for the flags and the trades of src. name is one of the strategies or files of
+// --strategy, or empty. memory is the size of the trades that are kept, in bytes. print is called with the lines that
+// a script prints; it may be nil.
+func setupOf(c *cli.Context, src *tradeSource, name string, memory int64, print func(text string)) (t setup, err error) {
 	if t.aggregate = src.aggregate; t.aggregate {
 		src.inform(c, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s", src.symbol)
 	}
@@ -133,15 +141,14 @@ func setupOf(c *cli.Context, src *tradeSource, memory int64, print func(text str
 	if t.config.Commission, err = commissionOf(c, src); err != nil {
 		return t, err
 	}
-	file := c.String("strategy")
-	if name, isFile := command.ScriptName(file); !isFile {
-		file = ""
-	} else if _, err := command.ReadScript(file); err != nil { // before its name is taken for that of a book
-		return t, command.UsageErrorf(c, "%v", err)
-	} else if err := c.Set("strategy", name); err != nil {
-		return t, err
+	file := ""
+	if script, isFile := command.ScriptName(name); isFile {
+		if _, err := command.ReadScript(name); err != nil { // before its name is taken for that of a book
+			return t, command.UsageErrorf(c, "%v", err)
+		}
+		file, name = name, script
 	}
-	if t.config.Settings, t.settingsSource, err = settingsOf(c, src); err != nil {
+	if t.config.Settings, t.settingsSource, err = settingsOf(c, src, name); err != nil {
 		return t, err
 	}
 	if t.config.Definition, err = src.strategy(c.Context, file, t.config.Settings.Strategy, memory, print); err != nil {

@@ -120,19 +120,18 @@ func runOptimize(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	var parts []part
-	defer func() {
-		for _, p := range parts {
-			err = errors.Join(err, p.src.Close())
-		}
-	}()
-	strategy := c.String("strategy")
-	for range s.symbols {
-		if err := s.addPart(c, &parts, strategy); err != nil {
-			return err
-		}
+	parts, err := openParts(c, s.symbols, []string{c.String("strategy")}, &s)
+	defer func() { err = errors.Join(err, closeParts(parts)) }()
+	if err != nil {
+		return err
 	}
 	t := parts[0].setup
+	for _, p := range parts {
+		if first, own := t.config.Symbol, p.setup.config.Symbol; own.QuoteAsset != first.QuoteAsset {
+			return command.UsageErrorf(c, "%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
+				first.Name, first.QuoteAsset, own.Name, own.QuoteAsset)
+		}
+	}
 	t.config.Limits = nil // limits would hide how good the settings are
 	s.config.Backtest = t.config
 	for _, text := range c.StringSlice("param") {
@@ -173,43 +172,6 @@ func runOptimize(c *cli.Context) (err error) {
 		return writeTrialsCSV(c.App.Writer, o.Report)
 	}
 	return command.Print(c, o, o.text(s.top, command.Zone(c)))
-}
-
-// addPart opens the trades of the next symbol and appends them to parts. The caller closes them, also after an error.
-// strategy is the value that the user has given to --strategy.
-func (s *search) addPart(c *cli.Context, parts *[]part, strategy string) error {
-	symbol, files := s.symbols[len(*parts)], c.StringSlice("file")
-	var err error
-	if slices.Index(s.symbols, symbol) < len(*parts) {
-		return command.UsageErrorf(c, "%s is given twice", symbol)
-	}
-	if len(s.symbols) > 1 {
-		if files, err = filesOf(c, symbol); err != nil {
-			return err
-		}
-	}
-	src, err := openTradesOf(c, symbol, files)
-	if errors.Is(err, command.ErrNoDatabase) && len(src.files) > 0 {
-		err = nil // the directory is only for studies
-	}
-	if err != nil {
-		return err
-	}
-	*parts = append(*parts, part{src: src})
-	if c.IsSet("strategy") { // setupOf replaces a file by the name of its script
-		if err := c.Set("strategy", strategy); err != nil {
-			return err
-		}
-	}
-	p := &(*parts)[len(*parts)-1]
-	if p.setup, err = setupOf(c, src, s.memory, nil); err != nil {
-		return err
-	}
-	if first, own := (*parts)[0].setup.config.Symbol, p.setup.config.Symbol; own.QuoteAsset != first.QuoteAsset {
-		return command.UsageErrorf(c, "%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
-			first.Name, first.QuoteAsset, own.Name, own.QuoteAsset)
-	}
-	return nil
 }
 
 // csvFlag returns the flag for output as CSV.

@@ -126,9 +126,9 @@ func writeFile(path string, write func(io.Writer) error) error {
 // notes describes the configuration in sentences for the reader of the result.
 func (t setup) notes() []string {
 	c := t.config
-	notes := []string{
-		"Settings: " + t.settingsSource + ".",
-		fmt.Sprintf("Rules of %s: %s; tick %s, step %s.", c.Symbol.Name, t.rulesSource, c.Symbol.Filters.TickSize, c.Symbol.Filters.StepSize),
+	notes := []string{"Settings: " + t.settingsSource + "."}
+	if t.rulesSource != "" {
+		notes = append(notes, fmt.Sprintf("Rules of %s: %s; tick %s, step %s.", c.Symbol.Name, t.rulesSource, c.Symbol.Filters.TickSize, c.Symbol.Filters.StepSize))
 	}
 	if t.aggregate {
 		notes = append(notes, "The trades are aggregate trades: what one order took at one price counts as one.")

@@ -23,53 +23,77 @@ type part struct {
 	setup setup
 }
 
+// openParts returns a part for each symbol with each strategy. The caller closes them, also after an error. s is the search
+// that they are for, or nil.
+func openParts(c *cli.Context, symbols, strategies []string, s *search) (parts []part, err error) {
+	for i, symbol := range symbols {
+		if slices.Contains(symbols[:i], symbol) {
+			return parts, command.UsageErrorf(c, "%s is given twice", symbol)
+		}
+		files, memory, print := c.StringSlice("file"), int64(0), printFor(c, symbol)
+		if s != nil {
+			memory, print = s.memory, nil
+		}
+		if s == nil || len(symbols) > 1 {
+			if files, err = filesOf(c, symbol); err != nil {
+				return parts, err
+			}
+		}
+		for n, name := range strategies {
+			src, err := openTradesOf(c, symbol, files)
+			if onlyStudies := s != nil && len(files) > 0 && errors.Is(err, command.ErrNoDatabase); err != nil && !onlyStudies {
+				return parts, err
+			}
+			src.quiet = n > 0 // the notes are the same for all strategies of a symbol
+			t, err := setupOf(c, src, strings.TrimSpace(name), memory, print)
+			if parts = append(parts, part{src, t}); err != nil {
+				return parts, err
+			}
+		}
+	}
+	return parts, nil
+}
+
+func closeParts(parts []part) (err error) {
+	for _, p := range parts {
+		err = errors.Join(err, p.src.Close())
+	}
+	return err
+}
+
+// printFor returns a function that prints the lines of a script that trades a symbol.
+func printFor(c *cli.Context, symbol string) func(text string) {
+	return func(text string) { fmt.Fprintln(c.App.ErrWriter, symbol+":", text) }
+}
+
 // runPortfolio runs a backtest of every symbol with every strategy. All of them share one wallet.
 func runPortfolio(c *cli.Context, symbols []string, out outputs) (err error) {
 	wallet, err := portfolioFlags(c, out)
 	if err != nil {
 		return err
 	}
-	var parts []part
-	defer func() {
-		for _, p := range parts {
-			err = errors.Join(err, p.src.Close())
-		}
-	}()
-	strategies := strings.Split(c.String("strategy"), ",")
-	for i, symbol := range symbols {
-		if slices.Contains(symbols[:i], symbol) {
-			return command.UsageErrorf(c, "%s is given twice", symbol)
-		}
-		files, err := filesOf(c, symbol)
-		if err != nil {
-			return err
-		}
-		for n, strategy := range strategies {
-			src, err := openTradesOf(c, symbol, files)
-			if err != nil {
-				return err
-			}
-			src.quiet = n > 0 // the notes are the same for all strategies of a symbol
-			p := part{src: src}
-			parts = append(parts, p)
-			if c.IsSet("strategy") {
-				if err := c.Set("strategy", strings.TrimSpace(strategy)); err != nil {
-					return err
-				}
-			}
-			p.setup, err = setupOf(c, src, 0, func(text string) { fmt.Fprintln(c.App.ErrWriter, symbol+":", text) })
-			if err != nil {
-				return err
-			}
-			p.setup.config.KeepPositions = out.keepPositions(c)
-			parts[len(parts)-1] = p
-		}
+	parts, err := openParts(c, symbols, strings.Split(c.String("strategy"), ","), nil)
+	defer func() { err = errors.Join(err, closeParts(parts)) }()
+	if err != nil {
+		return err
 	}
+	return reportPortfolio(c, out, parts, nil, func(tasks []backtest.Task) (backtest.Portfolio, error) {
+		return backtest.RunPortfolio(c.Context, wallet, tasks)
+	})
+}
+
+// reportPortfolio calls run with a task for each part, writes the files and prints the result. notes are added to those
+// of the parts.
+func reportPortfolio(c *cli.Context, out outputs, parts []part, notes []string, run func([]backtest.Task) (backtest.Portfolio, error)) error {
 	var result backtest.Portfolio
-	err = writeFiles([]string{out.positions, out.html}, func(w []io.Writer) error {
+	notes = append(portfolioNotes(parts), notes...)
+	err := writeFiles([]string{out.positions, out.html}, func(w []io.Writer) (err error) {
 		positions, page := w[0], w[1]
-		if result, err = testPortfolio(c, wallet, parts); err != nil {
+		if result, err = testPortfolio(c, parts, out.keepPositions(c), run); err != nil {
 			return err
+		}
+		if i := slices.IndexFunc(result.Results, func(r backtest.Result) bool { return r.Warning != "" }); i >= 0 && result.Basket != nil {
+			notes = append(notes, fmt.Sprintf("Warning for %s: %s.", result.Results[i].Symbol, result.Results[i].Warning))
 		}
 		if out.positions != "" {
 			if err := report.PositionsCSV(positions, result.Results); err != nil {
@@ -79,12 +103,15 @@ func runPortfolio(c *cli.Context, symbols []string, out outputs) (err error) {
 		if out.html == "" {
 			return nil
 		}
-		return report.PortfolioHTML(c.Context, page, result, portfolioNotes(parts))
+		return report.PortfolioHTML(c.Context, page, result, notes)
 	})
 	if err != nil {
 		return err
 	}
-	return command.Print(c, result, func(w io.Writer) { writePortfolio(w, result, portfolioNotes(parts), command.Zone(c)) })
+	if c.Bool("json") && result.Basket != nil { // its parts print no notes of their own
+		fmt.Fprintln(c.App.ErrWriter, strings.Join(notes, "\n"))
+	}
+	return command.Print(c, result, func(w io.Writer) { writePortfolio(w, result, notes, command.Zone(c)) })
 }
 
 // portfolioFlags returns the initial amount of the wallet, or 0 if it is unlimited. It returns an error if a
@@ -107,7 +134,7 @@ func portfolioFlags(c *cli.Context, out outputs) (wallet decimal.Decimal, err er
 	return wallet, err
 }
 
-func testPortfolio(c *cli.Context, wallet decimal.Decimal, parts []part) (backtest.Portfolio, error) {
+func testPortfolio(c *cli.Context, parts []part, keepPositions int, run func([]backtest.Task) (backtest.Portfolio, error)) (backtest.Portfolio, error) {
 	began := time.Now()
 	stop := command.ShowProgress(c, func() string {
 		done := 0.0
@@ -119,6 +146,7 @@ func testPortfolio(c *cli.Context, wallet decimal.Decimal, parts []part) (backte
 	defer stop()
 	tasks := make([]backtest.Task, len(parts))
 	for i, p := range parts {
+		p.setup.config.KeepPositions = keepPositions
 		tasks[i] = backtest.Task{Config: p.setup.config, Trades: func(yield func([]exchange.Trade, error) bool) {
 			for trades, err := range p.src.trades(c.Context) {
 				if err != nil {
@@ -130,7 +158,7 @@ func testPortfolio(c *cli.Context, wallet decimal.Decimal, parts []part) (backte
 			}
 		}}
 	}
-	result, err := backtest.RunPortfolio(c.Context, wallet, tasks)
+	result, err := run(tasks)
 	if err != nil && c.Context.Err() != nil {
 		return result, errors.New("interrupted: nothing was written, start again")
 	}

@@ -27,6 +27,12 @@ func rulesFlag() cli.Flag {
 // rulesOf returns the trading rules of the symbol, and where they are from: --exchange-info,
 // the database, or built-in ones, for which it prints a note.
 func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source string, err error) {
+	if src.member != nil { // the notes on a basket do not name the source
+		if rules = *src.member; rules.Filters.TickSize.IsZero() {
+			rules, err = rulesOfStored(c.Context, src)
+		}
+		return rules, "", err
+	}
 	if path := c.String("exchange-info"); path != "" {
 		info, err := command.ReadExchangeInfo(path)
 		if err != nil {
@@ -95,20 +101,20 @@ func commissionOf(c *cli.Context, src *tradeSource) (decimal.Decimal, error) {
 }
 
 // settingsOf returns the settings to test, and where they are from: a book in the database or the
-// defaults of a strategy, with the changes in the flags.
-func settingsOf(c *cli.Context, src *tradeSource) (s strategy.Settings, source string, err error) {
-	change, err := settings.Change(c)
+// defaults of the chosen strategy, with the changes in the flags.
+func settingsOf(c *cli.Context, src *tradeSource, chosen string) (s strategy.Settings, source string, err error) {
+	change, err := settings.ChangeFor(c, chosen)
 	if err != nil {
 		return s, "", err
 	}
-	s, source = strategy.DefaultSettings(cmp.Or(c.String("strategy"), command.DefaultStrategy)), "the defaults"
+	s, source = strategy.DefaultSettings(cmp.Or(chosen, command.DefaultStrategy)), "the defaults"
 	isNew := true
-	if src.db != nil {
+	if src.db != nil && src.member == nil {
 		stored, err := src.db.Settings(c.Context, src.symbol)
 		if err != nil && !errors.Is(err, storage.ErrUnknownSymbol) {
 			return s, "", err
 		}
-		name := cmp.Or(c.String("book"), c.String("strategy"))
+		name := cmp.Or(c.String("book"), chosen)
 		if name == "" && len(stored.Books) == 1 {
 			name = stored.Books[0].Book
 		}

@@ -26,6 +26,8 @@ type tradeSource struct {
 	aggregate bool            // read the database's aggregate trades
 	dir       string          // data directory, for messages
 	quiet     bool            // inform prints nothing
+	// member is set if the symbol is in a basket, to its rules. They have no tick size if they are not known.
+	member *exchange.Symbol
 
 	minutes                 int             // length of the candles that the trades are estimated from; 0: use trades
 	firstCandle, lastCandle exchange.Micros // the first and the last start time of a candle in the period

@@ -45,13 +45,20 @@ func Flags() []cli.Flag {
 
 // Change returns the settings in the flags as a change for strategy.Settings.Merge, or nil if none of
 // the flags is set. Merge and the strategy check the values.
-func Change(c *cli.Context) (json.RawMessage, error) {
+func Change(c *cli.Context) (json.RawMessage, error) { return ChangeFor(c, c.String("strategy")) }
+
+// ChangeFor is Change with a name instead of the value of --strategy, if that is set.
+func ChangeFor(c *cli.Context, name string) (json.RawMessage, error) {
 	change := make(map[string]any)
 	for _, f := range fields {
 		if !c.IsSet(f.flag()) {
 			continue
 		}
-		value, err := f.parse(c.String(f.flag()))
+		text := c.String(f.flag())
+		if f.name == "strategy" {
+			text = name
+		}
+		value, err := f.parse(text)
 		if err != nil {
 			return nil, command.UsageErrorf(c, "--%s %v", f.flag(), err)
 		}
@@ -81,7 +88,7 @@ func Change(c *cli.Context) (json.RawMessage, error) {
 	return json.Marshal(change)
 }
 
-// parseName refuses the file of a script. Commands that run one replace the flag's value by its name.
+// parseName refuses the file of a script. Commands that run one give its name instead.
 func parseName(text string) (any, error) {
 	if _, isScript := command.ScriptName(text); isScript {
 		return nil, fmt.Errorf("%.50q: want a name; to store the file first: hedgehog strategy add %[1]s", text)

@@ -53,8 +53,28 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 		gaps = append(gaps, coverage(r.Coverage, " in "+r.Symbol, zone)...)
 		bothHit, reduced = bothHit+r.BothHit, reduced+r.Reduced
 	}
-	return slices.Concat(slices.Compact(gaps), []Figure{{"wallet", in(p.Asset, p.Wallet), "", "initial"}},
+	return slices.Concat(slices.Compact(gaps), basket(p.Basket), []Figure{{"wallet", in(p.Asset, p.Wallet), "", "initial"}},
 		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), cycles(&p.Performance, p.Asset), assumptions(bothHit, reduced))
+}
+
+// basket returns the figures of a basket, if there is one.
+func basket(b *backtest.Basket) []Figure {
+	if b == nil {
+		return nil
+	}
+	joined := 0
+	for i, d := range b.Days[1:] {
+		for _, symbol := range d.Members {
+			if !slices.Contains(b.Days[i].Members, symbol) {
+				joined++
+			}
+		}
+	}
+	return []Figure{
+		{"symbols", strconv.Itoa(b.Candidates), "", fmt.Sprintf("had daily candles; %d of them were delisted", b.Delisted)},
+		{"members", strconv.Itoa(len(b.Members())), "", fmt.Sprintf("in all; %d times one joined after the first day", joined)},
+		{"places", strconv.Itoa(b.Hold), "", "share a budget of " + in(b.Quote, b.Budget)},
+	}
 }
 
 // coverage returns a figure for the gaps, if there are any. where follows their number.

@@ -40,8 +40,11 @@ func portfolioRow(symbol, strategy, budget string, p *backtest.Performance, refu
 		percent(p.MaxDrawdownShare.Round(4)), strconv.Itoa(p.Cycles), rate, sharpe, strconv.Itoa(refused)}
 }
 
-// PortfolioTitle returns the symbols of a portfolio, separated by commas.
+// PortfolioTitle returns the symbols of a portfolio, separated by commas, or what a basket has.
 func PortfolioTitle(p backtest.Portfolio) string {
+	if p.Basket != nil {
+		return fmt.Sprintf("Top %d in %s", p.Basket.Top, p.Basket.Quote)
+	}
 	var names []string
 	for i := range p.Results {
 		if name := p.Results[i].Symbol; !slices.Contains(names, name) {

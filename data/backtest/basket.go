@@ -1,0 +1,196 @@
+package backtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+	"hedgehog/strategy/trader"
+)
+
+// Basket is one strategy that trades the members of a selection with one budget.
+type Basket struct {
+	Selection
+	Hold   int             `json:"hold"` // number of symbols that may have a position or a buy order
+	Budget decimal.Decimal `json:"budget"`
+}
+
+// RunBasket is RunPortfolio for a basket, with a task for each symbol that was ever a member. Their budgets are
+// replaced by a share of the basket's. If amount is 0, the wallet has the budget and nothing else. BuyAndHold is that
+// of the first day's members.
+func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Task) (Portfolio, error) {
+	if b.Hold < 1 || len(b.Days) == 0 {
+		return Portfolio{}, errors.New("backtest: a basket needs places and days")
+	}
+	tasks = slices.Clone(tasks)
+	all := &places{limits: risk.Basket{Hold: b.Hold, Budget: b.Budget}, rule: &b.Selection}
+	for i := range tasks {
+		c := &tasks[i].Config
+		c.Settings.Budget, c.Settings.Basket, c.Symbol.Status = all.limits.Share(), true, exchange.StatusTrading
+		c.Limits = cmp.Or(c.Limits, new(strategy.Limits)) // the places are among the rules
+	}
+	w, err := newWallet(amount, tasks)
+	if err != nil {
+		return Portfolio{}, err
+	}
+	defer w.close()
+	if amount.IsZero() {
+		w.amount, w.reduces = b.Budget, true
+	}
+	all.runs = w.runs
+	for _, r := range w.runs {
+		r.wallet, r.member = w, &member{places: all, changes: b.Changes(r.config.Symbol.Name), wake: trader.Never}
+	}
+	if err := all.run(ctx); err != nil {
+		return Portfolio{}, err
+	}
+	p := w.result()
+	p.Basket = &b
+	var shares []decimal.Decimal
+	for i := range p.Results {
+		if r := &p.Results[i]; slices.Contains(b.Days[0].Members, r.Symbol) {
+			shares = append(shares, r.BuyAndHoldShare)
+		}
+	}
+	if len(shares) > 0 { // those that joined later were chosen because of what happened in the period
+		p.BuyAndHoldShare = decimal.Avg(shares[0], shares[1:]...).Round(sharePlaces)
+		p.BuyAndHold = p.BuyAndHoldShare.Mul(p.Wallet)
+	}
+	return p, nil
+}
+
+// places is what the runs of a basket share.
+type places struct {
+	limits risk.Basket // of which nothing is used
+	rule   *Selection
+	runs   []*run
+}
+
+// member is the state of a run in a basket.
+type member struct {
+	places  *places
+	changes []exchange.Micros // that are still to come
+	in      bool              // it is a member now
+	// wake is trader.Never unless the book waits for a place. Then it is when one became free, or 0 until then.
+	wake exchange.Micros
+	// delisted is set when its trades have ended, to the next midnight, and gone when that has come.
+	delisted exchange.Micros
+	gone     bool
+}
+
+// run is wallet.run for a basket. A run that waits for a place stands still, because it would skip past the time at
+// which one becomes free. It has nothing that affects the others, so it can catch up then.
+func (p *places) run(ctx context.Context) error {
+	var active, waiting []*run
+	file := func(r *run, more bool) {
+		if !more {
+			r.member.delisted = p.rule.Day(r.feed.last.Time) + p.rule.Length()
+		}
+		if more && r.member.wake == 0 {
+			active, waiting = without(active, r), append(waiting, r)
+		}
+	}
+	for _, r := range p.runs {
+		more, err := r.begin(ctx)
+		if err != nil {
+			return r.wrap(err)
+		}
+		active = append(active, r)
+		file(r, more)
+	}
+	for now := exchange.Micros(0); len(active) > 0; {
+		r := slices.MinFunc(active, func(a, b *run) int { return cmp.Compare(a.nextEvent(), b.nextEvent()) })
+		if now = max(now, r.nextEvent()); r.member.delisted != 0 {
+			r.member.gone, active = true, without(active, r)
+		} else if more, err := r.nextInBasket(ctx); err != nil {
+			return r.wrap(err)
+		} else {
+			file(r, more)
+		}
+		if len(active) == 0 {
+			now = trader.Never - 1 // no place becomes free any more
+		} else if len(waiting) == 0 || p.used(nil).Full() {
+			continue
+		}
+		for _, r := range waiting {
+			r.member.wake = now
+		}
+		active, waiting = append(active, waiting...), nil
+	}
+	return nil
+}
+
+func without(runs []*run, r *run) []*run {
+	return slices.DeleteFunc(runs, func(other *run) bool { return other == r })
+}
+
+// used returns the limits with what all runs but one use of them. A delisted symbol has no place, but its cost counts.
+func (p *places) used(except *run) *risk.Basket {
+	used := p.limits
+	for _, r := range p.runs {
+		if open := used.Open; r != except {
+			if used.Add(&r.limits.state.Totals); r.member.gone {
+				used.Open = open
+			}
+		}
+	}
+	return &used
+}
+
+// nextEvent returns the time of the next trade, or that at which the symbol counts as delisted.
+func (r *run) nextEvent() exchange.Micros {
+	if r.member.delisted != 0 {
+		return r.member.delisted
+	}
+	return r.feed.rest()[0].Time
+}
+
+// due returns the time from which trades must not be skipped.
+func (m *member) due() exchange.Micros {
+	if len(m.changes) == 0 {
+		return m.wake
+	}
+	return min(m.wake, m.changes[0])
+}
+
+// nextInBasket is next for a member. A book leaves before the first trade of a day, so that this fills no buy order.
+// It joins or tries for a free place after a trade, so that it has a current price.
+func (r *run) nextInBasket(ctx context.Context) (more bool, err error) {
+	m, at := r.member, r.feed.rest()[0].Time
+	was := m.in
+	for len(m.changes) > 0 && m.changes[0] <= at {
+		m.in, m.changes = !m.in, m.changes[1:]
+	}
+	if was && !m.in {
+		r.now = max(r.now, m.places.rule.Day(at))
+		r.queue = append(r.queue, event{change: func() { r.setStatus(strategy.Shutdown) }})
+	} else if err := r.process(); err != nil {
+		return false, err
+	}
+	if !was && m.in {
+		r.queue = append(r.queue, event{change: func() { r.setStatus(strategy.On) }})
+	}
+	if m.wake <= r.now {
+		m.wake = trader.Never
+		r.queue = append(r.queue, event{change: func() { r.book.SetBasketFull(r.now, false) }})
+	}
+	if err := r.deliver(ctx); err != nil {
+		return false, err
+	}
+	return r.advance(ctx)
+}
+
+// setStatus starts or shuts down the book. In live trading, a symbol that joins without positions gets a new book.
+func (r *run) setStatus(status strategy.Status) {
+	settings := r.book.Settings()
+	if settings.Status = status; status == strategy.On && len(r.book.Positions()) == 0 {
+		r.book.ForgetMemory()
+	}
+	r.book.Configure(r.now, settings, r.book.Market())
+}
