@@ -50,7 +50,7 @@ func (g *Generator) bar(from, to exchange.Micros) bar {
 		return b
 	}
 	b.Open, b.High, b.Low = g.price(g.path(first)), g.price(g.highest(first, last, 1)), g.price(-g.highest(first, last, -1))
-	steps, step, average := uint64(g.volume(last+1)-g.volume(first)), uint128{low: uint64(g.step)}, uint64(b.High+b.Low+b.Close)/3
+	steps, step, average := uint64(g.volume(last+1)-g.volume(first)), uint128{low: uint64(g.step)}, uint64((b.High+b.Low+b.Close)/3/g.tickSize*g.tickSize)
 	b.Volume, b.Taker, b.Trades = step.times(steps), step.times(steps/2), last-first+1
 	b.Quote, b.TakerQuote = b.Volume.times(average), b.Taker.times(average)
 	return b
