@@ -215,6 +215,11 @@ func TestRequestsPauseAfterTheExchangeHasRejectedOneForItsLimit(t *testing.T) {
 				t.Errorf("error %v", err)
 			}
 		}
+		hurried := buy
+		hurried.Deadline = exchange.MicrosOf(time.Now().Add(time.Second))
+		if _, err := c.PlaceOrder(t.Context(), hurried); !errors.Is(err, exchange.ErrRateLimited) {
+			t.Errorf("with a deadline within the pause: error %v", err)
+		}
 		want(t, time.Since(start), nil, "2.2s")
 	})
 }

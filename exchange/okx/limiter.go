@@ -2,6 +2,8 @@ package okx
 
 import (
 	"context"
+	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -42,6 +44,7 @@ type window struct {
 }
 
 // wait blocks until a request may be sent, and counts it. Requests of the same priority pass in the order of their arrival.
+// An order does not wait if its deadline would pass meanwhile.
 func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
 	l.mu.Lock()
 	w := l.window(e, symbol)
@@ -58,6 +61,9 @@ func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
 		pause := l.take(e, symbol, exchange.LowPriority(ctx))
 		if pause <= 0 {
 			return nil
+		}
+		if deadline, ok := ctx.Deadline(); ok && e.method != http.MethodGet && time.Until(deadline) < pause {
+			return fmt.Errorf("not sent: %w for another %s", exchange.ErrRateLimited, pause.Round(time.Millisecond))
 		}
 		if err := link.Sleep(ctx, pause+yield); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"sync"
@@ -127,7 +128,7 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		},
 		Fee:            func(ctx context.Context) decimal.Decimal { return r.storedFee(ctx, symbol, config.Market.Fee) },
 		ReconcileEvery: reconcileEvery,
-		ReconcileAfter: r.config.LateChanges,
+		ReconcileAfter: r.reconcileAfter(config.Prefix),
 		Source:         exchange.Live,
 		StopTimeout:    r.config.RecvWindow + clockMargin,
 		OnOrder:        r.decided(symbol),
@@ -146,6 +147,15 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 	v.traders.Store(book, t)
 	defer v.traders.Delete(book)
 	return t.Run(ctx)
+}
+
+// reconcileAfter returns when the trader of the book with a prefix lists its orders again. Books that start together get
+// slightly different times, because the simulation needs an order.
+func (r *Runner) reconcileAfter(prefix string) time.Duration {
+	if r.config.LateChanges == 0 {
+		return 0
+	}
+	return r.config.LateChanges + time.Duration(crc32.ChecksumIEEE([]byte(prefix)))%time.Millisecond
 }
 
 // CancelUnprotectedBuys has all traders with a stop-loss stop buying, and waits until their buy orders have ended or ctx
