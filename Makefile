@@ -91,7 +91,7 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
 
 check: SEEDS = 100
-check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate faults upgrade-check ## everything that has to hold before a commit
+check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx faults upgrade-check ## everything that has to hold before a commit
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -146,10 +146,13 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 # Whole clusters on a virtual clock and network; docs/reliability.md.
 SEEDS ?= 300
 OKX   ?= false
-.PHONY: simulate mutants
+.PHONY: simulate simulate-okx mutants
 simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -seeds $(SEEDS)
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -busy -seeds $$(($(SEEDS) / 5))
+
+simulate-okx:
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx -seeds 10
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

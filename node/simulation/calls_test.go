@@ -72,6 +72,9 @@ func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve fu
 	if err := w.waitWhilePaused(ctx, inc); err != nil {
 		return nil, err
 	}
+	if *okx && to == venueName {
+		what += w.venue.repetition(inc.name + what)
+	}
 	// Whether the request fails at once on a broken link depends on whether there is an
 	// open connection.
 	if !w.connected(inc.name, to) && w.randomInt(what+" connection", 2) == 0 {

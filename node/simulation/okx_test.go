@@ -37,6 +37,23 @@ func (v *venue) openOrders(symbol string) []sim.Order {
 	return orders
 }
 
+// repetition returns a text that tells equal requests of one instant apart, such as the queries for both orders of an OCO.
+// Without it their answers would arrive together, and chance would decide which caller gets the rest of a rate limit.
+func (v *venue) repetition(request string) (text string) {
+	v.w.mu.Lock()
+	defer v.w.mu.Unlock()
+	if now := v.w.now(); now != v.instant {
+		v.instant, v.requests = now, v.requests[:0]
+	}
+	for _, earlier := range v.requests {
+		if earlier == request {
+			text += " again"
+		}
+	}
+	v.requests = append(v.requests, request)
+	return text
+}
+
 func (f *faultInjector) cancelLate() {
 	w, percent := f.w, 10+f.random.IntN(90)
 	f.serverFault(f.randomDuration(500*time.Millisecond, 6*time.Second), fmt.Sprintf("executes %d %% of the cancellations late", percent),

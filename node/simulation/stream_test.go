@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -136,8 +137,8 @@ func (s *stream) Write(p []byte) (int, error) {
 	// same link, but not depend on content that varies between runs of a seed: a
 	// websocket client masks its data at random, responses to the operator contain
 	// measurements, and the response to a websocket handshake contains a key. The number of
-	// frames in one write varies too.
-	what := string(p[:min(len(p), firstFrame)])
+	// frames in one write varies too, and so do OKX's ids of connections that are opened together.
+	what, _, _ := strings.Cut(string(p[:min(len(p), firstFrame)]), `"connId"`)
 	switch {
 	case s.to == operator, bytes.HasPrefix(p, []byte("HTTP/")):
 		what = "answer"

@@ -45,6 +45,8 @@ type venue struct {
 	reorder      bool            // order updates are duplicated and reordered
 	lateUntil    time.Duration   // when the last order is accepted that was answered before
 	shortOf      map[string]bool // symbols of which the account may have less than the books hold
+	instant      time.Duration   // of the latest request
+	requests     []string        // sent at that instant
 }
 
 // perSecond returns the number of trades per symbol and second.
