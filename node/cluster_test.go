@@ -47,6 +47,11 @@ func (m *testExchange) walk(t *testing.T, symbols ...string) {
 	t.Helper()
 	config := sim.DefaultWalk(symbols)
 	config.PerSecond = 20
+	m.walkWith(t, config)
+}
+
+func (m *testExchange) walkWith(t *testing.T, config sim.WalkConfig) {
+	t.Helper()
 	walk, err := sim.NewWalk(config, m.engine)
 	if err != nil {
 		t.Fatal(err)

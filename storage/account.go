@@ -101,7 +101,7 @@ func (a Account) String() string {
 	return fmt.Sprintf("account %s of exchange %s", a.ID, a.Exchange)
 }
 
-// resetTrading switches all books off and deletes what belongs to the account: positions, profits and
+// resetTrading switches all books and baskets off and deletes what belongs to the account: positions, profits and
 // commissions. The numbers of positions go on, so that no order id is used again.
 func resetTrading(ctx context.Context, tx writeTx) error {
 	books, err := collect(ctx, tx.conn, func(row scanner) (b [2]string, err error) {
@@ -144,5 +144,5 @@ func resetTrading(ctx context.Context, tx writeTx) error {
 			return err
 		}
 	}
-	return nil
+	return stopBaskets(ctx, tx)
 }

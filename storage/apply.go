@@ -92,7 +92,8 @@ func applyEntry(ctx context.Context, tx writeTx, e Entry) (Result, error) {
 	}
 	change := c.changes()[0] // DecodeCommand has checked that there is exactly one
 	r, err := applyCommand(ctx, tx, e, c, change)
-	r.Scope = change.scope()
+	scope := change.scope()
+	r.Scope = Scope{All: scope.All, Symbols: append(r.Scope.Symbols, scope.Symbols...)}
 	return r, err
 }
 

@@ -22,6 +22,8 @@ type ClusterState struct {
 	Account     Account          // zero before a node has announced one
 	Halt        Halt
 	Version     int // of the commands' effects that is in force; see UpgradeChange
+	// FullBaskets are the names of the baskets that may open no other symbol, sorted.
+	FullBaskets []string
 }
 
 // Former reports whether nodes of a release before protectionVersion may be members. Exits then do not apply to stopped
@@ -73,6 +75,9 @@ func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState
 			return err
 		}
 		if s.Version, err = clusterVersion(ctx, q); err != nil {
+			return err
+		}
+		if s.FullBaskets, err = fullBaskets(ctx, q); err != nil {
 			return err
 		}
 		if s.Settings, err = collect(ctx, q, scanSettings, selectSettings+where, args...); err != nil {

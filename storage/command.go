@@ -53,6 +53,8 @@ type Command struct {
 	Marks      *MarksChange      `json:"marks,omitempty"`
 	Reconciled *Reconciliation   `json:"reconciled,omitempty"`
 	Upgrade    *UpgradeChange    `json:"upgrade,omitempty"`
+	Basket     *BasketChange     `json:"basket,omitempty"`
+	Choice     *BasketChoice     `json:"choice,omitempty"`
 	AlertState json.RawMessage   `json:"alerts,omitempty"` // replaces what alerts have to remember; see alertStateChange
 }
 
@@ -79,6 +81,8 @@ func (c Command) changes() (set []change) {
 		{c.Marks != nil, c.Marks},
 		{c.Reconciled != nil, c.Reconciled},
 		{c.Upgrade != nil, c.Upgrade},
+		{c.Basket != nil, c.Basket},
+		{c.Choice != nil, c.Choice},
 		{len(c.AlertState) > 0, alertStateChange(c.AlertState)},
 	} {
 		if field.isSet {
@@ -94,7 +98,8 @@ type change interface {
 	// validate returns ErrInvalid if the change is invalid in every state. The schema has the same
 	// rules where SQL can express them.
 	validate() error
-	// scope returns what of ClusterState the change can affect.
+	// scope returns what of ClusterState the change can affect. If that depends on the state, apply adds
+	// the symbols to Result.Scope.
 	scope() Scope
 	// apply makes the change. If it returns one of commandErrors, the command fails and changes
 	// nothing. After any other error the node cannot go on.
@@ -132,6 +137,8 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Basket != nil, c.Choice != nil:
+		return basketVersion
 	case c.Marks != nil && len(c.Marks.FeePrices) > 0, c.Settings != nil && bytes.Contains(c.Settings.Trading, []byte("exits_off")):
 		return 4
 	default:

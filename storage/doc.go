@@ -2,7 +2,7 @@
 //
 // The file holds two kinds of data. Each node has its own market data: trades, candles, and
 // the account's orders and fills. The replicated state is the same on every node: settings,
-// the books' states and positions, members, assignments, watermarks and tokens.
+// baskets, the books' states and positions, members, assignments, watermarks and tokens.
 //
 // Open creates the file if necessary (mode 0600, in a directory of mode 0700), locks it
 // against other processes and migrates its schema. A DB is safe for concurrent use. It has

@@ -22,6 +22,12 @@ func document[T any](ctx context.Context, q rowQuerier, name string) (d T, exist
 	return d, true, nil
 }
 
+// deleteDocument deletes a document, and reports whether it existed.
+func deleteDocument(ctx context.Context, tx writeTx, name string) (bool, error) {
+	n, err := tx.exec(ctx, "DELETE FROM documents WHERE name = ?", name)
+	return n > 0, err
+}
+
 func putDocument(ctx context.Context, tx writeTx, name string, d any) error {
 	text, err := json.Marshal(d)
 	if err != nil {

@@ -27,6 +27,9 @@ func (c *EnabledChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 		if err := putEnabled(ctx, tx, s, c.Enabled, c.Weight); err != nil {
 			return Result{}, err
 		}
+		if _, err := deleteDocument(ctx, tx, enabledDocument+s); err != nil {
+			return Result{}, err
+		}
 	}
 	return Result{Applied: len(c.Symbols)}, nil
 }

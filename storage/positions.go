@@ -5,11 +5,13 @@ import (
 	"database/sql/driver"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // Old positions of a book are deleted when they have ended and their orders cannot change any more.
@@ -125,8 +127,13 @@ func (db *DB) Earnings(ctx context.Context, symbol string, since ...exchange.Mic
 	return all, nil
 }
 
-// putPosition stores a new position or replaces a stored one.
+// putPosition stores a new position or replaces a stored one. It deletes one that has ended because its basket had no
+// place for it.
 func putPosition(ctx context.Context, tx writeTx, p *strategy.Position, isNew bool) error {
+	if p.End != 0 && len(p.Orders) > 0 && !slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return !trader.LostPlace(&o) }) {
+		_, err := tx.exec(ctx, "DELETE FROM positions WHERE symbol = ? AND book = ? AND number = ?", p.Symbol, p.Book, p.Number)
+		return err
+	}
 	text, err := json.Marshal(p)
 	if err != nil {
 		return err

@@ -67,7 +67,16 @@ func removeScript(ctx context.Context, tx writeTx, name string, version int) err
 	if len(removed) == 0 {
 		return unknownScript(name, version)
 	}
+	baskets, err := storedBaskets(ctx, tx.conn)
+	if err != nil {
+		return err
+	}
 	for _, s := range removed {
+		for _, b := range baskets {
+			if b.On() && b.Settings.Strategy == s.ID() {
+				return fmt.Errorf("%w: basket %s uses strategy %s: stop it or change its strategy first", ErrConflict, b.Name(), s.ID())
+			}
+		}
 		var symbol, book string
 		err := tx.row(ctx, "SELECT symbol, book FROM books WHERE settings ->> 'strategy' = ? ORDER BY symbol, book LIMIT 1", s.ID()).Scan(&symbol, &book)
 		if err == nil {

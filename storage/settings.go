@@ -88,7 +88,7 @@ type SettingsChange struct {
 	Book string `json:"book,omitempty"`
 	// Trading changes the settings of the book as described at strategy.Settings.Merge. A new
 	// book begins with strategy.DefaultSettings. The change fails with ErrConflict if it has
-	// another strategy and the book has open positions.
+	// another strategy and the book has open positions. The book of a basket can only be stopped.
 	Trading json.RawMessage `json:"trading,omitempty"`
 	// RemoveBook removes the book, but not its positions. The change fails with ErrConflict
 	// unless the book is off and has no open positions.
@@ -136,6 +136,11 @@ func (c *SettingsChange) apply(ctx context.Context, tx writeTx) (Result, error) 
 		if err := c.change(s); err != nil {
 			return Result{}, err
 		}
+		if len(s.Books) > len(before) {
+			if err := takeName(ctx, tx, c.Book); err != nil {
+				return Result{}, err
+			}
+		}
 		if err := putSettings(ctx, tx, *s); err != nil {
 			return Result{}, err
 		}
@@ -151,6 +156,9 @@ func (c *SettingsChange) apply(ctx context.Context, tx writeTx) (Result, error) 
 			if err := putEnabled(ctx, tx, s.Symbol, true, 0); err != nil {
 				return Result{}, err
 			}
+		}
+		if err := c.tellBaskets(ctx, tx, *s); err != nil {
+			return Result{}, err
 		}
 	}
 	return Result{Applied: len(list), Settings: list}, nil
@@ -217,6 +225,9 @@ func (c *SettingsChange) changesBooks() bool { return len(c.Trading) > 0 || c.Re
 
 // changeBooks changes, creates or removes the books of s that c refers to.
 func (c *SettingsChange) changeBooks(s *Settings) error {
+	if err := c.CheckBaskets(*s); err != nil {
+		return err
+	}
 	books := slices.Clone(s.Books)
 	at, exists := slices.BinarySearchFunc(books, c.Book, func(b strategy.Settings, name string) int { return strings.Compare(b.Book, name) })
 	if c.Book != "" && !exists {
@@ -229,7 +240,7 @@ func (c *SettingsChange) changeBooks(s *Settings) error {
 		books = slices.Insert(books, at, strategy.DefaultSettings(c.Book))
 	}
 	for i, b := range books {
-		if c.Book != "" && b.Book != c.Book {
+		if c.Book != "" && b.Book != c.Book || c.Skips(b) {
 			continue
 		}
 		if c.ExpectStatus != "" && b.Status != c.ExpectStatus {
@@ -262,6 +273,9 @@ func replaceBooks(ctx context.Context, tx writeTx, symbol string, before, after 
 		var open int
 		if err := tx.row(ctx, "SELECT count(*) FROM positions WHERE symbol = ? AND book = ? AND end_time = 0", symbol, old.Book).Scan(&open); err != nil {
 			return err
+		}
+		if open > 0 && old.Basket {
+			return fmt.Errorf("%w: %s has open positions of strategy %s: stop the basket and wait until it is off, or start one with another name", ErrConflict, symbol, old.Strategy)
 		}
 		if open > 0 {
 			return fmt.Errorf("%w: book %s of %s has %d open positions of strategy %s: shut it down first, or create another book",

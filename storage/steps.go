@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 // These limits are far above what traders need. They bound the rows of a snapshot; see maxLine.
@@ -104,9 +105,9 @@ func (c *StepChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 	case c.NextNumber < stored.NextNumber:
 		return Result{}, fmt.Errorf("%w: the next position of book %s of %s has number %d, not %d", ErrConflict, c.Book, c.Symbol, stored.NextNumber, c.NextNumber)
 	}
-	var refused map[string]string
+	r := Result{Applied: 1, Revision: next.Revision}
 	if !c.Open {
-		if refused, err = c.applyLimits(ctx, tx, &stored, &next.Totals); err != nil {
+		if err := c.applyLimits(ctx, tx, &stored, &next.Totals, &r); err != nil {
 			return Result{}, fmt.Errorf("limits of %s: %w", c.Symbol, err)
 		}
 	}
@@ -123,32 +124,45 @@ func (c *StepChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 			return Result{}, fmt.Errorf("delete old positions of book %s of %s: %w", c.Book, c.Symbol, err)
 		}
 	}
-	return Result{Applied: 1, Revision: next.Revision, Refused: refused}, nil
+	return r, nil
 }
 
 // applyLimits adds the step's changes to the money of its symbol and asset, and refuses the orders that
-// exceed a limit. It returns the reasons by client order id.
-func (c *StepChange) applyLimits(ctx context.Context, tx writeTx, stored *strategy.BookState, totals *strategy.Totals) (map[string]string, error) {
+// exceed a limit. It sets the reasons in r, and the scope if the book's basket has become full or has room again.
+func (c *StepChange) applyLimits(ctx context.Context, tx writeTx, stored *strategy.BookState, totals *strategy.Totals, r *Result) error {
 	if len(c.Orders) == 0 && totals.Equal(&stored.Totals) {
-		return nil, nil
+		return nil
 	}
 	s, err := symbolRisk(ctx, tx, c.Symbol)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	assets, err := assetRisks(ctx, tx.conn)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	rules, err := riskRules(ctx, tx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	refused := rules.Apply(&c.Step, stored, totals, s, assets)
+	b, inBasket, err := document[Basket](ctx, tx, basketDocument+c.Book)
+	if inBasket {
+		rules.Basket = new(risk.Basket)
+		*rules.Basket, err = b.usage(ctx, tx.conn, c.Symbol)
+	}
+	if err != nil {
+		return err
+	}
+	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
+	if inBasket {
+		if before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals), b.count(*rules.Basket, c.Symbol, totals); before.Full() != after.Full() {
+			r.Scope.Symbols = []string{c.Symbol} // with each symbol, nodes read ClusterState.FullBaskets
+		}
+	}
 	if err := putRisk(ctx, tx, "symbol", c.Symbol, s); err != nil {
-		return nil, err
+		return err
 	}
-	return refused, putRisk(ctx, tx, "asset", totals.Asset, assets[totals.Asset])
+	return putRisk(ctx, tx, "asset", totals.Asset, assets[totals.Asset])
 }
 
 // completeResult adds the reasons for the refused orders.
@@ -181,7 +195,7 @@ func validTotals(t *strategy.Totals) error {
 		}
 	}
 	return cmp.Or(validNumber("positions", int64(t.Positions), 0), validAmounts(amount{"cash", t.Cash}, amount{"held", t.Held},
-		amount{"invested", t.Invested}, amount{"buying", t.Buying}))
+		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}))
 }
 
 func validPosition(p *strategy.Position) error {

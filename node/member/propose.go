@@ -222,7 +222,7 @@ func (m *Member) commit(ctx context.Context, c storage.Command) (storage.Result,
 // checkKnown returns storage.ErrOlderPeer unless all members know commands of the version. A member that
 // does not would stop when it reads one, also after a restart.
 func (m *Member) checkKnown(version int) error {
-	if version <= 1 { // every release knows them
+	if version <= max(1, m.Version()) { // also members that gossip has not seen since this node started
 		return nil
 	}
 	known := make(map[string]int)

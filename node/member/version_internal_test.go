@@ -18,6 +18,15 @@ type fixedGossip struct {
 
 func (g fixedGossip) Members() []gossip.Member { return g.members }
 
+func TestUpgradedClusterDoesNotWaitForAMemberThatIsDown(t *testing.T) {
+	m := &Member{gossip: fixedGossip{}}
+	m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n2": {}}})
+	m.version.Store(4)
+	if err := m.checkKnown(4); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 	knows := func(name string, version int) gossip.Member {
 		return gossip.Member{Name: name, Meta: gossip.Meta{Commands: version}}

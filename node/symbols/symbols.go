@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -255,6 +256,17 @@ func (r *Registry) Rules(symbol string) (exchange.Symbol, error) {
 	default:
 		return exchange.Symbol{}, fmt.Errorf("%w: %q is not one of the %d that the exchange lists%s", exchange.ErrUnknownSymbol, symbol, len(symbols), didYouMean(symbols, symbol))
 	}
+}
+
+// All returns the rules of all symbols, sorted by name. It returns ErrNoInfo before they have settings.
+func (r *Registry) All() ([]exchange.Symbol, error) {
+	r.mu.Lock()
+	symbols, ready := r.symbols, r.ready
+	r.mu.Unlock()
+	if !ready {
+		return nil, r.NoInfo()
+	}
+	return slices.SortedFunc(maps.Values(symbols), func(a, b exchange.Symbol) int { return strings.Compare(a.Name, b.Name) }), nil
 }
 
 // didYouMean returns the end of an error for an unknown symbol that lacks a part of the quote asset, such as BTC

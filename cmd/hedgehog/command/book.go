@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
@@ -29,9 +31,22 @@ func FormatBooks(books []strategy.Settings) string {
 // FormatBook formats the status and settings of a book, without those that have their defaults:
 // "grid on, budget 500, levels 20, stop_loss 5 %".
 func FormatBook(b strategy.Settings) string {
-	texts := []string{fmt.Sprintf("%s %s", b.Book, b.Status), "budget " + b.Budget.String()}
+	if b.Basket {
+		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, b.Status, FormatSettings(b))
+	}
+	return fmt.Sprintf("%s %s, %s", b.Book, b.Status, FormatSettings(b))
+}
+
+// FormatBasket formats the status of a basket and what it uses: "trend on, 3 of 5 places, 600.00 of 1000 USDT used, profit 2.10".
+func FormatBasket(b api.Basket) string {
+	return fmt.Sprintf("%s %s, %d of %d places, %s of %s %s used, profit %s", b.Name, b.Status, b.Open, b.Hold, Round(b.Used), b.Budget, b.Quote, Round(b.Profit))
+}
+
+// FormatSettings is FormatBook without the name and the status.
+func FormatSettings(b strategy.Settings) string {
+	texts := []string{"budget " + b.Budget.String()}
 	if b.Strategy != b.Book {
-		texts = slices.Insert(texts, 1, "strategy "+b.Strategy)
+		texts = slices.Insert(texts, 0, "strategy "+b.Strategy)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Params)) {
 		texts = append(texts, name+" "+builtin.Unit(b.Strategy, name).Format(b.Params[name]))
@@ -65,6 +80,22 @@ func StatusChange(book string, status strategy.Status) api.Change {
 		change.Streaming = &on
 	}
 	return change
+}
+
+// WarnIfNothingIsBought prints a warning for each reason why the cluster buys nothing at all, with the
+// command that ends it.
+func WarnIfNothingIsBought(c *cli.Context, node *api.Client) {
+	account, err := node.Account(c.Context)
+	if err != nil {
+		fmt.Fprintf(c.App.ErrWriter, "warning: cannot check whether trading is halted: %v\n", err)
+		return
+	}
+	if account.Halt.Level != strategy.NotHalted {
+		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought while trading is halted; to resume: hedgehog resume")
+	}
+	if account.Money == strategy.RealMoney && !account.RealMoneyAllowed {
+		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought until orders with real money are allowed: hedgehog trade allow-real-money")
+	}
 }
 
 // PositionID identifies a position in commands: "XRPUSDT/grid/3".

@@ -15,6 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/account"
 	"hedgehog/cmd/hedgehog/alerts"
 	"hedgehog/cmd/hedgehog/backtest"
+	"hedgehog/cmd/hedgehog/basket"
 	"hedgehog/cmd/hedgehog/cluster"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/completion"
@@ -107,6 +108,7 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 			trade.AggregateCommand(),
 			trade.CollectCommand(),
 			trade.Command(),
+			basket.Command(),
 			account.HaltCommand(),
 			account.ResumeCommand(),
 			account.LimitsCommand(),

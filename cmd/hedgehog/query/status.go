@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,19 +55,39 @@ func StatusCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			baskets, err := basketsOf(c.Context, node, status)
+			if err != nil {
+				return err
+			}
 			document := struct {
 				api.Status
 				Account    api.Account                      `json:"account"`
 				Assets     []api.AssetOverview              `json:"assets"`
 				Issues     []api.Issue                      `json:"issues"`
 				Protection map[strategy.ProtectionState]int `json:"protection"`
-			}{status, overview.Account, overview.Assets, overview.Issues, overview.Protection}
+				Baskets    []api.Basket                     `json:"baskets,omitempty"`
+			}{status, overview.Account, overview.Assets, overview.Issues, overview.Protection, baskets}
 			return command.Print(c, document, func(w io.Writer) {
 				writeOverview(w, overview)
+				for _, b := range baskets {
+					command.Row(w, "basket", command.FormatBasket(b))
+				}
 				writeStatus(w, status, command.Zone(c))
 			})
 		},
 	}
+}
+
+// basketsOf returns the baskets that are not off. It asks only if a symbol has a book of one: nodes of earlier releases
+// have no baskets.
+func basketsOf(ctx context.Context, node *api.Client, status api.Status) ([]api.Basket, error) {
+	for _, s := range status.Symbols {
+		if slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Basket }) {
+			all, err := node.Baskets(ctx)
+			return slices.DeleteFunc(all, func(b api.Basket) bool { return b.Status == api.BasketOff }), err
+		}
+	}
+	return nil, nil
 }
 
 // awaitReady polls the node until it is ready, and returns its status. After the timeout

@@ -180,13 +180,16 @@ func (m *model) start() tea.Cmd {
 	})
 }
 
-// askTrading asks whether to start all books of a symbol, or the default strategy if it has none.
+// askTrading asks whether to start all books of a symbol, or the default strategy if it has none. Only baskets start
+// theirs.
 func (m *model) askTrading(s api.Settings) {
-	book, texts := "", make([]string, len(s.Books))
-	for i, b := range s.Books {
-		texts[i] = fmt.Sprintf("%s with a budget of %s", b.Book, b.Budget)
+	book, texts := "", []string(nil)
+	for _, b := range s.Books {
+		if !b.Basket {
+			texts = append(texts, fmt.Sprintf("%s with a budget of %s", b.Book, b.Budget))
+		}
 	}
-	if len(s.Books) == 0 {
+	if len(texts) == 0 {
 		book = command.DefaultStrategy
 		texts = append(texts, fmt.Sprintf("%s with a budget of %s", book, strategy.DefaultSettings(book).Budget))
 	}

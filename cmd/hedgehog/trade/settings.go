@@ -81,6 +81,9 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 			fmt.Fprintln(w)
 		}
 		fmt.Fprintf(w, "%s %s: %s\n", s.Symbol, b.Book, b.Status)
+		if b.Basket {
+			command.Row(w, "basket", b.Book, "to change these settings: hedgehog basket start "+b.Book)
+		}
 		command.Row(w, "strategy", b.Strategy)
 		command.Row(w, "budget", b.Budget)
 		for _, p := range paramsOf(strategies, b.Strategy) {

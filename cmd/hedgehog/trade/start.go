@@ -59,7 +59,7 @@ func startCommand() *cli.Command {
 				return err
 			}
 			err = errors.Join(command.Print(c, changed, func(w io.Writer) { writeStarted(w, c, changed) }), err)
-			warnIfNothingIsBought(c, node)
+			command.WarnIfNothingIsBought(c, node)
 			return err
 		},
 	}
@@ -117,22 +117,6 @@ func writeStarted(w io.Writer, c *cli.Context, list []api.Settings) {
 		fmt.Fprintf(w, "the budget is per symbol, in the quote asset of each of the %d\n", len(list))
 	default:
 		fmt.Fprintf(w, "the budget is per symbol: these %d can spend %s together\n", len(list), sum)
-	}
-}
-
-// warnIfNothingIsBought prints a warning for each reason why the cluster buys nothing at all, with the
-// command that ends it.
-func warnIfNothingIsBought(c *cli.Context, node *api.Client) {
-	account, err := node.Account(c.Context)
-	if err != nil {
-		fmt.Fprintf(c.App.ErrWriter, "warning: cannot check whether trading is halted: %v\n", err)
-		return
-	}
-	if account.Halt.Level != strategy.NotHalted {
-		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought while trading is halted; to resume: hedgehog resume")
-	}
-	if account.Money == strategy.RealMoney && !account.RealMoneyAllowed {
-		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought until orders with real money are allowed: hedgehog trade allow-real-money")
 	}
 }
 

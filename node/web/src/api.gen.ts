@@ -269,6 +269,87 @@ export type NewScript = {
   source: string;
 };
 
+/** A strategy that trades the most active symbols with one budget: GET /baskets. Amounts are in its quote asset. */
+export type Basket = {
+  /** Name of the basket and of its books. */
+  name: string;
+  /** on: it chooses members, and they buy and sell; stopping: it buys nothing more, and its positions end as usual; off: it has no position and no order. */
+  status: "on" | "stopping" | "off";
+  quote: string;
+  /** Number of members. */
+  top: number;
+  /** Base assets and symbols that are never members. */
+  without: string[];
+  /** Number of places: symbols that may have a position or a buy order. open is the number that are taken. */
+  hold: number;
+  open: number;
+  /** Maximum amount that all positions and buy orders together may cost. used is what they do cost. */
+  budget: Decimal;
+  used: Decimal;
+  /** Whether no other symbol can be opened, for lack of a place or of budget. */
+  full: boolean;
+  /** The settings of each member's book. Its budget is the basket's divided by hold. */
+  book: Book;
+  /** Realized and unrealized profit of all symbols that it has ever traded, at prices of some seconds ago. */
+  profit: Decimal;
+  /** The part of profit that is not realized. */
+  unrealized: Decimal;
+  /** Whether the members have not been chosen since the basket was started or changed. */
+  choosing: boolean;
+  /** When the members are chosen next. It is in the past while that is being tried. Missing unless the basket is on. */
+  next_choice_us?: Micros;
+  /** The members by rank, and then the symbols that are leaving. */
+  members: BasketMember[];
+  /** All other symbols of the quote asset: by rank, and then those that are left out. */
+  others: BasketCandidate[];
+};
+
+/** A symbol with a book of a basket. */
+export type BasketMember = {
+  symbol: string;
+  /** 1 for the highest volume. Missing if the symbol is left out. */
+  rank?: number;
+  /** Mean daily volume of 7 days. */
+  volume: Decimal;
+  /** Why the symbol is not a member, or why its strategy has failed. */
+  reason?: string;
+  /** open: it has a position or a buy order, and takes a place; ready: it buys when the strategy wants to; waiting: it waits for a place; leaving: it is no member any more, and keeps its place until its positions have ended; failed: its strategy has failed, and it is off until the basket is started again; delisted: it takes no place, but what it holds counts against the budget. */
+  state: "open" | "ready" | "waiting" | "leaving" | "failed" | "delisted";
+  /** Number of open positions. */
+  positions: number;
+  /** Part of the budget. */
+  used: Decimal;
+  /** Realized and unrealized. */
+  profit: Decimal;
+};
+
+/** A symbol at the latest choice of a basket. */
+export type BasketCandidate = {
+  symbol: string;
+  /** 1 for the highest volume. Missing if the symbol is left out. */
+  rank?: number;
+  /** Mean daily volume of 7 days. */
+  volume: Decimal;
+  /** Why the symbol is not a member, or why its strategy has failed. */
+  reason?: string;
+};
+
+/** Starts a basket, or changes one: POST /baskets/NAME/start. Omitted fields stay unchanged, or have their defaults in a new basket. */
+export type BasketChange = {
+  /** Quote asset of the members; by default USDT. */
+  quote?: string;
+  /** Number of members; by default 20. */
+  top?: number;
+  /** Number of symbols that may have a position or a buy order; by default 5. */
+  hold?: number;
+  /** Base assets and symbols that are never members. The list replaces the present one. */
+  without?: string[];
+  /** Length of a day in minutes, for tests: that of the candles, and the time between two choices; by default 1440. */
+  minutes?: number;
+  /** The fields of a Book that change, such as {"budget":"1000"}. The budget is that of the whole basket, and a new one needs it. The strategy is by default that with the basket's name. */
+  trading?: unknown;
+};
+
 /** Latest known state of an order. */
 export type Order = {
   symbol: string;

@@ -1,0 +1,251 @@
+// Package basket has the commands that start, stop and show baskets.
+package basket
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/basket"
+)
+
+// Command returns "hedgehog basket".
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:      "basket",
+		Usage:     "trade the most active symbols with one strategy and one budget",
+		ArgsUsage: "[NAME]",
+		Description: "It shows the baskets: their members, the places and the budget in use, who waits for a place, and why\n" +
+			"other symbols are not in. With a name, it lists all of these. Examples:\n\n" +
+			"  hedgehog basket\n" +
+			"  hedgehog basket trend",
+		Flags:       command.ClientFlags(),
+		Subcommands: []*cli.Command{startCommand(), stopCommand()},
+		Action:      show,
+	}
+}
+
+func show(c *cli.Context) error {
+	if c.NArg() > 1 {
+		return command.UsageErrorf(c, "want one basket, not %d", c.NArg())
+	}
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	all, err := node.Baskets(c.Context)
+	if err != nil {
+		return err
+	}
+	if name := c.Args().First(); c.Args().Present() {
+		if all = slices.DeleteFunc(all, func(b api.Basket) bool { return b.Name != name }); len(all) == 0 {
+			return fmt.Errorf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)
+		}
+	}
+	return command.Print(c, all, func(w io.Writer) {
+		if len(all) == 0 {
+			fmt.Fprintln(w, "no baskets; to start one: hedgehog basket start trend --budget 1000")
+		}
+		for i, b := range all {
+			if i > 0 {
+				fmt.Fprintln(w)
+			}
+			writeBasket(w, b, command.Zone(c))
+			writeOthers(w, b, c.Args().Present())
+		}
+	})
+}
+
+func startCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "start",
+		Usage:     "start a basket, or change it",
+		ArgsUsage: "NAME",
+		Description: "The members are the symbols with the highest volume of the last 7 days, without stable coins, leveraged\n" +
+			"tokens and new symbols. They are chosen now and after each midnight UTC. At most --hold of them have a\n" +
+			"position or a buy order at a time, and each may cost --budget divided by --hold.\n\n" +
+			"The strategy is the one called NAME, unless --strategy names another. A basket that exists keeps the\n" +
+			"settings that are not given. Examples:\n\n" +
+			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
+			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n\n" +
+			settings.Strategies(),
+		Flags: command.ClientFlags(startFlags()...),
+		Action: func(c *cli.Context) error {
+			name, change, err := requestedStart(c)
+			if err != nil {
+				return err
+			}
+			node, err := command.Client(c)
+			if err != nil {
+				return err
+			}
+			b, err := node.StartBasket(c.Context, name, change)
+			if err != nil {
+				return err
+			}
+			if err := awaitChoice(c, node, &b); err != nil {
+				fmt.Fprintf(c.App.ErrWriter, "warning: the basket is started, but %v\n", err)
+			}
+			defer command.WarnIfNothingIsBought(c, node)
+			return command.Print(c, b, func(w io.Writer) {
+				writeBasket(w, b, command.Zone(c))
+				writeOthers(w, b, false)
+			})
+		},
+	}
+}
+
+func startFlags() []cli.Flag {
+	rule := basket.DefaultRule()
+	flags := append([]cli.Flag{
+		&cli.IntFlag{Name: "top", Usage: fmt.Sprintf("trade the `N` most active symbols, at most %d", basket.MaxTop), Value: rule.Top},
+		&cli.IntFlag{Name: "hold", Usage: "have a position or a buy order in at most `N` symbols at a time", Value: basket.DefaultHold},
+		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", Value: rule.Quote},
+		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
+		&cli.StringFlag{Name: "book", Usage: "call the basket and its books `NAME`; the argument is then the strategy"},
+	}, settings.Flags()...)
+	for _, f := range flags {
+		if f, ok := f.(*cli.StringFlag); ok && f.Name == "budget" {
+			f.Usage = "spend at most `AMOUNT` of the quote asset on all symbols together; a new basket needs it"
+		}
+	}
+	return flags
+}
+
+// requestedStart returns the name of the basket and the settings that the command line gives.
+func requestedStart(c *cli.Context) (name string, change api.BasketChange, err error) {
+	if name, err = requireName(c); err != nil {
+		return "", change, err
+	}
+	if change.Trading, err = settings.Change(c); err != nil {
+		return "", change, err
+	}
+	if book, _ := strategy.SplitID(name); c.IsSet("book") || book != name { // the argument is a strategy, such as cross@3
+		if change.Trading, err = withStrategy(change.Trading, name); err != nil {
+			return "", change, err
+		}
+		if name = book; c.IsSet("book") {
+			name = c.String("book")
+		}
+	}
+	if c.IsSet("top") {
+		change.Top = new(c.Int("top"))
+	}
+	if c.IsSet("hold") {
+		change.Hold = new(c.Int("hold"))
+	}
+	if c.IsSet("quote") {
+		quote, err := human.ParseSymbol(c.String("quote"))
+		if err != nil {
+			return "", change, command.UsageErrorf(c, "--quote %.50q: want an asset such as USDT", c.String("quote"))
+		}
+		change.Quote = &quote
+	}
+	if c.IsSet("without") {
+		change.Without, err = without(c)
+	}
+	return name, change, err
+}
+
+// withStrategy adds a strategy to a change of settings, unless it has one.
+func withStrategy(trading json.RawMessage, name string) (json.RawMessage, error) {
+	fields := map[string]any{"strategy": name}
+	if trading != nil {
+		if err := json.Unmarshal(trading, &fields); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(fields)
+}
+
+// without returns the names in --without.
+func without(c *cli.Context) (*[]string, error) {
+	names := []string{}
+	for _, text := range command.List(c, "without") {
+		if text == "" {
+			continue
+		}
+		name, err := human.ParseSymbol(text)
+		if err != nil {
+			return nil, command.UsageErrorf(c, "--without %.50q: want an asset such as WBTC, or a symbol such as WBTCUSDT", text)
+		}
+		names = append(names, name)
+	}
+	return &names, nil
+}
+
+func requireName(c *cli.Context) (string, error) {
+	if c.NArg() != 1 || c.Args().First() == "" {
+		return "", command.UsageErrorf(c, "want the name of one basket, such as trend")
+	}
+	return c.Args().First(), nil
+}
+
+// choiceTimeout is how long the start command waits for the members.
+const choiceTimeout = 2 * time.Minute
+
+// awaitChoice waits until the members of a basket are chosen, and updates it.
+func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
+	defer command.ShowProgress(c, func() string { return "reading the daily candles of all symbols" })()
+	pending := errors.New("its members are not chosen yet: the leader goes on trying, and its log says why")
+	err := command.Poll(c.Context, choiceTimeout, func(ctx context.Context) error {
+		all, err := node.Baskets(ctx)
+		for _, latest := range all {
+			if latest.Name == b.Name {
+				*b = latest
+			}
+		}
+		if err == nil && b.Choosing {
+			return pending
+		}
+		return err
+	})
+	if err != nil && err != pending {
+		return fmt.Errorf("its members are not known: %w", err)
+	}
+	return err
+}
+
+func stopCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "stop",
+		Usage:     "buy nothing more; positions end as usual",
+		ArgsUsage: "NAME",
+		Description: "Open buy orders are cancelled. The strategy and the exits go on selling, and the basket is off when its\n" +
+			"last position has ended. To sell one at once: hedgehog position close. Example:\n\n" +
+			"  hedgehog basket stop trend",
+		Flags: command.ClientFlags(),
+		Action: func(c *cli.Context) error {
+			name, err := requireName(c)
+			if err != nil {
+				return err
+			}
+			node, err := command.Client(c)
+			if err != nil {
+				return err
+			}
+			b, err := node.StopBasket(c.Context, name)
+			if err != nil {
+				return err
+			}
+			return command.Print(c, b, func(w io.Writer) {
+				if b.Status == api.BasketOff {
+					fmt.Fprintf(w, "%s is off\n", b.Name)
+				} else {
+					fmt.Fprintf(w, "%s buys nothing more, and is off when its last position has ended; to follow it: hedgehog basket\n", b.Name)
+				}
+			})
+		},
+	}
+}

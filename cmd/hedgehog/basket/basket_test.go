@@ -1,0 +1,92 @@
+package basket_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program"
+	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+func TestMain(m *testing.M) { programtest.Main(m) }
+
+func trend() api.Basket {
+	d := decimal.RequireFromString
+	book := strategy.DefaultSettings("trend")
+	book.Status, book.Basket, book.Budget, book.StopLoss = strategy.On, true, d("500"), d("0.1")
+	symbol := func(name string, rank int, reason string) api.BasketCandidate {
+		return api.BasketCandidate{Symbol: name, Rank: rank, Volume: d("1200000.4"), Reason: reason}
+	}
+	b := api.Basket{
+		Name: "trend", Status: api.BasketOn, Quote: "USDT", Top: 2, Without: []string{"WBTC"}, Hold: 2, Open: 2, Full: true,
+		Budget: d("1000"), Used: d("999.4"), Book: book, Profit: d("-3.456"), NextChoiceUS: 1_767_225_600_000_000,
+		Members: []api.BasketMember{
+			{BasketCandidate: symbol("BTCUSDT", 1, ""), State: api.MemberOpen, Positions: 1, Used: d("499.7"), Profit: d("2")},
+			{BasketCandidate: symbol("ETHUSDT", 2, ""), State: api.MemberWaiting},
+			{BasketCandidate: symbol("XRPUSDT", 9, "not among the top 2"), State: api.MemberLeaving, Positions: 1, Used: d("499.7"), Profit: d("-5.456")},
+		},
+	}
+	for i, base := range []string{"SOL", "BNB", "ADA", "TRX", "DOT", "LTC"} {
+		b.Others = append(b.Others, symbol(base+"USDT", i+3, "not among the top 2"))
+	}
+	b.Others = append(b.Others, symbol("WBTCUSDT", 0, "left out by you"))
+	return b
+}
+
+func TestBasketShowsWhoWaitsAndWhoIsNotIn(t *testing.T) {
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/baskets"] = []api.Basket{trend()}
+	commandtest.CheckGolden(t, "all", programtest.MustRun(t, "basket", "--node", node.URL))
+	commandtest.CheckGolden(t, "one", programtest.MustRun(t, "basket", "trend", "--node", node.URL))
+	if got := programtest.MustRun(t, "basket", "--json", "--node", node.URL); !strings.Contains(got, `"state": "waiting"`) {
+		t.Errorf("JSON: %s", got)
+	}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "basket", "grid", "--node", node.URL), program.ExitFailure, `no basket "grid"`)
+}
+
+func TestStartSendsOnlyWhatIsGivenAndWaitsForTheMembers(t *testing.T) {
+	for _, tt := range []struct {
+		args []string
+		want string
+	}{
+		{strings.Fields("trend"), `{}`},
+		{strings.Fields("trend --budget 1000 --top 50 --hold 0 --quote usdc --without wbtc,paxg/usdc --stop-loss 5% --set fast=5"),
+			`{"quote":"USDC","top":50,"hold":0,"without":["WBTC","PAXGUSDC"],"trading":{"budget":"1000","params":{"fast":"5"},"stop_loss":"0.05"}}`},
+		{[]string{"trend", "--without", ""}, `{"without":[]}`},
+		{strings.Fields("dca --book trend"), `{"trading":{"strategy":"dca"}}`},
+		{strings.Fields("trend@3"), `{"trading":{"strategy":"trend@3"}}`},
+	} {
+		node, choosing := commandtest.NewNode(t), api.Basket{Name: "trend", Choosing: true}
+		node.Answers["POST /api/v1/baskets/{name}/start"] = choosing
+		node.Answers["/api/v1/baskets"] = commandtest.InTurn([]api.Basket{choosing}, []api.Basket{trend()})
+		r := programtest.Run(t.Context(), append([]string{"basket", "start", "--node", node.URL}, tt.args...)...)
+		if want := []string{"POST /api/v1/baskets/trend/start " + tt.want}; !slices.Equal(node.Changes, want) || r.Code != program.ExitOK || !strings.Contains(r.Stdout, "BTCUSDT") {
+			t.Errorf("%q sends %q and ends with %+v, want %q and the members", tt.args, node.Changes, r, want)
+		}
+	}
+}
+
+func TestStop(t *testing.T) {
+	node := commandtest.NewNode(t)
+	node.Answers["POST /api/v1/baskets/{name}/stop"] = api.Basket{Name: "trend", Status: api.BasketStopping}
+	said := programtest.MustRun(t, "basket", "stop", "trend", "--node", node.URL)
+	if !slices.Equal(node.Changes, []string{"POST /api/v1/baskets/trend/stop"}) || !strings.HasPrefix(said, "trend buys nothing more") {
+		t.Errorf("it sends %q and says %q", node.Changes, said)
+	}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "basket", "stop", "--node", node.URL), program.ExitUsage, "want the name of one basket")
+}
+
+func TestStatusShowsBaskets(t *testing.T) {
+	node, b := commandtest.NewNode(t), trend()
+	node.Answers["/api/v1/baskets"] = []api.Basket{b}
+	node.Status = []api.Status{{Symbols: []api.SymbolStatus{{Settings: api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{b.Book}}}}}}
+	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend on, 2 of 2 places") {
+		t.Errorf("status: %s", said)
+	}
+}

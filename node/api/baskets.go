@@ -1,0 +1,122 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// BasketStatus says whether a basket trades.
+type BasketStatus string
+
+// The statuses of a basket.
+const (
+	BasketOn       BasketStatus = "on"       // it chooses members, and they buy and sell
+	BasketStopping BasketStatus = "stopping" // it buys nothing more, and its positions end as usual
+	BasketOff      BasketStatus = "off"      // it has no position and no order
+)
+
+// Basket is a strategy that trades the most active symbols with one budget: GET /baskets. Amounts are in its quote asset.
+type Basket struct {
+	// Name of the basket and of its books.
+	Name   string       `json:"name"`
+	Status BasketStatus `json:"status"`
+	Quote  string       `json:"quote"`
+	Top    int          `json:"top"` // number of members
+	// Base assets and symbols that are never members.
+	Without []string `json:"without"`
+	// Number of places: symbols that may have a position or a buy order. open is the number that are taken.
+	Hold int `json:"hold"`
+	Open int `json:"open"`
+	// Maximum amount that all positions and buy orders together may cost. used is what they do cost.
+	Budget decimal.Decimal `json:"budget"`
+	Used   decimal.Decimal `json:"used"`
+	// Whether no other symbol can be opened, for lack of a place or of budget.
+	Full bool `json:"full"`
+	// The settings of each member's book. Its budget is the basket's divided by hold.
+	Book strategy.Settings `json:"book"`
+	// Realized and unrealized profit of all symbols that it has ever traded, at prices of some seconds ago.
+	Profit decimal.Decimal `json:"profit"`
+	// The part of profit that is not realized.
+	Unrealized decimal.Decimal `json:"unrealized"`
+	// Whether the members have not been chosen since the basket was started or changed.
+	Choosing bool `json:"choosing"`
+	// When the members are chosen next. It is in the past while that is being tried. Missing unless the basket is on.
+	NextChoiceUS exchange.Micros `json:"next_choice_us,omitempty"`
+	// The members by rank, and then the symbols that are leaving.
+	Members []BasketMember `json:"members"`
+	// All other symbols of the quote asset: by rank, and then those that are left out.
+	Others []BasketCandidate `json:"others"`
+}
+
+// BasketCandidate is a symbol at the latest choice of a basket.
+type BasketCandidate struct {
+	Symbol string `json:"symbol"`
+	// 1 for the highest volume. Missing if the symbol is left out.
+	Rank int `json:"rank,omitempty"`
+	// Mean daily volume of 7 days.
+	Volume decimal.Decimal `json:"volume"`
+	// Why the symbol is not a member, or why its strategy has failed.
+	Reason string `json:"reason,omitempty"`
+}
+
+// MemberState says what the book of a basket's symbol does.
+type MemberState string
+
+// The states of a basket's symbols.
+const (
+	MemberOpen     MemberState = "open"     // it has a position or a buy order, and takes a place
+	MemberReady    MemberState = "ready"    // it buys when the strategy wants to
+	MemberWaiting  MemberState = "waiting"  // it waits for a place
+	MemberLeaving  MemberState = "leaving"  // it is no member any more, and keeps its place until its positions have ended
+	MemberFailed   MemberState = "failed"   // its strategy has failed, and it is off until the basket is started again
+	MemberDelisted MemberState = "delisted" // it takes no place, but what it holds counts against the budget
+)
+
+// BasketMember is a symbol with a book of a basket.
+type BasketMember struct {
+	BasketCandidate
+	State     MemberState     `json:"state"`
+	Positions int             `json:"positions"` // number of open positions
+	Used      decimal.Decimal `json:"used"`      // part of the budget
+	Profit    decimal.Decimal `json:"profit"`    // realized and unrealized
+}
+
+// BasketChange starts a basket, or changes one: POST /baskets/NAME/start. Omitted fields stay unchanged, or have their
+// defaults in a new basket.
+type BasketChange struct {
+	// Quote asset of the members; by default USDT.
+	Quote *string `json:"quote,omitempty"`
+	// Number of members; by default 20.
+	Top *int `json:"top,omitempty"`
+	// Number of symbols that may have a position or a buy order; by default 5.
+	Hold *int `json:"hold,omitempty"`
+	// Base assets and symbols that are never members. The list replaces the present one.
+	Without *[]string `json:"without,omitempty"`
+	// Length of a day in minutes, for tests: that of the candles, and the time between two choices; by default 1440.
+	Minutes *int `json:"minutes,omitempty"`
+	// The fields of a Book that change, such as {"budget":"1000"}. The budget is that of the whole basket, and a new one
+	// needs it. The strategy is by default that with the basket's name.
+	Trading json.RawMessage `json:"trading,omitempty"`
+}
+
+// Baskets returns all baskets, sorted by name.
+func (c *Client) Baskets(ctx context.Context) (b []Basket, err error) {
+	return b, c.call(ctx, http.MethodGet, "/baskets", nil, nil, &b)
+}
+
+// StartBasket starts a basket or changes it. It does not wait until the members are chosen.
+func (c *Client) StartBasket(ctx context.Context, name string, change BasketChange) (b Basket, err error) {
+	return b, c.call(ctx, http.MethodPost, "/baskets/"+url.PathEscape(name)+"/start", nil, change, &b)
+}
+
+// StopBasket has a basket buy nothing more.
+func (c *Client) StopBasket(ctx context.Context, name string) (b Basket, err error) {
+	return b, c.call(ctx, http.MethodPost, "/baskets/"+url.PathEscape(name)+"/stop", nil, nil, &b)
+}
