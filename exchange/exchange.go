@@ -89,6 +89,9 @@ type Exchange interface {
 	// The exchange's records can lag behind by seconds: the newest trades can be missing, and
 	// right after a candle has closed, it can still be the last one.
 	Candles(ctx context.Context, symbol string, minutes, limit int) ([]Candle, error)
+	// CandlesBefore returns the last candles of symbol that start before a time, oldest first, as many as one
+	// request gets. It returns none if the symbol has no earlier ones. Candles without trades can be left out.
+	CandlesBefore(ctx context.Context, symbol string, minutes int, before Micros) ([]Candle, error)
 	// StreamTrades passes the trades of symbol to sink as they happen, and reconnects
 	// when a connection is lost. It returns when ctx ends (with the cause), when sink
 	// returns an error (with that error), or when the exchange rejects the symbol.

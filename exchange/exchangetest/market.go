@@ -74,6 +74,11 @@ func returnsCandles(ctx context.Context, t *testing.T, f Fixture) {
 		if sum.Trades != 4 && !f.OKX || sum.Trades == 0 {
 			t.Errorf("%d trades, want 4", sum.Trades)
 		}
+		for before, want := range map[exchange.Micros]int{candles[0].StartTime: 0, candles[0].StartTime + 1: 1} {
+			if earlier, err := f.Exchange.CandlesBefore(ctx, f.Symbol.Name, minutes, before); err != nil || len(earlier) != want {
+				t.Errorf("candles of %d minutes before %d: %+v, %v; want %d", minutes, before, earlier, err, want)
+			}
+		}
 		latest, err := f.Exchange.Candles(ctx, f.Symbol.Name, minutes, 1)
 		if err != nil || len(latest) != 1 || latest[0].StartTime != candles[len(candles)-1].StartTime {
 			t.Errorf("the latest candle of %d minutes: %+v, %v", minutes, latest, err)

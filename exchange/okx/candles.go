@@ -42,6 +42,25 @@ func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int)
 	return candles, nil
 }
 
+// CandlesBefore implements exchange.Exchange.
+func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
+	if err := link.CheckPage(symbol, candlePage); err != nil {
+		return nil, fmt.Errorf("candles: %w", err)
+	}
+	if bars[minutes] == "" {
+		return nil, fmt.Errorf("candles of %d minutes: want one of %v", minutes, exchange.CandleMinutes)
+	}
+	params := url.Values{"instId": {symbol}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(candlePage)}, "after": {formatID((before - 1).Millis() + 1)}}
+	candles, err := fetch(ctx, c, getPastCandles, params, func(w wire.Candle) (exchange.Candle, error) {
+		return parseEarlier(w, symbol, minutes, &before)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("candles %s of %s: %w", symbol, bars[minutes], err)
+	}
+	slices.Reverse(candles)
+	return candles, nil
+}
+
 // listCandles returns the latest candles, newest first.
 func (c *Client) listCandles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	var candles []exchange.Candle
@@ -49,17 +68,22 @@ func (c *Client) listCandles(ctx context.Context, symbol string, minutes, limit 
 	params := url.Values{"instId": {symbol}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(size)}}
 	for before := exchange.Micros(0); ; params.Set("after", formatID(before.Millis())) {
 		page, err := fetch(ctx, c, getCandles, params, func(w wire.Candle) (exchange.Candle, error) {
-			candle, err := parseCandle(w, symbol, minutes)
-			if err == nil && before != 0 && candle.StartTime >= before {
-				err = fmt.Errorf("candle %d: want a time before %d", candle.StartTime, before)
-			}
-			before = candle.StartTime
-			return candle, err
+			return parseEarlier(w, symbol, minutes, &before)
 		})
 		if candles = append(candles, page...); err != nil || len(page) < size || len(candles) >= limit {
 			return candles, err
 		}
 	}
+}
+
+// parseEarlier parses a candle that must start before a time, unless that is 0, and sets the time to its start.
+func parseEarlier(w wire.Candle, symbol string, minutes int, before *exchange.Micros) (exchange.Candle, error) {
+	candle, err := parseCandle(w, symbol, minutes)
+	if err == nil && *before != 0 && candle.StartTime >= *before {
+		err = fmt.Errorf("candle %d: want a time before %d", candle.StartTime, *before)
+	}
+	*before = candle.StartTime
+	return candle, err
 }
 
 func parseCandle(w wire.Candle, symbol string, minutes int) (exchange.Candle, error) {

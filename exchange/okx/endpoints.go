@@ -34,6 +34,7 @@ var (
 	getTime        = get("public/time", 10, perAddress)
 	getInstruments = get("public/instruments", 20, perAddress)
 	getTrades      = get("market/history-trades", 20, perAddress)
+	getPastCandles = get("market/history-candles", 20, perAddress)
 	getCandles     = get("market/candles", 40, perAddress)
 
 	getConfig   = get("account/config", 5, perAccount)

@@ -21,6 +21,7 @@ type Market interface {
 	ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error)
 	ServerTime(ctx context.Context) (time.Time, error)
 	Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error)
+	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
 	StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error
 	Run(ctx context.Context) error
 	Close()

@@ -151,6 +151,16 @@ func (c *Client) TradesFrom(ctx context.Context, symbol string, fromID int64, li
 
 // Candles implements exchange.Exchange. The current candle is that of the newest trade.
 func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
+	return c.candles(ctx, symbol, minutes, limit, 0)
+}
+
+// CandlesBefore implements exchange.Exchange.
+func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
+	return c.candles(ctx, symbol, minutes, 1000, max(before-1, 1))
+}
+
+// candles returns the last limit candles that start at end or before; 0: at any time.
+func (c *Client) candles(ctx context.Context, symbol string, minutes, limit int, end exchange.Micros) ([]exchange.Candle, error) {
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
@@ -159,7 +169,7 @@ func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int)
 	case limit < 1 || limit > 1000:
 		return nil, fmt.Errorf("candles: limit %d: want 1 to 1000", limit)
 	}
-	klines, err := c.engine.Klines(symbol, KlineQuery{Interval: Interval(minutes) * Minute, Limit: limit})
+	klines, err := c.engine.Klines(symbol, KlineQuery{Interval: Interval(minutes) * Minute, End: end, Limit: limit})
 	candles := make([]exchange.Candle, 0, len(klines))
 	for _, k := range klines {
 		candles = append(candles, k.Candle)

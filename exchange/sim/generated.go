@@ -111,6 +111,20 @@ func (m *GeneratedMarket) TradesFrom(ctx context.Context, symbol string, fromID 
 
 // Candles returns the latest candles of a symbol as exchange.Exchange documents it.
 func (m *GeneratedMarket) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
+	return m.candles(ctx, symbol, minutes, limit, m.micros()+1)
+}
+
+// CandlesBefore returns earlier candles of a symbol as exchange.Exchange documents it.
+func (m *GeneratedMarket) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
+	if before <= 0 {
+		return nil, nil
+	}
+	end := exchange.CandleStart(before-1, max(minutes, 1)) + exchange.Micros(minutes)*exchange.Micros(Minute)
+	return m.candles(ctx, symbol, minutes, 1000, min(end, m.micros()+1))
+}
+
+// candles returns the last limit candles of the trades before a time.
+func (m *GeneratedMarket) candles(ctx context.Context, symbol string, minutes, limit int, before exchange.Micros) ([]exchange.Candle, error) {
 	g, err := m.generator(ctx, symbol)
 	switch {
 	case err != nil:
@@ -120,7 +134,7 @@ func (m *GeneratedMarket) Candles(ctx context.Context, symbol string, minutes, l
 	case limit < 1 || limit > 1000:
 		return nil, fmt.Errorf("candles: limit %d: want 1 to 1000", limit)
 	}
-	end := g.First(m.micros() + 1)
+	end := g.First(before)
 	length := exchange.Micros(minutes) * 60 * 1_000_000
 	start := exchange.CandleStart(g.Time(end-1), minutes) - exchange.Micros(limit-1)*length
 	var candles []exchange.Candle

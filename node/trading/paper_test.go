@@ -76,6 +76,10 @@ func (m *recordedMarket) TradesFrom(context.Context, string, int64, int) ([]exch
 	return nil, errors.New("no trade was missed")
 }
 
+func (m *recordedMarket) CandlesBefore(context.Context, string, int, exchange.Micros) ([]exchange.Candle, error) {
+	return nil, nil
+}
+
 func (m *recordedMarket) Candles(context.Context, string, int, int) ([]exchange.Candle, error) {
 	return nil, nil // the recorded day is the first
 }
