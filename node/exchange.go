@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"hedgehog/data/history"
 	"hedgehog/exchange"
+	"hedgehog/exchange/registry"
+	"hedgehog/node/imports"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 )
@@ -56,4 +59,17 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// importsConfig says where the node gets past trades and candles. An exchange at another URL has no archive.
+func (n *Node) importsConfig(disk *diskWatch) imports.Config {
+	c := imports.Config{
+		DataDir: n.config.DataDir, UserAgent: n.exchange.Config.UserAgent, MaxFile: imports.MaxFile,
+		Unlimited: n.exchange.Name == registry.Sim, DiskProblem: disk.Problem, Now: n.env.Now,
+	}
+	if n.config.RESTURL == "" {
+		c.Archive = map[string]string{"binance": history.Archive, "okx": history.ArchiveOfOKX}[n.exchange.Archive]
+		c.OKX = n.exchange.Archive == "okx"
+	}
+	return c
 }

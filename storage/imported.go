@@ -73,10 +73,10 @@ func (s series) deleteImportRecords(ctx context.Context, tx writeTx, before exch
 	return err
 }
 
-// HasImported reports whether the database has imported history of symbol.
+// HasImported reports whether the database has imported trades or aggregate trades of symbol.
 func (db *DB) HasImported(ctx context.Context, symbol string) (bool, error) {
 	var has bool
-	err := db.reader.row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE symbol = ?)", symbol).Scan(&has)
+	err := db.reader.row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE symbol = ? AND kind <> ?)", symbol, KindCandles).Scan(&has)
 	if err != nil {
 		return false, fmt.Errorf("look up imports of %s: %w", symbol, err)
 	}

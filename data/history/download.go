@@ -97,8 +97,8 @@ func (c DownloadConfig) Validate() error {
 	switch address, err := url.Parse(c.BaseURL); {
 	case err != nil || address.Host == "" || address.User != nil || address.RawQuery != "" || address.Scheme != "http" && address.Scheme != "https":
 		return fmt.Errorf("config field BaseURL %q: want an address like %s", exchange.RedactURL(c.BaseURL), Archive)
-	case c.From.Time().Before(archiveStart):
-		return fmt.Errorf("config field From %s: the exchange's history begins with %s", c.From.Time().Format(time.DateOnly), archiveStart.Format(time.DateOnly))
+	case c.From.Time().Before(ArchiveStart):
+		return fmt.Errorf("config field From %s: the exchange's history begins with %s", c.From.Time().Format(time.DateOnly), ArchiveStart.Format(time.DateOnly))
 	case c.To <= c.From:
 		return fmt.Errorf("config field To %s: want a time after From %s", c.To.Time().Format(time.RFC3339), c.From.Time().Format(time.RFC3339))
 	case c.Dir == "":
@@ -114,7 +114,7 @@ func (c DownloadConfig) ForBasket() DownloadConfig {
 	if c.Minutes == 24*60 {
 		from = from.AddDate(0, 0, -30)
 	}
-	c.From = max(exchange.MicrosOf(midnight(from).AddDate(0, 0, 1-from.Day())), exchange.MicrosOf(archiveStart))
+	c.From = max(exchange.MicrosOf(midnight(from).AddDate(0, 0, 1-from.Day())), exchange.MicrosOf(ArchiveStart))
 	if end := midnight(last).AddDate(0, 0, 1-last.Day()).AddDate(0, 1, 0); end.Before(c.Now()) {
 		c.To = exchange.MicrosOf(end)
 	}
@@ -130,6 +130,30 @@ type Sink interface {
 	// Import imports the dump at path with Importer.Run. The dump's checksum file is beside
 	// it.
 	Import(ctx context.Context, path string) error
+}
+
+// StoreSink is the Sink that imports into a store.
+type StoreSink struct {
+	ImportStore
+	Batch int      // see ImportConfig
+	Notes []string // about the rows that were left out
+}
+
+// Import implements Sink.
+func (s *StoreSink) Import(ctx context.Context, path string) error {
+	config := DefaultImport(path)
+	config.Batch = s.Batch
+	importer, err := NewImporter(config, s.ImportStore)
+	if err != nil {
+		return err
+	}
+	err = importer.Run(ctx)
+	for _, r := range importer.Results() {
+		for _, note := range r.LeftOut.Notes() {
+			s.Notes = append(s.Notes, filepath.Base(path)+": "+note)
+		}
+	}
+	return err
 }
 
 // Downloader imports the history of a symbol from the exchange's archive. It requests the

@@ -11,8 +11,8 @@ import (
 // intervals are the archive's names for the lengths of candles, by minutes.
 var intervals = map[int]string{1: "1m", 5: "5m", 15: "15m", 60: "1h", 240: "4h", 1440: "1d"}
 
-// archiveStart is when the archive's data begins.
-var archiveStart = time.Date(2017, time.July, 1, 0, 0, 0, 0, time.UTC)
+// ArchiveStart is when the archive's data begins.
+var ArchiveStart = time.Date(2017, time.July, 1, 0, 0, 0, 0, time.UTC)
 
 // monthlyDelay is how long after the end of a month its dump may be missing while those of
 // its days exist. The archive publishes monthly dumps on the first Monday.

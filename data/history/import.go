@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -52,6 +53,8 @@ type ImportConfig struct {
 	// Jobs is the number of files that are read concurrently, 1 to 64. Only one file at a
 	// time is stored.
 	Jobs int
+	// Batch is the largest number of rows in a transaction; 0: the number that is fastest.
+	Batch int
 }
 
 // DefaultImport returns a configuration that imports the files.
@@ -86,6 +89,33 @@ type FileResult struct {
 	Skipped bool `json:"skipped,omitempty"`
 	// Error is the reason why the file was not imported completely; empty: it was.
 	Error string `json:"error,omitempty"`
+}
+
+// Content returns the symbols and kinds that a file was read as.
+func (r FileResult) Content() string {
+	if len(r.Contents) > 3 {
+		return fmt.Sprintf("%s and %d more", r.Contents[0], len(r.Contents)-1)
+	}
+	return cmp.Or(strings.Join(r.Contents, ", "), "-")
+}
+
+// Note returns remarks on the import of a file.
+func (r FileResult) Note() string {
+	var notes []string
+	if r.Skipped {
+		notes = append(notes, "already imported")
+	}
+	if r.Empty > 0 {
+		notes = append(notes, fmt.Sprintf("candles without trades skipped: %d", r.Empty))
+	}
+	notes = append(notes, r.LeftOut.Notes()...)
+	if r.Zone != "" {
+		notes = append(notes, "times read as "+r.Zone+" (--timezone)")
+	}
+	if r.Error != "" {
+		notes = append(notes, "incomplete, see the error")
+	}
+	return strings.Join(notes, ", ")
 }
 
 // ImportProgress is the progress of an Importer.
@@ -174,7 +204,7 @@ func (m *Importer) Run(ctx context.Context) error {
 // order is that of symbol, kind, length and name, which contains the date.
 func (m *Importer) files() (files []*importFile, bytes int64) {
 	for _, path := range m.cfg.Files {
-		f := &importFile{path: path, opts: m.cfg.Options, named: dump.NameOf(path), stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
+		f := &importFile{path: path, opts: m.cfg.Options, batch: cmp.Or(m.cfg.Batch, rowsPerChunk), named: dump.NameOf(path), stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
 		if stat, err := os.Stat(path); err == nil {
 			f.size = stat.Size()
 		}

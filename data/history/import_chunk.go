@@ -27,15 +27,15 @@ type part struct {
 }
 
 // readChunk reads the next rows. If it returns an error, the chunk has the rows before it.
-func readChunk(r *dump.Reader) (c chunk, err error) {
+func readChunk(r *dump.Reader, rows int) (c chunk, err error) {
 	if r.Name().Kind == dump.Trades && !r.HasSymbols() {
-		trades := make([]exchange.Trade, rowsPerChunk)
+		trades := make([]exchange.Trade, rows)
 		var n int
 		if n, err = r.ReadTrades(trades); n > 0 {
 			c.parts = []*part{{name: r.Name(), trades: trades[:n]}}
 		}
 	} else {
-		for n := 0; n < rowsPerChunk && err == nil; n++ {
+		for n := 0; n < rows && err == nil; n++ {
 			err = c.readRow(r)
 		}
 	}

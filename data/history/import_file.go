@@ -21,6 +21,7 @@ type importFile struct {
 	opts    dump.Options
 	named   dump.Name // what the file's name says
 	size    int64
+	batch   int           // rows in a chunk
 	stopped chan struct{} // closed when no more chunks are received
 	chunks  chan chunk
 
@@ -94,7 +95,7 @@ func (f *importFile) nameDecides() bool {
 // send sends the rows of r to f.chunks.
 func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 	for found := false; ; {
-		c, err := readChunk(r)
+		c, err := readChunk(r, f.batch)
 		found = found || len(c.parts) > 0 || c.empty > 0
 		select {
 		case f.chunks <- c:

@@ -41,6 +41,8 @@ type Entry struct {
 	// LateChanges is for how long requests of a symbol's former owner could change orders, where the exchange does not promise
 	// that they expire earlier; 0: they do. The new owner lists the open orders again after that time.
 	LateChanges time.Duration
+	// Archive is the exchange whose public archive has these trades: binance or okx; empty: none.
+	Archive string
 	// Config is the default configuration of a client, without keys. It is empty for Sim.
 	Config exchange.Config
 	// ValidateSecret returns an error that says what is wrong with a value for Config.Secret. The
@@ -54,16 +56,16 @@ type Entry struct {
 func exchanges() []Entry {
 	return []Entry{
 		{Name: Sim, Description: "generated prices and play money", Paper: true, KeepsTradeIDs: true},
-		{Name: "paper", Description: "the real prices of Binance and play money", Paper: true, KeepsTradeIDs: true, Config: binance.MarketData(), NewClient: newBinance},
-		{Name: "binance", Description: "real prices and real money", KeepsTradeIDs: true, Config: binance.Production(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
+		{Name: "paper", Archive: "binance", Description: "the real prices of Binance and play money", Paper: true, KeepsTradeIDs: true, Config: binance.MarketData(), NewClient: newBinance},
+		{Name: "binance", Archive: "binance", Description: "real prices and real money", KeepsTradeIDs: true, Config: binance.Production(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		// It is not documented whether the trade ids of the demo mode can start again. If they do,
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
-		{Name: "paper-okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, Config: okx.Global.Production(), NewClient: newOKX},
-		atOKX(Entry{Name: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
-		atOKX(Entry{Name: "okx-eea", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
-		atOKX(Entry{Name: "okx-us", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
+		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, Config: okx.Global.Production(), NewClient: newOKX},
+		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
+		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
+		atOKX(Entry{Name: "okx-us", Archive: "okx", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
 		atOKX(Entry{Name: "okx-demo", Description: "play money at OKX, with realistic prices", TestMoney: true, Config: okx.Global.Demo()}),
 		atOKX(Entry{Name: "okx-eea-demo", Description: "okx-demo for accounts in the European Economic Area", TestMoney: true, Config: okx.EEA.Demo()}),
 		atOKX(Entry{Name: "okx-us-demo", Description: "okx-demo for accounts in the USA", TestMoney: true, Config: okx.US.Demo()}),

@@ -284,13 +284,15 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 	return nil
 }
 
-// send sends a request and returns the response, whose body the caller must close. An
-// error response is returned as a *StatusError.
+// send sends a request and returns the response, whose body the caller must close. A body that is no io.Reader is
+// sent as JSON. An error response is returned as a *StatusError.
 func (c *Client) send(ctx context.Context, method, path string, query url.Values, body any) (*http.Response, error) {
 	address := c.base.JoinPath("/api/v1" + path)
 	address.RawQuery = query.Encode()
-	var content io.Reader
-	if body != nil {
+	content, raw := body.(io.Reader)
+	kind := "application/octet-stream"
+	if body != nil && !raw {
+		kind = "application/json"
 		encoded, err := json.Marshal(body)
 		if err != nil {
 			return nil, fmt.Errorf("%s %s: %w", method, path, err)
@@ -302,7 +304,7 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 		return nil, fmt.Errorf("%s %s: %w", method, path, err)
 	}
 	if body != nil {
-		request.Header.Set("Content-Type", "application/json")
+		request.Header.Set("Content-Type", kind)
 	}
 	maps.Copy(request.Header, c.credentials())
 	response, err := c.http.Do(request)

@@ -16,6 +16,7 @@ type call struct {
 
 	query, body, answer reflect.Type   // nil: none
 	content             []string       // types of the answer; nil: application/json
+	file                bool           // the body is a file
 	status              int            // of success
 	errors              []int          // statuses of errors besides those that follow from the role, the query and the body
 	others              map[int]string // other statuses with the same body as success, and what they mean
@@ -108,6 +109,7 @@ func custom(handle handler) call { return call{handle: handle, status: http.Stat
 
 func (c call) asks(query any) call        { c.query = reflect.TypeOf(query); return c }
 func (c call) takes(body any) call        { c.body = reflect.TypeOf(body); return c }
+func (c call) takesFile() call            { c.file = true; return c }
 func (c call) gives(answer any) call      { c.answer = reflect.TypeOf(answer); return c }
 func (c call) as(content ...string) call  { c.content = content; return c }
 func (c call) succeeds(status int) call   { c.status = status; return c }

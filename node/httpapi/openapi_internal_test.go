@@ -145,6 +145,8 @@ func (s *schemas) operation(tag string, e endpoint) object {
 	var body object
 	if e.body != nil {
 		body = object{{"required", true}, {"content", s.content(e.body)}}
+	} else if e.file {
+		body = object{{"required", true}, {"content", s.content(nil, binary)}}
 	}
 	return object{
 		{"summary", text(e.summary)},

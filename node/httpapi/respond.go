@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/api/b596399"
 	"hedgehog/node/app"
 	"hedgehog/node/backtests"
+	"hedgehog/node/imports"
 	"hedgehog/node/member"
 	"hedgehog/node/parts"
 	"hedgehog/node/symbols"
@@ -56,8 +57,8 @@ var statuses = []struct {
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
 	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, backtests.ErrQueueFull}},
-	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer}},
-	{http.StatusConflict, []error{storage.ErrConflict, storage.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport}},
+	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer, imports.ErrInvalid}},
+	{http.StatusConflict, []error{storage.ErrConflict, storage.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
 	{http.StatusServiceUnavailable, []error{member.ErrNotReady, symbols.ErrNoInfo}},
 }

@@ -4,7 +4,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/exchange/dump"
-	"hedgehog/exchange/human"
 )
 
 // TableFlags returns the flags that TableOptions reads. They decide what a file of trades or candles leaves open.
@@ -20,35 +19,9 @@ func TableFlags() []cli.Flag {
 
 // TableOptions returns the options for reading files that TableFlags and --timezone give.
 func TableOptions(c *cli.Context) (opts dump.Options, err error) {
-	opts.Zone = Zone(c)
-	if text := c.String("symbol"); text != "" {
-		if opts.Symbol, err = human.ParseSymbol(text); err != nil {
-			return opts, UsageErrorf(c, "--symbol %.50q: %v", text, err)
-		}
-	}
-	if text := c.String("interval"); text != "" {
-		if opts.Minutes, err = dump.ParseInterval(text); err != nil {
-			return opts, UsageErrorf(c, "--interval %.50q: %v", text, err)
-		}
-	}
-	if text := c.String("columns"); text != "" {
-		if opts.Columns, err = dump.ParseColumns(text); err != nil {
-			return opts, UsageErrorf(c, "--columns: %v", err)
-		}
-	}
-	switch opts.Dates = dump.DateOrder(c.String("dates")); opts.Dates {
-	case "", dump.DayFirst, dump.MonthFirst:
-	default:
-		return opts, UsageErrorf(c, "--dates %.50q: want %s or %s", opts.Dates, dump.DayFirst, dump.MonthFirst)
-	}
-	switch text := c.String("decimal"); text {
-	case "":
-	case "point", ".":
-		opts.Decimal = '.'
-	case "comma", ",":
-		opts.Decimal = ','
-	default:
-		return opts, UsageErrorf(c, "--decimal %.50q: want point or comma", text)
+	flags := dump.Flags{Symbol: c.String("symbol"), Interval: c.String("interval"), Columns: c.String("columns"), Dates: c.String("dates"), Decimal: c.String("decimal")}
+	if opts, err = flags.Options(Zone(c)); err != nil {
+		return opts, UsageErrorf(c, "%v", err)
 	}
 	return opts, nil
 }

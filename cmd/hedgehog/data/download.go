@@ -1,7 +1,6 @@
 package data
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/dump"
+	"hedgehog/node/imports"
 )
 
 func downloadCommand() *cli.Command {
@@ -55,16 +55,17 @@ func downloadCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			sink := &importSink{importStore: importStore{db}}
+			store := imports.Store{DB: db}
+			sink := &history.StoreSink{ImportStore: store}
 			defer func() {
-				for _, note := range sink.notes {
+				for _, note := range sink.Notes {
 					fmt.Fprintln(c.App.ErrWriter, "note:", note)
 				}
 			}()
 			if c.IsSet("quote") {
 				return downloadQuote(c, config, rest, sink)
 			}
-			downloader, err := history.NewDownloader(config, sink, rest, tradeStore{db})
+			downloader, err := history.NewDownloader(config, sink, rest, store)
 			if err != nil {
 				return err
 			}
@@ -189,27 +190,6 @@ func downloadLine(config history.DownloadConfig, p history.DownloadProgress, beg
 		line += ", importing " + p.Importing
 	}
 	return line
-}
-
-// importSink implements history.Sink with the database.
-type importSink struct {
-	importStore
-	notes []string // about rows that were left out
-}
-
-// Import imports a dump.
-func (s *importSink) Import(ctx context.Context, path string) error {
-	importer, err := history.NewImporter(history.DefaultImport(path), s.importStore)
-	if err != nil {
-		return err
-	}
-	err = importer.Run(ctx)
-	for _, r := range importer.Results() {
-		for _, note := range r.LeftOut.Notes() {
-			s.notes = append(s.notes, filepath.Base(path)+": "+note)
-		}
-	}
-	return err
 }
 
 // megabytes formats a number of bytes.

@@ -1,7 +1,6 @@
 package data
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
+	"hedgehog/node/imports"
 	"hedgehog/storage"
 )
 
@@ -52,7 +52,7 @@ func fillCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			filler, err := history.NewFiller(config, rest, tradeStore{db})
+			filler, err := history.NewFiller(config, rest, imports.Store{DB: db})
 			if err != nil {
 				return err
 			}
@@ -165,53 +165,3 @@ func restClient(c *cli.Context) (exchange.Client, error) {
 
 // userAgent returns the User-Agent header of requests.
 func userAgent(c *cli.Context) string { return "hedgehog/" + c.App.Version }
-
-// tradeStore implements history.TradeStore with the database.
-type tradeStore struct{ *storage.DB }
-
-// Around returns the ids of the trades before and after the time.
-func (s tradeStore) Around(ctx context.Context, symbol string, at exchange.Micros) (before, after int64, err error) {
-	if before, _, err = s.LastTradeBefore(ctx, symbol, at); err != nil {
-		return 0, 0, err
-	}
-	err = s.TradeRuns(ctx, symbol, before+1, func(first, _ int64, _ bool) error {
-		after = first
-		return errStop
-	})
-	return before, after, ignoreStop(err)
-}
-
-// errStop stops reading early.
-var errStop = errors.New("stop")
-
-func ignoreStop(err error) error {
-	if errors.Is(err, errStop) {
-		return nil
-	}
-	return err
-}
-
-// Gaps returns up to limit gaps between the ids first and last. Damaged trades are gaps too.
-func (s tradeStore) Gaps(ctx context.Context, symbol string, first, last int64, limit int) ([]history.Gap, error) {
-	var gaps []history.Gap
-	next := first // the next expected id
-	comes := func(from, to int64) {
-		if from > next && len(gaps) < limit {
-			gaps = append(gaps, history.Gap{First: next, Last: from - 1})
-		}
-		next = to + 1
-	}
-	err := s.TradeRuns(ctx, symbol, first, func(from, to int64, damaged bool) error {
-		if from > last || len(gaps) == limit {
-			return errStop
-		}
-		if !damaged {
-			comes(from, to)
-		}
-		return nil
-	})
-	if next <= last {
-		comes(last+1, last+1)
-	}
-	return gaps, ignoreStop(err)
-}

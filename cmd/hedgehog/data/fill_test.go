@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
-	"hedgehog/cmd/hedgehog/data"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/server"
+	"hedgehog/node/imports"
 	"hedgehog/storage"
 )
 
@@ -200,7 +200,7 @@ func TestGaps(t *testing.T) {
 			}
 			for _, limit := range []int{1, 2, 8} {
 				want := all[:min(limit, len(all))]
-				got, err := data.TradeStore{db}.Gaps(t.Context(), "XRPUSDT", first, last, limit)
+				got, err := imports.Store{DB: db}.Gaps(t.Context(), "XRPUSDT", first, last, limit)
 				if err != nil || !slices.Equal(got, want) {
 					t.Fatalf("gaps of %d to %d, at most %d: %v, %v; want %v", first, last, limit, got, err, want)
 				}
@@ -208,7 +208,7 @@ func TestGaps(t *testing.T) {
 		}
 	}
 	for at, want := range map[exchange.Micros][2]int64{0: {0, 3}, 3000: {0, 3}, 3001: {3, 4}, 9000: {5, 9}, 30_000: {17, 30}, 30_001: {30, 0}, math.MaxInt64: {30, 0}} {
-		before, after, err := data.TradeStore{db}.Around(t.Context(), "XRPUSDT", at)
+		before, after, err := imports.Store{DB: db}.Around(t.Context(), "XRPUSDT", at)
 		if err != nil || [2]int64{before, after} != want {
 			t.Errorf("around %d are %d and %d, %v; want %v", at, before, after, err, want)
 		}

@@ -1,23 +1,18 @@
 package data
 
 import (
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/history"
-	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
-	"hedgehog/storage"
+	"hedgehog/node/imports"
 )
 
 func importCommand() *cli.Command {
@@ -56,7 +51,7 @@ func importCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			importer, err := history.NewImporter(config, importStore{db})
+			importer, err := history.NewImporter(config, imports.Store{DB: db})
 			if err != nil {
 				return err
 			}
@@ -95,74 +90,6 @@ func importLine(i history.ImportProgress, began time.Time) string {
 func writeImported(w io.Writer, results []history.FileResult) {
 	command.Row(w, "FILE", "CONTENT", "ROWS", "NEW", "NOTE")
 	for _, r := range results {
-		command.Row(w, filepath.Base(r.File), importedContent(r), r.Rows, r.Written, importNote(r))
+		command.Row(w, filepath.Base(r.File), r.Content(), r.Rows, r.Written, r.Note())
 	}
-}
-
-// importedContent returns the symbols and kinds that a file was read as.
-func importedContent(r history.FileResult) string {
-	if len(r.Contents) > 3 {
-		return fmt.Sprintf("%s and %d more", r.Contents[0], len(r.Contents)-1)
-	}
-	return cmp.Or(strings.Join(r.Contents, ", "), "-")
-}
-
-// importNote returns remarks on the import of a file.
-func importNote(r history.FileResult) string {
-	var notes []string
-	if r.Skipped {
-		notes = append(notes, "already imported")
-	}
-	if r.Empty > 0 {
-		notes = append(notes, fmt.Sprintf("candles without trades skipped: %d", r.Empty))
-	}
-	notes = append(notes, r.LeftOut.Notes()...)
-	if r.Zone != "" {
-		notes = append(notes, "times read as "+r.Zone+" (--timezone)")
-	}
-	if r.Error != "" {
-		notes = append(notes, "incomplete, see the error")
-	}
-	return strings.Join(notes, ", ")
-}
-
-// importStore implements history.ImportStore with the database.
-type importStore struct{ *storage.DB }
-
-// PutTrades stores trades and returns how many are new.
-func (s importStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
-	n, err := s.DB.PutTrades(ctx, symbol, trades)
-	return n, contradiction(err)
-}
-
-// PutAggTrades stores aggregate trades and returns how many are new.
-func (s importStore) PutAggTrades(ctx context.Context, symbol string, trades []exchange.AggTrade) (int64, error) {
-	n, err := s.DB.PutAggTrades(ctx, symbol, trades)
-	return n, contradiction(err)
-}
-
-// PutImported records that a dump was imported.
-func (s importStore) PutImported(ctx context.Context, d history.ImportedDump) error {
-	return s.DB.PutImported(ctx, storage.ImportedDump{Name: d.File, Sum: d.Sum, Symbol: d.Symbol,
-		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime})
-}
-
-// storedKind returns the database's name of a kind of dump.
-func storedKind(kind dump.Kind) string {
-	switch kind {
-	case dump.AggTrades:
-		return storage.KindAggTrades
-	case dump.Klines:
-		return storage.KindCandles
-	default:
-		return storage.KindTrades
-	}
-}
-
-// contradiction wraps storage.ErrContradiction in the error that the importer checks for.
-func contradiction(err error) error {
-	if errors.Is(err, storage.ErrContradiction) {
-		return fmt.Errorf("%w: %w", history.ErrContradiction, err)
-	}
-	return err
 }

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"hedgehog/cmd/hedgehog/data"
 	"hedgehog/data/history"
+	"hedgehog/node/imports"
 	"hedgehog/storage"
 )
 
@@ -107,7 +107,7 @@ func importInto(tb testing.TB, path, file string) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	importer, err := history.NewImporter(history.DefaultImport(file), data.ImportStore{db})
+	importer, err := history.NewImporter(history.DefaultImport(file), imports.Store{DB: db})
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -75,7 +75,7 @@ func TestRepeatedImportChangesNothing(t *testing.T) {
 	overlap := madeDump(t, dir, "XRPETH-trades-2019-10.csv", 500, 1200)
 	out := programtest.MustRun(t, "data", "import", "--json", "--data-dir", dir, overlap, filepath.Join(dir, "XRPETH-trades-2019-10-11.csv"), "none.CHECKSUM")
 	var results []history.FileResult
-	if err := json.Unmarshal([]byte(strings.ReplaceAll(out, `"kind": "trades"`, `"kind": 0`)), &results); err != nil || len(results) != 2 {
+	if err := json.Unmarshal([]byte(out), &results); err != nil || len(results) != 2 {
 		t.Fatalf("JSON %s: %v", out, err)
 	}
 	if !results[0].Skipped || results[1].Rows != 1200 || results[1].Written != 200 {

@@ -1,11 +1,7 @@
 package data
 
 // Identifiers for tests outside the package.
-type (
-	ExportOrder = exportRequest
-	ImportStore = importStore
-	TradeStore  = tradeStore
-)
+type ExportOrder = exportRequest
 
 var (
 	ImportLine        = importLine

@@ -966,6 +966,107 @@ export type ClosedPosition = {
   profit_share: Decimal;
 };
 
+/** Past of a symbol that a node has stored: GET /history. */
+export type History = {
+  symbol: string;
+  /** The exchange lists the symbol, so its history can be downloaded. */
+  listed: boolean;
+  /** Trades, aggregate trades and the candles of each length, as far as there are any. */
+  stored: StoredHistory[];
+  /** The latest download of the symbol since the node has started. */
+  download?: Download;
+};
+
+/** Describes the stored rows of one kind. */
+export type StoredHistory = {
+  kind: "trades" | "aggTrades" | "candles";
+  /** Length of the candles. */
+  minutes?: number;
+  count: number;
+  /** Time of the first trade, or start of the first candle. */
+  from_us: Micros;
+  /** Time of the last trade, or end of the last candle. */
+  to_us: Micros;
+  /** Number of rows that are missing between the first and the last. A missing candle can be a time without trades. */
+  missing: number;
+};
+
+/** A download of a node. What it has stored stays, however it ends. */
+export type Download = {
+  symbol: string;
+  /** Length of the candles in minutes: 1, 5, 15, 60, 240 or 1440. Without it, trades are downloaded. */
+  minutes?: number;
+  from_us: Micros;
+  /** Exclusive; now by default. */
+  to_us?: Micros;
+  /** done: all that the exchange has is stored. */
+  state: "running" | "done" | "failed" | "canceled";
+  /** Completed part, 0 to 1. */
+  progress: number;
+  /** Number of trades or candles that were not stored before. */
+  written: number;
+  /** Why no requests are sent at the moment. */
+  waiting?: string;
+  /** What the exchange lacks, and which rows were left out. */
+  notes?: string[];
+  /** Why the download failed. */
+  error?: string;
+};
+
+/** Asks a node to download history from its exchange: POST /history/downloads. */
+export type DownloadRequest = {
+  symbol: string;
+  /** Length of the candles in minutes: 1, 5, 15, 60, 240 or 1440. Without it, trades are downloaded. */
+  minutes?: number;
+  from_us: Micros;
+  /** Exclusive; now by default. */
+  to_us?: Micros;
+};
+
+/** Result of importing a file. */
+export type ImportedFile = {
+  file: string;
+  symbol?: string;
+  kind: "trades" | "aggTrades" | "klines";
+  /** Length of the candles. */
+  minutes?: number;
+  /** Rows that were read and are stored now. */
+  rows: number;
+  /** Rows that were not stored before. */
+  written: number;
+  /** Candles without trades, which are not stored. */
+  empty?: number;
+  /** Contents describe the symbols and kinds in the file, such as "BTCUSDT 1h candles". The fields above have the first. */
+  contents?: string[];
+  /** Zone is the zone in which times were read because the file has none for them. */
+  zone?: string;
+  left_out?: LeftOut;
+  /** Skipped is set if the file was imported before. */
+  skipped?: boolean;
+  /** Error is the reason why the file was not imported completely; empty: it was. */
+  error?: string;
+  /** What the file was read as, such as "BTCUSDT 1h candles". */
+  content: string;
+  /** Remarks on the import. */
+  note: string;
+};
+
+/** Counts the rows of a file that are not errors but cannot be used. The exchange's own files have the first four kinds. */
+export type LeftOut = {
+  /** Aggregate trades that the exchange has marked as invalid. */
+  invalid?: number;
+  /** Rows that the file has had already. */
+  repeated?: number;
+  /** Trades with the id of the previous, different one. */
+  reused_id?: number;
+  /** Candles that do not begin or end where those of their length do. */
+  off_grid?: number;
+  /** Candles with nothing but a time. */
+  no_prices?: number;
+  /** Rows of other symbols or lengths than Options select. */
+  not_selected?: number;
+};
+
 /** State of the cluster from one node's point of view: GET /cluster. */
 export type ClusterStatus = {
   /** The node that responded. */

@@ -1,0 +1,56 @@
+package httpapi
+
+import (
+	"io"
+	"net/http"
+	"time"
+
+	"hedgehog/node/access"
+	"hedgehog/node/api"
+)
+
+// historyEndpoints returns the addresses for the history of this node.
+func (srv *Server) historyEndpoints() []endpoint {
+	return []endpoint{
+		{"GET /api/v1/history", access.Read, "Get the periods for which this node has trades and candles of a symbol", query(srv.app.History)},
+		{"POST /api/v1/history/downloads", access.Trade, "Start a download of trades or candles from the exchange of this node", send(srv.app.StartDownload).
+			means("The download has started.").fails(404, 409)},
+		{"GET /api/v1/history/downloads/{symbol}", access.Read, "Get the latest download of a symbol on this node", getNamed(srv.app.Download).named(symbolName).fails(404)},
+		{"DELETE /api/v1/history/downloads/{symbol}", access.Trade, "Cancel the download of a symbol; what it has stored stays",
+			remove(srv.app.CancelDownload).named(symbolName).fails(404)},
+		{"POST /api/v1/history/files", access.Trade, "Import a file of trades or candles, of up to 1 GB, on this node; closing the connection stops the import",
+			custom(srv.postFile).asks(api.FileQuery{}).takesFile().gives(api.ImportedFile{}).fails(409).
+				means("The import has ended. If the file is invalid, the result has an error, and the rows before it are stored.")},
+	}
+}
+
+// postFile is exempt from the server's time limits for whole requests, since large files take longer.
+func (srv *Server) postFile(w http.ResponseWriter, r *http.Request) error {
+	var q api.FileQuery
+	if err := api.ReadQuery(r.URL.Query(), &q); err != nil {
+		return badRequest("%v", err)
+	}
+	connection := http.NewResponseController(w)
+	_ = connection.SetWriteDeadline(time.Time{}) // without deadlines there are no limits either
+	imported, err := srv.app.ImportFile(r.Context(), q, steadyBody{r.Body, connection})
+	_ = connection.SetWriteDeadline(time.Now().Add(stallTimeout))
+	return answer(w, imported, err)
+}
+
+// stallTimeout is how long an upload may pause.
+const stallTimeout = time.Minute
+
+// steadyBody is the body of a request that may take any time, as long as data keeps arriving.
+type steadyBody struct {
+	body       io.Reader
+	connection *http.ResponseController
+}
+
+func (b steadyBody) Read(p []byte) (int, error) {
+	_ = b.connection.SetReadDeadline(time.Now().Add(stallTimeout))
+	n, err := b.body.Read(p)
+	if err == io.EOF {
+		_ = b.connection.SetReadDeadline(time.Time{}) // it would cancel the request
+	}
+	return n, err
+}

@@ -1,0 +1,267 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/data/history"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+)
+
+const (
+	// maxDownloads is the number of downloads that can run at the same time.
+	maxDownloads = 2
+	// maxYears is how far back a download can begin.
+	maxYears = 20
+	// candleInterval and tradeInterval are the pauses between two requests. With them, a download uses a fifth
+	// and a quarter of Binance's request limit.
+	candleInterval = 100 * time.Millisecond
+	tradeInterval  = time.Second
+	// maxNote is the length at which a note is cut, in bytes.
+	maxNote = 500
+)
+
+// errCanceled is the cause with which Cancel ends a download.
+var errCanceled = errors.New("canceled")
+
+// download is a download that runs or has ended.
+type download struct {
+	request api.DownloadRequest
+	store   pacedStore
+	cancel  context.CancelFunc
+	wanted  context.Context // ends with cancel
+	ended   chan struct{}   // closed when the state is final
+
+	mu       sync.Mutex
+	state    api.Download
+	progress func() (share float64, waiting string) // nil: state has it
+}
+
+func (d *download) get() api.Download {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	state := d.state
+	state.Written = d.store.written.Load()
+	if d.progress != nil && state.State != api.DownloadDone {
+		state.Progress, state.Waiting = d.progress()
+	}
+	return state
+}
+
+func (d *download) update(change func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	change()
+}
+
+// Start starts a download. It returns ErrBusy if the symbol has a running one, or too many others have.
+func (r *Runner) Start(request api.DownloadRequest) (api.Download, error) {
+	if err := r.validate(request); err != nil {
+		return api.Download{}, err
+	}
+	request.ToUS = min(cmp.Or(request.ToUS, r.now()), r.now())
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var running []string
+	for symbol, d := range r.downloads {
+		if d.get().State == api.DownloadRunning {
+			running = append(running, symbol)
+		}
+	}
+	if slices.Sort(running); len(running) >= maxDownloads || slices.Contains(running, request.Symbol) {
+		return api.Download{}, fmt.Errorf("%w: this node is downloading %s: wait, or cancel that", ErrBusy, strings.Join(running, " and "))
+	}
+	d := &download{request: request, ended: make(chan struct{}), state: api.Download{DownloadRequest: request, State: api.DownloadRunning}}
+	d.store.DB = r.db
+	d.wanted, d.cancel = context.WithCancel(context.Background())
+	r.downloads[request.Symbol] = d
+	state := d.get()
+	r.started <- d // has room for all that run
+	return state, nil
+}
+
+func (r *Runner) validate(request api.DownloadRequest) error {
+	switch earliest := r.config.Now().AddDate(-maxYears, 0, 0); {
+	case !exchange.ValidSymbolName(request.Symbol):
+		return fmt.Errorf("%w: symbol %.50q is not a symbol's name", ErrInvalid, request.Symbol)
+	case request.Minutes != 0 && !slices.Contains(exchange.CandleMinutes[:], request.Minutes):
+		return fmt.Errorf("%w: minutes %d: want one of %v, or none for trades", ErrInvalid, request.Minutes, exchange.CandleMinutes)
+	case request.FromUS <= 0 || request.FromUS < exchange.MicrosOf(earliest) || request.FromUS >= r.now():
+		return fmt.Errorf("%w: from_us %d: want a time in the last %d years", ErrInvalid, request.FromUS, maxYears)
+	case request.ToUS != 0 && request.ToUS <= request.FromUS:
+		return fmt.Errorf("%w: to_us %d: want a time after from_us %d", ErrInvalid, request.ToUS, request.FromUS)
+	}
+	if _, err := r.symbols.Rules(request.Symbol); err != nil {
+		return err
+	}
+	return r.checkDisk()
+}
+
+// Download returns the latest download of a symbol.
+func (r *Runner) Download(symbol string) (state api.Download, found bool) {
+	if d := r.find(symbol); d != nil {
+		return d.get(), true
+	}
+	return state, false
+}
+
+// Cancel cancels the download of a symbol, if one runs, and waits until it has ended.
+func (r *Runner) Cancel(ctx context.Context, symbol string) error {
+	d := r.find(symbol)
+	if d == nil {
+		return nil
+	}
+	d.cancel()
+	select {
+	case <-d.ended:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (r *Runner) find(symbol string) *download {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.downloads[symbol]
+}
+
+// run carries out a download and sets its final state.
+func (r *Runner) run(ctx context.Context, d *download) {
+	defer close(d.ended)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(d.wanted, func() { cancel(errCanceled) })()
+	fetch := r.fetchCandles
+	if d.request.Minutes == 0 && r.config.Archive != "" {
+		fetch = r.fetchArchive
+	} else if d.request.Minutes == 0 {
+		fetch = r.fetchTrades
+	}
+	var notes []string
+	err := r.whileDiskHasRoom(ctx, func(ctx context.Context) (err error) {
+		notes, err = fetch(ctx, d)
+		return err
+	})
+	d.update(func() {
+		for _, note := range notes {
+			if len(note) > maxNote {
+				note = strings.ToValidUTF8(note[:maxNote], "") + " …"
+			}
+			d.state.Notes = append(d.state.Notes, note)
+		}
+		switch {
+		case err == nil:
+			d.state.State, d.state.Progress = api.DownloadDone, 1
+		case ctx.Err() != nil:
+			d.state.State = api.DownloadCanceled
+		default:
+			d.state.State, d.state.Error = api.DownloadFailed, err.Error()
+		}
+	})
+	state := d.get()
+	r.log.Info("download ended", "symbol", state.Symbol, "minutes", state.Minutes, "state", state.State, "rows", state.Written, "error", state.Error)
+}
+
+// interval returns the pause between two requests.
+func (r *Runner) interval(usual time.Duration) time.Duration {
+	if r.config.Unlimited {
+		return 0
+	}
+	return usual
+}
+
+// fetchCandles gets candles from the exchange's API, the newest first. It leaves the current one to the aggregator.
+func (r *Runner) fetchCandles(ctx context.Context, d *download) (notes []string, err error) {
+	symbol, minutes := d.request.Symbol, d.request.Minutes
+	from, to := exchange.CandleStart(d.request.FromUS, minutes), min(d.request.ToUS, exchange.CandleStart(r.now(), minutes))
+	for before := to; before > from; {
+		page, err := r.exchange.CandlesBefore(ctx, symbol, minutes, before)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(page) == 0:
+			return []string{fmt.Sprintf("the exchange has no candles of %s before %s", symbol, before.Time().Format("2006-01-02 15:04 MST"))}, nil
+		case page[len(page)-1].StartTime >= before:
+			return nil, fmt.Errorf("asked for candles of %s before %d, the exchange sends one of %d", symbol, before, page[len(page)-1].StartTime)
+		}
+		before = max(page[0].StartTime, from)
+		page = slices.DeleteFunc(page, func(c exchange.Candle) bool { return c.StartTime < from || c.Volume.Sign() == 0 })
+		if _, err := d.store.PutCandles(ctx, page); err != nil {
+			return nil, err
+		}
+		d.update(func() { d.state.Progress = float64(to-before) / float64(to-from) })
+		if err := pause(ctx, r.interval(candleInterval)); err != nil {
+			return nil, err
+		}
+	}
+	return nil, nil
+}
+
+// fetchTrades gets trades from the exchange's API.
+func (r *Runner) fetchTrades(ctx context.Context, d *download) (notes []string, err error) {
+	config := history.DefaultFill(d.request.Symbol)
+	config.From, config.To, config.BeyondStored = d.request.FromUS, d.request.ToUS, true
+	config.RequestInterval = r.interval(tradeInterval)
+	filler, err := history.NewFiller(config, r.exchange, &d.store)
+	if err != nil {
+		return nil, err
+	}
+	d.update(func() {
+		d.progress = func() (float64, string) {
+			p := filler.Progress()
+			return filled(p), p.Waiting
+		}
+	})
+	err = filler.Run(ctx)
+	if missing, ok := errors.AsType[*history.UnavailableError](err); ok {
+		return []string{missing.Error()}, nil
+	}
+	return nil, err
+}
+
+// filled returns the completed part, 0 to 1.
+func filled(p history.FillProgress) float64 {
+	return min(1, float64(p.Stored+p.Unavailable)/float64(max(p.Missing, 1)))
+}
+
+// fetchArchive gets trades from the archive, and the latest ones from the exchange's API.
+func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string, err error) {
+	config := history.DefaultDownload()
+	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
+	config.BaseURL, config.OKX, config.UserAgent, config.Now = r.config.Archive, r.config.OKX, r.config.UserAgent, r.config.Now
+	config.Dir = filepath.Join(r.config.DataDir, "downloads")
+	sink := &history.StoreSink{ImportStore: &d.store, Batch: batch}
+	downloader, err := history.NewDownloader(config, sink, r.exchange, &d.store)
+	if err != nil {
+		return nil, err
+	}
+	d.update(func() {
+		d.progress = func() (float64, string) {
+			p := downloader.Progress()
+			// The trades from the API count as much as one dump.
+			return (p.Share*float64(p.Files) + filled(p.Recent)) / float64(p.Files+1), cmp.Or(p.Waiting, p.Recent.Waiting)
+		}
+	})
+	err = downloader.Run(ctx)
+	if errors.Is(context.Cause(ctx), ErrBusy) {
+		_ = os.RemoveAll(config.Dir) // the room is needed more than partial files
+	}
+	if missing, ok := errors.AsType[*history.IncompleteError](err); ok {
+		notes = append(sink.Notes, strings.Split(missing.Error(), "\n")...)
+		if len(missing.Damaged)+len(missing.Rejected) > 0 {
+			return notes, errors.New("some files of the archive are damaged; the others are stored")
+		}
+		return notes, nil
+	}
+	return sink.Notes, err
+}

@@ -1,0 +1,39 @@
+package imports
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"hedgehog/exchange"
+)
+
+// batch is the largest number of rows in a transaction. A trader's commit waits for one such transaction at most.
+const batch = 2000
+
+// pacedStore is a Store that pauses after each transaction for as long as it took, so that the node's other writers
+// have the database for at least half of the time.
+type pacedStore struct {
+	Store
+	written atomic.Int64 // new rows
+}
+
+func (s *pacedStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
+	return s.put(ctx, func() (int64, error) { return s.Store.PutTrades(ctx, symbol, trades) })
+}
+
+func (s *pacedStore) PutAggTrades(ctx context.Context, symbol string, trades []exchange.AggTrade) (int64, error) {
+	return s.put(ctx, func() (int64, error) { return s.Store.PutAggTrades(ctx, symbol, trades) })
+}
+
+func (s *pacedStore) PutCandles(ctx context.Context, candles []exchange.Candle) (int64, error) {
+	return s.put(ctx, func() (int64, error) { return s.Store.PutCandles(ctx, candles) })
+}
+
+func (s *pacedStore) put(ctx context.Context, write func() (int64, error)) (int64, error) {
+	began := time.Now()
+	n, err := write()
+	s.written.Add(n)
+	_ = pause(ctx, time.Since(began)) // the next write reports the end of ctx
+	return n, err
+}

@@ -1,0 +1,129 @@
+package imports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/storage"
+)
+
+var (
+	// ErrInvalid is returned for requests that are invalid.
+	ErrInvalid = errors.New("invalid request")
+	// ErrBusy is returned for requests that the node has no room for at the moment.
+	ErrBusy = errors.New("not possible now")
+)
+
+// Config configures a Runner.
+type Config struct {
+	DataDir string // of the node; files are kept below it until they are imported
+	// Archive is the URL of the archive with the exchange's trades; empty: there is none. OKX says that it is that of OKX.
+	Archive   string
+	OKX       bool
+	UserAgent string // for the archive
+	// Unlimited says that the exchange has no request limits.
+	Unlimited bool
+	// MaxFile is the size of the largest file that Import takes, in bytes.
+	MaxFile int64
+	// DiskProblem describes the problem while the disk is nearly full, and otherwise returns "".
+	DiskProblem func() string
+	Now         func() time.Time
+}
+
+// Exchange has past trades and candles; see exchange.Exchange.
+type Exchange interface {
+	exchange.TradeHistory
+	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
+}
+
+// Symbols knows the symbols of the exchange.
+type Symbols interface {
+	// Rules returns exchange.ErrUnknownSymbol if the exchange does not list the symbol.
+	Rules(symbol string) (exchange.Symbol, error)
+}
+
+// Runner downloads and imports history. Its methods are safe for concurrent use.
+type Runner struct {
+	config   Config
+	db       *storage.DB
+	exchange Exchange
+	symbols  Symbols
+	log      *slog.Logger
+
+	started   chan *download // for Run
+	importing sync.Mutex     // held while a file is imported
+
+	mu        sync.Mutex
+	downloads map[string]*download // the latest of each symbol
+}
+
+// New returns a Runner. Downloads begin when Run is called.
+func New(c Config, db *storage.DB, x Exchange, symbols Symbols, log *slog.Logger) *Runner {
+	return &Runner{config: c, db: db, exchange: x, symbols: symbols, log: log, started: make(chan *download, maxDownloads), downloads: make(map[string]*download)}
+}
+
+// Run runs downloads until ctx ends.
+func (r *Runner) Run(ctx context.Context) error {
+	if r.importing.TryLock() { // otherwise Import has done it
+		_ = os.RemoveAll(r.uploadDir()) // left by a crash; Import tries again
+		r.importing.Unlock()
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	for {
+		select {
+		case d := <-r.started:
+			running.Go(func() { r.run(ctx, d) })
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (r *Runner) uploadDir() string { return filepath.Join(r.config.DataDir, "upload") }
+
+func (r *Runner) now() exchange.Micros { return exchange.MicrosOf(r.config.Now()) }
+
+// checkDisk returns ErrBusy while the disk is nearly full.
+func (r *Runner) checkDisk() error {
+	if problem := r.config.DiskProblem(); problem != "" {
+		return fmt.Errorf("%w: %s", ErrBusy, problem)
+	}
+	return nil
+}
+
+// whileDiskHasRoom calls do with a context for requests of low priority, which ends when the disk is nearly full.
+func (r *Runner) whileDiskHasRoom(ctx context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(exchange.WithLowPriority(ctx))
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	watching.Go(func() {
+		for pause(ctx, time.Second) == nil {
+			if err := r.checkDisk(); err != nil {
+				cancel(err)
+			}
+		}
+	})
+	err := do(ctx)
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// pause waits for d, or returns the cause if ctx ends.
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return context.Cause(ctx)
+}

@@ -1,0 +1,100 @@
+package imports
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"hedgehog/data/history"
+	"hedgehog/exchange"
+	"hedgehog/exchange/dump"
+	"hedgehog/storage"
+)
+
+// Store implements history.ImportStore and history.TradeStore with the database.
+type Store struct{ *storage.DB }
+
+// PutTrades stores trades and returns how many are new.
+func (s Store) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
+	n, err := s.DB.PutTrades(ctx, symbol, trades)
+	return n, contradiction(err)
+}
+
+// PutAggTrades stores aggregate trades and returns how many are new.
+func (s Store) PutAggTrades(ctx context.Context, symbol string, trades []exchange.AggTrade) (int64, error) {
+	n, err := s.DB.PutAggTrades(ctx, symbol, trades)
+	return n, contradiction(err)
+}
+
+// PutImported records that a dump was imported.
+func (s Store) PutImported(ctx context.Context, d history.ImportedDump) error {
+	return s.DB.PutImported(ctx, storage.ImportedDump{Name: d.File, Sum: d.Sum, Symbol: d.Symbol,
+		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime})
+}
+
+// storedKind returns the database's name of a kind of dump.
+func storedKind(kind dump.Kind) string {
+	switch kind {
+	case dump.AggTrades:
+		return storage.KindAggTrades
+	case dump.Klines:
+		return storage.KindCandles
+	default:
+		return storage.KindTrades
+	}
+}
+
+// contradiction wraps storage.ErrContradiction in the error that the importer checks for.
+func contradiction(err error) error {
+	if errors.Is(err, storage.ErrContradiction) {
+		return fmt.Errorf("%w: %w", history.ErrContradiction, err)
+	}
+	return err
+}
+
+// Around returns the ids of the trades before and after the time.
+func (s Store) Around(ctx context.Context, symbol string, at exchange.Micros) (before, after int64, err error) {
+	if before, _, err = s.LastTradeBefore(ctx, symbol, at); err != nil {
+		return 0, 0, err
+	}
+	err = s.TradeRuns(ctx, symbol, before+1, func(first, _ int64, _ bool) error {
+		after = first
+		return errStop
+	})
+	return before, after, ignoreStop(err)
+}
+
+// errStop stops reading early.
+var errStop = errors.New("stop")
+
+func ignoreStop(err error) error {
+	if errors.Is(err, errStop) {
+		return nil
+	}
+	return err
+}
+
+// Gaps returns up to limit gaps between the ids first and last. Damaged trades are gaps too.
+func (s Store) Gaps(ctx context.Context, symbol string, first, last int64, limit int) ([]history.Gap, error) {
+	var gaps []history.Gap
+	next := first // the next expected id
+	comes := func(from, to int64) {
+		if from > next && len(gaps) < limit {
+			gaps = append(gaps, history.Gap{First: next, Last: from - 1})
+		}
+		next = to + 1
+	}
+	err := s.TradeRuns(ctx, symbol, first, func(from, to int64, damaged bool) error {
+		if from > last || len(gaps) == limit {
+			return errStop
+		}
+		if !damaged {
+			comes(from, to)
+		}
+		return nil
+	})
+	if next <= last {
+		comes(last+1, last+1)
+	}
+	return gaps, ignoreStop(err)
+}

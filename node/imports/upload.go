@@ -1,0 +1,164 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"hedgehog/data/history"
+	"hedgehog/exchange"
+	"hedgehog/exchange/dump"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+)
+
+const (
+	// MaxFile is the usual value of Config.MaxFile.
+	MaxFile = 1 << 30
+	// maxName is the length of the longest name of a file, in bytes.
+	maxName = 200
+	// clockTolerance is how far the exchange's clock can be ahead of the node's.
+	clockTolerance = exchange.Micros(time.Minute / time.Microsecond)
+)
+
+// Import imports a file as "hedgehog data import" does, and blocks until that is done. If the file is invalid, the
+// result has the error. It returns ErrBusy while another file is imported.
+func (r *Runner) Import(ctx context.Context, q api.FileQuery, content io.Reader) (api.ImportedFile, error) {
+	options, err := fileOptions(q)
+	if err != nil {
+		return api.ImportedFile{}, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	if err := r.checkDisk(); err != nil {
+		return api.ImportedFile{}, err
+	}
+	if !r.importing.TryLock() {
+		return api.ImportedFile{}, fmt.Errorf("%w: this node is importing another file: wait for that", ErrBusy)
+	}
+	defer r.importing.Unlock()
+	defer os.RemoveAll(r.uploadDir())
+
+	path := filepath.Join(r.uploadDir(), q.Name)
+	config := history.DefaultImport(path)
+	config.Options, config.Batch = options, batch
+	store := &checkedStore{runner: r, newest: make(map[string]int64)}
+	store.DB = r.db
+	importer, err := history.NewImporter(config, store)
+	if err != nil {
+		return api.ImportedFile{}, err
+	}
+	err = r.whileDiskHasRoom(ctx, func(ctx context.Context) error {
+		if err := r.receive(ctx, path, content); err != nil {
+			return err
+		}
+		return importer.Run(ctx)
+	})
+	results := importer.Results()
+	if len(results) == 0 {
+		return api.ImportedFile{}, err
+	}
+	result := results[0]
+	result.File, result.Error = q.Name, strings.ReplaceAll(result.Error, path, q.Name)
+	r.log.Info("file imported", "file", q.Name, "rows", result.Written, "error", result.Error)
+	return api.ImportedFile{FileResult: result, Content: result.Content(), Note: result.Note()}, nil
+}
+
+// fileOptions validates the description of a file.
+func fileOptions(q api.FileQuery) (dump.Options, error) {
+	if !filepath.IsLocal(q.Name) || q.Name == "." || strings.ContainsAny(q.Name, `/\`) || len(q.Name) > maxName ||
+		!utf8.ValidString(q.Name) || strings.ContainsFunc(q.Name, unicode.IsControl) {
+		return dump.Options{}, fmt.Errorf("name %.50q: want the name of a file without its directory, of up to %d bytes", q.Name, maxName)
+	}
+	zone, err := human.ParseZone(cmp.Or(q.Timezone, "UTC"))
+	if err != nil {
+		return dump.Options{}, fmt.Errorf("--timezone %.50q: %w", q.Timezone, err)
+	}
+	return dump.Flags{Symbol: q.Symbol, Interval: q.Interval, Columns: q.Columns, Dates: q.Dates, Decimal: q.Decimal}.Options(zone)
+}
+
+// receive writes content to a file in a new directory.
+func (r *Runner) receive(ctx context.Context, path string, content io.Reader) (err error) {
+	if err := errors.Join(os.RemoveAll(filepath.Dir(path)), os.Mkdir(filepath.Dir(path), 0o700)); err != nil {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close()) }()
+	buffer := make([]byte, 256<<10)
+	for size := int64(0); ctx.Err() == nil; {
+		n, readErr := content.Read(buffer)
+		if size += int64(n); size > r.config.MaxFile {
+			return fmt.Errorf("%w: the file is larger than %d MB: compress or divide it", ErrInvalid, r.config.MaxFile>>20)
+		}
+		if _, err := file.Write(buffer[:n]); err != nil || readErr == io.EOF {
+			return err
+		}
+		if readErr != nil {
+			return fmt.Errorf("%w: the file has not arrived completely: %w", ErrInvalid, readErr)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// checkedStore refuses rows that would stop a symbol of the node. Its streamer continues after the last stored trade,
+// and its aggregator after the last stored candle.
+type checkedStore struct {
+	pacedStore
+	runner *Runner
+	newest map[string]int64 // id of the exchange's newest trade, by symbol
+}
+
+func (s *checkedStore) PutCandles(ctx context.Context, candles []exchange.Candle) (int64, error) {
+	for _, c := range candles {
+		if c.StartTime > s.runner.now()+clockTolerance {
+			return 0, fmt.Errorf("the candle of %s is in the future: check --timezone", c.StartTime.Time().Format("2006-01-02 15:04 MST"))
+		}
+	}
+	return s.pacedStore.PutCandles(ctx, candles)
+}
+
+func (s *checkedStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
+	_, err := s.runner.symbols.Rules(symbol)
+	if err == nil {
+		err = s.compare(ctx, symbol, trades[len(trades)-1])
+	}
+	if err != nil && !errors.Is(err, exchange.ErrUnknownSymbol) {
+		return 0, err
+	}
+	return s.pacedStore.PutTrades(ctx, symbol, trades)
+}
+
+// compare returns an error if the exchange has not had the trade's id yet. For the first trade of a symbol, it also
+// asks whether the exchange has other values for it.
+func (s *checkedStore) compare(ctx context.Context, symbol string, t exchange.Trade) error {
+	foreign := fmt.Errorf("the trades of %s are not those of this node's exchange, and must not be mixed with them: import them on a node of their exchange, or under another name with --symbol", symbol)
+	newest, known := s.newest[symbol]
+	if !known {
+		latest, err := s.runner.exchange.TradesFrom(ctx, symbol, 0, 1)
+		if err != nil {
+			return fmt.Errorf("compare the trades with those of the exchange: %w", err)
+		}
+		if len(latest) > 0 {
+			newest = latest[0].ID
+		}
+		s.newest[symbol] = newest
+		// Exchanges do not keep all trades, and then answer with later ones or an error.
+		same, _ := s.runner.exchange.TradesFrom(ctx, symbol, t.ID, 1)
+		if len(same) > 0 && same[0].ID == t.ID && (same[0].Price != t.Price || same[0].Quantity != t.Quantity) {
+			return foreign
+		}
+	}
+	if t.ID > newest {
+		return foreign
+	}
+	return nil
+}
