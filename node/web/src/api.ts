@@ -24,9 +24,12 @@ export interface Answer<T> {
 
 const base = "/api/v1";
 
-async function call<T>(method: string, path: string, body?: unknown): Promise<Answer<T>> {
+export async function call<T>(method: string, path: string, body?: unknown): Promise<Answer<T>> {
   const request: RequestInit = { method, credentials: "same-origin" };
-  if (body !== undefined) {
+  if (body instanceof Blob) {
+    request.body = body;
+    request.headers = { "Content-Type": "application/octet-stream" };
+  } else if (body !== undefined) {
     request.body = JSON.stringify(body);
     request.headers = { "Content-Type": "application/json" };
   }
@@ -56,10 +59,10 @@ function reason(response: Response, text: string): string {
   return `the node answers with ${response.status} ${response.statusText}`.trim();
 }
 
-const query = (values: Record<string, string | number | boolean>) =>
+export const query = (values: Record<string, string | number | boolean>) =>
   "?" + new URLSearchParams(Object.entries(values).map(([k, v]) => [k, String(v)]));
 
-const data = <T>(a: Answer<T>) => a.data;
+export const data = <T>(a: Answer<T>) => a.data;
 
 export const session = () => call<Session>("GET", "/session").then(data);
 export const login = (token: string) => call<Session>("POST", "/session", { token }).then(data);
