@@ -1,5 +1,5 @@
 // Package data has the commands of "hedgehog data", which import, fetch, show, delete and
 // export stored history.
 //
-// All but replay open the node's database themselves.
+// They open the node's database themselves, except for replay, and for download and import with --node.
 package data

@@ -27,6 +27,7 @@ func downloadCommand() *cli.Command {
 			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
 			"listed at the end and the exit code is 1.\n\n" +
+			"With --node, a running node downloads from its own exchange, also from a simulated one.\n\n" +
 			"--quote downloads the candles of all symbols of a quote asset, delisted ones too, for the\n" +
 			"backtest of a basket. It takes whole months, and daily candles from 30 days earlier. Examples:\n\n" +
 			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15\n" +
@@ -37,7 +38,7 @@ func downloadCommand() *cli.Command {
 			&cli.IntFlag{Name: "minutes", Usage: "klines of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
 			&cli.StringFlag{Name: "quote", Usage: "instead of one symbol, download the klines of all with the quote `ASSET`"},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
-			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(),
+			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(),
 			&cli.StringFlag{Name: "keep-files", Usage: "keep the dumps in `DIR`", DefaultText: "delete them after the import"},
 			command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
@@ -45,12 +46,15 @@ func downloadCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			if c.IsSet("node") {
+				return downloadAtNode(c, config)
+			}
 			rest, err := restClient(c)
 			if err != nil {
 				return err
 			}
 			defer rest.Close()
-			db, err := command.OpenOrCreateDatabase(c)
+			db, err := openOrAdviseNode(c)
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,7 @@ func importCommand() *cli.Command {
 			"  hedgehog data import --symbol BTCUSDT --timezone Europe/Berlin prices.csv",
 		Flags: append(command.TableFlags(),
 			&cli.IntFlag{Name: "jobs", Usage: "read `N` files at once", Value: history.DefaultImport().Jobs},
-			command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
+			command.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
 			config := history.DefaultImport(slices.DeleteFunc(c.Args().Slice(), isChecksum)...)
 			config.Jobs = c.Int("jobs")
@@ -46,7 +46,10 @@ func importCommand() *cli.Command {
 			if config.Options, err = command.TableOptions(c); err != nil {
 				return err
 			}
-			db, err := command.OpenOrCreateDatabase(c)
+			if c.IsSet("node") {
+				return importAtNode(c, config.Files)
+			}
+			db, err := openOrAdviseNode(c)
 			if err != nil {
 				return err
 			}

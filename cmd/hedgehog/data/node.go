@@ -1,0 +1,146 @@
+package data
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/data/history"
+	"hedgehog/exchange/dump"
+	"hedgehog/node/api"
+	"hedgehog/storage"
+)
+
+// nodeFlag returns the flag with which a running node does the work. It has neither a default nor a variable, since the
+// history would otherwise go to another data directory than the one that the user has chosen.
+func nodeFlag() cli.Flag {
+	return &cli.StringFlag{Name: "node", Usage: "let the running node at `URL` store the history", DefaultText: "write to --data-dir"}
+}
+
+// openOrAdviseNode opens the database for writing. If it is in use, the error names the flag for a running node.
+func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
+	db, err := command.OpenOrCreateDatabase(c)
+	if errors.Is(err, storage.ErrLocked) {
+		err = fmt.Errorf("%w; a running node stores history itself: add its address, such as --node %s", err, api.DefaultNode)
+	}
+	return db, err
+}
+
+// downloadAtNode has the node download from its exchange, and waits for that. Ctrl-C cancels the download.
+func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
+	for _, flag := range []string{"quote", "base-url", "exchange", "rest-url", "keep-files"} {
+		if c.IsSet(flag) {
+			return command.UsageErrorf(c, "--%s does not work with --node: a node downloads one symbol from its own exchange", flag)
+		}
+	}
+	request := api.DownloadRequest{Symbol: config.Symbol, FromUS: config.From, ToUS: config.To}
+	switch config.Kind {
+	case dump.Klines:
+		request.Minutes = config.Minutes
+	case dump.AggTrades:
+		return command.UsageErrorf(c, "--kind %s does not work with --node: want trades or klines", config.Kind)
+	}
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	d, err := node.StartDownload(c.Context, request)
+	if err != nil {
+		return err
+	}
+	if d, err = awaitDownload(c, node, d); err != nil {
+		return err
+	}
+	for _, note := range d.Notes {
+		fmt.Fprintln(c.App.ErrWriter, "note:", note)
+	}
+	if d.State != api.DownloadDone {
+		err = errors.Join(fmt.Errorf("the download has ended as %s; run the command again to continue", d.State), errorOf(d.Error))
+	}
+	return errors.Join(command.Print(c, d, func(w io.Writer) { fmt.Fprintf(w, "%s: %d new %s stored\n", d.Symbol, d.Written, config.Kind) }), err)
+}
+
+// awaitDownload shows the progress of a download until it has ended.
+func awaitDownload(c *cli.Context, node *api.Client, d api.Download) (api.Download, error) {
+	var latest atomic.Pointer[api.Download]
+	latest.Store(new(d))
+	began, symbol := time.Now(), d.Symbol
+	defer command.ShowProgress(c, func() string {
+		p := latest.Load()
+		return fmt.Sprintf("%s: %d new rows, %s %s", symbol, p.Written, command.FormatProgress(began, p.Progress), p.Waiting)
+	})()
+	var err error
+	for err == nil && d.State == api.DownloadRunning {
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-c.Context.Done():
+		}
+		d, err = node.Download(c.Context, symbol)
+		latest.Store(new(d))
+	}
+	if err != nil && c.Context.Err() != nil {
+		err = errors.Join(err, node.CancelDownload(context.WithoutCancel(c.Context), symbol))
+	}
+	return d, err
+}
+
+// importAtNode sends the files to the node, one after the other.
+func importAtNode(c *cli.Context, files []string) error {
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	var done atomic.Int64
+	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d of %d files", done.Load(), len(files)) })
+	defer stop()
+	var results []history.FileResult
+	var errs []error
+	for _, path := range files {
+		result, err := sendFile(c, node, path)
+		if errs = append(errs, err, errorOf(result.Error)); err != nil {
+			break
+		}
+		results = append(results, result)
+		done.Add(1)
+	}
+	stop()
+	if len(results) == 0 {
+		return errors.Join(errs...)
+	}
+	return errors.Join(append(errs, command.Print(c, results, func(w io.Writer) { writeImported(w, results) }))...)
+}
+
+// sendFile has the node import a file. If the file is the reason why that fails, the error is in the result.
+func sendFile(c *cli.Context, node *api.Client, path string) (history.FileResult, error) {
+	var file *os.File
+	_, err := dump.Verify(c.Context, path) // the checksum stays here
+	if err == nil {
+		file, err = os.Open(path)
+	}
+	if err != nil {
+		return history.FileResult{File: path, Error: err.Error()}, context.Cause(c.Context)
+	}
+	defer file.Close()
+	imported, err := node.ImportFile(c.Context, api.FileQuery{
+		Name: filepath.Base(path), Symbol: c.String("symbol"), Interval: c.String("interval"), Columns: c.String("columns"),
+		Dates: c.String("dates"), Decimal: c.String("decimal"), Timezone: c.String("timezone"),
+	}, file)
+	imported.File = path
+	return imported.FileResult, err
+}
+
+// errorOf returns the error with a text, or nil if that is empty.
+func errorOf(text string) error {
+	if text == "" {
+		return nil
+	}
+	return errors.New(text)
+}

@@ -1,0 +1,38 @@
+package data_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program"
+	"hedgehog/cmd/hedgehog/program/programtest"
+)
+
+func TestRunningNodeDownloadsAndImports(t *testing.T) {
+	dir := t.TempDir()
+	node := programtest.Start(t, "node", "--data-dir", dir, "--http", "127.0.0.1:0", "--sim-symbols", "XRPUSDT", "--profile", "local")
+	url := node.Await("node started")["http"].(string)
+	programtest.MustRun(t, "status", "--wait", "1m", "--node", url)
+	from := time.Now().UTC().AddDate(0, 0, -5)
+	download := []string{"data", "download", "xrp/usdt", "--kind", "klines", "--minutes", "60", "--from", from.Format(time.DateOnly), "--to", from.AddDate(0, 0, 2).Format(time.DateOnly)}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), append(download, "--data-dir", dir)...), program.ExitFailure, "add its address, such as --node")
+	if got := programtest.MustRun(t, append(download, "--node", url)...); got != "XRPUSDT: 48 new klines stored\n" {
+		t.Errorf("download printed %q", got)
+	}
+
+	// Results and errors are those of an import without a node.
+	const hours = "time,open,high,low,close,volume\n2024-01-01 01:00,1,2,1,2,5\n2024-01-01 02:00,2,3,2,3,5\n"
+	good, bad := commandtest.WriteFile(t, "ABCUSDT.csv", hours), commandtest.WriteFile(t, "DEFUSDT.csv", hours+"2024-01-01 03:00,2,3,2,x,5\n")
+	direct := programtest.Run(t.Context(), "data", "import", "--data-dir", t.TempDir(), "--timezone", "+02:00", good, bad)
+	sent := programtest.Run(t.Context(), "data", "import", "--node", url, "--timezone", "+02:00", good, bad)
+	want := strings.ReplaceAll(direct.Stderr, bad, filepath.Base(bad))
+	if sent.Code != program.ExitFailure || sent.Stdout != direct.Stdout || sent.Stderr != want {
+		t.Errorf("through the node: %+v\nwithout: %+v", sent, direct)
+	}
+	if list := programtest.MustRun(t, "data", "list", "--data-dir", dir); strings.Count(list, "candles 60m") != 3 {
+		t.Errorf("stored:\n%s", list)
+	}
+}
