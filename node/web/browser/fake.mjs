@@ -97,6 +97,7 @@ export function world() {
     candles: Array.from({ length: 60 }, (_, i) => ({ symbol: "XRPUSDT", minutes: 1, start_time: open - (60 - i) * 60e6, open: "0.4310", high: "0.4330", low: "0.4300", close: i % 3 ? "0.4320" : "0.4305", volume: "10", trades: 3 })),
     settings: [...["BTCUSDT", "ETHUSDT", "LTCUSDT", "XRPUSDT"].map((s) => settings(s, "off")), { ...settings("XRPETH"), books: [] }],
     strategies,
+    baskets: [],
     backtests: [{ id: "b1", symbol: "XRPUSDT", from_us: us() - 24 * hour, to_us: us(), created_us: us() - hour, state: "done", progress: 1, settings: book("naive", "off"), summary: { trades: 86_400, missing_trades: 0, orders: 30, cycles: 12, won: 11, profit: "1.25", profit_percent: "0.125", realized: "1.5", fees: "0.9", max_drawdown: "3.1", max_drawdown_percent: "0.31", buy_and_hold_percent: "-2.2", expectancy: "0.125", sharpe: null } }],
     report: "<!doctype html><html lang=en><title>Report</title><h1>Report</h1><p>12 cycles</p>",
     /** Returns the response to a request that changes something: [status, body]. */
@@ -105,6 +106,28 @@ export function world() {
     live: true,
     sockets: [],
   };
+}
+
+/** Adds a basket whose places are all taken to a world. */
+export function addBasket(w) {
+  const member = (symbol, rank, state, more) => ({ symbol, rank, volume: String(9e8 / rank), state, positions: 0, used: "0", profit: "0", ...more });
+  const members = [
+    member("SOLUSDT", 1, "open", { positions: 1, used: "499.2", profit: "14.5" }),
+    member("ADAUSDT", 2, "waiting"),
+    member("DOTUSDT", 9, "leaving", { positions: 1, used: "500", profit: "-2", reason: "not among the top 2" }),
+  ];
+  const own = book("trend", "on", { basket: true, budget: "500" });
+  w.baskets.push({
+    name: "trend", status: "on", quote: "USDT", top: 2, without: ["WBTC"], hold: 2, open: 2, budget: "1000", used: "999.2", full: true, book: own,
+    profit: "12.5", unrealized: "3", choosing: false, next_choice_us: us() + 30 * hour, members,
+    others: [
+      ...Array.from({ length: 12 }, (_, i) => ({ symbol: `S${i}USDT`, rank: 10 + i, volume: "1234567.891", reason: "not among the top 2" })),
+      { symbol: "USDCUSDT", volume: "2000000000", reason: "price moved less than 2 % in 30 days" },
+    ],
+  });
+  const symbols = members.map((m) => ({ ...symbolStatus(m.symbol, "n1"), books: [own] }));
+  w.status.symbols.push(...symbols);
+  w.settings.push(...symbols);
 }
 
 /** Answers a window's API requests with the data of a world. */
@@ -137,7 +160,7 @@ export async function play(page, w) {
     const answers = {
       "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions": w.positions, "/trades": w.trades, "/candles": w.candles,
       "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests, "/backtests/b1": w.backtests[0],
-      "/overview": w.overview, "/equity": w.equity,
+      "/overview": w.overview, "/equity": w.equity, "/baskets": w.baskets,
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);
   });

@@ -3,7 +3,7 @@
 //   node browser/states.mjs URL-of-the-page
 
 import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
-import { play, say, tell, world } from "./fake.mjs";
+import { addBasket, play, say, tell, world } from "./fake.mjs";
 
 const url = process.argv[2];
 const browser = await launch();
@@ -459,6 +459,49 @@ await run([
       check(/^12\s.*100\s.*95\s+stop loss\s+1\sh 30\smin\s+9\.99\s+.51\.90 .5\.19\s%/s.test(latest), latest);
       await sound(page, "backtest with positions");
     }, { at: "#/backtests/b1" })],
+  ["a basket is one row, which opens to its members and to why others are not in", () =>
+    within(addBasket, async (page) => {
+      const row = page.locator(".basket > summary");
+      const text = await row.innerText();
+      check(/trend.*2 of 2.*999\.20 of 1.000\.00.*\+12\.50.*\d\d:\d\d/s.test(text), text);
+      await page.getByText(/Baskets trade 3\smore symbols/).waitFor();
+      check((await page.getByRole("link", { name: "ADAUSDT" }).count()) === 0, "a member is in the table of symbols");
+      await row.click();
+      const members = page.getByRole("table", { name: "Members of trend" });
+      await members.locator(".badge.plain", { hasText: "waits for a place" }).waitFor();
+      await members.getByRole("row", { name: /9 DOTUSDT.*leaving not among the top 2/ }).waitFor();
+      await page.getByText("why they are not in").click();
+      await page.getByLabel("Search the other symbols").fill("usdc/usdt");
+      await page.getByText("price moved less than 2 %").waitFor();
+      await page.setViewportSize(phone);
+      await sound(page, "an open basket on a phone");
+      await page.getByLabel("Search for a symbol").fill("ada");
+      await page.getByRole("table", { name: "Symbols", exact: true }).getByRole("link", { name: "ADAUSDT" }).waitFor();
+    })],
+  ["a basket is started, stopped, and changed from the view of a member", () =>
+    within(addBasket, async (page, w) => {
+      const dialog = page.getByRole("dialog");
+      const submit = async (name) => {
+        await dialog.getByRole("button", { name, exact: true }).click();
+        await dialog.waitFor({ state: "detached" });
+        return w.changed.at(-1);
+      };
+      await page.getByRole("button", { name: "Start a basket" }).click();
+      await dialog.getByText("There is a basket trend already").waitFor();
+      await dialog.getByLabel(/^Name/).fill("wide");
+      await dialog.getByLabel(/^Members/).fill("50");
+      const [, path, body] = await submit("Start trading");
+      check(path === "/baskets/wide/start" && body.top === 50 && body.trading.strategy === "trend" && body.trading.budget === "1000", `${path} ${JSON.stringify(body)}`);
+      await page.locator(".basket > summary").click();
+      await page.getByRole("button", { name: "Stop basket trend" }).click();
+      check((await submit("Stop"))[1] === "/baskets/trend/stop", "the basket is not stopped");
+      await page.getByRole("link", { name: "ADAUSDT" }).click();
+      await page.getByRole("button", { name: "Basket settings" }).click();
+      check((await dialog.getByLabel(/^Budget/).inputValue()) === "1000", "the budget is not that of the whole basket");
+      await dialog.getByLabel(/^Without/).fill("WBTC, paxg");
+      const change = JSON.stringify(await submit("Save"));
+      check(change === '["POST","/baskets/trend/start",{"without":["WBTC","PAXG"],"trading":{}}]', change);
+    })],
   ["backtests are compared", () =>
     within((w) => {
       const [first] = w.backtests;

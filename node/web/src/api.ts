@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Backtest, BacktestRequest, BacktestResult, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
+  Account, AssignRequest, Backtest, BacktestRequest, BacktestResult, Basket, BasketChange, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
   Profit, Session, Settings, Strategy, TradeEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
@@ -81,6 +81,10 @@ export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${enc
 export const change = (symbol: string, what: Change) =>
   call<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what).then(data);
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
+
+export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
+export const startBasket = (name: string, what: BasketChange) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what).then(data);
+export const stopBasket = (name: string) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`).then(data);
 
 export const orders = (symbol: string, limit: number) => call<Order[]>("GET", "/orders" + query({ symbol, limit }));
 export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fills" + query({ symbol, limit }));

@@ -1,7 +1,8 @@
-// The overview: current problems, the profit, and the symbols.
+// The overview: current problems, the profit, the baskets and the symbols.
 
 import { sign } from "./decimal";
 import { changeLimits } from "./account";
+import { Baskets } from "./baskets";
 import { Equity } from "./equity";
 import { money, stamp } from "./format";
 import { symbolPath } from "./route";
@@ -19,6 +20,7 @@ export function OverviewView() {
       <Issues issues={o.issues.filter((i) => i.kind !== "halted") /* has its own banner */} protection={o.protection} />
       {o.assets.map((a) => <AssetFigures key={a.asset} asset={a} />)}
       {o.assets.length > 0 && <Equity assets={o.assets.map((a) => a.asset)} />}
+      <Baskets />
       <SymbolTable />
     </>
   );

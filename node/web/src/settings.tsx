@@ -17,7 +17,7 @@ export const changeBook = (symbol: string, book: string) => openBook(symbol, boo
 
 function openBook(symbol: string, book: string | undefined, start: boolean): void {
   openDialog(() => (
-    <Loaded symbol={symbol}>
+    <Loaded title={symbol} load={() => api.setting(symbol)}>
       {(settings, strategies) => <BookForm settings={settings} strategies={strategies} book={settings.books.find((b) => b.book === book)} start={start} />}
     </Loaded>
   ));
@@ -57,23 +57,23 @@ export function removeBook(symbol: string, book: string): void {
   });
 }
 
-/** Loads a symbol's settings and the strategies, and renders children with them. */
-function Loaded({ symbol, children }: { symbol: string; children: (s: Settings, all: Strategy[]) => preact.ComponentChildren }) {
-  const [found, setFound] = useState<[Settings, Strategy[]] | string | null>(null);
+/** Loads what a dialog changes and the strategies, and renders children with them. */
+export function Loaded<T>({ title, load, children }: { title: string; load: () => Promise<T>; children: (loaded: T, all: Strategy[]) => preact.ComponentChildren }) {
+  const [found, setFound] = useState<[T, Strategy[]] | string | null>(null);
   useEffect(() => {
     let current = true;
-    Promise.all([api.setting(symbol), api.strategies()]).then(
+    Promise.all([load(), api.strategies()]).then(
       (all) => current && setFound(all),
       (e: Error) => current && setFound(e.message),
     );
     return () => {
       current = false;
     };
-  }, [symbol]);
+  }, [title]);
   if (found && typeof found !== "string") return <>{children(...found)}</>;
   return (
     <>
-      <h2 id="dialog-title">{symbol}</h2>
+      <h2 id="dialog-title">{title}</h2>
       {found ? <p class="error" role="alert">{found}</p> : <p class="empty">Loading …</p>}
       <div class="buttons">
         <Button onClick={closeDialog}>Close</Button>
@@ -217,7 +217,7 @@ const switches = {
 
 /** Opens the form to change which data of a symbol is streamed and stored. */
 export function changeData(symbol: string): void {
-  openDialog(() => <Loaded symbol={symbol}>{(s) => <DataForm settings={s} />}</Loaded>);
+  openDialog(() => <Loaded title={symbol} load={() => api.setting(symbol)}>{(s) => <DataForm settings={s} />}</Loaded>);
 }
 
 function DataForm({ settings: s }: { settings: Settings }) {

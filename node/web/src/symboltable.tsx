@@ -1,14 +1,15 @@
 // The table of symbols, in which the user can search, sort and start them.
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import * as api from "./api";
 import { TradingBadge, stateOf, tradingOf } from "./clusterview";
 import { add } from "./decimal";
+import { count } from "./format";
 import { total } from "./orders";
 import { symbolPath } from "./route";
 import { changeData, startTrading } from "./settings";
 import { overview, status, symbols } from "./store";
-import { Button, Choice, Gain, Money, Section, Table } from "./ui";
+import { Button, Choice, Gain, Money, Section, Table, useAnswer } from "./ui";
 import type { Profit, Settings, SymbolStatus } from "./api.gen";
 
 const filters = ["active", "with positions", "with problems", "all"] as const;
@@ -37,21 +38,8 @@ function bySymbol(profits: Profit[]): Map<string, Sum> {
   }));
 }
 
-/**
- * Returns the latest response to a request, or null before the first. The request is repeated when "on"
- * changes.
- */
-function useAnswer<T>(ask: () => Promise<T>, on: unknown): T | null {
-  const [answer, setAnswer] = useState<T | null>(null);
-  useEffect(() => {
-    let current = true;
-    void ask().then((a) => current && setAnswer(a), () => undefined); // the banner shows that the node does not answer
-    return () => {
-      current = false;
-    };
-  }, [on]);
-  return answer;
-}
+/** Returns the name of a symbol's first book that is not a basket's. */
+const ownBook = (s: Settings) => s.books.find((b) => !b.basket)?.book;
 
 export function SymbolTable() {
   const active = status.value?.symbols ?? [];
@@ -67,12 +55,16 @@ export function SymbolTable() {
   const profitOf = useMemo(() => bySymbol(profits ?? []), [profits]);
   const owners = new Map((symbols.value ?? []).map((s) => [s.symbol, s.node]));
   const running = new Map(active.map((s) => [s.symbol, s]));
-  const rows = (filter === "all" ? (everything ?? []) : active)
+  // Symbols that only baskets trade are listed there, unless they have a problem or the user looks for them.
+  const elsewhere = (s: SymbolStatus) => s.books.length > 0 && s.books.every((b) => b.basket) && !s.halted && !s.trading_error;
+  const shown = filter === "active" && sought === "" ? active.filter((s) => !elsewhere(s)) : active;
+  const hidden = active.length - shown.length;
+  const rows = (filter === "all" ? (everything ?? []) : shown)
     .filter((s) => matches(s.symbol))
     .map((s): Row => ({ settings: running.get(s.symbol) ?? s, status: running.get(s.symbol), node: owners.get(s.symbol) ?? "", profit: profitOf.get(s.symbol) }))
     .filter(({ status: s }) => (filter === "with positions" ? s!.open_positions > 0 : filter === "with problems" ? s!.halted || s!.trading_error : true));
   // The status arrives every second. Render the table again only if its content has changed.
-  const content = rows.map((r) => [r.settings.symbol, stateOf(r.status), tradingOf(r.settings), r.status?.open_positions, r.node, r.settings.books[0]?.book].join()).join(" ");
+  const content = rows.map((r) => [r.settings.symbol, stateOf(r.status), tradingOf(r.settings), r.status?.open_positions, r.node, ownBook(r.settings)].join()).join(" ");
   const empty = status.value === null || (filter === "all" && everything === null) ? "Loading …" : "No symbols found.";
   const table = useMemo(() => <Rows rows={rows} empty={empty} />, [content, profitOf, empty]);
   return (
@@ -85,7 +77,8 @@ export function SymbolTable() {
         </span>
       }
     >
-      {table}
+      {(rows.length > 0 || hidden === 0) && table}
+      {hidden > 0 && <p class="note">Baskets trade {count(hidden, rows.length > 0 ? "more symbol" : "symbol")}: open a basket to see them.</p>}
     </Section>
   );
 }
@@ -121,7 +114,7 @@ function Rows({ rows, empty }: { rows: Row[]; empty: string }) {
           cell: ({ settings: s }) => (
             <span class="buttons">
               {tradingOf(s) === "off" && (
-                <Button small need="trade" label={`Start trading ${s.symbol}`} onClick={() => startTrading(s.symbol, s.books[0]?.book)}>
+                <Button small need="trade" label={`Start trading ${s.symbol}`} onClick={() => startTrading(s.symbol, ownBook(s))}>
                   Start
                 </Button>
               )}

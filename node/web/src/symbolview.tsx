@@ -3,6 +3,7 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { cancelOrder, closePosition, trade } from "./account";
 import * as api from "./api";
+import { changeBasket, leaveOut } from "./basketsettings";
 import { Chart } from "./chart";
 import { move, StatusBadge, TradingBadge } from "./clusterview";
 import { sign } from "./decimal";
@@ -205,17 +206,33 @@ function Books({ feed, quote }: { feed: Feed; quote: string }) {
         id={(b) => b.book}
         empty="No strategy trades this symbol yet."
         columns={[
-          { head: "Name", main: true, cell: (b) => <>{b.book}{b.strategy !== b.book && <span class="unit"> {b.strategy}</span>}</> },
+          { head: "Name", main: true, cell: (b) => <>{b.book}{b.strategy !== b.book && <span class="unit"> {b.strategy}</span>}{b.basket && <> <Badge>basket</Badge></>}</> },
           { head: "State", cell: (b) => <><StatusBadge status={b.status} />{b.reason && <span class="unit"> {b.reason}</span>}</> },
           { head: "Budget", end: true, cell: (b) => money(b.budget, "") },
           { head: "Invested", end: true, cell: (b) => of(b, (p) => <Money amount={p.invested} asset={quote} />) },
           { head: "Positions", end: true, wide: true, cell: (b) => of(b, (p) => p.open_positions) },
           { head: "24 hours", end: true, wide: true, cell: (b) => of(b, (p) => <Gain amount={p.profit_day} asset={quote} />) },
           { head: "All time", end: true, cell: (b) => of(b, (p) => <Gain amount={p.profit} asset={quote} unit />) },
-          { head: "", end: true, cell: (b) => <BookButtons symbol={symbol} book={b} /> },
+          { head: "", end: true, cell: (b) => (b.basket ? <BasketButtons symbol={symbol} book={b} /> : <BookButtons symbol={symbol} book={b} />) },
         ]}
       />
     </Section>
+  );
+}
+
+/** The buttons of a basket's book, whose settings are those of the basket. */
+function BasketButtons({ symbol, book: { book, status: is } }: { symbol: string; book: Book }) {
+  return (
+    <span class="buttons">
+      {is === "on" && (
+        <Button small need="trade" label={`Leave out of ${book}`} onClick={() => leaveOut(symbol, book)}>
+          Leave out
+        </Button>
+      )}
+      <Button small need="trade" label={`Basket settings of ${book}`} onClick={() => changeBasket(book)}>
+        Basket settings
+      </Button>
+    </span>
   );
 }
 

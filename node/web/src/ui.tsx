@@ -153,6 +153,22 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, flat, page =
   );
 }
 
+/**
+ * Returns the latest response to a request, or null before the first. The request is repeated when a value in
+ * "on" changes.
+ */
+export function useAnswer<T>(ask: () => Promise<T>, ...on: unknown[]): T | null {
+  const [answer, setAnswer] = useState<T | null>(null);
+  useEffect(() => {
+    let current = true;
+    void ask().then((a) => current && setAnswer(a), () => undefined); // the banner shows that the node does not answer
+    return () => {
+      current = false;
+    };
+  }, on);
+  return answer;
+}
+
 /** A section of a view with a heading. */
 export function Section({ title, extra, children }: { title: string; extra?: ComponentChildren; children: ComponentChildren }) {
   const id = useId();
