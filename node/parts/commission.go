@@ -72,25 +72,28 @@ func (r *Runner) outdatedCommission(ctx context.Context, symbols []string, next 
 func (r *Runner) refreshCommission(ctx context.Context, symbol string) error {
 	ctx, cancel := context.WithTimeout(ctx, commissionPause)
 	defer cancel()
-	commission, err := r.client.Commission(ctx, symbol)
+	rates, err := r.readCommission(ctx, symbol)
 	if err != nil {
 		return err
 	}
-	_, err = r.member.Propose(ctx, storage.Command{Commission: &storage.Commission{Commission: commission, ReadTime: exchange.MicrosOf(r.config.Now())}})
+	_, err = r.member.Propose(ctx, storage.Command{Commission: &rates})
 	return err
 }
 
-// readCommission reads a symbol's rates from the exchange, once: each of several takeovers would cost 20 of the request
-// weight for each book.
-func (r *Runner) readCommission(ctx context.Context, symbol string) (exchange.Commission, error) {
+// readCommission reads a symbol's rates from the exchange, once in commissionAge: each read costs 20 of the request weight,
+// and each new trader and RefreshCommissions ask for them.
+func (r *Runner) readCommission(ctx context.Context, symbol string) (storage.Commission, error) {
 	if known, ok := r.commissionsRead.Load(symbol); ok {
-		return known.(exchange.Commission), nil
+		if rates := known.(storage.Commission); r.config.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge {
+			return rates, nil
+		}
 	}
 	commission, err := r.client.Commission(ctx, symbol)
+	rates := storage.Commission{Commission: commission, ReadTime: exchange.MicrosOf(r.config.Now())}
 	if err == nil {
-		r.commissionsRead.Store(symbol, commission)
+		r.commissionsRead.Store(symbol, rates)
 	}
-	return commission, err
+	return rates, err
 }
 
 // storedFee returns the fee with which strategies calculate in a symbol, or another one if its rates are not stored. It asks
@@ -113,7 +116,7 @@ func (r *Runner) fee(ctx context.Context, symbol string, account *exchange.Accou
 	stored, _, err := r.commissions.get(ctx, symbol)
 	rates, ok := stored[symbol]
 	if err == nil && !ok { // RefreshCommissions stores them when the symbol is traded
-		rates.Commission, err = r.readCommission(ctx, symbol)
+		rates, err = r.readCommission(ctx, symbol)
 	}
 	if fee := rates.Highest(); err == nil && fee.LessThan(decimal.New(1, 0)) {
 		return fee

@@ -80,6 +80,22 @@ func (c commissions) Commission(ctx context.Context, symbol string) (exchange.Co
 	return exchange.Commission{}, context.Cause(ctx)
 }
 
+// The rates of each new symbol were read for its trader, and again to store them.
+func TestRatesOfANewSymbolWereReadTwice(t *testing.T) {
+	r, now := newRunner(), time.Now()
+	r.config.Now = func() time.Time { return now }
+	for _, step := range []struct {
+		after      time.Duration
+		rate, want int64
+	}{{0, 1, 1}, {time.Minute, 2, 1}, {commissionAge, 3, 3}} {
+		now = now.Add(step.after)
+		r.client = commissions{bySymbol: map[string]exchange.Commission{"A": {Standard: exchange.CommissionRates{Taker: decimal.New(step.rate, -3)}}}}
+		if got, err := r.readCommission(t.Context(), "A"); err != nil || !got.Highest().Equal(decimal.New(step.want, -3)) {
+			t.Errorf("after %s the rate is %s, %v, want 0.00%d", step.after, got.Highest(), err, step.want)
+		}
+	}
+}
+
 // Strategies calculated with the general rate of the account, so that a sale could bring less than the purchase had cost.
 func TestFeeIncludesSpecialRatesAndTaxes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -16,7 +16,8 @@ const databaseLag = 20 * time.Second
 // ordersPart returns a part that completes the stored orders of a traded symbol: when the symbol has
 // come to this node in an epoch, and after each interruption of the account's order updates. Each time
 // it does so twice, because the exchange's first answer may lack the latest changes. The traders do not
-// wait for it. They ask the exchange for the state of their own orders.
+// wait for it. They ask the exchange for the state of their own orders. So its requests have low priority: those for many
+// new symbols would leave nothing of the limit for orders.
 func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 	v := r.view(symbol)
 	if v.completeIn.Load() != epoch {
@@ -34,7 +35,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			if err := r.orders.CatchUp(ctx, symbol); err != nil {
+			if err := r.orders.CatchUp(exchange.WithLowPriority(ctx), symbol); err != nil {
 				signal(v.missedOrders)
 				return err
 			}
