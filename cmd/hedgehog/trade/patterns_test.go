@@ -8,6 +8,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 // nodeWithUSDT returns a node that also has BTCUSDT and XRPUSDT, and makes commands use it.
@@ -70,5 +71,17 @@ func TestStartAddsUpTheBudgetsAlsoInADryRun(t *testing.T) {
 	}
 	if said := programtest.MustRun(t, "trade", "start", "*USDT"); said != want {
 		t.Errorf("says %q, want %q", said, want)
+	}
+}
+
+func TestStartLeavesTheBooksOfBasketsAlone(t *testing.T) {
+	node := nodeWithUSDT(t)
+	member := strategy.DefaultSettings("trend")
+	member.Basket = true
+	node.Settings["BTCUSDT"] = api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{member}}
+	node.Settings["XRPUSDT"] = api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{member, strategy.DefaultSettings("grid")}}
+	r := programtest.Run(t.Context(), "trade", "start", "*USDT", "--dry-run")
+	if !strings.HasPrefix(r.Stdout, "XRPUSDT: grid on") || !strings.Contains(r.Stderr, "BTCUSDT: the book trend belongs to a basket") {
+		t.Errorf("says %q, errors %q", r.Stdout, r.Stderr)
 	}
 }

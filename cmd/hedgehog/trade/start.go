@@ -72,31 +72,41 @@ func chosenBook(c *cli.Context) string {
 }
 
 // startedBook returns the book of a symbol that the command starts, which may not exist yet.
-func startedBook(c *cli.Context, s api.Settings) strategy.Settings {
+func startedBook(c *cli.Context, s api.Settings) (strategy.Settings, error) {
 	name := chosenBook(c)
-	for _, b := range s.Books {
-		if b.Book == name || name == "" && b.Strategy != manual.Name {
-			return b
-		}
+	if name == "" {
+		return onlyBook(s, manual.Name)
 	}
-	return strategy.DefaultSettings(cmp.Or(name, command.DefaultStrategy))
+	if books := selectBooks(s.Books, name); len(books) > 0 {
+		return books[0], nil
+	}
+	return strategy.DefaultSettings(name), nil
 }
 
 // previewStart prints the books that the command would start.
 func previewStart(c *cli.Context, node *api.Client, symbols []string, what api.Change) error {
 	list, failed := readEach(c.Context, node, symbols)
-	if len(list) == 0 {
+	var started []api.Settings
+	for _, s := range list {
+		book, err := startedBook(c, s)
+		if err == nil && book.Basket {
+			err = fmt.Errorf("the book %s belongs to a basket: choose another --book", book.Book)
+		}
+		if err == nil {
+			book, err = book.Merge(what.Trading)
+		}
+		if err != nil {
+			failed = errors.Join(failed, withSymbol(s.Symbol, err))
+			continue
+		}
+		s.Books = []strategy.Settings{book}
+		started = append(started, s)
+	}
+	if len(started) == 0 {
 		return failed
 	}
-	for i, s := range list {
-		book, err := startedBook(c, s).Merge(what.Trading)
-		if err != nil {
-			return withSymbol(s.Symbol, err)
-		}
-		list[i].Books = []strategy.Settings{book}
-	}
-	return errors.Join(command.Print(c, list, func(w io.Writer) {
-		writeStarted(w, c, list)
+	return errors.Join(command.Print(c, started, func(w io.Writer) {
+		writeStarted(w, c, started)
 		fmt.Fprintln(w, "dry run, nothing changed")
 	}), failed)
 }
@@ -107,7 +117,8 @@ func writeStarted(w io.Writer, c *cli.Context, list []api.Settings) {
 	quotes := make(map[string]bool)
 	for _, s := range list {
 		fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatBooks(s.Books))
-		sum = sum.Add(startedBook(c, s).Budget)
+		book, _ := startedBook(c, s) // it was chosen before
+		sum = sum.Add(book.Budget)
 		_, quote, _ := strings.Cut(human.Hyphenate(s.Symbol), "-")
 		quotes[quote] = true
 	}
@@ -163,22 +174,33 @@ func changeBooks(c *cli.Context, node *api.Client, symbols []string, what api.Ch
 	return changed, err
 }
 
-// onlyBooks returns the symbols by the name of their only book, without books of the ignored strategy.
-// Symbols without a book are listed with that of the default strategy.
+// onlyBooks returns the symbols by the name of their onlyBook.
 func onlyBooks(ctx context.Context, node *api.Client, symbols []string, ignored string) (map[string][]string, error) {
-	list, err := readEach(ctx, node, symbols)
+	list, failed := readEach(ctx, node, symbols)
 	byBook := make(map[string][]string)
 	for _, s := range list {
-		s.Books = slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return b.Strategy == ignored })
-		book := command.DefaultStrategy
-		if len(s.Books) > 0 {
-			book = s.Books[0].Book
-		}
-		if len(s.Books) > 1 {
-			err = errors.Join(err, fmt.Errorf("%s has several books: choose one with --book: %s", s.Symbol, command.FormatBooks(s.Books)))
+		book, err := onlyBook(s, ignored)
+		if err != nil {
+			failed = errors.Join(failed, err)
 			continue
 		}
-		byBook[book] = append(byBook[book], s.Symbol)
+		byBook[book.Book] = append(byBook[book.Book], s.Symbol)
 	}
-	return byBook, err
+	return byBook, failed
+}
+
+// onlyBook returns the only book of a symbol, or a new one of the default strategy if it has none. Books of the
+// ignored strategy do not count, and those of baskets only if there are no others.
+func onlyBook(s api.Settings, ignored string) (strategy.Settings, error) {
+	books := slices.DeleteFunc(slices.Clone(s.Books), func(b strategy.Settings) bool { return b.Strategy == ignored })
+	if slices.ContainsFunc(books, func(b strategy.Settings) bool { return !b.Basket }) {
+		books = slices.DeleteFunc(books, func(b strategy.Settings) bool { return b.Basket })
+	}
+	switch len(books) {
+	case 0:
+		return strategy.DefaultSettings(command.DefaultStrategy), nil
+	case 1:
+		return books[0], nil
+	}
+	return strategy.Settings{}, fmt.Errorf("%s has several books: choose one with --book: %s", s.Symbol, command.FormatBooks(books))
 }
