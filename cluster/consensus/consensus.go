@@ -61,7 +61,8 @@ func New(config Config, fsm StateMachine, listener net.Listener, dial Dial, log 
 // Run takes part in the group until ctx is canceled, and then returns nil. A leader
 // first transfers its leadership to another voter, which takes at most a few election
 // timeouts. Run returns ErrCorrupt or ErrInUse if the Raft directory cannot be opened,
-// and ErrApply if the state machine fails. It can be called only once.
+// ErrApply if the state machine fails, and another error if the log cannot grow. It can be
+// called only once.
 func (c *Consensus) Run(ctx context.Context) error {
 	c.mu.Lock()
 	again := c.started
@@ -89,9 +90,11 @@ func (c *Consensus) Run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case <-instance.fsm.failed:
+	case <-instance.stores.log.stuck:
+		err = errors.New("the log could not begin its next file: make room on the disk, and start the node again")
 	}
 	c.prepareShutdown(work, instance.raft)
-	err = errors.Join(instance.fsm.err(), instance.close())
+	err = errors.Join(err, instance.fsm.err(), instance.close())
 	cancel()
 	parts.Wait()
 	c.mu.Lock()

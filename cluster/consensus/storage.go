@@ -25,7 +25,7 @@ const (
 // stores holds the files of a node's Raft directory.
 type stores struct {
 	dir       string
-	log       *wal.WAL
+	log       *entryLog
 	index     *metadb.BoltMetaDB // the log's metadata, which the log does not close
 	snapshots raft.SnapshotStore
 }
@@ -51,11 +51,12 @@ func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	if err != nil {
 		return nil, err
 	}
-	log, err := wal.Open(logDir, wal.WithLogger(logger), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(index))
+	log, err := wal.Open(logDir, wal.WithLogger(logger), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(index),
+		wal.WithSegmentFiler(newSegmentFiler(logDir)))
 	if err != nil {
 		return nil, err
 	}
-	return &stores{dir: dir, log: log, index: index, snapshots: snapshots}, nil
+	return &stores{dir: dir, log: &entryLog{WAL: log, stuck: make(chan struct{})}, index: index, snapshots: snapshots}, nil
 }
 
 func (s *stores) close() error { return errors.Join(s.log.Close(), s.index.Close()) }
