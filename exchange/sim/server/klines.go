@@ -2,6 +2,7 @@ package server
 
 import (
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/wire"
 )
 
 // intervals are the intervals of klines by name.
@@ -11,6 +12,10 @@ var intervals = map[string]sim.Interval{
 	"1h": sim.Hour, "2h": 2 * sim.Hour, "4h": 4 * sim.Hour, "6h": 6 * sim.Hour, "8h": 8 * sim.Hour, "12h": 12 * sim.Hour,
 	"1d": sim.Day, "3d": 3 * sim.Day, "1w": sim.Week, "1M": sim.Month,
 }
+
+// manyKlines is the number of klines above which requests are answered one at a time. Those of a generated past take up to
+// a tenth of a second. On a busy machine, concurrent requests would all time out, be repeated, and delay orders.
+const manyKlines = 500
 
 // klines returns arrays of open time, open, high, low, close, volume, close time, quote volume, number
 // of trades, volume and quote volume bought by takers, and "0".
@@ -23,6 +28,14 @@ func (s *Server) klines(r *request) (any, error) {
 	}
 	if r.err != nil {
 		return nil, r.err
+	}
+	if limit > manyKlines {
+		select {
+		case s.computing <- struct{}{}:
+			defer func() { <-s.computing }()
+		case <-r.gone:
+			return nil, refuse(wire.CodeDisconnected, "The client has disconnected.")
+		}
 	}
 	klines, err := s.engine.Klines(symbol.Name, sim.KlineQuery{Interval: interval, Start: start, End: end, Limit: limit})
 	answer := make([][12]any, 0, len(klines))

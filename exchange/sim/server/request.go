@@ -41,6 +41,7 @@ type request struct {
 	client  string // IP address, to which the limits apply
 	agent   string
 	unit    timeUnit
+	gone    <-chan struct{} // closed when a REST client no longer waits for the answer
 
 	account  string          // set by authorize
 	deadline exchange.Micros // of a signed request, set by authorize

@@ -16,7 +16,7 @@ import (
 
 // serveREST handles a REST request to e.
 func (s *Server) serveREST(w http.ResponseWriter, hr *http.Request, e *endpoint) {
-	r := &request{apiKey: hr.Header.Get("X-MBX-APIKEY"), client: socket.ClientOf(hr), agent: hr.UserAgent()}
+	r := &request{apiKey: hr.Header.Get("X-MBX-APIKEY"), client: socket.ClientOf(hr), agent: hr.UserAgent(), gone: hr.Context().Done()}
 	var err error
 	if r.unit, err = parseTimeUnit(hr.Header.Get("X-MBX-TIME-UNIT")); err != nil {
 		r.fail(err)

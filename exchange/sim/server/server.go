@@ -31,6 +31,8 @@ type Server struct {
 	upgrader websocket.Upgrader
 	conns    *socket.Group
 	faults   *fault.Injector
+	// computing has an element while many klines are computed.
+	computing chan struct{}
 }
 
 // New returns a Server for engine.
@@ -43,6 +45,8 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 		keys:    make(map[string]Key),
 		methods: make(map[string]*endpoint),
 		conns:   socket.NewGroup(),
+
+		computing: make(chan struct{}, 1),
 	}
 	if s.now == nil {
 		s.now = engine.Now
