@@ -4,10 +4,10 @@ import (
 	"os"
 	"testing"
 
-	"hedgehog/strategy/script"
+	"hedgehog/node/worker"
 )
 
 func TestMain(m *testing.M) {
-	script.Main()
+	worker.Main(worker.Normal)
 	os.Exit(m.Run())
 }

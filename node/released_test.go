@@ -24,6 +24,7 @@ var corrections = []struct{ call, was, is, reason string }{
 		`the buy prices of open positions, in multiples of rebuy_interval; 1 in new books"`, "naive has another parameter"},
 	{"", "request body too large", "request body too large: want at most 65536 bytes", "a refusal names its limit"},
 	{"admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "it has a limit of its own"},
+	{"trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "it can have a script, and so be larger"},
 	{"admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "a caller with a token could pretend to be somebody else"},
 }
 

@@ -58,6 +58,10 @@ type Config struct {
 	Fill func(exchange.Fill) error
 	// Indicators, if set, is called with the indicators of each decision that has any.
 	Indicators func(at exchange.Micros, all []strategy.Indicator)
+	// Decided, if set, is called after each decision with its input, and with its indicators or its error. It must not keep them.
+	Decided func(in *strategy.Input, indicators []strategy.Indicator, err error)
+	// Position, if set, is called when a position has changed, before its new orders are sent. It must not keep it.
+	Position func(now exchange.Micros, p *strategy.Position)
 	// Progress, if set, is called about once in a million trades, with the number of trades so far and the
 	// time of the latest.
 	Progress func(trades int64, at exchange.Micros)

@@ -49,7 +49,7 @@ func (c *cycles) list(p *strategy.Position) {
 	if len(c.latest)/2 >= c.keep {
 		c.latest = slices.Delete(c.latest, 0, c.keep)
 	}
-	c.latest = append(c.latest, closedPosition(p))
+	c.latest = append(c.latest, Closed(p))
 }
 
 // positions returns the latest positions, in the order in which they were closed, or nil if none are to be listed.

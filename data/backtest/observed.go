@@ -5,10 +5,10 @@ import (
 	"hedgehog/strategy"
 )
 
-// observed returns the definition of the strategy. If Indicators is set, the definition's strategies report
-// their indicators to it.
+// observed returns the definition of the strategy. If Indicators or Decided is set, the definition's
+// strategies call them.
 func (c *Config) observed() *strategy.Definition {
-	if c.Indicators == nil {
+	if c.Indicators == nil && c.Decided == nil {
 		return c.Definition
 	}
 	d := *c.Definition
@@ -17,21 +17,25 @@ func (c *Config) observed() *strategy.Definition {
 		if err != nil {
 			return nil, err
 		}
-		return observed{s, c.Indicators}, nil
+		return observed{s, c.Indicators, c.Decided}, nil
 	}
 	return &d
 }
 
-// observed is a strategy that reports its indicators. It implements strategy.Batcher.
+// observed is a strategy that reports its decisions. It implements strategy.Batcher.
 type observed struct {
 	strategy.Strategy
-	report func(at exchange.Micros, all []strategy.Indicator)
+	report  func(at exchange.Micros, all []strategy.Indicator) // may be nil, like decided
+	decided func(in *strategy.Input, indicators []strategy.Indicator, err error)
 }
 
 // Decide implements strategy.Strategy.
 func (o observed) Decide(in *strategy.Input) (strategy.Plan, error) {
 	plan, err := o.Strategy.Decide(in)
-	if len(plan.Indicators) > 0 {
+	if o.decided != nil {
+		o.decided(in, plan.Indicators, err)
+	}
+	if o.report != nil && len(plan.Indicators) > 0 {
 		o.report(in.Time, plan.Indicators)
 	}
 	return plan, err
@@ -41,5 +45,15 @@ func (o observed) Decide(in *strategy.Input) (strategy.Plan, error) {
 func (o observed) SetUpcoming(next func(n int) []strategy.Input) {
 	if b, ok := o.Strategy.(strategy.Batcher); ok {
 		b.SetUpcoming(next)
+	}
+}
+
+// observePositions calls Position, if it is set.
+func (c *Config) observePositions(now exchange.Micros, changed []*strategy.Position) {
+	if c.Position == nil {
+		return
+	}
+	for _, p := range changed {
+		c.Position(now, p)
 	}
 }

@@ -25,7 +25,8 @@ type ClosedPosition struct {
 	ProfitShare decimal.Decimal `json:"profit_share"` // as a fraction of the cost
 }
 
-func closedPosition(p *strategy.Position) ClosedPosition {
+// Closed returns the figures of a position that has ended.
+func Closed(p *strategy.Position) ClosedPosition {
 	c := ClosedPosition{
 		EntryTime: p.Since, EntryPrice: fillPrice(p, exchange.Buy), ExitTime: p.End, ExitPrice: fillPrice(p, exchange.Sell),
 		Reason: cmp.Or(p.Exit, ByStrategy), Duration: p.End - p.Since, Quantity: p.Sold, Cost: p.Cost, Profit: p.Profit(),

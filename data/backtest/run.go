@@ -375,6 +375,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 			return err
 		}
 		r.cycles.count(changed)
+		r.config.observePositions(r.now, changed)
 		r.book.Committed(r.now)
 	case trader.Send:
 		a.Order.Deadline, a.Stop.Deadline = 0, 0 // the latency may be longer than the deadline

@@ -174,6 +174,15 @@ type Strategy struct {
 	AddedUS exchange.Micros `json:"added_us,omitempty"`
 	// Source of a script. GET /strategies leaves it out.
 	Source string `json:"source,omitempty"`
+	// The books that have this strategy, or this version of a script. Only GET /strategies has them.
+	Books []StrategyBook `json:"books,omitempty"`
+}
+
+// StrategyBook is a book that has a strategy.
+type StrategyBook struct {
+	Symbol string          `json:"symbol"`
+	Book   string          `json:"book"`
+	Status strategy.Status `json:"status"`
 }
 
 // NewScript is a version of a strategy in Starlark: POST /strategies.

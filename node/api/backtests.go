@@ -11,8 +11,11 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/chart"
+	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script"
 )
 
 // BacktestState is the state of a backtest.
@@ -26,7 +29,7 @@ const (
 	BacktestFailed  BacktestState = "failed"
 )
 
-// BacktestRequest requests a backtest on the trades that the node has stored: POST /backtests.
+// BacktestRequest requests a backtest on the trades or candles that the node has stored: POST /backtests and POST /previews.
 type BacktestRequest struct {
 	Symbol string `json:"symbol"`
 	// Only trades with from_us <= trade time < to_us are used. 0 means no limit.
@@ -39,22 +42,35 @@ type BacktestRequest struct {
 	Settings json.RawMessage `json:"settings,omitempty"`
 	// Continue after missing trades. Otherwise the backtest fails.
 	AllowHoles bool `json:"allow_holes,omitempty"`
+	// A script to test without storing it. It takes the place of the strategy of the settings, which is "draft" without a
+	// book.
+	Source string `json:"source,omitempty"`
+	// Estimate the trades from the shortest stored candles. This is less exact.
+	Candles bool `json:"candles,omitempty"`
+	// Repeat the live trading of the book, from its first position in the period on. The chart then has the live trades,
+	// too.
+	CompareLive bool `json:"compare_live,omitempty"`
+	// A name by which people know the backtest, up to 100 characters.
+	Name string `json:"name,omitempty"`
 }
 
 // Backtest is a backtest of a node: GET /backtests.
 type Backtest struct {
-	ID         string            `json:"id"`
-	Symbol     string            `json:"symbol"`
-	FromUS     exchange.Micros   `json:"from_us"` // from the request; 0 means no limit
-	ToUS       exchange.Micros   `json:"to_us"`   // from the request; 0 means no limit
-	Settings   strategy.Settings `json:"settings"`
-	AllowHoles bool              `json:"allow_holes"`
-	CreatedUS  exchange.Micros   `json:"created_us"`
-	EndedUS    exchange.Micros   `json:"ended_us,omitempty"` // missing until the backtest is done or has failed
-	State      BacktestState     `json:"state"`
-	Progress   float64           `json:"progress"`          // fraction of the trades that has been processed, 0 to 1
-	Error      string            `json:"error,omitempty"`   // why the backtest failed
-	Summary    *BacktestSummary  `json:"summary,omitempty"` // missing until the backtest is done
+	ID          string            `json:"id"`
+	Name        string            `json:"name,omitempty"` // from the request
+	Symbol      string            `json:"symbol"`
+	FromUS      exchange.Micros   `json:"from_us"` // from the request; 0 means no limit
+	ToUS        exchange.Micros   `json:"to_us"`   // from the request; 0 means no limit
+	Settings    strategy.Settings `json:"settings"`
+	AllowHoles  bool              `json:"allow_holes"`
+	Candles     bool              `json:"candles,omitempty"`      // whether the trades are estimated from candles
+	CompareLive bool              `json:"compare_live,omitempty"` // whether it repeats live trading
+	CreatedUS   exchange.Micros   `json:"created_us"`
+	EndedUS     exchange.Micros   `json:"ended_us,omitempty"` // missing until the backtest is done or has failed
+	State       BacktestState     `json:"state"`
+	Progress    float64           `json:"progress"`          // fraction of the trades that has been processed, 0 to 1
+	Error       string            `json:"error,omitempty"`   // why the backtest failed
+	Summary     *BacktestSummary  `json:"summary,omitempty"` // missing until the backtest is done
 }
 
 // BacktestSummary has the key figures of a backtest. Amounts are in the quote asset. Percentages are relative to the
@@ -87,6 +103,37 @@ type BacktestResult struct {
 	Backtest
 	// Missing until the backtest is done. It lists the latest 500 closed positions.
 	Result *backtest.Result `json:"result,omitempty"`
+	// The script as it was tested. Missing for strategies that Hedgehog ships.
+	Source string `json:"source,omitempty"`
+}
+
+// BacktestChart is a backtest with all that a page draws of it: POST /previews and GET /backtests/ID/chart.
+type BacktestChart struct {
+	// The figures. The closed positions are in trades.
+	Result backtest.Result `json:"result"`
+	chart.Chart
+	// The error of the first decision that has failed. The backtest goes on after it, as live trading does.
+	Findings []script.Finding `json:"findings"`
+	Printed  script.Log       `json:"printed"` // what a script has printed, up to 200 lines
+	Notes    []string         `json:"notes"`   // where settings, rules and trades are from
+	// Only with compare_live.
+	Live *LiveTrading `json:"live,omitempty"`
+}
+
+// LiveTrading is what a book has traded, beside the backtest of the same time.
+type LiveTrading struct {
+	Trades     []chart.Trade  `json:"trades"` // the latest 5,000 positions that have bought something, oldest first
+	Comparison compare.Result `json:"comparison"`
+}
+
+// Preview runs a backtest without keeping it.
+func (c *Client) Preview(ctx context.Context, r BacktestRequest) (b BacktestChart, err error) {
+	return b, c.call(ctx, http.MethodPost, "/previews", nil, r, &b)
+}
+
+// BacktestChart returns the chart of a finished backtest.
+func (c *Client) BacktestChart(ctx context.Context, id string) (b BacktestChart, err error) {
+	return b, c.call(ctx, http.MethodGet, "/backtests/"+url.PathEscape(id)+"/chart", nil, nil, &b)
 }
 
 // StartBacktest queues a backtest on the trades that the node has stored.

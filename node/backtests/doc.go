@@ -1,7 +1,7 @@
-// Package backtests runs backtests on the trades that a node has stored, one at a time, and
-// keeps the latest results.
+// Package backtests runs backtests and checks of scripts for a node, each in a worker process (package worker).
 //
-// The node creates a Runner and calls its Run method. The Runner stores each result in its
-// directory, as ID.json with the figures and ID.html with the report. When the node stops,
-// unfinished backtests are stored as failed. After a crash they are lost.
+// A preview is a backtest that runs at once and is not kept. The others run one at a time: the node creates a Runner and
+// calls its Run method. The Runner keeps the latest results in its directory, as ID.json with the figures and the
+// script, ID.html with the report, and ID.chart.gz with the chart. When the node stops, unfinished backtests are stored as
+// failed. After a crash they are lost.
 package backtests

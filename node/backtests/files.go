@@ -18,17 +18,26 @@ import (
 
 func (r *Runner) resultPath(id string) string { return filepath.Join(r.config.Dir, id+".json") }
 func (r *Runner) reportPath(id string) string { return filepath.Join(r.config.Dir, id+".html") }
-
-func (r *Runner) makeDir() error {
-	if err := os.MkdirAll(r.config.Dir, 0o700); err != nil {
-		return fmt.Errorf("create the directory for backtests: %w", err)
-	}
-	return nil
-}
+func (r *Runner) chartPath(id string) string  { return filepath.Join(r.config.Dir, id+".chart.gz") }
 
 // Report opens the report of a backtest, an HTML page, which the caller must close. It
 // returns ErrNotFound if there is no backtest with that id, and ErrNoReport if it is not done.
 func (r *Runner) Report(id string) (*os.File, error) {
+	return r.open(id, r.reportPath, "its file has been deleted")
+}
+
+// Chart returns the chart of a backtest, as Preview does. Its errors are those of Report.
+func (r *Runner) Chart(id string) ([]byte, error) {
+	file, err := r.open(id, r.chartPath, "the backtest is of an earlier release, or its file has been deleted; run it again")
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(file)
+}
+
+// open opens a file of a backtest that is done. missing says why it may not exist.
+func (r *Runner) open(id string, path func(id string) string, missing string) (*os.File, error) {
 	b, err := r.Get(id)
 	if err != nil {
 		return nil, err
@@ -36,24 +45,36 @@ func (r *Runner) Report(id string) (*os.File, error) {
 	if b.State != api.BacktestDone {
 		return nil, fmt.Errorf("%w: the backtest is %s", ErrNoReport, b.State)
 	}
-	page, err := os.Open(r.reportPath(b.ID))
+	file, err := os.Open(path(b.ID))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: its file has been deleted", ErrNoReport)
+		return nil, fmt.Errorf("%w: %s", ErrNoReport, missing)
 	}
-	return page, err
+	return file, err
 }
 
 // save stores a backtest that has ended.
 func (r *Runner) save(b api.BacktestResult) error {
-	if err := r.makeDir(); err != nil {
+	content, err := json.Marshal(b)
+	if err != nil {
 		return err
 	}
-	return export.ToFile(r.resultPath(b.ID), true, func(w io.Writer) error { return json.NewEncoder(w).Encode(b) })
+	return r.write(r.resultPath(b.ID), content)
+}
+
+// write writes a whole file or none.
+func (r *Runner) write(path string, content []byte) error {
+	if err := os.MkdirAll(r.config.Dir, 0o700); err != nil {
+		return fmt.Errorf("create the directory for backtests: %w", err)
+	}
+	return export.ToFile(path, true, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
 }
 
 // remove deletes the files of a backtest.
 func (r *Runner) remove(id string) {
-	for _, path := range []string{r.resultPath(id), r.reportPath(id)} {
+	for _, path := range []string{r.resultPath(id), r.reportPath(id), r.chartPath(id)} {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			r.log.Warn("cannot delete the file of a backtest", "error", err)
 		}

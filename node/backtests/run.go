@@ -3,18 +3,11 @@ package backtests
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/data/backtest"
-	"hedgehog/data/backtest/report"
-	"hedgehog/data/export"
-	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
-	"hedgehog/strategy/script"
 )
 
 // run runs a backtest and stores its result. It blocks until the backtest has ended.
@@ -34,71 +27,21 @@ func (r *Runner) run(ctx context.Context, j *job) {
 		return
 	case err != nil && ctx.Err() != nil:
 		err = errors.New("the node stopped before the backtest was done: start it again")
-	case err != nil:
-		err = addAdvice(err, j.task.Config.Symbol.Name)
 	}
 	r.finish(j, result, err)
 }
 
-// execute runs the backtest and writes its report.
+// execute has a worker run the backtest, and stores its report and its chart.
 func (r *Runner) execute(ctx context.Context, id string, j *job) (backtest.Result, error) {
-	config := j.task.Config
-	var closeStrategy func()
-	var err error
-	// The process that a script had when the task was added has ended: start a new one.
-	if config.Definition, closeStrategy, err = script.Find(ctx, r.store, config.Settings.Strategy, nil); err != nil {
-		return backtest.Result{}, err
-	}
-	defer closeStrategy()
-	config.Candles = r.store.ClosedCandles
-	limits, err := r.store.Limits(ctx)
-	if err != nil {
-		return backtest.Result{}, err
-	}
-	config.Limits, config.From, config.To, config.KeepPositions = &limits, j.task.From, j.task.To, report.MaxPositions
-	var marks report.Marks
-	var indicators report.Indicators
-	config.Indicators = indicators.Add
-	config.Fill = func(f exchange.Fill) error {
-		marks.Add(f)
-		return nil
-	}
-	result, err := backtest.Run(ctx, config, r.trades(ctx, j))
-	if err != nil {
-		return result, err
-	}
-	if err := r.makeDir(); err != nil {
-		return result, err
-	}
-	err = export.ToFile(r.reportPath(id), true, func(w io.Writer) error {
-		return report.HTML(ctx, w, report.Page{Result: result, Symbol: config.Symbol, Marks: marks, Indicators: indicators, Notes: j.task.Notes})
+	out, err := backtestJob.Run(ctx, r.pool, j.task.Settings.Strategy, j.task, func(done float64) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		j.state.Progress = done
 	})
-	return result, err
-}
-
-// trades returns the trades of the job, and updates its progress as they are read.
-func (r *Runner) trades(ctx context.Context, j *job) backtest.Trades {
-	return func(yield func([]exchange.Trade, error) bool) {
-		errStop := errors.New("stop")
-		span := float64(j.ids.last - j.ids.first + 1)
-		which := storage.TradeRange{FromID: j.ids.first, To: j.task.To}
-		err := r.store.TradeBatches(ctx, j.task.Config.Symbol.Name, which, func(trades []exchange.Trade) error {
-			// Without an end time the store also returns trades that arrived after the start.
-			for len(trades) > 0 && trades[len(trades)-1].ID > j.ids.last {
-				trades = trades[:len(trades)-1]
-			}
-			if len(trades) == 0 || !yield(trades, nil) {
-				return errStop
-			}
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			j.state.Progress = float64(trades[len(trades)-1].ID-j.ids.first+1) / span
-			return nil
-		})
-		if err != nil && !errors.Is(err, errStop) {
-			yield(nil, err)
-		}
+	if err != nil {
+		return out.Result, err
 	}
+	return out.Result, errors.Join(r.write(r.reportPath(id), out.Report), r.write(r.chartPath(id), out.Chart))
 }
 
 // finish stores the result of a job, or why it failed.
@@ -124,14 +67,6 @@ func (r *Runner) finish(j *job, result backtest.Result, failure error) {
 	j.state = done
 	r.log.Info("backtest ended", "backtest", done.ID, "symbol", done.Symbol, "state", done.State, "error", done.Error)
 	r.trimLocked()
-}
-
-// addAdvice adds to the error of a backtest what the user can do about it.
-func addAdvice(err error, symbol string) error {
-	if hole := new(backtest.HoleError); errors.As(err, &hole) {
-		return fmt.Errorf("%w: allow holes, or stop the node and fill them with hedgehog data fill %s", err, symbol)
-	}
-	return err
 }
 
 func summary(r backtest.Result) *api.BacktestSummary {

@@ -9,31 +9,17 @@ import (
 	"strconv"
 	"sync"
 
-	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
-	"hedgehog/strategy"
-	"hedgehog/strategy/script"
+	"hedgehog/node/worker"
 )
-
-// Store provides the node's stored trades and candles, and the cluster's scripts and risk limits.
-// *storage.DB implements it.
-type Store interface {
-	script.Store
-	Limits(ctx context.Context) (strategy.Limits, error)
-	ClosedCandles(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error)
-	TradeBatches(ctx context.Context, symbol string, r storage.TradeRange, batch func([]exchange.Trade) error) error
-	LastTradeID(ctx context.Context, symbol string) (id int64, ok bool, err error)
-	LastTradeBefore(ctx context.Context, symbol string, at exchange.Micros) (id int64, ok bool, err error)
-}
 
 // Config configures a Runner.
 type Config struct {
 	// Dir is the directory for results. It is created when the first result is stored.
 	Dir string
 	// MaxWaiting is the maximum number of backtests in the queue. If it is reached, Add
-	// returns ErrQueueFull.
+	// returns a *worker.BusyError.
 	MaxWaiting int
 	// MaxBacktests is the maximum number of backtests to keep. The oldest finished ones are
 	// deleted first.
@@ -45,29 +31,22 @@ type Config struct {
 var (
 	// ErrNotFound is returned when no backtest has the given id.
 	ErrNotFound = errors.New("no such backtest")
-	// ErrQueueFull is returned by Add when the queue is full.
-	ErrQueueFull = errors.New("too many backtests are waiting: try again later, or delete one")
-	// ErrNoTrades is returned by Add when the node has no trades for the backtest.
+	// ErrNoTrades is returned when the node has no trades for a backtest.
 	ErrNoTrades = errors.New("this node has no trades of that symbol in that period")
-	// ErrNoReport is returned by Report when the backtest has no report.
+	// ErrNoCandles is returned when the node has no candles for a backtest.
+	ErrNoCandles = errors.New("this node has no candles of that symbol in that period")
+	// ErrNoReport is returned by Report and Chart when the backtest has none.
 	ErrNoReport = errors.New("there is no report")
 )
 
 // errDeleted is the cause of a context that was canceled because its backtest was deleted.
 var errDeleted = errors.New("deleted")
 
-// Task describes a backtest to run.
-type Task struct {
-	Config   backtest.Config // its hooks and Candles must not be set
-	From, To exchange.Micros // limits of the trade times, as in storage.TradeRange
-	Notes    []string        // shown in the report: the sources of settings, rules and trades
-}
-
 // Runner runs backtests one at a time. Use New to create it. Run must be called once; the
 // other methods are safe for concurrent use.
 type Runner struct {
 	config Config
-	store  Store
+	pool   *worker.Pool
 	log    *slog.Logger
 	wake   chan struct{} // receives a value after a job has been added
 
@@ -79,18 +58,14 @@ type Runner struct {
 // job is a backtest in any state.
 type job struct {
 	task    Task
-	ids     idRange
 	state   api.BacktestResult
 	cancel  context.CancelCauseFunc // nil until the backtest runs
 	deleted bool
 }
 
-// idRange is a range of trade ids, including both ends.
-type idRange struct{ first, last int64 }
-
 // New returns a Runner with the backtests that are stored in its directory.
-func New(c Config, store Store, log *slog.Logger) *Runner {
-	r := &Runner{config: c, store: store, log: log, wake: make(chan struct{}, 1)}
+func New(c Config, pool *worker.Pool, log *slog.Logger) *Runner {
+	r := &Runner{config: c, pool: pool, log: log, wake: make(chan struct{}, 1)}
 	for _, stored := range r.load() {
 		r.jobs, r.last = append(r.jobs, &job{state: stored}), stored.CreatedUS
 	}
@@ -98,13 +73,8 @@ func New(c Config, store Store, log *slog.Logger) *Runner {
 	return r
 }
 
-// Add queues a backtest. It returns ErrNoTrades if the node has no trades for it, and
-// ErrQueueFull if the queue is full.
-func (r *Runner) Add(ctx context.Context, t Task) (api.Backtest, error) {
-	ids, err := r.tradeIDs(ctx, t)
-	if err != nil {
-		return api.Backtest{}, err
-	}
+// Add queues a backtest. It returns a *worker.BusyError if the queue is full.
+func (r *Runner) Add(t Task) (api.Backtest, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	waiting := 0
@@ -114,13 +84,16 @@ func (r *Runner) Add(ctx context.Context, t Task) (api.Backtest, error) {
 		}
 	}
 	if waiting >= r.config.MaxWaiting {
-		return api.Backtest{}, fmt.Errorf("%w: at most %d can wait", ErrQueueFull, r.config.MaxWaiting)
+		return api.Backtest{}, &worker.BusyError{Job: "backtest", Reason: fmt.Sprintf("too many are waiting, and at most %d can wait", r.config.MaxWaiting)}
 	}
 	r.last = max(r.last+1, r.config.Now()) // ids are made from the time, which must be unique
-	j := &job{task: t, ids: ids, state: api.BacktestResult{Backtest: api.Backtest{
-		ID: strconv.FormatInt(int64(r.last), 36), Symbol: t.Config.Symbol.Name, FromUS: t.From, ToUS: t.To, CreatedUS: r.last,
-		AllowHoles: t.Config.AllowHoles, State: api.BacktestWaiting, Settings: t.Config.Settings,
+	j := &job{task: t, state: api.BacktestResult{Backtest: api.Backtest{
+		ID: strconv.FormatInt(int64(r.last), 36), Name: t.Name, Symbol: t.Symbol.Name, FromUS: t.From, ToUS: t.To, CreatedUS: r.last,
+		AllowHoles: t.AllowHoles, Candles: t.Candles, CompareLive: t.CompareLive, State: api.BacktestWaiting, Settings: t.Settings,
 	}}}
+	if t.Script != nil {
+		j.state.Source = t.Script.Source
+	}
 	r.jobs = append(r.jobs, j)
 	r.trimLocked()
 	select {
@@ -128,31 +101,6 @@ func (r *Runner) Add(ctx context.Context, t Task) (api.Backtest, error) {
 	default:
 	}
 	return j.state.Backtest, nil
-}
-
-// tradeIDs returns the ids of the first and the last trade of the task.
-func (r *Runner) tradeIDs(ctx context.Context, t Task) (ids idRange, err error) {
-	symbol := t.Config.Symbol.Name
-	err = r.store.TradeBatches(ctx, symbol, storage.TradeRange{From: t.From, To: t.To, Limit: 1}, func(trades []exchange.Trade) error {
-		ids.first = trades[0].ID
-		return nil
-	})
-	if err != nil {
-		return ids, err
-	}
-	found := false
-	if t.To == 0 {
-		ids.last, found, err = r.store.LastTradeID(ctx, symbol)
-	} else {
-		ids.last, found, err = r.store.LastTradeBefore(ctx, symbol, t.To)
-	}
-	if err != nil {
-		return ids, err
-	}
-	if ids.first == 0 || !found {
-		return ids, ErrNoTrades
-	}
-	return ids, nil
 }
 
 // List returns all backtests, newest first.

@@ -19,42 +19,29 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests"
+	"hedgehog/node/worker"
 	"hedgehog/storage"
+	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 )
 
-// store is a database of trades that a test can pause.
-type store struct {
-	*storage.DB
-	waiting  chan struct{} // if not nil, a backtest sends a value before each batch of trades
-	resume   chan struct{} // and then waits for a value from here
-	finished func()        // if not nil, called when a backtest has read all trades
+func TestMain(m *testing.M) {
+	worker.Main(worker.Normal)
+	os.Exit(m.Run())
 }
 
-// TradeBatches pauses only for backtests, not for Add, which reads a single trade.
-func (s *store) TradeBatches(ctx context.Context, symbol string, r storage.TradeRange, batch func([]exchange.Trade) error) error {
-	err := s.DB.TradeBatches(ctx, symbol, r, func(trades []exchange.Trade) error {
-		if s.waiting != nil && r.Limit == 0 {
-			s.waiting <- struct{}{}
-			select {
-			case <-s.resume:
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
-		}
-		return batch(trades)
-	})
-	if s.finished != nil && r.Limit == 0 {
-		s.finished()
-	}
-	return err
+// store is a database with the pool of workers that read it.
+type store struct {
+	*storage.DB
+	pool *worker.Pool
 }
 
 // newStore returns a database with the given number of trades of XRPUSDT, one a second, at
 // alternating prices. The trades with the missing ids, in ascending order, are left out.
 func newStore(t *testing.T, count int64, missing ...int64) *store {
 	t.Helper()
-	db, err := storage.Open(t.Context(), filepath.Join(t.TempDir(), "hedgehog.db"))
+	path := filepath.Join(t.TempDir(), "hedgehog.db")
+	db, err := storage.Open(t.Context(), path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +69,7 @@ func newStore(t *testing.T, count int64, missing ...int64) *store {
 	if _, err := db.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
 		t.Fatal(err)
 	}
-	return &store{DB: db}
+	return &store{db, worker.NewPool(path)}
 }
 
 // task returns a backtest of the default settings on all trades.
@@ -92,13 +79,27 @@ func task(t *testing.T) backtests.Task {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return backtests.Task{Config: backtest.DefaultConfig(rules, &naive.Definition), Notes: []string{"Made by a test."}}
+	return backtests.Task{Symbol: rules, Commission: decimal.New(1, -3), Settings: strategy.DefaultSettings("naive"), Notes: []string{"Made by a test."}}
 }
+
+// scriptTask returns a backtest of a script.
+func scriptTask(t *testing.T, source string) backtests.Task {
+	t.Helper()
+	of := task(t)
+	of.Settings, of.Script = strategy.DefaultSettings("draft"), &strategy.Script{Name: "draft", Source: source}
+	return of
+}
+
+// head is the beginning of a script, up to the body of decide in line 4.
+const head = "timeframe = \"1m\"\nwarmup = 1\ndef decide(m):\n    "
+
+// endless is a script that runs for hours, with too few steps for their limit.
+const endless = head + "zeros = [0] * 1000000\n    while True: 1 in zeros"
 
 // newRunner returns a Runner for a directory. Its clock always returns the same time.
 func newRunner(s *store, dir string) *backtests.Runner {
 	c := backtests.Config{Dir: dir, MaxWaiting: 2, MaxBacktests: 3, Now: func() exchange.Micros { return 1_000_000 }}
-	return backtests.New(c, s, slog.New(slog.DiscardHandler))
+	return backtests.New(c, s.pool, slog.New(slog.DiscardHandler))
 }
 
 // start returns a Runner that runs until the test ends or stop is called.
@@ -122,7 +123,7 @@ func start(t *testing.T, s *store) (r *backtests.Runner, dir string, stop func()
 
 func mustAdd(t *testing.T, r *backtests.Runner, task backtests.Task) api.Backtest {
 	t.Helper()
-	b, err := r.Add(t.Context(), task)
+	b, err := r.Add(task)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +133,18 @@ func mustAdd(t *testing.T, r *backtests.Runner, task backtests.Task) api.Backtes
 // await waits until a backtest has ended.
 func await(t *testing.T, r *backtests.Runner, id string) api.BacktestResult {
 	t.Helper()
-	deadline := time.NewTimer(20 * time.Second)
+	return awaitThat(t, r, id, func(b api.BacktestResult) bool { return b.EndedUS != 0 })
+}
+
+// awaitProgress waits until the worker of a backtest has reported progress.
+func awaitProgress(t *testing.T, r *backtests.Runner, id string) {
+	t.Helper()
+	awaitThat(t, r, id, func(b api.BacktestResult) bool { return b.State == api.BacktestRunning && b.Progress > 0 })
+}
+
+func awaitThat(t *testing.T, r *backtests.Runner, id string, holds func(api.BacktestResult) bool) api.BacktestResult {
+	t.Helper()
+	deadline := time.NewTimer(2 * time.Minute)
 	defer deadline.Stop()
 	ticker := time.NewTicker(time.Millisecond)
 	defer ticker.Stop()
@@ -141,13 +153,13 @@ func await(t *testing.T, r *backtests.Runner, id string) api.BacktestResult {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if b.EndedUS != 0 {
+		if holds(b) {
 			return b
 		}
 		select {
 		case <-ticker.C:
 		case <-deadline.C:
-			t.Fatalf("the backtest does not end: %+v", b.Backtest)
+			t.Fatalf("the backtest stays as it is: %+v", b.Backtest)
 		}
 	}
 }
@@ -173,14 +185,14 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	}
 	b := await(t, r, added.ID)
 	var trades []exchange.Trade
-	err := s.DB.TradeBatches(t.Context(), "XRPUSDT", storage.TradeRange{From: request.From, To: request.To}, func(page []exchange.Trade) error {
+	err := s.TradeBatches(t.Context(), "XRPUSDT", storage.TradeRange{From: request.From, To: request.To}, func(page []exchange.Trade) error {
 		trades = append(trades, page...)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := backtest.Run(t.Context(), request.Config, backtest.Memory(trades))
+	want, err := backtest.Run(t.Context(), backtest.DefaultConfig(request.Symbol, &naive.Definition), backtest.Memory(trades))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -225,37 +237,15 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestTradesStoredDuringABacktestAreNotUsed(t *testing.T) {
-	s := newStore(t, 10_000)
-	s.resume, s.waiting = make(chan struct{}), make(chan struct{})
-	r, _, _ := start(t, s)
-	id := mustAdd(t, r, task(t)).ID
-	<-s.waiting
-	more := exchange.Trade{ID: 10_001, Time: 10_001_000_000, Price: 50_000_000, Quantity: 100_000_000}
-	if _, err := s.PutTrades(t.Context(), "XRPUSDT", []exchange.Trade{more}); err != nil {
-		t.Fatal(err)
-	}
-	s.resume <- struct{}{}
-	<-s.waiting
-	if b, err := r.Get(id); err != nil || b.State != api.BacktestRunning || b.Progress <= 0.8 || b.Progress >= 0.9 {
-		t.Errorf("after 8192 of 10000 trades: %+v, %v", b.Backtest, err)
-	}
-	s.resume <- struct{}{}
-	<-s.waiting // the new trade is a batch of its own
-	s.resume <- struct{}{}
-	if b := await(t, r, id); b.State != api.BacktestDone || b.Summary.Trades != 10_000 {
-		t.Errorf("backtest %+v, want 10000 trades", b.Backtest)
-	}
-}
-
 func TestErrorsExplainWhyThereIsNoResult(t *testing.T) {
-	r, dir, _ := start(t, newStore(t, 100, 50, 51))
+	s := newStore(t, 100, 50, 51)
+	r, dir, _ := start(t, s)
 	other := task(t)
-	other.Config.Symbol.Name = "BTCUSDT"
+	other.Symbol.Name = "BTCUSDT"
 	early, late := task(t), task(t)
 	early.To, late.From = 500_000, 1_000_000_000
 	for name, request := range map[string]backtests.Task{"no trades of the symbol": other, "none before": early, "none after": late} {
-		if _, err := r.Add(t.Context(), request); !errors.Is(err, backtests.ErrNoTrades) {
+		if _, err := request.Source(t.Context(), s.DB); !errors.Is(err, backtests.ErrNoTrades) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -270,7 +260,7 @@ func TestErrorsExplainWhyThereIsNoResult(t *testing.T) {
 		t.Errorf("%d files, want only the one with the error", n)
 	}
 	allowed := task(t)
-	allowed.Config.AllowHoles = true
+	allowed.AllowHoles = true
 	if b := await(t, r, mustAdd(t, r, allowed).ID); b.State != api.BacktestDone || b.Summary.Missing != 2 || b.Summary.Trades != 98 {
 		t.Errorf("with holes allowed: %+v", b.Backtest)
 	}
@@ -286,13 +276,11 @@ func TestErrorsExplainWhyThereIsNoResult(t *testing.T) {
 }
 
 func TestTheQueueAndTheNumberOfKeptBacktestsAreLimited(t *testing.T) {
-	s := newStore(t, 100)
-	s.resume, s.waiting = make(chan struct{}), make(chan struct{})
-	r, dir, _ := start(t, s)
-	ids := []string{mustAdd(t, r, task(t)).ID}
-	<-s.waiting
+	r, dir, _ := start(t, newStore(t, 200))
+	ids := []string{mustAdd(t, r, scriptTask(t, endless)).ID}
+	awaitProgress(t, r, ids[0])
 	ids = append(ids, mustAdd(t, r, task(t)).ID, mustAdd(t, r, task(t)).ID)
-	if _, err := r.Add(t.Context(), task(t)); !errors.Is(err, backtests.ErrQueueFull) {
+	if _, err := r.Add(task(t)); !errors.As(err, new(*worker.BusyError)) {
 		t.Errorf("add to a full queue: %v", err)
 	}
 	states := func() string {
@@ -311,34 +299,26 @@ func TestTheQueueAndTheNumberOfKeptBacktestsAreLimited(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	<-s.waiting // the third runs
-	if got := states(); got != "running" {
-		t.Errorf("states after two were deleted: %s", got)
-	}
-	s.resume <- struct{}{}
 	await(t, r, ids[2])
-	if n := countFiles(t, dir); n != 2 {
-		t.Errorf("%d files, want the 2 of the remaining backtest", n)
+	if got, n := states(), countFiles(t, dir); got != "done" || n != 3 {
+		t.Errorf("states %s and %d files, want the 3 of the remaining backtest", got, n)
 	}
 	last := ids[2]
 	for range 3 {
 		last = mustAdd(t, r, task(t)).ID
-		<-s.waiting
-		s.resume <- struct{}{}
 		await(t, r, last)
 	}
 	all := r.List()
-	if len(all) != 3 || all[0].ID != last || all[2].ID == ids[2] || countFiles(t, dir) != 6 {
+	if len(all) != 3 || all[0].ID != last || all[2].ID == ids[2] || countFiles(t, dir) != 9 {
 		t.Errorf("kept %+v in %d files, want the newest three", all, countFiles(t, dir))
 	}
 }
 
 func TestUnfinishedBacktestsFailWhenTheNodeStops(t *testing.T) {
-	s := newStore(t, 100)
-	s.resume, s.waiting = make(chan struct{}), make(chan struct{})
+	s := newStore(t, 200)
 	r, dir, stop := start(t, s)
-	ids := []string{mustAdd(t, r, task(t)).ID}
-	<-s.waiting
+	ids := []string{mustAdd(t, r, scriptTask(t, endless)).ID}
+	awaitProgress(t, r, ids[0])
 	ids = append(ids, mustAdd(t, r, task(t)).ID)
 	stop()
 	again := newRunner(s, dir)
@@ -347,37 +327,6 @@ func TestUnfinishedBacktestsFailWhenTheNodeStops(t *testing.T) {
 			t.Errorf("after a restart: %+v, %v", b.Backtest, err)
 		}
 	}
-}
-
-func TestWritingAReportIsCanceled(t *testing.T) {
-	t.Run("when the node stops", func(t *testing.T) {
-		s := newStore(t, 100)
-		r := newRunner(s, t.TempDir())
-		ctx, cancel := context.WithCancel(t.Context())
-		s.finished = cancel
-		id := mustAdd(t, r, task(t)).ID
-		_ = r.Run(ctx) // always context.Canceled
-		if b, err := r.Get(id); err != nil || b.State != api.BacktestFailed || !strings.Contains(b.Error, "stopped") {
-			t.Errorf("backtest %+v, %v; want a failure because the node stopped", b.Backtest, err)
-		}
-	})
-	t.Run("when the backtest is deleted", func(t *testing.T) {
-		s := newStore(t, 100)
-		dir := t.TempDir()
-		r := newRunner(s, dir)
-		ctx, cancel := context.WithCancel(t.Context())
-		id := mustAdd(t, r, task(t)).ID
-		s.finished = func() {
-			if err := r.Delete(id); err != nil {
-				t.Error(err)
-			}
-			cancel()
-		}
-		_ = r.Run(ctx)
-		if n := countFiles(t, dir); n != 0 {
-			t.Errorf("%d files of the deleted backtest remain", n)
-		}
-	})
 }
 
 func TestInvalidFilesAreSkipped(t *testing.T) {

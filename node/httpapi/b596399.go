@@ -10,7 +10,7 @@ import (
 func (c call) translated(translate func(body []byte) []byte) call {
 	handle := c.handle
 	c.handle = func(w http.ResponseWriter, r *http.Request) error {
-		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyOf(c.body)))
 		if err == nil {
 			body = translate(body)
 		}

@@ -78,7 +78,7 @@ func sendNamed[B, A any](do func(context.Context, string, B) (A, error)) call {
 	c.handle = func(w http.ResponseWriter, r *http.Request) error {
 		var body B
 		if c.body != nil {
-			if err := readBody(w, r, &body, maxBody); err != nil {
+			if err := readBody(w, r, &body, maxBodyOf(c.body)); err != nil {
 				return err
 			}
 		}

@@ -24,6 +24,7 @@ func (srv *Server) PeerHandler() http.Handler {
 		"GET /api/v1/fills":                    query(app.LocalFills),
 		"GET /api/v1/trades":                   query(app.LocalTrades),
 		"GET /api/v1/candles":                  query(app.LocalCandles),
+		"GET /api/v1/capacity":                 query(app.LocalCapacity),
 		"GET /api/v1/cluster/ports":            query(app.LocalPorts),
 		"POST /api/v1/cluster/transfer-leader": send(app.TransferLeader),
 		"POST /api/v1/cluster/rotate-secret":   get(app.RotateSecret),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 
 	"hedgehog/cluster"
@@ -19,11 +20,26 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/node/parts"
 	"hedgehog/node/symbols"
+	"hedgehog/node/worker"
 	"hedgehog/storage"
+	"hedgehog/strategy"
 )
 
-// maxBody is the maximum size of a request's body in bytes.
-const maxBody = 64 << 10
+// The maximum size of a request's body in bytes, and that of one with a script.
+const (
+	maxBody       = 64 << 10
+	maxScriptBody = 4 * strategy.MaxSource
+)
+
+// maxBodyOf returns the maximum size of a body of a type. The field Source has a script.
+func maxBodyOf(t reflect.Type) int64 {
+	if t != nil && t.Kind() == reflect.Struct {
+		if _, ok := t.FieldByName("Source"); ok {
+			return maxScriptBody
+		}
+	}
+	return maxBody
+}
 
 // requestError is an error with its HTTP status.
 type requestError struct {
@@ -50,13 +66,13 @@ var statuses = []struct {
 	errors []error
 }{
 	{http.StatusNotFound, []error{
-		app.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoTrades,
+		app.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoTrades, backtests.ErrNoCandles,
 		storage.ErrUnknownSymbol, storage.ErrUnknownNode, storage.ErrUnknownToken,
 	}},
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
-	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, backtests.ErrQueueFull}},
+	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome}},
 	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer, imports.ErrInvalid}},
 	{http.StatusConflict, []error{storage.ErrConflict, storage.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
@@ -70,6 +86,12 @@ func statusOf(err error) int {
 	}
 	if refused, ok := errors.AsType[*member.CallError](err); ok {
 		return refused.Status
+	}
+	if _, ok := errors.AsType[*worker.BusyError](err); ok {
+		return http.StatusServiceUnavailable
+	}
+	if _, ok := errors.AsType[*worker.Failure](err); ok {
+		return http.StatusBadRequest
 	}
 	for _, s := range statuses {
 		if slices.ContainsFunc(s.errors, func(target error) bool { return errors.Is(err, target) }) {

@@ -9,8 +9,11 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest/chart"
+	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script"
 )
 
 // schema describes the JSON of a Go type.
@@ -51,6 +54,20 @@ var names = map[reflect.Type]string{
 	reflect.TypeFor[exchange.Source]():   "Source",
 	reflect.TypeFor[strategy.Settings](): "Book",
 	reflect.TypeFor[strategy.Order]():    "PositionOrder",
+
+	reflect.TypeFor[chart.Candles]():    "ChartCandles",
+	reflect.TypeFor[chart.Candle]():     "ChartCandle",
+	reflect.TypeFor[chart.Indicator]():  "ChartIndicator",
+	reflect.TypeFor[chart.Equity]():     "ChartEquity",
+	reflect.TypeFor[chart.Trade]():      "ChartTrade",
+	reflect.TypeFor[chart.Fill]():       "ChartFill",
+	reflect.TypeFor[chart.Stop]():       "ChartStop",
+	reflect.TypeFor[chart.Decision]():   "ChartDecision",
+	reflect.TypeFor[chart.Value]():      "ChartValue",
+	reflect.TypeFor[compare.Result]():   "Comparison",
+	reflect.TypeFor[compare.Decision](): "ComparedOrder",
+	reflect.TypeFor[script.Help]():      "ScriptHelp",
+	reflect.TypeFor[script.Log]():       "ScriptLog",
 }
 
 // of returns the schema of a type, which refers to another one if that has a name.
@@ -84,6 +101,8 @@ func (s *schemas) inline(t reflect.Type) schema {
 	switch {
 	case names[t] == "Decimal":
 		return schema{kind: "string", pattern: `^-?[0-9]+(\.[0-9]+)?$`, text: "An exact decimal number."}
+	case t == reflect.TypeFor[chart.Numbers]():
+		return schema{kind: "array", items: &schema{kind: "number", nullable: true}}
 	case t == reflect.TypeFor[json.RawMessage](), t.Kind() == reflect.Interface:
 		return schema{}
 	case t.Kind() == reflect.String, t.Implements(reflect.TypeFor[encoding.TextMarshaler]()):

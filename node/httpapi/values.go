@@ -5,11 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"reflect"
 	"strings"
 
 	"hedgehog/exchange/human"
-	"hedgehog/node/api"
 )
 
 // withPlainValues lets the requests of a call have symbols, numbers and durations in the forms of package human.
@@ -27,7 +25,7 @@ func (srv *Server) withPlainValues(c call) call {
 			query.Set("symbol", name)
 			r.URL.RawQuery = query.Encode()
 		}
-		if next.body == nil || next.body == reflect.TypeFor[api.NewScript]() { // a script can be larger than maxBody
+		if next.body == nil {
 			return next.handle(w, r)
 		}
 		return next.translated(func(body []byte) []byte { return plainBody(body, symbol) }).handle(w, r)

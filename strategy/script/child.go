@@ -28,14 +28,12 @@ func Main() {
 	if os.Getenv(asChild) == "" {
 		return
 	}
-	// The signals of a terminal or of systemd concern the parent, whose end closes the pipe.
-	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	if os.Getenv(asChild) == asReporter {
+		ignoreSignals()
 		report()
 		os.Exit(0)
 	}
-	debug.SetMaxStack(16 << 20)
-	err := limitChild(maxData)
+	err := Confine(maxData)
 	if err == nil {
 		err = serve(os.Stdin, os.Stdout)
 	}
@@ -45,6 +43,17 @@ func Main() {
 	}
 	os.Exit(0)
 }
+
+// Confine prepares a child process for scripts. It then ends when it allocates more than a number of bytes, or when its
+// stack grows too deep. A Crash tells the parent which.
+func Confine(memory uint64) error {
+	ignoreSignals()
+	debug.SetMaxStack(16 << 20)
+	return limitChild(memory)
+}
+
+// ignoreSignals ignores the signals of a terminal or of systemd. They concern the parent, whose end closes the pipe.
+func ignoreSignals() { signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP) }
 
 // request asks the child to load the script, or to decide.
 type request struct {

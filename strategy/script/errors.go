@@ -15,6 +15,9 @@ import (
 // tooManySteps is the reason why a decision is cancelled.
 const tooManySteps = "it runs too long: a decision can have 20 million steps, so look for a loop that does not end"
 
+// maxErrors is the maximum number of errors that are reported at once. The same error is reported only at its first place.
+const maxErrors = 10
+
 // advice says how to fix errors whose text contains a phrase.
 var advice = [...]struct{ phrase, text string }{
 	{"got import", "there is no import; ta has the indicators, math has the mathematical functions"},
@@ -41,8 +44,11 @@ func (p *program) explain(err error) error {
 	switch {
 	case errors.As(err, &list):
 		var all []error
-		for _, e := range list[:min(len(list), 10)] {
-			all = append(all, advise(fmt.Errorf("%s: %s", e.Pos, e.Msg)))
+		seen := make(map[string]bool)
+		for _, e := range list {
+			if !seen[e.Msg] && len(all) < maxErrors {
+				seen[e.Msg], all = true, append(all, advise(fmt.Errorf("%s: %.*s", e.Pos, maxLine, e.Msg)))
+			}
 		}
 		return errors.Join(all...)
 	case errors.As(err, &syntactic):
@@ -53,10 +59,10 @@ func (p *program) explain(err error) error {
 		}
 		return advise(fmt.Errorf("%s: %s", pos, syntactic.Msg))
 	case errors.As(err, &failed):
-		text := fmt.Sprintf("%s: %s", p.file, failed.Msg)
+		text := fmt.Sprintf("%s: %.*s", p.file, maxLine, failed.Msg)
 		for i := range failed.CallStack {
 			if pos := failed.CallStack.At(i).Pos; pos.Filename() == p.file {
-				text = fmt.Sprintf("%s: %s", pos, failed.Msg)
+				text = fmt.Sprintf("%s: %.*s", pos, maxLine, failed.Msg)
 				break
 			}
 		}

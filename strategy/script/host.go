@@ -1,7 +1,6 @@
 package script
 
 import (
-	"bytes"
 	"context"
 	"encoding/gob"
 	"errors"
@@ -95,17 +94,26 @@ func (h *Host) own() *Host {
 	return &Host{ctx: h.ctx, script: h.script, print: h.print, local: true}
 }
 
-// Local returns the definition of a script that runs in this process, with the same limits of time but
-// those of memory that the process itself has. A round trip to a child takes longer than a decision, and a
+// Local returns the definition of a script that runs in this process, with the same limit of steps but
+// those of time and memory that the process itself has. A round trip to a child takes longer than a decision, and a
 // command that makes thousands of backtests has nothing to protect but itself: see LimitMemory. Errors are
 // those of Open.
 func Local(ctx context.Context, s strategy.Script, print func(text string)) (*strategy.Definition, error) {
+	h, err := OpenLocal(ctx, s, print)
+	if err != nil {
+		return nil, err
+	}
+	return h.Definition(), nil
+}
+
+// OpenLocal is Open for a script that runs in this process; see Local.
+func OpenLocal(ctx context.Context, s strategy.Script, print func(text string)) (*Host, error) {
 	h := NewHost(ctx, s, print)
 	h.local = true
 	if err := h.inspect(); err != nil {
 		return nil, err
 	}
-	return h.Definition(), nil
+	return h, nil
 }
 
 // Script returns the script, with its Summary and Params.
@@ -224,7 +232,7 @@ type process struct {
 	in     *gob.Encoder
 	out    *gob.Decoder
 	close  func() error // closes the child's standard input, upon which it ends
-	stderr head
+	stderr Crash
 	limit  time.Duration
 	timer  *time.Timer // kills the child
 	late   bool        // the timer has fired; read after cmd.Wait
@@ -232,7 +240,7 @@ type process struct {
 }
 
 func startProcess(ctx context.Context, id string, limit time.Duration) (*process, error) {
-	path, err := executable()
+	path, err := Executable()
 	if err != nil {
 		return nil, err
 	}
@@ -292,26 +300,40 @@ func (p *process) reason() error {
 	p.end()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	text := p.stderr.String()
+	reason := p.stderr.Reason(maxData)
 	switch {
 	case p.late:
 		return fmt.Errorf("%w: a decision took longer than %s", strategy.ErrFault, p.limit)
-	case strings.Contains(text, outOfMemory), strings.Contains(text, "cannot allocate memory"):
-		return fmt.Errorf("%w: it used more than %d MB of memory", strategy.ErrFault, maxData>>20)
-	case strings.Contains(text, "stack exceeds"):
-		return fmt.Errorf("%w: its values are nested too deeply", strategy.ErrFault)
+	case reason != "":
+		return fmt.Errorf("%w: %s", strategy.ErrFault, reason)
 	case p.cmd.ProcessState.Exited() && p.cmd.ProcessState.ExitCode() != 0:
-		line, _, _ := strings.Cut(text, "\n")
+		line, _, _ := strings.Cut(p.stderr.String(), "\n")
 		return fmt.Errorf("%w: it crashed, probably because it needs more than %d MB of memory (%.200s)", strategy.ErrFault, maxData>>20, line)
 	default: // it was killed by something else
 		return fmt.Errorf("%w: %s", errGone, p.cmd.ProcessState)
 	}
 }
 
-// head keeps the beginning of what is written to it.
-type head struct{ bytes.Buffer }
+// Crash is the standard error stream of a process that has called Confine. It keeps the beginning.
+type Crash struct{ text []byte }
 
-func (h *head) Write(b []byte) (int, error) {
-	h.Buffer.Write(b[:min(len(b), max(4096-h.Len(), 0))])
+// Write implements io.Writer.
+func (c *Crash) Write(b []byte) (int, error) {
+	c.text = append(c.text, b[:min(len(b), 4096-len(c.text))]...)
 	return len(b), nil
+}
+
+// String returns what has been kept.
+func (c *Crash) String() string { return string(c.text) }
+
+// Reason returns the limit that the process has exceeded, or an empty string. memory is the argument of Confine.
+func (c *Crash) Reason(memory uint64) string {
+	switch text := c.String(); {
+	case strings.Contains(text, outOfMemory), strings.Contains(text, "cannot allocate memory"):
+		return fmt.Sprintf("it used more than %d MB of memory", memory>>20)
+	case strings.Contains(text, "stack exceeds"):
+		return "its values are nested too deeply"
+	default:
+		return ""
+	}
 }

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// executable is the running binary, also after another version was installed in its place.
-func executable() (string, error) { return "/proc/self/exe", nil }
+// Executable returns the running binary, also after another version was installed in its place.
+func Executable() (string, error) { return "/proc/self/exe", nil }
 
 // limitChild ends the process when it allocates more than a number of bytes.
 func limitChild(most uint64) error {
@@ -47,7 +47,7 @@ func LimitMemory(most uint64) error { return errors.Join(reporting(), limitChild
 
 // startReporter starts a process that gets what the runtime writes when this process crashes. It ends with this one.
 func startReporter() error {
-	path, err := executable()
+	path, err := Executable()
 	if err != nil {
 		return err
 	}

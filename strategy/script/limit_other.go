@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-func executable() (string, error) { return os.Executable() }
+// Executable returns the running binary.
+func Executable() (string, error) { return os.Executable() }
 
 // Stderr returns the standard error stream.
 func Stderr() *os.File { return os.Stderr }

@@ -15,6 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/node/backtests/stored"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/script"
@@ -131,7 +132,7 @@ func setupOf(c *cli.Context, src *tradeSource, name string, memory int64, print 
 		src.inform(c, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s", src.symbol)
 	}
 	if src.minutes > 0 {
-		t.warning = src.candleWarning()
+		t.warning = stored.CandleWarning(src.minutes)
 		src.inform(c, "warning: %s", t.warning)
 	}
 	t.config = backtest.Config{

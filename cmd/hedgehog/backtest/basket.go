@@ -216,13 +216,10 @@ func (src *tradeSource) chooseFinest(ctx context.Context, from, to exchange.Micr
 	if first, last, err := src.db.TradePeriod(ctx, src.symbol); err != nil {
 		return err
 	} else if trades && covers(first, last) {
-		return src.chooseKind(ctx)
+		return src.choose(ctx, false)
 	}
 	for _, src.minutes = range exchange.CandleMinutes {
 		first, last, _, err := src.db.CandlePeriod(ctx, src.symbol, src.minutes)
-		if src.firstCandle, src.lastCandle = max(first, src.from), last; src.to > 0 {
-			src.lastCandle = min(last, src.to-1)
-		}
 		if err != nil || covers(first, last) {
 			return err
 		}

@@ -72,7 +72,7 @@ func rulesOfStored(ctx context.Context, src *tradeSource) (exchange.Symbol, erro
 		parts = 4 // trades that share the volume of a candle
 	}
 	var first []exchange.Trade
-	err := src.eachPage(ctx, 1000*parts, func(trades []exchange.Trade) error {
+	err := src.stored().Pages(ctx, 1000*parts, func(trades []exchange.Trade) error {
 		for _, t := range trades {
 			t.Quantity *= exchange.Units(parts)
 			first = append(first, t)

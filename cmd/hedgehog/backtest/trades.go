@@ -13,6 +13,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/dump"
+	"hedgehog/node/backtests/stored"
 	"hedgehog/storage"
 )
 
@@ -29,8 +30,7 @@ type tradeSource struct {
 	// member is set if the symbol is in a basket, to its rules. They have no tick size if they are not known.
 	member *exchange.Symbol
 
-	minutes                 int             // length of the candles that the trades are estimated from; 0: use trades
-	firstCandle, lastCandle exchange.Micros // the first and the last start time of a candle in the period
+	minutes int // length of the candles that the trades are estimated from; 0: use trades
 
 	done command.Fraction // of the trades that trades returns; safe for concurrent use
 }
@@ -64,11 +64,7 @@ func openTradesOf(c *cli.Context, symbol string, files []string) (*tradeSource, 
 	if src.db, err = command.OpenDatabaseToRead(c); err != nil || len(src.files) > 0 {
 		return src, err
 	}
-	choose := src.chooseKind
-	if c.Bool("candles") {
-		choose = src.chooseCandles
-	}
-	if err := choose(c.Context); err != nil {
+	if err := src.choose(c.Context, c.Bool("candles")); err != nil {
 		return nil, errors.Join(err, src.Close())
 	}
 	return src, nil
@@ -81,33 +77,24 @@ func (src *tradeSource) inform(c *cli.Context, format string, args ...any) {
 	}
 }
 
-// chooseKind selects the aggregate trades if the period has no others.
-func (src *tradeSource) chooseKind(ctx context.Context) error {
-	for _, src.aggregate = range []bool{false, true} {
-		found := false
-		err := src.eachPage(ctx, 1, func([]exchange.Trade) error {
-			found = true
-			return nil
-		})
-		if err != nil || found {
-			return err
-		}
-	}
-	src.aggregate = false
-	return nil
+// stored returns the selection of the database's trades.
+func (src *tradeSource) stored() stored.Source {
+	return stored.Source{DB: src.db, Symbol: src.symbol, From: src.from, To: src.to, Aggregate: src.aggregate, Minutes: src.minutes}
 }
 
-// eachPage calls batch with pages of the stored trades in the period, up to limit trades in
-// all, or all of them for 0.
-func (src *tradeSource) eachPage(ctx context.Context, limit int, batch func([]exchange.Trade) error) error {
-	if src.minutes > 0 {
-		return src.eachCandlePage(ctx, limit, batch)
+// choose selects the kind of the database's trades, or the length of its candles.
+func (src *tradeSource) choose(ctx context.Context, candles bool) error {
+	s := src.stored()
+	choose := s.ChooseTrades
+	if candles {
+		choose = s.ChooseCandles
 	}
-	chosen := storage.TradeRange{From: src.from, To: src.to, Limit: limit}
-	if src.aggregate {
-		return src.db.AggTradeBatches(ctx, src.symbol, chosen, batch)
+	found, err := choose(ctx)
+	if err == nil && candles && !found {
+		return fmt.Errorf("there are no candles of %s in this period: fetch them with hedgehog data download %[1]s --kind klines --from DATE --to DATE", src.symbol)
 	}
-	return src.db.TradeBatches(ctx, src.symbol, chosen, batch)
+	src.aggregate, src.minutes = s.Aggregate, s.Minutes
+	return err
 }
 
 // Close closes the database.
@@ -124,40 +111,20 @@ func (src *tradeSource) trades(ctx context.Context) backtest.Trades {
 		return src.fileTrades(ctx, src.from, src.to)
 	}
 	return readAhead(func(yield func([]exchange.Trade, error) bool) {
-		stopped := errors.New("stopped")
-		first, last, err := src.idRange(ctx)
-		if err != nil {
-			yield(nil, err)
-			return
-		}
-		var own buffers // the database reuses the page after the callback
-		err = src.eachPage(ctx, 0, func(page []exchange.Trade) error {
-			src.done.Set(float64(page[len(page)-1].ID-first+1) / float64(last-first+1))
+		var own buffers // the database reuses the page
+		for page, err := range src.stored().Trades(ctx, src.done.Set) {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
 			for part := range slices.Chunk(page, tradesPerBatch) {
 				space := own.take()
 				if !yield(space[:copy(space, part)], nil) {
-					return stopped
+					return
 				}
 			}
-			return nil
-		})
-		if err != nil && !errors.Is(err, stopped) {
-			yield(nil, err)
 		}
 	})
-}
-
-// idRange returns the first and the last id of the stored trades in the period. For candles the last
-// one is an estimate.
-func (src *tradeSource) idRange(ctx context.Context) (first, last int64, err error) {
-	if src.minutes > 0 {
-		return 1, 4 * int64((src.lastCandle-src.firstCandle)/minutes(src.minutes)+1), nil
-	}
-	chosen := storage.TradeRange{From: src.from, To: src.to}
-	if src.aggregate {
-		return src.db.AggTradeIDs(ctx, src.symbol, chosen)
-	}
-	return src.db.TradeIDs(ctx, src.symbol, chosen)
 }
 
 // withAdvice adds to an error of a backtest what the user can do about it.

@@ -44,7 +44,7 @@ func TestNodeStopsWhileScriptsCompute(t *testing.T) {
 	}
 
 	deleted := backtest("deleted")
-	n.awaitComputing("deleted@1")
+	n.awaitComputing("backtest deleted@1")
 	next := backtest("naive")
 	if err := n.client.DeleteBacktest(t.Context(), deleted); err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestNodeStopsWhileScriptsCompute(t *testing.T) {
 		_, _ = n.client.AddScript(t.Context(), api.NewScript{Name: "added", Source: source})
 	}()
 	must(t, "trade", "start", symbol, "--strategy", "traded", "--budget", "10", "--node", n.url)
-	for _, script := range []string{"tested@1", "added", "traded@1"} {
+	for _, script := range []string{"backtest tested@1", "strategy added", "strategy traded@1"} {
 		n.awaitComputing(script)
 	}
 	began := time.Now()
@@ -83,7 +83,7 @@ func (p nodeProcess) awaitComputing(script string) {
 			title, _ := os.ReadFile(filepath.Join(process, "cmdline")) // the process may have ended
 			stat, _ := os.ReadFile(filepath.Join(process, "stat"))
 			_, values, _ := strings.Cut(string(stat), ") ")
-			if fields := strings.Fields(values); string(title) == "hedgehog strategy "+script+"\x00" && len(fields) > 11 && fields[1] == strconv.Itoa(p.command.Process.Pid) {
+			if fields := strings.Fields(values); string(title) == "hedgehog "+script+"\x00" && len(fields) > 11 && fields[1] == strconv.Itoa(p.command.Process.Pid) {
 				used, err := strconv.Atoi(fields[11])
 				return err == nil && used >= enough
 			}

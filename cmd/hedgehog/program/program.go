@@ -34,6 +34,7 @@ import (
 	"hedgehog/cmd/hedgehog/top"
 	"hedgehog/cmd/hedgehog/trade"
 	"hedgehog/node/api"
+	"hedgehog/node/worker"
 	"hedgehog/strategy/script"
 )
 
@@ -48,7 +49,7 @@ const (
 // Main runs the command line of the process and exits. SIGINT and SIGTERM stop the command
 // gracefully; a second signal kills the process.
 func Main() {
-	script.Main()
+	worker.Main(worker.Lowest)
 	unsetMissingCredentials()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // restores the default action of signals

@@ -20,9 +20,9 @@ import (
 	"hedgehog/strategy/script"
 )
 
-const documentation = "../../../docs/strategies/"
+const documentation, directory = "../../../docs/strategies/", "../../../strategy/script/examples/"
 
-// The examples in docs/strategies have no errors, and trade on the recorded days as their page says.
+// The examples have no errors, and trade on the recorded days as their page says.
 func TestExamples(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
@@ -42,7 +42,7 @@ func TestExamples(t *testing.T) {
 		{"rotation", strategy.Params{"period": decimal.New(6, 0)}}, // the recorded days are short
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			path := documentation + tt.name + ".star"
+			path := directory + tt.name + ".star"
 			programtest.MustRun(t, "strategy", "check", path)
 			source, err := os.ReadFile(path)
 			if err != nil {
@@ -66,14 +66,14 @@ func TestExamples(t *testing.T) {
 			if r.Cycles < 2 || r.Refused > 0 {
 				t.Errorf("%d positions closed, %d orders refused (%s), want at least 2 and 0", r.Cycles, r.Refused, r.LastRefusal)
 			}
-			row := fmt.Sprintf("| [%s](%[1]s.star) | %d | %d | %s %% |\n", tt.name, r.Cycles, r.Won, r.ProfitShare.Shift(2).StringFixed(2))
+			row := fmt.Sprintf("| %s | %d | %d | %s %% |\n", tt.name, r.Cycles, r.Won, r.ProfitShare.Shift(2).StringFixed(2))
 			if !strings.Contains(string(page), row) {
 				t.Errorf("examples.md does not have the line\n%s", row)
 			}
 		})
 	}
-	if files, _ := filepath.Glob(documentation + "*.star"); len(files) != 4 {
-		t.Errorf("%d scripts in %s, want the 4 that are tested", len(files), documentation)
+	if files, _ := filepath.Glob(directory + "*.star"); len(files) != 5 {
+		t.Errorf("%d scripts in %s, want the 4 that are tested and that of strategy new", len(files), directory)
 	}
 }
 

@@ -1,7 +1,6 @@
 package strategy
 
 import (
-	_ "embed"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script/examples"
 )
 
 // Command returns "hedgehog strategy".
@@ -32,9 +32,6 @@ func Command() *cli.Command {
 	}
 }
 
-//go:embed template.star
-var template string
-
 func newCommand() *cli.Command {
 	return &cli.Command{
 		Name: "new", Usage: "write an example to a new file", ArgsUsage: "NAME",
@@ -45,7 +42,7 @@ func newCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			s := strategy.Script{Name: strings.TrimSuffix(name, ".star"), Source: template}
+			s := strategy.Script{Name: strings.TrimSuffix(name, ".star"), Source: examples.First}
 			if err := s.Validate(); err != nil {
 				return command.UsageErrorf(c, "%v", err)
 			}
@@ -57,7 +54,7 @@ func newCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			_, err = file.WriteString(template)
+			_, err = file.WriteString(examples.First)
 			if err = errors.Join(err, file.Close()); err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
+	"hedgehog/strategy/script/examples"
 	"hedgehog/strategy/trend"
 )
 
@@ -90,10 +91,6 @@ func TestDocumentedScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
 	}
-	template, err := os.ReadFile("template.star")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for page, want := range map[string]int{"scripts.md": 2, "freqtrade.md": 1} {
 		text, err := os.ReadFile(documentation + page)
 		if err != nil {
@@ -102,8 +99,8 @@ func TestDocumentedScripts(t *testing.T) {
 		blocks := strings.Split(string(text), "```python\n")[1:]
 		for i, block := range blocks {
 			source, _, _ := strings.Cut(block, "```")
-			if page == "scripts.md" && i == 0 && source != string(template) {
-				t.Errorf("the first script is\n%s\nwant\n%s", source, template)
+			if page == "scripts.md" && i == 0 && source != examples.First {
+				t.Errorf("the first script is\n%s\nwant\n%s", source, examples.First)
 			}
 			path := t.TempDir() + "/documented.star"
 			if err := os.WriteFile(path, []byte(source), 0o600); err != nil {

@@ -32,10 +32,12 @@ type Result struct {
 	From exchange.Micros `json:"from"` // time of the first decision
 	To   exchange.Micros `json:"to"`   // time of the last trade
 	Same int             `json:"same"` // number of decisions before the first that differs
-	// Live and Backtest are the first decision that differs. One of them is null if the other side did not
+	// The first decision that differs, live and in the backtest. One of the two is null if that side did not
 	// decide on such an order at all; both are null if all decisions are the same.
 	Live     *Decision `json:"live"`
 	Backtest *Decision `json:"backtest"`
+
+	Repeated backtest.Result `json:"-"` // of the backtest
 }
 
 const (
@@ -61,7 +63,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 		return Result{}, errors.New("the positions have no orders")
 	}
 	config.Definition = delay(config.Definition, config.Symbol, positions[0].Start, first[0].Price)
-	config.NoCurve, config.LargeAccount = true, true
+	config.LargeAccount = true
 	repeated := make(decisions)
 	config.Order = func(o exchange.Order) error {
 		id, err := trader.ParseOrderID(o.ClientID)
@@ -72,7 +74,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	if err != nil {
 		return Result{}, err
 	}
-	result := Result{From: positions[0].Start, To: r.To}
+	result := Result{From: positions[0].Start, To: r.To, Repeated: r}
 	result.compare(live.sorted(), repeated.sorted())
 	return result, nil
 }

@@ -244,6 +244,8 @@ export type Strategy = {
   added_us?: Micros;
   /** Source of a script. GET /strategies leaves it out. */
   source?: string;
+  /** The books that have this strategy, or this version of a script. Only GET /strategies has them. */
+  books?: StrategyBook[];
 };
 
 /** A parameter of a strategy. */
@@ -260,6 +262,14 @@ export type Param = {
   /** The lowest valid value; high is the highest. */
   low: Decimal;
   high: Decimal;
+};
+
+/** A book that has a strategy. */
+export type StrategyBook = {
+  symbol: string;
+  book: string;
+  /** off: no buy orders are open, but sell orders can be; on: positions are opened and closed; shutdown: nothing more is bought, and the book is off when its last position has ended; stopping: buy orders are being cancelled, then the book is off. */
+  status: "off" | "on" | "shutdown" | "stopping";
 };
 
 /** A version of a strategy in Starlark: POST /strategies. */
@@ -724,75 +734,73 @@ export type Replay = {
   lockstep?: boolean;
 };
 
-/** A backtest of a node: GET /backtests. */
-export type Backtest = {
-  id: string;
-  symbol: string;
-  /** From the request; 0 means no limit. */
-  from_us: Micros;
-  /** From the request; 0 means no limit. */
-  to_us: Micros;
-  settings: Book;
-  allow_holes: boolean;
-  created_us: Micros;
-  /** Missing until the backtest is done or has failed. */
-  ended_us?: Micros;
-  state: "waiting" | "running" | "done" | "failed";
-  /** Fraction of the trades that has been processed, 0 to 1. */
-  progress: number;
-  /** Why the backtest failed. */
-  error?: string;
-  /** Missing until the backtest is done. */
-  summary?: BacktestSummary;
+/** A script to begin with: GET /scripts/examples. */
+export type Example = {
+  name: string;
+  /** What it does, in one sentence. */
+  summary: string;
+  source: string;
 };
 
-/** Key figures of a backtest. Amounts are in the quote asset. Percentages are relative to the budget, that of the drawdown to the preceding peak of the account's value. */
-export type BacktestSummary = {
-  trades: number;
-  missing_trades: number;
+/** Describes a name that scripts can use. */
+export type ScriptHelp = {
+  /** Such as "buy", "m.close" or "ta.ema". */
+  name: string;
+  /** How a function is called, such as "ta.ema(real, timeperiod=30)". For a value it is the name. */
+  signature: string;
+  /** One sentence. */
+  text: string;
+};
+
+/** A script that is not stored: POST /scripts/check. */
+export type Draft = {
+  source: string;
+};
+
+/** What "hedgehog strategy check" finds in a script. */
+export type ScriptCheck = {
+  /** Errors and warnings. There are no warnings as long as there are errors. */
+  findings: Finding[];
+  /** The first line of the text at its top. */
+  summary: string;
+  /** Its parameters. There are none if its top level has an error. */
+  params: Param[];
+  /** Length of its candles in minutes. Missing if its top level has an error. */
+  minutes?: number;
+  /** That it has placed on 500 candles of made-up prices. */
   orders: number;
-  /** Positions that bought and sold. */
-  cycles: number;
-  /** Cycles with a profit. */
-  won: number;
-  /** Final value of the account minus the budget. Open positions are valued at the last price. */
-  profit: Decimal;
-  profit_percent: Decimal;
-  /** Profit of the completed cycles. */
-  realized: Decimal;
-  fees: Decimal;
-  max_drawdown: Decimal;
-  max_drawdown_percent: Decimal;
-  /** Profit of spending the whole budget at the first price and holding until the end. */
-  buy_and_hold_percent: Decimal;
-  /** Average profit of a cycle, null without cycles. */
-  expectancy: Decimal | null;
-  /** Annual Sharpe ratio of the daily returns, null if the backtest is shorter than 30 days. */
-  sharpe: Decimal | null;
-  /** Missing in results of releases that did not compute it. */
-  coverage?: Coverage;
+  /** What it has printed meanwhile, up to 20 lines. */
+  printed: ScriptLog;
 };
 
-/** Says for how much of its period a backtest had trades or candles. */
-export type Coverage = {
-  /** The period that was asked for. Where none was given, it begins or ends with the data. */
-  from: Micros;
-  to: Micros;
-  /** Fraction of the period that is not in a gap. */
-  share: Decimal;
-  /** Number of gaps. */
-  gaps: number;
-  /** Missing without gaps. */
-  longest_gap?: Gap;
+/** An error in a script, or a warning about it. */
+export type Finding = {
+  /** From 1; 0 if it is about the whole script. */
+  line: number;
+  /** In characters, from 1; 0 if it is about the whole line. */
+  column: number;
+  /** error: the script cannot run, or a decision has failed; warning: it runs, but probably not as intended. */
+  severity: "error" | "warning";
+  /** What is wrong, and how to fix it. */
+  message: string;
 };
 
-/** A time whose trades or candles are missing. Candles without trades count as missing. */
-export type Gap = {
-  from: Micros;
-  to: Micros;
+/** First lines that a script prints, each once. */
+export type ScriptLog = {
+  /** The first different lines. */
+  lines: string[];
+  /** Number of other lines. */
+  omitted: number;
 };
 
-/** Requests a backtest on the trades that the node has stored: POST /backtests. */
+/** Says how much more a node can compute: GET /capacity. */
+export type Capacity = {
+  node: string;
+  /** How many more processes can start, by their kind, such as "check", "preview" and "backtest". All are 0 if the node is short of memory. */
+  free: Record<string, number>;
+};
+
+/** Requests a backtest on the trades or candles that the node has stored: POST /backtests and POST /previews. */
 export type BacktestRequest = {
   symbol: string;
   /** Only trades with from_us <= trade time < to_us are used. 0 means no limit. */
@@ -804,30 +812,34 @@ export type BacktestRequest = {
   settings?: unknown;
   /** Continue after missing trades. Otherwise the backtest fails. */
   allow_holes?: boolean;
+  /** A script to test without storing it. It takes the place of the strategy of the settings, which is "draft" without a book. */
+  source?: string;
+  /** Estimate the trades from the shortest stored candles. This is less exact. */
+  candles?: boolean;
+  /** Repeat the live trading of the book, from its first position in the period on. The chart then has the live trades, too. */
+  compare_live?: boolean;
+  /** A name by which people know the backtest, up to 100 characters. */
+  name?: string;
 };
 
-/** A backtest with its full result: GET /backtests/ID. */
-export type BacktestResult = {
-  id: string;
-  symbol: string;
-  /** From the request; 0 means no limit. */
-  from_us: Micros;
-  /** From the request; 0 means no limit. */
-  to_us: Micros;
-  settings: Book;
-  allow_holes: boolean;
-  created_us: Micros;
-  /** Missing until the backtest is done or has failed. */
-  ended_us?: Micros;
-  state: "waiting" | "running" | "done" | "failed";
-  /** Fraction of the trades that has been processed, 0 to 1. */
-  progress: number;
-  /** Why the backtest failed. */
-  error?: string;
-  /** Missing until the backtest is done. */
-  summary?: BacktestSummary;
-  /** Missing until the backtest is done. It lists the latest 500 closed positions. */
-  result?: Result;
+/** A backtest with all that a page draws of it: POST /previews and GET /backtests/ID/chart. */
+export type BacktestChart = {
+  /** The figures. The closed positions are in trades. */
+  result: Result;
+  candles: ChartCandles;
+  /** The first eight indicators that the strategy has used. */
+  indicators: ChartIndicator[];
+  equity: ChartEquity;
+  /** The latest 5,000 closed positions, in the order in which they were closed, and then the open ones. */
+  trades: ChartTrade[];
+  /** The error of the first decision that has failed. The backtest goes on after it, as live trading does. */
+  findings: Finding[];
+  /** What a script has printed, up to 200 lines. */
+  printed: ScriptLog;
+  /** Where settings, rules and trades are from. */
+  notes: string[];
+  /** Only with compare_live. */
+  live?: LiveTrading;
 };
 
 /** Full result of a backtest. Amounts are in the quote asset unless stated otherwise. Shares are fractions of 1. */
@@ -909,6 +921,25 @@ export type Result = {
   remainder_cost: Decimal;
 };
 
+/** Says for how much of its period a backtest had trades or candles. */
+export type Coverage = {
+  /** The period that was asked for. Where none was given, it begins or ends with the data. */
+  from: Micros;
+  to: Micros;
+  /** Fraction of the period that is not in a gap. */
+  share: Decimal;
+  /** Number of gaps. */
+  gaps: number;
+  /** Missing without gaps. */
+  longest_gap?: Gap;
+};
+
+/** A time whose trades or candles are missing. Candles without trades count as missing. */
+export type Gap = {
+  from: Micros;
+  to: Micros;
+};
+
 /** Cycles of a backtest that were closed for the same reason. */
 export type Exit = {
   /** An exit of the settings, or the strategy itself. */
@@ -964,6 +995,235 @@ export type ClosedPosition = {
   profit: Decimal;
   /** As a fraction of the cost. */
   profit_share: Decimal;
+};
+
+/** Candles without gaps, as columns. They have the strategy's length, or are longer if there would be more than 50,000. */
+export type ChartCandles = {
+  /** Start of the first candle. The one with the index i starts i times its length later. */
+  from_us: Micros;
+  /** Length of a candle. */
+  minutes: number;
+  open: number[];
+  high: number[];
+  low: number[];
+  close: number[];
+};
+
+/** Results of an indicator for each candle. */
+export type ChartIndicator = {
+  /** Such as "ema 20". */
+  name: string;
+  /** Whether the values are prices of the symbol. */
+  price: boolean;
+  /** A line for each of its results, such as three for Bollinger bands. A line has a value for each candle: that when it closed. */
+  lines: ((number | null)[])[];
+};
+
+/** Value of the account over time, as columns of at most 2,048 points. */
+export type ChartEquity = {
+  /** Start of the interval at whose end the account had the value. */
+  time_us: Micros[];
+  /** In the quote asset. */
+  value: number[];
+  /** Decline from the highest value so far, as a fraction of it. */
+  drawdown: number[];
+};
+
+/** A position with its fills and the decisions that led to them. */
+export type ChartTrade = {
+  /** Of the first purchase. */
+  entry_time: Micros;
+  /** Average price of the purchases. */
+  entry_price: Decimal;
+  /** When everything was sold. */
+  exit_time: Micros;
+  /** Average price of the sales. */
+  exit_price: Decimal;
+  /** An exit of the settings, or the strategy itself. */
+  reason: "strategy" | "stop_loss" | "trailing_stop" | "take_profit" | "max_age";
+  /** From the entry to the exit. */
+  duration_us: Micros;
+  /** Sold, in the base asset. */
+  quantity: Decimal;
+  /** Of that quantity, with the commission. */
+  cost: Decimal;
+  /** Profit after commissions. That of all positions adds up to realized. */
+  profit: Decimal;
+  /** As a fraction of the cost. */
+  profit_share: Decimal;
+  /** Whether the position is open at the end. Its profit is then that at the last price, and its exit_time is 0. */
+  open?: boolean;
+  fills: ChartFill[];
+  /** Where its stop-loss or trailing stop was, each from its time on. */
+  stops?: ChartStop[];
+  /** The decision that placed the first buy order with a fill. Missing for live trades. */
+  entry?: ChartDecision;
+  /** The decision that placed the last sell order. Missing for live trades, and if an exit of the settings has sold. */
+  exit?: ChartDecision;
+};
+
+/** What an order has bought or sold. */
+export type ChartFill = {
+  time_us: Micros;
+  side: Side;
+  /** Average. */
+  price: number;
+  quantity: number;
+};
+
+/** A price at which a position would have been sold. */
+export type ChartStop = {
+  time_us: Micros;
+  price: number;
+};
+
+/** What a strategy knew when it decided on an order. */
+export type ChartDecision = {
+  time_us: Micros;
+  /** Of the latest trade. */
+  price: number;
+  /** The latest closed candle. Missing for strategies without candles. */
+  candle?: ChartCandle;
+  /** Of the indicators. */
+  values: ChartValue[];
+  /** The first five lines that a script has printed meanwhile. */
+  printed?: string[];
+};
+
+/** A candle as a strategy saw it. */
+export type ChartCandle = {
+  start_us: Micros;
+  minutes: number;
+  open: number;
+  high: number;
+  low: number;
+  close: number;
+  volume: number;
+};
+
+/** Latest results of an indicator. */
+export type ChartValue = {
+  name: string;
+  results: (number | null)[];
+};
+
+/** What a book has traded, beside the backtest of the same time. */
+export type LiveTrading = {
+  /** The latest 5,000 positions that have bought something, oldest first. */
+  trades: ChartTrade[];
+  comparison: Comparison;
+};
+
+/** Result of a comparison. */
+export type Comparison = {
+  /** Time of the first decision. */
+  from: Micros;
+  /** Time of the last trade. */
+  to: Micros;
+  /** Number of decisions before the first that differs. */
+  same: number;
+  /** The first decision that differs, live and in the backtest. One of the two is null if that side did not decide on such an order at all; both are null if all decisions are the same. */
+  live: ComparedOrder | null;
+  backtest: ComparedOrder | null;
+};
+
+/** An order that a strategy decided to place. If there were several attempts, it is the last one. */
+export type ComparedOrder = {
+  time: Micros;
+  /** Number of the position, from 1. */
+  position: number;
+  side: Side;
+  leg: number;
+  /** 0: market order. */
+  price: Decimal;
+  quantity: Decimal;
+};
+
+/** A backtest of a node: GET /backtests. */
+export type Backtest = {
+  id: string;
+  /** From the request. */
+  name?: string;
+  symbol: string;
+  /** From the request; 0 means no limit. */
+  from_us: Micros;
+  /** From the request; 0 means no limit. */
+  to_us: Micros;
+  settings: Book;
+  allow_holes: boolean;
+  /** Whether the trades are estimated from candles. */
+  candles?: boolean;
+  /** Whether it repeats live trading. */
+  compare_live?: boolean;
+  created_us: Micros;
+  /** Missing until the backtest is done or has failed. */
+  ended_us?: Micros;
+  state: "waiting" | "running" | "done" | "failed";
+  /** Fraction of the trades that has been processed, 0 to 1. */
+  progress: number;
+  /** Why the backtest failed. */
+  error?: string;
+  /** Missing until the backtest is done. */
+  summary?: BacktestSummary;
+};
+
+/** Key figures of a backtest. Amounts are in the quote asset. Percentages are relative to the budget, that of the drawdown to the preceding peak of the account's value. */
+export type BacktestSummary = {
+  trades: number;
+  missing_trades: number;
+  orders: number;
+  /** Positions that bought and sold. */
+  cycles: number;
+  /** Cycles with a profit. */
+  won: number;
+  /** Final value of the account minus the budget. Open positions are valued at the last price. */
+  profit: Decimal;
+  profit_percent: Decimal;
+  /** Profit of the completed cycles. */
+  realized: Decimal;
+  fees: Decimal;
+  max_drawdown: Decimal;
+  max_drawdown_percent: Decimal;
+  /** Profit of spending the whole budget at the first price and holding until the end. */
+  buy_and_hold_percent: Decimal;
+  /** Average profit of a cycle, null without cycles. */
+  expectancy: Decimal | null;
+  /** Annual Sharpe ratio of the daily returns, null if the backtest is shorter than 30 days. */
+  sharpe: Decimal | null;
+  /** Missing in results of releases that did not compute it. */
+  coverage?: Coverage;
+};
+
+/** A backtest with its full result: GET /backtests/ID. */
+export type BacktestResult = {
+  id: string;
+  /** From the request. */
+  name?: string;
+  symbol: string;
+  /** From the request; 0 means no limit. */
+  from_us: Micros;
+  /** From the request; 0 means no limit. */
+  to_us: Micros;
+  settings: Book;
+  allow_holes: boolean;
+  /** Whether the trades are estimated from candles. */
+  candles?: boolean;
+  /** Whether it repeats live trading. */
+  compare_live?: boolean;
+  created_us: Micros;
+  /** Missing until the backtest is done or has failed. */
+  ended_us?: Micros;
+  state: "waiting" | "running" | "done" | "failed";
+  /** Fraction of the trades that has been processed, 0 to 1. */
+  progress: number;
+  /** Why the backtest failed. */
+  error?: string;
+  /** Missing until the backtest is done. */
+  summary?: BacktestSummary;
+  /** Missing until the backtest is done. It lists the latest 500 closed positions. */
+  result?: Result;
+  /** The script as it was tested. Missing for strategies that Hedgehog ships. */
+  source?: string;
 };
 
 /** Past of a symbol that a node has stored: GET /history. */

@@ -19,7 +19,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/program"
-	"hedgehog/strategy/script"
+	"hedgehog/node/worker"
 )
 
 // asProgram is the environment variable that makes a test binary run as hedgehog.
@@ -31,7 +31,7 @@ const asProgram = "HEDGEHOG_TEST_AS_PROGRAM"
 // the caller's environment, without the machine's configuration file and with a configuration
 // directory of their own.
 func Main(m *testing.M) {
-	script.Main() // of nodes and commands in the test's process
+	worker.Main(worker.Normal) // of nodes and commands in the test's process
 	if os.Getenv(asProgram) != "" {
 		program.Main()
 	}

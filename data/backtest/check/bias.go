@@ -1,4 +1,4 @@
-package strategy
+package check
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -23,8 +24,8 @@ import (
 // A script gets only candles that have closed, so it cannot look ahead in the prices. But it can know on which
 // dates they rose: then the same prices 52 weeks later lead to other decisions. And an average that it computes itself
 // can need more candles than warmup has: then a longer warmup leads to other decisions.
-func biases(ctx context.Context, s strategy.Script) ([]string, error) {
-	h, err := script.Open(ctx, s, nil)
+func biases(ctx context.Context, s strategy.Script, open Opener) ([]script.Finding, error) {
+	h, err := open(ctx, s, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -34,13 +35,16 @@ func biases(ctx context.Context, s strategy.Script) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	warnings := []string{}
+	var warnings []script.Finding
+	warn := func(word, format string, args ...any) {
+		warnings = append(warnings, script.Finding{Line: lineOf(s.Source, word), Severity: script.Warning, Message: fmt.Sprintf(format, args...)})
+	}
 	later, err := compare(ctx, d, d, params, 52*7*24*time.Hour)
 	if err != nil {
 		return nil, err
 	}
 	if later > 0 {
-		warnings = append(warnings, fmt.Sprintf("it looks ahead, or depends on the date: with the same prices 52 weeks later, %d of %d decisions are different", later, checked))
+		warn(".time", "it looks ahead, or depends on the date: with the same prices 52 weeks later, %d of %d decisions are different", later, Candles)
 	}
 	series := d.Series(params)
 	if ctx.Err() != nil {
@@ -48,8 +52,7 @@ func biases(ctx context.Context, s strategy.Script) ([]string, error) {
 	}
 	warmup := series[0].Count
 	longer := min(2*warmup, strategy.MaxCandles)
-	s.Source += fmt.Sprintf("\nwarmup = %d\n", longer)
-	other, err := script.Open(ctx, s, nil)
+	other, err := open(ctx, strategy.Script{Name: s.Name, Source: s.Source + fmt.Sprintf("\nwarmup = %d\n", longer)}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -58,11 +61,19 @@ func biases(ctx context.Context, s strategy.Script) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if different > checked/100 {
-		warnings = append(warnings, fmt.Sprintf("it depends on the length of its warm-up: with warmup = %d instead of %d, %d of %d decisions are different; raise warmup until this warning disappears",
-			longer, warmup, different, checked))
+	if different > Candles/100 {
+		warn("warmup", "it depends on the length of its warm-up: with warmup = %d instead of %d, %d of %d decisions are different; raise warmup until this warning disappears",
+			longer, warmup, different, Candles)
 	}
 	return warnings, nil
+}
+
+// lineOf returns the number of the first line that has a word outside of a comment, or 0.
+func lineOf(source, word string) int {
+	return 1 + slices.IndexFunc(strings.Split(source, "\n"), func(line string) bool {
+		code, _, _ := strings.Cut(line, "#")
+		return strings.Contains(code, word)
+	})
 }
 
 // compare returns how many decisions on made-up prices differ between two strategies. The second one gets the
@@ -84,7 +95,7 @@ func compare(ctx context.Context, a, b *strategy.Definition, params strategy.Par
 	seriesOfA, seriesOfB := a.Series(params), b.Series(params)
 	var positions []*strategy.Position
 	var memoryOfA, memoryOfB any
-	for i := range checked {
+	for i := range Candles {
 		if ctx.Err() != nil {
 			return 0, context.Cause(ctx)
 		}

@@ -1,0 +1,47 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+)
+
+// Draft is a script that is not stored: POST /scripts/check.
+type Draft struct {
+	Source string `json:"source"`
+}
+
+// ScriptCheck is what "hedgehog strategy check" finds in a script.
+type ScriptCheck struct {
+	// Errors and warnings. There are no warnings as long as there are errors.
+	Findings []script.Finding `json:"findings"`
+	Summary  string           `json:"summary"` // the first line of the text at its top
+	// Its parameters. There are none if its top level has an error.
+	Params []strategy.Param `json:"params"`
+	// Length of its candles in minutes. Missing if its top level has an error.
+	Minutes int        `json:"minutes,omitempty"`
+	Orders  int        `json:"orders"`  // that it has placed on 500 candles of made-up prices
+	Printed script.Log `json:"printed"` // what it has printed meanwhile, up to 20 lines
+}
+
+// Example is a script to begin with: GET /scripts/examples.
+type Example struct {
+	Name    string `json:"name"`
+	Summary string `json:"summary"` // what it does, in one sentence
+	Source  string `json:"source"`
+}
+
+// Capacity says how much more a node can compute: GET /capacity.
+type Capacity struct {
+	Node string `json:"node"`
+	// How many more processes can start, by their kind, such as "check", "preview" and "backtest". All are 0 if the node
+	// is short of memory.
+	Free map[string]int `json:"free"`
+}
+
+// CheckScript returns the findings and parameters of a script.
+func (c *Client) CheckScript(ctx context.Context, source string) (check ScriptCheck, err error) {
+	return check, c.call(ctx, http.MethodPost, "/scripts/check", nil, Draft{source}, &check)
+}

@@ -1,0 +1,72 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hedgehog/node/api"
+	"hedgehog/node/backtests"
+	"hedgehog/node/worker"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/examples"
+)
+
+// draftName is the name of a script that is not stored, unless the request gives another.
+const draftName = "draft"
+
+// CheckScript returns the findings and the parameters of a script.
+func (app *App) CheckScript(ctx context.Context, draft api.Draft) (api.ScriptCheck, error) {
+	s := strategy.Script{Name: draftName, Source: draft.Source}
+	if err := s.Validate(); err != nil {
+		return api.ScriptCheck{}, invalid("%v", err)
+	}
+	found, err := backtests.Check(ctx, app.workers, s)
+	return found, app.withOtherNode(ctx, err)
+}
+
+// ScriptExamples returns the examples of scripts.
+func (app *App) ScriptExamples(context.Context) ([]api.Example, error) {
+	var all []api.Example
+	for _, s := range examples.All() {
+		all = append(all, api.Example{Name: s.Name, Summary: s.Summary, Source: s.Source})
+	}
+	return all, nil
+}
+
+// ScriptReference returns the help for the names that scripts can use.
+func (app *App) ScriptReference(context.Context) ([]script.Help, error) {
+	return script.Reference(), nil
+}
+
+// Capacity returns how much more each node can compute, this node first.
+func (app *App) Capacity(ctx context.Context) ([]api.Capacity, []string, error) {
+	all, missing, err := queryNodes(ctx, app, queryTimeout, "/api/v1/capacity", struct{}{}, app.LocalCapacity)
+	if err == nil {
+		slices.SortFunc(all[1:], func(a, b api.Capacity) int { return strings.Compare(a.Node, b.Node) })
+	}
+	return all, missing, err
+}
+
+// LocalCapacity returns how much more this node can compute.
+func (app *App) LocalCapacity(context.Context, struct{}) (api.Capacity, error) {
+	return api.Capacity{Node: app.config.Node, Free: app.workers.Free()}, nil
+}
+
+// withOtherNode names a node with capacity in an error that says that this one has none. It returns others as they are.
+func (app *App) withOtherNode(ctx context.Context, err error) error {
+	busy, ok := errors.AsType[*worker.BusyError](err)
+	if !ok {
+		return err
+	}
+	all, _, _ := app.Capacity(ctx) // the local answer cannot fail
+	for _, other := range all[1:] {
+		if other.Free[busy.Job] > 0 {
+			return fmt.Errorf("%w; try again later, or use node %s, which has capacity", err, other.Node)
+		}
+	}
+	return fmt.Errorf("%w; try again later", err)
+}

@@ -1,0 +1,154 @@
+package backtests
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/klauspost/compress/gzip"
+	"golang.org/x/time/rate"
+
+	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/chart"
+	"hedgehog/data/backtest/check"
+	"hedgehog/data/backtest/compare"
+	"hedgehog/data/backtest/report"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/worker"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+)
+
+// The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once.
+var (
+	checkJob    = worker.Define("check", worker.Limits{Parallel: 3, Memory: 512 << 20, Time: time.Minute}, runCheck)
+	previewJob  = worker.Define("preview", worker.Limits{Parallel: 3, Memory: 512 << 20, Time: 2 * time.Minute}, runPreview)
+	backtestJob = worker.Define("backtest", worker.Limits{Parallel: 1, Memory: 1 << 30, Time: 6 * time.Hour}, runBacktest)
+)
+
+// maxPrinted is the number of printed lines that a chart has.
+const maxPrinted = 200
+
+// Check returns the findings in a script. A limit that it exceeds is one of them.
+func Check(ctx context.Context, pool *worker.Pool, s strategy.Script) (api.ScriptCheck, error) {
+	found, err := checkJob.Run(ctx, pool, s.Name, s, nil)
+	if failure, ok := errors.AsType[*worker.Failure](err); ok {
+		return api.ScriptCheck{Findings: script.Findings(failure), Params: []strategy.Param{}, Printed: *script.NewLog(0)}, nil
+	}
+	return found, err
+}
+
+func runCheck(ctx context.Context, _ worker.Env[struct{}], s strategy.Script) (api.ScriptCheck, error) {
+	r, err := check.Run(ctx, s, script.OpenLocal)
+	found := api.ScriptCheck{
+		Findings: r.Findings(), Summary: r.Script.Summary, Params: append([]strategy.Param{}, r.Script.Params...), Orders: r.Result.Orders, Printed: *r.Log,
+	}
+	if len(r.Series) > 0 {
+		found.Minutes = r.Series[0].Minutes
+	}
+	if err != nil {
+		found.Findings = script.Findings(err)
+	}
+	return found, nil
+}
+
+// Preview runs a backtest and returns an api.BacktestChart as JSON, compressed with gzip.
+func Preview(ctx context.Context, pool *worker.Pool, t Task) ([]byte, error) {
+	return previewJob.Run(ctx, pool, t.Settings.Strategy, t, nil)
+}
+
+func runPreview(ctx context.Context, env worker.Env[float64], t Task) ([]byte, error) {
+	c, err := record(ctx, env, t, func(*backtest.Config) {})
+	if err != nil {
+		return nil, err
+	}
+	return compress(c)
+}
+
+// outcome is the result of a backtest that is kept.
+type outcome struct {
+	Result        backtest.Result
+	Report, Chart []byte // the contents of their files
+}
+
+func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome, error) {
+	page := report.Page{Symbol: t.Symbol}
+	c, err := record(ctx, env, t, func(c *backtest.Config) {
+		c.KeepPositions, c.Indicators = report.MaxPositions, page.Indicators.Add
+		c.Fill = func(f exchange.Fill) error {
+			page.Marks.Add(f)
+			return nil
+		}
+	})
+	if err != nil {
+		return outcome{}, err
+	}
+	page.Result, page.Notes = c.Result, c.Notes
+	var html bytes.Buffer
+	if err := report.HTML(ctx, &html, page); err != nil {
+		return outcome{}, err
+	}
+	c.Result.Positions = nil // the chart has them
+	packed, err := compress(c)
+	return outcome{page.Result, html.Bytes(), packed}, err
+}
+
+// record runs the backtest of a task and returns its chart. adjust can add hooks.
+func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*backtest.Config)) (api.BacktestChart, error) {
+	out := api.BacktestChart{Findings: []script.Finding{}, Printed: *script.NewLog(maxPrinted)}
+	var recorder chart.Recorder
+	config, source, err := t.Load(ctx, env.DB, func(text string) {
+		out.Printed.Print(text)
+		recorder.Print(text)
+	})
+	if err != nil {
+		return out, err
+	}
+	config.Position = recorder.Position
+	config.Decided = func(in *strategy.Input, indicators []strategy.Indicator, err error) {
+		if recorder.Decided(in, indicators); err != nil && len(out.Findings) == 0 {
+			out.Findings = script.Findings(err)
+		}
+	}
+	adjust(&config)
+	reports := rate.Sometimes{Interval: 200 * time.Millisecond}
+	progress := func(done float64) { reports.Do(func() { env.Report(done) }) }
+	if t.CompareLive {
+		positions, trades, err := source.Live(ctx, config, progress)
+		if err != nil {
+			return out, err
+		}
+		compared, err := compare.Run(ctx, config, positions, recorder.Watch(config, trades))
+		if err != nil {
+			return out, addAdvice(err, t.Symbol.Name)
+		}
+		out.Result, out.Live = compared.Repeated, &api.LiveTrading{Comparison: compared, Trades: chart.Live(positions, compared.Repeated.LastPrice)}
+	} else if out.Result, err = backtest.Run(ctx, config, recorder.Watch(config, source.Trades(ctx, progress))); err != nil {
+		return out, addAdvice(err, t.Symbol.Name)
+	}
+	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes(source)
+	return out, nil
+}
+
+// addAdvice adds to the error of a backtest what the user can do about it.
+func addAdvice(err error, symbol string) error {
+	if hole := new(backtest.HoleError); errors.As(err, &hole) {
+		return fmt.Errorf("%w: allow holes, or stop the node and fill them with hedgehog data fill %s", err, symbol)
+	}
+	return err
+}
+
+// compress returns the chart as compressed JSON. The node passes it on as it is, and so spends no time on it.
+func compress(c api.BacktestChart) ([]byte, error) {
+	var packed bytes.Buffer
+	w, err := gzip.NewWriterLevel(&packed, gzip.BestSpeed)
+	if err != nil {
+		return nil, err
+	}
+	err = errors.Join(json.NewEncoder(w).Encode(c), w.Close())
+	return packed.Bytes(), err
+}

@@ -1,0 +1,102 @@
+package stored
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/strategy"
+)
+
+// Live returns what compare.Run needs to repeat the live trading of the config's book in the period. The config must have
+// all parameters. progress is that of Trades.
+func (s Source) Live(ctx context.Context, config backtest.Config, progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
+	positions, err := s.positions(ctx, config.Settings.Book)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(positions) == 0 {
+		return nil, nil, fmt.Errorf("there is nothing to compare: no position of the book %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
+	}
+	trades, err := s.tradesSince(ctx, config, positions[0].Start, progress)
+	return positions, trades, err
+}
+
+// positions returns the positions of a book in the period. It leaves out those before the first
+// position that started while no other was open.
+func (s Source) positions(ctx context.Context, book string) ([]*strategy.Position, error) {
+	all, err := s.DB.Positions(ctx, s.Symbol, false)
+	if err != nil {
+		return nil, err
+	}
+	all = slices.DeleteFunc(all, func(p *strategy.Position) bool { return p.Book != book })
+	for i, first := range all {
+		open := slices.ContainsFunc(all[:i], func(p *strategy.Position) bool { return p.End == 0 || p.End > first.Start })
+		if !open && first.Start >= s.From {
+			return slices.DeleteFunc(all[i:], func(p *strategy.Position) bool { return s.To != 0 && p.Start >= s.To }), nil
+		}
+	}
+	return nil, nil
+}
+
+// tradesSince returns the stored trades, beginning a minute before start. If the strategy needs candles, the
+// trades begin early enough to build them. Trades that are not stored are then estimated from stored candles.
+func (s Source) tradesSince(ctx context.Context, config backtest.Config, start exchange.Micros, progress func(float64)) (backtest.Trades, error) {
+	s.From = start - minutes(1)
+	shortest := 0 // length in minutes of the shortest candles that the strategy needs
+	if config.Definition.Series != nil {
+		for _, series := range config.Definition.Series(config.Settings.Params) {
+			if series.Symbol == "" {
+				s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-minutes(series.Count*series.Minutes))
+				shortest = min(cmp.Or(shortest, series.Minutes), series.Minutes)
+			}
+		}
+	}
+	first := exchange.Trade{Time: start}
+	if err := s.Pages(ctx, 1, func(page []exchange.Trade) error {
+		first = page[0]
+		return nil
+	}); err != nil || shortest == 0 || first.Time < s.From+minutes(shortest) {
+		return s.Trades(ctx, progress), err
+	}
+	candles, err := s.DB.Candles(ctx, s.Symbol, shortest, storage.CandleRange{From: s.From, To: first.Time})
+	if err != nil {
+		return nil, err
+	}
+	if from := s.From.Time().UTC(); len(candles) == 0 || candles[0].StartTime > s.From {
+		return nil, fmt.Errorf("the strategy needs candles of %d minutes from %s on, which are not stored: get them with hedgehog data download %s --kind klines --minutes %[1]d --from %[4]s",
+			shortest, from.Format(time.RFC3339), s.Symbol, from.Format(time.DateOnly))
+	}
+	return afterCandles(candles, first, s.Trades(ctx, progress)), nil
+}
+
+// afterCandles returns the trades that are estimated from the candles, and then the real ones, which begin with first.
+func afterCandles(candles []exchange.Candle, first exchange.Trade, real backtest.Trades) backtest.Trades {
+	var before []exchange.Trade
+	for i := range candles {
+		before = backtest.AppendCandle(before, 0, &candles[i])
+	}
+	before = slices.DeleteFunc(before, func(t exchange.Trade) bool { return t.Time >= first.Time })
+	shift := max(int64(len(before))+1-first.ID, 0) // ids must be positive
+	for i := range before {
+		before[i].ID = first.ID + shift - int64(len(before)-i)
+	}
+	return func(yield func([]exchange.Trade, error) bool) {
+		if !yield(before, nil) {
+			return
+		}
+		for trades, err := range real {
+			for i := range trades {
+				trades[i].ID += shift
+			}
+			if !yield(trades, err) {
+				return
+			}
+		}
+	}
+}

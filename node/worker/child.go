@@ -1,0 +1,90 @@
+package worker
+
+import (
+	"context"
+	"encoding/gob"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+	"syscall"
+
+	"hedgehog/storage"
+	"hedgehog/strategy/script"
+)
+
+// asWorker is the environment variable that makes a program run as a worker.
+const asWorker = "HEDGEHOG_RUN_WORKER"
+
+// The priorities of workers, as nice values.
+const (
+	// Lowest leaves a worker only the time that nothing else needs.
+	Lowest = 19
+	// Normal is for tests, whose workers would starve on a busy machine.
+	Normal = 0
+)
+
+// Main runs the program as a worker or as the process of a script, and does not return, if it was started as one. Every
+// program with a Pool calls it first.
+func Main(priority int) {
+	script.Main()
+	if os.Getenv(asWorker) == "" {
+		return
+	}
+	lowerPriority(priority)
+	if err := serve(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// lowerPriority lets other processes go first, for the processor and for memory.
+func lowerPriority(priority int) {
+	// On Linux each thread has a priority of its own. The worker is alone in its process group, which has all of them. The
+	// call fails only if the priority is even lower.
+	_ = syscall.Setpriority(syscall.PRIO_PGRP, 0, priority)
+	// If the machine runs out of memory, Linux kills this process first. Other systems lack the file.
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0)
+}
+
+// serve reads the request, runs its job and writes the messages.
+func serve() error {
+	var r request
+	if err := gob.NewDecoder(os.Stdin).Decode(&r); err != nil {
+		return err
+	}
+	if err := script.Confine(r.Memory); err != nil {
+		return err
+	}
+	go func() { // ends with the process
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		os.Exit(1) // the node has died
+	}()
+	job, known := jobs[r.Job]
+	if !known {
+		return fmt.Errorf("unknown job %q", r.Job)
+	}
+	ctx := context.Background()
+	db, err := storage.OpenReadOnly(ctx, r.Database)
+	if err != nil {
+		return err
+	}
+	var mu sync.Mutex // guards out
+	out := gob.NewEncoder(os.Stdout)
+	send := func(m message) error {
+		mu.Lock()
+		defer mu.Unlock()
+		return out.Encode(m)
+	}
+	result, err := job.run(ctx, Env[any]{DB: db, Memory: r.Memory, Report: func(progress any) {
+		if text, err := json.Marshal(progress); err == nil {
+			_ = send(message{Progress: text}) // the last message has the same error
+		}
+	}}, r.In)
+	if err != nil {
+		return send(message{Error: err.Error()})
+	}
+	return send(message{Result: result})
+}

@@ -1,0 +1,83 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+const (
+	// reserve is the memory of the machine that workers leave to the node, in bytes.
+	reserve = 64 << 20
+	// minMemory is the least memory with which a worker is started, in bytes.
+	minMemory = 192 << 20
+	// slotTime is how long a job waits for the end of another one. A page cancels a preview and asks for the next one at
+	// the same time.
+	slotTime = time.Second
+)
+
+// Pool starts the workers of a node. Its methods are safe for concurrent use.
+type Pool struct {
+	database  string
+	slots     map[string]chan struct{} // by job, with a value for each worker
+	available func() uint64            // availableMemory, except in tests
+}
+
+// NewPool returns a pool whose workers read the database at a path.
+func NewPool(database string) *Pool {
+	p := &Pool{database: database, slots: make(map[string]chan struct{}), available: availableMemory}
+	for name, job := range jobs {
+		p.slots[name] = make(chan struct{}, job.Parallel)
+	}
+	return p
+}
+
+// BusyError is returned if a pool has no capacity for a job.
+type BusyError struct {
+	Job    string // name of the job
+	Reason string
+}
+
+// Error says why there is no capacity.
+func (e *BusyError) Error() string {
+	return fmt.Sprintf("this node has no capacity for a %s: %s", e.Job, e.Reason)
+}
+
+// Free returns how many more workers could start, by the name of the job.
+func (p *Pool) Free() map[string]int {
+	free, enough := make(map[string]int), p.spareMemory() >= minMemory
+	for name, slots := range p.slots {
+		if free[name] = cap(slots) - len(slots); !enough {
+			free[name] = 0
+		}
+	}
+	return free
+}
+
+// spareMemory returns the number of bytes that a worker may use.
+func (p *Pool) spareMemory() uint64 { return max(p.available(), reserve) - reserve }
+
+// start starts a worker if there is capacity.
+func (p *Pool) start(ctx context.Context, name, subject string, in []byte) (*process, error) {
+	job, slots := jobs[name], p.slots[name]
+	select {
+	case slots <- struct{}{}:
+	case <-time.After(slotTime):
+		return nil, &BusyError{name, fmt.Sprintf("it runs %d already", job.Parallel)}
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+	release := func() { <-slots }
+	spare := p.spareMemory()
+	if spare < minMemory {
+		release()
+		return nil, &BusyError{name, fmt.Sprintf("it has %d MB of memory to spare, and needs %d MB", spare>>20, minMemory>>20)}
+	}
+	r := request{Job: name, Database: p.database, Memory: min(job.Memory, spare), In: in}
+	started, err := startProcess(ctx, r, subject, job.Time, release)
+	if err != nil {
+		release()
+		return nil, fmt.Errorf("start a process for the %s: %w", name, err)
+	}
+	return started, nil
+}

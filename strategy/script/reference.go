@@ -1,0 +1,104 @@
+package script
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Help describes a name that scripts can use.
+type Help struct {
+	Name string `json:"name"` // such as "buy", "m.close" or "ta.ema"
+	// How a function is called, such as "ta.ema(real, timeperiod=30)". For a value it is the name.
+	Signature string `json:"signature"`
+	Text      string `json:"text"` // one sentence
+}
+
+// Reference returns the help for everything that Hedgehog adds to Starlark, and for Starlark's most useful functions.
+func Reference() []Help {
+	var all []Help
+	for _, entry := range reference {
+		name, _, _ := strings.Cut(entry.signature, "(")
+		all = append(all, Help{name, entry.signature, entry.text})
+	}
+	for _, name := range slices.Sorted(maps.Keys(functions)) {
+		f := functions[name]
+		all = append(all, Help{"ta." + name, "ta." + name + "(" + strings.ReplaceAll(f.params, " ", ", ") + ")", f.help})
+	}
+	return all
+}
+
+// reference has the help for all but the functions of ta, which have it in their own table.
+var reference = []struct{ signature, text string }{
+	{"decide(m)", "Your function that returns the orders that should exist, called whenever a candle has closed or an order is done."},
+	{"timeframe", `The length of a candle, which you set at the top: "1m", "5m", "15m", "1h", "4h" or "1d".`},
+	{"warmup", "The number of closed candles that decide needs, 1 to 999, and 200 unless you set it at the top."},
+	{`param(name, default, low, high, help="")`, "Declares a parameter at the top and returns its value, a whole number if default, low and high are."},
+	{`candles(timeframe, count, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},
+	{"buy(spend=None, quantity=None, price=None, lot=0, leg=0)", "An order to buy for an amount or a quantity, at a limit price or at the market price."},
+	{"sell(quantity=None, price=None, lot=0, leg=0)", "An order to sell a quantity or everything, at a limit price or at the market price."},
+	{"ta", "The indicators of TA-Lib, which return a number for each candle, the latest last."},
+	{"math", "Mathematical functions of single numbers."},
+
+	{"m.open", "The opening prices of the closed candles, oldest first."},
+	{"m.high", "The highest prices of the closed candles, oldest first."},
+	{"m.low", "The lowest prices of the closed candles, oldest first."},
+	{"m.close", "The closing prices of the closed candles, so m.close[-1] is the latest."},
+	{"m.volume", "The traded quantities of the closed candles, oldest first."},
+	{"m.price", "The latest price."},
+	{"m.held", "The quantity that the strategy holds, 0 if nothing."},
+	{"m.entry", "The average price of what the strategy holds, or None."},
+	{"m.buying", "Whether a buy order is open."},
+	{"m.budget", "The most that all positions together may cost."},
+	{"m.time", "When the latest candle closed, in seconds since 1970 (UTC)."},
+	{"m.symbol", `The name of the symbol, such as "XRPUSDT".`},
+	{"m.memory", "A dictionary that is there again at the next call."},
+	{"m.lots", "The open positions by the number of their lot, each with held, entry and buying."},
+
+	{"print(*values)", "Writes a line to the log."},
+	{"fail(message)", "Ends the decision with an error."},
+	{"len(x)", "The number of elements."},
+	{"min(*values)", "The smallest of the values, or of a list."},
+	{"max(*values)", "The largest of the values, or of a list."},
+	{"abs(x)", "The number without its sign."},
+	{"int(x)", "The number without its fraction."},
+	{"float(x)", "The value as a number with a fraction."},
+	{"str(x)", "The value as text."},
+	{"range(start, stop, step=1)", "The whole numbers from start to before stop, or from 0 with a single argument."},
+	{"enumerate(list)", "The elements with their positions, as pairs."},
+	{"zip(*lists)", "The elements with the same position, as tuples."},
+	{"sorted(list, key=None, reverse=False)", "A sorted copy of the list."},
+	{"any(list)", "Whether at least one element is true."},
+	{"all(list)", "Whether every element is true."},
+
+	{"math.ceil(x)", "Rounds up to a whole number."},
+	{"math.floor(x)", "Rounds down to a whole number."},
+	{"math.round(x)", "Rounds to the nearest whole number."},
+	{"math.fabs(x)", "The number without its sign."},
+	{"math.copysign(x, y)", "The number x with the sign of y."},
+	{"math.mod(x, y)", "The remainder of x / y, with the sign of x."},
+	{"math.remainder(x, y)", "The distance of x from the nearest multiple of y, with a sign."},
+	{"math.pow(x, y)", "The number x to the power of y."},
+	{"math.sqrt(x)", "The square root."},
+	{"math.exp(x)", "The number e to the power of x."},
+	{"math.log(x, base)", "The logarithm, the natural one without a base."},
+	{"math.gamma(x)", "The gamma function."},
+	{"math.hypot(x, y)", "The square root of x*x + y*y."},
+	{"math.sin(x)", "The sine of an angle in radians."},
+	{"math.cos(x)", "The cosine of an angle in radians."},
+	{"math.tan(x)", "The tangent of an angle in radians."},
+	{"math.asin(x)", "The arc sine, in radians."},
+	{"math.acos(x)", "The arc cosine, in radians."},
+	{"math.atan(x)", "The arc tangent, in radians."},
+	{"math.atan2(y, x)", "The angle of the point (x, y), in radians."},
+	{"math.sinh(x)", "The hyperbolic sine."},
+	{"math.cosh(x)", "The hyperbolic cosine."},
+	{"math.tanh(x)", "The hyperbolic tangent."},
+	{"math.asinh(x)", "The inverse hyperbolic sine."},
+	{"math.acosh(x)", "The inverse hyperbolic cosine."},
+	{"math.atanh(x)", "The inverse hyperbolic tangent."},
+	{"math.degrees(x)", "Converts radians to degrees."},
+	{"math.radians(x)", "Converts degrees to radians."},
+	{"math.e", "The base of natural logarithms, about 2.718."},
+	{"math.pi", "The number pi, about 3.142."},
+}
