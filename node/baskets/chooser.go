@@ -25,10 +25,12 @@ const (
 	// readers is the number of requests for candles at a time.
 	readers = 8
 	// closeDelay is how long after midnight the last day's candles are taken to be final.
-	closeDelay = exchange.Micros(5_100_000)
-	// The pauses after failures double. maxPause is also the longest time between two looks at the clock.
+	closeDelay = exchange.Micros(1_100_000)
+	// The pauses after failures double.
 	firstPause = 1300 * time.Millisecond
 	maxPause   = time.Minute
+	// maxWait is the longest time between two looks at the clock, which can be set.
+	maxWait = 30 * time.Minute
 )
 
 // Cluster is the replicated log.
@@ -101,7 +103,7 @@ func (c *Chooser) Run(ctx context.Context) error {
 // chooseDue makes the choices that are due, and returns the time until it has to look again.
 func (c *Chooser) chooseDue(ctx context.Context) (wait time.Duration, err error) {
 	all, err := c.db.Baskets(ctx)
-	wait = maxPause
+	wait = maxWait
 	for i := range all {
 		b, now := &all[i], c.exchange.Now()
 		if !b.On() && len(b.Books) == 0 {

@@ -92,6 +92,7 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 	case b.status.off:
 		c.violate(StoppedMeansStopped, o.Symbol, "%s is %s while the book is off", describe(o.JournalEntry), o.status)
 	}
+	c.checkBasket(s, o)
 	if !c.cfg.LogRecorded && o.Side == exchange.Buy && !o.givenUp && (o.status == exchange.New || o.filled()) {
 		c.checkLimits(s, o.updated, o.ClientOrderID, o.status == exchange.New && len(p.orders) == 1)
 	}

@@ -24,9 +24,10 @@ type Checker struct {
 	now        exchange.Micros // time of the latest entry
 	limits     strategy.Limits
 	halted     bool
-	minute     exchange.Micros   // number of the latest minute with orders
-	orders     int               // number of orders in that minute
-	sells      []exchange.Micros // times of sell orders in the journal that orders does not include yet
+	baskets    map[string]*basket // by name
+	minute     exchange.Micros    // number of the latest minute with orders
+	orders     int                // number of orders in that minute
+	sells      []exchange.Micros  // times of sell orders in the journal that orders does not include yet
 	counts     Counts
 	violations []Violation
 }
@@ -36,6 +37,8 @@ type Counts struct {
 	Orders, Fills, Cancels int
 	Cycles                 int // filled sell orders
 	Rejects                int
+	// BasketOpens is how often a basket has opened a symbol, and BasketFull how often that took its last place.
+	BasketOpens, BasketFull int
 }
 
 // symbolState is the state of a symbol according to the journal and the replicated log.
@@ -49,6 +52,9 @@ type symbolState struct {
 	logged     map[string]*loggedBook     // by book
 	// foreignSale means that somebody else has sold coins. Books then end positions that the journal shows as open.
 	foreignSale bool
+	// givenUp means that an order was accepted after it had been given up, which can have the same effect.
+	givenUp   bool
+	ofBaskets map[string]basketOrder // by client order id
 }
 
 // New returns a Checker, or an error if cfg is invalid.
@@ -56,15 +62,19 @@ func New(cfg Config) (*Checker, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("checkertest: %w", err)
 	}
-	c := &Checker{cfg: cfg, symbols: make(map[string]*symbolState), late: make(map[string]bool), lateCancel: make(map[string]bool), foreign: make(map[string]bool)}
+	c := &Checker{
+		cfg: cfg, symbols: make(map[string]*symbolState), baskets: make(map[string]*basket),
+		late: make(map[string]bool), lateCancel: make(map[string]bool), foreign: make(map[string]bool),
+	}
 	for _, s := range cfg.Symbols {
 		c.symbols[s.Name] = &symbolState{
-			rules:    s,
-			orders:   make(map[int64]*order),
-			accepted: make(map[string]*order),
-			intents:  make(map[string]*strategy.Order),
-			books:    make(map[string]*book),
-			logged:   make(map[string]*loggedBook),
+			rules:     s,
+			orders:    make(map[int64]*order),
+			accepted:  make(map[string]*order),
+			intents:   make(map[string]*strategy.Order),
+			books:     make(map[string]*book),
+			logged:    make(map[string]*loggedBook),
+			ofBaskets: make(map[string]basketOrder),
 		}
 	}
 	return c, nil

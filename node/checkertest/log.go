@@ -108,6 +108,7 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 		c.violate(InTime, o.Symbol, "%s, %s after its deadline", describe(o.JournalEntry), o.Time.Time().Sub(intent.SendBy.Time()))
 	}
 	o.givenUp = o.Time > intent.SendBy+giveUpAfter
+	s.givenUp = s.givenUp || o.givenUp
 	stopped, known := s.book(bookKey(o.id.Prefix)).status.stoppedAt[node]
 	if known && o.Side == exchange.Buy && intent.Time > stopped+statusDelay {
 		c.violate(StoppedMeansStopped, o.Symbol, "%s was decided on at %s, but %s knew at %s that the book was stopped",

@@ -55,27 +55,33 @@ func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[str
 	b.revision = step.Revision
 	b.used = b.used.Add(step.RemainderCost).Sub(b.remainder)
 	b.remainder = step.RemainderCost
-	buys, opens := "", false
+	var buys []string
+	opened := 0 // number of positions
 	for _, p := range step.Positions {
 		_, known := b.positions[p.Number]
 		before, after := b.positions[p.Number], moneyOf(p, refused)
 		b.positions[p.Number], b.money = after, b.money.add(after).sub(before)
 		for i := range p.Orders {
 			if o := &p.Orders[i]; o.Side == exchange.Buy && refused[o.ClientID] == "" && slices.Contains(step.Orders, o.ClientID) {
-				buys, opens = o.ClientID, opens || !known
+				buys = append(buys, o.ClientID)
+				if !known {
+					opened, known = opened+1, true
+				}
 			}
 		}
 	}
 	if edge := step.Time % minute; edge > clockError && edge < minute-clockError { // near the edge, nodes may count orders towards another minute
 		c.countOrders(step.Time, len(step.Orders)-len(refused))
 	}
-	if buys == "" {
+	if len(buys) == 0 {
 		return
 	}
+	last := buys[len(buys)-1]
 	if c.halted {
-		c.violateAt(step.Time, NotDuringHalt, step.Symbol, "the log has taken %s", buys)
+		c.violateAt(step.Time, NotDuringHalt, step.Symbol, "the log has taken %s", last)
 	}
-	c.checkLimits(s, step.Time, buys, opens)
+	c.checkLimits(s, step.Time, last, opened > 0)
+	c.noteBasketOrders(s, step.Book, buys, opened > 0 && opened == b.money.positions)
 }
 
 // moneyOf returns the money of a position in the log.

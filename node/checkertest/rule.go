@@ -57,6 +57,17 @@ const (
 	NotDuringHalt Rule = "not-during-halt"
 )
 
+// These rules are checked with every buy order and purchase in the journal, against the limits of Checker.RecordBasket.
+// They need Config.LogRecorded. Limits that are lowered apply to what the log allows afterwards. A symbol does not count once
+// somebody else has sold its coins, or the exchange has accepted an order that was given up: the journal then does not
+// show which positions have ended.
+const (
+	// BasketPlaces: a basket has positions or buy orders in no more symbols than it has places.
+	BasketPlaces Rule = "basket-places"
+	// BasketBudget: the positions of a basket and its open buy orders cost no more than its budget.
+	BasketBudget Rule = "basket-budget"
+)
+
 // These rules are checked at the end of a run.
 const (
 	// BalancesAddUp: the initial balances and the fills add up to the final balances

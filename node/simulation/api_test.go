@@ -125,8 +125,9 @@ func (w *world) notTrading(seen map[string]int64) string {
 	return missing
 }
 
-// allOn reports whether all books of a symbol are on.
+// allOn reports whether all books of a symbol are on, but for that of the basket.
 func allOn(books []strategy.Settings) bool {
+	books = slices.DeleteFunc(slices.Clone(books), func(b strategy.Settings) bool { return b.Basket })
 	return len(books) == len(bookNames) && !slices.ContainsFunc(books, func(b strategy.Settings) bool { return b.Status != strategy.On })
 }
 

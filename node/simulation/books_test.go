@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -15,6 +16,9 @@ var budget = decimal.NewFromInt(1000)
 
 // bookNames are the books that trade each symbol side by side, named after their strategies.
 var bookNames = []string{"naive", "grid", "dca"}
+
+// allBooks has that of the basket too.
+var allBooks = append(slices.Clone(bookNames), basketName)
 
 // bookSettings returns the settings of a new book of the symbol with the given index.
 func (w *world) bookSettings(name string, symbol int) strategy.Settings {

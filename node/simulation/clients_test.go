@@ -25,11 +25,11 @@ type client struct {
 	writes int
 }
 
-// startUsers starts clients, an administrator and a risk manager that use the cluster until ctx is
-// canceled. The returned function waits for their last calls.
+// startUsers starts clients, an administrator, a risk manager and the user of the basket. They use the cluster until ctx
+// is canceled. The returned function waits for their last calls.
 func (w *world) startUsers(ctx context.Context) (wait func()) {
 	var users sync.WaitGroup
-	for i := range 4 {
+	for i := range 5 {
 		c := &client{w: w, name: fmt.Sprintf("client %d", i+1), random: rand.New(rand.NewPCG(w.seed, uint64(100+i)))}
 		do := c.call
 		switch i {
@@ -39,6 +39,12 @@ func (w *world) startUsers(ctx context.Context) (wait func()) {
 		case 3:
 			c.name = "risk manager"
 			do = (&riskManager{client: c}).act
+		case 4:
+			if !w.hasBasket() {
+				continue
+			}
+			c.name = "basket user"
+			do = (&basketUser{client: c}).act
 		}
 		users.Go(func() { c.run(ctx, do) })
 	}

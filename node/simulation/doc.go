@@ -44,6 +44,9 @@
 // libraries for Raft and gossip, and the operating system are not covered; the fault tests
 // with real processes in cmd/hedgehog cover them.
 //
+// Every third seed has a basket with more members than places, which a user stops and changes; with -baskets, every
+// seed has one.
+//
 // # Changing the simulation
 //
 // Time comes from testing/synctest, with a separate clock for each machine. Goroutines that

@@ -95,7 +95,7 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 // runMutant runs the given number of seeds one after the other, until one fails.
 func runMutant(ctx context.Context, binary mutanttest.Binary, mutant string, seeds int) ([]byte, error) {
 	return binary.Run(ctx, mutant, "-test.run", "^TestSeeds$", "-test.timeout", "20m",
-		"-seeds", strconv.Itoa(seeds), "-worker", "1/1", "-first", "-busy")
+		"-seeds", strconv.Itoa(seeds), "-worker", "1/1", "-first", "-busy", "-baskets="+strconv.FormatBool(*withBaskets))
 }
 
 func ending(output []byte) []byte { return output[max(0, len(output)-4000):] }

@@ -80,7 +80,7 @@ func (in *inspector) inspect() {
 				stops++
 			}
 		}
-		for _, book := range bookNames {
+		for _, book := range allBooks {
 			s, positions := w.recorder.book(symbol, book)
 			for _, o := range open[book] {
 				if o.Side == exchange.Buy && !s.MayBuy() {
@@ -115,7 +115,7 @@ func undecidedStops(positions []*strategy.Position) (n int) {
 func bookOf(o *exchange.Order) string {
 	id, err := trader.ParseOrderID(o.ClientID)
 	cluster, _, _ := strings.Cut(id.Prefix, "-")
-	for _, book := range bookNames {
+	for _, book := range allBooks {
 		if err == nil && trader.SameBook(id.Prefix, trader.Prefix(cluster, 1, o.Symbol, book)) {
 			return book
 		}

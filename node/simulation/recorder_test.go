@@ -16,6 +16,7 @@ import (
 	"hedgehog/node/checkertest"
 	"hedgehog/storage"
 	"hedgehog/strategy"
+	"hedgehog/strategy/basket"
 )
 
 // recorder passes the events of the run to the checker: the exchange's journal, and what the
@@ -91,15 +92,19 @@ func (r *recorder) committed(index, term uint64, data []byte) {
 	if s := command.Step; s != nil {
 		r.w.logf("log: %s", describeStep(s))
 	}
+	if c := command.Choice; c != nil {
+		r.w.logf("log: the members of revision %d of the basket are %v", c.Revision, basket.In(c.Ranking))
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if command.Limits != nil || command.Halt != nil {
+	once := command.Limits != nil || command.Halt != nil || command.Basket != nil || command.Choice != nil
+	if once {
 		if r.proposals[command.ProposalID] {
 			return // it takes effect once
 		}
 		r.proposals[command.ProposalID] = true
 	}
-	if command.Settings != nil || command.Step != nil || command.Limits != nil || command.Halt != nil {
+	if command.Settings != nil || command.Step != nil || once {
 		r.commands[index] = command
 	}
 	for _, a := range command.Assign {
@@ -148,15 +153,17 @@ func (r *recorder) applied(node string, entries []consensus.Command, results []a
 		case !ok || result.Err != nil || again:
 		case command.Step != nil, command.Limits != nil, command.Halt != nil:
 			r.firstApplied(e.Index, command, result.Refused)
+		case command.Basket != nil, command.Choice != nil:
+			r.firstApplied(e.Index, command, nil)
+			r.mu.Lock()
+			r.basketApplied(node, e.Index, command)
+			r.mu.Unlock()
 		case command.Settings != nil:
 			r.mu.Lock()
 			r.proposals[node+command.ProposalID] = true
 			for _, s := range result.Settings {
 				for _, b := range s.Books {
-					r.checker.RecordStatus(now, node, e.Index, s.Symbol, b.Book, b.Status)
-					if key := (bookKey{s.Symbol, b.Book}); e.Index > r.settings[key].index {
-						r.settings[key] = appliedSettings{b, e.Index}
-					}
+					r.bookChanged(now, node, e.Index, s.Symbol, b)
 				}
 			}
 			r.mu.Unlock()
@@ -164,7 +171,15 @@ func (r *recorder) applied(node string, entries []consensus.Command, results []a
 	}
 }
 
-// firstApplied handles a step, a halt or a change of limits that a node has applied, unless another node was
+// bookChanged handles the settings of a book after a log entry that a node has applied. The caller holds r.mu.
+func (r *recorder) bookChanged(now exchange.Micros, node string, index uint64, symbol string, b strategy.Settings) {
+	r.checker.RecordStatus(now, node, index, symbol, b.Book, b.Status)
+	if key := (bookKey{symbol, b.Book}); index > r.settings[key].index {
+		r.settings[key] = appliedSettings{b, index}
+	}
+}
+
+// firstApplied handles a step, a halt or a change of limits or of the basket that a node has applied, unless another node was
 // first. refused has the reasons for the orders of the step that the log has refused.
 func (r *recorder) firstApplied(index uint64, c storage.Command, refused map[string]string) {
 	r.mu.Lock()
@@ -179,7 +194,9 @@ func (r *recorder) firstApplied(index uint64, c storage.Command, refused map[str
 	case c.Halt != nil:
 		r.checker.RecordHalt(c.Halt.Level)
 		r.halt = c.Halt.Level
-	default:
+	case c.Basket != nil && !c.Basket.Stop:
+		r.basketStarted(c.Basket)
+	case c.Step != nil:
 		r.stepApplied(c.Step, refused)
 	}
 }

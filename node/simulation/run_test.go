@@ -67,7 +67,11 @@ func newWorld(tb testing.TB, seed uint64, dir string, power *storagetest.Disk, v
 		}
 	}
 	var rules []exchange.Symbol
-	for _, name := range allSymbols[:2+w.randomInt("symbols", len(allSymbols)-1)] {
+	count := 2 + w.randomInt("symbols", len(allSymbols)-1)
+	if w.hasBasket() {
+		count = max(count, 3) // so that one can leave, and there are still more members than places
+	}
+	for _, name := range allSymbols[:count] {
 		s, err := rulesOf(name)
 		if err != nil {
 			return nil, err
@@ -90,6 +94,7 @@ func (w *world) run() error {
 	if err := w.startCluster(); err != nil {
 		return err
 	}
+	w.fillBasket()
 	defer w.startInspector()()
 	f := &faultInjector{w: w, random: rand.New(rand.NewPCG(w.seed, 1))}
 	using, stopUsing := context.WithCancel(context.Background())
@@ -106,6 +111,7 @@ func (w *world) run() error {
 		w.recorder.addViolation("recovers", "not all symbols are trading %v after the last fault", healBound)
 	}
 	w.recovery = w.now() - healed
+	w.fillBasket()
 	if err := w.lastChange(); err != nil {
 		return err
 	}

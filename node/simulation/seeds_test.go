@@ -25,14 +25,15 @@ import (
 )
 
 var (
-	seeds  = flag.Int("seeds", 4, "run the seeds from 1 to this number; make simulate runs many")
-	oneOf  = flag.Uint64("seed", 0, "run only this seed and print its timeline (use with -v)")
-	first  = flag.Bool("first", false, "stop at the first seed with a violation")
-	busy   = flag.Bool("busy", false, "generate several times as many trades and orders")
-	okx    = flag.Bool("okx", false, "trade in OKX's protocol, with its faults, instead of Binance's")
-	traced = flag.Bool("messages", false, "include every message in the timeline")
-	logged = flag.Bool("logs", false, "include the log messages of the nodes in the timeline")
-	worker = flag.String("worker", "", "for internal use: run every STEP-th seed from FIRST on in this process, as FIRST/STEP")
+	seeds       = flag.Int("seeds", 4, "run the seeds from 1 to this number; make simulate runs many")
+	oneOf       = flag.Uint64("seed", 0, "run only this seed and print its timeline (use with -v)")
+	first       = flag.Bool("first", false, "stop at the first seed with a violation")
+	busy        = flag.Bool("busy", false, "generate several times as many trades and orders")
+	okx         = flag.Bool("okx", false, "trade in OKX's protocol, with its faults, instead of Binance's")
+	withBaskets = flag.Bool("baskets", false, "have a basket in every seed, not only in every third")
+	traced      = flag.Bool("messages", false, "include every message in the timeline")
+	logged      = flag.Bool("logs", false, "include the log messages of the nodes in the timeline")
+	worker      = flag.String("worker", "", "for internal use: run every STEP-th seed from FIRST on in this process, as FIRST/STEP")
 )
 
 // printable returns the beginning of a message on one line.
@@ -57,6 +58,7 @@ type result struct {
 	counts     checkertest.Counts
 	coverage   coverage
 	faults     int
+	basket     bool
 	recovery   time.Duration // from the last fault until all symbols were trading again
 	err        error
 }
@@ -66,6 +68,8 @@ type summary struct {
 	seeds, faults, orders, cycles int
 	coverage                      coverage
 	recoveries                    []time.Duration
+	// Seeds with a basket, and those in which it was full; symbols that baskets have opened, and those that took the last place.
+	baskets, fullBaskets, opens, lastPlaces int
 }
 
 func (s *summary) add(r result) {
@@ -76,6 +80,12 @@ func (s *summary) add(r result) {
 	s.coverage.possible += r.coverage.possible
 	s.coverage.covered += r.coverage.covered
 	s.recoveries = append(s.recoveries, r.recovery)
+	if r.basket {
+		s.baskets++
+		s.fullBaskets += min(r.counts.BasketFull, 1)
+		s.opens += r.counts.BasketOpens
+		s.lastPlaces += r.counts.BasketFull
+	}
 }
 
 func (s *summary) String() string {
@@ -84,8 +94,10 @@ func (s *summary) String() string {
 		return s.recoveries[(len(s.recoveries)-1)*share/100].Round(10 * time.Millisecond)
 	}
 	return fmt.Sprintf("%d seeds: %d faults, %d orders, %d cycles; recovery after the last fault: median %v, 99th percentile %v, maximum %v; "+
-		"stop-losses were at the exchange in %d of %d looks at which they could be",
-		s.seeds, s.faults, s.orders, s.cycles, at(50), at(99), at(100), s.coverage.covered, s.coverage.possible)
+		"stop-losses were at the exchange in %d of %d looks at which they could be; "+
+		"%d seeds had a basket, which opened %d symbols and became full %d times, in %d seeds",
+		s.seeds, s.faults, s.orders, s.cycles, at(50), at(99), at(100), s.coverage.covered, s.coverage.possible,
+		s.baskets, s.opens, s.lastPlaces, s.fullBaskets)
 }
 
 // runSeed runs one seed in a synctest bubble. It writes the timeline to verbose while
@@ -113,7 +125,7 @@ func runSeed(t *testing.T, seed uint64, verbose io.Writer) (r result) {
 			err = w.run()
 			r = result{
 				seed: seed, violations: w.recorder.violations(), timeline: w.timeline(), history: &w.history, err: err,
-				counts: w.recorder.checker.Counts(), coverage: w.coverage, faults: w.faults, recovery: w.recovery,
+				counts: w.recorder.checker.Counts(), coverage: w.coverage, faults: w.faults, recovery: w.recovery, basket: w.hasBasket(),
 			}
 		})
 	})
@@ -176,7 +188,7 @@ func startWorker(t *testing.T, output io.Writer, steps string) {
 	c := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.timeout", "0", "-worker", steps,
 		"-seeds", strconv.Itoa(*seeds), "-seed", strconv.FormatUint(*oneOf, 10),
 		"-first="+strconv.FormatBool(*first), "-busy="+strconv.FormatBool(*busy), "-okx="+strconv.FormatBool(*okx),
-		"-messages="+strconv.FormatBool(*traced), "-logs="+strconv.FormatBool(*logged))
+		"-baskets="+strconv.FormatBool(*withBaskets), "-messages="+strconv.FormatBool(*traced), "-logs="+strconv.FormatBool(*logged))
 	c.Env = append(os.Environ(), "GOMAXPROCS=1", "GODEBUG=asyncpreemptoff=1")
 	c.Stdout, c.Stderr = output, output
 	err := c.Run()
@@ -198,7 +210,8 @@ func runWorkerSeeds(t *testing.T) {
 		all.add(r)
 		if failed := r.failure(); failed != "" {
 			fmt.Println(failed)
-			fmt.Printf("    replay: go test ./node/simulation -run TestSeeds -v -busy=%t -okx=%t -seed %d -logs\n    how to read its output: node/simulation/doc.go\n", *busy, *okx, seed)
+			fmt.Printf("    replay: go test ./node/simulation -run TestSeeds -v -busy=%t -okx=%t -baskets=%t -seed %d -logs\n    how to read its output: node/simulation/doc.go\n",
+				*busy, *okx, *withBaskets, seed)
 			t.Fail()
 			if *first {
 				return

@@ -131,7 +131,7 @@ func openVenue(w *world, rules []exchange.Symbol) (*venue, error) {
 	}
 	v.handler = v.okx.Handler(v.front.Handler())
 	walk := sim.DefaultWalk(w.symbols)
-	walk.Seed, walk.PerSecond = w.seed, perSecond()
+	walk.Seed, walk.PerSecond, walk.Past = w.seed, perSecond(), w.hasBasket()
 	prices, err := sim.NewWalk(walk, v.engine)
 	if err != nil {
 		return nil, err

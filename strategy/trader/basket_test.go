@@ -43,6 +43,24 @@ func TestBookWithAPlaceGoesOnInAFullBasket(t *testing.T) {
 	}
 }
 
+func TestBuyTimeoutFreesThePlace(t *testing.T) {
+	d := driveInBasket(t, buyLots(1))
+	settings := d.Settings()
+	settings.BuyTimeout = strategy.Minute
+	d.Configure(d.now, settings, d.Market())
+	d.trade(1, "1")
+	d.want("commit", "send 0-0-b0-1")
+	d.accepted("0-0-b0-1")
+	d.SetBasketFull(d.now, true)
+	d.now += strategy.Minute.Micros()
+	d.TimerFired(d.now)
+	d.want("cancel 0-0-b0-1")
+	d.canceled("0-0-b0-1", "0")
+	if step, err := d.Step(); err != nil || step.Totals.Positions != 0 || len(step.Orders) > 0 {
+		t.Errorf("step %+v, %v, want the place free for the first symbol that asks", step, err)
+	}
+}
+
 func TestLostPlaceIsNoProblem(t *testing.T) {
 	d := driveInBasket(t, buyLots(10))
 	for id := range int64(8) { // more orders than may end without a fill
