@@ -107,10 +107,10 @@ func (w *world) notTrading(seen map[string]int64) string {
 			}
 			state = ""
 			switch {
-			case !allOn(row.Books) && w.mayBeOff(symbol): // a shutdown took effect late
+			case !w.allOn(row.Books) && w.mayBeOff(symbol): // a shutdown took effect late
 				_ = w.callAPI(context.Background(), m, http.MethodPatch, "/symbols/"+symbol, statusChange(strategy.On), nil)
 				state = symbol + " is being turned on; "
-			case row.Node != name || !allOn(row.Books) || !allTraded(row.Parts) || row.OpenPositions == 0 || !row.StreamConnected:
+			case row.Node != name || !w.allOn(row.Books) || !w.allTraded(row.Parts) || row.OpenPositions == 0 || !row.StreamConnected:
 				state = fmt.Sprintf("%s at %s: owner %q, %d positions, connected %v, error %q, books %+v, parts %+v; ",
 					symbol, name, row.Node, row.OpenPositions, row.StreamConnected, row.TradingError, row.Books, row.Parts)
 			case seen[symbol] == 0:
@@ -126,14 +126,14 @@ func (w *world) notTrading(seen map[string]int64) string {
 }
 
 // allOn reports whether all books of a symbol are on, but for that of the basket.
-func allOn(books []strategy.Settings) bool {
+func (w *world) allOn(books []strategy.Settings) bool {
 	books = slices.DeleteFunc(slices.Clone(books), func(b strategy.Settings) bool { return b.Basket })
-	return len(books) == len(bookNames) && !slices.ContainsFunc(books, func(b strategy.Settings) bool { return b.Status != strategy.On })
+	return len(books) == len(w.ownBooks()) && !slices.ContainsFunc(books, func(b strategy.Settings) bool { return b.Status != strategy.On })
 }
 
 // allTraded reports whether there is a running trader for each book.
-func allTraded(parts []api.PartStatus) bool {
-	return !slices.ContainsFunc(bookNames, func(name string) bool {
+func (w *world) allTraded(parts []api.PartStatus) bool {
+	return !slices.ContainsFunc(w.ownBooks(), func(name string) bool {
 		return !slices.ContainsFunc(parts, func(p api.PartStatus) bool { return p.Name == "trade "+name })
 	})
 }

@@ -17,6 +17,14 @@ var budget = decimal.NewFromInt(1000)
 // bookNames are the books that trade each symbol side by side, named after their strategies.
 var bookNames = []string{"naive", "grid", "dca"}
 
+// ownBooks returns those of a run. A basket takes the place of the first, so that the run does not take much longer.
+func (w *world) ownBooks() []string {
+	if w.hasBasket() {
+		return bookNames[1:]
+	}
+	return bookNames
+}
+
 // allBooks has that of the basket too.
 var allBooks = append(slices.Clone(bookNames), basketName)
 

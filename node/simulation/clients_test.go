@@ -66,7 +66,8 @@ func (c *client) run(ctx context.Context, do func()) {
 // call writes or reads the budget of a book. Reads go through the log or to the node's own
 // copy.
 func (c *client) call() {
-	w, symbol, book := c.w, c.w.symbols[c.random.IntN(len(c.w.symbols))], bookNames[c.random.IntN(len(bookNames))]
+	w, books := c.w, c.w.ownBooks()
+	symbol, book := w.symbols[c.random.IntN(len(w.symbols))], books[c.random.IntN(len(books))]
 	m := w.machines[w.names[c.random.IntN(len(w.names))]]
 	call := checkertest.Call{Client: c.name, Key: symbol + " " + book}
 	method, change, what := http.MethodPatch, api.Change{}, "reads the budget"

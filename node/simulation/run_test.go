@@ -178,7 +178,7 @@ func (w *world) startCluster() error {
 			aggregating = i != len(w.symbols)-1
 		}
 		changes := []api.Change{{Streaming: &on, Aggregating: &aggregating, CollectTrades: &on, CollectOrders: &on, CollectOHLC: &on}}
-		for _, name := range bookNames {
+		for _, name := range w.ownBooks() {
 			changes = append(changes, bookChange(name, w.bookSettings(name, i)))
 		}
 		for _, c := range changes {
