@@ -34,6 +34,15 @@ type WindowReport struct {
 	Luck *float64 `json:"luck"`
 }
 
+// LuckText explains Luck in a sentence without a full stop. It returns "" if Luck is nil.
+func (w *WindowReport) LuckText() string {
+	if w.Luck == nil {
+		return ""
+	}
+	return fmt.Sprintf("%d variants tried; if none of them had any merit, the best would still do this well in sample with a probability of %s %%",
+		w.Tried, decimal.NewFromFloat(100**w.Luck).StringFixed(1))
+}
+
 // NewReport returns a report that ranks the trials of each window by the objective. tried must contain all
 // trials of the study, including those of earlier runs with other parameters.
 func NewReport(objective Objective, base strategy.Settings, windows []Window, trials, tried []Trial) Report {

@@ -85,13 +85,24 @@ func value(s *strategy.Settings, name string) decimal.Decimal {
 }
 
 // Text returns the value of a setting as text.
-func Text(s *strategy.Settings, name string) string {
+func Text(s *strategy.Settings, name string) string { return textOf(name, value(s, name)) }
+
+// Texts returns the values of the parameter as Text does.
+func (p Parameter) Texts() []string {
+	texts := make([]string, len(p.Values))
+	for i, v := range p.Values {
+		texts[i] = textOf(p.Name, v)
+	}
+	return texts
+}
+
+func textOf(name string, v decimal.Decimal) string {
 	for _, c := range common {
 		if c.Name == name && c.Unit == durationUnit {
-			return strategy.Duration(value(s, name).IntPart()).String()
+			return strategy.Duration(v.IntPart()).String()
 		}
 	}
-	return value(s, name).String()
+	return v.String()
 }
 
 // Format is Text for people: it has percentages and units.

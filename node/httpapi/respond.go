@@ -66,7 +66,7 @@ var statuses = []struct {
 	errors []error
 }{
 	{http.StatusNotFound, []error{
-		app.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoTrades, backtests.ErrNoCandles,
+		app.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoSearch, backtests.ErrNoTrades, backtests.ErrNoCandles,
 		storage.ErrUnknownSymbol, storage.ErrUnknownNode, storage.ErrUnknownToken,
 	}},
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},

@@ -120,9 +120,8 @@ func (o *outcome) writeSum(w io.Writer) {
 	}
 	fmt.Fprintln(w)
 	for i, window := range o.Windows {
-		if window.Luck != nil {
-			fmt.Fprintf(w, "window %d: %d variants tried; if none of them had any merit, the best would still do this well in sample with a probability of %s %%\n",
-				i+1, window.Tried, decimal.NewFromFloat(100**window.Luck).StringFixed(1))
+		if text := window.LuckText(); text != "" {
+			fmt.Fprintf(w, "window %d: %s\n", i+1, text)
 		}
 	}
 }

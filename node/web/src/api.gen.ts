@@ -1226,6 +1226,103 @@ export type BacktestResult = {
   source?: string;
 };
 
+/** A search of a node: GET /searches. */
+export type Search = {
+  id: string;
+  symbol: string;
+  created_us: Micros;
+  state: "running" | "done" | "failed";
+  /** Number of all trials; 0 while the history is read. */
+  trials: number;
+  /** Number of finished trials. */
+  done: number;
+  /** Why the search failed. */
+  error?: string;
+  /** Missing until the search is done, and in lists. */
+  result?: SearchResult;
+};
+
+/** Result of a search. */
+export type SearchResult = {
+  varied: VariedSetting[];
+  /** By which trials are ranked. */
+  in_sample: SearchSample;
+  /** Which has no influence on the search. */
+  out_of_sample: SearchSample;
+  /** The best in sample first. Combinations that the strategy does not allow are missing. */
+  trials: SearchTrial[];
+  /** The probability that the best trial would do as well in sample if none had any merit, 0 to 1. Missing if it has not traded. */
+  luck?: number;
+  /** The same in words. */
+  luck_text?: string;
+  /** Reasons to distrust the best settings. */
+  warnings: string[];
+};
+
+/** A setting that a search has varied. */
+export type VariedSetting = {
+  name: string;
+  /** As a Book has them. */
+  values: string[];
+};
+
+/** One of the two parts of a search's period. */
+export type SearchSample = {
+  from_us: Micros;
+  /** Exclusive. */
+  to_us: Micros;
+  buy_and_hold_percent: Decimal;
+};
+
+/** Result of one combination of settings. */
+export type SearchTrial = {
+  /** Of the varied settings, by name. */
+  values: Record<string, string>;
+  /** These are the settings of the request. */
+  base?: boolean;
+  /** Value of the objective in sample, null if it has none. */
+  score: Decimal | null;
+  in_sample: TrialFigures;
+  out_of_sample: TrialFigures;
+};
+
+/** Figures of a trial in one part of the period, as in a BacktestSummary. */
+export type TrialFigures = {
+  profit_percent: Decimal;
+  max_drawdown_percent: Decimal;
+  cycles: number;
+};
+
+/** Requests a search for the best settings of a backtest: POST /searches. */
+export type SearchRequest = {
+  symbol: string;
+  /** Only trades with from_us <= trade time < to_us are used. 0 means no limit. */
+  from_us?: Micros;
+  to_us?: Micros;
+  /** Name of a book of the symbol whose settings are used. */
+  book?: string;
+  /** The fields of a Book that differ from those of the named book, or from the defaults of their strategy if there is no such book. */
+  settings?: unknown;
+  /** Continue after missing trades. Otherwise the backtest fails. */
+  allow_holes?: boolean;
+  /** A script to test without storing it. It takes the place of the strategy of the settings, which is "draft" without a book. */
+  source?: string;
+  /** Estimate the trades from the shortest stored candles. This is less exact. */
+  candles?: boolean;
+  /** Repeat the live trading of the book, from its first position in the period on. The chart then has the live trades, too. */
+  compare_live?: boolean;
+  /** A name by which people know the backtest, up to 100 characters. */
+  name?: string;
+  /** The settings to vary, as in "hedgehog optimize --param": NAME=LOW:HIGH:STEPS, NAME=VALUE,VALUE or NAME. */
+  vary: string[];
+  /** The largest number of combinations to try. If there are more, the search prefers those near good ones. */
+  trials?: number;
+  /** What trials are ranked by, as in "hedgehog optimize --objective": a figure such as sharpe, or an expression. */
+  objective?: string;
+  /** The first part of the period that is in sample, between 0 and 1. By default 0.7. */
+  split?: Decimal;
+};
+
 /** Past of a symbol that a node has stored: GET /history. */
 export type History = {
   symbol: string;

@@ -1,0 +1,57 @@
+package app
+
+import (
+	"context"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/optimize"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/backtests"
+)
+
+const (
+	// maxSearchTrials is the maximum number of combinations that a search tries.
+	maxSearchTrials = 5000
+	// maxVaried is the maximum number of settings that a search varies.
+	maxVaried = 20
+)
+
+// StartSearch starts a search for settings on the trades or candles that this node has stored.
+func (app *App) StartSearch(ctx context.Context, request api.SearchRequest) (api.Search, error) {
+	t := backtests.SearchTask{Vary: request.Vary, Trials: request.Trials, Objective: optimize.Objective(request.Objective), Split: request.Split}
+	err := exchange.CheckAmount("split", t.Split)
+	if err == nil && t.Objective != "" {
+		err = t.Objective.Validate()
+	}
+	switch {
+	case err != nil:
+		return api.Search{}, invalid("%v", err)
+	case len(t.Vary) == 0 || len(t.Vary) > maxVaried:
+		return api.Search{}, invalid(`vary: want 1 to %d settings, such as ["stop_loss=0.01:0.1:10"]`, maxVaried)
+	case t.Trials < 0 || t.Trials > maxSearchTrials:
+		return api.Search{}, invalid("trials %d: want 1 to %d; hedgehog optimize can run more", t.Trials, maxSearchTrials)
+	case t.Split.IsNegative() || t.Split.GreaterThanOrEqual(decimal.New(1, 0)):
+		return api.Search{}, invalid("split %s: want a part of the period between 0 and 1, such as 0.7", t.Split)
+	case request.CompareLive:
+		return api.Search{}, invalid("a search cannot have compare_live")
+	}
+	if t.Task, err = app.backtestTask(ctx, request.BacktestRequest); err != nil {
+		return api.Search{}, err
+	}
+	if _, err := t.Source(ctx, app.db); err != nil {
+		return api.Search{}, err
+	}
+	s, err := app.searches.Start(t)
+	return s, app.withOtherNode(ctx, err)
+}
+
+// ListSearches returns the latest searches of this node.
+func (app *App) ListSearches(context.Context) ([]api.Search, error) { return app.searches.List(), nil }
+
+// Search returns a search with its result.
+func (app *App) Search(_ context.Context, id string) (api.Search, error) { return app.searches.Get(id) }
+
+// DeleteSearch deletes a search, and stops it if it runs.
+func (app *App) DeleteSearch(_ context.Context, id string) error { return app.searches.Delete(id) }

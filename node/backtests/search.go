@@ -1,0 +1,169 @@
+package backtests
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/backtest"
+	"hedgehog/data/optimize"
+	"hedgehog/node/api"
+	"hedgehog/node/backtests/stored"
+	"hedgehog/node/worker"
+)
+
+var searchJob = worker.Define("search", worker.Limits{Parallel: 1, Memory: 2 << 30, Time: time.Hour}, runSearch)
+
+// maxSearchJobs is the maximum number of trials that run at the same time.
+const maxSearchJobs = 8
+
+// SearchTask describes a search. The fields are those of api.SearchRequest, where 0 and "" are the defaults.
+type SearchTask struct {
+	Task
+	Vary      []string
+	Trials    int
+	Objective optimize.Objective
+	Split     decimal.Decimal
+}
+
+// searchProgress counts trials.
+type searchProgress struct{ Done, Trials int }
+
+// runSearch runs a study with one window.
+func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask) (api.SearchResult, error) {
+	base, source, err := t.Load(ctx, env.DB, nil)
+	if err != nil {
+		return api.SearchResult{}, err
+	}
+	config, err := t.config(base)
+	if err != nil {
+		return api.SearchResult{}, err
+	}
+	// The trades get half of the memory and the indicators an eighth. The rest is for garbage.
+	config.Memory = int64(env.Memory / 8)
+	trades, err := loadTrades(ctx, source, int64(env.Memory/2))
+	if err != nil {
+		return api.SearchResult{}, err
+	}
+	markets := []optimize.Market{optimize.MarketOf(base, trades)}
+	windows, err := optimize.Windows(markets, 1, config.Split)
+	if err != nil {
+		return api.SearchResult{}, fmt.Errorf("%w: choose a longer period", err)
+	}
+	study, err := optimize.New(config, markets, windows, noStore{})
+	if err != nil {
+		return api.SearchResult{}, err
+	}
+	report, err := runStudy(ctx, study, env.Report)
+	if err != nil {
+		return api.SearchResult{}, addAdvice(err, t.Symbol.Name)
+	}
+	result := searchResult(report, config.Parameters)
+	if source.Minutes > 0 {
+		result.Warnings = append(result.Warnings, stored.CandleWarning(source.Minutes))
+	}
+	return result, nil
+}
+
+// config returns the valid configuration of the study. It tries all combinations if the trials are enough for that.
+func (t *SearchTask) config(base backtest.Config) (optimize.Config, error) {
+	base.Limits = nil // they would hide how good the settings are
+	c := optimize.DefaultConfig(base)
+	c.Trials, c.Objective = cmp.Or(t.Trials, 200), cmp.Or(t.Objective, c.Objective)
+	c.Jobs = min(max(runtime.GOMAXPROCS(0)-1, 1), maxSearchJobs) // leaves a core to previews
+	if !t.Split.IsZero() {
+		c.Split = t.Split
+	}
+	combinations := 1
+	for _, text := range t.Vary {
+		p, err := optimize.ParseParameter(base.Definition, text)
+		if err != nil {
+			return c, err
+		}
+		c.Parameters = append(c.Parameters, p)
+		combinations = min(combinations*len(p.Values), c.Trials+1)
+	}
+	if combinations > c.Trials {
+		c.Method = optimize.TPE
+	}
+	return c, c.Validate()
+}
+
+// loadTrades reads the trades into at most memory bytes.
+func loadTrades(ctx context.Context, source stored.Source, memory int64) (*optimize.Trades, error) {
+	trades := optimize.NewTrades(memory)
+	for batch, err := range source.Trades(ctx, func(float64) {}) {
+		if err == nil {
+			err = trades.Add(batch)
+		}
+		if errors.Is(err, optimize.ErrMemory) {
+			return nil, fmt.Errorf("%w: choose a shorter period or candles, or use hedgehog optimize", err)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return trades, nil
+}
+
+// runStudy runs a study and reports its progress until it has ended.
+func runStudy(ctx context.Context, study *optimize.Study, report func(searchProgress)) (optimize.Report, error) {
+	running, stop := context.WithCancel(ctx)
+	var reporting sync.WaitGroup
+	defer reporting.Wait()
+	defer stop()
+	reporting.Go(func() {
+		for ticks := time.Tick(200 * time.Millisecond); running.Err() == nil; {
+			p := study.Progress()
+			report(searchProgress{p.Done, p.Trials})
+			select {
+			case <-ticks:
+			case <-running.Done():
+			}
+		}
+	})
+	return study.Run(running)
+}
+
+// noStore is an optimize.Store that keeps nothing, since a worker cannot write.
+type noStore struct{}
+
+func (noStore) Trials(context.Context) ([]optimize.Trial, error) { return nil, nil }
+func (noStore) Keep(context.Context, optimize.Trial) error       { return nil }
+
+// searchResult returns the result for a report with one window.
+func searchResult(report optimize.Report, varied []optimize.Parameter) api.SearchResult {
+	w := &report.Windows[0]
+	r := api.SearchResult{
+		InSample:    api.SearchSample{FromUS: w.From, ToUS: w.Split, BuyAndHoldPercent: w.Base.In.BuyAndHoldShare.Shift(2)},
+		OutOfSample: api.SearchSample{FromUS: w.Split, ToUS: w.To, BuyAndHoldPercent: w.Base.Out.BuyAndHoldShare.Shift(2)},
+		Luck:        w.Luck, LuckText: w.LuckText(), Warnings: []string{},
+	}
+	for _, p := range varied {
+		r.Varied = append(r.Varied, api.VariedSetting{Name: p.Name, Values: p.Texts()})
+	}
+	for _, warning := range report.Warnings {
+		r.Warnings = append(r.Warnings, strings.TrimPrefix(warning, "window 1: "))
+	}
+	figures := func(f *optimize.Figures) api.TrialFigures {
+		return api.TrialFigures{ProfitPercent: f.ProfitShare.Shift(2), MaxDrawdownPercent: f.MaxDrawdownShare.Shift(2), Cycles: f.Cycles}
+	}
+	for i := range w.Trials {
+		t := &w.Trials[i]
+		values := make(map[string]string)
+		for _, p := range varied {
+			values[p.Name] = optimize.Text(&t.Settings, p.Name)
+		}
+		r.Trials = append(r.Trials, api.SearchTrial{
+			Values: values, Base: t == w.Base, Score: report.Objective.Score(&t.In), InSample: figures(&t.In), OutOfSample: figures(&t.Out),
+		})
+	}
+	return r
+}
