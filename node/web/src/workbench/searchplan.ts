@@ -1,0 +1,56 @@
+// What a search varies, as the user edits it, and its trials as a table of two settings.
+
+import { compare, round, trim } from "../decimal";
+import { faultOf, numberOf, type Field } from "../draft";
+import type { SearchTrial } from "../api.gen";
+
+/** The values to try of a setting, as the texts of its fields. */
+export interface Range {
+  low: string;
+  high: string;
+  steps: string;
+}
+
+export const maxSteps = 20;
+
+/** Returns a number with three significant digits, or a whole number. */
+const tidy = (f: Field, n: number) => (f.unit === "count" ? String(Math.round(n)) : trim(Number(n.toPrecision(3)).toFixed(8)));
+
+/** Returns the range from half the present value to twice that, as far as it is allowed. */
+export function defaultRange(f: Field, present: string): Range {
+  const value = Number(numberOf(present, true) ?? f.default);
+  if (value === 0) {
+    // An exit is off with 0, and the limits of a price say nothing about the market.
+    return f.unit === "price" ? { low: "", high: "", steps: "10" } : { low: f.low ?? "0.01", high: f.high ?? "0.1", steps: "10" };
+  }
+  const [low, high] = [Math.min(value / 2, value * 2), Math.max(value / 2, value * 2)].map((n) => tidy(f, n)) as [string, string];
+  return {
+    low: f.low !== undefined && compare(low, f.low) < 0 ? f.low : low,
+    high: f.high !== undefined && compare(high, f.high) > 0 ? f.high : high,
+    steps: "10",
+  };
+}
+
+const lengths = ["1", "5", "15", "60", "240", "1440"];
+
+/** Returns the values of a range, or what is wrong with it. */
+export function valuesOf(f: Field, r: Range): string[] | string {
+  if (f.unit === "minutes") return lengths.filter((m) => faultOf(f, m) === "");
+  const fault = faultOf(f, r.low) || faultOf(f, r.high);
+  if (fault) return fault;
+  const [low, high, steps] = [numberOf(r.low, true)!, numberOf(r.high, true)!, Number(r.steps)];
+  if (compare(low, high) >= 0) return `${f.name}: want a start below the end`;
+  if (!Number.isInteger(steps) || steps < 2 || steps > maxSteps) return `${f.name}: want 2 to ${maxSteps} steps`;
+  const step = (Number(high) - Number(low)) / (steps - 1);
+  const places = f.unit === "count" ? 0 : Math.min(8, Math.max(0, 1 - Math.floor(Math.log10(step))));
+  const between = Array.from({ length: steps - 2 }, (_, i) => round((Number(low) + (i + 1) * step).toFixed(8), places));
+  return [...new Set([low, ...between, high].map(trim))];
+}
+
+/**
+ * Returns the best trial for each pair of values of two settings, by the value of y and then that of x. Trials must be
+ * sorted, best first. Without y there is one row.
+ */
+export function grid(trials: SearchTrial[], x: { name: string; values: string[] }, y?: { name: string; values: string[] }): (SearchTrial | undefined)[][] {
+  return (y?.values ?? [""]).map((row) => x.values.map((column) => trials.find((t) => t.values[x.name] === column && (!y || t.values[y.name] === row))));
+}

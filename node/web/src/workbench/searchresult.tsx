@@ -1,0 +1,140 @@
+// The result of a search: heat maps in sample and out of sample, the best trials, and reasons for doubt.
+
+import { useState } from "preact/hooks";
+import { compare, round, sign } from "../decimal";
+import { numberOf, shown, type Field } from "../draft";
+import { moment } from "../format";
+import { Badge, Button, Table } from "../ui";
+import { grid } from "./searchplan";
+import type { SearchResult, SearchSample, SearchTrial, VariedSetting } from "../api.gen";
+
+interface Props {
+  result: SearchResult;
+  fields: Field[];
+  /** Returns the text that a setting has now. */
+  present: (name: string) => string;
+  use: (values: Record<string, string>) => void;
+}
+
+const signed = (percent: string, places: number) => (sign(round(percent, places)) > 0 ? "+" : "") + round(percent, places);
+
+function Profit({ percent }: { percent: string }) {
+  return <span class={["loss", "", "gain"][sign(percent) + 1]}>{signed(percent, 2)}&nbsp;%</span>;
+}
+
+export function Outcome({ result: r, fields, present, use }: Props) {
+  const [axes, setAxes] = useState([0, 1]);
+  const text = (name: string, value: string) => shown(fields.find((f) => f.name === name) ?? { name, help: "", unit: "number", default: "" }, value);
+  const describe = (t: SearchTrial) => r.varied.map((v) => `${v.name} ${text(v.name, t.values[v.name]!)}`).join(", ");
+  const applied = (t: SearchTrial) => r.varied.every((v) => compare(numberOf(present(v.name), true) ?? "0", t.values[v.name]!) === 0);
+  const [x, y] = [r.varied[axes[0]!]!, r.varied[axes[1]!]];
+  const map = { x, y, cells: grid(r.trials, x, y), text, describe, applied, use };
+  const ranked = r.trials.map((t, i) => ({ ...t, rank: i + 1 }));
+  const axis = (n: number, name: string) => (
+    <label class="field">
+      <span>{name}</span>
+      <select value={axes[n]} onChange={(e) => setAxes(exchanged(axes, n, Number(e.currentTarget.value)))}>
+        {r.varied.map((v, i) => <option key={v.name} value={i}>{v.name}</option>)}
+      </select>
+    </label>
+  );
+  return (
+    <div class="search search-result">
+      <div role="status">
+        <p>The best settings in sample made <Profit percent={r.trials[0]!.in_sample.profit_percent} /> there, and{" "}
+          <Profit percent={r.trials[0]!.out_of_sample.profit_percent} /> in the time after it, which the search has not seen.</p>
+        {r.luck_text && <p>{r.luck_text}.</p>}
+      </div>
+      {r.warnings.length > 0 && <ul class="search-warnings" aria-label="Warnings">{r.warnings.map((w) => <li key={w}>{w}</li>)}</ul>}
+      {r.varied.length > 2 && <div class="pair">{axis(0, "Columns")}{axis(1, "Rows")}</div>}
+      <div class="heat-maps">
+        <HeatMap key={`in ${axes}`} {...map} part="in_sample" title="In sample" sample={r.in_sample} />
+        <HeatMap key={`out ${axes}`} {...map} part="out_of_sample" title="Out of sample" sample={r.out_of_sample} />
+      </div>
+      <p class="note">
+        Cells show the profit in percent of the budget{r.varied.length > 2 && ", for the other settings that are best in sample"}. A click, or the arrow
+        keys and Enter, apply one. Trust a region that is good in both maps, not a single cell.
+      </p>
+      <Table
+        caption="Trials, the best in sample first"
+        rows={ranked}
+        id={(t) => t.rank}
+        empty=""
+        page={5}
+        columns={[
+          { head: "Rank", cell: (t) => t.rank, sort: (t) => t.rank },
+          { head: "Settings", main: true, cell: (t) => <>{describe(t)} {t.base && <Badge>before the search</Badge>}</> },
+          { head: "In sample", end: true, cell: (t) => <Profit percent={t.in_sample.profit_percent} /> },
+          { head: "Out of sample", end: true, cell: (t) => <Profit percent={t.out_of_sample.profit_percent} /> },
+          { head: "Drawdown in, out", end: true, wide: true, cell: (t) => `${round(t.in_sample.max_drawdown_percent, 1)}\u00a0%, ${round(t.out_of_sample.max_drawdown_percent, 1)}\u00a0%` },
+          { head: "Cycles in, out", end: true, cell: (t) => `${t.in_sample.cycles}, ${t.out_of_sample.cycles}` },
+          { head: "", end: true, cell: (t) => <Button small label={`${applied(t) ? "Applied:" : "Apply"} ${describe(t)}`} onClick={() => use(t.values)}>{applied(t) ? "Applied" : "Apply"}</Button> },
+        ]}
+      />
+    </div>
+  );
+}
+
+/** Returns the two axes with another setting at one of them. If the other axis has that setting, they change places. */
+const exchanged = (axes: number[], n: number, setting: number) => axes.map((old, i) => (i === n ? setting : old === setting ? axes[n]! : old));
+
+interface MapProps {
+  title: string;
+  part: "in_sample" | "out_of_sample";
+  sample: SearchSample;
+  x: VariedSetting;
+  y: VariedSetting | undefined;
+  cells: (SearchTrial | undefined)[][];
+  text: (name: string, value: string) => string;
+  describe: (t: SearchTrial) => string;
+  applied: (t: SearchTrial) => boolean;
+  use: (values: Record<string, string>) => void;
+}
+
+const moves: Record<string, [number, number]> = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1], Home: [0, -Infinity], End: [0, Infinity] };
+
+/** A table of profits. Each cell has its number with a sign, so the colour only repeats it. The table is one stop of the tab key. */
+function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, use }: MapProps) {
+  const [[row, column], setFocus] = useState([0, 0] as [number, number]);
+  const largest = Math.max(...cells.flat().map((t) => Math.abs(Number(t?.[part].profit_percent ?? 0))));
+  const places = largest >= 100 ? 0 : largest >= 1 ? 1 : 2;
+  const move = (e: KeyboardEvent) => {
+    const by = moves[e.key];
+    if (!by) return;
+    e.preventDefault();
+    const within = (n: number, count: number) => Math.max(0, Math.min(n, count - 1));
+    const to = within(row + by[0], cells.length) * x.values.length + within(column + by[1], x.values.length);
+    (e.currentTarget as HTMLElement).querySelectorAll("button")[to]?.focus();
+  };
+  const cell = (t: SearchTrial | undefined, i: number, j: number) => {
+    const focus = { type: "button" as const, tabIndex: i === row && j === column ? 0 : -1, onFocus: () => setFocus([i, j]) };
+    if (!t) return <button {...focus} aria-disabled="true" aria-label="not tried">·</button>;
+    const profit = t[part].profit_percent;
+    const shade = `${sign(profit) < 0 ? "down" : "up"} shade-${largest ? Math.ceil((4 * Math.abs(Number(profit))) / largest) : 0}`;
+    const label = `${signed(profit, places)} % with ${describe(t)}`;
+    return <button {...focus} class={shade} aria-pressed={applied(t)} aria-label={label} title={label} onClick={() => use(t.values)}>{signed(profit, places)}</button>;
+  };
+  return (
+    <div class="heat-map">
+      <p><b>{title}</b> <span class="unit">{moment(sample.from_us)} to {moment(sample.to_us)}; buying and holding</span> <Profit percent={sample.buy_and_hold_percent} /></p>
+      <div>
+        <table role="grid" aria-label={`${title}: profit by ${x.name}${y ? ` and ${y.name}` : ""}`} onKeyDown={move}>
+          <thead>
+            <tr>
+              <th scope="col">{y && <>{y.name}&nbsp;↓<br /></>}{x.name}&nbsp;→</th>
+              {x.values.map((v) => <th key={v} scope="col">{text(x.name, v)}</th>)}
+            </tr>
+          </thead>
+          <tbody>
+            {cells.map((trials, i) => (
+              <tr key={i}>
+                <th scope="row">{y ? text(y.name, y.values[i]!) : "profit"}</th>
+                {trials.map((t, j) => <td key={j}>{cell(t, i, j)}</td>)}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </div>
+  );
+}
