@@ -34,13 +34,16 @@ type Exchange interface {
 	Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error)
 }
 
-// MaxGap is the largest number of missing trades that an Aggregator fetches at once.
-// After a larger gap it drops the open candles and begins new ones; see gap.
-const MaxGap = 20_000
+// DefaultMaxGap is the MaxGap of a new Aggregator.
+const DefaultMaxGap = 20_000
 
 // Aggregator builds the candles of one symbol. Run may be called again after it has
 // returned.
 type Aggregator struct {
+	// MaxGap is the largest number of missing trades that it fetches at once, while the symbol's history waits.
+	// After a larger gap it drops the open candles and begins new ones; see gap. Change it only before Run.
+	MaxGap int64
+
 	symbol    string
 	store     Store
 	exchange  Exchange
@@ -60,6 +63,7 @@ type Aggregator struct {
 // caller closes sub after Run has returned.
 func New(symbol string, store Store, ex Exchange, b *bus.Bus, sub *bus.Subscription, log *slog.Logger) *Aggregator {
 	return &Aggregator{
+		MaxGap:    DefaultMaxGap,
 		symbol:    symbol,
 		store:     store,
 		exchange:  ex,

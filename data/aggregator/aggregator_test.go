@@ -191,7 +191,7 @@ func TestManyGapsTakeFewRequestsAndOnlyOnce(t *testing.T) {
 func TestLargeGapDropsOpenCandles(t *testing.T) {
 	log := new(bytes.Buffer)
 	logTo := slog.New(slog.NewTextHandler(log, nil))
-	for _, missing := range []int64{aggregator.MaxGap, aggregator.MaxGap + 1} {
+	for _, missing := range []int64{aggregator.DefaultMaxGap, aggregator.DefaultMaxGap + 1} {
 		t.Run(fmt.Sprintf("%d trades", missing), func(t *testing.T) {
 			before := []*exchange.TradeEvent{trade(1, midnight, "10"), trade(2, midnight+minute, "12"), trade(3, midnight+minute, "12")}
 			id := 3 + missing + 1
@@ -203,7 +203,7 @@ func TestLargeGapDropsOpenCandles(t *testing.T) {
 				all = append(all, trade(id, midnight+2*minute, "15"))
 			}
 			all = append(all, after...)
-			dropped := missing > aggregator.MaxGap
+			dropped := missing > aggregator.DefaultMaxGap
 			log.Reset()
 
 			// In one run, and with a restart after the gap.

@@ -63,7 +63,7 @@ func (a *Aggregator) skipStored(ctx context.Context) (from exchange.Micros, err 
 // open candles if they are more than MaxGap.
 func (a *Aggregator) fillGap(ctx context.Context, next *exchange.TradeEvent) error {
 	first, last := a.last+1, next.ID-1
-	if last-first >= MaxGap {
+	if last-first >= a.MaxGap {
 		a.log.Warn("open candles dropped: too many trades missing", "first_id", first, "last_id", last)
 		a.addGap(next)
 		a.candles.Drop()
