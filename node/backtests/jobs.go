@@ -137,7 +137,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 // addAdvice adds to the error of a backtest what the user can do about it.
 func addAdvice(err error, symbol string) error {
 	if hole := new(backtest.HoleError); errors.As(err, &hole) {
-		return fmt.Errorf("%w: allow holes, or stop the node and fill them with hedgehog data fill %s", err, symbol)
+		return fmt.Errorf("%w: allow holes, or download the trades of %s for that period", err, symbol)
 	}
 	return err
 }
