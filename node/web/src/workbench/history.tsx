@@ -168,7 +168,7 @@ async function upload(file: File, options: Record<string, string>): Promise<Uplo
     if (file.size > maxFile) throw new Error("the file is larger than 1 GB: compress or divide it");
     const r = await call<ImportedFile>("POST", "/history/files" + query({ ...options, timezone: options.timezone || zone, name: file.name }), file).then(data);
     const rows = r.rows > 0 ? `${r.content}: ${number(r.rows)} rows, ${number(r.written)} of them new` : "";
-    return { file, text: [rows, r.error ?? r.note].filter(Boolean).join("; "), failed: !!r.error };
+    return { file, text: [rows, r.error?.replace(`${file.name}: `, "") ?? r.note].filter(Boolean).join("; "), failed: !!r.error };
   } catch (e) {
     return { file, text: (e as Error).message, failed: true };
   }

@@ -96,7 +96,8 @@ const moves: Record<string, [number, number]> = { ArrowUp: [-1, 0], ArrowDown: [
 /** A table of profits. Each cell has its number with a sign, so the colour only repeats it. The table is one stop of the tab key. */
 function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, use }: MapProps) {
   const [[row, column], setFocus] = useState([0, 0] as [number, number]);
-  const largest = Math.max(...cells.flat().map((t) => Math.abs(Number(t?.[part].profit_percent ?? 0))));
+  const sizes = cells.flat().flatMap((t) => (t ? [Math.abs(Number(t[part].profit_percent))] : []));
+  const [smallest, largest] = [Math.min(...sizes), Math.max(...sizes)];
   const places = largest >= 100 ? 0 : largest >= 1 ? 1 : 2;
   const move = (e: KeyboardEvent) => {
     const by = moves[e.key];
@@ -110,7 +111,8 @@ function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, us
     const focus = { type: "button" as const, tabIndex: i === row && j === column ? 0 : -1, onFocus: () => setFocus([i, j]) };
     if (!t) return <button {...focus} aria-disabled="true" aria-label="not tried">·</button>;
     const profit = t[part].profit_percent;
-    const shade = `${sign(profit) < 0 ? "down" : "up"} shade-${largest ? Math.ceil((4 * Math.abs(Number(profit))) / largest) : 0}`;
+    const size = (Math.abs(Number(profit)) - smallest) / (largest - smallest || 1);
+    const shade = `${["down", "", "up"][sign(profit) + 1]} shade-${1 + Math.round(3 * size)}`;
     const label = `${signed(profit, places)} % with ${describe(t)}`;
     return <button {...focus} class={shade} aria-pressed={applied(t)} aria-label={label} title={label} onClick={() => use(t.values)}>{signed(profit, places)}</button>;
   };
