@@ -80,6 +80,17 @@ func DefaultConfig(symbol exchange.Symbol, definition *strategy.Definition) Conf
 	}
 }
 
+// Timeframe returns the length in minutes of the strategy's first candles, or 0 if it needs none. The settings must have all
+// parameters.
+func (c Config) Timeframe() int {
+	if c.Definition.Series != nil {
+		if all := c.Definition.Series(c.Settings.Params); len(all) > 0 {
+			return all[0].Minutes
+		}
+	}
+	return 0
+}
+
 // Validate returns an error that names each invalid field.
 func (c Config) Validate() error {
 	var errs []error

@@ -112,7 +112,8 @@ type BacktestChart struct {
 	// The figures. The closed positions are in trades.
 	Result backtest.Result `json:"result"`
 	chart.Chart
-	// The error of the first decision that has failed. The backtest goes on after it, as live trading does.
+	// The error of the first decision that has failed. The backtest goes on after it, as live trading does. Also a
+	// warning if the stored candles are longer than those of the strategy.
 	Findings []script.Finding `json:"findings"`
 	Printed  script.Log       `json:"printed"` // what a script has printed, up to 200 lines
 	Notes    []string         `json:"notes"`   // where settings, rules and trades are from

@@ -45,3 +45,8 @@ type Capacity struct {
 func (c *Client) CheckScript(ctx context.Context, source string) (check ScriptCheck, err error) {
 	return check, c.call(ctx, http.MethodPost, "/scripts/check", nil, Draft{source}, &check)
 }
+
+// Capacity returns how much more each node can compute, the one that answers first.
+func (c *Client) Capacity(ctx context.Context) (all []Capacity, err error) {
+	return all, c.call(ctx, http.MethodGet, "/capacity", nil, nil, &all)
+}

@@ -18,6 +18,7 @@ import (
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/backtests/stored"
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
@@ -25,9 +26,9 @@ import (
 
 // The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once.
 var (
-	checkJob    = worker.Define("check", worker.Limits{Parallel: 3, Memory: 512 << 20, Time: time.Minute}, runCheck)
-	previewJob  = worker.Define("preview", worker.Limits{Parallel: 3, Memory: 512 << 20, Time: 2 * time.Minute}, runPreview)
-	backtestJob = worker.Define("backtest", worker.Limits{Parallel: 1, Memory: 1 << 30, Time: 6 * time.Hour}, runBacktest)
+	checkJob    = worker.Define("check", worker.Limits{Parallel: 3, Cores: 1, Memory: 512 << 20, Time: time.Minute}, runCheck)
+	previewJob  = worker.Define("preview", worker.Limits{Parallel: 3, Cores: 1, Memory: 512 << 20, Time: 2 * time.Minute}, runPreview)
+	backtestJob = worker.Define("backtest", worker.Limits{Parallel: 1, Cores: 1, Memory: 1 << 30, Time: 6 * time.Hour}, runBacktest)
 )
 
 // maxPrinted is the number of printed lines that a chart has.
@@ -108,7 +109,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	if err != nil {
 		return out, err
 	}
-	config.Position = recorder.Position
+	config.Position, config.Candles = recorder.Position, stored.OtherCandles(env.DB)
 	config.Decided = func(in *strategy.Input, indicators []strategy.Indicator, err error) {
 		if recorder.Decided(in, indicators); err != nil && len(out.Findings) == 0 {
 			out.Findings = script.Findings(err)
@@ -131,6 +132,10 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		return out, addAdvice(err, t.Symbol.Name)
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes(source)
+	if wanted := config.Timeframe(); wanted > 0 && wanted < source.Minutes {
+		out.Findings = append(out.Findings, script.Finding{Severity: script.Warning, Message: fmt.Sprintf(
+			"the strategy needs candles of %d minutes, but only candles of %d minutes are stored for the period: download shorter ones", wanted, source.Minutes)})
+	}
 	return out, nil
 }
 

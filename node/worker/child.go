@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"sync"
 	"syscall"
 
@@ -66,6 +67,7 @@ func serve() error {
 	if !known {
 		return fmt.Errorf("unknown job %q", r.Job)
 	}
+	runtime.GOMAXPROCS(job.Cores) // 0 changes nothing
 	ctx := context.Background()
 	db, err := storage.OpenReadOnly(ctx, r.Database)
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 type Limits struct {
 	// Parallel is the number of its workers that can run at the same time.
 	Parallel int
+	// Cores is the number of cores that a worker uses, or 0 for all.
+	Cores int
 	// Memory is the maximum memory of a worker in bytes. It gets less if the machine has less to spare.
 	Memory uint64
 	// Time is the maximum time of a worker.

@@ -29,6 +29,9 @@ const (
 
 var options = &syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true}
 
+// predeclared are the names that scripts have besides those of Starlark.
+var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell"}
+
 // program is a compiled script.
 type program struct {
 	file     string
@@ -41,9 +44,7 @@ type program struct {
 // compile compiles a script. Errors have the position in the file and say what to change.
 func compile(name, source string) (*program, error) {
 	p := &program{file: name + ".star", source: source, ta: newIndicators()}
-	tree, compiled, err := starlark.SourceProgramOptions(options, p.file, source, func(name string) bool {
-		return slices.Contains([]string{"ta", "math", "param", "candles", "buy", "sell"}, name)
-	})
+	tree, compiled, err := starlark.SourceProgramOptions(options, p.file, source, func(name string) bool { return slices.Contains(predeclared, name) })
 	if err != nil {
 		return nil, p.explain(err)
 	}
@@ -268,7 +269,6 @@ func (i *instance) run(m *market, memory []byte) (a answer) {
 }
 
 func (i *instance) call(m *market, memory []byte, a *answer) error {
-	m.memory = starlark.NewDict(0)
 	i.thread.SetMaxExecutionSteps(i.thread.ExecutionSteps() + maxSteps)
 	if len(memory) > 0 {
 		var err error
@@ -283,7 +283,7 @@ func (i *instance) call(m *market, memory []byte, a *answer) error {
 	if a.Orders, err = ordersOf(result); err != nil {
 		return fmt.Errorf("%s: decide returned %w", i.program.file, err)
 	}
-	if d, ok := m.memory.(*starlark.Dict); ok && d.Len() == 0 {
+	if d, ok := m.memory.(*starlark.Dict); m.memory == nil || ok && d.Len() == 0 {
 		return nil
 	}
 	text, err := starlark.Call(i.thread, json.Module.Members["encode"], starlark.Tuple{m.memory}, nil)

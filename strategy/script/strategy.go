@@ -61,6 +61,7 @@ type scripted struct {
 	id     instanceID
 	series []strategy.Series
 	sent   []exchange.Micros // times of the latest input that the child has; nil: it has none
+	inputs []float64         // of the latest request, whose space the next one uses
 
 	// upcoming has the answers for the inputs that are expected next, provided that the positions are
 	// lots and the memory is the latest one.
@@ -148,13 +149,14 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 		return errors.New("the candles are not those of the script")
 	}
 	expected := []upcomingAnswer{{price: in.Price.InexactFloat64(), times: timesOf(in)}}
-	inputs := s.appendInput(nil, in, s.sent)
+	inputs := s.appendInput(s.inputs[:0], in, s.sent)
 	if s.next != nil {
 		for _, next := range s.next(s.upcomingCount) {
 			inputs = s.appendInput(inputs, &next, expected[len(expected)-1].times)
 			expected = append(expected, upcomingAnswer{price: next.Price.InexactFloat64(), times: timesOf(&next)})
 		}
 	}
+	s.inputs = inputs
 	answers, err := s.host.decide(s.id, &request{Symbol: s.symbol, Budget: s.budget, Lots: lots, Memory: memory, Inputs: inputs})
 	if err != nil {
 		return err

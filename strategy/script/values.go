@@ -140,7 +140,7 @@ type market struct {
 	symbol        string
 	price, budget float64
 	lots          []lot
-	memory        starlark.Value
+	memory        starlark.Value // nil until the script uses it, which most never do
 }
 
 var marketNames = append([]string{"symbol", "price", "budget", "held", "entry", "buying", "lots", "time", "memory"}, columnNames...)
@@ -164,6 +164,9 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 	case "time":
 		return starlark.MakeInt64(int64(m.series.time / 1_000_000)), nil
 	case "memory":
+		if m.memory == nil {
+			m.memory = starlark.NewDict(0)
+		}
 		return m.memory, nil
 	case "lots":
 		lots := starlark.NewDict(len(m.lots))

@@ -74,6 +74,19 @@ func TestCheckPrintsWhatTheStrategyPrints(t *testing.T) {
 	}
 }
 
+func TestCheckPrintsNoFlood(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const head = "timeframe = \"1h\"\nwarmup = 10\nprint(\"top\")\ndef decide(m):\n    "
+	for body, lines := range map[string]int{"print(m.time)": 21, "print(1)": 3, "return [by(), by(), by()]": 1, "fail(\"x\" * 10000)": 3} {
+		if err := os.WriteFile("x.star", []byte(head+body), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if r := programtest.Run(t.Context(), "strategy", "check", "x.star"); strings.Count(r.Stderr, "\n") != lines || len(r.Stderr) > 1000 {
+			t.Errorf("%s: standard error %.2000q, want %d short lines", body, r.Stderr, lines)
+		}
+	}
+}
+
 func TestOutput(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Answers["/api/v1/strategies/cross"] = api.Strategy{Name: "cross@2", Summary: "Crosses", Source: "def decide(m): pass\n", AddedUS: commandtest.Noon}

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -34,11 +35,7 @@ type record struct {
 // Watch prepares the recorder for a backtest, and returns the trades that the backtest must read. The config must have all
 // parameters.
 func (r *Recorder) Watch(config backtest.Config, trades backtest.Trades) backtest.Trades {
-	if config.Definition.Series != nil {
-		if all := config.Definition.Series(config.Settings.Params); len(all) > 0 {
-			r.timeframe = all[0].Minutes
-		}
-	}
+	r.timeframe = config.Timeframe()
 	r.series.Minutes, r.exits, r.open = max(r.timeframe, config.CandleMinutes, 1), config.Settings.Exits, make(map[int64]*record)
 	return func(yield func([]exchange.Trade, error) bool) {
 		for batch, err := range trades {
@@ -62,8 +59,7 @@ func (r *Recorder) Decided(in *strategy.Input, indicators []strategy.Indicator) 
 	if d.Time == 0 {
 		r.printed = nil // by the top level of the script
 	}
-	price, _ := exchange.UnitsOf(in.Price) // it was made from those
-	d.Time, d.Price = in.Time, float(price)
+	d.Time, d.Price = in.Time, in.Price.InexactFloat64()
 	d.Printed, r.printed = r.printed, d.Printed[:0]
 	d.Values = slices.Grow(d.Values[:0], len(indicators))[:len(indicators)]
 	for i, one := range indicators {
@@ -107,7 +103,9 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 		}
 	}
 	if p.End == 0 {
-		rec.addStop(now, r.stop(p))
+		if !selling(p) {
+			rec.addStop(now, r.stop(p))
+		}
 		return
 	}
 	if delete(r.open, p.Number); p.Sold.IsZero() {
@@ -117,6 +115,12 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 		r.closed = slices.Delete(r.closed, 0, maxTrades)
 	}
 	r.closed = append(r.closed, rec)
+}
+
+// selling reports whether a position is being sold at the market price. It has then taken over the remainders of others,
+// which change its average price.
+func selling(p *strategy.Position) bool {
+	return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Sell && o.Type == exchange.Market && o.Live() })
 }
 
 // stop returns the price at which the stop-loss or the trailing stop sells a position, or 0.
@@ -200,6 +204,6 @@ func fillsOf(p *strategy.Position) []Fill {
 			fills = append(fills, Fill{o.UpdateTime, o.Side, price.InexactFloat64(), o.ExecutedQuantity.InexactFloat64()})
 		}
 	}
-	slices.SortStableFunc(fills, func(a, b Fill) int { return int(a.Time - b.Time) })
+	slices.SortStableFunc(fills, func(a, b Fill) int { return cmp.Compare(a.Time, b.Time) })
 	return fills
 }

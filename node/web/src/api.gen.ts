@@ -832,7 +832,7 @@ export type BacktestChart = {
   equity: ChartEquity;
   /** The latest 5,000 closed positions, in the order in which they were closed, and then the open ones. */
   trades: ChartTrade[];
-  /** The error of the first decision that has failed. The backtest goes on after it, as live trading does. */
+  /** The error of the first decision that has failed. The backtest goes on after it, as live trading does. Also a warning if the stored candles are longer than those of the strategy. */
   findings: Finding[];
   /** What a script has printed, up to 200 lines. */
   printed: ScriptLog;
@@ -983,8 +983,8 @@ export type ClosedPosition = {
   exit_time: Micros;
   /** Average price of the sales. */
   exit_price: Decimal;
-  /** An exit of the settings, or the strategy itself. */
-  reason: "strategy" | "stop_loss" | "trailing_stop" | "take_profit" | "max_age";
+  /** An exit of the settings, or the strategy itself. In live trading it can also be a user. */
+  reason: "strategy" | "stop_loss" | "trailing_stop" | "take_profit" | "max_age" | "manual" | "halt";
   /** From the entry to the exit. */
   duration_us: Micros;
   /** Sold, in the base asset. */
@@ -1039,8 +1039,8 @@ export type ChartTrade = {
   exit_time: Micros;
   /** Average price of the sales. */
   exit_price: Decimal;
-  /** An exit of the settings, or the strategy itself. */
-  reason: "strategy" | "stop_loss" | "trailing_stop" | "take_profit" | "max_age";
+  /** An exit of the settings, or the strategy itself. In live trading it can also be a user. */
+  reason: "strategy" | "stop_loss" | "trailing_stop" | "take_profit" | "max_age" | "manual" | "halt";
   /** From the entry to the exit. */
   duration_us: Micros;
   /** Sold, in the base asset. */
