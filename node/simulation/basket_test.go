@@ -66,9 +66,14 @@ func (w *world) fillBasket() {
 	for began := w.now(); w.now()-began < fillBound; time.Sleep(w.randomDuration("operator looks at the basket", 200*time.Millisecond, 300*time.Millisecond)) {
 		all = nil
 		err := w.callAPI(context.Background(), first, http.MethodGet, "/baskets", nil, &all)
+		eligible := len(w.symbols)
+		if len(all) > 0 {
+			eligible -= coarse(all[0])
+			hold = min(hold, max(eligible, 1))
+		}
 		switch {
 		case err != nil, len(all) > 0 && all[0].Choosing:
-		case len(all) == 0 || all[0].Hold != hold || members(all[0]) < len(w.symbols): // also after a request that took effect late
+		case len(all) == 0 || all[0].Hold != hold || members(all[0]) < eligible: // also after a request that took effect late
 			err := w.callAPI(context.Background(), first, http.MethodPost, "/baskets/"+basketName+"/start", w.basketStart(len(w.symbols), hold, 600), nil)
 			w.logf("operator: starts the basket with %d places: %s", hold, outcome(err))
 		case all[0].Full:
@@ -77,6 +82,17 @@ func (w *world) fillBasket() {
 		}
 	}
 	w.recorder.addViolation("basket-fills", "the basket is not full after %v: %+v", fillBound, all)
+}
+
+// coarse returns the number of symbols that the rule leaves out because a fault has enlarged their tick.
+func coarse(b api.Basket) int {
+	n := 0
+	for _, other := range b.Others {
+		if other.Reason == basket.Coarse {
+			n++
+		}
+	}
+	return n
 }
 
 func members(b api.Basket) int {
