@@ -44,9 +44,9 @@ func (s *Source) ChooseTrades(ctx context.Context) (found bool, err error) {
 }
 
 // ChooseCandles selects the shortest stored candles in the period. It selects longer candles only if they
-// begin earlier by more than their length. It reports whether there are any.
+// cover more of it, by more than their length. It reports whether there are any.
 func (s *Source) ChooseCandles(ctx context.Context) (found bool, err error) {
-	var begin exchange.Micros
+	var longest exchange.Micros
 	for _, length := range exchange.CandleMinutes { // shorter candles first
 		first, last, ok, err := s.DB.CandlePeriod(ctx, s.Symbol, length)
 		if err != nil {
@@ -55,8 +55,9 @@ func (s *Source) ChooseCandles(ctx context.Context) (found bool, err error) {
 		if !ok || last < s.From || s.To > 0 && first >= s.To {
 			continue
 		}
-		if first = max(first, s.From); !found || first+minutes(length) < begin {
-			s.Minutes, begin, found = length, first, true
+		covered := min(last+minutes(length), cmp.Or(s.To, math.MaxInt64)) - max(first, s.From)
+		if !found || covered > longest+minutes(length) {
+			s.Minutes, longest, found = length, covered, true
 		}
 	}
 	return found, nil

@@ -68,3 +68,30 @@ func TestOtherCandlesAreThoseOfTheDatabase(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCandlesThatCoverMostAreChosen(t *testing.T) {
+	const day, start = 86_400_000_000, 19_700 * 86_400_000_000
+	for _, test := range []struct{ days, hoursFromDay, hours, want int }{
+		{days: 2, hoursFromDay: 30, hours: 240, want: 60}, // the days begin earlier, but are few
+		{days: 40, hoursFromDay: 30, hours: 240, want: 1440},
+		{days: 10, hoursFromDay: 0, hours: 230, want: 60},
+	} {
+		db := mustOpen(t)
+		put := func(minutes, fromDay, count int) {
+			var candles []exchange.Candle
+			for i, one := 0, decimal.New(1, 0); i < count; i++ {
+				at := exchange.Micros(start + fromDay*day + i*minutes*60_000_000)
+				candles = append(candles, exchange.Candle{Symbol: "BTCUSDT", Minutes: minutes, StartTime: at, Open: one, High: one, Low: one, Close: one, Volume: one, Trades: 1})
+			}
+			if _, err := db.PutCandles(t.Context(), candles); err != nil {
+				t.Fatal(err)
+			}
+		}
+		put(1440, 0, test.days)
+		put(60, test.hoursFromDay, test.hours)
+		s := stored.Source{DB: db, Symbol: "BTCUSDT"}
+		if found, err := s.ChooseCandles(t.Context()); !found || err != nil || s.Minutes != test.want {
+			t.Errorf("%+v: chose %d minutes, found %t, %v", test, s.Minutes, found, err)
+		}
+	}
+}
