@@ -18,6 +18,9 @@ import (
 // asWorker is the environment variable that makes a program run as a worker.
 const asWorker = "HEDGEHOG_RUN_WORKER"
 
+// maxError is the maximum length of the error of a job, which can contain values of a script.
+const maxError = 20_000
+
 // The priorities of workers, as nice values.
 const (
 	// Lowest leaves a worker only the time that nothing else needs.
@@ -86,7 +89,7 @@ func serve() error {
 		}
 	}}, r.In)
 	if err != nil {
-		return send(message{Error: err.Error()})
+		return send(message{Error: fmt.Sprintf("%.*s", maxError, err)})
 	}
 	return send(message{Result: result})
 }

@@ -87,7 +87,7 @@ func (i *instance) compute(key callKey, columns []*column, lookback int) *call {
 
 // withLater returns the window of a column of a series, followed by its values in the later inputs of the request.
 func (i *instance) withLater(window []float64, o origin) []float64 {
-	values := slices.Clip(window)
+	values := slices.Grow(slices.Clip(window), len(i.later)/(4+columns)) // an input with a candle has that many numbers
 	for in := i.later; len(in) > 0; {
 		in = in[1:] // the price
 		for _, s := range i.series {

@@ -108,7 +108,7 @@ func (p *program) load(ctx context.Context, given map[string]float64) (*instance
 	main.Count = defaultWarmup
 	if warmup, given := globals["warmup"]; given {
 		if main.Count, err = starlark.AsInt32(warmup); err != nil || main.Count < 1 || main.Count > strategy.MaxCandles {
-			return i, fmt.Errorf("%s: warmup %v: want the number of candles that decide needs, 1 to %d", p.file, warmup, strategy.MaxCandles)
+			return i, fmt.Errorf("%s: warmup %.50s: want the number of candles that decide needs, 1 to %d", p.file, warmup.String(), strategy.MaxCandles)
 		}
 	}
 	return i, nil
@@ -135,7 +135,7 @@ func minutes(v starlark.Value) (int, error) {
 	if v == nil {
 		return 0, errors.New(`is missing: add a line such as timeframe = "15m"`)
 	}
-	return 0, fmt.Errorf(`%v: want "1m", "5m", "15m", "1h", "4h" or "1d"`, v)
+	return 0, fmt.Errorf(`%.50s: want "1m", "5m", "15m", "1h", "4h" or "1d"`, v.String())
 }
 
 // param implements param(name, default, low, high, help="").

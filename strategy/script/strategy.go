@@ -61,7 +61,10 @@ type scripted struct {
 	id     instanceID
 	series []strategy.Series
 	sent   []exchange.Micros // times of the latest input that the child has; nil: it has none
-	inputs []float64         // of the latest request, whose space the next one uses
+
+	// These are of the latest request. The next one uses their space.
+	inputs []float64
+	asked  []upcomingAnswer
 
 	// upcoming has the answers for the inputs that are expected next, provided that the positions are
 	// lots and the memory is the latest one.
@@ -148,7 +151,7 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 	if len(in.Candles) != len(s.series) {
 		return errors.New("the candles are not those of the script")
 	}
-	expected := []upcomingAnswer{{price: in.Price.InexactFloat64(), times: timesOf(in)}}
+	expected := append(s.asked[:0], upcomingAnswer{price: in.Price.InexactFloat64(), times: timesOf(in)})
 	inputs := s.appendInput(s.inputs[:0], in, s.sent)
 	if s.next != nil {
 		for _, next := range s.next(s.upcomingCount) {
@@ -156,7 +159,7 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 			expected = append(expected, upcomingAnswer{price: next.Price.InexactFloat64(), times: timesOf(&next)})
 		}
 	}
-	s.inputs = inputs
+	s.inputs, s.asked = inputs, expected
 	answers, err := s.host.decide(s.id, &request{Symbol: s.symbol, Budget: s.budget, Lots: lots, Memory: memory, Inputs: inputs})
 	if err != nil {
 		return err
