@@ -76,6 +76,8 @@ type SymbolStatus struct {
 	Commission *exchange.Commission `json:"commission,omitempty"`
 	// Why a strategy does not trade as planned, with its book.
 	TradingError string `json:"trading_error,omitempty"`
+	// A sentence for each strategy that waits for candles, with its book and the time at which it begins.
+	Waiting []string `json:"waiting,omitempty"`
 	// The latest lines that scripts have printed on the node, oldest first.
 	Log []LogLine `json:"log,omitempty"`
 	// The exchange's status of the symbol: TRADING, HALT, BREAK, CANCEL_ONLY or another one. Missing if the exchange

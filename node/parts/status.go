@@ -60,6 +60,9 @@ func (r *Runner) Status(stored storage.Settings) api.SymbolStatus {
 		if book.Problem != "" {
 			s.TradingError = book.Book + ": " + book.Problem
 		}
+		if book.Waiting != "" {
+			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)
+		}
 	}
 	return s
 }

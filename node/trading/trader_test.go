@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -477,6 +478,37 @@ func TestStrategyDecidedOnCandlesWithoutTheMissedTrades(t *testing.T) {
 	})
 }
 
+func TestStrategyThatWaitsForCandlesSaysUntilWhen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { // the clock begins at 2000-01-01 00:00 UTC
+		decided := false
+		f := start(t, func(f *fixture) {
+			f.definition = &strategy.Definition{
+				Series: func(strategy.Params) []strategy.Series {
+					return []strategy.Series{{Minutes: 1, Count: 4}, {Minutes: 5, Count: 2}}
+				},
+				New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
+					return watching(func(*strategy.Input) { decided = true }), nil
+				},
+			}
+		})
+		const want = "begins at 2000-01-01 00:10 UTC: it needs 2 candles of 5 min, and the exchange has fewer"
+		for minute := range 10 {
+			f.trade("0.5")
+			if got := f.trader.Status().Waiting; got != want || decided {
+				t.Errorf("minute %d: decided %t, waiting %q, want %q", minute, decided, got, want)
+			}
+			time.Sleep(time.Minute)
+		}
+		f.trade("0.5")
+		if got := f.trader.Status().Waiting; got != "" || !decided {
+			t.Errorf("at the announced time: decided %t, waiting %q", decided, got)
+		}
+		if err := f.stop(); !errors.Is(err, errStop) {
+			t.Errorf("run: %v", err)
+		}
+	})
+}
+
 // A script can name symbols that the exchange does not have.
 func TestRequestsForMissingCandlesMultipliedAndKeptTheTraderFromEnding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -491,6 +523,9 @@ func TestRequestsForMissingCandlesMultipliedAndKeptTheTraderFromEnding(t *testin
 		time.Sleep(19 * time.Second)
 		if n := f.client.candles.Load(); n != 2*10 {
 			t.Errorf("%d requests for the candles of two symbols in 19 seconds, want one each every two seconds", n)
+		}
+		if got := f.trader.Status().Waiting; !strings.Contains(got, "which cannot be read") {
+			t.Errorf("waiting %q, want the reason", got)
 		}
 		s := strategy.DefaultSettings("naive")
 		s.Strategy = "other"

@@ -1,6 +1,7 @@
 package trader
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -243,6 +244,26 @@ func (b *Book) Series() []strategy.Series {
 		}
 	}
 	return missing
+}
+
+// CandleWait is a series with fewer closed candles than the strategy needs. The zero value is none.
+type CandleWait struct {
+	strategy.Series
+	Until exchange.Micros // when the last missing candle closes
+}
+
+// CandleWait returns the series that is complete last, if the strategy is on and waits for one.
+func (b *Book) CandleWait() (wait CandleWait) {
+	for _, s := range b.candles {
+		if b.settings.Status != strategy.On || s.complete() {
+			continue
+		}
+		start := cmp.Or(s.start, exchange.CandleStart(b.in.Time, s.Minutes))
+		if until := start + exchange.Micros(s.Count-len(s.close))*s.length; until > wait.Until {
+			wait = CandleWait{s.Series, until}
+		}
+	}
+	return wait
 }
 
 // CandlesOutdated reports whether a candle of another symbol has closed, so that Series has to be loaded again.

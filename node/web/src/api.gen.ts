@@ -67,6 +67,8 @@ export type SymbolStatus = {
   commission?: Commission;
   /** Why a strategy does not trade as planned, with its book. */
   trading_error?: string;
+  /** A sentence for each strategy that waits for candles, with its book and the time at which it begins. */
+  waiting?: string[];
   /** The latest lines that scripts have printed on the node, oldest first. */
   log?: LogLine[];
   /** The exchange's status of the symbol: TRADING, HALT, BREAK, CANCEL_ONLY or another one. Missing if the exchange does not list the symbol. */

@@ -1,0 +1,80 @@
+package trading
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// loadCandles gets the candles that the strategy needs.
+func (t *Trader) loadCandles() {
+	symbol := t.book.Market().Symbol.Name
+	if t.ending {
+		return
+	}
+	for _, s := range t.book.Series() {
+		if t.loading[s] {
+			continue
+		}
+		t.loading[s] = true
+		count := strategy.MaxCandles
+		if s.Symbol != "" {
+			count = s.Count
+		}
+		t.call(func(ctx context.Context) func() {
+			candles, err := t.exchange.Candles(ctx, cmp.Or(s.Symbol, symbol), s.Minutes, count+1)
+			if err != nil {
+				return t.retryLater(ctx, err, "candles not read, trying again", func() {
+					delete(t.loading, s)
+					t.loadCandles()
+					t.setWaiting(fmt.Sprintf("waits for candles of %s, which cannot be read: %v", cmp.Or(s.Symbol, symbol), err))
+				})
+			}
+			return func() {
+				delete(t.loading, s)
+				if !t.book.LoadCandles(t.options.Now(), s, candles) {
+					t.loadCandles()
+				}
+			}
+		})
+	}
+}
+
+// followCandles loads the candles of other symbols when one has closed, and notes whether the strategy waits for
+// more candles than the exchange has. While some are being read, that is not known.
+func (t *Trader) followCandles() {
+	switch {
+	case len(t.loading) > 0:
+	case t.book.CandlesOutdated():
+		t.loadCandles()
+	default:
+		t.setWaiting(describeWait(t.book.CandleWait()))
+	}
+}
+
+func describeWait(w trader.CandleWait) string {
+	if w.Until == 0 {
+		return ""
+	}
+	of := ""
+	if w.Symbol != "" {
+		of = " of " + w.Symbol
+	}
+	return fmt.Sprintf("begins at %s: it needs %d candles of %d min%s, and the exchange has fewer",
+		w.Until.Time().UTC().Format("2006-01-02 15:04 MST"), w.Count, w.Minutes, of)
+}
+
+// setWaiting publishes Status.Waiting.
+func (t *Trader) setWaiting(text string) {
+	if text == t.candleWait {
+		return
+	}
+	t.candleWait = text
+	t.publishStatus()
+	if text != "" {
+		t.logger.Info("strategy waits for candles", "reason", text)
+	}
+}
