@@ -23,17 +23,6 @@ func UsageErrorf(c *cli.Context, format string, args ...any) error {
 	return &UsageError{text + separator + "see " + c.Command.HelpName + " --help"}
 }
 
-// UnknownCommand returns the usage error for a first argument that is none of the
-// commands, with the most similar one as a suggestion.
-func UnknownCommand(c *cli.Context, commands []*cli.Command) error {
-	name := c.Args().First()
-	suggestion := cli.SuggestCommand(commands, name) // Did you mean "start"?
-	if _, quoted, found := strings.Cut(suggestion, `"`); found {
-		suggestion, _, _ = strings.Cut(quoted, `"`)
-	}
-	return UsageErrorf(c, "unknown command %q%s", name, DidYouMean(suggestion))
-}
-
 // DidYouMean returns the end of an error with a suggestion, and "" without one.
 func DidYouMean(suggestion string) string {
 	if suggestion == "" {

@@ -22,39 +22,63 @@ func checkCommand() *cli.Command {
 		Name: "check", Usage: "find mistakes in a configuration file", ArgsUsage: "[FILE]",
 		Description: "It lists everything that a node would refuse, and settings that have no effect. Environment\n" +
 			"variables count as they do for a node. The exit code is 1 if there are mistakes. Without a file\n" +
-			"it checks that of HEDGEHOG_CONFIG, or " + command.DefaultConfigFile + ". Examples:\n\n" +
+			"it checks that of HEDGEHOG_CONFIG, or else " + command.DefaultConfigFile + " and the " + defaultFile + "\n" +
+			"that hedgehog config new writes in this directory. Examples:\n\n" +
 			"  hedgehog config check\n" +
-			"  hedgehog config check hedgehog.yaml",
+			"  hedgehog config check okx.yaml",
 		Action: func(c *cli.Context) error {
-			usual, _ := choice(c)
-			path, err := argument(c, usual)
-			if err != nil {
-				return err
+			paths, err := filesToCheck(c)
+			for _, path := range paths {
+				err = errors.Join(err, check(c, path))
 			}
-			entries, problems, err := read(path)
-			if errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("%w; hedgehog config new writes a configuration file", err)
-			}
-			if err != nil {
-				return err
-			}
-			problems = sorted(append(problems, refused(c.Context, entries)...))
-			for _, p := range problems {
-				fmt.Fprintln(c.App.Writer, p.in(path))
-			}
-			for _, p := range slices.Concat(unused(c, entries), unusedVariables(c)) {
-				fmt.Fprintln(c.App.Writer, p.in(path))
-			}
-			switch len(problems) {
-			case 0:
-				fmt.Fprintf(c.App.Writer, "%s: no mistakes in %d settings\n", path, len(entries))
-				return nil
-			case 1:
-				return errors.New("one mistake")
-			default:
-				return fmt.Errorf("%d mistakes", len(problems))
-			}
+			return err
 		},
+	}
+}
+
+// filesToCheck returns the file that the user has chosen, or else those of the usual ones that exist.
+func filesToCheck(c *cli.Context) ([]string, error) {
+	usual, chosen := choice(c)
+	if !c.Args().Present() && (!chosen || usual == "") {
+		existing := slices.DeleteFunc([]string{usual, defaultFile}, func(path string) bool {
+			_, err := os.Stat(path)
+			return errors.Is(err, fs.ErrNotExist)
+		})
+		if len(existing) > 0 {
+			return existing, nil
+		}
+	}
+	path, err := argument(c, usual)
+	if err != nil {
+		return nil, err
+	}
+	return []string{path}, nil
+}
+
+// check prints the mistakes of a file, and its settings without effect.
+func check(c *cli.Context, path string) error {
+	entries, problems, err := read(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w; hedgehog config new writes a configuration file", err)
+	}
+	if err != nil {
+		return err
+	}
+	problems = sorted(append(problems, refused(c.Context, entries)...))
+	for _, p := range problems {
+		fmt.Fprintln(c.App.Writer, p.in(path))
+	}
+	for _, p := range slices.Concat(unused(c, entries), unusedVariables(c)) {
+		fmt.Fprintln(c.App.Writer, p.in(path))
+	}
+	switch len(problems) {
+	case 0:
+		fmt.Fprintf(c.App.Writer, "%s: no mistakes in %d settings\n", path, len(entries))
+		return nil
+	case 1:
+		return errors.New("one mistake")
+	default:
+		return fmt.Errorf("%d mistakes", len(problems))
 	}
 }
 

@@ -281,3 +281,11 @@ secret-file: DIR/etc/cluster-secret
 		t.Errorf("settings\n%s\nwant\n%s", set.String(), want)
 	}
 }
+
+func TestCheckFindsWhatNewHasWritten(t *testing.T) {
+	t.Chdir(t.TempDir())
+	programtest.MustRun(t, "config", "new", "--defaults")
+	if said := programtest.MustRun(t, "config", "check"); !strings.HasPrefix(said, "hedgehog.yaml: no mistakes") {
+		t.Errorf("says %q", said)
+	}
+}

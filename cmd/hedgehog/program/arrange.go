@@ -8,12 +8,12 @@ import (
 )
 
 // arrange moves the flags of a command before its arguments, because the flag parser
-// stops at the first argument. It turns "help COMMAND" into "COMMAND --help".
+// stops at the first argument. It turns "help COMMAND" into "COMMAND --help", also in a group of commands.
 func arrange(app *cli.App, args []string) []string {
-	if len(args) > 0 && args[0] == "help" {
-		args = append(slices.Clone(args[1:]), "--help")
-	}
 	command, path, args := findCommand(app, args)
+	if len(args) > 0 && args[0] == "help" && (command == nil || len(command.Subcommands) > 0) {
+		command, path, args = findCommand(app, slices.Concat(path, args[1:], []string{"--help"}))
+	}
 	if command == nil || len(command.Subcommands) > 0 && !takesArguments(command) {
 		return append(path, args...) // there is no command whose flags could be moved
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 )
@@ -13,6 +14,13 @@ func TestUsageErrors(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"ordres", `unknown command "ordres": did you mean orders?; see hedgehog --help`},
 		{"help ordres", `unknown command "ordres": did you mean orders?; see hedgehog --help`},
+		{"hyperopt", `unknown command "hyperopt": did you mean hedgehog optimize?; see hedgehog --help`},
+		{"download-data --days 30", `unknown command "download-data": did you mean hedgehog data download?; see hedgehog --help`},
+		{"positions", `unknown command "positions": did you mean hedgehog trade positions?; see hedgehog --help`},
+		{"Orders", `unknown command "Orders": did you mean orders?; see hedgehog --help`},
+		{"trade profit", `unknown command "profit": did you mean hedgehog profit?; see hedgehog trade --help`},
+		{"trade help strat", `unknown command "strat": did you mean start?; see hedgehog trade --help`},
+		{"weather", `unknown command "weather"; see hedgehog --help`},
 		{"stream", "hedgehog stream needs a subcommand: start, stop, list; see hedgehog stream --help"},
 		{"stream strat XRPETH", `unknown command "strat": did you mean start?; see hedgehog stream --help`},
 		{"orders XRPETH --jso", "unknown flag --jso: did you mean --json?; see hedgehog orders --help"},
@@ -78,6 +86,15 @@ func TestUsageErrors(t *testing.T) {
 	}
 }
 
+func TestSynonymsSuggestCommandsThatExist(t *testing.T) {
+	for synonym, line := range command.Synonyms {
+		name, _, _ := strings.Cut(line, " --")
+		if help := programtest.MustRun(t, strings.Fields(line+" --help")...); !strings.Contains(help, "hedgehog "+name+" - ") {
+			t.Errorf("%s suggests %s, whose help is\n%s", synonym, line, help)
+		}
+	}
+}
+
 func TestEveryCommandHasHelp(t *testing.T) {
 	app := program.NewApp(io.Discard, io.Discard)
 	var paths [][]string
@@ -98,6 +115,9 @@ func TestEveryCommandHasHelp(t *testing.T) {
 			}
 			if other := programtest.MustRun(t, append([]string{"help"}, path...)...); other != help {
 				t.Errorf("hedgehog help %s differs from hedgehog %[1]s --help:\n%s", name, other)
+			}
+			if len(path) == 2 && programtest.MustRun(t, path[0], "help", path[1]) != help {
+				t.Errorf("hedgehog %s help %s differs from hedgehog %s --help", path[0], path[1], name)
 			}
 		})
 	}
