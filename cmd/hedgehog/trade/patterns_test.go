@@ -69,8 +69,8 @@ func TestStartAddsUpTheBudgetsAlsoInADryRun(t *testing.T) {
 	if said := programtest.MustRun(t, "trade", "start", "XRPUSDT", "*USDT", "--dry-run"); said != want+"dry run, nothing changed\n" || len(node.Changes) != 1 {
 		t.Errorf("dry run says %q, changes %q", said, node.Changes)
 	}
-	if said := programtest.MustRun(t, "trade", "start", "*USDT"); said != want {
-		t.Errorf("says %q, want %q", said, want)
+	if said := programtest.MustRun(t, "trade", "start", "XRPUSDT", "*USDT"); said != want+storing {
+		t.Errorf("says %q, want %q", said, want+storing)
 	}
 }
 

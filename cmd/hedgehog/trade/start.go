@@ -30,6 +30,8 @@ func startCommand() *cli.Command {
 		Description: "It also starts streaming the symbols' trades. Without --strategy and --book it starts the symbol's\n" +
 			"only book, or the strategy " + command.DefaultStrategy + " if there is none. The book manual, for orders by hand, does\n" +
 			"not count.\n\n" +
+			"With a symbol's first strategy, its trades, orders and candles are stored too, for charts and\n" +
+			"backtests. Later starts leave that as it is; hedgehog collect changes it.\n\n" +
 			"A pattern matches symbols of the exchange: * matches any characters, ? a single one. Each symbol gets\n" +
 			"the whole budget: 20 symbols with --budget 100 can spend 2000. Examples:\n\n" +
 			"  hedgehog trade start XRPUSDT --budget 100 --stop-loss 5%\n" +
@@ -37,6 +39,7 @@ func startCommand() *cli.Command {
 			"  hedgehog trade start '*USDT' --budget 100 --dry-run\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(append(bookFlags(),
+			&cli.BoolFlag{Name: "no-store", Usage: "do not begin to store trades, orders and candles", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be started", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
 			what := command.StatusChange("", strategy.On)
@@ -54,15 +57,63 @@ func startCommand() *cli.Command {
 			if c.Bool("dry-run") {
 				return previewStart(c, node, symbols, what)
 			}
-			changed, err := changeBooks(c, node, symbols, what, manual.Name)
-			if len(changed) == 0 {
-				return err
-			}
-			err = errors.Join(command.Print(c, changed, func(w io.Writer) { writeStarted(w, c, changed) }), err)
-			command.WarnIfNothingIsBought(c, node)
-			return err
+			return start(c, node, symbols, what)
 		},
 	}
+}
+
+// start starts a book of each symbol, and prints the books.
+func start(c *cli.Context, node *api.Client, symbols []string, what api.Change) error {
+	first, others, err := splitFirstStarts(c, node, symbols)
+	if err != nil {
+		return err
+	}
+	var stored, changed []api.Settings
+	if len(first) > 0 {
+		storing, on := what, true
+		storing.Aggregating, storing.CollectTrades, storing.CollectOrders, storing.CollectOHLC = &on, &on, &on, &on
+		stored, err = changeBooks(c, node, first, storing, manual.Name)
+	}
+	if len(others) > 0 {
+		var failed error
+		changed, failed = changeBooks(c, node, others, what, manual.Name)
+		err = errors.Join(err, failed)
+	}
+	if changed = append(stored, changed...); len(changed) == 0 {
+		return err
+	}
+	slices.SortStableFunc(changed, func(a, b api.Settings) int {
+		return cmp.Compare(slices.Index(symbols, a.Symbol), slices.Index(symbols, b.Symbol))
+	})
+	err = errors.Join(command.Print(c, changed, func(w io.Writer) {
+		writeStarted(w, c, changed)
+		if len(stored) > 0 {
+			fmt.Fprintln(w, "trades, orders and candles are stored from now on; to end that: hedgehog collect stop SYMBOL")
+		}
+	}), err)
+	command.WarnIfNothingIsBought(c, node)
+	return err
+}
+
+// splitFirstStarts returns the symbols whose data is to be stored from this start on, and the others. A user who has
+// given a symbol a strategy before, or has chosen what to store of it, keeps that choice.
+func splitFirstStarts(c *cli.Context, node *api.Client, symbols []string) (first, others []string, err error) {
+	if c.Bool("no-store") {
+		return nil, symbols, nil
+	}
+	own := func(b strategy.Settings) bool { return !b.Basket && b.Strategy != manual.Name }
+	for _, symbol := range symbols {
+		s, err := node.Symbol(c.Context, symbol)
+		switch {
+		case errors.Is(err, api.ErrUnreachable), c.Err() != nil:
+			return nil, nil, cmp.Or(err, c.Err())
+		case err != nil, s.Collecting.Any(), slices.ContainsFunc(s.Books, own):
+			others = append(others, symbol) // the change reports an unknown symbol
+		default:
+			first = append(first, symbol)
+		}
+	}
+	return first, others, nil
 }
 
 // chosenBook returns the name of the book that the flags choose, or "" if they choose none.

@@ -44,8 +44,11 @@ func TestCommandsChangeOnlyTheirSetting(t *testing.T) {
 // perSymbol ends the output of a start of XRPETH and BNBBTC.
 const perSymbol = "the budget is per symbol, in the quote asset of each of the 2\n"
 
+// storing ends the output of the first start of a symbol.
+const storing = "trades, orders and candles are stored from now on; to end that: hedgehog collect stop SYMBOL\n"
+
 func TestStartSwitchesOnWhatTradingNeeds(t *testing.T) {
-	const parts = `"streaming":true,`
+	const parts = `"streaming":true,"aggregating":true,"collect_trade_events":true,"collect_orders":true,"collect_ohlc":true,`
 	for _, test := range []struct{ args, change, says string }{
 		{"XRPETH", `XRPETH {` + parts + `"book":"naive","trading":{"status":"on"}}`, "XRPETH: naive on, budget 1000\n"},
 		{"XRPETH BNBBTC --strategy grid --budget 500 --set levels=20",
@@ -64,8 +67,32 @@ func TestStartSwitchesOnWhatTradingNeeds(t *testing.T) {
 			if want := []string{test.change}; !slices.Equal(node.Changes, want) {
 				t.Errorf("changes %q, want %q", node.Changes, want)
 			}
-			if !node.Settings["XRPETH"].Streaming || said != test.says {
-				t.Errorf("streaming %t, says %q, want %q", node.Settings["XRPETH"].Streaming, said, test.says)
+			if !node.Settings["XRPETH"].Streaming || said != test.says+storing {
+				t.Errorf("streaming %t, says %q, want %q", node.Settings["XRPETH"].Streaming, said, test.says+storing)
+			}
+		})
+	}
+}
+
+func TestStartKeepsWhatTheUserHasChosenToStore(t *testing.T) {
+	for _, test := range []struct {
+		commands string
+		want     api.Collecting
+	}{
+		{"trade start XRPETH --no-store", api.Collecting{}},
+		{"trade start XRPETH --no-store; trade start XRPETH --strategy grid", api.Collecting{}},
+		{"trade start XRPETH; collect stop XRPETH; trade start XRPETH", api.Collecting{}},
+		{"collect start XRPETH --topic orders; trade start XRPETH", api.Collecting{Orders: true}},
+		{"trade start XRPETH; trade start XRPETH --no-store", api.Collecting{TradeEvents: true, Orders: true, OHLC: true}},
+		{"trade settings XRPETH --strategy manual; trade start XRPETH", api.Collecting{TradeEvents: true, Orders: true, OHLC: true}},
+	} {
+		t.Run(test.commands, func(t *testing.T) {
+			node := commandtest.NewNode(t)
+			for line := range strings.SplitSeq(test.commands, ";") {
+				programtest.MustRun(t, append(strings.Fields(line), "--node", node.URL)...)
+			}
+			if got := node.Settings["XRPETH"].Collecting; got != test.want {
+				t.Errorf("stores %+v, want %+v", got, test.want)
 			}
 		})
 	}
@@ -77,7 +104,7 @@ func TestStartWithoutABook(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "grid", "--budget", "500")
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--set", "levels=7")
-	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid on, budget 500, levels 7\nBNBBTC: naive on, budget 1000\n"+perSymbol; said != want {
+	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid on, budget 500, levels 7\nBNBBTC: naive on, budget 1000\n"+perSymbol+storing; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
 	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
@@ -93,7 +120,7 @@ func TestStartTookTheBookOfOrdersByHandForAStrategy(t *testing.T) {
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "manual", "--budget", "7")
 	for _, want := range []string{"naive on, budget 500", "naive on, budget 600"} {
 		budget := want[len(want)-3:]
-		said := programtest.MustRun(t, "trade", "start", "XRPETH", "--budget", budget)
+		said := programtest.MustRun(t, "trade", "start", "XRPETH", "--budget", budget, "--no-store")
 		if want = "XRPETH: manual off, budget 7; " + want + "\n"; said != want {
 			t.Errorf("says %q, want %q", said, want)
 		}
