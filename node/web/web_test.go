@@ -133,15 +133,19 @@ func TestABinaryWithoutThePageExplainsHowToBuildIt(t *testing.T) {
 	}
 }
 
-// limit is the maximum size of all files of the page together, compressed, in bytes.
-const limit = 200_000
+// The maximum sizes of the page's files, compressed, in bytes.
+const (
+	firstViewLimit = 120_000 // index.html and the files that it names
+	totalLimit     = 320_000 // with the workbench and its editor, which are loaded when they are opened
+)
 
 func TestThePageIsSmall(t *testing.T) {
 	files := web.Built()
 	if files == nil {
 		t.Skip("the page is not built: make page")
 	}
-	total := 0
+	index := body(t, serve(t, files, "/"))
+	first, total := 0, 0
 	err := fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
@@ -153,12 +157,18 @@ func TestThePageIsSmall(t *testing.T) {
 		_ = w.Close()
 		t.Logf("%s: %d bytes, %d compressed", path, len(text), small.Len())
 		total += small.Len()
+		if path == "index.html" || strings.Contains(index, path) {
+			first += small.Len()
+		}
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if total > limit {
-		t.Errorf("the page is %d bytes compressed, want at most %d", total, limit)
+	if first > firstViewLimit {
+		t.Errorf("the first view is %d bytes compressed, want at most %d", first, firstViewLimit)
+	}
+	if total > totalLimit {
+		t.Errorf("the page is %d bytes compressed, want at most %d", total, totalLimit)
 	}
 }

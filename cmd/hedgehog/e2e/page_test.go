@@ -146,6 +146,17 @@ func TestPage(t *testing.T) {
 	c.runScript("cluster.mjs", map[string]any{"off": off, "takeover": 3000})
 }
 
+// TestWorkbench writes a strategy in a browser, tests it and trades with it.
+func TestWorkbench(t *testing.T) {
+	if testing.Short() {
+		t.Skip("lasts about half a minute")
+	}
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openMarket(t, []string{"XRPUSDT"})
+	c.startCluster("n1")
+	c.runScript("workbench.mjs", map[string]any{})
+}
+
 var (
 	pictures = flag.String("screenshots", "", "make pictures of the page in `DIR`")
 	warm     = flag.Duration("screenshots-after", 3*time.Minute, "have the cluster trade for so long before")

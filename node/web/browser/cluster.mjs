@@ -172,23 +172,17 @@ await run([
     await page.getByRole("row").filter({ hasText: `${killed} has failed` }).waitFor();
     await sound(page, "events");
   }],
-  ["a backtest runs and its report is shown", async () => {
-    await go("#/backtests");
-    await page.getByRole("button", { name: "New backtest" }).click();
-    await dialog.getByLabel("From", { exact: true }).fill("");
-    await dialog.getByLabel("Until", { exact: true }).fill("");
-    await dialog.getByText("if trades are missing").click();
+  ["a built-in strategy is tested on the trades that the node has stored", async () => {
+    await go("#/strategies/naive");
     const symbol = (await answer("/cluster/symbols")).find((s) => s.node === "n1").symbol;
-    await dialog.getByLabel("Symbol", { exact: true }).fill(symbol);
-    await dialog.getByRole("button", { name: "Run", exact: true }).click();
-    await dialog.waitFor({ state: "detached" });
-    await page.getByRole("table", { name: "Backtests" }).getByRole("link", { name: symbol }).click();
-    await page.frameLocator("iframe.report").getByRole("heading").first().waitFor();
-    await sound(page, "backtest");
+    await page.getByRole("combobox", { name: "Symbol" }).fill(symbol);
+    await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
+    await page.getByRole("group", { name: "Test on" }).getByText("trades").click();
+    await page.getByRole("img", { name: `Candles of ${symbol}` }).waitFor({ timeout: 120_000 }); // computed with the lowest priority
   }],
   ["all views fit a phone", async () => {
     await page.setViewportSize(phone);
-    for (const hash of ["#/", "#/cluster", `#/symbols/${off}`, "#/events", "#/backtests"]) {
+    for (const hash of ["#/", "#/cluster", `#/symbols/${off}`, "#/events", "#/strategies"]) {
       await go(hash);
       await page.locator("[data-connection=live]").waitFor();
       await sound(page, `${hash} on a phone`);

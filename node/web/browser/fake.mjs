@@ -98,7 +98,8 @@ export function world() {
     settings: [...["BTCUSDT", "ETHUSDT", "LTCUSDT", "XRPUSDT"].map((s) => settings(s, "off")), { ...settings("XRPETH"), books: [] }],
     strategies,
     baskets: [],
-    backtests: [{ id: "b1", symbol: "XRPUSDT", from_us: us() - 24 * hour, to_us: us(), created_us: us() - hour, state: "done", progress: 1, settings: book("naive", "off"), summary: { trades: 86_400, missing_trades: 0, orders: 30, cycles: 12, won: 11, profit: "1.25", profit_percent: "0.125", realized: "1.5", fees: "0.9", max_drawdown: "3.1", max_drawdown_percent: "0.31", buy_and_hold_percent: "-2.2", expectancy: "0.125", sharpe: null } }],
+    backtests: [{ id: "b1", symbol: "XRPUSDT", from_us: us() - 24 * hour, to_us: us(), created_us: us() - hour, state: "done", progress: 1, settings: book("naive", "off"), summary: { trades: 86_400, missing_trades: 0, orders: 30, cycles: 12, won: 11, profit: "1.25", profit_percent: "0.125", realized: "1.5", fees: "0.9", max_drawdown: "3.1", max_drawdown_percent: "0.31", buy_and_hold_percent: "-2.2", expectancy: "0.125", sharpe: null },
+      result: { cycles: 12, won: 11, profit: "1.25", profit_share: "0.00125", fees: "0.9", max_drawdown_share: "0.0031", buy_and_hold_share: "-0.022", sharpe: null } }],
     report: "<!doctype html><html lang=en><title>Report</title><h1>Report</h1><p>12 cycles</p>",
     /** Returns the response to a request that changes something: [status, body]. */
     changes: () => [200, {}],
@@ -159,7 +160,9 @@ export async function play(page, w) {
     const symbol = new URL(request.url()).searchParams.get("symbol");
     const answers = {
       "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions": w.positions, "/trades": w.trades, "/candles": w.candles,
-      "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests, "/backtests/b1": w.backtests[0],
+      "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests,
+      ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
+      "/history": { symbol, listed: true, stored: [] }, "/scripts/reference": [],
       "/overview": w.overview, "/equity": w.equity, "/baskets": w.baskets,
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);

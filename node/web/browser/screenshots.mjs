@@ -61,21 +61,15 @@ await picture("settings", `#/symbols/${symbol}`, async (page) => {
   await dialog(page).getByLabel(/^Budget/).fill("2500");
 });
 await picture("events", "#/events", (page) => page.getByRole("table").waitFor());
-await picture("new-backtest", "#/backtests", async (page) => {
-  await page.getByRole("button", { name: "New backtest" }).click();
-  await dialog(page).getByLabel("Symbol").fill(symbol);
-  await dialog(page).getByLabel(/^Budget/).waitFor();
-});
-for (const w of windows.slice(1)) await w.page.getByRole("button", { name: "Cancel" }).click();
-await windows[0].page.getByText("if trades are missing").click();
-await windows[0].page.getByLabel("From", { exact: true }).fill("");
-await windows[0].page.getByLabel("Until", { exact: true }).fill("");
-await windows[0].page.getByRole("button", { name: "Run", exact: true }).click();
-const done = (page) => page.getByRole("table", { name: "Backtests" }).getByRole("link", { name: symbol }).first();
-await picture("backtests", "#/backtests", (page) => done(page).waitFor());
-await picture("backtest", "#/backtests", async (page) => {
-  await done(page).click();
-  await page.frameLocator("iframe.report").getByRole("heading").first().waitFor();
+await picture("strategies", "#/strategies", (page) => page.getByRole("link", { name: "breakout" }).waitFor());
+await picture("workbench", "#/strategies/cross.star", async (page) => {
+  await page.getByRole("combobox", { name: "Symbol" }).fill(symbol);
+  await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
+  await page.getByRole("group", { name: "Show" }).getByText("History").click();
+  await page.getByRole("button", { name: "Download" }).click();
+  await page.getByText(/^Downloaded/).waitFor();
+  await page.getByRole("group", { name: "Show" }).getByText("Result").click();
+  await page.getByRole("button", { name: "Show trade" }).first().waitFor();
 });
 await picture("drain", "#/cluster", async (page) => {
   await page.getByRole("button", { name: "Drain n3" }).click();

@@ -29,12 +29,15 @@ async function within(change, go, options = {}) {
   }
 }
 
+/** The fake's backtests are those of an earlier release, which have a report but no chart. */
+const noChart = /status of 404.*\/chart$/;
+
 const views = {
   overview: ["#/", "Profit over time"],
   cluster: ["#/cluster", "Quorum"],
   symbol: ["#/symbols/XRPUSDT", "Market trades"],
   events: ["#/events", "leads term 4"],
-  backtests: ["#/backtests", "New backtest"],
+  strategies: ["#/strategies", "naive on XRPUSDT"],
   backtest: ["#/backtests/b1", "Report in a window"],
 };
 
@@ -46,7 +49,7 @@ await run([
           await page.getByText(text).first().waitFor();
           if (name === "symbol" || name === "overview") await page.locator(".chart canvas").first().waitFor();
           await sound(page, `${size.width} wide, ${look}`);
-        }, { at, size, look });
+        }, { at, size, look, expected: [noChart] });
       }
     }
   }]),
@@ -445,20 +448,20 @@ await run([
       w.report = "<!doctype html><html lang=en><title>r</title><p id=out>?</p><script>try { parent.document.title; out.textContent = 'reached' } catch { out.textContent = 'kept out' }</script>";
     }, async (page) => {
       await page.frameLocator("iframe.report").getByText("kept out").waitFor();
-    }, { at: "#/backtests/b1", expected: [/Blocked a frame|sandbox/] })],
+    }, { at: "#/backtests/b1", expected: [/Blocked a frame|sandbox/, noChart] })],
   ["a backtest shows its gaps and closed positions", () =>
     within((w) => {
       const [b] = w.backtests;
       const position = { entry_time: b.from_us, entry_price: "100", exit_time: b.to_us, exit_price: "95", reason: "stop_loss", duration_us: 5400e6, quantity: "9.99", cost: "1000", profit: "-51.89905", profit_share: "-0.05189905" };
-      b.summary.coverage = { from: b.from_us, to: b.to_us, share: "0.99999", gaps: 2, longest_gap: { from: b.from_us, to: b.to_us } };
-      b.result = { cycles: 12, positions: [{ ...position, reason: "strategy" }, position] };
+      b.result.coverage = { from: b.from_us, to: b.to_us, share: "0.99999", gaps: 2, longest_gap: { from: b.from_us, to: b.to_us } };
+      b.result.positions = [{ ...position, reason: "strategy" }, position];
     }, async (page) => {
-      await page.getByText(/trades for 99\.99\s% of the period\. The longest of 2\sgaps/).waitFor();
+      await page.getByText(/history for 99\.99\s% of the period\. The longest of 2\sgaps/).waitFor();
       await page.getByText("the latest 2 of 12").waitFor();
-      const latest = await page.getByRole("table", { name: "Closed positions" }).getByRole("row").nth(1).innerText();
-      check(/^12\s.*100\s.*95\s+stop loss\s+1\sh 30\smin\s+9\.99\s+.51\.90 .5\.19\s%/s.test(latest), latest);
+      const latest = await page.getByRole("table", { name: "Trades" }).getByRole("row").nth(1).innerText();
+      check(/^12\s.*100\s+95\s+1\sh 30\smin\s+stop loss\s+.51\.90 .5\.19\s%/s.test(latest), latest);
       await sound(page, "backtest with positions");
-    }, { at: "#/backtests/b1" })],
+    }, { at: "#/backtests/b1", expected: [noChart] })],
   ["a basket is one row, which opens to its members and to why others are not in", () =>
     within(addBasket, async (page) => {
       const row = page.locator(".basket > summary");
@@ -507,35 +510,40 @@ await run([
       const [first] = w.backtests;
       w.backtests.push({ ...first, id: "b2", settings: { ...first.settings, budget: "500" }, summary: { ...first.summary, profit_percent: "7.5", sharpe: "1.234" } });
     }, async (page) => {
-      const boxes = page.getByRole("checkbox", { name: "Compare the backtest of XRPUSDT" });
+      const boxes = page.getByRole("checkbox", { name: "Compare naive on XRPUSDT" });
       await boxes.first().check();
-      check((await page.getByRole("heading", { name: "Comparison" }).count()) === 0, "a single backtest has a comparison");
+      const compare = page.getByRole("button", { name: "Compare" });
+      check(await compare.isDisabled(), "a single backtest can be compared");
       await boxes.last().check();
+      await compare.click();
       const table = page.getByRole("table", { name: "The chosen backtests side by side" });
       for (const text of ["budget 1000", "budget 500", "7.5", "1.23"]) await table.getByText(text).waitFor();
       await sound(page, "comparison");
       await page.setViewportSize(phone);
       await sound(page, "comparison on a phone");
-    }, { at: "#/backtests" })],
-  ["a new backtest can use the settings of the symbol", () =>
+    }, { at: "#/backtests", expected: [noChart] })],
+  ["with real money, no button of the workbench pretends to trade on paper", () =>
     within((w) => {
-      w.changes = () => [202, { id: "b2" }];
+      w.overview.account.money = "real";
     }, async (page, w) => {
-      await page.getByRole("button", { name: "New backtest" }).click();
+      await page.getByRole("button", { name: "Start with real money" }).click();
       const dialog = page.getByRole("dialog");
-      await dialog.getByLabel("Symbol").fill("XRPUSDT");
-      await dialog.getByLabel("From", { exact: true }).fill("2026-01-02T03:04");
-      await dialog.getByLabel("Until", { exact: true }).fill("2026-01-03T03:04");
-      await dialog.getByRole("button", { name: "Use the settings of naive" }).click();
-      await dialog.getByLabel("Chunks").fill("3");
-      await sound(page, "new backtest");
-      await page.setViewportSize(phone);
-      await sound(page, "new backtest on a phone");
-      await dialog.getByRole("button", { name: "Run", exact: true }).click();
-      await dialog.waitFor({ state: "detached" });
-      const [method, path, body] = w.changed.at(-1);
-      check(method === "POST" && path === "/backtests" && body.symbol === "XRPUSDT" && body.to_us - body.from_us === 86_400e6, JSON.stringify(body));
-      check(body.book === "naive" && body.settings.params.chunks === "3" && body.settings.budget === "1000", JSON.stringify(body));
-    }, { at: "#/backtests" })],
+      await dialog.getByText("this can lose money").waitFor();
+      await dialog.getByRole("button", { name: "Cancel" }).click();
+      await page.getByRole("button", { name: "Start on paper" }).click();
+      await dialog.getByText("hedgehog node --exchange paper").waitFor();
+      check(w.changed.length === 0, JSON.stringify(w.changed));
+    }, { at: "#/strategies/grid" })],
+  ["the role read can read a script, and nothing runs for it", () =>
+    within((w) => {
+      w.session = { ...w.session, access: "session", role: "read", tokens: true };
+    }, async (page, w) => {
+      const editor = page.getByRole("textbox", { name: "Script" });
+      await editor.press("x");
+      check((await editor.innerText()) === "warmup = 9", await editor.innerText());
+      await page.getByRole("link", { name: "naive on XRPUSDT" }).waitFor();
+      for (const name of ["Keep backtest", "Store", "Start on paper"]) check(await page.getByRole("button", { name }).isDisabled(), `${name} is enabled`);
+      check(w.changed.length === 0, JSON.stringify(w.changed));
+    }, { at: "#/strategies/cross.star" })],
 ], { independent: true });
 await browser.close();

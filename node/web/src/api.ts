@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Backtest, BacktestRequest, BacktestResult, Basket, BasketChange, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
+  Account, AssignRequest, Basket, BasketChange, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
   Profit, Session, Settings, Strategy, TradeEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
@@ -22,10 +22,10 @@ export interface Answer<T> {
   missing: string[];
 }
 
-const base = "/api/v1";
+export const base = "/api/v1";
 
-export async function call<T>(method: string, path: string, body?: unknown): Promise<Answer<T>> {
-  const request: RequestInit = { method, credentials: "same-origin" };
+export async function call<T>(method: string, path: string, body?: unknown, signal: AbortSignal | null = null): Promise<Answer<T>> {
+  const request: RequestInit = { method, credentials: "same-origin", signal };
   if (body instanceof Blob) {
     request.body = body;
     request.headers = { "Content-Type": "application/octet-stream" };
@@ -104,9 +104,3 @@ export const changeNode = (what: "drain" | "undrain" | "remove" | "transfer-lead
   call<Plan>("POST", `/cluster/${what}`, { node, dry_run: dryRun }).then(data);
 export const rebalance = (dryRun: boolean) =>
   call<Plan>("POST", "/cluster/rebalance" + query({ dry_run: dryRun })).then(data);
-
-export const backtests = () => call<Backtest[]>("GET", "/backtests").then(data);
-export const backtest = (id: string) => call<BacktestResult>("GET", `/backtests/${encodeURIComponent(id)}`).then(data);
-export const startBacktest = (r: BacktestRequest) => call<Backtest>("POST", "/backtests", r).then(data);
-export const removeBacktest = (id: string) => call<unknown>("DELETE", `/backtests/${encodeURIComponent(id)}`);
-export const reportPath = (id: string) => `${base}/backtests/${encodeURIComponent(id)}/report`;

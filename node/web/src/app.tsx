@@ -3,9 +3,9 @@
 import { useEffect, useRef } from "preact/hooks";
 import { HaltButton, MoneyBadge } from "./account";
 import { Banners, ConnectionVoice } from "./banners";
-import { BacktestView, BacktestsView } from "./backtestsview";
 import { ClusterView } from "./clusterview";
 import { EventsView } from "./eventsview";
+import { lazy } from "./lazy";
 import { Login } from "./login";
 import { OverviewView } from "./overviewview";
 import { titleOf, type Route } from "./route";
@@ -15,11 +15,13 @@ import { switchTheme, theme } from "./theme";
 import { browserZone, switchZone, zone } from "./zone";
 import { Button, DialogPlace } from "./ui";
 
-const navigation: { view: Route["view"]; also?: Route["view"]; href: string; name: string }[] = [
-  { view: "overview", also: "symbol", href: "#/", name: "Overview" },
+const Workbench = lazy(() => import("./workbench").then((m) => m.Workbench));
+
+const navigation: { view: Route["view"]; also?: Route["view"][]; href: string; name: string }[] = [
+  { view: "overview", also: ["symbol"], href: "#/", name: "Overview" },
+  { view: "strategies", also: ["strategy", "backtests", "backtest"], href: "#/strategies", name: "Strategies" },
   { view: "cluster", href: "#/cluster", name: "Cluster" },
   { view: "events", href: "#/events", name: "Events" },
-  { view: "backtests", also: "backtest", href: "#/backtests", name: "Backtests" },
 ];
 
 export function App() {
@@ -49,7 +51,7 @@ export function App() {
         {!loggedOut && (
           <nav aria-label="Views">
             {navigation.map((p) => (
-              <a key={p.view} href={p.href} aria-current={p.view === r.view || p.also === r.view ? "page" : undefined}>
+              <a key={p.view} href={p.href} aria-current={p.view === r.view || p.also?.includes(r.view) ? "page" : undefined}>
                 {p.name}
               </a>
             ))}
@@ -103,10 +105,11 @@ function View({ route: r }: { route: Route }) {
       return <SymbolView key={r.symbol} symbol={r.symbol} />;
     case "events":
       return <EventsView />;
+    case "strategies":
+    case "strategy":
     case "backtests":
-      return <BacktestsView />;
     case "backtest":
-      return <BacktestView key={r.id} id={r.id} />;
+      return <Workbench route={r} />;
     case "nowhere":
       return (
         <>

@@ -5,6 +5,8 @@ export type Route =
   | { view: "cluster" }
   | { view: "symbol"; symbol: string }
   | { view: "events" }
+  | { view: "strategies" }
+  | { view: "strategy"; id: string }
   | { view: "backtests" }
   | { view: "backtest"; id: string }
   | { view: "nowhere"; hash: string };
@@ -14,6 +16,7 @@ export function parseRoute(hash: string): Route {
   if (more.length > 0) return { view: "nowhere", hash };
   if (second) {
     if (first === "symbols") return { view: "symbol", symbol: second };
+    if (first === "strategies") return { view: "strategy", id: second };
     if (first === "backtests") return { view: "backtest", id: second };
     return { view: "nowhere", hash };
   }
@@ -22,6 +25,7 @@ export function parseRoute(hash: string): Route {
       return { view: "overview" };
     case "cluster":
     case "events":
+    case "strategies":
     case "backtests":
       return { view: first };
     default:
@@ -41,8 +45,13 @@ export function symbolPath(symbol: string): string {
   return `#/symbols/${encodeURIComponent(symbol)}`;
 }
 
-export function backtestPath(id: string): string {
-  return `#/backtests/${encodeURIComponent(id)}`;
+export function strategyPath(id: string): string {
+  return `#/strategies/${encodeURIComponent(id).replace("%40", "@")}`;
+}
+
+/** Returns the address of a backtest, or of the comparison of several. */
+export function backtestPath(...ids: string[]): string {
+  return `#/backtests/${ids.map(encodeURIComponent).join(",")}`;
 }
 
 /** Returns the name of a view for the title of the window. */
@@ -50,6 +59,8 @@ export function titleOf(r: Route): string {
   switch (r.view) {
     case "symbol":
       return r.symbol;
+    case "strategy":
+      return r.id;
     case "backtest":
       return "Backtest";
     case "nowhere":

@@ -9,6 +9,9 @@ import { moneyName } from "./store";
 import { Button, DialogForm, closeDialog, confirm, openDialog } from "./ui";
 import type { Book, Change, Settings, Strategy } from "./api.gen";
 
+/** The change that stores the trades and orders of a symbol, and builds its candles. */
+export const storeAll: Change = { collect_trade_events: true, collect_orders: true, collect_ohlc: true, aggregating: true };
+
 /** Opens the form to start a book with its settings. Without a name, the form creates a new book. */
 export const startTrading = (symbol: string, book?: string) => openBook(symbol, book, true);
 
@@ -105,7 +108,7 @@ function BookForm({ settings: { symbol, books }, strategies, book, start }: Book
   const change: Change = { book: draft.book, trading };
   if (start) {
     Object.assign(change, { streaming: true, trading: { ...trading, status: "on" } });
-    if (keep) Object.assign(change, { collect_trade_events: true, collect_orders: true, collect_ohlc: true, aggregating: true });
+    if (keep) Object.assign(change, storeAll);
   }
   return (
     <DialogForm
@@ -167,7 +170,7 @@ export function BookFields({ strategies, draft, set, fixed }: { strategies: Stra
           </select>
         </label>
       )}
-      <p class="note">{strategy.summary}.</p>
+      {strategy.summary && <p class="note">{strategy.summary}.</p>}
       {common(budget)}
       {strategy.params.map((p) => (
         <FieldInput key={p.name} field={p} text={draft.params[p.name]!} set={(text) => set({ ...draft, params: { ...draft.params, [p.name]: text } })} />

@@ -122,6 +122,7 @@ test("URL fragments are parsed into views", () => {
   expect(parseRoute("#/")).toEqual({ view: "overview" });
   expect(parseRoute("#/cluster")).toEqual({ view: "cluster" });
   expect(parseRoute(symbolPath("XRP/USDT"))).toEqual({ view: "symbol", symbol: "XRP/USDT" });
+  expect(parseRoute("#/strategies/cross@3")).toEqual({ view: "strategy", id: "cross@3" });
   expect(parseRoute("#/backtests/7")).toEqual({ view: "backtest", id: "7" });
   expect(parseRoute("#/events/7").view).toBe("nowhere");
   expect(parseRoute("#/%").view).toBe("nowhere");

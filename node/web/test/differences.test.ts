@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { differences } from "../src/compare";
+import { differences } from "../src/workbench/differences";
 import type { Book } from "../src/api.gen";
 
 test("differences are the settings that are not the same in all books", () => {

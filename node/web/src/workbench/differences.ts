@@ -1,6 +1,6 @@
 // Compares the settings of several backtests.
 
-import type { Book } from "./api.gen";
+import type { Book } from "../api.gen";
 
 const ignored = new Set(["book", "strategy", "status", "reason", "params"]);
 

@@ -1,0 +1,152 @@
+// Tests the workbench with a real node, from an empty editor to a trade with play money:
+//
+//   node browser/workbench.mjs '{"nodes": {"n1": "http://…"}}'
+//
+// The node has no history yet, and its simulated exchange lists XRPUSDT.
+
+import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
+
+const url = JSON.parse(process.argv[2]).nodes.n1 + "/";
+const patience = 120_000; // the node computes with the lowest priority
+
+const browser = await launch();
+// The node refuses the backtest of a script with an error, and a comparison before the first trade.
+const { page, problems } = await open(browser, { url, expected: [/status of 4\d\d.*\/previews$/] });
+page.setDefaultTimeout(patience);
+
+const markup = "<img src=x id=injected>";
+// It buys whenever it holds nothing, so it trades at once, whatever the prices are.
+const script = `"""Always in ${markup}"""
+timeframe = "1m"
+fast = param("fast", 5, low = 2, high = 9, help = "${markup}")
+slow = param("slow", 12, low = 10, high = 15)
+warmup = 60
+def decide(m):
+    print("${markup}")
+    s = ta.sma(m.close, slow)
+    f = ta.emma(m.close, fast)
+    if not m.held:
+        return buy(spend = m.budget)
+    if f[-1] < s[-1] and f[-2] >= s[-2]:
+        return sell()
+`;
+
+const dialog = page.getByRole("dialog");
+const editor = page.getByRole("textbox", { name: "Script" });
+const button = (name, within = page) => within.getByRole("button", { name, exact: true });
+const tab = (name) => page.getByRole("group", { name: "Show" }).getByText(name).click();
+const answer = (path) => page.evaluate(async (p) => (await fetch("/api/v1" + p)).json(), path);
+const result = page.locator(".outcome[aria-busy=false]:not(.stale)");
+
+async function clean(what) {
+  check((await page.locator("#injected").count()) === 0, `${what}: the script's text has become markup`);
+  await sound(page, what);
+}
+
+async function keep(name) {
+  await button("Keep backtest").click();
+  await dialog.getByLabel("Name").fill(name);
+  await button("Keep", dialog).click();
+  await page.getByRole("checkbox", { name: `Compare ${name}`, disabled: false }).waitFor();
+}
+
+await run([
+  ["the editor is loaded only when it is opened", async () => {
+    const loaded = () => page.evaluate(() => performance.getEntriesByType("resource").map((r) => r.name).join());
+    await page.goto(url);
+    await page.locator("[data-connection=live]").waitFor();
+    check(!/workbench|editor/.test(await loaded()), `the first view has loaded ${await loaded()}`);
+    await page.getByRole("link", { name: "Strategies" }).click();
+    await page.getByRole("link", { name: "breakout" }).waitFor();
+    await button("New strategy").click();
+    await dialog.getByLabel("Name").fill("always");
+    await dialog.getByText("An empty editor").click();
+    await button("Create", dialog).click();
+    await editor.waitFor();
+    check(/editor/.test(await loaded()), "the editor has no file of its own");
+  }],
+  ["an error is shown at its line, and completion corrects it", async () => {
+    await editor.click();
+    await page.keyboard.insertText(script);
+    await page.locator(".cm-lintRange-error").waitFor();
+    check(await button("Start on paper").isDisabled(), "a script with an error can be started");
+    await page.getByRole("list", { name: "Findings" }).getByRole("button", { name: "Line 9" }).click();
+    await page.keyboard.press("End");
+    await page.keyboard.press("Shift+Home");
+    await page.keyboard.type("f = ta.em");
+    const option = page.getByRole("option", { name: "ema", exact: true });
+    await option.click();
+    await page.keyboard.insertText("(m.close, fast)");
+    await page.locator(".editor-help").getByText("ta.ema(").waitFor();
+    await page.getByText("no findings").waitFor();
+  }],
+  ["history is downloaded, and the result appears", async () => {
+    await page.getByRole("combobox", { name: "Symbol" }).fill("xrp/usdt");
+    await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
+    await page.getByLabel("From", { exact: true }).fill(new Date(Date.now() - 86_400_000).toJSON().slice(0, 10));
+    await page.getByText("This node has no candles of XRPUSDT yet").waitFor();
+    await button("Download").click();
+    await result.getByRole("heading", { name: "XRPUSDT, 1m candles" }).waitFor();
+  }],
+  ["a trade shows the values that led to it", async () => {
+    await result.getByRole("button", { name: "Show trade" }).nth(1).click();
+    const details = page.getByRole("group", { name: "The chosen trade" });
+    for (const text of ["ema 5", "sma 12", markup]) await details.getByText(text).first().waitFor();
+    await clean("a result");
+    await keep("first");
+  }],
+  ["a slider changes the result, and the draft survives a reload", async () => {
+    await page.getByRole("slider", { name: "fast" }).press("ArrowRight");
+    await page.getByText("Use the defaults").waitFor();
+    await page.reload();
+    await editor.getByText("Always in").waitFor();
+    await result.locator(".legend").getByText("ema 6").waitFor();
+    await keep("second");
+  }],
+  ["two kept backtests are compared on one chart", async () => {
+    for (const name of ["first", "second"]) await page.getByRole("checkbox", { name: `Compare ${name}` }).check();
+    await button("Compare").click();
+    await page.getByRole("img", { name: "Profit of each backtest" }).waitFor();
+    await page.getByRole("cell", { name: "fast 5" }).waitFor();
+    await page.getByRole("link", { name: "second" }).click();
+    await page.setViewportSize(phone);
+    await page.getByText("def decide(m):").waitFor();
+    await clean("a kept backtest on a phone");
+    await page.setViewportSize(desktop);
+    await button("Continue from here").click();
+  }],
+  ["a search finds settings, which the sliders take", async () => {
+    await tab("Search");
+    for (const name of ["fast steps", "slow steps"]) await page.getByLabel(name).fill("2");
+    await button("Search").click();
+    const best = page.getByRole("grid", { name: "Out of sample" }).getByRole("button", { name: "with fast 9, slow 10" });
+    await best.waitFor();
+    await clean("a search");
+    await best.click();
+    await result.locator(".legend").getByText("ema 9").waitFor();
+  }],
+  ["the script is stored and started on paper, and trades", async () => {
+    await button("Start on paper").click();
+    await dialog.getByText("generated prices and play money").waitFor();
+    await dialog.getByLabel(/^Budget/).fill("100");
+    await dialog.getByText("Exits:").click();
+    await dialog.getByLabel(/^Stop loss/).fill("20%");
+    await button("Start on paper", dialog).click();
+    await page.getByRole("table", { name: "Live trades" }).getByRole("row").nth(1).waitFor();
+    await page.getByRole("heading", { name: "Trades of the backtest" }).waitFor();
+    const [book] = (await answer("/symbols/XRPUSDT")).books;
+    const got = [book.strategy, book.status, book.budget, book.stop_loss, book.params.fast].join();
+    check(got === "always@1,on,100,0.2,9", got);
+    await page.setViewportSize(phone);
+    await clean("live trades on a phone");
+  }],
+  ["the list says where the strategy trades", async () => {
+    await page.getByRole("link", { name: "Strategies" }).click();
+    const own = page.getByRole("table", { name: "Your own strategies" });
+    await own.getByRole("link", { name: "XRPUSDT version 1" }).waitFor();
+    await until("the draft to be gone", async () => (await own.getByText("draft").count()) === 0, patience);
+    await clean("the list");
+  }],
+  ["the browser reported no problems", async () => check(problems.length === 0, problems.join("\n"))],
+]);
+await browser.close();

@@ -1,0 +1,16 @@
+// Parts of the page that are loaded when they are first shown.
+
+import { signal } from "@preact/signals";
+import type { ComponentType } from "preact";
+
+/** Returns a component that loads the real one, and then renders it. */
+export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
+  const found = signal<ComponentType<P> | "failed" | null>(null);
+  let loading: Promise<unknown> | undefined;
+  return (props) => {
+    loading ??= load().then((c) => (found.value = c), () => (found.value = "failed"));
+    const Loaded = found.value;
+    if (Loaded === "failed") return <p class="error" role="alert">This part of the page could not be loaded, perhaps because the node was upgraded. Load the page again.</p>;
+    return Loaded ? <Loaded {...props} /> : <p class="empty">Loading …</p>;
+  };
+}

@@ -1,0 +1,23 @@
+// The workbench's requests to the node.
+
+import { base, call, data } from "../api";
+import type { Backtest, BacktestChart, BacktestRequest, BacktestResult, Example, ScriptHelp, ScriptCheck, Strategy } from "../api.gen";
+
+const strategyAt = (id: string) => `/strategies/${encodeURIComponent(id)}`;
+const backtestAt = (id: string) => `/backtests/${encodeURIComponent(id)}`;
+
+export const strategy = (id: string) => call<Strategy>("GET", strategyAt(id)).then(data);
+export const addStrategy = (name: string, source: string) => call<Strategy>("POST", "/strategies", { name, source }).then(data);
+export const removeStrategy = (id: string) => call<unknown>("DELETE", strategyAt(id));
+
+export const examples = () => call<Example[]>("GET", "/scripts/examples").then(data);
+export const reference = () => call<ScriptHelp[]>("GET", "/scripts/reference").then(data);
+export const check = (source: string, signal: AbortSignal) => call<ScriptCheck>("POST", "/scripts/check", { source }, signal).then(data);
+export const preview = (r: BacktestRequest, signal: AbortSignal) => call<BacktestChart>("POST", "/previews", r, signal).then(data);
+
+export const backtests = () => call<Backtest[]>("GET", "/backtests").then(data);
+export const backtest = (id: string) => call<BacktestResult>("GET", backtestAt(id)).then(data);
+export const startBacktest = (r: BacktestRequest) => call<Backtest>("POST", "/backtests", r).then(data);
+export const removeBacktest = (id: string) => call<unknown>("DELETE", backtestAt(id));
+export const backtestChart = (id: string) => call<BacktestChart>("GET", backtestAt(id) + "/chart").then(data);
+export const reportPath = (id: string) => `${base}${backtestAt(id)}/report`;

@@ -1,0 +1,82 @@
+// What the workbench keeps in the browser: drafts, and the market on which they are tested.
+
+/** The changes of a strategy that are not stored in the cluster. */
+export interface Changes {
+  /** Missing if the script is unchanged. */
+  source?: string;
+  /** The text of each parameter that does not have its default. */
+  params: Record<string, string>;
+}
+
+/** What a strategy is tested on. All strategies share it, so that their results can be compared. */
+export interface Setup {
+  symbol: string;
+  /** The period in microseconds; 0 means no limit. */
+  from: number;
+  to: number;
+  /** Empty: what the node has. */
+  data: "" | "candles" | "trades";
+  /** The text of the budget and of each exit. */
+  common: Record<string, string>;
+}
+
+const draftKey = "hedgehog-draft:";
+const setupKey = "hedgehog-setup";
+
+function read(key: string): Record<string, unknown> {
+  try {
+    return { ...JSON.parse(localStorage.getItem(key) ?? "{}") };
+  } catch {
+    return {}; // no storage for this page, or something else has written the key
+  }
+}
+
+/** Writes a value, or removes the key for null. Reports whether the browser has allowed it. */
+function write(key: string, value: object | null): boolean {
+  try {
+    if (value) localStorage.setItem(key, JSON.stringify(value));
+    else localStorage.removeItem(key);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const texts = (value: unknown): Record<string, string> =>
+  Object.fromEntries(Object.entries(value ?? {}).filter(([, text]) => typeof text === "string"));
+
+export function readDraft(id: string): Changes {
+  const { source, params } = read(draftKey + id);
+  return { ...(typeof source === "string" && { source }), params: texts(params) };
+}
+
+/** Saves the changes of a strategy. Reports whether the browser has allowed it. */
+export function writeDraft(id: string, c: Changes): boolean {
+  return write(draftKey + id, c.source === undefined && Object.keys(c.params).length === 0 ? null : c);
+}
+
+/** Returns the ids of the strategies whose script is changed. */
+export function drafts(): string[] {
+  try {
+    const ids = Object.keys(localStorage).filter((key) => key.startsWith(draftKey)).map((key) => key.slice(draftKey.length));
+    return ids.filter((id) => readDraft(id).source !== undefined).sort();
+  } catch {
+    return []; // no storage for this page
+  }
+}
+
+export function readSetup(): Setup {
+  const s = read(setupKey);
+  const time = (value: unknown) => (Number.isSafeInteger(value) ? (value as number) : 0);
+  return {
+    symbol: typeof s["symbol"] === "string" ? s["symbol"] : "",
+    from: time(s["from"]),
+    to: time(s["to"]),
+    data: s["data"] === "trades" || s["data"] === "candles" ? s["data"] : "",
+    common: texts(s["common"]),
+  };
+}
+
+export function writeSetup(s: Setup): void {
+  write(setupKey, s);
+}

@@ -1,0 +1,119 @@
+// The state of a strategy on the bench: its draft, its check, and the backtest that follows both.
+
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { draftOf, faultsOf, type Draft } from "../draft";
+import { may, say, status } from "../store";
+import { nameOf } from "./catalog";
+import { storedHistory } from "./history";
+import { useLoaded } from "./load";
+import * as requests from "./requests";
+import { readDraft, readSetup, writeDraft, writeSetup, type Changes, type Setup } from "./saved";
+import type { BacktestRequest, Param, Strategy } from "../api.gen";
+
+/** What is opened on the bench. */
+export interface Subject {
+  /** As in the address. The draft is saved under it. */
+  id: string;
+  /** The built-in strategy or the stored version; missing for examples and new scripts. */
+  stored: Strategy | undefined;
+  /** The source of the stored version or the example. */
+  original: string | undefined;
+}
+
+export type Trial = ReturnType<typeof useTrial>;
+
+/** The pause in typing after which the node is asked, in milliseconds. */
+const pause = 200;
+
+export function useTrial({ id, stored, original }: Subject) {
+  const name = nameOf(id);
+  const [changes, change] = useChanges(id, original);
+  const market = useMarket();
+  const source = changes.source ?? original; // missing for built-in strategies
+  const unstored = changes.source !== undefined || !stored;
+  const runs = may("trade") && source?.trim() !== "";
+
+  const check = useLoaded(runs ? (source ?? null) : null, (signal) => requests.check(source!, signal), { pause });
+  const broken = runs && (check.data?.findings.some((f) => f.severity === "error") ?? false);
+  // While the top level of the script has an error, its parameters are unknown. The sliders then stay as they were.
+  const declared = useRef(stored?.params ?? []);
+  if (check.data?.minutes) declared.current = check.data.params;
+  const params = declared.current;
+  useNewDefaults(params, (names) => change((c) => ({ ...c, params: pick(c.params, (p) => !names.includes(p)) })));
+
+  const strategy: Strategy = { name: unstored ? name : stored.name, summary: check.data?.summary || stored?.summary || "", params };
+  const defaults = draftOf(strategy);
+  const moved = pick(changes.params, (p, text) => Object.hasOwn(defaults.params, p) && text !== defaults.params[p]);
+  const draft: Draft = { book: name, strategy: strategy.name, common: { ...defaults.common, ...market.setup.common }, params: { ...defaults.params, ...moved } };
+  const faults = faultsOf(strategy, draft);
+
+  // The request leaves out the defaults of a script, so that it need not wait for the check.
+  const request: BacktestRequest = {
+    symbol: market.setup.symbol, from_us: market.setup.from, to_us: market.setup.to, candles: market.data === "candles", allow_holes: true,
+    book: "draft", settings: { strategy: strategy.name, ...draft.common, params: source === undefined ? draft.params : moved },
+    ...(unstored && { source: source! }),
+  };
+  const ready = runs && market.rows.length > 0 && faults.length === 0;
+  const preview = useLoaded(ready ? JSON.stringify([request, market.rows]) : null, (signal) => requests.preview(request, signal), { pause });
+
+  // A decision can also fail on real prices only.
+  const failed = broken || preview.busy || preview.error ? undefined : preview.data?.findings;
+  const findings = useMemo(() => (runs ? [...(check.data?.findings ?? []), ...(failed ?? [])] : []), [runs, check.data, failed]);
+  return {
+    id, name, stored, source, unstored, strategy, draft, moved, faults, request, market, check, preview, findings, broken, runs,
+    changed: changes.source !== undefined,
+    /** Whether the script can be stored and traded. */
+    sound: runs && !broken && !check.busy,
+    setSource: (text: string) => change((c) => ({ ...c, source: text })),
+    setParam: (param: string, text: string) => change((c) => ({ ...c, params: { ...c.params, [param]: text } })),
+    apply: (d: Draft) => {
+      change((c) => ({ ...c, params: d.params }));
+      market.set({ common: d.common });
+    },
+    resetParams: () => change((c) => ({ ...c, params: {} })),
+    discard: () => change(() => ({ params: {} })),
+  };
+}
+
+const pick = (all: Record<string, string>, keep: (name: string, text: string) => boolean) =>
+  Object.fromEntries(Object.entries(all).filter(([name, text]) => keep(name, text)));
+
+/** Returns the changes of a strategy, and a function that changes and saves them. */
+function useChanges(id: string, original: string | undefined): [Changes, (how: (c: Changes) => Changes) => void] {
+  const tidy = (c: Changes): Changes => (c.source === original ? { params: c.params } : c);
+  const [changes, setChanges] = useState(() => tidy(readDraft(id)));
+  const latest = useRef(changes);
+  const change = (how: (c: Changes) => Changes) => {
+    latest.current = tidy(how(latest.current));
+    setChanges(latest.current);
+    if (!writeDraft(id, latest.current)) say("This browser does not save the draft: store the strategy before you leave", true);
+  };
+  return [changes, change];
+}
+
+/** Calls reset with the parameters whose default the user has just changed in the script, so that it wins over the slider. */
+function useNewDefaults(params: Param[], reset: (names: string[]) => void): void {
+  const before = useRef(params);
+  useEffect(() => {
+    const names = params.filter((p) => before.current.some((old) => old.name === p.name && old.default !== p.default)).map((p) => p.name);
+    before.current = params;
+    if (names.length > 0) reset(names);
+  }, [params]);
+}
+
+export type Market = ReturnType<typeof useMarket>;
+
+/** Returns the setup, and what the node has stored for it. */
+function useMarket() {
+  const [chosen, setChosen] = useState(readSetup);
+  const [first] = useState(() => status.peek()?.symbols?.[0]?.symbol ?? "BTCUSDT");
+  const setup = { ...chosen, symbol: chosen.symbol || first };
+  const history = useLoaded(setup.symbol, () => storedHistory(setup.symbol), { again: (h) => (h?.stored.length && h.download?.state !== "running" ? 0 : 5000) });
+  const stored = history.data?.symbol === setup.symbol ? history.data.stored : [];
+  const data = setup.data || (stored.length > 0 && !stored.some((s) => s.kind === "candles") ? "trades" : "candles");
+  const set = (part: Partial<Setup>) => {
+    setChosen({ ...setup, ...part });
+    writeSetup({ ...setup, ...part });
+  };
+  return { setup, set, data, history, rows: stored.filter((s) => (s.kind === "candles") === (data === "candles")) };
+}
