@@ -63,12 +63,13 @@ func (w *world) fillBasket() {
 	}
 	first, hold := w.machines[w.names[0]], 1+w.randomInt("places", len(w.symbols)-1)
 	var all []api.Basket
+	undone := false
 	for began := w.now(); w.now()-began < fillBound; time.Sleep(w.randomDuration("operator looks at the basket", 200*time.Millisecond, 300*time.Millisecond)) {
 		all = nil
 		err := w.callAPI(context.Background(), first, http.MethodGet, "/baskets", nil, &all)
 		eligible := len(w.symbols)
 		if len(all) > 0 {
-			eligible -= coarse(all[0])
+			eligible -= ineligible(all[0])
 			hold = min(hold, max(eligible, 1))
 		}
 		switch {
@@ -79,16 +80,19 @@ func (w *world) fillBasket() {
 		case all[0].Full:
 			w.logf("the basket is full after %v", w.now()-began)
 			return
+		case w.now()-began > fillBound/3 && !undone: // a halt or a limit whose request timed out can take effect late
+			w.logf("operator: undoes the changes of users again: %s", outcome(w.resetUserChanges()))
+			undone = true
 		}
 	}
 	w.recorder.addViolation("basket-fills", "the basket is not full after %v: %+v", fillBound, all)
 }
 
-// coarse returns the number of symbols that the rule leaves out because a fault has enlarged their tick.
-func coarse(b api.Basket) int {
+// ineligible returns the number of symbols that the rule leaves out because a fault has enlarged their tick or halted them.
+func ineligible(b api.Basket) int {
 	n := 0
 	for _, other := range b.Others {
-		if other.Reason == basket.Coarse {
+		if other.Reason == basket.Coarse || other.Reason == "trading halted by the exchange" {
 			n++
 		}
 	}
