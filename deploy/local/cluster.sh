@@ -70,7 +70,7 @@ launch() {
 # default limits a few failovers a minute would exceed them.
 launch_exchange() {
     launch exchange exchange --listen "127.0.0.1:$exchange_port" --journal "$dir/journal.jsonl" --start now \
-        --symbols "$(IFS=,; echo "${symbols[*]}")" --rate 20 --commission 0.0001 \
+        --symbols "$(IFS=,; echo "${symbols[*]}")" --rate 20 \
         --weight-limit 100000 --order-limit 1000 --connection-limit 100000
 }
 
@@ -139,15 +139,18 @@ boot() {
     trap - EXIT
 }
 
-# start_trading trades and collects all symbols, with settings that lead to many orders.
+# start_trading trades all symbols, with settings that lead to many orders. Budgets are in the quote asset.
 start_trading() {
-    export HEDGEHOG_NODE
-    HEDGEHOG_NODE=$(url 1)
-    "$hedgehog" collect start "${symbols[@]}" >/dev/null
-    "$hedgehog" aggregate start "${symbols[@]}" >/dev/null
-    "$hedgehog" trade start "${symbols[@]}" --strategy naive --budget 10000 --set profit_target=0.001 \
-        --set buy_down_interval=0.002 --set rebuy_interval=0.002 >/dev/null
-    unset HEDGEHOG_NODE
+    local symbol budget
+    for symbol in "${symbols[@]}"; do
+        case "$symbol" in
+        *BTC) budget=0.005 ;;
+        *ETH) budget=0.1 ;;
+        *) budget=300 ;;
+        esac
+        "$hedgehog" trade start "$symbol" --strategy naive --budget "$budget" --set profit_target=0.001 \
+            --set buy_down_interval=0.0002 --set rebuy_interval=0.002 --buy-timeout 30s --node "$(url 1)" >/dev/null
+    done
 }
 
 # terminate NAME… stops processes, and kills those that are still running after 15 s.

@@ -30,9 +30,7 @@ if ! "$hedgehog" status --wait 30s >/dev/null || ! kill -0 "$node" 2>/dev/null; 
     tail -n 3 "$log" >&2
     exit 1
 fi
-"$hedgehog" collect start "$symbol" >/dev/null
-"$hedgehog" aggregate start "$symbol" >/dev/null
-"$hedgehog" trade start "$symbol" --strategy naive --set profit_target=0.001 --set buy_down_interval=0.0005 >/dev/null
+"$hedgehog" trade start "$symbol" --strategy naive --set profit_target=0.001 --set buy_down_interval=0.0002 --buy-timeout 30s >/dev/null
 
 # Wait up to 30 s for the first order, which the node places after the first trade.
 for _ in $(seq 150); do
