@@ -57,7 +57,7 @@ func CandlesCommand() *cli.Command {
 				return node.Candles(c.Context, symbol, minutes, limit)
 			},
 			none: func(symbol string) string {
-				return fmt.Sprintf("no candles of this length stored; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)
+				return fmt.Sprintf("no candle of this length has closed and been stored; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)
 			},
 			header: []any{"START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES"},
 			cells: func(k exchange.Candle, zone *time.Location) []any {

@@ -104,7 +104,7 @@ func TestDocumentedScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
 	}
-	for page, want := range map[string]int{"scripts.md": 2, "freqtrade.md": 1} {
+	for page, want := range map[string]int{"scripts.md": 2, "freqtrade.md": 2} {
 		text, err := os.ReadFile(documentation + page)
 		if err != nil {
 			t.Fatal(err)

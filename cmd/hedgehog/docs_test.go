@@ -1,0 +1,90 @@
+package main_test
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	repository = os.DirFS("../..")
+
+	markdownLink = regexp.MustCompile(`\]\(([^):]+)\)`) // without a scheme
+	mention      = regexp.MustCompile(`\bdocs/[\w/-]+\.md(#[\w-]+)?`)
+	heading      = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	codeBlock    = regexp.MustCompile("(?s)```.*?```")
+	notInAnchor  = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := fs.ReadFile(repository, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// anchors returns the anchors that GitHub gives the headings of a page.
+func anchors(page string) (all []string) {
+	for _, h := range heading.FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
+		all = append(all, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
+	}
+	return all
+}
+
+// links returns what a file refers to, as paths in the repository with anchors: the links of a page of the manual,
+// and the pages that code, help, messages and the web page mention.
+func links(t *testing.T, name string) (targets []string) {
+	switch path.Ext(name) {
+	case ".go", ".ts", ".tsx", ".sh", ".yml", ".yaml", ".service":
+		return mention.FindAllString(read(t, name), -1)
+	case ".md":
+		for _, link := range markdownLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(read(t, name), ""), -1) {
+			if strings.HasPrefix(link[1], "#") {
+				targets = append(targets, name+link[1])
+			} else {
+				targets = append(targets, path.Join(path.Dir(name), link[1]))
+			}
+		}
+	}
+	return targets
+}
+
+func TestLinksToTheManualWorkAndEveryPageHasOne(t *testing.T) {
+	linked := make(map[string]bool)
+	err := fs.WalkDir(repository, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if entry.IsDir() && name != "." && (name[0] == '.' || slices.Contains([]string{"bin", "dist", "node_modules"}, entry.Name())) {
+			return fs.SkipDir
+		}
+		for _, target := range links(t, name) {
+			file, anchor, _ := strings.Cut(target, "#")
+			linked[file] = linked[file] || name == "README.md"
+			if _, err := fs.Stat(repository, file); err != nil {
+				t.Errorf("%s refers to %s, which does not exist", name, file)
+			} else if anchor != "" && !slices.Contains(anchors(read(t, file)), anchor) {
+				t.Errorf("%s refers to %s, which has no such heading", name, target)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	pages, _ := fs.Glob(repository, "docs/*.md") // the pattern is valid
+	if len(pages) == 0 {
+		t.Error("no pages found")
+	}
+	for _, page := range pages {
+		if !linked[page] {
+			t.Errorf("README.md does not list %s", page)
+		}
+	}
+}
