@@ -178,7 +178,7 @@ await run([
     await page.getByRole("combobox", { name: "Symbol" }).fill(symbol);
     await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
     await page.getByRole("group", { name: "Test on" }).getByText("trades").click();
-    await page.getByRole("img", { name: `Candles of ${symbol}` }).waitFor({ timeout: 120_000 }); // computed with the lowest priority
+    await page.getByRole("img", { name: `Candles of ${symbol}` }).waitFor({ timeout: 60_000 });
   }],
   ["all views fit a phone", async () => {
     await page.setViewportSize(phone);

@@ -7,11 +7,12 @@
 import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
 const url = JSON.parse(process.argv[2]).nodes.n1 + "/";
-const patience = 120_000; // the node computes with the lowest priority
+const patience = 120_000;
 
 const browser = await launch();
-// The node refuses the backtest of a script with an error, and a comparison before the first trade.
-const { page, problems } = await open(browser, { url, expected: [/status of 4\d\d.*\/previews$/] });
+// The node refuses the backtest of a script with an error, and a comparison before the first trade. On a busy machine it
+// can lack capacity for a moment.
+const { page, problems } = await open(browser, { url, expected: [/status of 4\d\d.*\/previews$/, /status of 503.*\/(previews|check)$/] });
 page.setDefaultTimeout(patience);
 
 const markup = "<img src=x id=injected>";

@@ -46,7 +46,7 @@ export function Bench(subject: Subject) {
         <Title trial={t} />
         <Actions trial={t} kept={() => show("Backtests")} started={() => show("Live")} />
       </div>
-      <div class={`bench${t.source === undefined ? " built-in" : ""}`}>
+      <div class={`bench${t.source === undefined || open === "Search" ? " narrow" : ""}`}>
         <div class="stack inputs">
           {t.source !== undefined && <Script trial={t} source={t.source} />}
           <Settings trial={t} />
@@ -55,7 +55,7 @@ export function Bench(subject: Subject) {
           <MarketBar market={t.market} />
           <div class="tools">
             <Choice legend="Show" options={tabs} name={(name) => name} chosen={open} choose={show} />
-            <span class="unit computing">{t.preview.busy && "Computing …"}</span>
+            <span class="unit computing">{t.preview.busy ? "Computing …" : t.broken && "Script error"}</span>
             <Choice legend="Test on" options={["candles", "trades"] as const} name={(d) => d} chosen={t.market.data} choose={(data) => t.market.set({ data })} />
           </div>
           {open === "Result" && <Outcome trial={t} />}
@@ -146,7 +146,7 @@ function Outcome({ trial: t }: { trial: Trial }) {
   const error = reason === "" && !t.check.busy ? preview.error : "";
   return (
     <>
-      {reason && <p class="notice-line">{reason} {view && "This is the last result before."}</p>}
+      {reason && !view && <p class="notice-line">{reason}</p>}
       {error && <p class="error" role="alert">{error} <Button small onClick={preview.reload}>Try again</Button></p>}
       <div class={`stack outcome${reason || error ? " stale" : ""}`} aria-busy={preview.busy}>{view}</div>
     </>

@@ -10,7 +10,7 @@ import type { BacktestChart } from "../api.gen";
 type Equity = BacktestChart["equity"];
 
 const plain = { priceLineVisible: false, lastValueVisible: false, lineWidth: 2 } as const;
-const inPercent = { priceFormat: { type: "percent", precision: 1, minMove: 0.1 } } as const;
+const inPercent = { priceFormat: { type: "percent", precision: 2, minMove: 0.01 } } as const;
 const seconds = (us: number) => (us / 1_000_000) as UTCTimestamp;
 
 /** Returns the ref for a chart that always shows all of its data. fill adds the series, again whenever data changes. */
@@ -42,7 +42,9 @@ export function EquityChart({ equity, budget, pick }: { equity: Equity; budget: 
       topLineColor: colourOf("good"), topFillColor1: "transparent", topFillColor2: "transparent",
       bottomLineColor: colourOf("bad"), bottomFillColor1: below, bottomFillColor2: below,
     });
-    const points = (values: number[], factor: number) => values.map((v, i) => ({ time: seconds(equity.time_us[i]!), value: v * factor }));
+    // Two points of a long backtest can be in the same interval. The chart takes each time once.
+    const points = (values: number[], factor: number) =>
+      equity.time_us.flatMap((us, i, all) => (us === all[i + 1] ? [] : [{ time: seconds(us), value: values[i]! * factor }]));
     const precision = budget < 10 ? 5 : 2;
     const amounts = { baseValue: { type: "price", price: budget }, priceFormat: { type: "price", precision, minMove: 10 ** -precision } } as const;
     chart.addSeries(BaselineSeries, { ...plain, ...colours("transparent"), ...amounts }).setData(points(equity.value, 1));

@@ -13,7 +13,11 @@ import { readDraft } from "./saved";
 import type { Example } from "../api.gen";
 import "./workbench.css";
 
-export function Workbench({ route: r }: { route: Route }) {
+export function Workbench({ route }: { route: Route }) {
+  return <div class="workbench"><View route={route} /></div>;
+}
+
+function View({ route: r }: { route: Route }) {
   const all = useLoaded("", loadCatalog, { again: () => 5000 });
   const examples = useLoaded("", requests.examples, { again: (data) => (data ? 0 : 5000) });
   if (r.view === "backtests") return <RunsView />;

@@ -81,7 +81,7 @@ function Own() {
             ),
           },
           { head: "Stored", wide: true, cell: (r) => (r.stored[0] ? <time>{moment(r.stored[0].added_us!)}</time> : "only in this browser") },
-          { head: "Trades", cell: (r) => <Where name={r.name} otherwise="–" /> },
+          { head: "Symbols", cell: (r) => <Where name={r.name} otherwise="–" /> },
         ]}
       />
     </Section>

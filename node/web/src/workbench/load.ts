@@ -1,6 +1,7 @@
 // Hooks that load data for a component.
 
 import { useEffect, useState } from "preact/hooks";
+import { Refusal } from "../api";
 
 export interface Loaded<T> {
   /** The latest answer, which stays while a newer one is loading and after an error; null before the first. */
@@ -19,7 +20,10 @@ interface Options<T> {
   again?: (data: T | null) => number;
 }
 
-/** Calls load whenever key changes, and aborts the previous call. Nothing is loaded while key is null. */
+/**
+ * Calls load whenever key changes, and aborts the previous call. Nothing is loaded while key is null. A node
+ * without capacity is asked again.
+ */
 export function useLoaded<T>(key: string | null, load: (signal: AbortSignal) => Promise<T>, { pause = 0, again }: Options<T> = {}): Loaded<T> {
   const [last, setLast] = useState<{ key: string | null; data: T | null; error: string }>({ key: null, data: null, error: "" });
   const [round, setRound] = useState(0);
@@ -27,15 +31,16 @@ export function useLoaded<T>(key: string | null, load: (signal: AbortSignal) => 
     if (key === null) return undefined;
     const control = new AbortController();
     const ask = async () => {
-      let [data, error]: [T | null, string] = [null, ""];
+      let [data, error, overloaded]: [T | null, string, boolean] = [null, "", false];
       try {
         data = await load(control.signal);
       } catch (e) {
         error = (e as Error).message;
+        overloaded = e instanceof Refusal && e.status === 503;
       }
       if (control.signal.aborted) return;
       setLast((before) => ({ key, data: data ?? before.data, error }));
-      const wait = again?.(data);
+      const wait = overloaded ? 2000 : again?.(data);
       if (wait) timer = setTimeout(ask, wait);
     };
     let timer = setTimeout(ask, last.key === null ? 0 : pause);

@@ -53,7 +53,7 @@ export function useTrial({ id, stored, original }: Subject) {
     book: "draft", settings: { strategy: strategy.name, ...draft.common, params: source === undefined ? draft.params : moved },
     ...(unstored && { source: source! }),
   };
-  const ready = runs && market.rows.length > 0 && faults.length === 0;
+  const ready = runs && !(broken && !check.busy) && market.rows.length > 0 && faults.length === 0;
   const preview = useLoaded(ready ? JSON.stringify([request, market.rows]) : null, (signal) => requests.preview(request, signal), { pause });
 
   // A decision can also fail on real prices only.
