@@ -8,39 +8,28 @@ BENCH ?= .
 help: ## show this list
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-# Without npm, or where the page cannot be made, the binary has the page of the last time
-# or none; it works as well.
-build: ## build bin/hedgehog, with the page if npm is installed
-	@if command -v npm >/dev/null; then \
-	  $(MAKE) --no-print-directory page || echo "the page could not be made: going on without a new one" >&2; \
-	else \
-	  echo "npm is not installed: building without the page" >&2; \
-	fi
+build: ## build bin/hedgehog
 	$(GO) build -trimpath -buildvcs=auto -o $(BIN) ./cmd/hedgehog
 
-# The page is made anew when its sources are newer.
-PAGE         := node/web/dist/page/index.html
+# The built page is committed, so only those who change its sources need npm.
 PAGE_MODULES := node/web/node_modules/.package-lock.json
-PAGE_SOURCES := $(shell find node/web/src node/web/public -type f) \
-                $(addprefix node/web/,index.html package.json tsconfig.json vite.config.ts)
-.PHONY: page page-check
-page: $(PAGE) ## make the page that the binary serves (needs npm)
-	@:
+PAGE_BUILD   := npm --prefix node/web run --silent build -- --logLevel warn
+.PHONY: page page-modules page-check
+page: page-modules ## build the page again after a change of its sources (needs npm)
+	$(PAGE_BUILD)
 
-$(PAGE): $(PAGE_SOURCES) $(PAGE_MODULES)
-	npm --prefix node/web run --silent build -- --logLevel warn
-	@touch $@
+page-modules: $(PAGE_MODULES)
 
 $(PAGE_MODULES): node/web/package.json node/web/package-lock.json
 	npm --prefix node/web ci --no-audit --no-fund --loglevel error
 	@touch $@
 
-page-check: ## check the types of the page's sources and run their tests, if npm is installed
-	@if command -v npm >/dev/null; then \
-	  $(MAKE) --no-print-directory $(PAGE_MODULES) && npm --prefix node/web run --silent check; \
-	else \
-	  echo "npm is not installed: skipping the page's tests" >&2; \
-	fi
+page-check: ## test the page's sources, and check that the built page is current, if npm is installed
+	@command -v npm >/dev/null || { echo "npm is not installed: skipping the page's checks" >&2; exit 0; }; \
+	$(MAKE) --silent page-modules && npm --prefix node/web run --silent check || exit; \
+	built=$$(mktemp -d); trap 'rm -rf "$$built"' EXIT; \
+	$(PAGE_BUILD) --outDir "$$built" || exit; \
+	diff -rq "$$built" node/web/dist/page || { echo "the built page is out of date: run make page, and commit node/web/dist" >&2; exit 1; }
 
 .PHONY: screenshots
 PICTURES ?= bin/screenshots
@@ -195,15 +184,16 @@ bench-peers: build ## measure a search and a backtest beside vectorbt, RUNS (3) 
 	  micromamba create -y -q -p $(CURDIR)/bin/peers -c conda-forge vectorbt=0.28; }
 	$(GO) run ./data/backtest/peers -program $(BIN) -python $(PYTHON) -runs $(or $(RUNS),3)
 
-# What is built is installed: a user who may write to PREFIX need not be able to build. RUN is the
+# Only a missing program is built: a user who may write to PREFIX need not be able to build. RUN is the
 # program for this machine, where BIN is for another one.
 PREFIX ?= /usr/local
 SHARE   = $(DESTDIR)$(PREFIX)/share
 RUN     = $(BIN)
 .PHONY: install
 install: ## install the program, its manual pages and completions below PREFIX (/usr/local)
-	@[ -x $(BIN) ] || { echo "first: make build" >&2; exit 1; }
-	install -D -m 755 $(BIN) $(DESTDIR)$(PREFIX)/bin/hedgehog
+	@[ -x $(BIN) ] || $(MAKE) --no-print-directory build
+	install -d $(DESTDIR)$(PREFIX)/bin
+	install -m 755 $(BIN) $(DESTDIR)$(PREFIX)/bin/hedgehog
 	$(RUN) man --dir $(SHARE)/man/man1
 	install -d $(SHARE)/bash-completion/completions $(SHARE)/zsh/site-functions $(SHARE)/fish/vendor_completions.d
 	$(RUN) completion bash > $(SHARE)/bash-completion/completions/hedgehog
@@ -212,7 +202,7 @@ install: ## install the program, its manual pages and completions below PREFIX (
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 .PHONY: release
-release: page ## build archives and Debian packages for PLATFORMS in dist (needs npm and GNU tar)
+release: ## build archives and Debian packages for PLATFORMS in dist (needs GNU tar)
 	deploy/release.sh dist $(PLATFORMS)
 
 .PHONY: package-check
@@ -226,4 +216,4 @@ package-check: ## build this machine's Debian package and test it, if dpkg-deb i
 
 clean: ## remove what was built and the data of local runs
 	@if deploy/local/cluster.sh running; then echo "the cluster runs; stop it first: make cluster-stop" >&2; exit 1; fi
-	rm -rf bin dist .hedgehog .cluster node/web/dist/page node/web/node_modules
+	rm -rf bin dist .hedgehog .cluster node/web/node_modules

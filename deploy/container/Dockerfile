@@ -4,19 +4,11 @@
 #
 # docs/install.md says how to run it.
 
-FROM node:22-slim AS page
-WORKDIR /page
-COPY node/web/package.json node/web/package-lock.json ./
-RUN npm ci --no-audit --no-fund
-COPY node/web ./
-RUN npm run build
-
 FROM golang:1.26 AS program
 WORKDIR /hedgehog
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-COPY --from=page /page/dist/page node/web/dist/page
 RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/hedgehog ./cmd/hedgehog && mkdir /out/data
 
 # It has certificates, time zones and the user nonroot, but no shell.

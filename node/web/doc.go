@@ -1,6 +1,5 @@
 // Package web serves the web page with which users operate the cluster. Vite builds it from the sources in
-// src ("make page"), and the binary embeds the result. A binary that was built without it serves a page that
-// explains how to build it.
+// src ("make page"), and the binary embeds the result, which is committed in dist.
 //
 // The page is an ordinary client of the API. It is the same for all users and contains no secrets, so it can
 // be loaded without a login. It loads nothing from other hosts, which its headers enforce.

@@ -93,41 +93,24 @@ func TestThePageIsCompressedIfTheClientAcceptsIt(t *testing.T) {
 }
 
 func TestThePageCanLoadNothingFromOtherHosts(t *testing.T) {
-	for _, files := range []fs.FS{page(), nil} {
-		header := serve(t, files, "/").Header
-		policy := header.Get("Content-Security-Policy")
-		for _, want := range []string{"default-src 'self'", "frame-ancestors 'self'", "object-src 'none'", "base-uri 'none'"} {
-			if !strings.Contains(policy, want) {
-				t.Errorf("policy %q lacks %q", policy, want)
-			}
+	header := serve(t, page(), "/").Header
+	policy := header.Get("Content-Security-Policy")
+	for _, want := range []string{"default-src 'self'", "frame-ancestors 'self'", "object-src 'none'", "base-uri 'none'"} {
+		if !strings.Contains(policy, want) {
+			t.Errorf("policy %q lacks %q", policy, want)
 		}
-		if strings.Contains(policy, "unsafe") {
-			t.Errorf("policy %q", policy)
-		}
-		if header.Get("X-Content-Type-Options") != "nosniff" || header.Get("Referrer-Policy") != "no-referrer" {
-			t.Errorf("headers %v", header)
-		}
+	}
+	if strings.Contains(policy, "unsafe") {
+		t.Errorf("policy %q", policy)
+	}
+	if header.Get("X-Content-Type-Options") != "nosniff" || header.Get("Referrer-Policy") != "no-referrer" {
+		t.Errorf("headers %v", header)
 	}
 }
 
 func TestDirectoriesAndMissingFilesAreNotFound(t *testing.T) {
-	for _, path := range []string{"/assets/", "/assets/none.js", "/index.htm", "/dist/.keep"} {
+	for _, path := range []string{"/assets/", "/assets/none.js", "/index.htm", "/dist/page/index.html"} {
 		if r := serve(t, page(), path); r.StatusCode != http.StatusNotFound {
-			t.Errorf("status %d of %s, want 404", r.StatusCode, path)
-		}
-	}
-}
-
-func TestABinaryWithoutThePageExplainsHowToBuildIt(t *testing.T) {
-	r := serve(t, nil, "/")
-	if text := body(t, r); r.StatusCode != http.StatusOK || !strings.Contains(text, "make page build") {
-		t.Errorf("status %d, text %q", r.StatusCode, text)
-	}
-	if kind := r.Header.Get("Content-Type"); kind != "text/html; charset=utf-8" {
-		t.Errorf("Content-Type %q", kind)
-	}
-	for _, path := range []string{"/icon.svg", "/assets/x.js"} {
-		if r := serve(t, nil, path); r.StatusCode != http.StatusNotFound {
 			t.Errorf("status %d of %s, want 404", r.StatusCode, path)
 		}
 	}
@@ -141,9 +124,6 @@ const (
 
 func TestThePageIsSmall(t *testing.T) {
 	files := web.Built()
-	if files == nil {
-		t.Skip("the page is not built: make page")
-	}
 	index := body(t, serve(t, files, "/"))
 	first, total := 0, 0
 	err := fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {

@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"hedgehog/node/web"
 )
 
 // Chromium returns the path of Chromium and the flags to start it with. The flags stop the browser's own
@@ -38,14 +36,11 @@ func Chromium(tb testing.TB) (path string, flags []string) {
 }
 
 // Script returns a command that runs a script of node/web/browser, which controls the page in Chromium.
-// sources is the path of node/web. It skips the test if the page is not built or a program is missing.
+// sources is the path of node/web. It skips the test if a program or the page's modules are missing.
 func Script(ctx context.Context, tb testing.TB, sources, script string, args ...string) *exec.Cmd {
 	tb.Helper()
-	if web.Built() == nil {
-		tb.Skip("the page is not built: make page")
-	}
 	if _, err := os.Stat(filepath.Join(sources, "node_modules", "playwright-core")); err != nil {
-		tb.Skip("the page's modules are not installed: make page")
+		tb.Skip("the page's modules are not installed: make page-modules")
 	}
 	node, err := exec.LookPath("node")
 	if err != nil {
