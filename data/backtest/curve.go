@@ -45,6 +45,10 @@ func (c *curve) begin(t exchange.Trade, l *ledger) {
 	start := t.Time - t.Time%c.step
 	c.open = Point{Time: start, Low: t.Price, High: t.Price, Close: t.Price}
 	c.end = start + c.step
+	if n := len(c.points) - 1; n >= 0 && c.points[n].Time == start { // halve has made the last point longer: it goes on
+		c.open.Low, c.open.High = min(c.points[n].Low, t.Price), max(c.points[n].High, t.Price)
+		c.points = c.points[:n]
+	}
 }
 
 // close ends the open point with the current holding of the ledger.

@@ -42,9 +42,7 @@ export function EquityChart({ equity, budget, pick }: { equity: Equity; budget: 
       topLineColor: colourOf("good"), topFillColor1: "transparent", topFillColor2: "transparent",
       bottomLineColor: colourOf("bad"), bottomFillColor1: below, bottomFillColor2: below,
     });
-    // Two points of a long backtest can be in the same interval. The chart takes each time once.
-    const points = (values: number[], factor: number) =>
-      equity.time_us.flatMap((us, i, all) => (us === all[i + 1] ? [] : [{ time: seconds(us), value: values[i]! * factor }]));
+    const points = (values: number[], factor: number) => equity.time_us.map((us, i) => ({ time: seconds(us), value: values[i]! * factor }));
     const precision = budget < 10 ? 5 : 2;
     const amounts = { baseValue: { type: "price", price: budget }, priceFormat: { type: "price", precision, minMove: 10 ** -precision } } as const;
     chart.addSeries(BaselineSeries, { ...plain, ...colours("transparent"), ...amounts }).setData(points(equity.value, 1));
