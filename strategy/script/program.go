@@ -252,6 +252,7 @@ type answer struct {
 	Memory     []byte // JSON
 	Log        []string
 	Indicators []strategy.Indicator
+	ReadPrice  bool // otherwise the answer is the same at any price
 	Error      string
 	Fault      bool // the script must not run again
 }
@@ -265,6 +266,7 @@ func (i *instance) run(m *market, memory []byte) (a answer) {
 		err = i.program.explain(err)
 		a = answer{Memory: memory, Log: i.log, Error: err.Error(), Fault: errors.Is(err, strategy.ErrFault)}
 	}
+	a.ReadPrice = m.readPrice
 	return a
 }
 

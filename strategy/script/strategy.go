@@ -71,12 +71,21 @@ type scripted struct {
 	upcoming []upcomingAnswer
 	lots     []lot
 	memory   []byte
+	// latest is the answer of the latest decision, if it can be repeated on the same condition: it has not changed
+	// the memory. The trader asks again and again while an order is refused, which must not void the upcoming ones.
+	latest *upcomingAnswer
 }
 
 type upcomingAnswer struct {
 	price float64
 	times []exchange.Micros
 	answer
+}
+
+// fits reports whether the answer is for the candles and the price of in.
+func (a *upcomingAnswer) fits(in *strategy.Input) bool {
+	return slices.EqualFunc(a.times, in.Candles, func(t exchange.Micros, c strategy.Candles) bool { return t == c.Time }) &&
+		(!a.ReadPrice || a.price == in.Price.InexactFloat64())
 }
 
 // load creates the instance.
@@ -94,21 +103,10 @@ func (s *scripted) SetUpcoming(next func(n int) []strategy.Input) { s.next = nex
 
 // Decide implements strategy.Strategy.
 func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {
-	memory, _ := in.Memory.(json.RawMessage)
-	lots := lotsOf(in.Positions)
-	if !s.expected(in, lots, memory) {
-		err := s.ask(in, lots, memory)
-		if errors.Is(err, errGone) {
-			if err = s.load(); err == nil {
-				err = s.ask(in, lots, memory)
-			}
-		}
-		if err != nil {
-			return strategy.Plan{}, err
-		}
+	a, err := s.answer(in)
+	if err != nil {
+		return strategy.Plan{}, err
 	}
-	a := &s.upcoming[0].answer
-	s.upcoming, s.memory = s.upcoming[1:], a.Memory
 	for _, text := range a.Log {
 		s.host.print(text)
 	}
@@ -118,32 +116,48 @@ func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {
 	if e := &in.Event; e.Kind == strategy.OrderDone && e.Order.Side == exchange.Sell {
 		s.sold = in.Candles[0].Time
 	}
+	orders := a.Orders
 	if s.sold == in.Candles[0].Time {
 		// Otherwise a script whose rules for buying and selling overlap would trade, and pay fees, as fast
 		// as the exchange responds.
-		a.Orders = slices.DeleteFunc(a.Orders, func(o order) bool { return o.Side == exchange.Buy && o.Price == 0 })
+		orders = slices.DeleteFunc(slices.Clone(orders), func(o order) bool { return o.Side == exchange.Buy && o.Price == 0 })
 	}
-	plan := strategy.Plan{Orders: targets(a.Orders, in.Positions), Indicators: a.Indicators}
+	plan := strategy.Plan{Orders: targets(orders, in.Positions), Indicators: a.Indicators}
 	if a.Memory != nil {
 		plan.Memory = json.RawMessage(a.Memory)
 	}
 	return plan, nil
 }
 
-// expected reports whether the first of foreseen is the answer for in.
-func (s *scripted) expected(in *strategy.Input, lots []lot, memory []byte) bool {
-	if len(s.upcoming) == 0 {
-		return false
+// answer returns the answer for in, which is valid until the next call. It asks the child unless the answer is known.
+func (s *scripted) answer(in *strategy.Input) (*answer, error) {
+	memory, _ := in.Memory.(json.RawMessage)
+	lots := lotsOf(in.Positions)
+	same := slices.Equal(lots, s.lots) && bytes.Equal(memory, s.memory)
+	if same && s.latest != nil && s.latest.fits(in) {
+		return &s.latest.answer, nil
 	}
-	f := &s.upcoming[0]
-	same := f.price == in.Price.InexactFloat64() && slices.Equal(lots, s.lots) && bytes.Equal(memory, s.memory)
-	for i := range in.Candles {
-		same = same && in.Candles[i].Time == f.times[i]
-	}
-	if !same {
+	s.latest = nil
+	if len(s.upcoming) > 0 && !(same && s.upcoming[0].fits(in)) {
 		s.sent, s.upcoming = nil, nil // the child has later candles
 	}
-	return same
+	if len(s.upcoming) == 0 {
+		err := s.ask(in, lots, memory)
+		if errors.Is(err, errGone) {
+			if err = s.load(); err == nil {
+				err = s.ask(in, lots, memory)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	a := &s.upcoming[0]
+	s.upcoming, s.memory = s.upcoming[1:], a.Memory
+	if s.next != nil && bytes.Equal(memory, a.Memory) { // a live trader has to learn when the child has ended
+		s.latest = a
+	}
+	return &a.answer, nil
 }
 
 // ask has the child decide for in, and for what is known to follow.
@@ -153,7 +167,9 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 	}
 	expected := append(s.asked[:0], upcomingAnswer{price: in.Price.InexactFloat64(), times: timesOf(in)})
 	inputs := s.appendInput(s.inputs[:0], in, s.sent)
-	if s.next != nil {
+	// A script decides on these events only after a pause or an order without a fill. More may follow before the next candle.
+	retry := in.Event.Kind == strategy.Timer || in.Event.Kind == strategy.Trade
+	if s.next != nil && !retry {
 		for _, next := range s.next(s.upcomingCount) {
 			inputs = s.appendInput(inputs, &next, expected[len(expected)-1].times)
 			expected = append(expected, upcomingAnswer{price: next.Price.InexactFloat64(), times: timesOf(&next)})
@@ -169,8 +185,11 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 	}
 	s.upcoming = expected[:len(answers)]
 	s.sent, s.lots = expected[len(answers)-1].times, lots
-	// The more decisions have changed nothing, the more are worth a guess.
-	s.upcomingCount = min(16+2*len(answers), maxUpcoming)
+	// The more decisions have changed nothing, the more are worth a guess. A wrong one costs all candles again, so there
+	// is none until a candle has passed without a retry.
+	if s.upcomingCount = min(16+2*len(answers), maxUpcoming); retry {
+		s.upcomingCount = 0
+	}
 	return nil
 }
 

@@ -139,6 +139,7 @@ type market struct {
 	*series
 	symbol        string
 	price, budget float64
+	readPrice     bool // the script has asked for the price, or for the lots, which have it too
 	lots          []lot
 	memory        starlark.Value // nil until the script uses it, which most never do
 }
@@ -158,6 +159,7 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 	case "symbol":
 		return starlark.String(m.symbol), nil
 	case "price":
+		m.readPrice = true
 		return starlark.Float(m.price), nil
 	case "budget":
 		return starlark.Float(m.budget), nil
@@ -169,6 +171,7 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 		}
 		return m.memory, nil
 	case "lots":
+		m.readPrice = true
 		lots := starlark.NewDict(len(m.lots))
 		for _, l := range m.lots {
 			_ = lots.SetKey(starlark.MakeInt(l.Lot), &market{series: m.series, symbol: m.symbol, price: m.price, lots: []lot{l}, memory: starlark.None})
