@@ -1,11 +1,14 @@
 package backtest
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 )
 
 // pay returns an error if the account cannot pay for an order.
@@ -32,15 +35,35 @@ func (r *run) pay(o *exchange.OrderRequest) error {
 	cost, left := costOf(o, r.feed.current.Price), left.RoundFloor(int32(symbol.QuoteAssetPrecision))
 	switch {
 	case cost.LessThanOrEqual(left):
-		return nil
 	case o.QuoteAmount.Sign() > 0 && left.Sign() > 0 && left.GreaterThanOrEqual(symbol.Filters.MinNotional):
 		o.QuoteAmount = left
 		r.reduced++
-		return nil
 	default:
+		r.unpaidSince = cmp.Or(r.unpaidSince, r.now)
+		if r.wallet == nil && left.LessThan(symbol.Filters.MinNotional) && !slices.ContainsFunc(r.book.Positions(), hasMoney) {
+			r.book.SetBroke()
+		}
 		return fmt.Errorf("buy for %s %s: after losses, %s %[2]s of the budget are free: %[4]w: %[5]w",
 			cost, symbol.QuoteAsset, left, exchange.ErrInsufficientBalance, exchange.ErrOrderRejected)
 	}
+	r.unpaidSince = 0
+	return nil
+}
+
+// hasMoney reports whether money can come back from a position: it holds something or has an open order.
+func hasMoney(p *strategy.Position) bool {
+	return p.Held.Sign() > 0 || slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State == strategy.Open })
+}
+
+// lostBudget returns a warning if the run has ended with this profit and without the money for its buy orders, or "".
+// After smaller losses, the trader makes its orders smaller.
+func (r *run) lostBudget(profit decimal.Decimal) string {
+	budget := r.config.Settings.Budget
+	enough := decimal.Max(budget.Div(decimal.New(2, 0)), r.config.Symbol.Filters.MinNotional)
+	if r.unpaidSince == 0 || r.wallet != nil || budget.Add(profit).GreaterThanOrEqual(enough) {
+		return ""
+	}
+	return "losses have left too little of the budget: the strategy could not buy after " + r.unpaidSince.Time().UTC().Format("2006-01-02 15:04 MST")
 }
 
 // costOf returns what a buy order costs. price is the current market price, for orders without a limit.

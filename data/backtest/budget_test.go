@@ -16,6 +16,9 @@ func TestBudgetOfTheWholeAccountIsSpentAgain(t *testing.T) {
 	c.Settings.StopLoss, c.Settings.Pause = d("0.01"), 0
 	p := mustRunPortfolio(t, "100", backtest.Task{Config: c, Trades: backtest.Memory(minuteTrades(t,
 		"0.5", "0.499", "0.49", "0.49", "0.49", "0.49", "0.489", "0.48", "0.48", "0.48", "0.48", "0.479", "0.47"))})
+	if w := p.Results[0].Warning; w != "" {
+		t.Errorf("warning %q after small losses", w)
+	}
 	if p.Cycles != 3 || p.Results[0].Refused != 1 {
 		t.Errorf("%d cycles, %d refusals (%s), want 3 and the first one", p.Cycles, p.Results[0].Refused, p.Results[0].LastRefusal)
 	}
@@ -57,6 +60,38 @@ func TestStrategyLostMoreThanItsBudget(t *testing.T) {
 	if got.Cycles != 7 || got.Reduced != 7 || !got.Profit.Equal(d("-992.22745")) || !got.MaxDrawdownShare.Equal(d("0.99608335")) {
 		t.Errorf("%d cycles, %d reduced orders, profit %s, drawdown %s; want 7, 7, -992.22745 and 0.99608335",
 			got.Cycles, got.Reduced, got.Profit, got.MaxDrawdownShare)
+	}
+}
+
+// allIn buys for 1000 whenever it can, and sells at noon.
+type allIn struct{}
+
+func (allIn) Decide(in *strategy.Input) (strategy.Plan, error) {
+	noon := in.Time.Time().Hour() == 12
+	return strategy.SignalPlan(in, d("1000"), !noon, noon), nil
+}
+
+func TestLostBudgetWasTriedTwiceAMinute(t *testing.T) {
+	const hours = 48
+	var trades []exchange.Trade
+	for minute := range int64(hours * 60) {
+		price := exchange.Units(1e8)
+		if minute >= 11*60 {
+			price = 540_000 // the sale is worth the minimum of 5, and its fee leaves less
+		}
+		trades = append(trades, exchange.Trade{ID: minute + 1, Time: exchange.Micros(1704067200+minute*60) * 1e6, Price: price, Quantity: 1e8})
+	}
+	c, _ := halving(t)
+	c.Definition.New = func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return allIn{}, nil }
+	c.Commission = d("0.05")
+	decisions := 0
+	c.Decided = func(*strategy.Input, []strategy.Indicator, error) { decisions++ }
+	got := mustRun(t, c, backtest.Memory(trades))
+	if want := "losses have left too little of the budget: the strategy could not buy after 2024-01-01 13:00 UTC"; got.Warning != want {
+		t.Errorf("warning %q, want %q", got.Warning, want)
+	}
+	if decisions > 2*hours {
+		t.Errorf("%d decisions in %d hours, want one for each candle and one after its refusal", decisions, hours)
 	}
 }
 

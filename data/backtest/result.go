@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/shopspring/decimal"
@@ -39,7 +40,7 @@ type Result struct {
 	Refused int `json:"refused"` // orders that could not be placed
 	// Why the latest of these orders could not be placed.
 	LastRefusal string `json:"last_refusal,omitempty"`
-	// Why trading would refuse the settings at the first price, or why there are no orders.
+	// Why trading would refuse the settings at the first price, why there are no orders, or that the budget is lost.
 	Warning string `json:"warning,omitempty"`
 	// Cost of the holdings as a fraction of the budget, averaged over time.
 	Exposure decimal.Decimal `json:"exposure"`
@@ -145,6 +146,7 @@ func (r *run) result() Result {
 	}
 	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, amountOf(&r.ledger.fees)
 	out.Profit = r.ledger.profit(last.Price)
+	out.Warning = cmp.Or(out.Warning, r.lostBudget(out.Profit))
 	out.MaxDrawdown, out.MaxDrawdownShare = r.ledger.maxDrawdown()
 	if span := decimal.NewFromInt(int64(out.To - out.From)); span.Sign() > 0 {
 		out.Exposure = amountOf(&r.ledger.exposure).DivRound(span.Mul(budget), sharePlaces)

@@ -59,6 +59,7 @@ type run struct {
 
 	refused, reduced     int
 	problem, lastProblem string
+	unpaidSince          exchange.Micros // since when the budget has paid for no buy order; 0: it has for the latest
 	nextProgress         int64
 }
 
