@@ -908,7 +908,7 @@ export type Result = {
   refused: number;
   /** Why the latest of these orders could not be placed. */
   last_refusal?: string;
-  /** Why trading would refuse the settings at the first price, or why there are no orders. */
+  /** Why trading would refuse the settings at the first price, why there are no orders, or that the budget is lost. */
   warning?: string;
   /** Cost of the holdings as a fraction of the budget, averaged over time. */
   exposure: Decimal;
