@@ -47,6 +47,9 @@ func TestRealizedAndUnrealizedProfit(t *testing.T) {
 			o := p[0].Last(exchange.Buy, 0)
 			return o, accepted(o)
 		})
+		if p := waitForProfit(t, n, "the buy order", func(p api.Profit) bool { return p.BuyOrders == 1 }); p.Holding != 0 || p.Buying.Sign() <= 0 {
+			t.Errorf("profit %+v; want a buy order that waits, and no position that holds something", p)
+		}
 		m.trade(t, nextTradeID(m), "0.49")
 		return o
 	}
@@ -60,6 +63,9 @@ func TestRealizedAndUnrealizedProfit(t *testing.T) {
 	cost := first.Price.Mul(first.OriginalQuantity)
 	if p.OpenPositions != 1 || !p.Invested.Equal(cost) || !p.LastPrice.Equal(decimal.New(49, -2)) || p.Unrealized == nil || !p.Unrealized.Equal(worth) {
 		t.Errorf("profit %+v; want %s invested at a last price of 0.49, which is worth %s", p, cost, worth)
+	}
+	if p.Holding != 1 || p.Budget.String() != "100" || !p.Realized.IsZero() {
+		t.Errorf("profit %+v; want one position that holds something, a budget of 100 and nothing realized", p)
 	}
 	if fee := first.OriginalQuantity.Sub(p.Held); fee.Sign() <= 0 {
 		t.Errorf("held %s of %s bought, want less because of the commission", p.Held, first.OriginalQuantity)
@@ -77,7 +83,7 @@ func TestRealizedAndUnrealizedProfit(t *testing.T) {
 	if err != nil || all[0].End == 0 {
 		t.Fatalf("positions %+v, %v", all, err)
 	}
-	if !p.Profit.Equal(all[0].Profit()) || p.Profit.Sign() <= 0 || !p.ProfitDay.Equal(p.Profit) || !p.ProfitWeek.Equal(p.Profit) {
+	if !p.Profit.Equal(all[0].Profit()) || p.Profit.Sign() <= 0 || !p.ProfitDay.Equal(p.Profit) || !p.ProfitWeek.Equal(p.Profit) || !p.Realized.Equal(p.Profit) {
 		t.Errorf("profit %+v, want %s for all time, the day and the week", p, all[0].Profit())
 	}
 	if p.BaseAsset != "XRP" || p.QuoteAsset != "USDT" || !p.Held.IsZero() || p.Unrealized == nil || !p.Unrealized.IsZero() {
@@ -134,7 +140,7 @@ func TestTheOverviewHasTheProfitOfTheSymbols(t *testing.T) {
 			t.Fatalf("overview %+v, %v", o, err)
 		}
 		a := o.Assets[0]
-		if !a.Unrealized.Equal(*p.Unrealized) || !a.Day.Equal(a.Realized.Add(a.Unrealized)) || !a.Drawdown.Equal(a.Day.Neg()) {
+		if !a.Unrealized.Equal(*p.Unrealized) || !a.Realized.Equal(p.Realized) || !a.Day.Equal(a.Realized.Add(a.Unrealized)) || !a.Drawdown.Equal(a.Day.Neg()) {
 			t.Errorf("at %s: unrealized %s, day %s, drawdown %s; want unrealized %s", price, a.Unrealized, a.Day, a.Drawdown, p.Unrealized)
 		}
 	}

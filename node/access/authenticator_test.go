@@ -51,7 +51,7 @@ func request(token access.Secret) *http.Request {
 func (h *harness) login(t *testing.T, token access.Secret) (*http.Request, *http.Cookie) {
 	t.Helper()
 	answer := httptest.NewRecorder()
-	if _, err := h.Login(answer, request(""), token); err != nil {
+	if _, err := h.Login(answer, request(""), token, "/"); err != nil {
 		t.Fatalf("login: %v", err)
 	}
 	cookies := answer.Result().Cookies()
@@ -119,7 +119,7 @@ func TestSessionHasTheRoleOfItsToken(t *testing.T) {
 		t.Errorf("cookie %+v", cookie)
 	}
 	answer := httptest.NewRecorder()
-	h.Logout(answer, r)
+	h.Logout(answer, r, "/")
 	if c := h.Authenticate(r); c.Kind != access.Unauthenticated {
 		t.Errorf("after logout: %+v", c)
 	}
@@ -133,7 +133,7 @@ func TestCookieIsSecureBehindATLSProxy(t *testing.T) {
 	answer := httptest.NewRecorder()
 	r := request("")
 	r.Header.Set("X-Forwarded-Proto", "https")
-	if _, err := h.Login(answer, r, secretOf(access.Read)); err != nil {
+	if _, err := h.Login(answer, r, secretOf(access.Read), "/"); err != nil {
 		t.Fatal(err)
 	}
 	if cookie := answer.Result().Cookies()[0]; !cookie.Secure {
@@ -190,7 +190,7 @@ func TestRequestIsCancelledWhenItsCredentialsEnd(t *testing.T) {
 		},
 		"logout": {
 			func(t *testing.T, h *harness) *http.Request { r, _ := h.login(t, secretOf(access.Read)); return r },
-			func(h *harness, r *http.Request) { h.Logout(httptest.NewRecorder(), r) },
+			func(h *harness, r *http.Request) { h.Logout(httptest.NewRecorder(), r, "/") },
 		},
 		"the first token is created": {
 			func(_ *testing.T, h *harness) *http.Request { h.SetTokens(nil, true); return request("") },
@@ -238,12 +238,12 @@ func TestRequestIsCancelledWhenItsTokenExpires(t *testing.T) {
 func TestFailedLoginsDoNotLockOutAValidToken(t *testing.T) {
 	h := newHarness()
 	for range 20 {
-		_, _ = h.Login(httptest.NewRecorder(), request(""), "hh_wrong")
+		_, _ = h.Login(httptest.NewRecorder(), request(""), "hh_wrong", "/")
 	}
-	if _, err := h.Login(httptest.NewRecorder(), request(""), "hh_wrong"); !errors.Is(err, access.ErrTooManyTries) {
+	if _, err := h.Login(httptest.NewRecorder(), request(""), "hh_wrong", "/"); !errors.Is(err, access.ErrTooManyTries) {
 		t.Errorf("another wrong token: %v, want ErrTooManyTries", err)
 	}
-	if _, err := h.Login(httptest.NewRecorder(), request(""), secretOf(access.Admin)); err != nil {
+	if _, err := h.Login(httptest.NewRecorder(), request(""), secretOf(access.Admin), "/"); err != nil {
 		t.Errorf("a valid token from the same address: %v", err)
 	}
 }
@@ -253,7 +253,7 @@ func TestFailedLoginsAreLimitedByAddress(t *testing.T) {
 	login := func(remote string, token access.Secret) error {
 		r := request("")
 		r.RemoteAddr = remote
-		_, err := h.Login(httptest.NewRecorder(), r, token)
+		_, err := h.Login(httptest.NewRecorder(), r, token, "/")
 		return err
 	}
 	for try := range 5 {
@@ -287,7 +287,7 @@ func TestManyAddressesDoNotBypassTheLimit(t *testing.T) {
 	for i := range 3000 {
 		r := request("")
 		r.RemoteAddr = fmt.Sprintf("10.%d.%d.1:1000", i/250, i%250)
-		if _, err := h.Login(httptest.NewRecorder(), r, "hh_wrong"); errors.Is(err, access.ErrUnknownToken) {
+		if _, err := h.Login(httptest.NewRecorder(), r, "hh_wrong", "/"); errors.Is(err, access.ErrUnknownToken) {
 			tried++
 		}
 	}

@@ -15,10 +15,10 @@ func (a *Authenticator) LimitFailures(r *http.Request, c Caller) error {
 	return nil
 }
 
-// Login starts a session for the token and sets its cookie. It returns ErrUnknownToken for an
+// Login starts a session for the token and sets its cookie for a path. It returns ErrUnknownToken for an
 // invalid token, or ErrTooManyTries if there have been too many from the same address. A valid
 // token is always accepted, so that callers that share an address cannot lock each other out.
-func (a *Authenticator) Login(w http.ResponseWriter, r *http.Request, token Secret) (Caller, error) {
+func (a *Authenticator) Login(w http.ResponseWriter, r *http.Request, token Secret, path string) (Caller, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	hash := HashOf(token)
@@ -37,29 +37,29 @@ func (a *Authenticator) Login(w http.ResponseWriter, r *http.Request, token Secr
 	a.limitSessionsLocked(hash)
 	a.sessions[id] = s
 	c, _ := a.sessionLocked(id, s)
-	http.SetCookie(w, a.newCookie(r, value.Text(), c.Expires.Sub(now)))
+	http.SetCookie(w, a.newCookie(r, path, value.Text(), c.Expires.Sub(now)))
 	return c, nil
 }
 
-// Logout ends the request's session, if it has one, and deletes its cookie.
-func (a *Authenticator) Logout(w http.ResponseWriter, r *http.Request) {
+// Logout ends the request's session, if it has one, and deletes the cookie of the path.
+func (a *Authenticator) Logout(w http.ResponseWriter, r *http.Request, path string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if id, ok := a.sessionID(r); ok {
 		delete(a.sessions, id)
 		a.endInvalidLocked()
 	}
-	http.SetCookie(w, a.newCookie(r, "", -1))
+	http.SetCookie(w, a.newCookie(r, path, "", -1))
 }
 
 // newCookie returns a session cookie. A negative life deletes the cookie in the browser.
-func (a *Authenticator) newCookie(r *http.Request, value string, life time.Duration) *http.Cookie {
+func (a *Authenticator) newCookie(r *http.Request, path, value string, life time.Duration) *http.Cookie {
 	age := max(int(life/time.Second), 1)
 	if life < 0 {
 		age = -1
 	}
 	return &http.Cookie{
-		Name: a.cookie, Value: value, Path: "/", MaxAge: age, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: a.cookie, Value: value, Path: path, MaxAge: age, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		// X-Forwarded-Proto comes from a proxy that terminates TLS. A client that forges it
 		// affects only its own cookie.
 		Secure: r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https",

@@ -22,8 +22,17 @@ type Profit struct {
 	Profit     decimal.Decimal `json:"profit"`
 	ProfitDay  decimal.Decimal `json:"profit_day"`
 	ProfitWeek decimal.Decimal `json:"profit_week"`
+	// Profit of all that was sold, also by positions that are still open. With unrealized it is the whole profit.
+	Realized decimal.Decimal `json:"realized"`
+	// The book's budget. 0 for orders by hand, and if the book has been removed.
+	Budget decimal.Decimal `json:"budget"`
 
+	// Number of positions that have not ended. holding is the number of those that hold something.
 	OpenPositions int `json:"open_positions"`
+	Holding       int `json:"holding"`
+	// Number of buy orders that wait for a fill. buying is what they can still spend.
+	BuyOrders int             `json:"buy_orders"`
+	Buying    decimal.Decimal `json:"buying"`
 	// Quantity that the open positions hold, in the base asset. invested is its cost.
 	Held     decimal.Decimal `json:"held"`
 	Invested decimal.Decimal `json:"invested"`

@@ -14,6 +14,8 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrSettings is returned for settings of a symbol or a strategy that are out of range.
 	ErrSettings = errors.New("invalid settings")
+	// ErrExchange is returned if the exchange has not answered a query.
+	ErrExchange = errors.New("no answer from the exchange")
 	// ErrUnknownOutcome is returned if a change may have been carried out. Look before you repeat it.
 	ErrUnknownOutcome = errors.New("unknown outcome")
 )

@@ -72,7 +72,7 @@ var statuses = []struct {
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
-	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome}},
+	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange}},
 	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer, imports.ErrInvalid}},
 	{http.StatusConflict, []error{storage.ErrConflict, storage.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},

@@ -1,5 +1,5 @@
 // Package chart records what a page draws of a backtest: candles, the strategy's indicators, the equity, and the trades
-// with the decisions that led to them.
+// with the decisions that led to them. Latest computes the indicators alone, for the chart of a symbol.
 //
 // A chart is made for drawing. Its long series are columns of floats, which are small and quick to parse, and its size is
 // limited however long the backtest is.

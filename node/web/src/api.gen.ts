@@ -522,7 +522,16 @@ export type Profit = {
   profit: Decimal;
   profit_day: Decimal;
   profit_week: Decimal;
+  /** Profit of all that was sold, also by positions that are still open. With unrealized it is the whole profit. */
+  realized: Decimal;
+  /** The book's budget. 0 for orders by hand, and if the book has been removed. */
+  budget: Decimal;
+  /** Number of positions that have not ended. holding is the number of those that hold something. */
   open_positions: number;
+  holding: number;
+  /** Number of buy orders that wait for a fill. buying is what they can still spend. */
+  buy_orders: number;
+  buying: Decimal;
   /** Quantity that the open positions hold, in the base asset. invested is its cost. */
   held: Decimal;
   invested: Decimal;
@@ -564,6 +573,38 @@ export type Candle = {
   /** In the base asset. */
   volume: Decimal;
   trades: number;
+};
+
+/** Converts the assets in which profits were made and commissions were paid to one currency: GET /exchange/rates. */
+export type Rates = {
+  currency: string;
+  /** Price of each asset in the currency: that of their symbol, or through a third asset if they have none. An asset is missing if the exchange has no such symbols, or no prices for them. */
+  prices: Record<string, Decimal>;
+  /** The currencies to choose from, sorted: the quote assets of the exchange, and BTC if it is listed. */
+  currencies: string[];
+};
+
+/** Indicators of a book's strategy for the latest closed candles: GET /indicators. They are computed from the exchange's candles, as if the book had no position. */
+export type BookIndicators = {
+  book: string;
+  /** Start of the candle with the first values. That with the index i starts i times its length later. */
+  from_us: Micros;
+  /** Length of the strategy's candles. */
+  minutes: number;
+  /** The first eight. */
+  indicators: ChartIndicator[];
+  /** Why there are none. */
+  error?: string;
+};
+
+/** Results of an indicator for each candle. */
+export type ChartIndicator = {
+  /** Such as "ema 20". */
+  name: string;
+  /** Whether the values are prices of the symbol. */
+  price: boolean;
+  /** A line for each of its results, such as three for Bollinger bands. A line has a value for each candle: that when it closed. */
+  lines: ((number | null)[])[];
 };
 
 /** What the account has earned, and what is wrong: GET /overview. */
@@ -1009,16 +1050,6 @@ export type ChartCandles = {
   high: number[];
   low: number[];
   close: number[];
-};
-
-/** Results of an indicator for each candle. */
-export type ChartIndicator = {
-  /** Such as "ema 20". */
-  name: string;
-  /** Whether the values are prices of the symbol. */
-  price: boolean;
-  /** A line for each of its results, such as three for Bollinger bands. A line has a value for each candle: that when it closed. */
-  lines: ((number | null)[])[];
 };
 
 /** Value of the account over time, as columns of at most 2,048 points. */

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/backtest/chart"
+	"hedgehog/exchange"
+)
+
+// Queries of what a node requests from the exchange.
+type (
+	// ExchangeCandlesQuery selects the newest candles of a symbol: GET /exchange/candles.
+	ExchangeCandlesQuery struct {
+		Symbol string `query:"symbol" needed:"true"` // name of the symbol, such as XRPUSDT
+		// Length of the candles in minutes.
+		Minutes int `query:"minutes" default:"1" minimum:"1" maximum:"1440" enum:"1,5,15,60,240,1440"`
+		// Maximum number of candles.
+		Limit int `query:"limit" default:"100" minimum:"1" maximum:"2000"`
+	}
+	// RatesQuery is that of GET /exchange/rates.
+	RatesQuery struct {
+		Currency string `query:"currency" needed:"true"` // the asset to convert to, such as USDT
+	}
+	// IndicatorsQuery is that of GET /indicators.
+	IndicatorsQuery struct {
+		Symbol string `query:"symbol" needed:"true"` // name of the symbol, such as XRPUSDT
+		// Maximum number of candles. The newest are returned.
+		Limit int `query:"limit" default:"300" minimum:"1" maximum:"1000"`
+	}
+)
+
+// Rates converts the assets in which profits were made and commissions were paid to one currency: GET /exchange/rates.
+type Rates struct {
+	Currency string `json:"currency"`
+	// Price of each asset in the currency: that of their symbol, or through a third asset if they have none. An asset is
+	// missing if the exchange has no such symbols, or no prices for them.
+	Prices map[string]decimal.Decimal `json:"prices"`
+	// The currencies to choose from, sorted: the quote assets of the exchange, and BTC if it is listed.
+	Currencies []string `json:"currencies"`
+}
+
+// BookIndicators has the indicators of a book's strategy for the latest closed candles: GET /indicators. They are computed
+// from the exchange's candles, as if the book had no position.
+type BookIndicators struct {
+	Book string `json:"book"`
+	// Start of the candle with the first values. That with the index i starts i times its length later.
+	FromUS     exchange.Micros   `json:"from_us"`
+	Minutes    int               `json:"minutes"`         // length of the strategy's candles
+	Indicators []chart.Indicator `json:"indicators"`      // the first eight
+	Error      string            `json:"error,omitempty"` // why there are none
+}
+
+// ExchangeCandles returns the newest candles that the exchange has, oldest first. The last one is not closed.
+func (c *Client) ExchangeCandles(ctx context.Context, symbol string, minutes, limit int) (candles []exchange.Candle, err error) {
+	query := url.Values{"symbol": {symbol}, "minutes": {strconv.Itoa(minutes)}, "limit": {strconv.Itoa(limit)}}
+	return candles, c.call(ctx, http.MethodGet, "/exchange/candles", query, nil, &candles)
+}
+
+// Rates returns the prices of the account's quote assets in a currency.
+func (c *Client) Rates(ctx context.Context, currency string) (r Rates, err error) {
+	return r, c.call(ctx, http.MethodGet, "/exchange/rates", url.Values{"currency": {currency}}, nil, &r)
+}
+
+// Indicators returns the indicators of those books of a symbol whose strategies use candles.
+func (c *Client) Indicators(ctx context.Context, symbol string, limit int) (all []BookIndicators, err error) {
+	return all, c.call(ctx, http.MethodGet, "/indicators", url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}, nil, &all)
+}

@@ -1,0 +1,137 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+)
+
+const (
+	// candlesAge is how long an answer of the exchange is used again, also if it is an error.
+	candlesAge = 15 * time.Second
+	// candlesTimeout is how long a caller waits for the exchange.
+	candlesTimeout = 20 * time.Second
+	// maxCandleAnswers is the number of answers that are kept.
+	maxCandleAnswers = 32
+	// candlePage is the maximum limit of exchange.Exchange.Candles.
+	candlePage = 1000
+)
+
+// ExchangeCandles returns the newest candles that the exchange has, oldest first. The last one is not closed.
+func (app *App) ExchangeCandles(ctx context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
+	if err := app.checkCandles(ctx, q.Symbol, q.Minutes); err != nil {
+		return nil, err
+	}
+	return app.candles.get(ctx, q)
+}
+
+// checkCandles returns an error if there cannot be candles of a symbol with that length.
+func (app *App) checkCandles(ctx context.Context, symbol string, minutes int) error {
+	if err := app.checkSymbol(ctx, symbol); err != nil {
+		return err
+	}
+	if !slices.Contains(exchange.CandleMinutes[:], minutes) {
+		return invalid("minutes %d: want one of %v", minutes, exchange.CandleMinutes)
+	}
+	return nil
+}
+
+// candleSource is the part of exchange.Exchange that has candles.
+type candleSource interface {
+	Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error)
+	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
+}
+
+// candleCache requests candles from the exchange for users. Trading needs the request limit more, so it sends one
+// request at a time, a few in a second, with low priority.
+type candleCache struct {
+	source candleSource
+	now    func() time.Time
+	pace   *rate.Limiter
+
+	turn    chan struct{} // full while a caller uses answers or source
+	answers map[api.ExchangeCandlesQuery]candleAnswer
+}
+
+type candleAnswer struct {
+	candles []exchange.Candle
+	err     error
+	at      time.Time
+}
+
+func newCandleCache(source candleSource, now func() time.Time) *candleCache {
+	return &candleCache{
+		source: source, now: now, pace: rate.NewLimiter(4, 20),
+		turn: make(chan struct{}, 1), answers: make(map[api.ExchangeCandlesQuery]candleAnswer),
+	}
+}
+
+// get returns candles without gaps, which the caller must not change. Its errors wrap ErrExchange.
+func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
+	ctx, cancel := context.WithTimeout(exchange.WithLowPriority(caller), candlesTimeout)
+	defer cancel()
+	failed := func(err error) error {
+		return &requestError{ErrExchange, fmt.Sprintf("the exchange has not sent the candles of %s: %v", q.Symbol, err)}
+	}
+	select {
+	case c.turn <- struct{}{}:
+		defer func() { <-c.turn }()
+	case <-ctx.Done():
+		return nil, failed(context.Cause(ctx))
+	}
+	maps.DeleteFunc(c.answers, func(_ api.ExchangeCandlesQuery, a candleAnswer) bool { return c.now().Sub(a.at) >= candlesAge })
+	a, known := c.answers[q]
+	if !known {
+		if a.candles, a.err = c.request(ctx, q); a.err != nil {
+			a.err = failed(a.err)
+		}
+		if a.at = c.now(); caller.Err() == nil && len(c.answers) < maxCandleAnswers {
+			c.answers[q] = a
+		}
+	}
+	return a.candles, a.err
+}
+
+// request requests the latest candles, and earlier ones until there are enough.
+func (c *candleCache) request(ctx context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
+	if err := c.pace.Wait(ctx); err != nil {
+		return nil, err
+	}
+	found, err := c.source.Candles(ctx, q.Symbol, q.Minutes, min(q.Limit, candlePage))
+	for more := len(found) == candlePage; err == nil && more && len(found) < q.Limit; {
+		var earlier []exchange.Candle
+		if err = c.pace.Wait(ctx); err == nil {
+			earlier, err = c.source.CandlesBefore(ctx, q.Symbol, q.Minutes, found[0].StartTime)
+		}
+		found, more = slices.Concat(earlier, found), len(earlier) > 0
+	}
+	if err != nil {
+		return nil, err
+	}
+	return withoutGaps(found, q.Limit), nil
+}
+
+// withoutGaps returns the last limit candles, including those without trades that the exchange has left out.
+func withoutGaps(found []exchange.Candle, limit int) []exchange.Candle {
+	candles := []exchange.Candle{} // newest first
+	for _, candle := range slices.Backward(found) {
+		empty := candle.Next()
+		length := empty.StartTime - candle.StartTime
+		for n := len(candles); n > 0 && n < limit && candles[n-1].StartTime-length > candle.StartTime; n++ {
+			empty.StartTime = candles[n-1].StartTime - length
+			candles = append(candles, empty)
+		}
+		if len(candles) < limit {
+			candles = append(candles, candle)
+		}
+	}
+	slices.Reverse(candles)
+	return candles
+}

@@ -1,0 +1,89 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"hedgehog/data/backtest/chart"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
+	"hedgehog/strategy/script"
+)
+
+// indicatorsTimeout is the time for the indicators of all books of a symbol.
+const indicatorsTimeout = time.Minute
+
+// Indicators returns the indicators of those books of a symbol whose strategies use candles. Scripts run in processes
+// of their own, so one request is computed at a time.
+func (app *App) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.BookIndicators, error) {
+	if err := app.checkSymbol(ctx, q.Symbol); err != nil {
+		return nil, err
+	}
+	settings, err := app.symbols.Settings(ctx, q.Symbol)
+	if err != nil {
+		return nil, err
+	}
+	if err := app.computing.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer app.computing.Release(1)
+	ctx, cancel := context.WithTimeout(ctx, indicatorsTimeout)
+	defer cancel()
+	all := []api.BookIndicators{}
+	for _, book := range settings.Books {
+		if book.Strategy == manual.Name {
+			continue
+		}
+		found, err := app.indicatorsOf(ctx, q, book)
+		if err != nil {
+			found.Error = err.Error()
+		}
+		if found.Minutes > 0 || err != nil {
+			found.Book, found.Indicators = book.Book, append([]chart.Indicator{}, found.Indicators...)
+			all = append(all, found)
+		}
+	}
+	return all, nil
+}
+
+// indicatorsOf returns the indicators of a book. Minutes is 0 if its strategy uses no candles.
+func (app *App) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book strategy.Settings) (found api.BookIndicators, err error) {
+	d, closeStrategy, err := script.Find(ctx, app.db, book.Strategy, nil)
+	if err != nil {
+		return found, err
+	}
+	defer closeStrategy()
+	params, err := d.Complete(book.Params)
+	if err != nil || d.Series == nil {
+		return found, err
+	}
+	rules, err := app.rules(ctx, q.Symbol)
+	if err != nil {
+		return found, err
+	}
+	s, err := d.New(strategy.Market{Symbol: rules, Budget: book.Budget}, params)
+	if err != nil {
+		return found, err
+	}
+	var inputs []chart.Input
+	for _, series := range d.Series(params) {
+		found.Minutes = cmp.Or(found.Minutes, series.Minutes)
+		// Each decision needs the candles before it.
+		needed := min(q.Limit*found.Minutes/series.Minutes+strategy.MaxCandles+1, 2*candlePage)
+		candles, err := app.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: cmp.Or(series.Symbol, q.Symbol), Minutes: series.Minutes, Limit: needed})
+		if err != nil {
+			return found, err
+		}
+		if len(candles) <= series.Count {
+			return found, fmt.Errorf("it needs %d candles of %d minutes, and the exchange has %d", series.Count, series.Minutes, max(len(candles)-1, 0))
+		}
+		inputs = append(inputs, chart.Input{Series: series, Closed: candles[:len(candles)-1]})
+	}
+	if len(inputs) > 0 {
+		found.FromUS, found.Indicators, err = chart.Latest(ctx, s, inputs, q.Limit)
+	}
+	return found, err
+}
