@@ -4,6 +4,7 @@ import { defineConfig } from "vite";
 const node = process.env["HEDGEHOG_NODE"] ?? "http://127.0.0.1:8080";
 
 export default defineConfig({
+  base: "./", // a proxy can serve the page in a sub-path
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   build: {
     outDir: "dist/page",

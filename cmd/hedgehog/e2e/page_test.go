@@ -5,8 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"flag"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -137,13 +140,35 @@ func openPage(t *testing.T) (c *cluster, off string) {
 	return c, off
 }
 
-// TestPage operates a cluster through its page in a browser.
+// TestPage operates a cluster through its page in a browser, behind a proxy.
 func TestPage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about a minute")
 	}
 	c, off := openPage(t)
-	c.runScript("cluster.mjs", map[string]any{"off": off, "takeover": 3000})
+	c.runScript("cluster.mjs", map[string]any{"page": proxyTo(t, c.members["n1"].url), "off": off, "takeover": 3000})
+}
+
+// proxyTo starts a reverse proxy that serves a node in a sub-path, and returns the URL of its page. Like most proxies, it
+// replaces the header Host. A request outside of the path fails the test.
+func proxyTo(t *testing.T, node string) string {
+	t.Helper()
+	target, err := url.Parse(node)
+	if err != nil {
+		t.Fatal(err)
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/bot1/", http.StripPrefix("/bot1", &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(target)
+			r.SetXForwarded()
+		},
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // the test kills the node
+	}))
+	mux.HandleFunc("/", func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the page has requested %s", r.URL) })
+	proxy := httptest.NewServer(mux)
+	t.Cleanup(proxy.Close)
+	return proxy.URL + "/bot1/"
 }
 
 // TestWorkbench writes a strategy in a browser, tests it and trades with it.

@@ -1,19 +1,18 @@
 // Tests the page of a real cluster:
 //
-//   node browser/cluster.mjs '{"nodes": {"n1": "http://…", …}, "off": "LTCUSDT", "takeover": 3000, "control": "http://…"}'
+//   node browser/cluster.mjs '{"nodes": {"n1": "http://…", …}, "page": "http://…/bot1/", "off": "LTCUSDT", "takeover": 3000, "control": "http://…"}'
 //
-// The test opens the page of n1. off is the only symbol that is not traded yet. takeover is the maximum time
+// page is that of n1, behind a proxy. off is the only symbol that is not traded yet. takeover is the maximum time
 // in milliseconds until the page shows a takeover. control is the URL of a server that kills and starts
 // nodes, and creates and revokes tokens: POST /kill/NODE, /start/NODE, /token/ROLE, /revoke/ROLE.
 
 import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
-const { nodes, off, takeover, control } = JSON.parse(process.argv[2]);
-const url = nodes.n1 + "/";
+const { nodes, page: url, off, takeover, control } = JSON.parse(process.argv[2]);
 
 const browser = await launch();
 // The browser logs requests that the test expects to fail.
-const { page, problems } = await open(browser, { url, expected: [/ERR_CONNECTION_REFUSED|WebSocket connection to .* failed|ERR_EMPTY_RESPONSE|status of 40[019]|status of 503/] });
+const { page, context, problems } = await open(browser, { url, expected: [/ERR_CONNECTION_REFUSED|WebSocket connection to .* failed|ERR_EMPTY_RESPONSE|status of 40[019]|status of 50[23]/] });
 
 async function command(path) {
   const response = await fetch(control + path, { method: "POST" });
@@ -29,7 +28,7 @@ const cards = () => page.evaluate(() => Object.fromEntries([...document.querySel
 const go = async (hash) => page.goto(url + hash);
 const dialog = page.getByRole("dialog");
 const price = () => page.locator("[data-price]").getAttribute("data-price");
-const answer = (path) => page.evaluate(async (p) => (await fetch("/api/v1" + p)).json(), path);
+const answer = (path) => page.evaluate(async (p) => (await fetch("api/v1" + p)).json(), path);
 const naive = async () => (await answer(`/symbols/${off}`)).books.find((b) => b.book === "naive");
 const others = Object.keys(nodes).filter((n) => n !== "n1");
 
@@ -54,6 +53,8 @@ await run([
     const [symbol] = await symbolsOf("n2"); // owned by another node
     await go(`#/symbols/${symbol}`);
     await page.locator(".chart canvas").first().waitFor();
+    await page.getByLabel("Indicators").check();
+    await page.getByText("No strategy of this symbol uses indicators.").waitFor();
     const seen = new Set();
     await until("five prices", async () => seen.add(await price()).size >= 6);
     await page.getByRole("table", { name: "Orders, latest first", exact: true }).getByRole("row").nth(1).waitFor();
@@ -204,6 +205,8 @@ await run([
     await page.locator("[data-node=n1]").waitFor();
     check(await page.getByRole("button", { name: "Drain n1" }).isEnabled(), "an admin may not drain");
     check((await page.evaluate(() => document.cookie)) === "", "scripts may read the cookie");
+    const paths = (await context.cookies()).map((c) => c.path).join();
+    check(paths === new URL(url).pathname, `the cookie is for ${paths}, and not only for the page`);
   }],
   ["a token with the role read cannot change anything", async () => {
     const second = await open(browser, { url, expected: [/status of 40[13]/, /HTTP Authentication failed/] });
@@ -213,7 +216,7 @@ await run([
     const settings = second.page.getByRole("button", { name: "Settings of naive" });
     await settings.waitFor();
     check(await settings.isDisabled(), "a reader may change settings");
-    const status = await second.page.evaluate(async (p) => (await fetch(p, { method: "PATCH", body: '{"streaming":false}', headers: { "Content-Type": "application/json" } })).status, `/api/v1/symbols/${off}`);
+    const status = await second.page.evaluate(async (p) => (await fetch(p, { method: "PATCH", body: '{"streaming":false}', headers: { "Content-Type": "application/json" } })).status, `api/v1/symbols/${off}`);
     check(status === 403, `the node answers ${status} to a reader's change`);
     await command("/revoke/read");
     await second.page.getByLabel("Token").waitFor();

@@ -46,12 +46,29 @@ const position = (number, more) => ({
   symbol: "XRPUSDT", book: "naive", number, lot: number, bought: "0", cost: "0", sold: "0", income: "0", held: "0", start_time: us() - 540e6, held_since: 0, high: "0", ...more,
 });
 
+/** Returns the candles of a length up to the current one, whose prices swing around 0.43. */
+function candlesOf(minutes, count) {
+  const latest = Math.floor(us() / 60e6 / minutes);
+  const at = (i) => 0.432 + 0.004 * Math.sin(i / 23) + 0.001 * Math.sin(i / 3);
+  return Array.from({ length: count }, (_, n) => {
+    const i = n - count + 1;
+    const [open, close] = [at(i - 1), at(i)];
+    const prices = { open, close, high: Math.max(open, close) + 0.0004, low: Math.min(open, close) - 0.0004 };
+    return { symbol: "XRPUSDT", minutes, start_time: (latest + i) * minutes * 60e6, volume: "10", trades: 3, ...Object.fromEntries(Object.entries(prices).map(([k, v]) => [k, v.toFixed(4)])) };
+  });
+}
+
+const profit = (symbol, more) => ({
+  symbol, book: "naive", base_asset: symbol.slice(0, 3), quote_asset: symbol.slice(3), cycles: 1, profit: "0", profit_day: "0", profit_week: "0", realized: "0", budget: "1000",
+  open_positions: 0, holding: 0, buy_orders: 0, buying: "0", held: "0", invested: "0", last_price: null, unrealized: "0", ...more,
+});
+
 const sent = (order, state) => ({ ...order, leg: 0, attempt: 1, state, send_by: order.time });
 
 /** Returns the default state of a fake node, which a test can change at any time. */
 export function world() {
   const orders = [order(3, "BUY", "NEW", "0.4310", "0", 1), order(2, "SELL", "FILLED", "0.4319", "232.1", 4), order(1, "BUY", "FILLED", "0.4307", "232.1", 9)];
-  const open = us() - (us() % 60e6);
+  const closed = candlesOf(60, 301).slice(0, -1);
   return {
     session: { access: "open", role: "admin", name: "", tokens: false, node: "n1", version: "1.2.3" },
     tokens: {},
@@ -67,7 +84,7 @@ export function world() {
         exchange: "binance", id: "35356478", money: "paper", real_money_allowed: false, halt: { level: "" },
         limits: { assets: { USDT: { budget: "5000", symbol_budget: "0", daily_loss: "100", drawdown: "0", reserve: "0" } }, positions: 50, orders_per_minute: 0, distance: "0.5", price_age: "5m" },
       },
-      assets: [{ asset: "USDT", realized: "8.83", unrealized: "-50.07", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", free: "812.25", positions: 7 }],
+      assets: [{ asset: "USDT", realized: "12345.7789", unrealized: "-50.07", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", free: "812.25", positions: 7 }],
       protection: { none: 1, exchange: 5, node: 0, closing: 0, unprotected: 1 },
       issues: [
         { severity: "warning", kind: "order refused", symbol: "XRPUSDT", text: "XRPUSDT is not traded as planned: budget: 5000 USDT of 5000 are in use.", since_us: us() - hour },
@@ -82,8 +99,8 @@ export function world() {
       { time_us: us() - 130e6, kind: "leader", node: "n1", text: "leads term 4" },
     ],
     profits: [
-      { symbol: "BTCUSDT", book: "naive", base_asset: "BTC", quote_asset: "USDT", cycles: 1, profit: "0.1", profit_day: "0.1", profit_week: "0.1", open_positions: 2, held: "0", invested: "0", last_price: null, unrealized: null },
-      { symbol: "XRPUSDT", book: "naive", base_asset: "XRP", quote_asset: "USDT", cycles: 12, profit: "12345.6789", profit_day: "0.2", profit_week: "-3.5", open_positions: 2, held: "232.1", invested: "100.01", last_price: "0.4321", unrealized: "-0.25" },
+      profit("BTCUSDT", { profit: "0.1", realized: "0.1", buy_orders: 2, buying: "34.5" }),
+      profit("XRPUSDT", { cycles: 12, profit: "12345.6789", realized: "12345.6789", profit_day: "0.2", profit_week: "-3.5", budget: "99000", holding: 1, buy_orders: 1, buying: "100.04", held: "100", invested: "43.5", last_price: "0.4321", unrealized: "-0.29" }),
     ],
     orders,
     positions: [
@@ -94,8 +111,14 @@ export function world() {
     ],
     fills: [{ symbol: "XRPUSDT", order_id: 2, trade_id: 2, side: "SELL", price: "0.4315", quantity: "50", commission: "0.021575", commission_asset: "USDT", maker: true, time: us() - 240e6 }],
     trades: [1, 2, 3].map((i) => ({ symbol: "XRPUSDT", trade_id: i, price: `0.432${i}`, quantity: "100.5", trade_time: us() - (4 - i) * 1e6, buyer_is_maker: i % 2 === 0, source: "live" })),
-    candles: Array.from({ length: 60 }, (_, i) => ({ symbol: "XRPUSDT", minutes: 1, start_time: open - (60 - i) * 60e6, open: "0.4310", high: "0.4330", low: "0.4300", close: i % 3 ? "0.4320" : "0.4305", volume: "10", trades: 3 })),
     settings: [...["BTCUSDT", "ETHUSDT", "LTCUSDT", "XRPUSDT"].map((s) => settings(s, "off")), { ...settings("XRPETH"), books: [] }],
+    /** The prices of assets, by currency. */
+    rates: { USDT: { USDT: "1", BNB: "600", ETH: "2000" }, EUR: { USDT: "0.8", BNB: "480" } },
+    /** Returns the exchange's candles, or null if it does not answer. */
+    exchangeCandles: candlesOf,
+    indicators: [{ book: "naive", from_us: closed[0].start_time, minutes: 60, indicators: [
+      { name: "low", price: true, lines: [closed.map((c) => c.low - 0.001)] }, { name: "RSI", price: false, lines: [closed.map((c, i) => (i < 14 ? null : 50 + (c.close - c.open) * 5e4))] },
+    ] }],
     strategies,
     baskets: [],
     backtests: [{ id: "b1", symbol: "XRPUSDT", from_us: us() - 24 * hour, to_us: us(), created_us: us() - hour, state: "done", progress: 1, settings: book("naive", "off"), summary: { trades: 86_400, missing_trades: 0, orders: 30, cycles: 12, won: 11, profit: "1.25", profit_percent: "0.125", realized: "1.5", fees: "0.9", max_drawdown: "3.1", max_drawdown_percent: "0.31", buy_and_hold_percent: "-2.2", expectancy: "0.125", sharpe: null },
@@ -107,6 +130,12 @@ export function world() {
     live: true,
     sockets: [],
   };
+}
+
+/** Adds profits in ETH to a world. One of its symbols has no price. */
+export function addAsset(w) {
+  w.overview.assets.push({ asset: "ETH", realized: "0.01", unrealized: "0", day: "0.002", invested: "0.1", buying: "0", free: "1.5", positions: 1 });
+  w.profits.push(profit("XRPETH", { realized: "0.01", budget: "0.5", holding: 1, held: "400", invested: "0.1", unrealized: null }));
 }
 
 /** Adds a basket whose places are all taken to a world. */
@@ -129,6 +158,7 @@ export function addBasket(w) {
   const symbols = members.map((m) => ({ ...symbolStatus(m.symbol, "n1"), books: [own] }));
   w.status.symbols.push(...symbols);
   w.settings.push(...symbols);
+  w.profits.push(profit("SOLUSDT", { book: "trend", budget: "500", realized: "15.5" }), profit("DOTUSDT", { book: "trend", budget: "500", unrealized: "-2" }));
 }
 
 /** Answers a window's API requests with the data of a world. */
@@ -157,9 +187,16 @@ export async function play(page, w) {
     }
     if (path === "/backtests/b1/report") return route.fulfill({ body: w.report, contentType: "text/html" });
     if (path.startsWith("/symbols/")) return answer(w.settings.find((s) => path.endsWith(s.symbol)) ?? { error: "unknown" });
-    const symbol = new URL(request.url()).searchParams.get("symbol");
+    const { symbol, currency, minutes, limit } = Object.fromEntries(new URL(request.url()).searchParams);
+    if (path === "/exchange/rates") return answer({ currency, prices: w.rates[currency], currencies: Object.keys(w.rates) });
+    if (path === "/exchange/candles") {
+      const candles = w.exchangeCandles(Number(minutes), Number(limit));
+      return candles ? answer(candles) : answer({ error: "the exchange has not sent the candles" }, 503);
+    }
+    if (path === "/candles") return answer(candlesOf(Number(minutes), 4).slice(0, -1));
+    if (path === "/indicators") return answer(w.indicators);
     const answers = {
-      "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions": w.positions, "/trades": w.trades, "/candles": w.candles,
+      "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions": w.positions, "/trades": w.trades,
       "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests,
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
       "/history": { symbol, listed: true, stored: [] }, "/scripts/reference": [],

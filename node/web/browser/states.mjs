@@ -2,8 +2,8 @@
 //
 //   node browser/states.mjs URL-of-the-page
 
-import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
-import { addBasket, play, say, tell, world } from "./fake.mjs";
+import { check, desktop, launch, open, overflow, phone, run, sound, until } from "./lib.mjs";
+import { addAsset, addBasket, play, say, tell, world } from "./fake.mjs";
 
 const url = process.argv[2];
 const browser = await launch();
@@ -43,15 +43,17 @@ const views = {
 
 await run([
   ...Object.entries(views).map(([name, [at, text]]) => [`the view ${name} is accessible and fits the window on desktop and phone, light and dark`, async () => {
-    for (const size of [desktop, phone]) {
-      for (const look of ["light", "dark"]) {
-        await within(() => {}, async (page) => {
-          await page.getByText(text).first().waitFor();
-          if (name === "symbol" || name === "overview") await page.locator(".chart canvas").first().waitFor();
-          await sound(page, `${size.width} wide, ${look}`);
-        }, { at, size, look, expected: [noChart] });
+    await within(() => {}, async (page) => {
+      await page.getByText(text).first().waitFor();
+      if (name === "symbol" || name === "overview") await page.locator(".chart canvas").first().waitFor();
+      for (const [size, look] of [[desktop, "light"], [desktop, "dark"], [phone, "dark"], [phone, "light"]]) {
+        await page.setViewportSize(size);
+        await page.emulateMedia({ colorScheme: look });
+        await page.locator(`html[data-look=${look}]`).waitFor();
+        await until("the charts to shrink", async () => (await overflow(page)) <= 0);
+        await sound(page, `${size.width} wide, ${look}`);
       }
-    }
+    }, { at, expected: [noChart] });
   }]),
   ["the login refuses an invalid token and accepts a valid one", () =>
     within((w) => {
@@ -283,13 +285,40 @@ await run([
       await page.getByRole("searchbox").fill("s12u");
       await until("one row", async () => (await table.getByRole("row").count()) === 2);
     })],
-  ["amounts of money are added exactly and shown with their signs", () =>
-    within(() => {}, async (page) => {
-      await page.getByLabel("Money in USDT").getByText("−41.24").waitFor(); // 8.83 − 50.07
+  ["the total is in the chosen currency, at the prices of the rows, and names what has no price", () =>
+    within(addAsset, async (page) => {
+      const total = page.locator("[data-profit]");
+      // 12345.7789 − 0.29, not the overview's − 50.07; 0.01 ETH; less 0.0123 BNB. The budgets are 100,000 USDT and 0.5 ETH.
+      await total.getByText("+12\u202f358.11 USDT").waitFor();
+      await total.getByText("+12.24\u00a0%").waitFor();
+      await page.getByRole("row", { name: /^XRPUSDT/ }).getByText("+12\u202f345.39 USDT").waitFor();
+      await page.getByText("No price of XRPETH").waitFor();
+      check(/Open positions\s+2\s.*Waiting buy orders\s+3\s/s.test(await page.getByLabel("Money in USDT").innerText()), "positions and buy orders are not apart");
+      await page.getByLabel("Currency of the total").selectOption("EUR");
+      await page.reload();
+      await total.getByText("+9\u202f870.49 EUR").waitFor();
+      await page.getByText("Not in the total: ETH. The exchange has given no price in EUR.").waitFor();
+      await sound(page, "two assets");
       await page.goto(url + "#/symbols/XRPUSDT");
-      await page.locator(".figures").getByText("+12\u202f345.43").waitFor();
-      await page.locator(".figures").getByText("−3.50").waitFor();
-    })],
+      await total.getByText("+12\u202f345.41 USDT").waitFor(); // at the latest trade, like its position
+      await page.getByRole("table", { name: "Positions" }).getByText("−0.27 USDT").waitFor();
+    }, { size: phone })],
+  ["a symbol's chart has the exchange's candles and the indicators, and on a phone the market's trades come last", () =>
+    within(() => {}, async (page, w) => {
+      const chart = (name) => page.getByRole("img", { name }).waitFor();
+      await chart("500 candles of 15m");
+      await page.getByLabel("Indicators").check();
+      await page.getByText("naive: RSI").waitFor();
+      await chart("500 candles of 1h");
+      await page.getByText("1m", { exact: true }).click();
+      await chart("1440 candles of 1m");
+      await page.getByRole("button", { name: "Show 1h" }).waitFor();
+      w.exchangeCandles = () => null;
+      await page.getByText("4h", { exact: true }).click();
+      await page.getByText("Only stored candles are shown: the exchange has not sent").waitFor();
+      const top = async (name) => (await page.getByRole("heading", { name, exact: true }).boundingBox()).y;
+      check(Math.max(await top("Strategies"), await top("Positions")) < (await top("Market trades")), "the market's trades come first");
+    }, { at: "#/symbols/XRPUSDT", size: phone, expected: [/503/] })],
   ["new trades and orders are shown, and older events do not replace newer ones", () =>
     within(() => {}, async (page, w) => {
       const trade = (id, price) => ({ ...w.trades[0], trade_id: id, price, trade_time: Date.now() * 1000 });
@@ -366,24 +395,30 @@ await run([
       const sent = JSON.stringify(w.changed.at(-1));
       check(sent === '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"status":"stopping"}}]', `sent ${sent}`);
     }, { at: "#/symbols/XRPUSDT" })],
-  ["a position without protection is a problem from the beginning", () =>
+  ["a position without protection and a halt are problems from the beginning", () =>
     within((w) => {
       w.overview.issues = [];
-    }, async (page) => {
+    }, async (page, w) => {
       await page.getByRole("heading", { name: "Unprotected positions: 1" }).waitFor();
       await page.getByText("Positions: 1 UNPROTECTED, 5 protected by the exchange, 1 without a stop-loss").waitFor();
       await sound(page, "unprotected");
+      w.overview.protection.unprotected = 0;
+      await page.reload();
+      await page.getByRole("heading", { name: "No problems" }).waitFor();
+      await page.getByRole("button", { name: "Halt trading" }).click();
+      await page.getByRole("heading", { name: "Trading is halted", exact: true }).waitFor();
     })],
   ["positions are shown with their orders, exit and profit", () =>
     within(() => {}, async (page) => {
       const positions = page.getByRole("table", { name: "Positions" });
       await positions.getByRole("row").filter({ hasText: "naive 2" }).getByText("holding").waitFor();
       await positions.getByRole("row").filter({ hasText: "naive 2" }).getByText(/^UNPROTECTED for 4\d.s: no node$/).waitFor();
-      await positions.getByRole("row").filter({ hasText: "naive 3" }).getByText("232.1 at 0.4310 open").waitFor();
+      await page.getByRole("table", { name: "Waiting buy orders" }).getByText("232.1 at 0.4310 open").waitFor();
+      check((await positions.getByText("naive 3").count()) === 0, "a waiting buy order is an open position");
       await page.getByText("all", { exact: true }).click();
       const ended = positions.getByRole("row").filter({ hasText: "naive 1" });
       await ended.getByText("closed by take profit, 20 were not on the account").waitFor();
-      await ended.getByText("+0.18").waitFor();
+      await ended.getByText("+0.18 USDT").waitFor();
       await sound(page, "positions");
     }, { at: "#/symbols/XRPUSDT" })],
   ["draining a node shows the planned moves first, and Escape cancels it", () =>
@@ -466,7 +501,7 @@ await run([
     within(addBasket, async (page) => {
       const row = page.locator(".basket > summary");
       const text = await row.innerText();
-      check(/trend.*2 of 2.*999\.20 of 1.000\.00.*\+12\.50.*\d\d:\d\d/s.test(text), text);
+      check(/trend.*2 of 2.*999\.20 of 1.000\.00.*\+13\.50.*\+1\.35\s%.*\d\d:\d\d/s.test(text), text);
       await page.getByText(/Baskets trade 3\smore symbols/).waitFor();
       check((await page.getByRole("link", { name: "ADAUSDT" }).count()) === 0, "a member is in the table of symbols");
       await row.click();

@@ -1,8 +1,8 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Basket, BasketChange, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
-  Profit, Session, Settings, Strategy, TradeEvent,
+  Account, AssignRequest, Basket, BasketChange, BookIndicators, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
+  Profit, Rates, Session, Settings, Strategy, TradeEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
 
@@ -22,7 +22,8 @@ export interface Answer<T> {
   missing: string[];
 }
 
-export const base = "/api/v1";
+/** All addresses are relative to the page, which a proxy can serve in a sub-path. */
+export const base = "api/v1";
 
 export async function call<T>(method: string, path: string, body?: unknown, signal: AbortSignal | null = null): Promise<Answer<T>> {
   const request: RequestInit = { method, credentials: "same-origin", signal };
@@ -65,8 +66,12 @@ export const query = (values: Record<string, string | number | boolean>) =>
 export const data = <T>(a: Answer<T>) => a.data;
 
 export const session = () => call<Session>("GET", "/session").then(data);
-export const login = (token: string) => call<Session>("POST", "/session", { token }).then(data);
-export const logout = () => call<Session | undefined>("DELETE", "/session").then(data);
+/** The session cookie is only for the page's path, since other paths of the host can be other nodes. */
+const ownSession = () => "/session" + query({ path: new URL(".", location.href).pathname });
+export const login = (token: string) => call<Session>("POST", ownSession(), { token }).then(data);
+export const logout = () => call<Session | undefined>("DELETE", ownSession()).then(data);
+
+export const liveURL = () => new URL(base + "/live", location.href).href.replace(/^http/, "ws");
 
 export const overview = () => call<Overview>("GET", "/overview").then(data);
 export const equity = (since: number) => call<EquityPoint[]>("GET", "/equity" + query({ since_us: since })).then(data);
@@ -92,7 +97,11 @@ export const positions = (symbol: string, all: boolean) => call<Position[]>("GET
 export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
+export const exchangeCandles = (symbol: string, minutes: number, limit: number) =>
+  call<Candle[]>("GET", "/exchange/candles" + query({ symbol, minutes, limit })).then(data);
+export const indicators = (symbol: string) => call<BookIndicators[]>("GET", "/indicators" + query({ symbol, limit: 500 })).then(data);
 
+export const rates = (currency: string) => call<Rates>("GET", "/exchange/rates" + query({ currency })).then(data);
 export const profits = () => call<Profit[]>("GET", "/profit").then(data);
 export const profitsOf = (symbol: string) => call<Profit[]>("GET", "/profit" + query({ symbol })).then(data);
 

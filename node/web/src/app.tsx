@@ -44,7 +44,7 @@ export function App() {
       </a>
       <header>
         <a class="brand" href="#/">
-          <img src="/icon.svg" alt="" width="28" height="28" />
+          <img src="icon.svg" alt="" width="28" height="28" />
           Hedgehog
         </a>
         {!loggedOut && <MoneyBadge />}

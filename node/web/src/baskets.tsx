@@ -1,21 +1,27 @@
 // The baskets on the overview: a row for each, which opens to its members.
 
 import { useState } from "preact/hooks";
-import * as api from "./api";
 import { changeBasket, stopBasket } from "./basketsettings";
 import { group, round } from "./decimal";
 import { count, money, stamp } from "./format";
+import { Return } from "./money";
+import { belongsTo, sumOf } from "./profit";
 import { symbolPath } from "./route";
-import { notice, now, overview } from "./store";
-import { Badge, Button, Gain, Money, Section, Table, useAnswer, type Column } from "./ui";
-import type { Basket, BasketCandidate, BasketMember } from "./api.gen";
+import { now } from "./store";
+import { Badge, Button, Gain, Money, Section, Table, type Column } from "./ui";
+import type { Basket, BasketCandidate, BasketMember, Profit } from "./api.gen";
 
-export function Baskets() {
-  const baskets = useAnswer(api.baskets, overview.value, notice.value); // a notice may report a change
+/** Returns a basket with the profits at the prices of the other figures of the view. Its own are some seconds older. */
+function withProfits(b: Basket, profits: Profit[]): Basket {
+  const own = profits.filter((p) => belongsTo(b, p));
+  return { ...b, profit: sumOf(own).profit, members: b.members.map((m) => ({ ...m, profit: sumOf(own.filter((p) => p.symbol === m.symbol)).profit })) };
+}
+
+export function Baskets({ baskets, profits }: { baskets: Basket[] | null; profits: Profit[] | null }) {
   return (
     <Section title="Baskets" extra={<Button small need="trade" onClick={() => changeBasket()}>Start a basket</Button>}>
       {baskets?.length === 0 && <p class="empty">A basket trades the most active symbols with one strategy and one budget.</p>}
-      {baskets?.map((b) => <BasketRow key={b.name} basket={b} />)}
+      {baskets?.map((b) => <BasketRow key={b.name} basket={withProfits(b, profits ?? [])} />)}
     </Section>
   );
 }
@@ -38,7 +44,7 @@ function BasketRow({ basket: b }: { basket: Basket }) {
         </span>
         <span><small>Places</small> {b.open} of {b.hold}</span>
         <span><small>Budget used</small> <Money amount={b.used} asset={b.quote} /> of <Money amount={b.budget} asset={b.quote} unit /></span>
-        <span><small>Profit</small> <Gain amount={b.profit} asset={b.quote} unit /></span>
+        <span><small>Profit</small> <Return sum={b} asset={b.quote} /></span>
         <span><small>Next choice</small> {nextChoice(b)}</span>
       </summary>
       {open && <BasketContent basket={b} />}
@@ -95,10 +101,10 @@ function Members({ basket: b }: { basket: Basket }) {
       empty={b.choosing ? "The members are being chosen …" : "No members."}
       columns={[
         ...candidateColumns(b.quote),
-        { head: "State", cell: state },
+        { head: "State", long: true, cell: state },
         { head: "Positions", end: true, wide: true, cell: (m) => m.positions },
         { head: "Budget used", end: true, wide: true, cell: (m) => (m.positions > 0 ? <Money amount={m.used} asset={b.quote} /> : "–") },
-        { head: "Profit", end: true, cell: (m) => <Gain amount={m.profit} asset={b.quote} /> },
+        { head: "Profit", end: true, long: true, cell: (m) => <Gain amount={m.profit} asset={b.quote} unit /> },
       ]}
     />
   );
@@ -119,7 +125,7 @@ function Others({ basket: b }: { basket: Basket }) {
         page={10}
         id={(c) => c.symbol}
         empty="No symbols found."
-        columns={[...candidateColumns(b.quote), { head: "Reason", cell: (c) => c.reason }]}
+        columns={[...candidateColumns(b.quote), { head: "Reason", long: true, cell: (c) => c.reason }]}
       />
     </details>
   );

@@ -4,8 +4,8 @@ import { signal } from "@preact/signals";
 import * as api from "./api";
 import { places } from "./decimal";
 import type { Live } from "./live";
-import { note, open, positionKey } from "./orders";
-import { addTrade, bars, finish, type Bar } from "./series";
+import { inOrder, note, open, positionKey } from "./orders";
+import { addTrade, barOf, bars, chartLength, complete, finish, union, type Bar } from "./series";
 import type { Candle, Fill, Order, Position, Profit, TradeEvent } from "./api.gen";
 
 const maxTrades = 60;
@@ -27,20 +27,23 @@ export class Feed {
   readonly profits = signal<Profit[]>([]);
   readonly missing = signal<string[]>([]);
   readonly error = signal("");
+  /** Why the exchange's candles are missing, or "". */
+  readonly chartError = signal("");
   /** The price of the latest trade, and whether the last change of the price was a rise. */
   readonly price = signal<{ amount: string; up: boolean } | null>(null);
   readonly decimals = signal(0);
 
   private bars: Bar[] = [];
   private minutes = 1;
+  /** Whether the chart has got bars of the current length. */
+  private drawn = false;
   private chart: ((news: ChartNews) => void) | null = null;
   private readonly cleanups: (() => void)[] = [];
   private newTrades: TradeEvent[] = [];
   private frame = 0;
   private requests = 0;
   private loadTimer: ReturnType<typeof setTimeout> | undefined;
-  private profitTimer: ReturnType<typeof setTimeout> | null = null;
-  private protectionTimer: ReturnType<typeof setTimeout> | null = null;
+  private positionTimer: ReturnType<typeof setTimeout> | null = null;
 
   constructor(
     readonly symbol: string,
@@ -66,8 +69,7 @@ export class Feed {
   stop(): void {
     for (const end of this.cleanups.splice(0)) end();
     cancelAnimationFrame(this.frame);
-    if (this.profitTimer) clearTimeout(this.profitTimer);
-    if (this.protectionTimer) clearTimeout(this.protectionTimer);
+    if (this.positionTimer) clearTimeout(this.positionTimer);
     clearTimeout(this.loadTimer);
     this.requests++; // discards the responses to pending requests
     this.chart = null;
@@ -76,6 +78,8 @@ export class Feed {
   /** Passes the bars of a length, in minutes, to chart, now and whenever they change. */
   draw(minutes: number, chart: (news: ChartNews) => void): void {
     this.minutes = minutes;
+    this.bars = [];
+    this.drawn = false;
     this.chart = chart;
     this.loadBars().catch((e: Error) => (this.error.value = e.message));
   }
@@ -93,6 +97,8 @@ export class Feed {
       if (request !== this.requests) return;
       const known = new Map(this.orders.value);
       for (const o of orders.data) note(known, o);
+      // Positions have their orders also if the symbol's orders are not stored.
+      for (const p of inOrder(positions.data).slice(0, maxOrders)) for (const o of p.orders) if (o.order_id !== 0) note(known, o);
       this.orders.value = known;
       // An event that arrived during the request can be newer than the response. The position is then
       // outdated until its next event.
@@ -109,16 +115,34 @@ export class Feed {
   private async loadBars(): Promise<void> {
     const minutes = this.minutes;
     const [stored, ofMinute, trades] = await Promise.all([
-      api.candles(this.symbol, minutes, 500),
+      api.candles(this.symbol, minutes, chartLength(minutes)),
       minutes === 1 ? null : api.candles(this.symbol, 1, Math.min(minutes, 240)),
       api.trades(this.symbol, 500),
     ]);
     if (minutes !== this.minutes || this.cleanups.length === 0) return;
     for (const t of trades.data) this.updateDecimals(t.price);
-    this.bars = bars(stored.data, ofMinute?.data ?? [], trades.data, minutes);
+    const own = bars(stored.data, ofMinute?.data ?? [], trades.data, minutes);
     const newest = this.trades.value[0]?.trade_id ?? 0;
     const more = trades.data.filter((t) => t.trade_id > newest).reverse();
     if (more.length > 0) this.show(more);
+    this.addBars(own, stored.data);
+    if (complete(own, minutes, Date.now())) this.chartError.value = "";
+    else void this.fetchBars(minutes);
+  }
+
+  /** Adds the exchange's candles. */
+  private async fetchBars(minutes: number): Promise<void> {
+    const fetched = await api.exchangeCandles(this.symbol, minutes, chartLength(minutes)).catch((e: Error) => e.message);
+    if (minutes !== this.minutes) return;
+    this.chartError.value = typeof fetched === "string" ? fetched : "";
+    if (typeof fetched !== "string") this.addBars(fetched.map(barOf), fetched);
+  }
+
+  /** Draws more bars, which are made from the candles. */
+  private addBars(more: Bar[], candles: Candle[]): void {
+    for (const c of candles.slice(-20)) this.updateDecimals(c.close);
+    this.bars = union(this.bars, more, this.minutes);
+    this.drawn = true;
     this.chart?.({ all: this.bars });
   }
 
@@ -160,11 +184,11 @@ export class Feed {
     for (const t of fresh) {
       const before = this.bars.at(-1);
       bar = addTrade(this.bars, t, this.minutes);
-      if (before && bar !== before) this.chart?.({ latest: before });
+      if (this.drawn && before && bar !== before) this.chart?.({ latest: before });
       this.updateDecimals(t.price);
     }
     this.show(fresh.reverse());
-    if (bar) this.chart?.({ latest: bar });
+    if (this.drawn && bar) this.chart?.({ latest: bar });
   }
 
   private show(latestFirst: TradeEvent[]): void {
@@ -192,22 +216,16 @@ export class Feed {
   private onPosition(p: Position): void {
     const before = this.positions.value.get(positionKey(p))?.protection;
     this.positions.value = new Map(this.positions.value).set(positionKey(p), open(p) && before ? { ...p, protection: before } : p);
-    this.protectionTimer ??= setTimeout(() => {
-      this.protectionTimer = null;
-      void this.loadProtection();
+    this.positionTimer ??= setTimeout(() => {
+      this.positionTimer = null;
+      void Promise.all([this.loadProfits(), this.loadProtection()]);
     }, 500);
     for (const o of p.orders) if (o.order_id !== 0) this.onOrder(o);
-    if (!open(p) && !this.profitTimer) {
-      this.profitTimer = setTimeout(() => {
-        this.profitTimer = null;
-        void this.loadProfits();
-      }, 500);
-    }
   }
 
   private onCandle(c: Candle): void {
     if (c.minutes !== this.minutes) return;
-    if (finish(this.bars, c)) this.chart?.({ all: this.bars });
+    if (finish(this.bars, c) && this.drawn) this.chart?.({ all: this.bars });
   }
 
   private updateDecimals(price: string): void {

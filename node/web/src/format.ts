@@ -43,6 +43,12 @@ export function percent(share: string): string {
   return group(trim(multiply(share, "100"))) + "\u00a0%";
 }
 
+/** Formats a gain or a loss in percent of a positive amount, with its sign: +1.25 %. */
+export function share(part: string, whole: string): string {
+  const rounded = round(String((100 * Number(part)) / Number(whole)), 2);
+  return `${sign(rounded) > 0 ? "+" : ""}${group(rounded)}\u00a0%`;
+}
+
 /** Formats the time of day of a time in microseconds, in the page's time zone. */
 export function clock(us: number): string {
   return wallTime(us / 1000).slice(11);

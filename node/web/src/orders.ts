@@ -1,8 +1,8 @@
 // Orders and positions, from API responses and from live events, which can arrive in any order.
 
-import { add, compare, multiply, sign, subtract, sum } from "./decimal";
+import { add, compare, multiply, sign, subtract } from "./decimal";
 import { span } from "./format";
-import type { Order, Position, Profit } from "./api.gen";
+import type { Order, Position } from "./api.gen";
 
 const ranks: Record<string, number> = { PENDING_NEW: 1, NEW: 2, PARTIALLY_FILLED: 3 };
 
@@ -35,6 +35,9 @@ export function note(known: Map<number, Order>, o: Order): boolean {
 export const positionKey = (p: Position): string => `${p.book} ${p.number}`;
 
 export const open = (p: Position): boolean => !p.end_time;
+
+/** Reports whether a position is open and holds something. Other open ones wait for a buy order to fill. */
+export const holds = (p: Position): boolean => open(p) && sign(p.held) > 0;
 
 /** Describes what a position is doing, or how it has ended. */
 export function stage(p: Position): string {
@@ -69,22 +72,4 @@ export function inOrder(positions: Iterable<Position>): Position[] {
     if (open(a) !== open(b)) return open(a) ? -1 : 1;
     return open(a) ? a.book.localeCompare(b.book) || a.lot - b.lot : b.end_time! - a.end_time!;
   });
-}
-
-/**
- * Adds up the profits of books with the same quote asset. Returns null if there are none. The unrealized
- * profit is null if that of any book is.
- */
-export function total(profits: Profit[]): Profit | null {
-  const [first] = profits;
-  if (!first) return null;
-  const all = (of: "profit" | "profit_day" | "profit_week" | "held" | "invested") => sum(profits.map((p) => p[of]));
-  const unrealized = profits.map((p) => p.unrealized);
-  return {
-    ...first,
-    cycles: profits.reduce((n, p) => n + p.cycles, 0),
-    open_positions: profits.reduce((n, p) => n + p.open_positions, 0),
-    profit: all("profit"), profit_day: all("profit_day"), profit_week: all("profit_week"), held: all("held"), invested: all("invested"),
-    unrealized: unrealized.includes(null) ? null : sum(unrealized as string[]),
-  };
 }

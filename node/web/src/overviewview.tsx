@@ -1,27 +1,34 @@
 // The overview: current problems, the profit, the baskets and the symbols.
 
-import { sign } from "./decimal";
+import { useMemo } from "preact/hooks";
 import { changeLimits } from "./account";
+import * as api from "./api";
 import { Baskets } from "./baskets";
 import { Equity } from "./equity";
-import { money, stamp } from "./format";
+import { stamp } from "./format";
+import { Totals } from "./money";
+import { assetSum } from "./profit";
 import { symbolPath } from "./route";
-import { now, overview } from "./store";
+import { cluster, connection, notice, now, outdated, overview } from "./store";
 import { SymbolTable } from "./symboltable";
-import { Badge, Button, Figure, Gain, Money, ProfitFigure, Section, Table } from "./ui";
-import type { AssetOverview, Issue, Overview, Protection } from "./api.gen";
+import { Badge, Button, Table, useAnswer } from "./ui";
+import { verdictOf } from "./verdict";
+import type { Issue, Overview, Protection } from "./api.gen";
 
 export function OverviewView() {
   const o = overview.value;
+  // The total, the baskets and the symbols all show these profits. A notice may report a change of a basket.
+  const [profits, baskets] = useAnswer(() => Promise.all([api.profits(), api.baskets()]), o, notice.value) ?? [null, null];
+  const assets = useMemo(() => (o && profits ? o.assets.map((a) => assetSum(a, profits, baskets)) : []), [profits]);
   if (!o) return <p class="empty">Loading …</p>;
   return (
     <>
       <h1 class="unseen">Overview</h1>
-      <Issues issues={o.issues.filter((i) => i.kind !== "halted") /* has its own banner */} protection={o.protection} />
-      {o.assets.map((a) => <AssetFigures key={a.asset} asset={a} />)}
-      {o.assets.length > 0 && <Equity assets={o.assets.map((a) => a.asset)} />}
-      <Baskets />
-      <SymbolTable />
+      <Issues overview={o} />
+      {assets.length > 0 && <Totals assets={assets} />}
+      {assets.length > 0 && <Equity assets={assets.map((a) => a.asset)} />}
+      <Baskets baskets={baskets} profits={profits} />
+      <SymbolTable profits={profits} />
     </>
   );
 }
@@ -36,15 +43,22 @@ const protections: [Protection["state"], string][] = [
   ["none", "without a stop-loss"],
 ];
 
-function Issues({ issues, protection }: { issues: Issue[]; protection: Overview["protection"] }) {
-  const positions = protections.filter(([state]) => (protection[state] ?? 0) > 0).map(([state, text]) => `${protection[state]} ${text}`);
-  // For the first minute, an unprotected position is no issue.
-  const fine = issues.length === 0 && !protection.unprotected;
+const signs = { good: "✓", plain: "i", warn: "!", bad: "!" };
+
+function Issues({ overview: o }: { overview: Overview }) {
+  const issues = o.issues.filter((i) => i.kind !== "halted"); // has its own banner
+  const positions = protections.filter(([state]) => (o.protection[state] ?? 0) > 0).map(([state, text]) => `${o.protection[state]}\u00a0${text}`);
+  const { tone, text } = verdictOf(o, connection.value.is !== "cut" && !outdated.value, cluster.value?.quorum !== false);
   return (
-    <Section
-      title={fine ? "No problems" : issues.length === 0 ? `Unprotected positions: ${protection.unprotected}` : `Problems: ${issues.length}`}
-      extra={<Button small need="admin" onClick={changeLimits}>Risk limits</Button>}
-    >
+    <section class={`panel verdict ${tone}`} aria-labelledby="verdict">
+      <div class="verdict-head">
+        <span class="sign" aria-hidden="true">{signs[tone]}</span>
+        <div>
+          <h2 id="verdict">{text}</h2>
+          {positions.length > 0 && <p>Positions: {positions.join(", ")}</p>}
+        </div>
+        <Button small need="admin" onClick={changeLimits}>Risk limits</Button>
+      </div>
       {issues.length > 0 && (
         <Table<Issue>
           caption="Current problems, the most severe first"
@@ -59,8 +73,7 @@ function Issues({ issues, protection }: { issues: Issue[]; protection: Overview[
           ]}
         />
       )}
-      {positions.length > 0 && <p class="note">Positions: {positions.join(", ")}</p>}
-    </Section>
+    </section>
   );
 }
 
@@ -68,20 +81,4 @@ function Issues({ issues, protection }: { issues: Issue[]; protection: Overview[
 function IssueText({ issue: { text, symbol } }: { issue: Issue }) {
   const parts = text.split(/'(hedgehog [^']+)'/).map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part));
   return <span class="issue">{parts} {symbol && <a href={symbolPath(symbol)} aria-label={`Show ${symbol}`}>Show</a>}</span>;
-}
-
-/** The profit in an asset, and how much of the asset is invested, in buy orders and free. */
-function AssetFigures({ asset: a }: { asset: AssetOverview }) {
-  const fees = Object.entries(a.fees ?? {}).filter(([, amount]) => sign(amount) !== 0);
-  return (
-    <dl class="figures" aria-label={`Money in ${a.asset}`}>
-      <ProfitFigure realized={a.realized} unrealized={a.unrealized} asset={a.asset} />
-      <Figure name="Today (UTC)"><Gain amount={a.day} asset={a.asset} unit /></Figure>
-      <Figure name="Invested"><Money amount={a.invested} asset={a.asset} unit /></Figure>
-      <Figure name="Open positions">{a.positions}</Figure>
-      <Figure name="In buy orders"><Money amount={a.buying} asset={a.asset} unit /></Figure>
-      {a.free !== undefined && <Figure name="Free on the account"><Money amount={a.free} asset={a.asset} unit /></Figure>}
-      {fees.length > 0 && <Figure name="Fees in other assets">{fees.map(([asset, amount]) => `${money(amount, asset)} ${asset}`).join(", ")}</Figure>}
-    </dl>
-  );
 }

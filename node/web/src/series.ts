@@ -1,8 +1,8 @@
 // The candles of a chart: the stored ones, and the current one, which is built from shorter candles and
 // from trades. Floating-point numbers are precise enough for a chart.
 
-import { resting } from "./orders";
-import type { Candle, Order, TradeEvent } from "./api.gen";
+import { open, resting } from "./orders";
+import type { Book, Candle, Order, Position, TradeEvent } from "./api.gen";
 
 /** The lengths of the candles that the node builds, in minutes. */
 export const lengths = [1, 5, 15, 60, 240, 1440] as const;
@@ -49,6 +49,26 @@ export function bars(stored: Candle[], ofMinute: Candle[], trades: TradeEvent[],
     if (t.trade_time / 1_000_000 >= end) addTrade(all, t, minutes);
   }
   return all;
+}
+
+/** Returns the number of candles of a length that a chart has: at least a day. */
+export const chartLength = (minutes: number): number => Math.max(1440 / minutes, 500);
+
+/** Reports whether bars are all that a chart needs at a time in milliseconds: enough, without gaps, and up to date. */
+export function complete(all: Bar[], minutes: number, now: number): boolean {
+  const first = all.at(-chartLength(minutes));
+  const last = all.at(-1)?.time ?? 0;
+  return first?.time === last - (chartLength(minutes) - 1) * minutes * 60 && last >= startOf(now * 1000, minutes);
+}
+
+/** Returns the latest bars of both lists. Either can lack trades of a bar, so it gets the range of both. */
+export function union(older: Bar[], newer: Bar[], minutes: number): Bar[] {
+  const all = new Map(older.map((b) => [b.time, b]));
+  for (const b of newer) {
+    const known = all.get(b.time) ?? b;
+    all.set(b.time, { ...b, high: Math.max(b.high, known.high), low: Math.min(b.low, known.low) });
+  }
+  return [...all.values()].sort((a, b) => a.time - b.time).slice(-chartLength(minutes));
 }
 
 function endOf(all: Bar[], minutes: number): number {
@@ -123,23 +143,36 @@ export function marks(orders: Iterable<Order>, minutes: number): Mark[] {
   return [...found.values()].sort((a, b) => a.time - b.time || a.side.localeCompare(b.side));
 }
 
-/** A price of our open orders: their limit price or, without one, their stop price. */
+/** A price at which the bot buys, sells with a profit, or stops a loss. */
 export interface Level {
   price: number;
-  side: "BUY" | "SELL";
+  kind: "buy" | "target" | "stop";
+  /** The number of orders and positions with this price. */
   count: number;
 }
 
-/** Returns the prices of open orders, highest first. */
-export function levels(orders: Iterable<Order>): Level[] {
+/** Returns the levels of open orders and of the exits that a node watches, highest first. */
+export function levels(orders: Iterable<Order>, positions: Iterable<Position>, books: Book[]): Level[] {
   const found = new Map<string, Level>();
+  const note = (kind: Level["kind"], price: number) => {
+    if (price > 0) found.set(`${kind} ${price}`, { kind, price, count: (found.get(`${kind} ${price}`)?.count ?? 0) + 1 });
+  };
   for (const o of orders) {
-    if (!resting(o.status)) continue;
-    const price = Number(o.price) || Number(o.stop_price);
-    const key = `${price} ${o.side}`;
-    const level = found.get(key);
-    if (level) level.count++;
-    else found.set(key, { price, side: o.side, count: 1 });
+    if (resting(o.status)) note(o.side === "BUY" ? "buy" : isStop(o) ? "stop" : "target", Number(o.stop_price ?? 0) || Number(o.price));
+  }
+  for (const p of positions) {
+    const b = books.find(({ book }) => book === p.book);
+    if (!b || !open(p) || !(Number(p.held) > 0) || (b.exits_off && !b.reason && (b.status === "off" || b.status === "stopping"))) continue;
+    const placed = p.orders.filter((o) => o.state === "open");
+    const average = Number(p.cost) / Number(p.bought);
+    const stopLoss = Number(b.stop_loss) > 0 && !placed.some(isStop) ? average * (1 - Number(b.stop_loss)) : 0;
+    note("stop", Math.max(stopLoss, Number(b.trailing_stop) > 0 ? Number(p.high) * (1 - Number(b.trailing_stop)) : 0));
+    if (Number(b.take_profit) > 0 && !placed.some((o) => o.leg === profitLeg)) note("target", average * (1 + Number(b.take_profit)));
   }
   return [...found.values()].sort((a, b) => b.price - a.price);
 }
+
+const isStop = (o: Order) => o.type.startsWith("STOP_LOSS");
+
+/** The leg of a take-profit that rests at the exchange: ProfitLeg in strategy/position.go. */
+const profitLeg = 102;

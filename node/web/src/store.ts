@@ -16,6 +16,8 @@ export const symbols = signal<ClusterSymbol[] | null>(null);
 export const status = signal<Status | null>(null);
 /** The money of the account and current problems; null until the node has answered. */
 export const overview = signal<Overview | null>(null);
+/** Whether the latest request for the overview has failed. */
+export const outdated = signal(false);
 /** The label of the account's kind of money, such as REAL MONEY. */
 export const moneyName = computed(() => moneyLabel(overview.value?.account.money ?? ""));
 /** The nodes that do not answer the node that serves this page. */
@@ -71,7 +73,7 @@ function take(f: Frame): void {
 
 export const live = new Live(
   {
-    open: () => new WebSocket(`${location.protocol.replace("http", "ws")}//${location.host}/api/v1/live`) as Socket,
+    open: () => new WebSocket(api.liveURL()) as Socket,
     now: () => Date.now(),
     random: () => Math.random(),
     after: (milliseconds, what) => setTimeout(what, milliseconds),
@@ -94,8 +96,9 @@ export async function refresh(): Promise<void> {
   if (!may("read")) return;
   try {
     overview.value = await api.overview();
+    outdated.value = false;
   } catch {
-    // The banner says that the node does not answer.
+    outdated.value = true;
   }
 }
 

@@ -3,12 +3,13 @@
 import { useMemo, useState } from "preact/hooks";
 import * as api from "./api";
 import { TradingBadge, stateOf, tradingOf } from "./clusterview";
-import { add } from "./decimal";
+import { sign } from "./decimal";
 import { count } from "./format";
-import { total } from "./orders";
+import { Return } from "./money";
+import { sumOf, type Sum } from "./profit";
 import { symbolPath } from "./route";
 import { changeData, startTrading } from "./settings";
-import { overview, status, symbols } from "./store";
+import { status, symbols } from "./store";
 import { Button, Choice, Gain, Money, Section, Table, useAnswer } from "./ui";
 import type { Profit, Settings, SymbolStatus } from "./api.gen";
 
@@ -19,36 +20,30 @@ interface Row {
   /** Missing for symbols that are not active. */
   status: SymbolStatus | undefined;
   node: string;
-  profit: Sum | undefined;
+  profit: SymbolSum | undefined;
 }
 
-/** The total profit of a symbol's books. */
-interface Sum extends Profit {
-  /** Realized and unrealized profit together. */
-  all: string;
+/** The money of a symbol's books. */
+interface SymbolSum extends Sum {
+  asset: string;
 }
 
-/** Adds up the profits of each symbol's books. */
-function bySymbol(profits: Profit[]): Map<string, Sum> {
+function bySymbol(profits: Profit[]): Map<string, SymbolSum> {
   const books = new Map<string, Profit[]>();
   for (const p of profits) books.set(p.symbol, [...(books.get(p.symbol) ?? []), p]);
-  return new Map([...books].map(([symbol, all]) => {
-    const sum = total(all)!;
-    return [symbol, { ...sum, all: add(sum.profit, sum.unrealized ?? "0") }];
-  }));
+  return new Map([...books].map(([symbol, all]) => [symbol, { ...sumOf(all), asset: all[0]!.quote_asset }]));
 }
 
 /** Returns the name of a symbol's first book that is not a basket's. */
 const ownBook = (s: Settings) => s.books.find((b) => !b.basket)?.book;
 
-export function SymbolTable() {
+export function SymbolTable({ profits }: { profits: Profit[] | null }) {
   const active = status.value?.symbols ?? [];
   const [text, setText] = useState("");
   const [chosen, setChosen] = useState<(typeof filters)[number] | null>(null);
   const sought = text.trim().toUpperCase();
   const matches = (symbol: string) => symbol.includes(sought) || symbol.includes(sought.replace(/[/_-]/, "")); // BTC/USDT finds BTCUSDT
   const filter = chosen ?? (status.value && active.length === 0 ? "all" : "active");
-  const profits = useAnswer(api.profits, overview.value); // reloaded with the overview, since they add up to its totals
   // Only this filter needs the settings of inactive symbols.
   const everything = useAnswer(async () => (filter === "all" ? api.settings() : null), `${filter} ${active.length}`);
 
@@ -59,12 +54,14 @@ export function SymbolTable() {
   const elsewhere = (s: SymbolStatus) => s.books.length > 0 && s.books.every((b) => b.basket) && !s.halted && !s.trading_error;
   const shown = filter === "active" && sought === "" ? active.filter((s) => !elsewhere(s)) : active;
   const hidden = active.length - shown.length;
+  // The total includes what symbols have earned that are off now.
+  const inactive = filter === "active" && status.value ? [...profitOf].filter(([symbol, p]) => !running.has(symbol) && sign(p.profit) !== 0).length : 0;
   const rows = (filter === "all" ? (everything ?? []) : shown)
     .filter((s) => matches(s.symbol))
     .map((s): Row => ({ settings: running.get(s.symbol) ?? s, status: running.get(s.symbol), node: owners.get(s.symbol) ?? "", profit: profitOf.get(s.symbol) }))
-    .filter(({ status: s }) => (filter === "with positions" ? s!.open_positions > 0 : filter === "with problems" ? s!.halted || s!.trading_error : true));
+    .filter(({ status: s, profit }) => (filter === "with positions" ? profit?.holding : filter === "with problems" ? s!.halted || s!.trading_error : true));
   // The status arrives every second. Render the table again only if its content has changed.
-  const content = rows.map((r) => [r.settings.symbol, stateOf(r.status), tradingOf(r.settings), r.status?.open_positions, r.node, ownBook(r.settings)].join()).join(" ");
+  const content = rows.map((r) => [r.settings.symbol, stateOf(r.status), tradingOf(r.settings), r.node, ownBook(r.settings)].join()).join(" ");
   const empty = status.value === null || (filter === "all" && everything === null) ? "Loading …" : "No symbols found.";
   const table = useMemo(() => <Rows rows={rows} empty={empty} />, [content, profitOf, empty]);
   return (
@@ -79,15 +76,16 @@ export function SymbolTable() {
     >
       {(rows.length > 0 || hidden === 0) && table}
       {hidden > 0 && <p class="note">Baskets trade {count(hidden, rows.length > 0 ? "more symbol" : "symbol")}: open a basket to see them.</p>}
+      {inactive > 0 && <p class="note">The total includes {count(inactive, "inactive symbol")}: choose “all” to see them.</p>}
     </Section>
   );
 }
 
 function Rows({ rows, empty }: { rows: Row[]; empty: string }) {
-  const gain = (of: (p: Sum) => string | null) => ({
+  const column = (value: (p: Sum) => string | number, cell: (p: SymbolSum) => preact.ComponentChildren) => ({
     end: true,
-    cell: ({ profit: p }: Row) => (p && of(p) !== null ? <Gain amount={of(p)!} asset={p.quote_asset} unit /> : "–"),
-    sort: ({ profit: p }: Row) => Number((p && of(p)) ?? 0),
+    cell: ({ profit: p }: Row) => (p ? cell(p) : "–"),
+    sort: ({ profit: p }: Row) => Number(p ? value(p) : 0),
   });
   return (
     <Table<Row>
@@ -99,14 +97,12 @@ function Rows({ rows, empty }: { rows: Row[]; empty: string }) {
       columns={[
         { head: "Symbol", main: true, cell: ({ settings: { symbol } }) => <a href={symbolPath(symbol)}>{symbol}</a>, sort: (r) => r.settings.symbol },
         { head: "State", cell: (r) => <TradingBadge settings={r.status} />, sort: (r) => stateOf(r.status) },
-        { head: "Positions", end: true, cell: (r) => r.status?.open_positions ?? 0, sort: (r) => r.status?.open_positions ?? 0 },
-        {
-          head: "Invested", end: true, wide: true, sort: (r) => Number(r.profit?.invested ?? 0),
-          cell: ({ profit: p }) => (p && p.invested !== "0" ? <Money amount={p.invested} asset={p.quote_asset} /> : "–"),
-        },
-        { head: "Realized", wide: true, ...gain((p) => p.profit) },
-        { head: "Unrealized", wide: true, ...gain((p) => p.unrealized) },
-        { head: "Profit", ...gain((p) => p.all) },
+        { head: "Positions", ...column((p) => p.holding, (p) => p.holding) },
+        { head: "Buy orders", wide: true, ...column((p) => p.buyOrders, (p) => p.buyOrders) },
+        { head: "Invested", wide: true, ...column((p) => p.invested, (p) => <Money amount={p.invested} asset={p.asset} />) },
+        { head: "Realized", wide: true, ...column((p) => p.realized, (p) => <Gain amount={p.realized} asset={p.asset} />) },
+        { head: "Unrealized", wide: true, ...column((p) => p.unrealized, (p) => (p.unpriced.length > 0 ? "no price" : <Gain amount={p.unrealized} asset={p.asset} />)) },
+        { head: "Profit", long: true, ...column((p) => p.profit, (p) => <Return sum={p} asset={p.asset} />) },
         { head: "Node", wide: true, cell: (r) => r.node || "–", sort: (r) => r.node },
         {
           head: "",

@@ -4,17 +4,18 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { cancelOrder, closePosition, trade } from "./account";
 import * as api from "./api";
 import { changeBasket, leaveOut } from "./basketsettings";
-import { Chart } from "./chart";
 import { move, StatusBadge, TradingBadge } from "./clusterview";
-import { sign } from "./decimal";
+import { sign, sum } from "./decimal";
 import { Feed, fillKey } from "./feed";
-import { clock, count, lengthName, money, price, quantity, stamp } from "./format";
-import { inOrder, open, positionKey, profitOf, protectionOf, resting, stage, total } from "./orders";
-import { lengths } from "./series";
+import { clock, count, money, price, quantity, stamp } from "./format";
+import { OpenFigures, ProfitFigure, Return } from "./money";
+import { holds, inOrder, open, positionKey, profitOf, protectionOf, resting, stage } from "./orders";
+import { atPrice, sumOf } from "./profit";
 import { changeBook, changeData, removeBook, startTrading, stopTrading } from "./settings";
 import { live, notice, now, status, symbols } from "./store";
-import { Badge, Button, Choice, Figure, Gain, Money, ProfitFigure, Section, Side, Table } from "./ui";
-import type { Book, Fill, LogLine, Order, Position, PositionOrder, Profit, Settings, TradeEvent } from "./api.gen";
+import { SymbolChart } from "./symbolchart";
+import { Badge, Button, Choice, Figure, Gain, Money, Section, Side, Table, useAnswer } from "./ui";
+import type { Book, Fill, LogLine, Order, Position, PositionOrder, Profit, TradeEvent } from "./api.gen";
 
 export function SymbolView({ symbol }: { symbol: string }) {
   const feed = useMemo(() => new Feed(symbol, live), [symbol]);
@@ -22,9 +23,11 @@ export function SymbolView({ symbol }: { symbol: string }) {
     feed.start();
     return () => feed.stop();
   }, [feed]);
-  const [minutes, setMinutes] = useState<(typeof lengths)[number]>(1);
   const quote = feed.profits.value[0]?.quote_asset ?? "";
   const settings = status.value?.symbols?.find((s) => s.symbol === symbol);
+  // The status contains only active symbols. Load the settings again after each notice, which may report a change.
+  const stored = useAnswer(() => api.setting(symbol), notice.value);
+  const books = (settings ?? stored)?.books ?? [];
   return (
     <>
       <Head feed={feed} />
@@ -47,20 +50,16 @@ export function SymbolView({ symbol }: { symbol: string }) {
         </p>
       ))}
       <Figures feed={feed} />
-      <div class="two chart-row">
-        <Section
-          title="Price"
-          extra={<Choice legend="Length of the candles" options={lengths} name={lengthName} chosen={minutes} choose={setMinutes} />}
-        >
-          <Chart feed={feed} minutes={minutes} />
-        </Section>
+      <div class="symbol">
+        <SymbolChart feed={feed} books={books} />
+        <Books feed={feed} books={books} quote={quote} />
+        <Positions feed={feed} quote={quote} />
+        <Waiting feed={feed} />
+        <Orders feed={feed} quote={quote} />
+        <Fills feed={feed} />
+        <Log lines={settings?.log ?? []} />
         <Trades feed={feed} />
       </div>
-      <Books feed={feed} quote={quote} />
-      <Positions feed={feed} quote={quote} />
-      <Orders feed={feed} quote={quote} />
-      <Fills feed={feed} />
-      <Log lines={settings?.log ?? []} />
     </>
   );
 }
@@ -124,24 +123,24 @@ function Head({ feed }: { feed: Feed }) {
   );
 }
 
+/** Returns the price at which the view values all that is held. */
+const lastPrice = (feed: Feed) => feed.price.value?.amount ?? feed.profits.value[0]?.last_price ?? undefined;
+
+const currentProfits = (feed: Feed) => feed.profits.value.map((p) => atPrice(p, lastPrice(feed)));
+
 function Figures({ feed }: { feed: Feed }) {
-  const p = total(feed.profits.value);
-  if (!p) return null;
-  const { quote_asset: quote } = p;
+  const profits = currentProfits(feed);
+  if (profits.length === 0) return null;
+  const [all, quote] = [sumOf(profits), profits[0]!.quote_asset];
   return (
     <dl class="figures">
-      <ProfitFigure realized={p.profit} unrealized={p.unrealized} asset={quote} />
+      <ProfitFigure sum={all} asset={quote} />
       <Figure name="Realized, 24 hours">
-        <Gain amount={p.profit_day} asset={quote} unit />
+        <Gain amount={sum(profits.map((p) => p.profit_day))} asset={quote} unit />
+        <small><Gain amount={sum(profits.map((p) => p.profit_week))} asset={quote} /> in 7 days</small>
       </Figure>
-      <Figure name="Realized, 7 days">
-        <Gain amount={p.profit_week} asset={quote} unit />
-      </Figure>
-      <Figure name="Invested">
-        <Money amount={p.invested} asset={quote} unit />
-      </Figure>
-      <Figure name="Open positions">{p.open_positions}</Figure>
-      <Figure name="Closed positions">{p.cycles}</Figure>
+      <Figure name="Closed positions">{profits.reduce((n, p) => n + p.cycles, 0)}</Figure>
+      <OpenFigures sum={all} asset={quote} />
     </dl>
   );
 }
@@ -177,16 +176,9 @@ function Trades({ feed }: { feed: Feed }) {
 }
 
 /** The strategies that trade the symbol. */
-function Books({ feed, quote }: { feed: Feed; quote: string }) {
+function Books({ feed, books, quote }: { feed: Feed; books: Book[]; quote: string }) {
   const { symbol } = feed;
-  const [stored, setStored] = useState<Settings | null>(null);
-  useEffect(() => {
-    // The status contains only active symbols. Load the settings again after each notice, which may
-    // report a change.
-    api.setting(symbol).then(setStored, () => undefined);
-  }, [symbol, notice.value]);
-  const books = (status.value?.symbols?.find((s) => s.symbol === symbol) ?? stored)?.books ?? [];
-  const profits = new Map(feed.profits.value.map((p) => [p.book, p]));
+  const profits = new Map(currentProfits(feed).map((p) => [p.book, p]));
   const of = (b: Book, cell: (p: Profit) => preact.ComponentChildren) => {
     const p = profits.get(b.book);
     return p ? cell(p) : "–";
@@ -207,12 +199,13 @@ function Books({ feed, quote }: { feed: Feed; quote: string }) {
         empty="No strategy trades this symbol yet."
         columns={[
           { head: "Name", main: true, cell: (b) => <>{b.book}{b.strategy !== b.book && <span class="unit"> {b.strategy}</span>}{b.basket && <> <Badge>basket</Badge></>}</> },
-          { head: "State", cell: (b) => <><StatusBadge status={b.status} />{b.reason && <span class="unit"> {b.reason}</span>}</> },
+          { head: "State", long: true, cell: (b) => <><StatusBadge status={b.status} />{b.reason && <span class="unit"> {b.reason}</span>}</> },
           { head: "Budget", end: true, cell: (b) => money(b.budget, "") },
           { head: "Invested", end: true, cell: (b) => of(b, (p) => <Money amount={p.invested} asset={quote} />) },
-          { head: "Positions", end: true, wide: true, cell: (b) => of(b, (p) => p.open_positions) },
-          { head: "24 hours", end: true, wide: true, cell: (b) => of(b, (p) => <Gain amount={p.profit_day} asset={quote} />) },
-          { head: "All time", end: true, cell: (b) => of(b, (p) => <Gain amount={p.profit} asset={quote} unit />) },
+          { head: "Positions", end: true, wide: true, cell: (b) => of(b, (p) => p.holding) },
+          { head: "Buy orders", end: true, wide: true, cell: (b) => of(b, (p) => p.buy_orders) },
+          { head: "Realized, 24 hours", end: true, wide: true, cell: (b) => of(b, (p) => <Gain amount={p.profit_day} asset={quote} />) },
+          { head: "Profit", end: true, long: true, cell: (b) => of(b, (p) => <Return sum={sumOf([p])} asset={quote} />) },
           { head: "", end: true, cell: (b) => (b.basket ? <BasketButtons symbol={symbol} book={b} /> : <BookButtons symbol={symbol} book={b} />) },
         ]}
       />
@@ -271,8 +264,8 @@ const positionFilters = ["open", "all"] as const;
 function Positions({ feed, quote }: { feed: Feed; quote: string }) {
   const [which, setWhich] = useState<(typeof positionFilters)[number]>("open");
   const all = inOrder(feed.positions.value.values());
-  const rows = which === "open" ? all.filter(open) : all;
-  const last = feed.price.value?.amount;
+  const rows = which === "open" ? all.filter(holds) : all;
+  const last = lastPrice(feed);
   const decimals = feed.decimals.value;
   return (
     <Section
@@ -287,22 +280,45 @@ function Positions({ feed, quote }: { feed: Feed; quote: string }) {
         empty={which === "open" ? "No open positions." : "No positions yet."}
         columns={[
           { head: "Position", main: true, cell: (p) => `${p.book} ${p.number}` },
-          { head: "State", cell: (p) => <Badge tone={open(p) && sign(p.held) > 0 ? "busy" : "plain"}>{stage(p)}</Badge> },
-          { head: "Orders", cell: (p) => p.orders.map((o) => <PositionOrderLine key={o.client_order_id} order={o} decimals={decimals} />) },
-          { head: "Stop-loss", cell: (p) => <Badge tone={p.protection?.state === "unprotected" ? "bad" : "plain"}>{protectionOf(p, now.value)}</Badge> },
+          { head: "State", long: true, cell: (p) => <Badge tone={holds(p) ? "busy" : "plain"}>{stage(p)}</Badge> },
+          { head: "Orders", long: true, cell: (p) => p.orders.map((o) => <PositionOrderLine key={o.client_order_id} order={o} decimals={decimals} />) },
+          { head: "Stop-loss", long: true, cell: (p) => <Badge tone={p.protection?.state === "unprotected" ? "bad" : "plain"}>{protectionOf(p, now.value)}</Badge> },
           { head: "Holds", end: true, wide: true, cell: (p) => quantity(p.held) },
           { head: "Since", wide: true, cell: (p) => stamp(p.start_time, now.value) },
           { head: "Until", wide: true, cell: (p) => (p.end_time ? stamp(p.end_time, now.value) : "–") },
-          { head: "Profit", end: true, cell: (p) => <PositionProfit position={p} last={last} quote={quote} /> },
+          { head: "Profit", end: true, long: true, cell: (p) => <PositionProfit position={p} last={last} quote={quote} /> },
           {
             head: "",
             end: true,
-            cell: (p) => open(p) && sign(p.held) > 0 && (
+            cell: (p) => holds(p) && (
               <Button small kind="danger" need="trade" label={`Close position ${p.book} ${p.number}`} onClick={() => closePosition(p, feed.profits.value[0]?.base_asset ?? "")}>
                 Close
               </Button>
             ),
           },
+        ]}
+      />
+    </Section>
+  );
+}
+
+/** The positions that have not bought anything yet. */
+function Waiting({ feed }: { feed: Feed }) {
+  const rows = inOrder(feed.positions.value.values()).filter((p) => open(p) && !holds(p));
+  if (rows.length === 0) return null;
+  return (
+    <Section title="Waiting to buy">
+      <Table<Position>
+        caption="Waiting buy orders"
+        rows={rows}
+        page={5}
+        id={positionKey}
+        empty=""
+        columns={[
+          { head: "Position", main: true, cell: (p) => `${p.book} ${p.number}` },
+          { head: "State", cell: (p) => <Badge>{stage(p)}</Badge> },
+          { head: "Since", cell: (p) => stamp(p.start_time, now.value) },
+          { head: "Orders", long: true, cell: (p) => p.orders.map((o) => <PositionOrderLine key={o.client_order_id} order={o} decimals={feed.decimals.value} />) },
         ]}
       />
     </Section>
@@ -324,7 +340,7 @@ function PositionProfit({ position: p, last, quote }: { position: Position; last
   if (sign(p.bought) === 0 || (sign(p.held) > 0 && !last)) return <>–</>;
   return (
     <>
-      <Gain amount={profitOf(p, last)} asset={quote} unit /> {open(p) && <span class="unit">unrealized</span>}
+      <Return sum={{ profit: profitOf(p, last), budget: p.cost }} asset={quote} /> {open(p) && <span class="unit">unrealized</span>}
     </>
   );
 }
@@ -347,7 +363,7 @@ function Orders({ feed, quote }: { feed: Feed; quote: string }) {
         id={(o) => o.order_id}
         empty="No orders yet."
         columns={[
-          { head: "Time", cell: (o) => <time>{stamp(o.time, now.value)}</time> },
+          { head: "Time", long: true, cell: (o) => <time>{stamp(o.time, now.value)}</time> },
           { head: "Side", main: true, cell: (o) => <Side side={o.side} /> },
           { head: "State", cell: (o) => <Badge tone={o.status === "FILLED" ? "good" : o.status === "NEW" || o.status === "PARTIALLY_FILLED" ? "busy" : "warn"}>{o.status.toLowerCase().replace(/_/g, " ")}</Badge> },
           { head: "Price", end: true, cell: (o) => orderPrice(o, decimals) },
@@ -398,15 +414,16 @@ function Fills({ feed }: { feed: Feed }) {
     <Section title="Fills">
       <Table<Fill>
         caption="Fills, latest first"
-        rows={rows.slice(0, 20)}
+        rows={rows}
+        page={12}
         id={fillKey}
         empty=""
         columns={[
-          { head: "Time", cell: (f) => clock(f.time) },
+          { head: "Time", long: true, cell: (f) => stamp(f.time, now.value) },
           { head: "Side", main: true, cell: (f) => <Side side={f.side} /> },
           { head: "Price", end: true, cell: (f) => price(f.price, decimals) },
           { head: "Quantity", end: true, cell: (f) => quantity(f.quantity) },
-          { head: "Commission", end: true, cell: (f) => `${quantity(f.commission)} ${f.commission_asset}` },
+          { head: "Commission", end: true, long: true, cell: (f) => `${quantity(f.commission)}\u00a0${f.commission_asset}` },
           { head: "Order", end: true, wide: true, cell: (f) => f.order_id },
         ]}
       />

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { signal } from "@preact/signals";
-import { add, sign } from "./decimal";
+import { sign } from "./decimal";
 import { gain, money } from "./format";
 import { may, role, route, say, type Role } from "./store";
 import type { Plan } from "./api.gen";
@@ -19,7 +19,7 @@ export function Badge({ tone = "plain", children }: { tone?: Tone; children: Com
 export function Gain({ amount, asset, unit = false }: { amount: string; asset: string; unit?: boolean }) {
   const s = sign(amount);
   return (
-    <span class={s > 0 ? "gain" : s < 0 ? "loss" : ""} title={`${amount} ${asset}`}>
+    <span class={`amount ${s > 0 ? "gain" : s < 0 ? "loss" : ""}`} title={`${amount} ${asset}`}>
       {gain(amount, asset)}
       {unit && <span class="unit"> {asset}</span>}
     </span>
@@ -28,7 +28,7 @@ export function Gain({ amount, asset, unit = false }: { amount: string; asset: s
 
 export function Money({ amount, asset, unit = false }: { amount: string; asset: string; unit?: boolean }) {
   return (
-    <span title={`${amount} ${asset}`}>
+    <span class="amount" title={`${amount} ${asset}`}>
       {money(amount, asset)}
       {unit && <span class="unit"> {asset}</span>}
     </span>
@@ -76,6 +76,8 @@ export interface Column<T> {
   end?: boolean;
   /** Hides the column on narrow screens. */
   wide?: boolean;
+  /** Gives its cells a line of their own on narrow screens. */
+  long?: boolean;
   /** Makes the cells of the column row headers. */
   main?: boolean;
   /** The value to sort by. Columns without it cannot be sorted. */
@@ -107,7 +109,7 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, flat, page =
   const [by, setBy] = useState<{ head: string; down: boolean } | null>(null);
   const [all, setAll] = useState(false);
   if (rows.length === 0) return <p class="empty">{empty}</p>;
-  const side = (c: Column<T>) => `${c.end ? "end" : ""}${c.wide ? " wide" : ""}${c.main ? " main" : ""}`;
+  const side = (c: Column<T>) => `${c.end ? "end" : ""}${c.wide ? " wide" : ""}${c.long ? " long" : ""}${c.main ? " main" : ""}`;
   const value = columns.find((c) => c.head === by?.head)?.sort;
   const inOrder = by && value ? sorted(rows, value, by.down) : rows;
   // The first click on a column of numbers sorts the largest first.
@@ -121,7 +123,7 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, flat, page =
         <tr role="row">
           {columns.map((c) => (
             <th key={c.head} role="columnheader" scope="col" class={side(c)} aria-sort={direction(c)}>
-              {c.sort ? <button type="button" class="sort" onClick={() => sortBy(c)}>{c.head}</button> : c.head}
+              {c.sort ? <button type="button" class="sort" onClick={() => sortBy(c)}>{c.head}</button> : c.head || <span class="unseen">Actions</span>}
             </th>
           ))}
         </tr>
@@ -136,7 +138,7 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, flat, page =
                 </th>
               ) : (
                 <td key={c.head} role="cell" class={side(c)} data-head={c.head}>
-                  {c.cell(row)}
+                  <div>{c.cell(row)}</div>
                 </td>
               ),
             )}
@@ -189,19 +191,6 @@ export function Figure({ name, children }: { name: string; children: ComponentCh
     <div class="figure">
       <dt>{name}</dt>
       <dd>{children}</dd>
-    </div>
-  );
-}
-
-/** The total profit with its two parts. unrealized is null if it is not known. */
-export function ProfitFigure({ realized, unrealized, asset }: { realized: string; unrealized: string | null; asset: string }) {
-  return (
-    <div class="figure total">
-      <dt>Profit</dt>
-      <dd><Gain amount={add(realized, unrealized ?? "0")} asset={asset} unit /></dd>
-      <dd class="parts">
-        <Gain amount={realized} asset={asset} /> realized, {unrealized === null ? "unrealized not known" : <><Gain amount={unrealized} asset={asset} /> unrealized</>}
-      </dd>
     </div>
   );
 }

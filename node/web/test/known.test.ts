@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { changesOf, draftOf, faultsOf, settingsOf } from "../src/draft";
-import { inOrder, note, profitOf, protectionOf, resting, stage, supersedes, total } from "../src/orders";
+import { inOrder, note, profitOf, protectionOf, resting, stage, supersedes } from "../src/orders";
 import { parseRoute, symbolPath, titleOf } from "../src/route";
 import { arrivals, mergeEvents } from "../src/takeover";
-import type { Book, ClusterEvent, ClusterSymbol, Order, Position, PositionOrder, Profit, Protection, Strategy } from "../src/api.gen";
+import type { Book, ClusterEvent, ClusterSymbol, Order, Position, PositionOrder, Protection, Strategy } from "../src/api.gen";
 
 function order(status: Order["status"], executed: string, more: Partial<Order> = {}): Order {
   return {
@@ -87,16 +87,6 @@ describe("positions", () => {
     ]);
     expect(list.map((p) => p.number)).toEqual([5, 4, 2, 3, 1]);
   });
-});
-
-test("the profits of books are added up; the unrealized sum is unknown if one is", () => {
-  const profit = (book: string, amount: string, unrealized: string | null): Profit => ({
-    symbol: "XRPUSDT", book, base_asset: "XRP", quote_asset: "USDT", cycles: 2, profit: amount, profit_day: "0", profit_week: "0", open_positions: 1, held: "1",
-    invested: "0.4", last_price: null, unrealized,
-  });
-  expect(total([])).toBeNull();
-  expect(total([profit("dca", "0.1", "1"), profit("grid", "0.2", "-2")])).toMatchObject({ profit: "0.3", unrealized: "-1", cycles: 4, open_positions: 2, invested: "0.8" });
-  expect(total([profit("dca", "0.1", "1"), profit("grid", "0.2", null)])?.unrealized).toBeNull();
 });
 
 describe("takeovers", () => {

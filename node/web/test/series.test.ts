@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { addTrade, bars, finish, levels, marks, startOf, type Bar } from "../src/series";
-import type { Candle, Order, TradeEvent } from "../src/api.gen";
+import { placeLabels, placeMarks } from "../src/layout";
+import { addTrade, bars, complete, finish, levels, marks, startOf, union, type Bar } from "../src/series";
+import type { Book, Candle, Order, Position, PositionOrder, TradeEvent } from "../src/api.gen";
 
 const second = 1_000_000;
 const minute = 60 * second;
@@ -67,16 +68,54 @@ const order = (side: "BUY" | "SELL", executed: string, time: number, more: Parti
 
 test("open orders at the same price are one level", () => {
   const resting = (price: string, side: "BUY" | "SELL" = "BUY") => order(side, "0", 1, { status: "NEW", price });
-  expect(levels([resting("0.43"), resting("0.5", "SELL"), resting("0.430"), order("BUY", "1", 1), resting("0.42")])).toEqual([
-    { price: 0.5, side: "SELL", count: 1 },
-    { price: 0.43, side: "BUY", count: 2 },
-    { price: 0.42, side: "BUY", count: 1 },
+  const stop = order("SELL", "0", 1, { type: "STOP_LOSS", status: "NEW", price: "0", stop_price: "0.4" });
+  expect(levels([resting("0.43"), resting("0.5", "SELL"), resting("0.430"), order("BUY", "1", 1), stop], [], [])).toEqual([
+    { price: 0.5, kind: "target", count: 1 },
+    { price: 0.43, kind: "buy", count: 2 },
+    { price: 0.4, kind: "stop", count: 1 },
   ]);
 });
 
-test("the level of a stop order without a limit price is its stop price", () => {
-  const stop = order("SELL", "0", 1, { type: "STOP_LOSS", status: "NEW", price: "0", stop_price: "0.4" });
-  expect(levels([stop])).toEqual([{ price: 0.4, side: "SELL", count: 1 }]);
+test("the exits of a position are levels unless they rest at the exchange or are off", () => {
+  const of = (book: Partial<Book>, ...orders: Partial<PositionOrder>[]) =>
+    levels([], [{ book: "b", held: "2", bought: "2", cost: "200", high: "160", orders } as Position],
+      [{ book: "b", status: "on", stop_loss: "0.25", trailing_stop: "0", take_profit: "1", ...book } as Book]).map((l) => `${l.kind} ${l.price}`);
+  expect(of({})).toEqual(["target 200", "stop 75"]);
+  expect(of({ trailing_stop: "0.5" })).toEqual(["target 200", "stop 80"]);
+  expect(of({}, { state: "open", type: "STOP_LOSS", leg: 101 }, { state: "open", type: "LIMIT_MAKER", leg: 102 })).toEqual([]);
+  expect(of({ status: "off", exits_off: true })).toEqual([]);
+});
+
+const flat = (count: number, price = 1): Bar[] => Array.from({ length: count }, (_, i) => ({ time: i * 60, open: price, high: price, low: price, close: price }));
+
+test("bars are complete with a whole day up to now", () => {
+  const now = 1440 * 60_000 - 1;
+  expect(complete(flat(1440), 1, now)).toBe(true);
+  expect(complete(flat(1440), 1, now + 1)).toBe(false);
+  expect(complete(flat(1440).slice(1), 1, now)).toBe(false);
+  expect(complete(flat(1500).toSpliced(700, 1), 1, now)).toBe(false);
+});
+
+test("the exchange's bars fill the gaps of the stored ones", () => {
+  const all = union([flat(2, 3)[1]!, flat(4, 3)[3]!], flat(3), 1);
+  expect(all.map((b) => [b.time, b.high, b.close])).toEqual([[0, 1, 1], [60, 3, 1], [120, 1, 1], [180, 3, 3]]);
+});
+
+test("marks that would overlap are merged, and lie beyond the bars near them", () => {
+  const all = flat(30);
+  all[2]!.low = 0.5;
+  const found = placeMarks([0, 1, 5, 6, 99].map((i) => ({ time: i * 60, side: i === 1 ? "SELL" : "BUY", count: 2 })), all, 6);
+  expect(found.map((m) => [m.side, m.index, m.count, m.price])).toEqual([["BUY", 0, 4, 0.5], ["SELL", 1, 2, 1], ["BUY", 6, 2, 1]]);
+});
+
+test.each([1, 3, 20, 300])("the labels of %d levels do not overlap, fit the chart and count all", (count) => {
+  const kinds = ["buy", "target", "stop"] as const;
+  for (const step of [0, 1, 7, 40]) {
+    const labels = placeLabels(Array.from({ length: count }, (_, i) => ({ kind: kinds[i % 3]!, price: -i, count: 1, y: i * step - 20 })), 17, 240);
+    expect(labels.reduce((n, l) => n + l.count, 0)).toBe(count);
+    labels.forEach((l, i) => expect(l.y).toBeGreaterThanOrEqual(i === 0 ? 8.5 : labels[i - 1]!.y + 17));
+    expect(labels.at(-1)!.y).toBeLessThanOrEqual(231.5);
+  }
 });
 
 test("filled orders are marked by candle and side; unfilled ones are not", () => {

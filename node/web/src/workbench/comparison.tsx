@@ -7,7 +7,7 @@ import { Gain, Section, Table } from "../ui";
 import { ProfitChart } from "./curves";
 import { differences } from "./differences";
 import { useLoaded } from "./load";
-import { Swatch, lineColour } from "./pricechart";
+import { Swatch, lineColour } from "../indicators";
 import { Missing, loadRun } from "./run";
 import { Period, labelOf, percents } from "./runs";
 

@@ -4,7 +4,7 @@ import { BaselineSeries, LineSeries, type IChartApi, type UTCTimestamp } from "l
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { colour, newChart, paint } from "../chart";
 import { theme } from "../theme";
-import { lineColour } from "./pricechart";
+import { lineColour } from "../indicators";
 import type { BacktestChart } from "../api.gen";
 
 type Equity = BacktestChart["equity"];

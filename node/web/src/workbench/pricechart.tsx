@@ -1,8 +1,9 @@
 // The candles of a backtest, with the strategy's indicators and trades.
 
-import { CandlestickSeries, LineSeries, type IChartApi, type ISeriesApi, type UTCTimestamp } from "lightweight-charts";
+import { CandlestickSeries, type IChartApi, type ISeriesApi, type UTCTimestamp } from "lightweight-charts";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { colour, newChart, paint } from "../chart";
+import { Lines, Swatch, lineColour } from "../indicators";
 import { theme } from "../theme";
 import { Marks, indexAt, type Colours } from "./marks";
 import type { Trade } from "./trades";
@@ -28,15 +29,10 @@ interface Parts {
   chart: IChartApi;
   series: ISeriesApi<"Candlestick">;
   marks: Marks;
-  lines: ISeriesApi<"Line">[];
-  /** Identify the candles and the indicators that the chart has. A change of the script mostly leaves both. */
+  lines: Lines;
+  /** Identifies the candles that the chart has. A change of the script mostly leaves them. */
   candles: string;
-  layout: string;
 }
-
-/** The style sheet has this many colours for lines. */
-const palette = 6;
-export const lineColour = (i: number) => `line${i % palette}`;
 
 export function PriceChart({ symbol, chart: data, selected, select, focus }: Props) {
   const place = useRef<HTMLDivElement>(null);
@@ -50,13 +46,13 @@ export function PriceChart({ symbol, chart: data, selected, select, focus }: Pro
     const marks = new Marks(chart, series);
     series.attachPrimitive(marks);
     chart.subscribeClick(({ point, paneIndex }) => point && paneIndex === 0 && select(marks.tradeAt(point.x, point.y)));
-    parts.current = { chart, series, marks, lines: [], candles: "", layout: "" };
+    parts.current = { chart, series, marks, lines: new Lines(chart, place.current!), candles: "" };
     return () => chart.remove();
   }, []);
 
   useLayoutEffect(() => {
     setCandles(parts.current!, symbol, data.candles, place.current!);
-    setIndicators(parts.current!, data, place.current!);
+    parts.current!.lines.show(data.indicators.map((one) => ({ ...one, from_us: data.candles.from_us, minutes: data.candles.minutes })));
   }, [data]);
 
   useLayoutEffect(() => {
@@ -65,9 +61,8 @@ export function PriceChart({ symbol, chart: data, selected, select, focus }: Pro
     // Grey candles leave the colours to trades and indicators.
     const [edge, hollow] = [colour(element, "edge"), colour(element, "panel")];
     paint(chart, element);
-    chart.applyOptions({ layout: { panes: { separatorColor: colour(element, "line") } } });
+    lines.paint();
     series.applyOptions({ upColor: hollow, downColor: edge, borderUpColor: edge, borderDownColor: edge, wickUpColor: edge, wickDownColor: edge });
-    data.indicators.flatMap((one, i) => one.lines.map(() => i)).forEach((i, n) => lines[n]!.applyOptions({ color: colour(element, lineColour(i)) }));
   }, [look]);
 
   useLayoutEffect(() => {
@@ -112,28 +107,6 @@ function setCandles(p: Parts, symbol: string, c: Candles, element: HTMLElement):
   p.candles = all;
 }
 
-/** Draws indicators that are prices over the candles, and each other one in a pane below. */
-function setIndicators(p: Parts, { candles, indicators }: BacktestChart, element: HTMLElement): void {
-  const layout = indicators.map((one) => `${one.price} ${one.lines.length}`).join();
-  if (layout !== p.layout) {
-    for (const line of p.lines) p.chart.removeSeries(line);
-    let panes = 0;
-    p.layout = layout;
-    p.lines = indicators.flatMap((one, i) => {
-      const pane = one.price ? 0 : ++panes;
-      const options = { color: colour(element, lineColour(i)), lineWidth: 1, priceLineVisible: false, lastValueVisible: false, crosshairMarkerVisible: false } as const;
-      const priceFormat = { type: "custom", minMove: 1e-8, formatter: (v: number) => String(Number(v.toPrecision(6))) } as const;
-      return one.lines.map(() => p.chart.addSeries(LineSeries, one.price ? options : { ...options, priceFormat }, pane));
-    });
-    p.chart.panes().forEach((pane, i) => pane.setStretchFactor(i === 0 ? 4 : 1));
-  }
-  indicators.flatMap((one) => one.lines).forEach((values, n) => {
-    const points = [];
-    for (const [i, value] of values.entries()) if (value !== null) points.push({ time: timeAt(candles, i), value });
-    p.lines[n]!.setData(points);
-  });
-}
-
 export function Legend({ chart }: { chart: BacktestChart }) {
   return (
     <p class="legend">
@@ -144,9 +117,4 @@ export function Legend({ chart }: { chart: BacktestChart }) {
       {chart.indicators.map((one, i) => <span key={one.name}><Swatch name={lineColour(i)} /> {one.name}</span>)}
     </p>
   );
-}
-
-/** A short line in a colour of the style sheet. */
-export function Swatch({ name }: { name: string }) {
-  return <i class="swatch" style={{ background: `var(--${name})` }} />;
 }
