@@ -140,13 +140,13 @@ func openPage(t *testing.T) (c *cluster, off string) {
 	return c, off
 }
 
-// TestPage operates a cluster through its page in a browser, behind a proxy.
+// TestPage operates a cluster through its page in a browser, at last behind a proxy.
 func TestPage(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about a minute")
 	}
 	c, off := openPage(t)
-	c.runScript("cluster.mjs", map[string]any{"page": proxyTo(t, c.members["n1"].url), "off": off, "takeover": 3000})
+	c.runScript("cluster.mjs", map[string]any{"proxy": proxyTo(t, c.members["n1"].url), "off": off, "takeover": 3000})
 }
 
 // proxyTo starts a reverse proxy that serves a node in a sub-path, and returns the URL of its page. Like most proxies, it

@@ -1,18 +1,19 @@
 // Tests the page of a real cluster:
 //
-//   node browser/cluster.mjs '{"nodes": {"n1": "http://…", …}, "page": "http://…/bot1/", "off": "LTCUSDT", "takeover": 3000, "control": "http://…"}'
+//   node browser/cluster.mjs '{"nodes": {"n1": "http://…", …}, "proxy": "http://…/bot1/", "off": "LTCUSDT", "takeover": 3000, "control": "http://…"}'
 //
-// page is that of n1, behind a proxy. off is the only symbol that is not traded yet. takeover is the maximum time
-// in milliseconds until the page shows a takeover. control is the URL of a server that kills and starts
+// The test opens the page of n1, and from the login on through the proxy. off is the only symbol that is not traded yet.
+// takeover is the maximum time in milliseconds until the page shows a takeover. control is the URL of a server that kills and starts
 // nodes, and creates and revokes tokens: POST /kill/NODE, /start/NODE, /token/ROLE, /revoke/ROLE.
 
 import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
-const { nodes, page: url, off, takeover, control } = JSON.parse(process.argv[2]);
+const { nodes, proxy, off, takeover, control } = JSON.parse(process.argv[2]);
+let url = nodes.n1 + "/";
 
 const browser = await launch();
 // The browser logs requests that the test expects to fail.
-const { page, context, problems } = await open(browser, { url, expected: [/ERR_CONNECTION_REFUSED|WebSocket connection to .* failed|ERR_EMPTY_RESPONSE|status of 40[019]|status of 50[23]/] });
+const { page, context, problems } = await open(browser, { url, expected: [/ERR_CONNECTION_REFUSED|WebSocket connection to .* failed|ERR_EMPTY_RESPONSE|status of 40[019]|status of 50[23]/, new RegExp(`another host: ${proxy}`)] });
 
 async function command(path) {
   const response = await fetch(control + path, { method: "POST" });
@@ -196,6 +197,8 @@ await run([
     const field = page.getByLabel("Token");
     await field.waitFor();
     await sound(page, "login");
+    url = proxy;
+    await go("#/cluster");
     await field.fill("hh_" + "0".repeat(43));
     await page.getByRole("button", { name: "Log in" }).click();
     await page.getByRole("alert").waitFor();
@@ -207,6 +210,16 @@ await run([
     check((await page.evaluate(() => document.cookie)) === "", "scripts may read the cookie");
     const paths = (await context.cookies()).map((c) => c.path).join();
     check(paths === new URL(url).pathname, `the cookie is for ${paths}, and not only for the page`);
+  }],
+  ["behind the proxy, the page loads its icon and the workbench, and changes reach the node", async () => {
+    await page.waitForFunction(() => document.querySelector(".brand img").naturalWidth > 0);
+    await go("#/strategies");
+    await page.getByRole("link", { name: "breakout" }).waitFor();
+    await page.getByRole("button", { name: "Halt trading" }).click();
+    await page.locator("[data-banner=halt]").getByRole("button", { name: "Resume" }).click();
+    await dialog.getByRole("button", { name: "Resume" }).click();
+    await page.getByRole("button", { name: "Halt trading" }).waitFor();
+    await go("#/cluster");
   }],
   ["a token with the role read cannot change anything", async () => {
     const second = await open(browser, { url, expected: [/status of 40[13]/, /HTTP Authentication failed/] });

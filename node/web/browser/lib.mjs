@@ -7,7 +7,7 @@ import { chromium } from "playwright-core";
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 /** The viewport sizes for tests and screenshots. */
-export const desktop = { width: 1400, height: 860 };
+export const desktop = { width: 1280, height: 860 };
 export const phone = { width: 390, height: 844 };
 
 /** Starts the browser at the path in CHROMIUM, with the flags in CHROMIUM_FLAGS, a JSON array. */

@@ -254,7 +254,7 @@ await run([
     within((w) => {
       const [first] = w.status.symbols;
       w.status.symbols = Array.from({ length: 1000 }, (_, i) => ({ ...first, symbol: `S${i}USDT`, open_positions: (i * 7) % 1000 }));
-      w.profits = w.status.symbols.map((s, i) => ({ ...w.profits[1], symbol: s.symbol, profit: String(i), unrealized: "0" }));
+      w.profits = w.status.symbols.map((s, i) => ({ ...w.profits[1], symbol: s.symbol, realized: String(i), unrealized: "0" }));
     }, async (page, w) => {
       const table = page.getByRole("table", { name: "Symbols" });
       await page.getByRole("button", { name: "Show all 1000" }).click();

@@ -11,6 +11,8 @@ import type { Candle, Fill, Order, Position, Profit, TradeEvent } from "./api.ge
 const maxTrades = 60;
 const maxFills = 100;
 const maxOrders = 500;
+/** How long new trades are collected before the view is drawn again, in milliseconds. */
+const tradesPause = 300;
 
 export const fillKey = (f: Fill): string => `${f.order_id} ${f.trade_id}`;
 
@@ -40,7 +42,7 @@ export class Feed {
   private chart: ((news: ChartNews) => void) | null = null;
   private readonly cleanups: (() => void)[] = [];
   private newTrades: TradeEvent[] = [];
-  private frame = 0;
+  private tradesTimer: ReturnType<typeof setTimeout> | undefined;
   private requests = 0;
   private loadTimer: ReturnType<typeof setTimeout> | undefined;
   private positionTimer: ReturnType<typeof setTimeout> | null = null;
@@ -68,7 +70,7 @@ export class Feed {
 
   stop(): void {
     for (const end of this.cleanups.splice(0)) end();
-    cancelAnimationFrame(this.frame);
+    clearTimeout(this.tradesTimer);
     if (this.positionTimer) clearTimeout(this.positionTimer);
     clearTimeout(this.loadTimer);
     this.requests++; // discards the responses to pending requests
@@ -173,10 +175,10 @@ export class Feed {
 
   private onTrade(t: TradeEvent): void {
     this.newTrades.push(t);
-    if (this.newTrades.length === 1) this.frame = requestAnimationFrame(() => this.flush());
+    if (this.newTrades.length === 1) this.tradesTimer = setTimeout(() => this.flush(), tradesPause);
   }
 
-  /** Shows the trades that have arrived since the last animation frame. */
+  /** Shows the trades that have arrived since its last call. */
   private flush(): void {
     const fresh = this.newTrades;
     this.newTrades = [];
