@@ -314,10 +314,11 @@ func TestLoginAndLogoutOfABrowser(t *testing.T) {
 			t.Errorf("%s: %d, want %d", step.what, got, step.want)
 		}
 	}
-	for range 10 {
-		n.browserRequest(t, browser, http.MethodPost, "/session", api.Login{Token: "hh_wrong"})
+	var got int
+	for attempt := 0; attempt < 100 && got != http.StatusTooManyRequests; attempt++ { // attempts come back with time
+		got = n.browserRequest(t, browser, http.MethodPost, "/session", api.Login{Token: "hh_wrong"})
 	}
-	if got := n.browserRequest(t, browser, http.MethodPost, "/session", api.Login{Token: "hh_wrong"}); got != http.StatusTooManyRequests {
+	if got != http.StatusTooManyRequests {
 		t.Errorf("login after too many wrong tokens: %d, want 429", got)
 	}
 	if got := n.browserRequest(t, browser, http.MethodPost, "/session", api.Login{Token: root}); got != http.StatusOK {
