@@ -33,7 +33,7 @@ export function newChart(element: HTMLElement): IChartApi {
   return createChart(element, {
     autoSize: true,
     layout: { attributionLogo: false, fontFamily: getComputedStyle(element).fontFamily, fontSize: 11 },
-    rightPriceScale: { borderVisible: false, scaleMargins: { top: 0.12, bottom: 0.12 } },
+    rightPriceScale: { borderVisible: false, entireTextOnly: true, scaleMargins: { top: 0.12, bottom: 0.12 } },
     timeScale: { borderVisible: false, timeVisible: true, rightOffset: 4, minBarSpacing: 0.01, tickMarkFormatter: tickLabel },
     localization: { timeFormatter: (t: Time) => moment((t as number) * 1_000_000) },
     handleScale: { axisPressedMouseMove: true },

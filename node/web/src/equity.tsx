@@ -53,7 +53,7 @@ function EquityChart({ asset, points }: { asset: string; points: EquityPoint[] }
   const look = theme.value;
   useEffect(() => {
     const chart = newChart(place.current!);
-    chart.applyOptions({ timeScale: { rightOffset: 0 }, handleScroll: { vertTouchDrag: false } });
+    chart.applyOptions({ timeScale: { rightOffset: 0, fixLeftEdge: true, fixRightEdge: true }, handleScroll: { vertTouchDrag: false } });
     parts.current = { chart, series: chart.addSeries(BaselineSeries, { baseValue: { type: "price", price: 0 }, lineWidth: 2, priceLineVisible: false, lastValueVisible: false }) };
     return () => chart.remove();
   }, []);

@@ -18,8 +18,8 @@ import type { Book, BookIndicators } from "./api.gen";
 const levelColours = { buy: "buy", target: "good", stop: "bad" };
 
 export function SymbolChart({ feed, books }: { feed: Feed; books: Book[] }) {
-  // The shortest candles of which a day fits the window.
-  const [minutes, setMinutes] = useState<number>(window.innerWidth < 800 ? 15 : 5);
+  // The shortest candles of which a day is readable in the window.
+  const [minutes, setMinutes] = useState<number>(window.innerWidth < 1380 ? 15 : 5);
   const [wanted, setWanted] = useState(false);
   const found = useAnswer(
     async () => (wanted ? api.indicators(feed.symbol).catch((e: Error) => e.message) : null),
