@@ -329,7 +329,8 @@ func (c *Crash) String() string { return string(c.text) }
 // Reason returns the limit that the process has exceeded, or an empty string. memory is the argument of Confine.
 func (c *Crash) Reason(memory uint64) string {
 	switch text := c.String(); {
-	case strings.Contains(text, outOfMemory), strings.Contains(text, "cannot allocate memory"):
+	case strings.Contains(text, outOfMemory), strings.Contains(text, "cannot allocate memory"),
+		strings.Contains(text, "ThreadSanitizer failed to allocate"): // with the race detector
 		return fmt.Sprintf("it used more than %d MB of memory", memory>>20)
 	case strings.Contains(text, "stack exceeds"):
 		return "its values are nested too deeply"
