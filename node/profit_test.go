@@ -47,16 +47,18 @@ func TestRealizedAndUnrealizedProfit(t *testing.T) {
 			o := p[0].Last(exchange.Buy, 0)
 			return o, accepted(o)
 		})
-		if p := waitForProfit(t, n, "the buy order", func(p api.Profit) bool { return p.BuyOrders == 1 }); p.Holding != 0 || p.Buying.Sign() <= 0 {
+		waiting := func(p api.Profit) bool { return p.BuyOrders == 1 && p.Buying.Sign() > 0 }
+		if p := waitForProfit(t, n, "the buy order", waiting); p.Holding != 0 {
 			t.Errorf("profit %+v; want a buy order that waits, and no position that holds something", p)
 		}
 		m.trade(t, nextTradeID(m), "0.49")
 		return o
 	}
 	first := buy("0.5")
-	// The fill and the trade arrive on different streams, in any order.
+	// The fill and the trade arrive on different streams, in any order. The counts of positions can be a step
+	// behind the amounts.
 	atLastPrice := func(p api.Profit) bool {
-		return p.Held.Sign() > 0 && p.LastPrice != nil && p.LastPrice.Equal(decimal.New(49, -2))
+		return p.Held.Sign() > 0 && p.Holding > 0 && p.LastPrice != nil && p.LastPrice.Equal(decimal.New(49, -2))
 	}
 	p := waitForProfit(t, n, "holdings at the last price 0.49", atLastPrice)
 	worth := decimal.New(49, -2).Mul(p.Held).Sub(p.Invested)
