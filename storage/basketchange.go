@@ -45,8 +45,8 @@ func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
 	}
 	b.Settings.Status, b.Settings.Reason, b.Settings.ExitsOff = strategy.On, "", false
 	b.Started, b.Chosen = c.Time, 0
-	if b.Hold < 1 || b.Hold > basket.MaxTop {
-		return Basket{}, fmt.Errorf("hold %d: want 1 to %d", b.Hold, basket.MaxTop)
+	if err := basket.ValidateHold(b.Hold); err != nil {
+		return Basket{}, err
 	}
 	return b, errors.Join(b.Validate(), b.Settings.Validate())
 }

@@ -68,10 +68,10 @@ func (b *Basket) limits() risk.Basket { return risk.Basket{Hold: b.Hold, Budget:
 
 // count returns the usage with that of a symbol's book.
 func (b *Basket) count(usage risk.Basket, symbol string, t *strategy.Totals) risk.Basket {
-	open := usage.Open
-	usage.Add(t)
 	if slices.Contains(b.Delisted, symbol) {
-		usage.Open = open
+		usage.AddDelisted(t)
+	} else {
+		usage.Add(t)
 	}
 	return usage
 }

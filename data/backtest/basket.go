@@ -130,14 +130,16 @@ func without(runs []*run, r *run) []*run {
 	return slices.DeleteFunc(runs, func(other *run) bool { return other == r })
 }
 
-// used returns the limits with what all runs but one use of them. A delisted symbol has no place, but its cost counts.
+// used returns the limits with what all runs but one use of them.
 func (p *places) used(except *run) *risk.Basket {
 	used := p.limits
 	for _, r := range p.runs {
-		if open := used.Open; r != except {
-			if used.Add(&r.limits.state.Totals); r.member.gone {
-				used.Open = open
-			}
+		switch {
+		case r == except:
+		case r.member.gone:
+			used.AddDelisted(&r.limits.state.Totals)
+		default:
+			used.Add(&r.limits.state.Totals)
 		}
 	}
 	return &used

@@ -71,7 +71,7 @@ func candidate(b *storage.BasketState, c basket.Choice) api.BasketCandidate {
 	case slices.Contains(b.Without, c.Symbol): // stopped since the choice
 		c.Reason = basket.Excluded
 	case c.Rank <= b.Top:
-		c.Reason = fmt.Sprintf("members stay up to rank %d", b.Top*3/2)
+		c.Reason = fmt.Sprintf("members stay up to rank %d", b.StayRank())
 	default:
 		c.Reason = fmt.Sprintf("not among the top %d", b.Top)
 	}

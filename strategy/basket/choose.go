@@ -53,7 +53,7 @@ type Choice struct {
 
 // Choose returns the choice for the day that contains now: all symbols of the quote asset by rank, and then those that
 // are left out. It ignores candles of that day and later ones. members are those of the previous choice. They stay up
-// to the rank 1.5 × Top, so that symbols near the limit do not come and go every day. The best others fill the rest.
+// to StayRank, so that symbols near the limit do not come and go every day. The best others fill the rest.
 func (r Rule) Choose(now exchange.Micros, markets []Market, members []string) []Choice {
 	markets = slices.DeleteFunc(slices.Clone(markets), func(m Market) bool { return m.Symbol.QuoteAsset != r.Quote })
 	bases := make(map[string]bool, len(markets))
@@ -78,7 +78,7 @@ func (r Rule) Choose(now exchange.Micros, markets []Market, members []string) []
 	for i := range ranked {
 		c := &ranked[i]
 		c.Rank = i + 1
-		if free > 0 && c.Rank <= r.Top*3/2 && slices.Contains(members, c.Symbol) {
+		if free > 0 && c.Rank <= r.StayRank() && slices.Contains(members, c.Symbol) {
 			c.In, free = true, free-1
 		}
 	}

@@ -58,6 +58,17 @@ func (r Rule) Validate() error {
 	return errors.Join(errs...)
 }
 
+// ValidateHold returns an error if a basket cannot have that number of places.
+func ValidateHold(hold int) error {
+	if hold < 1 || hold > MaxTop {
+		return fmt.Errorf("hold %d: want 1 to %d", hold, MaxTop)
+	}
+	return nil
+}
+
+// StayRank returns the lowest rank at which a member stays, 1.5 × Top.
+func (r Rule) StayRank() int { return r.Top * 3 / 2 }
+
 // Day returns the start of the day that contains a time. The choice is the same for all times of a day.
 func (r Rule) Day(at exchange.Micros) exchange.Micros { return exchange.CandleStart(at, r.Minutes) }
 

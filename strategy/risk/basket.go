@@ -21,6 +21,13 @@ type Basket struct {
 func (b *Basket) Add(t *strategy.Totals) {
 	if t.Positions > 0 {
 		b.Open++
+	}
+	b.AddDelisted(t)
+}
+
+// AddDelisted counts the book of a delisted symbol, which uses budget but no place.
+func (b *Basket) AddDelisted(t *strategy.Totals) {
+	if t.Positions > 0 {
 		b.Used = b.Used.Add(decimal.Max(decimal.Zero, t.Used))
 	}
 }

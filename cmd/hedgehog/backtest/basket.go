@@ -46,11 +46,9 @@ func basketOf(c *cli.Context) (b backtest.Basket, err error) {
 		}
 		b.Without = append(b.Without, name)
 	}
-	switch err := b.Validate(); {
+	switch err := cmp.Or(b.Validate(), basket.ValidateHold(b.Hold)); {
 	case err != nil:
 		return b, command.UsageErrorf(c, "--%v", err)
-	case b.Hold < 1 || b.Hold > basket.MaxTop:
-		return b, command.UsageErrorf(c, "--hold %d: want 1 to %d", b.Hold, basket.MaxTop)
 	case c.NArg() > 0:
 		return b, command.UsageErrorf(c, "a basket chooses its symbols: give either symbols, or --top, --hold, --quote and --without")
 	case strings.Contains(c.String("strategy"), ","):
