@@ -69,6 +69,9 @@ type Config struct {
 	period *Period // that the trades are from, or nil
 }
 
+// DefaultCommission is the commission rate if that of the account is not known: 0.1 %.
+var DefaultCommission = decimal.New(1, -3)
+
 // DefaultConfig returns the configuration for a symbol with the default settings of a strategy and
 // 0.1 % commission.
 func DefaultConfig(symbol exchange.Symbol, definition *strategy.Definition) Config {
@@ -76,17 +79,22 @@ func DefaultConfig(symbol exchange.Symbol, definition *strategy.Definition) Conf
 		Symbol:     symbol,
 		Definition: definition,
 		Settings:   strategy.DefaultSettings(definition.Name),
-		Commission: decimal.New(1, -3),
+		Commission: DefaultCommission,
 	}
 }
 
-// Timeframe returns the length in minutes of the strategy's first candles, or 0 if it needs none. The settings must have all
-// parameters.
+// Series returns the candles that the strategy needs. The settings must have all parameters.
+func (c Config) Series() []strategy.Series {
+	if c.Definition.Series == nil {
+		return nil
+	}
+	return c.Definition.Series(c.Settings.Params)
+}
+
+// Timeframe returns the length in minutes of the candles of the first series, or 0 if there is none.
 func (c Config) Timeframe() int {
-	if c.Definition.Series != nil {
-		if all := c.Definition.Series(c.Settings.Params); len(all) > 0 {
-			return all[0].Minutes
-		}
+	if all := c.Series(); len(all) > 0 {
+		return all[0].Minutes
 	}
 	return 0
 }

@@ -233,10 +233,8 @@ func basketNotes(b *backtest.Basket, parts []part, shared *tradeSource) []string
 			downloadAdvice(b.Quote, b.Minutes, shared)+" fetches them.")
 	}
 	needed, guessed, coarse := b.Minutes, 0, 0
-	if config := parts[0].setup.config; config.Definition.Series != nil {
-		for _, s := range config.Definition.Series(config.Settings.Params) {
-			needed = min(needed, s.Minutes)
-		}
+	for _, s := range parts[0].setup.config.Series() {
+		needed = min(needed, s.Minutes)
 	}
 	for _, p := range parts {
 		if p.src.member.Filters.TickSize.IsZero() {

@@ -49,12 +49,10 @@ func (s Source) positions(ctx context.Context, book string) ([]*strategy.Positio
 func (s Source) tradesSince(ctx context.Context, config backtest.Config, start exchange.Micros, progress func(float64)) (backtest.Trades, error) {
 	s.From = start - minutes(1)
 	shortest := 0 // length in minutes of the shortest candles that the strategy needs
-	if config.Definition.Series != nil {
-		for _, series := range config.Definition.Series(config.Settings.Params) {
-			if series.Symbol == "" {
-				s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-minutes(series.Count*series.Minutes))
-				shortest = min(cmp.Or(shortest, series.Minutes), series.Minutes)
-			}
+	for _, series := range config.Series() {
+		if series.Symbol == "" {
+			s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-minutes(series.Count*series.Minutes))
+			shortest = min(cmp.Or(shortest, series.Minutes), series.Minutes)
 		}
 	}
 	first := exchange.Trade{Time: start}
