@@ -22,11 +22,8 @@ const candlePage = 300
 
 // Candles implements exchange.Exchange. The exchange does not count trades: a candle with a volume has one.
 func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
-	if err := link.CheckPage(symbol, limit); err != nil {
-		return nil, fmt.Errorf("candles: %w", err)
-	}
-	if bars[minutes] == "" {
-		return nil, fmt.Errorf("candles of %d minutes: want one of %v", minutes, exchange.CandleMinutes)
+	if err := checkCandles(symbol, minutes, limit); err != nil {
+		return nil, err
 	}
 	listed, err := c.listCandles(ctx, symbol, minutes, limit)
 	if err == nil && len(listed) > 0 {
@@ -44,11 +41,8 @@ func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int)
 
 // CandlesBefore implements exchange.Exchange.
 func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
-	if err := link.CheckPage(symbol, candlePage); err != nil {
-		return nil, fmt.Errorf("candles: %w", err)
-	}
-	if bars[minutes] == "" {
-		return nil, fmt.Errorf("candles of %d minutes: want one of %v", minutes, exchange.CandleMinutes)
+	if err := checkCandles(symbol, minutes, candlePage); err != nil {
+		return nil, err
 	}
 	params := url.Values{"instId": {symbol}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(candlePage)}, "after": {formatID((before - 1).Millis() + 1)}}
 	candles, err := fetch(ctx, c, getPastCandles, params, func(w wire.Candle) (exchange.Candle, error) {
@@ -59,6 +53,17 @@ func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, 
 	}
 	slices.Reverse(candles)
 	return candles, nil
+}
+
+// checkCandles validates the arguments of a request for candles.
+func checkCandles(symbol string, minutes, limit int) error {
+	if err := link.CheckPage(symbol, limit); err != nil {
+		return fmt.Errorf("candles: %w", err)
+	}
+	if bars[minutes] == "" {
+		return fmt.Errorf("candles of %d minutes: want one of %v", minutes, exchange.CandleMinutes)
+	}
+	return nil
 }
 
 // listCandles returns the latest candles, newest first.

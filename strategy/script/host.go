@@ -329,12 +329,17 @@ func (c *Crash) String() string { return string(c.text) }
 // Reason returns the limit that the process has exceeded, or an empty string. memory is the argument of Confine.
 func (c *Crash) Reason(memory uint64) string {
 	switch text := c.String(); {
-	case strings.Contains(text, outOfMemory), strings.Contains(text, "cannot allocate memory"),
-		strings.Contains(text, "ThreadSanitizer failed to allocate"): // with the race detector
+	case lacksMemory(text):
 		return fmt.Sprintf("it used more than %d MB of memory", memory>>20)
 	case strings.Contains(text, "stack exceeds"):
 		return "its values are nested too deeply"
 	default:
 		return ""
 	}
+}
+
+// lacksMemory reports whether the standard error output of a process shows that an allocation has failed.
+func lacksMemory(stderr string) bool {
+	return strings.Contains(stderr, outOfMemory) || strings.Contains(stderr, "cannot allocate memory") ||
+		strings.Contains(stderr, "ThreadSanitizer failed to allocate") // with the race detector
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"runtime/debug"
-	"strings"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -69,7 +68,7 @@ func startReporter() error {
 // report is the main function of the reporter.
 func report() {
 	text, _ := io.ReadAll(os.Stdin) // as much as can be read
-	if s := string(text); strings.Contains(s, outOfMemory) || strings.Contains(s, "cannot allocate memory") {
+	if lacksMemory(string(text)) {
 		text = []byte(fmt.Sprintln("hedgehog: the strategy needs too much memory: look for a list or a text that keeps growing"))
 	}
 	_, _ = os.Stderr.Write(text)
