@@ -23,22 +23,26 @@ func (app *App) Baskets(ctx context.Context) ([]api.Basket, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := make([]api.Basket, len(stored))
-	for i := range stored {
-		if all[i], err = app.describeBasket(ctx, &stored[i]); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+	return app.describeBaskets(ctx, stored...)
 }
 
-func (app *App) describeBasket(ctx context.Context, b *storage.BasketState) (api.Basket, error) {
-	ranking, err := app.db.Ranking(ctx, b.Name())
-	if err != nil {
-		return api.Basket{}, err
+func (app *App) describeBaskets(ctx context.Context, stored ...storage.BasketState) ([]api.Basket, error) {
+	all := make([]api.Basket, len(stored))
+	if len(stored) == 0 {
+		return all, nil
 	}
 	prices, err := app.db.SymbolRisks(ctx)
-	return baskets.Describe(b, ranking, prices), err
+	if err != nil {
+		return nil, err
+	}
+	for i := range stored {
+		ranking, err := app.db.Ranking(ctx, stored[i].Name())
+		if err != nil {
+			return nil, err
+		}
+		all[i] = baskets.Describe(&stored[i], ranking, prices)
+	}
+	return all, nil
 }
 
 // storedBasket returns a basket, or a new one if it does not exist.
@@ -101,7 +105,11 @@ func (app *App) changeBasket(ctx context.Context, c storage.BasketChange) (api.B
 	if err != nil {
 		return api.Basket{}, err
 	}
-	return app.describeBasket(ctx, &b)
+	described, err := app.describeBaskets(ctx, b)
+	if err != nil {
+		return api.Basket{}, err
+	}
+	return described[0], nil
 }
 
 // sampleSymbols is the number of symbols in which the settings of a basket are tried.

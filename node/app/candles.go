@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"hedgehog/exchange"
@@ -56,7 +57,7 @@ type candleCache struct {
 	now    func() time.Time
 	pace   *rate.Limiter
 
-	turn    chan struct{} // full while a caller uses answers or source
+	turn    *semaphore.Weighted // held while a caller uses answers or source
 	answers map[api.ExchangeCandlesQuery]candleAnswer
 }
 
@@ -69,7 +70,7 @@ type candleAnswer struct {
 func newCandleCache(source candleSource, now func() time.Time) *candleCache {
 	return &candleCache{
 		source: source, now: now, pace: rate.NewLimiter(4, 20),
-		turn: make(chan struct{}, 1), answers: make(map[api.ExchangeCandlesQuery]candleAnswer),
+		turn: semaphore.NewWeighted(1), answers: make(map[api.ExchangeCandlesQuery]candleAnswer),
 	}
 }
 
@@ -80,12 +81,10 @@ func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([
 	failed := func(err error) error {
 		return &requestError{ErrExchange, fmt.Sprintf("the exchange has not sent the candles of %s: %v", q.Symbol, err)}
 	}
-	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
-	case <-ctx.Done():
+	if c.turn.Acquire(ctx, 1) != nil {
 		return nil, failed(context.Cause(ctx))
 	}
+	defer c.turn.Release(1)
 	maps.DeleteFunc(c.answers, func(_ api.ExchangeCandlesQuery, a candleAnswer) bool { return c.now().Sub(a.at) >= candlesAge })
 	a, known := c.answers[q]
 	if !known {
