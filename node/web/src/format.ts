@@ -4,6 +4,9 @@ import type { Account } from "./api.gen";
 import { group, multiply, places, round, sign, trim } from "./decimal";
 import { wallTime } from "./zone";
 
+/** The length of a day in microseconds. */
+export const dayUS = 86_400_000_000;
+
 // These currencies have two decimal places. Other assets have up to eight, like on exchanges.
 const cents = new Set(["USDT", "USDC", "BUSD", "FDUSD", "TUSD", "USD", "EUR", "GBP", "TRY", "DAI"]);
 

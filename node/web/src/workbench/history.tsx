@@ -3,7 +3,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { call, data, query } from "../api";
 import { group } from "../decimal";
-import { day, lengthName } from "../format";
+import { day, dayUS, lengthName } from "../format";
+import { lengths } from "../series";
 import { may } from "../store";
 import { Button, Section, Table } from "../ui";
 import { zone } from "../zone";
@@ -30,9 +31,6 @@ interface Props {
   /** Called when the node has stored more. */
   onChange: () => void;
 }
-
-const lengths = [1, 5, 15, 60, 240, 1440, 0];
-const dayUS = 86_400_000_000;
 
 const kindName = (minutes = 0) => (minutes === 0 ? "trades" : `${lengthName(minutes)} candles`);
 const number = (n: number) => group(String(n));
@@ -100,7 +98,7 @@ export function History({ symbol, period, minutes = 15, onChange }: Props) {
         {known?.listed && latest?.state !== "running" && (
           <div class="tools">
             <select aria-label="What to download" value={length} onChange={(e) => setLength(Number(e.currentTarget.value))}>
-              {lengths.map((m) => <option key={m} value={m}>{kindName(m)}</option>)}
+              {[...lengths, 0].map((m) => <option key={m} value={m}>{kindName(m)}</option>)}
             </select>
             <span>from {day(request.from_us)} to {day(to)}</span>
             <Button need="trade" kind={known.stored.length === 0 ? "primary" : "plain"} onClick={start}>Download</Button>

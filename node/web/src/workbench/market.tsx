@@ -1,12 +1,11 @@
 // The choice of what a strategy is tested on: the symbol and the period.
 
 import { useEffect, useState } from "preact/hooks";
-import { day } from "../format";
+import { day, dayUS } from "../format";
 import { status } from "../store";
 import { parseWallTime } from "../zone";
 import type { Market } from "./trial";
 
-const dayUS = 86_400_000_000;
 const periods = { "last week": 7, "last month": 30, "last 3 months": 91, "last year": 365 };
 
 export function MarketBar({ market: { setup, set, rows } }: { market: Market }) {

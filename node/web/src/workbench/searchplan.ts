@@ -2,6 +2,7 @@
 
 import { compare, round, trim } from "../decimal";
 import { faultOf, numberOf, type Field } from "../draft";
+import { lengths } from "../series";
 import type { SearchTrial } from "../api.gen";
 
 /** The values to try of a setting, as the texts of its fields. */
@@ -31,11 +32,9 @@ export function defaultRange(f: Field, present: string): Range {
   };
 }
 
-const lengths = ["1", "5", "15", "60", "240", "1440"];
-
 /** Returns the values of a range, or what is wrong with it. */
 export function valuesOf(f: Field, r: Range): string[] | string {
-  if (f.unit === "minutes") return lengths.filter((m) => faultOf(f, m) === "");
+  if (f.unit === "minutes") return lengths.map(String).filter((m) => faultOf(f, m) === "");
   const fault = faultOf(f, r.low) || faultOf(f, r.high);
   if (fault) return fault;
   const [low, high, steps] = [numberOf(r.low, true)!, numberOf(r.high, true)!, Number(r.steps)];
