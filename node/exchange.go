@@ -61,7 +61,7 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 	}
 }
 
-// importsConfig says where the node gets past trades and candles. An exchange at another URL has no archive.
+// importsConfig returns the sources of past trades and candles. An exchange at another URL has no archive.
 func (n *Node) importsConfig(disk *diskWatch) imports.Config {
 	c := imports.Config{
 		DataDir: n.config.DataDir, UserAgent: n.exchange.Config.UserAgent, MaxFile: imports.MaxFile,

@@ -11,8 +11,8 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// A document with one of these prefixes before a symbol says that a basket has begun to stream or to assign it, and
-// that no user has asked for the same since. The last basket that leaves the symbol ends that.
+// A document with one of these prefixes and a symbol records that a basket started its stream or assigned it, and
+// that no user has requested the same since. The last basket to leave the symbol undoes the change.
 const (
 	streamedDocument = "basket streams:"
 	enabledDocument  = "basket assigns:"

@@ -188,7 +188,7 @@ func TestWaitingSymbolGetsTheFreePlace(t *testing.T) {
 	if want := []string{"AUSDT BUY 2", fmt.Sprint("AUSDT SELL ", recovers), fmt.Sprint("BUSDT BUY ", recovers+2)}; !slices.Equal(got, want) {
 		t.Errorf("fills %q, want %q", got, want)
 	}
-	// If A is delisted instead, its cost counts for ever.
+	// If A is delisted instead, its cost counts forever.
 	p, fills := runBasket(t, 1, members, map[string]int{"AUSDT": 1}, price)
 	if len(fills) != 1 || len(p.Results[0].Open) != 1 || p.Results[1].Trades != 4*144 {
 		t.Errorf("fills %+v, results %+v", fills, p.Results)

@@ -77,9 +77,9 @@ type layout struct {
 	kind  Kind
 	at    [roles]int // index of the cell; -1: there is none
 	width int        // number of columns; cells after them must be empty
-	// okx says that the file is from OKX's archive: colMaker has the side of the taker.
+	// okx reports whether the file is from OKX's archive, where colMaker holds the taker's side.
 	okx bool
-	// exact says that the symbols are written as their exchange names them, so that a hyphen stays.
+	// exact reports whether symbols use the exchange's own spelling. Hyphens are then kept.
 	exact bool
 }
 

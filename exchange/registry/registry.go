@@ -41,7 +41,7 @@ type Entry struct {
 	// LateChanges is for how long requests of a symbol's former owner could change orders, where the exchange does not promise
 	// that they expire earlier; 0: they do. The new owner lists the open orders again after that time.
 	LateChanges time.Duration
-	// SlowTrades says that its API gives only a few hundred past trades a second.
+	// SlowTrades reports whether the API returns only a few hundred past trades a second.
 	SlowTrades bool
 	// Archive is the exchange whose public archive has these trades: binance or okx; empty: none.
 	Archive string

@@ -172,11 +172,11 @@ type Strategy struct {
 	Name    string           `json:"name"`
 	Summary string           `json:"summary"` // what the strategy does, in one sentence
 	Params  []strategy.Param `json:"params"`
-	// When the script was added. Missing for strategies that Hedgehog ships.
+	// When the script was added. Missing for built-in strategies.
 	AddedUS exchange.Micros `json:"added_us,omitempty"`
 	// Source of a script. GET /strategies leaves it out.
 	Source string `json:"source,omitempty"`
-	// The books that have this strategy, or this version of a script. Only GET /strategies has them.
+	// The books that use this strategy or script version. Only GET /strategies sets this field.
 	Books []StrategyBook `json:"books,omitempty"`
 }
 

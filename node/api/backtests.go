@@ -103,7 +103,7 @@ type BacktestResult struct {
 	Backtest
 	// Missing until the backtest is done. It lists the latest 500 closed positions.
 	Result *backtest.Result `json:"result,omitempty"`
-	// The script as it was tested. Missing for strategies that Hedgehog ships.
+	// The script as it was tested. Missing for built-in strategies.
 	Source string `json:"source,omitempty"`
 }
 

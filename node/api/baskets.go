@@ -12,7 +12,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// BasketStatus says whether a basket trades.
+// BasketStatus is the trading state of a basket.
 type BasketStatus string
 
 // The statuses of a basket.
@@ -66,7 +66,7 @@ type BasketCandidate struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// MemberState says what the book of a basket's symbol does.
+// MemberState is the state of a symbol in a basket.
 type MemberState string
 
 // The states of a basket's symbols.
@@ -116,7 +116,7 @@ func (c *Client) StartBasket(ctx context.Context, name string, change BasketChan
 	return b, c.call(ctx, http.MethodPost, "/baskets/"+url.PathEscape(name)+"/start", nil, change, &b)
 }
 
-// StopBasket has a basket buy nothing more.
+// StopBasket stops a basket's purchases.
 func (c *Client) StopBasket(ctx context.Context, name string) (b Basket, err error) {
 	return b, c.call(ctx, http.MethodPost, "/baskets/"+url.PathEscape(name)+"/stop", nil, nil, &b)
 }

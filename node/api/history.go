@@ -95,7 +95,7 @@ func (c *Client) History(ctx context.Context, symbol string) (h History, err err
 	return h, c.call(ctx, http.MethodGet, "/history", url.Values{"symbol": {symbol}}, nil, &h)
 }
 
-// StartDownload has the node download history from its exchange.
+// StartDownload starts a download of history from the node's exchange.
 func (c *Client) StartDownload(ctx context.Context, r DownloadRequest) (d Download, err error) {
 	return d, c.call(ctx, http.MethodPost, "/history/downloads", nil, r, &d)
 }

@@ -33,7 +33,7 @@ type Example struct {
 	Source  string `json:"source"`
 }
 
-// Capacity says how much more a node can compute: GET /capacity.
+// Capacity is a node's free computing capacity: GET /capacity.
 type Capacity struct {
 	Node string `json:"node"`
 	// How many more processes can start, by their kind, such as "check", "preview" and "backtest". All are 0 if the node

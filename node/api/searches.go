@@ -52,7 +52,7 @@ type SearchResult struct {
 // VariedSetting is a setting that a search has varied.
 type VariedSetting struct {
 	Name   string   `json:"name"`
-	Values []string `json:"values"` // as a Book has them
+	Values []string `json:"values"` // formatted like the settings of a Book
 }
 
 // SearchSample is one of the two parts of a search's period.

@@ -83,7 +83,7 @@ func (app *App) StartBasket(ctx context.Context, name string, c api.BasketChange
 	return app.changeBasket(ctx, change)
 }
 
-// StopBasket has a basket buy nothing more. Its positions end as usual.
+// StopBasket stops a basket's purchases. Its positions end as usual.
 func (app *App) StopBasket(ctx context.Context, name string) (api.Basket, error) {
 	_, exists, err := app.storedBasket(ctx, name)
 	if err != nil {

@@ -43,7 +43,7 @@ func (app *App) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error) 
 	return rates, nil
 }
 
-// markets says which assets the exchange trades for each other.
+// markets indexes the exchange's trading pairs by asset.
 type markets struct {
 	pairs      map[string]map[string]*exchange.Symbol // by both assets, in both orders
 	currencies []string                               // see api.Rates

@@ -56,7 +56,7 @@ func (app *App) LocalCapacity(context.Context, struct{}) (api.Capacity, error) {
 	return api.Capacity{Node: app.config.Node, Free: app.workers.Free()}, nil
 }
 
-// withOtherNode names a node with capacity in an error that says that this one has none. It returns others as they are.
+// withOtherNode adds the name of a node with capacity to an out-of-capacity error. It returns other errors unchanged.
 func (app *App) withOtherNode(ctx context.Context, err error) error {
 	busy, ok := errors.AsType[*worker.BusyError](err)
 	if !ok {

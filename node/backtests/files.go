@@ -36,7 +36,7 @@ func (r *Runner) Chart(id string) ([]byte, error) {
 	return io.ReadAll(file)
 }
 
-// open opens a file of a backtest that is done. missing says why it may not exist.
+// open opens a file of a finished backtest. missing is the reason to report if the file does not exist.
 func (r *Runner) open(id string, path func(id string) string, missing string) (*os.File, error) {
 	b, err := r.Get(id)
 	if err != nil {

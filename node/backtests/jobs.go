@@ -93,7 +93,7 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 	if err := report.HTML(ctx, &html, page); err != nil {
 		return outcome{}, err
 	}
-	c.Result.Positions = nil // the chart has them
+	c.Result.Positions = nil // already in the chart
 	packed, err := compress(c)
 	return outcome{page.Result, html.Bytes(), packed}, err
 }

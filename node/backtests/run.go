@@ -31,7 +31,7 @@ func (r *Runner) run(ctx context.Context, j *job) {
 	r.finish(j, result, err)
 }
 
-// execute has a worker run the backtest, and stores its report and its chart.
+// execute runs the backtest in a worker, and stores its report and its chart.
 func (r *Runner) execute(ctx context.Context, id string, j *job) (backtest.Result, error) {
 	out, err := backtestJob.Run(ctx, r.pool, j.task.Settings.Strategy, j.task, func(done float64) {
 		r.mu.Lock()

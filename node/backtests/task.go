@@ -21,7 +21,7 @@ type Task struct {
 	Symbol     exchange.Symbol
 	Commission decimal.Decimal
 	Settings   strategy.Settings
-	Script     *strategy.Script // that the settings name; nil for a strategy that Hedgehog ships
+	Script     *strategy.Script // named by the settings; nil for a built-in strategy
 	From, To   exchange.Micros  // limits of the trade times, as in storage.TradeRange
 	// Candles estimates the trades from stored candles.
 	Candles    bool

@@ -29,7 +29,7 @@ const (
 	// The pauses after failures double.
 	firstPause = 1300 * time.Millisecond
 	maxPause   = time.Minute
-	// maxWait is the longest time between two looks at the clock, which can be set.
+	// maxWait is the longest wait before the clock is read again, because the clock can jump.
 	maxWait = 30 * time.Minute
 )
 

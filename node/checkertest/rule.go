@@ -58,9 +58,9 @@ const (
 )
 
 // These rules are checked with every buy order and purchase in the journal, against the limits of Checker.RecordBasket.
-// They need Config.LogRecorded. Limits that are lowered apply to what the log allows afterwards. A symbol does not count once
-// somebody else has sold its coins, or the exchange has accepted an order that was given up: the journal then does not
-// show which positions have ended.
+// They need Config.LogRecorded. Limits that are lowered apply to what the log allows afterwards. A symbol is excluded after
+// an external sale of its coins, or after the exchange accepts an abandoned order. In both cases the journal no longer
+// shows which positions have ended.
 const (
 	// BasketPlaces: a basket has positions or buy orders in no more symbols than it has places.
 	BasketPlaces Rule = "basket-places"

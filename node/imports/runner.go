@@ -24,11 +24,11 @@ var (
 // Config configures a Runner.
 type Config struct {
 	DataDir string // of the node; files are kept below it until they are imported
-	// Archive is the URL of the archive with the exchange's trades; empty: there is none. OKX says that it is that of OKX.
+	// Archive is the URL of the archive of the exchange's trades, or empty if there is none.
 	Archive   string
-	OKX       bool
+	OKX       bool   // Archive is OKX's archive
 	UserAgent string // for the archive
-	// Unlimited says that the exchange has no request limits.
+	// Unlimited reports whether the exchange has no request limits.
 	Unlimited bool
 	// MaxFile is the size of the largest file that Import takes, in bytes.
 	MaxFile int64

@@ -19,7 +19,7 @@ func (delisting) OpenOrders(_ context.Context, symbol string) ([]exchange.Order,
 	return []exchange.Order{{Symbol: symbol, ClientID: "x"}}, nil
 }
 
-// priorities is an exchange that fails to list orders, with an error that says whether the request had low priority.
+// priorities is an exchange that fails to list orders. The error reports whether the request had low priority.
 type priorities struct{ exchange.Client }
 
 var errLowPriority = errors.New("low priority")

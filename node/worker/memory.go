@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// availableMemory returns the number of bytes that the machine and the node's control group have left. Only Linux tells.
+// availableMemory returns the number of bytes that the machine and the node's control group have left. It needs Linux.
 func availableMemory() uint64 { return availableIn(os.DirFS("/")) }
 
 func availableIn(root fs.FS) uint64 {

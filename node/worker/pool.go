@@ -38,7 +38,7 @@ type BusyError struct {
 	Reason string
 }
 
-// Error says why there is no capacity.
+// Error returns the reason for the lack of capacity.
 func (e *BusyError) Error() string {
 	return fmt.Sprintf("this node has no capacity for a %s: %s", e.Job, e.Reason)
 }

@@ -14,7 +14,7 @@ type Finding struct {
 	Message  string   `json:"message"` // what is wrong, and how to fix it
 }
 
-// Severity says how bad a finding is.
+// Severity classifies a finding.
 type Severity string
 
 // The severities.

@@ -14,7 +14,7 @@ type Help struct {
 	Text      string `json:"text"` // one sentence
 }
 
-// Reference returns the help for everything that Hedgehog adds to Starlark, and for Starlark's most useful functions.
+// Reference returns the help entries for the script API and for common Starlark built-ins.
 func Reference() []Help {
 	var all []Help
 	for _, entry := range reference {

@@ -34,7 +34,7 @@ func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
 	return db, err
 }
 
-// downloadAtNode has the node download from its exchange, and waits for that. Ctrl-C cancels the download.
+// downloadAtNode starts a download on the node and waits for it to finish. Ctrl-C cancels the download.
 func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 	for _, flag := range []string{"quote", "base-url", "exchange", "rest-url", "keep-files"} {
 		if c.IsSet(flag) {
@@ -118,7 +118,7 @@ func importAtNode(c *cli.Context, files []string) error {
 	return errors.Join(append(errs, command.Print(c, results, func(w io.Writer) { writeImported(w, results) }))...)
 }
 
-// sendFile has the node import a file. If the file is the reason why that fails, the error is in the result.
+// sendFile uploads a file to the node for import. An error in the file is returned in the result.
 func sendFile(c *cli.Context, node *api.Client, path string) (history.FileResult, error) {
 	var file *os.File
 	_, err := dump.Verify(c.Context, path) // the checksum stays here

@@ -95,8 +95,8 @@ func start(c *cli.Context, node *api.Client, symbols []string, what api.Change) 
 	return err
 }
 
-// splitFirstStarts returns the symbols whose data is to be stored from this start on, and the others. A user who has
-// given a symbol a strategy before, or has chosen what to store of it, keeps that choice.
+// splitFirstStarts splits symbols into those that begin to store data with this start, and the rest. A symbol keeps
+// its storage settings if it has had a strategy before, or if the user has set them.
 func splitFirstStarts(c *cli.Context, node *api.Client, symbols []string) (first, others []string, err error) {
 	if c.Bool("no-store") {
 		return nil, symbols, nil

@@ -43,7 +43,7 @@ const (
 	CodeInvalidAuthority  = "50114"
 	CodeUnknownKey        = "50119"
 	CodeNoPermission      = "50120"
-	CodeBlockedAddress    = "50121" // the exchange serves nobody at this IP address
+	CodeBlockedAddress    = "50121" // the exchange blocks this IP address
 	CodeBelowMinimumValue = "50122"
 	CodeParameter         = "51000"
 	CodeUnknownInstrument = "51001"

@@ -242,11 +242,11 @@ export type Strategy = {
   /** What the strategy does, in one sentence. */
   summary: string;
   params: Param[];
-  /** When the script was added. Missing for strategies that Hedgehog ships. */
+  /** When the script was added. Missing for built-in strategies. */
   added_us?: Micros;
   /** Source of a script. GET /strategies leaves it out. */
   source?: string;
-  /** The books that have this strategy, or this version of a script. Only GET /strategies has them. */
+  /** The books that use this strategy or script version. Only GET /strategies sets this field. */
   books?: StrategyBook[];
 };
 
@@ -836,7 +836,7 @@ export type ScriptLog = {
   omitted: number;
 };
 
-/** Says how much more a node can compute: GET /capacity. */
+/** A node's free computing capacity: GET /capacity. */
 export type Capacity = {
   node: string;
   /** How many more processes can start, by their kind, such as "check", "preview" and "backtest". All are 0 if the node is short of memory. */
@@ -1255,7 +1255,7 @@ export type BacktestResult = {
   summary?: BacktestSummary;
   /** Missing until the backtest is done. It lists the latest 500 closed positions. */
   result?: Result;
-  /** The script as it was tested. Missing for strategies that Hedgehog ships. */
+  /** The script as it was tested. Missing for built-in strategies. */
   source?: string;
 };
 
@@ -1295,7 +1295,7 @@ export type SearchResult = {
 /** A setting that a search has varied. */
 export type VariedSetting = {
   name: string;
-  /** As a Book has them. */
+  /** Formatted like the settings of a Book. */
   values: string[];
 };
 

@@ -7,7 +7,7 @@ export interface Verdict {
   text: string;
 }
 
-/** Returns the verdict on an overview. current says whether the node still answers, and quorum whether it has one. */
+/** Returns the verdict on an overview. current is true if the node still answers; quorum is true if it has a quorum. */
 export function verdictOf({ account, issues, protection }: Overview, current: boolean, quorum: boolean): Verdict {
   const others = issues.filter((i) => i.kind !== "halted");
   const problems = others.filter((i) => i.severity !== "notice").length;

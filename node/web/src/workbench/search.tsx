@@ -25,7 +25,7 @@ const objectives = { profit: "profit", drawdown_adjusted: "profit for its drawdo
 
 const path = (id: string) => `/searches/${encodeURIComponent(id)}`;
 
-/** What the panels had, by strategy and name. A search stays while the user looks at the backtest of its settings. */
+/** The state of the panels, by strategy and name. It keeps a search while the user views the backtest of its settings. */
 const kept = new Map<string, unknown>();
 
 /** Like useState, with a value that outlives the component. */
