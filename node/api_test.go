@@ -23,11 +23,7 @@ import (
 // newExchange serves an exchange with XRPUSDT. Its only trades are those of the test.
 func newExchange(t testing.TB) *testExchange {
 	t.Helper()
-	rules, err := sim.SymbolFor("XRPUSDT")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return serveExchange(t, sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules})))
+	return serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
 }
 
 // trade makes a trade of XRPUSDT.

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -15,15 +14,7 @@ import (
 // newExchangeWithPast is newActiveExchange for symbols that have past candles.
 func newExchangeWithPast(t *testing.T, symbols ...string) *testExchange {
 	t.Helper()
-	var rules []exchange.Symbol
-	for _, name := range symbols {
-		s, err := sim.SymbolFor(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		rules = append(rules, s)
-	}
-	m := serveExchange(t, sim.DefaultConfig(sim.InfoFor(rules)))
+	m := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, symbols...)))
 	config := sim.DefaultWalk(symbols)
 	config.Past = true
 	m.walkWith(t, config)

@@ -22,6 +22,12 @@ import (
 // newActiveExchange serves an exchange with trades at random-walk prices for the symbols.
 func newActiveExchange(t *testing.T, symbols ...string) *testExchange {
 	t.Helper()
+	return randomWalkExchange(t, simulatedInfo(t, symbols...), symbols...)
+}
+
+// simulatedInfo returns the simulated exchange's rules for the symbols.
+func simulatedInfo(t testing.TB, symbols ...string) exchange.ExchangeInfo {
+	t.Helper()
 	var rules []exchange.Symbol
 	for _, name := range symbols {
 		s, err := sim.SymbolFor(name)
@@ -30,7 +36,7 @@ func newActiveExchange(t *testing.T, symbols ...string) *testExchange {
 		}
 		rules = append(rules, s)
 	}
-	return randomWalkExchange(t, sim.InfoFor(rules), symbols...)
+	return sim.InfoFor(rules)
 }
 
 // randomWalkExchange serves an exchange with that info, and trades at random-walk prices for

@@ -1,9 +1,7 @@
 package data_test
 
 import (
-	"archive/zip"
 	"bytes"
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -22,19 +20,8 @@ func (s *shelves) month(t testing.TB, symbol string, month time.Month) {
 	t.Helper()
 	start := time.Date(2025, month, 1, 0, 0, 0, 0, time.UTC)
 	name := symbol + "-1d-" + start.Format("2006-01")
-	var packed bytes.Buffer
-	w := zip.NewWriter(&packed)
-	file, err := w.Create(name + ".csv")
-	if err != nil {
-		t.Fatal(err)
-	}
-	fmt.Fprintf(file, "%d,2,3,1,2,10,%d,20,5,5,10,0\n", start.UnixMicro(), start.AddDate(0, 0, 1).UnixMicro()-1)
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	path := "/data/spot/monthly/klines/" + symbol + "/1d/" + name + ".zip"
-	s.files[path] = packed.Bytes()
-	s.files[path+".CHECKSUM"] = fmt.Appendf(nil, "%x  %s.zip\n", sha256.Sum256(packed.Bytes()), name)
+	row := fmt.Appendf(nil, "%d,2,3,1,2,10,%d,20,5,5,10,0\n", start.UnixMicro(), start.AddDate(0, 0, 1).UnixMicro()-1)
+	s.add(t, "/data/spot/monthly/klines/"+symbol+"/1d/", name, row)
 }
 
 // withListing returns the URL of the archive with a listing of the sorted names, as S3 has it, in pages of two.

@@ -48,24 +48,34 @@ func newShelves(t testing.TB) *shelves {
 func (s *shelves) dump(t testing.TB, day time.Time, trades []exchange.TradeEvent) string {
 	t.Helper()
 	name := "XRPUSDT-trades-" + day.Format(time.DateOnly)
+	var rows []byte
+	for _, e := range trades {
+		if e.TradeTime.Time().Truncate(24 * time.Hour).Equal(day) {
+			rows = fmt.Appendf(rows, "%d,%s,%s,%s,%d,%t,True\n", e.ID, e.Price, e.Quantity, e.Price.Decimal().Mul(e.Quantity.Decimal()), e.TradeTime, e.BuyerIsMaker)
+		}
+	}
+	s.add(t, "/data/spot/daily/trades/XRPUSDT/", name, rows)
+	return name + ".zip"
+}
+
+// add stores rows as a zipped CSV file in dir, along with its checksum.
+func (s *shelves) add(t testing.TB, dir, name string, rows []byte) {
+	t.Helper()
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
 	file, err := w.Create(name + ".csv")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, e := range trades {
-		if e.TradeTime.Time().Truncate(24 * time.Hour).Equal(day) {
-			fmt.Fprintf(file, "%d,%s,%s,%s,%d,%t,True\n", e.ID, e.Price, e.Quantity, e.Price.Decimal().Mul(e.Quantity.Decimal()), e.TradeTime, e.BuyerIsMaker)
-		}
+	if _, err := file.Write(rows); err != nil {
+		t.Fatal(err)
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	path := "/data/spot/daily/trades/XRPUSDT/" + name + ".zip"
+	path := dir + name + ".zip"
 	s.files[path] = packed.Bytes()
 	s.files[path+".CHECKSUM"] = fmt.Appendf(nil, "%x  %s.zip\n", sha256.Sum256(packed.Bytes()), name)
-	return name + ".zip"
 }
 
 // fourDays returns an exchange with a trade every ten minutes for more than four days, and an archive
