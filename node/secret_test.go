@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -134,16 +135,16 @@ func TestMachinesThatCannotJoinLearnWhy(t *testing.T) {
 	token := c.nodes["n1"].invite(t, 1)
 	for name, test := range map[string]struct {
 		change func(*invite.Request)
-		want   string
+		want   string // a regular expression; the time in transit changes a difference of clocks
 	}{
-		"clock ahead":  {func(r *invite.Request) { r.Time = r.Time.Add(3 * time.Hour) }, "s ahead of"},
-		"clock behind": {func(r *invite.Request) { r.Time = r.Time.Add(-72 * time.Hour) }, "is 72h0m"},
+		"clock ahead":  {func(r *invite.Request) { r.Time = r.Time.Add(3 * time.Hour) }, `is (3h0m0|2h59m\d+)s ahead of`},
+		"clock behind": {func(r *invite.Request) { r.Time = r.Time.Add(-72 * time.Hour) }, `is 72h0m\d+s behind`},
 		"name taken":   {func(r *invite.Request) { r.Node = "n2" }, "--name"},
 		"old data":     {func(r *invite.Request) { r.Cluster = "another" }, "--data-dir"},
 	} {
 		r := request(t, "n3")
 		test.change(&r)
-		if _, err := invite.Ask(t.Context(), token, r); err == nil || !strings.Contains(err.Error(), test.want) {
+		if _, err := invite.Ask(t.Context(), token, r); err == nil || !regexp.MustCompile(test.want).MatchString(err.Error()) {
 			t.Errorf("%s: error %v, want %q in it", name, err, test.want)
 		}
 	}
