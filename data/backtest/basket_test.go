@@ -108,7 +108,7 @@ func TestChoiceIsThatOfLiveTrading(t *testing.T) {
 }
 
 // runBasket trades symbols with the naive strategy and a budget of 100 for each place. members has those of each day.
-// A symbol has a trade every ten minutes on as many days as lasts says. It returns the fills too.
+// A symbol trades every ten minutes, for the number of days in lasts. It returns the fills too.
 func runBasket(t failer, hold int, members [][]string, lasts map[string]int, price func(symbol string, n int) exchange.Units) (backtest.Portfolio, []exchange.Fill) {
 	t.Helper()
 	b := backtest.Basket{Selection: backtest.Selection{Rule: topRule(3)}, Hold: hold, Budget: decimal.NewFromInt(int64(100 * hold))}

@@ -125,7 +125,7 @@ func (w *world) notTrading(seen map[string]int64) string {
 	return missing
 }
 
-// allOn reports whether all books of a symbol are on, but for that of the basket.
+// allOn reports whether all books of a symbol are on, except the basket's.
 func (w *world) allOn(books []strategy.Settings) bool {
 	books = slices.DeleteFunc(slices.Clone(books), func(b strategy.Settings) bool { return b.Basket })
 	return len(books) == len(w.ownBooks()) && !slices.ContainsFunc(books, func(b strategy.Settings) bool { return b.Status != strategy.On })

@@ -17,7 +17,7 @@ var budget = decimal.NewFromInt(1000)
 // bookNames are the books that trade each symbol side by side, named after their strategies.
 var bookNames = []string{"naive", "grid", "dca"}
 
-// ownBooks returns those of a run. A basket takes the place of the first, so that the run does not take much longer.
+// ownBooks returns the books outside the basket. A basket replaces the first one, so that the run does not take much longer.
 func (w *world) ownBooks() []string {
 	if w.hasBasket() {
 		return bookNames[1:]
@@ -25,7 +25,7 @@ func (w *world) ownBooks() []string {
 	return bookNames
 }
 
-// allBooks has that of the basket too.
+// allBooks includes the basket's book.
 var allBooks = append(slices.Clone(bookNames), basketName)
 
 // bookSettings returns the settings of a new book of the symbol with the given index.
