@@ -302,3 +302,15 @@ func TestInvalidUploadsAreRefusedAndLeaveNoFile(t *testing.T) {
 		t.Errorf("the directory for uploads: %v, want none", err)
 	}
 }
+
+func TestUploadLeftByACrashIsRemovedBeforeRun(t *testing.T) {
+	dir := t.TempDir()
+	left := filepath.Join(dir, "upload")
+	if err := os.Mkdir(left, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	imports.New(imports.Config{DataDir: dir}, nil, nil, nil, nil)
+	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the directory for uploads: %v, want none", err)
+	}
+}

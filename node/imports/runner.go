@@ -64,17 +64,15 @@ type Runner struct {
 	downloads map[string]*download // the latest of each symbol
 }
 
-// New returns a Runner. Downloads begin when Run is called.
+// New returns a Runner, and removes an upload that a crash has left. Downloads begin when Run is called.
 func New(c Config, db *storage.DB, x Exchange, symbols Symbols, log *slog.Logger) *Runner {
-	return &Runner{config: c, db: db, exchange: x, symbols: symbols, log: log, started: make(chan *download, maxDownloads), downloads: make(map[string]*download)}
+	r := &Runner{config: c, db: db, exchange: x, symbols: symbols, log: log, started: make(chan *download, maxDownloads), downloads: make(map[string]*download)}
+	_ = os.RemoveAll(r.uploadDir()) // Import tries again
+	return r
 }
 
 // Run runs downloads until ctx ends.
 func (r *Runner) Run(ctx context.Context) error {
-	if r.importing.TryLock() { // otherwise Import has done it
-		_ = os.RemoveAll(r.uploadDir()) // left by a crash; Import tries again
-		r.importing.Unlock()
-	}
 	var running sync.WaitGroup
 	defer running.Wait()
 	for {
