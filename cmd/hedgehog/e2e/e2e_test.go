@@ -103,7 +103,8 @@ func (r *recording) finish() {
 }
 
 func TestTradingARecordedDay(t *testing.T) {
-	r := record(t, []string{exchangetest.FirstDay}, "max")
+	// The price never returns to that of the first 2,000 trades. At full speed, buy orders can arrive too late to fill.
+	r := record(t, []string{exchangetest.FirstDay}, "lockstep")
 	if len(r.trades) != dayTrades || r.trades[0].id != dayFirstID || r.lastID() != dayLastID {
 		t.Fatalf("the dump has %d trades from %d to %d", len(r.trades), r.trades[0].id, r.lastID())
 	}
