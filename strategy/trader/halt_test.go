@@ -256,6 +256,21 @@ func TestPriceOfAFillHasATime(t *testing.T) {
 	}
 }
 
+// Its price could trigger a stop-loss, or keep one from the exchange.
+func TestAnOldFillIsNotThePriceOfANewOwner(t *testing.T) {
+	old := func(d *driver) {
+		d.Update(d.now, &exchange.OrderUpdate{Fills: []exchange.Fill{{TradeID: 7, Price: amount("0.4"), Quantity: amount("1"), Time: d.now - 3*second}}})
+	}
+	d := drive(t, buyLots(1))
+	old(d)
+	d.want()
+	d.SetPrice(d.now, d.now, exchange.MustParseUnits("0.5"))
+	old(d)
+	if step, err := d.Step(); err != nil || !step.Price.Equal(amount("0.5")) {
+		t.Errorf("step with the price %s, %v; want 0.5", step.Price, err)
+	}
+}
+
 func TestRestOfACanceledManualOrderIsNotBoughtLater(t *testing.T) {
 	d := driveDefinition(t, &manual.Definition, strategy.BookState{})
 	d.trade(1, "1")
