@@ -9,9 +9,14 @@ import (
 	"hedgehog/node/member"
 )
 
-// shareWindow is the time between two requests. Calls that arrive meanwhile share the next one. After a
-// takeover many traders start at the same time.
-const shareWindow = 100 * time.Millisecond
+const (
+	// shareWindow is the time between two requests. Calls that arrive meanwhile share the next one. After a
+	// takeover many traders start at the same time.
+	shareWindow = 100 * time.Millisecond
+	// sharePause is how long a request waits at least. Of calls that arrive together, all but the one that runs first
+	// would wait for shareWindow otherwise.
+	sharePause = 50 * time.Microsecond
+)
 
 // shared answers calls that arrive at about the same time with the response to one request, which
 // is sent after all of them.
@@ -53,7 +58,7 @@ func (s *shared[T]) get(ctx context.Context, symbol string) (T, exchange.Micros,
 	due := s.sent.Add(shareWindow)
 	s.mu.Unlock()
 	if first {
-		c.err = member.Pause(ctx, time.Until(due))
+		c.err = member.Pause(ctx, max(time.Until(due), sharePause))
 		s.mu.Lock()
 		s.next, s.sent = nil, time.Now()
 		s.mu.Unlock()

@@ -44,24 +44,23 @@ func TestSharedRequestIsRepeatedWhenItsFirstCallHasEnded(t *testing.T) {
 	})
 }
 
-func TestCallsShareARequestUnlessItIsTheFirst(t *testing.T) {
+func TestCallsThatArriveTogetherShareARequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked [][]string
 		s := shared[int]{now: func() exchange.Micros { return 0 }, fetch: func(_ context.Context, symbols []string) (int, error) {
 			asked = append(asked, symbols)
 			return 0, nil
 		}}
-		began := time.Now()
-		if _, _, err := s.get(t.Context(), "A"); err != nil || time.Since(began) != 0 {
-			t.Errorf("answered after %s, %v", time.Since(began), err)
-		}
-		var calls sync.WaitGroup
-		for range 3 {
-			calls.Go(func() { _, _, _ = s.get(t.Context(), "B") })
-		}
-		calls.Wait()
-		if len(asked) != 2 || !slices.Equal(asked[1], []string{"B", "B", "B"}) || time.Since(began) != shareWindow {
-			t.Errorf("asked for %q, the last after %s", asked, time.Since(began))
+		for i, want := range []time.Duration{sharePause, shareWindow} {
+			began := time.Now()
+			var calls sync.WaitGroup
+			for range 3 {
+				calls.Go(func() { _, _, _ = s.get(t.Context(), "A") })
+			}
+			calls.Wait()
+			if len(asked) != i+1 || len(asked[i]) != 3 || time.Since(began) != want {
+				t.Fatalf("asked for %q, the last after %s; want 3 symbols after %s", asked, time.Since(began), want)
+			}
 		}
 	})
 }
