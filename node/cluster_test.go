@@ -6,17 +6,21 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/node/checkertest"
 )
 
 // newActiveExchange serves an exchange with trades at random-walk prices for the symbols.
@@ -239,6 +243,37 @@ func TestSymbolsAreDistributedAndMoveWhenANodeLeaves(t *testing.T) {
 	}
 	c.start("n2")
 	c.waitForNodes(3)
+}
+
+func TestEveryNodeStoresTheOrdersOfTradedSymbolsOnly(t *testing.T) {
+	t.Parallel()
+	m := newActiveExchange(t, "BTCUSDT", "XRPUSDT")
+	c := startCluster(t, m)
+	c.env.Lease = patientLease // a new owner would read the orders
+	c.startAll("n1", "n2")
+	c.startTrading("BTCUSDT")
+	account, placed := sim.NewClient(m.engine, "hedgehog", "test"), 0
+	for name, dir := range c.dirs {
+		stored := waitFor(t, "an order in the database of "+name, func() ([]exchange.Order, bool) {
+			placed++
+			for _, o := range []exchange.OrderRequest{ // by hand; their updates arrive in this order
+				{Symbol: "XRPUSDT", Price: decimal.New(4, -1), Quantity: decimal.New(20, 0)},
+				{Symbol: "BTCUSDT", Price: decimal.New(50_000, 0), Quantity: decimal.New(2, -4)},
+			} {
+				o.ClientID, o.Side, o.Type = fmt.Sprint("hand", o.Symbol, placed), exchange.Buy, exchange.Limit
+				u, err := account.PlaceOrder(t.Context(), o)
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, _ = account.CancelOrder(t.Context(), exchange.OrderRef{Symbol: o.Symbol, ID: u.ID}) // it may have filled
+			}
+			db, err := checkertest.ReadDatabase(t.Context(), name, filepath.Join(dir, "hedgehog.db"))
+			return db.Orders, err == nil && slices.ContainsFunc(db.Orders, func(o exchange.Order) bool { return strings.HasPrefix(o.ClientID, "hand") })
+		})
+		if slices.ContainsFunc(stored, func(o exchange.Order) bool { return o.Symbol != "BTCUSDT" }) {
+			t.Errorf("%s has stored orders of a symbol that is not traded: %v", name, stored)
+		}
+	}
 }
 
 func TestEveryNodeReportsTheOwnersLease(t *testing.T) {

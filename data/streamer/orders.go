@@ -1,9 +1,12 @@
 package streamer
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/shopspring/decimal"
 
@@ -14,6 +17,8 @@ import (
 // OrderExchange is the part of the exchange that Orders uses.
 type OrderExchange interface {
 	AllOrders(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.Order, error)
+	OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error)
+	Order(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error)
 	Fills(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
 	RecentFills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error)
 	StreamOrders(ctx context.Context, sink exchange.OrderSink) error
@@ -21,9 +26,10 @@ type OrderExchange interface {
 
 // OrderStore reads the stored orders.
 type OrderStore interface {
-	// OldestOpenOrder returns the id of the symbol's oldest stored order that is
-	// open; if none is open, that of the newest order; 0 if no order is stored.
-	OldestOpenOrder(ctx context.Context, symbol string) (int64, error)
+	// OpenOrders returns the symbol's stored orders that are open.
+	OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error)
+	// NewestOrder returns the id of the symbol's newest stored order, or 0.
+	NewestOrder(ctx context.Context, symbol string) (int64, error)
 	// StoredOrder returns a stored order and the total quantity of its stored fills.
 	// ok is false if the order is not stored.
 	StoredOrder(ctx context.Context, symbol string, id int64) (o exchange.Order, filled decimal.Decimal, ok bool, err error)
@@ -67,45 +73,102 @@ func (s orderSink) Connected(context.Context) error {
 
 // OrderUpdate publishes u.
 func (s orderSink) OrderUpdate(ctx context.Context, u *exchange.OrderUpdate) error {
-	return s.bus.Publish(ctx, bus.Orders(u.Symbol), u)
+	if err := s.bus.Publish(ctx, bus.Orders(u.Symbol), u); err != nil {
+		return err
+	}
+	return s.bus.Publish(ctx, bus.AccountOrders, u)
 }
 
-// ordersPage is the largest number of orders, or fills, in one answer of the exchange.
-const ordersPage = 1000
+const (
+	// ordersPage is the largest number of orders, or fills, that the exchange returns at once.
+	ordersPage = 1000
+	// latestPage is the number of them that CatchUpLatest reads.
+	latestPage = 100
+)
 
-// CatchUp publishes the symbol's orders whose state at the exchange is newer than
-// the stored one, with their fills if some are not stored. It covers the newest page
-// of orders and all orders since the oldest open one that is stored. It is safe for
-// concurrent use.
-func (o *Orders) CatchUp(ctx context.Context, symbol string) error {
-	oldest, err := o.store.OldestOpenOrder(ctx, symbol)
+// CatchUpLatest is CatchUp for what a short interruption leaves out: the latest orders, and older ones that are stored as
+// open. It is for exchanges at which CatchUp takes so long that the symbol may move before it has published anything.
+func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
+	stored, err := o.store.OpenOrders(ctx, symbol)
 	if err != nil {
-		return fmt.Errorf("oldest open order of %s: %w", symbol, err)
+		return fmt.Errorf("stored orders of %s: %w", symbol, err)
 	}
-	// The newest page is always read: orders of another node may be missing from the
-	// store although later ones are stored.
-	page, err := o.page(ctx, symbol, 0)
+	page, err := o.page(ctx, symbol, 0, latestPage)
 	if err != nil {
 		return err
 	}
-	if oldest == 0 || len(page) < ordersPage || page[0].ID <= oldest {
-		return o.publishNewer(ctx, symbol, page)
+	if err := o.publishNewer(ctx, symbol, page, latestPage); err != nil || len(page) < latestPage {
+		return err
 	}
-	newest := page[len(page)-1].ID // the stream delivers later orders
-	for from := oldest; from <= newest; from = page[len(page)-1].ID + 1 {
-		if page, err = o.page(ctx, symbol, from); err != nil {
+	if stored = slices.DeleteFunc(stored, func(s exchange.Order) bool { return s.ID >= page[0].ID }); len(stored) == 0 {
+		return nil
+	}
+	open, err := o.exchange.OpenOrders(ctx, symbol)
+	if err != nil {
+		return err
+	}
+	for _, s := range stored {
+		var current exchange.Order
+		if i := slices.IndexFunc(open, func(k exchange.Order) bool { return k.ID == s.ID }); i >= 0 {
+			current = open[i]
+		} else if current, err = o.exchange.Order(ctx, exchange.OrderRef{Symbol: symbol, ID: s.ID, Type: s.Type}); errors.Is(err, exchange.ErrUnknownOrder) {
+			continue // the exchange has forgotten it
+		} else if err != nil {
 			return err
 		}
-		if err := o.publishNewer(ctx, symbol, page); err != nil || len(page) < ordersPage {
+		if err := o.publishNewer(ctx, symbol, []exchange.Order{current}, latestPage); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// CatchUp publishes the symbol's orders whose state at the exchange is newer than
+// the stored one, with their fills if some are not stored. It covers the newest page
+// of orders and all orders since the oldest open one that is stored. It is safe for
+// concurrent use.
+func (o *Orders) CatchUp(ctx context.Context, symbol string) error {
+	oldest, err := o.oldestOpen(ctx, symbol)
+	if err != nil {
+		return fmt.Errorf("stored orders of %s: %w", symbol, err)
+	}
+	// The newest page is always read: orders of another node may be missing from the
+	// store although later ones are stored.
+	page, err := o.page(ctx, symbol, 0, ordersPage)
+	if err != nil {
+		return err
+	}
+	if oldest == 0 || len(page) < ordersPage || page[0].ID <= oldest {
+		return o.publishNewer(ctx, symbol, page, ordersPage)
+	}
+	newest := page[len(page)-1].ID // the stream delivers later orders
+	for from := oldest; from <= newest; from = page[len(page)-1].ID + 1 {
+		if page, err = o.page(ctx, symbol, from, ordersPage); err != nil {
+			return err
+		}
+		if err := o.publishNewer(ctx, symbol, page, ordersPage); err != nil || len(page) < ordersPage {
+			return err
+		}
+	}
+	return nil
+}
+
+// oldestOpen returns the id of the symbol's oldest stored order that is open; if none is open, that of the newest
+// order; 0 if no order is stored.
+func (o *Orders) oldestOpen(ctx context.Context, symbol string) (int64, error) {
+	open, err := o.store.OpenOrders(ctx, symbol)
+	if err != nil {
+		return 0, err
+	}
+	if len(open) == 0 {
+		return o.store.NewestOrder(ctx, symbol)
+	}
+	return slices.MinFunc(open, func(a, b exchange.Order) int { return cmp.Compare(a.ID, b.ID) }).ID, nil
+}
+
 // page returns a page of orders with ids from from upwards; the newest if from is 0.
-func (o *Orders) page(ctx context.Context, symbol string, from int64) ([]exchange.Order, error) {
-	page, err := o.exchange.AllOrders(ctx, symbol, from, ordersPage)
+func (o *Orders) page(ctx context.Context, symbol string, from int64, size int) ([]exchange.Order, error) {
+	page, err := o.exchange.AllOrders(ctx, symbol, from, size)
 	if err != nil {
 		return nil, fmt.Errorf("orders of %s from id %d: %w", symbol, from, err)
 	}
@@ -118,13 +181,13 @@ type newerOrder struct {
 	needsFills bool // some of its fills are not stored
 }
 
-// publishNewer publishes those of the orders that are newer than stored.
-func (o *Orders) publishNewer(ctx context.Context, symbol string, orders []exchange.Order) error {
+// publishNewer publishes those of the orders that are newer than stored. size is that of a page of fills.
+func (o *Orders) publishNewer(ctx context.Context, symbol string, orders []exchange.Order, size int) error {
 	newer, needFills, err := o.newerThanStored(ctx, symbol, orders)
 	if err != nil {
 		return err
 	}
-	recent, err := o.recentFills(ctx, symbol, needFills)
+	recent, err := o.recentFills(ctx, symbol, needFills, size)
 	if err != nil {
 		return err
 	}
@@ -170,11 +233,11 @@ const minForRecentFills = 5
 
 // recentFills returns the most recent fills by order id, or nil if too few orders
 // need fills for that to pay off.
-func (o *Orders) recentFills(ctx context.Context, symbol string, needFills int) (map[int64][]exchange.Fill, error) {
+func (o *Orders) recentFills(ctx context.Context, symbol string, needFills, size int) (map[int64][]exchange.Fill, error) {
 	if needFills < minForRecentFills {
 		return nil, nil
 	}
-	fills, err := o.exchange.RecentFills(ctx, symbol, ordersPage)
+	fills, err := o.exchange.RecentFills(ctx, symbol, size)
 	if err != nil {
 		return nil, err
 	}

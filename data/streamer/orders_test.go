@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -33,21 +34,22 @@ func (l *memoryStore) put(u exchange.OrderUpdate) {
 	}
 }
 
-func (l *memoryStore) OldestOpenOrder(_ context.Context, symbol string) (int64, error) {
-	var open, newest int64
-	for id, o := range l.orders {
-		if o.Symbol != symbol {
-			continue
+func (l *memoryStore) OpenOrders(_ context.Context, symbol string) (open []exchange.Order, _ error) {
+	for _, id := range slices.Sorted(maps.Keys(l.orders)) {
+		if o := l.orders[id]; o.Symbol == symbol && !o.Status.Done() {
+			open = append(open, o)
 		}
-		newest = max(newest, id)
-		if !o.Status.Done() && (open == 0 || id < open) {
-			open = id
-		}
-	}
-	if open == 0 {
-		return newest, nil
 	}
 	return open, nil
+}
+
+func (l *memoryStore) NewestOrder(_ context.Context, symbol string) (newest int64, _ error) {
+	for id, o := range l.orders {
+		if o.Symbol == symbol {
+			newest = max(newest, id)
+		}
+	}
+	return newest, nil
 }
 
 func (l *memoryStore) StoredOrder(_ context.Context, symbol string, id int64) (exchange.Order, decimal.Decimal, bool, error) {
@@ -332,6 +334,29 @@ func TestCatchUpReadsNewestPageIfNothingIsStored(t *testing.T) {
 		t.Errorf("%d orders published, want 1000 from order-2 to order-1001", len(got))
 	}
 	if want := []string{"orders XRPETH 0"}; !slices.Equal(a.requests, want) {
+		t.Errorf("requests %q, want %q", a.requests, want)
+	}
+}
+
+func TestCatchUpLatestReadsOnePageAndOlderOrdersThatAreStoredAsOpen(t *testing.T) {
+	a := newAccount(t, symbol)
+	l := newMemoryStore()
+	l.put(a.buy(symbol, "0.4"))                                                                      // will be filled
+	l.put(a.buy(symbol, "0.0001"))                                                                   // stays open
+	a.buy(symbol, "0.0001")                                                                          // is left to CatchUp
+	l.put(exchange.OrderUpdate{Order: exchange.Order{ID: -1, Symbol: symbol, Status: exchange.New}}) // is not known any more
+	for range 99 {
+		l.put(a.buy(symbol, "0.0001"))
+	}
+	a.buy(symbol, "0.0001")
+	a.trade(1, "0.3")
+	b := bus.New()
+	seen := subscribe(t, b, bus.Orders(symbol))
+	if err := streamer.NewOrders(a, l, b, nil, discardLog()).CatchUpLatest(t.Context(), symbol); err != nil {
+		t.Fatal(err)
+	}
+	wantUpdates(t, queuedUpdates(t, seen), "order-103 NEW, 0 fills", "order-1 FILLED, 1 fills")
+	if want := []string{"orders XRPETH 0", "fills XRPETH 1"}; !slices.Equal(a.requests, want) {
 		t.Errorf("requests %q, want %q", a.requests, want)
 	}
 }

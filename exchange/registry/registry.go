@@ -41,8 +41,8 @@ type Entry struct {
 	// LateChanges is for how long requests of a symbol's former owner could change orders, where the exchange does not promise
 	// that they expire earlier; 0: they do. The new owner lists the open orders again after that time.
 	LateChanges time.Duration
-	// SlowTrades reports whether the API returns only a few hundred past trades a second.
-	SlowTrades bool
+	// SlowHistory reports whether the API returns only a few hundred past trades or orders a second.
+	SlowHistory bool
 	// Archive is the exchange whose public archive has these trades: binance or okx; empty: none.
 	Archive string
 	// Config is the default configuration of a client, without keys. It is empty for Sim.
@@ -64,7 +64,7 @@ func exchanges() []Entry {
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
-		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowTrades: true, Config: okx.Global.Production(), NewClient: newOKX},
+		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKX},
 		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
 		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
 		atOKX(Entry{Name: "okx-us", Archive: "okx", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
@@ -77,7 +77,7 @@ func exchanges() []Entry {
 // atOKX completes the entry of an exchange that has accounts and the API of OKX.
 func atOKX(e Entry) Entry {
 	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
-	e.LateChanges, e.SlowTrades = okx.LateChanges, true
+	e.LateChanges, e.SlowHistory = okx.LateChanges, true
 	return e
 }
 

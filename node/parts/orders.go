@@ -7,8 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"hedgehog/data/bus"
+	"hedgehog/data/collector"
 	"hedgehog/exchange"
 )
+
+// partCopyOrders is the name of a part of the account.
+const partCopyOrders = "copy orders"
 
 // databaseLag is how far the exchange's answers about past orders may be behind.
 const databaseLag = 20 * time.Second
@@ -35,7 +40,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			if err := r.orders.CatchUp(exchange.WithLowPriority(ctx), symbol); err != nil {
+			if err := r.catchUp(exchange.WithLowPriority(ctx), symbol); err != nil {
 				signal(v.missedOrders)
 				return err
 			}
@@ -45,6 +50,44 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 		}
 	}
 	return &part{name: partOrders, run: run, release: func() {}}
+}
+
+func (r *Runner) catchUp(ctx context.Context, symbol string) error {
+	if r.config.SlowHistory {
+		if err := r.orders.CatchUpLatest(ctx, symbol); err != nil {
+			return err
+		}
+	}
+	return r.orders.CatchUp(ctx, symbol)
+}
+
+// copyOrdersPart returns a part that stores the order updates of the cluster's symbols, whoever owns them. Orders also fill
+// while a symbol has no owner, and an owner can fail before it has stored an update.
+func (r *Runner) copyOrdersPart() *part {
+	sub := r.bus.Subscribe(bus.Options{Name: partCopyOrders}, bus.AccountOrders)
+	config := collector.DefaultConfig()
+	config.Jitter = r.config.Jitter
+	return &part{name: partCopyOrders, run: collector.New(config, sub, wantedOrders{r, r.config.Store(store{r.db})}, r.log).Run, release: sub.Close}
+}
+
+// wantedOrders is a collector.Store that leaves out the orders of symbols for which none are stored.
+type wantedOrders struct {
+	runner *Runner
+	store  collector.Store
+}
+
+// Write implements collector.Store.
+func (w wantedOrders) Write(ctx context.Context, b collector.Batch) error {
+	w.runner.mu.Lock()
+	orders := slices.DeleteFunc(slices.Clone(b.Orders), func(u *exchange.OrderUpdate) bool {
+		s := w.runner.settings[u.Symbol]
+		return !s.Collecting.Orders && len(s.Books) == 0
+	})
+	w.runner.mu.Unlock()
+	if len(orders) == 0 {
+		return nil
+	}
+	return w.store.Write(ctx, collector.Batch{Orders: orders})
 }
 
 // ordersConnected is called when the stream of order updates has connected. Some may have been

@@ -61,25 +61,18 @@ func (s store) StoreCandles(ctx context.Context, symbol string, candles []exchan
 	return s.Write(ctx, b)
 }
 
-// OldestOpenOrder implements streamer.OrderStore.
-func (s store) OldestOpenOrder(ctx context.Context, symbol string) (int64, error) {
-	open, err := s.db.Orders(ctx, storage.OrderFilter{Symbol: symbol, OpenOnly: true})
-	if err != nil {
+// OpenOrders implements streamer.OrderStore.
+func (s store) OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error) {
+	return s.db.Orders(ctx, storage.OrderFilter{Symbol: symbol, OpenOnly: true})
+}
+
+// NewestOrder implements streamer.OrderStore.
+func (s store) NewestOrder(ctx context.Context, symbol string) (int64, error) {
+	newest, err := s.db.Orders(ctx, storage.OrderFilter{Symbol: symbol, Limit: 1})
+	if err != nil || len(newest) == 0 {
 		return 0, err
 	}
-	if len(open) == 0 {
-		open, err = s.db.Orders(ctx, storage.OrderFilter{Symbol: symbol, Limit: 1})
-		if err != nil {
-			return 0, err
-		}
-	}
-	var oldest int64
-	for _, o := range open {
-		if oldest == 0 || o.ID < oldest {
-			oldest = o.ID
-		}
-	}
-	return oldest, nil
+	return newest[0].ID, nil
 }
 
 // StoredOrder implements streamer.OrderStore.

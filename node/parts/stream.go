@@ -80,7 +80,7 @@ func (r *Runner) collectPart(symbol string, topics []bus.Topic) *part {
 func (r *Runner) aggregatePart(symbol string) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partAggregate + " " + symbol, Capacity: aggregatorQueue}, bus.TradeHistory(symbol))
 	a := aggregator.New(symbol, store{r.db}, r.client, r.bus, sub, r.log)
-	if r.config.SlowTrades {
+	if r.config.SlowHistory {
 		a.MaxGap = exchange.TradePageSize
 	}
 	return &part{name: partAggregate, run: a.Run, release: sub.Close}
