@@ -138,15 +138,15 @@ func (o *Orders) CatchUp(ctx context.Context, symbol string) error {
 	if err != nil {
 		return err
 	}
-	if oldest == 0 || len(page) < ordersPage || page[0].ID <= oldest {
-		return o.publishNewer(ctx, symbol, page, ordersPage)
+	if err := o.publishNewer(ctx, symbol, page, ordersPage); err != nil || oldest == 0 || len(page) < ordersPage {
+		return err
 	}
-	newest := page[len(page)-1].ID // the stream delivers later orders
-	for from := oldest; from <= newest; from = page[len(page)-1].ID + 1 {
+	for from, end := oldest, page[0].ID; from < end; from = page[len(page)-1].ID + 1 {
 		if page, err = o.page(ctx, symbol, from, ordersPage); err != nil {
 			return err
 		}
-		if err := o.publishNewer(ctx, symbol, page, ordersPage); err != nil || len(page) < ordersPage {
+		older := slices.DeleteFunc(slices.Clone(page), func(k exchange.Order) bool { return k.ID >= end })
+		if err := o.publishNewer(ctx, symbol, older, ordersPage); err != nil || len(page) < ordersPage {
 			return err
 		}
 	}

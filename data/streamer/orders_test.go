@@ -284,7 +284,7 @@ func TestOlderFillsAreReadByOrder(t *testing.T) {
 	if len(updates) != lacking {
 		t.Errorf("%d orders published, want %d", len(updates), lacking)
 	}
-	want := []string{"orders XRPETH 0", "orders XRPETH 1", "recent fills XRPETH", "fills XRPETH 1", "orders XRPETH 1001"}
+	want := []string{"orders XRPETH 0", "recent fills XRPETH", "orders XRPETH 1", "fills XRPETH 1"}
 	if !slices.Equal(a.requests, want) {
 		t.Errorf("requests %q, want %q", a.requests, want)
 	}
@@ -310,12 +310,12 @@ func TestCatchUpReadsEveryPage(t *testing.T) {
 	if len(updates) != all-1 {
 		t.Fatalf("%d orders published, want %d", len(updates), all-1)
 	}
-	for i, u := range updates {
+	for i, u := range slices.Concat(updates[1000:], updates[:1000]) { // the newest page is first
 		if want := first.ID + 1 + int64(i); u.ID != want {
 			t.Fatalf("got order %d, want %d", u.ID, want)
 		}
 	}
-	if want := []string{"orders XRPETH 0", "orders XRPETH 1", "orders XRPETH 1001"}; !slices.Equal(a.requests, want) {
+	if want := []string{"orders XRPETH 0", "orders XRPETH 1"}; !slices.Equal(a.requests, want) {
 		t.Errorf("requests %q, want %q", a.requests, want)
 	}
 }

@@ -111,9 +111,9 @@ func (c *Checker) checkTrades(symbol string, want TradeRange, databases []Databa
 	}
 }
 
-// recent is the number of orders per symbol that a new owner reads from the exchange.
+// RecentOrders is the number of orders per symbol that a new owner reads from the exchange.
 // The owner must have stored these itself; older ones may be stored by other nodes.
-const recent = 1000
+const RecentOrders = 1000
 
 // checkOrders checks that every order is stored exactly as the exchange reports it, by
 // the symbol's owner if the order is recent.
@@ -125,7 +125,7 @@ func (c *Checker) checkOrders(s *symbolState, data storedData, settled exchange.
 			continue
 		}
 		at := data.all
-		if own := data.byNode[s.owner()]; own != nil && i >= len(ids)-recent {
+		if own := data.byNode[s.owner()]; own != nil && i >= len(ids)-RecentOrders {
 			at = own
 		}
 		key := orderKey{o.Symbol, id}

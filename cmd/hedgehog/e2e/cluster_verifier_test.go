@@ -169,15 +169,21 @@ func (m *member) database() string { return filepath.Join(m.dir, "hedgehog.db") 
 // already trades.
 func (c *cluster) awaitOrders() {
 	c.t.Helper()
-	const latest = 1000 // a new owner does not read older ones
-	entries := c.entries()
-	final := make(map[string]bool) // by client order id: whether the order's state is final
-	for _, e := range entries[max(0, len(entries)-latest):] {
-		if e.Event != sim.JournalReject {
-			final[e.ClientOrderID] = e.Status.Done()
+	// By client order id: whether the order's state is final.
+	done, final := make(map[string]bool), make(map[string]bool)
+	counts := make(map[string]int) // by symbol
+	for _, e := range slices.Backward(c.entries()) {
+		done[e.ClientOrderID] = done[e.ClientOrderID] || e.Event != sim.JournalReject && e.Status.Done()
+		if e.Event == sim.JournalOrder && counts[e.Symbol] < checkertest.RecentOrders {
+			counts[e.Symbol]++
+			final[e.ClientOrderID] = done[e.ClientOrderID]
 		}
 	}
-	eventuallyEvery(c.t, 200*time.Millisecond, "the owners to store all orders", func() bool {
+	limit := timeout
+	if c.okx {
+		limit = 3 * time.Minute // its limits allow a node about 1,000 orders with their fills in half a minute
+	}
+	eventuallyWithin(c.t, limit, 200*time.Millisecond, "the owners to store all orders", func() bool {
 		stored := make(map[string]bool)
 		for symbol, owner := range c.owners() {
 			if m := c.members[owner]; m == nil || m.down {

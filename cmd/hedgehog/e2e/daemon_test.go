@@ -295,7 +295,12 @@ func eventually(t testing.TB, what string, holds func() bool) {
 
 func eventuallyEvery(t testing.TB, pause time.Duration, what string, holds func() bool) {
 	t.Helper()
-	late := time.NewTimer(timeout)
+	eventuallyWithin(t, timeout, pause, what, holds)
+}
+
+func eventuallyWithin(t testing.TB, limit, pause time.Duration, what string, holds func() bool) {
+	t.Helper()
+	late := time.NewTimer(limit)
 	defer late.Stop()
 	ticker := time.NewTicker(pause)
 	defer ticker.Stop()
