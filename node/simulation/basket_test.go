@@ -90,9 +90,12 @@ func (w *world) fillBasket() {
 
 // ineligible returns the number of symbols that the rule leaves out because a fault has enlarged their tick or halted them.
 func ineligible(b api.Basket) int {
-	n := 0
-	for _, other := range b.Others {
-		if other.Reason == basket.Coarse || other.Reason == "trading halted by the exchange" {
+	n, all := 0, slices.Clone(b.Others)
+	for _, m := range b.Members { // one that is leaving can have a reason
+		all = append(all, m.BasketCandidate)
+	}
+	for _, c := range all {
+		if c.Reason == basket.Coarse || c.Reason == "trading halted by the exchange" {
 			n++
 		}
 	}
@@ -100,7 +103,7 @@ func ineligible(b api.Basket) int {
 }
 
 func members(b api.Basket) int {
-	return len(slices.DeleteFunc(b.Members, func(m api.BasketMember) bool { return m.State == api.MemberLeaving }))
+	return len(slices.DeleteFunc(slices.Clone(b.Members), func(m api.BasketMember) bool { return m.State == api.MemberLeaving }))
 }
 
 // basketUser is a client that stops the basket, and starts it with other members, places and budgets.
