@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -95,7 +96,7 @@ func ineligible(b api.Basket) int {
 		all = append(all, m.BasketCandidate)
 	}
 	for _, c := range all {
-		if c.Reason == basket.Coarse || c.Reason == "trading halted by the exchange" {
+		if c.Reason == basket.Coarse || strings.HasPrefix(c.Reason, "trading halted by the exchange") {
 			n++
 		}
 	}
