@@ -236,6 +236,9 @@ const maxNoted = 10
 
 // note notes the latest results of an indicator for charts.
 func (i *instance) note(name string, from source, results [][]float64) {
+	if from.symbol != "" {
+		name += " of " + from.symbol
+	}
 	if len(i.noted) == maxNoted || slices.ContainsFunc(i.noted, func(other strategy.Indicator) bool { return other.Name == name }) {
 		return
 	}
@@ -259,7 +262,7 @@ type answer struct {
 
 // run decides. memory is that of the previous answer.
 func (i *instance) run(m *market, memory []byte) (a answer) {
-	i.log, i.noted = nil, nil
+	i.log, i.noted = nil, make([]strategy.Indicator, 0, len(i.noted))
 	err := i.call(m, memory, &a)
 	a.Log, a.Indicators = i.log, i.noted
 	if err != nil {

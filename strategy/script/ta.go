@@ -22,7 +22,7 @@ func newIndicators() indicators {
 	ta := indicators{all: make(starlark.StringDict, len(functions))}
 	for name, f := range functions {
 		i := &indicator{name: "ta." + name, f: reflect.ValueOf(f.f), price: slices.Contains(priceFunctions, name),
-			lookbacks: make(map[[maxPeriods]float64]int), titles: make(map[title]string)}
+			variants: make(map[[maxPeriods]uint64]variant)}
 		for _, param := range strings.Fields(f.params) {
 			param, value, _ := strings.Cut(param, "=")
 			number, _ := strconv.ParseFloat(value, 64)
@@ -51,17 +51,15 @@ type indicator struct {
 	f        reflect.Value
 	params   []string
 	defaults []float64
-	// lookbacks has the number of values that the function needs before its first result, by its
-	// numbers.
-	lookbacks map[[maxPeriods]float64]int
-	price     bool             // it is one of priceFunctions
-	titles    map[title]string // names for charts
+	price    bool // it is one of priceFunctions
+	// variants are by the bits of the numbers, which are hashed several times as fast as floats.
+	variants map[[maxPeriods]uint64]variant
 }
 
-// title is what tells the calls of an indicator apart.
-type title struct {
-	numbers [maxPeriods]float64
-	symbol  string
+// variant is what the calls of an indicator with the same numbers have in common.
+type variant struct {
+	lookback int    // number of values that the function needs before its first result
+	title    string // for charts
 }
 
 const (
@@ -106,11 +104,8 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 			return nil, fmt.Errorf("%s: %s: %w", i.name, name, err)
 		}
 	}
-	lookback, known := i.lookbacks[numbers]
-	if !known {
-		lookback = i.measure(numbers)
-		i.lookbacks[numbers] = lookback
-	}
+	variant := i.variant(numbers, n)
+	lookback := variant.lookback
 	if len(real[0]) <= lookback {
 		return nil, i.tooFew(len(real[0]), lookback+1)
 	}
@@ -154,7 +149,7 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		tuple[r] = c
 	}
 	if caller != nil {
-		caller.note(i.title(n, title{numbers, from.symbol}), from, results)
+		caller.note(variant.title, from, results)
 	}
 	if len(tuple) == 1 {
 		return tuple[0], nil
@@ -204,20 +199,21 @@ func (i *indicator) tooFew(values, needed int) error {
 	return fmt.Errorf("%s: %d values, but it needs %d: set warmup to %[3]d or more, or shorten its period", i.name, values, needed)
 }
 
-// title returns the name of a call with n numbers for charts.
-func (i *indicator) title(n int, t title) string {
-	text, known := i.titles[t]
-	if !known {
-		text = strings.TrimPrefix(i.name, "ta.")
-		for _, number := range t.numbers[:n] {
-			text += " " + strconv.FormatFloat(number, 'g', 6, 64)
-		}
-		if t.symbol != "" {
-			text += " of " + t.symbol
-		}
-		i.titles[t] = text
+// variant returns the variant of a call with n numbers.
+func (i *indicator) variant(numbers [maxPeriods]float64, n int) variant {
+	var key [maxPeriods]uint64
+	for at, number := range numbers {
+		key[at] = math.Float64bits(number)
 	}
-	return text
+	v, known := i.variants[key]
+	if !known {
+		v = variant{i.measure(numbers), strings.TrimPrefix(i.name, "ta.")}
+		for _, number := range numbers[:n] {
+			v.title += " " + strconv.FormatFloat(number, 'g', 6, 64)
+		}
+		i.variants[key] = v
+	}
+	return v
 }
 
 // number returns the argument for a parameter that is a number.
@@ -247,18 +243,22 @@ func valuesOf(v starlark.Value) ([]float64, error) {
 	case *column:
 		return v.values, nil
 	case starlark.Iterable:
-		var values []float64
-		for e := range starlark.Elements(v) {
-			f, ok := starlark.AsFloat(e)
-			if !ok {
-				return nil, fmt.Errorf("has a %s: want numbers", e.Type())
-			}
-			values = append(values, f)
-		}
-		return values, nil
+		return elementsOf(v)
 	default:
 		return nil, fmt.Errorf("is a %s: want numbers such as m.close", v.Type())
 	}
+}
+
+// elementsOf returns the numbers of a list. Within valuesOf, its loop would allocate for columns too.
+func elementsOf(list starlark.Iterable) (values []float64, _ error) {
+	for e := range starlark.Elements(list) {
+		f, ok := starlark.AsFloat(e)
+		if !ok {
+			return nil, fmt.Errorf("has a %s: want numbers", e.Type())
+		}
+		values = append(values, f)
+	}
+	return values, nil
 }
 
 // compute calls the function of the library.

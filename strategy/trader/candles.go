@@ -120,8 +120,7 @@ func (b *Book) upcomingInputs(n int) []strategy.Input {
 		}
 		copies[i] = s.copy()
 	}
-	var inputs []strategy.Input
-	var views []strategy.Candles // of all inputs
+	inputs, views := b.later.inputs[:0], slices.Grow(b.later.views[:0], n*len(copies))
 	price := b.latest.Price
 	for i := 0; i < len(trades) && len(inputs) < n; i++ {
 		closed := false
@@ -129,9 +128,6 @@ func (b *Book) upcomingInputs(n int) []strategy.Input {
 			closed = s.add(&trades[i]) || closed
 		}
 		if closed {
-			if inputs == nil {
-				inputs, views = make([]strategy.Input, 0, n), make([]strategy.Candles, 0, n*len(copies))
-			}
 			for _, s := range copies {
 				views = append(views, s.view())
 			}
@@ -139,7 +135,14 @@ func (b *Book) upcomingInputs(n int) []strategy.Input {
 		}
 		price = trades[i].Price
 	}
+	b.later = later{inputs, views}
 	return inputs
+}
+
+// later has the latest result of upcomingInputs. The next one uses its space.
+type later struct {
+	inputs []strategy.Input
+	views  []strategy.Candles // of all inputs
 }
 
 // maxUpcoming is the maximum number of trades that upcomingInputs looks at.
