@@ -24,10 +24,11 @@ import (
 	"hedgehog/strategy/script"
 )
 
-// The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once.
+// The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once. The second
+// core of a preview collects its garbage.
 var (
 	checkJob    = worker.Define("check", worker.Limits{Parallel: 3, Cores: 1, Memory: 512 << 20, Time: time.Minute}, runCheck)
-	previewJob  = worker.Define("preview", worker.Limits{Parallel: 3, Cores: 1, Memory: 512 << 20, Time: 2 * time.Minute}, runPreview)
+	previewJob  = worker.Define("preview", worker.Limits{Parallel: 3, Cores: 2, Memory: 512 << 20, Time: 2 * time.Minute}, runPreview)
 	backtestJob = worker.Define("backtest", worker.Limits{Parallel: 1, Cores: 1, Memory: 1 << 30, Time: 6 * time.Hour}, runBacktest)
 )
 

@@ -82,7 +82,7 @@ await run([
     await page.getByText("no findings").waitFor();
   }],
   ["history is downloaded, and the result appears", async () => {
-    await page.getByRole("combobox", { name: "Symbol" }).fill("xrp/usdt");
+    await page.getByRole("combobox", { name: "Symbol" }).fill("xrp-usdt");
     await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
     await page.getByLabel("From", { exact: true }).fill(new Date(Date.now() - 86_400_000).toJSON().slice(0, 10));
     await page.getByText("This node has no candles of XRPUSDT yet").waitFor();

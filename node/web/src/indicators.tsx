@@ -11,23 +11,45 @@ export type Indicator = BookIndicators["indicators"][number] & Pick<BookIndicato
 const palette = 6;
 export const lineColour = (i: number) => `line${i % palette}`;
 
+/** The number of values of a line that the chart gets on each side of the visible ones. A year of them takes it 0.1 seconds. */
+const margin = 2000;
+
 /** Lines draws indicators that are prices over the candles, and each other one in a pane below. */
 export class Lines {
   private lines: { series: ISeriesApi<"Line">; indicator: number }[] = [];
   private layout = "";
+  private indicators: Indicator[] = [];
+  /** The period in seconds for which the chart has all values. */
+  private loaded = { from: -Infinity, to: Infinity };
 
   constructor(
     private readonly chart: IChartApi,
     private readonly element: HTMLElement,
-  ) {}
+  ) {
+    chart.timeScale().subscribeVisibleTimeRangeChange((seen) => {
+      if (seen && (Number(seen.from) < this.loaded.from || Number(seen.to) > this.loaded.to)) this.load();
+    });
+  }
 
   show(indicators: Indicator[]): void {
     const layout = indicators.map((one) => `${one.price} ${one.lines.length}`).join();
     if (layout !== this.layout) this.replace(indicators);
     this.layout = layout;
-    indicators.flatMap((one) => one.lines.map((values) => ({ ...one, values }))).forEach(({ from_us, minutes, values }, n) => {
+    this.indicators = indicators;
+    this.load();
+  }
+
+  private load(): void {
+    const seen = this.chart.timeScale().getVisibleRange();
+    const [from, to] = [Number(seen?.from ?? -Infinity), Number(seen?.to ?? Infinity)];
+    const spare = margin * 60 * Math.min(...this.indicators.map((one) => one.minutes));
+    this.loaded = { from: from - spare, to: to + spare };
+    this.indicators.flatMap((one) => one.lines.map((values) => ({ ...one, values }))).forEach(({ from_us, minutes, values }, n) => {
+      const [start, length] = [from_us / 1_000_000, minutes * 60];
       const points = [];
-      for (const [i, value] of values.entries()) if (value !== null) points.push({ time: (from_us / 1_000_000 + i * minutes * 60) as UTCTimestamp, value });
+      for (let i = Math.max(Math.floor((from - start) / length) - margin, 0); i < values.length && i <= (to - start) / length + margin; i++) {
+        if (values[i] !== null) points.push({ time: (start + i * length) as UTCTimestamp, value: values[i]! });
+      }
       this.lines[n]!.series.setData(points);
     });
   }

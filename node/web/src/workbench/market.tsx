@@ -19,7 +19,7 @@ export function MarketBar({ market: { setup, set, rows } }: { market: Market }) 
     <div class="panel market">
       <label class="field">
         <span>Symbol</span>
-        <LateInput type="text" list="bench-symbols" value={setup.symbol} commit={(text) => set({ symbol: text.replace(/[\s/_-]/g, "").toUpperCase() })} />
+        <LateInput type="text" list="bench-symbols" value={setup.symbol} commit={(text) => set({ symbol: text.replace(/[\s/_]/g, "").toUpperCase() })} />
         <Symbols />
       </label>
       <label class="field">

@@ -1,6 +1,6 @@
 // The state of a strategy on the bench: its draft, its check, and the backtest that follows both.
 
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { draftOf, faultsOf, type Draft } from "../draft";
 import { may, say, status } from "../store";
 import { nameOf } from "./catalog";
@@ -22,8 +22,8 @@ export interface Subject {
 
 export type Trial = ReturnType<typeof useTrial>;
 
-/** The pause in typing after which the node is asked, in milliseconds. */
-const pause = 200;
+/** The pauses in typing after which the node is asked, in milliseconds. Findings wait longer, or they would flicker within a word. */
+const pauses = { preview: 80, check: 250 };
 
 export function useTrial({ id, stored, original }: Subject) {
   const name = nameOf(id);
@@ -33,7 +33,7 @@ export function useTrial({ id, stored, original }: Subject) {
   const unstored = changes.source !== undefined || !stored;
   const runs = may("trade") && source?.trim() !== "";
 
-  const check = useLoaded(runs ? (source ?? null) : null, (signal) => requests.check(source!, signal), { pause });
+  const check = useLoaded(runs ? (source ?? null) : null, (signal) => requests.check(source!, signal), { pause: pauses.check });
   const broken = runs && (check.data?.findings.some((f) => f.severity === "error") ?? false);
   // While the top level of the script has an error, its parameters are unknown. The sliders then stay as they were.
   const declared = useRef(stored?.params ?? []);
@@ -54,7 +54,7 @@ export function useTrial({ id, stored, original }: Subject) {
     ...(unstored && { source: source! }),
   };
   const ready = runs && !(broken && !check.busy) && market.rows.length > 0 && faults.length === 0;
-  const preview = useLoaded(ready ? JSON.stringify([request, market.rows]) : null, (signal) => requests.preview(request, signal), { pause });
+  const preview = useLoaded(ready ? JSON.stringify([request, market.rows]) : null, (signal) => requests.preview(request, signal), { pause: pauses.preview });
 
   // A decision can also fail on real prices only.
   const failed = broken || preview.busy || preview.error ? undefined : preview.data?.findings;
@@ -115,5 +115,10 @@ function useMarket() {
     setChosen({ ...setup, ...part });
     writeSetup({ ...setup, ...part });
   };
+  // The node knows how its exchange spells what the user has typed.
+  const spelled = history.busy || history.error ? undefined : history.data?.symbol;
+  useLayoutEffect(() => {
+    if (spelled && spelled !== setup.symbol) set({ symbol: spelled });
+  }, [spelled]);
   return { setup, set, data, history, rows: stored.filter((s) => (s.kind === "candles") === (data === "candles")) };
 }
