@@ -5,6 +5,7 @@ package e2e_test
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,8 +38,10 @@ func TestHaltHoldsEverywhereUntilResume(t *testing.T) {
 		Canceled int              `json:"canceled_orders"`
 		Open     []exchange.Order `json:"open_orders"`
 	}
-	if err := json.Unmarshal([]byte(must(t, "halt", "--reason", "a test", "--json", "--node", c.members[c.leader()].url)), &answer); err != nil {
-		t.Fatal(err)
+	// It shows progress if the paused node has left an order with an unknown outcome.
+	o := run(t, "halt", "--reason", "a test", "--json", "--node", c.members[c.leader()].url)
+	if err := json.Unmarshal([]byte(o.stdout), &answer); err != nil || o.code != 0 || strings.ReplaceAll(o.stderr, "waiting for the exchange\n", "") != "" {
+		t.Fatalf("hedgehog halt: exit code %d, errors %q, answer %v", o.code, o.stderr, err)
 	}
 	halted := time.Now()
 	t.Logf("after %s, %d buy orders were cancelled, and %d may still be filled", halted.Sub(began), answer.Canceled, len(answer.Open))
