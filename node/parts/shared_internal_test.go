@@ -55,10 +55,14 @@ func TestCallsThatArriveTogetherShareARequest(t *testing.T) {
 			began := time.Now()
 			var calls sync.WaitGroup
 			for range 3 {
-				calls.Go(func() { _, _, _ = s.get(t.Context(), "A") })
+				calls.Go(func() {
+					if _, _, err := s.get(t.Context(), "A"); err != nil {
+						t.Error(err)
+					}
+				})
 			}
 			calls.Wait()
-			if len(asked) != i+1 || len(asked[i]) != 3 || time.Since(began) != want {
+			if len(asked) != i+1 || !slices.Equal(asked[i], []string{"A", "A", "A"}) || time.Since(began) != want {
 				t.Fatalf("asked for %q, the last after %s; want 3 symbols after %s", asked, time.Since(began), want)
 			}
 		}
