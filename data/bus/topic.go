@@ -24,7 +24,7 @@ const (
 // kindTradeHistory is only used within a node.
 const kindTradeHistory = "TRADE_HISTORY" // *exchange.TradeEvent
 
-// AccountOrders has the updates of the account's orders in all symbols, as they are streamed. It is only used within a node.
+// AccountOrders is the topic of the streamed order updates of all symbols. It is only used within a node.
 const AccountOrders Topic = "ACCOUNT_ORDERS" // *exchange.OrderUpdate
 
 // Kinds returns the kinds of topics that can be watched.

@@ -82,12 +82,12 @@ func (s orderSink) OrderUpdate(ctx context.Context, u *exchange.OrderUpdate) err
 const (
 	// ordersPage is the largest number of orders, or fills, that the exchange returns at once.
 	ordersPage = 1000
-	// latestPage is the number of them that CatchUpLatest reads.
+	// latestPage is the page size of CatchUpLatest.
 	latestPage = 100
 )
 
-// CatchUpLatest is CatchUp for what a short interruption leaves out: the latest orders, and older ones that are stored as
-// open. It is for exchanges at which CatchUp takes so long that the symbol may move before it has published anything.
+// CatchUpLatest is like CatchUp, but reads only the latest orders and older ones that are stored as open. Call it first
+// at a slow exchange, where the symbol can move to another node before CatchUp publishes anything.
 func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
 	stored, err := o.store.OpenOrders(ctx, symbol)
 	if err != nil {
@@ -112,7 +112,7 @@ func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
 		if i := slices.IndexFunc(open, func(k exchange.Order) bool { return k.ID == s.ID }); i >= 0 {
 			current = open[i]
 		} else if current, err = o.exchange.Order(ctx, exchange.OrderRef{Symbol: symbol, ID: s.ID, Type: s.Type}); errors.Is(err, exchange.ErrUnknownOrder) {
-			continue // the exchange has forgotten it
+			continue // the exchange no longer keeps it
 		} else if err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ type newerOrder struct {
 	needsFills bool // some of its fills are not stored
 }
 
-// publishNewer publishes those of the orders that are newer than stored. size is that of a page of fills.
+// publishNewer publishes those of the orders that are newer than stored. size is the page size for fills.
 func (o *Orders) publishNewer(ctx context.Context, symbol string, orders []exchange.Order, size int) error {
 	newer, needFills, err := o.newerThanStored(ctx, symbol, orders)
 	if err != nil {

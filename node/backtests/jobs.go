@@ -24,8 +24,8 @@ import (
 	"hedgehog/strategy/script"
 )
 
-// The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once. The second
-// core of a preview collects its garbage.
+// The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once. A preview
+// gets a second core for garbage collection.
 var (
 	checkJob    = worker.Define("check", worker.Limits{Parallel: 3, Cores: 1, Memory: 512 << 20, Time: time.Minute}, runCheck)
 	previewJob  = worker.Define("preview", worker.Limits{Parallel: 3, Cores: 2, Memory: 512 << 20, Time: 2 * time.Minute}, runPreview)

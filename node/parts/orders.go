@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange"
 )
 
-// partCopyOrders is the name of a part of the account.
+// partCopyOrders is the name of the part that copyOrdersPart returns.
 const partCopyOrders = "copy orders"
 
 // databaseLag is how far the exchange's answers about past orders may be behind.
@@ -61,8 +61,8 @@ func (r *Runner) catchUp(ctx context.Context, symbol string) error {
 	return r.orders.CatchUp(ctx, symbol)
 }
 
-// copyOrdersPart returns a part that stores the order updates of the cluster's symbols, whoever owns them. Orders also fill
-// while a symbol has no owner, and an owner can fail before it has stored an update.
+// copyOrdersPart returns a part that stores order updates regardless of which node owns the symbol. Orders can fill
+// while a symbol has no owner, and an owner can fail before it stores an update.
 func (r *Runner) copyOrdersPart() *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partCopyOrders}, bus.AccountOrders)
 	config := collector.DefaultConfig()
@@ -70,7 +70,7 @@ func (r *Runner) copyOrdersPart() *part {
 	return &part{name: partCopyOrders, run: collector.New(config, sub, wantedOrders{r, r.config.Store(store{r.db})}, r.log).Run, release: sub.Close}
 }
 
-// wantedOrders is a collector.Store that leaves out the orders of symbols for which none are stored.
+// wantedOrders is a collector.Store that drops the updates of symbols without a book, unless their orders are collected.
 type wantedOrders struct {
 	runner *Runner
 	store  collector.Store

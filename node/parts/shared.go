@@ -13,8 +13,8 @@ const (
 	// shareWindow is the time between two requests. Calls that arrive meanwhile share the next one. After a
 	// takeover many traders start at the same time.
 	shareWindow = 100 * time.Millisecond
-	// sharePause is how long a request waits at least. Of calls that arrive together, all but the one that runs first
-	// would wait for shareWindow otherwise.
+	// sharePause is the minimum delay of a request, so that simultaneous calls share it. Otherwise all but the first
+	// would wait for shareWindow.
 	sharePause = 50 * time.Microsecond
 )
 

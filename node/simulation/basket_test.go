@@ -92,7 +92,7 @@ func (w *world) fillBasket() {
 // ineligible returns the number of symbols that the rule leaves out because a fault has enlarged their tick or halted them.
 func ineligible(b api.Basket) int {
 	n, all := 0, slices.Clone(b.Others)
-	for _, m := range b.Members { // one that is leaving can have a reason
+	for _, m := range b.Members { // a leaving member can be ineligible
 		all = append(all, m.BasketCandidate)
 	}
 	for _, c := range all {

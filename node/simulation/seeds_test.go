@@ -272,7 +272,7 @@ func TestSameSeedSameHistory(t *testing.T) {
 		}
 		fmt.Printf("seed %d: %s\n", seed, difference(before, after))
 		if third := runSeed(t, seed, nil).timeline; third != before && third != after {
-			t.Errorf("seed %d has given three different timelines", seed)
+			t.Errorf("seed %d produced three different timelines", seed)
 		}
 	}
 }

@@ -52,11 +52,11 @@ type indicator struct {
 	params   []string
 	defaults []float64
 	price    bool // it is one of priceFunctions
-	// variants are by the bits of the numbers, which are hashed several times as fast as floats.
+	// variants is keyed by the bits of the numbers, because integers hash faster than floats.
 	variants map[[maxPeriods]uint64]variant
 }
 
-// variant is what the calls of an indicator with the same numbers have in common.
+// variant holds the values that depend only on the numeric arguments of an indicator.
 type variant struct {
 	lookback int    // number of values that the function needs before its first result
 	title    string // for charts
@@ -249,7 +249,7 @@ func valuesOf(v starlark.Value) ([]float64, error) {
 	}
 }
 
-// elementsOf returns the numbers of a list. Within valuesOf, its loop would allocate for columns too.
+// elementsOf returns the numbers of a list. It is separate from valuesOf because its loop allocates on function entry.
 func elementsOf(list starlark.Iterable) (values []float64, _ error) {
 	for e := range starlark.Elements(list) {
 		f, ok := starlark.AsFloat(e)

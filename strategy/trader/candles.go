@@ -139,7 +139,7 @@ func (b *Book) upcomingInputs(n int) []strategy.Input {
 	return inputs
 }
 
-// later has the latest result of upcomingInputs. The next one uses its space.
+// later holds the buffers that upcomingInputs reuses.
 type later struct {
 	inputs []strategy.Input
 	views  []strategy.Candles // of all inputs

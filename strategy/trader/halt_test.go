@@ -256,7 +256,7 @@ func TestPriceOfAFillHasATime(t *testing.T) {
 	}
 }
 
-// Its price could trigger a stop-loss, or keep one from the exchange.
+// An old price could trigger a stop-loss, or prevent its placement.
 func TestAnOldFillIsNotThePriceOfANewOwner(t *testing.T) {
 	old := func(d *driver) {
 		d.Update(d.now, &exchange.OrderUpdate{Fills: []exchange.Fill{{TradeID: 7, Price: amount("0.4"), Quantity: amount("1"), Time: d.now - 3*second}}})

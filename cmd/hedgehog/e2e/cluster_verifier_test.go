@@ -181,7 +181,7 @@ func (c *cluster) awaitOrders() {
 	}
 	limit := timeout
 	if c.okx {
-		limit = 3 * time.Minute // its limits allow a node about 1,000 orders with their fills in half a minute
+		limit = 3 * time.Minute // at OKX's rate limits, reading 1,000 orders takes half a minute or more
 	}
 	eventuallyWithin(c.t, limit, 200*time.Millisecond, "the owners to store all orders", func() bool {
 		stored := make(map[string]bool)

@@ -38,7 +38,7 @@ func TestHaltHoldsEverywhereUntilResume(t *testing.T) {
 		Canceled int              `json:"canceled_orders"`
 		Open     []exchange.Order `json:"open_orders"`
 	}
-	// It shows progress if the paused node has left an order with an unknown outcome.
+	// The command prints progress if the paused node has left an order with an unknown outcome.
 	o := run(t, "halt", "--reason", "a test", "--json", "--node", c.members[c.leader()].url)
 	if err := json.Unmarshal([]byte(o.stdout), &answer); err != nil || o.code != 0 || strings.ReplaceAll(o.stderr, "waiting for the exchange\n", "") != "" {
 		t.Fatalf("hedgehog halt: exit code %d, errors %q, answer %v", o.code, o.stderr, err)

@@ -11,7 +11,7 @@ export type Indicator = BookIndicators["indicators"][number] & Pick<BookIndicato
 const palette = 6;
 export const lineColour = (i: number) => `line${i % palette}`;
 
-/** The number of values of a line that the chart gets on each side of the visible ones. A year of them takes it 0.1 seconds. */
+/** The number of points loaded on each side of the visible range. Loading a whole year is slow. */
 const margin = 2000;
 
 /** Lines draws indicators that are prices over the candles, and each other one in a pane below. */

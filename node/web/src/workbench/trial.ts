@@ -22,7 +22,7 @@ export interface Subject {
 
 export type Trial = ReturnType<typeof useTrial>;
 
-/** The pauses in typing after which the node is asked, in milliseconds. Findings wait longer, or they would flicker within a word. */
+/** The debounce delays in milliseconds. The check waits longer, so that findings do not flicker during typing. */
 const pauses = { preview: 80, check: 250 };
 
 export function useTrial({ id, stored, original }: Subject) {
@@ -115,7 +115,7 @@ function useMarket() {
     setChosen({ ...setup, ...part });
     writeSetup({ ...setup, ...part });
   };
-  // The node knows how its exchange spells what the user has typed.
+  // Replace the typed symbol with the exchange's spelling, which the node returns.
   const spelled = history.busy || history.error ? undefined : history.data?.symbol;
   useLayoutEffect(() => {
     if (spelled && spelled !== setup.symbol) set({ symbol: spelled });
