@@ -17,15 +17,15 @@ import (
 var record = flag.String("record", "", "record the answers of this release in testdata/released/`NAME`.txt")
 
 // corrections are deliberate changes of answers, such as that of a wrong result. Each replaces a text in the
-// recorded answers to the calls that begin with call.
-var corrections = []struct{ call, was, is, reason string }{
-	{"n2 POST /propose", "knows versions up to 1:", "knows versions up to 4:", "it is the version of this release"},
-	{"trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
+// answers of one release to the calls that begin with call.
+var corrections = []struct{ release, call, was, is, reason string }{
+	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 4:", "it is the version of this release"},
+	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
 		`the buy prices of open positions, in multiples of rebuy_interval; 1 in new books"`, "naive has another parameter"},
-	{"", "request body too large", "request body too large: want at most 65536 bytes", "a refusal names its limit"},
-	{"admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "it has a limit of its own"},
-	{"trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "it can have a script, and so be larger"},
-	{"admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "a caller with a token could pretend to be somebody else"},
+	{"8bdc121", "", "request body too large", "request body too large: want at most 65536 bytes", "a refusal names its limit"},
+	{"8bdc121", "admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "it has a limit of its own"},
+	{"8bdc121", "trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "it can have a script, and so be larger"},
+	{"8bdc121", "admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "a caller with a token could pretend to be somebody else"},
 }
 
 // variable has what differs between runs in the text of an answer, or what nobody relies on, and its replacement.
@@ -73,15 +73,19 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 	}
 	used := make([]bool, len(corrections))
 	for _, path := range paths {
+		name := strings.TrimSuffix(filepath.Base(path), ".txt")
 		released := parseTranscript(t, readText(t, path))
 		for i, c := range corrections {
+			if c.release != name {
+				continue
+			}
 			for j, r := range released {
 				if text := formatTranscript(released[j : j+1]); strings.HasPrefix(r.String(), c.call) && strings.Contains(text, c.was) {
 					released[j], used[i] = parseTranscript(t, strings.ReplaceAll(text, c.was, c.is))[0], true
 				}
 			}
 		}
-		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			now := parseTranscript(t, readText(t, path))
 			send(t, now)
 			for i, c := range now {
@@ -93,7 +97,7 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 	}
 	for i, c := range corrections {
 		if !used[i] {
-			t.Errorf("no recording has %q in the answer to %s: remove the correction", c.was, c.call)
+			t.Errorf("the recording of %s has no %q in the answer to %s: remove the correction", c.release, c.was, c.call)
 		}
 	}
 }
