@@ -108,12 +108,11 @@ func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
 		return err
 	}
 	for _, s := range stored {
-		var current exchange.Order
-		if i := slices.IndexFunc(open, func(k exchange.Order) bool { return k.ID == s.ID }); i >= 0 {
-			current = open[i]
-		} else if current, err = o.exchange.Order(ctx, exchange.OrderRef{Symbol: symbol, ID: s.ID, Type: s.Type}); errors.Is(err, exchange.ErrUnknownOrder) {
+		current, err := o.currentState(ctx, s, open)
+		if errors.Is(err, exchange.ErrUnknownOrder) {
 			continue // the exchange no longer keeps it
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		if err := o.publishNewer(ctx, symbol, []exchange.Order{current}, latestPage); err != nil {
@@ -121,6 +120,14 @@ func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
 		}
 	}
 	return nil
+}
+
+// currentState returns the exchange's state of a stored order. It sends a request only if the order is not among open.
+func (o *Orders) currentState(ctx context.Context, stored exchange.Order, open []exchange.Order) (exchange.Order, error) {
+	if i := slices.IndexFunc(open, func(k exchange.Order) bool { return k.ID == stored.ID }); i >= 0 {
+		return open[i], nil
+	}
+	return o.exchange.Order(ctx, exchange.OrderRef{Symbol: stored.Symbol, ID: stored.ID, Type: stored.Type})
 }
 
 // CatchUp publishes the symbol's orders whose state at the exchange is newer than
