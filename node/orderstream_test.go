@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -97,5 +99,38 @@ func TestAnOrderFilledWhileTheOrderStreamIsCutIsNoticedWhenItIsBack(t *testing.T
 	})
 	if took := time.Since(began); took > 10*time.Second {
 		t.Errorf("noticed after %s, when the orders are read once more after a start", took)
+	}
+}
+
+// At OKX, a symbol can move on before its owner has read the past orders.
+func TestAnOrderThatOnlyTheTraderHasSeenIsStoredWithItsFills(t *testing.T) {
+	t.Parallel()
+	target, err := url.Parse(newActiveExchange(t, "XRPUSDT").url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/ws-api/") || strings.HasSuffix(r.URL.Path, "/allOrders") {
+			http.Error(w, "cut", http.StatusServiceUnavailable)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	n := startNode(t, func(c *node.Config) { c.Exchange = server.URL })
+	if _, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(100, 0)}); err != nil {
+		t.Fatal(err)
+	}
+	orders := waitFor(t, "the stored order", func() ([]exchange.Order, bool) {
+		orders, err := n.Orders(t.Context(), "XRPUSDT", false, 10)
+		return orders, err == nil && len(orders) > 0
+	})
+	if o := orders[0]; len(orders) != 1 || o.Status != exchange.Filled || o.Time == 0 {
+		t.Errorf("orders %+v, want one that is filled", orders)
+	}
+	fills, err := n.Fills(t.Context(), "XRPUSDT", 10)
+	if err != nil || len(fills) != 1 || !fills[0].Quantity.Equal(orders[0].ExecutedQuantity) {
+		t.Errorf("fills %+v, %v; want one of %s", fills, err, orders[0].ExecutedQuantity)
 	}
 }

@@ -24,7 +24,8 @@ const (
 // kindTradeHistory is only used within a node.
 const kindTradeHistory = "TRADE_HISTORY" // *exchange.TradeEvent
 
-// AccountOrders is the topic of the streamed order updates of all symbols. It is only used within a node.
+// AccountOrders is the topic of the order updates of all symbols: streamed ones, and the final states that traders
+// have seen. It is only used within a node.
 const AccountOrders Topic = "ACCOUNT_ORDERS" // *exchange.OrderUpdate
 
 // Kinds returns the kinds of topics that can be watched.

@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/storage"
 )
 
 // partCopyOrders is the name of the part that copyOrdersPart returns.
@@ -65,12 +66,22 @@ func (r *Runner) catchUp(ctx context.Context, symbol string) error {
 // while a symbol has no owner, and an owner can fail before it stores an update.
 func (r *Runner) copyOrdersPart() *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partCopyOrders}, bus.AccountOrders)
-	config := collector.DefaultConfig()
-	config.Jitter = r.config.Jitter
-	return &part{name: partCopyOrders, run: collector.New(config, sub, wantedOrders{r, r.config.Store(store{r.db})}, r.log).Run, release: sub.Close}
+	c := collector.New(r.collectorConfig(), sub, wantedOrders{r, r.config.Store(store{r.db})}, r.log)
+	return &part{name: partCopyOrders, run: c.Run, release: sub.Close}
 }
 
-// wantedOrders is a collector.Store that drops the updates of symbols without a book, unless their orders are collected.
+// storeClosed queues an order that a trader has closed for copyOrdersPart. While the order streams of all nodes are
+// interrupted, only the trader learns of the order, and the symbol can move on before ordersPart has read it.
+func (r *Runner) storeClosed(ctx context.Context, u *exchange.OrderUpdate) {
+	if u.Time == 0 {
+		return // Binance's response to a cancellation lacks it, and ordersPart would not complete the stored order
+	}
+	if err := r.bus.Publish(ctx, bus.AccountOrders, u); err != nil {
+		r.log.Warn("closed order not stored", "symbol", u.Symbol, "order_id", u.ID, "error", err)
+	}
+}
+
+// wantedOrders is a collector.Store that drops the updates of symbols whose orders are not stored.
 type wantedOrders struct {
 	runner *Runner
 	store  collector.Store
@@ -80,14 +91,18 @@ type wantedOrders struct {
 func (w wantedOrders) Write(ctx context.Context, b collector.Batch) error {
 	w.runner.mu.Lock()
 	orders := slices.DeleteFunc(slices.Clone(b.Orders), func(u *exchange.OrderUpdate) bool {
-		s := w.runner.settings[u.Symbol]
-		return !s.Collecting.Orders && len(s.Books) == 0
+		return !storesOrders(w.runner.settings[u.Symbol], w.runner.config.MayTrade)
 	})
 	w.runner.mu.Unlock()
 	if len(orders) == 0 {
 		return nil
 	}
 	return w.store.Write(ctx, collector.Batch{Orders: orders})
+}
+
+// storesOrders reports whether a node stores the orders of a symbol. It always does if it would trade the symbol.
+func storesOrders(s storage.Settings, mayTrade bool) bool {
+	return s.Collecting.Orders || len(tradedBooks(s, mayTrade)) > 0
 }
 
 // ordersConnected is called when the stream of order updates has connected. Some may have been

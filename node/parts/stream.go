@@ -69,12 +69,17 @@ func (r *Runner) lastStored(ctx context.Context, symbol string) (int64, bool, er
 
 func (r *Runner) collectPart(symbol string, topics []bus.Topic) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partCollect + " " + symbol}, topics...)
-	config := collector.DefaultConfig()
-	config.Jitter = r.config.Jitter
+	config := r.collectorConfig()
 	config.BeforeFirstTrade = func(ctx context.Context, first int64) error { return r.beginCollecting(ctx, symbol, first) }
 	c := collector.New(config, sub, r.config.Store(store{r.db}), r.log)
 	r.view(symbol).collector.Store(c)
 	return &part{name: partCollect, run: c.Run, release: sub.Close}
+}
+
+func (r *Runner) collectorConfig() collector.Config {
+	config := collector.DefaultConfig()
+	config.Jitter = r.config.Jitter
+	return config
 }
 
 func (r *Runner) aggregatePart(symbol string) *part {

@@ -112,6 +112,7 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		return err
 	}
 	defer closeStrategy()
+	config.OnClose = func(u *exchange.OrderUpdate) { r.storeClosed(ctx, u) }
 	b := trader.New(config)
 	if b.Recovered() {
 		if err := r.recoverBook(ctx, b, began); err != nil {
