@@ -160,15 +160,17 @@ soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYM
 faults: ## the same for about a minute
 	$(FAULTS) -soak 45s
 
-# Nodes of the latest release, which is built from the repository's history, in one cluster with new ones.
-RELEASED ?= 8bdc121
+# Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.
+RELEASED ?= 8bdc121 95bd857
 .PHONY: upgrade-check
-upgrade-check: ## run a cluster of new nodes and those of RELEASED, if the history has that commit
-	@git cat-file -e '$(RELEASED)^{commit}' 2>/dev/null || \
-	  { echo "the history has no commit $(RELEASED): skipping the test of released and new nodes" >&2; exit 0; }; \
-	program=$(CURDIR)/bin/hedgehog-$(RELEASED); source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
-	[ -x "$$program" ] || { git archive $(RELEASED) | tar x -C "$$source" && $(GO) -C "$$source" build -trimpath -buildvcs=false \
-	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$(RELEASED)' -o "$$program" ./cmd/hedgehog; } && \
+upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
+
+upgrade-check-%:
+	@git cat-file -e '$*^{commit}' 2>/dev/null || \
+	  { echo "the history has no commit $*: skipping the test of its nodes with new ones" >&2; exit 0; }; \
+	program=$(CURDIR)/bin/hedgehog-$*; source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
+	[ -x "$$program" ] || { git archive $* | tar x -C "$$source" && $(GO) -C "$$source" build -trimpath -buildvcs=false \
+	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$$program" ./cmd/hedgehog; } && \
 	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$$program"
 
 bench: ## measure; BENCH=regexp chooses
