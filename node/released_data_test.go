@@ -3,7 +3,9 @@ package node_test
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
+	"io/fs"
 	"maps"
 	"net/http"
 	"os"
@@ -76,7 +78,11 @@ func recordData(t *testing.T, name string) {
 		for _, price := range []string{"1000", "999", "1020", "1020", "1020", "1010"} { // buys, sells, and buys again
 			units := exchange.MustParseUnits(price)
 			n.tradeAt(t, map[string]exchange.Units{"BTCUSDT": units, "ETHUSDT": units})
+			time.Sleep(time.Minute) // for a candle
 		}
+		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/start", `{"top":2,"hold":1,"without":["BTC"],"trading":{"strategy":"trend","budget":"100"}}`)
+		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/stop", "")
+		n.recordBacktest(t, token, dir)
 		n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":"halt"}`)
 	})
 	db, err := storage.Open(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
@@ -88,6 +94,45 @@ func recordData(t *testing.T, name string) {
 		t.Fatal(err)
 	}
 	releasedtest.Pack(t, dir, filepath.Join("..", "storage", "releasedtest"), name)
+}
+
+// answersFile has the node's answers about stored files, as a JSON object by path. Early releases have none.
+const answersFile = "answers.json"
+
+// recordBacktest runs a backtest that the node keeps, and writes answersFile.
+func (s *solitaryNode) recordBacktest(t *testing.T, token, dir string) {
+	t.Helper()
+	var started struct{ ID string }
+	if err := json.Unmarshal([]byte(s.change(t, token, http.MethodPost, "/api/v1/backtests", `{"symbol":"BTCUSDT","book":"naive"}`)), &started); err != nil {
+		t.Fatal(err)
+	}
+	answers := make(map[string]json.RawMessage)
+	for _, path := range []string{"/api/v1/backtests/" + started.ID, "/api/v1/backtests/" + started.ID + "/chart"} {
+		answers[path] = json.RawMessage(s.change(t, token, http.MethodGet, path, ""))
+	}
+	text, err := json.Marshal(answers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, filepath.Join(dir, answersFile), string(text))
+}
+
+// checkAnswers checks that the node still gives the answers in answersFile.
+func (s *solitaryNode) checkAnswers(t *testing.T, token, dir string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, answersFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	var answers map[string]json.RawMessage
+	if err := errors.Join(err, json.Unmarshal(text, &answers)); err != nil {
+		t.Fatal(err)
+	}
+	for path, was := range answers {
+		for _, d := range contentDifferences(path, parseContent(s.change(t, token, http.MethodGet, path, "")), parseContent(string(was))) {
+			t.Error(d)
+		}
+	}
 }
 
 // releasedSymbols are the symbols that the recorded nodes know.
@@ -127,6 +172,7 @@ func goOn(t *testing.T, dir string) {
 	}
 
 	token := strings.TrimSpace(readText(t, filepath.Join(dir, "token")))
+	n.checkAnswers(t, token, dir)
 	n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":""}`)
 	settings, err := db.AllSettings(t.Context())
 	if err != nil {
@@ -219,7 +265,7 @@ func (s *solitaryNode) change(t *testing.T, token, method, path, body string) st
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK {
+	if err != nil || response.StatusCode >= http.StatusMultipleChoices {
 		t.Fatalf("%s %s: status %d, %s, %v", method, path, response.StatusCode, answer, err)
 	}
 	time.Sleep(settleTime)

@@ -53,6 +53,11 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	for _, s := range scripts {
 		fmt.Fprintf(&text, "script %s %d: %x\n", s.Name, s.Version, sha256.Sum256([]byte(s.Source)))
 	}
+	baskets, err := db.Baskets(t.Context())
+	check(err)
+	for _, b := range baskets {
+		fmt.Fprintf(&text, "basket %s: %s %s %s, %d of the top %d in %s without %v\n", b.Name(), b.Settings.Strategy, b.Settings.Status, b.Settings.Budget, b.Hold, b.Top, b.Quote, b.Without)
+	}
 	earnings, err := db.Earnings(t.Context(), "")
 	check(err)
 	for _, e := range earnings {
