@@ -1,6 +1,9 @@
 package exchange
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // maxDriftPerSecond is the assumed maximum drift between two clocks: 500 µs per second,
 // the fastest rate at which time daemons slew a clock.
@@ -56,4 +59,15 @@ func (e ClockEstimate) Age(local time.Time) time.Duration { return local.Sub(e.l
 // maxDrift returns how far two clocks can drift apart in d.
 func maxDrift(d time.Duration) time.Duration {
 	return time.Duration(d.Abs().Seconds() * float64(maxDriftPerSecond))
+}
+
+// Sleep waits for d. It returns the cause of ctx if that has ended or ends first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return context.Cause(ctx)
 }

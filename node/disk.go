@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"hedgehog/node/member"
+	"hedgehog/exchange"
 	"hedgehog/node/parts"
 	"hedgehog/storage"
 )
@@ -52,7 +52,7 @@ func (d *diskWatch) Run(ctx context.Context) error {
 		if err := d.check(ctx); err != nil && ctx.Err() == nil {
 			d.log.Warn("free disk space unknown", "error", err)
 		}
-		if err := member.Pause(ctx, d.every); err != nil {
+		if err := exchange.Sleep(ctx, d.every); err != nil {
 			return err
 		}
 	}

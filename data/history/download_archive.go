@@ -12,6 +12,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/wire"
 )
 
@@ -162,7 +163,7 @@ func (a *archiveClient) retry(ctx context.Context, attempt func() (progress bool
 			a.pause(requested.wait)
 		}
 		a.onWait(fmt.Sprintf("%v; next attempt in %s", err, delay.Round(time.Second)))
-		err = sleep(ctx, delay)
+		err = exchange.Sleep(ctx, delay)
 		a.onWait("")
 		if err != nil {
 			return err
@@ -200,23 +201,5 @@ func (a *archiveClient) waitForPause(ctx context.Context) error {
 	a.mu.Lock()
 	left := time.Until(a.pausedUntil)
 	a.mu.Unlock()
-	return sleep(ctx, left)
-}
-
-// sleep waits for d, or returns the cause if ctx is canceled.
-func sleep(ctx context.Context, d time.Duration) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if d <= 0 {
-		return nil
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return exchange.Sleep(ctx, left)
 }

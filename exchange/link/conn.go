@@ -152,7 +152,7 @@ func (c *Conn) write(message func() error) error {
 
 // sendHeartbeats sends the connection's heartbeat until ctx or the connection ends.
 func (c *Conn) sendHeartbeats(ctx context.Context) {
-	for Sleep(ctx, c.timeout/3) == nil {
+	for exchange.Sleep(ctx, c.timeout/3) == nil {
 		if c.write(func() error { return c.ws.WriteMessage(websocket.TextMessage, []byte(c.heartbeat)) }) != nil {
 			return // reading fails as well
 		}

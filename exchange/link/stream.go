@@ -89,7 +89,7 @@ func (l *Link) retry(ctx context.Context, log *slog.Logger, connect func(context
 			}
 		}
 		log.Warn("stream disconnected, reconnecting", "error", err, "pause", d)
-		if err := Sleep(ctx, d); err != nil {
+		if err := exchange.Sleep(ctx, d); err != nil {
 			return err
 		}
 	}
@@ -213,17 +213,5 @@ func (sc *StreamConn) ReplaceSoon() {
 	select {
 	case sc.expiring <- struct{}{}:
 	default:
-	}
-}
-
-// Sleep waits for d. If ctx ends first, it returns the cause.
-func Sleep(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }

@@ -52,7 +52,7 @@ func (c *TradeConn) subscribe(ctx context.Context) {
 			return
 		}
 		for c.outdated() {
-			if Sleep(ctx, joinPause) != nil || limit.Wait(ctx) != nil {
+			if exchange.Sleep(ctx, joinPause) != nil || limit.Wait(ctx) != nil {
 				return
 			}
 			r := c.nextRequest()

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/link"
 )
 
 const (
@@ -65,7 +64,7 @@ func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
 		if deadline, ok := ctx.Deadline(); ok && e.method != http.MethodGet && time.Until(deadline) < pause {
 			return fmt.Errorf("not sent: %w for another %s", exchange.ErrRateLimited, pause.Round(time.Millisecond))
 		}
-		if err := link.Sleep(ctx, pause+yield); err != nil {
+		if err := exchange.Sleep(ctx, pause+yield); err != nil {
 			return err
 		}
 	}

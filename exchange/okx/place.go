@@ -195,7 +195,7 @@ func poll(ctx context.Context, done func() (bool, error)) error {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		if err := link.Sleep(ctx, pause); err != nil {
+		if err := exchange.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}

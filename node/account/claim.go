@@ -11,6 +11,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/exchange"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 )
@@ -58,7 +59,7 @@ func (c *Claim) Run(ctx context.Context) error {
 				return context.Cause(ctx)
 			}
 			c.log.Warn("account not announced to the cluster, trying again", "error", err)
-			if err := member.Pause(ctx, claimPause); err != nil {
+			if err := exchange.Sleep(ctx, claimPause); err != nil {
 				return err
 			}
 			continue

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hedgehog/node/member"
+	"hedgehog/exchange"
 	"hedgehog/storage"
 )
 
@@ -57,7 +57,7 @@ func (w *Writer) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 		w.report(err)
-		if err := member.Pause(ctx, max(w.config.Every, writeDivisor*time.Since(began))); err != nil {
+		if err := exchange.Sleep(ctx, max(w.config.Every, writeDivisor*time.Since(began))); err != nil {
 			return err
 		}
 	}

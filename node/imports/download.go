@@ -200,7 +200,7 @@ func (r *Runner) fetchCandles(ctx context.Context, d *download) (notes []string,
 			return nil, err
 		}
 		d.update(func() { d.state.Progress = float64(to-before) / float64(to-from) })
-		if err := pause(ctx, r.interval(candleInterval)); err != nil {
+		if err := exchange.Sleep(ctx, r.interval(candleInterval)); err != nil {
 			return nil, err
 		}
 	}

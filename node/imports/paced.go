@@ -34,6 +34,6 @@ func (s *pacedStore) put(ctx context.Context, write func() (int64, error)) (int6
 	began := time.Now()
 	n, err := write()
 	s.written.Add(n)
-	_ = pause(ctx, time.Since(began)) // the next write reports the end of ctx
+	_ = exchange.Sleep(ctx, time.Since(began)) // the next write reports the end of ctx
 	return n, err
 }

@@ -104,7 +104,7 @@ func (r *Runner) whileDiskHasRoom(ctx context.Context, do func(context.Context) 
 	defer watching.Wait()
 	defer cancel(nil)
 	watching.Go(func() {
-		for pause(ctx, time.Second) == nil {
+		for exchange.Sleep(ctx, time.Second) == nil {
 			if err := r.checkDisk(); err != nil {
 				cancel(err)
 			}
@@ -115,13 +115,4 @@ func (r *Runner) whileDiskHasRoom(ctx context.Context, do func(context.Context) 
 		return context.Cause(ctx)
 	}
 	return err
-}
-
-// pause waits for d, or returns the cause if ctx ends.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return context.Cause(ctx)
 }

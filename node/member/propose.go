@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
+	"hedgehog/exchange"
 	"hedgehog/storage"
 )
 
@@ -92,7 +93,7 @@ func (m *Member) Propose(ctx context.Context, c storage.Command) (storage.Result
 		if err == nil || !Retryable(err) {
 			return result, err
 		}
-		if Pause(ctx, proposePause) != nil {
+		if exchange.Sleep(ctx, proposePause) != nil {
 			return storage.Result{}, fmt.Errorf("%w: %w", ErrNotReady, err)
 		}
 	}
@@ -122,18 +123,6 @@ func (m *Member) Change(ctx context.Context, c storage.Command) (storage.Result,
 		case <-ctx.Done():
 			return result, nil // it is committed
 		}
-	}
-}
-
-// Pause returns nil when d has passed, or ctx's cause when that ends first.
-func Pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/consensus"
+	"hedgehog/exchange"
 	"hedgehog/storage"
 )
 
@@ -22,7 +23,7 @@ func (*slowLeader) Leader() (consensus.Server, bool) { return consensus.Server{N
 
 func (l *slowLeader) Propose(ctx context.Context, _ []byte) (any, error) {
 	l.proposals++
-	if Pause(ctx, l.takes) != nil {
+	if exchange.Sleep(ctx, l.takes) != nil {
 		return nil, consensus.ErrUnknownOutcome
 	}
 	return storage.Result{Applied: 1}, nil

@@ -12,6 +12,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/peer"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage"
 )
@@ -206,7 +207,7 @@ func (r *rotation) ask(ctx context.Context, name string, change SecretChange) er
 		if r.consensus.Term() != r.term {
 			return fmt.Errorf("%w any more: %w", consensus.ErrNotLeader, err)
 		}
-		if Pause(ctx, rotationRetry) != nil {
+		if exchange.Sleep(ctx, rotationRetry) != nil {
 			return err
 		}
 		if slices.ContainsFunc(r.Peers(), func(p cluster.Peer) bool { return p.Name == name }) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/storage"
 )
 
@@ -29,7 +30,7 @@ func (m *Member) upgrade(ctx context.Context) {
 				m.log.Info("the cluster has been upgraded", "version", storage.CommandVersion)
 				return
 			}
-			if Pause(ctx, upgradePause) != nil {
+			if exchange.Sleep(ctx, upgradePause) != nil {
 				return
 			}
 			continue

@@ -7,7 +7,6 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/node/member"
 	"hedgehog/storage"
 )
 
@@ -27,7 +26,7 @@ const (
 func (r *Runner) RefreshCommissions(ctx context.Context) error {
 	next := make(map[string]time.Time) // when to check a symbol again
 	for {
-		if err := member.Pause(ctx, commissionEvery); err != nil {
+		if err := exchange.Sleep(ctx, commissionEvery); err != nil {
 			return err
 		}
 		symbol, err := r.outdatedCommission(ctx, r.traded(), next)
@@ -39,7 +38,7 @@ func (r *Runner) RefreshCommissions(ctx context.Context) error {
 		}
 		r.log.Warn("commission rates not read, trying again later", "symbol", symbol, "error", err)
 		next[symbol] = r.config.Now().Add(10 * commissionPause)
-		if err := member.Pause(ctx, commissionPause); err != nil {
+		if err := exchange.Sleep(ctx, commissionPause); err != nil {
 			return err
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"hedgehog/node/member"
+	"hedgehog/exchange"
 	"hedgehog/node/trading"
 	"hedgehog/strategy/trader"
 )
@@ -32,7 +32,7 @@ func (r *Runner) AwaitTrader(ctx context.Context, symbol, book string) (*trading
 		if err == nil {
 			return t, nil
 		}
-		if member.Pause(ctx, traderPause) != nil {
+		if exchange.Sleep(ctx, traderPause) != nil {
 			return nil, err
 		}
 	}

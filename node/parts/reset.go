@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"hedgehog/node/member"
+	"hedgehog/exchange"
 	"hedgehog/storage"
 )
 
@@ -51,7 +51,7 @@ func (r *Runner) forget(ctx context.Context, symbol string, newest int64) error 
 		}
 		_, err = r.member.Propose(ctx, storage.Command{Watermarks: &storage.WatermarksChange{Reset: true, Node: a.Node,
 			Epochs: map[string]int64{symbol: int64(a.Epoch)}, Watermarks: map[string]int64{symbol: max(newest, 0)}}})
-		if ended := member.Pause(ctx, watermarkPause); ended != nil { // until the change is applied here
+		if ended := exchange.Sleep(ctx, watermarkPause); ended != nil { // until the change is applied here
 			return fmt.Errorf("reset the watermark of %s: %w", symbol, errors.Join(ended, err))
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/node/member"
 )
 
 const (
@@ -58,7 +57,7 @@ func (s *shared[T]) get(ctx context.Context, symbol string) (T, exchange.Micros,
 	due := s.sent.Add(shareWindow)
 	s.mu.Unlock()
 	if first {
-		c.err = member.Pause(ctx, max(time.Until(due), sharePause))
+		c.err = exchange.Sleep(ctx, max(time.Until(due), sharePause))
 		s.mu.Lock()
 		s.next, s.sent = nil, time.Now()
 		s.mu.Unlock()

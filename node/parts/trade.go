@@ -15,7 +15,6 @@ import (
 	"hedgehog/cluster/lease"
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
-	"hedgehog/node/member"
 	"hedgehog/node/trading"
 	"hedgehog/storage"
 	"hedgehog/strategy"
@@ -81,7 +80,7 @@ func (r *Runner) tradePartOf(symbol, book string, epoch uint64, trade func(ctx c
 			if err != nil && !errors.Is(err, lease.ErrLost) {
 				return err
 			}
-			if err := member.Pause(ctx, leasePause); err != nil {
+			if err := exchange.Sleep(ctx, leasePause); err != nil {
 				return err
 			}
 		}
@@ -207,7 +206,7 @@ func (r *Runner) awaitRecovery(ctx context.Context, symbol, book string) error {
 	v := r.view(symbol)
 	v.recovering.Add(1)
 	defer v.recovering.Add(-1)
-	return member.Pause(ctx, r.config.RecoverAfter)
+	return exchange.Sleep(ctx, r.config.RecoverAfter)
 }
 
 // errFormerClusterTrades is returned while nodes that do not belong to the recovered cluster still trade its books.
@@ -327,7 +326,7 @@ func (r *Runner) readBook(ctx context.Context, symbol, book string, epoch uint64
 		if err != nil || state.Revision >= revision {
 			return state, positions, err
 		}
-		if err := member.Pause(ctx, revisionPause); err != nil { // until the step is applied here
+		if err := exchange.Sleep(ctx, revisionPause); err != nil { // until the step is applied here
 			return strategy.BookState{}, nil, err
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
-	"hedgehog/node/member"
 	"hedgehog/storage"
 )
 
@@ -128,7 +127,7 @@ func (r *Runner) firstWatermark(ctx context.Context, symbol string, last int64) 
 				return last, nil
 			}
 		}
-		if ended := member.Pause(ctx, watermarkPause); ended != nil {
+		if ended := exchange.Sleep(ctx, watermarkPause); ended != nil {
 			return 0, fmt.Errorf("%w: %w", ended, err)
 		}
 	}
@@ -174,7 +173,7 @@ func (r *Runner) setTogether(ctx context.Context, a cluster.Assignment, id int64
 			return context.Cause(ctx)
 		}
 	}
-	err := member.Pause(ctx, watermarkPause)
+	err := exchange.Sleep(ctx, watermarkPause)
 	r.mu.Lock()
 	r.first = nil
 	r.mu.Unlock()
