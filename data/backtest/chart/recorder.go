@@ -125,18 +125,14 @@ func selling(p *strategy.Position) bool {
 
 // stop returns the price at which the stop-loss or the trailing stop sells a position, or 0.
 func (r *Recorder) stop(p *strategy.Position) float64 {
-	var stop float64
+	var stop decimal.Decimal
 	if p.Held.Sign() > 0 && r.exits.StopLoss.Sign() > 0 {
-		stop = fallen(p.AveragePrice(), r.exits.StopLoss)
+		stop = r.exits.StopLossPrice(p.AveragePrice())
 	}
 	if p.Held.Sign() > 0 && r.exits.TrailingStop.Sign() > 0 {
-		stop = max(stop, fallen(p.High, r.exits.TrailingStop))
+		stop = decimal.Max(stop, r.exits.TrailingStopPrice(p.High))
 	}
-	return stop
-}
-
-func fallen(price, fraction decimal.Decimal) float64 {
-	return price.Sub(price.Mul(fraction)).Round(exchange.UnitPlaces).InexactFloat64()
+	return stop.Round(exchange.UnitPlaces).InexactFloat64()
 }
 
 // addStop notes the stop if it has moved. If there are too many, the latest replaces the one before.
