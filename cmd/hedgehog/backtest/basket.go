@@ -14,7 +14,6 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 	"hedgehog/storage"
 	"hedgehog/strategy/basket"
@@ -39,12 +38,8 @@ func isBasket(c *cli.Context) bool {
 func basketOf(c *cli.Context) (b backtest.Basket, err error) {
 	b.Rule, b.Hold = basket.DefaultRule(), c.Int("hold")
 	b.Top, b.Quote = c.Int("top"), strings.ToUpper(c.String("quote"))
-	for _, text := range command.List(c, "without") {
-		name, err := human.ParseSymbol(text)
-		if err != nil {
-			return b, command.UsageErrorf(c, "--without %.50q: want an asset such as WBTC, or a symbol", text)
-		}
-		b.Without = append(b.Without, name)
+	if b.Without, err = command.Without(c); err != nil {
+		return b, err
 	}
 	switch err := cmp.Or(b.Validate(), basket.ValidateHold(b.Hold)); {
 	case err != nil:

@@ -153,7 +153,8 @@ func requestedStart(c *cli.Context) (name string, change api.BasketChange, err e
 		change.Quote = &quote
 	}
 	if c.IsSet("without") {
-		change.Without, err = without(c)
+		change.Without = new([]string)
+		*change.Without, err = command.Without(c)
 	}
 	return name, change, err
 }
@@ -167,22 +168,6 @@ func withStrategy(trading json.RawMessage, name string) (json.RawMessage, error)
 		}
 	}
 	return json.Marshal(fields)
-}
-
-// without returns the names in --without.
-func without(c *cli.Context) (*[]string, error) {
-	names := []string{}
-	for _, text := range command.List(c, "without") {
-		if text == "" {
-			continue
-		}
-		name, err := human.ParseSymbol(text)
-		if err != nil {
-			return nil, command.UsageErrorf(c, "--without %.50q: want an asset such as WBTC, or a symbol such as WBTCUSDT", text)
-		}
-		names = append(names, name)
-	}
-	return &names, nil
 }
 
 func requireName(c *cli.Context) (string, error) {

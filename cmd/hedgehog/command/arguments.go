@@ -106,6 +106,22 @@ func List(c *cli.Context, flag string) []string {
 	return values
 }
 
+// Without returns the assets and symbols in the flag --without of baskets. It returns an empty list, not nil, for "".
+func Without(c *cli.Context) ([]string, error) {
+	names := []string{}
+	for _, text := range List(c, "without") {
+		if text == "" {
+			continue
+		}
+		name, err := human.ParseSymbol(text)
+		if err != nil {
+			return nil, UsageErrorf(c, "--without %.50q: want an asset such as WBTC, or a symbol such as WBTCUSDT", text)
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
 // SymbolList is List for the symbols that a simulated exchange is to have. Their names keep hyphens and
 // underscores.
 func SymbolList(c *cli.Context, flag string) ([]string, error) {
