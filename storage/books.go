@@ -25,15 +25,6 @@ func (db *DB) Book(ctx context.Context, symbol, book string) (s strategy.BookSta
 	return s, positions, nil
 }
 
-// BookTotals returns the money of a book, zero if it was never traded.
-func (db *DB) BookTotals(ctx context.Context, symbol, book string) (strategy.Totals, error) {
-	s, err := scanBookState(db.reader.row(ctx, selectBookState, symbol, book))
-	if err != nil && !isNoRows(err) {
-		return strategy.Totals{}, fmt.Errorf("read the money of book %s of %s: %w", book, symbol, err)
-	}
-	return s.Totals, nil
-}
-
 // clearMemory deletes what the strategy of a book has stored, which another strategy cannot read.
 func clearMemory(ctx context.Context, tx writeTx, symbol, book string) error {
 	s, err := scanBookState(tx.row(ctx, selectBookState, symbol, book))

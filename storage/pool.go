@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"net/url"
 )
@@ -80,6 +81,15 @@ func (p *pool) each(ctx context.Context, visit func(scanner) error, text string,
 	}
 	defer p.release(c)
 	return c.each(ctx, visit, text, args...)
+}
+
+func (p *pool) eachRaw(ctx context.Context, visit func(row []driver.Value) error, text string, args ...driver.Value) error {
+	c, err := p.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer p.release(c)
+	return c.eachRaw(ctx, visit, text, args...)
 }
 
 // closeIdle closes the connections that are not in use, so that p.db can open others.

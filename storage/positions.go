@@ -52,11 +52,15 @@ func (db *DB) Position(ctx context.Context, symbol, book string, number int64) (
 // start time. If openOnly is set, it returns only open positions. Of the ended positions of a
 // book, only the latest are stored.
 func (db *DB) Positions(ctx context.Context, symbol string, openOnly bool) ([]*strategy.Position, error) {
+	return readPositions(ctx, db.reader, symbol, openOnly)
+}
+
+func readPositions(ctx context.Context, q querier, symbol string, openOnly bool) ([]*strategy.Position, error) {
 	query := selectPositions + " WHERE (?1 = '' OR symbol = ?1)"
 	if openOnly {
 		query += " AND settled = 0 AND end_time = 0"
 	}
-	positions, err := collect(ctx, db.reader, scanPosition, query+" ORDER BY start_time, symbol, book, number", symbol)
+	positions, err := collect(ctx, q, scanPosition, query+" ORDER BY start_time, symbol, book, number", symbol)
 	if err != nil {
 		return nil, fmt.Errorf("read positions of %s: %w", symbol, err)
 	}
@@ -88,6 +92,10 @@ type Earnings struct {
 // the given times. The latter is only complete if a book has had fewer than 10,000 positions
 // since then, because older ones are deleted.
 func (db *DB) Earnings(ctx context.Context, symbol string, since ...exchange.Micros) ([]Earnings, error) {
+	return readEarnings(ctx, db.reader, symbol, since)
+}
+
+func readEarnings(ctx context.Context, q querier, symbol string, since []exchange.Micros) ([]Earnings, error) {
 	var all []Earnings
 	add := func(row []driver.Value) error {
 		name, book, end, finished := row[0].(string), row[1].(string), exchange.Micros(row[2].(int64)), int(row[3].(int64))
@@ -114,17 +122,50 @@ func (db *DB) Earnings(ctx context.Context, symbol string, since ...exchange.Mic
 		}
 		return nil
 	}
-	c, err := db.reader.acquire(ctx)
-	if err == nil {
-		defer db.reader.release(c)
-		err = c.eachRaw(ctx, add, `SELECT symbol, book, end_time, finished, profit FROM positions WHERE ?1 IN ('', symbol)
-			UNION ALL SELECT symbol, book, 1, deleted_count, deleted_profit FROM book_states WHERE ?1 IN ('', symbol) AND deleted_count > 0
-			ORDER BY symbol, book`, symbol)
-	}
+	err := q.eachRaw(ctx, add, `SELECT symbol, book, end_time, finished, profit FROM positions WHERE ?1 IN ('', symbol)
+		UNION ALL SELECT symbol, book, 1, deleted_count, deleted_profit FROM book_states WHERE ?1 IN ('', symbol) AND deleted_count > 0
+		ORDER BY symbol, book`, symbol)
 	if err != nil {
 		return nil, fmt.Errorf("read profit of %s: %w", symbol, classify(err))
 	}
 	return all, nil
+}
+
+// Statement is the state of a book's money.
+type Statement struct {
+	Earnings
+	Totals    strategy.Totals
+	Positions []*strategy.Position // the open ones
+}
+
+// Statements is like Earnings, but adds the totals and the open positions. It reads all of them at the same moment,
+// so that they agree while orders fill.
+func (db *DB) Statements(ctx context.Context, symbol string, since ...exchange.Micros) (all []Statement, err error) {
+	err = db.view(ctx, func(q querier) error {
+		earned, err := readEarnings(ctx, q, symbol, since)
+		if err != nil {
+			return err
+		}
+		positions, err := readPositions(ctx, q, symbol, true)
+		if err != nil {
+			return err
+		}
+		type key struct{ symbol, book string }
+		open := make(map[key][]*strategy.Position)
+		for _, p := range positions {
+			k := key{p.Symbol, p.Book}
+			open[k] = append(open[k], p)
+		}
+		for _, e := range earned {
+			state, err := scanBookState(q.row(ctx, selectBookState, e.Symbol, e.Book))
+			if err != nil && !isNoRows(err) {
+				return fmt.Errorf("read the money of book %s of %s: %w", e.Book, e.Symbol, err)
+			}
+			all = append(all, Statement{Earnings: e, Totals: state.Totals, Positions: open[key{e.Symbol, e.Book}]})
+		}
+		return nil
+	})
+	return all, err
 }
 
 // putPosition stores a new position or replaces a stored one. It deletes one that has ended because its basket had no

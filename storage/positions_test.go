@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -100,6 +101,27 @@ func TestEarningsSinceATime(t *testing.T) {
 	if none, err := db.Earnings(t.Context(), "C"); err != nil || len(none) != 0 {
 		t.Errorf("earnings of a symbol without positions: %+v, %v", none, err)
 	}
+}
+
+func TestStatementsAgreeWhileStepsAreApplied(t *testing.T) {
+	const steps = 100
+	db := newDB(t)
+	mustApply(t, db, storage.Command{Assign: []storage.Assignment{{Symbol: "A", Node: "n1", Epoch: 1}}})
+	var reading sync.WaitGroup
+	for n := int64(1); n <= steps; n++ {
+		s := step(n, n, position(n-1))
+		s.Totals.Held = decimal.NewFromInt(n)
+		mustStep(t, db, s)
+		reading.Go(func() {
+			all, err := db.Statements(t.Context(), "A")
+			if err != nil || len(all) != 1 {
+				t.Errorf("%d statements, %v; want one", len(all), err)
+			} else if s := all[0]; s.Open < int(n) || len(s.Positions) != s.Open || s.Totals.Held.IntPart() != int64(s.Open) {
+				t.Errorf("after step %d: %d open, %d positions, %s held; want the same number", n, s.Open, len(s.Positions), s.Totals.Held)
+			}
+		})
+	}
+	reading.Wait()
 }
 
 func amounts(texts ...string) []decimal.Decimal {

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 )
 
@@ -24,6 +25,7 @@ type rowQuerier interface {
 type querier interface {
 	rowQuerier
 	each(ctx context.Context, visit func(scanner) error, text string, args ...any) error
+	eachRaw(ctx context.Context, visit func(row []driver.Value) error, text string, args ...driver.Value) error
 }
 
 // view runs do in a read transaction. All queries of do see the database as it was at the
