@@ -90,8 +90,9 @@ func (c *Consensus) Run(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 	case <-instance.fsm.failed:
-	case <-instance.stores.log.stuck:
-		err = errors.New("the log could not begin its next file: make room on the disk, and start the node again")
+	case <-instance.stores.log.stuck.Done():
+		err = context.Cause(instance.stores.log.stuck)
+		c.log.Error("raft log not writable", "error", err)
 	}
 	c.prepareShutdown(work, instance.raft)
 	err = errors.Join(err, instance.fsm.err(), instance.close())

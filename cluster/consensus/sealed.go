@@ -2,11 +2,11 @@ package consensus
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
@@ -15,21 +15,47 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// raft-wal 0.4.1 seals a full file of the log, and then begins the next one. If a crash or a full disk interrupts
-// that, it refuses all further entries, also after a restart. entryLog detects that state, and segmentFiler repairs it.
+// raft-wal 0.4.1 begins a new file when the last one is full and when the log is truncated: it seals the last file,
+// records the next one, and creates it. If a full disk interrupts that, its state in memory no longer matches the
+// files, and it never recovers. entryLog detects that. A sealed last file also survives a restart or results from a
+// crash; segmentFiler repairs it.
 
-// entryLog is a log that reports when it cannot take entries until it is opened again.
+// errStuck is returned when the log cannot be changed until it is opened again.
+var errStuck = errors.New("the log could not begin its next file: make room on the disk, and start the node again")
+
+// entryLog is a log that refuses all changes after one has failed halfway.
 type entryLog struct {
 	*wal.WAL
-	stuck     chan struct{} // closed when the last file is sealed
-	closeOnce sync.Once
+	stuck context.Context // ends then, with errStuck and the failure as its cause
+	stick context.CancelCauseFunc
+}
+
+func newEntryLog(w *wal.WAL) *entryLog {
+	l := &entryLog{WAL: w}
+	l.stuck, l.stick = context.WithCancelCause(context.Background())
+	return l
 }
 
 // StoreLogs appends entries.
 func (l *entryLog) StoreLogs(entries []*raft.Log) error {
+	if err := context.Cause(l.stuck); err != nil {
+		return err
+	}
 	err := l.WAL.StoreLogs(entries)
-	if errors.Is(err, wal.ErrSealed) {
-		l.closeOnce.Do(func() { close(l.stuck) })
+	if errors.Is(err, wal.ErrSealed) || errors.Is(err, os.ErrExist) { // an earlier attempt has left a file
+		l.stick(fmt.Errorf("%w: %w", errStuck, err))
+	}
+	return err
+}
+
+// DeleteRange deletes the entries from first to last, at the start or the end of the log.
+func (l *entryLog) DeleteRange(first, last uint64) error {
+	if err := context.Cause(l.stuck); err != nil {
+		return err
+	}
+	err := l.WAL.DeleteRange(first, last)
+	if err != nil {
+		l.stick(fmt.Errorf("%w: %w", errStuck, err))
 	}
 	return err
 }

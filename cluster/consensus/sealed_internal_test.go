@@ -43,7 +43,7 @@ func sealLog(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	defer files.Close()
-	log := &entryLog{WAL: files, stuck: make(chan struct{})}
+	log := newEntryLog(files)
 	for i := uint64(1); i <= 8; i++ {
 		if err := log.StoreLogs([]*raft.Log{largeEntry(i)}); err != nil {
 			t.Fatal(err)
@@ -53,9 +53,7 @@ func sealLog(t *testing.T, dir string) string {
 		t.Fatal(err)
 	}
 	err = log.StoreLogs([]*raft.Log{largeEntry(9)})
-	select {
-	case <-log.stuck:
-	default:
+	if log.stuck.Err() == nil {
 		t.Fatalf("the log does not report that it is stuck; the last entry gave %v", err)
 	}
 	return filepath.Join(dir, segment.FileName(types.SegmentInfo{BaseIndex: 1}))

@@ -56,7 +56,7 @@ func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return &stores{dir: dir, log: &entryLog{WAL: log, stuck: make(chan struct{})}, index: index, snapshots: snapshots}, nil
+	return &stores{dir: dir, log: newEntryLog(log), index: index, snapshots: snapshots}, nil
 }
 
 func (s *stores) close() error { return errors.Join(s.log.Close(), s.index.Close()) }

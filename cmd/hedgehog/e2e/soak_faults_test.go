@@ -149,7 +149,7 @@ func (s *soak) injectProcess(f fault, name string) (undo func()) {
 }
 
 // fillDisk fills the node's disk. When there is space again, the node continues, or is restarted
-// if it has exited because it could not store a decision of the cluster.
+// if it has exited because it could not store a decision of the cluster or change its Raft log.
 func (s *soak) fillDisk(m *member) (undo func()) {
 	s.t.Helper()
 	s.c.collectOwnership()
@@ -161,7 +161,7 @@ func (s *soak) fillDisk(m *member) (undo func()) {
 			s.t.Fatal(err)
 		}
 		s.superviseUntil(time.Now().Add(100 * time.Millisecond)) // by then, errors caused by the full disk are in the log
-		if len(m.logged("committed changes not applied", since)) > 0 {
+		if len(m.logged("committed changes not applied", since))+len(m.logged("raft log not writable", since)) > 0 {
 			if code := m.exit(); code != 1 {
 				s.t.Errorf("exit code %d of %s after its disk was full, want 1: %s", code, m.name, lastLine(m.lines()))
 			}
