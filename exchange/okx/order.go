@@ -67,6 +67,9 @@ func inQuote(target string, side exchange.Side) bool {
 }
 
 func parseFill(w wire.Fill) (exchange.Fill, error) {
+	if w.OrdID == "" {
+		return exchange.Fill{}, errSkip // of a block trade, which has no order
+	}
 	var p parser
 	f := exchange.Fill{
 		Symbol: p.name("instId", w.InstID), OrderID: p.id("ordId", w.OrdID), TradeID: p.number("tradeId", w.TradeID, math.MinInt64),

@@ -139,7 +139,7 @@ func TestAccountAndMarketAreDecoded(t *testing.T) {
 		"market/history-trades": `[{"instId":"SOL-EUR","side":"buy","sz":"0.3","px":"121","tradeId":"8","ts":"1760000000002"},
 			{"instId":"SOL-EUR","side":"sell","sz":"1","px":"120.99","tradeId":"7","ts":"1760000000001"}]`,
 		"market/candles":            `[["1760000160000","3","5","2","4","10","40","40","0"],["1760000040000","1","3","1","3","7","9","9","1"]]`,
-		"trade/fills-history":       "[" + fill + "]",
+		"trade/fills-history":       "[" + fill + "," + with(fill, `"ordId":"","tradeId":"76"`) + "]", // the second is of a block trade
 		"trade/orders-algo-history": "[" + with(stopOrder, ocoFields+`,"state":"effective","actualSide":"tp","ordIdList":["8192"]`) + "]",
 	}}
 	c, ctx := x.client(t), t.Context()
