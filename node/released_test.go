@@ -33,6 +33,7 @@ var variable = []struct{ pattern, replacement string }{
 	{`(?s)^(<|(# [^\n]*\n+)?openapi: |[^\n]*\x00).*`, `…`}, // pages, the API's description, and the command line
 	{`(?m)^{.*"done":false}\n`, ``},                        // progress of a replay
 	{`"(uptime_seconds|goroutines|lease_ms|index)":\d+`, `"$1":"…"`},
+	{`"(choosing|next_choice_us)":\w+`, `"$1":"…"`}, // the leader may choose before the start of a basket is answered
 	{`"(data_dir|secret)":"[^"]*"`, `"$1":"…"`},
 	{`"id":"9[0-9a-z]{9}"`, `"id":"…"`},      // of backtests, which contain the time
 	{`\bhh_[\w-]+`, `…`},                     // access tokens
