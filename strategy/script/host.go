@@ -340,6 +340,12 @@ func (c *Crash) Reason(memory uint64) string {
 
 // lacksMemory reports whether the standard error output of a process shows that an allocation has failed.
 func lacksMemory(stderr string) bool {
+	// The garbage collector of Go 1.26 does not check one of its allocations, and crashes with a nil pointer. In other
+	// code a nil pointer causes a panic instead.
+	if strings.HasPrefix(stderr, "SIGSEGV: segmentation violation\n") && strings.Contains(stderr, " addr=0x0\n") {
+		return true
+	}
 	return strings.Contains(stderr, outOfMemory) || strings.Contains(stderr, "cannot allocate memory") ||
+		strings.Contains(stderr, "pthread_create failed") || // the stack of a thread counts too
 		strings.Contains(stderr, "ThreadSanitizer failed to allocate") // with the race detector
 }
