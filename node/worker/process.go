@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"encoding/gob"
 	"fmt"
@@ -57,6 +58,7 @@ func startProcess(ctx context.Context, r request, subject string, limit time.Dur
 		err = p.cmd.Start()
 	}
 	if err != nil {
+		err = cmp.Or(context.Cause(ctx), err)
 		cancel()
 		return nil, err
 	}
