@@ -3,7 +3,6 @@ package streamer
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -17,8 +16,6 @@ import (
 // OrderExchange is the part of the exchange that Orders uses.
 type OrderExchange interface {
 	AllOrders(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.Order, error)
-	OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error)
-	Order(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error)
 	Fills(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
 	RecentFills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error)
 	StreamOrders(ctx context.Context, sink exchange.OrderSink) error
@@ -86,48 +83,14 @@ const (
 	latestPage = 100
 )
 
-// CatchUpLatest is like CatchUp, but reads only the latest orders and older ones that are stored as open. Call it first
-// at a slow exchange, where the symbol can move to another node before CatchUp publishes anything.
+// CatchUpLatest is like CatchUp, but reads only the latest orders. Call it first at a slow exchange, where the symbol
+// can move to another node before CatchUp publishes anything.
 func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
-	stored, err := o.store.OpenOrders(ctx, symbol)
-	if err != nil {
-		return fmt.Errorf("stored orders of %s: %w", symbol, err)
-	}
 	page, err := o.page(ctx, symbol, 0, latestPage)
 	if err != nil {
 		return err
 	}
-	if err := o.publishNewer(ctx, symbol, page, latestPage); err != nil || len(page) < latestPage {
-		return err
-	}
-	if stored = slices.DeleteFunc(stored, func(s exchange.Order) bool { return s.ID >= page[0].ID }); len(stored) == 0 {
-		return nil
-	}
-	open, err := o.exchange.OpenOrders(ctx, symbol)
-	if err != nil {
-		return err
-	}
-	for _, s := range stored {
-		current, err := o.currentState(ctx, s, open)
-		if errors.Is(err, exchange.ErrUnknownOrder) {
-			continue // the exchange no longer keeps it
-		}
-		if err != nil {
-			return err
-		}
-		if err := o.publishNewer(ctx, symbol, []exchange.Order{current}, latestPage); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// currentState returns the exchange's state of a stored order. It sends a request only if the order is not among open.
-func (o *Orders) currentState(ctx context.Context, stored exchange.Order, open []exchange.Order) (exchange.Order, error) {
-	if i := slices.IndexFunc(open, func(k exchange.Order) bool { return k.ID == stored.ID }); i >= 0 {
-		return open[i], nil
-	}
-	return o.exchange.Order(ctx, exchange.OrderRef{Symbol: stored.Symbol, ID: stored.ID, Type: stored.Type})
+	return o.publishNewer(ctx, symbol, page, latestPage)
 }
 
 // CatchUp publishes the symbol's orders whose state at the exchange is newer than

@@ -338,13 +338,11 @@ func TestCatchUpReadsNewestPageIfNothingIsStored(t *testing.T) {
 	}
 }
 
-func TestCatchUpLatestReadsOnePageAndOlderOrdersThatAreStoredAsOpen(t *testing.T) {
+func TestCatchUpLatestLeavesOlderOrdersToCatchUp(t *testing.T) {
 	a := newAccount(t, symbol)
 	l := newMemoryStore()
-	l.put(a.buy(symbol, "0.4"))                                                                      // will be filled
-	l.put(a.buy(symbol, "0.0001"))                                                                   // stays open
-	a.buy(symbol, "0.0001")                                                                          // is left to CatchUp
-	l.put(exchange.OrderUpdate{Order: exchange.Order{ID: -1, Symbol: symbol, Status: exchange.New}}) // is not known any more
+	l.put(a.buy(symbol, "0.4")) // will be filled
+	a.buy(symbol, "0.0001")     // is not stored
 	for range 99 {
 		l.put(a.buy(symbol, "0.0001"))
 	}
@@ -352,13 +350,18 @@ func TestCatchUpLatestReadsOnePageAndOlderOrdersThatAreStoredAsOpen(t *testing.T
 	a.trade(1, "0.3")
 	b := bus.New()
 	seen := subscribe(t, b, bus.Orders(symbol))
-	if err := streamer.NewOrders(a, l, b, nil, discardLog()).CatchUpLatest(t.Context(), symbol); err != nil {
+	orders := streamer.NewOrders(a, l, b, nil, discardLog())
+	if err := orders.CatchUpLatest(t.Context(), symbol); err != nil {
 		t.Fatal(err)
 	}
-	wantUpdates(t, queuedUpdates(t, seen), "order-103 NEW, 0 fills", "order-1 FILLED, 1 fills")
-	if want := []string{"orders XRPETH 0", "fills XRPETH 1"}; !slices.Equal(a.requests, want) {
+	wantUpdates(t, queuedUpdates(t, seen), "order-102 NEW, 0 fills")
+	if want := []string{"orders XRPETH 0"}; !slices.Equal(a.requests, want) {
 		t.Errorf("requests %q, want %q", a.requests, want)
 	}
+	if err := orders.CatchUp(t.Context(), symbol); err != nil {
+		t.Fatal(err)
+	}
+	wantUpdates(t, queuedUpdates(t, seen), "order-1 FILLED, 1 fills", "order-2 NEW, 0 fills", "order-102 NEW, 0 fills")
 }
 
 func TestConnectedIsCalledForEveryConnection(t *testing.T) {

@@ -183,6 +183,12 @@ func (c *cluster) awaitOrders() {
 	if c.okx {
 		limit = 3 * time.Minute // at OKX's rate limits, reading 1,000 orders takes half a minute or more
 	}
+	var missing []string
+	defer func() {
+		if len(missing) > 0 {
+			c.t.Logf("%d orders are not stored in their final state by their owner, such as %v", len(missing), missing[:min(len(missing), 20)])
+		}
+	}()
 	eventuallyWithin(c.t, limit, 200*time.Millisecond, "the owners to store all orders", func() bool {
 		stored := make(map[string]bool)
 		for symbol, owner := range c.owners() {
@@ -207,12 +213,13 @@ func (c *cluster) awaitOrders() {
 				}
 			}
 		}
+		missing = missing[:0]
 		for id, done := range final {
 			if isDone, ok := stored[id]; !ok || done && !isDone {
-				return false
+				missing = append(missing, id)
 			}
 		}
-		return true
+		return len(missing) == 0
 	})
 }
 
