@@ -265,7 +265,11 @@ func (s *solitaryNode) change(t *testing.T, token, method, path, body string) st
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode >= http.StatusMultipleChoices {
+	want := http.StatusOK
+	if method == http.MethodPost && path == "/api/v1/backtests" {
+		want = http.StatusAccepted
+	}
+	if err != nil || response.StatusCode != want {
 		t.Fatalf("%s %s: status %d, %s, %v", method, path, response.StatusCode, answer, err)
 	}
 	time.Sleep(settleTime)
