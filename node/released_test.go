@@ -19,13 +19,13 @@ var record = flag.String("record", "", "record the answers of this release in te
 // corrections are deliberate changes of answers, such as that of a wrong result. Each replaces a text in the
 // answers of one release to the calls that begin with call.
 var corrections = []struct{ release, call, was, is, reason string }{
-	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 4:", "it is the version of this release"},
+	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 4:", "the command version is now 4"},
 	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
-		`the buy prices of open positions, in multiples of rebuy_interval; 1 in new books"`, "naive has another parameter"},
-	{"8bdc121", "", "request body too large", "request body too large: want at most 65536 bytes", "a refusal names its limit"},
-	{"8bdc121", "admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "it has a limit of its own"},
-	{"8bdc121", "trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "it can have a script, and so be larger"},
-	{"8bdc121", "admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "a caller with a token could pretend to be somebody else"},
+		`the buy prices of open positions, in multiples of rebuy_interval; 1 in new books"`, "naive has a new parameter"},
+	{"8bdc121", "", "request body too large", "request body too large: want at most 65536 bytes", "the error includes the size limit"},
+	{"8bdc121", "admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "this endpoint has a higher limit"},
+	{"8bdc121", "trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "the limit is higher because the request can contain a script"},
+	{"8bdc121", "admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "an authenticated caller could impersonate another user"},
 }
 
 // variable has what differs between runs in the text of an answer, or what nobody relies on, and its replacement.
@@ -33,7 +33,7 @@ var variable = []struct{ pattern, replacement string }{
 	{`(?s)^(<|(# [^\n]*\n+)?openapi: |[^\n]*\x00).*`, `…`}, // pages, the API's description, and the command line
 	{`(?m)^{.*"done":false}\n`, ``},                        // progress of a replay
 	{`"(uptime_seconds|goroutines|lease_ms|index)":\d+`, `"$1":"…"`},
-	{`"(choosing|next_choice_us)":\w+`, `"$1":"…"`}, // the leader may choose before the start of a basket is answered
+	{`"(choosing|next_choice_us)":\w+`, `"$1":"…"`}, // the leader may choose members before the response is sent
 	{`"(data_dir|secret)":"[^"]*"`, `"$1":"…"`},
 	{`"id":"9[0-9a-z]{9}"`, `"id":"…"`},      // of backtests, which contain the time
 	{`\bhh_[\w-]+`, `…`},                     // access tokens

@@ -131,7 +131,7 @@ func readEarnings(ctx context.Context, q querier, symbol string, since []exchang
 	return all, nil
 }
 
-// Statement is the state of a book's money.
+// Statement holds the earnings, totals and open positions of a book.
 type Statement struct {
 	Earnings
 	Totals    strategy.Totals

@@ -26,7 +26,7 @@ var errStuck = errors.New("the log could not begin its next file: make room on t
 // entryLog is a log that refuses all changes after one has failed halfway.
 type entryLog struct {
 	*wal.WAL
-	stuck context.Context // ends then, with errStuck and the failure as its cause
+	stuck context.Context // canceled after such a failure; the cause wraps errStuck
 	stick context.CancelCauseFunc
 }
 

@@ -68,7 +68,7 @@ func inQuote(target string, side exchange.Side) bool {
 
 func parseFill(w wire.Fill) (exchange.Fill, error) {
 	if w.OrdID == "" {
-		return exchange.Fill{}, errSkip // of a block trade, which has no order
+		return exchange.Fill{}, errSkip // block trades have no order id
 	}
 	var p parser
 	f := exchange.Fill{

@@ -74,7 +74,7 @@ func (r *Runner) copyOrdersPart() *part {
 // interrupted, only the trader learns of the order, and the symbol can move on before ordersPart has read it.
 func (r *Runner) storeClosed(ctx context.Context, u *exchange.OrderUpdate) {
 	if u.Time == 0 {
-		return // Binance's response to a cancellation lacks it, and ordersPart would not complete the stored order
+		return // Binance's cancel response has no creation time, and ordersPart would not add it later
 	}
 	if err := r.bus.Publish(ctx, bus.AccountOrders, u); err != nil {
 		r.log.Warn("closed order not stored", "symbol", u.Symbol, "order_id", u.ID, "error", err)

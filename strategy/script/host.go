@@ -346,6 +346,6 @@ func lacksMemory(stderr string) bool {
 		return true
 	}
 	return strings.Contains(stderr, outOfMemory) || strings.Contains(stderr, "cannot allocate memory") ||
-		strings.Contains(stderr, "pthread_create failed") || // the stack of a thread counts too
+		strings.Contains(stderr, "pthread_create failed") || // thread stacks count toward the limit
 		strings.Contains(stderr, "ThreadSanitizer failed to allocate") // with the race detector
 }
