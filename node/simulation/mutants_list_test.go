@@ -85,7 +85,7 @@ var mutants = mutanttest.Mutants{
 		`if !MUTANT {
 			window = min(window, deadline.Time().Sub(timestamp.Time()))
 		}`}},
-	"stopped trader leaves its request behind": {{"node/trading/trader.go",
+	"stopped trader leaves its request behind": {{"node/trading/send.go",
 		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 		defer cancel()
 		updates`,
@@ -95,7 +95,7 @@ var mutants = mutanttest.Mutants{
 			ctx = longer
 		}
 		updates`}},
-	"stopped trader leaves its cancellation behind": {{"node/trading/trader.go",
+	"stopped trader leaves its cancellation behind": {{"node/trading/send.go",
 		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 		defer cancel()
 		o, err`,

@@ -1,0 +1,74 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy/trader"
+)
+
+// errEnding is the reason why an order that was committed is not sent.
+var errEnding = errors.New("the trader is stopping")
+
+// send places an order. If Run ends meanwhile, it waits for the response.
+func (t *Trader) send(a trader.Action) {
+	o := a.Order
+	if t.ending {
+		t.book.SendFailed(t.options.Now(), o.ClientID, errEnding)
+		return
+	}
+	if t.options.OnOrder != nil {
+		t.options.OnOrder(t.tradeID)
+	}
+	t.call(func(ctx context.Context) func() {
+		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
+		defer cancel()
+		updates, err := trader.Place(ctx, t.exchange, a)
+		return func() {
+			if err != nil {
+				t.logger.Warn("order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
+				t.book.SendFailed(t.options.Now(), o.ClientID, err)
+				return
+			}
+			for i := range updates {
+				u := &updates[i]
+				t.logger.Info("order placed", "order_id", u.ID, "client_order_id", u.ClientID, "side", u.Side, "price", u.Price, "stop_price", u.StopPrice, "quantity", u.OriginalQuantity)
+				t.book.Update(t.options.Now(), u)
+			}
+		}
+	})
+}
+
+// cancel cancels an order. If Run ends meanwhile, it waits for the response, so that the exchange does
+// not get the request when the symbol has another owner.
+func (t *Trader) cancel(ref exchange.OrderRef) {
+	if t.ending {
+		return
+	}
+	t.call(func(ctx context.Context) func() {
+		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
+		defer cancel()
+		o, err := t.exchange.CancelOrder(ctx, ref)
+		return t.orderOutcome(o, err, t.book.CancelFailed, ref.ClientID)
+	})
+}
+
+// withGracePeriod returns a context that ends d after ctx has ended.
+func withGracePeriod(ctx context.Context, d time.Duration) (context.Context, func()) {
+	longer, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		timer := time.NewTimer(d)
+		defer timer.Stop()
+		select {
+		case <-timer.C:
+			cancel(context.Cause(ctx))
+		case <-longer.Done():
+		}
+	})
+	return longer, func() {
+		stop()
+		cancel(nil)
+	}
+}
