@@ -11,6 +11,16 @@ import (
 
 const versionDocument = "version"
 
+// The versions that have changed commands or their effects. Compare them with the cluster's version, never
+// CommandVersion, which rises.
+const (
+	// ProtectionVersion is the version from which exits go on in stopped books, limits of losses last, and marks have the
+	// prices of commissions.
+	ProtectionVersion = 4
+	// EvidenceVersion is the first version after release 520b5db.
+	EvidenceVersion = 5
+)
+
 // UpgradeChange raises the cluster's version, once all members know it. From then on, commands have the effects of
 // that version, and nodes of earlier releases cannot join any more. A new cluster begins with version 1.
 type UpgradeChange struct {
@@ -31,7 +41,7 @@ func (c *UpgradeChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 	if err != nil || c.Version <= before {
 		return Result{}, err
 	}
-	if before < protectionVersion {
+	if before < ProtectionVersion {
 		if err := turnExitsOff(ctx, tx); err != nil {
 			return Result{}, fmt.Errorf("exits of stopped books: %w", err)
 		}
@@ -41,9 +51,6 @@ func (c *UpgradeChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 	}
 	return Result{Applied: 1}, putDocument(ctx, tx, versionDocument, c)
 }
-
-// protectionVersion is the version from which exits go on in stopped books and limits of losses last.
-const protectionVersion = 4
 
 // clusterVersion returns the version that is in force.
 func clusterVersion(ctx context.Context, q rowQuerier) (int, error) {

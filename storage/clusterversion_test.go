@@ -59,7 +59,7 @@ func TestSnapshotHasTheVersionOfTheCluster(t *testing.T) {
 		t.Errorf("snapshot before the upgrade: %.200s", s)
 	}
 	mustApply(t, db, upgrade())
-	if s := string(mustSnapshot(t, db)); !strings.Contains(s, `"version":4,`) {
+	if s := string(mustSnapshot(t, db)); !strings.Contains(s, `"version":5,`) {
 		t.Errorf("snapshot after the upgrade: %.200s", s)
 	}
 }

@@ -15,7 +15,7 @@ const (
 	// it with every change of their fields or their effect, and return it from Command.Version
 	// for the commands that have changed: nodes that apply a command differently would no longer
 	// have the same state.
-	CommandVersion = 4
+	CommandVersion = EvidenceVersion
 	// maxCommand is the maximum size of an encoded command in bytes. Assigning 3,000
 	// symbols takes a tenth of it.
 	maxCommand = 4 << 20
@@ -140,7 +140,7 @@ func (c Command) Version() int {
 	case c.Basket != nil, c.Choice != nil:
 		return basketVersion
 	case c.Marks != nil && len(c.Marks.FeePrices) > 0, c.Settings != nil && bytes.Contains(c.Settings.Trading, []byte("exits_off")):
-		return 4
+		return ProtectionVersion
 	default:
 		return 1
 	}

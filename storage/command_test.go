@@ -146,7 +146,7 @@ func TestOversizedCommandIsRefused(t *testing.T) {
 }
 
 func TestCommandsOfNewerVersionsAreNotDecoded(t *testing.T) {
-	for _, data := range []string{`{"v":5,"seed":["A"]}`, `{"v":99,"leap":{}}`, `{"v":99,"seed":"A"}`} {
+	for _, data := range []string{`{"v":6,"seed":["A"]}`, `{"v":99,"leap":{}}`, `{"v":99,"seed":"A"}`} {
 		if c, err := storage.DecodeCommand([]byte(data)); !errors.Is(err, storage.ErrNewerPeer) {
 			t.Errorf("%s: %+v, %v; want ErrNewerPeer", data, c, err)
 		}

@@ -98,7 +98,7 @@ func TestCorruptSnapshotChangesNothing(t *testing.T) {
 		"one endless line":        {strings.Repeat("x", 5<<20), storage.ErrCorruptSnapshot},
 		"another format":          {signed(strings.Replace(head, "state", "stare", 1)), storage.ErrCorruptSnapshot},
 		"no version":              {signed(strings.Replace(head, `"version":1,`, "", 1)), storage.ErrCorruptSnapshot},
-		"a newer version":         {signed(strings.Replace(head, `"version":1`, `"version":5`, 1)), storage.ErrNewerPeer},
+		"a newer version":         {signed(strings.Replace(head, `"version":1`, `"version":6`, 1)), storage.ErrNewerPeer},
 		"no generation":           {signed(strings.Replace(head, `,"generation":1`, "", 1)), storage.ErrCorruptSnapshot},
 		"an index out of range":   {signed(strings.Replace(head, `9`, "18446744073709551615", 1)), storage.ErrCorruptSnapshot},
 		"an unknown table":        {signed(head, `["trade_events","A",1]`+"\n"), storage.ErrCorruptSnapshot},

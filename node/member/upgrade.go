@@ -14,8 +14,8 @@ const upgradePause = 1100 * time.Millisecond
 // Version returns the version of the commands' effects that is in force in the cluster; see storage.UpgradeChange.
 func (m *Member) Version() int { return int(m.version.Load()) }
 
-// HasFormerNodes reports whether a member does not know the commands of this release.
-func (m *Member) HasFormerNodes() bool { return m.checkKnown(storage.CommandVersion) != nil }
+// AllKnow reports whether all members know the commands of a version, which may not be in force yet.
+func (m *Member) AllKnow(version int) bool { return m.checkKnown(version) == nil }
 
 // upgrade raises the cluster's version as soon as all members know that of this release. It runs on the leader.
 func (m *Member) upgrade(ctx context.Context) {
@@ -24,7 +24,7 @@ func (m *Member) upgrade(ctx context.Context) {
 		if m.Version() >= storage.CommandVersion {
 			return
 		}
-		if len(m.State().Members) > 0 && !m.HasFormerNodes() {
+		if len(m.State().Members) > 0 && m.AllKnow(storage.CommandVersion) {
 			_, err := m.commit(ctx, storage.Command{Upgrade: &storage.UpgradeChange{Version: storage.CommandVersion}})
 			if err == nil {
 				m.log.Info("the cluster has been upgraded", "version", storage.CommandVersion)
