@@ -25,6 +25,9 @@ func (s Symbol) CheckOrder(o OrderRequest, m MarketState) error {
 	if err := s.checkNotional(o, m.AveragePrice); err != nil {
 		return err
 	}
+	if err := s.checkMarketNotional(o, m.AveragePrice); err != nil {
+		return err
+	}
 	if err := s.checkPercentPrice(o, m.AveragePrice); err != nil {
 		return err
 	}
@@ -97,6 +100,28 @@ func (s *Symbol) checkNotional(o OrderRequest, average decimal.Decimal) error {
 	default:
 		return nil
 	}
+}
+
+// MarketNotionalFilter is the FilterError.Filter of an order above Filters.MarketMaxNotional.
+const MarketNotionalFilter = "MARKET_NOTIONAL"
+
+// checkMarketNotional values a stop at its stop price, which is about that of its execution.
+func (s *Symbol) checkMarketNotional(o OrderRequest, price decimal.Decimal) error {
+	maximum := s.Filters.MarketMaxNotional
+	if maximum.Sign() <= 0 || o.Type.HasPrice() {
+		return nil
+	}
+	if o.Type.HasStopPrice() {
+		price = o.StopPrice
+	}
+	notional := o.QuoteAmount
+	if notional.IsZero() && o.Quantity.GreaterThan(s.MarketLimit(price)) {
+		notional = price.Mul(o.Quantity)
+	}
+	if notional.GreaterThan(maximum) {
+		return s.broken(MarketNotionalFilter, "the value %s is above the maximum %s %s of a market order", notional, maximum, s.QuoteAsset)
+	}
+	return nil
 }
 
 func (s *Symbol) checkPercentPrice(o OrderRequest, average decimal.Decimal) error {

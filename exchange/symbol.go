@@ -125,6 +125,9 @@ type Filters struct {
 	// price too, with the average price.
 	ApplyMinToMarket bool `json:"apply_min_to_market"`
 	ApplyMaxToMarket bool `json:"apply_max_to_market"`
+	// MARKET_NOTIONAL: a further maximum of price × quantity for orders without a limit price, in the quote
+	// asset. Only OKX has one.
+	MarketMaxNotional decimal.Decimal `json:"market_max_notional"`
 	// PERCENT_PRICE or PERCENT_PRICE_BY_SIDE: limits of an order's price, as multiples
 	// of the average price. PERCENT_PRICE has the same limits for both sides.
 	// PercentPriceFilter is the name of the filter that the symbol has.
@@ -174,6 +177,35 @@ func (s Symbol) FloorQuantity(quantity decimal.Decimal) decimal.Decimal {
 func (s *Symbol) Sellable(quantity, price decimal.Decimal) bool {
 	quantity = s.FloorQuantity(quantity)
 	return quantity.Sign() > 0 && !quantity.LessThan(s.Filters.MinQuantity) && !quantity.Mul(price).LessThan(s.Filters.MinNotional)
+}
+
+// MarketLimit returns the largest quantity that one order without a limit price may have at the price: a market order,
+// or a stop that becomes one. It is a multiple of the step size, or 0 if there is no limit. It is never below the minimum
+// quantity, so that an estimated limit cannot prevent all sales.
+func (s *Symbol) MarketLimit(price decimal.Decimal) decimal.Decimal {
+	f := &s.Filters
+	limit := lowerLimit(f.MaxQuantity, f.MarketMaxQuantity)
+	notional := f.MarketMaxNotional
+	if f.ApplyMaxToMarket {
+		notional = lowerLimit(notional, f.MaxNotional)
+	}
+	if notional.Sign() > 0 && price.Sign() > 0 {
+		quantity, _ := notional.QuoRem(price, UnitPlaces)
+		limit = lowerLimit(limit, decimal.Max(quantity, decimal.New(1, -UnitPlaces)))
+	}
+	if limit.Sign() <= 0 {
+		return decimal.Zero
+	}
+	limit = floorTo(s.FloorQuantity(limit), f.MarketStepSize)
+	return decimal.Max(limit, f.MinQuantity, f.MarketMinQuantity, f.StepSize, f.MarketStepSize)
+}
+
+// lowerLimit returns the lower of two limits, of which 0 is none.
+func lowerLimit(a, b decimal.Decimal) decimal.Decimal {
+	if a.Sign() <= 0 || b.Sign() > 0 && b.LessThan(a) {
+		return b
+	}
+	return a
 }
 
 // floorTo rounds d down to a multiple of unit, or returns d if unit is 0. The result has

@@ -256,3 +256,45 @@ func TestAccountNeedsOnePermissionOfEachList(t *testing.T) {
 		}
 	}
 }
+
+func TestMarketLimit(t *testing.T) {
+	d := decimal.RequireFromString
+	for _, tt := range []struct {
+		name        string
+		filters     exchange.Filters
+		price, want string
+	}{
+		{"no limit", exchange.Filters{}, "3", "0"},
+		{"of all orders", exchange.Filters{MaxQuantity: d("900")}, "3", "900"},
+		{"of market orders, on the step", exchange.Filters{MaxQuantity: d("900"), MarketMaxQuantity: d("500.25")}, "3", "500.2"},
+		{"on the step of market orders", exchange.Filters{MarketMaxQuantity: d("500.25"), MarketStepSize: d("1")}, "3", "500"},
+		{"a value of limit orders", exchange.Filters{MaxNotional: d("100"), MaxQuantity: d("900")}, "3", "900"},
+		{"a value of all orders", exchange.Filters{MaxNotional: d("100"), ApplyMaxToMarket: true, MarketMaxNotional: d("200")}, "3", "33.3"},
+		{"a value of market orders", exchange.Filters{MarketMaxNotional: d("200"), MaxQuantity: d("900")}, "3", "66.6"},
+		{"a value without a price", exchange.Filters{MarketMaxNotional: d("200")}, "0", "0"},
+		{"a value below the minimum", exchange.Filters{MarketMaxNotional: d("200"), MinQuantity: d("2")}, "300", "2"},
+		{"a value below a step", exchange.Filters{MarketMaxNotional: d("0.000001")}, "3000", "0.1"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s, price := exchange.Symbol{Filters: tt.filters}, d(tt.price)
+			s.Filters.StepSize = d("0.1")
+			limit := s.MarketLimit(price)
+			if !limit.Equal(d(tt.want)) {
+				t.Fatalf("limit %s, want %s", limit, tt.want)
+			}
+			if limit.IsZero() {
+				return
+			}
+			for _, o := range []exchange.OrderRequest{{Type: exchange.Market}, {Type: exchange.StopLoss, StopPrice: price}} {
+				o.Side, o.Quantity = exchange.Sell, limit
+				if err := s.CheckOrder(o, exchange.MarketState{AveragePrice: price}); err != nil {
+					t.Errorf("%s at the limit: %v", o.Type, err)
+				}
+				o.Quantity = limit.Add(s.Filters.StepSize)
+				if s.CheckOrder(o, exchange.MarketState{AveragePrice: price}) == nil {
+					t.Errorf("%s passes with a step more", o.Type)
+				}
+			}
+		})
+	}
+}

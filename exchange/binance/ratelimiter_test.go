@@ -63,7 +63,7 @@ func TestOrdersAreSentWhileReadsWait(t *testing.T) {
 			}
 			var errs []error
 			for range 3 { // the last of them needs 181
-				_, err := s.client.Candles(exchange.WithLowPriority(ctx), symbol, 1, 1)
+				_, err := s.client.Candles(exchange.WithRegular(ctx), symbol, 1, 1)
 				errs = append(errs, err)
 			}
 			done <- errors.Join(errs...)
@@ -85,6 +85,30 @@ func TestOrdersAreSentWhileReadsWait(t *testing.T) {
 		}
 		if waited := time.Since(start); waited < 50*time.Second {
 			t.Errorf("the read waited %s, want the rest of the minute", waited)
+		}
+	})
+}
+
+func TestEachPriorityLeavesWeightToTheNext(t *testing.T) {
+	withSimulated(t, limited(weightLimit, orderLimit), func(ctx context.Context, t *testing.T, s *simulated) {
+		if _, err := s.client.ExchangeInfo(ctx); err != nil {
+			t.Fatal(err)
+		}
+		atMinute()
+		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+		defer cancel()
+		used := 0
+		for _, tt := range []struct {
+			ctx     context.Context
+			percent int
+		}{{exchange.WithLowPriority(ctx), 60}, {exchange.WithRegular(ctx), 90}, {ctx, 100}} {
+			_, err := s.client.Prices(tt.ctx)
+			for ; err == nil; _, err = s.client.Prices(tt.ctx) {
+				used += 4
+			}
+			if !errors.Is(err, exchange.ErrRateLimited) || used != 2*tt.percent {
+				t.Errorf("a weight of %d is used (%v), want %d %% of 200", used, err, tt.percent)
+			}
 		}
 	})
 }

@@ -72,6 +72,7 @@ func Run(t *testing.T, open func(t *testing.T) Fixture) {
 	}{
 		{"has no difference that package verify reports", hasNoDifference},
 		{"returns the rules of its symbol and the commission rates", returnsRules},
+		{"returns the latest prices", returnsPrices},
 		{"returns candles of all trades", returnsCandles},
 		{"locks the balance of open orders", locksBalance},
 		{"rejects orders that exceed the balance", rejectsBeyondBalance},

@@ -48,6 +48,20 @@ func returnsRules(ctx context.Context, t *testing.T, f Fixture) {
 	wantAmount(t, "commission of a maker who buys", rate, Commission().String())
 }
 
+func returnsPrices(ctx context.Context, t *testing.T, f Fixture) {
+	if prices, err := f.Exchange.Prices(ctx); err != nil || len(prices) != 0 {
+		t.Errorf("prices %v, %v before the first trade, want none", prices, err)
+	}
+	for _, price := range []string{"0.5", "0.4321"} {
+		f.Trade(price, "10")
+		prices, err := f.Exchange.Prices(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantAmount(t, "price", prices[f.Symbol.Name], price)
+	}
+}
+
 func returnsCandles(ctx context.Context, t *testing.T, f Fixture) {
 	if candles, err := f.Exchange.Candles(ctx, f.Symbol.Name, 1, 10); err != nil || len(candles) != 0 {
 		t.Errorf("candles %+v, %v before the first trade, want none", candles, err)

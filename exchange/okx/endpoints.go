@@ -33,6 +33,7 @@ func post(path string, limit int, s scope) endpoint {
 var (
 	getTime        = get("public/time", 10, perAddress)
 	getInstruments = get("public/instruments", 20, perAddress)
+	getTickers     = get("market/tickers", 20, perAddress)
 	getTrades      = get("market/history-trades", 20, perAddress)
 	getPastCandles = get("market/history-candles", 20, perAddress)
 	getCandles     = get("market/candles", 40, perAddress)

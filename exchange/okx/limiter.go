@@ -13,8 +13,8 @@ import (
 const (
 	// limitInterval is the interval of all rate limits: 2 seconds, and a reserve for requests that the network delays.
 	limitInterval = 2200 * time.Millisecond
-	// lowPriorityPercent is how much of a limit requests of low priority may use.
-	lowPriorityPercent = 70
+	// regularPercent and lowPriorityPercent are how much of a limit requests of these priorities may use.
+	regularPercent, lowPriorityPercent = 80, 60
 )
 
 // orderLimit is the limit that ExchangeInfo and Stats report.
@@ -38,8 +38,8 @@ type windowKey struct {
 type window struct {
 	sent        []time.Time // oldest first
 	pausedUntil time.Time
-	// The first request of normal priority and that of low priority have these while they wait.
-	urgent, patient turn
+	// The first request of each priority has its turn while it waits.
+	urgent, regular, patient turn
 }
 
 // wait blocks until a request may be sent, and counts it. Requests of the same priority pass in the order of their arrival.
@@ -48,16 +48,19 @@ func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
 	l.mu.Lock()
 	w := l.window(e, symbol)
 	l.mu.Unlock()
-	queue, yield := w.urgent, time.Duration(0)
-	if exchange.LowPriority(ctx) {
-		queue, yield = w.patient, time.Microsecond // the other queue is first if both wait for the same time
+	queue, percent, yield := w.urgent, 100, time.Duration(0) // a higher priority is first if both wait for the same time
+	switch {
+	case exchange.Regular(ctx):
+		queue, percent, yield = w.regular, regularPercent, time.Microsecond
+	case exchange.LowPriority(ctx):
+		queue, percent, yield = w.patient, lowPriorityPercent, 2*time.Microsecond
 	}
 	if err := queue.take(ctx); err != nil {
 		return err
 	}
 	defer queue.give()
 	for {
-		pause := l.take(e, symbol, exchange.LowPriority(ctx))
+		pause := l.take(e, symbol, percent)
 		if pause <= 0 {
 			return nil
 		}
@@ -71,13 +74,10 @@ func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
 }
 
 // take counts a request, or returns how long it must wait at least.
-func (l *limiter) take(e endpoint, symbol string, lowPriority bool) time.Duration {
+func (l *limiter) take(e endpoint, symbol string, percent int) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now, w, most := time.Now(), l.window(e, symbol), l.shareOf(e)
-	if lowPriority {
-		most = max(most*lowPriorityPercent/100, 1)
-	}
+	now, w, most := time.Now(), l.window(e, symbol), max(l.shareOf(e)*percent/100, 1)
 	switch {
 	case now.Before(w.pausedUntil):
 		return w.pausedUntil.Sub(now)
@@ -119,7 +119,7 @@ func (l *limiter) window(e endpoint, symbol string) *window {
 	}
 	w := l.windows[key]
 	if w == nil {
-		w = &window{urgent: newTurn(), patient: newTurn()}
+		w = &window{urgent: newTurn(), regular: newTurn(), patient: newTurn()}
 		l.windows[key] = w
 	}
 	for len(w.sent) > 0 && time.Since(w.sent[0]) >= limitInterval {

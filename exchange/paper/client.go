@@ -20,6 +20,7 @@ type Market interface {
 	exchange.TradeHistory
 	ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error)
 	ServerTime(ctx context.Context) (time.Time, error)
+	Prices(ctx context.Context) (map[string]decimal.Decimal, error)
 	Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error)
 	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
 	StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error

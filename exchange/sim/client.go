@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/wire"
 )
@@ -135,6 +137,22 @@ func (c *Client) Account(ctx context.Context) (exchange.Account, error) {
 		return exchange.Account{}, context.Cause(ctx)
 	}
 	return c.engine.Account(c.account), nil
+}
+
+// Prices implements exchange.Exchange.
+func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error) {
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	c.engine.mu.Lock()
+	defer c.engine.mu.Unlock()
+	prices := make(map[string]decimal.Decimal)
+	for name, m := range c.engine.state.markets {
+		if price := m.average.last.Price; m.listed && price > 0 {
+			prices[name] = price.Decimal()
+		}
+	}
+	return prices, nil
 }
 
 // TradesFrom implements exchange.Exchange.

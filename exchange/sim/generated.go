@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 )
 
@@ -84,6 +86,15 @@ func (m *GeneratedMarket) Run(ctx context.Context) error {
 
 // Close does nothing.
 func (m *GeneratedMarket) Close() {}
+
+// Prices returns the price of the latest trade of each symbol.
+func (m *GeneratedMarket) Prices(context.Context) (map[string]decimal.Decimal, error) {
+	now, prices := m.micros(), make(map[string]decimal.Decimal, len(m.generators))
+	for name, g := range m.generators {
+		prices[name] = g.Trade(g.First(now+1) - 1).Price.Decimal()
+	}
+	return prices, nil
+}
 
 // TradesFrom implements exchange.TradeHistory as exchange.Exchange documents it. The first trade was in
 // 1970.

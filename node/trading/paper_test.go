@@ -76,6 +76,10 @@ func (m *recordedMarket) TradesFrom(context.Context, string, int64, int) ([]exch
 	return nil, errors.New("no trade was missed")
 }
 
+func (m *recordedMarket) Prices(context.Context) (map[string]decimal.Decimal, error) {
+	return nil, errors.New("the stream has the prices")
+}
+
 func (m *recordedMarket) CandlesBefore(context.Context, string, int, exchange.Micros) ([]exchange.Candle, error) {
 	return nil, nil
 }

@@ -25,6 +25,12 @@ type Instrument struct {
 	Listed         string   `json:"listTime"`
 }
 
+// Ticker has the latest price of a symbol.
+type Ticker struct {
+	InstID string `json:"instId"`
+	Last   string `json:"last"` // empty before the first trade
+}
+
 // Trade is a public trade in answers and in the channel "trades-all".
 type Trade struct {
 	InstID  string `json:"instId"`

@@ -1,0 +1,40 @@
+package binance
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+// Prices implements exchange.Exchange.
+func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error) {
+	r := request{method: http.MethodGet, path: "/api/v3/ticker/price", cost: cost{weight: 4, highPriority: true}}
+	prices, err := fetch(ctx, c, r, decodePrices)
+	if err != nil {
+		return nil, fmt.Errorf("prices: %w", err)
+	}
+	return prices, nil
+}
+
+// decodePrices leaves out invalid entries: exits in other symbols can depend on the answer.
+func decodePrices(body []byte) (map[string]decimal.Decimal, error) {
+	var tickers []struct {
+		Symbol string `json:"symbol"`
+		Price  string `json:"price"`
+	}
+	if err := json.Unmarshal(body, &tickers); err != nil {
+		return nil, err
+	}
+	prices := make(map[string]decimal.Decimal, len(tickers))
+	for _, t := range tickers {
+		if price, err := exchange.ParseAmount(t.Price); err == nil && price.IsPositive() && exchange.ValidSymbolName(t.Symbol) {
+			prices[t.Symbol] = price
+		}
+	}
+	return prices, nil
+}
