@@ -77,7 +77,7 @@ test-all: ## run all tests
 
 .PHONY: record-release
 record-release: ## record what the commit stores, answers and takes as NAME (its id), for the tests of later releases
-	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
+	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program ./cmd/hedgehog/backtest -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
 
 check: SEEDS = 100
 check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx faults upgrade-check ## everything that has to hold before a commit
@@ -161,7 +161,7 @@ faults: ## the same for about a minute
 	$(FAULTS) -soak 45s
 
 # Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.
-RELEASED ?= 8bdc121 95bd857
+RELEASED ?= 8bdc121 95bd857 520b5db
 .PHONY: upgrade-check
 upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
 

@@ -31,14 +31,7 @@ func TestReleasedDataGoesOn(t *testing.T) {
 	for _, name := range releasedtest.Names(t) {
 		t.Run(name, func(t *testing.T) {
 			dir := releasedtest.Unpack(t, name)
-			db, err := storage.Open(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			stored, last := describeStored(t, db), lastOrder(t, db)
-			if err := db.Close(); err != nil {
-				t.Fatal(err)
-			}
+			stored, last := readStored(t, dir)
 			for i, want := range strings.Split(readText(t, filepath.Join(dir, "stored.txt")), "\n") {
 				if got := strings.Split(stored, "\n"); i >= len(got) || got[i] != want {
 					t.Fatalf("stored:\n%s\nwant line %d to be\n%s", stored, i+1, want)
@@ -52,11 +45,25 @@ func TestReleasedDataGoesOn(t *testing.T) {
 	}
 }
 
+// readStored describes the database of the node in dir, and returns the time of its last order.
+func readStored(t *testing.T, dir string) (stored string, last exchange.Micros) {
+	t.Helper()
+	db, err := storage.Open(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored, last = describeStored(t, db), lastOrder(t, db)
+	if err := db.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return stored, last
+}
+
 // recordData stores the data directory of this release, after some trading.
 func recordData(t *testing.T, name string) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		n, stop := startSolitaryNode(t, dir, releasedSymbols...)
+		n, stop := startSolitaryNodeWith(t, dir, copyOften, releasedSymbols...)
 		defer stop()
 		var created struct{ Token string }
 		if err := json.Unmarshal([]byte(n.change(t, "", http.MethodPost, "/api/v1/tokens", `{"name":"ops","role":"admin"}`)), &created); err != nil {
@@ -84,15 +91,11 @@ func recordData(t *testing.T, name string) {
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/stop", "")
 		n.recordBacktest(t, token, dir)
 		n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":"halt"}`)
+		time.Sleep(3 * time.Minute) // for a backup and a snapshot
 	})
-	db, err := storage.Open(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, filepath.Join(dir, "stored.txt"), describeStored(t, db))
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	keepLatestBackup(t, dir)
+	stored, _ := readStored(t, dir)
+	writeFile(t, filepath.Join(dir, "stored.txt"), stored)
 	releasedtest.Pack(t, dir, filepath.Join("..", "storage", "releasedtest"), name)
 }
 

@@ -36,6 +36,12 @@ type solitaryNode struct {
 // directories data and exchange below dir.
 func startSolitaryNode(t *testing.T, dir string, symbols ...string) (s *solitaryNode, stop func()) {
 	t.Helper()
+	return startSolitaryNodeWith(t, dir, func(*node.Config, *node.Environment) {}, symbols...)
+}
+
+// startSolitaryNodeWith is startSolitaryNode with a change of the node's configuration.
+func startSolitaryNodeWith(t *testing.T, dir string, change func(*node.Config, *node.Environment), symbols ...string) (s *solitaryNode, stop func()) {
+	t.Helper()
 	s = &solitaryNode{
 		market: newPipeListener(9090), api: newPipeListener(8080),
 		gossip: &fixedGossip{changed: make(chan struct{}, 1)}, calls: &peerCalls{ready: make(chan struct{})},
@@ -43,7 +49,9 @@ func startSolitaryNode(t *testing.T, dir string, symbols ...string) (s *solitary
 	stopMarket := s.startMarket(t, filepath.Join(dir, "exchange"), symbols)
 	c := node.DefaultConfig()
 	c.Name, c.DataDir, c.Exchange, c.LoopbackOnly = "n1", filepath.Join(dir, "data"), "http://127.0.0.1:9090", false
-	n, err := node.NewIn(s.environment(), c, discardLog())
+	env := s.environment()
+	change(&c, &env)
+	n, err := node.NewIn(env, c, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,13 @@ func Names(tb testing.TB) (names []string) {
 // Unpack returns a temporary directory with the data of a version.
 func Unpack(tb testing.TB, name string) (dir string) {
 	tb.Helper()
-	f, err := archives.Open("testdata/" + name + suffix)
+	return UnpackFrom(tb, archives, name)
+}
+
+// UnpackFrom is Unpack for an archive that Pack has written to the directory of another package.
+func UnpackFrom(tb testing.TB, packageDir fs.FS, name string) (dir string) {
+	tb.Helper()
+	f, err := packageDir.Open("testdata/" + name + suffix)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -78,7 +84,7 @@ func unpack(from io.Reader, dir string) error {
 	}
 }
 
-// Pack writes the files in a directory to the archive of a new version, in the directory of this package.
+// Pack writes the files in a directory to the archive of a new version, in the directory of a package.
 func Pack(tb testing.TB, dir, packageDir, name string) {
 	tb.Helper()
 	f, err := os.OpenFile(filepath.Join(packageDir, "testdata", name+suffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)

@@ -1,0 +1,77 @@
+package backtest_test
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/backtest"
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/storage/releasedtest"
+)
+
+var record = flag.String("record", "", "record a search of this release in testdata/released/`NAME`.tar.zst")
+
+// TestReleasedSearchGoesOn opens the study that each release has stored. It has all trials with their figures, and a
+// wider search runs only the new ones.
+func TestReleasedSearchGoesOn(t *testing.T) {
+	const search, printed = "--walk-forward 2 --json --param chunks=1,5 --param profit_target=0.0005,0.001", "printed.json"
+	if *record != "" {
+		dir := newPast(t, 600)
+		if err := os.WriteFile(filepath.Join(dir, printed), []byte(optimized(t, dir, strings.Fields(search)...)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		releasedtest.Pack(t, dir, ".", "released/"+*record)
+	}
+	paths, err := filepath.Glob("testdata/released/*.tar.zst")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("recordings %v, %v; want at least one", paths, err)
+	}
+	for _, path := range paths {
+		name := strings.TrimSuffix(filepath.Base(path), ".tar.zst")
+		t.Run(name, func(t *testing.T) {
+			dir := releasedtest.UnpackFrom(t, os.DirFS("."), "released/"+name)
+			text, err := os.ReadFile(filepath.Join(dir, printed))
+			if err != nil {
+				t.Fatal(err)
+			}
+			var was, shown, continued backtest.Outcome
+			commandtest.MustDecode(t, string(text), &was)
+			trials := len(was.Windows[0].Trials) + len(was.Windows[1].Trials)
+
+			var list []backtest.StudyEntry
+			commandtest.MustDecode(t, programtest.MustRun(t, "optimize", "list", "--data-dir", dir, "--json"), &list)
+			if len(list) != 1 || list[0].Name != was.Study || int(list[0].Trials) != trials {
+				t.Errorf("list %+v, want the study %s with %d trials", list, was.Study, trials)
+			}
+
+			commandtest.MustDecode(t, programtest.MustRun(t, "optimize", "show", was.Study, "--data-dir", dir, "--json"), &shown)
+			if got, want := trialsOf(t, shown), trialsOf(t, was); got != want {
+				t.Errorf("shown\n%s\nthe release printed\n%s", got, want)
+			}
+
+			commandtest.MustDecode(t, optimized(t, dir, strings.Fields(search+",0.003")...), &continued)
+			if all := len(continued.Windows[0].Trials) + len(continued.Windows[1].Trials); continued.Study != was.Study || continued.Kept != trials || all != trials+4 {
+				t.Errorf("study %s has %d trials, %d from earlier runs; want %s with %d and %d", continued.Study, all, continued.Kept, was.Study, trials+4, trials)
+			}
+		})
+	}
+}
+
+// trialsOf returns the settings and figures of all trials, a line each.
+func trialsOf(t *testing.T, o backtest.Outcome) string {
+	t.Helper()
+	var text strings.Builder
+	for _, w := range o.Windows {
+		for _, trial := range w.Trials {
+			if err := json.NewEncoder(&text).Encode([]any{trial.Window, trial.Settings.Params, trial.In, trial.Out}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return text.String()
+}
