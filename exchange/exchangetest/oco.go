@@ -150,7 +150,7 @@ func streamsOCO(ctx context.Context, t *testing.T, f Fixture) {
 	sink := newOrderRecorder()
 	end := startStream(ctx, func(ctx context.Context) error { return f.Exchange.StreamOrders(ctx, sink) })
 	defer end(nil)
-	receive(ctx, t, sink.got)
+	f.awaitConnected(ctx, t, sink)
 	above, below := f.mustPlaceOCO(ctx, t, f.oco("pair", exchange.Sell, "100"))
 	f.Trade("0.61", "1000")
 	if f.OKX {

@@ -124,7 +124,7 @@ func streamsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
 	sink := newOrderRecorder()
 	end := startStream(ctx, func(ctx context.Context) error { return f.Exchange.StreamOrders(ctx, sink) })
 	defer end(nil)
-	receive(ctx, t, sink.got)
+	f.awaitConnected(ctx, t, sink)
 	placed := f.mustPlace(ctx, t, f.stop("stop", exchange.Sell, exchange.StopLoss, "0.45", "", "20"))
 	f.Trade("0.44", "1000")
 	if f.OKX {

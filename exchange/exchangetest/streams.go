@@ -107,14 +107,26 @@ func endsTradesWithCause(ctx context.Context, t *testing.T, f Fixture) {
 	wantError(t, "stream", end(cause), cause)
 }
 
+// awaitConnected waits until all connections of an order stream are established. OKX has a second one for stop orders.
+func (f Fixture) awaitConnected(ctx context.Context, tb testing.TB, sink *orderRecorder) {
+	tb.Helper()
+	connections := 1
+	if f.OKX {
+		connections = 2
+	}
+	for range connections {
+		if u := receive(ctx, tb, sink.got); u != nil {
+			tb.Fatalf("update of order %d before Connected", u.ID)
+		}
+	}
+}
+
 func streamsFill(ctx context.Context, t *testing.T, f Fixture) {
 	f.Trade("0.5", "10")
 	sink := newOrderRecorder()
 	end := startStream(ctx, func(ctx context.Context) error { return f.Exchange.StreamOrders(ctx, sink) })
 	defer end(nil)
-	if first := receive(ctx, t, sink.got); first != nil {
-		t.Fatalf("update of order %d before Connected", first.ID)
-	}
+	f.awaitConnected(ctx, t, sink)
 	filled := f.place(ctx, t, "filled", exchange.Buy, "0.4", "25")
 	expect := func(order exchange.Order, status exchange.Status) *exchange.OrderUpdate {
 		t.Helper()
@@ -166,11 +178,11 @@ func returnsOrderSinkError(ctx context.Context, t *testing.T, f Fixture) {
 		sink.fail = c.fail
 		done := make(chan error, 1)
 		go func() { done <- f.Exchange.StreamOrders(ctx, sink) }()
-		receive(ctx, t, sink.got)
 		if c.name == "OrderUpdate" {
+			f.awaitConnected(ctx, t, sink)
 			f.place(ctx, t, "reported", exchange.Buy, "0.4", "25")
-			receive(ctx, t, sink.got)
 		}
+		receive(ctx, t, sink.got)
 		wantError(t, c.name, receive(ctx, t, done), errFromSink)
 	}
 }

@@ -14,12 +14,12 @@ import (
 )
 
 // StreamOrders implements exchange.Exchange. It also returns when the exchange rejects the API key. Normal orders and algo
-// orders need a connection each.
+// orders need a connection each, and each calls the sink's Connected.
 func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) error {
 	if c.cfg.APIKey == "" {
 		return fmt.Errorf("stream orders: %w", exchange.ErrNoKey)
 	}
-	shared := &orderSink{turn: newTurn(), sink: sink, connected: map[string]bool{}}
+	shared := &orderSink{turn: newTurn(), sink: sink}
 	group, ctx := errgroup.WithContext(ctx)
 	for _, f := range []*orderFeed{
 		{c, shared, c.cfg.APIURL, wire.ChannelOrders, c.orderUpdates},
@@ -31,25 +31,17 @@ func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) erro
 	return group.Wait()
 }
 
-// orderChannels is the number of feeds of an orderSink.
-const orderChannels = 2
-
-// orderSink calls a sink for both feeds, one call at a time, from when both have connected.
+// orderSink calls a sink for both feeds, one call at a time. Neither waits for the other to connect.
 type orderSink struct {
-	turn      turn // taken during a call
-	sink      exchange.OrderSink
-	connected map[string]bool // by channel
+	turn turn // taken during a call
+	sink exchange.OrderSink
 }
 
-// call calls f unless a channel has not connected yet. Updates before that are not needed, as the sink then queries its orders.
-func (s *orderSink) call(ctx context.Context, channel string, f func(exchange.OrderSink) error) error {
+func (s *orderSink) call(ctx context.Context, f func(exchange.OrderSink) error) error {
 	if err := s.turn.take(ctx); err != nil {
 		return err
 	}
 	defer s.turn.give()
-	if s.connected[channel] = true; len(s.connected) < orderChannels {
-		return nil
-	}
 	return f(s.sink)
 }
 
@@ -105,7 +97,7 @@ func ask(conn *link.Conn, op string, arg wire.Arg) error {
 }
 
 func (f *orderFeed) Connected(ctx context.Context) error {
-	return f.sink.call(ctx, f.channel, func(sink exchange.OrderSink) error { return sink.Connected(ctx) })
+	return f.sink.call(ctx, func(sink exchange.OrderSink) error { return sink.Connected(ctx) })
 }
 
 func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
@@ -130,7 +122,7 @@ func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
 			return link.BadFrameError{Err: err} // after the reconnect, the sink queries its orders
 		}
 		for i := range updates {
-			if err := f.sink.call(ctx, f.channel, func(sink exchange.OrderSink) error { return sink.OrderUpdate(ctx, &updates[i]) }); err != nil {
+			if err := f.sink.call(ctx, func(sink exchange.OrderSink) error { return sink.OrderUpdate(ctx, &updates[i]) }); err != nil {
 				return link.SinkError(err)
 			}
 		}

@@ -241,7 +241,11 @@ func lateOrder(ctx context.Context, s *session) error {
 
 func orderUpdates(ctx context.Context, s *session) error {
 	sink := orderSink{make(sink[exchange.OrderUpdate], 100)} // updates arrive while orders are placed
-	end, err := start(ctx, sink.sink, func(ctx context.Context) error { return s.Exchange.StreamOrders(ctx, sink) })
+	connections := 1
+	if s.OKX != nil {
+		connections = 2 // algo orders have their own
+	}
+	end, err := start(ctx, sink.sink, connections, func(ctx context.Context) error { return s.Exchange.StreamOrders(ctx, sink) })
 	if err != nil {
 		return err
 	}

@@ -39,25 +39,28 @@ func (c orderSink) OrderUpdate(ctx context.Context, u *exchange.OrderUpdate) err
 	return c.send(ctx, u)
 }
 
-// start runs a stream in a goroutine and waits until it is connected. end cancels the stream and
+// start runs a stream in a goroutine and waits until its connections are established. end cancels the stream and
 // waits for its end.
-func start[E any](ctx context.Context, events sink[E], stream func(context.Context) error) (end func(), err error) {
+func start[E any](ctx context.Context, events sink[E], connections int, stream func(context.Context) error) (end func(), err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan error, 1)
 	go func() { done <- stream(ctx) }()
-	select {
-	case first := <-events:
-		if first == nil {
-			return func() { cancel(); <-done }, nil
+	end = func() { cancel(); <-done }
+	for connected := 0; connected < connections; {
+		select {
+		case event := <-events:
+			if event == nil {
+				connected++
+			} else if connected == 0 {
+				end()
+				return nil, fmt.Errorf("the stream has sent %+v before Connected", event)
+			}
+		case err = <-done:
+			cancel()
+			return nil, fmt.Errorf("the stream has ended: %v", err)
 		}
-		err = fmt.Errorf("the stream has sent %+v before Connected", first)
-		cancel()
-		<-done
-	case err = <-done:
-		err = fmt.Errorf("the stream has ended: %v", err)
-		cancel()
 	}
-	return nil, err
+	return end, nil
 }
 
 // maxTrades is how many trades tradeStream waits for, and tradeWait for how long.
@@ -68,7 +71,7 @@ const (
 
 func tradeStream(ctx context.Context, s *session) error {
 	sink := newTradeSink()
-	end, err := start(ctx, sink.sink, func(ctx context.Context) error { return s.Exchange.StreamTrades(ctx, s.symbol.Name, sink) })
+	end, err := start(ctx, sink.sink, 1, func(ctx context.Context) error { return s.Exchange.StreamTrades(ctx, s.symbol.Name, sink) })
 	if err != nil {
 		return err
 	}
