@@ -30,8 +30,9 @@ type Client struct {
 	searched memo[[]algo] // by state and symbol
 
 	mu          sync.Mutex
-	instruments map[string]instrument // by name
-	algos       map[int64]algo        // recently seen, by id; their states can be outdated
+	instruments map[string]instrument      // by name
+	rates       map[string]decimal.Decimal // dollars for a unit of a quote asset, with a margin
+	algos       map[int64]algo             // recently seen, by id; their states can be outdated
 }
 
 // New returns a client. It connects when its methods are called.
@@ -50,7 +51,7 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	c := &Client{cfg: cfg, log: log, instruments: map[string]instrument{}, algos: map[int64]algo{}}
+	c := &Client{cfg: cfg, log: log, instruments: map[string]instrument{}, rates: map[string]decimal.Decimal{}, algos: map[int64]algo{}}
 	c.link = link.New(cfg, link.Protocol{
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,

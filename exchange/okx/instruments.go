@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
 )
@@ -18,7 +20,8 @@ const (
 // instrument is a symbol with what only the client needs.
 type instrument struct {
 	exchange.Symbol
-	feeGroup string
+	feeGroup   string
+	maxDollars decimal.Decimal // the largest value of a market order or a stop; 0: no limit
 }
 
 // ExchangeInfo implements exchange.Exchange. It skips the symbols whose prices or quantities have more than 8 decimal places.
@@ -33,13 +36,21 @@ func (c *Client) exchangeInfo(ctx context.Context, symbol string) (exchange.Exch
 		return exchange.ExchangeInfo{}, fmt.Errorf("exchange info: %w", err)
 	}
 	info := exchange.ExchangeInfo{ServerTime: c.now(), RateLimits: []exchange.RateLimit{orderLimit}}
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	var instruments []instrument
 	for _, w := range listed {
 		in, err := parseInstrument(w)
 		if err != nil {
 			info.Skipped = append(info.Skipped, exchange.SkippedSymbol{Name: fmt.Sprintf("%.60s", w.InstID), Reason: err})
 			continue
+		}
+		instruments = append(instruments, in)
+	}
+	c.updateRates(ctx, instruments)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, in := range instruments {
+		if in.maxDollars.IsPositive() {
+			in.Filters.MarketMaxNotional = c.fromDollars(in.maxDollars, in.QuoteAsset)
 		}
 		c.instruments[in.Name] = in
 		info.Symbols = append(info.Symbols, in.Symbol)
@@ -99,5 +110,15 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 	case len(w.TradeQuoteCcys) > 0 && !slices.Contains(w.TradeQuoteCcys, s.QuoteAsset):
 		p.err = fmt.Errorf("%w: it cannot be paid in %s", exchange.ErrSymbolNotSupported, s.QuoteAsset)
 	}
-	return instrument{s, w.FeeGroup}, p.err
+	return instrument{s, w.FeeGroup, least(w.MaxMarketValue, w.MaxMarketSize, w.MaxStopSize)}, p.err
+}
+
+// least returns the least of the limits, or 0. An invalid one is no reason to skip a symbol, whose positions could not be sold then.
+func least(limits ...string) (lowest decimal.Decimal) {
+	for _, text := range limits {
+		if limit, err := exchange.ParseAmount(text); err == nil && limit.IsPositive() && (lowest.IsZero() || limit.LessThan(lowest)) {
+			lowest = limit
+		}
+	}
+	return lowest
 }

@@ -45,6 +45,11 @@ func (e *Engine) cancelOne(r CancelRequest) ([]Order, error) {
 func (e *Engine) CancelAll(r CancelRequest) ([]Order, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	return e.cancelAll(r)
+}
+
+// cancelAll is CancelAll for callers that hold e.mu.
+func (e *Engine) cancelAll(r CancelRequest) ([]Order, error) {
 	var orders []*order
 	for _, o := range e.state.account(r.Account).open {
 		if o.Symbol == r.Ref.Symbol && !slices.Contains(orders, o) {

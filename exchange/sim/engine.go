@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -152,6 +153,26 @@ func (e *Engine) SetInfo(info exchange.ExchangeInfo) {
 	}
 }
 
+// Delist cancels the open orders of a symbol and removes it from the exchange info. Requests for it are then rejected, and
+// a Walk makes no more trades of it. A restart lists it again.
+func (e *Engine) Delist(symbol string) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	m, err := e.market(symbol)
+	if err != nil {
+		return fmt.Errorf("delist %q: %w", symbol, err)
+	}
+	for _, account := range slices.Sorted(maps.Keys(e.state.accounts)) {
+		r := CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}
+		if _, err := e.cancelAll(r); err != nil && !errors.Is(err, exchange.ErrUnknownOrder) {
+			return fmt.Errorf("delist %s: %w", symbol, err)
+		}
+	}
+	m.listed, m.rules.Status = false, exchange.StatusDelisted
+	e.cfg.Info.Symbols = slices.DeleteFunc(slices.Clone(e.cfg.Info.Symbols), func(s exchange.Symbol) bool { return s.Name == symbol })
+	return nil
+}
+
 // Reset deletes all accounts, orders and trades, as the operator of the testnet does about
 // once a month. The ids of orders and trades start again. Listeners keep their subscriptions.
 func (e *Engine) Reset() error {
@@ -181,12 +202,12 @@ func (e *Engine) Trade(t exchange.TradeEvent) error {
 func (e *Engine) tradeNext(t exchange.TradeEvent) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if m := e.state.markets[t.Symbol]; m != nil && m.rules.Status != exchange.StatusTrading {
+		return nil
+	}
 	m, err := e.market(t.Symbol)
 	if err != nil {
 		return err
-	}
-	if m.rules.Status != "TRADING" {
-		return nil
 	}
 	t.ID = m.average.last.ID + 1
 	return e.trade(t)

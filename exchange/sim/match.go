@@ -68,6 +68,10 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 			continue
 		}
 		changes = expireOther(changes, o, now)
+		if !o.Type.HasPrice() && m.tooLarge(o.remaining(), available.price) {
+			changes = append(changes, expired(o.Order, TooLarge, now))
+			continue
+		}
 		working := o.Order
 		working.WorkingTime, working.UpdateTime = now, now
 		if o.Unreserved {

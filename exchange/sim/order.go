@@ -55,6 +55,7 @@ const (
 	UnfilledFOK ExpiryReason = "UNFILLED_FOK_ORDER_EXPIRED"
 	OCOTrigger  ExpiryReason = "OCO_TRIGGER" // the other order of the list fills or is triggered
 	NoFunds     ExpiryReason = "REJECTED"    // a triggered order costs more than the account has
+	TooLarge    ExpiryReason = "TOO_LARGE"   // a triggered order is above the maximum value of market orders
 	WouldTake   ExpiryReason = "WOULD_TAKE"  // see PlaceRequest.ExpireIfTaking
 	PriceRange  ExpiryReason = "EXECUTION_RULE_PRICE_RANGE_EXCEEDED"
 )

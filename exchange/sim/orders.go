@@ -125,6 +125,9 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 		if rejected := setQuantity(&o, &m.rules, last); rejected != nil {
 			return Order{}, rejected
 		}
+		if m.tooLarge(o.OriginalQuantity, last) {
+			return Order{}, wire.FilterFailure(exchange.MarketNotionalFilter)
+		}
 		if cost = o.OriginalQuantity; o.Side == exchange.Buy {
 			cost = o.OriginalQuantity.Mul(last)
 		}
@@ -243,6 +246,9 @@ func (e *Engine) checkOrder(a *account, m *market, filters *exchange.Filters, o 
 	rules := m.rules
 	if filters != nil {
 		rules.Filters = *filters
+	}
+	if o.Type == exchange.Market {
+		rules.Filters.MarketMaxNotional = decimal.Zero // accept checks it with the last price, not the average
 	}
 	if rejected := checkFilters(rules, o, state); rejected != nil {
 		return rejected

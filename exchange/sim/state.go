@@ -25,10 +25,11 @@ type state struct {
 // market is the state of one symbol.
 type market struct {
 	rules   exchange.Symbol
-	listed  bool // false if only an earlier run had the symbol
+	listed  bool // false if it is delisted, or only an earlier run had the symbol
 	book    book
 	history history
 	average average
+	maximum decimal.Decimal // see Engine.SetMarketMaximum
 
 	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom.
 	taken     decimal.Decimal

@@ -98,3 +98,22 @@ func TestChangedRulesApplyToNewOrders(t *testing.T) {
 		t.Error("the quote asset was changed")
 	}
 }
+
+func TestDelistingCancelsOrdersAndRejectsRequests(t *testing.T) {
+	cfg := testConfig(t)
+	var last sim.JournalEntry
+	cfg.OnJournalEntry = func(e sim.JournalEntry) { last = e }
+	e := mustOpen(t, cfg)
+	mustPlace(t, e, request(alice, "open", exchange.Buy, "0.5", "100"))
+	if err := e.Delist(symbol); err != nil {
+		t.Fatal(err)
+	}
+	if last.ClientOrderID != "open" || last.Status != exchange.Canceled {
+		t.Errorf("the journal ends with %+v, want the cancellation", last)
+	}
+	if _, err := e.Info().Symbol(symbol); !errors.Is(err, exchange.ErrUnknownSymbol) {
+		t.Errorf("the exchange info has the symbol: %v", err)
+	}
+	_, err := e.Place(request(alice, "", exchange.Buy, "0.5", "100"))
+	wantRefused(t, err, wire.CodeInvalidSymbol, "Invalid symbol.")
+}

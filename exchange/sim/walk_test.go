@@ -140,8 +140,14 @@ func TestWalkFollowsResetAndHalt(t *testing.T) {
 				t.Errorf("%s: trades %v, %v; want the ids 1 to 5", status, trades, err)
 			}
 		}
+		if err := e.Delist(symbol); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
 		cancel()
-		<-ended
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Errorf("the walk has ended with %v", err)
+		}
 	})
 }
 

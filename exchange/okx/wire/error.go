@@ -62,6 +62,7 @@ const (
 	CodeNoBalance         = "51131"
 	CodeOrderTimeout      = "51149"
 	CodeRegion            = "51155"
+	CodeMarketTooLarge    = "51201" // the value of a market order is above maxMktAmt
 	CodeTakeProfitTooHigh = "51277" // this and the next three: a trigger price is on the wrong side of the last price
 	CodeStopLossTooLow    = "51278"
 	CodeTakeProfitTooLow  = "51279"
@@ -101,6 +102,10 @@ var codesOf = map[error][]string{
 	},
 }
 
+// otherRejections are the codes outside of 51xxx and 54xxx with which OKX refuses orders: a restricted account, a blocked
+// currency or instrument, local law, and the minimum value.
+var otherRejections = []string{"50027", "50032", "50033", "50052", CodeBelowMinimumValue}
+
 // Error is an error answer, result or event. It wraps the sentinels of package exchange that correspond to its code.
 type Error struct {
 	Status  int // of HTTP, which is 200 for many errors; 0 on a websocket
@@ -130,7 +135,8 @@ func (e *Error) Is(target error) bool {
 	case e.MayHaveExecuted():
 		return target == exchange.ErrUnavailable
 	case target == exchange.ErrOrderRejected:
-		return e.Code == CodeBelowMinimumValue || strings.HasPrefix(e.Code, "51") && !e.Is(exchange.ErrUnknownOrder) && !e.Is(exchange.ErrDuplicateOrder)
+		ofTrading := strings.HasPrefix(e.Code, "51") || strings.HasPrefix(e.Code, "54") || slices.Contains(otherRejections, e.code())
+		return ofTrading && !e.Is(exchange.ErrUnknownOrder) && !e.Is(exchange.ErrDuplicateOrder)
 	case target == exchange.ErrRateLimited && e.Status == http.StatusTooManyRequests:
 		return true
 	}

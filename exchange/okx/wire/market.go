@@ -20,7 +20,9 @@ type Instrument struct {
 	LotSize        string   `json:"lotSz"`
 	MinSize        string   `json:"minSz"`
 	MaxLimitSize   string   `json:"maxLmtSz"`
-	MaxMarketSize  string   `json:"maxMktSz"` // in USDT
+	MaxMarketSize  string   `json:"maxMktSz"` // this and the next two are values in US dollars, and can be empty
+	MaxMarketValue string   `json:"maxMktAmt"`
+	MaxStopSize    string   `json:"maxStopSz"`
 	FeeGroup       string   `json:"groupId"`
 	Listed         string   `json:"listTime"`
 }

@@ -101,7 +101,7 @@ func (v view) orderUpdates(u sim.Update) []wire.Order {
 // changedAlgo returns the legs of the algo order whose state a report changes, or nil.
 func (v view) changedAlgo(r *sim.Report) []sim.Order {
 	o := r.Update.Order
-	fired := placed(o) && r.Execution == sim.ExecutionNew || !placed(o) && o.ExpiryReason == sim.NoFunds
+	fired := placed(o) && r.Execution == sim.ExecutionNew || !placed(o) && failCode(o) != ""
 	if !o.Type.HasStopPrice() || !fired && (placed(o) || follows(o)) {
 		return nil
 	}

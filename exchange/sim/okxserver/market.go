@@ -65,7 +65,7 @@ func filtersOf(s exchange.Symbol) *exchange.Filters {
 		f.MaxQuantity = decimal.New(9_999_999_999, 0)
 	}
 	return &exchange.Filters{
-		TickSize: tick, StepSize: step, MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity,
+		TickSize: tick, StepSize: step, MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity, MarketMaxNotional: f.MarketMaxNotional,
 		PercentPriceFilter: priceLimit, BidMultiplierUp: f.BidMultiplierUp, AskMultiplierDown: f.AskMultiplierDown,
 		MaxNumOrders: 500, MaxNumAlgoOrders: 100,
 	}
@@ -85,12 +85,26 @@ func (s *Server) instruments(r *request) (any, error) {
 		if symbol.Status == exchange.StatusTrading {
 			state = "live"
 		}
+		var maximum string
+		if f.MarketMaxNotional.Sign() > 0 {
+			maximum = s.inDollars(f.MarketMaxNotional, symbol.QuoteAsset).String()
+		}
 		return wire.Instrument{
 			InstType: wire.Spot, InstID: instID(symbol), BaseCcy: symbol.BaseAsset, QuoteCcy: symbol.QuoteAsset, TradeQuoteCcys: []string{symbol.QuoteAsset},
 			State: state, TickSize: f.TickSize.String(), LotSize: f.StepSize.String(), MinSize: f.MinQuantity.String(), MaxLimitSize: f.MaxQuantity.String(),
-			FeeGroup: feeGroup,
+			MaxMarketValue: maximum, MaxMarketSize: maximum, MaxStopSize: maximum, FeeGroup: feeGroup,
 		}
 	}), nil
+}
+
+// inDollars converts an amount of an asset with its latest price in USDT. An asset without one is worth a dollar.
+func (s *Server) inDollars(amount decimal.Decimal, asset string) decimal.Decimal {
+	if symbol, err := s.symbol(asset + "-USDT"); err == nil {
+		if q, traded := s.quote(symbol); traded {
+			return amount.Mul(q.Price.Decimal()).Truncate(exchange.UnitPlaces)
+		}
+	}
+	return amount
 }
 
 // quote is the newest trade of a symbol. It was made at the best bid or ask, and the other is one tick away.

@@ -143,6 +143,18 @@ func cancelSource(o sim.Order) string {
 	}
 }
 
+// failCode returns the error with which the order of a triggered stop was rejected, or "".
+func failCode(o sim.Order) string {
+	switch o.ExpiryReason {
+	case sim.NoFunds:
+		return wire.CodeBalance
+	case sim.TooLarge:
+		return wire.CodeMarketTooLarge
+	default:
+		return ""
+	}
+}
+
 func side(s exchange.Side) string { return strings.ToLower(string(s)) }
 
 func execType(f exchange.Fill) string {
@@ -217,8 +229,8 @@ func (v view) algo(legs []sim.Order) wire.Algo {
 			w.State, w.OrdID, w.OrdIDs = wire.StateEffective, itoa(ordID(o)), []string{itoa(ordID(o))}
 			w.ActualSide, w.ActualSize, w.ActualPrice = kind, w.Size, price
 			w.Triggered, w.Updated = millis(o.WorkingTime), millis(o.WorkingTime)
-		case o.ExpiryReason == sim.NoFunds:
-			w.State, w.FailCode, w.ActualSide = wire.StateOrderFailed, wire.CodeBalance, kind
+		case failCode(o) != "":
+			w.State, w.FailCode, w.ActualSide = wire.StateOrderFailed, failCode(o), kind
 			w.Triggered, w.Updated = millis(o.UpdateTime), millis(o.UpdateTime)
 		case o.Status.Done() && w.State == wire.StateLive:
 			w.State, w.Updated = wire.StateCanceled, millis(o.UpdateTime)
