@@ -46,7 +46,7 @@ func (w *world) basketSettings() strategy.Settings {
 	for name, value := range params {
 		s.Params[name] = decimal.RequireFromString(value)
 	}
-	return s
+	return withLastingExits(s)
 }
 
 // basketStart returns the request that starts the basket with a budget for each place.
@@ -80,6 +80,7 @@ func (w *world) fillBasket() {
 			w.logf("operator: starts the basket with %d places: %s", hold, outcome(err))
 		case all[0].Full:
 			w.logf("the basket is full after %v", w.now()-began)
+			w.places = hold
 			return
 		case w.now()-began > fillBound/3 && !undone: // a halt or a limit whose request timed out can take effect late
 			w.logf("operator: undoes the changes of users again: %s", outcome(w.resetUserChanges()))

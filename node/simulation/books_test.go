@@ -25,8 +25,8 @@ func (w *world) ownBooks() []string {
 	return bookNames
 }
 
-// allBooks includes the basket's book.
-var allBooks = append(slices.Clone(bookNames), basketName)
+// allBooks includes the basket's book and those of -lasting.
+var allBooks = append(slices.Clone(bookNames), basketName, wideBook, smallBook, lostBook)
 
 // bookSettings returns the settings of a new book of the symbol with the given index.
 func (w *world) bookSettings(name string, symbol int) strategy.Settings {
@@ -58,7 +58,7 @@ func (w *world) bookSettings(name string, symbol int) strategy.Settings {
 	for param, value := range params {
 		s.Params[param] = decimal.RequireFromString(value)
 	}
-	return s
+	return withLastingExits(s)
 }
 
 // bookChange returns a change of a book, or of all books of a symbol if name is empty. trading has

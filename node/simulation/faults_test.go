@@ -47,6 +47,7 @@ func (f *faultInjector) pickVictim() *machine {
 func (f *faultInjector) run(d time.Duration) {
 	end := f.w.now() + d
 	faults := f.faults()
+	f.w.recorder.disturbUntil("", end) // heal adds the rest
 	for f.w.now() < end {
 		faults[f.random.IntN(len(faults))]()
 		f.w.faults++
@@ -72,6 +73,7 @@ func (f *faultInjector) heal() {
 	w := f.w
 	w.logf("end of all faults")
 	w.recorder.clearHooks()
+	w.recorder.disturbUntil("", w.now())
 	w.mu.Lock()
 	w.venue.slow, w.venue.errorPercent, w.venue.reorder = 0, 0, false
 	w.healed = true

@@ -38,6 +38,7 @@ type machine struct {
 	disk         string        // data directory of the present or next incarnation
 	slow         time.Duration // maximum duration of a write; 0 if the disk is fast
 	full         bool          // the disk is full
+	restored     bool          // the disk has a new cluster, made from a backup
 
 	stopping sync.WaitGroup // incarnations whose goroutines are still running
 }
@@ -98,7 +99,7 @@ func (m *machine) start() {
 			join = append(join, gossipAddress(other))
 		}
 	}
-	if len(join) == 0 && m.incarnations > 1 {
+	if len(join) == 0 && m.incarnations > 1 && !m.restored {
 		for _, name := range w.names {
 			if name != m.name {
 				join = append(join, gossipAddress(w.machines[name]))
@@ -114,6 +115,9 @@ func (m *machine) start() {
 	config.Join = join
 	config.Secret, config.LoopbackOnly = w.secret, false
 	config.APIKey, config.APISecret = server.DefaultAPIKey, server.DefaultAPISecret
+	if w.hasFault(restore) {
+		config.BackupDir, config.BackupEvery = w.backupDir(), backupEvery
+	}
 	if *okx {
 		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
 	}

@@ -95,6 +95,7 @@ func (f *faultInjector) acceptLate() {
 				lateness := w.randomDuration("how late "+clientID, 500*time.Millisecond, most)
 				w.logf("exchange: accepts %s in %v", clientID, lateness)
 				w.recorder.checker.ExpectLate(clientID)
+				w.recorder.disturbUntil("", w.now()+lateness)
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				w.venue.lateUntil = max(w.venue.lateUntil, w.now()+lateness)

@@ -35,11 +35,13 @@ type world struct {
 	machines map[string]*machine // by name; not changed after the start
 	names    []string            // of the machines, sorted
 	symbols  []string            // traded symbols
+	lasting  []lastingFault      // with -lasting
 	venue    *venue
 	raft     *raftGroup
 	gossip   *gossipNet
 	recorder *recorder
 	history  checkertest.History
+	places   int      // of the basket when it was last full
 	coverage coverage // set when the run has ended
 
 	mu           sync.Mutex // guards the following fields, and fields of machines and incarnations

@@ -1,0 +1,125 @@
+package simulation_test
+
+import (
+	"slices"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/strategy/trader"
+)
+
+// ledger is what the exchange's journal says about a symbol. It takes nothing from the books but the ids of their orders.
+type ledger struct {
+	positions  []*ledgerPosition
+	soldByHand decimal.Decimal // by orders of no book
+}
+
+// ledgerPosition is a position according to the journal. Times count from the start of the run.
+type ledgerPosition struct {
+	book   string
+	number int64
+	// held is what it has bought, less commissions and sales. It is negative if the position has sold the remainders of
+	// others.
+	held         decimal.Decimal
+	bought, cost decimal.Decimal
+	lastPurchase time.Duration
+	stopped      time.Duration // when it first sold beyond its stop; 0: never
+	buying       []openBuy
+}
+
+// openBuy is an open buy order.
+type openBuy struct {
+	clientID string
+	accepted time.Duration
+	unspent  decimal.Decimal
+}
+
+// ledger reads the journal of a symbol.
+func (r *recorder) ledger(rules *exchange.Symbol) *ledger {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	l := new(ledger)
+	for _, e := range r.journal {
+		if e.Symbol != rules.Name || e.Event == sim.JournalReject {
+			continue
+		}
+		if p := l.position(&e); p != nil {
+			p.record(&e, rules.BaseAsset, e.Time.Time().Sub(r.w.began))
+		} else if e.Event == sim.JournalFill {
+			l.soldByHand = l.soldByHand.Add(e.Quantity)
+		}
+	}
+	return l
+}
+
+// position returns the position of an entry, or nil if the order is of no book.
+func (l *ledger) position(e *sim.JournalEntry) *ledgerPosition {
+	id, err := trader.ParseOrderID(e.ClientOrderID)
+	if err != nil {
+		return nil
+	}
+	book := bookOf(&exchange.Order{Symbol: e.Symbol, ClientID: e.ClientOrderID})
+	i := slices.IndexFunc(l.positions, func(p *ledgerPosition) bool { return p.book == book && p.number == id.Number })
+	if i < 0 {
+		i, l.positions = len(l.positions), append(l.positions, &ledgerPosition{book: book, number: id.Number})
+	}
+	return l.positions[i]
+}
+
+func (p *ledgerPosition) record(e *sim.JournalEntry, base string, at time.Duration) {
+	value, i := e.Price.Mul(e.Quantity), slices.IndexFunc(p.buying, func(o openBuy) bool { return o.clientID == e.ClientOrderID })
+	switch {
+	case e.Event == sim.JournalOrder && e.Side == exchange.Buy:
+		p.buying = append(p.buying, openBuy{e.ClientOrderID, at, value})
+	case e.Event != sim.JournalFill:
+	case e.Side == exchange.Buy:
+		p.held, p.bought, p.cost, p.lastPurchase = p.held.Add(e.Quantity), p.bought.Add(e.Quantity), p.cost.Add(value), at
+		if e.CommissionAsset == base {
+			p.held = p.held.Sub(e.Commission)
+		}
+		p.buying[i].unspent = p.buying[i].unspent.Sub(value)
+	default:
+		if p.held = p.held.Sub(e.Quantity); p.stopped == 0 && p.beyondStop(e.Price) {
+			p.stopped = at
+		}
+	}
+	if i >= 0 && e.Status.Done() {
+		p.buying = slices.Delete(p.buying, i, i+1)
+	}
+}
+
+// beyondStop reports whether a price is at or below the position's stop.
+func (p *ledgerPosition) beyondStop(price decimal.Decimal) bool {
+	return p.bought.Sign() > 0 && !price.Mul(p.bought).GreaterThan(p.cost.Sub(p.cost.Mul(stopLoss)))
+}
+
+// unsold returns by book the coins that were bought until a time, are beyond their stop at the price, and can be sold. A
+// book's positions count together, except those that are sold down to less than a step. The journal does not show whose
+// coins others have sold, so it returns nothing if these sales can account for all of them.
+func (l *ledger) unsold(rules *exchange.Symbol, price decimal.Decimal, until time.Duration) map[string]decimal.Decimal {
+	f, due := &rules.Filters, make(map[string]decimal.Decimal)
+	for _, p := range l.positions {
+		if p.beyondStop(price) && p.lastPurchase <= until && !p.held.LessThan(f.StepSize) || p.held.IsNegative() {
+			due[p.book] = due[p.book].Add(p.held)
+		}
+	}
+	least := decimal.Max(f.MinQuantity, f.MinNotional.Div(price).Div(f.StepSize).Ceil().Mul(f.StepSize))
+	gone, excess := l.soldByHand, decimal.Zero
+	for book, quantity := range due {
+		if quantity.IsNegative() { // by a sale that was accepted after it had been given up
+			gone = gone.Sub(quantity)
+		}
+		if quantity.LessThan(least) {
+			delete(due, book)
+		} else {
+			excess = excess.Add(quantity.Sub(least))
+		}
+	}
+	if excess.LessThan(gone) {
+		return nil
+	}
+	return due
+}
