@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
@@ -44,7 +46,7 @@ func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
 		return Basket{}, err
 	}
 	b.Settings.Status, b.Settings.Reason, b.Settings.ExitsOff = strategy.On, "", false
-	b.Started, b.Chosen = c.Time, 0
+	b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
 	if err := basket.ValidateHold(b.Hold); err != nil {
 		return Basket{}, err
 	}
@@ -80,7 +82,10 @@ func (c *BasketChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 	if err != nil {
 		return Result{}, asInvalid(err)
 	}
-	return Result{Applied: 1}, next.start(ctx, tx, &b)
+	if err := next.start(ctx, tx, &b); err != nil {
+		return Result{}, err
+	}
+	return Result{Applied: 1}, next.deductStored(ctx, tx)
 }
 
 // admitBasket prepares for another basket. All members know the command, but the leader may not have raised the

@@ -4,7 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+
+	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -36,6 +39,8 @@ type Basket struct {
 	Members []string        `json:"members,omitempty"` // sorted
 	// Delisted are the symbols with a book that the exchange did not list at the latest choice. They take no place.
 	Delisted []string `json:"delisted,omitempty"`
+	// Deducted is risk.Basket.Deducted. It only rises until the next start.
+	Deducted decimal.Decimal `json:"deducted,omitzero"`
 }
 
 // NewBasket returns a basket with the default settings that is off.
@@ -64,13 +69,18 @@ func (b *Basket) Due() exchange.Micros {
 	return b.Chosen + b.Length()
 }
 
-func (b *Basket) limits() risk.Basket { return risk.Basket{Hold: b.Hold, Budget: b.Settings.Budget} }
+func (b *Basket) limits() risk.Basket {
+	return risk.Basket{Hold: b.Hold, Budget: b.Settings.Budget, Deducted: b.Deducted}
+}
 
-// count returns the usage with that of a symbol's book.
-func (b *Basket) count(usage risk.Basket, symbol string, t *strategy.Totals) risk.Basket {
-	if slices.Contains(b.Delisted, symbol) {
+// count returns the usage with that of a symbol's book. Without a position, the book counts if remainders do, and unless
+// it is of an earlier basket with another quote asset.
+func (b *Basket) count(usage risk.Basket, symbol string, t *strategy.Totals, remainders bool) risk.Basket {
+	switch {
+	case t.Positions == 0 && (!remainders || t.Asset != b.Quote):
+	case slices.Contains(b.Delisted, symbol):
 		usage.AddDelisted(t)
-	} else {
+	default:
 		usage.Add(t)
 	}
 	return usage
@@ -79,11 +89,51 @@ func (b *Basket) count(usage risk.Basket, symbol string, t *strategy.Totals) ris
 // usage returns the limits of the basket with what its books use, except that of one symbol.
 func (b *Basket) usage(ctx context.Context, q querier, except string) (risk.Basket, error) {
 	usage := b.limits()
-	open, err := bySymbol[strategy.Totals](ctx, q, selectTotals+" AND symbol <> ? AND state ->> '$.totals.positions' > 0", b.Name(), except)
-	for symbol, t := range open {
-		usage = b.count(usage, symbol, &t)
+	version, err := clusterVersion(ctx, q)
+	if err != nil {
+		return usage, err
+	}
+	using, err := bySymbol[strategy.Totals](ctx, q,
+		selectTotals+" AND symbol <> ? AND (state ->> '$.totals.positions' > 0 OR state ->> '$.totals.invested' <> '0')", b.Name(), except)
+	for symbol, t := range using {
+		usage = b.count(usage, symbol, &t, version >= EvidenceVersion)
 	}
 	return usage, err
+}
+
+// deduct gives the books smaller shares if the remainders in usage need it, and returns their symbols; see
+// risk.Basket.Deduct.
+func (b *Basket) deduct(ctx context.Context, tx writeTx, usage risk.Basket) (symbols []string, err error) {
+	if !usage.Deduct() || usage.Share().Sign() <= 0 {
+		return nil, nil
+	}
+	b.Deducted = usage.Deducted
+	if _, err := tx.exec(ctx, "UPDATE books SET settings = json_set(settings, '$.budget', ?) WHERE book = ?", usage.Share().String(), b.Name()); err != nil {
+		return nil, err
+	}
+	books, err := b.books(ctx, tx.conn)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Sorted(maps.Keys(books)), b.put(ctx, tx)
+}
+
+// deductStored is deduct with the stored usage.
+func (b *Basket) deductStored(ctx context.Context, tx writeTx) error {
+	usage, err := b.usage(ctx, tx.conn, "")
+	if err == nil {
+		_, err = b.deduct(ctx, tx, usage)
+	}
+	return err
+}
+
+// deductAllRemainders makes room in all baskets for the remainders that have not counted before an upgrade.
+func deductAllRemainders(ctx context.Context, tx writeTx) error {
+	all, err := storedBaskets(ctx, tx.conn)
+	for i := 0; err == nil && i < len(all); i++ {
+		err = all[i].deductStored(ctx, tx)
+	}
+	return err
 }
 
 // books returns the books with the name of the basket, by symbol.
@@ -160,15 +210,15 @@ func (db *DB) Baskets(ctx context.Context) (all []BasketState, err error) {
 			return err
 		}
 		for _, b := range baskets {
-			s := BasketState{Basket: b, Usage: b.limits()}
+			s := BasketState{Basket: b}
+			if s.Usage, err = b.usage(ctx, q, ""); err != nil {
+				return err
+			}
 			if s.Books, err = b.books(ctx, q); err != nil {
 				return err
 			}
 			if s.Totals, err = bySymbol[strategy.Totals](ctx, q, selectTotals, b.Name()); err != nil {
 				return err
-			}
-			for symbol, t := range s.Totals {
-				s.Usage = b.count(s.Usage, symbol, &t)
 			}
 			all = append(all, s)
 		}

@@ -17,7 +17,8 @@ const (
 	// ProtectionVersion is the version from which exits go on in stopped books, limits of losses last, and marks have the
 	// prices of commissions.
 	ProtectionVersion = 4
-	// EvidenceVersion is the first version after release 520b5db.
+	// EvidenceVersion is the first version after release 520b5db. From it on, a day begins at the last price known before
+	// it, marks say which quote assets books hold, and baskets count remainders.
 	EvidenceVersion = 5
 )
 
@@ -49,7 +50,10 @@ func (c *UpgradeChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 			return Result{}, fmt.Errorf("commissions: %w", err)
 		}
 	}
-	return Result{Applied: 1}, putDocument(ctx, tx, versionDocument, c)
+	if err := putDocument(ctx, tx, versionDocument, c); err != nil {
+		return Result{}, err
+	}
+	return Result{Applied: 1}, deductAllRemainders(ctx, tx)
 }
 
 // clusterVersion returns the version that is in force.

@@ -137,6 +137,8 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Marks != nil && len(c.Marks.Held) > 0:
+		return EvidenceVersion
 	case c.Basket != nil, c.Choice != nil:
 		return basketVersion
 	case c.Marks != nil && len(c.Marks.FeePrices) > 0, c.Settings != nil && bytes.Contains(c.Settings.Trading, []byte("exits_off")):

@@ -23,6 +23,8 @@ type MarksChange struct {
 	// Balances are what the account has of each asset, including what orders lock, but without what books
 	// hold of it as their base asset.
 	Balances map[string]decimal.Decimal `json:"balances,omitempty"`
+	// Held is what books hold of the assets in Balances, if anything.
+	Held map[string]decimal.Decimal `json:"held,omitempty"`
 	// FeePrices has the latest prices of the assets in which commissions are paid, by quote asset and asset.
 	FeePrices map[string]map[string]decimal.Decimal `json:"fee_prices,omitempty"`
 }
@@ -39,7 +41,7 @@ func (m *MarksChange) validate() error {
 			return invalid("price of "+symbol, m.Prices[symbol], "more than 0")
 		}
 	}
-	if err := validBalances("balance", m.Balances); err != nil {
+	if err := cmp.Or(validBalances("balance", m.Balances), validBalances("held", m.Held)); err != nil {
 		return err
 	}
 	for _, asset := range slices.Sorted(maps.Keys(m.FeePrices)) {
@@ -65,6 +67,11 @@ func (m *MarksChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 		return Result{}, err
 	}
 	changed := make(map[string]bool)
+	if !rules.Version4 {
+		for _, a := range assets {
+			a.Advance(m.Time) // a new day is a new minute, in which the asset is stored
+		}
+	}
 	for _, symbol := range slices.Sorted(maps.Keys(m.Prices)) {
 		s, err := symbolRisk(ctx, tx, symbol)
 		if err != nil {
@@ -82,6 +89,7 @@ func (m *MarksChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 	for asset, balance := range m.Balances {
 		if assets[asset] != nil {
 			assets[asset].RecordBalance(balance)
+			assets[asset].Held = m.Held[asset]
 			changed[asset] = true
 		}
 	}

@@ -128,7 +128,8 @@ func (c *StepChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 }
 
 // applyLimits adds the step's changes to the money of its symbol and asset, and refuses the orders that
-// exceed a limit. It sets the reasons in r, and the scope if the book's basket has become full or has room again.
+// exceed a limit. It sets the reasons in r, and the scope if the book's basket has become full, has room again or has
+// smaller shares.
 func (c *StepChange) applyLimits(ctx context.Context, tx writeTx, stored *strategy.BookState, totals *strategy.Totals, r *Result) error {
 	if len(c.Orders) == 0 && totals.Equal(&stored.Totals) {
 		return nil
@@ -155,7 +156,11 @@ func (c *StepChange) applyLimits(ctx context.Context, tx writeTx, stored *strate
 	}
 	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
 	if inBasket {
-		if before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals), b.count(*rules.Basket, c.Symbol, totals); before.Full() != after.Full() {
+		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, !rules.Version4), b.count(*rules.Basket, c.Symbol, totals, !rules.Version4)
+		if r.Scope.Symbols, err = b.deduct(ctx, tx, after); err != nil {
+			return err
+		}
+		if len(r.Scope.Symbols) == 0 && before.Full() != after.Full() {
 			r.Scope.Symbols = []string{c.Symbol} // with each symbol, nodes read ClusterState.FullBaskets
 		}
 	}

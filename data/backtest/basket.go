@@ -82,6 +82,7 @@ type member struct {
 	// delisted is set when its trades have ended, to the next midnight, and gone when that has come.
 	delisted exchange.Micros
 	gone     bool
+	deducted bool // its book does not have the latest share
 }
 
 // run is wallet.run for a basket. A run that waits for a place stands still, because it would skip past the time at
@@ -145,6 +146,16 @@ func (p *places) used(except *run) *risk.Basket {
 	return &used
 }
 
+// deduct makes the shares smaller if remainders need it. Each run takes its share before its next trade.
+func (p *places) deduct() {
+	if used := p.used(nil); used.Deduct() {
+		p.limits.Deducted = used.Deducted
+		for _, r := range p.runs {
+			r.member.deducted = true
+		}
+	}
+}
+
 // nextEvent returns the time of the next trade, or that at which the symbol counts as delisted.
 func (r *run) nextEvent() exchange.Micros {
 	if r.member.delisted != 0 {
@@ -165,6 +176,10 @@ func (m *member) due() exchange.Micros {
 // It joins or tries for a free place after a trade, so that it has a current price.
 func (r *run) nextInBasket(ctx context.Context) (more bool, err error) {
 	m, at := r.member, r.feed.rest()[0].Time
+	if m.deducted {
+		m.deducted = false
+		r.queue = append(r.queue, event{change: r.takeShare})
+	}
 	was := m.in
 	for len(m.changes) > 0 && m.changes[0] <= at {
 		m.in, m.changes = !m.in, m.changes[1:]
@@ -186,6 +201,13 @@ func (r *run) nextInBasket(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	return r.advance(ctx)
+}
+
+// takeShare gives the book the basket's share as its budget.
+func (r *run) takeShare() {
+	settings := r.book.Settings()
+	settings.Budget = r.member.places.limits.Share()
+	r.book.Configure(r.now, settings, r.book.Market())
 }
 
 // setStatus starts or shuts down the book. In live trading, a symbol that joins without positions gets a new book.

@@ -96,5 +96,8 @@ func (r *run) commit() ([]*strategy.Position, error) {
 		}
 	}
 	l.state = step.BookState
+	if r.member != nil && step.Totals.Positions == 0 {
+		r.member.places.deduct()
+	}
 	return step.Positions, nil
 }

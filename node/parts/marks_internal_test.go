@@ -60,7 +60,10 @@ func TestCoinsOfOneBookAreNoFreeMoneyForAnother(t *testing.T) {
 	r.db = db
 	for _, tt := range []struct{ owned, free int64 }{{5, 3}, {2, 0}, {1, 0}} { // 1: the account has less than the book holds
 		r.client = richExchange{free: map[string]int64{"BTC": tt.owned, "USDT": 100}}
-		balances, err := r.balances(t.Context())
+		balances, held, err := r.balances(t.Context())
+		if len(held) != 1 || !held["BTC"].Equal(decimal.NewFromInt(2)) {
+			t.Errorf("books hold %v of the quote assets, want 2 BTC", held)
+		}
 		if err != nil || !balances["BTC"].Equal(decimal.NewFromInt(tt.free)) || !balances["USDT"].Equal(decimal.NewFromInt(100)) {
 			t.Errorf("%d BTC, of which a book holds 2: balances %v, %v; want %d BTC and 100 USDT", tt.owned, balances, err, tt.free)
 		}

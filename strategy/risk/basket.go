@@ -12,36 +12,64 @@ type Basket struct {
 	// Hold is the number of places: symbols that may have a position or a buy order.
 	Hold   int
 	Budget decimal.Decimal
+	// Deducted is the part of the budget that the shares leave to remainders; see Deduct.
+	Deducted decimal.Decimal
 	// Open is the number of places that are taken, and Used the part of the budget.
 	Open int
 	Used decimal.Decimal
+	// Remainders is the part of Used that books without a position hold.
+	Remainders decimal.Decimal
+
+	slack decimal.Decimal // 0 for new orders
 }
 
-// Add counts a book. Without a position it uses nothing, even if it holds a remainder.
-func (b *Basket) Add(t *strategy.Totals) {
-	if t.Positions > 0 {
-		b.Open++
-	}
-	b.AddDelisted(t)
-}
+// Add counts a book. Without a position it takes no place, and uses the cost of its remainder.
+func (b *Basket) Add(t *strategy.Totals) { b.count(t, true, 1) }
 
 // AddDelisted counts the book of a delisted symbol, which uses budget but no place.
-func (b *Basket) AddDelisted(t *strategy.Totals) {
-	if t.Positions > 0 {
-		b.Used = b.Used.Add(decimal.Max(decimal.Zero, t.Used))
+func (b *Basket) AddDelisted(t *strategy.Totals) { b.count(t, false, 1) }
+
+// count adds a book with the sign 1, and takes it out with -1.
+func (b *Basket) count(t *strategy.Totals, takesPlace bool, sign int) {
+	used := t.Used
+	if t.Positions == 0 {
+		used = t.Invested
+	}
+	if used = decimal.Max(decimal.Zero, used); sign < 0 {
+		used = used.Neg()
+	}
+	b.Used = b.Used.Add(used)
+	switch {
+	case t.Positions == 0:
+		b.Remainders = b.Remainders.Add(used)
+	case takesPlace:
+		b.Open += sign
 	}
 }
 
 // Share returns the budget of each book.
 func (b *Basket) Share() decimal.Decimal {
-	share, _ := b.Budget.QuoRem(decimal.NewFromInt(int64(b.Hold)), exchange.UnitPlaces)
+	share, _ := b.Budget.Sub(b.Deducted).QuoRem(decimal.NewFromInt(int64(b.Hold)), exchange.UnitPlaces)
 	return share
+}
+
+// Deduct makes the shares smaller if the remainders leave no room for all of them, and reports whether it has. Otherwise the
+// last place would stay empty forever. A new share replaces the orders of all books, so remainders may first grow by
+// the slack. At least half of the budget is left.
+func (b *Basket) Deduct() bool {
+	if !b.Remainders.Sub(b.Deducted).GreaterThan(b.Budget.Mul(slack)) {
+		return false
+	}
+	before := b.Deducted
+	b.Deducted = decimal.Min(b.Remainders, b.Budget.Mul(decimal.New(5, -1)))
+	return !b.Deducted.Equal(before)
 }
 
 // Full reports whether no other symbol may be opened: all places are taken, or the budget has no room for another share.
 func (b *Basket) Full() bool { return b.Open >= b.Hold || !b.covers(b.Share()) }
 
-// covers reports whether the budget has room for an amount.
+// covers reports whether the budget has room for an amount. Remainders may exceed it until Deduct makes room for them.
 func (b *Basket) covers(amount decimal.Decimal) bool {
-	return !b.Used.Add(amount).GreaterThan(b.Budget.Mul(strategy.BudgetTolerance))
+	most := b.Budget.Mul(strategy.BudgetTolerance.Add(b.slack)).Add(decimal.Min(b.Remainders, b.Budget.Mul(slack)))
+	return !b.Used.Add(amount).GreaterThan(most)
 }

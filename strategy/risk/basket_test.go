@@ -18,7 +18,8 @@ func TestBasketRefusesWhatExceedsIt(t *testing.T) {
 		"no place":            {[]strategy.Totals{open("1"), open("1")}, 0, risk.BasketFull},
 		"no room for a share": {[]strategy.Totals{open("25")}, 0, risk.BasketFull},
 		"rounding":            {[]strategy.Totals{open("20.002")}, 2, risk.BasketBudget},
-		"remainders":          {[]strategy.Totals{{Held: d("1"), Invested: d("4")}, {Held: d("1"), Invested: d("4")}}, 4, risk.BasketBudget},
+		"small remainder":     {[]strategy.Totals{open("20"), {Held: d("1"), Invested: d("0.4")}}, 2, risk.BasketBudget},
+		"remainders":          {[]strategy.Totals{{Held: d("1"), Invested: d("4")}, {Held: d("1"), Invested: d("4")}}, 3, risk.BasketBudget},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(strategy.AssetLimits{})
@@ -54,5 +55,20 @@ func TestBookKeepsItsPlaceWhenThereAreFewer(t *testing.T) {
 func TestSharesDoNotExceedTheBudget(t *testing.T) {
 	if b := (risk.Basket{Hold: 3, Budget: d("2")}); b.Share().String() != "0.66666666" {
 		t.Errorf("share %s, want a third of 2, rounded down", b.Share())
+	}
+}
+
+func TestRemaindersDoNotKeepTheLastPlaceEmpty(t *testing.T) {
+	b := risk.Basket{Hold: 1, Budget: d("100")}
+	for _, tt := range []struct{ remainder, share string }{{"0.6", "100"}, {"0.4", "100"}, {"0.5", "98.5"}, {"1", "98.5"}, {"4", "93.5"}} {
+		b.Add(&strategy.Totals{Invested: d(tt.remainder)})
+		before := b.Share()
+		if changed := b.Deduct(); b.Full() || !b.Share().Equal(d(tt.share)) || changed == before.Equal(b.Share()) {
+			t.Errorf("remainders of %s: full %t, share %s, changed %t; want room for a share of %s", b.Used, b.Full(), b.Share(), changed, tt.share)
+		}
+	}
+	b.Add(&strategy.Totals{Invested: d("200")})
+	if !b.Deduct() || b.Deduct() || !b.Full() || !b.Share().Equal(d("50")) {
+		t.Errorf("remainders above the budget: %+v, want it full, with half of the share", b)
 	}
 }

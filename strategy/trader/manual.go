@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 // ErrNoPrice is returned for requests before the first trade.
@@ -34,7 +35,7 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	case b.price == 0:
 		return nil, ErrNoPrice
 	case r.Side == exchange.Buy && b.settings.Halt != strategy.NotHalted:
-		return nil, errors.New("trading is halted: resume it with 'hedgehog resume'")
+		return nil, errors.New("trading is halted: resume it with " + risk.Resume)
 	case r.Side == exchange.Buy && !b.mayBuy():
 		return nil, fmt.Errorf("book %s is being stopped: try again in a moment", b.settings.Book)
 	case b.strategy == nil:

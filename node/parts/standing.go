@@ -1,0 +1,102 @@
+package parts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy/risk"
+	"hedgehog/strategy/trader"
+)
+
+// standingPause is the time between two comparisons of the open buy orders with the standing rules.
+const standingPause = 2990 * time.Millisecond
+
+// ApplyStandingRules cancels the buy orders of this node's traders that the cluster's rules do not allow any more, until
+// ctx ends.
+func (r *Runner) ApplyStandingRules(ctx context.Context) error {
+	v := revoker{revoke: r.revoke}
+	defer v.running.Wait()
+	for {
+		if err := exchange.Sleep(ctx, standingPause); err != nil {
+			return err
+		}
+		err := r.followLosses(ctx)
+		if len(r.traded()) > 0 {
+			revoked, unread := r.db.RevokedOrders(ctx)
+			v.start(ctx, revoked)
+			err = errors.Join(err, unread)
+		}
+		if err != nil && ctx.Err() == nil {
+			r.log.Warn("limits not applied to open orders", "error", err)
+		}
+	}
+}
+
+// revoker calls revoke in a goroutine for each book, so that a trader that hangs does not hold up the others.
+type revoker struct {
+	revoke  func(ctx context.Context, book risk.BookKey, reasons map[string]string)
+	busy    sync.Map // has the books whose call has not returned
+	running sync.WaitGroup
+}
+
+// start does not block. It skips busy books; their orders are found again.
+func (v *revoker) start(ctx context.Context, revoked map[risk.BookKey]map[string]string) {
+	byName := func(a, b risk.BookKey) int {
+		return cmp.Or(strings.Compare(a.Symbol, b.Symbol), strings.Compare(a.Name, b.Name))
+	}
+	for _, book := range slices.SortedFunc(maps.Keys(revoked), byName) { // the simulation needs an order
+		if _, busy := v.busy.LoadOrStore(book, true); !busy {
+			v.running.Go(func() {
+				defer v.busy.Delete(book)
+				v.revoke(ctx, book, revoked[book])
+			})
+		}
+	}
+}
+
+// revoke has the trader of a book cancel orders, if it runs on this node.
+func (r *Runner) revoke(ctx context.Context, book risk.BookKey, reasons map[string]string) {
+	t, err := r.Trader(book.Symbol, book.Name)
+	if err != nil {
+		return
+	}
+	// Do fails only if the trader or the node stops. The next owner finds the orders again.
+	_ = t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
+		for _, id := range b.Revoke(now, reasons) {
+			r.log.Warn("order cancelled by a limit", "symbol", book.Symbol, "book", book.Name, "client_order_id", id, "reason", reasons[id])
+		}
+		return nil
+	})
+}
+
+// followLosses tells the strategies when their quote asset has reached a limit of losses, and when that has ended. Otherwise
+// they would propose orders to the log for the rest of the day, and raise a problem for each symbol.
+func (r *Runner) followLosses(ctx context.Context) error {
+	lost, err := r.db.LostSymbols(ctx)
+	if err != nil {
+		return err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	before := r.lost
+	r.lost = lost
+	if maps.Equal(before, lost) {
+		return nil
+	}
+	for symbol, s := range r.settings {
+		if before[symbol] != lost[symbol] {
+			for _, b := range s.Books {
+				r.unpublished[bookKey{symbol, b.Book}] = r.withCluster(symbol, b)
+			}
+		}
+	}
+	signal(r.notify)
+	return nil
+}
