@@ -133,12 +133,13 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	done
 
 # Whole clusters on a virtual clock and network; docs/reliability.md.
-SEEDS ?= 300
-OKX   ?= false
+SEEDS   ?= 300
+OKX     ?= false
+LASTING ?= false
 .PHONY: simulate simulate-okx mutants
-simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -seeds $(SEEDS)
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -busy -seeds $$(($(SEEDS) / 5))
+simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -seeds $(SEEDS)
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 
 simulate-okx:
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx -seeds 10

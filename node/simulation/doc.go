@@ -26,7 +26,8 @@
 // To find them:
 //
 //  1. Look up the violated rule in package checkertest (node/checkertest/rule.go), or in
-//     protection_test.go. Here it is one-trader: only the owner of a symbol may send orders.
+//     protection_test.go and evidence_test.go. Here it is one-trader: only the owner of a symbol
+//     may send orders.
 //  2. Go to the time of the first violation, and search backwards for the symbol and the
 //     client order id.
 //  3. Look for the faults before it, such as nodes that are killed, paused or disconnected.
@@ -47,6 +48,32 @@
 // Every third seed has a basket with more members than places, which a user stops and changes; with -baskets, every
 // seed has one.
 //
+// # Faults that last
+//
+// The faults of a usual run end within seconds, so no rule about time can fail because of them.
+// With -lasting, all books have a stop-loss, and a run has these phases:
+//
+//  1. Two seconds of the usual faults, without users.
+//  2. The faults that stay ("lasting fault:" in the timeline): none, one, or two of those in
+//     lasting_faults_test.go. Thirteen consecutive seeds have each of them.
+//  3. A dip of the prices, which fills buy orders, and some seconds later a crash of 40 %.
+//
+// The rules in evidence_test.go compare the exchange's journal with /overview and /positions:
+//
+//   - sold-or-told: 30 seconds after the crash, the coins beyond their stop are sold, or every
+//     node has a critical problem that names their symbol. No fault is an excuse.
+//   - sold: they are sold if the faults allow that, such as a silent stream.
+//   - shown-unprotected: 30 seconds after the exchange has become unreadable, all positions are
+//     unprotected. This replaces the two rules above.
+//   - no-buy-orders: 30 seconds after a limit was lowered, the older buy orders fit in it, and 30
+//     seconds after a stop-loss, its book has none. After a restore, the time counts from the end
+//     of the minute in which books send nothing.
+//   - no-false-alarm: while orders and fills arrive in time and sales succeed, there is no problem
+//     with positions. This also holds in usual runs once the faults have ended.
+//
+// A restore uses a real backup, but the new cluster has one node, and the rules of package
+// checkertest end with the former cluster's log.
+//
 // # Changing the simulation
 //
 // Time comes from testing/synctest, with a separate clock for each machine. Goroutines that
@@ -57,6 +84,7 @@
 //
 // The main types are world (the whole run), machine and incarnation (a computer, and each
 // run of the node on it), faultInjector, recorder (passes events to the checker), inspector
-// (watches stop-losses and buy orders), venue (the exchange), and raftGroup and gossipNet (the
+// (watches stop-losses and buy orders), lastingRun (the end of a run with -lasting), ledger (the
+// positions according to the journal), venue (the exchange), and raftGroup and gossipNet (the
 // models of Raft and gossip).
 package simulation

@@ -219,7 +219,7 @@ func (w *world) watchProblems(ctx context.Context) {
 			continue // the node is being killed
 		}
 		for _, i := range o.Issues {
-			if slices.Contains(positionProblems, i.Kind) && w.recorder.calm(i.Symbol) && !w.venue.lacksCoins(i.Symbol) && !reported[i.Kind+i.Symbol] {
+			if w.isFalseAlarm(i) && !reported[i.Kind+i.Symbol] {
 				reported[i.Kind+i.Symbol] = true
 				w.recorder.addViolation("no-false-alarm", "with %s, %s reports %q: %s", w.lastingNames(), m.name, i.Kind, i.Text)
 			}
@@ -227,10 +227,25 @@ func (w *world) watchProblems(ctx context.Context) {
 	}
 }
 
+// isFalseAlarm reports whether nothing has happened that could be the reason for a problem with positions.
+func (w *world) isFalseAlarm(i api.Issue) bool {
+	switch {
+	case !slices.Contains(positionProblems, i.Kind) || !w.recorder.calm(i.Symbol):
+		return false
+	case i.Kind == "orders differ":
+		return true
+	case i.Kind == "not sold" && w.recorder.salesWait(i.Symbol):
+		return false
+	default:
+		return !w.venue.lacksCoins(i.Symbol)
+	}
+}
+
 // disturbances knows until when orders or fills were late, or sales have failed. The recorder's mu guards it.
 type disturbances struct {
 	lasting bool
 	until   map[string]time.Duration // by symbol; "" for all
+	unknown map[string]time.Duration // by symbol: until when an order can have an unknown outcome
 	failing map[bookKey]bool         // books whose last market sale has failed
 }
 
@@ -261,6 +276,15 @@ func (d *disturbances) recordSale(e *sim.JournalEntry, now time.Duration) {
 		delete(d.failing, book)
 		d.until[e.Symbol] = max(d.until[e.Symbol], now)
 	}
+}
+
+// salesWait reports whether a symbol can have had an order with an unknown outcome within calmBound. A trader waits a
+// minute for such an order, and cannot sell its coins meanwhile.
+func (r *recorder) salesWait(symbol string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	last, had := r.disturbed.unknown[symbol]
+	return had && r.w.now() < last+calmBound
 }
 
 // calm reports whether a symbol has had no disturbance for calmBound. If it is empty, only those of all symbols count.

@@ -55,7 +55,7 @@ func lastingFaults() []lastingFault {
 		{"small positions", soldQuietly, (*lastingRun).buySmall},
 		{"killed node", soldQuietly, (*lastingRun).killNode},
 		{restore, soldOrTold, (*lastingRun).restoreBackup},
-		{"silent order updates", sold, func(e *lastingRun) error { return e.silence(`"executionReport"`, `"algoClOrdId"`) }},
+		{"silent order updates", sold, (*lastingRun).loseOrderUpdates},
 		{"silent trades", soldQuietly, func(e *lastingRun) error { return e.silence(`"e":"trade"`, `"channel":"trades-all"`) }},
 		{"published maximum", sold, (*lastingRun).publishMaximum},
 		{"unpublished maximum", sold, (*lastingRun).hideMaximum},
@@ -82,6 +82,38 @@ func (e *lastingRun) killNode() error {
 	}
 	m.crash([]string{killed, powerCut}[w.randomInt("how the node ends", 2)])
 	return nil
+}
+
+// startComparison is when traders compare their orders once more after their start. That would hide lost updates.
+const startComparison = 21 * time.Second
+
+// loseOrderUpdates has the streams of order updates stay silent, or end and refuse connections.
+func (e *lastingRun) loseOrderUpdates() error {
+	w := e.w
+	time.Sleep(startComparison)
+	if w.randomInt("order streams stay connected", 2) == 0 {
+		return e.silence(`"executionReport"`, `"algoClOrdId"`)
+	}
+	w.logf("the exchange ends all streams, and refuses those of orders")
+	w.mu.Lock()
+	w.venue.noOrderStreams = true
+	w.mu.Unlock()
+	for _, name := range w.names {
+		w.venue.dropStreams(name)
+	}
+	return nil
+}
+
+// serveStream serves a request for a websocket.
+func (v *venue) serveStream(answer http.ResponseWriter, r *http.Request) {
+	v.w.mu.Lock()
+	refuses := v.noOrderStreams
+	v.w.mu.Unlock()
+	if refuses && slices.Contains([]string{"/ws-api/v3", "/ws/v5/private"}, r.URL.Path) {
+		http.Error(answer, "maintenance", http.StatusServiceUnavailable)
+		return
+	}
+	v.handler.ServeHTTP(answer, r)
 }
 
 // silence has the exchange's streams lose the events that contain one of the texts. They stay connected.
