@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim/server"
 )
 
@@ -108,6 +109,24 @@ func TestEachPriorityLeavesWeightToTheNext(t *testing.T) {
 			}
 			if !errors.Is(err, exchange.ErrRateLimited) || used != 2*tt.percent {
 				t.Errorf("a weight of %d is used (%v), want %d %% of 200", used, err, tt.percent)
+			}
+		}
+	})
+}
+
+func TestOrdersTakeTheLimitInTheOrderOfTheirSequence(t *testing.T) {
+	withSimulated(t, limited(weightLimit, orderLimit), func(ctx context.Context, t *testing.T, s *simulated) {
+		if _, err := s.client.ExchangeInfo(ctx); err != nil {
+			t.Fatal(err)
+		}
+		atMinute()
+		orders := []exchange.OrderRequest{ // two of the five in an interval may buy
+			limitOrder("1"), {ClientID: "invalid"}, limitOrder("2"), limitOrder("3"), limitOrder("4"), limitOrder("5"), sellOrder("6"),
+		}
+		took, errs := exchangetest.PlaceInSequence(ctx, s.client, orders)
+		for i, want := range []time.Duration{0, 0, 0, 1, 1, 2, 0} {
+			if got := took[i].Round(10*time.Second) / (10 * time.Second); got != want || (errs[i] != nil) != (i == 1) {
+				t.Errorf("order %s has waited for %d intervals (%v), want %d", orders[i].ClientID, got, errs[i], want)
 			}
 		}
 	})

@@ -8,6 +8,7 @@
 //   - Orders are not duplicated. An order that the exchange may have accepted is not sent again, but queried by its
 //     client order id. Place never concludes from this query that the order does not exist, because the exchange can
 //     accept it later (place.go).
+//   - Requests that wait for a rate limit pass in a fixed order, and one that waits holds up only those of its kind (queue.go).
 //   - Trade streams share connections (tradegroup.go, tradeconn.go). Each symbol has a queue of its own, so a slow sink
 //     delays only its own trades. If it falls too far behind, its queue is dropped and its Connected is called again. A
 //     pong is sent when the sinks have processed all earlier trades, but after 10 seconds at most.

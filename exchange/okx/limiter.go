@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 const (
@@ -23,6 +24,8 @@ var orderLimit = exchange.RateLimit{Type: "ORDERS", Interval: "SECOND", Interval
 // limiter keeps requests within the limits of their endpoints. The exchange does not report how much of them is used, so
 // it counts the client's own requests. The zero value is ready for use.
 type limiter struct {
+	queue link.Queue
+
 	mu               sync.Mutex
 	account, address int // numbers of clients that share the limits
 	factor           int // multiplies the limits, for tests; 0: 1
@@ -34,58 +37,87 @@ type windowKey struct {
 	symbol string
 }
 
+func keyOf(e endpoint, symbol string) windowKey {
+	if e.scope != perSymbol {
+		symbol = ""
+	}
+	return windowKey{e, symbol}
+}
+
 // window has the requests that count for a limit.
 type window struct {
 	sent        []time.Time // oldest first
 	pausedUntil time.Time
-	// The first request of each priority has its turn while it waits.
-	urgent, regular, patient turn
 }
 
-// wait blocks until a request may be sent, and counts it. Requests of the same priority pass in the order of their arrival.
-// An order does not wait if its deadline would pass meanwhile.
-func (l *limiter) wait(ctx context.Context, e endpoint, symbol string) error {
-	l.mu.Lock()
-	w := l.window(e, symbol)
-	l.mu.Unlock()
-	queue, percent, yield := w.urgent, 100, time.Duration(0) // a higher priority is first if both wait for the same time
+// demand is what a request needs of the limits.
+type demand struct {
+	windowKey
+	percent int  // of the limit that it may use
+	sells   bool // it places an order that sells
+}
+
+// wait blocks until a request may be sent, and counts it. Sell orders go first, then requests by their priority. An order does
+// not wait if its deadline would pass meanwhile.
+func (l *limiter) wait(ctx context.Context, r request) error {
+	body, order := r.body.(*orderBody)
+	d, rank := demand{windowKey: keyOf(r.endpoint, r.instrument()), percent: 100, sells: order && body.Side == "sell"}, 1
 	switch {
+	case d.sells:
+		rank = 0
 	case exchange.Regular(ctx):
-		queue, percent, yield = w.regular, regularPercent, time.Microsecond
+		d.percent, rank = regularPercent, 2
 	case exchange.LowPriority(ctx):
-		queue, percent, yield = w.patient, lowPriorityPercent, 2*time.Microsecond
+		d.percent, rank = lowPriorityPercent, 3
 	}
-	if err := queue.take(ctx); err != nil {
-		return err
-	}
-	defer queue.give()
-	for {
-		pause := l.take(e, symbol, percent)
-		if pause <= 0 {
+	return l.queue.Wait(ctx, link.Claim{
+		Kind: d, Rank: rank, Order: order,
+		Take: func() time.Duration { return l.take(d) },
+		Refuse: func(delay time.Duration) error {
+			if deadline, ok := ctx.Deadline(); ok && r.method != http.MethodGet && time.Until(deadline) < delay {
+				return fmt.Errorf("not sent: %w for another %s", exchange.ErrRateLimited, delay.Round(time.Millisecond))
+			}
 			return nil
-		}
-		if deadline, ok := ctx.Deadline(); ok && e.method != http.MethodGet && time.Until(deadline) < pause {
-			return fmt.Errorf("not sent: %w for another %s", exchange.ErrRateLimited, pause.Round(time.Millisecond))
-		}
-		if err := exchange.Sleep(ctx, pause+yield); err != nil {
-			return err
-		}
-	}
+		},
+	})
 }
 
 // take counts a request, or returns how long it must wait at least.
-func (l *limiter) take(e endpoint, symbol string, percent int) time.Duration {
+func (l *limiter) take(d demand) (delay time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now, w, most := time.Now(), l.window(e, symbol), max(l.shareOf(e)*percent/100, 1)
-	switch {
-	case now.Before(w.pausedUntil):
-		return w.pausedUntil.Sub(now)
-	case len(w.sent) >= most:
-		return max(w.sent[len(w.sent)-most].Add(limitInterval).Sub(now), time.Millisecond)
+	limits := []endpoint{d.endpoint}
+	if d.endpoint == postOrder {
+		limits = append(limits, newOrders)
 	}
-	w.sent = append(w.sent, now)
+	for _, e := range limits {
+		delay = max(delay, l.delay(e, d.symbol, d.percent))
+	}
+	if delay > 0 {
+		return delay
+	}
+	for _, e := range limits {
+		w := l.window(e, d.symbol)
+		w.sent = append(w.sent, time.Now())
+	}
 	return 0
+}
+
+// delay returns how long a request that may use a percentage of a limit must wait at least. The caller holds the mutex.
+func (l *limiter) delay(e endpoint, symbol string, percent int) time.Duration {
+	w, most := l.window(e, symbol), max(l.shareOf(e)*percent/100, 1)
+	delay := time.Until(w.pausedUntil)
+	if len(w.sent) >= most {
+		delay = max(delay, time.Until(w.sent[len(w.sent)-most].Add(limitInterval)))
+	}
+	return delay
+}
+
+// usedUp reports whether a request to an endpoint would have to wait.
+func (l *limiter) usedUp(e endpoint) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.delay(e, "", 100) > 0
 }
 
 // pause holds requests back for an interval, after the exchange has rejected one for its limit.
@@ -110,16 +142,13 @@ func (l *limiter) usage() []exchange.LimitUsage {
 
 // window returns the requests of the last interval. The caller holds the mutex.
 func (l *limiter) window(e endpoint, symbol string) *window {
-	key := windowKey{endpoint: e}
-	if e.scope == perSymbol {
-		key.symbol = symbol
-	}
+	key := keyOf(e, symbol)
 	if l.windows == nil {
 		l.windows = map[windowKey]*window{}
 	}
 	w := l.windows[key]
 	if w == nil {
-		w = &window{urgent: newTurn(), regular: newTurn(), patient: newTurn()}
+		w = new(window)
 		l.windows[key] = w
 	}
 	for len(w.sent) > 0 && time.Since(w.sent[0]) >= limitInterval {

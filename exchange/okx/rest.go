@@ -130,12 +130,7 @@ func (c *Client) reserve(ctx context.Context, r request) error {
 		return err
 	}
 	defer cancel()
-	if r.endpoint == postOrder {
-		if err := c.limits.wait(ctx, newOrders, ""); err != nil {
-			return err
-		}
-	}
-	return c.limits.wait(ctx, r.endpoint, r.instrument())
+	return c.limits.wait(ctx, r)
 }
 
 // roundTrip signs a request if its endpoint needs that, sends it and reads the response.

@@ -12,7 +12,8 @@ import (
 // errEnding is the reason why an order that was committed is not sent.
 var errEnding = errors.New("the trader is stopping")
 
-// send places an order. If Run ends meanwhile, it waits for the response.
+// send places an order. Orders take their places in the rate limits in the order of the plan, and then run side by
+// side. If Run ends meanwhile, it waits for the response.
 func (t *Trader) send(a trader.Action) {
 	o := a.Order
 	if t.ending {
@@ -22,8 +23,10 @@ func (t *Trader) send(a trader.Action) {
 	if t.options.OnOrder != nil {
 		t.options.OnOrder(t.tradeID)
 	}
+	join, done := t.sent.Next()
 	t.call(func(ctx context.Context) func() {
-		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
+		defer done()
+		ctx, cancel := withGracePeriod(join(ctx), t.options.StopTimeout)
 		defer cancel()
 		updates, err := trader.Place(ctx, t.exchange, a)
 		return func() {

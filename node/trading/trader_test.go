@@ -45,8 +45,9 @@ type fixture struct {
 type slowClient struct {
 	*sim.Client
 	delay   time.Duration
-	err     error         // of the next orders, after they were placed
-	candles *atomic.Int64 // number of requests for candles
+	err     error                                        // of the next orders, after they were placed
+	queued  func(context.Context, exchange.OrderRequest) // stands for the rate limiter; may be nil
+	candles *atomic.Int64                                // number of requests for candles
 }
 
 func (c slowClient) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
@@ -55,6 +56,9 @@ func (c slowClient) Candles(ctx context.Context, symbol string, minutes, limit i
 }
 
 func (c slowClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
+	if c.queued != nil {
+		c.queued(ctx, o)
+	}
 	u, err := c.Client.PlaceOrder(ctx, o)
 	select {
 	case <-time.After(c.delay):

@@ -1,0 +1,53 @@
+package okx_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
+	"hedgehog/exchange/okx"
+)
+
+// limitedClient returns a client with the real rate limits.
+func (x *canned) limitedClient(tb testing.TB) *okx.Client {
+	cfg := okx.At("http://okx.test")
+	cfg.APIKey, cfg.Secret, cfg.Passphrase, cfg.Transport = "the-key", "secret", "words", x
+	c, err := okx.New(cfg, quiet)
+	must(tb, err)
+	return c
+}
+
+func TestOrdersTakeTheLimitInTheOrderOfTheirSequenceAndSellsGoFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := &canned{answers: map[string]string{"POST trade/order": `[{"ordId":"8192","sCode":"0"}]`}}
+		c := x.limitedClient(t)
+		c.ShareLimits(500, 1) // two new orders in each interval
+		_, err := c.ExchangeInfo(t.Context())
+		must(t, err)
+		orders := slices.Repeat([]exchange.OrderRequest{buy}, 6)
+		orders[5].Side = exchange.Sell
+		took, errs := exchangetest.PlaceInSequence(t.Context(), c, orders)
+		want(t, []any{took, errs}, nil, "[[0s 0s 2.2s 4.4s 4.4s 2.2s] [<nil> <nil> <nil> <nil> <nil> <nil>]]")
+	})
+}
+
+func TestEachPriorityLeavesRequestsToTheNext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := new(canned).limitedClient(t)
+		var passed []int
+		for _, ctx := range []context.Context{exchange.WithLowPriority(t.Context()), exchange.WithRegular(t.Context()), t.Context()} {
+			ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+			n := 0
+			for _, err := c.Prices(ctx); err == nil; _, err = c.Prices(ctx) {
+				n++
+			}
+			cancel()
+			passed = append(passed, n)
+		}
+		want(t, passed, nil, "[12 4 4]")
+	})
+}

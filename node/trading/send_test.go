@@ -1,0 +1,43 @@
+package trading_test
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/dca"
+)
+
+func TestNearestOrderTakesItsPlaceFirstAndNoneWaitsForAResponse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var prices []decimal.Decimal // guarded by the turns
+		f := start(t, func(f *fixture) {
+			f.client.delay = 500 * time.Millisecond
+			f.client.queued = func(ctx context.Context, o exchange.OrderRequest) {
+				time.Sleep(time.Duration(o.Price.Shift(6).IntPart())) // the farthest order arrives first
+				defer exchange.AwaitTurn(ctx)()
+				if o.Side == exchange.Buy && o.Type == exchange.Limit {
+					prices = append(prices, o.Price)
+				}
+			}
+		})
+		_ = f.stop()
+		f.definition = &dca.Definition
+		settings := strategy.DefaultSettings(dca.Definition.Name)
+		settings.Status = strategy.On
+		f.run(settings, strategy.BookState{})
+		defer f.stop()
+		f.trade("0.5")
+		time.Sleep(100 * time.Millisecond)
+		synctest.Wait()
+		if len(prices) != 5 || !slices.IsSortedFunc(prices, func(a, b decimal.Decimal) int { return b.Cmp(a) }) {
+			t.Errorf("safety orders at %v, want five with the nearest first", prices)
+		}
+	})
+}
