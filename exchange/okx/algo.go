@@ -87,6 +87,15 @@ func (a algo) finished() bool {
 	return a.state == wire.StateEffective || a.state == wire.StateCanceled || a.state == wire.StateOrderFailed || a.state == statePartlyFailed
 }
 
+// ended reports whether the exchange has nothing more to tell about the algo order itself. Its orders can still change.
+func (a algo) ended() bool {
+	if a.state == wire.StateCanceled || a.state == wire.StateOrderFailed {
+		return true
+	}
+	_, known := a.triggeredLeg(nil)
+	return a.state == wire.StateEffective && known && len(a.children) > 0
+}
+
 // views returns the orders that callers see. children are those of the orders that it has placed whose states are known. They
 // can be newer than a.
 func (a algo) views(children []order) []view {
@@ -106,6 +115,9 @@ func (a algo) views(children []order) []view {
 		case !known: // a later state tells
 		case i != triggered:
 			v.Status = exchange.Expired
+			if a.waits() && len(children) > 0 { // a is from before the trigger
+				v.UpdateTime = max(v.UpdateTime, children[0].Time)
+			}
 		default:
 			a.addChildren(v, children)
 		}
@@ -168,7 +180,10 @@ func (c *Client) rememberAlgo(w wire.Algo) (algo, error) {
 	if len(c.algos) == maxKnownAlgos {
 		clear(c.algos)
 	}
-	c.algos[a.id] = a
+	// An answer can be older than an update from the stream. A simulated exchange can use an id again.
+	if old, ok := c.algos[a.id]; !ok || !old.ended() || old.legs[0].Time != a.legs[0].Time {
+		c.algos[a.id] = a
+	}
 	return a, nil
 }
 

@@ -20,14 +20,15 @@ var _ exchange.Client = (*Client)(nil)
 
 // Client implements exchange.Client with the REST and websocket APIs of OKX. It is safe for concurrent use.
 type Client struct {
-	cfg      exchange.Config
-	log      *slog.Logger
-	link     *link.Link
-	limits   limiter
-	trades   *link.TradeStreams
-	configs  memo[wire.AccountConfig]
-	fees     memo[exchange.CommissionRates]
-	searched memo[[]algo] // by state and symbol
+	cfg       exchange.Config
+	log       *slog.Logger
+	link      *link.Link
+	limits    limiter
+	trades    *link.TradeStreams
+	configs   memo[wire.AccountConfig]
+	fees      memo[exchange.CommissionRates]
+	searched  memo[[]algo] // by state and symbol
+	triggered triggeredList
 
 	mu          sync.Mutex
 	instruments map[string]instrument      // by name
@@ -51,7 +52,7 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	c := &Client{cfg: cfg, log: log, instruments: map[string]instrument{}, rates: map[string]decimal.Decimal{}, algos: map[int64]algo{}}
+	c := &Client{cfg: cfg, log: log, triggered: triggeredList{turn: newTurn()}, instruments: map[string]instrument{}, rates: map[string]decimal.Decimal{}, algos: map[int64]algo{}}
 	c.link = link.New(cfg, link.Protocol{
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,

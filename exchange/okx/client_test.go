@@ -266,7 +266,7 @@ func TestKnownOrderIsCancelledWithoutAQueryBefore(t *testing.T) {
 		"filled limit":   {exchange.Limit, "0.2", " true [cancel-order]"},
 		"stop-loss":      {exchange.StopLoss, "0.5", "CANCELED false [cancel-algos order-algo]"},
 		"OCO":            {exchange.LimitMaker, "0.5", "CANCELED false [cancel-algos order-algo]"},
-		"triggered OCO":  {exchange.LimitMaker, "0.6", "CANCELED false [cancel-algos order-algo order cancel-order order-algo order]"},
+		"triggered OCO":  {exchange.LimitMaker, "0.6", "CANCELED false [cancel-algos order-algo order cancel-order order]"},
 		"stop that sold": {exchange.StopLoss, "0.39", " true [cancel-algos order-algo order]"},
 	} {
 		t.Run(name, func(t *testing.T) {

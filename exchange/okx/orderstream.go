@@ -141,9 +141,15 @@ func (c *Client) orderUpdates(ctx context.Context, data []byte) ([]exchange.Orde
 		if err != nil {
 			return nil, err
 		}
+		// The other order of an OCO ends first, or its trader would cancel it. The channel of algo orders can be late or down.
+		for _, v := range views {
+			if len(v.parts) == 0 && v.Status.Done() && frame.Status == exchange.New {
+				updates = append(updates, exchange.OrderUpdate{Order: v.Order})
+			}
+		}
 		for _, v := range views {
 			if len(v.parts) == 0 {
-				continue // the channel of algo orders reports the other order of an OCO
+				continue
 			}
 			for i := range frame.fills {
 				frame.fills[i].OrderID = v.ID

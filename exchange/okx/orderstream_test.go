@@ -64,6 +64,8 @@ func TestUpdatesOfOrdersDoNotWaitForTheChannelOfAlgoOrders(t *testing.T) {
 	_, stop, err := c.PlaceOCO(ctx, oco(m.symbol.Name, "0.4", "0.6"))
 	must(t, err)
 	m.trade("0.4", "1000")
+	other := next()
+	want(t, []any{other.ClientID, other.Status}, nil, "[a-s0 EXPIRED]")
 	for u := next(); u.Status != exchange.Filled; u = next() {
 		want(t, u.ClientID, nil, stop.ClientID)
 	}
