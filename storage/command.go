@@ -52,6 +52,7 @@ type Command struct {
 	Halt       *Halt             `json:"halt,omitempty"`
 	Marks      *MarksChange      `json:"marks,omitempty"`
 	Reconciled *Reconciliation   `json:"reconciled,omitempty"`
+	Unclaimed  *UnclaimedChange  `json:"unclaimed,omitempty"`
 	Upgrade    *UpgradeChange    `json:"upgrade,omitempty"`
 	Basket     *BasketChange     `json:"basket,omitempty"`
 	Choice     *BasketChoice     `json:"choice,omitempty"`
@@ -80,6 +81,7 @@ func (c Command) changes() (set []change) {
 		{c.Halt != nil, c.Halt},
 		{c.Marks != nil, c.Marks},
 		{c.Reconciled != nil, c.Reconciled},
+		{c.Unclaimed != nil, c.Unclaimed},
 		{c.Upgrade != nil, c.Upgrade},
 		{c.Basket != nil, c.Basket},
 		{c.Choice != nil, c.Choice},
@@ -137,7 +139,7 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Marks != nil && len(c.Marks.Held) > 0:
+	case c.Marks != nil && len(c.Marks.Held) > 0, c.Unclaimed != nil:
 		return EvidenceVersion
 	case c.Basket != nil, c.Choice != nil:
 		return basketVersion

@@ -123,7 +123,7 @@ func printPosition(c *cli.Context, p *strategy.Position) error {
 func PositionCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "position",
-		Usage:       "close a position",
+		Usage:       "close a position, or claim coins after a restore",
 		Description: "To list the positions: hedgehog trade positions",
 		Subcommands: []*cli.Command{{
 			Name:      "close",
@@ -157,7 +157,7 @@ func PositionCommand() *cli.Command {
 				}
 				return printSale(c, request.String(), positions, (*followed).held)
 			},
-		}},
+		}, adoptCommand(), releaseCommand()},
 	}
 }
 

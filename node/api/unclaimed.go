@@ -1,0 +1,39 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/strategy"
+)
+
+// ClaimRequest selects the coins that a restore has left without a book: POST /positions/adopt and /positions/release.
+type ClaimRequest struct {
+	Symbol string `json:"symbol"`
+}
+
+// Claim is what has become of coins that a restore had left without a book.
+type Claim struct {
+	Symbol     string `json:"symbol"`
+	BaseAsset  string `json:"base_asset"`
+	QuoteAsset string `json:"quote_asset"`
+	// Quantity that was adopted or released, in the base asset. cost is what it was bought for, in the quote asset.
+	Quantity decimal.Decimal `json:"quantity"`
+	Cost     decimal.Decimal `json:"cost"`
+	Missing  decimal.Decimal `json:"missing"`         // quantity that was bought too, but is not on the account
+	Canceled int             `json:"canceled_orders"` // number of open orders without a book that were cancelled
+	// The position in the book "manual". Missing if the coins were released, or if there were none.
+	Position *strategy.Position `json:"position,omitempty"`
+}
+
+// AdoptCoins moves the coins that a restore has left without a book to the symbol's book "manual".
+func (c *Client) AdoptCoins(ctx context.Context, symbol string) (claim Claim, err error) {
+	return claim, c.call(ctx, http.MethodPost, "/positions/adopt", nil, ClaimRequest{symbol}, &claim)
+}
+
+// ReleaseCoins leaves them to the user.
+func (c *Client) ReleaseCoins(ctx context.Context, symbol string) (claim Claim, err error) {
+	return claim, c.call(ctx, http.MethodPost, "/positions/release", nil, ClaimRequest{symbol}, &claim)
+}

@@ -1,0 +1,177 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/storage"
+	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
+	"hedgehog/strategy/trader"
+)
+
+const (
+	issueCoins     = "coins differ"
+	issueSearching = "searching for coins"
+)
+
+// Paths to which forwardToOwner sends claims.
+const (
+	adoptPath   = "/api/v1/positions/adopt"
+	releasePath = "/api/v1/positions/release"
+)
+
+// unclaimedIssues returns a critical issue for each symbol with coins that a restore has left without a book, and a
+// notice until the search for them has ended.
+func (app *App) unclaimedIssues(ctx context.Context) ([]api.Issue, error) {
+	_, generation := app.member.Cluster()
+	if generation <= 1 || app.member.Version() < storage.EvidenceVersion {
+		return nil, nil
+	}
+	found, err := app.db.Unclaimed(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var issues []api.Issue
+	if app.unclaimed != nil && (found.Generation != generation || found.Final == 0) {
+		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueSearching,
+			Text: "The cluster was restored or recovered, and is searching the account for coins that its books lack: look again in a minute."})
+	}
+	for _, c := range found.Coins {
+		rules, err := app.rules(ctx, c.Symbol)
+		if err != nil {
+			return nil, err
+		}
+		text := fmt.Sprintf("%s: before the cluster was restored, it bought %s %s for %s %s that no book holds", c.Symbol, c.Quantity, rules.BaseAsset, c.Cost, rules.QuoteAsset)
+		switch {
+		case c.Quantity.IsZero():
+			text = fmt.Sprintf("%s: orders from before the cluster was restored can still buy %s that no book will hold", c.Symbol, rules.BaseAsset)
+		case c.Open > 0:
+			text += fmt.Sprintf(" (open orders: %d)", c.Open)
+		}
+		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueCoins, Symbol: c.Symbol, Since: found.Final,
+			Text: text + fmt.Sprintf(": move them to the book manual with 'hedgehog position adopt %s', or keep them as your own with 'hedgehog position release %[1]s'.", c.Symbol)})
+	}
+	return issues, nil
+}
+
+// unclaimedDifferences returns unclaimedIssues as differences between the books and the account.
+func (app *App) unclaimedDifferences(ctx context.Context) ([]api.Difference, error) {
+	issues, err := app.unclaimedIssues(ctx)
+	if err != nil {
+		return nil, err
+	}
+	found, err := app.db.Unclaimed(ctx)
+	var differences []api.Difference
+	for _, i := range issues {
+		coins, _ := found.Of(i.Symbol)
+		rules, _ := app.rules(ctx, i.Symbol) // the notice has no symbol
+		differences = append(differences, api.Difference{Asset: rules.BaseAsset, Symbol: i.Symbol, Amount: coins.Quantity, Problem: i.Severity == api.Critical, Text: i.Text})
+	}
+	return differences, err
+}
+
+// AdoptCoins moves the coins of a symbol that a restore has left without a book to the book for orders by hand, as a
+// position at their cost. It cancels the orders that no book has.
+func (app *App) AdoptCoins(ctx context.Context, r api.ClaimRequest) (api.Claim, error) {
+	return app.claim(ctx, r, true)
+}
+
+// ReleaseCoins is AdoptCoins, but leaves the coins to the user.
+func (app *App) ReleaseCoins(ctx context.Context, r api.ClaimRequest) (api.Claim, error) {
+	return app.claim(ctx, r, false)
+}
+
+func (app *App) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (api.Claim, error) {
+	if _, err := app.symbols.Settings(ctx, r.Symbol); err != nil {
+		return api.Claim{}, err
+	}
+	found, err := app.db.Unclaimed(ctx)
+	if err != nil {
+		return api.Claim{}, err
+	}
+	_, generation := app.member.Cluster()
+	coins, ok := found.Of(r.Symbol)
+	switch {
+	case !ok:
+		return api.Claim{}, &requestError{ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a book: 'hedgehog status' shows the symbols that have some", r.Symbol)}
+	case found.Generation != generation || found.Final == 0:
+		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", storage.ErrConflict)
+	case app.unclaimed == nil:
+		return api.Claim{}, errNoAccount
+	case !adopt && coins.Open == 0:
+		return app.claimHere(ctx, coins, false)
+	}
+	if member.Caller(ctx) == "" { // so that the symbol has an owner
+		if err := app.openManualBook(ctx, r.Symbol); err != nil {
+			return api.Claim{}, err
+		}
+	}
+	path := map[bool]string{true: adoptPath, false: releasePath}[adopt]
+	return forwardToOwner(ctx, app, r.Symbol, path, r, func(ctx context.Context) (api.Claim, error) { return app.claimHere(ctx, coins, adopt) })
+}
+
+// claimHere carries out a claim. The coins stay unclaimed until the last step, and each step can be repeated.
+func (app *App) claimHere(ctx context.Context, coins storage.UnclaimedCoins, adopt bool) (api.Claim, error) {
+	rules, err := app.rules(ctx, coins.Symbol)
+	if err != nil {
+		return api.Claim{}, err
+	}
+	if adopt || coins.Open > 0 { // then this node has its lease, and no stop-loss is cancelled in vain
+		if _, err := app.parts.AwaitTrader(ctx, coins.Symbol, manual.Name); err != nil {
+			return api.Claim{}, err
+		}
+	}
+	left, err := app.unclaimed.Settle(ctx, &rules, coins)
+	if err != nil {
+		return api.Claim{}, err
+	}
+	claim := api.Claim{
+		Symbol: coins.Symbol, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset,
+		Quantity: left.Quantity, Cost: left.Cost, Missing: left.Missing, Canceled: left.Canceled,
+	}
+	if adopt {
+		if err := app.adopt(ctx, &claim, coins.Since); err != nil {
+			return api.Claim{}, err
+		}
+	}
+	_, generation := app.member.Cluster()
+	_, err = app.member.Change(ctx, storage.Command{Unclaimed: &storage.UnclaimedChange{
+		Unclaimed: storage.Unclaimed{Generation: generation}, Ended: []string{coins.Symbol},
+	}})
+	return claim, err
+}
+
+// adopt opens the position of a claim for coins that were bought at a time, unless an earlier attempt has done so.
+func (app *App) adopt(ctx context.Context, claim *api.Claim, bought exchange.Micros) error {
+	stored, err := app.db.Positions(ctx, claim.Symbol, false)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(stored, func(p *strategy.Position) bool { return p.Book == manual.Name && trader.IsAdopted(p, bought) }); i >= 0 {
+		*claim = api.Claim{Symbol: claim.Symbol, BaseAsset: claim.BaseAsset, QuoteAsset: claim.QuoteAsset, Quantity: stored[i].Bought, Cost: stored[i].Cost, Position: stored[i]}
+		return nil
+	}
+	if claim.Quantity.IsZero() {
+		return nil
+	}
+	t, err := app.parts.AwaitTrader(ctx, claim.Symbol, manual.Name)
+	if err != nil {
+		return err
+	}
+	var opened *strategy.Position // may change after an error: Do does not wait when ctx has ended
+	quantity, cost := claim.Quantity, claim.Cost
+	err = t.Do(ctx, func(b *trader.Book, now exchange.Micros) (err error) {
+		opened, err = b.Adopt(now, bought, quantity, cost)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %w: try again, or keep the coins with 'hedgehog position release %s'", storage.ErrConflict, err, claim.Symbol)
+	}
+	claim.Position = opened
+	return nil
+}

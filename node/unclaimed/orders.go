@@ -1,0 +1,182 @@
+package unclaimed
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// page is the number of orders and fills that the exchange returns at once.
+const page = 1000
+
+// lost is what the lost orders of a symbol amount to.
+type lost struct {
+	storage.UnclaimedCoins
+	open  []exchange.Order
+	books []storage.BookRevision // stopped books that would recover some of the orders
+}
+
+// matters reports whether the orders have left something to sell, or may still do so.
+func (l *lost) matters(rules *exchange.Symbol) bool {
+	return l.Open > 0 || isSellable(rules, l.Quantity, &l.UnclaimedCoins)
+}
+
+// isSellable reports whether a quantity is enough for an order at the price for which the coins were bought.
+func isSellable(rules *exchange.Symbol, quantity decimal.Decimal, c *storage.UnclaimedCoins) bool {
+	return c.Quantity.Sign() > 0 && rules.Sellable(quantity, c.Cost.DivRound(c.Quantity, 2*exchange.UnitPlaces))
+}
+
+// former returns the id of an order that the cluster has sent in an earlier generation, from oldest on.
+func (s *Search) former(o *exchange.Order, oldest int64) (id trader.OrderID, ok bool) {
+	cluster, generation := s.cluster.Cluster()
+	id, err := trader.ParseOrderID(o.ClientID)
+	return id, err == nil && strings.HasPrefix(id.Prefix, trader.ClusterPrefix(cluster)) && id.Generation() >= oldest && id.Generation() < generation
+}
+
+// find adds up the lost orders of a symbol, of the generations from oldest on. It looks at the latest orders, and at all
+// from the id first on unless that is 0.
+func (s *Search) find(ctx context.Context, rules *exchange.Symbol, oldest, first int64) (lost, error) {
+	l := lost{UnclaimedCoins: storage.UnclaimedCoins{Symbol: rules.Name, Oldest: oldest}}
+	orders, err := s.pastOrders(ctx, rules.Name, oldest, first)
+	if err != nil || len(orders) == 0 {
+		return l, err
+	}
+	if orders, l.books, err = s.withoutBook(ctx, rules.Name, orders); err != nil || len(orders) == 0 {
+		return l, err
+	}
+	l.FirstID, l.Since = orders[0].ID, orders[0].Time
+	for _, o := range orders {
+		if !o.Status.Done() {
+			l.open = append(l.open, o)
+		}
+	}
+	l.Open = len(l.open)
+	l.Quantity, l.Cost, err = s.holdings(ctx, rules, orders)
+	return l, err
+}
+
+// pastOrders returns the orders of earlier generations that have executed something or are open, oldest first.
+func (s *Search) pastOrders(ctx context.Context, symbol string, oldest, first int64) ([]exchange.Order, error) {
+	orders, err := s.client.AllOrders(ctx, symbol, 0, page)
+	if err != nil {
+		return nil, fmt.Errorf("read past orders of %s: %w", symbol, err)
+	}
+	var older []exchange.Order
+	for first != 0 && len(orders) == page && first < orders[0].ID {
+		more, err := s.client.AllOrders(ctx, symbol, first, page)
+		if err != nil {
+			return nil, fmt.Errorf("read past orders of %s: %w", symbol, err)
+		}
+		if len(more) == 0 {
+			break
+		}
+		first = max(first, more[len(more)-1].ID) + 1
+		older = append(older, slices.DeleteFunc(more, func(o exchange.Order) bool { return o.ID >= orders[0].ID })...)
+		if slices.ContainsFunc(more, s.isCurrent) { // the former cluster had stopped by then
+			break
+		}
+	}
+	return slices.DeleteFunc(append(older, orders...), func(o exchange.Order) bool {
+		_, ok := s.former(&o, oldest)
+		return !ok || o.Status.Done() && o.ExecutedQuantity.IsZero()
+	}), nil
+}
+
+// isCurrent reports whether this generation of the cluster has sent an order.
+func (s *Search) isCurrent(o exchange.Order) bool {
+	cluster, generation := s.cluster.Cluster()
+	id, err := trader.ParseOrderID(o.ClientID)
+	return err == nil && strings.HasPrefix(id.Prefix, trader.ClusterPrefix(cluster)) && id.Generation() == generation
+}
+
+// withoutBook returns those of the orders that no book has or is about to recover, and the stopped books that would
+// recover some of them if they were started.
+func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchange.Order) ([]exchange.Order, []storage.BookRevision, error) {
+	// In this order: a book that recovers meanwhile has its orders in the positions.
+	states, err := s.db.BookStates(ctx, symbol)
+	if err != nil {
+		return nil, nil, err
+	}
+	settings, err := s.db.Settings(ctx, symbol)
+	if err != nil {
+		return nil, nil, err
+	}
+	positions, err := s.db.Positions(ctx, symbol, false)
+	if err != nil {
+		return nil, nil, err
+	}
+	known, runs := make(map[string]bool), make(map[string]bool) // by order, and by book
+	for _, b := range settings.Books {
+		runs[b.Book] = b.Status != strategy.Off
+	}
+	for _, p := range positions {
+		runs[p.Book] = runs[p.Book] || p.End == 0
+		for i := range p.Orders {
+			known[p.Orders[i].ClientID] = true
+		}
+	}
+	orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return known[o.ClientID] })
+	cluster, generation := s.cluster.Cluster()
+	var stopped []storage.BookRevision
+	for _, state := range states {
+		prefix := trader.Prefix(cluster, generation, symbol, state.Book)
+		ofBook := func(o exchange.Order) bool {
+			id, _ := s.former(&o, 0)
+			return trader.SameBook(id.Prefix, prefix)
+		}
+		switch {
+		case !trader.Recovered(state, generation):
+		case runs[state.Book]:
+			orders = slices.DeleteFunc(orders, ofBook)
+		case slices.ContainsFunc(orders, ofBook):
+			stopped = append(stopped, storage.BookRevision{Symbol: symbol, Book: state.Book, Revision: state.Revision})
+		}
+	}
+	return orders, stopped, nil
+}
+
+// holdings returns what the orders have bought and not sold, and its cost.
+func (s *Search) holdings(ctx context.Context, rules *exchange.Symbol, orders []exchange.Order) (quantity, cost decimal.Decimal, err error) {
+	recent, err := s.client.RecentFills(ctx, rules.Name, page)
+	if err != nil {
+		return quantity, cost, fmt.Errorf("read past fills of %s: %w", rules.Name, err)
+	}
+	type key struct {
+		prefix string
+		number int64
+	}
+	positions := make(map[key]*strategy.Position)
+	for _, o := range orders {
+		fills, executed := slices.DeleteFunc(slices.Clone(recent), func(f exchange.Fill) bool { return f.OrderID != o.ID }), decimal.Zero
+		for i := range fills {
+			executed = executed.Add(fills[i].Quantity)
+		}
+		if executed.LessThan(o.ExecutedQuantity) {
+			if fills, err = s.client.Fills(ctx, rules.Name, o.ID); err != nil {
+				return quantity, cost, fmt.Errorf("read the fills of order %s: %w", o.ClientID, err)
+			}
+		}
+		id, _ := s.former(&o, 0)
+		k := key{id.Prefix, id.Number}
+		if positions[k] == nil {
+			positions[k] = new(strategy.Position)
+		}
+		for i := range fills {
+			positions[k].Apply(&fills[i], rules)
+		}
+	}
+	for _, p := range positions {
+		if p.Bought.Sign() > 0 { // the others have sold what was bought before the first order
+			quantity, cost = quantity.Add(p.Held), cost.Add(p.Invested())
+		}
+	}
+	return decimal.Max(quantity, decimal.Zero), decimal.Max(cost, decimal.Zero), nil
+}
