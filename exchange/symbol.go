@@ -127,7 +127,7 @@ type Filters struct {
 	ApplyMaxToMarket bool `json:"apply_max_to_market"`
 	// MARKET_NOTIONAL: a further maximum of price × quantity for orders without a limit price, in the quote
 	// asset. Only OKX has one.
-	MarketMaxNotional decimal.Decimal `json:"market_max_notional"`
+	MarketMaxNotional decimal.Decimal `json:"market_max_notional,omitzero"`
 	// PERCENT_PRICE or PERCENT_PRICE_BY_SIDE: limits of an order's price, as multiples
 	// of the average price. PERCENT_PRICE has the same limits for both sides.
 	// PercentPriceFilter is the name of the filter that the symbol has.
