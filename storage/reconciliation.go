@@ -13,9 +13,7 @@ import (
 )
 
 const (
-	// MaxProblems is the maximum number of Reconciliation.Problems.
-	MaxProblems = 100
-
+	maxProblems        = 100
 	maxProblem         = 1000 // bytes
 	reconciledDocument = "reconciled"
 )
@@ -26,13 +24,14 @@ type Reconciliation struct {
 	Time exchange.Micros `json:"time"`
 	// Outside is what the account had of each asset beside what the books hold and have earned.
 	Outside map[string]decimal.Decimal `json:"outside,omitempty"`
-	// Problems are the differences that a user has to look into, a sentence each.
+	// Problems are the differences that a node of release 520b5db or earlier has found, a sentence each. Later ones
+	// store none, and do not show them.
 	Problems []string `json:"problems,omitempty"`
 }
 
 func (r *Reconciliation) validate() error {
-	if len(r.Problems) > MaxProblems {
-		return invalid("number of problems", len(r.Problems), fmt.Sprint("at most ", MaxProblems))
+	if len(r.Problems) > maxProblems {
+		return invalid("number of problems", len(r.Problems), fmt.Sprint("at most ", maxProblems))
 	}
 	for _, text := range r.Problems {
 		if len(text) > maxProblem {

@@ -32,6 +32,14 @@ type BookState struct {
 	Totals      Totals          `json:"totals"`
 }
 
+// RemainderPrice returns the average price of the remainder, or 0 if there is none.
+func (s *BookState) RemainderPrice() decimal.Decimal {
+	if s.Remainder.Sign() <= 0 || s.RemainderCost.Sign() <= 0 {
+		return decimal.Zero
+	}
+	return s.RemainderCost.DivRound(s.Remainder, pricePlaces)
+}
+
 // Totals are the money of a book since its first order. The cluster adds them up for its limits, and
 // compares them with the account.
 type Totals struct {
@@ -44,7 +52,7 @@ type Totals struct {
 	Invested decimal.Decimal `json:"invested"`
 	// Buying is what open buy orders can still spend.
 	Buying decimal.Decimal `json:"buying"`
-	// Used is what the open positions count against the budget. Only the books of baskets have it.
+	// Used is what the open positions and the remainder count against the budget. Only the books of baskets have it.
 	Used decimal.Decimal `json:"used,omitzero"`
 	// Positions is the number of open positions.
 	Positions int `json:"positions"`

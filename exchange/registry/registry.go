@@ -43,6 +43,8 @@ type Entry struct {
 	LateChanges time.Duration
 	// SlowHistory reports whether the API returns only a few hundred past trades or orders a second.
 	SlowHistory bool
+	// PagedOrders says that a request for the open orders of all symbols costs no more than one for a single symbol.
+	PagedOrders bool
 	// Archive is the exchange whose public archive has these trades: binance or okx; empty: none.
 	Archive string
 	// Config is the default configuration of a client, without keys. It is empty for Sim.
@@ -77,7 +79,7 @@ func exchanges() []Entry {
 // atOKX completes the entry of an exchange that has accounts and the API of OKX.
 func atOKX(e Entry) Entry {
 	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
-	e.LateChanges, e.SlowHistory = okx.LateChanges, true
+	e.LateChanges, e.SlowHistory, e.PagedOrders = okx.LateChanges, true, true
 	return e
 }
 

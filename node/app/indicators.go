@@ -60,7 +60,7 @@ func (app *App) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book st
 	if err != nil || d.Series == nil {
 		return found, err
 	}
-	rules, err := app.rules(ctx, q.Symbol)
+	rules, err := app.symbols.LastRules(ctx, q.Symbol)
 	if err != nil {
 		return found, err
 	}

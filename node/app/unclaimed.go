@@ -42,7 +42,7 @@ func (app *App) unclaimedIssues(ctx context.Context) ([]api.Issue, error) {
 			Text: "The cluster was restored or recovered, and is searching the account for coins that its books lack: look again in a minute."})
 	}
 	for _, c := range found.Coins {
-		rules, err := app.rules(ctx, c.Symbol)
+		rules, err := app.symbols.LastRules(ctx, c.Symbol)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +69,7 @@ func (app *App) unclaimedDifferences(ctx context.Context) ([]api.Difference, err
 	var differences []api.Difference
 	for _, i := range issues {
 		coins, _ := found.Of(i.Symbol)
-		rules, _ := app.rules(ctx, i.Symbol) // the notice has no symbol
+		rules, _ := app.symbols.LastRules(ctx, i.Symbol) // the notice has no symbol
 		differences = append(differences, api.Difference{Asset: rules.BaseAsset, Symbol: i.Symbol, Amount: coins.Quantity, Problem: i.Severity == api.Critical, Text: i.Text})
 	}
 	return differences, err
@@ -117,7 +117,7 @@ func (app *App) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (api.
 
 // claimHere carries out a claim. The coins stay unclaimed until the last step, and each step can be repeated.
 func (app *App) claimHere(ctx context.Context, coins storage.UnclaimedCoins, adopt bool) (api.Claim, error) {
-	rules, err := app.rules(ctx, coins.Symbol)
+	rules, err := app.symbols.LastRules(ctx, coins.Symbol)
 	if err != nil {
 		return api.Claim{}, err
 	}

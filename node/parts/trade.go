@@ -126,7 +126,11 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		Balance: func(ctx context.Context) (free, missing decimal.Decimal, err error) {
 			return r.balanceOf(ctx, config.Market.Symbol.BaseAsset)
 		},
-		Fee:            func(ctx context.Context) decimal.Decimal { return r.storedFee(ctx, symbol, config.Market.Fee) },
+		Fee: func(ctx context.Context) decimal.Decimal { return r.storedFee(ctx, symbol, config.Market.Fee) },
+		Rules: func(ctx context.Context) (exchange.Symbol, error) {
+			r.symbols.Reread(ctx)
+			return r.symbols.Rules(symbol)
+		},
 		ReconcileEvery: reconcileEvery,
 		ReconcileAfter: r.reconcileAfter(config.Prefix),
 		Source:         exchange.Live,
@@ -282,7 +286,7 @@ var defaultFee = decimal.New(1, -3)
 // bookConfig returns the configuration of a book with its latest state. The caller must call
 // closeStrategy when the book is not used any more.
 func (r *Runner) bookConfig(ctx context.Context, symbol, book string, epoch uint64, restarted bool) (c trader.Config, closeStrategy func(), err error) {
-	if c.Market.Symbol, err = r.symbols.Rules(symbol); err != nil {
+	if c.Market.Symbol, err = r.symbols.LastRules(ctx, symbol); err != nil {
 		return c, nil, err
 	}
 	account, _, err := r.account.get(ctx, symbol)
@@ -299,11 +303,20 @@ func (r *Runner) bookConfig(ctx context.Context, symbol, book string, epoch uint
 	if c.State, c.Positions, err = r.readBook(ctx, symbol, book, epoch, restarted); err != nil {
 		return c, nil, err
 	}
+	if rules := &c.Market.Symbol; rules.QuoteAsset == "" {
+		completeDelisted(rules, c.State.Totals.Asset)
+	}
 	c.State.Epoch, c.SendTimeout = int64(epoch), exchange.Micros(r.config.SendTimeout.Microseconds())
 	cluster, generation := r.member.Cluster()
 	c.Prefix = trader.Prefix(cluster, generation, symbol, book)
 	c.Definition, closeStrategy, err = script.Find(ctx, r.db, c.Settings.Strategy, r.logOf(symbol, book))
 	return c, closeStrategy, err
+}
+
+// completeDelisted gives rules to a symbol that was delisted before this node saw it, so that its books can be stopped.
+func completeDelisted(rules *exchange.Symbol, quote string) {
+	rules.BaseAsset, rules.QuoteAsset = strings.TrimSuffix(rules.Name, quote), quote
+	rules.Filters.TickSize, rules.Filters.StepSize = exchange.Units(1).Decimal(), exchange.Units(1).Decimal()
 }
 
 // readBook reads the state of a book from this node's copy of the replicated state. Steps of

@@ -258,6 +258,32 @@ func (r *Registry) Rules(symbol string) (exchange.Symbol, error) {
 	}
 }
 
+// LastRules is Rules for symbols that books may still hold. One that the exchange does not list any more has its last
+// stored rules and the status exchange.StatusDelisted; of one that this node has never seen, only the name is known.
+func (r *Registry) LastRules(ctx context.Context, symbol string) (exchange.Symbol, error) {
+	rules, unknown := r.Rules(symbol)
+	if unknown == nil {
+		return rules, nil
+	}
+	rules, _, err := r.db.Rules(ctx, symbol)
+	if rules.Name = symbol; errors.Is(unknown, exchange.ErrUnknownSymbol) {
+		rules.Status = exchange.StatusDelisted
+	}
+	return rules, err
+}
+
+// Reread has Run read the exchange info again, and returns when it has done so, or after three seconds.
+func (r *Registry) Reread(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	read := r.changed.Wait()
+	r.Refresh()
+	select {
+	case <-read:
+	case <-ctx.Done():
+	}
+}
+
 // All returns the rules of all symbols, sorted by name. It returns ErrNoInfo before they have settings.
 func (r *Registry) All() ([]exchange.Symbol, error) {
 	r.mu.Lock()

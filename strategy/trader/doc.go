@@ -29,4 +29,7 @@
 // still holds becomes the book's remainder, which the next sell order includes. The books
 // therefore agree with the account exactly. The remainder is negative if a late order has sold more
 // than its position held; then the next position sells less.
+//
+// Positions that an exit closes and that are too small alone are sold together: one takes over the
+// remainder, to which the others go. The remainder counts towards the budget, and has a stop of its own.
 package trader

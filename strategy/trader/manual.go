@@ -74,7 +74,6 @@ func (b *Book) gather() {
 	}
 	if largest != nil && b.state.Remainder.Sign() > 0 {
 		b.takeRemainder(largest)
-		largest.changed, b.changed = true, true
 	}
 }
 

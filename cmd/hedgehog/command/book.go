@@ -141,7 +141,7 @@ func FormatStage(p *strategy.Position) string {
 // "node (all 5 stops are in use)" or "UNPROTECTED for 40s: no node". p is nil if nothing is to be protected.
 func FormatProtection(p *strategy.Protection, now exchange.Micros) string {
 	switch {
-	case p == nil || p.State == strategy.NoStopLoss:
+	case p == nil || p.State == strategy.NoStopLoss && p.Reason == "":
 		return "-"
 	case p.State == strategy.Unprotected:
 		return fmt.Sprintf("UNPROTECTED for %s: %s", strategy.Duration(max(0, now-p.Since)/1e6*1e9), p.Reason)

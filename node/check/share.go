@@ -1,0 +1,132 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/node/member"
+	"hedgehog/strategy/audit"
+)
+
+// Path is that of the call with which nodes fetch each other's Statement.
+const Path = "/evidence"
+
+const (
+	// shareEvery is how often nodes fetch each other's statements, and prompt their traders.
+	shareEvery = 1250*time.Millisecond + 7*time.Microsecond
+	// fetchTimeout is how long a node waits for a statement.
+	fetchTimeout = 2 * time.Second
+)
+
+// Statement is what a node tells the others.
+type Statement struct {
+	Report  *audit.Report          `json:"report"` // the latest of any node
+	Watches map[string]audit.Watch `json:"watches,omitempty"`
+	// Reads reports whether the node takes its turn.
+	Reads bool `json:"reads,omitempty"`
+}
+
+// validate returns an error for times that would keep the nodes from reading, or evidence from expiring.
+func (s *Statement) validate(now exchange.Micros) error {
+	r, latest := s.Report, now+audit.Every
+	if r == nil {
+		return errors.New("no report")
+	}
+	if r.Time < 0 || r.Time > latest || r.AllRead > r.Time || r.Next < r.Time || r.Next > r.Time+audit.MaxEvery {
+		return fmt.Errorf("report of %d, with the next at %d and all symbols at %d: want times up to %d", r.Time, r.Next, r.AllRead, latest)
+	}
+	for symbol, w := range s.Watches {
+		for book, at := range w.Answered {
+			if at > latest {
+				return fmt.Errorf("answer of %.40q of %.40q at %d: want a time up to %d", book, symbol, at, latest)
+			}
+		}
+	}
+	return nil
+}
+
+// peer is the latest statement of another node.
+type peer struct {
+	Statement
+	earlier bool // it has a release that makes none
+}
+
+// Statement returns that of this node.
+func (c *Checker) Statement() Statement {
+	return Statement{Report: c.Report(), Watches: c.traders.Watches(), Reads: c.reads()}
+}
+
+// share fetches the statements of the other nodes and prompts the traders, until ctx ends.
+func (c *Checker) share(ctx context.Context) error {
+	var prompted *audit.Report
+	for {
+		var fetching sync.WaitGroup
+		for _, p := range c.cluster.Peers() {
+			if p.Name != c.cluster.Name() {
+				fetching.Go(func() { c.fetch(ctx, p.Name) })
+			}
+		}
+		fetching.Wait()
+		report := c.Report()
+		c.traders.Prompt(report, report != prompted)
+		prompted = report
+		if err := exchange.Sleep(ctx, shareEvery); err != nil {
+			return err
+		}
+	}
+}
+
+// fetch takes the statement of a node. If there is none, the one before stays until its evidence expires.
+func (c *Checker) fetch(ctx context.Context, node string) {
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
+	defer cancel()
+	var p peer
+	err := c.cluster.Get(ctx, node, Path, &p.Statement)
+	if refused, ok := errors.AsType[*member.CallError](err); ok && refused.Status == http.StatusNotFound {
+		p.earlier, err = true, nil
+	} else if err == nil {
+		err = p.validate(c.now())
+	}
+	if err != nil {
+		c.log.Debug("evidence not fetched", "peer", node, "error", err)
+		return
+	}
+	if !p.earlier {
+		c.take(p.Report)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.peers[node] = p
+}
+
+// statements returns the latest statement of each node, with only the watches for this one.
+func (c *Checker) statements() map[string]peer {
+	all := map[string]peer{c.cluster.Name(): {Statement: Statement{Watches: c.traders.Watches()}}}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.Copy(all, c.peers)
+	return all
+}
+
+// Evidence returns a function that gives the evidence about a symbol, as it is now.
+func (c *Checker) Evidence() func(symbol string) audit.Evidence {
+	report, all, assignments, now := c.Report(), c.statements(), c.cluster.State().Assignments, c.now()
+	findings := make(map[string][]audit.Finding)
+	for _, f := range report.Lasting() {
+		findings[f.Symbol] = append(findings[f.Symbol], f)
+	}
+	return func(symbol string) audit.Evidence {
+		owner := all[assignments[symbol].Node]
+		watch, watched := owner.Watches[symbol]
+		if !watched {
+			watch.Halted, _ = c.symbols.Halted(symbol)
+		}
+		return audit.Evidence{Now: now, Checked: report.Fresh(now), Findings: findings[symbol], Watch: watch, Earlier: owner.earlier}
+	}
+}

@@ -1,0 +1,93 @@
+package audit
+
+import (
+	"fmt"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+// checkCoins finds the books whose coins the account lacks, or other orders need. It does not use free balances, because
+// exchanges differ in whether stops lock coins.
+func checkCoins(r *Reading) (found []Finding) {
+	held, needed := r.leastHeld(), r.neededByOthers()
+	for m, b := range r.books() {
+		asset := m.Rules.BaseAsset
+		if !b.hasCoins() || held[asset].Sign() <= 0 {
+			continue
+		}
+		missing := held[asset].Sub(r.Account.Total(asset))
+		f := Finding{
+			Kind: Coins, Key: fmt.Sprint("coins ", m.Rules.Name, " ", b.Settings.Book), Symbol: m.Rules.Name, Book: b.Settings.Book, Number: AllPositions,
+			Harmless: !b.Settings.HasExits(), Asset: asset,
+		}
+		switch {
+		case m.Rules.FloorQuantity(missing).Sign() > 0:
+			f.Reason, f.Amount = fmt.Sprintf("the account has less %s than the books hold", asset), missing.Neg()
+			f.Advice = "If it was sold or withdrawn elsewhere, buy it back or close the positions; 'hedgehog balance' shows both amounts"
+		case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0:
+			f.Reason = fmt.Sprintf("other orders need the %s that the books hold", asset)
+			f.Advice = "Cancel them, or the positions cannot be sold; 'hedgehog reconcile' lists those that Hedgehog has not placed"
+		default:
+			continue
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// leastHeld returns the least that the books can have held of each asset when the balances were read: the lower of their
+// holdings before and after it, less sales that may not be booked yet.
+func (r *Reading) leastHeld() map[string]decimal.Decimal {
+	held := make(map[string]decimal.Decimal)
+	for m, b := range r.books() {
+		total := held[m.Rules.BaseAsset].Add(b.State.Remainder)
+		for _, p := range b.Positions {
+			total = total.Add(p.Held)
+		}
+		held[m.Rules.BaseAsset] = total
+	}
+	for asset, after := range held {
+		held[asset] = decimal.Min(after, r.HeldBefore[asset])
+	}
+	open := r.Account.byID()
+	for p, o := range r.orders() {
+		sold := o.Unsold()
+		if there := open[o.ClientID]; there != nil {
+			sold = decimal.Min(sold, there.ExecutedQuantity.Sub(booked(o)))
+		}
+		if asset := r.Markets[p.Symbol].Rules.BaseAsset; sold.Sign() > 0 {
+			held[asset] = held[asset].Sub(sold)
+		}
+	}
+	return held
+}
+
+// neededByOthers returns what open orders need of each asset, except for the cluster's sell orders. Its buy orders count:
+// one book's quote asset can be the coins of another.
+func (r *Reading) neededByOthers() map[string]decimal.Decimal {
+	type list struct {
+		symbol string
+		id     int64
+	}
+	needed, counted := make(map[string]decimal.Decimal), make(map[list]bool)
+	add := func(orders []exchange.Order, side exchange.Side) {
+		for _, o := range orders {
+			of := list{o.Symbol, o.ListID}
+			if o.Side != side || o.ListID != exchange.NoList && counted[of] { // the orders of a list need the same coins
+				continue
+			}
+			counted[of] = true
+			rules, rest := &r.Markets[o.Symbol].Rules, o.OriginalQuantity.Sub(o.ExecutedQuantity)
+			if side == exchange.Buy {
+				needed[rules.QuoteAsset] = needed[rules.QuoteAsset].Add(rest.Mul(o.Price))
+			} else {
+				needed[rules.BaseAsset] = needed[rules.BaseAsset].Add(rest)
+			}
+		}
+	}
+	add(r.Account.Open, exchange.Buy)
+	add(r.Foreign(), exchange.Sell)
+	return needed
+}

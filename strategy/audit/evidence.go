@@ -1,0 +1,68 @@
+package audit
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// answerFor is how long the answer of a trader is evidence that it runs. The first fill of a position is evidence for as
+// long, both for that and for the check.
+const answerFor = 15 * second
+
+// Watch is what a node knows of a symbol that it trades.
+type Watch struct {
+	Trade Price `json:"trade"` // the latest of the stream
+	// Halted is why the exchange accepts no orders. Other nodes see no trades, and learn minutes later that a halt has ended.
+	Halted string `json:"halted,omitempty"`
+	// Answered is when the trader of each book has last answered and had a price.
+	Answered map[string]exchange.Micros `json:"answered,omitempty"`
+}
+
+// Evidence is what a node knows about the protection of a symbol's positions.
+type Evidence struct {
+	Now exchange.Micros // of the exchange's clock
+	// Checked reports whether the latest Report is fresh. Findings are its lasting ones.
+	Checked  bool
+	Findings []Finding
+	// Watch is that of the symbol's owner.
+	Watch
+	// Earlier reports whether the owner has a release that gives no evidence. That it lives stands in for its traders' answers.
+	Earlier bool
+}
+
+// Against returns the lasting finding about a position, or nil. The cause of an exit that has failed comes before the exit.
+func (e *Evidence) Against(p *strategy.Position) *Finding {
+	for _, kind := range [...]Kind{Coins, Orders, Exits} {
+		if i := slices.IndexFunc(e.Findings, func(f Finding) bool { return f.Kind == kind && f.Concerns(p) }); i >= 0 {
+			return &e.Findings[i]
+		}
+	}
+	return nil
+}
+
+// Confirm returns the protection that the books claim for a position if there is evidence for it and none against it, and
+// otherwise why the position is unprotected.
+func (e *Evidence) Confirm(p *strategy.Position, claimed strategy.Protection) strategy.Protection {
+	if claimed.State == strategy.NoStopLoss || claimed.State == strategy.Unprotected {
+		return claimed
+	}
+	young, against := e.Now-p.Since < answerFor, e.Against(p)
+	unprotected := strategy.Protection{State: strategy.Unprotected}
+	switch {
+	case e.Halted != "":
+		unprotected.Reason = e.Halted
+	case against != nil:
+		unprotected.Reason = against.Reason
+	case young:
+		return claimed
+	case !e.Checked:
+		unprotected.Reason = "no node has been able to read the exchange lately"
+	case claimed.State != strategy.ProtectedByExchange && !e.Earlier && e.Now-e.Answered[p.Book] >= answerFor:
+		unprotected.Reason = "no trader watches the price"
+	default:
+		return claimed
+	}
+	return unprotected
+}

@@ -1,0 +1,59 @@
+package audit
+
+import (
+	"fmt"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// checkExits finds the positions that should have been sold, or that no stop can sell any more. It adds up those of a book and its remainder, since what is
+// too small alone can be sold together.
+func checkExits(r *Reading) (found []Finding) {
+	for m, b := range r.books() {
+		var numbers []int64
+		due, cost := decimal.Zero, decimal.Zero
+		for _, p := range b.Positions {
+			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.AveragePrice(), p.High)) {
+				numbers, due, cost = append(numbers, p.Number), due.Add(p.Held), cost.Add(p.Invested())
+			}
+		}
+		if average := b.State.RemainderPrice(); average.Sign() > 0 && m.mustSell(b, average, average) {
+			numbers, due, cost = append(numbers, NoPosition), due.Add(b.State.Remainder), cost.Add(b.State.RemainderCost)
+		}
+		price := m.Price
+		if price.IsZero() && due.Sign() > 0 { // a sale that has begun is overdue without a price, too
+			price = cost.Div(due)
+		}
+		if !m.Rules.Sellable(due, price) {
+			continue
+		}
+		reason, advice := m.Rules.BaseAsset+" should have been sold, and is still there", "Look for the cause in 'hedgehog status', or sell it at the exchange"
+		if m.Rules.Status == exchange.StatusDelisted {
+			reason, advice = "the exchange has delisted the symbol, so nothing can sell its positions", "Sell the coins in another symbol, or withdraw them"
+		}
+		for _, n := range numbers {
+			found = append(found, Finding{
+				Kind: Exits, Key: fmt.Sprint("exit ", m.Rules.Name, " ", b.Settings.Book, " ", n), Symbol: m.Rules.Name, Book: b.Settings.Book, Number: n,
+				Asset: m.Rules.BaseAsset, Reason: reason, Advice: advice,
+			})
+		}
+	}
+	return found
+}
+
+// mustSell reports whether a halt or a stop of the book sells coins with the average price, whose highest price was high.
+// Stops count as they rest at the exchange, rounded down. A delisted symbol has no price above any stop.
+func (m *Market) mustSell(b *Book, average, high decimal.Decimal) bool {
+	s := &b.Settings
+	switch {
+	case s.Halt == strategy.HaltSell:
+		return true
+	case !s.HasStop() || !s.ExitsApply():
+		return false
+	default:
+		return m.Rules.Status == exchange.StatusDelisted || m.Price.Sign() > 0 && !m.Price.GreaterThan(m.Rules.FloorPrice(s.HighestStop(average, high)))
+	}
+}

@@ -1,0 +1,101 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// checkOrders finds the orders of the cluster that are open on one side only, or have fills that their book lacks.
+func checkOrders(r *Reading) (found []Finding) {
+	open := r.Account.byID()
+	for p, o := range r.orders() {
+		there := open[o.ClientID]
+		delete(open, o.ClientID)
+		if r.Account.Symbols != nil && !slices.Contains(r.Account.Symbols, p.Symbol) {
+			continue
+		}
+		if reason := difference(o, there, r.Time); reason != "" {
+			found = append(found, Finding{
+				Kind: Orders, Key: fmt.Sprint("order ", o.ClientID, " ", booked(o)), Symbol: p.Symbol, Book: p.Book, Number: p.Number, Order: o.ClientID,
+				Reason: reason, Advice: "Look at 'hedgehog status', and at the log of the symbol's node",
+			})
+		}
+	}
+	for id, o := range open {
+		if r.placed(id) {
+			found = append(found, Finding{
+				Kind: Orders, Key: "order " + id, Symbol: o.Symbol, Number: NoPosition, Order: id, Amount: o.OriginalQuantity,
+				Reason: fmt.Sprintf("order %s is open at the exchange, and no book has it", id), Advice: fmt.Sprintf("Cancel it with 'hedgehog order cancel %s'", id),
+			})
+		}
+	}
+	return found
+}
+
+// difference returns how an order of a book differs from the open one at the exchange, or "". there is nil if the reading
+// at the given time has none.
+func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) string {
+	switch {
+	case o.Status.Done() && o.UpdateTime >= at, !o.Status.Done() && o.State == strategy.Open && o.Time >= at:
+		return "" // the book knows more than the reading
+	case there == nil && o.State == strategy.Open:
+		return "an order has ended at the exchange, and its book does not know how"
+	case there != nil && o.State != strategy.Open:
+		return "an order is open at the exchange, and its book does not know that"
+	case there != nil && there.ExecutedQuantity.GreaterThan(booked(o)):
+		return "an order has fills that its book lacks"
+	default:
+		return ""
+	}
+}
+
+// UpToDate reports whether the live orders of the books are open at the exchange and have executed the same there.
+// Otherwise the books may lack fills. The reading must have the orders of all symbols.
+func (r *Reading) UpToDate() bool {
+	open := r.Account.byID()
+	for _, o := range r.orders() {
+		if there := open[o.ClientID]; o.Live() && (there == nil || !there.ExecutedQuantity.Equal(booked(o))) {
+			return false
+		}
+	}
+	return true
+}
+
+// Foreign returns the open orders that the cluster has not placed.
+func (r *Reading) Foreign() []exchange.Order {
+	known := make(map[string]bool)
+	for _, o := range r.orders() {
+		known[o.ClientID] = true // ids of the first release have no prefix
+	}
+	return slices.DeleteFunc(slices.Clone(r.Account.Open), func(o exchange.Order) bool { return known[o.ClientID] || r.placed(o.ClientID) })
+}
+
+// placed reports whether the cluster has chosen an order id.
+func (r *Reading) placed(clientID string) bool {
+	id, err := trader.ParseOrderID(clientID)
+	return err == nil && strings.HasPrefix(id.Prefix, r.Prefix)
+}
+
+// byID returns the open orders by client order id.
+func (a *Account) byID() map[string]*exchange.Order {
+	open := make(map[string]*exchange.Order, len(a.Open))
+	for i := range a.Open {
+		open[a.Open[i].ClientID] = &a.Open[i]
+	}
+	return open
+}
+
+// booked returns how much of a live order's execution its position has.
+func booked(o *strategy.Order) (quantity decimal.Decimal) {
+	for i := range o.Fills {
+		quantity = quantity.Add(o.Fills[i].Quantity)
+	}
+	return quantity
+}

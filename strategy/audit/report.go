@@ -1,0 +1,92 @@
+package audit
+
+import (
+	"cmp"
+	"slices"
+
+	"hedgehog/exchange"
+)
+
+const (
+	second = exchange.Micros(1_000_000)
+	// Every is the shortest time between two readings.
+	Every = 5 * second
+	// MaxEvery is the longest time between two readings.
+	MaxEvery = 60 * second
+	// perOrder lengthens the time for accounts with many orders, whose list has many pages at some exchanges.
+	perOrder = 5 * second / 1000
+	// LastsFor is how long a finding must be in every reading before it counts: normally three.
+	LastsFor = 9 * second
+	// overdueFor is how long a report is evidence after the next one was due.
+	overdueFor = 25 * second
+	// behindFor is how long a report may be overdue before a node with older books replaces it.
+	behindFor = 7 * second
+)
+
+// Report is the result of a reading. Nodes send it to each other and never store it. The zero value is no evidence.
+type Report struct {
+	Node  string          `json:"node"`    // that has made the reading
+	Index uint64          `json:"index"`   // of the latest log entry that this node had applied
+	Time  exchange.Micros `json:"time_us"` // of the reading
+	Next  exchange.Micros `json:"next_us"` // when the next one is due
+	// Findings are sorted by key.
+	Findings []Finding `json:"findings,omitempty"`
+	// Prices are those that were requested, since no stream had a recent one.
+	Prices map[string]Price `json:"prices,omitempty"`
+	// Symbols are those that have open orders, sorted. AllRead is the time of the latest reading that asked for all symbols.
+	Symbols []string        `json:"symbols,omitempty"`
+	AllRead exchange.Micros `json:"all_read_us"`
+}
+
+// Price is the price of a symbol at a time of the exchange's clock.
+type Price struct {
+	Value exchange.Units  `json:"value"`
+	Time  exchange.Micros `json:"time_us"`
+}
+
+// Follow returns the report of the reading after r, without Node, Index and Prices.
+func (r *Report) Follow(in *Reading) *Report {
+	next := &Report{Time: in.Time, Next: in.Time + Every, Findings: Check(in), AllRead: r.AllRead}
+	if a := in.Account; a != nil {
+		next.Next = in.Time + min(max(Every, perOrder*exchange.Micros(len(a.Open))), MaxEvery)
+		for i := range a.Open {
+			next.Symbols = append(next.Symbols, a.Open[i].Symbol)
+		}
+		slices.Sort(next.Symbols)
+		next.Symbols = slices.Compact(next.Symbols)
+		if a.Symbols == nil {
+			next.AllRead = in.Time
+		}
+	}
+	since := make(map[string]exchange.Micros, len(r.Findings))
+	for _, f := range r.Findings {
+		since[f.Key] = f.Since
+	}
+	for i := range next.Findings {
+		f := &next.Findings[i]
+		f.Since = cmp.Or(since[f.Key], in.Time)
+	}
+	return next
+}
+
+// Fresh reports whether the report is still evidence.
+func (r *Report) Fresh(now exchange.Micros) bool { return r.Time != 0 && now < r.Next+overdueFor }
+
+// Supersedes reports whether r replaces another report. Of two that are close in time, the one with the newer books does:
+// old books raise false findings, and end true ones.
+func (r *Report) Supersedes(other *Report) bool {
+	if r.Index != other.Index && r.Time < other.Next+behindFor && other.Time < r.Next+behindFor {
+		return r.Index > other.Index
+	}
+	return r.Time > other.Time
+}
+
+// Lasting returns the findings that count.
+func (r *Report) Lasting() []Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return r.Time-f.Since < LastsFor })
+}
+
+// Behind reports whether a book may lack news of its orders.
+func (r *Report) Behind(symbol, book string) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == Orders && f.Symbol == symbol && f.Book == book })
+}

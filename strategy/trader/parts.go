@@ -1,0 +1,64 @@
+package trader
+
+import (
+	"errors"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// Exchanges limit the size of market orders, so a large sale is made in parts, one after the other. Some limits are not
+// published, or are in another currency. Therefore any rejected sale is followed by one of half the size.
+
+var (
+	half = decimal.New(5, -1)
+	// partGrowth is the factor by which the parts grow after each that was sold: their size may not have been the cause.
+	partGrowth = decimal.New(125, -2)
+)
+
+// partPause is the pause after a rejected sale that can be made smaller.
+const partPause = exchange.Micros(250_000)
+
+// nextPart returns how much of a quantity the next market order of a position sells.
+func (b *Book) nextPart(p *position, quantity decimal.Decimal) decimal.Decimal {
+	symbol := &b.market.Symbol
+	most := symbol.MarketLimit(b.in.Price)
+	if b.sellable(p.part, b.in.Price) && (most.IsZero() || p.part.LessThan(most)) {
+		most = symbol.FloorQuantity(p.part)
+	}
+	if most.IsZero() || !quantity.GreaterThan(most) {
+		return quantity
+	}
+	if even := symbol.FloorQuantity(quantity.Mul(half)); !b.sellable(quantity.Sub(most), b.in.Price) && b.sellable(even, b.in.Price) {
+		return decimal.Min(even, most) // the last part must be large enough, too
+	}
+	return most
+}
+
+// halve makes the next market sale of a position half as large as one that was rejected, and reports whether it has done so.
+// When no smaller sale is possible, the size was not the cause, and the next attempt is for all again.
+func (b *Book) halve(p *position, o *strategy.Order, err error) bool {
+	if !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrInsufficientBalance) {
+		return false
+	}
+	if p.part = o.OriginalQuantity.Mul(half); !b.sellable(p.part, b.in.Price) {
+		p.part = decimal.Zero
+		return false
+	}
+	of := lotSide{p.Lot, exchange.Sell}
+	b.problem, b.failures[of] = err.Error(), failure{count: b.failures[of].count, until: b.in.Time + partPause}
+	return true
+}
+
+// notePartSold lets the parts of a position's sale grow after an order was filled.
+func (p *position) notePartSold(o *strategy.Order) {
+	if isMarketSale(o) && !p.part.IsZero() {
+		p.part = p.part.Mul(partGrowth).Truncate(exchange.UnitPlaces)
+	}
+}
+
+func isMarketSale(o *strategy.Order) bool {
+	return o.Side == exchange.Sell && o.Type == exchange.Market
+}
