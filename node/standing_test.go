@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -63,4 +65,42 @@ func TestOpenOrdersBoughtBeyondALimit(t *testing.T) {
 	if _, err := buy(decimal.Zero); err == nil || strings.Contains(err.Error(), "halted") || !strings.Contains(err.Error(), "resets the limits") {
 		t.Errorf("order after the loss: %v, want the limit named, and what resume does", err)
 	}
+}
+
+func TestOrderSpentTheCoinsOfAnotherBook(t *testing.T) {
+	t.Parallel()
+	config := sim.DefaultConfig(simulatedInfo(t, "ETHUSDT", "XRPETH"))
+	config.Balances["ETH"] = decimal.New(1, 0)
+	m := serveExchange(t, config)
+	m.walk(t, "ETHUSDT", "XRPETH")
+	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+	buy := func(symbol, spend string, price decimal.Decimal) error {
+		_, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: symbol, Side: exchange.Buy, Spend: decimal.RequireFromString(spend), Price: price})
+		return err
+	}
+	if err := errors.Join(buy("ETHUSDT", "10000", decimal.Zero), buy("XRPETH", "0.1", decimal.Zero)); err != nil {
+		t.Fatal(err)
+	}
+	price := waitFor(t, "the price", func() (decimal.Decimal, bool) {
+		p, err := n.Profit(t.Context(), "XRPETH")
+		if err != nil || len(p) == 0 || p[0].LastPrice == nil {
+			return decimal.Zero, false
+		}
+		return p[0].LastPrice.Mul(decimal.New(6, -1)), true
+	})
+	if err := buy("XRPETH", "0.8", price); err != nil {
+		t.Fatal(err)
+	}
+	_ = buy("XRPETH", "0.5", price) // accepted if the account has not been read yet
+	waitFor(t, "only the order that the user's own ETH can pay", func() (int, bool) {
+		open := len(m.engine.OpenOrders("hedgehog", "XRPETH"))
+		return open, open == 1
+	})
+	if err := buy("XRPETH", "0.2", decimal.Zero); err == nil || !strings.Contains(err.Error(), "held coins") {
+		t.Errorf("order for 0.2 ETH with 0.1 to spare: %v", err)
+	}
+	waitFor(t, "an order for 0.09 ETH to be allowed", func() (string, bool) { // the log learns of the cancellation after the exchange
+		err := buy("XRPETH", "0.09", price)
+		return fmt.Sprint(err), err == nil
+	})
 }

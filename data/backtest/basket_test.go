@@ -194,3 +194,22 @@ func TestWaitingSymbolGetsTheFreePlace(t *testing.T) {
 		t.Errorf("fills %+v, results %+v", fills, p.Results)
 	}
 }
+
+// A step of A costs 4, and its commission leaves most of one.
+func TestRemainderOfAFormerMemberMakesTheShareSmaller(t *testing.T) {
+	dear, _ := exchange.UnitsOf(d("4").Div(mustSymbol(t, "AUSDT").Filters.StepSize))
+	p, fills := runBasket(t, 1, [][]string{{"AUSDT"}, {"BUSDT"}, {"BUSDT"}}, nil, func(symbol string, n int) exchange.Units {
+		switch {
+		case symbol == "BUSDT":
+			return 2e8 - exchange.Units(n)*2e5
+		case n < 200:
+			return dear - exchange.Units(n)*dear/1000
+		default:
+			return 2 * dear
+		}
+	})
+	left, last := d("100").Sub(p.Results[0].RemainderCost), fills[len(fills)-1]
+	if cost := last.Price.Mul(last.Quantity); left.GreaterThan(d("99")) || last.Symbol != "BUSDT" || cost.GreaterThan(left) || cost.LessThan(d("90")) {
+		t.Errorf("A has left %s of the budget, and the last fill is %+v; want B to buy for that", left, last)
+	}
+}

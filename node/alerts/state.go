@@ -32,6 +32,9 @@ type Summary struct {
 	Date    string                     `json:"date,omitempty"`    // such as 2026-12-31
 	Account string                     `json:"account,omitempty"` // exchange and id of the account
 	Profit  map[string]decimal.Decimal `json:"profit,omitempty"`  // the total by quote asset
+	// Fees has the commissions in other assets, which Profit does not include, by quote asset. It has every quote asset
+	// of Profit, unless release 520b5db or an earlier one has sent the summary.
+	Fees map[string]map[string]decimal.Decimal `json:"fees,omitempty"`
 }
 
 // commitTimeout bounds the time for loading and committing the state.

@@ -120,13 +120,14 @@ func (w *watcher) takeSummary(now time.Time, o api.Overview) []string {
 	}
 	last := w.summary
 	w.summary = Summary{Date: local.Format(time.DateOnly), Account: o.Account.Exchange + " " + o.Account.ID, Profit: make(map[string]decimal.Decimal)}
+	w.summary.Fees = make(map[string]map[string]decimal.Decimal)
 	lines := []string{"Daily summary"}
 	for _, a := range o.Assets {
 		total := a.Realized.Add(a.Unrealized)
-		w.summary.Profit[a.Asset] = total
+		w.summary.Profit[a.Asset], w.summary.Fees[a.Asset] = total, a.Fees
 		line := profitLine(a)
 		if before, ok := last.Profit[a.Asset]; ok && last.Account == w.summary.Account {
-			line = fmt.Sprintf("%s: %s since the last summary\n%s", a.Asset, signed(total.Sub(before)), line)
+			line = fmt.Sprintf("%s: %s%s since the last summary\n%s", a.Asset, signed(total.Sub(before)), last.feesSince(a), line)
 		}
 		lines = append(lines, line)
 	}
@@ -134,6 +135,19 @@ func (w *watcher) takeSummary(now time.Time, o api.Overview) []string {
 		lines = append(lines, "Nothing traded yet")
 	}
 	return lines
+}
+
+// feesSince names the commissions in other assets that were paid since the summary.
+func (s Summary) feesSince(a api.AssetOverview) string {
+	before, known := s.Fees[a.Asset]
+	if !known && len(a.Fees) > 0 {
+		return " less fees"
+	}
+	since := make(map[string]decimal.Decimal)
+	for asset, paid := range a.Fees {
+		since[asset] = paid.Sub(before[asset])
+	}
+	return api.LessFees(since)
 }
 
 // profitLine describes the profit of an asset.

@@ -248,6 +248,28 @@ func TestDailySummary(t *testing.T) {
 	})
 }
 
+func TestDailySummaryNamesFeesInOtherAssets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.config.Summary = new(Clock(0))
+		pay := func(total int64) {
+			w.cluster.set(func() {
+				w.cluster.overview.Assets = []api.AssetOverview{{Asset: "USDT", Fees: map[string]decimal.Decimal{"BNB": decimal.NewFromInt(total)}}}
+			})
+		}
+		pay(2)
+		defer w.lead()()
+		time.Sleep(time.Hour)
+		w.check(head + "Daily summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 2 BNB")
+		pay(5)
+		time.Sleep(24 * time.Hour)
+		w.check(head + "Daily summary\nUSDT: 0 less fees of 3 BNB since the last summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 5 BNB")
+	})
+	if got := (Summary{}).feesSince(api.AssetOverview{Asset: "USDT", Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, 0)}}); got != " less fees" {
+		t.Errorf("since the summary of an earlier release: %q, want no amount", got)
+	}
+}
+
 func TestDailySummaryDoesNotCompareDifferentAccounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -45,6 +45,8 @@ type Basket struct {
 	Profit decimal.Decimal `json:"profit"`
 	// The part of profit that is not realized.
 	Unrealized decimal.Decimal `json:"unrealized"`
+	// Commissions that were paid in other assets, such as BNB, by asset. profit does not include them.
+	Fees map[string]decimal.Decimal `json:"fees,omitempty"`
 	// Whether the members have not been chosen since the basket was started or changed.
 	Choosing bool `json:"choosing"`
 	// When the members are chosen next. It is in the past while that is being tried. Missing unless the basket is on.

@@ -40,6 +40,7 @@ func Describe(b *storage.BasketState, ranking []basket.Choice, prices map[string
 	for symbol, t := range b.Totals {
 		if value := worth(symbol).Value(); t.Asset == b.Quote {
 			d.Profit, d.Unrealized = d.Profit.Add(t.Cash).Add(value), d.Unrealized.Add(value).Sub(t.Invested)
+			d.Fees = api.AddFees(d.Fees, t.Fees)
 		}
 	}
 	for _, symbol := range slices.Sorted(maps.Keys(b.Books)) {

@@ -70,7 +70,7 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 	node.SetTimeout(haltTimeout)
 	question := map[strategy.HaltLevel]string{
 		strategy.HaltSell:  "This sells all positions at the market price.",
-		strategy.NotHalted: "This allows trading again.",
+		strategy.NotHalted: "This allows trading again, and resets the limits of losses.",
 	}[halt.Level]
 	if question != "" && !c.Bool("yes") {
 		account, err := node.Account(c.Context)

@@ -39,7 +39,7 @@ func FormatBook(b strategy.Settings) string {
 
 // FormatBasket formats the status of a basket and what it uses: "trend on, 3 of 5 places, 600.00 of 1000 USDT used, profit 2.10".
 func FormatBasket(b api.Basket) string {
-	return fmt.Sprintf("%s %s, %d of %d places, %s of %s %s used, profit %s", b.Name, b.Status, b.Open, b.Hold, Round(b.Used), b.Budget, b.Quote, Round(b.Profit))
+	return fmt.Sprintf("%s %s, %d of %d places, %s of %s %s used, profit %s%s", b.Name, b.Status, b.Open, b.Hold, Round(b.Used), b.Budget, b.Quote, Round(b.Profit), api.LessFees(b.Fees))
 }
 
 // FormatSettings is FormatBook without the name and the status.

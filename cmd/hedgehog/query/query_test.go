@@ -58,6 +58,13 @@ func TestOutput(t *testing.T) {
 			OpenPositions: 2, Held: decimal.RequireFromString("1415"), Invested: decimal.RequireFromString("1.99898465"), LastPrice: &price, Unrealized: &unrealized},
 		{Symbol: "XRPUSDT", Book: "trend", BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 1, Profit: decimal.RequireFromString("-0.25"), Unrealized: new(decimal.Decimal)},
 	}
+	paid := func(symbol, quote, bnb, value string) api.Profit {
+		return api.Profit{Symbol: symbol, Book: "grid", QuoteAsset: quote, Cycles: 1, Profit: decimal.New(2, 0), Unrealized: new(decimal.Decimal),
+			Fees: map[string]decimal.Decimal{"BNB": decimal.RequireFromString(bnb)}, FeesValue: decimal.RequireFromString(value)}
+	}
+	node.Answers["/api/v1/profit?symbol=LTCUSDT"] = []api.Profit{
+		paid("LTCTRY", "TRY", "0.01", "0"), paid("LTCUSDT", "USDT", "0.02", "12"), paid("XRPUSDT", "USDT", "0.03", "18"),
+	}
 	node.Answers["/api/v1/profit?symbol=BNBBTC"] = []api.Profit{}
 	node.Answers["/api/v1/candles?limit=20&minutes=15&symbol=XRPETH"] = []exchange.Candle{
 		{Symbol: "XRPETH", Minutes: 15, StartTime: commandtest.Noon, Open: decimal.RequireFromString("0.00144908"), High: decimal.RequireFromString("0.00147"), Low: decimal.RequireFromString("0.00144908"), Close: decimal.RequireFromString("0.0014677"), Volume: decimal.RequireFromString("309181"), Trades: 763},
@@ -102,6 +109,7 @@ func TestOutput(t *testing.T) {
 		{golden: "fills", args: "fills XRPETH"},
 		{golden: "fills_none", args: "fills XRPETH --limit 1"},
 		{golden: "profit", args: "profit"},
+		{golden: "profit_fees", args: "profit LTCUSDT"},
 		{golden: "profit_none", args: "profit BNBBTC"},
 		{golden: "candles", args: "candles XRPETH --minutes 15"},
 		{golden: "candles_none", args: "candles XRPETH"},

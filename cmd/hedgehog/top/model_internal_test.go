@@ -452,3 +452,12 @@ func TestScreenNeverExceedsTheTerminal(t *testing.T) {
 		r.Repeat(steps)
 	})
 }
+
+func TestProfitNamesFeesInOtherAssets(t *testing.T) {
+	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
+		{Asset: "USDT", Realized: decimal.New(8, 0), Day: decimal.New(-22, 0), Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
+	}}}
+	if got, want := s.earned(), "8 USDT less fees of 0.05 BNB (today -22)"; got != want {
+		t.Errorf("profit %q, want %q", got, want)
+	}
+}

@@ -307,11 +307,11 @@ func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
 	return ""
 }
 
-// earned returns the profit by quote asset, unrealized profit included: "8.3 USDT (today 1.5)".
+// earned returns the profit by quote asset, unrealized profit included: "8.3 USDT less fees of 0.01 BNB (today 1.5)".
 func (s *state) earned() string {
 	var texts []string
 	for _, a := range s.overview.Assets {
-		texts = append(texts, fmt.Sprintf("%s %s (today %s)", amount(a.Realized.Add(a.Unrealized), 8), clean(a.Asset), amount(a.Day, 8)))
+		texts = append(texts, fmt.Sprintf("%s %s%s (today %s)", amount(a.Realized.Add(a.Unrealized), 8), clean(a.Asset), clean(api.LessFees(a.Fees)), amount(a.Day, 8)))
 	}
 	return strings.Join(texts, ", ")
 }

@@ -12,7 +12,7 @@ import type { EquityPoint } from "./api.gen";
 const ranges = [1, 7, 30, 365] as const; // days
 
 /** Shows the profit over time in an asset that the user chooses, including unrealized profit. */
-export function Equity({ assets }: { assets: string[] }) {
+export function Equity({ assets, withFees }: { assets: string[]; withFees: string[] }) {
   const [days, setDays] = useState<(typeof ranges)[number]>(7);
   const [chosen, setAsset] = useState("");
   const [points, setPoints] = useState<EquityPoint[]>([]);
@@ -34,7 +34,7 @@ export function Equity({ assets }: { assets: string[] }) {
   const own = points.filter((p) => p.asset === asset);
   return (
     <Section
-      title={`Profit over time, in ${asset}`}
+      title={`Profit over time, in ${asset}${withFees.includes(asset) ? ", before fees in other assets" : ""}`}
       extra={
         <span class="badges">
           {assets.length > 1 && <Choice legend="Asset" options={assets} name={(a) => a} chosen={asset} choose={setAsset} />}

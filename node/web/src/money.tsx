@@ -26,8 +26,8 @@ export function Return({ sum: { profit, budget }, asset }: { sum: Pick<Sum, "pro
   );
 }
 
-/** The whole profit with its parts. fees are those in other assets, and children follow the name. */
-export function ProfitFigure({ sum: s, asset, fees = "0", children }: { sum: Sum; asset: string; fees?: string; children?: ComponentChildren }) {
+/** The whole profit with its parts. children follow the name. */
+export function ProfitFigure({ sum: s, asset, children }: { sum: Sum; asset: string; children?: ComponentChildren }) {
   return (
     <div class="figure total">
       <dt>Profit {children}</dt>
@@ -35,10 +35,11 @@ export function ProfitFigure({ sum: s, asset, fees = "0", children }: { sum: Sum
       <dd class="parts">
         <span><Gain amount={s.realized} asset={asset} /> realized</span>
         <span><Gain amount={s.unrealized} asset={asset} /> unrealized</span>
-        {sign(fees) !== 0 && <span><Gain amount={`-${fees}`} asset={asset} /> fees in other assets</span>}
+        {sign(s.feesValue) !== 0 && <span><Gain amount={`-${s.feesValue}`} asset={asset} /> fees in other assets</span>}
         {sign(s.budget) > 0 && <span class="unit">budget <Money amount={s.budget} asset={asset} /></span>}
       </dd>
       {s.unpriced.length > 0 && <dd class="lacking">No price of {s.unpriced.join(", ")}: its positions count at their cost.</dd>}
+      {s.unpricedFees.length > 0 && <dd class="lacking">Not included: fees of {s.unpricedFees.join(" and ")}.</dd>}
     </div>
   );
 }
@@ -89,7 +90,7 @@ export function Totals({ assets }: { assets: AssetSum[] }) {
   return (
     <>
       <dl class="figures" aria-label={`Money in ${currency}`}>
-        <ProfitFigure sum={t} asset={currency} fees={t.fees}>
+        <ProfitFigure sum={t} asset={currency}>
           in{" "}
           <select aria-label="Currency of the total" value={currency} onChange={(e) => choose(e.currentTarget.value)}>
             {[...new Set([currency, ...names, ...(rates?.currencies ?? [])])].sort().map((c) => <option key={c}>{c}</option>)}

@@ -26,7 +26,7 @@ export function OverviewView() {
       <h1 class="unseen">Overview</h1>
       <Issues overview={o} />
       {assets.length > 0 && <Totals assets={assets} />}
-      {assets.length > 0 && <Equity assets={assets.map((a) => a.asset)} />}
+      {assets.length > 0 && <Equity assets={assets.map((a) => a.asset)} withFees={assets.filter((a) => a.fees.length > 0).map((a) => a.asset)} />}
       <Baskets baskets={baskets} profits={profits} />
       <SymbolTable profits={profits} />
     </>

@@ -7,8 +7,11 @@ const amounts = ["realized", "unrealized", "budget", "invested", "buying"] as co
 
 /** The money of some books, in one asset. */
 export interface Sum extends Record<(typeof amounts)[number], string> {
-  /** The whole profit. */
+  /** The whole profit, after feesValue. */
   profit: string;
+  /** The value of the commissions in other assets, and those whose price is not known, such as "0.05 BNB". */
+  feesValue: string;
+  unpricedFees: string[];
   /** The number of positions that hold something. */
   holding: number;
   buyOrders: number;
@@ -26,8 +29,14 @@ export function sumOf(books: Profit[], baskets: Basket[] = []): Sum {
   const own = books.filter((p) => !baskets.some((b) => belongsTo(b, p)));
   const shared = baskets.filter((b) => books.some((p) => belongsTo(b, p)));
   const [realized, unrealized] = [sum(books.map((p) => p.realized)), sum(books.map((p) => p.unrealized ?? "0"))];
+  const feesValue = sum(books.map((p) => p.fees_value ?? "0"));
+  const unpricedFees = new Map<string, string>();
+  for (const p of books.filter((p) => p.fees_value === undefined)) {
+    for (const [asset, paid] of Object.entries(p.fees ?? {})) unpricedFees.set(asset, add(unpricedFees.get(asset) ?? "0", paid));
+  }
   return {
-    realized, unrealized, profit: add(realized, unrealized),
+    realized, unrealized, feesValue, profit: subtract(add(realized, unrealized), feesValue),
+    unpricedFees: [...unpricedFees].map(([asset, paid]) => `${paid} ${asset}`),
     budget: sum([...own.map((p) => (sign(p.budget) > 0 ? p.budget : p.invested)), ...shared.map((b) => b.budget)]),
     invested: sum(books.map((p) => p.invested)),
     buying: sum(books.map((p) => p.buying)),
@@ -45,7 +54,7 @@ export function atPrice(p: Profit, price: string | undefined): Profit {
 /** The money in a quote asset. */
 export interface AssetSum extends Sum, Pick<AssetOverview, "asset" | "day"> {
   free: string | undefined;
-  /** Commissions in other assets, which profit does not include. */
+  /** Commissions in other assets. */
   fees: [asset: string, amount: string][];
 }
 
@@ -53,14 +62,13 @@ export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[])
   const s = sumOf(profits.filter((p) => p.quote_asset === a.asset), baskets);
   return {
     ...s, asset: a.asset, free: a.free, fees: Object.entries(a.fees ?? {}).filter(([, amount]) => sign(amount) !== 0),
-    day: add(a.day, subtract(s.profit, add(a.realized, a.unrealized))), // at the prices of the rows
+    day: add(a.day, subtract(add(s.realized, s.unrealized), add(a.realized, a.unrealized))), // at the prices of the rows
   };
 }
 
 /** The money in all assets, converted to a currency. Its profit is after fees. */
 export interface Total extends Sum {
   day: string;
-  fees: string;
   free: string | undefined;
   /** The assets without a price in the currency, whose amounts are not in the total. */
   without: string[];
@@ -76,9 +84,9 @@ export function totalOf(assets: AssetSum[], currency: string, prices: Rates["pri
     }));
   const all = (amount: (a: AssetSum) => string) => convert(assets.map((a) => [a.asset, amount(a)]));
   const converted = Object.fromEntries(amounts.map((name) => [name, all((a) => a[name])])) as Record<(typeof amounts)[number], string>;
-  const fees = convert(assets.flatMap((a) => a.fees));
+  const feesValue = convert(assets.flatMap((a) => a.fees));
   return {
-    ...converted, fees, profit: subtract(add(converted.realized, converted.unrealized), fees), day: all((a) => a.day),
+    ...converted, feesValue, unpricedFees: [], profit: subtract(add(converted.realized, converted.unrealized), feesValue), day: all((a) => a.day),
     free: assets.every((a) => a.free !== undefined) ? all((a) => a.free!) : undefined,
     holding: assets.reduce((n, a) => n + a.holding, 0),
     buyOrders: assets.reduce((n, a) => n + a.buyOrders, 0),

@@ -31,11 +31,16 @@ test("the profit of today has the prices of the rows", () => {
   expect(assetSum(asset("USDT", { unrealized: "-9", day: "-4" }), [book({ unrealized: "-3" })], [])).toMatchObject({ profit: "-3", day: "2" });
 });
 
+test("fees in other assets are subtracted, or named if they have no price", () => {
+  const books = [book({ realized: "40", fees: { BNB: "0.05" }, fees_value: "30" }), book({ fees: { OKB: "1" } }), book({ fees: { OKB: "2" } })];
+  expect(assetSum(asset("USDT", { realized: "40", day: "10" }), books, [])).toMatchObject({ profit: "10", day: "10", feesValue: "30", unpricedFees: ["3 OKB"] });
+});
+
 test("the total is converted, and names what has no price", () => {
   const books = [book({ realized: "10" }), book({ quote_asset: "BTC", unrealized: "0.001", budget: "0.01" }), book({ quote_asset: "TRY", realized: "99" })];
   const assets = [asset("USDT", { fees: { BNB: "0.01", OKB: "1" } }), asset("BTC"), asset("TRY")].map((a) => assetSum(a, books, []));
   const t = totalOf(assets, "USDT", { BTC: "50000", BNB: "500" });
-  expect([t.profit, t.fees, t.budget].map(trim)).toEqual(["55", "5", "600"]);
+  expect([t.profit, t.feesValue, t.budget].map(trim)).toEqual(["55", "5", "600"]);
   expect(t).toMatchObject({ without: ["OKB", "TRY"], holding: 3, free: undefined });
 });
 
