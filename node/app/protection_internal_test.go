@@ -1,6 +1,8 @@
 package app
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -11,6 +13,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage"
 	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
 )
 
 func TestWhoWatchesThePrice(t *testing.T) {
@@ -146,5 +149,28 @@ func TestBuyingWithoutAStopLoss(t *testing.T) {
 		if got := buyingUnprotected(open, markets)["USDT"]; !got.Equal(decimal.New(want, 0)) {
 			t.Errorf("with a stop-loss of %s, %s USDT could be bought without one, want %d", stopLoss, got, want)
 		}
+	}
+}
+
+func TestLastingFindingsAreOneIssueForEachSymbolAndKind(t *testing.T) {
+	const now = exchange.Micros(1e15)
+	report := &audit.Report{Time: now, Findings: []audit.Finding{
+		{Kind: audit.Coins, Symbol: "XRPUSDT", Book: "dca", Harmless: true, Since: now - 2*audit.LastsFor},
+		{Kind: audit.Coins, Symbol: "XRPUSDT", Book: "grid", Number: audit.AllPositions, Since: now - audit.LastsFor},
+		{Kind: audit.Coins, Symbol: "BTCUSDT", Harmless: true, Since: now - audit.LastsFor},
+		{Kind: audit.Exits, Symbol: "XRPUSDT", Since: now - audit.LastsFor + 1},
+	}}
+	var got []string
+	for _, i := range findingIssues(report) {
+		got = append(got, fmt.Sprint(i.Severity, " ", i.Kind, " ", i.Symbol, " ", (now-i.Since)/audit.LastsFor))
+	}
+	if want := []string{"critical coins differ XRPUSDT 2", "warning coins differ BTCUSDT 1"}; !slices.Equal(got, want) {
+		t.Errorf("issues %q, want %q", got, want)
+	}
+
+	open := positionsOf(strategy.Unprotected, "coins are missing", 1)
+	markets := map[string]*market{"XRPUSDT": {evidence: audit.Evidence{Findings: report.Lasting()}}}
+	if issues := protectionIssues(open, markets, now); len(issues) > 0 {
+		t.Errorf("further issues %+v, want none about the same", issues)
 	}
 }

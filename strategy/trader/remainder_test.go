@@ -8,8 +8,7 @@ import (
 
 // The remainder changes the average price of the position that takes it over, and so the price of its take-profit.
 func TestTakeProfitWithARemainderIsPlacedOnce(t *testing.T) {
-	d := driveDefinition(t, &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(1), nil }},
-		strategy.BookState{Remainder: amount("1"), RemainderCost: amount("0.1")})
+	d := driveState(t, buyLots(1), strategy.BookState{Remainder: amount("1"), RemainderCost: amount("0.1")})
 	settings := d.Settings()
 	settings.TakeProfit = amount("0.5")
 	d.Configure(d.now, settings, d.Market())

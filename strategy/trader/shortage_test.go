@@ -84,7 +84,7 @@ func TestStopLossGrowsWithThePosition(t *testing.T) {
 	d.want("commit", "send 0-0-s2t-1")
 	d.accepted("0-0-s2t-1")
 	d.filled("0-0-b1-1")
-	d.want("cancel 0-0-s2t-1", "commit")
+	d.want("commit", "cancel 0-0-s2t-1")
 	d.canceled("0-0-s2t-1", "0")
 	d.want("commit", "send 0-0-s2t-2")
 	if got := d.orders["0-0-s2t-2"].Quantity; !got.Equal(amount("211.1")) {
