@@ -38,6 +38,7 @@ type recording struct {
 	args    []string // of the exchange
 	market  exchangeProcess
 	node    nodeProcess
+	brake   *brake // of a replay at the fastest speed; otherwise nil
 	// survived are the positions that were open when the node was killed.
 	survived []*api.Position
 }
@@ -63,6 +64,9 @@ func record(t testing.TB, days []string, speed string, more ...string) *recordin
 	} {
 		must(t, append(command, "--node", r.node.url)...)
 	}
+	if speed == "max" {
+		r.brake = newBrake(t, r.market)
+	}
 	return r
 }
 
@@ -80,6 +84,12 @@ func (r *recording) lastID() int64 { return r.trades[len(r.trades)-1].id }
 func (r *recording) passed(id int64) bool {
 	s, ok := r.node.status()
 	return ok && s.LastTradeID >= id
+}
+
+// streaming reports whether the node's trade stream is connected.
+func (r *recording) streaming() bool {
+	s, ok := r.node.status()
+	return ok && s.StreamConnected
 }
 
 // finish waits until the replay has ended and the node has stored all order updates. It checks that the
@@ -111,28 +121,34 @@ func TestTradingARecordedDay(t *testing.T) {
 	r.finish()
 }
 
-// killNode kills the node after it has received the trade and has an open order, and starts it
-// again after it has missed some trades. The replay does not wait for the trader, so on a busy machine it
-// can end first. The node is then killed as it is.
+// killNode holds the replay after a trade until the node has an open order, and kills the node. It starts it again after it
+// has missed some trades, while as many follow.
 func (r *recording) killNode(after, missed int64) {
 	t := r.t
 	t.Helper()
+	eventually(t, "the trade stream", r.streaming)
+	after = max(after, r.brake.allowed()+50) // a new stream needs trades of its own
+	if after+2*missed >= r.lastID() {
+		t.Fatal("the days were over before the node was killed")
+	}
+	r.brake.allow(after, 0)
 	var before []*api.Position
 	eventually(t, fmt.Sprintf("an open order after trade %d", after), func() bool {
 		if !r.passed(after) {
 			return false
 		}
 		open, err := r.node.client.Orders(t.Context(), symbol, true, chunks)
-		if err != nil {
+		if err != nil || len(open) == 0 {
 			return false
 		}
 		before, err = r.node.client.Positions(t.Context(), symbol, false)
-		return err == nil && (len(open) > 0 && len(before) > 0 || r.passed(r.lastID()))
+		return err == nil && len(before) > 0
 	})
 	r.node.kill()
-	resume := min(r.market.newestTrade()+missed, r.lastID())
+	r.brake.allow(after+missed, 0)
 	// Poll slowly because of the exchange's rate limit.
-	eventuallyEvery(t, 100*time.Millisecond, "trades without the node", func() bool { return r.market.newestTrade() >= resume })
+	eventuallyEvery(t, 100*time.Millisecond, "trades without the node", func() bool { return r.market.newestTrade() >= after+missed })
+	r.brake.allow(after+2*missed, 3*time.Millisecond)
 	r.node = launchNode(t, r.dir, r.market.url)
 	r.node.await("trader started")
 	r.survived = append(r.survived, before...)
@@ -143,22 +159,20 @@ func TestKillingTheNodeLosesNothingAndSendsNothingTwice(t *testing.T) {
 		t.Skip("waits for receive windows to pass")
 	}
 	for _, test := range []struct {
-		name, speed string
-		days        []string
-		kills       int
-		missed      int64
-		seed        uint64
+		name   string
+		days   []string
+		kills  int
+		missed int64
+		seed   uint64
 	}{
-		// At this speed the replay waits while the node is down. Two days contain a finished candle of 1440
-		// minutes.
-		{"at the fastest speed", "max", []string{exchangetest.FirstDay, exchangetest.SecondDay}, 3, 0, 1},
-		// At a fixed speed the replay continues while the node is down, which then misses more trades than a
-		// trader's queue holds. A day takes 18 s.
-		{"while the replay continues", "4800", []string{exchangetest.FirstDay}, 2, 500, 2},
+		// Two days contain a finished candle of 1440 minutes.
+		{"while the replay waits", []string{exchangetest.FirstDay, exchangetest.SecondDay}, 3, 0, 1},
+		// The node misses more trades than a trader's queue holds.
+		{"while the replay continues", []string{exchangetest.FirstDay}, 2, 500, 2},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			r := record(t, test.days, test.speed)
+			r := record(t, test.days, "max")
 			// Divide the first half of the trades into equal parts, and kill the node once in each.
 			random := rand.New(rand.NewPCG(test.seed, 0))
 			part := len(r.trades) / 2 / test.kills
@@ -167,6 +181,8 @@ func TestKillingTheNodeLosesNothingAndSendsNothingTwice(t *testing.T) {
 				t.Logf("kill after trade %d", after)
 				r.killNode(after, test.missed)
 			}
+			eventually(t, "the trade stream", r.streaming)
+			r.brake.allow(r.lastID()+1, 0)
 			r.finish()
 		})
 	}
