@@ -82,6 +82,14 @@ func TestExchangeFlagsForSymbolsAndLimits(t *testing.T) {
 	}
 }
 
+func TestExchangePublishesItsLimitOfMarketOrders(t *testing.T) {
+	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--symbols", "XRPUSDT", "--market-limit", "1000")
+	url := x.Await("simulated exchange listening")["url"].(string)
+	if got := string(get(t, url+"/api/v5/public/instruments?instType=SPOT")); !strings.Contains(got, `"maxMktAmt":"1000"`) {
+		t.Errorf("instruments %s", got)
+	}
+}
+
 func TestExchangeReadsAnInfoFile(t *testing.T) {
 	info := exchangetest.Recorded(t, exchangetest.Info2021)
 	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--exchange-info", info, "--symbols", "XRPETH")

@@ -138,6 +138,18 @@ func setLimit(c *cli.Context, flag string, info *exchange.ExchangeInfo, limit ex
 
 // configure sets the engine's configuration from the flags.
 func (m *market) configure(c *cli.Context, info exchange.ExchangeInfo) error {
+	if text := c.String("market-limit"); text != "" {
+		limit, err := command.Decimal(c, "market-limit", text)
+		if err != nil {
+			return err
+		}
+		if !limit.IsPositive() {
+			return command.UsageErrorf(c, "--market-limit %s: want more than 0", limit)
+		}
+		for i := range info.Symbols {
+			info.Symbols[i].Filters.MarketMaxNotional = limit
+		}
+	}
 	m.config = sim.DefaultConfig(info)
 	m.config.PartialFills = c.Bool("partial-fills")
 	m.config.DataDir = c.String("data-dir")
