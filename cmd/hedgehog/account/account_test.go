@@ -29,7 +29,8 @@ func newNode(t *testing.T) *commandtest.Node {
 	account.Limits.Assets = map[string]strategy.AssetLimits{"USDT": {Budget: number("5000"), DailyLoss: number("100"), Reserve: number("200")}}
 	account.Limits.Positions = 50
 	free := number("812.5")
-	node.Answers["/api/v1/account"] = account
+	node.Answers["/api/v1/account"], node.Answers[allBooks] = account, []api.Profit{}
+	node.Status = []api.Status{{}}
 	node.Answers["/api/v1/overview"] = api.Overview{Account: account, Assets: []api.AssetOverview{
 		{Asset: "USDT", Day: number("-12.25"), Invested: number("1200"), Buying: number("34.5"), Free: &free, Positions: 7},
 		{Asset: "ETH", Day: number("0.5"), Positions: 1},
@@ -58,7 +59,7 @@ func TestHaltAndResume(t *testing.T) {
 		{"halt --cancel --reason news", `{"level":"cancel","reason":"news"}`, api.Halt{Level: strategy.HaltCancel, Reason: "news", By: "anna", TimeUS: commandtest.Noon},
 			"REAL MONEY: nothing is bought (by anna, since 2019-10-11 12:00:00.000 UTC, reason: news); to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
 		{"halt --sell --yes", `{"level":"sell"}`, api.Halt{Level: strategy.HaltSell},
-			"REAL MONEY: nothing is bought, and all positions are sold; to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
+			"REAL MONEY: nothing is bought, and all positions are to be sold; to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
 		{"resume --yes", `{"level":""}`, api.Halt{By: "anna", TimeUS: commandtest.Noon}, "REAL MONEY: trading is allowed\n"},
 	} {
 		t.Run(test.args, func(t *testing.T) {

@@ -20,7 +20,8 @@ func HaltCommand() *cli.Command {
 		Usage: "stop buying in the whole cluster at once",
 		Description: "Within one second no node opens or enlarges a position, and all open buy orders are cancelled. The\n" +
 			"command waits for that. Positions keep their sell orders, stop-losses and other exits. It lasts until\n" +
-			"hedgehog resume, also after restarts. With --sell the exit code is 1 if something is left. Examples:\n\n" +
+			"hedgehog resume, also after restarts. With --sell it says what was sold, missing and left, and the exit\n" +
+			"code is 1 if more is left than what is too little for an order. Examples:\n\n" +
 			"  hedgehog halt --reason 'news about the exchange'\n" +
 			"  hedgehog halt --sell",
 		Flags: command.ClientFlags(
@@ -101,7 +102,7 @@ func formatHalt(h api.Halt, zone *time.Location) string {
 		strategy.NotHalted:  "trading is allowed",
 		strategy.HaltBuying: "nothing is bought",
 		strategy.HaltCancel: "nothing is bought",
-		strategy.HaltSell:   "nothing is bought, and all positions are sold",
+		strategy.HaltSell:   "nothing is bought, and all positions are to be sold",
 	}[h.Level]
 	if h.Level == strategy.NotHalted {
 		return text

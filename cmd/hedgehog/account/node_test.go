@@ -48,7 +48,7 @@ func TestSellWhatTheAccountHas(t *testing.T) {
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "sell", "XRPUSDT", "--quantity", positions[0].Held.Floor().String()), program.ExitFailure,
 		"to sell what is there, use 'hedgehog sell XRPUSDT'")
 	says := programtest.MustRun(t, "sell", "XRPUSDT")
-	if !regexp.MustCompile(`^XRPUSDT: sold \d{3,4}(\.\d)? XRP; 20 XRP were not on the account\n$`).MatchString(says) {
+	if !regexp.MustCompile(`^XRPUSDT: sold \d{3,4}(\.\d)? XRP; 20 XRP were not on the account(; 0\.\d+ XRP are too little for an order)?\n$`).MatchString(says) {
 		t.Errorf("says %q", says)
 	}
 }

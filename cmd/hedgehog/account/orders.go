@@ -98,14 +98,14 @@ func sellNow(c *cli.Context, node *api.Client, order api.ManualOrder) error {
 		left = (*followed).unsold
 	}
 	known := false // after the first position has the new orders, the others do, too
-	err = await(c, node, positions, saleTimeout, func(f *followed) bool {
+	err = await(c, node, positions, saleTimeout, "to be sold", func(f *followed) bool {
 		known = known || f.has(&placed)
 		return known && left(f).IsZero()
 	})
 	if err != nil {
 		return orInterrupted(c, fmt.Errorf("ordered, but what was sold is not known: %w; to look: %s", err, look), look)
 	}
-	return printSale(c, order.Symbol, positions, left)
+	return printSale(c, node, order.Symbol, positions, left)
 }
 
 // printPosition prints what a position does.
@@ -130,7 +130,8 @@ func PositionCommand() *cli.Command {
 			Usage:     "sell what a position holds at the market price",
 			ArgsUsage: "POSITION",
 			Description: "POSITION is as hedgehog trade positions shows it. Its strategy continues and can open a new one; to\n" +
-				"prevent that, first use hedgehog trade shutdown. Example:\n\n" +
+				"prevent that, first use hedgehog trade shutdown. The command waits, and says what was sold, missing and left.\n" +
+				"The exit code is 1 if more is left than what is too little for an order. Example:\n\n" +
 				"  hedgehog position close XRPUSDT/grid/3",
 			Flags: command.ClientFlags(),
 			Action: func(c *cli.Context) error {
@@ -152,10 +153,10 @@ func PositionCommand() *cli.Command {
 					return orInterrupted(c, err, look)
 				}
 				positions := follow([]*api.Position{before}, &closing)
-				if err := await(c, node, positions, saleTimeout, func(f *followed) bool { return f.held().IsZero() }); err != nil {
+				if err := awaitSold(c, node, positions); err != nil {
 					return orInterrupted(c, fmt.Errorf("ordered, but what was sold is not known: %w; to look: %s", err, look), look)
 				}
-				return printSale(c, request.String(), positions, (*followed).held)
+				return printSale(c, node, request.String(), positions, (*followed).held)
 			},
 		}, adoptCommand(), releaseCommand()},
 	}

@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -23,6 +25,9 @@ import (
 // account lacks is known after two readings of the balance.
 const saleTimeout = 2 * time.Minute
 
+// usualSale is the time after which commands ask why a sale takes so long.
+const usualSale = time.Second
+
 // sale is what has become of coins that were to be sold, in the base asset.
 type sale struct {
 	Symbol  string          `json:"symbol"`
@@ -30,21 +35,35 @@ type sale struct {
 	Sold    decimal.Decimal `json:"sold"`
 	Missing decimal.Decimal `json:"missing"` // was not on the account
 	Left    decimal.Decimal `json:"left"`    // is still to be sold
+	Dust    decimal.Decimal `json:"dust"`    // is left too, but is too little for an order
+	// Positions are those that hold a part of Left. Remainder is the part that belongs to no position.
+	Positions []string        `json:"positions,omitempty"`
+	Remainder decimal.Decimal `json:"remainder,omitzero"`
+	Reason    string          `json:"reason,omitempty"` // why Left is not sold
 }
 
-func (s sale) isEmpty() bool { return s.Sold.IsZero() && s.Missing.IsZero() && s.Left.IsZero() }
+func (s sale) isEmpty() bool {
+	return s.Sold.IsZero() && s.Missing.IsZero() && s.Left.IsZero() && s.Dust.IsZero()
+}
 
 // String returns the sale as a sentence: "sold 916.5 XRP; 20 XRP were not on the account".
 func (s sale) String() string {
-	if s.isEmpty() {
-		return "nothing was sold: it was too little for an order"
-	}
 	texts := []string{fmt.Sprintf("sold %s %s", s.Sold, s.Asset)}
+	if s.Sold.Sign() <= 0 {
+		texts[0] = "nothing was sold"
+	}
 	if s.Missing.Sign() > 0 {
 		texts = append(texts, fmt.Sprintf("%s %s were not on the account", s.Missing, s.Asset))
 	}
 	if s.Left.Sign() > 0 {
-		texts = append(texts, fmt.Sprintf("%s %s are left", s.Left, s.Asset))
+		where := slices.Clone(s.Positions)
+		if s.Remainder.Sign() > 0 {
+			where = append(where, "remainders of ended positions")
+		}
+		texts = append(texts, fmt.Sprintf("%s %s are left in %s", s.Left, s.Asset, strings.Join(where, ", ")))
+	}
+	if s.Dust.Sign() > 0 {
+		texts = append(texts, fmt.Sprintf("%s %s are too little for an order", s.Dust, s.Asset))
 	}
 	return strings.Join(texts, "; ")
 }
@@ -54,10 +73,47 @@ func errLeft(all []sale) error {
 	var errs []error
 	for _, s := range all {
 		if s.Left.Sign() > 0 {
-			errs = append(errs, fmt.Errorf("%s: %s %s are not sold after %s; the cluster goes on trying: see hedgehog status", s.Symbol, s.Left, s.Asset, saleTimeout))
+			errs = append(errs, fmt.Errorf("%s: %s %s are not sold: %s", s.Symbol, s.Left, s.Asset, s.Reason))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// markets has the status of symbols by name. It only explains why something is not sold, so it can lack any.
+type markets map[string]api.SymbolStatus
+
+func readMarkets(ctx context.Context, node *api.Client) markets {
+	status, _ := node.Status(ctx) // see markets
+	m := make(markets)
+	for _, s := range status.Symbols {
+		m[s.Symbol] = s
+	}
+	return m
+}
+
+// isHalted reports whether the exchange accepts no orders of the symbol, so that it is no use to wait.
+func (m markets) isHalted(symbol string) bool { return m[symbol].Halted != "" }
+
+// explain sets the reasons that the sales lack.
+func explain(ctx context.Context, node *api.Client, all []sale) {
+	if errLeft(all) == nil {
+		return
+	}
+	m := readMarkets(ctx, node)
+	for i, s := range all {
+		if s.Left.Sign() <= 0 || s.Reason != "" {
+			continue
+		}
+		status, active := m[s.Symbol]
+		reason := cmp.Or(status.Halted, strings.TrimSuffix(status.TradingError, "."), "no sale has succeeded in time")
+		if active && status.Node == "" {
+			reason = "no node runs the symbol"
+		}
+		if len(s.Positions) > 0 {
+			reason += "; the cluster goes on trying"
+		}
+		all[i].Reason = reason + ": see hedgehog status"
+	}
 }
 
 // orInterrupted returns the error, or what to do after Ctrl-C has ended a command that may have changed something: the
@@ -89,9 +145,11 @@ func follow(positions []*api.Position, answer *api.Position) []*followed {
 	return list
 }
 
-// await reads the positions until done reports true for each, or the timeout has passed.
-func await(c *cli.Context, node *api.Client, positions []*followed, timeout time.Duration, done func(*followed) bool) error {
-	stop := command.ShowProgress(c, func() string { return "waiting for the exchange" })
+// await reads the positions until done reports true for each, or the timeout has passed. goal ends the line of progress.
+func await(c *cli.Context, node *api.Client, positions []*followed, timeout time.Duration, goal string, done func(*followed) bool) error {
+	var awaited atomic.Value
+	awaited.Store("the exchange")
+	stop := command.ShowProgress(c, func() string { return fmt.Sprint("waiting for ", awaited.Load()) })
 	defer stop()
 	errWaiting, ready := errors.New("waiting"), 0
 	err := command.Poll(c.Context, timeout, func(ctx context.Context) error {
@@ -100,6 +158,7 @@ func await(c *cli.Context, node *api.Client, positions []*followed, timeout time
 				return err
 			}
 			if !done(positions[ready]) {
+				awaited.Store(fmt.Sprintf("%s %s (%d of %d)", requestOf(positions[ready].before), goal, ready+1, len(positions)))
 				return errWaiting
 			}
 		}
@@ -175,27 +234,49 @@ func (f *followed) unsold() decimal.Decimal {
 	return f.held()
 }
 
-// sales adds up what was sold of the positions, by symbol. left returns what is still to be sold of one.
+// awaitSold waits until the positions hold nothing, but for those of symbols that the exchange has halted.
+func awaitSold(c *cli.Context, node *api.Client, positions []*followed) error {
+	read := sync.OnceValue(func() markets { return readMarkets(c.Context, node) })
+	began := time.Now()
+	return await(c, node, positions, saleTimeout, "to be sold", func(f *followed) bool {
+		return f.held().IsZero() || time.Since(began) > usualSale && read().isHalted(f.before.Symbol)
+	})
+}
+
+// sales adds up what was sold of the positions, by symbol. left returns what is still to be sold of one. What they
+// have passed on to the remainders of their books counts as dust: a trader does that only if it cannot sell it.
 func sales(positions []*followed, left func(*followed) decimal.Decimal) []sale {
 	var all []sale
 	for _, f := range positions {
-		i := slices.IndexFunc(all, func(s sale) bool { return s.Symbol == f.before.Symbol })
-		if i < 0 {
-			i = len(all)
-			all = append(all, sale{Symbol: f.before.Symbol, Asset: cmp.Or(f.latest.BaseAsset, "coins")})
+		s := saleOf(&all, f.before.Symbol, f.latest.BaseAsset)
+		gone, missing := f.latest.Sold.Sub(f.before.Sold), f.latest.Withdrawn.Sub(f.before.Withdrawn)
+		s.Sold, s.Missing = s.Sold.Add(gone).Sub(missing), s.Missing.Add(missing)
+		s.Dust = s.Dust.Add(f.before.Held).Sub(gone).Sub(f.held())
+		if quantity := left(f); quantity.Sign() > 0 {
+			s.Left, s.Positions = s.Left.Add(quantity), append(s.Positions, requestOf(f.before).String())
 		}
-		missing := f.latest.Withdrawn.Sub(f.before.Withdrawn)
-		all[i].Missing = all[i].Missing.Add(missing)
-		all[i].Sold = all[i].Sold.Add(f.latest.Sold.Sub(f.before.Sold).Sub(missing))
-		all[i].Left = all[i].Left.Add(left(f))
+	}
+	for i := range all {
+		all[i].Dust = decimal.Max(all[i].Dust, decimal.Zero) // the sale has included an earlier remainder
 	}
 	return all
 }
 
+// saleOf returns the sale of a symbol in a list, to which it adds one if necessary.
+func saleOf(all *[]sale, symbol, asset string) *sale {
+	i := slices.IndexFunc(*all, func(s sale) bool { return s.Symbol == symbol })
+	if i < 0 {
+		i = len(*all)
+		*all = append(*all, sale{Symbol: symbol, Asset: cmp.Or(asset, "coins")})
+	}
+	return &(*all)[i]
+}
+
 // printSale prints the first position, and what was sold of all, which have the same symbol. It returns an error if
 // something is left.
-func printSale(c *cli.Context, name string, positions []*followed, left func(*followed) decimal.Decimal) error {
+func printSale(c *cli.Context, node *api.Client, name string, positions []*followed, left func(*followed) decimal.Decimal) error {
 	all := sales(positions, left)
+	explain(c.Context, node, all)
 	document := struct {
 		*api.Position
 		Sale sale `json:"sale"`

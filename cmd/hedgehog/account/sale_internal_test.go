@@ -11,11 +11,11 @@ func TestWhatIsLeftIsAFailure(t *testing.T) {
 	if err := errLeft([]sale{xrp}); err != nil {
 		t.Errorf("nothing is left, and the error is %v", err)
 	}
-	xrp.Left = decimal.New(165, -1)
-	if got, want := xrp.String(), "sold 900 XRP; 20 XRP were not on the account; 16.5 XRP are left"; got != want {
+	xrp.Left, xrp.Positions, xrp.Reason = decimal.New(165, -1), []string{"XRPUSDT/grid/3"}, "no node runs the symbol"
+	if got, want := xrp.String(), "sold 900 XRP; 20 XRP were not on the account; 16.5 XRP are left in XRPUSDT/grid/3"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
-	const want = "XRPUSDT: 16.5 XRP are not sold after 2m0s; the cluster goes on trying: see hedgehog status"
+	const want = "XRPUSDT: 16.5 XRP are not sold: no node runs the symbol"
 	if err := errLeft([]sale{{Symbol: "BTCUSDT"}, xrp}); err == nil || err.Error() != want {
 		t.Errorf("error %v, want %q", err, want)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -51,29 +52,41 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 		}
 		return err
 	}
+	var before []api.Profit
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	ctx, stopReading := context.WithCancel(c.Context)
+	defer stopReading()
+	if halt.Level == strategy.HaltSell { // only to count what is sold of remainders; it can wait for a failed node
+		reading.Go(func() { before, _ = node.Profit(ctx, "") })
+	}
 	brief, cancel := context.WithTimeout(c.Context, time.Second)
 	_ = read(brief) // only to count what is cancelled at once: nothing may hold up the halt
 	cancel()
 	account, err := node.Halt(c.Context, halt)
+	if err != nil && c.Context.Err() != nil {
+		return errors.New("interrupted, and trading may not be halted; to look: hedgehog status")
+	}
 	if err != nil {
 		return err
 	}
 	err = read(c.Context)
 	if began := time.Now(); err == nil {
-		err = await(c, node, buying, cancelTimeout, func(f *followed) bool {
+		err = await(c, node, buying, cancelTimeout, "to cancel its buy orders", func(f *followed) bool {
 			return !slices.ContainsFunc(f.latest.Orders, func(o strategy.Order) bool {
 				return o.Side == exchange.Buy && o.Live() && (o.State == strategy.Open || time.Since(began) < outcomeTimeout)
 			})
 		})
 	}
-	if err == nil {
-		err = await(c, node, open, saleTimeout, func(f *followed) bool { return f.held().IsZero() })
+	result := halted{Account: account, Open: []strategy.Order{}}
+	if err == nil && halt.Level == strategy.HaltSell {
+		reading.Wait()
+		result.Sales, err = awaitAllSold(c, node, open, before)
 	}
 	if err != nil {
 		const look = "hedgehog trade positions"
 		return orInterrupted(c, fmt.Errorf("trading is halted, but what is left is not known: %w; to look: %s", err, look), look)
 	}
-	result := halted{Account: account, Open: []strategy.Order{}, Sales: slices.DeleteFunc(sales(open, (*followed).held), sale.isEmpty)}
 	for _, f := range buying {
 		result.addOrders(f)
 	}

@@ -200,7 +200,7 @@ await run([
       await dialog.getByText("REAL MONEY: this sells all positions").waitFor();
       check(w.overview.account.halt.level === "halt", "sold without a confirmation");
       await dialog.getByRole("button", { name: "Sell everything" }).click();
-      await banner.getByText("all positions are sold").waitFor();
+      await banner.getByText("all positions are to be sold").waitFor();
       await banner.getByRole("button", { name: "Resume" }).click();
       check(w.overview.account.halt.level === "sell", "resumed without a confirmation");
       await dialog.getByRole("button", { name: "Resume" }).click();

@@ -35,7 +35,7 @@ export function HaltButton() {
 const halted = {
   halt: "Nothing is bought, and open buy orders are cancelled.",
   cancel: "Nothing is bought, and open buy orders are cancelled.",
-  sell: "Nothing is bought, and all positions are sold at the market price.",
+  sell: "Nothing is bought, and all positions are to be sold at the market price. Their list shows what is left.",
 };
 
 /** Shows that trading is halted, with buttons to sell everything and to resume. */

@@ -1,0 +1,13 @@
+package account
+
+import (
+	"testing"
+	"time"
+)
+
+// SetRemainderTimeout sets how long "hedgehog halt --sell" waits for remainders, until the test ends.
+func SetRemainderTimeout(tb testing.TB, d time.Duration) {
+	usual := remainderTimeout
+	remainderTimeout = d
+	tb.Cleanup(func() { remainderTimeout = usual })
+}
