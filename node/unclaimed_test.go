@@ -128,7 +128,7 @@ func (r *restorable) onWebsite(side exchange.Side, quantity string) {
 	if _, err := r.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: order}); err != nil {
 		r.t.Fatal(err)
 	}
-	time.Sleep(time.Second)
+	time.Sleep(110 * time.Millisecond) // for the exchange's limit of orders
 }
 
 // wantUnclaimed checks that the only issue about unclaimed coins has the text, or that there is none if that is empty.
