@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/strategy/audit"
 )
 
 // Config says whom to tell what. Start from DefaultConfig. Except for Node it is the same on all nodes
@@ -132,9 +133,12 @@ func SplitURLs(list exchange.Secret) []exchange.Secret {
 // selects reports whether an issue is one that the configuration selects.
 func (c Config) selects(i api.Issue) bool {
 	return slices.ContainsFunc(c.Kinds, func(k string) bool {
-		return strings.EqualFold(k, string(i.Severity)) || strings.EqualFold(k, i.Kind)
+		return strings.EqualFold(k, string(i.Severity)) || strings.EqualFold(k, i.Kind) || strings.EqualFold(k, formerKinds[i.Kind])
 	})
 }
+
+// formerKinds are the kinds that issues had up to release 520b5db, which configurations may still name.
+var formerKinds = map[string]string{string(audit.Orders): "books and account differ", string(audit.Coins): "books and account differ"}
 
 // isQuiet reports whether messages about issues of a severity wait at a time.
 func (c Config) isQuiet(now time.Time, s api.Severity) bool {

@@ -51,6 +51,15 @@ func TestIssuesAreReportedAndSolved(t *testing.T) {
 	})
 }
 
+func TestFormerKindSelectsTheIssuesThatHaveReplacedIt(t *testing.T) {
+	c := Config{Kinds: []string{"books and account differ"}}
+	for kind, want := range map[string]bool{"orders differ": true, "coins differ": true, "not sold": false} {
+		if got := c.selects(issue(api.Critical, kind, "XRPUSDT")); got != want {
+			t.Errorf("%s is selected: %t, want %t", kind, got, want)
+		}
+	}
+}
+
 func TestEveryTextOfAnIssueIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -31,8 +31,8 @@ const (
 	// leasePause is how long a trader that has lost its lease waits before it checks for a new
 	// one. It is not a divisor of any other timeout, so that the two never coincide.
 	leasePause = 103 * time.Millisecond
-	// reconcileEvery is how often open orders are compared with those of the exchange, in case an
-	// update was lost without an interruption of the stream.
+	// reconcileEvery is how often a trader lists its open orders although the check has found no difference. That is for
+	// what the check does not see: late orders that have filled, the stops of others, and a new fee.
 	reconcileEvery = 2 * time.Minute
 	// recoverOrders is the number of latest orders and fills that are read after a recovery, the
 	// most that the exchange returns at once.

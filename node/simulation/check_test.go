@@ -41,13 +41,13 @@ func (c *readings) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.next.ServeHTTP(w, r)
 }
 
-// duringAMinute returns the counts of the next minute.
-func (c *readings) duringAMinute() (count, byNode map[string]int) {
+// duringTwoMinutes returns the counts of the next two minutes, in which each trader also lists its orders once.
+func (c *readings) duringTwoMinutes() (count, byNode map[string]int) {
 	c.mu.Lock()
 	clear(c.count)
 	clear(c.byNode)
 	c.mu.Unlock()
-	time.Sleep(time.Minute)
+	time.Sleep(2 * time.Minute)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return maps.Clone(c.count), maps.Clone(c.byNode)
@@ -84,13 +84,13 @@ func (m *stopMarket) wantProtection(want strategy.ProtectionState) {
 
 func TestOneReadingServesTheCluster(t *testing.T) {
 	for symbols, want := range map[int]map[string]int{
-		2:  {"orders of one": 2 * 11, "orders of all": 1, "price of one": 2 * 12},
-		10: {"orders of all": 12, "price of all": 12},
+		2:  {"orders of one": 2*22 + 2, "orders of all": 2, "price of one": 2 * 24},
+		10: {"orders of one": 10, "orders of all": 24, "price of all": 24},
 	} {
 		t.Run(fmt.Sprint(symbols, " symbols"), func(t *testing.T) {
 			withQuietPositions(t, symbols, func(m *stopMarket, c *readings) {
-				if count, byNode := c.duringAMinute(); !maps.Equal(count, want) || len(byNode) != len(m.names) {
-					t.Errorf("requests in a minute: %v from %v, want %v from all %d nodes", count, byNode, want, len(m.names))
+				if count, byNode := c.duringTwoMinutes(); !maps.Equal(count, want) || len(byNode) != len(m.names) {
+					t.Errorf("requests in two minutes: %v from %v, want %v from all %d nodes", count, byNode, want, len(m.names))
 				}
 				m.wantProtection(strategy.ProtectedByExchange)
 			})
