@@ -69,7 +69,7 @@ func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve fu
 		r.Body.Close()
 	}
 	ctx, what := r.Context(), fmt.Sprintf("%s %s %s", r.Method, r.URL, body)
-	if err := w.waitWhilePaused(ctx, inc); err != nil {
+	if err := w.admitRequest(ctx, inc, what); err != nil {
 		return nil, err
 	}
 	if *okx && to == venueName {
@@ -104,7 +104,7 @@ func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve fu
 	})
 	select {
 	case answer := <-answers:
-		if err := w.waitWhilePaused(ctx, inc); err != nil {
+		if err := w.admitRequest(ctx, inc, "answer to "+what); err != nil {
 			return nil, err
 		}
 		if answer == nil {

@@ -20,6 +20,7 @@ import (
 // arrive together.
 type stream struct {
 	w           *world
+	name        string       // tells it from the other streams
 	from, to    string       // participants at this end and at the other
 	incarnation *incarnation // at this end; nil for the exchange
 	local, peer net.Addr
@@ -58,6 +59,7 @@ func newStreams(w *world, from, to string, inc, otherInc *incarnation, a, b net.
 	dialled = &stream{w: w, from: from, to: to, incarnation: inc, local: a, peer: b, changed: make(chan struct{}, 1), waiting: make(map[int]func())}
 	accepted = &stream{w: w, accepted: true, from: to, to: from, incarnation: otherInc, local: b, peer: a, changed: make(chan struct{}, 1), waiting: make(map[int]func())}
 	dialled.other, accepted.other = accepted, dialled
+	dialled.name, accepted.name = fmt.Sprint(from, to, w.now()), fmt.Sprint(to, from, w.now())
 	return dialled, accepted
 }
 
@@ -82,7 +84,7 @@ func (s *stream) signal() {
 func (s *stream) Read(p []byte) (int, error) {
 	for {
 		if s.incarnation != nil {
-			if err := s.w.waitWhilePaused(context.Background(), s.incarnation); err != nil {
+			if err := s.w.admitRequest(context.Background(), s.incarnation, s.name); err != nil {
 				return 0, syscall.ECONNRESET
 			}
 		}

@@ -70,7 +70,7 @@ func TestStopsThatTriggerTogetherAtOKXAreBookedInTime(t *testing.T) {
 // stopMarket is a world whose trades the test makes.
 type stopMarket struct {
 	*world
-	price  exchange.Units
+	price exchange.Units
 }
 
 func newStopMarket(t *testing.T, dir string, power *storagetest.Disk, symbols int) *stopMarket {

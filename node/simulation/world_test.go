@@ -228,8 +228,8 @@ func (w *world) waitWhilePaused(ctx context.Context, inc *incarnation) error {
 	}
 }
 
-// admitRequest is waitWhilePaused for an incoming request. Requests that have arrived
-// during a pause continue at slightly different times.
+// admitRequest is waitWhilePaused for a request, a response or a stream. Those that have waited
+// during a pause continue at slightly different times, or chance would decide their order.
 func (w *world) admitRequest(ctx context.Context, inc *incarnation, what string) error {
 	if !w.paused(inc.name) {
 		return w.waitWhilePaused(ctx, inc)
