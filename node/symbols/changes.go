@@ -60,8 +60,8 @@ func describe(before, after exchange.Symbol) string {
 	old, now := reflect.ValueOf(before.Filters), reflect.ValueOf(after.Filters)
 	for i := range old.NumField() {
 		if from, to := fmt.Sprint(old.Field(i)), fmt.Sprint(now.Field(i)); from != to {
-			name := strings.ReplaceAll(old.Type().Field(i).Tag.Get("json"), "_", " ")
-			texts = append(texts, fmt.Sprintf("%s %s → %s", name, from, to))
+			name, _, _ := strings.Cut(old.Type().Field(i).Tag.Get("json"), ",")
+			texts = append(texts, fmt.Sprintf("%s %s → %s", strings.ReplaceAll(name, "_", " "), from, to))
 		}
 	}
 	return strings.Join(texts, ", ")

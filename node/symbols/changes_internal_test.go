@@ -21,6 +21,7 @@ func TestChangesOfSymbols(t *testing.T) {
 	}
 	stricter := symbol("STRICTER", "TRADING", "0.1")
 	stricter.Filters.MinNotional, stricter.Filters.MaxNumOrders = decimal.New(10, 0), 100
+	stricter.Filters.MarketMaxNotional = decimal.New(980, 0)
 	before := []exchange.Symbol{
 		symbol("SAME", "TRADING", "0.1"), symbol("ZEROS", "TRADING", "0.1"), symbol("COARSER", "TRADING", "0.01"),
 		symbol("STRICTER", "TRADING", "0.1"), symbol("HALTED", "TRADING", "0.1"), symbol("CLOSED", "TRADING", "0.1"),
@@ -43,7 +44,7 @@ func TestChangesOfSymbols(t *testing.T) {
 		"HALTED: trading halted by the exchange",
 		"NEW: listed by the exchange",
 		"RESUMED: trading resumed, tick size 0.1 → 0.01",
-		"STRICTER: min notional 5 → 10, max num orders 200 → 100",
+		"STRICTER: min notional 5 → 10, market max notional 0 → 980, max num orders 200 → 100",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("changes\n got %q\nwant %q", got, want)
