@@ -15,7 +15,7 @@ const (
 	// limitInterval is the interval of all rate limits: 2 seconds, and a reserve for requests that the network delays.
 	limitInterval = 2200 * time.Millisecond
 	// regularPercent and lowPriorityPercent are how much of a limit requests of these priorities may use.
-	regularPercent, lowPriorityPercent = 80, 60
+	regularPercent, lowPriorityPercent = 80, 70
 )
 
 // orderLimit is the limit that ExchangeInfo and Stats report.

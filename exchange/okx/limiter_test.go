@@ -48,6 +48,6 @@ func TestEachPriorityLeavesRequestsToTheNext(t *testing.T) {
 			cancel()
 			passed = append(passed, n)
 		}
-		want(t, passed, nil, "[12 4 4]")
+		want(t, passed, nil, "[14 2 4]")
 	})
 }
