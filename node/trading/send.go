@@ -26,9 +26,9 @@ func (t *Trader) send(a trader.Action) {
 	join, done := t.sent.Next()
 	t.call(func(ctx context.Context) func() {
 		defer done()
-		ctx, cancel := withGracePeriod(join(ctx), t.options.StopTimeout)
+		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 		defer cancel()
-		updates, err := trader.Place(ctx, t.exchange, a)
+		updates, err := trader.Place(join(ctx), t.exchange, a)
 		return func() {
 			if err != nil {
 				t.logger.Warn("order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
