@@ -4,12 +4,17 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
 	"hedgehog/storage/storagetest"
@@ -119,5 +124,84 @@ func TestEvidenceLastsWhileAnyNodeReadsTheExchange(t *testing.T) {
 		cut(m.names, false)
 		time.Sleep(30 * time.Second)
 		m.wantProtection(strategy.ProtectedByExchange)
+	})
+}
+
+// reconcile returns the differences of /reconcile, each as "problem" or "note", the sign of its amount, and its text.
+func (m *stopMarket) reconcile() (texts []string) {
+	m.tb.Helper()
+	var differences []api.Difference
+	m.must(m.callAPI(m.tb.Context(), m.machines[m.names[0]], http.MethodPost, "/reconcile", struct{}{}, &differences))
+	for _, d := range differences {
+		texts = append(texts, fmt.Sprint(map[bool]string{true: "problem", false: "note"}[d.Problem], " ", d.Amount.Sign(), " ", d.Text))
+	}
+	return texts
+}
+
+func TestReconcileExplainsWhatTheUserHasDone(t *testing.T) {
+	withQuietPositions(t, 1, func(m *stopMarket, _ *readings) {
+		if got := m.reconcile(); len(got) > 0 {
+			t.Errorf("differences %q, want none", got)
+		}
+		engine, symbol := m.venue.engine, m.symbols[0]
+		place := func(o exchange.OrderRequest) {
+			o.Symbol = symbol
+			m.recorder.checker.ExpectForeign(o.ClientID)
+			_, err := engine.Place(sim.PlaceRequest{Account: account, Order: o, UserAgent: "browser"})
+			m.must(err)
+		}
+		place(exchange.OrderRequest{ClientID: "web1", Side: exchange.Buy, Type: exchange.Market, Quantity: decimal.New(20, 0)})
+		place(exchange.OrderRequest{ClientID: "web2", Side: exchange.Sell, Type: exchange.Limit, Price: decimal.New(15, -1), Quantity: decimal.New(10, 0)})
+		want := []string{"note 1 Order web2 of S0USDT was not placed", "note -1 0.000005 BNB were withdrawn", "note 1 20 S0 were deposited", "note -1 19.992 USDT were withdrawn"}
+		if got := m.reconcile(); !slices.EqualFunc(got, want, strings.HasPrefix) {
+			t.Errorf("differences %q, want %q", got, want)
+		}
+
+		_, err := engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}, UserAgent: "browser"})
+		m.must(err)
+		rules, err := engine.Symbol(symbol)
+		m.must(err)
+		place(exchange.OrderRequest{ClientID: "web3", Side: exchange.Sell, Type: exchange.Limit, Price: decimal.New(15, -1),
+			Quantity: rules.FloorQuantity(engine.Free(account, rules.BaseAsset))})
+		time.Sleep(15 * time.Second) // the simulation's calls do not wait for a finding to last
+		if got := m.reconcile(); len(got) != 2 || !strings.HasPrefix(got[0], "problem 0 S0USDT: other orders need the S0") {
+			t.Errorf("differences %q, want the locked coins and then the order that locks them", got)
+		}
+	})
+}
+
+// Nodes can learn of a halt minutes later. They would cancel a stop, and the exchange would refuse the next one.
+func TestNewStopLossInAHaltedSymbolLeavesTheOldOne(t *testing.T) {
+	withQuietPositions(t, 1, func(m *stopMarket, _ *readings) {
+		rules, err := m.venue.engine.Symbol(m.symbols[0])
+		m.must(err)
+		rules.Status = exchange.StatusHalt
+		m.must(m.venue.engine.SetSymbol(rules))
+		m.must(m.retryAPI(m.machines[m.names[1]], http.MethodPatch, "/symbols/"+rules.Name, bookChange("naive", map[string]string{"stop_loss": "0.1"})))
+		time.Sleep(10 * time.Second)
+		if m.stops() != 1 {
+			t.Errorf("%d stops are at the exchange, want the old one", m.stops())
+		}
+		m.wantProtection(strategy.Unprotected)
+	})
+}
+
+// A node that has never seen the symbol has no rules for it.
+func TestBookOfADelistedSymbolIsStoppedByANewNode(t *testing.T) {
+	withQuietPositions(t, 2, func(m *stopMarket, _ *readings) {
+		symbol, owner := m.symbols[0], m.machines[m.names[0]]
+		m.must(m.venue.engine.Delist(symbol))
+		owner.shutdown()
+		time.Sleep(5 * time.Second)
+		owner.disk += ".new"
+		owner.start()
+		time.Sleep(10 * time.Second)
+		m.must(m.retryAPI(owner, http.MethodPatch, "/symbols/"+symbol, bookChange("naive", map[string]string{"status": "stopping"})))
+		time.Sleep(10 * time.Second)
+		var s api.Settings
+		m.must(m.callAPI(m.tb.Context(), owner, http.MethodGet, "/symbols/"+symbol, nil, &s))
+		if by := m.recorder.ownerOf(symbol); s.Books[0].Status != strategy.Off || by != owner.name {
+			t.Errorf("the book is %s at %s, want it off at %s", s.Books[0].Status, by, owner.name)
+		}
 	})
 }
