@@ -56,7 +56,7 @@ export function stage(p: Position): string {
 
 /** Says who sells a position when the price falls to its stop-loss. now is in milliseconds. */
 export function protectionOf({ protection: p }: Position, now: number): string {
-  if (!p || p.state === "none") return "–";
+  if (!p || (p.state === "none" && !p.reason)) return "–";
   if (p.state === "unprotected") return `UNPROTECTED for ${span(now / 1000 - (p.since_us ?? 0) / 1e6)}: ${p.reason}`;
   return p.reason ? `${p.state} (${p.reason})` : p.state;
 }

@@ -23,6 +23,7 @@ test("protection of a position", () => {
   const now = 1_570_795_200_000;
   const text = (protection: Protection) => protectionOf(position({ protection }), now);
   expect(protectionOf(position(), now)).toBe("–");
+  expect(text({ state: "none", reason: "too little" })).toBe("none (too little)");
   expect(text({ state: "none" })).toBe("–");
   expect(text({ state: "exchange" })).toBe("exchange");
   expect(text({ state: "node", reason: "all 5 stops are in use" })).toBe("node (all 5 stops are in use)");
