@@ -10,14 +10,12 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
 	"hedgehog/strategy/manual"
 	"hedgehog/strategy/trader"
 )
 
-const (
-	issueCoins     = "coins differ"
-	issueSearching = "searching for coins"
-)
+const issueSearching = "searching for coins"
 
 // Paths to which forwardToOwner sends claims.
 const (
@@ -53,7 +51,7 @@ func (app *App) unclaimedIssues(ctx context.Context) ([]api.Issue, error) {
 		case c.Open > 0:
 			text += fmt.Sprintf(" (open orders: %d)", c.Open)
 		}
-		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueCoins, Symbol: c.Symbol, Since: found.Final,
+		issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Coins), Symbol: c.Symbol, Since: found.Final,
 			Text: text + fmt.Sprintf(": move them to the book manual with 'hedgehog position adopt %s', or keep them as your own with 'hedgehog position release %[1]s'.", c.Symbol)})
 	}
 	return issues, nil

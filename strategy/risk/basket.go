@@ -57,7 +57,7 @@ func (b *Basket) Share() decimal.Decimal {
 // last place would stay empty forever. A new share replaces the orders of all books, so remainders may first grow by
 // the slack. At least half of the budget is left.
 func (b *Basket) Deduct() bool {
-	if !b.Remainders.Sub(b.Deducted).GreaterThan(b.Budget.Mul(slack)) {
+	if !b.Remainders.Sub(b.Deducted).GreaterThan(b.Budget.Mul(strategy.BudgetSlack)) {
 		return false
 	}
 	before := b.Deducted
@@ -70,6 +70,6 @@ func (b *Basket) Full() bool { return b.Open >= b.Hold || !b.covers(b.Share()) }
 
 // covers reports whether the budget has room for an amount. Remainders may exceed it until Deduct makes room for them.
 func (b *Basket) covers(amount decimal.Decimal) bool {
-	most := b.Budget.Mul(strategy.BudgetTolerance.Add(b.slack)).Add(decimal.Min(b.Remainders, b.Budget.Mul(slack)))
+	most := b.Budget.Mul(strategy.BudgetTolerance.Add(b.slack)).Add(decimal.Min(b.Remainders, b.Budget.Mul(strategy.BudgetSlack)))
 	return !b.Used.Add(amount).GreaterThan(most)
 }

@@ -11,10 +11,6 @@ import (
 	"hedgehog/strategy"
 )
 
-// slack is the part of a budget by which open orders may exceed it. Otherwise a commission would cancel the last order of
-// a book that uses all of it.
-var slack = decimal.New(1, -2)
-
 // BookKey identifies a book.
 type BookKey struct{ Symbol, Name string }
 
@@ -152,7 +148,7 @@ func (r Rules) checkOpen(o order, b *Book, at *checkInput) string {
 	if b.Basket != nil {
 		others := *b.Basket
 		others.count(&b.Totals, !b.Delisted, -1)
-		others.slack = slack
+		others.slack = strategy.BudgetSlack
 		r.Basket = &others
 	}
 	return r.check(o, at)
