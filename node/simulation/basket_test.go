@@ -42,6 +42,9 @@ func (w *world) basketSettings() strategy.Settings {
 		s.Strategy, s.StopLoss, s.MaxAge = "dca", decimal.New(2, -3), 0
 		params = map[string]string{"safety_orders": "1", "deviation": "0.001", "profit_target": "0.001"}
 	}
+	if w.hasFault(loweredLimit) { // its buy orders have to outlast the dips
+		s.Strategy, params = "dca", map[string]string{"safety_orders": "2", "deviation": "0.01", "profit_target": "0.01"}
+	}
 	s.Params = make(strategy.Params)
 	for name, value := range params {
 		s.Params[name] = decimal.RequireFromString(value)

@@ -86,10 +86,11 @@ var mutants = mutanttest.Mutants{
 			window = min(window, deadline.Time().Sub(timestamp.Time()))
 		}`}},
 	"stopped trader leaves its request behind": {{"node/trading/send.go",
-		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
+		`		ctx, cancel := withGracePeriod(join(ctx), t.options.StopTimeout)
 		defer cancel()
 		updates`,
-		`		if !MUTANT {
+		`		ctx = join(ctx)
+		if !MUTANT {
 			longer, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 			defer cancel()
 			ctx = longer
@@ -283,4 +284,66 @@ var mutants = mutanttest.Mutants{
 	"end of a shutdown turns off what was turned on": {{"storage/settings.go",
 		`if c.ExpectStatus != "" && b.Status != c.ExpectStatus {`,
 		`if c.ExpectStatus != "" && b.Status != c.ExpectStatus && !MUTANT {`}},
+}
+
+// lastingMutants are the mutants that only runs with -lasting find. Each brings back a cause for which coins were not sold,
+// or bought without permission, and nobody was told.
+var lastingMutants = mutanttest.Mutants{
+	"lasting: order updates are trusted": {{"node/parts/evidence.go",
+		`if isNew && report.Behind(symbol, t.Status().Book) {`,
+		`if isNew && report.Behind(symbol, t.Status().Book) && !MUTANT {`}},
+	"lasting: exits wait for trades": {{"node/trading/price.go",
+		`t.book.Quote(now, price.Time, price.Value)`,
+		`if !MUTANT {
+		t.book.Quote(now, price.Time, price.Value)
+	}`}},
+	"lasting: locked coins are not reported": {
+		{"strategy/audit/coins.go",
+			`case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0:`,
+			`case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0 && !MUTANT:`},
+		{"strategy/audit/audit.go",
+			`found := checkExits(r)`,
+			`found := checkExits(r)
+	if MUTANT && r.Account != nil && len(r.Foreign()) > 0 {
+		found = nil
+	}`}},
+	"lasting: small positions are not sold together": {
+		{"strategy/trader/position.go",
+			`if p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() &&`,
+			`if !MUTANT && p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() &&`},
+		{"strategy/trader/exits.go",
+			`b.sellRemainder()`,
+			`if !MUTANT {
+		b.sellRemainder()
+	}`}},
+	"lasting: sale above the maximum is not divided": {{"strategy/trader/parts.go",
+		`if most.IsZero() || !quantity.GreaterThan(most) {`,
+		`if MUTANT || most.IsZero() || !quantity.GreaterThan(most) {`}},
+	"lasting: rejected sale is not halved": {{"strategy/trader/parts.go",
+		`if !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) ||`,
+		`if MUTANT || !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) ||`}},
+	"lasting: lowered limit leaves buy orders": {{"node/parts/standing.go",
+		`v.start(ctx, revoked)`,
+		`if !MUTANT {
+				v.start(ctx, revoked)
+			}`}},
+	"lasting: lowered basket leaves buy orders": {
+		{"node/parts/standing.go",
+			`for _, id := range b.Revoke(now, reasons) {`,
+			`if MUTANT && b.Settings().Basket {
+			return nil
+		}
+		for _, id := range b.Revoke(now, reasons) {`},
+		{"strategy/trader/budget.go",
+			`if b.definition.Requests || !used.GreaterThan(b.settings.Budget) {`,
+			`if MUTANT && b.settings.Basket || b.definition.Requests || !used.GreaterThan(b.settings.Budget) {`}},
+	"lasting: pause leaves buy orders": {{"strategy/trader/budget.go",
+		`if !b.mayBuy() {`,
+		`if !b.mayBuy() && !(MUTANT && b.settings.MayBuy() && !b.leaving) {`}},
+	"lasting: evidence never expires": {{"strategy/audit/evidence.go",
+		`case !e.Checked:`,
+		`case !e.Checked && !MUTANT:`}},
+	"lasting: every finding is a problem": {{"strategy/audit/report.go",
+		`return r.Time-f.Since < LastsFor`,
+		`return r.Time-f.Since < LastsFor && !MUTANT`}},
 }

@@ -32,6 +32,8 @@ type foundMutant struct {
 }
 
 func TestEveryMutantIsFound(t *testing.T) {
+	mutants := maps.Clone(mutants)
+	maps.Copy(mutants, lastingMutants)
 	if *chosenMutants == "" {
 		mutanttest.Check(t, mutants)
 		t.Skip("takes minutes; run it with -mutants .")
@@ -62,19 +64,29 @@ func TestEveryMutantIsFound(t *testing.T) {
 		return
 	}
 	// The same seeds must pass without a mutant.
-	last := 1
+	last := make(map[string]int)
 	for _, f := range all {
-		last = max(last, f.seed)
+		last[modeOf(f.mutant)] = max(last[modeOf(f.mutant)], f.seed)
 	}
-	if output, err := runMutant(t.Context(), binary, "", last); err != nil {
-		t.Errorf("seeds 1 to %d without a mutant:  %v\n%s", last, err, ending(output))
+	for mode, seeds := range last {
+		if output, err := runMutant(t.Context(), binary, "", mode, seeds); err != nil {
+			t.Errorf("seeds 1 to %d with %s and without a mutant:  %v\n%s", seeds, mode, err, ending(output))
+		}
 	}
+}
+
+// modeOf returns the flag for the runs that are to find a mutant.
+func modeOf(mutant string) string {
+	if lastingMutants[mutant] != nil {
+		return "-lasting"
+	}
+	return "-busy"
 }
 
 // findMutant runs seeds with the mutant enabled until one of them fails.
 func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant {
 	began := time.Now()
-	output, err := runMutant(t.Context(), binary, name, mutantSeeds)
+	output, err := runMutant(t.Context(), binary, name, modeOf(name), mutantSeeds)
 	switch exit := (*exec.ExitError)(nil); {
 	case err == nil:
 		t.Fatalf("not detected in %d seeds", mutantSeeds)
@@ -93,9 +105,9 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 }
 
 // runMutant runs the given number of seeds one after the other, until one fails.
-func runMutant(ctx context.Context, binary mutanttest.Binary, mutant string, seeds int) ([]byte, error) {
+func runMutant(ctx context.Context, binary mutanttest.Binary, mutant, mode string, seeds int) ([]byte, error) {
 	return binary.Run(ctx, mutant, "-test.run", "^TestSeeds$", "-test.timeout", "20m",
-		"-seeds", strconv.Itoa(seeds), "-worker", "1/1", "-first", "-busy", "-baskets="+strconv.FormatBool(*withBaskets))
+		"-seeds", strconv.Itoa(seeds), "-worker", "1/1", "-first", mode, "-baskets="+strconv.FormatBool(*withBaskets))
 }
 
 func ending(output []byte) []byte { return output[max(0, len(output)-4000):] }
