@@ -60,12 +60,18 @@ func (w *world) basketStart(top, hold int, share int64, without ...string) api.B
 	return api.BasketChange{Top: &top, Hold: &hold, Without: &without, Trading: bookChange("", s).Trading}
 }
 
+// placeBudget is the budget of each place when the operator starts the basket.
+const placeBudget = 600
+
 // fillBasket starts the basket with more members than places, and waits until it is full.
 func (w *world) fillBasket() {
 	if !w.hasBasket() {
 		return
 	}
 	first, hold := w.machines[w.names[0]], 1+w.randomInt("places", len(w.symbols)-1)
+	if w.hasFault(loweredLimit) {
+		hold = len(w.symbols) - 1
+	}
 	var all []api.Basket
 	undone := false
 	for began := w.now(); w.now()-began < fillBound; time.Sleep(w.randomDuration("operator looks at the basket", 200*time.Millisecond, 300*time.Millisecond)) {
@@ -79,11 +85,10 @@ func (w *world) fillBasket() {
 		switch {
 		case err != nil, len(all) > 0 && all[0].Choosing:
 		case len(all) == 0 || all[0].Hold != hold || members(all[0]) < eligible: // also after a request that took effect late
-			err := w.callAPI(context.Background(), first, http.MethodPost, "/baskets/"+basketName+"/start", w.basketStart(len(w.symbols), hold, 600), nil)
+			err := w.callAPI(context.Background(), first, http.MethodPost, "/baskets/"+basketName+"/start", w.basketStart(len(w.symbols), hold, placeBudget), nil)
 			w.logf("operator: starts the basket with %d places: %s", hold, outcome(err))
 		case all[0].Full:
 			w.logf("the basket is full after %v", w.now()-began)
-			w.places = hold
 			return
 		case w.now()-began > fillBound/3 && !undone: // a halt or a limit whose request timed out can take effect late
 			w.logf("operator: undoes the changes of users again: %s", outcome(w.resetUserChanges()))

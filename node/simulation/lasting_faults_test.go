@@ -214,10 +214,9 @@ func (e *lastingRun) lowerLimit() error {
 	method, path, body := http.MethodPut, "/limits", any(&limits)
 	var most usage
 	switch kind := w.randomInt("lowered limit", 3); {
-	case w.hasBasket():
-		scopes = []scope{{book: basketName}}
-		most.cost = decimal.Max(lowered(scopes[0]), decimal.NewFromInt(100)) // enough for an order in each place
-		method, path, body = http.MethodPost, "/baskets/"+basketName+"/start", api.BasketChange{Hold: &w.places, Trading: bookChange("", map[string]any{"budget": most.cost}).Trading}
+	case w.hasBasket(): // to one place: with another budget for each book, strategies would replace their orders anyway
+		scopes, most.cost = []scope{{book: basketName}}, decimal.NewFromInt(placeBudget)
+		method, path, body = http.MethodPost, "/baskets/"+basketName+"/start", api.BasketChange{Hold: new(1), Trading: bookChange("", map[string]any{"budget": most.cost}).Trading}
 	case kind == 0:
 		most.cost = lowered(scope{})
 		limits.Assets = map[string]strategy.AssetLimits{"USDT": {Budget: most.cost}}

@@ -86,11 +86,10 @@ var mutants = mutanttest.Mutants{
 			window = min(window, deadline.Time().Sub(timestamp.Time()))
 		}`}},
 	"stopped trader leaves its request behind": {{"node/trading/send.go",
-		`		ctx, cancel := withGracePeriod(join(ctx), t.options.StopTimeout)
+		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 		defer cancel()
 		updates`,
-		`		ctx = join(ctx)
-		if !MUTANT {
+		`		if !MUTANT {
 			longer, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 			defer cancel()
 			ctx = longer
@@ -327,16 +326,12 @@ var lastingMutants = mutanttest.Mutants{
 		`if !MUTANT {
 				v.start(ctx, revoked)
 			}`}},
-	"lasting: lowered basket leaves buy orders": {
-		{"node/parts/standing.go",
-			`for _, id := range b.Revoke(now, reasons) {`,
-			`if MUTANT && b.Settings().Basket {
+	"lasting: lowered basket leaves buy orders": {{"node/parts/standing.go",
+		`for _, id := range b.Revoke(now, reasons) {`,
+		`if MUTANT && b.Settings().Basket {
 			return nil
 		}
-		for _, id := range b.Revoke(now, reasons) {`},
-		{"strategy/trader/budget.go",
-			`if b.definition.Requests || !used.GreaterThan(b.settings.Budget) {`,
-			`if MUTANT && b.settings.Basket || b.definition.Requests || !used.GreaterThan(b.settings.Budget) {`}},
+		for _, id := range b.Revoke(now, reasons) {`}},
 	"lasting: pause leaves buy orders": {{"strategy/trader/budget.go",
 		`if !b.mayBuy() {`,
 		`if !b.mayBuy() && !(MUTANT && b.settings.MayBuy() && !b.leaving) {`}},

@@ -41,7 +41,6 @@ type world struct {
 	gossip   *gossipNet
 	recorder *recorder
 	history  checkertest.History
-	places   int      // of the basket when it was last full
 	coverage coverage // set when the run has ended
 
 	mu           sync.Mutex // guards the following fields, and fields of machines and incarnations
