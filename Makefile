@@ -80,7 +80,7 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program ./cmd/hedgehog/backtest -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
 
 check: SEEDS = 100
-check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx faults upgrade-check ## everything that has to hold before a commit
+check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx simulate-lasting faults upgrade-check ## everything that has to hold before a commit
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -136,13 +136,18 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 SEEDS   ?= 300
 OKX     ?= false
 LASTING ?= false
-.PHONY: simulate simulate-okx mutants
+.PHONY: simulate simulate-okx simulate-lasting mutants
 simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -seeds $(SEEDS)
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 
 simulate-okx:
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx -seeds 10
+
+# Each lasting fault alone, and with a second one.
+simulate-lasting:
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -lasting -seeds 26
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -lasting -okx -seeds 26
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
