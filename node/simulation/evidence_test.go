@@ -199,6 +199,8 @@ const (
 	overviewEvery = 4*time.Second + 1
 	// calmBound is how long after a disturbance a problem that it has caused may be shown.
 	calmBound = 12 * time.Second
+	// answerBound is how long the log may lack the outcome of an order that has arrived in time.
+	answerBound = 3 * time.Second
 )
 
 // positionProblems are the kinds of problems with positions.
@@ -245,7 +247,7 @@ func (w *world) isFalseAlarm(i api.Issue) bool {
 type disturbances struct {
 	lasting bool
 	until   map[string]time.Duration // by symbol; "" for all
-	unknown map[string]time.Duration // by symbol: until when an order can have an unknown outcome
+	waited  map[string]time.Duration // by symbol: until when an order had an unknown outcome, for more than answerBound
 	failing map[bookKey]bool         // books whose last market sale has failed
 }
 
@@ -278,13 +280,18 @@ func (d *disturbances) recordSale(e *sim.JournalEntry, now time.Duration) {
 	}
 }
 
-// salesWait reports whether a symbol can have had an order with an unknown outcome within calmBound. A trader waits a
-// minute for such an order, and cannot sell its coins meanwhile.
+// salesWait reports whether a symbol has had an order with an unknown outcome within calmBound. A trader waits a minute for
+// such an order, and cannot sell its coins meanwhile.
 func (r *recorder) salesWait(symbol string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	last, had := r.disturbed.unknown[symbol]
-	return had && r.w.now() < last+calmBound
+	for p, since := range r.unknown {
+		if p.symbol == symbol && r.w.now()-since > answerBound {
+			return true
+		}
+	}
+	until, had := r.disturbed.waited[symbol]
+	return had && r.w.now() < until+calmBound
 }
 
 // calm reports whether a symbol has had no disturbance for calmBound. If it is empty, only those of all symbols count.
