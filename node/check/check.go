@@ -41,9 +41,9 @@ type Cluster interface {
 type Traders interface {
 	// Watches returns what the node knows of the symbols that it trades.
 	Watches() map[string]audit.Watch
-	// Prompt has all traders answer, and passes them the prices of the latest report. If isNew is set, those whose orders
-	// differ compare them with the exchange. It does not block.
-	Prompt(report *audit.Report, isNew bool)
+	// Prompt has all traders answer, and passes them what is new in the latest report. before is that of the previous
+	// call, which can be the same. It does not block.
+	Prompt(report, before *audit.Report)
 }
 
 // Checker makes the node's readings and collects the evidence of all nodes. Its methods are safe for concurrent use.
@@ -226,13 +226,13 @@ func (c *Checker) check(ctx context.Context, all bool) (*audit.Reading, *audit.R
 	if err != nil {
 		return nil, nil, err
 	}
-	reading, prices, err := c.read(ctx, all)
+	reading, err := c.read(ctx, all)
 	if err != nil {
 		return nil, nil, err
 	}
 	last := c.Report()
 	next := last.Follow(reading)
-	next.Node, next.Index, next.Prices = c.cluster.Name(), applied, prices
+	next.Node, next.Index = c.cluster.Name(), applied
 	for _, f := range next.Lasting() {
 		if last.Time-f.Since < audit.LastsFor {
 			c.log.Warn("books and exchange differ", "symbol", f.Symbol, "book", f.Book, "finding", f.Key, "reason", f.Reason)

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/storage"
 	"hedgehog/strategy"
@@ -27,23 +25,22 @@ const (
 	maxSingle = 8
 )
 
-// read reads the holdings, the balances, the open orders and the books, in the order that audit.Check relies on. It also
-// returns the prices that it had to request.
-func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, map[string]audit.Price, error) {
+// read reads the holdings, the balances, the open orders, the books and the prices, in the order that audit.Check relies on.
+func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, error) {
 	ctx, cancel := context.WithTimeout(exchange.WithRegular(ctx), readTimeout)
 	defer cancel()
 	id, _ := c.cluster.Cluster()
 	r := &audit.Reading{Time: c.now(), Prefix: trader.ClusterPrefix(id), Markets: make(map[string]*audit.Market)}
 	if !c.config.Paper {
 		if err := c.readAccount(ctx, r, all); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 	}
 	if err := c.readBooks(ctx, r); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	prices, err := c.readPrices(ctx, r)
-	return r, prices, err
+	c.readPrices(ctx, r)
+	return r, nil
 }
 
 func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (err error) {
@@ -142,61 +139,4 @@ func (c *Checker) readBooks(ctx context.Context, r *audit.Reading) error {
 		m.Books = append(m.Books, b)
 	}
 	return nil
-}
-
-// readPrices sets the prices of the markets, and returns those that it has requested. A stream without a recent trade can
-// be quiet or broken, so the exchange is asked then.
-func (c *Checker) readPrices(ctx context.Context, r *audit.Reading) (map[string]audit.Price, error) {
-	var old []string
-	statements := c.statements()
-	for symbol, m := range r.Markets {
-		var latest audit.Price
-		for _, s := range statements {
-			if trade := s.Watches[symbol].Trade; trade.Time > latest.Time {
-				latest = trade
-			}
-		}
-		m.Price = latest.Value.Decimal()
-		if r.Time-latest.Time >= audit.Every && m.NeedsPrice() && m.Rules.Status != exchange.StatusDelisted {
-			old = append(old, symbol)
-		}
-	}
-	slices.Sort(old)
-	requested, asked := make(map[string]audit.Price), c.now()
-	request := c.requestPrice
-	if len(old) > maxSingle {
-		all, err := c.client.Prices(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("read the prices: %w", err)
-		}
-		request = func(ctx context.Context, symbol string) (decimal.Decimal, error) {
-			if price, ok := all[symbol]; ok {
-				return price, nil
-			}
-			return c.requestPrice(ctx, symbol) // to find out why it has none
-		}
-	}
-	for _, symbol := range old {
-		m := r.Markets[symbol]
-		price, err := request(ctx, symbol)
-		if errors.Is(err, exchange.ErrUnknownSymbol) {
-			m.Rules.Status = exchange.StatusDelisted
-			c.symbols.Refresh()
-		} else if err != nil {
-			return nil, fmt.Errorf("read the price of %s: %w", symbol, err)
-		}
-		if units, ok := exchange.UnitsOf(price); ok && units > 0 {
-			m.Price, requested[symbol] = price, audit.Price{Value: units, Time: asked}
-		}
-	}
-	return requested, nil
-}
-
-// requestPrice returns the latest price of a symbol, or 0 if it has had no trade.
-func (c *Checker) requestPrice(ctx context.Context, symbol string) (decimal.Decimal, error) {
-	candles, err := c.client.Candles(ctx, symbol, 1, 1)
-	if err != nil || len(candles) == 0 {
-		return decimal.Zero, err
-	}
-	return candles[0].Close, nil
 }

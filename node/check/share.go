@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -64,7 +65,7 @@ func (c *Checker) Statement() Statement {
 
 // share fetches the statements of the other nodes and prompts the traders, until ctx ends.
 func (c *Checker) share(ctx context.Context) error {
-	var prompted *audit.Report
+	prompted := c.Report()
 	for {
 		var fetching sync.WaitGroup
 		for _, p := range c.cluster.Peers() {
@@ -74,7 +75,7 @@ func (c *Checker) share(ctx context.Context) error {
 		}
 		fetching.Wait()
 		report := c.Report()
-		c.traders.Prompt(report, report != prompted)
+		c.traders.Prompt(report, prompted)
 		prompted = report
 		if err := exchange.Sleep(ctx, shareEvery); err != nil {
 			return err
@@ -127,6 +128,9 @@ func (c *Checker) Evidence() func(symbol string) audit.Evidence {
 		if !watched {
 			watch.Halted, _ = c.symbols.Halted(symbol)
 		}
-		return audit.Evidence{Now: now, Checked: report.Fresh(now), Findings: findings[symbol], Watch: watch, Earlier: owner.earlier}
+		return audit.Evidence{
+			Now: now, Checked: report.Fresh(now), Findings: findings[symbol], Unpriced: slices.Contains(report.Unpriced, symbol),
+			Watch: watch, Earlier: owner.earlier,
+		}
 	}
 }

@@ -27,6 +27,8 @@ type readings struct {
 	mu   sync.Mutex
 	// count has the requests for orders and prices by what they ask for, and byNode those for orders by their sender.
 	count, byNode map[string]int
+	// fails reports whether a request gets an error. It may be nil.
+	fails func(*http.Request) bool
 }
 
 func (c *readings) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -42,7 +44,12 @@ func (c *readings) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			c.count["price of "+scope]++
 		}
 	}
+	fails := c.fails != nil && c.fails(r)
 	c.mu.Unlock()
+	if fails {
+		http.Error(w, "try again later", http.StatusServiceUnavailable)
+		return
+	}
 	c.next.ServeHTTP(w, r)
 }
 
@@ -124,6 +131,30 @@ func TestEvidenceLastsWhileAnyNodeReadsTheExchange(t *testing.T) {
 		cut(m.names, false)
 		time.Sleep(30 * time.Second)
 		m.wantProtection(strategy.ProtectedByExchange)
+	})
+}
+
+func TestPriceThatCannotBeReadConcernsOnlyItsSymbol(t *testing.T) {
+	withQuietPositions(t, 2, func(m *stopMarket, c *readings) {
+		fail := func(fails func(*http.Request) bool) {
+			c.mu.Lock()
+			c.fails = fails
+			c.mu.Unlock()
+			time.Sleep(40 * time.Second)
+		}
+		single := func(r *http.Request) bool {
+			return r.URL.Path == "/api/v3/klines" && r.URL.Query().Get("symbol") == m.symbols[0]
+		}
+		fail(single)
+		m.wantProtection(strategy.ProtectedByExchange)
+		fail(func(r *http.Request) bool { return single(r) || r.URL.Path == "/api/v3/ticker/price" })
+		var positions []*api.Position
+		m.must(m.callAPI(m.tb.Context(), m.machines[m.names[0]], http.MethodGet, "/positions", nil, &positions))
+		for _, p := range positions {
+			if got := p.Protection.State == strategy.Unprotected; got != (p.Symbol == m.symbols[0]) {
+				t.Errorf("%s is %+v, want only %s unprotected", p.Symbol, p.Protection, m.symbols[0])
+			}
+		}
 	})
 }
 

@@ -289,8 +289,8 @@ var mutants = mutanttest.Mutants{
 // or bought without permission, and nobody was told.
 var lastingMutants = mutanttest.Mutants{
 	"lasting: order updates are trusted": {{"node/parts/evidence.go",
-		`if isNew && report.Behind(symbol, t.Status().Book) {`,
-		`if isNew && report.Behind(symbol, t.Status().Book) && !MUTANT {`}},
+		`if report != before && report.Has(audit.Orders, symbol, book) {`,
+		`if report != before && report.Has(audit.Orders, symbol, book) && !MUTANT {`}},
 	"lasting: exits wait for trades": {{"node/trading/price.go",
 		`t.book.Quote(now, price.Time, price.Value)`,
 		`if !MUTANT {

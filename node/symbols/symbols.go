@@ -258,6 +258,9 @@ func (r *Registry) Rules(symbol string) (exchange.Symbol, error) {
 	}
 }
 
+// statusInvalid is the status of a symbol that is listed with rules that cannot be used. It counts as halted.
+const statusInvalid = "INVALID"
+
 // LastRules is Rules for symbols that books may still hold. One that the exchange does not list any more has its last
 // stored rules and the status exchange.StatusDelisted; of one that this node has never seen, only the name is known.
 func (r *Registry) LastRules(ctx context.Context, symbol string) (exchange.Symbol, error) {
@@ -266,7 +269,12 @@ func (r *Registry) LastRules(ctx context.Context, symbol string) (exchange.Symbo
 		return rules, nil
 	}
 	rules, _, err := r.db.Rules(ctx, symbol)
-	if rules.Name = symbol; errors.Is(unknown, exchange.ErrUnknownSymbol) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch rules.Name = symbol; {
+	case r.skipped[symbol] != "":
+		rules.Status = statusInvalid
+	case errors.Is(unknown, exchange.ErrUnknownSymbol):
 		rules.Status = exchange.StatusDelisted
 	}
 	return rules, err

@@ -16,11 +16,21 @@ func (t *Trader) Prompt(price audit.Price) {
 	t.signal()
 }
 
+// CoinsFreed is trader.Book.CoinsFreed. It is safe for concurrent use and does not block.
+func (t *Trader) CoinsFreed() {
+	t.freed.Store(true)
+	t.signal()
+}
+
 // Answered returns when the Trader has last answered Prompt while it had a price, or 0. It is safe for concurrent use.
 func (t *Trader) Answered() exchange.Micros { return exchange.Micros(t.answered.Load()) }
 
-// answer answers the latest Prompt.
+// answer passes on what the check has found, and answers the latest Prompt.
 func (t *Trader) answer() {
+	if t.freed.Swap(false) {
+		t.book.CoinsFreed(t.options.Now())
+		t.perform()
+	}
 	price := t.prompt.Swap(nil)
 	if price == nil {
 		return

@@ -26,6 +26,8 @@ type Evidence struct {
 	// Checked reports whether the latest Report is fresh. Findings are its lasting ones.
 	Checked  bool
 	Findings []Finding
+	// Unpriced reports whether it has no price for the symbol, although one is needed.
+	Unpriced bool
 	// Watch is that of the symbol's owner.
 	Watch
 	// Earlier reports whether the owner has a release that gives no evidence. That it lives stands in for its traders' answers.
@@ -59,6 +61,8 @@ func (e *Evidence) Confirm(p *strategy.Position, claimed strategy.Protection) st
 		return claimed
 	case !e.Checked:
 		unprotected.Reason = "no node has been able to read the exchange lately"
+	case e.Unpriced:
+		unprotected.Reason = "no trades arrive, and the price cannot be read"
 	case claimed.State != strategy.ProtectedByExchange && !e.Earlier && e.Now-e.Answered[p.Book] >= answerFor:
 		unprotected.Reason = "no trader watches the price"
 	default:

@@ -14,13 +14,14 @@ import (
 func checkExits(r *Reading) (found []Finding) {
 	for m, b := range r.books() {
 		var numbers []int64
+		delisted := m.Rules.Status == exchange.StatusDelisted
 		due, cost := decimal.Zero, decimal.Zero
 		for _, p := range b.Positions {
 			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.AveragePrice(), p.High)) {
 				numbers, due, cost = append(numbers, p.Number), due.Add(p.Held), cost.Add(p.Invested())
 			}
 		}
-		if average := b.State.RemainderPrice(); average.Sign() > 0 && m.mustSell(b, average, average) {
+		if average := b.State.RemainderPrice(); average.Sign() > 0 && !delisted && m.mustSell(b, average, average) {
 			numbers, due, cost = append(numbers, NoPosition), due.Add(b.State.Remainder), cost.Add(b.State.RemainderCost)
 		}
 		price := m.Price
@@ -31,8 +32,9 @@ func checkExits(r *Reading) (found []Finding) {
 			continue
 		}
 		reason, advice := m.Rules.BaseAsset+" should have been sold, and is still there", "Look for the cause in 'hedgehog status', or sell it at the exchange"
-		if m.Rules.Status == exchange.StatusDelisted {
-			reason, advice = "the exchange has delisted the symbol, so nothing can sell its positions", "Sell the coins in another symbol, or withdraw them"
+		if delisted {
+			reason = "the exchange has delisted the symbol, so nothing can sell its positions"
+			advice = "Sell the coins in another symbol or withdraw them, and end the positions with 'hedgehog position close'"
 		}
 		for _, n := range numbers {
 			found = append(found, Finding{

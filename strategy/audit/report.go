@@ -33,6 +33,8 @@ type Report struct {
 	Findings []Finding `json:"findings,omitempty"`
 	// Prices are those that were requested, since no stream had a recent one.
 	Prices map[string]Price `json:"prices,omitempty"`
+	// Unpriced are the symbols for which that has failed, sorted.
+	Unpriced []string `json:"unpriced,omitempty"`
 	// Symbols are those that have open orders, sorted. AllRead is the time of the latest reading that asked for all symbols.
 	Symbols []string        `json:"symbols,omitempty"`
 	AllRead exchange.Micros `json:"all_read_us"`
@@ -44,9 +46,9 @@ type Price struct {
 	Time  exchange.Micros `json:"time_us"`
 }
 
-// Follow returns the report of the reading after r, without Node, Index and Prices.
+// Follow returns the report of the reading after r, without Node and Index.
 func (r *Report) Follow(in *Reading) *Report {
-	next := &Report{Time: in.Time, Next: in.Time + Every, Findings: Check(in), AllRead: r.AllRead}
+	next := &Report{Time: in.Time, Next: in.Time + Every, Findings: Check(in), Prices: in.Prices, Unpriced: in.Unpriced, AllRead: r.AllRead}
 	if a := in.Account; a != nil {
 		next.Next = in.Time + min(max(Every, perOrder*exchange.Micros(len(a.Open))), MaxEvery)
 		for i := range a.Open {
@@ -86,7 +88,7 @@ func (r *Report) Lasting() []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return r.Time-f.Since < LastsFor })
 }
 
-// Behind reports whether a book may lack news of its orders.
-func (r *Report) Behind(symbol, book string) bool {
-	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == Orders && f.Symbol == symbol && f.Book == book })
+// Has reports whether the report has a finding of a kind about a book, whether it has lasted or not.
+func (r *Report) Has(kind Kind, symbol, book string) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == kind && f.Symbol == symbol && f.Book == book })
 }

@@ -30,7 +30,7 @@ func TestOrderThatKeepsFillingIsNoLastingFinding(t *testing.T) {
 		f := newFixture()
 		f.Time, f.Account.Open[0].ExecutedQuantity = readAt+exchange.Micros(i)*audit.Every, amount(fmt.Sprint(i+1))
 		f.position.Orders[0].Fills = []exchange.Fill{{Quantity: amount(fmt.Sprint(i))}}
-		if r = r.Follow(f.Reading); len(r.Lasting()) > 0 || !r.Behind("LTCUSDT", "grid") || r.Behind("LTCUSDT", "dca") {
+		if r = r.Follow(f.Reading); len(r.Lasting()) > 0 || !r.Has(audit.Orders, "LTCUSDT", "grid") || r.Has(audit.Orders, "LTCUSDT", "dca") {
 			t.Errorf("reading %d: %+v, want one new finding about the orders of grid", i, r.Findings)
 		}
 	}
@@ -79,6 +79,7 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 	}{
 		{"confirmed", strategy.ProtectedByNode, func(*audit.Evidence, *strategy.Position) {}, ""},
 		{"not checked", strategy.ProtectedByExchange, func(e *audit.Evidence, _ *strategy.Position) { e.Checked = false }, stale},
+		{"no price", strategy.ProtectedByNode, func(e *audit.Evidence, _ *strategy.Position) { e.Unpriced = true }, "no trades arrive, and the price cannot be read"},
 		{"a halted symbol", strategy.ProtectedByExchange, func(e *audit.Evidence, p *strategy.Position) { e.Halted, p.Since = "halted", now }, "halted"},
 		{"an old answer", strategy.Closing, func(e *audit.Evidence, _ *strategy.Position) { e.Answered["grid"] = now - 15*second }, silent},
 		{"no trader", strategy.ProtectedByNode, func(e *audit.Evidence, _ *strategy.Position) { e.Answered = nil }, silent},

@@ -94,13 +94,18 @@ func (b *Book) requested(before []strategy.TargetOrder) []Requested {
 	return orders
 }
 
-// ClosePosition sells what an open position holds at the market price, and cancels its orders.
+// ClosePosition sells what an open position holds at the market price, and cancels its orders. In a delisted symbol it writes
+// the position off.
 func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 	b.in.Time = now
 	p := b.positionByNumber(number)
 	switch {
 	case p == nil || p.End != 0:
 		return errNoPosition
+	case b.market.Symbol.Status == exchange.StatusDelisted:
+		b.abandon(p)
+		b.finish(now)
+		return nil
 	case b.price == 0:
 		return ErrNoPrice
 	}
@@ -111,6 +116,26 @@ func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 	b.exit(p)
 	b.finish(now)
 	return nil
+}
+
+// abandon ends a position of a delisted symbol, which no order can do. Its coins count as sold elsewhere, at the last price
+// or, if none is known, at their cost.
+func (b *Book) abandon(p *position) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Live() {
+			o.State, o.Canceling = strategy.Missing, false
+			b.endCall(o.ClientID)
+		}
+	}
+	price := b.price.Decimal()
+	if b.price == 0 {
+		price = p.AveragePrice()
+	}
+	if p.Held.Sign() > 0 {
+		b.withdraw(p, p.Held, price)
+	}
+	p.Exit = strategy.ExitManual
+	b.end(p)
 }
 
 // CancelOrder cancels an open order. Strategies may place another one.

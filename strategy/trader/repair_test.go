@@ -66,6 +66,30 @@ func TestRequestedPriceSellsWhileNoTradesArrive(t *testing.T) {
 	d.want("commit", "send 0-0-s2s-1")
 }
 
+// After a stall, the stream's old trades looked like a fall from the price that was requested meanwhile.
+func TestLateTradesTriggerNoExit(t *testing.T) {
+	d := held(t, buyLots(1), trailing)
+	stalled := d.now
+	d.now += 10 * second
+	d.Quote(d.now, d.now, exchange.MustParseUnits("1.08"))
+	d.want("commit")
+	d.Trade(d.now+second, exchange.Trade{ID: 2, Time: stalled + 9*second, Price: exchange.MustParseUnits("1")})
+	d.want()
+	d.trade(3, "1")
+	d.want("commit", "send 0-0-s2s-1")
+}
+
+func TestRequestedPriceSellsWhileTradesAreLate(t *testing.T) {
+	for delay, want := range map[exchange.Micros][]string{30 * second: {"commit", "send 0-0-s2s-1"}, 1e8 * second: nil} { // the last is a replay
+		d := held(t, buyLots(1), trailing)
+		d.want("commit")
+		d.now += 60 * second
+		d.Trade(d.now, exchange.Trade{ID: 2, Time: d.now - delay, Price: exchange.MustParseUnits("1")})
+		d.Quote(d.now, d.now, exchange.MustParseUnits("0.8"))
+		d.want(want...)
+	}
+}
+
 func TestRequestedPriceIsNoReasonToBuy(t *testing.T) {
 	d := drive(t, func(in *strategy.Input) []strategy.TargetOrder {
 		if in.Price.LessThan(amount("0.6")) {
@@ -275,4 +299,35 @@ func TestBookOfADelistedSymbolCanBeStopped(t *testing.T) {
 	d.want("query 0-0-b0-1")
 	d.QueryFailed(d.now, d.id("0-0-b0-1"), exchange.ErrUnknownSymbol)
 	d.want("commit", "finish")
+}
+
+func TestClosingWritesOffAPositionOfADelistedSymbol(t *testing.T) {
+	d := held(t, buyLots(1), func(s *strategy.Settings) { s.StopLoss = amount("0.5") })
+	d.want("commit", "send 0-0-s2t-1")
+	d.accepted("0-0-s2t-1")
+	d.setRules(func(s *exchange.Symbol) { s.Status = exchange.StatusDelisted })
+	p := d.Positions()[0]
+	if err := d.ClosePosition(d.now, p.Number); err != nil {
+		t.Fatal(err)
+	}
+	d.want("commit")
+	if p.End == 0 || !p.Withdrawn.Equal(amount("111.1")) || !p.Income.Equal(amount("111.1")) || !d.Remainder().IsZero() {
+		t.Errorf("position %+v, want 111.1 written off at the last price of 1", p)
+	}
+}
+
+// The pauses between readings of the balance grow to a minute.
+func TestFreedCoinsAreSoldAtOnce(t *testing.T) {
+	d := held(t, buyLots(1), trailing)
+	d.trade(2, "0.8")
+	d.want("commit", "send 0-0-s2s-1")
+	d.SendFailed(d.now, d.id("0-0-s2s-1"), exchange.ErrInsufficientBalance)
+	d.want("commit", "balance")
+	d.Available(d.now, decimal.Zero, decimal.Zero)
+	d.wait(2 * second)
+	d.want()
+	d.CoinsFreed(d.now)
+	d.want("balance")
+	d.Available(d.now, amount("111.1"), decimal.Zero)
+	d.want("commit", "send 0-0-s2s-2")
 }
