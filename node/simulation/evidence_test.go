@@ -203,8 +203,11 @@ const (
 	answerBound = 3 * time.Second
 )
 
-// positionProblems are the kinds of problems with positions.
-var positionProblems = []string{"orders differ", "coins differ", "not sold", "unprotected"}
+// checkProblems are the kinds of problems that the check reports, and positionProblems all that concern positions.
+var (
+	checkProblems    = []string{"orders differ", "coins differ", "not sold"}
+	positionProblems = append(slices.Clip(checkProblems), "unprotected")
+)
 
 // watchProblems checks the rule no-false-alarm until ctx is canceled: while orders and fills arrive in time and sales
 // succeed, no node reports a problem with positions. It holds in all runs.
@@ -239,11 +242,35 @@ func (w *world) isFalseAlarm(i api.Issue) bool {
 	case i.Kind == "not sold" && w.recorder.salesWait(i.Symbol):
 		return false
 	default:
-		return !w.venue.lacksCoins(i.Symbol)
+		return !w.missesCoins(i.Symbol)
 	}
 }
 
-// disturbances knows until when orders or fills were late, or sales have failed. The recorder's mu guards it.
+// missesCoins reports whether others have sold coins of a symbol, and the account has less than the log's books hold.
+func (w *world) missesCoins(symbol string) bool {
+	rules, err := w.venue.engine.Symbol(symbol)
+	if err != nil || !w.venue.lacksCoins(symbol) {
+		return false
+	}
+	var missing decimal.Decimal
+	for _, b := range w.venue.engine.Account(account).Balances {
+		if b.Asset == rules.BaseAsset {
+			missing = b.Free.Add(b.Locked).Neg()
+		}
+	}
+	r := w.recorder
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, book := range allBooks {
+		missing = missing.Add(r.remainders[bookKey{symbol, book}])
+		for _, p := range r.positions[bookKey{symbol, book}] {
+			missing = missing.Add(p.Held)
+		}
+	}
+	return missing.Sign() > 0
+}
+
+// disturbances knows until when orders or fills were late, sales have failed, or coins were missing. The recorder's mu guards it.
 type disturbances struct {
 	lasting bool
 	until   map[string]time.Duration // by symbol; "" for all
