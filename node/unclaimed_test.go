@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -293,6 +294,7 @@ func TestUnclaimedCoinsThatTheUserSells(t *testing.T) {
 			lose(r)
 			r.onWebsite(exchange.Sell, "0.999")
 			time.Sleep(40 * time.Second)
+			r.wantUnclaimed("the account has 3.996 LTC that no book holds, of 4.995")
 			r.claim("adopt", "3.996 for 400, 0.999 missing, 0 cancelled")
 		})
 	})
@@ -331,5 +333,147 @@ func TestLostOrderBeforeManyOthersIsFound(t *testing.T) {
 		r.price("94")
 		time.Sleep(20 * time.Second)
 		r.wantUnclaimed("bought 1.998 LTC for 190 USDT")
+	})
+}
+
+// loseOrders restores a backup that lacks 4.995 LTC, their sell order and two buy orders.
+func (r *restorable) loseOrders() {
+	r.t.Helper()
+	r.backUp()
+	r.buy(`"spend":"500"`)
+	r.call("POST /orders", `{"symbol":"LTCUSDT","side":"SELL","price":"120"}`, nil)
+	r.buy(`"quantity":"2","price":"95"`)
+	r.buy(`"quantity":"3","price":"80"`)
+	r.restore()
+}
+
+func (r *restorable) wantOnlyTheSellOrder() {
+	r.t.Helper()
+	if open := r.engine.OpenOrders("hedgehog", "LTCUSDT"); len(open) != 1 || open[0].Side != exchange.Sell {
+		r.t.Errorf("open orders %+v, want only the sell order", open)
+	}
+}
+
+func TestHaltCancelsTheBuyOrdersOfALostBook(t *testing.T) {
+	t.Run("by itself, during the search", func(t *testing.T) {
+		withRestorable(t, func(r *restorable) {
+			r.loseOrders()
+			r.call("POST /halt", `{"level":"halt"}`, nil)
+			time.Sleep(20 * time.Second)
+			r.wantOnlyTheSellOrder()
+			var left api.Unclaimed
+			if r.call("POST /halt/unclaimed", "", &left); !left.Searching {
+				t.Errorf("%+v, want that the search goes on", left)
+			}
+			r.settle()
+			r.claim("adopt", "4.995 for 500, 0 missing, 1 cancelled")
+		})
+	})
+	for name, startedAgain := range map[string]bool{"on request": false, "beside a book of the same name": true} {
+		t.Run(name, func(t *testing.T) {
+			withRestorable(t, func(r *restorable) {
+				r.loseOrders()
+				if r.settle(); startedAgain {
+					r.buy(`"spend":"100"`)
+				}
+				if open := r.engine.OpenOrders("hedgehog", "LTCUSDT"); len(open) != 3 {
+					t.Fatalf("open orders %+v, want all three before the halt", open)
+				}
+				var halting sync.WaitGroup // a call waits after its answer, and the leader would be first
+				defer halting.Wait()
+				halting.Go(func() { r.call("POST /halt", `{"level":"halt"}`, nil) })
+				time.Sleep(10 * time.Millisecond)
+				var left api.Unclaimed
+				r.call("POST /halt/unclaimed", "", &left)
+				if got, want := fmt.Sprint(left), "{false [{LTCUSDT LTC 4.995 2 [] }]}"; got != want {
+					t.Errorf("left %s, want %s", got, want)
+				}
+				r.wantOnlyTheSellOrder()
+			})
+		})
+	}
+}
+
+func TestLostOrdersHaveOneRemedy(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.loseOrders()
+		r.settle()
+		var differences []api.Difference
+		if r.call("POST /reconcile", "", &differences); len(differences) != 1 || !strings.Contains(differences[0].Text, "position adopt") {
+			t.Errorf("differences %+v, want only the unclaimed coins", differences)
+		}
+		var overview api.Overview
+		if r.call("GET /overview", "", &overview); strings.Contains(fmt.Sprint(overview.Issues), "order cancel") {
+			t.Errorf("issues %+v, want no advice to cancel orders", overview.Issues)
+		}
+		r.wantUnclaimed("(open orders: 3)")
+	})
+}
+
+func TestRestoreInventsNoTransfers(t *testing.T) {
+	reconcile := func(r *restorable) (transfers []api.Difference) {
+		r.call("POST /reconcile", "", &transfers)
+		return slices.DeleteFunc(transfers, func(d api.Difference) bool { return !strings.Contains(d.Text, "outside of Hedgehog") })
+	}
+	for _, how := range []string{"recover", "adopt", "release"} {
+		t.Run(how, func(t *testing.T) {
+			withRestorable(t, func(r *restorable) {
+				wantNone := func(when string) {
+					if transfers := reconcile(r); len(transfers) > 0 {
+						t.Errorf("%s: %+v, want no transfers", when, transfers)
+					}
+				}
+				if how == "recover" {
+					r.buy(`"spend":"100"`)
+				}
+				r.backUp()
+				r.buy(`"spend":"500"`)
+				r.restore()
+				wantNone("during the search")
+				r.settle()
+				r.buy(`"spend":"100"`) // only assets of books are compared
+				if wantNone("after the search"); how != "recover" {
+					r.claim(how, "4.995 for 500, 0 missing, 0 cancelled")
+				}
+				wantNone("at the end")
+				r.onWebsite(exchange.Buy, "1")
+				if transfers := reconcile(r); len(transfers) != 2 {
+					t.Errorf("transfers %+v, want those of a purchase on the website", transfers)
+				}
+			})
+		})
+	}
+}
+
+func TestAdoptionDuringHaltSellSaysThatItSells(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.loseOrders()
+		r.settle()
+		r.call("POST /halt", `{"level":"sell"}`, nil)
+		var c api.Claim
+		if r.call("POST /positions/adopt", litecoin, &c); !c.Selling {
+			t.Errorf("%+v, want that it is being sold", c)
+		}
+		r.price("100")
+		r.wantHeld("0")
+	})
+}
+
+func TestStartBesideUnclaimedCoinsWarns(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.loseOrders()
+		r.settle()
+		start := func() string {
+			var s api.Settings
+			r.call("PATCH /symbols/LTCUSDT", `{"book":"dca","trading":{"strategy":"dca","status":"on","budget":"300"}}`, &s)
+			return strings.Join(s.Warnings, "\n")
+		}
+		if warnings := start(); !strings.Contains(warnings, "before the cluster was restored (open orders: 3)") {
+			t.Errorf("warnings %q, want one of the lost orders", warnings)
+		}
+		r.claim("release", "4.995 for 500, 0 missing, 3 cancelled")
+		if warnings := start(); warnings != "" {
+			t.Errorf("warnings %q after the release", warnings)
+		}
 	})
 }

@@ -49,6 +49,8 @@ type UnclaimedCoins struct {
 	Quantity decimal.Decimal `json:"quantity"` // in the base asset, after commissions
 	Cost     decimal.Decimal `json:"cost"`     // in the quote asset
 	Open     int             `json:"open"`     // number of lost orders that can still be filled
+	// Missing is the part of Quantity that the account does not have beside the coins of the books.
+	Missing decimal.Decimal `json:"missing,omitzero"`
 	// Oldest is the lowest generation whose orders count.
 	Oldest int64 `json:"oldest"`
 	// FirstID and Since are the exchange's id and the time of the first lost order.
@@ -85,7 +87,7 @@ func (c *UnclaimedChange) validate() error {
 		if i > 0 && strings.Compare(c.Coins[i-1].Symbol, u.Symbol) >= 0 {
 			return invalid("symbol", fmt.Sprintf("%.40q", u.Symbol), "each once, in ascending order")
 		}
-		err = cmp.Or(err, validSymbol(u.Symbol), validAmounts(amount{"quantity", u.Quantity}, amount{"cost", u.Cost}), validNumber("open", int64(u.Open), 0),
+		err = cmp.Or(err, validSymbol(u.Symbol), validAmounts(amount{"quantity", u.Quantity}, amount{"cost", u.Cost}, amount{"missing", u.Missing}), validNumber("open", int64(u.Open), 0),
 			validNumber("oldest", u.Oldest, 0), validNumber("first_id", u.FirstID, 0), validNumber("since", int64(u.Since), 0))
 	}
 	for _, symbol := range c.Ended {

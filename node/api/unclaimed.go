@@ -6,6 +6,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/exchange"
 	"hedgehog/strategy"
 )
 
@@ -26,6 +27,32 @@ type Claim struct {
 	Canceled int             `json:"canceled_orders"` // number of open orders without a book that were cancelled
 	// The position in the book "manual". Missing if the coins were released, or if there were none.
 	Position *strategy.Position `json:"position,omitempty"`
+	// Whether the position is being sold, because trading is halted at the level that sells everything.
+	Selling bool `json:"selling,omitempty"`
+}
+
+// Unclaimed is what a restore has left without a book, after its buy orders were cancelled: POST /halt/unclaimed.
+type Unclaimed struct {
+	// Whether the cluster has just been restored, and may not know all its orders yet.
+	Searching bool              `json:"searching,omitempty"`
+	Symbols   []UnclaimedSymbol `json:"symbols,omitempty"`
+}
+
+// UnclaimedSymbol is what a restore has left without a book in one symbol.
+type UnclaimedSymbol struct {
+	Symbol    string          `json:"symbol"`
+	BaseAsset string          `json:"base_asset"`
+	Quantity  decimal.Decimal `json:"quantity"`        // of the coins on the account that no book holds
+	Canceled  int             `json:"canceled_orders"` // number of buy orders that were cancelled during the request
+	// The buy orders that may still be filled, as far as they are known.
+	Open []exchange.Order `json:"open_orders,omitempty"`
+	// Why buy orders may still be open. Missing if none is.
+	Error string `json:"error,omitempty"`
+}
+
+// HaltUnclaimed cancels the buy orders that a restore has left without a book. Trading must be halted.
+func (c *Client) HaltUnclaimed(ctx context.Context) (u Unclaimed, err error) {
+	return u, c.call(ctx, http.MethodPost, "/halt/unclaimed", nil, struct{}{}, &u)
 }
 
 // AdoptCoins moves the coins that a restore has left without a book to the symbol's book "manual".

@@ -23,19 +23,68 @@ const (
 	releasePath = "/api/v1/positions/release"
 )
 
-// unclaimedIssues returns a critical issue for each symbol with coins that a restore has left without a book, and a
-// notice until the search for them has ended.
-func (app *App) unclaimedIssues(ctx context.Context) ([]api.Issue, error) {
+// restoreState is what the cluster knows of the coins that a restore has left without a book. It is zero if there was none.
+type restoreState struct {
+	storage.Unclaimed
+	generation int64 // of the cluster
+	searching  bool
+}
+
+func (app *App) restoreState(ctx context.Context) (restoreState, error) {
 	_, generation := app.member.Cluster()
 	if generation <= 1 || app.member.Version() < storage.EvidenceVersion {
-		return nil, nil
+		return restoreState{}, nil
 	}
 	found, err := app.db.Unclaimed(ctx)
-	if err != nil {
-		return nil, err
+	return restoreState{found, generation, app.unclaimed != nil && (found.Generation != generation || found.Final == 0)}, err
+}
+
+// covers reports whether the search has looked at an order of a symbol with unclaimed coins.
+func (r restoreState) covers(symbol string, id trader.OrderID) bool {
+	coins, ok := r.Of(symbol)
+	return ok && id.Generation() >= coins.Oldest && id.Generation() < r.generation
+}
+
+// withoutLostOrders returns a report without the findings about orders that a claim cancels. Their advice to cancel them
+// one by one would leave the coins without a stop-loss, and unclaimedIssues names their symbols.
+func (r restoreState) withoutLostOrders(report *audit.Report) *audit.Report {
+	rest := *report
+	rest.Findings = slices.DeleteFunc(slices.Clone(rest.Findings), func(f audit.Finding) bool {
+		id, ok := f.OrderWithoutBook()
+		return ok && r.covers(f.Symbol, id)
+	})
+	return &rest
+}
+
+// isLost reports whether an order is known to be from before a restore, and to have no book.
+func (app *App) isLost(ctx context.Context, ref exchange.OrderRef) bool {
+	id, foreign := trader.ParseOrderID(ref.ClientID)
+	restored, err := app.restoreState(ctx)
+	if foreign != nil || err != nil || !restored.covers(ref.Symbol, id) {
+		return false
 	}
+	open, err := app.db.Positions(ctx, ref.Symbol, false)
+	return err == nil && !slices.ContainsFunc(open, func(p *strategy.Position) bool {
+		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == ref.ClientID })
+	})
+}
+
+// unclaimedWarnings returns a warning if a strategy trades a symbol with unclaimed coins.
+func (app *App) unclaimedWarnings(ctx context.Context, s storage.Settings) []string {
+	restored, _ := app.restoreState(ctx) // the overview reports the error
+	coins, ok := restored.Of(s.Symbol)
+	if !ok || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On && b.Book != manual.Name }) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s has coins or orders from before the cluster was restored (open orders: %d). No strategy takes them over, so it buys in addition: "+
+		"use 'hedgehog position adopt %[1]s' or 'hedgehog position release %[1]s'", s.Symbol, coins.Open)}
+}
+
+// unclaimedIssues returns a critical issue for each symbol with coins that a restore has left without a book, and a
+// notice until the search for them has ended.
+func (app *App) unclaimedIssues(ctx context.Context, found restoreState) ([]api.Issue, error) {
 	var issues []api.Issue
-	if app.unclaimed != nil && (found.Generation != generation || found.Final == 0) {
+	if found.searching {
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueSearching,
 			Text: "The cluster was restored or recovered, and is searching the account for coins that its books lack: look again in a minute."})
 	}
@@ -45,6 +94,9 @@ func (app *App) unclaimedIssues(ctx context.Context) ([]api.Issue, error) {
 			return nil, err
 		}
 		text := fmt.Sprintf("%s: before the cluster was restored, it bought %s %s for %s %s that no book holds", c.Symbol, c.Quantity, rules.BaseAsset, c.Cost, rules.QuoteAsset)
+		if c.Missing.Sign() > 0 {
+			text = fmt.Sprintf("%s: the account has %s %s that no book holds, of %s that the cluster bought before it was restored", c.Symbol, c.Quantity.Sub(c.Missing), rules.BaseAsset, c.Quantity)
+		}
 		switch {
 		case c.Quantity.IsZero():
 			text = fmt.Sprintf("%s: orders from before the cluster was restored can still buy %s that no book will hold", c.Symbol, rules.BaseAsset)
@@ -58,17 +110,13 @@ func (app *App) unclaimedIssues(ctx context.Context) ([]api.Issue, error) {
 }
 
 // unclaimedDifferences returns unclaimedIssues as differences between the books and the account.
-func (app *App) unclaimedDifferences(ctx context.Context) ([]api.Difference, error) {
-	issues, err := app.unclaimedIssues(ctx)
-	if err != nil {
-		return nil, err
-	}
-	found, err := app.db.Unclaimed(ctx)
+func (app *App) unclaimedDifferences(ctx context.Context, found restoreState) ([]api.Difference, error) {
+	issues, err := app.unclaimedIssues(ctx, found)
 	var differences []api.Difference
 	for _, i := range issues {
 		coins, _ := found.Of(i.Symbol)
 		rules, _ := app.symbols.LastRules(ctx, i.Symbol) // the notice has no symbol
-		differences = append(differences, api.Difference{Asset: rules.BaseAsset, Symbol: i.Symbol, Amount: coins.Quantity, Problem: i.Severity == api.Critical, Text: i.Text})
+		differences = append(differences, api.Difference{Asset: rules.BaseAsset, Symbol: i.Symbol, Amount: coins.Quantity.Sub(coins.Missing), Problem: i.Severity == api.Critical, Text: i.Text})
 	}
 	return differences, err
 }
@@ -136,6 +184,11 @@ func (app *App) claimHere(ctx context.Context, coins storage.UnclaimedCoins, ado
 		if err := app.adopt(ctx, &claim, coins.Since); err != nil {
 			return api.Claim{}, err
 		}
+		safety, err := app.db.RiskState(ctx)
+		if err != nil {
+			return api.Claim{}, err
+		}
+		claim.Selling = claim.Position != nil && safety.Halt.Level == strategy.HaltSell
 	}
 	_, generation := app.member.Cluster()
 	_, err = app.member.Change(ctx, storage.Command{Unclaimed: &storage.UnclaimedChange{

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -163,10 +164,18 @@ func (s *Search) addSymbol(ctx context.Context, change *storage.UnclaimedChange,
 	same := last.searched && last.orders == now.orders
 	// A balance below the holdings can hide coins too: the books may not have recovered their sales yet.
 	differs := balance.Sign() > 0 && rules.FloorQuantity(balance.Sub(a.held[rules.BaseAsset]).Abs()).Sign() > 0
+	spare := balance.Sub(a.held[rules.BaseAsset])
+	if change.Final == 0 {
+		spare = balance.Sub(a.confirmed[rules.BaseAsset])
+	}
 	switch {
 	case stored.Final != 0 && !listed:
 		return reading{}, nil
 	case stored.Final != 0 && same:
+		if m := missing(coins.Quantity, spare); !m.Equal(coins.Missing) {
+			coins.Missing = m
+			change.Coins = append(change.Coins, coins)
+		}
 	case !listed && (!differs && now.orders == "" || same && last.balance == now.balance):
 		now.searched = same && last.balance == now.balance
 		return now, nil
@@ -182,6 +191,7 @@ func (s *Search) addSymbol(ctx context.Context, change *storage.UnclaimedChange,
 			return now, nil
 		}
 		l.Since = cmp.Or(coins.Since, l.Since) // it identifies the position that adopts the coins
+		l.Missing = missing(l.Quantity, spare)
 		if coins = l.UnclaimedCoins; change.Final != 0 {
 			change.Books = append(change.Books, l.books...)
 		}
@@ -193,6 +203,11 @@ func (s *Search) addSymbol(ctx context.Context, change *storage.UnclaimedChange,
 		change.Ended = append(change.Ended, rules.Name)
 	}
 	return now, nil
+}
+
+// missing returns the part of a quantity that is not among the spare coins of the account.
+func missing(quantity, spare decimal.Decimal) decimal.Decimal {
+	return quantity.Sub(decimal.Min(quantity, decimal.Max(decimal.Zero, spare)))
 }
 
 // account is a reading of the account and the books. Amounts are by asset.
@@ -250,6 +265,12 @@ func (s *Search) balances(ctx context.Context) (map[string]decimal.Decimal, erro
 	return balances, nil
 }
 
+// Buying returns the lost buy orders of a symbol that are open now, and the quantity that all lost orders have left.
+func (s *Search) Buying(ctx context.Context, rules *exchange.Symbol, coins storage.UnclaimedCoins) ([]exchange.Order, decimal.Decimal, error) {
+	l, err := s.find(ctx, rules, coins.Oldest, coins.FirstID)
+	return slices.DeleteFunc(l.open, func(o exchange.Order) bool { return o.Side != exchange.Buy }), l.Quantity, err
+}
+
 // Settled is what lost orders have left once none of them is open.
 type Settled struct {
 	Quantity, Cost decimal.Decimal // of the coins that the account has beside those of the books
@@ -287,9 +308,8 @@ func (s *Search) Settle(ctx context.Context, rules *exchange.Symbol, coins stora
 	if err != nil {
 		return r, err
 	}
-	spare := decimal.Max(decimal.Zero, balances[rules.BaseAsset].Sub(held[rules.BaseAsset]))
-	r.Quantity, r.Cost = decimal.Min(coins.Quantity, spare), coins.Cost
-	if r.Missing = coins.Quantity.Sub(r.Quantity); r.Missing.Sign() > 0 {
+	r.Missing = missing(coins.Quantity, balances[rules.BaseAsset].Sub(held[rules.BaseAsset]))
+	if r.Quantity, r.Cost = coins.Quantity.Sub(r.Missing), coins.Cost; r.Missing.Sign() > 0 {
 		r.Cost = coins.Cost.Mul(r.Quantity).DivRound(coins.Quantity, exchange.UnitPlaces)
 	}
 	return r, nil

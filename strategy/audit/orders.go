@@ -39,6 +39,12 @@ func checkOrders(r *Reading) (found []Finding) {
 	return found
 }
 
+// OrderWithoutBook returns the id of the open order that no book has, if the finding is about one.
+func (f *Finding) OrderWithoutBook() (id trader.OrderID, ok bool) {
+	id, err := trader.ParseOrderID(strings.TrimPrefix(f.Key, "order ")) // other nodes do not know f.Order
+	return id, err == nil && f.Kind == Orders && f.Book == ""
+}
+
 // difference returns how an order of a book differs from the open one at the exchange, or "". there is nil if the reading
 // at the given time has none.
 func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) string {

@@ -66,7 +66,9 @@ func writeClaim(w io.Writer, c *api.Claim) {
 	if c.Canceled > 0 {
 		fmt.Fprintf(w, "orders cancelled: %d\n", c.Canceled)
 	}
-	if c.Position != nil {
+	if c.Selling {
+		fmt.Fprintln(w, "it is sold at the market price now, because of hedgehog halt --sell; to wait for that and see the result, run that command again")
+	} else if c.Position != nil {
 		fmt.Fprintf(w, "to protect it: hedgehog trade settings %s --book manual --stop-loss 5%%\nto sell it: hedgehog position close %s\n", c.Symbol, command.PositionID(c.Position))
 	}
 }

@@ -1,9 +1,12 @@
 package account_test
 
 import (
+	"strings"
 	"testing"
 
+	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -12,6 +15,8 @@ func TestClaimsAreReported(t *testing.T) {
 	released := api.Claim{Symbol: "XRPETH", BaseAsset: "XRP", QuoteAsset: "ETH", Quantity: number("980"), Cost: number("1.4")}
 	adopted := released
 	adopted.Missing, adopted.Canceled, adopted.Position = number("20"), 2, &strategy.Position{Symbol: "XRPETH", Book: "manual", Number: 3}
+	selling := released
+	selling.Position, selling.Selling = adopted.Position, true
 	for _, tt := range []struct {
 		command string
 		answer  api.Claim
@@ -19,6 +24,8 @@ func TestClaimsAreReported(t *testing.T) {
 	}{
 		{"release", released, "XRPETH: 980 XRP are your own now\n"},
 		{"adopt", api.Claim{Symbol: "XRPETH", Canceled: 1}, "XRPETH: no coins are left\norders cancelled: 1\n"},
+		{"adopt", selling, "XRPETH/manual/3: holds 980 XRP, bought for 1.4 ETH\n" +
+			"it is sold at the market price now, because of hedgehog halt --sell; to wait for that and see the result, run that command again\n"},
 		{"adopt", adopted, "XRPETH/manual/3: holds 980 XRP, bought for 1.4 ETH\n20 XRP were not on the account\norders cancelled: 2\n" +
 			"to protect it: hedgehog trade settings XRPETH --book manual --stop-loss 5%\nto sell it: hedgehog position close XRPETH/manual/3\n"},
 	} {
@@ -29,6 +36,27 @@ func TestClaimsAreReported(t *testing.T) {
 		}
 		if want := request + ` {"symbol":"XRPETH"}`; len(node.Changes) != 1 || node.Changes[0] != want {
 			t.Errorf("requests %q, want %q", node.Changes, want)
+		}
+	}
+}
+
+func TestHaltReportsWhatARestoreHasLeft(t *testing.T) {
+	coins := api.UnclaimedSymbol{Symbol: "LTCUSDT", BaseAsset: "LTC", Quantity: number("5"), Canceled: 11}
+	stuck := api.UnclaimedSymbol{Symbol: "LTCUSDT", Error: "no lease", Open: []exchange.Order{{Symbol: "LTCUSDT", ClientID: "lost-order"}}}
+	for _, tt := range []struct {
+		args        string
+		left        api.Unclaimed
+		says, fails string
+	}{
+		{"halt", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "buy orders cancelled: 11\n", ""},
+		{"halt", api.Unclaimed{Symbols: []api.UnclaimedSymbol{stuck}}, "lost-order", "may still be filled: no lease; run this command again"},
+		{"halt", api.Unclaimed{Searching: true}, "buy orders cancelled: 0\n", "again in a minute"},
+		{"halt --sell --yes", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "LTCUSDT: 5 LTC are left without a book\n", "to sell them: hedgehog position adopt LTCUSDT"},
+	} {
+		sellingNode(t).Answers["POST /api/v1/halt/unclaimed"] = tt.left
+		r := programtest.Run(t.Context(), strings.Fields(tt.args)...)
+		if !strings.Contains(r.Stdout, tt.says) || !strings.Contains(r.Stderr, tt.fails) || (r.Code == program.ExitFailure) != (tt.fails != "") {
+			t.Errorf("%s: %+v, want %q and the error %q", tt.args, r, tt.says, tt.fails)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -33,6 +34,8 @@ type halted struct {
 	Canceled int              `json:"canceled_orders"` // number of buy orders
 	Open     []strategy.Order `json:"open_orders"`     // buy orders that may still be filled
 	Sales    []sale           `json:"sales,omitempty"`
+	// Unclaimed is what a restore has left without a book. Its cancelled and open buy orders are part of the above.
+	Unclaimed api.Unclaimed `json:"unclaimed,omitzero"`
 }
 
 // stop halts trading, and waits until all buy orders are cancelled. At the level HaltSell it also waits until all
@@ -70,6 +73,9 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	if err != nil {
 		return err
 	}
+	var unclaimed api.Unclaimed
+	var errUnclaimed error
+	reading.Go(func() { unclaimed, errUnclaimed = haltUnclaimed(ctx, node) })
 	err = read(c.Context)
 	if began := time.Now(); err == nil {
 		err = await(c, node, buying, cancelTimeout, "to cancel its buy orders", func(f *followed) bool {
@@ -79,8 +85,10 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 		})
 	}
 	result := halted{Account: account, Open: []strategy.Order{}}
-	if err == nil && halt.Level == strategy.HaltSell {
+	if err == nil {
 		reading.Wait()
+	}
+	if err == nil && halt.Level == strategy.HaltSell {
 		result.Sales, err = awaitAllSold(c, node, open, before)
 	}
 	if err != nil {
@@ -90,7 +98,40 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	for _, f := range buying {
 		result.addOrders(f)
 	}
-	return errors.Join(command.Print(c, result, func(w io.Writer) { result.write(w, command.Zone(c)) }), errLeft(result.Sales))
+	errUnclaimed = errors.Join(errUnclaimed, result.addUnclaimed(unclaimed, halt.Level))
+	return errors.Join(command.Print(c, result, func(w io.Writer) { result.write(w, command.Zone(c)) }), errLeft(result.Sales), errUnclaimed)
+}
+
+// haltUnclaimed cancels the buy orders that a restore has left without a book. Nodes of earlier releases know of none.
+func haltUnclaimed(ctx context.Context, node *api.Client) (api.Unclaimed, error) {
+	u, err := node.HaltUnclaimed(ctx)
+	if refused, ok := errors.AsType[*api.StatusError](err); err == nil || ok && refused.Status == http.StatusNotFound {
+		return u, nil
+	}
+	return u, fmt.Errorf("trading is halted, but it is not known whether a restore has left buy orders without a book: %w; to look: hedgehog status", err)
+}
+
+// addUnclaimed adds what a restore has left without a book. It returns an error for all that the halt has not reached.
+func (h *halted) addUnclaimed(u api.Unclaimed, level strategy.HaltLevel) error {
+	h.Unclaimed = u
+	var errs []error
+	if u.Searching {
+		errs = append(errs, errors.New("the cluster has just been restored, and may not know all its orders yet: it cancels buy orders as it finds them; run this command again in a minute"))
+	}
+	for _, s := range u.Symbols {
+		h.Canceled += s.Canceled
+		for _, o := range s.Open {
+			h.Open = append(h.Open, strategy.Order{Order: o, State: strategy.Open})
+		}
+		if s.Error != "" {
+			errs = append(errs, fmt.Errorf("%s: buy orders from before the restore may still be filled: %s; run this command again, or cancel them at the exchange", s.Symbol, s.Error))
+		}
+		if level == strategy.HaltSell && s.Quantity.Sign() > 0 {
+			errs = append(errs, fmt.Errorf("%s: %s %s are not sold: a restore has left them without a book; to sell them: hedgehog position adopt %[1]s; "+
+				"to keep them: hedgehog position release %[1]s", s.Symbol, s.Quantity, s.BaseAsset))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // add adds the positions that the list lacks.
@@ -123,6 +164,11 @@ func (h *halted) write(w io.Writer, zone *time.Location) {
 	fmt.Fprintf(w, "buy orders cancelled: %d\n", h.Canceled)
 	for _, s := range h.Sales {
 		fmt.Fprintf(w, "%s: %s\n", s.Symbol, s)
+	}
+	for _, s := range h.Unclaimed.Symbols {
+		if s.Quantity.Sign() > 0 {
+			fmt.Fprintf(w, "%s: %s %s are left without a book\n", s.Symbol, s.Quantity, s.BaseAsset)
+		}
 	}
 	if len(h.Open) == 0 {
 		return

@@ -94,6 +94,13 @@ func NewNode(t testing.TB) *Node {
 			Answer(w, http.StatusOK, f.Answers[request])
 		})
 	}
+	mux.HandleFunc("POST /api/v1/halt/unclaimed", func(w http.ResponseWriter, r *http.Request) {
+		if found, ok := f.Answers[r.Pattern]; ok {
+			Answer(w, http.StatusOK, found)
+			return
+		}
+		Answer(w, http.StatusNotFound, api.Problem{Error: "no such address"}) // as a node of an earlier release
+	})
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) {
 		if found, ok := f.Answers[r.URL.String()]; ok {
 			if f.Missing != "" {
