@@ -27,15 +27,12 @@ func (e *Engine) discount(account string, changes []change) {
 	if !e.payInBNB {
 		return
 	}
-	spent := make(map[string]decimal.Decimal) // by account
+	spent := e.spentBNB(account, changes)
 	for _, c := range changes {
 		if c.Fill == nil {
 			continue
 		}
-		name := account
-		if o := e.state.orders[c.Order.ID]; o != nil {
-			name = o.account
-		}
+		name := e.accountOf(c.Order.ID, account)
 		price := e.priceOfBNB(e.state.markets[c.Order.Symbol].rules.QuoteAsset)
 		if price.Sign() <= 0 {
 			continue
@@ -52,6 +49,41 @@ func (e *Engine) discount(account string, changes []change) {
 		spent[name] = total
 		c.Fill.Commission, c.Fill.CommissionAsset = commission, bnb
 	}
+}
+
+// spentBNB returns how much of the free BNB the orders of the changes pay or lock, by account. It is not there for
+// commissions.
+func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.Decimal {
+	paid, locked := make(map[int64]decimal.Decimal), make(map[int64]decimal.Decimal) // by order
+	for _, c := range changes {
+		o := &c.Order
+		if lockedAsset(e.state.markets[o.Symbol].rules, o.Side) != bnb {
+			continue
+		}
+		locked[o.ID] = o.locked()
+		if f := c.Fill; f != nil && o.Side == exchange.Buy {
+			paid[o.ID] = paid[o.ID].Add(f.Quantity.Mul(f.Price))
+		} else if f != nil {
+			paid[o.ID] = paid[o.ID].Add(f.Quantity)
+		}
+	}
+	spent := make(map[string]decimal.Decimal)
+	for id, amount := range locked {
+		if o := e.state.orders[id]; o != nil {
+			amount = amount.Sub(o.lockedWithOther())
+		}
+		name := e.accountOf(id, account)
+		spent[name] = spent[name].Add(decimal.Max(decimal.Zero, amount.Add(paid[id])))
+	}
+	return spent
+}
+
+// accountOf returns the account of an order, which is ofNew if the order is not stored yet.
+func (e *Engine) accountOf(id int64, ofNew string) string {
+	if o := e.state.orders[id]; o != nil {
+		return o.account
+	}
+	return ofNew
 }
 
 // priceOfBNB returns the last price of BNB in the asset, or zero if there is none.
