@@ -53,13 +53,13 @@ func TestOutput(t *testing.T) {
 	price, unrealized := decimal.RequireFromString("0.0014"), decimal.RequireFromString("-0.01781")
 	node.Answers["/api/v1/profit?symbol="] = []api.Profit{
 		{Symbol: "ADAETH", Book: "naive", BaseAsset: "ADA", QuoteAsset: "ETH", OpenPositions: 1, Held: decimal.RequireFromString("10"), Invested: decimal.RequireFromString("0.01")},
-		{Symbol: "BTCUSDT", Book: "grid", BaseAsset: "BTC", QuoteAsset: "USDT", Cycles: 2, Profit: decimal.RequireFromString("4.5"), ProfitDay: decimal.RequireFromString("0.5"), ProfitWeek: decimal.RequireFromString("4.5"), Unrealized: new(decimal.Decimal)},
-		{Symbol: "XRPETH", Book: "naive", BaseAsset: "XRP", QuoteAsset: "ETH", Cycles: 12, Profit: decimal.RequireFromString("0.0123"), ProfitDay: decimal.RequireFromString("0"), ProfitWeek: decimal.RequireFromString("0.00116355"),
+		{Symbol: "BTCUSDT", Book: "grid", BaseAsset: "BTC", QuoteAsset: "USDT", Cycles: 2, Profit: decimal.RequireFromString("4.5"), Realized: decimal.RequireFromString("4.5"), ProfitDay: decimal.RequireFromString("0.5"), ProfitWeek: decimal.RequireFromString("4.5"), Unrealized: new(decimal.Decimal)},
+		{Symbol: "XRPETH", Book: "naive", BaseAsset: "XRP", QuoteAsset: "ETH", Cycles: 12, Profit: decimal.RequireFromString("0.0123"), Realized: decimal.RequireFromString("0.0123"), ProfitDay: decimal.RequireFromString("0"), ProfitWeek: decimal.RequireFromString("0.00116355"),
 			OpenPositions: 2, Held: decimal.RequireFromString("1415"), Invested: decimal.RequireFromString("1.99898465"), LastPrice: &price, Unrealized: &unrealized},
-		{Symbol: "XRPUSDT", Book: "trend", BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 1, Profit: decimal.RequireFromString("-0.25"), Unrealized: new(decimal.Decimal)},
+		{Symbol: "XRPUSDT", Book: "trend", BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 1, Profit: decimal.RequireFromString("-0.25"), Realized: decimal.RequireFromString("-0.25"), Unrealized: new(decimal.Decimal)},
 	}
 	paid := func(symbol, quote, bnb, value string) api.Profit {
-		return api.Profit{Symbol: symbol, Book: "grid", QuoteAsset: quote, Cycles: 1, Profit: decimal.New(2, 0), Unrealized: new(decimal.Decimal),
+		return api.Profit{Symbol: symbol, Book: "grid", QuoteAsset: quote, Cycles: 1, Profit: decimal.New(2, 0), Realized: decimal.New(2, 0), Unrealized: new(decimal.Decimal),
 			Fees: map[string]decimal.Decimal{"BNB": decimal.RequireFromString(bnb)}, FeesValue: decimal.RequireFromString(value)}
 	}
 	node.Answers["/api/v1/profit?symbol=LTCUSDT"] = []api.Profit{

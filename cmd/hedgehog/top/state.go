@@ -103,7 +103,7 @@ func (s *state) apply(what any) {
 		s.profits = make(map[string]api.Profit)
 		for _, p := range what { // one for each book
 			sum := s.profits[p.Symbol]
-			p.Profit, p.ProfitDay = p.Profit.Add(sum.Profit), p.ProfitDay.Add(sum.ProfitDay)
+			p.Realized, p.ProfitDay = p.Realized.Add(sum.Realized), p.ProfitDay.Add(sum.ProfitDay)
 			s.profits[p.Symbol] = p
 		}
 	}
@@ -209,8 +209,8 @@ type Row struct {
 	OpenPositions   int      `json:"open_positions"`
 	// Protection is that of the position that is protected worst, nil if unknown or if there is none.
 	Protection *strategy.Protection `json:"protection,omitempty"`
-	// Profit and ProfitDay are the total profit and that of the last 24 hours in the quote
-	// asset, nil if unknown or if there never was a position.
+	// Profit is that of all that was sold, and ProfitDay that of the positions that ended in the last 24 hours. They
+	// are in the quote asset, and nil if unknown or if there never was a position.
 	Profit     *decimal.Decimal `json:"profit"`
 	ProfitDay  *decimal.Decimal `json:"profit_day"`
 	QuoteAsset string           `json:"quote_asset,omitempty"`
@@ -253,7 +253,7 @@ func (s *state) addFigures(row *Row) {
 		row.TradesPerSecond = &rate
 	}
 	if profit, ok := s.profits[row.Symbol]; ok {
-		row.Profit, row.ProfitDay, row.QuoteAsset, row.Price = &profit.Profit, &profit.ProfitDay, profit.QuoteAsset, profit.LastPrice
+		row.Profit, row.ProfitDay, row.QuoteAsset, row.Price = &profit.Realized, &profit.ProfitDay, profit.QuoteAsset, profit.LastPrice
 	}
 	if price, ok := s.prices[row.Symbol]; ok {
 		row.Price = &price

@@ -287,7 +287,7 @@ func Profits() []api.Profit {
 	price := decimal.RequireFromString("0.5")
 	book := func(name, profit, day string) api.Profit {
 		return api.Profit{Symbol: "XRPUSDT", Book: name, BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 7,
-			Profit: decimal.RequireFromString(profit), ProfitDay: decimal.RequireFromString(day), OpenPositions: 1, LastPrice: &price}
+			Realized: decimal.RequireFromString(profit), ProfitDay: decimal.RequireFromString(day), OpenPositions: 1, LastPrice: &price}
 	}
 	return []api.Profit{book("grid", "10.345678", "1"), book("naive", "2", "0.25")}
 }

@@ -38,7 +38,7 @@ function SoFar({ book: { symbol, book } }: { book: PlacedBook }) {
   if (!p) return null;
   return (
     <span>
-      {p.open_positions} open and {p.cycles} closed, <Gain amount={p.profit} asset={p.quote_asset} unit /> realized
+      {p.open_positions} open and {p.cycles} closed, <Gain amount={p.realized} asset={p.quote_asset} unit /> realized
       {p.unrealized !== null && <>, <Gain amount={p.unrealized} asset={p.quote_asset} /> unrealized</>}
     </span>
   );
