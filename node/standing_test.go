@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,7 +77,17 @@ func TestOrderSpentTheCoinsOfAnotherBook(t *testing.T) {
 		_, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: symbol, Side: exchange.Buy, Spend: decimal.RequireFromString(spend), Price: price})
 		return err
 	}
-	if err := errors.Join(buy("ETHUSDT", "10000", decimal.Zero), buy("XRPETH", "0.1", decimal.Zero)); err != nil {
+	if err := buy("ETHUSDT", "10000", decimal.Zero); err != nil {
+		t.Fatal(err)
+	}
+	if err := buy("XRPETH", "1.2", decimal.Zero); err == nil || !strings.Contains(err.Error(), "held coins") {
+		t.Fatalf("first order with ETH, for more than the user's own: %v", err)
+	}
+	_, err := n.Change(t.Context(), "XRPETH", api.Change{Book: "dca", Trading: []byte(`{"status":"on","strategy":"dca","budget":"1.2"}`)})
+	if err == nil || !strings.Contains(err.Error(), "only 1 ETH beside the") {
+		t.Errorf("budget of more than the user's own ETH: %v, want what books hold named", err)
+	}
+	if err := buy("XRPETH", "0.1", decimal.Zero); err != nil {
 		t.Fatal(err)
 	}
 	price := waitFor(t, "the price", func() (decimal.Decimal, bool) {
@@ -91,7 +100,9 @@ func TestOrderSpentTheCoinsOfAnotherBook(t *testing.T) {
 	if err := buy("XRPETH", "0.8", price); err != nil {
 		t.Fatal(err)
 	}
-	_ = buy("XRPETH", "0.5", price) // accepted if the account has not been read yet
+	if err := buy("XRPETH", "0.5", price); err == nil {
+		t.Error("an order for 0.5 ETH was accepted with 0.1 to spare")
+	}
 	waitFor(t, "only the order that the user's own ETH can pay", func() (int, bool) {
 		open := len(m.engine.OpenOrders("hedgehog", "XRPETH"))
 		return open, open == 1

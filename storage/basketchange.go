@@ -76,16 +76,19 @@ func (c *BasketChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 		}
 	}
 	next, err := c.Merge(b)
-	if err == nil {
-		err = next.Book().Validate() // its share of the budget
-	}
 	if err != nil {
+		return Result{}, asInvalid(err)
+	}
+	if err := next.keepShares(ctx, tx.conn, &b); err != nil {
+		return Result{}, err
+	}
+	if err := next.Book().Validate(); err != nil { // its share of the budget
 		return Result{}, asInvalid(err)
 	}
 	if err := next.start(ctx, tx, &b); err != nil {
 		return Result{}, err
 	}
-	return Result{Applied: 1}, next.deductStored(ctx, tx)
+	return Result{Applied: 1}, next.resizeStored(ctx, tx)
 }
 
 // admitBasket prepares for another basket. All members know the command, but the leader may not have raised the

@@ -41,6 +41,8 @@ type Basket struct {
 	Delisted []string `json:"delisted,omitempty"`
 	// Deducted is risk.Basket.Deducted. It only rises until the next start.
 	Deducted decimal.Decimal `json:"deducted,omitzero"`
+	// FormerHold is risk.Basket.FormerHold.
+	FormerHold int `json:"former_hold,omitempty"`
 }
 
 // NewBasket returns a basket with the default settings that is off.
@@ -70,7 +72,7 @@ func (b *Basket) Due() exchange.Micros {
 }
 
 func (b *Basket) limits() risk.Basket {
-	return risk.Basket{Hold: b.Hold, Budget: b.Settings.Budget, Deducted: b.Deducted}
+	return risk.Basket{Hold: b.Hold, Budget: b.Settings.Budget, Deducted: b.Deducted, FormerHold: b.FormerHold}
 }
 
 // count returns the usage with that of a symbol's book. Without a position, the book counts if remainders do, and unless
@@ -101,13 +103,26 @@ func (b *Basket) usage(ctx context.Context, q querier, except string) (risk.Bask
 	return usage, err
 }
 
-// deduct gives the books smaller shares if the remainders in usage need it, and returns their symbols; see
-// risk.Basket.Deduct.
-func (b *Basket) deduct(ctx context.Context, tx writeTx, usage risk.Basket) (symbols []string, err error) {
-	if !usage.Deduct() || usage.Share().Sign() <= 0 {
+// keepShares sets FormerHold if a start has left fewer places than are taken.
+func (b *Basket) keepShares(ctx context.Context, q querier, before *Basket) error {
+	version, err := clusterVersion(ctx, q)
+	if err != nil || version < EvidenceVersion {
+		return err
+	}
+	usage, err := b.usage(ctx, q, "")
+	b.FormerHold = 0
+	if former := max(before.Hold, before.FormerHold); former > b.Hold && usage.Open > b.Hold {
+		b.FormerHold = former
+	}
+	return err
+}
+
+// resize gives the books other shares if usage needs it, and returns their symbols; see risk.Basket.Resize.
+func (b *Basket) resize(ctx context.Context, tx writeTx, usage risk.Basket) (symbols []string, err error) {
+	if !usage.Resize() || usage.Share().Sign() <= 0 {
 		return nil, nil
 	}
-	b.Deducted = usage.Deducted
+	b.Deducted, b.FormerHold = usage.Deducted, usage.FormerHold
 	if _, err := tx.exec(ctx, "UPDATE books SET settings = json_set(settings, '$.budget', ?) WHERE book = ?", usage.Share().String(), b.Name()); err != nil {
 		return nil, err
 	}
@@ -118,11 +133,11 @@ func (b *Basket) deduct(ctx context.Context, tx writeTx, usage risk.Basket) (sym
 	return slices.Sorted(maps.Keys(books)), b.put(ctx, tx)
 }
 
-// deductStored is deduct with the stored usage.
-func (b *Basket) deductStored(ctx context.Context, tx writeTx) error {
+// resizeStored is resize with the stored usage.
+func (b *Basket) resizeStored(ctx context.Context, tx writeTx) error {
 	usage, err := b.usage(ctx, tx.conn, "")
 	if err == nil {
-		_, err = b.deduct(ctx, tx, usage)
+		_, err = b.resize(ctx, tx, usage)
 	}
 	return err
 }
@@ -131,7 +146,7 @@ func (b *Basket) deductStored(ctx context.Context, tx writeTx) error {
 func deductAllRemainders(ctx context.Context, tx writeTx) error {
 	all, err := storedBaskets(ctx, tx.conn)
 	for i := 0; err == nil && i < len(all); i++ {
-		err = all[i].deductStored(ctx, tx)
+		err = all[i].resizeStored(ctx, tx)
 	}
 	return err
 }

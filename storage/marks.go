@@ -93,6 +93,9 @@ func (m *MarksChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 			changed[asset] = true
 		}
 	}
+	if err := m.keepUntraded(ctx, tx, assets); err != nil {
+		return Result{}, err
+	}
 	for asset, prices := range m.FeePrices {
 		if assets[asset] != nil {
 			setFeePrices(assets[asset], prices)
@@ -120,6 +123,48 @@ func (m *MarksChange) apply(ctx context.Context, tx writeTx) (Result, error) {
 		}
 	}
 	return Result{Applied: len(changed)}, nil
+}
+
+// untradedDocument has the readings of the assets that books hold and that no book has had as its quote asset yet. The sums
+// of such an asset begin with them, so that its first order does not spend those coins.
+const untradedDocument = "untraded assets"
+
+// keepUntraded updates untradedDocument.
+func (m *MarksChange) keepUntraded(ctx context.Context, tx writeTx, traded map[string]*risk.Asset) error {
+	if len(m.Balances) == 0 {
+		return nil
+	}
+	before, existed, err := document[map[string]*risk.Asset](ctx, tx, untradedDocument)
+	if err != nil {
+		return err
+	}
+	untraded := make(map[string]*risk.Asset)
+	for asset, held := range m.Held {
+		if balance, read := m.Balances[asset]; read && traded[asset] == nil {
+			a := cmp.Or(before[asset], new(risk.Asset))
+			a.RecordBalance(balance)
+			a.Held, untraded[asset] = held, a
+		}
+	}
+	if len(untraded) > 0 {
+		return putDocument(ctx, tx, untradedDocument, untraded)
+	}
+	if existed {
+		_, err = deleteDocument(ctx, tx, untradedDocument)
+	}
+	return err
+}
+
+// beginAsset adds an asset to the sums if it is new and has readings.
+func beginAsset(ctx context.Context, tx writeTx, assets map[string]*risk.Asset, asset string) error {
+	if assets[asset] != nil {
+		return nil
+	}
+	untraded, _, err := document[map[string]*risk.Asset](ctx, tx, untradedDocument)
+	if a := untraded[asset]; a != nil {
+		assets[asset] = a
+	}
+	return err
 }
 
 // setFeePrices replaces the prices of the assets in which commissions are paid. For the limits of losses, a commission

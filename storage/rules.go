@@ -49,3 +49,12 @@ func (db *DB) Rules(ctx context.Context, symbol string) (s exchange.Symbol, ok b
 	}
 	return s, true, nil
 }
+
+// QuoteAssets returns the quote assets of all symbols with stored rules.
+func (db *DB) QuoteAssets(ctx context.Context) ([]string, error) {
+	assets, err := collect(ctx, db.reader, scanName, "SELECT DISTINCT coalesce(rules ->> 'quote_asset', '') FROM symbol_rules")
+	if err != nil {
+		return nil, fmt.Errorf("read the quote assets: %w", err)
+	}
+	return assets, nil
+}

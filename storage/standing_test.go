@@ -190,3 +190,85 @@ func BenchmarkRevokedOrders(b *testing.B) {
 		})
 	}
 }
+
+func TestFirstOrderWithAnAssetSpentCoinsOfOtherBooks(t *testing.T) {
+	type amounts = map[string]decimal.Decimal
+	reading := func(balance string) storage.MarksChange {
+		return storage.MarksChange{Balances: amounts{"USDT": amount(balance)}, Held: amounts{"USDT": amount("100")}}
+	}
+	for name, tt := range map[string]struct {
+		marks []storage.MarksChange
+		kind  string
+	}{
+		"too little":         {[]storage.MarksChange{reading("14.99")}, risk.HeldCoins},
+		"enough":             {[]storage.MarksChange{reading("15")}, ""},
+		"one reading is off": {[]storage.MarksChange{reading("15"), reading("0")}, ""},
+		"prices since":       {[]storage.MarksChange{reading("0"), {Prices: amounts{"A": amount("1")}}}, risk.HeldCoins},
+		"sold since":         {[]storage.MarksChange{reading("0"), {Balances: amounts{"EUR": amount("1")}}}, ""},
+	} {
+		db := owned(t)
+		mustApply(t, db, upgrade())
+		for _, m := range tt.marks {
+			m.Node, m.Time = "n1", 1
+			mustApply(t, db, storage.Command{Marks: &m})
+		}
+		if assets := mustSafety(t, db).Assets; len(assets) > 0 {
+			t.Errorf("%s: %v count as traded", name, assets)
+		}
+		if got := mustStep(t, db, buying(1, 0)).Refused["c-new"]; risk.Kind(got) != tt.kind {
+			t.Errorf("%s: first order for 15: %q, want %q", name, got, tt.kind)
+		}
+	}
+}
+
+func TestRefusalNamedALossBelowTheLimit(t *testing.T) {
+	for kind, limits := range map[string]strategy.AssetLimits{risk.DailyLoss: {DailyLoss: amount("2")}, risk.Drawdown: {Drawdown: amount("2")}} {
+		for _, upgraded := range []bool{false, true} {
+			l := newBasketLog(t, "A", "B")
+			if upgraded {
+				l.must(upgrade())
+			}
+			l.must(limitUSDT(limits))
+			l.wantBuy("A", "")
+			l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = amount("-2") })
+			if got := l.wantBuy("B", kind).Refused["c-new"]; !strings.Contains(got, "the limit is 2") {
+				t.Errorf("at the limit: %q", got)
+			}
+			l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = amount("-1") })
+			// The log stores the reason, so it stays that of release 520b5db while such nodes are members.
+			if got := l.wantBuy("B", kind).Refused["c-new"]; strings.Contains(got, "the limit was reached earlier") != upgraded {
+				t.Errorf("upgraded %t, after a recovery: %q", upgraded, got)
+			}
+		}
+	}
+}
+
+func TestLoweredHoldEnlargedTheOrdersOfAllSymbols(t *testing.T) {
+	for _, upgraded := range []bool{false, true} {
+		l := newBasketLog(t, "A", "B")
+		want := func(when string, share decimal.Decimal) {
+			t.Helper()
+			for symbol, book := range l.basket().Books {
+				if !book.Budget.Equal(share) {
+					t.Errorf("upgraded %t, %s: %s has a budget of %s, want %s", upgraded, when, symbol, book.Budget, share)
+				}
+			}
+		}
+		share, all := l.basket().Books["A"].Budget, l.basket().Settings.Budget
+		if upgraded {
+			l.must(upgrade())
+		} else {
+			share = all // as at nodes of release 520b5db
+		}
+		l.wantBuy("A", "")
+		l.wantBuy("B", "")
+		l.must(l.start(storage.BasketChange{Hold: new(1)}))
+		want("two symbols in one place", share)
+		l.must(l.start(storage.BasketChange{}))
+		want("after another start", share)
+		if r := l.end("B"); upgraded && !slices.Equal(r.Scope.Symbols, []string{"A", "B"}) {
+			t.Errorf("the new share is announced for %v", r.Scope.Symbols)
+		}
+		want("one symbol in one place", all.Sub(l.basket().Deducted))
+	}
+}

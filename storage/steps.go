@@ -154,10 +154,13 @@ func (c *StepChange) applyLimits(ctx context.Context, tx writeTx, stored *strate
 	if err != nil {
 		return err
 	}
+	if err := beginAsset(ctx, tx, assets, totals.Asset); err != nil {
+		return err
+	}
 	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
 	if inBasket {
 		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, !rules.Version4), b.count(*rules.Basket, c.Symbol, totals, !rules.Version4)
-		if r.Scope.Symbols, err = b.deduct(ctx, tx, after); err != nil {
+		if r.Scope.Symbols, err = b.resize(ctx, tx, after); err != nil {
 			return err
 		}
 		if len(r.Scope.Symbols) == 0 && before.Full() != after.Full() {

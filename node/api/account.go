@@ -68,6 +68,9 @@ type AssetOverview struct {
 	Positions int              `json:"positions"` // number of open positions
 	Drawdown  decimal.Decimal  `json:"drawdown"`  // how far the profit is below its highest
 	Orders    int              `json:"orders"`    // number of orders in the current minute
+	// The limit of losses that was reached and still forbids buying, even if the loss is below it now: "daily loss" or
+	// "drawdown". Missing if there is none.
+	LossLimit string `json:"loss_limit,omitempty"`
 }
 
 // Severity says how urgent an Issue is.

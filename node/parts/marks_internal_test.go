@@ -34,6 +34,7 @@ func TestCoinsOfOneBookAreNoFreeMoneyForAnother(t *testing.T) {
 	defer db.Close()
 	if err := db.PutRules(t.Context(), []exchange.Symbol{
 		{Name: "BTCUSDT", BaseAsset: "BTC", QuoteAsset: "USDT"}, {Name: "ETHBTC", BaseAsset: "ETH", QuoteAsset: "BTC"},
+		{Name: "XRPETH", BaseAsset: "XRP", QuoteAsset: "ETH"}, {Name: "XRPUSDT", BaseAsset: "XRP", QuoteAsset: "USDT"},
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +46,8 @@ func TestCoinsOfOneBookAreNoFreeMoneyForAnother(t *testing.T) {
 	}
 	for i, c := range []storage.Command{
 		{Assign: []storage.Assignment{{Symbol: "BTCUSDT", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}, {Symbol: "ETHBTC", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}}},
-		holds("BTCUSDT", "USDT", 2), holds("ETHBTC", "BTC", 1),
+		{Assign: []storage.Assignment{{Symbol: "XRPUSDT", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}}},
+		holds("XRPUSDT", "USDT", 7), holds("BTCUSDT", "USDT", 2), holds("ETHBTC", "BTC", 1),
 	} {
 		data, err := c.Encode()
 		if err != nil {
@@ -59,10 +61,13 @@ func TestCoinsOfOneBookAreNoFreeMoneyForAnother(t *testing.T) {
 	r := newRunner()
 	r.db = db
 	for _, tt := range []struct{ owned, free int64 }{{5, 3}, {2, 0}, {1, 0}} { // 1: the account has less than the book holds
-		r.client = richExchange{free: map[string]int64{"BTC": tt.owned, "USDT": 100}}
+		r.client = richExchange{free: map[string]int64{"BTC": tt.owned, "USDT": 100, "ETH": 4, "XRP": 7}}
 		balances, held, err := r.balances(t.Context())
-		if len(held) != 1 || !held["BTC"].Equal(decimal.NewFromInt(2)) {
-			t.Errorf("books hold %v of the quote assets, want 2 BTC", held)
+		if len(held) != 2 || !held["BTC"].Equal(decimal.NewFromInt(2)) || !held["ETH"].Equal(decimal.NewFromInt(1)) {
+			t.Errorf("books hold %v of the quote assets, want 2 BTC and 1 ETH", held)
+		}
+		if len(balances) != 3 || !balances["ETH"].Equal(decimal.NewFromInt(3)) {
+			t.Errorf("balances %v, want also the 3 ETH that nothing was bought with yet", balances)
 		}
 		if err != nil || !balances["BTC"].Equal(decimal.NewFromInt(tt.free)) || !balances["USDT"].Equal(decimal.NewFromInt(100)) {
 			t.Errorf("%d BTC, of which a book holds 2: balances %v, %v; want %d BTC and 100 USDT", tt.owned, balances, err, tt.free)

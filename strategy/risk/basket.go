@@ -14,6 +14,9 @@ type Basket struct {
 	Budget decimal.Decimal
 	// Deducted is the part of the budget that the shares leave to remainders; see Deduct.
 	Deducted decimal.Decimal
+	// FormerHold is the Hold from before it was lowered, while more places are taken than there are; otherwise 0. The shares
+	// follow it, or all of those symbols would get larger orders.
+	FormerHold int
 	// Open is the number of places that are taken, and Used the part of the budget.
 	Open int
 	Used decimal.Decimal
@@ -49,7 +52,7 @@ func (b *Basket) count(t *strategy.Totals, takesPlace bool, sign int) {
 
 // Share returns the budget of each book.
 func (b *Basket) Share() decimal.Decimal {
-	share, _ := b.Budget.Sub(b.Deducted).QuoRem(decimal.NewFromInt(int64(b.Hold)), exchange.UnitPlaces)
+	share, _ := b.Budget.Sub(b.Deducted).QuoRem(decimal.NewFromInt(int64(max(b.Hold, b.FormerHold))), exchange.UnitPlaces)
 	return share
 }
 
@@ -63,6 +66,15 @@ func (b *Basket) Deduct() bool {
 	before := b.Deducted
 	b.Deducted = decimal.Min(b.Remainders, b.Budget.Mul(decimal.New(5, -1)))
 	return !b.Deducted.Equal(before)
+}
+
+// Resize ends FormerHold if enough places were given up, applies Deduct, and reports whether either has changed the shares.
+func (b *Basket) Resize() bool {
+	fits := b.FormerHold > 0 && b.Open <= b.Hold
+	if fits {
+		b.FormerHold = 0
+	}
+	return b.Deduct() || fits
 }
 
 // Full reports whether no other symbol may be opened: all places are taken, or the budget has no room for another share.

@@ -216,6 +216,9 @@ func printLimits(c *cli.Context, node *api.Client, asset string) error {
 	return command.Print(c, document, func(w io.Writer) { writeLimits(w, limits, overview.Assets, asset) })
 }
 
+// lossEnds says what ends a limit of losses that was reached.
+var lossEnds = map[string]string{"daily-loss": "midnight UTC or 'hedgehog resume'", "drawdown": "'hedgehog resume'"}
+
 func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, only string) {
 	row := func(name string, limit, used any, is0 bool) {
 		if is0 {
@@ -248,6 +251,8 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 					text += " free"
 				case value.Sign() > 0 && amount.GreaterThanOrEqual(*value):
 					text += ": nothing more is bought"
+				case value.Sign() > 0 && l.name == strings.ReplaceAll(byAsset[asset].LossLimit, " ", "-"):
+					text += ", but the limit was reached: nothing is bought until " + lossEnds[l.name]
 				}
 			}
 			row(asset+" "+l.name, value, text, value.IsZero())
