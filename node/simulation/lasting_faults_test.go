@@ -190,7 +190,7 @@ func (e *lastingRun) lockCoins() error {
 	return nil
 }
 
-// cancelOrders has somebody else cancel the chosen orders of a symbol.
+// cancelOrders cancels, as a user would, the chosen orders of a symbol.
 func (v *venue) cancelOrders(symbol string, chosen func(sim.Order) bool) error {
 	for {
 		open := v.engine.OpenOrders(account, symbol) // again, since an OCO ends as a whole

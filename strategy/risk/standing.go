@@ -55,7 +55,7 @@ func (r *Rules) AllowsAll(l *Ledger) bool {
 }
 
 // Revoked returns the reasons for the open buy orders that the standing rules refuse, by book and client order id. It takes
-// all of them out of the ledger, and has them apply again like new ones, oldest first. So all nodes choose the same orders,
+// all of them out of the ledger, and checks them again like new ones, oldest first. So all nodes choose the same orders,
 // and the log refuses these when they are placed again. open has the open positions.
 func (r *Rules) Revoked(l *Ledger, open []*strategy.Position) map[BookKey]map[string]string {
 	buys, empty := l.takeOut(open)
