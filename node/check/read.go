@@ -17,6 +17,8 @@ import (
 const (
 	// readTimeout is how long a reading may take.
 	readTimeout = 20 * time.Second
+	// queryTimeout is how long the queries of single orders may take.
+	queryTimeout = 2 * time.Second
 	// allEvery is how often the open orders of all symbols are read, also if few are traded. Orders in other symbols can
 	// need the coins of the books.
 	allEvery = exchange.Micros(60_000_000)
@@ -39,8 +41,27 @@ func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, error) {
 	if err := c.readBooks(ctx, r); err != nil {
 		return nil, err
 	}
+	if r.Account != nil {
+		c.queryDoubtful(ctx, r)
+	}
 	c.readPrices(ctx, r)
 	return r, nil
+}
+
+// queryDoubtful asks for the first few orders of which the books do not know whether they have bought.
+func (c *Checker) queryDoubtful(ctx context.Context, r *audit.Reading) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	doubtful := r.Doubtful()
+	for _, o := range doubtful[:min(len(doubtful), maxSingle)] {
+		there, err := c.client.Order(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID, Type: o.Type})
+		switch {
+		case err == nil && there.ExecutedQuantity.Sign() > 0:
+			r.Account.Executed = append(r.Account.Executed, o.ClientID)
+		case err != nil && !errors.Is(err, exchange.ErrUnknownOrder):
+			c.log.Debug("order not read", "symbol", o.Symbol, "client_order_id", o.ClientID, "error", err)
+		}
+	}
 }
 
 func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (err error) {

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,10 +19,13 @@ func checkOrders(r *Reading) (found []Finding) {
 	for p, o := range r.orders() {
 		there := open[o.ClientID]
 		delete(open, o.ClientID)
-		if r.Account.Symbols != nil && !slices.Contains(r.Account.Symbols, p.Symbol) {
-			continue
+		reason := ""
+		if slices.Contains(r.Account.Executed, o.ClientID) {
+			reason = "an order has bought, and its book does not know that"
+		} else if r.Account.Symbols == nil || slices.Contains(r.Account.Symbols, p.Symbol) {
+			reason = difference(o, there, r.Time)
 		}
-		if reason := difference(o, there, r.Time); reason != "" {
+		if reason != "" {
 			found = append(found, Finding{
 				Kind: Orders, Key: fmt.Sprint("order ", o.ClientID, " ", booked(o)), Symbol: p.Symbol, Book: p.Book, Number: p.Number, Order: o.ClientID,
 				Reason: reason, Advice: "Look at 'hedgehog status', and at the log of the symbol's node",
@@ -60,6 +64,21 @@ func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) st
 	default:
 		return ""
 	}
+}
+
+// Doubtful returns the buy orders whose outcome the books should know by now and do not, newest first. One that has filled
+// at once is in no list of open orders, so it has to be asked for.
+func (r *Reading) Doubtful() (orders []*strategy.Order) {
+	open := r.Account.byID()
+	for _, o := range r.orders() {
+		if o.Side == exchange.Buy && o.State != strategy.Open && trader.CanFill(o, r.Time) && r.Time > o.SendBy+second && open[o.ClientID] == nil {
+			orders = append(orders, o)
+		}
+	}
+	slices.SortFunc(orders, func(a, b *strategy.Order) int {
+		return cmp.Or(cmp.Compare(b.SendBy, a.SendBy), strings.Compare(a.ClientID, b.ClientID))
+	})
+	return orders
 }
 
 // UpToDate reports whether the live orders of the books are open at the exchange and have executed the same there.

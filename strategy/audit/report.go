@@ -17,8 +17,9 @@ const (
 	perOrder = 5 * second / 1000
 	// LastsFor is how long a finding must be in every reading before it counts: normally three.
 	LastsFor = 9 * second
-	// overdueFor is how long a report is evidence after the next one was due.
-	overdueFor = 25 * second
+	// overdueFor is how long a report is evidence after the next one was due. It leaves a second for the error of clocks, so
+	// that evidence has expired 30 seconds after the last reading.
+	overdueFor = 24 * second
 	// behindFor is how long a report may be overdue before a node with older books replaces it.
 	behindFor = 7 * second
 )

@@ -43,8 +43,8 @@ func TestManyOrdersAreReadLessOften(t *testing.T) {
 			f.open("XRPLTC", fmt.Sprint("web", i), exchange.Sell, "1", exchange.NoList)
 		}
 		r := new(audit.Report).Follow(f.Reading)
-		if r.Next-r.Time != want || !r.Fresh(r.Next+24*second) || r.Fresh(r.Next+25*second) {
-			t.Errorf("%d orders: the next reading is due after %d, want %d and evidence for 25 s more", orders, r.Next-r.Time, want)
+		if r.Next-r.Time != want || !r.Fresh(r.Next+23*second) || r.Fresh(r.Next+24*second) {
+			t.Errorf("%d orders: the next reading is due after %d, want %d and evidence for 24 s more", orders, r.Next-r.Time, want)
 		}
 	}
 }
