@@ -27,7 +27,7 @@ func TestSymbolWithANonASCIIName(t *testing.T) {
 	symbols := []string{"币安人生USDT", "BTCUSDT"}
 	c := startCluster(t, swingingExchange(t, info, symbols...), "n1", "n2")
 	for _, symbol := range symbols {
-		c.any().mustChange(t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0001","profit_target":"0.0001"}`))
+		c.any().mustChange(t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0001","profit_target":"0.001"}`))
 	}
 	for _, symbol := range symbols {
 		for name, r := range c.nodes {
