@@ -112,7 +112,7 @@ vulnerabilities: ## report known vulnerabilities that the program can reach, if 
 CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 .PHONY: race
 race: ## run the tests of concurrent code with the race detector, but for the longest
-	$(TEST) -race -vet=off -short -count=1 $(CONCURRENT)
+	$(TEST) -race -vet=off -short -count=1 -timeout 20m $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed.

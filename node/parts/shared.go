@@ -80,6 +80,7 @@ func (s *shared[T]) get(ctx context.Context, symbol string) (T, exchange.Micros,
 		}
 		return c.value, c.asOf, c.err
 	case <-ctx.Done():
-		return c.value, 0, context.Cause(ctx)
+		var none T // the request may still be writing its value
+		return none, 0, context.Cause(ctx)
 	}
 }

@@ -67,6 +67,9 @@ func (c *readings) duringTwoMinutes() (count, byNode map[string]int) {
 
 // withQuietPositions runs a test on a cluster that has a position with a stop-loss in each of some symbols without trades.
 func withQuietPositions(t *testing.T, symbols int, test func(m *stopMarket, c *readings)) {
+	if testing.Short() {
+		t.Skip("takes a quarter of a minute with the race detector")
+	}
 	defer func(was bool) { *okx = was }(*okx)
 	*okx = false
 	dir := t.TempDir()

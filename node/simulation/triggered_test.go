@@ -16,6 +16,9 @@ import (
 
 // At OKX all nodes together may query ten stop orders a second. Here one node has all positions, and only its share of that.
 func TestStopsThatTriggerTogetherAtOKXAreBookedInTime(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes a minute with the race detector")
+	}
 	const positions, bound = 50, 10 * time.Second
 	defer func(was bool) { *okx = was }(*okx)
 	*okx = true
