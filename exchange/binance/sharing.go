@@ -36,6 +36,15 @@ func (w *window) common() int {
 	return 0
 }
 
+// total returns how much of the limit all clients may use. Of a shared weight they leave half a percent: each knows the
+// count of its latest response, which lacks the requests that the others have on their way.
+func (w *window) total() int {
+	if w.limit.Type == "REQUEST_WEIGHT" && w.clients > 1 {
+		return w.limit.Limit - w.limit.Limit/200
+	}
+	return w.limit.Limit
+}
+
 // share returns how much of the limit this client may use, if more than the common part is used.
 func (w *window) share() int { return max(w.limit.Limit/w.clients, 1) }
 
