@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -74,11 +75,13 @@ func (s *soak) reconcile() {
 		defer cancel()
 		for {
 			found, err := s.c.any().client.Reconcile(ctx) // it waits for a moment without a fill
-			if err == nil {
+			// A sale waits for up to a minute for an order whose outcome a fault has left unknown.
+			selling := slices.ContainsFunc(found, func(d api.Difference) bool { return strings.Contains(d.Text, "should have been sold") })
+			if err == nil && !selling {
 				return found
 			}
 			if ctx.Err() != nil {
-				t.Fatalf("the books were not compared with the account within %s: %v", settledWithin, err)
+				t.Fatalf("the books were not sold and compared with the account within %s: %v, %v", settledWithin, found, err)
 			}
 		}
 	}
