@@ -15,7 +15,7 @@ import (
 	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 // BacktestState is the state of a backtest.
@@ -114,8 +114,8 @@ type BacktestChart struct {
 	chart.Chart
 	// The error of the first decision that has failed. The backtest goes on after it, as live trading does. Also a
 	// warning if the stored candles are longer than those of the strategy.
-	Findings []script.Finding `json:"findings"`
-	Printed  script.Log       `json:"printed"` // what a script has printed, up to 200 lines
+	Findings []output.Finding `json:"findings"`
+	Printed  output.Log       `json:"printed"` // what a script has printed, up to 200 lines
 	Notes    []string         `json:"notes"`   // where settings, rules and trades are from
 	// Only with compare_live.
 	Live *LiveTrading `json:"live,omitempty"`

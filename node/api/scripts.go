@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"hedgehog/strategy"
-	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 // Draft is a script that is not stored: POST /scripts/check.
@@ -16,14 +16,14 @@ type Draft struct {
 // ScriptCheck is what "hedgehog strategy check" finds in a script.
 type ScriptCheck struct {
 	// Errors and warnings. There are no warnings as long as there are errors.
-	Findings []script.Finding `json:"findings"`
+	Findings []output.Finding `json:"findings"`
 	Summary  string           `json:"summary"` // the first line of the text at its top
 	// Its parameters. There are none if its top level has an error.
 	Params []strategy.Param `json:"params"`
 	// Length of its candles in minutes. Missing if its top level has an error.
 	Minutes int        `json:"minutes,omitempty"`
 	Orders  int        `json:"orders"`  // that it has placed on 500 candles of made-up prices
-	Printed script.Log `json:"printed"` // what it has printed meanwhile, up to 20 lines
+	Printed output.Log `json:"printed"` // what it has printed meanwhile, up to 20 lines
 }
 
 // Example is a script to begin with: GET /scripts/examples.

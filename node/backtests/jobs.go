@@ -22,6 +22,7 @@ import (
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 // The jobs of workers. A page asks for a check and a preview after each change, so a few can run at once. A preview
@@ -39,7 +40,7 @@ const maxPrinted = 200
 func Check(ctx context.Context, pool *worker.Pool, s strategy.Script) (api.ScriptCheck, error) {
 	found, err := checkJob.Run(ctx, pool, s.Name, s, nil)
 	if failure, ok := errors.AsType[*worker.Failure](err); ok {
-		return api.ScriptCheck{Findings: script.Findings(failure), Params: []strategy.Param{}, Printed: *script.NewLog(0)}, nil
+		return api.ScriptCheck{Findings: script.Findings(failure), Params: []strategy.Param{}, Printed: *output.NewLog(0)}, nil
 	}
 	return found, err
 }
@@ -101,7 +102,7 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 
 // record runs the backtest of a task and returns its chart. adjust can add hooks.
 func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*backtest.Config)) (api.BacktestChart, error) {
-	out := api.BacktestChart{Findings: []script.Finding{}, Printed: *script.NewLog(maxPrinted)}
+	out := api.BacktestChart{Findings: []output.Finding{}, Printed: *output.NewLog(maxPrinted)}
 	var recorder chart.Recorder
 	config, source, err := t.Load(ctx, env.DB, func(text string) {
 		out.Printed.Print(text)
@@ -134,7 +135,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes(source)
 	if wanted := config.Timeframe(); wanted > 0 && wanted < source.Minutes {
-		out.Findings = append(out.Findings, script.Finding{Severity: script.Warning, Message: fmt.Sprintf(
+		out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: fmt.Sprintf(
 			"the strategy needs candles of %d minutes, but only candles of %d minutes are stored for the period: download shorter ones", wanted, source.Minutes)})
 	}
 	return out, nil

@@ -20,8 +20,8 @@ import (
 	"hedgehog/node/backtests"
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
-	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/examples"
+	"hedgehog/strategy/script/output"
 )
 
 const quarter = 15 * 60_000_000
@@ -139,7 +139,7 @@ func TestScriptsThatExceedALimitAreStopped(t *testing.T) {
 			t.Errorf("preview of %q: %v, want %q", body, err, want)
 		}
 		found, err := backtests.Check(t.Context(), s.pool, *request.Script)
-		if err != nil || len(found.Findings) != 1 || found.Findings[0].Severity != script.Error || !strings.Contains(found.Findings[0].Message, want) {
+		if err != nil || len(found.Findings) != 1 || found.Findings[0].Severity != output.Error || !strings.Contains(found.Findings[0].Message, want) {
 			t.Errorf("check of %q: %+v, %v; want %q", body, found.Findings, err, want)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 // schema describes the JSON of a Go type.
@@ -67,7 +68,7 @@ var names = map[reflect.Type]string{
 	reflect.TypeFor[compare.Result]():   "Comparison",
 	reflect.TypeFor[compare.Decision](): "ComparedOrder",
 	reflect.TypeFor[script.Help]():      "ScriptHelp",
-	reflect.TypeFor[script.Log]():       "ScriptLog",
+	reflect.TypeFor[output.Log]():       "ScriptLog",
 }
 
 // of returns the schema of a type, which refers to another one if that has a name.

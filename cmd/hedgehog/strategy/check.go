@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/check"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 func checkCommand() *cli.Command {
@@ -57,7 +58,7 @@ type checkResult struct {
 }
 
 // writeLog writes what the strategy has printed.
-func writeLog(w io.Writer, log *script.Log) {
+func writeLog(w io.Writer, log *output.Log) {
 	for _, line := range log.Lines {
 		fmt.Fprintln(w, line)
 	}

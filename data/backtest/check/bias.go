@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 // biases returns warnings about decisions of a script that a backtest would show in too good a light.
@@ -24,7 +24,7 @@ import (
 // A script gets only candles that have closed, so it cannot look ahead in the prices. But it can know on which
 // dates they rose: then the same prices 52 weeks later lead to other decisions. And an average that it computes itself
 // can need more candles than warmup has: then a longer warmup leads to other decisions.
-func biases(ctx context.Context, s strategy.Script, open Opener) ([]script.Finding, error) {
+func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Finding, error) {
 	h, err := open(ctx, s, nil)
 	if err != nil {
 		return nil, err
@@ -35,9 +35,9 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]script.Findi
 	if err != nil {
 		return nil, err
 	}
-	var warnings []script.Finding
+	var warnings []output.Finding
 	warn := func(word, format string, args ...any) {
-		warnings = append(warnings, script.Finding{Line: lineOf(s.Source, word), Severity: script.Warning, Message: fmt.Sprintf(format, args...)})
+		warnings = append(warnings, output.Finding{Line: lineOf(s.Source, word), Severity: output.Warning, Message: fmt.Sprintf(format, args...)})
 	}
 	later, err := compare(ctx, d, d, params, 52*7*24*time.Hour)
 	if err != nil {

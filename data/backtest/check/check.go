@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/output"
 )
 
 // Candles is the number of candles on which a script is tried.
@@ -30,8 +31,8 @@ type Report struct {
 	// Series are the candles that it needs with the defaults of its parameters, those of timeframe and warmup first.
 	Series   []strategy.Series
 	Result   backtest.Result // on the made-up prices
-	Warnings []script.Finding
-	Log      *script.Log
+	Warnings []output.Finding
+	Log      *output.Log
 }
 
 // Opener is script.Open, or script.OpenLocal in a process that has limits of its own.
@@ -39,7 +40,7 @@ type Opener func(ctx context.Context, s strategy.Script, print func(text string)
 
 // Run checks a script. script.Findings returns the findings in its error. The report then has what is known by then.
 func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
-	r := Report{Script: s, Log: script.NewLog(maxLines)}
+	r := Report{Script: s, Log: output.NewLog(maxLines)}
 	h, err := open(ctx, s, r.Log.Print)
 	if err != nil {
 		return r, err
@@ -92,10 +93,10 @@ func (r *Report) try(ctx context.Context, d *strategy.Definition) error {
 }
 
 // Findings returns the warnings, and one more if orders were refused.
-func (r *Report) Findings() []script.Finding {
-	all := append([]script.Finding{}, r.Warnings...)
+func (r *Report) Findings() []output.Finding {
+	all := append([]output.Finding{}, r.Warnings...)
 	if r.Result.Refused > 0 {
-		all = append(all, script.Finding{Severity: script.Warning,
+		all = append(all, output.Finding{Severity: output.Warning,
 			Message: fmt.Sprintf("on made-up prices of BTCUSDT, %d of its orders were refused: %s", r.Result.Refused, r.Result.LastRefusal)})
 	}
 	return all

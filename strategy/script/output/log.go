@@ -1,4 +1,4 @@
-package script
+package output
 
 import "slices"
 
