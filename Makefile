@@ -89,7 +89,7 @@ format:
 # Modules of their own, so that only a benchmark needs NATS, and only a test go-binance. Their go.mod follow ours by
 # -mod=mod.
 NATS      := cluster/forward/bench
-GOBINANCE := exchange/sim/server/gobinance
+GOBINANCE := exchange/sim/binanceserver/gobinance
 vet:
 	$(GO) vet ./...
 	for module in $(NATS) $(GOBINANCE); do $(GO) -C $$module vet -mod=mod ./... || exit; done

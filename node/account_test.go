@@ -13,7 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
@@ -27,7 +27,7 @@ func TestNodeWithoutAnAPIKeyAsksAnotherToReadTheAccount(t *testing.T) {
 	c := startClusterWith(t, m, func(c *node.Config) {
 		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "binance-demo", at.RESTURL, at.StreamURL, at.APIURL
 		if c.Name == "n2" {
-			c.APIKey, c.APISecret = server.DefaultAPIKey, server.DefaultAPISecret
+			c.APIKey, c.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 		}
 	}, "n1", "n2")
 	c.nodes["n2"].mustChange(t, "XRPUSDT", allParts())

@@ -20,8 +20,8 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
-	"hedgehog/exchange/sim/server"
 	"hedgehog/node/alerts"
 	"hedgehog/node/member"
 )
@@ -247,7 +247,7 @@ func (c Config) exchange() (registry.Entry, error) {
 	x.Config.Passphrase = c.APIPassphrase
 	switch {
 	case x.Simulated && c.APIKey == "":
-		x.Config.APIKey, x.Config.Secret, x.Config.Passphrase = server.DefaultAPIKey, server.DefaultAPISecret, okxserver.DefaultPassphrase
+		x.Config.APIKey, x.Config.Secret, x.Config.Passphrase = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret, okxserver.DefaultPassphrase
 	case x.NeedsPassphrase && c.APIKey != "" && c.APIPassphrase == "":
 		err = errors.Join(err, errors.New("the API key needs the passphrase that you chose for it: set HEDGEHOG_API_PASSPHRASE or HEDGEHOG_API_PASSPHRASE_FILE"))
 	}

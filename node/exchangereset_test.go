@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage"
@@ -53,7 +53,7 @@ func serveNewExchange(t *testing.T, listener net.Listener, id int64, at time.Tim
 	if engine, err = sim.New(sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))); err != nil {
 		t.Fatal(err)
 	}
-	front, err := server.New(server.DefaultConfig(), engine, discardLog())
+	front, err := binanceserver.New(binanceserver.DefaultConfig(), engine, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"hedgehog/cluster/lease"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/access"
 	"hedgehog/node/api"
@@ -31,7 +31,7 @@ func serveExchange(t testing.TB, config sim.Config) *testExchange {
 	if err != nil {
 		t.Fatalf("open exchange: %v", err)
 	}
-	srv, err := server.New(server.DefaultConfig(), engine, discardLog())
+	srv, err := binanceserver.New(binanceserver.DefaultConfig(), engine, discardLog())
 	if err != nil {
 		t.Fatalf("exchange server: %v", err)
 	}

@@ -13,7 +13,7 @@ import (
 	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage"
@@ -157,7 +157,7 @@ func waitForOrders(t *testing.T, n *testNode, m *testExchange) {
 			return nil, false
 		}
 		for _, o := range stored {
-			at, err := m.engine.Order(server.DefaultConfig().Keys[0].Account, exchange.OrderRef{Symbol: dumpSymbol, ID: o.ID})
+			at, err := m.engine.Order(binanceserver.DefaultConfig().Keys[0].Account, exchange.OrderRef{Symbol: dumpSymbol, ID: o.ID})
 			if err != nil || at.Status != o.Status {
 				return stored, false
 			}

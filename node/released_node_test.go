@@ -14,7 +14,7 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/member"
 )
@@ -89,7 +89,7 @@ func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (
 	if s.engine, err = sim.New(config); err != nil {
 		t.Fatal(err)
 	}
-	market, err := server.New(server.DefaultConfig(), s.engine, discardLog())
+	market, err := binanceserver.New(binanceserver.DefaultConfig(), s.engine, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 func TestSymbolWithANonASCIIName(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/exchangetest"
-	"hedgehog/exchange/wire"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 )

@@ -26,8 +26,8 @@ var mayImport = map[string][]string{
 // fromExchange has the packages below exchange that others may import. The clients of exchanges
 // are not among them: others open them with the registry, and only tests import them.
 var fromExchange = []string{
-	"exchange/registry", "exchange/keycheck", "exchange/verify", "exchange/sim", "exchange/paper", "exchange/dump", "exchange/wire", "exchange/human",
-	"exchange/exchangetest",
+	"exchange/registry", "exchange/keycheck", "exchange/verify", "exchange/sim", "exchange/paper", "exchange/dump", "exchange/binance/wire", "exchange/human",
+	"exchange/link", "exchange/exchangetest",
 }
 
 func TestPackagesImportInOneDirectionOnly(t *testing.T) {

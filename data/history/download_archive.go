@@ -13,7 +13,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/link"
 )
 
 var (
@@ -121,7 +121,7 @@ func statusError(response *http.Response) error {
 	case status == http.StatusNotFound:
 		return errNotFound
 	case status == http.StatusTooManyRequests, status == http.StatusTeapot, response.Header.Get("Retry-After") != "":
-		return &retryAfterError{response.Status, wire.RetryAfter(response.StatusCode, response.Header)}
+		return &retryAfterError{response.Status, link.RetryAfter(response.StatusCode, response.Header)}
 	case status >= 500, status == http.StatusRequestTimeout:
 		return fmt.Errorf("status %s", response.Status)
 	default:

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/link"
-	"hedgehog/exchange/wire"
 )
 
 var _ exchange.Client = (*Client)(nil)

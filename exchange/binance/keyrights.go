@@ -9,7 +9,7 @@ import (
 	"net/url"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // KeyRights implements exchange.Client. The demo mode and the testnet do not report the rights.

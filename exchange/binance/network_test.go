@@ -17,7 +17,7 @@ import (
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 // network is an in-memory network. Unlike real connections, it lets the virtual time of
@@ -70,7 +70,7 @@ func serve(tb testing.TB, handler http.Handler) (cfg exchange.Config, stop func(
 	go func() { done <- web.Serve(n) }()
 	cfg = binance.At("http://127.0.0.1:1")
 	cfg.Dial = n.dial
-	cfg.APIKey, cfg.Secret = server.DefaultAPIKey, server.DefaultAPISecret
+	cfg.APIKey, cfg.Secret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 	return cfg, func() {
 		if err := web.Close(); err != nil {
 			tb.Errorf("close the server: %v", err)
@@ -102,7 +102,7 @@ func rules() exchange.Symbol {
 // simulated is a simulated exchange with a client. Its handler can inject faults.
 type simulated struct {
 	engine *sim.Engine
-	front  *server.Server
+	front  *binanceserver.Server
 	client *binance.Client
 	clock  time.Duration // lead of the exchange's clock over the local one
 	last   int64         // last trade id
@@ -119,7 +119,7 @@ type simulated struct {
 type setup struct {
 	client exchange.Config
 	info   exchange.ExchangeInfo
-	server server.Config
+	server binanceserver.Config
 }
 
 // withSimulated runs test with a simulated exchange in virtual time. configure can change
@@ -130,7 +130,7 @@ func withSimulated(t *testing.T, configure func(*setup), test func(ctx context.C
 		s := &simulated{seen: map[string]int{}}
 		cfg, stop := serve(t, s)
 		defer stop()
-		with := setup{client: cfg, info: sim.InfoFor([]exchange.Symbol{rules()}), server: server.DefaultConfig()}
+		with := setup{client: cfg, info: sim.InfoFor([]exchange.Symbol{rules()}), server: binanceserver.DefaultConfig()}
 		if configure != nil {
 			configure(&with)
 		}
@@ -146,7 +146,7 @@ func withSimulated(t *testing.T, configure func(*setup), test func(ctx context.C
 			t.Fatalf("open the engine: %v", err)
 		}
 		defer s.engine.Close()
-		if s.front, err = server.New(with.server, s.engine, slog.New(slog.DiscardHandler)); err != nil {
+		if s.front, err = binanceserver.New(with.server, s.engine, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatalf("make the server: %v", err)
 		}
 		defer s.front.Close()
@@ -215,7 +215,7 @@ func (s *simulated) trade(tb testing.TB, price string) {
 
 // orders returns all orders that the exchange has ever accepted.
 func (s *simulated) orders() []sim.Order {
-	return s.engine.AllOrders(server.DefaultConfig().Keys[0].Account, symbol, sim.OrderQuery{})
+	return s.engine.AllOrders(binanceserver.DefaultConfig().Keys[0].Account, symbol, sim.OrderQuery{})
 }
 
 func limitOrder(clientID string) exchange.OrderRequest {

@@ -11,8 +11,8 @@ import (
 	"net/url"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/link"
-	"hedgehog/exchange/wire"
 )
 
 // PlaceOCO places the two orders of an OCO. It handles failed requests as PlaceOrder does,

@@ -13,13 +13,13 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 // placeElsewhere places an order of the same account, but not with the client.
 func (s *simulated) placeElsewhere(tb testing.TB, clientID string) {
 	tb.Helper()
-	account := server.DefaultConfig().Keys[0].Account
+	account := binanceserver.DefaultConfig().Keys[0].Account
 	if _, err := s.engine.Place(sim.PlaceRequest{Account: account, Order: limitOrder(clientID)}); err != nil {
 		tb.Fatalf("place order %s: %v", clientID, err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 // accounts is a server of the WebSocket API. The test sends the events on its
@@ -55,7 +55,7 @@ func (a *accounts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	p := request.Params
-	mac := hmac.New(sha256.New, []byte(server.DefaultAPISecret))
+	mac := hmac.New(sha256.New, []byte(binanceserver.DefaultAPISecret))
 	fmt.Fprintf(mac, "apiKey=%s&recvWindow=%s&timestamp=%s", p.APIKey, p.RecvWindow, p.Timestamp)
 	if want := hex.EncodeToString(mac.Sum(nil)); request.Method != "userDataStream.subscribe.signature" || p.Signature != want {
 		a.t.Errorf("request %+v, want the signature %s", request, want)

@@ -8,7 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // event returns a message of the user data stream.

@@ -8,8 +8,8 @@ import (
 	"net/url"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/link"
-	"hedgehog/exchange/wire"
 )
 
 // PlaceOrder places an order.

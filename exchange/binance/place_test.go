@@ -13,7 +13,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 const (
@@ -155,7 +155,7 @@ func TestOrderAcceptedLateHasAnUnknownOutcome(t *testing.T) {
 	for _, late := range []time.Duration{500 * time.Millisecond, 30 * time.Second} {
 		t.Run(late.String(), func(t *testing.T) {
 			withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
-				s.front.ChangeFaults(func(f *server.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
+				s.front.ChangeFaults(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
 				_, single := s.client.PlaceOrder(ctx, limitOrder("late"))
 				_, _, pair := s.client.PlaceOCO(ctx, sellOCO("late"))
 				if !errors.Is(single, exchange.ErrUnknownOutcome) || !errors.Is(pair, exchange.ErrUnknownOutcome) {
@@ -177,7 +177,7 @@ func TestOrderAcceptedLateHasAnUnknownOutcome(t *testing.T) {
 func TestOrderThatQueriesDenyHasAnUnknownOutcome(t *testing.T) {
 	withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
 		const hidden = 15 * time.Second
-		s.front.ChangeFaults(func(f *server.Faults) { f.Hide = func(string) time.Duration { return hidden } })
+		s.front.ChangeFaults(func(f *binanceserver.Faults) { f.Hide = func(string) time.Duration { return hidden } })
 		s.inject(http.MethodPost, ordersPath, executedThen(dropConnection))
 		if _, err := s.client.PlaceOrder(ctx, limitOrder("hidden")); !errors.Is(err, exchange.ErrUnknownOutcome) {
 			t.Errorf("place: error %v, want ErrUnknownOutcome", err)

@@ -11,7 +11,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // LowestSale implements exchange.Client. Few symbols have a rule for the price range.

@@ -10,7 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 // limited configures the rate limits of the exchange.
@@ -249,7 +249,7 @@ func TestAllRequestsPauseAfterABlockByTheFirewall(t *testing.T) {
 			t.Fatal(err)
 		}
 		start := time.Now()
-		s.front.ChangeFaults(func(f *server.Faults) { f.BlockedUntil = start.Add(30 * time.Second) })
+		s.front.ChangeFaults(func(f *binanceserver.Faults) { f.BlockedUntil = start.Add(30 * time.Second) })
 		if _, err := s.client.PlaceOrder(ctx, limitOrder("blocked")); !errors.Is(err, exchange.ErrRateLimited) {
 			t.Errorf("error %v, want ErrRateLimited", err)
 		}

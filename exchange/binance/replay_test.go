@@ -13,7 +13,7 @@ import (
 	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 const (
@@ -59,7 +59,7 @@ func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer engine.Close()
-	front, err := server.New(server.DefaultConfig(), engine, log)
+	front, err := binanceserver.New(binanceserver.DefaultConfig(), engine, log)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,8 +20,8 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 const (

@@ -15,18 +15,18 @@ import (
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/registry"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/verify"
 )
 
 // serve runs a simulated exchange on a loopback address until the test ends. It returns
 // the URL and a Fixture's Trade function.
-func serve(t *testing.T, cfg server.Config) (string, func(price, quantity string) int64) {
+func serve(t *testing.T, cfg binanceserver.Config) (string, func(price, quantity string) int64) {
 	t.Helper()
 	cfg.PingInterval = time.Second
 	engine, trade := openEngine(t)
 	log := slog.New(slog.DiscardHandler)
-	s, err := server.New(cfg, engine, log)
+	s, err := binanceserver.New(cfg, engine, log)
 	if err != nil {
 		t.Fatalf("create server: %v", err)
 	}
@@ -61,9 +61,9 @@ func fixture(t *testing.T, cfg exchange.Config, trade func(price, quantity strin
 
 func TestClientPassesSuite(t *testing.T) {
 	exchangetest.Run(t, func(t *testing.T) exchangetest.Fixture {
-		address, trade := serve(t, server.DefaultConfig())
+		address, trade := serve(t, binanceserver.DefaultConfig())
 		cfg := binance.At(address)
-		cfg.APIKey, cfg.Secret = server.DefaultAPIKey, server.DefaultAPISecret
+		cfg.APIKey, cfg.Secret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 		return fixture(t, cfg, trade)
 	})
 }
@@ -78,8 +78,8 @@ func TestClientWithEd25519KeyPassesSuite(t *testing.T) {
 		t.Fatal(err)
 	}
 	exchangetest.Run(t, func(t *testing.T) exchangetest.Fixture {
-		serverConfig := server.DefaultConfig()
-		serverConfig.Keys = []server.Key{{APIKey: "ed25519", Account: "alice", PublicKey: public}}
+		serverConfig := binanceserver.DefaultConfig()
+		serverConfig.Keys = []binanceserver.Key{{APIKey: "ed25519", Account: "alice", PublicKey: public}}
 		address, trade := serve(t, serverConfig)
 		cfg := binance.At(address)
 		cfg.APIKey = "ed25519"

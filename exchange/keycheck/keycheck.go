@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // Severity says what a Finding means for trading.

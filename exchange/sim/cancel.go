@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // CancelRequest is a request to cancel open orders.

@@ -11,7 +11,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // Engine is the matching engine of a simulated exchange. It is safe for concurrent use.

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 func TestOrderRestsUntilATradeGoesStrictlyThroughItsPrice(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 func TestOrdersThatMustFillAtOnceNeverRest(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/wire"
+	"hedgehog/exchange/binance/wire"
 )
 
 // JournalEntry is one line of the journal. The journal records all orders with their fills,

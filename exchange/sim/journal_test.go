@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 func journalConfig(tb testing.TB) sim.Config {

@@ -9,8 +9,8 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 func TestRejectedOrdersHaveCodesOfExchangeAndChangeNothing(t *testing.T) {

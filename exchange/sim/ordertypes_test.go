@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 // typed returns a request for an order of alice without price.

@@ -1,6 +1,6 @@
 package sim
 
-import "hedgehog/exchange/wire"
+import "hedgehog/exchange/binance/wire"
 
 // ReplaceRequest is a request to cancel an open order and to place another one of the same symbol.
 type ReplaceRequest struct {

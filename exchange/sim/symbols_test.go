@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/dump"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 )
 
 func TestAssetsAreFoundInTheNameOfASymbol(t *testing.T) {

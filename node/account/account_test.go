@@ -14,8 +14,8 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/keycheck"
-	"hedgehog/exchange/wire"
 	"hedgehog/node/account"
 )
 

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/wire"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"

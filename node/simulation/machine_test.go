@@ -17,8 +17,8 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
-	"hedgehog/exchange/sim/server"
 	"hedgehog/node"
 	"hedgehog/node/member"
 )
@@ -114,7 +114,7 @@ func (m *machine) start() {
 	config.HTTP, config.Bind, config.Peer, config.Profile = "127.0.0.1:8080", gossipAddress(m), peerAddress(m), "local"
 	config.Join = join
 	config.Secret, config.LoopbackOnly = w.secret, false
-	config.APIKey, config.APISecret = server.DefaultAPIKey, server.DefaultAPISecret
+	config.APIKey, config.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 	if w.hasFault(restore) {
 		config.BackupDir, config.BackupEvery = w.backupDir(), backupEvery
 	}

@@ -6,8 +6,8 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
-	"hedgehog/exchange/sim/server"
 	"hedgehog/node/checkertest"
 )
 
@@ -57,7 +57,7 @@ func (v *venue) repetition(request string) (text string) {
 func (f *faultInjector) cancelLate() {
 	w, percent := f.w, 10+f.random.IntN(90)
 	f.serverFault(f.randomDuration(500*time.Millisecond, 6*time.Second), fmt.Sprintf("executes %d %% of the cancellations late", percent),
-		func(v *server.Faults) {
+		func(v *binanceserver.Faults) {
 			v.CancelLate = func(id string) time.Duration {
 				if w.randomInt("cancels late "+id, 100) >= percent {
 					return 0
@@ -68,7 +68,7 @@ func (f *faultInjector) cancelLate() {
 				return lateness
 			}
 		},
-		func(v *server.Faults) { v.CancelLate = nil })
+		func(v *binanceserver.Faults) { v.CancelLate = nil })
 }
 
 // forgetCanceled has cancelled orders vanish, as they do for a node that was away for hours. They return when the
@@ -76,12 +76,12 @@ func (f *faultInjector) cancelLate() {
 func (f *faultInjector) forgetCanceled() {
 	age := f.randomDuration(time.Millisecond, time.Second)
 	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "forgets cancelled orders after "+age.String(),
-		func(v *server.Faults) { v.ForgetCanceled = age }, func(v *server.Faults) { v.ForgetCanceled = 0 })
+		func(v *binanceserver.Faults) { v.ForgetCanceled = age }, func(v *binanceserver.Faults) { v.ForgetCanceled = 0 })
 }
 
 func (f *faultInjector) repeatFrames() {
 	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "sends each order update twice",
-		func(v *server.Faults) { v.RepeatFrames = true }, func(v *server.Faults) { v.RepeatFrames = false })
+		func(v *binanceserver.Faults) { v.RepeatFrames = true }, func(v *binanceserver.Faults) { v.RepeatFrames = false })
 }
 
 func (f *faultInjector) upgradeExchange() {

@@ -10,7 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 // exchangeFault changes the behavior of the exchange for the duration d.
@@ -44,7 +44,7 @@ func (f *faultInjector) reorderUpdates() {
 }
 
 // serverFault changes the faults of the exchange's server for the duration d.
-func (f *faultInjector) serverFault(d time.Duration, what string, begin, end func(*server.Faults)) {
+func (f *faultInjector) serverFault(d time.Duration, what string, begin, end func(*binanceserver.Faults)) {
 	f.w.logf("the exchange %s, for %v", what, d)
 	f.w.venue.changeFaults(begin)
 	f.after(d, func() { f.w.venue.changeFaults(end) })
@@ -54,14 +54,14 @@ func (f *faultInjector) refuseOrders() {
 	d := f.randomDuration(500*time.Millisecond, 4*time.Second)
 	until := f.w.venue.now().Add(d)
 	f.serverFault(d, "refuses new orders with code -1015",
-		func(v *server.Faults) { v.OrdersRefusedUntil = until }, func(v *server.Faults) { v.OrdersRefusedUntil = time.Time{} })
+		func(v *binanceserver.Faults) { v.OrdersRefusedUntil = until }, func(v *binanceserver.Faults) { v.OrdersRefusedUntil = time.Time{} })
 }
 
 func (f *faultInjector) expireOrders() {
 	w, percent := f.w, 10+f.random.IntN(50)
 	status := []exchange.Status{exchange.Expired, exchange.ExpiredInMatch}[f.random.IntN(2)]
 	f.serverFault(f.randomDuration(500*time.Millisecond, 3*time.Second), fmt.Sprintf("ends %d %% of the new orders at once as %s", percent, status),
-		func(v *server.Faults) {
+		func(v *binanceserver.Faults) {
 			v.Expire = func(clientID string) exchange.Status {
 				if w.randomInt("expires "+clientID, 100) >= percent {
 					return ""
@@ -69,7 +69,7 @@ func (f *faultInjector) expireOrders() {
 				return status
 			}
 		},
-		func(v *server.Faults) { v.Expire = nil })
+		func(v *binanceserver.Faults) { v.Expire = nil })
 }
 
 // These are the bounds for an order whose outcome the exchange could not tell: how much later it accepts
@@ -86,7 +86,7 @@ func (f *faultInjector) acceptLate() {
 		most = maxLateness
 	}
 	f.serverFault(f.randomDuration(500*time.Millisecond, 4*time.Second), fmt.Sprintf("accepts %d %% of the orders late", percent),
-		func(v *server.Faults) {
+		func(v *binanceserver.Faults) {
 			v.AcceptLate = func(clientID string) time.Duration {
 				clientID = clientIDOf(clientID)
 				if w.randomInt("late "+clientID, 100) >= percent {
@@ -107,7 +107,7 @@ func (f *faultInjector) acceptLate() {
 				return lateness
 			}
 		},
-		func(v *server.Faults) { v.AcceptLate = nil })
+		func(v *binanceserver.Faults) { v.AcceptLate = nil })
 }
 
 // hideOrders has queries deny that new orders exist, as far as their responses come from a
@@ -115,7 +115,7 @@ func (f *faultInjector) acceptLate() {
 func (f *faultInjector) hideOrders() {
 	percent := 10 + f.random.IntN(70)
 	f.serverFault(f.randomDuration(time.Second, 6*time.Second), fmt.Sprintf("denies for a while that %d %% of the orders exist", percent),
-		func(v *server.Faults) {
+		func(v *binanceserver.Faults) {
 			v.Hide = func(clientID string) time.Duration {
 				h := fnv.New64a()
 				_, _ = h.Write([]byte(clientID)) // it must not depend on the time of the query
@@ -125,13 +125,13 @@ func (f *faultInjector) hideOrders() {
 				return time.Duration(h.Sum64() >> 8 % uint64(maxHidden))
 			}
 		},
-		func(v *server.Faults) { v.Hide = nil })
+		func(v *binanceserver.Faults) { v.Hide = nil })
 }
 
 func (f *faultInjector) lagQueries() {
 	lag := f.randomDuration(10*time.Millisecond, time.Second)
 	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "answers queries of all orders and fills "+lag.String()+" late",
-		func(v *server.Faults) { v.QueryLag = lag }, func(v *server.Faults) { v.QueryLag = 0 })
+		func(v *binanceserver.Faults) { v.QueryLag = lag }, func(v *binanceserver.Faults) { v.QueryLag = 0 })
 }
 
 func (f *faultInjector) randomSymbol() string { return f.w.symbols[f.random.IntN(len(f.w.symbols))] }

@@ -14,8 +14,8 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/dump"
-	"hedgehog/exchange/wire"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )

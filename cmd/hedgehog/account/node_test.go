@@ -12,21 +12,21 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node/api"
 )
 
 // startNode starts a simulated exchange and a node that streams XRPUSDT from it, and returns a client of the exchange
 // with the node's account.
 func startNode(t *testing.T) *binance.Client {
-	t.Setenv("HEDGEHOG_API_KEY", server.DefaultAPIKey)
-	t.Setenv("HEDGEHOG_API_SECRET", server.DefaultAPISecret)
+	t.Setenv("HEDGEHOG_API_KEY", binanceserver.DefaultAPIKey)
+	t.Setenv("HEDGEHOG_API_SECRET", binanceserver.DefaultAPISecret)
 	url := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--symbols", "XRPUSDT", "--rate", "20").Await("simulated exchange listening")["url"].(string)
 	n := programtest.Start(t, "node", "--data-dir", t.TempDir(), "--http", "127.0.0.1:0", "--exchange", url)
 	t.Setenv("HEDGEHOG_NODE", n.Await("node started")["http"].(string))
 	programtest.MustRun(t, "status", "--wait", "20s")
 	account := binance.At(url)
-	account.APIKey, account.Secret = server.DefaultAPIKey, server.DefaultAPISecret
+	account.APIKey, account.Secret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 	client, err := binance.New(account, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

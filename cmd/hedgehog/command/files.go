@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/human"
-	"hedgehog/exchange/wire"
 	"hedgehog/strategy"
 )
 

@@ -18,7 +18,7 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node/imports"
 	"hedgehog/storage"
 )
@@ -60,7 +60,7 @@ func newVenue(t testing.TB, trades, remembered int, apart time.Duration) venue {
 		}
 		made.trades = append(made.trades, trade)
 	}
-	front, err := server.New(server.DefaultConfig(), engine, slog.New(slog.DiscardHandler))
+	front, err := binanceserver.New(binanceserver.DefaultConfig(), engine, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ import (
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
-	"hedgehog/exchange/sim/server"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"
 )
@@ -48,7 +48,7 @@ const (
 func (c *cluster) newVerifier(url string) {
 	c.t.Helper()
 	config := binance.At(url)
-	config.APIKey, config.Secret = server.DefaultAPIKey, server.DefaultAPISecret
+	config.APIKey, config.Secret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 	client, err := binance.New(config, slog.New(slog.DiscardHandler))
 	if err != nil {
 		c.t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/sim/server"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 func mustClient(t testing.TB, config exchange.Config) *binance.Client {
@@ -38,7 +38,7 @@ func TestExchangeFlagsForOrdersAndAccounts(t *testing.T) {
 
 	robot, usual := binance.At(url), binance.At(url)
 	robot.APIKey, robot.Secret = "robot", exchange.Secret(private)
-	usual.APIKey, usual.Secret = server.DefaultAPIKey, server.DefaultAPISecret
+	usual.APIKey, usual.Secret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 	placed, err := mustClient(t, robot).PlaceOrder(t.Context(), exchange.OrderRequest{
 		Type:   exchange.Limit,
 		Symbol: "XRPETH", ClientID: "mine", Side: exchange.Buy, Price: decimal.RequireFromString("0.0014134"), Quantity: decimal.RequireFromString("12"),

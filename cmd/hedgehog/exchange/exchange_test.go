@@ -17,8 +17,8 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/exchangetest"
-	"hedgehog/exchange/wire"
 )
 
 // get returns the response to an unsigned request.

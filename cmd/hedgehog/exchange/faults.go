@@ -13,8 +13,8 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
-	"hedgehog/exchange/sim/server"
 )
 
 // fault is a fault of --fault.
@@ -29,12 +29,12 @@ type fault struct {
 // venue is a running simulated exchange.
 type venue struct {
 	engine *sim.Engine
-	server *server.Server
+	server *binanceserver.Server
 	okx    *okxserver.Server
 }
 
 // changeFaults changes the faults of both protocols.
-func (v venue) changeFaults(change func(*server.Faults)) {
+func (v venue) changeFaults(change func(*binanceserver.Faults)) {
 	v.server.ChangeFaults(change)
 	v.okx.ChangeFaults(change)
 }
@@ -42,32 +42,32 @@ func (v venue) changeFaults(change func(*server.Faults)) {
 // faults lists the faults. Those that come and go begin after their duration.
 var faults = []fault{
 	{"late-orders", "5s", "answer new orders with code -1007, and accept them this much later", func(ctx context.Context, v venue, late time.Duration) error {
-		v.changeFaults(func(f *server.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
+		v.changeFaults(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
 		return nil
 	}},
 	{"hidden-orders", "15s", "answer queries for an order as if it did not exist, for this long after it is accepted", func(ctx context.Context, v venue, hidden time.Duration) error {
-		v.changeFaults(func(f *server.Faults) { f.Hide = func(string) time.Duration { return hidden } })
+		v.changeFaults(func(f *binanceserver.Faults) { f.Hide = func(string) time.Duration { return hidden } })
 		return nil
 	}},
 	{"lagging-queries", "5s", "answer queries of all orders and of fills as they were this long ago", func(ctx context.Context, v venue, lag time.Duration) error {
-		v.changeFaults(func(f *server.Faults) { f.QueryLag = lag })
+		v.changeFaults(func(f *binanceserver.Faults) { f.QueryLag = lag })
 		return nil
 	}},
 	{"firewall", "30s", "block all requests with status 403, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *server.Faults) { f.BlockedUntil = endOf(v, on, period) })
+			v.changeFaults(func(f *binanceserver.Faults) { f.BlockedUntil = endOf(v, on, period) })
 			return nil
 		})
 	}},
 	{"rejected-keys", "30s", "reject all API keys with code -2015, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *server.Faults) { f.KeysRejected = on })
+			v.changeFaults(func(f *binanceserver.Faults) { f.KeysRejected = on })
 			return nil
 		})
 	}},
 	{"order-limit", "30s", "refuse new orders with code -1015, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *server.Faults) { f.OrdersRefusedUntil = endOf(v, on, period) })
+			v.changeFaults(func(f *binanceserver.Faults) { f.OrdersRefusedUntil = endOf(v, on, period) })
 			return nil
 		})
 	}},
@@ -99,16 +99,16 @@ var faults = []fault{
 		})
 	}},
 	{"late-cancels", "2s", "OKX: answer cancellations as received, and execute them this much later", func(ctx context.Context, v venue, late time.Duration) error {
-		v.changeFaults(func(f *server.Faults) { f.CancelLate = func(string) time.Duration { return late } })
+		v.changeFaults(func(f *binanceserver.Faults) { f.CancelLate = func(string) time.Duration { return late } })
 		return nil
 	}},
 	{"vanishing-orders", "10s", "OKX: forget cancelled orders without fills after this long instead of two hours", func(ctx context.Context, v venue, age time.Duration) error {
-		v.changeFaults(func(f *server.Faults) { f.ForgetCanceled = age })
+		v.changeFaults(func(f *binanceserver.Faults) { f.ForgetCanceled = age })
 		return nil
 	}},
 	{"repeated-frames", "30s", "OKX: send updates of orders twice, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *server.Faults) { f.RepeatFrames = on })
+			v.changeFaults(func(f *binanceserver.Faults) { f.RepeatFrames = on })
 			return nil
 		})
 	}},
@@ -147,7 +147,7 @@ func endOf(v venue, on bool, period time.Duration) time.Time {
 func expire(status exchange.Status) func(context.Context, venue, time.Duration) error {
 	return func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *server.Faults) {
+			v.changeFaults(func(f *binanceserver.Faults) {
 				if f.Expire = nil; on {
 					f.Expire = func(string) exchange.Status { return status }
 				}

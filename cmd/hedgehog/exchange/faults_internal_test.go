@@ -21,17 +21,17 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
-	"hedgehog/exchange/sim/server"
 )
 
 // signed sends a signed request to v. It returns the status and the body.
 func (v venue) signed(method, path, query string) (int, []byte) {
 	query += fmt.Sprintf("&timestamp=%d", time.Now().UnixMilli())
-	mac := hmac.New(sha256.New, []byte(server.DefaultAPISecret))
+	mac := hmac.New(sha256.New, []byte(binanceserver.DefaultAPISecret))
 	mac.Write([]byte(query))
 	r := httptest.NewRequest(method, fmt.Sprintf("%s?%s&signature=%x", path, query, mac.Sum(nil)), nil)
-	r.Header.Set("X-MBX-APIKEY", server.DefaultAPIKey)
+	r.Header.Set("X-MBX-APIKEY", binanceserver.DefaultAPIKey)
 	answer := httptest.NewRecorder()
 	v.server.Handler().ServeHTTP(answer, r)
 	return answer.Code, answer.Body.Bytes()
@@ -83,7 +83,7 @@ func openVenue(t *testing.T) venue {
 	}
 	v := venue{engine: engine}
 	t.Cleanup(func() { v.engine.Close() })
-	if v.server, err = server.New(server.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
+	if v.server, err = binanceserver.New(binanceserver.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(v.server.Close)

@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"hedgehog/exchange"
+	engine "hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/okx/wire"
-	engine "hedgehog/exchange/wire"
 )
 
 // refusal returns an error that comes with status 200.
