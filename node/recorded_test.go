@@ -9,8 +9,8 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
@@ -32,22 +32,26 @@ const (
 // newRecordedExchange serves an exchange that replays the recorded day in two seconds.
 func newRecordedExchange(t *testing.T) *testExchange {
 	t.Helper()
-	dumpPath := exchangetest.Recorded(t, exchangetest.FirstDay)
-	rules, err := sim.SymbolOfDump(t.Context(), dumpPath, dump.Options{})
+	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = day.Close() })
+	rules, err := sim.SymbolFor(dumpSymbol)
 	if err != nil {
 		t.Fatal(err)
 	}
 	config := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))
 	config.Journal = filepath.Join(t.TempDir(), "journal.jsonl")
 	m := serveExchange(t, config)
-	day := sim.DefaultReplay(dumpSymbol, dumpPath)
-	day.Speed = 24 * 60 * 60 / 2
-	replay, err := sim.NewReplay(day, m.engine, discardLog())
+	pace := sim.DefaultReplay(dumpSymbol)
+	pace.Speed = 24 * 60 * 60 / 2
+	replay, err := sim.NewReplay(pace, m.engine, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- replay.Run(t.Context()) }()
+	go func() { ended <- replay.Run(t.Context(), day.Events()) }()
 	t.Cleanup(func() {
 		if err := <-ended; err != nil && t.Context().Err() == nil {
 			t.Errorf("replay: %v", err)

@@ -26,7 +26,7 @@ var mayImport = map[string][]string{
 // fromExchange has the packages below exchange that others may import. The clients of exchanges
 // are not among them: others open them with the registry, and only tests import them.
 var fromExchange = []string{
-	"exchange/registry", "exchange/keycheck", "exchange/verify", "exchange/sim", "exchange/paper", "exchange/dump", "exchange/binance/wire", "exchange/human",
+	"exchange/registry", "exchange/keycheck", "exchange/verify", "exchange/sim", "exchange/paper", "exchange/binance/wire", "exchange/human",
 	"exchange/link", "exchange/exchangetest",
 }
 

@@ -14,8 +14,8 @@ import (
 
 	"hedgehog/data/aggregator"
 	"hedgehog/data/bus"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
 )

@@ -15,8 +15,8 @@ import (
 	"pgregory.net/rapid"
 
 	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/export"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
 )

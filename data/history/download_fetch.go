@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"hedgehog/exchange/dump"
+	"hedgehog/data/dump"
 )
 
 // checksum returns the SHA-256 of a dump according to the archive.

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"hedgehog/exchange/dump"
+	"hedgehog/data/dump"
 )
 
 func FuzzContentRange(f *testing.F) {

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"hedgehog/exchange/dump"
+	"hedgehog/data/dump"
 )
 
 // ArchiveOfOKX is the URL of OKX's archive. It has a dump of trades for each day, and no checksums.

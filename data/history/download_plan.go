@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // intervals are the archive's names for the lengths of candles, by minutes.

@@ -14,9 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // incomplete checks that err is an *IncompleteError with the dumps of these dates.

@@ -9,13 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"hedgehog/data/dump"
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // ErrContradiction is returned when a dump contains a trade that is stored with other
@@ -71,53 +71,6 @@ func (c ImportConfig) Validate() error {
 	return nil
 }
 
-// FileResult is the result of importing a file.
-type FileResult struct {
-	File    string    `json:"file"`
-	Symbol  string    `json:"symbol,omitempty"`
-	Kind    dump.Kind `json:"kind"`
-	Minutes int       `json:"minutes,omitempty"` // length of the candles
-	Rows    int64     `json:"rows"`              // rows that were read and are stored now
-	Written int64     `json:"written"`           // rows that were not stored before
-	Empty   int64     `json:"empty,omitempty"`   // candles without trades, which are not stored
-	// Contents describe the symbols and kinds in the file, such as "BTCUSDT 1h candles". The fields above have the first.
-	Contents []string `json:"contents,omitempty"`
-	// Zone is the zone in which times were read because the file has none for them.
-	Zone    string       `json:"zone,omitempty"`
-	LeftOut dump.LeftOut `json:"left_out,omitzero"`
-	// Skipped is set if the file was imported before.
-	Skipped bool `json:"skipped,omitempty"`
-	// Error is the reason why the file was not imported completely; empty: it was.
-	Error string `json:"error,omitempty"`
-}
-
-// Content returns the symbols and kinds that a file was read as.
-func (r FileResult) Content() string {
-	if len(r.Contents) > 3 {
-		return fmt.Sprintf("%s and %d more", r.Contents[0], len(r.Contents)-1)
-	}
-	return cmp.Or(strings.Join(r.Contents, ", "), "-")
-}
-
-// Note returns remarks on the import of a file.
-func (r FileResult) Note() string {
-	var notes []string
-	if r.Skipped {
-		notes = append(notes, "already imported")
-	}
-	if r.Empty > 0 {
-		notes = append(notes, fmt.Sprintf("candles without trades skipped: %d", r.Empty))
-	}
-	notes = append(notes, r.LeftOut.Notes()...)
-	if r.Zone != "" {
-		notes = append(notes, "times read as "+r.Zone+" (--timezone)")
-	}
-	if r.Error != "" {
-		notes = append(notes, "incomplete, see the error")
-	}
-	return strings.Join(notes, ", ")
-}
-
 // ImportProgress is the progress of an Importer.
 type ImportProgress struct {
 	Files, Done int     // number of all files, and of those that are finished
@@ -136,7 +89,7 @@ type Importer struct {
 	mu       sync.Mutex
 	progress ImportProgress
 	done     int64 // bytes of finished files
-	results  []FileResult
+	results  []imported.FileResult
 }
 
 // NewImporter returns an Importer, or an error if cfg is invalid.
@@ -156,7 +109,7 @@ func (m *Importer) Progress() ImportProgress {
 
 // Results returns the results of the files that Run has finished, in the order in which
 // they were stored. It is safe to call while Run is running.
-func (m *Importer) Results() []FileResult {
+func (m *Importer) Results() []imported.FileResult {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.results)
@@ -221,7 +174,7 @@ func (m *Importer) files() (files []*importFile, bytes int64) {
 // processFile stores the rows of a file and records the result.
 func (m *Importer) processFile(ctx context.Context, f *importFile, bytes int64) error {
 	defer f.stop()
-	result := FileResult{File: f.path, Symbol: f.named.Symbol, Kind: f.named.Kind, Minutes: f.named.Minutes}
+	result := imported.FileResult{File: f.path, Symbol: f.named.Symbol, Kind: f.named.Kind.String(), Minutes: f.named.Minutes}
 	m.update(func() { m.progress.File = f.path })
 	err := m.storeFile(ctx, f, &result, func(rows int64, share float64) {
 		m.progress.Rows += rows
@@ -245,14 +198,14 @@ func (m *Importer) processFile(ctx context.Context, f *importFile, bytes int64) 
 
 // storeFile stores the rows of a file and then records the file as imported. It calls
 // stored after each transaction, with m.mu held.
-func (m *Importer) storeFile(ctx context.Context, f *importFile, result *FileResult, stored func(rows int64, share float64)) error {
+func (m *Importer) storeFile(ctx context.Context, f *importFile, result *imported.FileResult, stored func(rows int64, share float64)) error {
 	first := make(map[dump.Name]exchange.Micros)
 	for c := range f.chunks {
 		result.Empty += c.empty
 		for _, p := range c.parts {
 			if _, known := first[p.name]; !known {
 				first[p.name] = p.firstTime()
-				result.addContent(p.name)
+				addContent(result, p.name)
 			}
 			read := p.rows()
 			n, err := p.store(ctx, m.store)
@@ -276,9 +229,9 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *FileRes
 	return f.record(ctx, m.store, first)
 }
 
-func (r *FileResult) addContent(name dump.Name) {
+func addContent(r *imported.FileResult, name dump.Name) {
 	if r.Contents == nil {
-		r.Symbol, r.Kind, r.Minutes = name.Symbol, name.Kind, name.Minutes
+		r.Symbol, r.Kind, r.Minutes = name.Symbol, name.Kind.String(), name.Minutes
 	}
 	r.Contents = append(r.Contents, name.String())
 }

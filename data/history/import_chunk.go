@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // rowsPerChunk is the number of rows that are read before they are stored. More are not faster.

@@ -10,8 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"hedgehog/data/dump"
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // importFile is a file that is being imported. One goroutine reads the file, sends its rows
@@ -28,7 +29,7 @@ type importFile struct {
 	sum     [sha256.Size]byte
 	name    dump.Name      // of the first row
 	zone    *time.Location // in which times without a zone were read; nil: there are none
-	leftOut dump.LeftOut
+	leftOut imported.LeftOut
 	skipped bool  // it was imported before
 	err     error // why the file was not read completely
 }
@@ -110,7 +111,7 @@ func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 			return err
 		case !found && left.NotSelected > 0:
 			return fmt.Errorf("%s: the file has no %s: correct --symbol or --interval", f.path, f.name)
-		case !found && left == dump.LeftOut{}:
+		case !found && left == imported.LeftOut{}:
 			return fmt.Errorf("%s: the file has no rows", f.path)
 		default:
 			return nil

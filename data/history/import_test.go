@@ -17,9 +17,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 )
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
@@ -48,8 +48,12 @@ func (s *sequence) Trade(_ context.Context, trade *exchange.TradeEvent) error {
 
 // TestReplayAtFullSpeedLosesNoTrade replays a recorded day over loopback without pauses.
 func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
-	recorded := exchangetest.Recorded(t, exchangetest.FirstDay)
-	market, err := sim.SymbolOfDump(t.Context(), recorded, dump.Options{})
+	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = day.Close() })
+	market, err := sim.SymbolFor("XRPETH")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +67,7 @@ func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	replay, err := sim.NewReplay(sim.DefaultReplay(market.Name, recorded), engine, log)
+	replay, err := sim.NewReplay(sim.DefaultReplay(market.Name), engine, log)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +80,7 @@ func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 2)
 	go func() { ended <- front.Run(serving, listener) }()
-	go func() { ended <- replay.Run(ctx) }()
+	go func() { ended <- replay.Run(ctx, day.Events()) }()
 	cfg := binance.At("http://" + listener.Addr().String())
 	client := newClient(t, cfg)
 	sink := &sequence{t: t, next: firstID}

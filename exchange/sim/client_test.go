@@ -184,7 +184,7 @@ func TestInProcessOrderStreamHasEveryChange(t *testing.T) {
 func TestReplayContinuesAfterSinkEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := mustOpen(t, ethConfig(t))
-		cfg := sim.DefaultReplay("XRPETH", writeDump(t, make([]int, 40)...))
+		cfg := sim.DefaultReplay("XRPETH")
 		cfg.Start = sim.StartNow
 		l := sim.NewClient(e, alice, "test")
 		inTrade, leave := make(chan struct{}), make(chan struct{})
@@ -196,7 +196,7 @@ func TestReplayContinuesAfterSinkEnds(t *testing.T) {
 			}})
 		})
 		synctest.Wait() // subscribed
-		replayed := start(func() error { return mustReplay(t, e, cfg).Run(t.Context()) })
+		replayed := start(func() error { return mustReplay(t, e, cfg).Run(t.Context(), tradesAt(make([]int, 40)...)) })
 		<-inTrade
 		synctest.Wait()
 		if n := e.Counts().Trades; n != 8 {

@@ -2,14 +2,12 @@ package sim
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
+	"iter"
 	"log/slog"
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // Start is when a replay starts.
@@ -26,7 +24,7 @@ const (
 type Times string
 
 const (
-	// KeepTimes keeps the trade times of the dump.
+	// KeepTimes keeps the times of the trades.
 	KeepTimes Times = "kept"
 	// RebaseTimes shifts all trade times so that the first trade happens now.
 	RebaseTimes Times = "rebased"
@@ -35,7 +33,6 @@ const (
 // ReplayConfig configures a Replay.
 type ReplayConfig struct {
 	Symbol string // must be listed by the Engine
-	Path   string // of a file of trades that package dump reads
 	// Speed is the factor by which the replay is faster than the original trades. 0 means
 	// full speed: as fast as the listeners receive the trades. The replay then waits for
 	// all listeners after every few trades. With StartOnSubscriber it also pauses while
@@ -46,14 +43,12 @@ type ReplayConfig struct {
 	Lockstep bool
 	Times    Times
 	Start    Start
-	// Options are for reading the file. Their Symbol is that of the replay.
-	Options dump.Options
 }
 
-// DefaultReplay returns a configuration that replays the dump at path at full speed, with its
+// DefaultReplay returns a configuration that replays trades at full speed, with their
 // own times, once there is a listener.
-func DefaultReplay(symbol, path string) ReplayConfig {
-	return ReplayConfig{Symbol: symbol, Path: path, Times: KeepTimes, Start: StartOnSubscriber}
+func DefaultReplay(symbol string) ReplayConfig {
+	return ReplayConfig{Symbol: symbol, Times: KeepTimes, Start: StartOnSubscriber}
 }
 
 // Validate returns an error that names the first invalid field.
@@ -61,8 +56,6 @@ func (c ReplayConfig) Validate() error {
 	switch {
 	case !exchange.ValidSymbolName(c.Symbol):
 		return fmt.Errorf("config field Symbol %q: not a symbol's name", c.Symbol)
-	case c.Path == "":
-		return errors.New("config field Path: no dump to replay")
 	case !(c.Speed >= 0 && c.Speed <= 1e6):
 		return fmt.Errorf("config field Speed %v: want a factor from 0 (as fast as possible) to 1,000,000", c.Speed)
 	case c.Lockstep && c.Speed != 0:
@@ -79,7 +72,7 @@ func (c ReplayConfig) Validate() error {
 // listeners, unless it is in lockstep. It limits how far they can fall behind.
 const awaitEvery = 8
 
-// Replay is a feed that makes the trades of a dump on an Engine. Replays of the same symbol
+// Replay is a feed that makes past trades on an Engine. Replays of the same symbol
 // must not run concurrently.
 type Replay struct {
 	cfg    ReplayConfig
@@ -94,21 +87,14 @@ func NewReplay(cfg ReplayConfig, engine *Engine, log *slog.Logger) (*Replay, err
 		return nil, fmt.Errorf("replay: %w", err)
 	}
 	if _, err := engine.Info().Symbol(cfg.Symbol); err != nil {
-		return nil, fmt.Errorf("replay %s: %w", cfg.Path, err)
+		return nil, fmt.Errorf("replay: %w", err)
 	}
 	return &Replay{cfg: cfg, engine: engine, log: log.With("symbol", cfg.Symbol)}, nil
 }
 
-// Run replays the dump. It returns nil at its end, or the cause of ctx if ctx ends first. It
+// Run replays trades. It returns nil at their end, or the cause of ctx if ctx ends first. It
 // skips trades up to the newest id of the Engine, so that a replay continues after a restart.
-func (r *Replay) Run(ctx context.Context) (err error) {
-	options := r.cfg.Options
-	options.Symbol = r.cfg.Symbol
-	reader, err := dump.OpenContext(ctx, r.cfg.Path, options)
-	if err != nil {
-		return fmt.Errorf("replay: %w", err)
-	}
-	defer func() { err = errors.Join(err, reader.Close()) }()
+func (r *Replay) Run(ctx context.Context, trades iter.Seq2[exchange.TradeEvent, error]) (err error) {
 	if r.cfg.Start == StartOnSubscriber {
 		if err := r.engine.awaitFirstListener(ctx, r.cfg.Symbol); err != nil {
 			return err
@@ -118,12 +104,9 @@ func (r *Replay) Run(ctx context.Context) (err error) {
 	if p.last, err = r.engine.lastTrade(r.cfg.Symbol); err != nil {
 		return fmt.Errorf("replay: %w", err)
 	}
-	r.log.Info("replay started", "file", r.cfg.Path, "after_id", p.last.ID)
-	if err := p.run(ctx, reader); err != nil {
+	r.log.Info("replay started", "after_id", p.last.ID)
+	if err := p.run(ctx, trades); err != nil {
 		return err
-	}
-	if skipped, first := reader.Skipped(); skipped > 0 {
-		r.log.Warn("invalid dump lines skipped", "file", r.cfg.Path, "lines", skipped, "first", first)
 	}
 	r.log.Info("replay ended", "trades", p.trades, "first_id", p.firstID, "last_id", p.last.ID)
 	return nil
@@ -137,16 +120,12 @@ type playback struct {
 	last    exchange.TradeEvent // newest of the Engine; zero if there is none
 
 	started time.Time       // time of the first trade, by the exchange's clock
-	first   exchange.Micros // trade time of the first trade in the dump
-	shift   exchange.Micros // added to the times of the dump
+	first   exchange.Micros // trade time of the first trade
+	shift   exchange.Micros // added to the times of the trades
 }
 
-func (p *playback) run(ctx context.Context, reader *dump.Reader) error {
-	for {
-		t, err := reader.NextEvent()
-		if err == io.EOF {
-			return p.awaitListeners(ctx)
-		}
+func (p *playback) run(ctx context.Context, trades iter.Seq2[exchange.TradeEvent, error]) error {
+	for t, err := range trades {
 		if err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}
@@ -160,6 +139,7 @@ func (p *playback) run(ctx context.Context, reader *dump.Reader) error {
 			return err
 		}
 	}
+	return p.awaitListeners(ctx)
 }
 
 func (p *playback) begin(t exchange.TradeEvent) {

@@ -5,16 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 )
@@ -62,24 +62,27 @@ func start(run func() error) <-chan error {
 	return ended
 }
 
-// writeDump writes a dump of trades with ids from 1 at the given seconds, and returns its path.
-func writeDump(tb testing.TB, seconds ...int) string {
-	tb.Helper()
-	var text bytes.Buffer
-	for i, s := range seconds {
-		fmt.Fprintf(&text, "%d,0.0014,23.0,0.0322,%d,True,True\n", i+1, 1570752000000+s*1000)
+// tradesAt returns trades with ids from 1 at the given seconds.
+func tradesAt(seconds ...int) iter.Seq2[exchange.TradeEvent, error] {
+	return func(yield func(exchange.TradeEvent, error) bool) {
+		for i, s := range seconds {
+			t := exchange.Trade{ID: int64(i + 1), Price: 140_000, Quantity: 23e8, Time: exchange.Micros(1570752000+s) * 1e6, BuyerIsMaker: true}
+			if !yield(t.Event("XRPETH"), nil) {
+				return
+			}
+		}
 	}
-	path := filepath.Join(tb.TempDir(), "XRPETH-trades-2019-10-11.csv")
-	if err := os.WriteFile(path, text.Bytes(), 0o600); err != nil {
-		tb.Fatal(err)
-	}
-	return path
 }
 
 func TestReplayOfRecordedDayIsComplete(t *testing.T) {
 	e := mustOpen(t, ethConfig(t))
-	replay := mustReplay(t, e, sim.DefaultReplay("XRPETH", exchangetest.Recorded(t, exchangetest.FirstDay)))
-	ended := start(func() error { return replay.Run(t.Context()) })
+	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = day.Close() })
+	replay := mustReplay(t, e, sim.DefaultReplay("XRPETH"))
+	ended := start(func() error { return replay.Run(t.Context(), day.Events()) })
 	sink := &collecting{limit: 5929}
 	if err := sim.NewClient(e, alice, "test").StreamTrades(t.Context(), "XRPETH", sink); !errors.Is(err, errEnough) {
 		t.Fatal(err)
@@ -100,8 +103,8 @@ func TestReplayOfRecordedDayIsComplete(t *testing.T) {
 func TestReplayAtFullSpeedWaitsForListeners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := mustOpen(t, ethConfig(t))
-		replay := mustReplay(t, e, sim.DefaultReplay("XRPETH", writeDump(t, make([]int, 40)...)))
-		ended := start(func() error { return replay.Run(t.Context()) })
+		replay := mustReplay(t, e, sim.DefaultReplay("XRPETH"))
+		ended := start(func() error { return replay.Run(t.Context(), tradesAt(make([]int, 40)...)) })
 		synctest.Wait()
 		if n := e.Counts().Trades; n != 0 {
 			t.Fatalf("%d trades made before there was a listener", n)
@@ -148,7 +151,7 @@ func TestReplayAtFullSpeedWaitsForListeners(t *testing.T) {
 func TestReplayInLockstepWaitsAfterEachTrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := mustOpen(t, ethConfig(t))
-		cfg := sim.DefaultReplay("XRPETH", writeDump(t, 0, 0, 0))
+		cfg := sim.DefaultReplay("XRPETH")
 		cfg.Lockstep = true
 		release := make(chan struct{})
 		slow := &recorder{onTrade: func(*exchange.TradeEvent) {}, waiting: waiting{func(context.Context) error { <-release; return nil }}}
@@ -157,7 +160,7 @@ func TestReplayInLockstepWaitsAfterEachTrade(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer cancel()
-		ended := start(func() error { return mustReplay(t, e, cfg).Run(t.Context()) })
+		ended := start(func() error { return mustReplay(t, e, cfg).Run(t.Context(), tradesAt(0, 0, 0)) })
 		for received := range int64(3) {
 			synctest.Wait()
 			if n := e.Counts().Trades; n != received+1 {
@@ -174,9 +177,9 @@ func TestReplayInLockstepWaitsAfterEachTrade(t *testing.T) {
 
 func TestReplayThatStartsAtOnceNeedsNoListener(t *testing.T) {
 	e := mustOpen(t, ethConfig(t))
-	cfg := sim.DefaultReplay("XRPETH", writeDump(t, make([]int, 40)...))
+	cfg := sim.DefaultReplay("XRPETH")
 	cfg.Start = sim.StartNow
-	if err := mustReplay(t, e, cfg).Run(t.Context()); err != nil {
+	if err := mustReplay(t, e, cfg).Run(t.Context(), tradesAt(make([]int, 40)...)); err != nil {
 		t.Fatal(err)
 	}
 	if n := e.Counts().Trades; n != 40 {
@@ -189,10 +192,10 @@ func TestReplayWithSpeedKeepsPace(t *testing.T) {
 		engine := ethConfig(t)
 		engine.Now = time.Now
 		e := mustOpen(t, engine)
-		cfg := sim.DefaultReplay("XRPETH", writeDump(t, 0, 10, 10, 40))
+		cfg := sim.DefaultReplay("XRPETH")
 		cfg.Speed = 10
 		replay := mustReplay(t, e, cfg)
-		ended := start(func() error { return replay.Run(t.Context()) })
+		ended := start(func() error { return replay.Run(t.Context(), tradesAt(0, 10, 10, 40)) })
 		started := time.Now()
 		var after []time.Duration
 		third := make(chan struct{})
@@ -224,9 +227,9 @@ func TestReplayKeepsOrRebasesTimes(t *testing.T) {
 	for _, times := range []sim.Times{sim.KeepTimes, sim.RebaseTimes} {
 		t.Run(string(times), func(t *testing.T) {
 			e := mustOpen(t, ethConfig(t))
-			cfg := sim.DefaultReplay("XRPETH", writeDump(t, 0, 60))
+			cfg := sim.DefaultReplay("XRPETH")
 			cfg.Start, cfg.Times = sim.StartNow, times
-			if err := mustReplay(t, e, cfg).Run(t.Context()); err != nil {
+			if err := mustReplay(t, e, cfg).Run(t.Context(), tradesAt(0, 60)); err != nil {
 				t.Fatal(err)
 			}
 			first := exchange.MicrosOfMillis(1570752000000)
@@ -247,11 +250,11 @@ func TestReplayKeepsOrRebasesTimes(t *testing.T) {
 func TestReplayContinuesAfterRestart(t *testing.T) {
 	cfg := ethConfig(t)
 	cfg.DataDir = filepath.Join(t.TempDir(), "data")
-	path := writeDump(t, make([]int, 40)...)
+	trades := tradesAt(make([]int, 40)...)
 	e := mustOpen(t, cfg)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
-	ended := start(func() error { return mustReplay(t, e, sim.DefaultReplay("XRPETH", path)).Run(ctx) })
+	ended := start(func() error { return mustReplay(t, e, sim.DefaultReplay("XRPETH")).Run(ctx, trades) })
 	if err := sim.NewClient(e, alice, "test").StreamTrades(ctx, "XRPETH", &collecting{limit: 20}); !errors.Is(err, errEnough) {
 		t.Fatal(err)
 	}
@@ -264,9 +267,9 @@ func TestReplayContinuesAfterRestart(t *testing.T) {
 	killed := cfg
 	killed.DataDir = copyDir(t, cfg.DataDir)
 	again := mustOpen(t, killed)
-	replay := sim.DefaultReplay("XRPETH", path)
+	replay := sim.DefaultReplay("XRPETH")
 	replay.Start = sim.StartNow
-	if err := mustReplay(t, again, replay).Run(t.Context()); err != nil {
+	if err := mustReplay(t, again, replay).Run(t.Context(), trades); err != nil {
 		t.Fatal(err)
 	}
 	if n := again.Counts().Trades; n != 40-made {
@@ -274,37 +277,41 @@ func TestReplayContinuesAfterRestart(t *testing.T) {
 	}
 }
 
-func TestInvalidLineEndsReplayUnlessSkipped(t *testing.T) {
-	path := writeDump(t, 0, 1, 2)
-	text := strings.Replace(readFile(t, path), "2,0.0014", "2,free", 1)
-	writeFile(t, path, text)
-	for _, skip := range []bool{false, true} {
-		t.Run(fmt.Sprint("skip ", skip), func(t *testing.T) {
-			e := mustOpen(t, ethConfig(t))
-			var log bytes.Buffer
-			cfg := sim.DefaultReplay("XRPETH", path)
-			cfg.Start, cfg.Options.SkipBad = sim.StartNow, skip
-			replay, err := sim.NewReplay(cfg, e, slog.New(slog.NewTextHandler(&log, nil)))
-			if err != nil {
-				t.Fatal(err)
+func TestReplayLogsItsTrades(t *testing.T) {
+	var log bytes.Buffer
+	cfg := sim.DefaultReplay("XRPETH")
+	cfg.Start = sim.StartNow
+	replay, err := sim.NewReplay(cfg, mustOpen(t, ethConfig(t)), slog.New(slog.NewTextHandler(&log, nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := replay.Run(t.Context(), tradesAt(0, 1, 2)); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"replay ended", "symbol=XRPETH", "trades=3", "first_id=1", "last_id=3"} {
+		if !strings.Contains(log.String(), want) {
+			t.Errorf("the log does not contain %q:\n%s", want, &log)
+		}
+	}
+}
+
+func TestErrorOfTheTradesEndsReplay(t *testing.T) {
+	e := mustOpen(t, ethConfig(t))
+	cfg := sim.DefaultReplay("XRPETH")
+	cfg.Start = sim.StartNow
+	err := mustReplay(t, e, cfg).Run(t.Context(), func(yield func(exchange.TradeEvent, error) bool) {
+		for trade := range tradesAt(0, 1, 2) {
+			var err error
+			if trade.ID == 2 {
+				err = errEnough
 			}
-			err = replay.Run(t.Context())
-			if skip {
-				if err != nil || e.Counts().Trades != 2 {
-					t.Errorf("%d trades made, %v; want 2", e.Counts().Trades, err)
-				}
-				for _, want := range []string{"lines=1", "replay ended", "symbol=XRPETH", "trades=2", "first_id=1", "last_id=3"} {
-					if !strings.Contains(log.String(), want) {
-						t.Errorf("the log does not contain %q:\n%s", want, &log)
-					}
-				}
+			if !yield(trade, err) {
 				return
 			}
-			var bad *dump.LineError
-			if !errors.As(err, &bad) || bad.Line != 2 || e.Counts().Trades != 1 {
-				t.Errorf("error %v after %d trades, want one about line 2 after one trade", err, e.Counts().Trades)
-			}
-		})
+		}
+	})
+	if !errors.Is(err, errEnough) || e.Counts().Trades != 1 {
+		t.Errorf("error %v after %d trades, want that of the second trade after one", err, e.Counts().Trades)
 	}
 }
 
@@ -312,7 +319,6 @@ func TestInvalidReplayConfigIsRefused(t *testing.T) {
 	e := mustOpen(t, ethConfig(t))
 	cases := map[string]func(*sim.ReplayConfig){
 		"Symbol":         func(c *sim.ReplayConfig) { c.Symbol = "xrp/eth" },
-		"Path":           func(c *sim.ReplayConfig) { c.Path = "" },
 		"Speed":          func(c *sim.ReplayConfig) { c.Speed = -1 },
 		"Lockstep":       func(c *sim.ReplayConfig) { c.Lockstep, c.Speed = true, 1 },
 		"Times":          func(c *sim.ReplayConfig) { c.Times = "" },
@@ -321,15 +327,11 @@ func TestInvalidReplayConfigIsRefused(t *testing.T) {
 	}
 	for name, spoil := range cases {
 		t.Run(name, func(t *testing.T) {
-			cfg := sim.DefaultReplay("XRPETH", "XRPETH-trades.csv")
+			cfg := sim.DefaultReplay("XRPETH")
 			spoil(&cfg)
 			if _, err := sim.NewReplay(cfg, e, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), name) {
 				t.Errorf("error %v, want one that contains %s", err, name)
 			}
 		})
-	}
-	missing := sim.DefaultReplay("XRPETH", filepath.Join(t.TempDir(), "XRPETH-trades.csv"))
-	if err := mustReplay(t, e, missing).Run(t.Context()); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("error %v, want %v", err, os.ErrNotExist)
 	}
 }

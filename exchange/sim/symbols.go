@@ -1,15 +1,12 @@
 package sim
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // symbolDefaults describes a symbol for which there is no exchange info.
@@ -75,29 +72,6 @@ func SymbolFor(name string) (exchange.Symbol, error) {
 	return newSymbol(name, decimal.RequireFromString(units.tickSize), decimal.RequireFromString(units.step))
 }
 
-// SymbolOfDump returns the symbol of the file of trades at path with built-in filters. If the symbol
-// is not well known, the tick and step sizes are derived from the first thousand trades.
-func SymbolOfDump(ctx context.Context, path string, opts dump.Options) (s exchange.Symbol, err error) {
-	opts.SkipBad = true // invalid lines are reported when the file is replayed
-	reader, err := dump.OpenContext(ctx, path, opts)
-	if err != nil {
-		return s, err
-	}
-	defer func() { err = errors.Join(err, reader.Close()) }()
-	name := reader.Name().Symbol
-	var first []exchange.Trade
-	for trades, err := range reader.Batches() {
-		if err != nil {
-			return s, err
-		}
-		if first = append(first, trades...); len(first) >= 1000 {
-			first = first[:1000]
-			break
-		}
-	}
-	return SymbolOfTrades(name, first)
-}
-
 // places returns the number of decimal places of u without trailing zeros.
 func places(u exchange.Units) int32 {
 	n := int32(exchange.UnitPlaces)
@@ -107,7 +81,8 @@ func places(u exchange.Units) int32 {
 	return n
 }
 
-// SymbolOfTrades is SymbolOfDump for trades that have been read already.
+// SymbolOfTrades returns the named symbol with built-in filters. If the symbol is not well known,
+// the tick and step sizes are derived from its trades.
 func SymbolOfTrades(name string, trades []exchange.Trade) (exchange.Symbol, error) {
 	if _, known := defaultsOf(name); known || len(trades) == 0 {
 		return SymbolFor(name)

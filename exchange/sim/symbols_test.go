@@ -2,14 +2,11 @@ package sim_test
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/sim"
 )
 
@@ -26,22 +23,18 @@ func TestAssetsAreFoundInTheNameOfASymbol(t *testing.T) {
 	}
 }
 
-func TestUnitsOfUnknownSymbolAreDerivedFromDump(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "ABCETH-trades-2019-10-11.csv")
-	writeFile(t, path, "1,0.00141000,23.00,0.03,1570752011620,True,True\nnonsense\n2,0.0014250,23.10,0.03,1570752011620,True,True\n")
-	s, err := sim.SymbolOfDump(t.Context(), path, dump.Options{})
+func TestUnitsOfUnknownSymbolAreDerivedFromTrades(t *testing.T) {
+	trades := []exchange.Trade{{ID: 1, Price: 141_000, Quantity: 23e8}, {ID: 2, Price: 142_500, Quantity: 231e7}}
+	s, err := sim.SymbolOfTrades("ABCETH", trades)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if s.Name != "ABCETH" || !s.Filters.TickSize.Equal(dec("0.000001")) || !s.Filters.StepSize.Equal(dec("0.1")) {
 		t.Errorf("%s has the tick %s and the step %s", s.Name, s.Filters.TickSize, s.Filters.StepSize)
 	}
-	known, err := sim.SymbolOfDump(t.Context(), path, dump.Options{Symbol: "XRPUSDT"})
+	known, err := sim.SymbolOfTrades("XRPUSDT", trades)
 	if err != nil || !known.Filters.TickSize.Equal(dec("0.0001")) {
 		t.Errorf("%+v, %v", known, err)
-	}
-	if _, err := sim.SymbolOfDump(t.Context(), path+".none", dump.Options{}); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("error %v, want one that the file does not exist", err)
 	}
 }
 

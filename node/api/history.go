@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"hedgehog/data/history"
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
 )
 
@@ -85,7 +85,7 @@ type FileQuery struct {
 
 // ImportedFile is the result of importing a file.
 type ImportedFile struct {
-	history.FileResult
+	imported.FileResult
 	Content string `json:"content"` // what the file was read as, such as "BTCUSDT 1h candles"
 	Note    string `json:"note"`    // remarks on the import
 }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/storage"
 )
 

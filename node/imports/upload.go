@@ -13,9 +13,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )

@@ -16,8 +16,8 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/bus"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/sim"

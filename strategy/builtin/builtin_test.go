@@ -13,9 +13,9 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
-	"hedgehog/exchange/dump"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"

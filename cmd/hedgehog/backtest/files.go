@@ -15,8 +15,8 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/sim"
 )
 

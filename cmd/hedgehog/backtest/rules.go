@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/storage"
@@ -53,7 +54,11 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 	case len(src.files) > 0 && src.minutes > 0:
 		rules, err = rulesOfCandleFiles(c.Context, src)
 	case len(src.files) > 0:
-		rules, err = sim.SymbolOfDump(c.Context, src.files[0], src.options)
+		var name string
+		var first []exchange.Trade
+		if name, first, err = dump.FirstTrades(c.Context, src.files[0], src.options); err == nil {
+			rules, err = sim.SymbolOfTrades(name, first)
+		}
 	default:
 		rules, err = rulesOfStored(c.Context, src)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/node/backtests/stored"
 	"hedgehog/storage"
 )

@@ -3,7 +3,7 @@ package command
 import (
 	"github.com/urfave/cli/v2"
 
-	"hedgehog/exchange/dump"
+	"hedgehog/data/dump"
 )
 
 // TableFlags returns the flags that TableOptions reads. They decide what a file of trades or candles leaves open.

@@ -12,9 +12,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/node/imports"
 )
 

@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/history"
+	"hedgehog/data/imported"
 	"hedgehog/node/imports"
 )
 
@@ -90,7 +91,7 @@ func importLine(i history.ImportProgress, began time.Time) string {
 	return line
 }
 
-func writeImported(w io.Writer, results []history.FileResult) {
+func writeImported(w io.Writer, results []imported.FileResult) {
 	command.Row(w, "FILE", "CONTENT", "ROWS", "NEW", "NOTE")
 	for _, r := range results {
 		command.Row(w, filepath.Base(r.File), r.Content(), r.Rows, r.Written, r.Note())

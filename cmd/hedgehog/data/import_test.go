@@ -16,6 +16,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/history"
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
 	"hedgehog/storage"
 )
@@ -74,7 +75,7 @@ func TestRepeatedImportChangesNothing(t *testing.T) {
 	// Checksums are ignored, and both files have trades that are already stored.
 	overlap := madeDump(t, dir, "XRPETH-trades-2019-10.csv", 500, 1200)
 	out := programtest.MustRun(t, "data", "import", "--json", "--data-dir", dir, overlap, filepath.Join(dir, "XRPETH-trades-2019-10-11.csv"), "none.CHECKSUM")
-	var results []history.FileResult
+	var results []imported.FileResult
 	if err := json.Unmarshal([]byte(out), &results); err != nil || len(results) != 2 {
 		t.Fatalf("JSON %s: %v", out, err)
 	}

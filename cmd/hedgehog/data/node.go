@@ -13,8 +13,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
-	"hedgehog/exchange/dump"
+	"hedgehog/data/imported"
 	"hedgehog/node/api"
 	"hedgehog/storage"
 )
@@ -101,7 +102,7 @@ func importAtNode(c *cli.Context, files []string) error {
 	var done atomic.Int64
 	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d of %d files", done.Load(), len(files)) })
 	defer stop()
-	var results []history.FileResult
+	var results []imported.FileResult
 	var errs []error
 	for _, path := range files {
 		result, err := sendFile(c, node, path)
@@ -119,22 +120,22 @@ func importAtNode(c *cli.Context, files []string) error {
 }
 
 // sendFile uploads a file to the node for import. An error in the file is returned in the result.
-func sendFile(c *cli.Context, node *api.Client, path string) (history.FileResult, error) {
+func sendFile(c *cli.Context, node *api.Client, path string) (imported.FileResult, error) {
 	var file *os.File
 	_, err := dump.Verify(c.Context, path) // the checksum stays here
 	if err == nil {
 		file, err = os.Open(path)
 	}
 	if err != nil {
-		return history.FileResult{File: path, Error: err.Error()}, context.Cause(c.Context)
+		return imported.FileResult{File: path, Kind: dump.Trades.String(), Error: err.Error()}, context.Cause(c.Context)
 	}
 	defer file.Close()
-	imported, err := node.ImportFile(c.Context, api.FileQuery{
+	answer, err := node.ImportFile(c.Context, api.FileQuery{
 		Name: filepath.Base(path), Symbol: c.String("symbol"), Interval: c.String("interval"), Columns: c.String("columns"),
 		Dates: c.String("dates"), Decimal: c.String("decimal"), Timezone: c.String("timezone"),
 	}, file)
-	imported.File = path
-	return imported.FileResult, err
+	answer.File = path
+	return answer.FileResult, err
 }
 
 // errorOf returns the error with a text, or nil if that is empty.

@@ -12,8 +12,8 @@ import (
 
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"

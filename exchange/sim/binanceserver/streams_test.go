@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"net"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/gorilla/websocket"
 
+	"hedgehog/data/dump"
+	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
@@ -199,26 +200,25 @@ func (c *client) settle() {
 // its end.
 func (f *fixture) replay(tb testing.TB, n int) (wait func() error) {
 	tb.Helper()
-	var lines strings.Builder
-	for id := 1; id <= n; id++ {
-		fmt.Fprintf(&lines, "%d,0.00140000,1,0.00140000,1748779200000,True,True\n", id)
-	}
-	path := filepath.Join(tb.TempDir(), "XRPETH-trades.csv")
-	if err := os.WriteFile(path, []byte(lines.String()), 0o600); err != nil {
-		tb.Fatal(err)
-	}
-	return f.replayFile(tb, path)
+	return f.replayTrades(tb, func(yield func(exchange.TradeEvent, error) bool) {
+		for id := range int64(n) {
+			t := exchange.Trade{ID: id + 1, Price: 140_000, Quantity: 1e8, Time: 1748779200e6, BuyerIsMaker: true}
+			if !yield(t.Event("XRPETH"), nil) {
+				return
+			}
+		}
+	})
 }
 
-func (f *fixture) replayFile(tb testing.TB, path string) (wait func() error) {
+func (f *fixture) replayTrades(tb testing.TB, trades iter.Seq2[exchange.TradeEvent, error]) (wait func() error) {
 	tb.Helper()
-	replay, err := sim.NewReplay(sim.DefaultReplay("XRPETH", path), f.engine, slog.New(slog.DiscardHandler))
+	replay, err := sim.NewReplay(sim.DefaultReplay("XRPETH"), f.engine, slog.New(slog.DiscardHandler))
 	if err != nil {
 		tb.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	ended := make(chan error, 1)
-	go func() { ended <- replay.Run(ctx) }()
+	go func() { ended <- replay.Run(ctx, trades) }()
 	wait = sync.OnceValue(func() error { return <-ended })
 	tb.Cleanup(func() {
 		cancel()
@@ -414,7 +414,12 @@ func TestRecordedDayIsStreamedCompletely(t *testing.T) {
 	const first, last = 13519807, 13525735
 	f := open(t, options{})
 	c := f.dial(t, "/ws/xrpeth@trade")
-	replay := f.replayFile(t, exchangetest.Recorded(t, exchangetest.FirstDay))
+	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = day.Close() })
+	replay := f.replayTrades(t, day.Events())
 	for id := first; id <= last; id++ {
 		if got := c.next(); !strings.Contains(got, fmt.Sprintf(`"t":%d,`, id)) {
 			t.Fatalf("trade %d is %s", id, got)

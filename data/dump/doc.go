@@ -16,7 +16,7 @@
 //     number of trades, taker buy volume, taker buy quote volume, an unused column.
 //
 // A Reader must be used by a single goroutine. It returns the rows oldest first, and validates each
-// (row.go). It leaves out and counts the irregular rows that the exchange's own files have; see LeftOut.
+// (row.go). It leaves out and counts the irregular rows that the exchange's own files have; see Reader.LeftOut.
 //
 // Trades in the form of the archive are parsed without splitting their lines and without
 // allocating (trade.go), and by Reader.Batches on all cores. Any other line takes the general way.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // trades returns an iterator over the trades of r, up to the first error.

@@ -15,7 +15,8 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"hedgehog/exchange/dump"
+	"hedgehog/data/dump"
+	"hedgehog/data/imported"
 )
 
 // describe reads all rows and returns a line for each, or for the error that ends them.
@@ -275,17 +276,17 @@ func TestIrregularRowsAreCounted(t *testing.T) {
 	const at = 1518048000000
 	for name, c := range map[string]struct {
 		text, want string
-		left       dump.LeftOut
+		left       imported.LeftOut
 	}{
 		"aggregate trades": {
 			aggLine + "8,0,0,-1,-1,1570752011000,False,True\n" + aggLine + "9,1,2,14,14,1570752011621,True,True\n9,3,4,15,15,1570752011622,True,True\n",
-			"XRPETH 7 0.00141342 23 11 13 1570752011620 true\nXRPETH 9 1 2 14 14 1570752011621 true\n", dump.LeftOut{Invalid: 1, Repeated: 1, ReusedID: 1}},
+			"XRPETH 7 0.00141342 23 11 13 1570752011620 true\nXRPETH 9 1 2 14 14 1570752011621 true\n", imported.LeftOut{Invalid: 1, Repeated: 1, ReusedID: 1}},
 		"candles off the minute": {
 			fmt.Sprintf(kline+kline+kline, at, 2, 5, at+14788, at+74789, 2, 6, at+134788, at+180000, 2, 7, at+239999),
-			"XRPETH 1 2018-02-08T00:00 2 3 1 2 5\nXRPETH 1 2018-02-08T00:03 2 3 1 2 7\n", dump.LeftOut{OffGrid: 1}},
+			"XRPETH 1 2018-02-08T00:00 2 3 1 2 5\nXRPETH 1 2018-02-08T00:03 2 3 1 2 7\n", imported.LeftOut{OffGrid: 1}},
 		"a candle before and after its end": {
 			fmt.Sprintf(kline+kline+"%d,,,,,0,,,,,,\n", at, 2, 5, at+59999, at, 3, 9, at+59999, at+60000),
-			"XRPETH 1 2018-02-08T00:00 2 3 1 3 9\n", dump.LeftOut{Repeated: 1, NoPrices: 1}},
+			"XRPETH 1 2018-02-08T00:00 2 3 1 3 9\n", imported.LeftOut{Repeated: 1, NoPrices: 1}},
 	} {
 		r := mustRead(t, "XRPETH-1m.csv", c.text, dump.Options{})
 		if got := describe(r); got != c.want || r.LeftOut() != c.left {

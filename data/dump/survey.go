@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"hedgehog/exchange/dump/table"
+	"hedgehog/data/dump/table"
 	"hedgehog/exchange/human"
 )
 

@@ -10,7 +10,7 @@ import (
 	"os"
 	"time"
 
-	"hedgehog/exchange/dump/table"
+	"hedgehog/data/dump/table"
 )
 
 // Options configure a Reader. The zero value reads every file that can be read in only one way.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"hedgehog/exchange/dump"
+	"hedgehog/data/dump"
 )
 
 func TestFilesOfOKXAndExportsKeepTheirHyphen(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 )
 

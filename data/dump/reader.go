@@ -6,8 +6,9 @@ import (
 	"io"
 	"time"
 
+	"hedgehog/data/dump/table"
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump/table"
 )
 
 // Reader reads the rows of a file, oldest first.
@@ -33,7 +34,7 @@ type Reader struct {
 	held    exchange.Candle // the next candle, which the row after it may complete; Minutes is 0 if there is none
 	heldErr error           // the error after it
 
-	leftOut  LeftOut
+	leftOut  imported.LeftOut
 	skipped  int
 	firstBad error
 }
@@ -73,7 +74,7 @@ func (r *Reader) Progress() float64 {
 }
 
 // LeftOut returns the numbers of irregular rows so far.
-func (r *Reader) LeftOut() LeftOut { return r.leftOut }
+func (r *Reader) LeftOut() imported.LeftOut { return r.leftOut }
 
 // Skipped returns the number of lines skipped because of Options.SkipBad, and the error
 // of the first one.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 	"hedgehog/exchange/exchangetest"
 )
 

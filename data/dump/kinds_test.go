@@ -12,8 +12,8 @@ import (
 	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // plainTrade parses a line with a trade using the standard library.

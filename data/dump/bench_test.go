@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
 )
 
 // benchLines is the number of lines in the benchmark's file, which has about 68 MB.

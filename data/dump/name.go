@@ -2,7 +2,6 @@ package dump
 
 import (
 	"cmp"
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,19 +35,6 @@ func (k Kind) String() string {
 	default:
 		return "unknown"
 	}
-}
-
-// MarshalText implements encoding.TextMarshaler with the result of String.
-func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
-
-// UnmarshalText implements encoding.TextUnmarshaler for the results of String.
-func (k *Kind) UnmarshalText(text []byte) error {
-	for *k = Trades; *k <= Klines; *k++ {
-		if k.String() == string(text) {
-			return nil
-		}
-	}
-	return fmt.Errorf("kind %.50q: want %s, %s or %s", text, Trades, AggTrades, Klines)
 }
 
 // Name says what rows are of.

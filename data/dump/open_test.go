@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/data/dump"
+	"hedgehog/data/dump/table"
 	"hedgehog/exchange"
-	"hedgehog/exchange/dump"
-	"hedgehog/exchange/dump/table"
 )
 
 // mustWriteFile writes a file to a temporary directory and returns its path.
