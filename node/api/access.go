@@ -68,18 +68,18 @@ func (c *Client) IsPlaintext() bool {
 }
 
 // Session returns the caller's access to the node.
-func (c *Client) Session(ctx context.Context) (s Session, err error) {
-	return s, c.call(ctx, http.MethodGet, "/session", nil, nil, &s)
+func (c *Client) Session(ctx context.Context) (Session, error) {
+	return get[Session](ctx, c, "/session", nil)
 }
 
 // Tokens returns the cluster's tokens, without their secrets.
-func (c *Client) Tokens(ctx context.Context) (t []Token, err error) {
-	return t, c.call(ctx, http.MethodGet, "/tokens", nil, nil, &t)
+func (c *Client) Tokens(ctx context.Context) ([]Token, error) {
+	return get[[]Token](ctx, c, "/tokens", nil)
 }
 
 // CreateToken creates a token.
-func (c *Client) CreateToken(ctx context.Context, r NewToken) (t MadeToken, err error) {
-	return t, c.call(ctx, http.MethodPost, "/tokens", nil, r, &t)
+func (c *Client) CreateToken(ctx context.Context, r NewToken) (MadeToken, error) {
+	return post[MadeToken](ctx, c, "/tokens", r)
 }
 
 // RevokeToken revokes a token on every node.

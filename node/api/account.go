@@ -162,62 +162,62 @@ type CancelRequest struct {
 }
 
 // Overview returns the money and the problems of the cluster.
-func (c *Client) Overview(ctx context.Context) (o Overview, err error) {
-	return o, c.call(ctx, http.MethodGet, "/overview", nil, nil, &o)
+func (c *Client) Overview(ctx context.Context) (Overview, error) {
+	return get[Overview](ctx, c, "/overview", nil)
 }
 
 // Account returns the account, its limits and the state of the emergency stop.
-func (c *Client) Account(ctx context.Context) (a Account, err error) {
-	return a, c.call(ctx, http.MethodGet, "/account", nil, nil, &a)
+func (c *Client) Account(ctx context.Context) (Account, error) {
+	return get[Account](ctx, c, "/account", nil)
 }
 
 // Halt stops trading in the whole cluster, or resumes it if the level is empty, which needs the role
 // admin. When it has returned, no new order opens or enlarges a position.
-func (c *Client) Halt(ctx context.Context, h Halt) (a Account, err error) {
-	return a, c.call(ctx, http.MethodPost, "/halt", nil, h, &a)
+func (c *Client) Halt(ctx context.Context, h Halt) (Account, error) {
+	return post[Account](ctx, c, "/halt", h)
 }
 
 // SetLimits replaces the risk limits. It fails with status 409 if they have changed since l.Revision.
-func (c *Client) SetLimits(ctx context.Context, l strategy.Limits) (a Account, err error) {
-	return a, c.call(ctx, http.MethodPut, "/limits", nil, l, &a)
+func (c *Client) SetLimits(ctx context.Context, l strategy.Limits) (Account, error) {
+	return fetch[Account](ctx, c, http.MethodPut, "/limits", nil, l)
 }
 
 // AllowRealMoney allows orders with real money.
-func (c *Client) AllowRealMoney(ctx context.Context) (a Account, err error) {
-	return a, c.call(ctx, http.MethodPost, "/allow-real-money", nil, struct{}{}, &a)
+func (c *Client) AllowRealMoney(ctx context.Context) (Account, error) {
+	return post[Account](ctx, c, "/allow-real-money", struct{}{})
 }
 
 // AllowUnverifiedRealMoney is AllowRealMoney, also at an exchange that is Account.Unverified.
-func (c *Client) AllowUnverifiedRealMoney(ctx context.Context) (a Account, err error) {
-	return a, c.call(ctx, http.MethodPost, "/allow-real-money", url.Values{"unverified": {"true"}}, struct{}{}, &a)
+func (c *Client) AllowUnverifiedRealMoney(ctx context.Context) (Account, error) {
+	return fetch[Account](ctx, c, http.MethodPost, "/allow-real-money", url.Values{"unverified": {"true"}}, struct{}{})
 }
 
 // Equity returns the profit over time since a time, oldest first.
-func (c *Client) Equity(ctx context.Context, since exchange.Micros) (p []EquityPoint, err error) {
-	return p, c.call(ctx, http.MethodGet, "/equity", url.Values{"since_us": {strconv.FormatInt(int64(since), 10)}}, nil, &p)
+func (c *Client) Equity(ctx context.Context, since exchange.Micros) ([]EquityPoint, error) {
+	return get[[]EquityPoint](ctx, c, "/equity", url.Values{"since_us": {strconv.FormatInt(int64(since), 10)}})
 }
 
 // Balances returns the balances of the account, sorted by asset.
-func (c *Client) Balances(ctx context.Context) (b []Balance, err error) {
-	return b, c.call(ctx, http.MethodGet, "/balances", nil, nil, &b)
+func (c *Client) Balances(ctx context.Context) ([]Balance, error) {
+	return get[[]Balance](ctx, c, "/balances", nil)
 }
 
 // Reconcile compares the books with the account. It returns the differences, problems first.
-func (c *Client) Reconcile(ctx context.Context) (d []Difference, err error) {
-	return d, c.call(ctx, http.MethodPost, "/reconcile", nil, struct{}{}, &d)
+func (c *Client) Reconcile(ctx context.Context) ([]Difference, error) {
+	return post[[]Difference](ctx, c, "/reconcile", struct{}{})
 }
 
 // PlaceOrder places an order by hand and returns the position that it belongs to.
-func (c *Client) PlaceOrder(ctx context.Context, o ManualOrder) (p Position, err error) {
-	return p, c.call(ctx, http.MethodPost, "/orders", nil, o, &p)
+func (c *Client) PlaceOrder(ctx context.Context, o ManualOrder) (Position, error) {
+	return post[Position](ctx, c, "/orders", o)
 }
 
 // CancelOrder cancels an order.
-func (c *Client) CancelOrder(ctx context.Context, r CancelRequest) (o exchange.Order, err error) {
-	return o, c.call(ctx, http.MethodPost, "/orders/cancel", nil, r, &o)
+func (c *Client) CancelOrder(ctx context.Context, r CancelRequest) (exchange.Order, error) {
+	return post[exchange.Order](ctx, c, "/orders/cancel", r)
 }
 
 // ClosePosition sells what a position holds at the market price.
-func (c *Client) ClosePosition(ctx context.Context, r PositionRequest) (p Position, err error) {
-	return p, c.call(ctx, http.MethodPost, "/positions/close", nil, r, &p)
+func (c *Client) ClosePosition(ctx context.Context, r PositionRequest) (Position, error) {
+	return post[Position](ctx, c, "/positions/close", r)
 }

@@ -128,28 +128,28 @@ type LiveTrading struct {
 }
 
 // Preview runs a backtest without keeping it.
-func (c *Client) Preview(ctx context.Context, r BacktestRequest) (b BacktestChart, err error) {
-	return b, c.call(ctx, http.MethodPost, "/previews", nil, r, &b)
+func (c *Client) Preview(ctx context.Context, r BacktestRequest) (BacktestChart, error) {
+	return post[BacktestChart](ctx, c, "/previews", r)
 }
 
 // BacktestChart returns the chart of a finished backtest.
-func (c *Client) BacktestChart(ctx context.Context, id string) (b BacktestChart, err error) {
-	return b, c.call(ctx, http.MethodGet, "/backtests/"+url.PathEscape(id)+"/chart", nil, nil, &b)
+func (c *Client) BacktestChart(ctx context.Context, id string) (BacktestChart, error) {
+	return get[BacktestChart](ctx, c, "/backtests/"+url.PathEscape(id)+"/chart", nil)
 }
 
 // StartBacktest queues a backtest on the trades that the node has stored.
-func (c *Client) StartBacktest(ctx context.Context, r BacktestRequest) (b Backtest, err error) {
-	return b, c.call(ctx, http.MethodPost, "/backtests", nil, r, &b)
+func (c *Client) StartBacktest(ctx context.Context, r BacktestRequest) (Backtest, error) {
+	return post[Backtest](ctx, c, "/backtests", r)
 }
 
 // Backtests returns the node's backtests, newest first.
-func (c *Client) Backtests(ctx context.Context) (b []Backtest, err error) {
-	return b, c.call(ctx, http.MethodGet, "/backtests", nil, nil, &b)
+func (c *Client) Backtests(ctx context.Context) ([]Backtest, error) {
+	return get[[]Backtest](ctx, c, "/backtests", nil)
 }
 
 // Backtest returns a backtest with its full result.
-func (c *Client) Backtest(ctx context.Context, id string) (b BacktestResult, err error) {
-	return b, c.call(ctx, http.MethodGet, "/backtests/"+url.PathEscape(id), nil, nil, &b)
+func (c *Client) Backtest(ctx context.Context, id string) (BacktestResult, error) {
+	return get[BacktestResult](ctx, c, "/backtests/"+url.PathEscape(id), nil)
 }
 
 // BacktestReport returns the report of a finished backtest, an HTML page.

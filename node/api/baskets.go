@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 	"net/url"
 
 	"github.com/shopspring/decimal"
@@ -109,16 +108,16 @@ type BasketChange struct {
 }
 
 // Baskets returns all baskets, sorted by name.
-func (c *Client) Baskets(ctx context.Context) (b []Basket, err error) {
-	return b, c.call(ctx, http.MethodGet, "/baskets", nil, nil, &b)
+func (c *Client) Baskets(ctx context.Context) ([]Basket, error) {
+	return get[[]Basket](ctx, c, "/baskets", nil)
 }
 
 // StartBasket starts a basket or changes it. It does not wait until the members are chosen.
-func (c *Client) StartBasket(ctx context.Context, name string, change BasketChange) (b Basket, err error) {
-	return b, c.call(ctx, http.MethodPost, "/baskets/"+url.PathEscape(name)+"/start", nil, change, &b)
+func (c *Client) StartBasket(ctx context.Context, name string, change BasketChange) (Basket, error) {
+	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/start", change)
 }
 
 // StopBasket stops a basket's purchases.
-func (c *Client) StopBasket(ctx context.Context, name string) (b Basket, err error) {
-	return b, c.call(ctx, http.MethodPost, "/baskets/"+url.PathEscape(name)+"/stop", nil, nil, &b)
+func (c *Client) StopBasket(ctx context.Context, name string) (Basket, error) {
+	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/stop", nil)
 }

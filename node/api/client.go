@@ -89,31 +89,31 @@ func (c *Client) Alive(ctx context.Context) error {
 }
 
 // Status returns the status of the node and of all active symbols.
-func (c *Client) Status(ctx context.Context) (s Status, err error) {
-	return s, c.call(ctx, http.MethodGet, "/status", nil, nil, &s)
+func (c *Client) Status(ctx context.Context) (Status, error) {
+	return get[Status](ctx, c, "/status", nil)
 }
 
 // Symbols returns the settings of all symbols, or only of the active ones.
-func (c *Client) Symbols(ctx context.Context, activeOnly bool) (s []Settings, err error) {
+func (c *Client) Symbols(ctx context.Context, activeOnly bool) ([]Settings, error) {
 	query := url.Values{"active": {strconv.FormatBool(activeOnly)}}
-	return s, c.call(ctx, http.MethodGet, "/symbols", query, nil, &s)
+	return get[[]Settings](ctx, c, "/symbols", query)
 }
 
 // Symbol returns the settings of one symbol.
-func (c *Client) Symbol(ctx context.Context, symbol string) (s Settings, err error) {
-	return s, c.call(ctx, http.MethodGet, "/symbols/"+url.PathEscape(symbol), nil, nil, &s)
+func (c *Client) Symbol(ctx context.Context, symbol string) (Settings, error) {
+	return get[Settings](ctx, c, "/symbols/"+url.PathEscape(symbol), nil)
 }
 
 // Change changes settings of a symbol and returns the new settings.
-func (c *Client) Change(ctx context.Context, symbol string, change Change) (s Settings, err error) {
-	return s, c.call(ctx, http.MethodPatch, "/symbols/"+url.PathEscape(symbol), nil, change, &s)
+func (c *Client) Change(ctx context.Context, symbol string, change Change) (Settings, error) {
+	return fetch[Settings](ctx, c, http.MethodPatch, "/symbols/"+url.PathEscape(symbol), nil, change)
 }
 
 // ChangeAll changes settings of several symbols in one step and returns the new settings. Symbols
 // that cannot be changed do not stop the others; the error says why for each.
 func (c *Client) ChangeAll(ctx context.Context, symbols []string, change Change) ([]Settings, error) {
-	var changed ChangedSymbols
-	if err := c.call(ctx, http.MethodPatch, "/symbols", nil, SymbolsChange{symbols, change}, &changed); err != nil {
+	changed, err := fetch[ChangedSymbols](ctx, c, http.MethodPatch, "/symbols", nil, SymbolsChange{symbols, change})
+	if err != nil {
 		return nil, err
 	}
 	var errs []error
@@ -126,19 +126,19 @@ func (c *Client) ChangeAll(ctx context.Context, symbols []string, change Change)
 }
 
 // Strategies returns the strategies that the node knows, sorted by name.
-func (c *Client) Strategies(ctx context.Context) (s []Strategy, err error) {
-	return s, c.call(ctx, http.MethodGet, "/strategies", nil, nil, &s)
+func (c *Client) Strategies(ctx context.Context) ([]Strategy, error) {
+	return get[[]Strategy](ctx, c, "/strategies", nil)
 }
 
 // Strategy returns a strategy, with the source if it is a script. Without a version in the name it is
 // the latest one.
-func (c *Client) Strategy(ctx context.Context, name string) (s Strategy, err error) {
-	return s, c.call(ctx, http.MethodGet, "/strategies/"+url.PathEscape(name), nil, nil, &s)
+func (c *Client) Strategy(ctx context.Context, name string) (Strategy, error) {
+	return get[Strategy](ctx, c, "/strategies/"+url.PathEscape(name), nil)
 }
 
 // AddScript adds a version of a script, unless the latest one is the same.
-func (c *Client) AddScript(ctx context.Context, script NewScript) (s Strategy, err error) {
-	return s, c.call(ctx, http.MethodPost, "/strategies", nil, script, &s)
+func (c *Client) AddScript(ctx context.Context, script NewScript) (Strategy, error) {
+	return post[Strategy](ctx, c, "/strategies", script)
 }
 
 // RemoveScript removes a version of a script, or all of them if the name has none.
@@ -148,25 +148,25 @@ func (c *Client) RemoveScript(ctx context.Context, name string) error {
 
 // Orders returns the stored orders of a symbol, or of all symbols if it is empty, newest
 // first.
-func (c *Client) Orders(ctx context.Context, symbol string, openOnly bool, limit int) (o []exchange.Order, err error) {
+func (c *Client) Orders(ctx context.Context, symbol string, openOnly bool, limit int) ([]exchange.Order, error) {
 	query := url.Values{"symbol": {symbol}, "open": {strconv.FormatBool(openOnly)}, "limit": {strconv.Itoa(limit)}}
-	return o, c.call(ctx, http.MethodGet, "/orders", query, nil, &o)
+	return get[[]exchange.Order](ctx, c, "/orders", query)
 }
 
 // Positions returns the open positions of a symbol, or of all traded symbols if it is
 // empty. If all is set, they include positions that have ended.
-func (c *Client) Positions(ctx context.Context, symbol string, all bool) (p []*Position, err error) {
+func (c *Client) Positions(ctx context.Context, symbol string, all bool) ([]*Position, error) {
 	query := url.Values{"symbol": {symbol}, "all": {strconv.FormatBool(all)}}
-	return p, c.call(ctx, http.MethodGet, "/positions", query, nil, &p)
+	return get[[]*Position](ctx, c, "/positions", query)
 }
 
 // Position returns a position, also if it has ended, or nil if the node does not know it.
 func (c *Client) Position(ctx context.Context, r PositionRequest) (*Position, error) {
-	var found []*Position // nodes of earlier releases return all open ones
-	if err := c.call(ctx, http.MethodGet, "/positions", url.Values{"id": {r.String()}}, nil, &found); err != nil {
+	found, err := get[[]*Position](ctx, c, "/positions", url.Values{"id": {r.String()}})
+	if err != nil {
 		return nil, err
 	}
-	for _, p := range found {
+	for _, p := range found { // nodes of earlier releases return all open ones
 		if p.Symbol == r.Symbol && p.Book == r.Book && p.Number == r.Number {
 			return p, nil
 		}
@@ -175,26 +175,26 @@ func (c *Client) Position(ctx context.Context, r PositionRequest) (*Position, er
 }
 
 // Buying returns the positions with a buy order that may still be filled, also if they have ended.
-func (c *Client) Buying(ctx context.Context) (p []*Position, err error) {
-	return p, c.call(ctx, http.MethodGet, "/positions", url.Values{"buying": {"true"}}, nil, &p)
+func (c *Client) Buying(ctx context.Context) ([]*Position, error) {
+	return get[[]*Position](ctx, c, "/positions", url.Values{"buying": {"true"}})
 }
 
 // Candles returns the latest stored candles of the given length in minutes, oldest first.
-func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) (k []exchange.Candle, err error) {
+func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	query := url.Values{"symbol": {symbol}, "minutes": {strconv.Itoa(minutes)}, "limit": {strconv.Itoa(limit)}}
-	return k, c.call(ctx, http.MethodGet, "/candles", query, nil, &k)
+	return get[[]exchange.Candle](ctx, c, "/candles", query)
 }
 
 // Trades returns the latest stored trades of a symbol, oldest first.
-func (c *Client) Trades(ctx context.Context, symbol string, limit int) (t []exchange.TradeEvent, err error) {
+func (c *Client) Trades(ctx context.Context, symbol string, limit int) ([]exchange.TradeEvent, error) {
 	query := url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}
-	return t, c.call(ctx, http.MethodGet, "/trades", query, nil, &t)
+	return get[[]exchange.TradeEvent](ctx, c, "/trades", query)
 }
 
 // Fills returns the latest stored fills of the account's orders, newest first.
-func (c *Client) Fills(ctx context.Context, symbol string, limit int) (f []exchange.Fill, err error) {
+func (c *Client) Fills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error) {
 	query := url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}
-	return f, c.call(ctx, http.MethodGet, "/fills", query, nil, &f)
+	return get[[]exchange.Fill](ctx, c, "/fills", query)
 }
 
 // Watch calls visit with each Message of a topic, encoded as JSON. It blocks until ctx is
@@ -261,6 +261,23 @@ func eachLine(ctx context.Context, operation string, body io.Reader, visit func(
 // callTimeout is the default timeout of requests whose response is not streamed. It is long
 // because a change of settings waits until the symbol's parts have stopped.
 const callTimeout = time.Minute
+
+// get sends a GET request and returns the decoded response.
+func get[T any](ctx context.Context, c *Client, path string, query url.Values) (T, error) {
+	return fetch[T](ctx, c, http.MethodGet, path, query, nil)
+}
+
+// post sends a POST request and returns the decoded response.
+func post[T any](ctx context.Context, c *Client, path string, body any) (T, error) {
+	return fetch[T](ctx, c, http.MethodPost, path, nil, body)
+}
+
+// fetch sends any request and returns the decoded response.
+func fetch[T any](ctx context.Context, c *Client, method, path string, query url.Values, body any) (T, error) {
+	var result T
+	err := c.call(ctx, method, path, query, body, &result)
+	return result, err
+}
 
 // call sends a request and decodes the response into result, unless that is nil.
 func (c *Client) call(ctx context.Context, method, path string, query url.Values, body, result any) error {

@@ -160,50 +160,50 @@ type Rotation struct {
 }
 
 // Cluster returns the state of the cluster from the node's point of view.
-func (c *Client) Cluster(ctx context.Context) (s ClusterStatus, err error) {
-	return s, c.call(ctx, http.MethodGet, "/cluster", nil, nil, &s)
+func (c *Client) Cluster(ctx context.Context) (ClusterStatus, error) {
+	return get[ClusterStatus](ctx, c, "/cluster", nil)
 }
 
 // ClusterSymbols returns the assignments of symbols. If all is set, they include symbols
 // that have been unassigned.
-func (c *Client) ClusterSymbols(ctx context.Context, all bool) (s []ClusterSymbol, err error) {
-	return s, c.call(ctx, http.MethodGet, "/cluster/symbols", url.Values{"all": {strconv.FormatBool(all)}}, nil, &s)
+func (c *Client) ClusterSymbols(ctx context.Context, all bool) ([]ClusterSymbol, error) {
+	return get[[]ClusterSymbol](ctx, c, "/cluster/symbols", url.Values{"all": {strconv.FormatBool(all)}})
 }
 
 // ClusterEvents returns the latest events that the node has seen, oldest first.
-func (c *Client) ClusterEvents(ctx context.Context, limit int) (e []ClusterEvent, err error) {
-	return e, c.call(ctx, http.MethodGet, "/cluster/events", url.Values{"limit": {strconv.Itoa(limit)}}, nil, &e)
+func (c *Client) ClusterEvents(ctx context.Context, limit int) ([]ClusterEvent, error) {
+	return get[[]ClusterEvent](ctx, c, "/cluster/events", url.Values{"limit": {strconv.Itoa(limit)}})
 }
 
 // Assign assigns symbols to nodes, or unassigns them.
-func (c *Client) Assign(ctx context.Context, r AssignRequest) (p Plan, err error) {
-	return p, c.call(ctx, http.MethodPost, "/cluster/assign", nil, r, &p)
+func (c *Client) Assign(ctx context.Context, r AssignRequest) (Plan, error) {
+	return post[Plan](ctx, c, "/cluster/assign", r)
 }
 
 // Pin pins symbols to a node, or unpins them.
-func (c *Client) Pin(ctx context.Context, r PinRequest) (p Plan, err error) {
-	return p, c.call(ctx, http.MethodPost, "/cluster/pin", nil, r, &p)
+func (c *Client) Pin(ctx context.Context, r PinRequest) (Plan, error) {
+	return post[Plan](ctx, c, "/cluster/pin", r)
 }
 
 // ChangeNode performs an action on a node: drain, undrain, remove, readmit or
 // transfer-leader.
-func (c *Client) ChangeNode(ctx context.Context, action string, r NodeRequest) (p Plan, err error) {
-	return p, c.call(ctx, http.MethodPost, "/cluster/"+action, nil, r, &p)
+func (c *Client) ChangeNode(ctx context.Context, action string, r NodeRequest) (Plan, error) {
+	return post[Plan](ctx, c, "/cluster/"+action, r)
 }
 
 // Invite creates a join token.
-func (c *Client) Invite(ctx context.Context, r InviteRequest) (i Invitation, err error) {
-	return i, c.call(ctx, http.MethodPost, "/cluster/invite", nil, r, &i)
+func (c *Client) Invite(ctx context.Context, r InviteRequest) (Invitation, error) {
+	return post[Invitation](ctx, c, "/cluster/invite", r)
 }
 
 // RotateSecret replaces the cluster's secret.
-func (c *Client) RotateSecret(ctx context.Context) (r Rotation, err error) {
-	return r, c.call(ctx, http.MethodPost, "/cluster/rotate-secret", nil, nil, &r)
+func (c *Client) RotateSecret(ctx context.Context) (Rotation, error) {
+	return post[Rotation](ctx, c, "/cluster/rotate-secret", nil)
 }
 
 // Rebalance distributes the symbols evenly over the nodes. It may move many symbols.
-func (c *Client) Rebalance(ctx context.Context, dryRun bool) (p Plan, err error) {
-	return p, c.call(ctx, http.MethodPost, "/cluster/rebalance", url.Values{"dry_run": {strconv.FormatBool(dryRun)}}, nil, &p)
+func (c *Client) Rebalance(ctx context.Context, dryRun bool) (Plan, error) {
+	return fetch[Plan](ctx, c, http.MethodPost, "/cluster/rebalance", url.Values{"dry_run": {strconv.FormatBool(dryRun)}}, nil)
 }
 
 // PortCheck reports whether a node reaches a port of another one: GET /cluster/ports.
@@ -216,8 +216,8 @@ type PortCheck struct {
 }
 
 // Ports has every node try the ports of all others. It takes up to ten seconds.
-func (c *Client) Ports(ctx context.Context) (p []PortCheck, err error) {
-	return p, c.call(ctx, http.MethodGet, "/cluster/ports", nil, nil, &p)
+func (c *Client) Ports(ctx context.Context) ([]PortCheck, error) {
+	return get[[]PortCheck](ctx, c, "/cluster/ports", nil)
 }
 
 // DrillRequest kills the process of a node: POST /drill.
@@ -230,8 +230,8 @@ type DrillRequest struct {
 }
 
 // Drill kills the process of a node.
-func (c *Client) Drill(ctx context.Context, r DrillRequest) (p Plan, err error) {
-	return p, c.call(ctx, http.MethodPost, "/drill", nil, r, &p)
+func (c *Client) Drill(ctx context.Context, r DrillRequest) (Plan, error) {
+	return post[Plan](ctx, c, "/drill", r)
 }
 
 // MissingHeader is the response header that lists the nodes whose data is missing

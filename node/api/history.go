@@ -91,18 +91,18 @@ type ImportedFile struct {
 }
 
 // History returns the past of a symbol that the node has stored.
-func (c *Client) History(ctx context.Context, symbol string) (h History, err error) {
-	return h, c.call(ctx, http.MethodGet, "/history", url.Values{"symbol": {symbol}}, nil, &h)
+func (c *Client) History(ctx context.Context, symbol string) (History, error) {
+	return get[History](ctx, c, "/history", url.Values{"symbol": {symbol}})
 }
 
 // StartDownload starts a download of history from the node's exchange.
-func (c *Client) StartDownload(ctx context.Context, r DownloadRequest) (d Download, err error) {
-	return d, c.call(ctx, http.MethodPost, "/history/downloads", nil, r, &d)
+func (c *Client) StartDownload(ctx context.Context, r DownloadRequest) (Download, error) {
+	return post[Download](ctx, c, "/history/downloads", r)
 }
 
 // Download returns the latest download of a symbol.
-func (c *Client) Download(ctx context.Context, symbol string) (d Download, err error) {
-	return d, c.call(ctx, http.MethodGet, "/history/downloads/"+url.PathEscape(symbol), nil, nil, &d)
+func (c *Client) Download(ctx context.Context, symbol string) (Download, error) {
+	return get[Download](ctx, c, "/history/downloads/"+url.PathEscape(symbol), nil)
 }
 
 // CancelDownload cancels the download of a symbol, and returns when it has ended.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"strconv"
 
@@ -56,17 +55,17 @@ type BookIndicators struct {
 }
 
 // ExchangeCandles returns the newest candles that the exchange has, oldest first. The last one is not closed.
-func (c *Client) ExchangeCandles(ctx context.Context, symbol string, minutes, limit int) (candles []exchange.Candle, err error) {
+func (c *Client) ExchangeCandles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	query := url.Values{"symbol": {symbol}, "minutes": {strconv.Itoa(minutes)}, "limit": {strconv.Itoa(limit)}}
-	return candles, c.call(ctx, http.MethodGet, "/exchange/candles", query, nil, &candles)
+	return get[[]exchange.Candle](ctx, c, "/exchange/candles", query)
 }
 
 // Rates returns the prices of the account's quote assets in a currency.
-func (c *Client) Rates(ctx context.Context, currency string) (r Rates, err error) {
-	return r, c.call(ctx, http.MethodGet, "/exchange/rates", url.Values{"currency": {currency}}, nil, &r)
+func (c *Client) Rates(ctx context.Context, currency string) (Rates, error) {
+	return get[Rates](ctx, c, "/exchange/rates", url.Values{"currency": {currency}})
 }
 
 // Indicators returns the indicators of those books of a symbol whose strategies use candles.
-func (c *Client) Indicators(ctx context.Context, symbol string, limit int) (all []BookIndicators, err error) {
-	return all, c.call(ctx, http.MethodGet, "/indicators", url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}, nil, &all)
+func (c *Client) Indicators(ctx context.Context, symbol string, limit int) ([]BookIndicators, error) {
+	return get[[]BookIndicators](ctx, c, "/indicators", url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}})
 }

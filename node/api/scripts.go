@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/output"
@@ -42,11 +41,11 @@ type Capacity struct {
 }
 
 // CheckScript returns the findings and parameters of a script.
-func (c *Client) CheckScript(ctx context.Context, source string) (check ScriptCheck, err error) {
-	return check, c.call(ctx, http.MethodPost, "/scripts/check", nil, Draft{source}, &check)
+func (c *Client) CheckScript(ctx context.Context, source string) (ScriptCheck, error) {
+	return post[ScriptCheck](ctx, c, "/scripts/check", Draft{source})
 }
 
 // Capacity returns how much more each node can compute, the one that answers first.
-func (c *Client) Capacity(ctx context.Context) (all []Capacity, err error) {
-	return all, c.call(ctx, http.MethodGet, "/capacity", nil, nil, &all)
+func (c *Client) Capacity(ctx context.Context) ([]Capacity, error) {
+	return get[[]Capacity](ctx, c, "/capacity", nil)
 }

@@ -79,18 +79,18 @@ type TrialFigures struct {
 }
 
 // StartSearch starts a search on the history that the node has stored.
-func (c *Client) StartSearch(ctx context.Context, r SearchRequest) (s Search, err error) {
-	return s, c.call(ctx, http.MethodPost, "/searches", nil, r, &s)
+func (c *Client) StartSearch(ctx context.Context, r SearchRequest) (Search, error) {
+	return post[Search](ctx, c, "/searches", r)
 }
 
 // Searches returns the node's latest searches without their results, newest first.
-func (c *Client) Searches(ctx context.Context) (s []Search, err error) {
-	return s, c.call(ctx, http.MethodGet, "/searches", nil, nil, &s)
+func (c *Client) Searches(ctx context.Context) ([]Search, error) {
+	return get[[]Search](ctx, c, "/searches", nil)
 }
 
 // Search returns a search with its result.
-func (c *Client) Search(ctx context.Context, id string) (s Search, err error) {
-	return s, c.call(ctx, http.MethodGet, "/searches/"+url.PathEscape(id), nil, nil, &s)
+func (c *Client) Search(ctx context.Context, id string) (Search, error) {
+	return get[Search](ctx, c, "/searches/"+url.PathEscape(id), nil)
 }
 
 // DeleteSearch deletes a search, and cancels it if it runs.

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/shopspring/decimal"
 
@@ -51,16 +50,16 @@ type UnclaimedSymbol struct {
 }
 
 // HaltUnclaimed cancels the buy orders that a restore has left without a book. Trading must be halted.
-func (c *Client) HaltUnclaimed(ctx context.Context) (u Unclaimed, err error) {
-	return u, c.call(ctx, http.MethodPost, "/halt/unclaimed", nil, struct{}{}, &u)
+func (c *Client) HaltUnclaimed(ctx context.Context) (Unclaimed, error) {
+	return post[Unclaimed](ctx, c, "/halt/unclaimed", struct{}{})
 }
 
 // AdoptCoins moves the coins that a restore has left without a book to the symbol's book "manual".
-func (c *Client) AdoptCoins(ctx context.Context, symbol string) (claim Claim, err error) {
-	return claim, c.call(ctx, http.MethodPost, "/positions/adopt", nil, ClaimRequest{symbol}, &claim)
+func (c *Client) AdoptCoins(ctx context.Context, symbol string) (Claim, error) {
+	return post[Claim](ctx, c, "/positions/adopt", ClaimRequest{symbol})
 }
 
 // ReleaseCoins leaves them to the user.
-func (c *Client) ReleaseCoins(ctx context.Context, symbol string) (claim Claim, err error) {
-	return claim, c.call(ctx, http.MethodPost, "/positions/release", nil, ClaimRequest{symbol}, &claim)
+func (c *Client) ReleaseCoins(ctx context.Context, symbol string) (Claim, error) {
+	return post[Claim](ctx, c, "/positions/release", ClaimRequest{symbol})
 }
