@@ -18,14 +18,14 @@ import (
 type Limits struct {
 	// Limits of amounts, by quote asset.
 	Assets    map[string]AssetLimits `json:"assets,omitempty"`
-	Positions int                    `json:"positions"` // maximum number of open positions
+	Positions int                    `json:"positions" value:"count"` // maximum number of open positions
 	// Maximum number of orders in a minute, sell orders included.
 	//
 	// The minutes are those of the exchange's clock.
-	OrdersPerMinute int `json:"orders_per_minute"`
+	OrdersPerMinute int `json:"orders_per_minute" value:"count"`
 	// Maximum difference between the price of a buy order and the last price, as a fraction of the last price.
-	Distance decimal.Decimal `json:"distance"`
-	PriceAge Duration        `json:"price_age"` // maximum age of the last price at a buy order
+	Distance decimal.Decimal `json:"distance" value:"fraction"`
+	PriceAge Duration        `json:"price_age" value:"duration"` // maximum age of the last price at a buy order, such as 5m
 	// Number of the latest change. A request with an earlier one fails with status 409. Without a revision it
 	// replaces the limits whatever they are.
 	Revision int64 `json:"revision,omitempty"`
@@ -33,13 +33,13 @@ type Limits struct {
 
 // AssetLimits are limits for all symbols with the same quote asset, in that asset. 0 disables a limit.
 type AssetLimits struct {
-	Budget       decimal.Decimal `json:"budget"`        // maximum cost of open positions and buy orders together
-	SymbolBudget decimal.Decimal `json:"symbol_budget"` // the same for each symbol
+	Budget       decimal.Decimal `json:"budget" value:"number"`        // maximum cost of open positions and buy orders together
+	SymbolBudget decimal.Decimal `json:"symbol_budget" value:"number"` // the same for each symbol
 	// Loss since midnight UTC at which nothing more is bought, unrealized losses included.
-	DailyLoss decimal.Decimal `json:"daily_loss"`
+	DailyLoss decimal.Decimal `json:"daily_loss" value:"number"`
 	// Loss since the highest profit at which nothing more is bought, unrealized losses included.
-	Drawdown decimal.Decimal `json:"drawdown"`
-	Reserve  decimal.Decimal `json:"reserve"` // amount that stays free on the account
+	Drawdown decimal.Decimal `json:"drawdown" value:"number"`
+	Reserve  decimal.Decimal `json:"reserve" value:"number"` // amount that stays free on the account
 }
 
 // DefaultLimits returns the limits of a new cluster. They stop mistakes, not strategies.

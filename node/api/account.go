@@ -124,17 +124,17 @@ type Difference struct {
 
 // ManualOrder is an order by hand: POST /orders. It is booked in the symbol's book "manual".
 type ManualOrder struct {
-	Symbol string        `json:"symbol"`
+	Symbol string        `json:"symbol" value:"symbol"`
 	Side   exchange.Side `json:"side"`
 	// Quantity in the base asset. A buy order can have spend instead. 0 in a sell order: all that the book has.
-	Quantity decimal.Decimal `json:"quantity"`
-	Spend    decimal.Decimal `json:"spend"` // amount of the quote asset that a buy order spends
-	Price    decimal.Decimal `json:"price"` // limit price; 0 for a market order
+	Quantity decimal.Decimal `json:"quantity" value:"number"`
+	Spend    decimal.Decimal `json:"spend" value:"number"` // amount of the quote asset that a buy order spends
+	Price    decimal.Decimal `json:"price" value:"number"` // limit price; 0 for a market order
 }
 
 // PositionRequest selects a position: POST /positions/close.
 type PositionRequest struct {
-	Symbol string `json:"symbol"`
+	Symbol string `json:"symbol" value:"symbol"`
 	Book   string `json:"book"`
 	Number int64  `json:"number"`
 }
@@ -157,7 +157,7 @@ func ParsePosition(id string) (r PositionRequest, err error) {
 
 // CancelRequest selects an order: POST /orders/cancel.
 type CancelRequest struct {
-	Symbol   string `json:"symbol"`
+	Symbol   string `json:"symbol" value:"symbol"`
 	ClientID string `json:"client_order_id"`
 }
 

@@ -148,14 +148,14 @@ type Change struct {
 	Book string `json:"book,omitempty"`
 	// The fields of a Book that change, such as {"budget":"100"}. Parameters change one by one; null restores the
 	// default.
-	Trading json.RawMessage `json:"trading,omitempty"`
+	Trading json.RawMessage `json:"trading,omitempty" value:"book"`
 	// Remove the book, which must be off and have no open position.
 	RemoveBook bool `json:"remove_book,omitempty"`
 }
 
 // SymbolsChange is a change of several symbols: PATCH /symbols.
 type SymbolsChange struct {
-	Symbols []string `json:"symbols" minItems:"1"`
+	Symbols []string `json:"symbols" value:"symbol" minItems:"1"`
 	Change  Change   `json:"change"`
 }
 
@@ -204,7 +204,7 @@ type Message struct {
 // Replay requests a replay of stored trades: POST /replay. The response is a stream of
 // ReplayProgress, one a line. Closing the connection stops the replay.
 type Replay struct {
-	Symbol string `json:"symbol"`
+	Symbol string `json:"symbol" value:"symbol"`
 	// Only trades with from_us <= trade time < to_us are used. 0 means no limit.
 	FromUS exchange.Micros `json:"from_us,omitempty"`
 	ToUS   exchange.Micros `json:"to_us,omitempty"`

@@ -31,7 +31,7 @@ const (
 
 // BacktestRequest requests a backtest on the trades or candles that the node has stored: POST /backtests and POST /previews.
 type BacktestRequest struct {
-	Symbol string `json:"symbol"`
+	Symbol string `json:"symbol" value:"symbol"`
 	// Only trades with from_us <= trade time < to_us are used. 0 means no limit.
 	FromUS exchange.Micros `json:"from_us,omitempty"`
 	ToUS   exchange.Micros `json:"to_us,omitempty"`
@@ -39,7 +39,7 @@ type BacktestRequest struct {
 	Book string `json:"book,omitempty"`
 	// The fields of a Book that differ from those of the named book, or from the defaults of their strategy if there
 	// is no such book.
-	Settings json.RawMessage `json:"settings,omitempty"`
+	Settings json.RawMessage `json:"settings,omitempty" value:"book"`
 	// Continue after missing trades. Otherwise the backtest fails.
 	AllowHoles bool `json:"allow_holes,omitempty"`
 	// A script to test without storing it. It takes the place of the strategy of the settings, which is "draft" without a

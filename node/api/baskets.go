@@ -104,7 +104,7 @@ type BasketChange struct {
 	Minutes *int `json:"minutes,omitempty"`
 	// The fields of a Book that change, such as {"budget":"1000"}. The budget is that of the whole basket, and a new one
 	// needs it. The strategy is by default that with the basket's name.
-	Trading json.RawMessage `json:"trading,omitempty"`
+	Trading json.RawMessage `json:"trading,omitempty" value:"book"`
 }
 
 // Baskets returns all baskets, sorted by name.

@@ -85,7 +85,7 @@ type ClusterSymbol struct {
 // AssignRequest assigns symbols to nodes, or unassigns them: POST /cluster/assign.
 type AssignRequest struct {
 	// Names, or patterns with * and ? that match symbols of the exchange. all selects every symbol of the exchange.
-	Symbols []string `json:"symbols,omitempty"`
+	Symbols []string `json:"symbols,omitempty" value:"symbol"`
 	All     bool     `json:"all,omitempty"`
 	// New owner. If it is empty, the cluster chooses one for each symbol.
 	Node string `json:"node,omitempty"`
@@ -98,7 +98,7 @@ type AssignRequest struct {
 
 // PinRequest pins symbols to a node: POST /cluster/pin. An empty node unpins them.
 type PinRequest struct {
-	Symbols []string `json:"symbols"`
+	Symbols []string `json:"symbols" value:"symbol"`
 	Node    string   `json:"node"`
 	DryRun  bool     `json:"dry_run,omitempty"` // return the moves without making them
 }

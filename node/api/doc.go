@@ -5,6 +5,18 @@
 // The comments of the types are also the texts of the API's description, so they use the names in JSON. A field that
 // is missing in JSON is 0, nil or empty in Go.
 //
+// In a request, the tag "value" says how people may type a field. Nodes convert these forms of package human to plain
+// JSON, and the page's forms check them:
+//
+//	symbol    BTCUSDT or btc/usdt
+//	number    1000 or 1_000
+//	fraction  0.05 or 5%
+//	duration  90m or 1.5 hours
+//	count     a JSON number, which is not converted
+//	book      an object with fields of strategy.Settings
+//
+// The tag of a list or a map applies to its elements.
+//
 // An error response has the body {"error": "…"} and one of these statuses:
 //
 //	400  the request is invalid

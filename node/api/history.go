@@ -41,7 +41,7 @@ type StoredHistory struct {
 
 // DownloadRequest asks a node to download history from its exchange: POST /history/downloads.
 type DownloadRequest struct {
-	Symbol string `json:"symbol"`
+	Symbol string `json:"symbol" value:"symbol"`
 	// Length of the candles in minutes: 1, 5, 15, 60, 240 or 1440. Without it, trades are downloaded.
 	Minutes int             `json:"minutes,omitempty"`
 	FromUS  exchange.Micros `json:"from_us"`

@@ -20,7 +20,7 @@ type SearchRequest struct {
 	// What trials are ranked by, as in "hedgehog optimize --objective": a figure such as sharpe, or an expression.
 	Objective string `json:"objective,omitempty" default:"profit"`
 	// The first part of the period that is in sample, between 0 and 1. By default 0.7.
-	Split decimal.Decimal `json:"split,omitzero"`
+	Split decimal.Decimal `json:"split,omitzero" value:"fraction"`
 }
 
 // Search is a search of a node: GET /searches.

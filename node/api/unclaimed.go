@@ -11,7 +11,7 @@ import (
 
 // ClaimRequest selects the coins that a restore has left without a book: POST /positions/adopt and /positions/release.
 type ClaimRequest struct {
-	Symbol string `json:"symbol"`
+	Symbol string `json:"symbol" value:"symbol"`
 }
 
 // Claim is what has become of coins that a restore had left without a book.

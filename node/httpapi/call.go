@@ -12,7 +12,8 @@ import (
 // call answers the requests to an endpoint, and has what its description says about them. get, query, send and
 // the like make one from a method of app.App; custom is for handlers that need more of HTTP.
 type call struct {
-	handle handler
+	handle  handler
+	upgrade func(body []byte) []byte // translates the body of an earlier release to today's; nil: they are the same
 
 	query, body, answer reflect.Type   // nil: none
 	content             []string       // types of the answer; nil: application/json
@@ -117,6 +118,9 @@ func (c call) fails(statuses ...int) call { c.errors = statuses; return c }
 func (c call) named(path string) call     { c.path = path; return c }
 func (c call) means(result string) call   { c.result = result; return c }
 func (c call) noting(note string) call    { c.note = note; return c }
+
+// upgrading lets the call take the bodies of an earlier release, too.
+func (c call) upgrading(upgrade func(body []byte) []byte) call { c.upgrade = upgrade; return c }
 
 // or adds a status whose answer has the same type as that of success.
 func (c call) or(status int, result string) call {

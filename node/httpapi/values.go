@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"reflect"
 	"strings"
 
 	"hedgehog/exchange/human"
+	"hedgehog/strategy"
 )
 
 // withPlainValues lets the requests of a call have symbols, numbers and durations in the forms of package human.
@@ -28,7 +30,12 @@ func (srv *Server) withPlainValues(c call) call {
 		if next.body == nil {
 			return next.handle(w, r)
 		}
-		return next.translated(func(body []byte) []byte { return plainBody(body, symbol) }).handle(w, r)
+		return next.translated(func(body []byte) []byte {
+			if next.upgrade != nil {
+				body = next.upgrade(body)
+			}
+			return plainBody(body, next.body, symbol)
+		}).handle(w, r)
 	}
 	return c
 }
@@ -49,68 +56,96 @@ func (srv *Server) findSymbol(ctx context.Context, text string) (string, error) 
 // converter returns the plain form of a value.
 type converter func(text string) (string, error)
 
-// plainBody converts the values in a JSON document, by the names of their fields.
-func plainBody(body []byte, symbol converter) []byte {
+// converters returns the converters by the tag "value", which package api describes.
+func converters(symbol converter) map[string]converter {
+	return map[string]converter{
+		"symbol": symbol,
+		"number": func(text string) (string, error) {
+			n, err := human.ParseNumber(text)
+			return n.String(), err
+		},
+		"fraction": func(text string) (string, error) {
+			n, err := human.ParseFraction(text)
+			return n.String(), err
+		},
+		"duration": func(text string) (string, error) {
+			d, err := human.ParseDuration(text)
+			return human.Duration(d), err
+		},
+	}
+}
+
+// plainBody converts the values in a JSON document of type t, as the tags of its fields say.
+func plainBody(body []byte, t reflect.Type, symbol converter) []byte {
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()
 	var document any
 	if decoder.Decode(&document) != nil || decoder.More() {
 		return body
 	}
-	changed := false
-	var walk func(value any, convert converter) any
-	walk = func(value any, convert converter) any {
+	changed, byTag := false, converters(symbol)
+	var walk func(value any, t reflect.Type, tag string) any
+	walk = func(value any, t reflect.Type, tag string) any {
+		t = contentOf(t, tag)
 		switch value := value.(type) {
 		case map[string]any:
-			for name, field := range value {
-				if convert == nil {
-					value[name] = walk(field, converterOf(name, symbol))
-				} else { // parameters, which can have any name
-					value[name] = walk(field, convert)
+			for name, element := range value {
+				if t.Kind() == reflect.Map {
+					value[name] = walk(element, t.Elem(), tag)
+				} else if f, ok := fieldOf(t, name); ok {
+					value[name] = walk(element, f.Type, f.Tag.Get("value"))
 				}
 			}
 		case []any:
-			for i, element := range value {
-				value[i] = walk(element, convert)
-			}
-		case string:
-			if convert == nil {
+			if t.Kind() != reflect.Slice {
 				break
 			}
-			if plain, err := convert(value); err == nil && plain != value {
+			for i, element := range value {
+				value[i] = walk(element, t.Elem(), tag)
+			}
+		case string:
+			if byTag[tag] == nil {
+				break
+			}
+			if plain, err := byTag[tag](value); err == nil && plain != value {
 				changed = true
 				return plain
 			}
 		}
 		return value
 	}
-	plain, err := json.Marshal(walk(document, nil))
+	plain, err := json.Marshal(walk(document, t, ""))
 	if err != nil || !changed {
 		return body
 	}
 	return plain
 }
 
-// converterOf returns the converter for a field of requests, and nil if it needs none.
-func converterOf(field string, symbol converter) converter {
-	switch strings.ToLower(field) {
-	case "symbol", "symbols":
-		return symbol
-	case "stop_loss", "trailing_stop", "take_profit", "distance", "params":
-		return func(text string) (string, error) {
-			n, err := human.ParseFraction(text)
-			return n.String(), err
-		}
-	case "budget", "symbol_budget", "daily_loss", "drawdown", "reserve", "spend", "quantity", "price":
-		return func(text string) (string, error) {
-			n, err := human.ParseNumber(text)
-			return n.String(), err
-		}
-	case "max_age", "pause", "buy_timeout", "price_age":
-		return func(text string) (string, error) {
-			d, err := human.ParseDuration(text)
-			return human.Duration(d), err
+// contentOf returns the type that describes the JSON of a field with a type and a tag "value".
+func contentOf(t reflect.Type, tag string) reflect.Type {
+	switch {
+	case tag == "book":
+		return reflect.TypeFor[strategy.Settings]()
+	case t.Kind() == reflect.Pointer:
+		return t.Elem()
+	default:
+		return t
+	}
+}
+
+// fieldOf returns the field of t that has a name in JSON. Like package json, it ignores the case.
+func fieldOf(t reflect.Type, name string) (reflect.StructField, bool) {
+	if t.Kind() == reflect.Struct {
+		for _, f := range reflect.VisibleFields(t) {
+			if strings.EqualFold(jsonName(f), name) {
+				return f, true
+			}
 		}
 	}
-	return nil
+	return reflect.StructField{}, false
+}
+
+func jsonName(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return name
 }

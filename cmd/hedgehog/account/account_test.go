@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -145,6 +146,26 @@ func TestLimitsChangeOnlyWhatIsGiven(t *testing.T) {
 	} {
 		programtest.MustRun(t, append([]string{"limits", "set"}, strings.Fields(test.args)...)...)
 		checkChanges(t, node, "PUT /api/v1/limits "+test.request)
+	}
+}
+
+func TestEveryLimitHasAFlagAndARow(t *testing.T) {
+	node := newNode(t)
+	rows := programtest.MustRun(t, "limits", "USDT")
+	for _, limits := range []reflect.Type{reflect.TypeFor[strategy.Limits](), reflect.TypeFor[strategy.AssetLimits]()} {
+		for f := range limits.Fields() {
+			unit, isLimit := f.Tag.Lookup("value")
+			if !isLimit {
+				continue
+			}
+			name := strings.ReplaceAll(f.Tag.Get("json"), "_", "-")
+			value := map[string]string{"count": "7", "number": "7", "fraction": "0.07", "duration": "7m"}[unit]
+			programtest.MustRun(t, "limits", "set", "--asset", "USDT", "--"+name, value)
+			sent := strings.ReplaceAll(node.Changes[len(node.Changes)-1], `"`, "")
+			if want := f.Tag.Get("json") + ":" + value; !strings.Contains(sent, want) || !strings.Contains(rows, name+" ") {
+				t.Errorf("--%s %s sends %s, and the rows are\n%s", name, value, sent, rows)
+			}
+		}
 	}
 }
 

@@ -8,7 +8,7 @@ import { quantity, stamp } from "./format";
 import { FieldInput } from "./settings";
 import { may, moneyName, now, overview, refresh, say } from "./store";
 import { Button, DialogForm, confirm, openDialog } from "./ui";
-import type { AssetLimits, Halt, Limits, Order, Position, Profit } from "./api.gen";
+import { assetLimitFields, limitFields, type AssetLimits, type Halt, type Limits, type Order, type Position, type Profit } from "./api.gen";
 
 export function MoneyBadge() {
   const account = overview.value?.account;
@@ -63,21 +63,6 @@ export function HaltBanner() {
   );
 }
 
-const assetFields: Field[] = [
-  { name: "budget", help: "the most that open positions and buy orders may cost together", unit: "number", default: "0" },
-  { name: "symbol_budget", help: "the same for each symbol", unit: "number", default: "0" },
-  { name: "daily_loss", help: "buy nothing more today after this loss since midnight UTC", unit: "number", default: "0" },
-  { name: "drawdown", help: "buy nothing more after this loss since the highest profit", unit: "number", default: "0" },
-  { name: "reserve", help: "always leave this amount free on the account", unit: "number", default: "0" },
-];
-
-const commonFields: Field[] = [
-  { name: "positions", help: "the maximum number of open positions", unit: "count", default: "0" },
-  { name: "orders_per_minute", help: "the maximum number of orders in a minute", unit: "count", default: "0" },
-  { name: "distance", help: "the maximum difference between the price of a buy order and the last price", unit: "fraction", default: "0" },
-  { name: "price_age", help: "buy nothing if the last price is older, such as 5m", unit: "duration", default: "0s" },
-];
-
 /** Opens the form to change the risk limits. */
 export function changeLimits(): void {
   const o = overview.value;
@@ -86,9 +71,9 @@ export function changeLimits(): void {
 
 function LimitsForm({ limits, assets }: { limits: Limits; assets: string[] }) {
   const names = [...new Set([...assets, ...Object.keys(limits.assets ?? {})])];
-  const [common, setCommon] = useState(() => texts(commonFields, limits));
-  const [amounts, setAmounts] = useState(() => Object.fromEntries(names.map((a) => [a, texts(assetFields, limits.assets?.[a])])));
-  const faults = [...commonFields.map((f) => faultOf(f, common[f.name]!)), ...names.flatMap((a) => assetFields.map((f) => faultOf(f, amounts[a]![f.name]!)))].filter(Boolean);
+  const [common, setCommon] = useState(() => texts(limitFields, limits));
+  const [amounts, setAmounts] = useState(() => Object.fromEntries(names.map((a) => [a, texts(assetLimitFields, limits.assets?.[a])])));
+  const faults = [...limitFields.map((f) => faultOf(f, common[f.name]!)), ...names.flatMap((a) => assetLimitFields.map((f) => faultOf(f, amounts[a]![f.name]!)))].filter(Boolean);
   return (
     <DialogForm
       title="Risk limits"
@@ -97,8 +82,8 @@ function LimitsForm({ limits, assets }: { limits: Limits; assets: string[] }) {
       run={async () => {
         await api.setLimits({
           ...limits,
-          assets: amounts as Record<string, AssetLimits>,
-          positions: Number(numberOf(common["positions"]!)), orders_per_minute: Number(numberOf(common["orders_per_minute"]!)), distance: common["distance"]!, price_age: common["price_age"]!,
+          ...valuesOf(limitFields, common),
+          assets: Object.fromEntries(names.map((a) => [a, valuesOf(assetLimitFields, amounts[a]!) as AssetLimits])),
         });
         void refresh();
         return "The risk limits are saved";
@@ -108,14 +93,14 @@ function LimitsForm({ limits, assets }: { limits: Limits; assets: string[] }) {
       {names.map((a) => (
         <fieldset key={a}>
           <legend>{a}</legend>
-          {assetFields.map((f) => (
+          {assetLimitFields.map((f) => (
             <FieldInput key={f.name} field={f} text={amounts[a]![f.name]!} set={(text) => setAmounts({ ...amounts, [a]: { ...amounts[a], [f.name]: text } })} />
           ))}
         </fieldset>
       ))}
       <fieldset>
         <legend>All assets</legend>
-        {commonFields.map((f) => <FieldInput key={f.name} field={f} text={common[f.name]!} set={(text) => setCommon({ ...common, [f.name]: text })} />)}
+        {limitFields.map((f) => <FieldInput key={f.name} field={f} text={common[f.name]!} set={(text) => setCommon({ ...common, [f.name]: text })} />)}
       </fieldset>
       {faults.map((f) => <p class="error" key={f}>{f}</p>)}
     </DialogForm>
@@ -124,6 +109,10 @@ function LimitsForm({ limits, assets }: { limits: Limits; assets: string[] }) {
 
 const texts = (fields: Field[], values: object = {}): Record<string, string> =>
   Object.fromEntries(fields.map((f) => [f.name, String((values as Record<string, unknown>)[f.name] ?? f.default)]));
+
+/** Returns the texts of fields in the form of the API, in which counts are numbers. */
+const valuesOf = (fields: Field[], typed: Record<string, string>): object =>
+  Object.fromEntries(fields.map((f) => [f.name, f.unit === "count" ? Number(numberOf(typed[f.name]!)) : typed[f.name]]));
 
 /** Opens the form for a manual order. */
 export function trade(symbol: string, side: Order["side"], assets?: Pick<Profit, "base_asset" | "quote_asset">): void {

@@ -2,7 +2,7 @@
 
 import { compare, isDecimal, multiply } from "./decimal";
 import { percent } from "./format";
-import type { Book, Param, Strategy } from "./api.gen";
+import { exitFields, type Book, type Param, type Strategy } from "./api.gen";
 
 /** A field of the form: a parameter of the strategy, or a setting that all strategies have. */
 export interface Field {
@@ -17,14 +17,7 @@ export interface Field {
 
 export const budget: Field = { name: "budget", help: "the most that all positions together may cost, in the quote asset", unit: "number", default: "1000" };
 
-export const exits: Field[] = [
-  { name: "stop_loss", help: "sell when the price has fallen this far below the position's average price", unit: "fraction", default: "0" },
-  { name: "trailing_stop", help: "sell when the price has fallen this far from its highest since the purchase", unit: "fraction", default: "0" },
-  { name: "take_profit", help: "sell when the price has risen this far above the average price", unit: "fraction", default: "0" },
-  { name: "max_age", help: "sell when the position is this old, such as 12h or 3d", unit: "duration", default: "0s" },
-  { name: "pause", help: "buy nothing for this long after an exit", unit: "duration", default: "10m" },
-  { name: "buy_timeout", help: "cancel a buy order that has not bought anything for this long", unit: "duration", default: "0s" },
-];
+export const exits = exitFields;
 
 const common = [budget, ...exits];
 
