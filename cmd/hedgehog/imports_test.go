@@ -76,3 +76,16 @@ func allows(allowed []string, target string) bool {
 	}
 	return false
 }
+
+// Programs that only call a node should not have to build its file formats, its interpreter or its database.
+func TestClientLinksNoLargeLibrary(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "hedgehog/node/api").Output()
+	if err != nil || !bytes.Contains(out, []byte("hedgehog/exchange\n")) {
+		t.Fatalf("go list: %v: %s", err, out)
+	}
+	for _, library := range []string{"arrow", "parquet", "starlark", "sqlite", "raft", "memberlist"} {
+		if bytes.Contains(out, []byte(library)) {
+			t.Errorf("node/api links %s: see go list -deps ./node/api", library)
+		}
+	}
+}
