@@ -146,6 +146,7 @@ func (d *apiValidator) checkAnswers(t *testing.T, root access.Secret) {
 		{"GET", "/api/v1/symbols", "", 200, "XRPUSDT"},
 		{"GET", "/api/v1/symbols/XRPUSDT", "", 200, "XRPUSDT"},
 		{"PATCH", "/api/v1/symbols/XRPUSDT", `{"book":"naive","trading":{"budget":"200.5"},"aggregating":true}`, 200, "200.5"},
+		{"POST", "/api/v1/symbols/start", `{"symbols":["XRPUSDT","NOPE"]}`, 200, `"books":{"XRPUSDT":"naive"}`},
 		{"GET", "/api/v1/orders?symbol=XRPUSDT", "", 200, "BUY"},
 		{"GET", "/api/v1/fills?symbol=XRPUSDT", "", 200, `"side":"BUY"`},
 		{"GET", "/api/v1/positions?symbol=XRPUSDT&all=true", "", 200, `"side":"BUY"`},

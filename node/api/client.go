@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -109,20 +110,32 @@ func (c *Client) Change(ctx context.Context, symbol string, change Change) (Sett
 	return fetch[Settings](ctx, c, http.MethodPatch, "/symbols/"+url.PathEscape(symbol), nil, change)
 }
 
-// ChangeAll changes settings of several symbols in one step and returns the new settings. Symbols
-// that cannot be changed do not stop the others; the error says why for each.
+// ChangeSymbols changes settings of several symbols in one step. Symbols that cannot be changed do not stop the others.
+func (c *Client) ChangeSymbols(ctx context.Context, change SymbolsChange) (ChangedSymbols, error) {
+	return fetch[ChangedSymbols](ctx, c, http.MethodPatch, "/symbols", nil, change)
+}
+
+// ChangeAll is ChangeSymbols with an error that says why each of the other symbols was not changed.
 func (c *Client) ChangeAll(ctx context.Context, symbols []string, change Change) ([]Settings, error) {
-	changed, err := fetch[ChangedSymbols](ctx, c, http.MethodPatch, "/symbols", nil, SymbolsChange{symbols, change})
+	changed, err := c.ChangeSymbols(ctx, SymbolsChange{symbols, change})
 	if err != nil {
 		return nil, err
 	}
+	return changed.Settings, JoinFailed(symbols, changed.Failed)
+}
+
+// JoinFailed returns the reasons why symbols have failed as an error, each once and in the order of the symbols. It
+// returns nil if there are none.
+func JoinFailed(symbols []string, failed map[string]string) error {
 	var errs []error
-	for _, symbol := range symbols {
-		if reason := changed.Failed[symbol]; reason != "" {
-			errs = append(errs, errors.New(reason))
+	seen := make(map[string]bool)
+	// A node reports a symbol under its own spelling, which may not be that of the request.
+	for _, symbol := range slices.Concat(symbols, slices.Sorted(maps.Keys(failed))) {
+		if reason := failed[symbol]; reason != "" && !seen[reason] {
+			errs, seen[reason] = append(errs, errors.New(reason)), true
 		}
 	}
-	return changed.Settings, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
 // Strategies returns the strategies that the node knows, sorted by name.

@@ -19,6 +19,7 @@ import (
 	"hedgehog/node/imports"
 	"hedgehog/node/member"
 	"hedgehog/node/parts"
+	"hedgehog/node/start"
 	"hedgehog/node/symbols"
 	"hedgehog/node/worker"
 	"hedgehog/storage"
@@ -73,7 +74,7 @@ var statuses = []struct {
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
 	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange}},
-	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer, imports.ErrInvalid}},
+	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
 	{http.StatusConflict, []error{storage.ErrConflict, storage.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
 	{http.StatusServiceUnavailable, []error{member.ErrNotReady, symbols.ErrNoInfo}},

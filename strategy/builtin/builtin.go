@@ -14,6 +14,9 @@ import (
 	"hedgehog/strategy/trend"
 )
 
+// Default is the strategy that trades a symbol if the user has chosen none.
+const Default = "naive"
+
 // Definitions returns the strategies that decide by themselves, sorted by name.
 func Definitions() []*strategy.Definition {
 	return []*strategy.Definition{&dca.Definition, &grid.Definition, &naive.Definition, &reversion.Definition, &trend.Definition}

@@ -112,7 +112,7 @@ func settingsOf(c *cli.Context, src *tradeSource, chosen string) (s strategy.Set
 	if err != nil {
 		return s, "", err
 	}
-	s, source = strategy.DefaultSettings(cmp.Or(chosen, command.DefaultStrategy)), "the defaults"
+	s, source = strategy.DefaultSettings(cmp.Or(chosen, builtin.Default)), "the defaults"
 	isNew := true
 	if src.db != nil && src.member == nil {
 		stored, err := src.db.Settings(c.Context, src.symbol)

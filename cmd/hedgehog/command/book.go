@@ -68,9 +68,6 @@ func FormatSettings(b strategy.Settings) string {
 	return strings.Join(texts, ", ")
 }
 
-// DefaultStrategy trades a symbol if the user has chosen no strategy.
-const DefaultStrategy = "naive"
-
 // StatusChange returns a change of the status of a book, or of all books of a symbol without a name. It
 // also starts streaming, which trading needs.
 func StatusChange(book string, status strategy.Status) api.Change {

@@ -11,6 +11,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 )
 
 // keyHelp are the keys and their descriptions for the help.
@@ -190,7 +191,7 @@ func (m *model) askTrading(s api.Settings) {
 		}
 	}
 	if len(texts) == 0 {
-		book = command.DefaultStrategy
+		book = builtin.Default
 		texts = append(texts, fmt.Sprintf("%s with a budget of %s", book, strategy.DefaultSettings(book).Budget))
 	}
 	m.ask(question{text: clean("Trade " + s.Symbol + ": " + strings.Join(texts, ", ") + "?"),

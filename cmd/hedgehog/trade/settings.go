@@ -11,6 +11,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/node/api"
+	"hedgehog/node/start"
 	"hedgehog/strategy"
 )
 
@@ -41,11 +42,9 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			var list []api.Settings
-			if trading == nil {
-				list, err = readEach(c.Context, node, []string{symbol})
-			} else {
-				list, err = changeBooks(c, node, []string{symbol}, api.Change{Trading: trading}, "")
+			list, err := readEach(c.Context, node, []string{symbol})
+			if err == nil && trading != nil {
+				list, err = changeBook(c, node, list[0], trading)
 			}
 			if err != nil {
 				return err
@@ -65,9 +64,25 @@ func switchExits(c *cli.Context, trading json.RawMessage) (json.RawMessage, erro
 	if !valid {
 		return nil, command.UsageErrorf(c, "--exits %.20q: want on or off", c.String("exits"))
 	}
-	change := api.Change{Trading: json.RawMessage(fmt.Sprintf(`{"exits_off":%t}`, off))}
-	err := add(&change, trading)
-	return change.Trading, err
+	fields := map[string]any{"exits_off": off}
+	if trading != nil {
+		if err := json.Unmarshal(trading, &fields); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(fields)
+}
+
+// changeBook changes the book that the flags name, otherwise the symbol's only one, and returns the new settings.
+func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.RawMessage) ([]api.Settings, error) {
+	names := start.BookNames(s.Books, c.String("book"), c.String("strategy"))
+	if len(names) > 1 {
+		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return !slices.Contains(names, b.Book) })
+		return nil, fmt.Errorf("%s has several books: choose one with --book: %s", s.Symbol, command.FormatBooks(books))
+	}
+	changed, err := node.ChangeAll(c.Context, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
+	printWarnings(c, changed)
+	return changed, err
 }
 
 // writeSettings writes the settings of the named book, or of all without a name.

@@ -358,7 +358,9 @@ await run([
       check(sent === '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"budget":"2500.50"}}]', `sent ${sent}`);
     }, { at: "#/symbols/XRPUSDT", expected: [/400/] })],
   ["a strategy is added with its parameters and exits, and removed", () =>
-    within(() => {}, async (page, w) => {
+    within((w) => {
+      w.changes = () => [200, { failed: { XRPUSDT: "XRPUSDT: the book belongs to a basket" } }];
+    }, async (page, w) => {
       await page.getByRole("button", { name: "Add a strategy" }).click();
       const dialog = page.getByRole("dialog");
       await dialog.getByText("Buys when the price rises").waitFor(); // the only one that the symbol does not have yet
@@ -375,10 +377,15 @@ await run([
       await page.setViewportSize(phone);
       await sound(page, "new strategy on a phone");
       await dialog.getByRole("button", { name: "Start trading" }).click();
+      await dialog.getByText("the book belongs to a basket").waitFor();
+      check(!("store" in w.changed.at(-1)[2]), "the page decides what is stored");
+      w.changes = () => [200, { failed: {} }];
+      await dialog.getByRole("checkbox").uncheck();
+      await dialog.getByRole("button", { name: "Start trading" }).click();
       await dialog.waitFor({ state: "detached" });
-      const [, path, { book, trading, streaming }] = w.changed.at(-1);
-      check(path === "/symbols/XRPUSDT" && book === "grid-2" && streaming, JSON.stringify(w.changed.at(-1)));
-      check(trading.strategy === "grid" && trading.status === "on" && trading.params.levels === "30" && trading.stop_loss === "0.07", JSON.stringify(trading));
+      const [, path, { symbols, book, trading, store }] = w.changed.at(-1);
+      check(path === "/symbols/start" && symbols.join() === "XRPUSDT" && book === "grid-2" && store === false, JSON.stringify(w.changed.at(-1)));
+      check(trading.strategy === "grid" && trading.params.levels === "30" && trading.stop_loss === "0.07", JSON.stringify(trading));
       await page.getByRole("button", { name: "Remove grid" }).click();
       await dialog.getByRole("button", { name: "Remove" }).click();
       await dialog.waitFor({ state: "detached" });

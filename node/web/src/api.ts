@@ -2,7 +2,7 @@
 
 import type {
   Account, AssignRequest, Basket, BasketChange, BookIndicators, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
-  Profit, Rates, Session, Settings, Strategy, TradeEvent,
+  Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, TradeEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
 
@@ -85,6 +85,12 @@ export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);
 export const change = (symbol: string, what: Change) =>
   call<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what).then(data);
+/** Starts a book of a symbol. */
+export async function start(symbol: string, what: Omit<StartRequest, "symbols">): Promise<void> {
+  const { failed } = await call<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what }).then(data);
+  const [why] = Object.values(failed);
+  if (why) throw new Error(why);
+}
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
 
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);

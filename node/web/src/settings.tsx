@@ -9,9 +9,6 @@ import { moneyName } from "./store";
 import { Button, DialogForm, closeDialog, confirm, openDialog } from "./ui";
 import type { Book, Change, Settings, Strategy } from "./api.gen";
 
-/** The change that stores the trades and orders of a symbol, and builds its candles. */
-export const storeAll: Change = { collect_trade_events: true, collect_orders: true, collect_ohlc: true, aggregating: true };
-
 /** Opens the form to start a book with its settings. Without a name, the form creates a new book. */
 export const startTrading = (symbol: string, book?: string) => openBook(symbol, book, true);
 
@@ -105,18 +102,14 @@ function BookForm({ settings: { symbol, books }, strategies, book, start }: Book
   const faults = faultsOf(strategy, draft);
   if (!book && taken(draft.book)) faults.push(`${symbol} already has ${draft.book}: choose another name`);
   const { trading, list } = book ? changesOf(strategy, book, draft) : { trading: settingsOf(draft), list: [] };
-  const change: Change = { book: draft.book, trading };
-  if (start) {
-    Object.assign(change, { streaming: true, trading: { ...trading, status: "on" } });
-    if (keep) Object.assign(change, storeAll);
-  }
   return (
     <DialogForm
       title={start ? `Start trading ${symbol}` : `Settings of ${draft.book} on ${symbol}`}
       action={start ? "Start trading" : list.length === 0 ? "Nothing changed" : `Save ${list.length === 1 ? "1 change" : `${list.length} changes`}`}
       ready={(start || list.length > 0) && faults.length === 0}
       run={async () => {
-        await api.change(symbol, change);
+        const change = { book: draft.book, trading };
+        await (start ? api.start(symbol, keep ? change : { ...change, store: false }) : api.change(symbol, change));
         return start ? `${draft.book} trades ${symbol}` : `${symbol}: ${list.join("; ")}`;
       }}
     >
@@ -132,7 +125,7 @@ function BookForm({ settings: { symbol, books }, strategies, book, start }: Book
       {start && (
         <label class="check">
           <input type="checkbox" checked={keep} onChange={(e) => setKeep(e.currentTarget.checked)} />
-          <span>Store trades and orders, and build candles</span>
+          <span>Store trades and orders, and build candles, if this is the symbol's first strategy and it stores nothing yet</span>
         </label>
       )}
       {faults.map((f) => <p class="error" key={f}>{f}</p>)}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"hedgehog/node/api"
+	"hedgehog/node/start"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
@@ -28,6 +29,7 @@ type Node struct {
 	Changes  []string        // symbol and body of each change, the body of each replay, and method, path and body of other requests
 	Refusal  string          // error of replays and of requests about the account
 	Failing  map[string]bool // symbols whose settings cannot be changed
+	Earlier  bool            // the node is of release 520b5db, without POST /symbols/start
 	Missing  string          // value of the header with missing nodes
 
 	mu sync.Mutex // held while a request reads or changes settings
@@ -71,6 +73,7 @@ func NewNode(t testing.TB) *Node {
 	})
 	mux.HandleFunc("GET /api/v1/symbols/{symbol}", f.symbol)
 	mux.HandleFunc("PATCH /api/v1/symbols", f.symbols)
+	mux.HandleFunc("POST /api/v1/symbols/start", f.start)
 	mux.HandleFunc("GET /api/v1/watch", f.stream)
 	mux.HandleFunc("POST /api/v1/replay", func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -180,6 +183,28 @@ func (f *Node) symbols(w http.ResponseWriter, r *http.Request) {
 	change, _ := json.Marshal(body.Change)
 	f.Changes = append(f.Changes, strings.Join(body.Symbols, " ")+" "+string(change))
 	Answer(w, http.StatusOK, answer)
+}
+
+// start starts symbols as a node does. Its changes are in Changes.
+func (f *Node) start(w http.ResponseWriter, r *http.Request) {
+	if f.Earlier {
+		Answer(w, http.StatusNotFound, api.Problem{Error: "no such address"})
+		return
+	}
+	var request api.StartRequest
+	var started api.StartedSymbols
+	self, err := api.NewClient(f.URL)
+	if err == nil {
+		err = json.NewDecoder(r.Body).Decode(&request)
+	}
+	if err == nil {
+		started, err = start.Symbols(r.Context(), self, request)
+	}
+	if err != nil {
+		Answer(w, http.StatusBadRequest, api.Problem{Error: err.Error()})
+		return
+	}
+	Answer(w, http.StatusOK, started)
 }
 
 func unknown(symbol string) string {

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import * as api from "../api";
 import { faultsOf, settingsOf } from "../draft";
 import { strategyPath } from "../route";
-import { BookFields, storeAll } from "../settings";
+import { BookFields } from "../settings";
 import { moneyName, overview } from "../store";
 import { Button, DialogForm, closeDialog, confirm, openDialog } from "../ui";
 import { loadCatalog, nameFault, versionOf, versions } from "./catalog";
@@ -144,7 +144,7 @@ function StartForm({ trial: t, done }: { trial: Trial; done: () => void }) {
       run={async () => {
         const id = t.unstored ? (await requests.addStrategy(t.name, t.source!)).name : t.strategy.name;
         // The comparison with a backtest needs the stored trades.
-        await api.change(symbol, { ...storeAll, streaming: true, book: draft.book, trading: { ...settingsOf(draft), strategy: id, status: "on" } });
+        await api.start(symbol, { store: true, book: draft.book, trading: { ...settingsOf(draft), strategy: id } });
         await (t.unstored ? openStored(t, id) : loadCatalog());
         done();
         return `${id} trades ${symbol}`;
