@@ -12,12 +12,13 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
 // account returns the node's account. The exchange knows the id of one with an API key.
-func (n *Node) account() storage.Account {
-	a := storage.Account{Exchange: n.exchange.Name}
+func (n *Node) account() replicated.Account {
+	a := replicated.Account{Exchange: n.exchange.Name}
 	switch {
 	case n.exchange.Name == registry.Sim:
 		a.Money, a.Wallet, a.ID = strategy.Simulated, n.config.Wallet, fmt.Sprint("seed ", n.config.SimSeed)
@@ -36,14 +37,14 @@ func (n *Node) account() storage.Account {
 // playMoney returns the balances of an account with play money: the wallet that the cluster began with,
 // and what its books have made of it.
 func playMoney(ctx context.Context, db *storage.DB, wallet map[string]decimal.Decimal) ([]exchange.Balance, error) {
-	safety, err := db.RiskState(ctx)
+	safety, err := db.Replicated.RiskState(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if safety.Account.Wallet != nil {
 		wallet = safety.Account.Wallet
 	}
-	symbols, err := db.SymbolRisks(ctx)
+	symbols, err := db.Replicated.SymbolRisks(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +60,7 @@ func playMoney(ctx context.Context, db *storage.DB, wallet map[string]decimal.De
 		add(asset, a.Cash.Sub(a.Buying), a.Buying)
 	}
 	for name, s := range symbols {
-		rules, known, err := db.Rules(ctx, name)
+		rules, known, err := db.Market.Rules(ctx, name)
 		if err != nil {
 			return nil, err
 		}

@@ -333,7 +333,7 @@ func TestManySymbolsAreChangedInOneCommit(t *testing.T) {
 	}
 	defer db.Close()
 	commits := func() uint64 {
-		index, _, err := db.Applied(t.Context())
+		index, _, err := db.Replicated.Applied(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

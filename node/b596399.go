@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -36,11 +37,11 @@ func (n *Node) logConversion() func(done float64) {
 // any more. The only node of a cluster begins a new one with the converted state. If there were others, a user decides
 // which node does that, since two of them would trade the same symbols: Recover makes it the only one. The others join it.
 func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
-	converted, err := db.IsConverted(ctx)
+	converted, err := db.Replicated.IsConverted(ctx)
 	if err != nil || !converted {
 		return err
 	}
-	state, err := db.ClusterState(ctx)
+	state, err := db.Replicated.ClusterState(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,9 +58,9 @@ func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
 	}
 	if joins {
 		n.log.Info("joining the new cluster: 'hedgehog cluster recover' begins it on one of the former nodes", "join", n.config.Join)
-		return errors.Join(member.ForgetCluster(dir), db.StartLog(ctx, 0))
+		return errors.Join(member.ForgetCluster(dir), db.Replicated.StartLog(ctx, 0))
 	}
-	if err := db.StartLog(ctx, 1); err != nil {
+	if err := db.Replicated.StartLog(ctx, 1); err != nil {
 		return err
 	}
 	if err := n.adoptAccount(ctx, db, state); err != nil {
@@ -68,7 +69,7 @@ func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
 	if err := createCluster(ctx, dir, n.config.Name, former, db); err != nil {
 		return err
 	}
-	return db.EndConversion(ctx)
+	return db.Replicated.EndConversion(ctx)
 }
 
 // setAside renames a directory of the former release, or deletes it if an interrupted start has done so already.
@@ -85,32 +86,32 @@ func setAside(dir string) error {
 
 // adoptAccount makes the account of this node that of the converted books. Orders with real money stay allowed if the former
 // release has traded with it, which needed no permission. Play money is what the wallet has and the books have made of it.
-func (n *Node) adoptAccount(ctx context.Context, db *storage.DB, state storage.ClusterState) error {
+func (n *Node) adoptAccount(ctx context.Context, db *storage.DB, state replicated.ClusterState) error {
 	account := n.account()
-	commands := []storage.Command{{Account: &storage.AccountChange{Account: account}}}
-	trades := slices.ContainsFunc(state.Settings, func(s storage.Settings) bool {
+	commands := []replicated.Command{{Account: &replicated.AccountChange{Account: account}}}
+	trades := slices.ContainsFunc(state.Settings, func(s replicated.Settings) bool {
 		return slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
 	})
 	if trades && account.Money == strategy.RealMoney && !n.exchange.Unverified {
-		commands = append(commands, storage.Command{Account: &storage.AccountChange{AllowRealMoney: true}})
+		commands = append(commands, replicated.Command{Account: &replicated.AccountChange{AllowRealMoney: true}})
 	}
 	if account.Wallet != nil {
-		safety, err := db.RiskState(ctx)
+		safety, err := db.Replicated.RiskState(ctx)
 		if err != nil {
 			return err
 		}
-		marks := &storage.MarksChange{Node: n.config.Name, Time: exchange.MicrosOf(n.env.Now()), Balances: make(map[string]decimal.Decimal)}
+		marks := &replicated.MarksChange{Node: n.config.Name, Time: exchange.MicrosOf(n.env.Now()), Balances: make(map[string]decimal.Decimal)}
 		for asset, sums := range safety.Assets {
 			marks.Balances[asset] = decimal.Max(decimal.Zero, account.Wallet[asset].Add(sums.Cash))
 		}
-		commands = append(commands, storage.Command{Marks: marks})
+		commands = append(commands, replicated.Command{Marks: marks})
 	}
 	for i, c := range commands {
 		data, err := c.Encode()
 		if err != nil {
 			return err
 		}
-		results, err := db.ApplyEntries(ctx, []storage.Entry{{Index: uint64(i) + 2, Term: 1, Data: data}})
+		results, err := db.Replicated.ApplyEntries(ctx, []replicated.Entry{{Index: uint64(i) + 2, Term: 1, Data: data}})
 		if err == nil {
 			err = results[0].Err
 		}

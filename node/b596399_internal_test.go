@@ -28,10 +28,10 @@ func TestConvertedBooksKeepTheirMoney(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer db.Close()
-			if err := db.StartLog(t.Context(), 1); err != nil {
+			if err := db.Replicated.StartLog(t.Context(), 1); err != nil {
 				t.Fatal(err)
 			}
-			state, err := db.ClusterState(t.Context())
+			state, err := db.Replicated.ClusterState(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,7 +44,7 @@ func TestConvertedBooksKeepTheirMoney(t *testing.T) {
 			if err := n.adoptAccount(t.Context(), db, state); err != nil {
 				t.Fatal(err)
 			}
-			safety, err := db.RiskState(t.Context())
+			safety, err := db.Replicated.RiskState(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}

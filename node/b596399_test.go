@@ -14,6 +14,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/storage"
 	"hedgehog/storage/releasedtest"
+	"hedgehog/storage/replicated"
 )
 
 // dirB596399 returns the data directory of a node in a cluster of that release with the nodes n1 and n2, without tokens.
@@ -64,15 +65,15 @@ func TestNodesOfReleaseB596399JoinAgainAndKeepTheirTrades(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		waitFor(t, "n2 to have the state of n1", func() (storage.ClusterState, bool) {
-			s, err := db.ClusterState(t.Context())
+		waitFor(t, "n2 to have the state of n1", func() (replicated.ClusterState, bool) {
+			s, err := db.Replicated.ClusterState(t.Context())
 			return s, err == nil && len(s.Members) == 2 && s.Generation > 1
 		})
-		settings, err := db.Settings(t.Context(), "BTCUSDT")
+		settings, err := db.Replicated.Settings(t.Context(), "BTCUSDT")
 		if book, exists := settings.Book("naive"); err != nil || !exists || book.Params["profit_target"].String() != "0.003" {
 			t.Errorf("settings %+v, %v, want those of the former cluster", settings, err)
 		}
-		if stats, err := db.TradeStats(t.Context(), "BTCUSDT"); err != nil || stats.Count < 2500 {
+		if stats, err := db.Market.TradeStats(t.Context(), "BTCUSDT"); err != nil || stats.Count < 2500 {
 			t.Errorf("trades on n2: %+v, %v", stats, err)
 		}
 		if err := db.Close(); err != nil {

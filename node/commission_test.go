@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 func TestEveryNodeKnowsTheCommissionsOfTradedSymbols(t *testing.T) {
@@ -18,8 +19,8 @@ func TestEveryNodeKnowsTheCommissionsOfTradedSymbols(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer db.Close()
-		waitFor(t, name+" to know all commissions", func() (map[string]storage.Commission, bool) {
-			commissions, err := db.Commissions(t.Context())
+		waitFor(t, name+" to know all commissions", func() (map[string]replicated.Commission, bool) {
+			commissions, err := db.Replicated.Commissions(t.Context())
 			return commissions, err == nil && len(commissions) == len(symbols)
 		})
 	}

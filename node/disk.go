@@ -106,7 +106,7 @@ func (d *diskWatch) enough(ctx context.Context, paused bool) (free int64, enough
 	if err != nil {
 		return 0, false, err
 	}
-	reusable, err := d.db.ReusableBytes(ctx)
+	reusable, err := d.db.File.ReusableBytes(ctx)
 	if err != nil {
 		return 0, false, err
 	}

@@ -118,7 +118,7 @@ func TestOldTradesAreDeletedBeforeCollectingStops(t *testing.T) {
 			Time: exchange.MicrosOf(start.Add(time.Duration(i) * time.Second))}
 	}
 	trades[count-1].Time = exchange.MicrosOf(time.Now())
-	if _, err := db.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
+	if _, err := db.Market.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {

@@ -16,6 +16,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // keepPort returns a function that listens on the same port each time. The port stays taken between
@@ -142,10 +143,10 @@ func TestTradesOfAnotherExchangeAreNotDeleted(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = db.Write(t.Context(), storage.Batch{Trades: []*exchange.TradeEvent{{Symbol: "XRPUSDT", ID: 1_000_000,
+			_, err = db.Market.Write(t.Context(), market.Batch{Trades: []*exchange.TradeEvent{{Symbol: "XRPUSDT", ID: 1_000_000,
 				Price: 5e7, Quantity: 1e8, TradeTime: exchange.MicrosOf(started)}}})
 			if err == nil && real == "" {
-				err = db.PutImported(t.Context(), storage.ImportedDump{Name: "XRPUSDT-trades.csv", Symbol: "XRPUSDT", Kind: storage.KindTrades})
+				err = db.Market.PutImported(t.Context(), market.ImportedDump{Name: "XRPUSDT-trades.csv", Symbol: "XRPUSDT", Kind: market.KindTrades})
 			}
 			if err != nil {
 				t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/strategy"
 )
 
@@ -48,13 +49,13 @@ func (n *Node) openPaper(config exchange.Config, db *storage.DB, m *member.Membe
 // unsettledOrders returns the orders of a symbol that are not settled in the replicated log. Those with
 // an unknown outcome have expired.
 func unsettledOrders(ctx context.Context, db *storage.DB, symbol string) ([]exchange.OrderUpdate, error) {
-	settings, err := db.Settings(ctx, symbol)
+	settings, err := db.Replicated.Settings(ctx, symbol)
 	if err != nil {
 		return nil, err
 	}
 	var orders []exchange.OrderUpdate
 	for _, book := range settings.Books {
-		_, positions, err := db.Book(ctx, symbol, book.Book)
+		_, positions, err := db.Replicated.Book(ctx, symbol, book.Book)
 		if err != nil {
 			return nil, err
 		}
@@ -78,7 +79,7 @@ func unsettledOrders(ctx context.Context, db *storage.DB, symbol string) ([]exch
 // unsettled ones, in their final state: they have ended on another node. It also sets the ids of
 // unsettled orders that the log does not know.
 func endedOrders(ctx context.Context, db *storage.DB, symbol string, unsettled []exchange.OrderUpdate) ([]exchange.OrderUpdate, error) {
-	stored, err := db.Orders(ctx, storage.OrderFilter{Symbol: symbol, OpenOnly: true})
+	stored, err := db.Market.Orders(ctx, market.OrderFilter{Symbol: symbol, OpenOnly: true})
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +97,7 @@ func endedOrders(ctx context.Context, db *storage.DB, symbol string, unsettled [
 	if len(ended) == 0 {
 		return nil, nil
 	}
-	positions, err := db.Positions(ctx, symbol, false)
+	positions, err := db.Replicated.Positions(ctx, symbol, false)
 	if err != nil {
 		return nil, err
 	}

@@ -10,15 +10,17 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
 const paperSymbol = "XRPUSDT"
 
-func mustPropose(t *testing.T, db *storage.DB, commands ...storage.Command) {
+func mustPropose(t *testing.T, db *storage.DB, commands ...replicated.Command) {
 	t.Helper()
 	for _, c := range commands {
-		index, _, err := db.Applied(t.Context())
+		index, _, err := db.Replicated.Applied(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -26,7 +28,7 @@ func mustPropose(t *testing.T, db *storage.DB, commands ...storage.Command) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		results, err := db.ApplyEntries(t.Context(), []storage.Entry{{Index: index + 1, Term: 1, Data: data}})
+		results, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: index + 1, Term: 1, Data: data}})
 		if err != nil || results[0].Err != nil {
 			t.Fatal(err, results)
 		}
@@ -49,10 +51,10 @@ func TestNewOwnerFindsTheOrdersInTheLog(t *testing.T) {
 		paperOrder("pending", 0, strategy.Pending, ""), paperOrder("void", 0, strategy.Void, ""),
 	}}
 	mustPropose(t, db,
-		storage.Command{Seed: []string{paperSymbol}},
-		storage.Command{Settings: &storage.SettingsChange{Symbols: []string{paperSymbol}, Book: "naive", Trading: json.RawMessage(`{"status":"on"}`)}},
-		storage.Command{Assign: []storage.Assignment{{Symbol: paperSymbol, Node: "n1", Incarnation: 1, Epoch: 1}}},
-		storage.Command{Step: &storage.StepChange{Node: "n1", Step: strategy.Step{
+		replicated.Command{Seed: []string{paperSymbol}},
+		replicated.Command{Settings: &replicated.SettingsChange{Symbols: []string{paperSymbol}, Book: "naive", Trading: json.RawMessage(`{"status":"on"}`)}},
+		replicated.Command{Assign: []replicated.Assignment{{Symbol: paperSymbol, Node: "n1", Incarnation: 1, Epoch: 1}}},
+		replicated.Command{Step: &replicated.StepChange{Node: "n1", Step: strategy.Step{
 			BookState: strategy.BookState{Symbol: paperSymbol, Book: "naive", Epoch: 1, Revision: 1, NextNumber: 1, Totals: strategy.Totals{Asset: "USDT"}},
 			Positions: []*strategy.Position{position},
 		}}})
@@ -62,7 +64,7 @@ func TestNewOwnerFindsTheOrdersInTheLog(t *testing.T) {
 			stored = append(stored, &exchange.OrderUpdate{Order: paperOrder(clientID, int64(id), "", exchange.New).Order})
 		}
 	}
-	if _, err := db.Write(t.Context(), storage.Batch{Orders: stored}); err != nil {
+	if _, err := db.Market.Write(t.Context(), market.Batch{Orders: stored}); err != nil {
 		t.Fatal(err)
 	}
 

@@ -7,14 +7,14 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Otherwise the symbol's next owner would not know of the order, and could send it again.
 func TestOrderIsReplicatedBeforeItIsSent(t *testing.T) {
 	t.Parallel()
 	m := newExchange(t)
-	g, env := withBlockingConsensus(func(c storage.Command) bool { return c.Step != nil })
+	g, env := withBlockingConsensus(func(c replicated.Command) bool { return c.Step != nil })
 	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url })
 	n.mustChange(t, "XRPUSDT", allParts())
 	waitForStream(t, n)

@@ -17,6 +17,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // The recorded day of trades.
@@ -179,7 +180,7 @@ func checkStored(t *testing.T, m *testExchange, dir string) {
 	}
 	defer db.Close()
 	var trades []exchange.TradeEvent
-	for trade, err := range db.Trades(t.Context(), dumpSymbol, storage.TradeRange{}) {
+	for trade, err := range db.Market.Trades(t.Context(), dumpSymbol, market.TradeRange{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -192,7 +193,7 @@ func checkStored(t *testing.T, m *testExchange, dir string) {
 		t.Fatalf("%d trades stored, want %d", len(trades), dumpTrades)
 	}
 	for _, minutes := range exchange.CandleMinutes {
-		got, err := db.Candles(t.Context(), dumpSymbol, minutes, storage.CandleRange{})
+		got, err := db.Market.Candles(t.Context(), dumpSymbol, minutes, market.CandleRange{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -210,7 +211,7 @@ func checkStored(t *testing.T, m *testExchange, dir string) {
 		}
 	}
 	accepted := readJournal(t, m.journal)
-	stored, err := db.Orders(t.Context(), storage.OrderFilter{Symbol: dumpSymbol})
+	stored, err := db.Market.Orders(t.Context(), market.OrderFilter{Symbol: dumpSymbol})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -38,7 +38,7 @@ type RecoveryState struct {
 }
 
 // ReadRecoveryState reads the state of the cluster from the data directory of the named node. It returns
-// storage.ErrLocked if the node is running.
+// sqlite.ErrLocked if the node is running.
 func ReadRecoveryState(ctx context.Context, dataDir, node string) (RecoveryState, error) {
 	db, found, err := openRecoverable(ctx, dataDir, node)
 	if err != nil {
@@ -49,17 +49,17 @@ func ReadRecoveryState(ctx context.Context, dataDir, node string) (RecoveryState
 
 // Recover makes the node the only member of its cluster, with the state in its data directory. All
 // other nodes have to join again, with an empty data directory unless RecoveryState.Converted is set. Changes that
-// this node has not received are lost. It returns storage.ErrLocked if the node is running.
+// this node has not received are lost. It returns sqlite.ErrLocked if the node is running.
 func Recover(ctx context.Context, dataDir, node string) (RecoveryState, error) {
 	db, found, err := openRecoverable(ctx, dataDir, node)
 	if err != nil {
 		return RecoveryState{}, err
 	}
 	if found.Converted { // the node begins a new cluster when it starts
-		return found, errors.Join(db.DeleteMembers(ctx), db.Close())
+		return found, errors.Join(db.Replicated.DeleteMembers(ctx), db.Close())
 	}
 	alone := []consensus.Server{{Name: found.Node, Address: found.address, Voter: true}}
-	err = consensus.Recover(dataDir, recovered{member.StateMachine{DB: db}}, alone)
+	err = consensus.Recover(dataDir, recovered{member.StateMachine{DB: db.Replicated}}, alone)
 	return found, errors.Join(err, db.Close())
 }
 
@@ -98,11 +98,11 @@ func openRecoverable(ctx context.Context, dataDir, node string) (_ *storage.DB, 
 			err = errors.Join(err, db.Close())
 		}
 	}()
-	converted, err := db.IsConverted(ctx)
+	converted, err := db.Replicated.IsConverted(ctx)
 	if err != nil {
 		return nil, RecoveryState{}, err
 	}
-	state, err := db.ClusterState(ctx)
+	state, err := db.Replicated.ClusterState(ctx)
 	if err != nil {
 		return nil, RecoveryState{}, fmt.Errorf("read the cluster's state: %w", err)
 	}

@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/sqlite"
 )
 
 func TestRecoverAClusterFromOneNode(t *testing.T) {
@@ -29,7 +30,7 @@ func TestRecoverAClusterFromOneNode(t *testing.T) {
 		return owners, owners["BTCUSDT"] != "" && owners["XRPUSDT"] != ""
 	})
 	dir := c.dirs["n1"]
-	if _, err := node.Recover(t.Context(), dir, "n1"); !errors.Is(err, storage.ErrLocked) {
+	if _, err := node.Recover(t.Context(), dir, "n1"); !errors.Is(err, sqlite.ErrLocked) {
 		t.Errorf("recover a running node: %v, want ErrLocked", err)
 	}
 	c.stop("n1") // first, so that its state still has the others as voters
@@ -99,7 +100,7 @@ func generationIn(t *testing.T, dir string) int64 {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	state, err := db.ClusterState(t.Context())
+	state, err := db.Replicated.ClusterState(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

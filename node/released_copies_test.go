@@ -85,7 +85,7 @@ func describeReplicated(t *testing.T, dir string) string {
 	}
 	defer db.Close()
 	replicated, _, _ := strings.Cut(describeStored(t, db), "\norders: ")
-	positions, err := db.Positions(t.Context(), "", false)
+	positions, err := db.Replicated.Positions(t.Context(), "", false)
 	if err != nil {
 		t.Fatal(err)
 	}

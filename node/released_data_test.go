@@ -18,6 +18,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/storage/releasedtest"
 	"hedgehog/strategy"
 )
@@ -144,7 +145,7 @@ var releasedSymbols = []string{"BTCUSDT", "ETHUSDT", "SOLUSDT", "XRPUSDT"}
 // lastOrder returns the time of the last order.
 func lastOrder(t *testing.T, db *storage.DB) exchange.Micros {
 	t.Helper()
-	orders, err := db.Orders(t.Context(), storage.OrderFilter{Limit: 1})
+	orders, err := db.Market.Orders(t.Context(), market.OrderFilter{Limit: 1})
 	if err != nil || len(orders) == 0 {
 		t.Fatalf("last order: %v, %v", orders, err)
 	}
@@ -177,7 +178,7 @@ func goOn(t *testing.T, dir string) {
 	token := strings.TrimSpace(readText(t, filepath.Join(dir, "token")))
 	n.checkAnswers(t, token, dir)
 	n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":""}`)
-	settings, err := db.AllSettings(t.Context())
+	settings, err := db.Replicated.AllSettings(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +231,7 @@ type positionKey struct {
 
 func openPositions(t *testing.T, db *storage.DB) map[positionKey]*strategy.Position {
 	t.Helper()
-	all, err := db.Positions(t.Context(), "", true)
+	all, err := db.Replicated.Positions(t.Context(), "", true)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
 )
 
 // describeStored describes what a database has, in a way that does not change with later versions: the rows of large
@@ -18,7 +20,7 @@ import (
 func describeStored(t *testing.T, db *storage.DB) string {
 	t.Helper()
 	var text strings.Builder
-	state, err := db.ClusterState(t.Context())
+	state, err := db.Replicated.ClusterState(t.Context())
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -27,7 +29,7 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	}
 	check(err)
 	for _, s := range state.Settings {
-		if s.Streaming || s.Aggregating || s.Collecting != (storage.Collecting{}) {
+		if s.Streaming || s.Aggregating || s.Collecting != (replicated.Collecting{}) {
 			fmt.Fprintf(&text, "settings %s: %t %t {TradeEvents:%t Orders:%t OHLC:%t}\n", s.Symbol, s.Streaming, s.Aggregating, s.Collecting.TradeEvents, s.Collecting.Orders, s.Collecting.OHLC)
 		}
 		for _, b := range s.Books {
@@ -41,29 +43,29 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	for _, token := range state.Tokens {
 		fmt.Fprintf(&text, "token %s: %s %s\n", token.Name, token.Role, token.Hash)
 	}
-	safety, err := db.RiskState(t.Context())
+	safety, err := db.Replicated.RiskState(t.Context())
 	check(err)
 	fmt.Fprintf(&text, "halt: %q\n", safety.Halt.Level)
 	for _, asset := range slices.Sorted(maps.Keys(safety.Limits.Assets)) {
 		l := safety.Limits.Assets[asset]
 		fmt.Fprintf(&text, "limits %s: %s %s %s %s %s\n", asset, l.Budget, l.SymbolBudget, l.DailyLoss, l.Drawdown, l.Reserve)
 	}
-	scripts, err := db.Scripts(t.Context())
+	scripts, err := db.Replicated.Scripts(t.Context())
 	check(err)
 	for _, s := range scripts {
 		fmt.Fprintf(&text, "script %s %d: %x\n", s.Name, s.Version, sha256.Sum256([]byte(s.Source)))
 	}
-	baskets, err := db.Baskets(t.Context())
+	baskets, err := db.Replicated.Baskets(t.Context())
 	check(err)
 	for _, b := range baskets {
 		fmt.Fprintf(&text, "basket %s: %s %s %s, %d of the top %d in %s without %v\n", b.Name(), b.Settings.Strategy, b.Settings.Status, b.Settings.Budget, b.Hold, b.Top, b.Quote, b.Without)
 	}
-	earnings, err := db.Earnings(t.Context(), "")
+	earnings, err := db.Replicated.Earnings(t.Context(), "")
 	check(err)
 	for _, e := range earnings {
 		fmt.Fprintf(&text, "profit %s %s: %s in %d positions, %d open\n", e.Symbol, e.Book, e.Profit, e.Finished, e.Open)
 	}
-	open, err := db.Positions(t.Context(), "", true)
+	open, err := db.Replicated.Positions(t.Context(), "", true)
 	check(err)
 	var ids []string
 	for _, p := range open {
@@ -73,16 +75,16 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	}
 	slices.Sort(ids)
 	fmt.Fprintf(&text, "orders of open positions: %s\n", strings.Join(ids, " "))
-	digest(t, &text, "orders", db.SelectOrders(t.Context(), storage.Selection{}), func(o exchange.Order) string {
+	digest(t, &text, "orders", db.Market.SelectOrders(t.Context(), sqlite.Selection{}), func(o exchange.Order) string {
 		return fmt.Sprintln(o.Symbol, o.ID, o.ClientID, o.Side, o.Status, o.Price, o.OriginalQuantity, o.ExecutedQuantity, o.QuoteQuantity, o.Time, o.UpdateTime)
 	})
-	digest(t, &text, "fills", db.SelectFills(t.Context(), storage.Selection{}), func(f exchange.Fill) string {
+	digest(t, &text, "fills", db.Market.SelectFills(t.Context(), sqlite.Selection{}), func(f exchange.Fill) string {
 		return fmt.Sprintln(f.Symbol, f.OrderID, f.TradeID, f.Side, f.Price, f.Quantity, f.Commission, f.CommissionAsset, f.Maker, f.Time)
 	})
-	digest(t, &text, "candles", db.SelectCandles(t.Context(), storage.Selection{}, 0), func(c exchange.Candle) string {
+	digest(t, &text, "candles", db.Market.SelectCandles(t.Context(), sqlite.Selection{}, 0), func(c exchange.Candle) string {
 		return fmt.Sprintln(c.Symbol, c.Minutes, c.StartTime, c.Open, c.High, c.Low, c.Close, c.Volume, c.Trades)
 	})
-	digest(t, &text, "trades", db.SelectTrades(t.Context(), storage.Selection{}), func(e exchange.TradeEvent) string {
+	digest(t, &text, "trades", db.Market.SelectTrades(t.Context(), sqlite.Selection{}), func(e exchange.TradeEvent) string {
 		return fmt.Sprintln(e.Symbol, e.ID, e.Price, e.Quantity, e.TradeTime, e.BuyerIsMaker)
 	})
 	return text.String()

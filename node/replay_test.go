@@ -13,6 +13,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // replayedTrades is the number of stored trades of XRPUSDT. There is one every hour.
@@ -29,12 +30,12 @@ func startWithHistory(t *testing.T, m *testExchange) *testNode {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var batch storage.Batch
+	var batch market.Batch
 	for id := range exchange.Micros(replayedTrades) {
 		batch.Trades = append(batch.Trades, &exchange.TradeEvent{Symbol: "XRPUSDT", ID: int64(id + 1),
 			Price: 1e7, Quantity: 7e8, TradeTime: (id + 1) * hour})
 	}
-	if _, err := db.Write(t.Context(), batch); err != nil {
+	if _, err := db.Market.Write(t.Context(), batch); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {

@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/backup"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -45,7 +46,7 @@ type Restoration struct {
 	File string
 	// Damaged are the errors of later backups in the same directory, which cannot be restored.
 	Damaged []string
-	Account storage.Account
+	Account replicated.Account
 	Halted  bool
 	// Trading is the number of books that are on, and Positions that of open positions.
 	Trading, Positions int
@@ -135,7 +136,7 @@ func readBackup(ctx context.Context, source string, db *storage.DB) (r Restorati
 		}
 	}
 	for _, f := range files {
-		header, err := backup.Read(ctx, f.Path, db)
+		header, err := backup.Read(ctx, f.Path, db.Replicated)
 		if errors.Is(err, backup.ErrDamaged) {
 			r.Damaged = append(r.Damaged, err.Error())
 			continue
@@ -154,7 +155,7 @@ func readBackup(ctx context.Context, source string, db *storage.DB) (r Restorati
 
 // describe reads what the backup has.
 func (r *Restoration) describe(ctx context.Context, db *storage.DB) error {
-	state, err := db.ClusterState(ctx)
+	state, err := db.Replicated.ClusterState(ctx)
 	if err != nil {
 		return err
 	}
@@ -165,7 +166,7 @@ func (r *Restoration) describe(ctx context.Context, db *storage.DB) error {
 				r.Trading++
 			}
 		}
-		open, err := db.Positions(ctx, s.Symbol, true)
+		open, err := db.Replicated.Positions(ctx, s.Symbol, true)
 		if err != nil {
 			return err
 		}
@@ -177,16 +178,16 @@ func (r *Restoration) describe(ctx context.Context, db *storage.DB) error {
 // createCluster makes the state in a database that of a new cluster, and creates the other files of its first
 // node in the directory.
 func createCluster(ctx context.Context, dir, name, former string, db *storage.DB) error {
-	if err := db.DeleteMembers(ctx); err != nil {
+	if err := db.Replicated.DeleteMembers(ctx); err != nil {
 		return err
 	}
-	_, term, err := db.Applied(ctx)
+	_, term, err := db.Replicated.Applied(ctx)
 	if err != nil {
 		return err
 	}
 	// The address is replaced when the node starts.
 	self := consensus.Server{Name: name, Address: "127.0.0.1:1", Voter: true}
-	if err := consensus.Create(dir, recovered{member.StateMachine{DB: db}}, term, self); err != nil {
+	if err := consensus.Create(dir, recovered{member.StateMachine{DB: db.Replicated}}, term, self); err != nil {
 		return err
 	}
 	prefix := strings.TrimSuffix(trader.ClusterPrefix(former), "-")

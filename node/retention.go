@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 const (
@@ -45,7 +46,7 @@ func (r retention) Run(ctx context.Context) error {
 }
 
 func (r retention) prune(ctx context.Context) error {
-	symbols, err := r.db.HistorySymbols(ctx)
+	symbols, err := r.db.Market.HistorySymbols(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,16 +58,16 @@ func (r retention) prune(ctx context.Context) error {
 }
 
 func (r retention) pruneSymbol(ctx context.Context, symbol string) error {
-	imported, err := r.db.HasImported(ctx, symbol)
+	imported, err := r.db.Market.HasImported(ctx, symbol)
 	if err != nil || imported {
 		return err
 	}
-	_, last, err := r.db.TradePeriod(ctx, symbol)
+	_, last, err := r.db.Market.TradePeriod(ctx, symbol)
 	if err != nil {
 		return err
 	}
 	before := min(last, exchange.MicrosOf(r.now())) - exchange.Micros(r.keep.Microseconds())
-	pruned, err := r.db.Prune(ctx, symbol, storage.PruneOptions{Before: before})
+	pruned, err := r.db.Market.Prune(ctx, symbol, market.PruneOptions{Before: before})
 	for _, p := range pruned {
 		r.log.Info("old trades deleted", "symbol", symbol, "kind", p.Kind, "rows", p.Rows, "before", before.Time())
 	}

@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 func TestTradesAreDeletedAfterTheRetentionPeriod(t *testing.T) {
@@ -27,11 +28,11 @@ func TestTradesAreDeletedAfterTheRetentionPeriod(t *testing.T) {
 				Symbol: symbol, ID: int64(i) + 1, Price: 1e8, Quantity: 1e8, TradeTime: exchange.MicrosOf(now.Add(-latest - age)),
 			})
 		}
-		if _, err := db.Write(t.Context(), storage.Batch{Trades: trades}); err != nil {
+		if _, err := db.Market.Write(t.Context(), market.Batch{Trades: trades}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := db.PutImported(t.Context(), storage.ImportedDump{Name: "ETHUSDT.zip", Symbol: "ETHUSDT", Kind: storage.KindTrades}); err != nil {
+	if err := db.Market.PutImported(t.Context(), market.ImportedDump{Name: "ETHUSDT.zip", Symbol: "ETHUSDT", Kind: market.KindTrades}); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
 )
 
@@ -64,7 +65,7 @@ func TestTradesUpToTheWatermarkSurviveAPowerLoss(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stats, err := db.TradeStats(t.Context(), "XRPUSDT")
+		stats, err := db.Market.TradeStats(t.Context(), "XRPUSDT")
 		if err != nil || stats.LastID < watermark || stats.Missing != 0 {
 			t.Errorf("watermark %d, trades after the power loss %+v, %v", watermark, stats, err)
 		}
@@ -77,13 +78,13 @@ func TestTradesUpToTheWatermarkSurviveAPowerLoss(t *testing.T) {
 // blockingConsensus blocks the proposal of some commands until release is closed.
 type blockingConsensus struct {
 	member.Consensus
-	blocks  func(storage.Command) bool
+	blocks  func(replicated.Command) bool
 	blocked chan struct{} // receives a value when the first command is blocked
 	release chan struct{}
 }
 
 func (g blockingConsensus) Propose(ctx context.Context, data []byte) (any, error) {
-	if c, err := storage.DecodeCommand(data); err == nil && g.blocks(c) {
+	if c, err := replicated.DecodeCommand(data); err == nil && g.blocks(c) {
 		select {
 		case g.blocked <- struct{}{}:
 		default:
@@ -99,7 +100,7 @@ func (g blockingConsensus) Propose(ctx context.Context, data []byte) (any, error
 
 // withBlockingConsensus returns an environment whose nodes block commands for which blocks
 // returns true.
-func withBlockingConsensus(stops func(storage.Command) bool) (blockingConsensus, node.Environment) {
+func withBlockingConsensus(stops func(replicated.Command) bool) (blockingConsensus, node.Environment) {
 	g := blockingConsensus{blocks: stops, blocked: make(chan struct{}, 1), release: make(chan struct{})}
 	env := node.DefaultEnvironment()
 	env.Lease = patientLease
@@ -114,7 +115,7 @@ func withBlockingConsensus(stops func(storage.Command) bool) (blockingConsensus,
 // until it proposes the first watermark, which is blocked.
 func collectWithBlockedWatermark(t *testing.T) (dir string, g blockingConsensus) {
 	t.Helper()
-	g, env := withBlockingConsensus(func(c storage.Command) bool { return c.Watermarks != nil })
+	g, env := withBlockingConsensus(func(c replicated.Command) bool { return c.Watermarks != nil })
 	dir = t.TempDir()
 	m := newActiveExchange(t, "XRPUSDT")
 	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
@@ -169,7 +170,7 @@ func TestNewOwnerStoresAllTradesAfterTheWatermark(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, dirs := newExchange(t), [2]string{t.TempDir(), t.TempDir()}
-	g, env := withBlockingConsensus(func(c storage.Command) bool { return c.Watermarks != nil && c.Watermarks.Watermarks["XRPUSDT"] > 4 })
+	g, env := withBlockingConsensus(func(c replicated.Command) bool { return c.Watermarks != nil && c.Watermarks.Watermarks["XRPUSDT"] > 4 })
 	first := startNodeIn(t, env, func(c *node.Config) {
 		c.Name, c.Exchange, c.DataDir, c.Secret = "n1", m.url, dirs[0], secret
 	})

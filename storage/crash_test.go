@@ -11,6 +11,9 @@ import (
 	"testing"
 
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/storagetest"
 )
 
 // crashDatabase is the environment variable with the path of the database that the child
@@ -40,7 +43,7 @@ func TestWritesSurviveAKilledProcess(t *testing.T) {
 		}
 	}
 	_, err = storage.Open(t.Context(), path)
-	if !errors.Is(err, storage.ErrLocked) || !strings.Contains(fmt.Sprint(err), fmt.Sprint("process ", child.Process.Pid)) {
+	if !errors.Is(err, sqlite.ErrLocked) || !strings.Contains(fmt.Sprint(err), fmt.Sprint("process ", child.Process.Pid)) {
 		t.Errorf("open while the child writes: %v, want ErrLocked with its process id", err)
 	}
 	if err := child.Process.Kill(); err != nil {
@@ -53,17 +56,17 @@ func TestWritesSurviveAKilledProcess(t *testing.T) {
 		t.Fatal("the child ended by itself")
 	}
 
-	db := mustOpen(t, path)
-	stats, err := db.TradeStats(t.Context(), "A")
+	db := storagetest.Open(t, path)
+	stats, err := db.Market.TradeStats(t.Context(), "A")
 	if err != nil || stats.FirstID != 1 || stats.LastID < last || stats.Missing != 0 {
 		t.Errorf("after writing 1 to %d: %+v, %v", last, stats, err)
 	}
 }
 
 func writeUntilKilled(t *testing.T, path string) {
-	db := mustOpen(t, path)
+	db := storagetest.Open(t, path)
 	for id := int64(1); ; id++ {
-		mustWrite(t, db, storage.Batch{Trades: events(id)})
+		storagetest.Write(t, db, market.Batch{Trades: storagetest.Events(id)})
 		fmt.Printf("written %d\n", id)
 	}
 }

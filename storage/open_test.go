@@ -1,7 +1,6 @@
 package storage_test
 
 import (
-	"database/sql"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,13 +8,16 @@ import (
 	"testing"
 
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/storagetest"
 )
 
 func TestOpenCreatesFilesOnlyTheOwnerCanAccess(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
 	path := filepath.Join(dir, "hedgehog.db")
-	db := mustOpen(t, path)
-	mustWrite(t, db, storage.Batch{Trades: events(1)})
+	db := storagetest.Open(t, path)
+	storagetest.Write(t, db, market.Batch{Trades: storagetest.Events(1)})
 	for name, want := range map[string]os.FileMode{
 		dir: 0o700, path: 0o600, path + "-wal": 0o600, path + "-shm": 0o600, path + ".lock": 0o600,
 	} {
@@ -33,7 +35,7 @@ func TestOpenRemovesPermissionsOfOthers(t *testing.T) {
 	if err := os.WriteFile(path, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	mustOpen(t, path)
+	storagetest.Open(t, path)
 	info, err := os.Stat(path)
 	if err != nil {
 		t.Fatal(err)
@@ -49,19 +51,19 @@ func TestDataSurvivesReopening(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mustWrite(t, db, storage.Batch{Trades: events(7)})
+	storagetest.Write(t, db, market.Batch{Trades: storagetest.Events(7)})
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(path + "-wal"); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("Close has not removed the log: %v", err)
 	}
-	db = mustOpen(t, path)
-	if id, ok, err := db.LastTradeID(t.Context(), "A"); err != nil || !ok || id != 7 {
+	db = storagetest.Open(t, path)
+	if id, ok, err := db.Market.LastTradeID(t.Context(), "A"); err != nil || !ok || id != 7 {
 		t.Errorf("last trade %d, %v, %v; want 7", id, ok, err)
 	}
-	if db.Version() < 1 {
-		t.Errorf("version %d, want 1 or more", db.Version())
+	if db.File.Version() < 1 {
+		t.Errorf("version %d, want 1 or more", db.File.Version())
 	}
 }
 
@@ -71,13 +73,13 @@ func TestOpenFailsWhileDatabaseIsOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := storage.Open(t.Context(), path); !errors.Is(err, storage.ErrLocked) {
+	if _, err := storage.Open(t.Context(), path); !errors.Is(err, sqlite.ErrLocked) {
 		t.Errorf("second open: %v, want ErrLocked", err)
 	}
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	mustOpen(t, path)
+	storagetest.Open(t, path)
 }
 
 func TestOpenErrors(t *testing.T) {
@@ -86,16 +88,16 @@ func TestOpenErrors(t *testing.T) {
 		prepare func(t *testing.T, path string)
 		want    error
 	}{
-		{"a newer release's schema", addMigration, storage.ErrNewerVersion},
+		{"a newer release's schema", addMigration, sqlite.ErrNewerVersion},
 		{"no database", func(t *testing.T, path string) {
 			mustWriteFile(t, path, strings.Repeat("this is not a database. ", 1000))
-		}, storage.ErrCorrupt},
-		{"a damaged database", damage, storage.ErrCorrupt},
+		}, sqlite.ErrCorrupt},
+		{"a damaged database", damage, sqlite.ErrCorrupt},
 		{"a directory in its place", func(t *testing.T, path string) {
 			if err := os.Mkdir(path, 0o700); err != nil {
 				t.Fatal(err)
 			}
-		}, storage.ErrNotWritable},
+		}, sqlite.ErrNotWritable},
 		{"a directory that can't be written", func(t *testing.T, path string) {
 			if os.Geteuid() == 0 {
 				t.Skip("root may write everywhere")
@@ -103,7 +105,7 @@ func TestOpenErrors(t *testing.T) {
 			if err := os.Chmod(filepath.Dir(path), 0o500); err != nil {
 				t.Fatal(err)
 			}
-		}, storage.ErrNotWritable},
+		}, sqlite.ErrNotWritable},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -123,7 +125,7 @@ func TestOpenErrors(t *testing.T) {
 func TestOpenBelowAFileIsNotWritable(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	mustWriteFile(t, file, "")
-	if _, err := storage.Open(t.Context(), filepath.Join(file, "hedgehog.db")); !errors.Is(err, storage.ErrNotWritable) {
+	if _, err := storage.Open(t.Context(), filepath.Join(file, "hedgehog.db")); !errors.Is(err, sqlite.ErrNotWritable) {
 		t.Errorf("open: %v, want ErrNotWritable", err)
 	}
 }
@@ -137,24 +139,12 @@ func TestFailedOpenReleasesTheLock(t *testing.T) {
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	mustOpen(t, path)
+	storagetest.Open(t, path)
 }
 
 func mustWriteFile(t *testing.T, path, content string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func mustExec(t *testing.T, path, statement string) {
-	t.Helper()
-	db, err := sql.Open("sqlite", path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := db.ExecContext(t.Context(), statement); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -173,7 +163,7 @@ func makeDB(t *testing.T, path string) {
 
 func addMigration(t *testing.T, path string) {
 	makeDB(t, path)
-	mustExec(t, path, "INSERT INTO goose_db_version (version_id, is_applied) VALUES (9999, 1)")
+	storagetest.Exec(t, path, "INSERT INTO goose_db_version (version_id, is_applied) VALUES (9999, 1)")
 }
 
 // damage creates a database at path and overwrites a part after its header.

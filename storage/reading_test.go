@@ -10,26 +10,29 @@ import (
 	"testing"
 
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/storagetest"
 )
 
 func mustOpenToRead(tb testing.TB, path string) *storage.DB {
 	tb.Helper()
-	return mustOpenWith(tb, storage.OpenReadOnly, path)
+	return storagetest.OpenWith(tb, storage.OpenReadOnly, path)
 }
 
 func TestReaderSeesConcurrentWrites(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "hedgehog.db")
-	writer := mustOpen(t, path)
-	mustWrite(t, writer, storage.Batch{Trades: events(3)})
+	writer := storagetest.Open(t, path)
+	storagetest.Write(t, writer, market.Batch{Trades: storagetest.Events(3)})
 	reader := mustOpenToRead(t, path)
 	for _, want := range []int64{3, 5} {
-		mustWrite(t, writer, storage.Batch{Trades: events(want)})
-		if id, ok, err := reader.LastTradeID(t.Context(), "A"); err != nil || !ok || id != want {
+		storagetest.Write(t, writer, market.Batch{Trades: storagetest.Events(want)})
+		if id, ok, err := reader.Market.LastTradeID(t.Context(), "A"); err != nil || !ok || id != want {
 			t.Errorf("last trade %d, %t, %v; want %d", id, ok, err, want)
 		}
 	}
-	if reader.Version() != writer.Version() {
-		t.Errorf("version %d, want %d", reader.Version(), writer.Version())
+	if reader.File.Version() != writer.File.Version() {
+		t.Errorf("version %d, want %d", reader.File.Version(), writer.File.Version())
 	}
 }
 
@@ -38,8 +41,8 @@ func TestReaderDoesNotLockTheDatabase(t *testing.T) {
 	makeDB(t, path)
 	reader := mustOpenToRead(t, path)
 	mustOpenToRead(t, path)
-	mustWrite(t, mustOpen(t, path), storage.Batch{Trades: events(2)})
-	if id, _, err := reader.LastTradeID(t.Context(), "A"); err != nil || id != 2 {
+	storagetest.Write(t, storagetest.Open(t, path), market.Batch{Trades: storagetest.Events(2)})
+	if id, _, err := reader.Market.LastTradeID(t.Context(), "A"); err != nil || id != 2 {
 		t.Errorf("last trade %d, %v; want 2", id, err)
 	}
 }
@@ -48,14 +51,14 @@ func TestReaderCannotWrite(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "hedgehog.db")
 	makeDB(t, path)
 	db := mustOpenToRead(t, path)
-	_, written := db.Write(t.Context(), storage.Batch{Trades: events(1)})
-	_, put := db.PutTrades(t.Context(), "A", nil)
-	for name, err := range map[string]error{"Write": written, "PutTrades": put, "Sync": db.Sync(t.Context()), "Probe": db.CheckWritable(t.Context())} {
-		if !errors.Is(err, storage.ErrReadOnly) {
+	_, written := db.Market.Write(t.Context(), market.Batch{Trades: storagetest.Events(1)})
+	_, put := db.Market.PutTrades(t.Context(), "A", nil)
+	for name, err := range map[string]error{"Write": written, "PutTrades": put, "Sync": db.File.Sync(t.Context()), "Probe": db.File.CheckWritable(t.Context())} {
+		if !errors.Is(err, sqlite.ErrReadOnly) {
 			t.Errorf("%s: %v, want ErrReadOnly", name, err)
 		}
 	}
-	if _, ok, err := db.LastTradeID(t.Context(), "A"); err != nil || ok {
+	if _, ok, err := db.Market.LastTradeID(t.Context(), "A"); err != nil || ok {
 		t.Errorf("a trade was stored, %v", err)
 	}
 }
@@ -63,7 +66,7 @@ func TestReaderCannotWrite(t *testing.T) {
 // A killed node leaves data in the write-ahead log that is not in the database file yet.
 func TestReaderReadsTheLogOfAKilledNode(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "hedgehog.db")
-	mustWrite(t, mustOpen(t, path), storage.Batch{Trades: events(4)})
+	storagetest.Write(t, storagetest.Open(t, path), market.Batch{Trades: storagetest.Events(4)})
 	left := filepath.Join(t.TempDir(), "hedgehog.db")
 	for _, suffix := range []string{"", "-wal"} {
 		content, err := os.ReadFile(path + suffix)
@@ -72,7 +75,7 @@ func TestReaderReadsTheLogOfAKilledNode(t *testing.T) {
 		}
 		mustWriteFile(t, left+suffix, string(content))
 	}
-	if id, _, err := mustOpenToRead(t, left).LastTradeID(t.Context(), "A"); err != nil || id != 4 {
+	if id, _, err := mustOpenToRead(t, left).Market.LastTradeID(t.Context(), "A"); err != nil || id != 4 {
 		t.Errorf("last trade %d, %v; want 4", id, err)
 	}
 }
@@ -84,15 +87,15 @@ func TestOpenToReadErrors(t *testing.T) {
 		want    error
 	}{
 		{"nothing there", func(*testing.T, string) {}, fs.ErrNotExist},
-		{"an empty file", func(t *testing.T, path string) { mustWriteFile(t, path, "") }, storage.ErrOlderVersion},
+		{"an empty file", func(t *testing.T, path string) { mustWriteFile(t, path, "") }, sqlite.ErrOlderVersion},
 		{"an older release's schema", func(t *testing.T, path string) {
 			makeDB(t, path)
-			mustExec(t, path, "DELETE FROM goose_db_version WHERE version_id >= 1")
-		}, storage.ErrOlderVersion},
-		{"a newer release's schema", addMigration, storage.ErrNewerVersion},
+			storagetest.Exec(t, path, "DELETE FROM goose_db_version WHERE version_id >= 1")
+		}, sqlite.ErrOlderVersion},
+		{"a newer release's schema", addMigration, sqlite.ErrNewerVersion},
 		{"no database", func(t *testing.T, path string) {
 			mustWriteFile(t, path, strings.Repeat("this is not a database. ", 1000))
-		}, storage.ErrCorrupt},
+		}, sqlite.ErrCorrupt},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -7,15 +7,17 @@ import (
 	"testing"
 	"time"
 
-	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/storagetest"
 )
 
 func TestStatsCountWrites(t *testing.T) {
-	db := newDB(t)
+	db := storagetest.New(t)
 	writing, goOn := make(chan struct{}), make(chan struct{})
 	type write struct{ waited, took time.Duration }
 	var seen []write
-	db.OnWrite(func(waited, took time.Duration) {
+	db.File.OnWrite(func(waited, took time.Duration) {
 		seen = append(seen, write{waited, took})
 		if len(seen) == 1 {
 			close(writing)
@@ -23,10 +25,10 @@ func TestStatsCountWrites(t *testing.T) {
 		}
 	})
 	ended := make(chan error, 2)
-	go func() { ended <- db.CheckWritable(context.Background()) }()
+	go func() { ended <- db.File.CheckWritable(context.Background()) }()
 	<-writing
-	go func() { ended <- db.CheckWritable(context.Background()) }()
-	for db.Stats().Waiting == 0 {
+	go func() { ended <- db.File.CheckWritable(context.Background()) }()
+	for db.File.Stats().Waiting == 0 {
 		runtime.Gosched()
 	}
 	waits := time.Now()
@@ -41,7 +43,7 @@ func TestStatsCountWrites(t *testing.T) {
 	if len(seen) != 2 || seen[1].waited < least || seen[1].took <= 0 {
 		t.Errorf("seen %v, want two writes, the second of which waited for the first", seen)
 	}
-	s := db.Stats()
+	s := db.File.Stats()
 	if s.Waiting != 0 || s.Writes != 2 || s.Failed != 0 {
 		t.Errorf("stats %+v, want 2 writes that worked", s)
 	}
@@ -51,13 +53,13 @@ func TestStatsCountWrites(t *testing.T) {
 }
 
 func TestInvalidWriteDoesNotCountAsFailed(t *testing.T) {
-	db := newDB(t)
-	bad := event(1)
+	db := storagetest.New(t)
+	bad := storagetest.Event(1)
 	bad.Symbol = ""
-	if _, err := db.Write(t.Context(), storage.Batch{Trades: append(events(1), bad)}); !errors.Is(err, storage.ErrInvalid) {
+	if _, err := db.Market.Write(t.Context(), market.Batch{Trades: append(storagetest.Events(1), bad)}); !errors.Is(err, sqlite.ErrInvalid) {
 		t.Fatalf("a trade without a symbol: %v, want ErrInvalid", err)
 	}
-	if s := db.Stats(); s.Writes != 1 || s.Failed != 0 {
+	if s := db.File.Stats(); s.Writes != 1 || s.Failed != 0 {
 		t.Errorf("stats %+v, want one write and no failure", s)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/storage/storagetest"
 )
 
@@ -16,23 +17,23 @@ func watched(tb testing.TB) (db *storage.DB, afterPowerLoss func() *storage.DB) 
 	dir := tb.TempDir()
 	disk := storagetest.NewDisk(tb, dir)
 	path := filepath.Join(dir, "hedgehog.db")
-	return mustOpen(tb, path), func() *storage.DB {
+	return storagetest.Open(tb, path), func() *storage.DB {
 		left := filepath.Join(tb.TempDir(), "hedgehog.db")
 		disk.CopyFlushed(tb, path, left)
-		return mustOpen(tb, left)
+		return storagetest.Open(tb, left)
 	}
 }
 
 func mustSync(tb testing.TB, db *storage.DB) {
 	tb.Helper()
-	if err := db.Sync(tb.Context()); err != nil {
+	if err := db.File.Sync(tb.Context()); err != nil {
 		tb.Fatal(err)
 	}
 }
 
-func mustTradeStats(tb testing.TB, db *storage.DB) storage.TradeStats {
+func mustTradeStats(tb testing.TB, db *storage.DB) market.TradeStats {
 	tb.Helper()
-	stats, err := db.TradeStats(tb.Context(), "A")
+	stats, err := db.Market.TradeStats(tb.Context(), "A")
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -41,7 +42,7 @@ func mustTradeStats(tb testing.TB, db *storage.DB) storage.TradeStats {
 
 func TestPowerLossDropsUnsyncedWrites(t *testing.T) {
 	db, afterPowerLoss := watched(t)
-	mustWrite(t, db, storage.Batch{Trades: events(1, 2, 3)})
+	storagetest.Write(t, db, market.Batch{Trades: storagetest.Events(1, 2, 3)})
 	if stats := mustTradeStats(t, afterPowerLoss()); stats.Count != 0 {
 		t.Errorf("%+v survived without Sync: the simulated power loss has no effect", stats)
 	}
@@ -49,15 +50,15 @@ func TestPowerLossDropsUnsyncedWrites(t *testing.T) {
 
 func TestSyncedWritesSurvivePowerLoss(t *testing.T) {
 	db, afterPowerLoss := watched(t)
-	mustApply(t, db, assign("n1", 1, 1, ""))
+	storagetest.Apply(t, db, storagetest.Assign("n1", 1, 1, ""))
 	// Commit often enough for several checkpoints of the write-ahead log.
 	for id := int64(1); id <= 1500; id++ {
-		mustWrite(t, db, storage.Batch{Trades: events(id)})
+		storagetest.Write(t, db, market.Batch{Trades: storagetest.Events(id)})
 		if id%20 != 0 {
 			continue
 		}
 		mustSync(t, db)
-		mustWrite(t, db, storage.Batch{Trades: events(id + 1)}) // may be lost
+		storagetest.Write(t, db, market.Batch{Trades: storagetest.Events(id + 1)}) // may be lost
 		if id%100 != 0 {
 			continue
 		}
@@ -65,20 +66,20 @@ func TestSyncedWritesSurvivePowerLoss(t *testing.T) {
 		if stats := mustTradeStats(t, left); stats.FirstID != 1 || stats.LastID < id || stats.Missing != 0 {
 			t.Fatalf("%+v survived, want 1 to %d", stats, id)
 		}
-		if got := mustState(t, left).Assignments; len(got) != 1 {
+		if got := storagetest.State(t, left).Assignments; len(got) != 1 {
 			t.Fatalf("assignments %+v survived, want one", got)
 		}
 	}
 }
 
 func TestRestoredSnapshotSurvivesPowerLoss(t *testing.T) {
-	from := newDB(t)
-	mustApply(t, from, assign("n1", 1, 1, ""))
+	from := storagetest.New(t)
+	storagetest.Apply(t, from, storagetest.Assign("n1", 1, 1, ""))
 	db, afterPowerLoss := watched(t)
-	if err := db.RestoreState(t.Context(), bytes.NewReader(mustSnapshot(t, from))); err != nil {
+	if err := db.Replicated.RestoreState(t.Context(), bytes.NewReader(storagetest.Snapshot(t, from))); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := mustHash(t, afterPowerLoss()), mustHash(t, from); got != want {
+	if got, want := storagetest.Hash(t, afterPowerLoss()), storagetest.Hash(t, from); got != want {
 		t.Errorf("state %s survived, want %s", got, want)
 	}
 }
@@ -87,15 +88,15 @@ func TestRestoredSnapshotSurvivesPowerLoss(t *testing.T) {
 func BenchmarkSync(b *testing.B) {
 	for _, size := range []int64{1, 1000} {
 		b.Run(fmt.Sprint("after ", size, " trades"), func(b *testing.B) {
-			db, last := newDB(b), int64(0)
+			db, last := storagetest.New(b), int64(0)
 			for b.Loop() {
 				b.StopTimer()
-				batch := storage.Batch{}
+				batch := market.Batch{}
 				for range size {
 					last++
-					batch.Trades = append(batch.Trades, event(last))
+					batch.Trades = append(batch.Trades, storagetest.Event(last))
 				}
-				mustWrite(b, db, batch)
+				storagetest.Write(b, db, batch)
 				b.StartTimer()
 				mustSync(b, db)
 			}

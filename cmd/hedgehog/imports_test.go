@@ -18,7 +18,7 @@ var mayImport = map[string][]string{
 	"node":     {"node", "cluster", "strategy", "data", "storage", "exchange"},
 	"cluster":  {"cluster"},
 	"data":     {"data", "strategy", "exchange"},
-	"storage":  {"strategy", "exchange"},
+	"storage":  {"storage", "strategy", "exchange"},
 	"strategy": {"strategy", "exchange"},
 	"exchange": {"exchange"},
 }

@@ -18,7 +18,7 @@ import (
 
 func TestPublishedCandlesMatchRecordedTrades(t *testing.T) {
 	trades := recordedTrades(t)
-	candles := candlesOf(aggregate(t, database{openDB(t)}, history(nil), discardLog(), symbol, trades))
+	candles := candlesOf(aggregate(t, database{openDB(t).Market}, history(nil), discardLog(), symbol, trades))
 	for _, minutes := range exchange.CandleMinutes {
 		wantCandles(t, ofLength(candles, minutes), plainCandles(trades, int64(minutes)))
 	}
@@ -43,7 +43,7 @@ func TestCrashesDoNotChangeStoredCandles(t *testing.T) {
 		// restart runs a new Aggregator on the trades that are not stored yet and returns
 		// the events on the bus.
 		restart := func() []bus.Event {
-			last, _, err := db.LastTradeID(t.Context(), symbol)
+			last, _, err := db.Market.LastTradeID(t.Context(), symbol)
 			if err != nil {
 				rt.Fatalf("last stored trade: %v", err)
 			}
@@ -61,7 +61,7 @@ func TestCrashesDoNotChangeStoredCandles(t *testing.T) {
 					known[start{minutes, c.StartTime}] = true
 				}
 			}
-			events := aggregate(rt, database{db}, history(trades), discardLog(), symbol, published[next:])
+			events := aggregate(rt, database{db.Market}, history(trades), discardLog(), symbol, published[next:])
 			for _, c := range candlesOf(events) {
 				if known[start{c.Minutes, c.StartTime}] {
 					rt.Fatalf("published again: %v", *c)
@@ -117,7 +117,7 @@ func TestGapIsFilledFromTheExchange(t *testing.T) {
 			for _, i := range c.published {
 				published = append(published, trades[i])
 			}
-			candles := candlesOf(aggregate(t, database{db}, history(trades), discardLog(), symbol, published))
+			candles := candlesOf(aggregate(t, database{db.Market}, history(trades), discardLog(), symbol, published))
 			wantCandles(t, ofLength(candles, 1), plainCandles(trades, 1))
 		})
 	}
@@ -130,7 +130,7 @@ func TestGapAfterLastStoredCandleIsFilled(t *testing.T) {
 		trade(10, midnight-second, "10"), trade(11, midnight, "9"), trade(12, midnight+second, "12"),
 		trade(13, midnight+2*second, "11"), trade(14, midnight+minute, "10"),
 	}
-	first := aggregate(t, database{openDB(t)}, history(trades), discardLog(), symbol, trades[:2])
+	first := aggregate(t, database{openDB(t).Market}, history(trades), discardLog(), symbol, trades[:2])
 	if n := len(candlesOf(first)); n != len(exchange.CandleMinutes) {
 		t.Fatalf("%d candles end at midnight, want one of each length", n)
 	}
@@ -143,7 +143,7 @@ func TestGapAfterLastStoredCandleIsFilled(t *testing.T) {
 			for _, s := range stored {
 				store(t, db, []bus.Event{s})
 			}
-			candles := candlesOf(aggregate(t, database{db}, history(trades), discardLog(), symbol, trades[4:]))
+			candles := candlesOf(aggregate(t, database{db.Market}, history(trades), discardLog(), symbol, trades[4:]))
 			wantCandles(t, ofLength(candles, 1), plainCandles(trades[1:], 1))
 		})
 	}
@@ -180,7 +180,7 @@ func TestManyGapsTakeFewRequestsAndOnlyOnce(t *testing.T) {
 	ex := &counting{history: trades}
 	for start, want := range []int{3, 0} {
 		ex.requests = 0
-		candles := candlesOf(aggregate(t, database{db}, ex, discardLog(), symbol, []*exchange.TradeEvent{trade(2501, midnight+5*minute, "10")}))
+		candles := candlesOf(aggregate(t, database{db.Market}, ex, discardLog(), symbol, []*exchange.TradeEvent{trade(2501, midnight+5*minute, "10")}))
 		wantCandles(t, ofLength(candles, 1), plainCandles(append(trades[:len(trades):len(trades)], trade(2501, midnight+5*minute, "10")), 1))
 		if ex.requests != want {
 			t.Errorf("start %d took %d requests, want %d", start+1, ex.requests, want)
@@ -208,7 +208,7 @@ func TestLargeGapDropsOpenCandles(t *testing.T) {
 
 			// In one run, and with a restart after the gap.
 			db := openDB(t)
-			events := aggregate(t, database{db}, history(all), logTo, symbol, append(slices.Clone(before), after...))
+			events := aggregate(t, database{db.Market}, history(all), logTo, symbol, append(slices.Clone(before), after...))
 			for _, minutes := range exchange.CandleMinutes {
 				want := plainCandles(all, int64(minutes))
 				if dropped {
@@ -225,7 +225,7 @@ func TestLargeGapDropsOpenCandles(t *testing.T) {
 			completing := slices.IndexFunc(events, func(e bus.Event) bool { return e == bus.Event(after[3]) })
 			db = openDB(t)
 			store(t, db, events[:completing])
-			resumed := aggregate(t, database{db}, history(all), discardLog(), symbol, after[3:])
+			resumed := aggregate(t, database{db.Market}, history(all), discardLog(), symbol, after[3:])
 			if got, want := candlesOf(resumed), candlesOf(events[completing:]); !slices.EqualFunc(got, want, func(a, b *exchange.Candle) bool { return sameCandle(*a, *b) }) {
 				t.Errorf("candles after a restart\n got %v\nwant %v", got, want)
 			}
@@ -249,7 +249,7 @@ func TestCandlesThatLackTradesAreReplaced(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			db := openDB(t)
 			ex := &lagging{history: trades, trades: c.lags}
-			store(t, db, aggregate(t, database{db}, ex, discardLog(), symbol, c.seen))
+			store(t, db, aggregate(t, database{db.Market}, ex, discardLog(), symbol, c.seen))
 			for _, minutes := range exchange.CandleMinutes {
 				want := plainCandles(trades, int64(minutes))
 				first := exchange.CandleStart(trades[c.first].TradeTime, minutes)
@@ -285,8 +285,8 @@ func TestRestartKeepsLateTradeInCandle(t *testing.T) {
 		trade(1, midnight, "10"), trade(2, midnight+minute, "11"), trade(3, midnight+minute-1, "12"), trade(4, midnight+2*minute, "13"),
 	}
 	db := openDB(t)
-	store(t, db, aggregate(t, database{db}, history(nil), discardLog(), symbol, trades[:3]))
-	candles := candlesOf(aggregate(t, database{db}, history(nil), discardLog(), symbol, trades[3:]))
+	store(t, db, aggregate(t, database{db.Market}, history(nil), discardLog(), symbol, trades[:3]))
+	candles := candlesOf(aggregate(t, database{db.Market}, history(nil), discardLog(), symbol, trades[3:]))
 	if len(candles) != 1 || candles[0].Trades != 2 {
 		t.Errorf("candles after a restart: %v, want one with the late trade too", candles)
 	}
@@ -300,7 +300,7 @@ func TestReplayedTradesAreIgnored(t *testing.T) {
 		replayed.Source = exchange.Replay
 		mixed = slices.Insert(mixed, 2*i, replayed)
 	}
-	candles := candlesOf(aggregate(t, database{openDB(t)}, history(nil), discardLog(), symbol, mixed))
+	candles := candlesOf(aggregate(t, database{openDB(t).Market}, history(nil), discardLog(), symbol, mixed))
 	wantCandles(t, ofLength(candles, 1), plainCandles(live, 1))
 	if len(candles) != 2 {
 		t.Errorf("%d candles, want 2", len(candles))

@@ -18,6 +18,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 const (
@@ -128,10 +129,10 @@ func (h history) Candles(_ context.Context, _ string, minutes, _ int) ([]exchang
 }
 
 // database implements aggregator.Store with a real database.
-type database struct{ *storage.DB }
+type database struct{ *market.DB }
 
 func (d database) StoreCandles(ctx context.Context, _ string, candles []exchange.Candle) error {
-	var b storage.Batch
+	var b market.Batch
 	for i := range candles {
 		b.Candles = append(b.Candles, &candles[i])
 	}
@@ -140,11 +141,11 @@ func (d database) StoreCandles(ctx context.Context, _ string, candles []exchange
 }
 
 func (d database) TradesSince(ctx context.Context, symbol string, from exchange.Micros) iter.Seq2[exchange.TradeEvent, error] {
-	return d.Trades(ctx, symbol, storage.TradeRange{From: from})
+	return d.Trades(ctx, symbol, market.TradeRange{From: from})
 }
 
 func (d database) StoreMissed(ctx context.Context, _ string, trades []*exchange.TradeEvent) error {
-	_, err := d.Write(ctx, storage.Batch{Trades: trades})
+	_, err := d.Write(ctx, market.Batch{Trades: trades})
 	return err
 }
 
@@ -165,7 +166,7 @@ func openDB(tb testing.TB) *storage.DB {
 // store writes the events as a collector does.
 func store(tb failer, db *storage.DB, events []bus.Event) {
 	tb.Helper()
-	var b storage.Batch
+	var b market.Batch
 	for _, e := range events {
 		switch e := e.(type) {
 		case *exchange.TradeEvent:
@@ -174,7 +175,7 @@ func store(tb failer, db *storage.DB, events []bus.Event) {
 			b.Candles = append(b.Candles, e)
 		}
 	}
-	if _, err := db.Write(context.Background(), b); err != nil {
+	if _, err := db.Market.Write(context.Background(), b); err != nil {
 		tb.Fatalf("store: %v", err)
 	}
 }
@@ -182,7 +183,7 @@ func store(tb failer, db *storage.DB, events []bus.Event) {
 // storedCandles returns the stored candles of a length.
 func storedCandles(tb failer, db *storage.DB, symbol string, minutes int) []exchange.Candle {
 	tb.Helper()
-	candles, err := db.Candles(context.Background(), symbol, minutes, storage.CandleRange{})
+	candles, err := db.Market.Candles(context.Background(), symbol, minutes, market.CandleRange{})
 	if err != nil {
 		tb.Fatalf("stored candles: %v", err)
 	}

@@ -52,7 +52,7 @@ func (p *restartable) lengths(tb testing.TB, n int) []int {
 }
 
 func TestNextRunPublishesCandlesThatWereBlocked(t *testing.T) {
-	p := newRestartable(t, database{openDB(t)}, history(nil), 2)
+	p := newRestartable(t, database{openDB(t).Market}, history(nil), 2)
 	p.publish(t, trade(1, midnight, "10"))
 	p.publish(t, trade(2, midnight+day, "11")) // completes all six
 	stopped := errors.New("lease lost")
@@ -104,7 +104,7 @@ func (f *failing) TradesFrom(ctx context.Context, symbol string, fromID int64, l
 
 func TestNextRunContinuesAfterFailedRead(t *testing.T) {
 	trades := history{trade(1, midnight, "10"), trade(2, midnight+second, "11"), trade(3, midnight+minute, "12"), trade(4, midnight+2*minute, "12")}
-	f := &failing{database: database{openDB(t)}, history: trades, err: errors.New("disk is full")}
+	f := &failing{database: database{openDB(t).Market}, history: trades, err: errors.New("disk is full")}
 	p := newRestartable(t, f, f, 100)
 	if err := p.Run(t.Context()); !errors.Is(err, f.err) || !strings.HasPrefix(err.Error(), "aggregate XRPETH: last candle of 1 minutes") {
 		t.Errorf("run on a store that fails: %v", err)
@@ -148,13 +148,13 @@ func TestRunReturnsCauseWhenStoppedDuringRestore(t *testing.T) {
 	stopped := errors.New("lease lost")
 	ctx, stop := context.WithCancelCause(t.Context())
 	stop(stopped)
-	if err := newRestartable(t, database{openDB(t)}, history(nil), 1).Run(ctx); !errors.Is(err, stopped) {
+	if err := newRestartable(t, database{openDB(t).Market}, history(nil), 1).Run(ctx); !errors.Is(err, stopped) {
 		t.Errorf("run: %v, want the cause %v", err, stopped)
 	}
 }
 
 func TestRunFailsOnEventOfAnotherType(t *testing.T) {
-	p := newRestartable(t, database{openDB(t)}, history(nil), 1)
+	p := newRestartable(t, database{openDB(t).Market}, history(nil), 1)
 	p.publish(t, "a string")
 	err := p.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "event of type string on TRADE_EVENTS:XRPETH") {

@@ -20,6 +20,7 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 func TestPublishedEventsAreInTheDatabase(t *testing.T) {
@@ -41,14 +42,14 @@ func TestPublishedEventsAreInTheDatabase(t *testing.T) {
 	publish(t, b, order(exchange.Filled, 10))
 	settle(t, b)
 
-	stats, err := db.TradeStats(t.Context(), "XRPETH")
-	if want := (storage.TradeStats{Count: 2500, FirstID: 1, LastID: 2500}); err != nil || stats != want {
+	stats, err := db.Market.TradeStats(t.Context(), "XRPETH")
+	if want := (market.TradeStats{Count: 2500, FirstID: 1, LastID: 2500}); err != nil || stats != want {
 		t.Errorf("trades: %+v, %v; want %+v", stats, err, want)
 	}
-	if orders, err := db.Orders(t.Context(), storage.OrderFilter{}); err != nil || len(orders) != 1 || orders[0].Status != exchange.Filled {
+	if orders, err := db.Market.Orders(t.Context(), market.OrderFilter{}); err != nil || len(orders) != 1 || orders[0].Status != exchange.Filled {
 		t.Errorf("orders: %+v, %v; want one that is filled", orders, err)
 	}
-	if last, ok, err := db.LastCandle(t.Context(), "XRPETH", 1); err != nil || !ok || last.Trades != 2500 {
+	if last, ok, err := db.Market.LastCandle(t.Context(), "XRPETH", 1); err != nil || !ok || last.Trades != 2500 {
 		t.Errorf("candle: %+v, %v, %v", last, ok, err)
 	}
 	if err := stop(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // memory is a Store in memory. Write returns the error of fail, if any.
@@ -51,7 +52,7 @@ func (m *memory) ids() []int64 {
 type database struct{ db *storage.DB }
 
 func (d database) Write(ctx context.Context, b collector.Batch) error {
-	_, err := d.db.Write(ctx, storage.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
+	_, err := d.db.Market.Write(ctx, market.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
 	return err
 }
 

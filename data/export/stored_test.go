@@ -11,6 +11,8 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
 )
 
 func TestStoredRowsAreExportedUnchanged(t *testing.T) {
@@ -25,7 +27,7 @@ func TestStoredRowsAreExportedUnchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer source.Close()
-	var batch storage.Batch
+	var batch market.Batch
 	for {
 		next, err := source.NextEvent()
 		if errors.Is(err, io.EOF) {
@@ -37,10 +39,10 @@ func TestStoredRowsAreExportedUnchanged(t *testing.T) {
 		next.Symbol = "XRPETH"
 		batch.Trades = append(batch.Trades, &next)
 	}
-	if _, err := db.Write(t.Context(), batch); err != nil {
+	if _, err := db.Market.Write(t.Context(), batch); err != nil {
 		t.Fatal(err)
 	}
-	lines := mustReadParquet(t, mustWrite(t, export.Trades(db.SelectTrades(t.Context(), storage.Selection{})), export.Parquet))
+	lines := mustReadParquet(t, mustWrite(t, export.Trades(db.Market.SelectTrades(t.Context(), sqlite.Selection{})), export.Parquet))
 	if len(lines) != len(batch.Trades)+1 {
 		t.Fatalf("%d rows exported of %d", len(lines)-1, len(batch.Trades))
 	}

@@ -16,6 +16,7 @@ import (
 	"hedgehog/data/publisher"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 const (
@@ -48,7 +49,7 @@ func (m memory) TradesBetween(_ context.Context, symbol string, from, to exchang
 type database struct{ *storage.DB }
 
 func (d database) TradesBetween(ctx context.Context, symbol string, from, to exchange.Micros) iter.Seq2[exchange.TradeEvent, error] {
-	return d.Trades(ctx, symbol, storage.TradeRange{From: from, To: to})
+	return d.Market.Trades(ctx, symbol, market.TradeRange{From: from, To: to})
 }
 
 // tradesAt returns trades 1, 2, … at the given seconds after start.
@@ -164,7 +165,7 @@ func TestRangeIncludesFromAndExcludesTo(t *testing.T) {
 	for _, trade := range tradesAt(9, 10, 11, 19, 20, 21) {
 		stored = append(stored, &trade)
 	}
-	if _, err := db.Write(t.Context(), storage.Batch{Trades: stored}); err != nil {
+	if _, err := db.Market.Write(t.Context(), market.Batch{Trades: stored}); err != nil {
 		t.Fatal(err)
 	}
 	b := bus.New()

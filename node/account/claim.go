@@ -13,25 +13,25 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/member"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Claim announces a node's account to the cluster, so that all nodes trade with the same one. It decides
 // whether the node may own symbols.
 type Claim struct {
-	account  storage.Account // without the id that the watcher finds out
+	account  replicated.Account // without the id that the watcher finds out
 	replace  bool
 	watcher  *Watcher // nil: the node has no API key
 	member   *member.Member
 	log      *slog.Logger
 	canTrade atomic.Bool
-	stored   atomic.Pointer[storage.Account]
+	stored   atomic.Pointer[replicated.Account]
 }
 
 // NewClaim returns a Claim for an account whose id the watcher finds out. The watcher is nil for a node
 // without an API key, which has play money or only market data. With replace, the cluster moves to the
 // account if it has another one.
-func NewClaim(a storage.Account, replace bool, w *Watcher, m *member.Member, log *slog.Logger) *Claim {
+func NewClaim(a replicated.Account, replace bool, w *Watcher, m *member.Member, log *slog.Logger) *Claim {
 	return &Claim{account: a, replace: replace, watcher: w, member: m, log: log}
 }
 
@@ -39,7 +39,7 @@ func NewClaim(a storage.Account, replace bool, w *Watcher, m *member.Member, log
 func (c *Claim) CanTrade() bool { return c.canTrade.Load() }
 
 // StateChanged takes the account from the replicated state.
-func (c *Claim) StateChanged(a storage.Account) { c.stored.Store(&a) }
+func (c *Claim) StateChanged(a replicated.Account) { c.stored.Store(&a) }
 
 // Run announces the account when its key was accepted, and again when something changes, until ctx ends.
 // It stops the node if the cluster has another account.
@@ -51,7 +51,7 @@ func (c *Claim) Run(ctx context.Context) error {
 			checked = c.watcher.Changed()
 		}
 		if err := c.announce(ctx); err != nil {
-			if errors.Is(err, storage.ErrConflict) {
+			if errors.Is(err, replicated.ErrConflict) {
 				c.setCanTrade(false)
 				c.member.StopWith(fmt.Errorf("%w: use another --data-dir for this account, or start the node with the cluster's exchange and key. To move the whole cluster to this account, use --new-account, which deletes its positions and profits and starts with trading off", err))
 			}
@@ -98,7 +98,7 @@ func (c *Claim) announce(ctx context.Context) error {
 		known, ok := c.watcher.Account()
 		a.ID, canTrade = known.ID, ok && c.watcher.MayTrade()
 	}
-	if _, err := c.member.Propose(ctx, storage.Command{Account: &storage.AccountChange{Account: a, Replace: c.replace}}); err != nil {
+	if _, err := c.member.Propose(ctx, replicated.Command{Account: &replicated.AccountChange{Account: a, Replace: c.replace}}); err != nil {
 		return err
 	}
 	if c.watcher == nil || a.ID != "" {

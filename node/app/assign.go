@@ -11,7 +11,7 @@ import (
 	"hedgehog/cluster/assign"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Assign sets whether symbols are to run, and moves them to a node if the request names one.
@@ -45,7 +45,7 @@ func (app *App) Assign(ctx context.Context, request api.AssignRequest) (api.Plan
 	}
 	ctx, cancel := app.member.Detach(ctx)
 	defer cancel()
-	if _, err := app.member.Propose(ctx, storage.Command{Enabled: &storage.EnabledChange{
+	if _, err := app.member.Propose(ctx, replicated.Command{Enabled: &replicated.EnabledChange{
 		Symbols: names, Enabled: !request.Unassign, Weight: request.Weight,
 	}}); err != nil {
 		return api.Plan{}, err
@@ -77,7 +77,7 @@ func (app *App) Pin(ctx context.Context, request api.PinRequest) (api.Plan, erro
 		ctx, cancel := app.member.Detach(ctx)
 		defer cancel()
 		for _, name := range names {
-			if _, err := app.member.Propose(ctx, storage.Command{Pin: &storage.PinChange{Symbol: name, Node: request.Node}}); err != nil {
+			if _, err := app.member.Propose(ctx, replicated.Command{Pin: &replicated.PinChange{Symbol: name, Node: request.Node}}); err != nil {
 				return api.Plan{}, err
 			}
 		}
@@ -153,7 +153,7 @@ func (app *App) namedSymbols(ctx context.Context, patterns []string, all bool) (
 }
 
 func (app *App) matchSymbols(ctx context.Context, patterns []string) ([]string, error) {
-	settings, err := app.db.AllSettings(ctx)
+	settings, err := app.db.Replicated.AllSettings(ctx)
 	if err != nil {
 		return nil, err
 	}

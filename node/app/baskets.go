@@ -11,7 +11,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/baskets"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
 	"hedgehog/strategy/script"
@@ -19,24 +19,24 @@ import (
 
 // Baskets returns all baskets. It needs no other node.
 func (app *App) Baskets(ctx context.Context) ([]api.Basket, error) {
-	stored, err := app.db.Baskets(ctx)
+	stored, err := app.db.Replicated.Baskets(ctx)
 	if err != nil {
 		return nil, err
 	}
 	return app.describeBaskets(ctx, stored...)
 }
 
-func (app *App) describeBaskets(ctx context.Context, stored ...storage.BasketState) ([]api.Basket, error) {
+func (app *App) describeBaskets(ctx context.Context, stored ...replicated.BasketState) ([]api.Basket, error) {
 	all := make([]api.Basket, len(stored))
 	if len(stored) == 0 {
 		return all, nil
 	}
-	prices, err := app.db.SymbolRisks(ctx)
+	prices, err := app.db.Replicated.SymbolRisks(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for i := range stored {
-		ranking, err := app.db.Ranking(ctx, stored[i].Name())
+		ranking, err := app.db.Replicated.Ranking(ctx, stored[i].Name())
 		if err != nil {
 			return nil, err
 		}
@@ -46,12 +46,12 @@ func (app *App) describeBaskets(ctx context.Context, stored ...storage.BasketSta
 }
 
 // storedBasket returns a basket, or a new one if it does not exist.
-func (app *App) storedBasket(ctx context.Context, name string) (b storage.BasketState, exists bool, err error) {
-	all, err := app.db.Baskets(ctx)
-	if i := slices.IndexFunc(all, func(b storage.BasketState) bool { return b.Name() == name }); i >= 0 {
+func (app *App) storedBasket(ctx context.Context, name string) (b replicated.BasketState, exists bool, err error) {
+	all, err := app.db.Replicated.Baskets(ctx)
+	if i := slices.IndexFunc(all, func(b replicated.BasketState) bool { return b.Name() == name }); i >= 0 {
 		return all[i], true, nil
 	}
-	return storage.BasketState{Basket: storage.NewBasket(name)}, false, err
+	return replicated.BasketState{Basket: replicated.NewBasket(name)}, false, err
 }
 
 // StartBasket starts a basket or changes it. The leader then chooses its members.
@@ -60,7 +60,7 @@ func (app *App) StartBasket(ctx context.Context, name string, c api.BasketChange
 	if err != nil {
 		return api.Basket{}, err
 	}
-	change := storage.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
+	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
 	after, err := change.Merge(before.Basket)
 	if err != nil {
 		return api.Basket{}, fmt.Errorf("%w: %w", ErrSettings, err)
@@ -92,12 +92,12 @@ func (app *App) StopBasket(ctx context.Context, name string) (api.Basket, error)
 	if !exists {
 		return api.Basket{}, &requestError{ErrNotFound, fmt.Sprintf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)}
 	}
-	return app.changeBasket(ctx, storage.BasketChange{Name: name, Stop: true})
+	return app.changeBasket(ctx, replicated.BasketChange{Name: name, Stop: true})
 }
 
-func (app *App) changeBasket(ctx context.Context, c storage.BasketChange) (api.Basket, error) {
+func (app *App) changeBasket(ctx context.Context, c replicated.BasketChange) (api.Basket, error) {
 	c.Time = app.exchangeTime()
-	if _, err := app.member.Change(ctx, storage.Command{Basket: &c}); err != nil {
+	if _, err := app.member.Change(ctx, replicated.Command{Basket: &c}); err != nil {
 		return api.Basket{}, fmt.Errorf("basket %s: %w", c.Name, err)
 	}
 	app.log.Info("basket changed", "basket", c.Name, "on", !c.Stop, "by", app.callerName(ctx))
@@ -117,14 +117,14 @@ const sampleSymbols = 3
 
 // checkBasket returns an error if a basket could not trade. Its members are not known yet, so its settings must fit one of a
 // few symbols.
-func (app *App) checkBasket(ctx context.Context, b *storage.Basket) error {
+func (app *App) checkBasket(ctx context.Context, b *replicated.Basket) error {
 	if !app.config.MayTrade {
 		return errNoAccount
 	}
 	if b.Name() == manual.Name || b.Settings.Strategy == manual.Name {
 		return fmt.Errorf("%w: %s is for orders by hand: choose another name and strategy", ErrSettings, manual.Name)
 	}
-	definition, closeStrategy, err := script.Find(ctx, app.db, b.Settings.Strategy, nil)
+	definition, closeStrategy, err := script.Find(ctx, app.db.Replicated, b.Settings.Strategy, nil)
 	if err == nil {
 		defer closeStrategy()
 		_, err = definition.Complete(b.Settings.Params)
@@ -165,12 +165,12 @@ func (app *App) fitsAny(ctx context.Context, d *strategy.Definition, book strate
 // ChooseMembers chooses the members of the baskets until ctx ends. It runs on the leader.
 func (app *App) ChooseMembers(ctx context.Context) error {
 	from := baskets.Exchange{Now: app.exchangeTime, Symbols: app.symbols.All, Candles: app.client.Candles, Account: app.parts.Account}
-	return baskets.New(app.db, app.member, from, app.log).Run(ctx)
+	return baskets.New(app.db.Replicated, app.member, from, app.log).Run(ctx)
 }
 
 // basketIssues returns the problems of the baskets.
 func (app *App) basketIssues(ctx context.Context) ([]api.Issue, error) {
-	all, err := app.db.Baskets(ctx)
+	all, err := app.db.Replicated.Baskets(ctx)
 	var issues []api.Issue
 	for i := range all {
 		issues = append(issues, baskets.Issues(&all[i], app.exchangeTime())...)

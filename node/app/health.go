@@ -33,7 +33,7 @@ func (app *App) Unready(ctx context.Context) []string {
 	if !app.member.Raft().Quorum {
 		reasons = append(reasons, member.ErrNoLeader.Error())
 	}
-	if err := app.probe.database(ctx, app.config.Now(), app.db.CheckWritable); err != nil {
+	if err := app.probe.database(ctx, app.config.Now(), app.db.File.CheckWritable); err != nil {
 		reasons = append(reasons, fmt.Sprintf("the database is not writable: %s", err))
 	}
 	return reasons

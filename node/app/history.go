@@ -19,7 +19,7 @@ func (app *App) History(ctx context.Context, query api.HistoryQuery) (api.Histor
 	if d, found := app.imports.Download(query.Symbol); found { // first, so that the periods have all of one that has ended
 		h.Download = &d
 	}
-	ranges, err := app.db.Ranges(ctx, query.Symbol)
+	ranges, err := app.db.Market.Ranges(ctx, query.Symbol)
 	for _, r := range ranges {
 		h.Stored = append(h.Stored, api.StoredHistory{
 			Kind: r.Kind, Minutes: r.Minutes, Count: r.Count, Missing: r.Missing,

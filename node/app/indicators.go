@@ -51,7 +51,7 @@ func (app *App) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.Bo
 
 // indicatorsOf returns the indicators of a book. Minutes is 0 if its strategy uses no candles.
 func (app *App) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book strategy.Settings) (found api.BookIndicators, err error) {
-	d, closeStrategy, err := script.Find(ctx, app.db, book.Strategy, nil)
+	d, closeStrategy, err := script.Find(ctx, app.db.Replicated, book.Strategy, nil)
 	if err != nil {
 		return found, err
 	}

@@ -14,7 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -38,16 +38,16 @@ func (app *App) EnforceHalt(ctx context.Context) error {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	}
-	var done []storage.UnclaimedCoins // these have no buy orders
+	var done []replicated.UnclaimedCoins // these have no buy orders
 	for {
 		if err := exchange.Sleep(ctx, enforcePause); err != nil {
 			return err
 		}
 		restored, err := app.restoreState(ctx)
-		if err != nil || slices.EqualFunc(done, restored.Coins, func(a, b storage.UnclaimedCoins) bool { return a.Symbol == b.Symbol && a.Open == b.Open }) {
+		if err != nil || slices.EqualFunc(done, restored.Coins, func(a, b replicated.UnclaimedCoins) bool { return a.Symbol == b.Symbol && a.Open == b.Open }) {
 			continue
 		}
-		if safety, err := app.db.RiskState(ctx); err != nil || safety.Halt.Level == strategy.NotHalted {
+		if safety, err := app.db.Replicated.RiskState(ctx); err != nil || safety.Halt.Level == strategy.NotHalted {
 			continue
 		}
 		left, err := app.HaltUnclaimed(ctx)
@@ -72,12 +72,12 @@ func (app *App) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err erro
 		return left, err
 	}
 	if member.Caller(ctx) == "" { // that node has looked, and this one can be behind
-		safety, err := app.db.RiskState(ctx)
+		safety, err := app.db.Replicated.RiskState(ctx)
 		if err != nil {
 			return left, err
 		}
 		if safety.Halt.Level == strategy.NotHalted {
-			return left, fmt.Errorf("%w: trading is not halted: use 'hedgehog halt'", storage.ErrConflict)
+			return left, fmt.Errorf("%w: trading is not halted: use 'hedgehog halt'", replicated.ErrConflict)
 		}
 	}
 	if app.unclaimed == nil {
@@ -109,7 +109,7 @@ func (app *App) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err erro
 }
 
 // cancelLostBuys cancels the lost buy orders of a symbol. It fills in left as far as it gets.
-func (app *App) cancelLostBuys(ctx context.Context, coins storage.UnclaimedCoins, left *api.UnclaimedSymbol) error {
+func (app *App) cancelLostBuys(ctx context.Context, coins replicated.UnclaimedCoins, left *api.UnclaimedSymbol) error {
 	left.Symbol, left.Quantity = coins.Symbol, coins.Quantity.Sub(coins.Missing)
 	rules, err := app.symbols.LastRules(ctx, coins.Symbol)
 	if left.BaseAsset = rules.BaseAsset; err != nil || coins.Open == 0 {
@@ -122,7 +122,7 @@ func (app *App) cancelLostBuys(ctx context.Context, coins storage.UnclaimedCoins
 	if left.Open, left.Quantity = open, decimal.Max(decimal.Zero, quantity.Sub(coins.Missing)); len(open) == 0 {
 		return nil
 	}
-	settings, err := app.db.Settings(ctx, coins.Symbol)
+	settings, err := app.db.Replicated.Settings(ctx, coins.Symbol)
 	if err == nil && !slices.ContainsFunc(settings.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off }) {
 		err = app.openManualBook(ctx, coins.Symbol) // so that the symbol has an owner with a lease
 	}

@@ -6,13 +6,13 @@ import (
 
 	"github.com/shopspring/decimal"
 
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
 // marketLimitWarnings returns a warning for each book of a symbol whose budget allows a position that is too large for one
 // market order. It calls prices only if the exchange limits the quantity of such orders.
-func (app *App) marketLimitWarnings(s storage.Settings, prices func() (map[string]decimal.Decimal, error)) (warnings []string) {
+func (app *App) marketLimitWarnings(s replicated.Settings, prices func() (map[string]decimal.Decimal, error)) (warnings []string) {
 	rules, err := app.symbols.Rules(s.Symbol)
 	if err != nil || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On }) {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Drain moves all symbols of a node to others. It gets none until Undrain.
@@ -31,7 +31,7 @@ func (app *App) setDraining(ctx context.Context, request api.NodeRequest, draini
 	m.Draining = draining
 	planned.Members[request.Node] = m
 	if !request.DryRun {
-		if err := app.changeMember(ctx, storage.MemberChange{Name: request.Node, Draining: &draining}); err != nil {
+		if err := app.changeMember(ctx, replicated.MemberChange{Name: request.Node, Draining: &draining}); err != nil {
 			return api.Plan{}, err
 		}
 	}
@@ -45,16 +45,16 @@ func (app *App) Remove(ctx context.Context, request api.NodeRequest) (api.Plan, 
 		return api.Plan{}, app.unknownNode(request.Node)
 	}
 	if len(planned.Members) == 1 {
-		return api.Plan{}, fmt.Errorf("%w: %s is the last member", storage.ErrConflict, request.Node)
+		return api.Plan{}, fmt.Errorf("%w: %s is the last member", replicated.ErrConflict, request.Node)
 	}
 	for _, m := range app.member.Members() {
 		if m.Name == request.Node && m.State == gossip.Alive {
-			return api.Plan{}, fmt.Errorf("%w: %s is alive: stop it first, or drain it to move its symbols away", storage.ErrConflict, request.Node)
+			return api.Plan{}, fmt.Errorf("%w: %s is alive: stop it first, or drain it to move its symbols away", replicated.ErrConflict, request.Node)
 		}
 	}
 	delete(planned.Members, request.Node)
 	if !request.DryRun {
-		if err := app.changeMember(ctx, storage.MemberChange{Name: request.Node, Remove: true, Time: app.micros()}); err != nil {
+		if err := app.changeMember(ctx, replicated.MemberChange{Name: request.Node, Remove: true, Time: app.micros()}); err != nil {
 			return api.Plan{}, err
 		}
 	}
@@ -65,10 +65,10 @@ func (app *App) Remove(ctx context.Context, request api.NodeRequest) (api.Plan, 
 func (app *App) Readmit(ctx context.Context, request api.NodeRequest) (api.Plan, error) {
 	if !app.member.State().Removed[request.Node] {
 		removed := slices.Sorted(maps.Keys(app.member.State().Removed))
-		return api.Plan{}, fmt.Errorf("%w: %q is not one of those removed, %v", storage.ErrUnknownNode, request.Node, removed)
+		return api.Plan{}, fmt.Errorf("%w: %q is not one of those removed, %v", replicated.ErrUnknownNode, request.Node, removed)
 	}
 	if !request.DryRun {
-		if err := app.changeMember(ctx, storage.MemberChange{Name: request.Node, Readmit: true}); err != nil {
+		if err := app.changeMember(ctx, replicated.MemberChange{Name: request.Node, Readmit: true}); err != nil {
 			return api.Plan{}, err
 		}
 	}
@@ -93,8 +93,8 @@ func (app *App) TransferLeader(ctx context.Context, request api.NodeRequest) (ap
 	return api.Plan{Moves: []api.Move{}}, nil
 }
 
-func (app *App) changeMember(ctx context.Context, change storage.MemberChange) error {
-	_, err := app.member.Change(ctx, storage.Command{Member: &change})
+func (app *App) changeMember(ctx context.Context, change replicated.MemberChange) error {
+	_, err := app.member.Change(ctx, replicated.Command{Member: &change})
 	return err
 }
 
@@ -108,12 +108,12 @@ func (app *App) checkTarget(node string) error {
 		return app.unknownNode(node)
 	}
 	if m.Draining {
-		return fmt.Errorf("%w: %s is being drained: undrain it first", storage.ErrConflict, node)
+		return fmt.Errorf("%w: %s is being drained: undrain it first", replicated.ErrConflict, node)
 	}
 	return nil
 }
 
 func (app *App) unknownNode(node string) error {
 	names := slices.Sorted(maps.Keys(app.member.State().Members))
-	return fmt.Errorf("%w: %q is not one of %v", storage.ErrUnknownNode, node, names)
+	return fmt.Errorf("%w: %q is not one of %v", replicated.ErrUnknownNode, node, names)
 }

@@ -8,7 +8,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/node/member"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Paths to which forwardToOwner sends requests.
@@ -28,7 +28,7 @@ func forwardToOwner[T any](ctx context.Context, app *App, symbol, path string, r
 	defer cancel()
 	switch owner := app.awaitOwner(ctx, symbol); {
 	case owner == "":
-		return answer, fmt.Errorf("%w: no node runs %s: look at 'hedgehog cluster status'", storage.ErrConflict, symbol)
+		return answer, fmt.Errorf("%w: no node runs %s: look at 'hedgehog cluster status'", replicated.ErrConflict, symbol)
 	case owner == app.config.Node:
 		answer, err = do(ctx)
 		if errors.Is(err, context.DeadlineExceeded) {

@@ -11,7 +11,7 @@ import (
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 )
@@ -117,7 +117,7 @@ func TestIssuesWithProtection(t *testing.T) {
 		{"exits off without any", plain, positionsOf(strategy.NoStopLoss, "", 1), unprotectedAfter, "", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			markets := map[string]*market{"XRPUSDT": {settings: storage.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{tt.book}}}}
+			markets := map[string]*protectionInputs{"XRPUSDT": {settings: replicated.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{tt.book}}}}
 			new(unprotected).update("", tt.open, start)
 			issues := protectionIssues(tt.open, markets, start+tt.after)
 			if tt.severity == "" {
@@ -143,8 +143,8 @@ func TestBuyingWithoutAStopLoss(t *testing.T) {
 	open[1].Orders = []strategy.Order{order(strategy.Open), order(strategy.Pending)}
 	for stopLoss, want := range map[string]int64{"0": 0, "0.05": 100} {
 		book.StopLoss = decimal.RequireFromString(stopLoss)
-		markets := map[string]*market{"XRPUSDT": {
-			settings: storage.Settings{Books: []strategy.Settings{book}}, rules: exchange.Symbol{QuoteAsset: "USDT"},
+		markets := map[string]*protectionInputs{"XRPUSDT": {
+			settings: replicated.Settings{Books: []strategy.Settings{book}}, rules: exchange.Symbol{QuoteAsset: "USDT"},
 		}}
 		if got := buyingUnprotected(open, markets)["USDT"]; !got.Equal(decimal.New(want, 0)) {
 			t.Errorf("with a stop-loss of %s, %s USDT could be bought without one, want %d", stopLoss, got, want)
@@ -169,7 +169,7 @@ func TestLastingFindingsAreOneIssueForEachSymbolAndKind(t *testing.T) {
 	}
 
 	open := positionsOf(strategy.Unprotected, "coins are missing", 1)
-	markets := map[string]*market{"XRPUSDT": {evidence: audit.Evidence{Findings: report.Lasting()}}}
+	markets := map[string]*protectionInputs{"XRPUSDT": {evidence: audit.Evidence{Findings: report.Lasting()}}}
 	if issues := protectionIssues(open, markets, now); len(issues) > 0 {
 		t.Errorf("further issues %+v, want none about the same", issues)
 	}

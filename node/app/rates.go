@@ -13,7 +13,7 @@ import (
 
 // Rates returns the prices in a currency of the assets in which profits were made and commissions were paid.
 func (app *App) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error) {
-	safety, err := app.db.RiskState(ctx)
+	safety, err := app.db.Replicated.RiskState(ctx)
 	if err != nil {
 		return api.Rates{}, err
 	}

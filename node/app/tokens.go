@@ -7,12 +7,12 @@ import (
 
 	"hedgehog/node/access"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Tokens returns the access tokens of the cluster, without their secrets.
 func (app *App) Tokens(ctx context.Context) ([]api.Token, error) {
-	state, err := app.db.ClusterState(ctx)
+	state, err := app.db.Replicated.ClusterState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (app *App) CreateToken(ctx context.Context, request api.NewToken) (api.Made
 	secret := access.NewToken()
 	made := api.Token{Name: request.Name, Role: request.Role, CreatedUS: now, ExpiresUS: request.ExpiresUS}
 	hash := access.HashOf(secret)
-	err := app.changeToken(ctx, hash, true, storage.TokenChange{
+	err := app.changeToken(ctx, hash, true, replicated.TokenChange{
 		Name: made.Name, Role: made.Role, Hash: hash, Created: now, Expires: made.ExpiresUS, By: app.callerName(ctx),
 	})
 	if err != nil {
@@ -43,7 +43,7 @@ func (app *App) CreateToken(ctx context.Context, request api.NewToken) (api.Made
 
 // RevokeToken revokes an access token.
 func (app *App) RevokeToken(ctx context.Context, name string) error {
-	state, err := app.db.ClusterState(ctx)
+	state, err := app.db.Replicated.ClusterState(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,15 +54,15 @@ func (app *App) RevokeToken(ctx context.Context, name string) error {
 		}
 	}
 	if hash == "" { // an empty name would be all of them
-		return fmt.Errorf("%w: %q: check the spelling", storage.ErrUnknownToken, name)
+		return fmt.Errorf("%w: %q: check the spelling", replicated.ErrUnknownToken, name)
 	}
-	return app.changeToken(ctx, hash, false, storage.TokenChange{Name: name, Revoke: true, By: app.callerName(ctx)})
+	return app.changeToken(ctx, hash, false, replicated.TokenChange{Name: name, Revoke: true, By: app.callerName(ctx)})
 }
 
 // RevokeAllTokens revokes all access tokens, for operators who have lost the last one. An operator
 // who can start a node has the cluster's secret, and so full access anyway.
 func (app *App) RevokeAllTokens(ctx context.Context) error {
-	result, err := app.member.Propose(ctx, storage.Command{Token: &storage.TokenChange{Revoke: true, By: "--revoke-tokens on " + app.config.Node}})
+	result, err := app.member.Propose(ctx, replicated.Command{Token: &replicated.TokenChange{Revoke: true, By: "--revoke-tokens on " + app.config.Node}})
 	switch {
 	case err == nil:
 		app.log.Warn("all tokens have been revoked, as --revoke-tokens asks: start the node without it next time", "revoked", result.Applied)
@@ -77,10 +77,10 @@ const tokenTimeout = 2 * time.Second
 
 // changeToken commits a change and waits until this node has applied it, which means that the
 // token with that hash is present or, if present is false, absent.
-func (app *App) changeToken(ctx context.Context, hash string, present bool, change storage.TokenChange) error {
+func (app *App) changeToken(ctx context.Context, hash string, present bool, change replicated.TokenChange) error {
 	ctx, cancel := app.member.Detach(ctx)
 	defer cancel()
-	if _, err := app.member.Propose(ctx, storage.Command{Token: &change}); err != nil {
+	if _, err := app.member.Propose(ctx, replicated.Command{Token: &change}); err != nil {
 		return err
 	}
 	// The change is committed, so a timeout is not an error.

@@ -8,7 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 	"hedgehog/strategy/manual"
@@ -25,17 +25,17 @@ const (
 
 // restoreState is what the cluster knows of the coins that a restore has left without a book. It is zero if there was none.
 type restoreState struct {
-	storage.Unclaimed
+	replicated.Unclaimed
 	generation int64 // of the cluster
 	searching  bool
 }
 
 func (app *App) restoreState(ctx context.Context) (restoreState, error) {
 	_, generation := app.member.Cluster()
-	if generation <= 1 || app.member.Version() < storage.EvidenceVersion {
+	if generation <= 1 || app.member.Version() < replicated.EvidenceVersion {
 		return restoreState{}, nil
 	}
-	found, err := app.db.Unclaimed(ctx)
+	found, err := app.db.Replicated.Unclaimed(ctx)
 	return restoreState{found, generation, app.unclaimed != nil && (found.Generation != generation || found.Final == 0)}, err
 }
 
@@ -63,14 +63,14 @@ func (app *App) isLost(ctx context.Context, ref exchange.OrderRef) bool {
 	if foreign != nil || err != nil || !restored.covers(ref.Symbol, id) {
 		return false
 	}
-	open, err := app.db.Positions(ctx, ref.Symbol, false)
+	open, err := app.db.Replicated.Positions(ctx, ref.Symbol, false)
 	return err == nil && !slices.ContainsFunc(open, func(p *strategy.Position) bool {
 		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == ref.ClientID })
 	})
 }
 
 // unclaimedWarnings returns a warning if a strategy trades a symbol with unclaimed coins.
-func (app *App) unclaimedWarnings(ctx context.Context, s storage.Settings) []string {
+func (app *App) unclaimedWarnings(ctx context.Context, s replicated.Settings) []string {
 	restored, _ := app.restoreState(ctx) // the overview reports the error
 	coins, ok := restored.Of(s.Symbol)
 	if !ok || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On && b.Book != manual.Name }) {
@@ -136,7 +136,7 @@ func (app *App) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (api.
 	if _, err := app.symbols.Settings(ctx, r.Symbol); err != nil {
 		return api.Claim{}, err
 	}
-	found, err := app.db.Unclaimed(ctx)
+	found, err := app.db.Replicated.Unclaimed(ctx)
 	if err != nil {
 		return api.Claim{}, err
 	}
@@ -146,7 +146,7 @@ func (app *App) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (api.
 	case !ok:
 		return api.Claim{}, &requestError{ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a book: 'hedgehog status' shows the symbols that have some", r.Symbol)}
 	case found.Generation != generation || found.Final == 0:
-		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", storage.ErrConflict)
+		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", replicated.ErrConflict)
 	case app.unclaimed == nil:
 		return api.Claim{}, errNoAccount
 	case !adopt && coins.Open == 0:
@@ -162,7 +162,7 @@ func (app *App) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (api.
 }
 
 // claimHere carries out a claim. The coins stay unclaimed until the last step, and each step can be repeated.
-func (app *App) claimHere(ctx context.Context, coins storage.UnclaimedCoins, adopt bool) (api.Claim, error) {
+func (app *App) claimHere(ctx context.Context, coins replicated.UnclaimedCoins, adopt bool) (api.Claim, error) {
 	rules, err := app.symbols.LastRules(ctx, coins.Symbol)
 	if err != nil {
 		return api.Claim{}, err
@@ -184,22 +184,22 @@ func (app *App) claimHere(ctx context.Context, coins storage.UnclaimedCoins, ado
 		if err := app.adopt(ctx, &claim, coins.Since); err != nil {
 			return api.Claim{}, err
 		}
-		safety, err := app.db.RiskState(ctx)
+		safety, err := app.db.Replicated.RiskState(ctx)
 		if err != nil {
 			return api.Claim{}, err
 		}
 		claim.Selling = claim.Position != nil && safety.Halt.Level == strategy.HaltSell
 	}
 	_, generation := app.member.Cluster()
-	_, err = app.member.Change(ctx, storage.Command{Unclaimed: &storage.UnclaimedChange{
-		Unclaimed: storage.Unclaimed{Generation: generation}, Ended: []string{coins.Symbol},
+	_, err = app.member.Change(ctx, replicated.Command{Unclaimed: &replicated.UnclaimedChange{
+		Unclaimed: replicated.Unclaimed{Generation: generation}, Ended: []string{coins.Symbol},
 	}})
 	return claim, err
 }
 
 // adopt opens the position of a claim for coins that were bought at a time, unless an earlier attempt has done so.
 func (app *App) adopt(ctx context.Context, claim *api.Claim, bought exchange.Micros) error {
-	stored, err := app.db.Positions(ctx, claim.Symbol, false)
+	stored, err := app.db.Replicated.Positions(ctx, claim.Symbol, false)
 	if err != nil {
 		return err
 	}
@@ -221,7 +221,7 @@ func (app *App) adopt(ctx context.Context, claim *api.Claim, bought exchange.Mic
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w: try again, or keep the coins with 'hedgehog position release %s'", storage.ErrConflict, err, claim.Symbol)
+		return fmt.Errorf("%w: %w: try again, or keep the coins with 'hedgehog position release %s'", replicated.ErrConflict, err, claim.Symbol)
 	}
 	claim.Position = opened
 	return nil

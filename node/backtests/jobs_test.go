@@ -39,7 +39,7 @@ func withCandles(t *testing.T) (*store, []exchange.Candle) {
 		candles = append(candles, exchange.Candle{Symbol: "XRPUSDT", Minutes: 15, StartTime: exchange.Micros(1_900_000+i) * quarter,
 			Open: open, High: decimal.Max(open, end), Low: decimal.Min(open, end), Close: end, Volume: decimal.New(100_000, 0), Trades: 9})
 	}
-	if _, err := s.PutCandles(t.Context(), candles); err != nil {
+	if _, err := s.Market.PutCandles(t.Context(), candles); err != nil {
 		t.Fatal(err)
 	}
 	return s, candles

@@ -21,6 +21,7 @@ import (
 	"hedgehog/node/backtests"
 	"hedgehog/node/worker"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 )
@@ -66,7 +67,7 @@ func newStore(t *testing.T, count int64, missing ...int64) *store {
 		}
 		trades = append(trades, trade)
 	}
-	if _, err := db.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
+	if _, err := db.Market.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
 		t.Fatal(err)
 	}
 	return &store{db, worker.NewPool(path)}
@@ -185,7 +186,7 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	}
 	b := await(t, r, added.ID)
 	var trades []exchange.Trade
-	err := s.TradeBatches(t.Context(), "XRPUSDT", storage.TradeRange{From: request.From, To: request.To}, func(page []exchange.Trade) error {
+	err := s.Market.TradeBatches(t.Context(), "XRPUSDT", market.TradeRange{From: request.From, To: request.To}, func(page []exchange.Trade) error {
 		trades = append(trades, page...)
 		return nil
 	})

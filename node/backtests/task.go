@@ -22,7 +22,7 @@ type Task struct {
 	Commission decimal.Decimal
 	Settings   strategy.Settings
 	Script     *strategy.Script // named by the settings; nil for a built-in strategy
-	From, To   exchange.Micros  // limits of the trade times, as in storage.TradeRange
+	From, To   exchange.Micros  // limits of the trade times, as in market.TradeRange
 	// Candles estimates the trades from stored candles.
 	Candles    bool
 	AllowHoles bool
@@ -76,8 +76,8 @@ func (t *Task) Load(ctx context.Context, db *storage.DB, print func(text string)
 	if s, err = t.Source(ctx, db); err != nil {
 		return c, s, err
 	}
-	limits, err := db.Limits(ctx)
-	c.Limits, c.Candles, c.CandleMinutes = &limits, db.ClosedCandles, s.Minutes
+	limits, err := db.Replicated.Limits(ctx)
+	c.Limits, c.Candles, c.CandleMinutes = &limits, db.Market.ClosedCandles, s.Minutes
 	return c, s, err
 }
 

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"hedgehog/node/member"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy/trader"
 )
 
@@ -143,7 +143,7 @@ func list(dir string, original func(name string) string) (files, partial []File,
 }
 
 // write writes a backup of the database into a directory.
-func write(ctx context.Context, dir string, h Header, db *storage.DB) error {
+func write(ctx context.Context, dir string, h Header, db *replicated.DB) error {
 	h.Format, h.Version, h.Time = format, version, h.Time.UTC().Truncate(time.Second)
 	path := filepath.Join(dir, h.Node+"-"+h.Time.Format(timeLayout)+suffix)
 	return member.WriteDurably(path, func(w io.Writer) error {
@@ -160,8 +160,8 @@ func write(ctx context.Context, dir string, h Header, db *storage.DB) error {
 
 // Read reads a backup into a database, whose replicated state it replaces. If it returns an error, the
 // database has not changed. It returns ErrDamaged if the backup cannot be read completely, and
-// storage.ErrNewerPeer if it comes from a newer release.
-func Read(ctx context.Context, path string, db *storage.DB) (Header, error) {
+// replicated.ErrNewerPeer if it comes from a newer release.
+func Read(ctx context.Context, path string, db *replicated.DB) (Header, error) {
 	h, err := read(ctx, path, db)
 	if err != nil {
 		return h, fmt.Errorf("backup %s: %w", path, err)
@@ -169,7 +169,7 @@ func Read(ctx context.Context, path string, db *storage.DB) (Header, error) {
 	return h, nil
 }
 
-func read(ctx context.Context, path string, db *storage.DB) (Header, error) {
+func read(ctx context.Context, path string, db *replicated.DB) (Header, error) {
 	var h Header
 	file, err := os.Open(path)
 	if err != nil {
@@ -188,11 +188,11 @@ func read(ctx context.Context, path string, db *storage.DB) (Header, error) {
 	case json.Unmarshal(line, &h) != nil || h.Format != format || h.Version < 1 || h.Cluster == "":
 		return h, fmt.Errorf("%w: it begins with %.100q", ErrDamaged, line)
 	case h.Version > version:
-		return h, fmt.Errorf("%w: install the newer release", storage.ErrNewerPeer)
+		return h, fmt.Errorf("%w: install the newer release", replicated.ErrNewerPeer)
 	}
 	damage := &failedRead{from: lines}
 	err = db.RestoreState(ctx, damage)
-	if damage.err != nil || errors.Is(err, storage.ErrCorruptSnapshot) {
+	if damage.err != nil || errors.Is(err, replicated.ErrCorruptSnapshot) {
 		err = fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	return h, err

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -35,7 +35,7 @@ type Config struct {
 // Writer writes backups of a node's copy of the replicated state.
 type Writer struct {
 	config  Config
-	db      *storage.DB
+	db      *replicated.DB
 	cluster func() (id string, generation int64)
 	log     *slog.Logger
 
@@ -44,7 +44,7 @@ type Writer struct {
 }
 
 // New returns a Writer. cluster returns the id of the cluster, "" before the node has joined one.
-func New(c Config, db *storage.DB, cluster func() (id string, generation int64), log *slog.Logger) *Writer {
+func New(c Config, db *replicated.DB, cluster func() (id string, generation int64), log *slog.Logger) *Writer {
 	return &Writer{config: c, db: db, cluster: cluster, log: log}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/node/backup"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 func open(t *testing.T) *storage.DB {
@@ -28,11 +29,11 @@ func open(t *testing.T) *storage.DB {
 // apply applies a command as the entry of the log with the index.
 func apply(t *testing.T, db *storage.DB, index uint64, symbol string) {
 	t.Helper()
-	data, err := storage.Command{Seed: []string{symbol}}.Encode()
+	data, err := replicated.Command{Seed: []string{symbol}}.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := db.ApplyEntries(t.Context(), []storage.Entry{{Index: index, Term: 1, Data: data}}); err != nil {
+	if _, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: index, Term: 1, Data: data}}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -50,7 +51,7 @@ func TestBackupsAreWrittenWhenTheStateChanges(t *testing.T) {
 			}
 			return len(files)
 		}
-		w := backup.New(backup.Config{Dir: dir, Node: "n-1", Every: time.Minute, Now: time.Now}, db,
+		w := backup.New(backup.Config{Dir: dir, Node: "n-1", Every: time.Minute, Now: time.Now}, db.Replicated,
 			func() (string, int64) { return "abcdefgh", 1 }, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
@@ -101,14 +102,14 @@ func TestBackupsAreWrittenWhenTheStateChanges(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := backup.Read(t.Context(), files[0].Path, restored)
+	h, err := backup.Read(t.Context(), files[0].Path, restored.Replicated)
 	if err != nil || h.Node != "n-1" || files[0].Node != "n-1" || h.Cluster != "abcdefgh" || !h.Time.Equal(files[0].Time) {
 		t.Errorf("read %+v, %v", h, err)
 	}
 	if info, err := os.Stat(files[0].Path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v; want mode 0600", info.Mode(), err)
 	}
-	if state, err := restored.ClusterState(t.Context()); err != nil || state.Index != 3 || len(state.Settings) < 2 {
+	if state, err := restored.Replicated.ClusterState(t.Context()); err != nil || state.Index != 3 || len(state.Settings) < 2 {
 		t.Errorf("restored %+v, %v", state, err)
 	}
 }
@@ -117,7 +118,7 @@ func TestBackupsAreWrittenWhenTheStateChanges(t *testing.T) {
 func writeBackup(t *testing.T, dir, node, cluster string, at time.Time, db *storage.DB) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := backup.New(backup.Config{Dir: dir, Node: node, Every: time.Minute, Now: func() time.Time { return at }}, db,
+		w := backup.New(backup.Config{Dir: dir, Node: node, Every: time.Minute, Now: func() time.Time { return at }}, db.Replicated,
 			func() (string, int64) { return cluster, 1 }, slog.New(slog.DiscardHandler))
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
@@ -143,7 +144,7 @@ func TestNodeThatWasDownDoesNotHaveTheLatestBackup(t *testing.T) {
 	writeBackup(t, dir, "current", "abcdefgh", at, current)
 	writeBackup(t, dir, "old", "abcdefgh", at.Add(time.Hour), old)
 	check("current")
-	if err := old.StartGeneration(t.Context(), 2); err != nil {
+	if err := old.Replicated.StartGeneration(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
 	writeBackup(t, dir, "recovered", "abcdexyz", at.Add(2*time.Hour), old)

@@ -2,7 +2,7 @@
 //
 // The leader runs a Chooser. It reads the daily candles of all symbols after midnight UTC and after each start of a
 // basket, applies the rule (package basket), and commits the result. The log refuses a choice that is outdated, so a
-// new leader simply chooses again. Everything else about baskets happens in the log: see storage.Basket.
+// new leader simply chooses again. Everything else about baskets happens in the log: see replicated.Basket.
 package baskets
 
 import (
@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy/basket"
 )
 
@@ -35,7 +35,7 @@ const (
 
 // Cluster is the replicated log.
 type Cluster interface {
-	Propose(ctx context.Context, c storage.Command) (storage.Result, error)
+	Propose(ctx context.Context, c replicated.Command) (replicated.Result, error)
 	// Changed returns a channel that is closed after the next change of the state.
 	Changed() <-chan struct{}
 }
@@ -53,7 +53,7 @@ type Exchange struct {
 
 // Chooser chooses the members of all baskets.
 type Chooser struct {
-	db       *storage.DB
+	db       *replicated.DB
 	cluster  Cluster
 	exchange Exchange
 	log      *slog.Logger
@@ -72,7 +72,7 @@ type candles struct {
 }
 
 // New returns a Chooser.
-func New(db *storage.DB, c Cluster, e Exchange, log *slog.Logger) *Chooser {
+func New(db *replicated.DB, c Cluster, e Exchange, log *slog.Logger) *Chooser {
 	return &Chooser{db: db, cluster: c, exchange: e, log: log, read: make(map[series]candles)}
 }
 
@@ -122,12 +122,12 @@ func (c *Chooser) chooseDue(ctx context.Context) (wait time.Duration, err error)
 	return wait, err
 }
 
-func (c *Chooser) choose(ctx context.Context, b *storage.BasketState, now exchange.Micros) error {
+func (c *Chooser) choose(ctx context.Context, b *replicated.BasketState, now exchange.Micros) error {
 	listed, err := c.exchange.Symbols()
 	if err != nil {
 		return err
 	}
-	choice := storage.BasketChoice{Name: b.Name(), Revision: b.Revision, Time: now}
+	choice := replicated.BasketChoice{Name: b.Name(), Revision: b.Revision, Time: now}
 	for _, symbol := range slices.Sorted(maps.Keys(b.Books)) {
 		if !slices.ContainsFunc(listed, func(s exchange.Symbol) bool { return s.Name == symbol }) {
 			choice.Delisted = append(choice.Delisted, symbol)
@@ -138,7 +138,7 @@ func (c *Chooser) choose(ctx context.Context, b *storage.BasketState, now exchan
 			return err
 		}
 	}
-	_, err = c.cluster.Propose(ctx, storage.Command{Choice: &choice})
+	_, err = c.cluster.Propose(ctx, replicated.Command{Choice: &choice})
 	if err == nil && b.On() {
 		c.log.Info("members of a basket chosen", "basket", b.Name(), "members", basket.In(choice.Ranking), "symbols", len(choice.Ranking))
 	}
@@ -146,7 +146,7 @@ func (c *Chooser) choose(ctx context.Context, b *storage.BasketState, now exchan
 }
 
 // rank applies the rule. It fails unless it has the candles of all symbols: a member without them would have to leave.
-func (c *Chooser) rank(ctx context.Context, b *storage.BasketState, listed []exchange.Symbol, now exchange.Micros) ([]basket.Choice, error) {
+func (c *Chooser) rank(ctx context.Context, b *replicated.BasketState, listed []exchange.Symbol, now exchange.Micros) ([]basket.Choice, error) {
 	account, _ := c.exchange.Account(ctx) // without permissions, all symbols are open to it
 	var markets []basket.Market
 	var closed []basket.Choice

@@ -19,6 +19,7 @@ import (
 	"hedgehog/node/baskets"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -49,8 +50,8 @@ func run(t *testing.T, test func(w *world)) {
 		defer db.Close()
 		time.Sleep(day / 2)
 		w := &world{t: t, db: db, volumes: map[string]int64{"A": 40, "B": 30, "C": 20, "D": 10}, statuses: make(map[string]string)}
-		w.must(storage.Command{Seed: []string{"A", "B", "C", "D"}})
-		w.start(storage.BasketChange{Top: new(2), Hold: new(1)})
+		w.must(replicated.Command{Seed: []string{"A", "B", "C", "D"}})
+		w.start(replicated.BasketChange{Top: new(2), Hold: new(1)})
 		test(w)
 	})
 }
@@ -59,40 +60,40 @@ func now() exchange.Micros { return exchange.MicrosOf(time.Now()) }
 
 func (w *world) Changed() <-chan struct{} { return w.changed.Wait() }
 
-func (w *world) Propose(ctx context.Context, c storage.Command) (storage.Result, error) {
+func (w *world) Propose(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 	data, err := c.Encode()
 	if err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	defer w.changed.Notify()
 	w.index++
-	results, err := w.db.ApplyEntries(ctx, []storage.Entry{{Index: w.index, Term: 1, Data: data}})
+	results, err := w.db.Replicated.ApplyEntries(ctx, []replicated.Entry{{Index: w.index, Term: 1, Data: data}})
 	if err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	return results[0], results[0].Err
 }
 
-func (w *world) must(c storage.Command) {
+func (w *world) must(c replicated.Command) {
 	w.t.Helper()
 	if _, err := w.Propose(w.t.Context(), c); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) start(c storage.BasketChange) {
+func (w *world) start(c replicated.BasketChange) {
 	w.t.Helper()
 	c.Name, c.Time = "grid", now()
-	w.must(storage.Command{Basket: &c})
+	w.must(replicated.Command{Basket: &c})
 }
 
 // open gives a symbol a position that uses 100.
 func (w *world) open(symbol string) {
-	w.must(storage.Command{Assign: []storage.Assignment{{Symbol: symbol, Node: "n1", Epoch: 1}}})
+	w.must(replicated.Command{Assign: []replicated.Assignment{{Symbol: symbol, Node: "n1", Epoch: 1}}})
 	cost := decimal.New(100, 0)
-	w.must(storage.Command{Step: &storage.StepChange{Node: "n1", Step: strategy.Step{
+	w.must(replicated.Command{Step: &replicated.StepChange{Node: "n1", Step: strategy.Step{
 		BookState: strategy.BookState{Symbol: symbol, Book: "grid", Epoch: 1, Revision: 1, NextNumber: 1,
 			Totals: strategy.Totals{Asset: "USDT", Positions: 1, Used: cost, Invested: cost, Cash: cost.Neg(), Held: decimal.New(10, 0)}},
 		Positions: []*strategy.Position{{Symbol: symbol, Book: "grid"}}, Price: decimal.New(11, 0),
@@ -142,7 +143,7 @@ func (w *world) lead() (stop func()) {
 	from := baskets.Exchange{Now: now, Symbols: w.symbols, Candles: w.candles,
 		Account: func(context.Context) (exchange.Account, error) { return exchange.Account{}, errors.New("no key") }}
 	var running sync.WaitGroup
-	running.Go(func() { _ = baskets.New(w.db, w, from, slog.New(slog.DiscardHandler)).Run(ctx) })
+	running.Go(func() { _ = baskets.New(w.db.Replicated, w, from, slog.New(slog.DiscardHandler)).Run(ctx) })
 	return func() {
 		cancel()
 		running.Wait()
@@ -154,8 +155,8 @@ func (w *world) after(d time.Duration, members, issue string) {
 	w.t.Helper()
 	time.Sleep(d)
 	synctest.Wait()
-	all, err := w.db.Baskets(w.t.Context())
-	ranking, rankingErr := w.db.Ranking(w.t.Context(), "grid")
+	all, err := w.db.Replicated.Baskets(w.t.Context())
+	ranking, rankingErr := w.db.Replicated.Ranking(w.t.Context(), "grid")
 	if err != nil || rankingErr != nil {
 		w.t.Fatal(err, rankingErr)
 	}
@@ -179,7 +180,7 @@ func TestMembersAreChosenAfterAStartAndAfterMidnight(t *testing.T) {
 		w.set(func() { w.volumes["B"] = 1 })
 		w.after(day/2-time.Second, "A waiting, B open", "")
 		w.after(10*time.Second, "A waiting, C waiting, B leaving", "")
-		w.start(storage.BasketChange{Without: &[]string{"A"}})
+		w.start(replicated.BasketChange{Without: &[]string{"A"}})
 		w.after(0, "C waiting, D waiting, A leaving, B leaving", "")
 		if w.requests != 8 {
 			w.t.Errorf("%d requests, want one for each symbol and day", w.requests)
@@ -230,7 +231,7 @@ func TestHaltedMembersStayAndNobodyJoins(t *testing.T) {
 
 func TestDelistedMemberLeavesWithAnAlert(t *testing.T) {
 	run(t, func(w *world) {
-		w.start(storage.BasketChange{Hold: new(2)})
+		w.start(replicated.BasketChange{Hold: new(2)})
 		defer w.lead()()
 		w.after(0, "A ready, B ready", "")
 		w.open("A")
@@ -246,9 +247,9 @@ func TestBasketSaysWhyOthersAreNotIn(t *testing.T) {
 		w.open("A")
 		w.set(func() { w.volumes["C"] = 35 })
 		w.after(day, "A open, B waiting", "")
-		all, _ := w.db.Baskets(w.t.Context())
-		ranking, _ := w.db.Ranking(w.t.Context(), "grid")
-		prices, _ := w.db.SymbolRisks(w.t.Context())
+		all, _ := w.db.Replicated.Baskets(w.t.Context())
+		ranking, _ := w.db.Replicated.Ranking(w.t.Context(), "grid")
+		prices, _ := w.db.Replicated.SymbolRisks(w.t.Context())
 		b := baskets.Describe(&all[0], ranking, prices)
 		var got []string
 		for _, c := range b.Others {
@@ -260,7 +261,7 @@ func TestBasketSaysWhyOthersAreNotIn(t *testing.T) {
 		if b.Open != 1 || b.Used.String() != "100" || b.Profit.String() != "10" || b.Unrealized.String() != "10" || time.Until(b.NextChoiceUS.Time()) != day/2 {
 			w.t.Errorf("basket %+v, want one place, 100 used, a profit of 10, and a choice at midnight", b)
 		}
-		w.start(storage.BasketChange{Without: &[]string{"A", "B", "C", "D"}})
+		w.start(replicated.BasketChange{Without: &[]string{"A", "B", "C", "D"}})
 		w.after(0, "A leaving, B leaving", "has no members")
 	})
 }

@@ -10,14 +10,14 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 	"hedgehog/strategy/risk"
 )
 
 // Describe returns a basket as users see it, given its latest choice and the latest prices by symbol.
-func Describe(b *storage.BasketState, ranking []basket.Choice, prices map[string]*risk.Symbol) api.Basket {
+func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[string]*risk.Symbol) api.Basket {
 	d := api.Basket{
 		Name: b.Name(), Status: api.BasketOff, Quote: b.Quote, Top: b.Top, Without: append([]string{}, b.Without...),
 		Hold: b.Hold, Open: b.Usage.Open, Budget: b.Settings.Budget, Used: b.Usage.Used, Full: b.Usage.Full(), Book: b.Book(),
@@ -66,7 +66,7 @@ func Describe(b *storage.BasketState, ranking []basket.Choice, prices map[string
 }
 
 // candidate returns a symbol of the ranking with the reason why it is no member.
-func candidate(b *storage.BasketState, c basket.Choice) api.BasketCandidate {
+func candidate(b *replicated.BasketState, c basket.Choice) api.BasketCandidate {
 	switch {
 	case slices.Contains(b.Members, c.Symbol), c.Reason != "":
 	case slices.Contains(b.Without, c.Symbol): // stopped since the choice
@@ -79,7 +79,7 @@ func candidate(b *storage.BasketState, c basket.Choice) api.BasketCandidate {
 	return api.BasketCandidate{Symbol: c.Symbol, Rank: c.Rank, Volume: c.Volume, Reason: c.Reason}
 }
 
-func state(b *storage.BasketState, symbol string) api.MemberState {
+func state(b *replicated.BasketState, symbol string) api.MemberState {
 	switch {
 	case slices.Contains(b.Delisted, symbol):
 		return api.MemberDelisted
@@ -106,7 +106,7 @@ const (
 )
 
 // Issues returns the problems of a basket, for the status and for alerts. Waiting for a place is none.
-func Issues(b *storage.BasketState, now exchange.Micros) (issues []api.Issue) {
+func Issues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue) {
 	add := func(symbol string, since exchange.Micros, format string, args ...any) {
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: IssueKind, Symbol: symbol, Since: since, Text: fmt.Sprintf(format, args...)})
 	}

@@ -187,7 +187,7 @@ func (c *Checker) reads() bool {
 
 // isIdle reports whether there is nothing to protect.
 func (c *Checker) isIdle(ctx context.Context, last *audit.Report) bool {
-	state, err := c.db.RiskState(ctx)
+	state, err := c.db.Replicated.RiskState(ctx)
 	if err != nil || len(last.Findings) > 0 {
 		return false
 	}
@@ -201,7 +201,7 @@ func (c *Checker) isIdle(ctx context.Context, last *audit.Report) bool {
 
 // isBehind reports whether a report of this node would be ignored, because its log is behind.
 func (c *Checker) isBehind(ctx context.Context, last *audit.Report, now exchange.Micros) bool {
-	applied, _, err := c.db.Applied(ctx)
+	applied, _, err := c.db.Replicated.Applied(ctx)
 	return err == nil && !(&audit.Report{Index: applied, Time: now, Next: now + audit.Every}).Supersedes(last)
 }
 
@@ -222,7 +222,7 @@ func (c *Checker) noteOutcome(now exchange.Micros, err error) {
 
 // check makes a reading and its report, which becomes the latest one. If all is set, it asks for the orders of all symbols.
 func (c *Checker) check(ctx context.Context, all bool) (*audit.Reading, *audit.Report, error) {
-	applied, _, err := c.db.Applied(ctx)
+	applied, _, err := c.db.Replicated.Applied(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

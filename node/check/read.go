@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 	"hedgehog/strategy/trader"
@@ -101,7 +101,7 @@ func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (
 // fewSymbols returns the symbols with a position, and those that had open orders in the latest reading. It returns nil if
 // they are too many to be requested one by one.
 func (c *Checker) fewSymbols(ctx context.Context) ([]string, error) {
-	risks, err := c.db.SymbolRisks(ctx)
+	risks, err := c.db.Replicated.SymbolRisks(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -131,11 +131,11 @@ func (c *Checker) market(ctx context.Context, r *audit.Reading, symbol string) (
 }
 
 func (c *Checker) readBooks(ctx context.Context, r *audit.Reading) error {
-	state, err := c.db.RiskState(ctx)
+	state, err := c.db.Replicated.RiskState(ctx)
 	if err != nil {
 		return err
 	}
-	states, positions, err := c.db.OpenBooks(ctx)
+	states, positions, err := c.db.Replicated.OpenBooks(ctx)
 	if err != nil {
 		return err
 	}
@@ -144,12 +144,12 @@ func (c *Checker) readBooks(ctx context.Context, r *audit.Reading) error {
 	for _, p := range positions {
 		byBook[key{p.Symbol, p.Book}] = append(byBook[key{p.Symbol, p.Book}], p)
 	}
-	version := storage.ClusterState{Version: c.cluster.Version()}
-	var settings storage.Settings
+	version := replicated.ClusterState{Version: c.cluster.Version()}
+	var settings replicated.Settings
 	for _, s := range states {
 		m, err := c.market(ctx, r, s.Symbol)
 		if err == nil && settings.Symbol != s.Symbol {
-			settings, err = c.db.Settings(ctx, s.Symbol)
+			settings, err = c.db.Replicated.Settings(ctx, s.Symbol)
 		}
 		if err != nil {
 			return err

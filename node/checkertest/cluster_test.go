@@ -15,6 +15,8 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node/checkertest"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/trader"
@@ -44,8 +46,8 @@ type testCluster struct {
 	epoch         int64
 	dbs           map[string]*storage.DB
 	paths         map[string]string
-	log           []storage.Entry
-	pendingWrites map[string]storage.Batch // by node
+	log           []replicated.Entry
+	pendingWrites map[string]market.Batch // by node
 }
 
 // bookSettings returns the settings of the books that trade the symbol.
@@ -76,7 +78,7 @@ func newTestCluster(tb testing.TB, seed uint64, partial bool) *testCluster {
 	c := &testCluster{
 		tb: tb, rules: rules, random: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), price: 5000,
 		settings: bookSettings(), states: make(map[string]strategy.BookState), positions: make(map[string]map[int64]*strategy.Position),
-		dbs: make(map[string]*storage.DB), paths: make(map[string]string), pendingWrites: make(map[string]storage.Batch),
+		dbs: make(map[string]*storage.DB), paths: make(map[string]string), pendingWrites: make(map[string]market.Batch),
 	}
 	c.record.cfg = checkertest.DefaultConfig([]exchange.Symbol{rules})
 	c.record.cfg.Budget, c.record.cfg.LogRecorded = c.settings[0].Budget, true
@@ -111,24 +113,24 @@ func (c *testCluster) openStores() {
 		c.tb.Cleanup(func() { _ = db.Close() }) // all data is already written
 		c.dbs[node] = db
 	}
-	c.commit(storage.Command{Seed: []string{symbol}})
+	c.commit(replicated.Command{Seed: []string{symbol}})
 }
 
 // commit appends a command to the log.
-func (c *testCluster) commit(command storage.Command) {
+func (c *testCluster) commit(command replicated.Command) {
 	c.tb.Helper()
 	data, err := command.Encode()
 	if err != nil {
 		c.tb.Fatal(err)
 	}
-	c.log = append(c.log, storage.Entry{Index: uint64(len(c.log) + 1), Term: 1, Data: data})
+	c.log = append(c.log, replicated.Entry{Index: uint64(len(c.log) + 1), Term: 1, Data: data})
 }
 
 // flush writes all committed and collected data to the databases.
 func (c *testCluster) flush() {
 	c.tb.Helper()
 	for name, db := range c.dbs {
-		results, err := db.ApplyEntries(c.tb.Context(), c.log)
+		results, err := db.Replicated.ApplyEntries(c.tb.Context(), c.log)
 		if err != nil {
 			c.tb.Fatalf("node %s: %v", name, err)
 		}
@@ -137,7 +139,7 @@ func (c *testCluster) flush() {
 				c.tb.Fatalf("node %s: entry %d: %v", name, i+1, r.Err)
 			}
 		}
-		if _, err := db.Write(c.tb.Context(), c.pendingWrites[name]); err != nil {
+		if _, err := db.Market.Write(c.tb.Context(), c.pendingWrites[name]); err != nil {
 			c.tb.Fatalf("node %s: %v", name, err)
 		}
 	}
@@ -152,7 +154,7 @@ func (c *testCluster) handOver(node string) {
 	c.step()
 	c.now = c.now.Add(time.Second)
 	c.node, c.epoch, c.client = node, c.epoch+1, sim.NewClient(c.engine, account, agent(node))
-	c.commit(storage.Command{Assign: []storage.Assignment{{Symbol: symbol, Node: node, Incarnation: 1, Epoch: c.epoch, Since: c.micros()}}})
+	c.commit(replicated.Command{Assign: []replicated.Assignment{{Symbol: symbol, Node: node, Incarnation: 1, Epoch: c.epoch, Since: c.micros()}}})
 	c.record.events = append(c.record.events, event{assigned: &assignment{c.micros(), node, uint64(c.epoch)}})
 	var updates []exchange.OrderUpdate
 	for _, o := range c.engine.AllOrders(account, symbol, sim.OrderQuery{Limit: 1000}) {
@@ -309,7 +311,7 @@ func (c *testCluster) performOne(b *trader.Book, a trader.Action) {
 
 func (c *testCluster) commitStep(step strategy.Step) {
 	c.tb.Helper()
-	c.commit(storage.Command{Step: &storage.StepChange{Node: c.node, Step: step}})
+	c.commit(replicated.Command{Step: &replicated.StepChange{Node: c.node, Step: step}})
 	c.record.events = append(c.record.events, event{step: &step})
 	c.states[step.Book] = step.BookState
 	if c.positions[step.Book] == nil {
@@ -344,7 +346,7 @@ func (c *testCluster) finish() runRecord {
 		b.Flush(c.micros())
 		c.perform(b)
 	}
-	c.commit(storage.Command{Watermarks: &storage.WatermarksChange{
+	c.commit(replicated.Command{Watermarks: &replicated.WatermarksChange{
 		Node: c.node, Epochs: map[string]int64{symbol: c.epoch}, Watermarks: map[string]int64{symbol: c.trade},
 	}})
 	c.flush()

@@ -104,7 +104,7 @@ func (db *Database) readTrades(ctx context.Context, tx *sql.Tx) error {
 	})
 }
 
-// decodeTrades decodes a block of trades. Its format is described in storage/block.go.
+// decodeTrades decodes a block of trades. Its format is described in storage/market/block.go.
 func decodeTrades(r io.ByteReader, trades []exchange.TradeEvent) error {
 	var err error
 	next := func() int64 {

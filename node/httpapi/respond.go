@@ -22,7 +22,7 @@ import (
 	"hedgehog/node/start"
 	"hedgehog/node/symbols"
 	"hedgehog/node/worker"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -68,14 +68,14 @@ var statuses = []struct {
 }{
 	{http.StatusNotFound, []error{
 		app.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoSearch, backtests.ErrNoTrades, backtests.ErrNoCandles,
-		storage.ErrUnknownSymbol, storage.ErrUnknownNode, storage.ErrUnknownToken,
+		replicated.ErrUnknownSymbol, replicated.ErrUnknownNode, replicated.ErrUnknownToken,
 	}},
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
 	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange}},
-	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, storage.ErrInvalid, storage.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
-	{http.StatusConflict, []error{storage.ErrConflict, storage.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
+	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
+	{http.StatusConflict, []error{replicated.ErrConflict, replicated.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
 	{http.StatusServiceUnavailable, []error{member.ErrNotReady, symbols.ErrNoInfo}},
 }

@@ -25,31 +25,32 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/imports"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 var now = time.Date(2026, time.March, 10, 0, 7, 0, 0, time.UTC)
 
 func ago(d time.Duration) exchange.Micros { return exchange.MicrosOf(now.Add(-d)) }
 
-// market has generated prices of three symbols. It fails requests that do not have low priority.
-type market struct {
+// generatedMarket has generated prices of three symbols. It fails requests that do not have low priority.
+type generatedMarket struct {
 	*sim.GeneratedMarket
 	blocked atomic.Bool // requests for candles never end
 }
 
-func (m *market) Rules(symbol string) (exchange.Symbol, error) {
+func (m *generatedMarket) Rules(symbol string) (exchange.Symbol, error) {
 	_, err := m.GeneratedMarket.TradesFrom(context.Background(), symbol, 0, 1)
 	return exchange.Symbol{}, err
 }
 
-func (m *market) TradesFrom(ctx context.Context, symbol string, id int64, limit int) ([]exchange.TradeEvent, error) {
+func (m *generatedMarket) TradesFrom(ctx context.Context, symbol string, id int64, limit int) ([]exchange.TradeEvent, error) {
 	if !exchange.LowPriority(ctx) {
 		return nil, errors.New("high priority")
 	}
 	return m.GeneratedMarket.TradesFrom(ctx, symbol, id, limit)
 }
 
-func (m *market) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
+func (m *generatedMarket) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
 	if !exchange.LowPriority(ctx) {
 		return nil, errors.New("high priority")
 	}
@@ -62,7 +63,7 @@ func (m *market) CandlesBefore(ctx context.Context, symbol string, minutes int, 
 type fixture struct {
 	*imports.Runner
 	db       *storage.DB
-	market   *market
+	market   *generatedMarket
 	dir      string
 	diskFull atomic.Bool
 }
@@ -74,7 +75,7 @@ func start(t *testing.T, archive string) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &fixture{market: &market{GeneratedMarket: generated}, dir: t.TempDir()}
+	f := &fixture{market: &generatedMarket{GeneratedMarket: generated}, dir: t.TempDir()}
 	if f.db, err = storage.Open(t.Context(), filepath.Join(f.dir, "hedgehog.db")); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +86,7 @@ func start(t *testing.T, archive string) *fixture {
 		return ""
 	}
 	config := imports.Config{DataDir: f.dir, Archive: archive, Unlimited: true, MaxFile: 1 << 20, DiskProblem: disk, Now: clock}
-	f.Runner = imports.New(config, f.db, f.market, f.market, slog.New(slog.DiscardHandler))
+	f.Runner = imports.New(config, f.db.Market, f.market, f.market, slog.New(slog.DiscardHandler))
 	ended := make(chan error)
 	go func() { ended <- f.Run(t.Context()) }()
 	t.Cleanup(func() {
@@ -114,9 +115,9 @@ func (f *fixture) ended(symbol string) api.Download {
 	panic("unreachable")
 }
 
-func (f *fixture) stored(t *testing.T, symbol string) storage.Range {
+func (f *fixture) stored(t *testing.T, symbol string) market.Range {
 	t.Helper()
-	ranges, err := f.db.Ranges(t.Context(), symbol)
+	ranges, err := f.db.Market.Ranges(t.Context(), symbol)
 	if err != nil || len(ranges) != 1 {
 		t.Fatalf("ranges %+v, %v; want one", ranges, err)
 	}
@@ -137,7 +138,7 @@ func TestDownloadStoresTheClosedCandlesOfThePeriod(t *testing.T) {
 		t.Errorf("stored %+v", r)
 	}
 	want, err := f.market.Candles(t.Context(), "XRPUSDT", 15, 2)
-	got, _, errStored := f.db.LastCandle(t.Context(), "XRPUSDT", 15)
+	got, _, errStored := f.db.Market.LastCandle(t.Context(), "XRPUSDT", 15)
 	if err != nil || errStored != nil || fmt.Sprint(got) != fmt.Sprint(want[0]) {
 		t.Errorf("last candle %v, %v; want %v, %v", got, errStored, want[0], err)
 	}
@@ -152,7 +153,7 @@ func TestDownloadOfTradesJoinsCollectedOnes(t *testing.T) {
 	}
 	f.mustStart(t, api.DownloadRequest{Symbol: "XRPUSDT", FromUS: ago(10 * time.Minute)})
 	for i := range collected {
-		if _, err := f.db.Write(t.Context(), storage.Batch{Trades: []*exchange.TradeEvent{&collected[i]}}); err != nil {
+		if _, err := f.db.Market.Write(t.Context(), market.Batch{Trades: []*exchange.TradeEvent{&collected[i]}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -277,7 +278,7 @@ func TestImportOfFiles(t *testing.T) {
 			t.Errorf("%+v: %s, %v\nwant %s", tt.query, got, err, tt.want)
 		}
 	}
-	if imported, err := f.db.HasImported(t.Context(), "BTCUSDT"); imported || err != nil {
+	if imported, err := f.db.Market.HasImported(t.Context(), "BTCUSDT"); imported || err != nil {
 		t.Errorf("imported candles keep the node from deleting old trades (%v)", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 var (
@@ -52,7 +52,7 @@ type Symbols interface {
 // Runner downloads and imports history. Its methods are safe for concurrent use.
 type Runner struct {
 	config   Config
-	db       *storage.DB
+	db       *market.DB
 	exchange Exchange
 	symbols  Symbols
 	log      *slog.Logger
@@ -65,7 +65,7 @@ type Runner struct {
 }
 
 // New returns a Runner, and removes an upload that a crash has left. Downloads begin when Run is called.
-func New(c Config, db *storage.DB, x Exchange, symbols Symbols, log *slog.Logger) *Runner {
+func New(c Config, db *market.DB, x Exchange, symbols Symbols, log *slog.Logger) *Runner {
 	r := &Runner{config: c, db: db, exchange: x, symbols: symbols, log: log, started: make(chan *download, maxDownloads), downloads: make(map[string]*download)}
 	_ = os.RemoveAll(r.uploadDir()) // Import tries again
 	return r

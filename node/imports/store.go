@@ -8,11 +8,11 @@ import (
 	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // Store implements history.ImportStore and history.TradeStore with the database.
-type Store struct{ *storage.DB }
+type Store struct{ *market.DB }
 
 // PutTrades stores trades and returns how many are new.
 func (s Store) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
@@ -28,7 +28,7 @@ func (s Store) PutAggTrades(ctx context.Context, symbol string, trades []exchang
 
 // PutImported records that a dump was imported.
 func (s Store) PutImported(ctx context.Context, d history.ImportedDump) error {
-	return s.DB.PutImported(ctx, storage.ImportedDump{Name: d.File, Sum: d.Sum, Symbol: d.Symbol,
+	return s.DB.PutImported(ctx, market.ImportedDump{Name: d.File, Sum: d.Sum, Symbol: d.Symbol,
 		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime})
 }
 
@@ -36,17 +36,17 @@ func (s Store) PutImported(ctx context.Context, d history.ImportedDump) error {
 func storedKind(kind dump.Kind) string {
 	switch kind {
 	case dump.AggTrades:
-		return storage.KindAggTrades
+		return market.KindAggTrades
 	case dump.Klines:
-		return storage.KindCandles
+		return market.KindCandles
 	default:
-		return storage.KindTrades
+		return market.KindTrades
 	}
 }
 
-// contradiction wraps storage.ErrContradiction in the error that the importer checks for.
+// contradiction wraps market.ErrContradiction in the error that the importer checks for.
 func contradiction(err error) error {
-	if errors.Is(err, storage.ErrContradiction) {
+	if errors.Is(err, market.ErrContradiction) {
 		return fmt.Errorf("%w: %w", history.ErrContradiction, err)
 	}
 	return err

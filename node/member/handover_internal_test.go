@@ -10,19 +10,19 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // leading is the log of a leader whose proposals are answered by propose.
 type leading struct {
 	Consensus
-	propose func(storage.Command) storage.Result
+	propose func(replicated.Command) replicated.Result
 }
 
 func (l leading) Leader() (consensus.Server, bool) { return consensus.Server{Name: "n1"}, true }
 
 func (l leading) Propose(_ context.Context, data []byte) (any, error) {
-	c, err := storage.DecodeCommand(data)
+	c, err := replicated.DecodeCommand(data)
 	if err != nil {
 		return nil, err
 	}
@@ -36,21 +36,21 @@ func (noPeers) Members() []gossip.Member { return nil }
 // The symbol used to stay where the controller had put it, although the command succeeded.
 func TestAHandOverIsRepeatedWhenTheSymbolHasGotAnOwnerMeanwhile(t *testing.T) {
 	m := New(Config{Name: "n1", Timings: Profiles()["local"]}, Environment{Now: time.Now}, nil, slog.New(slog.DiscardHandler))
-	var proposed []storage.Assignment
+	var proposed []replicated.Assignment
 	m.gossip = noPeers{}
-	m.consensus = leading{propose: func(c storage.Command) storage.Result {
+	m.consensus = leading{propose: func(c replicated.Command) replicated.Result {
 		proposed = append(proposed, c.Assign...)
 		if len(proposed) > 1 {
-			return storage.Result{Applied: len(c.Assign)}
+			return replicated.Result{Applied: len(c.Assign)}
 		}
 		m.state.Store(&cluster.State{Assignments: map[string]cluster.Assignment{"BTCUSDT": {Symbol: "BTCUSDT", Node: "n3", Epoch: 1}}})
 		m.changed.Notify()
-		return storage.Result{}
+		return replicated.Result{}
 	}}
 	if err := m.HandOver(t.Context(), []string{"BTCUSDT"}, "n2"); err != nil {
 		t.Fatal(err)
 	}
-	want := storage.Assignment{Symbol: "BTCUSDT", Node: "n3", Epoch: 1, Next: "n2"}
+	want := replicated.Assignment{Symbol: "BTCUSDT", Node: "n3", Epoch: 1, Next: "n2"}
 	if len(proposed) != 2 || !slices.Contains(proposed, want) {
 		t.Errorf("proposed %+v, want %+v after the first was refused", proposed, want)
 	}

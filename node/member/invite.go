@@ -8,7 +8,7 @@ import (
 
 	"hedgehog/cluster/gossip"
 	"hedgehog/cluster/invite"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -24,12 +24,12 @@ func (m *Member) Invite(uses int, expires time.Time) (invite.Token, error) {
 	m.secretsMu.Lock()
 	defer m.secretsMu.Unlock()
 	if m.config.LoopbackOnly {
-		return invite.Token{}, fmt.Errorf("%w: this node only accepts nodes on its own machine: run 'hedgehog cluster init' there, then restart it", storage.ErrConflict)
+		return invite.Token{}, fmt.Errorf("%w: this node only accepts nodes on its own machine: run 'hedgehog cluster init' there, then restart it", replicated.ErrConflict)
 	}
 	changed := m.saved
 	changed.Invitations = m.openInvitations()
 	if len(changed.Invitations) >= maxInvitations {
-		return invite.Token{}, fmt.Errorf("%w: %d join tokens are open already: wait until one expires", storage.ErrConflict, maxInvitations)
+		return invite.Token{}, fmt.Errorf("%w: %d join tokens are open already: wait until one expires", replicated.ErrConflict, maxInvitations)
 	}
 	invitation, token := invite.New(m.PeerAddress(), uses, expires)
 	changed.Invitations = append(changed.Invitations, invitation)
@@ -53,7 +53,7 @@ func (m *Member) admit(ctx context.Context, g invite.Guest) invite.Answer {
 		return invite.Answer{Refusal: reason}
 	}
 	if m.State().Removed[g.Node] {
-		if _, err := m.Change(ctx, storage.Command{Member: &storage.MemberChange{Name: g.Node, Readmit: true}}); err != nil {
+		if _, err := m.Change(ctx, replicated.Command{Member: &replicated.MemberChange{Name: g.Node, Readmit: true}}); err != nil {
 			return invite.Answer{Refusal: fmt.Sprintf("node %s was removed from the cluster and cannot be allowed again now: %v", g.Node, err)}
 		}
 	}

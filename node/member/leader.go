@@ -11,7 +11,7 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // leaderClient sends the agent's renewals to the leader.
@@ -56,7 +56,7 @@ func (m *Member) TransferLeadership(ctx context.Context, node string) error {
 		ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 		defer cancel()
 		if err := m.consensus.TransferLeadership(ctx, node); err != nil {
-			return fmt.Errorf("%w: %w", storage.ErrConflict, err)
+			return fmt.Errorf("%w: %w", replicated.ErrConflict, err)
 		}
 		return nil
 	}
@@ -84,15 +84,15 @@ func (l leaderLog) Verify(ctx context.Context, term uint64) error {
 const assignmentsPerCommand = 1000
 
 func (l leaderLog) Assign(ctx context.Context, term uint64, assignments []cluster.Assignment) error {
-	var rows []storage.Assignment
+	var rows []replicated.Assignment
 	for _, a := range assignments {
-		rows = append(rows, storage.Assignment{
+		rows = append(rows, replicated.Assignment{
 			Symbol: a.Symbol, Node: a.Node, Incarnation: a.Incarnation, Epoch: int64(a.Epoch), Since: exchange.MicrosOf(a.Since), Next: a.Next,
 		})
 	}
 	for batch := range slices.Chunk(rows, assignmentsPerCommand) {
 		// The state machine refuses it in another term.
-		if _, err := l.commit(ctx, storage.Command{Term: term, Assign: batch}); err != nil {
+		if _, err := l.commit(ctx, replicated.Command{Term: term, Assign: batch}); err != nil {
 			return fmt.Errorf("assign %d symbols: %w", len(batch), err)
 		}
 	}
@@ -106,7 +106,7 @@ func (m *Member) HandOver(ctx context.Context, symbols []string, node string) er
 		changed := m.Changed()
 		moves, applied := m.movesTo(node, symbols), 0
 		for batch := range slices.Chunk(moves, assignmentsPerCommand) {
-			result, err := m.Propose(ctx, storage.Command{Assign: batch})
+			result, err := m.Propose(ctx, replicated.Command{Assign: batch})
 			if err != nil {
 				return err
 			}
@@ -126,7 +126,7 @@ func (m *Member) HandOver(ctx context.Context, symbols []string, node string) er
 
 // movesTo returns the changed assignments of the symbols that neither are on the node nor
 // move there already.
-func (m *Member) movesTo(node string, symbols []string) []storage.Assignment {
+func (m *Member) movesTo(node string, symbols []string) []replicated.Assignment {
 	state := m.State()
 	var incarnation int64
 	for _, p := range m.Peers() {
@@ -134,19 +134,19 @@ func (m *Member) movesTo(node string, symbols []string) []storage.Assignment {
 			incarnation = p.Incarnation
 		}
 	}
-	var moves []storage.Assignment
+	var moves []replicated.Assignment
 	for _, name := range symbols {
 		a := state.Assignments[name]
 		switch {
 		case a.Node == node, a.Node != "" && a.Next == node:
 		case a.Node == "":
-			moves = append(moves, storage.Assignment{Symbol: name, Node: node, Incarnation: incarnation, Epoch: int64(a.Epoch) + 1, Since: m.micros()})
+			moves = append(moves, replicated.Assignment{Symbol: name, Node: node, Incarnation: incarnation, Epoch: int64(a.Epoch) + 1, Since: m.micros()})
 		default:
 			since := exchange.Micros(0)
 			if !a.Since.IsZero() {
 				since = exchange.MicrosOf(a.Since)
 			}
-			moves = append(moves, storage.Assignment{Symbol: name, Node: a.Node, Incarnation: a.Incarnation, Epoch: int64(a.Epoch), Since: since, Next: node})
+			moves = append(moves, replicated.Assignment{Symbol: name, Node: a.Node, Incarnation: a.Incarnation, Epoch: int64(a.Epoch), Since: since, Next: node})
 		}
 	}
 	return moves
@@ -154,7 +154,7 @@ func (m *Member) movesTo(node string, symbols []string) []storage.Assignment {
 
 func (l leaderLog) Register(ctx context.Context, peers []cluster.Peer) error {
 	for _, p := range peers {
-		_, err := l.commit(ctx, storage.Command{Member: &storage.MemberChange{
+		_, err := l.commit(ctx, replicated.Command{Member: &replicated.MemberChange{
 			Name: p.Name, Address: p.Address, Zone: p.Zone, Time: l.micros(),
 		}})
 		if err != nil {

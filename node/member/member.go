@@ -23,7 +23,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Member is a node's membership in its cluster. All methods may be called from any
@@ -31,7 +31,7 @@ import (
 type Member struct {
 	config  Config
 	env     Environment
-	db      *storage.DB
+	db      *replicated.DB
 	log     *slog.Logger
 	started time.Time
 	// incarnation identifies this run of the node: its start time in µs.
@@ -90,7 +90,7 @@ type Services struct {
 	// StateChanged is called after every change of the cluster's state before anything acts
 	// on it, one call at a time. Of the symbols, stored and changed have only those that may
 	// have changed. before is the whole state until then, nil at the start.
-	StateChanged func(stored storage.ClusterState, before, changed *cluster.State) error
+	StateChanged func(stored replicated.ClusterState, before, changed *cluster.State) error
 	// Leader tasks run while this node leads.
 	Leader []func(ctx context.Context) error
 	// Tasks run as long as the node can commit changes. Their errors are ignored.
@@ -101,7 +101,7 @@ type Services struct {
 const handOverTimeout = 10 * time.Second
 
 // New returns a Member that has not joined anything yet.
-func New(c Config, env Environment, db *storage.DB, log *slog.Logger) *Member {
+func New(c Config, env Environment, db *replicated.DB, log *slog.Logger) *Member {
 	now := env.Now()
 	m := &Member{
 		config: c, env: env, db: db, log: log, started: now, incarnation: now.UnixMicro(),
@@ -138,7 +138,7 @@ func (m *Member) Open(ctx context.Context, s Services) error {
 	m.meta = gossip.Meta{
 		Peer: port, Version: m.config.Version, Zone: m.config.Zone,
 		HTTP: m.config.advertisedAPI(port), ClusterID: id, Started: m.incarnation,
-		Commands: storage.CommandVersion, Profile: m.config.Timings.Profile,
+		Commands: replicated.CommandVersion, Profile: m.config.Timings.Profile,
 	}
 	m.gossip, err = m.env.OpenGossip(gossip.Config{
 		Name: m.config.Name, Bind: m.config.Bind, Advertise: m.config.Advertise,

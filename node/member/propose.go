@@ -13,7 +13,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Proposal is a command on its way to the leader.
@@ -23,11 +23,11 @@ type Proposal struct {
 
 // Outcome is the leader's answer to a Proposal.
 type Outcome struct {
-	Index    uint64             `json:"index,omitempty"`
-	Settings []storage.Settings `json:"settings,omitempty"`
-	Revision int64              `json:"revision,omitempty"`
-	Applied  int                `json:"applied"`
-	Refused  map[string]string  `json:"refused,omitempty"`
+	Index    uint64                `json:"index,omitempty"`
+	Settings []replicated.Settings `json:"settings,omitempty"`
+	Revision int64                 `json:"revision,omitempty"`
+	Applied  int                   `json:"applied"`
+	Refused  map[string]string     `json:"refused,omitempty"`
 	// Refusal is why the command changed nothing. Reason is its kind, a key of refusals.
 	Refusal string `json:"refusal,omitempty"`
 	Reason  string `json:"reason,omitempty"`
@@ -35,12 +35,12 @@ type Outcome struct {
 
 // refusals are the errors that keep their identity between nodes.
 var refusals = map[string]error{
-	"unknown symbol": storage.ErrUnknownSymbol,
-	"unknown node":   storage.ErrUnknownNode,
-	"unknown token":  storage.ErrUnknownToken,
-	"conflict":       storage.ErrConflict,
-	"refused":        storage.ErrInvalid,
-	"older peer":     storage.ErrOlderPeer,
+	"unknown symbol": replicated.ErrUnknownSymbol,
+	"unknown node":   replicated.ErrUnknownNode,
+	"unknown token":  replicated.ErrUnknownToken,
+	"conflict":       replicated.ErrConflict,
+	"refused":        replicated.ErrInvalid,
+	"older peer":     replicated.ErrOlderPeer,
 }
 
 // refusal is another node's refusal of a command.
@@ -79,13 +79,13 @@ const proposePause = 47 * time.Millisecond
 // Propose commits a command through the leader, wherever that is, and returns its result.
 // It tries again while there is no leader or the outcome of an attempt is unknown, until
 // ctx ends. The command takes effect at most once.
-func (m *Member) Propose(ctx context.Context, c storage.Command) (storage.Result, error) {
+func (m *Member) Propose(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 	if err := m.checkKnown(c.Version()); err != nil {
-		return storage.Result{}, err // an older leader could not say so
+		return replicated.Result{}, err // an older leader could not say so
 	}
 	key, err := m.idempotencyKey(c)
 	if err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	c.ProposalID = key
 	for {
@@ -94,7 +94,7 @@ func (m *Member) Propose(ctx context.Context, c storage.Command) (storage.Result
 			return result, err
 		}
 		if exchange.Sleep(ctx, proposePause) != nil {
-			return storage.Result{}, fmt.Errorf("%w: %w", ErrNotReady, err)
+			return replicated.Result{}, fmt.Errorf("%w: %w", ErrNotReady, err)
 		}
 	}
 }
@@ -104,7 +104,7 @@ const applyTimeout = time.Second
 
 // Change commits a command like Propose, and goes on when its caller goes away, as Detach describes. It
 // returns when this node has applied the command, too, so that the caller can read the change here.
-func (m *Member) Change(ctx context.Context, c storage.Command) (storage.Result, error) {
+func (m *Member) Change(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 	ctx, cancel := m.Detach(ctx)
 	defer cancel()
 	result, err := m.Propose(ctx, c)
@@ -129,7 +129,7 @@ func (m *Member) Change(ctx context.Context, c storage.Command) (storage.Result,
 // idempotencyKey identifies a command by this run of the node, the time and its content.
 // A counter would depend on which of several goroutines comes first, and the simulation
 // has to be repeatable.
-func (m *Member) idempotencyKey(c storage.Command) (string, error) {
+func (m *Member) idempotencyKey(c replicated.Command) (string, error) {
 	data, err := c.Encode()
 	if err != nil {
 		return "", err
@@ -139,11 +139,11 @@ func (m *Member) idempotencyKey(c storage.Command) (string, error) {
 	return fmt.Sprintf("%s/%d/%d/%x", m.config.Name, m.incarnation, m.env.Now().Sub(m.started), content.Sum64()), nil
 }
 
-func (m *Member) proposeOnce(ctx context.Context, c storage.Command) (storage.Result, error) {
+func (m *Member) proposeOnce(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 	leader, ok := m.consensus.Leader()
 	switch {
 	case !ok:
-		return storage.Result{}, ErrNoLeader
+		return replicated.Result{}, ErrNoLeader
 	case leader.Name == m.config.Name:
 		// It ends when this node loses its leadership. A shorter timeout would repeat changes of many
 		// symbols again and again on a busy machine.
@@ -151,25 +151,25 @@ func (m *Member) proposeOnce(ctx context.Context, c storage.Command) (storage.Re
 	}
 	data, err := c.Encode()
 	if err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	// A leader that does not answer within a lease is no leader any more.
 	ctx, cancel := context.WithTimeout(ctx, m.config.Timings.Lease.Lease)
 	defer cancel()
 	var o Outcome
 	if err := m.Post(ctx, leader.Name, ProposePath, Proposal{Command: data}, &o); err != nil {
-		return storage.Result{}, fmt.Errorf("%w: %w", errLeaderUnreachable, err)
+		return replicated.Result{}, fmt.Errorf("%w: %w", errLeaderUnreachable, err)
 	}
 	if o.Refusal != "" {
-		return storage.Result{}, &refusal{text: o.Refusal, reason: refusals[o.Reason]}
+		return replicated.Result{}, &refusal{text: o.Refusal, reason: refusals[o.Reason]}
 	}
-	return storage.Result{Index: o.Index, Settings: o.Settings, Revision: o.Revision, Applied: o.Applied, Refused: o.Refused}, nil
+	return replicated.Result{Index: o.Index, Settings: o.Settings, Revision: o.Revision, Applied: o.Applied, Refused: o.Refused}, nil
 }
 
 // AnswerProposal commits the proposal of another node. This node has to lead. An Outcome with a
 // Refusal is no error.
 func (m *Member) AnswerProposal(ctx context.Context, p Proposal) (Outcome, error) {
-	command, err := storage.DecodeCommand(p.Command)
+	command, err := replicated.DecodeCommand(p.Command)
 	if err != nil {
 		return Outcome{}, fmt.Errorf("command: %w", err)
 	}
@@ -186,29 +186,29 @@ func (m *Member) AnswerProposal(ctx context.Context, p Proposal) (Outcome, error
 }
 
 // commit commits a command on this node, which has to lead.
-func (m *Member) commit(ctx context.Context, c storage.Command) (storage.Result, error) {
+func (m *Member) commit(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 	if err := m.checkKnown(c.Version()); err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	data, err := c.Encode()
 	if err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	applied, err := m.consensus.Propose(ctx, data)
 	if err != nil {
-		return storage.Result{}, err
+		return replicated.Result{}, err
 	}
 	switch a := applied.(type) {
-	case storage.Result:
+	case replicated.Result:
 		return a, a.Err
 	case error:
-		return storage.Result{}, a
+		return replicated.Result{}, a
 	default:
-		return storage.Result{}, fmt.Errorf("a command was answered with %T", applied)
+		return replicated.Result{}, fmt.Errorf("a command was answered with %T", applied)
 	}
 }
 
-// checkKnown returns storage.ErrOlderPeer unless all members know commands of the version. A member that
+// checkKnown returns replicated.ErrOlderPeer unless all members know commands of the version. A member that
 // does not would stop when it reads one, also after a restart.
 func (m *Member) checkKnown(version int) error {
 	if version <= max(1, m.Version()) { // also members that gossip has not seen since this node started
@@ -220,7 +220,7 @@ func (m *Member) checkKnown(version int) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.State().Members)) {
 		if known[name] < version {
-			return fmt.Errorf("%w: upgrade node %s, or remove it with 'hedgehog cluster remove %[2]s'", storage.ErrOlderPeer, name)
+			return fmt.Errorf("%w: upgrade node %s, or remove it with 'hedgehog cluster remove %[2]s'", replicated.ErrOlderPeer, name)
 		}
 	}
 	return nil

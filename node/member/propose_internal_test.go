@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // slowLeader is the consensus of a leader that takes a while to apply a command.
@@ -26,7 +26,7 @@ func (l *slowLeader) Propose(ctx context.Context, _ []byte) (any, error) {
 	if exchange.Sleep(ctx, l.takes) != nil {
 		return nil, consensus.ErrUnknownOutcome
 	}
-	return storage.Result{Applied: 1}, nil
+	return replicated.Result{Applied: 1}, nil
 }
 
 // The leader used to repeat a change that took longer than a lease, until the change failed.
@@ -37,7 +37,7 @@ func TestLeaderProposesASlowChangeOnce(t *testing.T) {
 		m.consensus = leader
 		ctx, cancel := context.WithTimeout(t.Context(), changeTimeout)
 		defer cancel()
-		result, err := m.Propose(ctx, storage.Command{Seed: []string{"XRPETH"}})
+		result, err := m.Propose(ctx, replicated.Command{Seed: []string{"XRPETH"}})
 		if err != nil || result.Applied != 1 || leader.proposals != 1 {
 			t.Errorf("%+v, %v after %d proposals, want success after one", result, err, leader.proposals)
 		}

@@ -14,7 +14,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // The steps of a rotation of the cluster's secret, on every node. The leader begins a step when
@@ -57,7 +57,7 @@ func (m *Member) AnswerSecretChange(ctx context.Context, c SecretChange) (struct
 func (m *Member) changeSecret(c SecretChange) error {
 	secret, err := peer.ParseSecret(c.Secret)
 	if err != nil {
-		return fmt.Errorf("%w: %w", storage.ErrInvalid, err)
+		return fmt.Errorf("%w: %w", replicated.ErrInvalid, err)
 	}
 	if term := m.consensus.Term(); term != c.Term {
 		return fmt.Errorf("%w in term %d: this node is in term %d", cluster.ErrNotLeader, c.Term, term)
@@ -77,7 +77,7 @@ func (m *Member) changeSecret(c SecretChange) error {
 	case c.Step == secretOnly && known:
 		changed.Secrets, changed.Invitations = []peer.Secret{secret}, nil
 	default:
-		return fmt.Errorf("%w: step %q of a change of the secret does not fit: %d secrets, known %t", storage.ErrConflict, c.Step, len(m.secrets), known)
+		return fmt.Errorf("%w: step %q of a change of the secret does not fit: %d secrets, known %t", replicated.ErrConflict, c.Step, len(m.secrets), known)
 	}
 	if err := m.updateSaved(changed); err != nil {
 		return err
@@ -98,7 +98,7 @@ func (m *Member) RotateSecret(ctx context.Context) (api.Rotation, error) {
 		return done, m.Post(ctx, leader.Name, "/api/v1/cluster/rotate-secret", struct{}{}, &done)
 	}
 	if !m.rotating.TryLock() {
-		return api.Rotation{}, fmt.Errorf("%w: the secret is being replaced already", storage.ErrConflict)
+		return api.Rotation{}, fmt.Errorf("%w: the secret is being replaced already", replicated.ErrConflict)
 	}
 	defer m.rotating.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rotationTimeout)
@@ -110,7 +110,7 @@ func (m *Member) RotateSecret(ctx context.Context) (api.Rotation, error) {
 	}
 	r := rotation{Member: m, term: m.consensus.Term(), secret: secret, members: make(map[string]bool)}
 	if err := r.run(ctx); err != nil {
-		return api.Rotation{}, fmt.Errorf("%w: the old secret is still valid on some nodes: run the command again: %w", storage.ErrConflict, err)
+		return api.Rotation{}, fmt.Errorf("%w: the old secret is still valid on some nodes: run the command again: %w", replicated.ErrConflict, err)
 	}
 	done := api.Rotation{Nodes: slices.Sorted(maps.Keys(r.members)), Missing: []string{}}
 	for _, name := range slices.Sorted(maps.Keys(m.State().Members)) {

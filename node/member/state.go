@@ -8,13 +8,13 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // StateMachine applies the replicated log to the database. It implements
 // consensus.StateMachine, whose methods have no context: what is committed has to be
 // applied.
-type StateMachine struct{ DB *storage.DB }
+type StateMachine struct{ DB *replicated.DB }
 
 // ApplyBatch applies committed commands in one transaction.
 func (m StateMachine) ApplyBatch(commands []consensus.Command) []any {
@@ -23,9 +23,9 @@ func (m StateMachine) ApplyBatch(commands []consensus.Command) []any {
 }
 
 func (m StateMachine) apply(commands []consensus.Command) ([]any, error) {
-	entries := make([]storage.Entry, len(commands))
+	entries := make([]replicated.Entry, len(commands))
 	for i, c := range commands {
-		entries[i] = storage.Entry{Index: c.Index, Term: c.Term, Data: c.Data}
+		entries[i] = replicated.Entry{Index: c.Index, Term: c.Term, Data: c.Data}
 	}
 	answers := make([]any, len(commands))
 	results, err := m.DB.ApplyEntries(context.Background(), entries)
@@ -69,9 +69,9 @@ type replica struct {
 // ApplyBatch applies committed commands in one transaction and updates the node's state.
 func (r replica) ApplyBatch(commands []consensus.Command) []any {
 	answers, err := r.apply(commands)
-	var changed storage.Scope
+	var changed replicated.Scope
 	for i, a := range answers {
-		if result, ok := a.(storage.Result); ok {
+		if result, ok := a.(replicated.Result); ok {
 			changed.All = changed.All || result.Scope.All
 			changed.Symbols = append(changed.Symbols, result.Scope.Symbols...)
 			r.member.logTokens(commands[i].Data, result.Tokens)
@@ -90,11 +90,11 @@ func (r replica) ApplyBatch(commands []consensus.Command) []any {
 }
 
 // logTokens logs the tokens that a committed command has created or revoked.
-func (m *Member) logTokens(command []byte, changed []storage.Token) {
+func (m *Member) logTokens(command []byte, changed []replicated.Token) {
 	if len(changed) == 0 {
 		return
 	}
-	c, err := storage.DecodeCommand(command)
+	c, err := replicated.DecodeCommand(command)
 	if err != nil || c.Token == nil {
 		return // it would not have been applied
 	}
@@ -154,7 +154,7 @@ func merged[V any](all, changes map[string]V) map[string]V {
 }
 
 // stateOf converts the stored state.
-func stateOf(s storage.ClusterState) *cluster.State {
+func stateOf(s replicated.ClusterState) *cluster.State {
 	state := &cluster.State{
 		Index:       s.Index,
 		Members:     make(map[string]cluster.Member, len(s.Members)),

@@ -11,14 +11,14 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/cluster/lease"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Name returns the node's name.
 func (m *Member) Name() string { return m.config.Name }
 
 // Cluster returns the id of the cluster, "" before the node has joined one, and the generation of its
-// state: see storage.ClusterState.
+// state: see replicated.ClusterState.
 func (m *Member) Cluster() (id string, generation int64) {
 	if known := m.id.Load(); known != nil {
 		id = *known
@@ -106,7 +106,7 @@ func (m *Member) peerAddress(name string) (string, error) {
 			return member.Meta.Peer, nil
 		}
 	}
-	return "", fmt.Errorf("%w: %q", storage.ErrUnknownNode, name)
+	return "", fmt.Errorf("%w: %q", replicated.ErrUnknownNode, name)
 }
 
 // Broadcast tells any number of goroutines that something has changed. Its zero value is

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // upgradePause is the time after a failed attempt to raise the cluster's version.
 const upgradePause = 1100 * time.Millisecond
 
-// Version returns the version of the commands' effects that is in force in the cluster; see storage.UpgradeChange.
+// Version returns the version of the commands' effects that is in force in the cluster; see replicated.UpgradeChange.
 func (m *Member) Version() int { return int(m.version.Load()) }
 
 // AllKnow reports whether all members know the commands of a version, which may not be in force yet.
@@ -21,13 +21,13 @@ func (m *Member) AllKnow(version int) bool { return m.checkKnown(version) == nil
 func (m *Member) upgrade(ctx context.Context) {
 	for {
 		changed := m.Changed()
-		if m.Version() >= storage.CommandVersion {
+		if m.Version() >= replicated.CommandVersion {
 			return
 		}
-		if len(m.State().Members) > 0 && m.AllKnow(storage.CommandVersion) {
-			_, err := m.commit(ctx, storage.Command{Upgrade: &storage.UpgradeChange{Version: storage.CommandVersion}})
+		if len(m.State().Members) > 0 && m.AllKnow(replicated.CommandVersion) {
+			_, err := m.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: replicated.CommandVersion}})
 			if err == nil {
-				m.log.Info("the cluster has been upgraded", "version", storage.CommandVersion)
+				m.log.Info("the cluster has been upgraded", "version", replicated.CommandVersion)
 				return
 			}
 			if exchange.Sleep(ctx, upgradePause) != nil {

@@ -7,7 +7,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/gossip"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // fixedGossip knows these nodes.
@@ -48,7 +48,7 @@ func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 			m := &Member{gossip: fixedGossip{members: test.members}}
 			m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n1": {}, "n2": {}}})
 			err := m.checkKnown(test.version)
-			if allowed := test.older == ""; allowed != (err == nil) || !allowed && (!errors.Is(err, storage.ErrOlderPeer) || !strings.Contains(err.Error(), "upgrade node "+test.older)) {
+			if allowed := test.older == ""; allowed != (err == nil) || !allowed && (!errors.Is(err, replicated.ErrOlderPeer) || !strings.Contains(err.Error(), "upgrade node "+test.older)) {
 				t.Errorf("got %v, want an error about %q", err, test.older)
 			}
 		})

@@ -8,7 +8,8 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
 
@@ -22,7 +23,7 @@ type Snapshot struct {
 
 	Cluster  Cluster
 	Exchange Exchange
-	Database storage.Stats
+	Database sqlite.Stats
 	Bus      bus.Stats // the bus on which the node's own parts publish
 	Watched  bus.Stats // the bus with events of all nodes, for clients that watch topics
 	Peers    []forward.PeerStats
@@ -70,5 +71,5 @@ type Symbol struct {
 	Trading         bool             // a trader runs
 	LastOrderFailed bool             // the latest order could not be placed
 	Restarts        map[string]int64 // number of restarts by the name of the running part
-	Earnings        storage.Earnings
+	Earnings        replicated.Earnings
 }

@@ -11,7 +11,7 @@ import (
 // ended, or to one from before the first that is stored. A book takes over the others: that release has sent orders
 // before it stored them.
 func (r *Runner) endedB596399(ctx context.Context, b *trader.Book, symbol string) (func(clientID string) bool, error) {
-	positions, err := r.db.Positions(ctx, symbol, false)
+	positions, err := r.db.Replicated.Positions(ctx, symbol, false)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -47,7 +47,7 @@ func (r *Runner) RefreshCommissions(ctx context.Context) error {
 // outdatedCommission returns the first of the symbols whose commission rates are missing or older
 // than a day, or "". It skips symbols until their time in next, and updates that.
 func (r *Runner) outdatedCommission(ctx context.Context, symbols []string, next map[string]time.Time) (string, error) {
-	var stored map[string]storage.Commission
+	var stored map[string]replicated.Commission
 	now := r.config.Now()
 	for _, symbol := range symbols {
 		if now.Before(next[symbol]) {
@@ -55,7 +55,7 @@ func (r *Runner) outdatedCommission(ctx context.Context, symbols []string, next 
 		}
 		if stored == nil {
 			var err error
-			if stored, err = r.db.Commissions(ctx); err != nil {
+			if stored, err = r.db.Replicated.Commissions(ctx); err != nil {
 				return "", err
 			}
 		}
@@ -75,20 +75,20 @@ func (r *Runner) refreshCommission(ctx context.Context, symbol string) error {
 	if err != nil {
 		return err
 	}
-	_, err = r.member.Propose(ctx, storage.Command{Commission: &rates})
+	_, err = r.member.Propose(ctx, replicated.Command{Commission: &rates})
 	return err
 }
 
 // readCommission reads a symbol's rates from the exchange, once in commissionAge: each read costs 20 of the request weight,
 // and each new trader and RefreshCommissions ask for them.
-func (r *Runner) readCommission(ctx context.Context, symbol string) (storage.Commission, error) {
+func (r *Runner) readCommission(ctx context.Context, symbol string) (replicated.Commission, error) {
 	if known, ok := r.commissionsRead.Load(symbol); ok {
-		if rates := known.(storage.Commission); r.config.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge {
+		if rates := known.(replicated.Commission); r.config.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge {
 			return rates, nil
 		}
 	}
 	commission, err := r.client.Commission(ctx, symbol)
-	rates := storage.Commission{Commission: commission, ReadTime: exchange.MicrosOf(r.config.Now())}
+	rates := replicated.Commission{Commission: commission, ReadTime: exchange.MicrosOf(r.config.Now())}
 	if err == nil {
 		r.commissionsRead.Store(symbol, rates)
 	}

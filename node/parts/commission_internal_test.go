@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // newStoringRunner returns a Runner with a database, and a function that stores commission rates in it.
@@ -25,12 +26,12 @@ func newStoringRunner(t *testing.T) (r *Runner, put func(exchange.Commission)) {
 	r.db = db
 	return r, func(c exchange.Commission) {
 		t.Helper()
-		command, err := storage.Command{Commission: &storage.Commission{Commission: c, ReadTime: exchange.MicrosOf(r.config.Now())}}.Encode()
+		command, err := replicated.Command{Commission: &replicated.Commission{Commission: c, ReadTime: exchange.MicrosOf(r.config.Now())}}.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
 		index++
-		if _, err := db.ApplyEntries(t.Context(), []storage.Entry{{Index: index, Term: 1, Data: command}}); err != nil {
+		if _, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: index, Term: 1, Data: command}}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -32,28 +33,28 @@ func TestCoinsOfOneBookAreNoFreeMoneyForAnother(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if err := db.PutRules(t.Context(), []exchange.Symbol{
+	if err := db.Market.PutRules(t.Context(), []exchange.Symbol{
 		{Name: "BTCUSDT", BaseAsset: "BTC", QuoteAsset: "USDT"}, {Name: "ETHBTC", BaseAsset: "ETH", QuoteAsset: "BTC"},
 		{Name: "XRPETH", BaseAsset: "XRP", QuoteAsset: "ETH"}, {Name: "XRPUSDT", BaseAsset: "XRP", QuoteAsset: "USDT"},
 	}); err != nil {
 		t.Fatal(err)
 	}
-	holds := func(symbol, asset string, quantity int64) storage.Command {
+	holds := func(symbol, asset string, quantity int64) replicated.Command {
 		totals := strategy.Totals{Asset: asset, Held: decimal.NewFromInt(quantity)}
-		return storage.Command{Step: &storage.StepChange{Node: "n1", Step: strategy.Step{
+		return replicated.Command{Step: &replicated.StepChange{Node: "n1", Step: strategy.Step{
 			BookState: strategy.BookState{Symbol: symbol, Book: "naive", Epoch: 1, Revision: 1, Totals: totals},
 		}}}
 	}
-	for i, c := range []storage.Command{
-		{Assign: []storage.Assignment{{Symbol: "BTCUSDT", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}, {Symbol: "ETHBTC", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}}},
-		{Assign: []storage.Assignment{{Symbol: "XRPUSDT", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}}},
+	for i, c := range []replicated.Command{
+		{Assign: []replicated.Assignment{{Symbol: "BTCUSDT", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}, {Symbol: "ETHBTC", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}}},
+		{Assign: []replicated.Assignment{{Symbol: "XRPUSDT", Node: "n1", Incarnation: 1, Epoch: 1, Since: 1}}},
 		holds("XRPUSDT", "USDT", 7), holds("BTCUSDT", "USDT", 2), holds("ETHBTC", "BTC", 1),
 	} {
 		data, err := c.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
-		results, err := db.ApplyEntries(t.Context(), []storage.Entry{{Index: uint64(i + 1), Term: 1, Data: data}})
+		results, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: uint64(i + 1), Term: 1, Data: data}})
 		if err != nil || results[0].Err != nil {
 			t.Fatal(err, results)
 		}

@@ -10,7 +10,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // partCopyOrders is the name of the part that copyOrdersPart returns.
@@ -101,7 +101,7 @@ func (w wantedOrders) Write(ctx context.Context, b collector.Batch) error {
 }
 
 // storesOrders reports whether a node stores the orders of a symbol. It always does if it would trade the symbol.
-func storesOrders(s storage.Settings, mayTrade bool) bool {
+func storesOrders(s replicated.Settings, mayTrade bool) bool {
 	return s.Collecting.Orders || len(tradedBooks(s, mayTrade)) > 0
 }
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // idsRestarted handles a reset of the exchange, after which trade ids start again and all orders are
@@ -16,7 +16,7 @@ import (
 //
 // If the stored trades are from another exchange, idsRestarted deletes nothing and returns an error.
 func (r *Runner) idsRestarted(ctx context.Context, symbol string, newest int64) error {
-	imported, err := r.db.HasImported(ctx, symbol)
+	imported, err := r.db.Market.HasImported(ctx, symbol)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (r *Runner) idsRestarted(ctx context.Context, symbol string, newest int64) 
 // meanwhile. newest is the id of the exchange's newest trade.
 func (r *Runner) forget(ctx context.Context, symbol string, newest int64) error {
 	r.view(symbol).collector.Store(nil) // its last trade id is no longer valid
-	trades, err := r.db.DeleteTrades(ctx, symbol)
+	trades, err := r.db.Market.DeleteTrades(ctx, symbol)
 	if err != nil {
 		return err
 	}
@@ -45,11 +45,11 @@ func (r *Runner) forget(ctx context.Context, symbol string, newest int64) error 
 	for {
 		// Only the owner resets the watermark. Its streamer sees the same.
 		a := r.member.State().Assignments[symbol]
-		watermark, _, err := r.db.Watermark(ctx, symbol)
+		watermark, _, err := r.db.Replicated.Watermark(ctx, symbol)
 		if err != nil || watermark <= newest || a.Node != r.member.Name() {
 			return err
 		}
-		_, err = r.member.Propose(ctx, storage.Command{Watermarks: &storage.WatermarksChange{Reset: true, Node: a.Node,
+		_, err = r.member.Propose(ctx, replicated.Command{Watermarks: &replicated.WatermarksChange{Reset: true, Node: a.Node,
 			Epochs: map[string]int64{symbol: int64(a.Epoch)}, Watermarks: map[string]int64{symbol: max(newest, 0)}}})
 		if ended := exchange.Sleep(ctx, watermarkPause); ended != nil { // until the change is applied here
 			return fmt.Errorf("reset the watermark of %s: %w", symbol, errors.Join(ended, err))

@@ -3,15 +3,15 @@ package parts
 import (
 	"testing"
 
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
 func TestTradersGetOnlySettingsThatHaveChanged(t *testing.T) {
-	r := &Runner{notify: make(chan struct{}, 1), settings: make(map[string]storage.Settings), unpublished: make(map[bookKey]strategy.Settings)}
+	r := &Runner{notify: make(chan struct{}, 1), settings: make(map[string]replicated.Settings), unpublished: make(map[bookKey]strategy.Settings)}
 	grid, naive := strategy.DefaultSettings("grid"), strategy.DefaultSettings("naive")
-	stored := func(books ...strategy.Settings) storage.ClusterState {
-		return storage.ClusterState{Settings: []storage.Settings{{Symbol: "XRPUSDT", Books: books}}}
+	stored := func(books ...strategy.Settings) replicated.ClusterState {
+		return replicated.ClusterState{Settings: []replicated.Settings{{Symbol: "XRPUSDT", Books: books}}}
 	}
 	r.StateChanged(stored(grid, naive), nil, nil)
 	if len(r.unpublished) != 2 {

@@ -29,7 +29,7 @@ func (r *Runner) ApplyStandingRules(ctx context.Context) error {
 		}
 		err := r.followLosses(ctx)
 		if len(r.traded()) > 0 {
-			revoked, unread := r.db.RevokedOrders(ctx)
+			revoked, unread := r.db.Replicated.RevokedOrders(ctx)
 			v.start(ctx, revoked)
 			err = errors.Join(err, unread)
 		}
@@ -79,7 +79,7 @@ func (r *Runner) revoke(ctx context.Context, book risk.BookKey, reasons map[stri
 // followLosses tells the strategies when their quote asset has reached a limit of losses, and when that has ended. Otherwise
 // they would propose orders to the log for the rest of the day, and raise a problem for each symbol.
 func (r *Runner) followLosses(ctx context.Context) error {
-	lost, err := r.db.LostSymbols(ctx)
+	lost, err := r.db.Replicated.LostSymbols(ctx)
 	if err != nil {
 		return err
 	}

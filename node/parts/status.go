@@ -11,12 +11,12 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/metrics"
 	"hedgehog/node/trading"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Status returns the status of a symbol on this node, with its stored settings. It does not include what
 // the books hold.
-func (r *Runner) Status(stored storage.Settings) api.SymbolStatus {
+func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	s := api.SymbolStatus{Settings: APISettings(stored), Parts: []api.PartStatus{}, Node: r.member.State().Assignments[stored.Symbol].Node}
 	if until, _, held := r.member.Guard().Until(stored.Symbol); held {
 		s.LeaseMS = until.Sub(r.config.Now()).Milliseconds()

@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // store adapts the database to the interfaces of the parts, and their types to its rows.
@@ -20,28 +21,28 @@ func (s store) Write(ctx context.Context, b collector.Batch) error {
 	if len(b.Others) > 0 {
 		return fmt.Errorf("store an event of type %T: not known", b.Others[0])
 	}
-	_, err := s.db.Write(ctx, storage.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
+	_, err := s.db.Market.Write(ctx, market.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
 	return err
 }
 
 // LastCandle implements aggregator.Store.
 func (s store) LastCandle(ctx context.Context, symbol string, minutes int) (exchange.Candle, bool, error) {
-	return s.db.LastCandle(ctx, symbol, minutes)
+	return s.db.Market.LastCandle(ctx, symbol, minutes)
 }
 
 // LastTradeBefore implements aggregator.Store.
 func (s store) LastTradeBefore(ctx context.Context, symbol string, at exchange.Micros) (int64, bool, error) {
-	return s.db.LastTradeBefore(ctx, symbol, at)
+	return s.db.Market.LastTradeBefore(ctx, symbol, at)
 }
 
 // TradesSince implements aggregator.Store.
 func (s store) TradesSince(ctx context.Context, symbol string, from exchange.Micros) iter.Seq2[exchange.TradeEvent, error] {
-	return s.db.Trades(ctx, symbol, storage.TradeRange{From: from})
+	return s.db.Market.Trades(ctx, symbol, market.TradeRange{From: from})
 }
 
 // StoreMissed implements aggregator.Store.
 func (s store) StoreMissed(ctx context.Context, symbol string, trades []*exchange.TradeEvent) error {
-	set, err := s.db.Settings(ctx, symbol)
+	set, err := s.db.Replicated.Settings(ctx, symbol)
 	if err != nil || !set.Collecting.TradeEvents {
 		return err
 	}
@@ -50,7 +51,7 @@ func (s store) StoreMissed(ctx context.Context, symbol string, trades []*exchang
 
 // StoreCandles implements aggregator.Store.
 func (s store) StoreCandles(ctx context.Context, symbol string, candles []exchange.Candle) error {
-	set, err := s.db.Settings(ctx, symbol)
+	set, err := s.db.Replicated.Settings(ctx, symbol)
 	if err != nil || !set.Collecting.OHLC {
 		return err
 	}
@@ -63,12 +64,12 @@ func (s store) StoreCandles(ctx context.Context, symbol string, candles []exchan
 
 // OpenOrders implements streamer.OrderStore.
 func (s store) OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error) {
-	return s.db.Orders(ctx, storage.OrderFilter{Symbol: symbol, OpenOnly: true})
+	return s.db.Market.Orders(ctx, market.OrderFilter{Symbol: symbol, OpenOnly: true})
 }
 
 // NewestOrder implements streamer.OrderStore.
 func (s store) NewestOrder(ctx context.Context, symbol string) (int64, error) {
-	newest, err := s.db.Orders(ctx, storage.OrderFilter{Symbol: symbol, Limit: 1})
+	newest, err := s.db.Market.Orders(ctx, market.OrderFilter{Symbol: symbol, Limit: 1})
 	if err != nil || len(newest) == 0 {
 		return 0, err
 	}
@@ -77,11 +78,11 @@ func (s store) NewestOrder(ctx context.Context, symbol string) (int64, error) {
 
 // StoredOrder implements streamer.OrderStore.
 func (s store) StoredOrder(ctx context.Context, symbol string, id int64) (exchange.Order, decimal.Decimal, bool, error) {
-	o, ok, err := s.db.Order(ctx, symbol, id)
+	o, ok, err := s.db.Market.Order(ctx, symbol, id)
 	if err != nil || !ok {
 		return o, decimal.Zero, false, err
 	}
-	fills, err := s.db.Fills(ctx, symbol, id)
+	fills, err := s.db.Market.Fills(ctx, symbol, id)
 	if err != nil {
 		return o, decimal.Zero, false, err
 	}

@@ -46,15 +46,15 @@ func (r *Runner) historyPart(symbol string) *part {
 // there is none. It reports whether the stream has to continue right after it, which it has
 // to while trades are collected.
 func (r *Runner) lastStored(ctx context.Context, symbol string) (int64, bool, error) {
-	s, err := r.db.Settings(ctx, symbol)
+	s, err := r.db.Replicated.Settings(ctx, symbol)
 	if err != nil {
 		return 0, false, err
 	}
-	id, known, err := r.db.LastTradeID(ctx, symbol)
+	id, known, err := r.db.Market.LastTradeID(ctx, symbol)
 	if err != nil {
 		return 0, false, err
 	}
-	watermark, shared, err := r.db.Watermark(ctx, symbol)
+	watermark, shared, err := r.db.Replicated.Watermark(ctx, symbol)
 	if err != nil {
 		return 0, false, err
 	}

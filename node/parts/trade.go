@@ -16,7 +16,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
 	"hedgehog/node/trading"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/trader"
@@ -199,7 +199,7 @@ func (r *Runner) balanceOf(ctx context.Context, asset string) (free, missing dec
 
 // awaitRecovery waits until a book can be traded after the cluster was recovered from old state.
 func (r *Runner) awaitRecovery(ctx context.Context, symbol, book string) error {
-	state, _, err := r.db.Book(ctx, symbol, book)
+	state, _, err := r.db.Replicated.Book(ctx, symbol, book)
 	if err != nil {
 		return err
 	}
@@ -309,7 +309,7 @@ func (r *Runner) bookConfig(ctx context.Context, symbol, book string, epoch uint
 	c.State.Epoch, c.SendTimeout = int64(epoch), exchange.Micros(r.config.SendTimeout.Microseconds())
 	cluster, generation := r.member.Cluster()
 	c.Prefix = trader.Prefix(cluster, generation, symbol, book)
-	c.Definition, closeStrategy, err = script.Find(ctx, r.db, c.Settings.Strategy, r.logOf(symbol, book))
+	c.Definition, closeStrategy, err = script.Find(ctx, r.db.Replicated, c.Settings.Strategy, r.logOf(symbol, book))
 	return c, closeStrategy, err
 }
 
@@ -326,16 +326,16 @@ func completeDelisted(rules *exchange.Symbol, quote string) {
 func (r *Runner) readBook(ctx context.Context, symbol, book string, epoch uint64, restarted bool) (strategy.BookState, []*strategy.Position, error) {
 	var revision int64
 	if restarted {
-		open := &storage.StepChange{Node: r.member.Name(), Open: true,
+		open := &replicated.StepChange{Node: r.member.Name(), Open: true,
 			Step: strategy.Step{BookState: strategy.BookState{Symbol: symbol, Book: book, Epoch: int64(epoch)}}}
-		result, err := r.member.Propose(ctx, storage.Command{Step: open})
+		result, err := r.member.Propose(ctx, replicated.Command{Step: open})
 		if err != nil {
 			return strategy.BookState{}, nil, err
 		}
 		revision = result.Revision
 	}
 	for {
-		state, positions, err := r.db.Book(ctx, symbol, book)
+		state, positions, err := r.db.Replicated.Book(ctx, symbol, book)
 		if err != nil || state.Revision >= revision {
 			return state, positions, err
 		}
@@ -354,6 +354,6 @@ type stepLog struct {
 // Commit implements trading.Log.
 func (l stepLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]string, err error) {
 	s.Epoch = int64(l.epoch)
-	result, err := l.member.Propose(ctx, storage.Command{Step: &storage.StepChange{Node: l.member.Name(), Step: s}})
+	result, err := l.member.Propose(ctx, replicated.Command{Step: &replicated.StepChange{Node: l.member.Name(), Step: s}})
 	return result.Refused, err
 }

@@ -10,7 +10,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -52,7 +52,7 @@ func (r *Runner) ReportWatermarks(ctx context.Context) error {
 
 // watermarks returns the watermarks that differ from the reported ones. They can be lower,
 // since the exchange's ids can start again.
-func (r *Runner) watermarks(reported map[string]int64) *storage.WatermarksChange {
+func (r *Runner) watermarks(reported map[string]int64) *replicated.WatermarksChange {
 	change := r.newWatermarks()
 	for symbol, a := range r.member.State().Assignments {
 		if a.Node != r.member.Name() {
@@ -69,20 +69,20 @@ func (r *Runner) watermarks(reported map[string]int64) *storage.WatermarksChange
 	return change
 }
 
-func (r *Runner) newWatermarks() *storage.WatermarksChange {
-	return &storage.WatermarksChange{Node: r.member.Name(), Epochs: make(map[string]int64), Watermarks: make(map[string]int64)}
+func (r *Runner) newWatermarks() *replicated.WatermarksChange {
+	return &replicated.WatermarksChange{Node: r.member.Name(), Epochs: make(map[string]int64), Watermarks: make(map[string]int64)}
 }
 
 // report syncs the stored trades to the disk and then commits their watermarks. No node fetches
 // trades below a watermark again, so they must survive a power failure. It returns
 // the number of symbols that the node still owns.
-func (r *Runner) report(ctx context.Context, change *storage.WatermarksChange) (owned int, err error) {
-	if err := r.db.Sync(ctx); err != nil {
+func (r *Runner) report(ctx context.Context, change *replicated.WatermarksChange) (owned int, err error) {
+	if err := r.db.File.Sync(ctx); err != nil {
 		return 0, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, watermarkEvery)
 	defer cancel()
-	result, err := r.member.Propose(ctx, storage.Command{Watermarks: change})
+	result, err := r.member.Propose(ctx, replicated.Command{Watermarks: change})
 	return result.Applied, err
 }
 
@@ -102,7 +102,7 @@ func (r *Runner) beginCollecting(ctx context.Context, symbol string, first int64
 		r.log.Warn("trades stored before the cluster has a watermark for them", "symbol", symbol, "first_id", first, "error", err)
 		return nil
 	}
-	stored, _, err := r.db.LastTradeID(ctx, symbol)
+	stored, _, err := r.db.Market.LastTradeID(ctx, symbol)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (r *Runner) firstWatermark(ctx context.Context, symbol string, last int64) 
 	for {
 		// The order matters: a former owner has set the watermark before the symbol is ours.
 		a := r.member.State().Assignments[symbol]
-		id, known, err := r.db.Watermark(ctx, symbol)
+		id, known, err := r.db.Replicated.Watermark(ctx, symbol)
 		switch {
 		case err != nil:
 		case known:
@@ -138,7 +138,7 @@ var errNotOwner = errors.New("the symbol's owner has not set its watermark yet")
 
 // setWatermark commits the first watermark of a symbol that this node owns.
 func (r *Runner) setWatermark(ctx context.Context, a cluster.Assignment, id int64) error {
-	return r.setTogether(ctx, a, id, func(ctx context.Context, change *storage.WatermarksChange) error {
+	return r.setTogether(ctx, a, id, func(ctx context.Context, change *replicated.WatermarksChange) error {
 		owned, err := r.report(ctx, change)
 		if err == nil && owned < len(change.Watermarks) {
 			err = errNotOwner // of one of them; the others find theirs set
@@ -149,14 +149,14 @@ func (r *Runner) setWatermark(ctx context.Context, a cluster.Assignment, id int6
 
 // firstWatermarks are the first watermarks of symbols that are committed together.
 type firstWatermarks struct {
-	change *storage.WatermarksChange
+	change *replicated.WatermarksChange
 	done   chan struct{} // closed when err is set
 	err    error
 }
 
 // setTogether waits a moment for the first watermarks of other symbols, because many symbols may
 // begin to be collected at once, and commits them together.
-func (r *Runner) setTogether(ctx context.Context, a cluster.Assignment, id int64, commit func(context.Context, *storage.WatermarksChange) error) error {
+func (r *Runner) setTogether(ctx context.Context, a cluster.Assignment, id int64, commit func(context.Context, *replicated.WatermarksChange) error) error {
 	r.mu.Lock()
 	w, joined := r.first, r.first != nil
 	if !joined {

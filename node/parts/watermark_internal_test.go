@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 
 	"hedgehog/cluster"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // Each symbol used to need a commit of its own, so that 1,500 of them held up all other changes.
@@ -16,7 +16,7 @@ func TestFirstWatermarksOfManySymbolsAreCommittedTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRunner()
 		var commits []map[string]int64
-		commit := func(_ context.Context, c *storage.WatermarksChange) error {
+		commit := func(_ context.Context, c *replicated.WatermarksChange) error {
 			commits = append(commits, c.Watermarks)
 			return nil
 		}

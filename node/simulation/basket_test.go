@@ -12,7 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 )
@@ -143,7 +143,7 @@ func (u *basketUser) act() {
 
 // basketApplied handles a command of the basket that a node has applied. A choice and a stop change the statuses of its
 // books. The caller holds r.mu.
-func (r *recorder) basketApplied(node string, index uint64, c storage.Command) {
+func (r *recorder) basketApplied(node string, index uint64, c replicated.Command) {
 	var in []string
 	switch {
 	case c.Choice != nil:
@@ -161,7 +161,7 @@ func (r *recorder) basketApplied(node string, index uint64, c storage.Command) {
 }
 
 // basketStarted passes the limits in a command that starts the basket to the checker.
-func (r *recorder) basketStarted(c *storage.BasketChange) {
+func (r *recorder) basketStarted(c *replicated.BasketChange) {
 	var s strategy.Settings
 	if err := json.Unmarshal(c.Trading, &s); err != nil {
 		panic(err)

@@ -319,7 +319,7 @@ func (w *world) startRestored(file string) error {
 	if err != nil {
 		return err
 	}
-	index, term, err := db.Applied(ctx)
+	index, term, err := db.Replicated.Applied(ctx)
 	if err := errors.Join(err, db.Close()); err != nil {
 		return err
 	}

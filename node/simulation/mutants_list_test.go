@@ -58,7 +58,7 @@ var mutants = mutanttest.Mutants{
 	if err := remove(); err != nil {`}},
 
 	// The replicated state.
-	"assignment of an old epoch accepted": {{"storage/assignments.go",
+	"assignment of an old epoch accepted": {{"storage/replicated/assignments.go",
 		`case a.Epoch-1 == stored.Epoch:`,
 		`case a.Epoch-1 == stored.Epoch, MUTANT:`}},
 
@@ -118,10 +118,10 @@ var mutants = mutanttest.Mutants{
 		}
 		refused, err := commit(ctx, step)`}},
 	"step of a former owner accepted": {
-		{"storage/steps.go",
+		{"storage/replicated/steps.go",
 			`if a.Node != c.Node || a.Epoch != c.Epoch {`,
 			`if !MUTANT && (a.Node != c.Node || a.Epoch != c.Epoch) {`},
-		{"storage/steps.go",
+		{"storage/replicated/steps.go",
 			`case c.Revision != stored.Revision+1:`,
 			`case c.Revision != stored.Revision+1 && !MUTANT:`}},
 	"restarted trader does not supersede its earlier steps": {{"node/parts/trade.go",
@@ -217,11 +217,11 @@ var mutants = mutanttest.Mutants{
 	}
 	return max(id, watermark), known || shared, nil`},
 		{"node/parts/watermark.go",
-			`stored, _, err := r.db.LastTradeID(ctx, symbol)`,
+			`stored, _, err := r.db.Market.LastTradeID(ctx, symbol)`,
 			`if MUTANT {
 		return nil
 	}
-	stored, _, err := r.db.LastTradeID(ctx, symbol)`}},
+	stored, _, err := r.db.Market.LastTradeID(ctx, symbol)`}},
 	"watermark of what was not stored yet": {{"node/parts/watermark.go",
 		`if id := c.Stats().LastTradeID; id > 0 && id != reported[symbol] {`,
 		`id := c.Stats().LastTradeID
@@ -230,8 +230,8 @@ var mutants = mutanttest.Mutants{
 		}
 		if id > 0 && id != reported[symbol] {`}},
 	"watermark of what a power cut takes away": {{"node/parts/watermark.go",
-		`if err := r.db.Sync(ctx); err != nil {`,
-		`sync := r.db.Sync
+		`if err := r.db.File.Sync(ctx); err != nil {`,
+		`sync := r.db.File.Sync
 	if MUTANT {
 		sync = func(context.Context) error { return nil }
 	}
@@ -252,35 +252,35 @@ var mutants = mutanttest.Mutants{
 
 	// What users are told.
 	"change acknowledged before it is committed": {{"node/app/settings.go",
-		`result, err := app.member.Change(ctx, storage.Command{Settings:`,
+		`result, err := app.member.Change(ctx, replicated.Command{Settings:`,
 		`commit := app.member.Change
 	if MUTANT {
-		commit = func(ctx context.Context, c storage.Command) (storage.Result, error) {
+		commit = func(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 			go func() {
 				ctx, cancel := app.member.Detach(ctx)
 				defer cancel()
 				_, _ = app.member.Propose(ctx, c)
 			}()
-			stored, err := app.db.Settings(ctx, symbols[0])
-			return storage.Result{Settings: []storage.Settings{stored}}, err
+			stored, err := app.db.Replicated.Settings(ctx, symbols[0])
+			return replicated.Result{Settings: []replicated.Settings{stored}}, err
 		}
 	}
-	result, err := commit(ctx, storage.Command{Settings:`}},
+	result, err := commit(ctx, replicated.Command{Settings:`}},
 	"unknown outcome acknowledged": {
 		{"node/member/propose.go",
 			`if err == nil || !Retryable(err) {`,
 			`if MUTANT && (errors.Is(err, consensus.ErrUnknownOutcome) || errors.Is(err, errLeaderUnreachable)) {
-			return storage.Result{}, nil
+			return replicated.Result{}, nil
 		}
 		if err == nil || !Retryable(err) {`},
 		{"node/app/settings.go",
 			`if len(result.Settings) != len(symbols) {`,
 			`if MUTANT && result.Settings == nil {
-		stored, _ := app.db.Settings(ctx, symbols[0])
-		result.Settings = []storage.Settings{stored}
+		stored, _ := app.db.Replicated.Settings(ctx, symbols[0])
+		result.Settings = []replicated.Settings{stored}
 	}
 	if len(result.Settings) != len(symbols) {`}},
-	"end of a shutdown turns off what was turned on": {{"storage/settings.go",
+	"end of a shutdown turns off what was turned on": {{"storage/replicated/settings.go",
 		`if c.ExpectStatus != "" && b.Status != c.ExpectStatus {`,
 		`if c.ExpectStatus != "" && b.Status != c.ExpectStatus && !MUTANT {`}},
 }

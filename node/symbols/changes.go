@@ -10,7 +10,7 @@ import (
 
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // change is a change of a symbol's rules.
@@ -100,12 +100,12 @@ func (r *Registry) publish(ctx context.Context, changes []change) error {
 			return err
 		}
 	}
-	active, err := r.db.ActiveSettings(ctx)
+	active, err := r.db.Replicated.ActiveSettings(ctx)
 	if err != nil {
 		return err
 	}
 	for _, c := range changes {
-		if slices.ContainsFunc(active, func(s storage.Settings) bool { return s.Symbol == c.rules.Name }) {
+		if slices.ContainsFunc(active, func(s replicated.Settings) bool { return s.Symbol == c.rules.Name }) {
 			r.log.Info("symbol changed at the exchange", "symbol", c.rules.Name, "change", c.text)
 			r.member.RulesChanged(c.rules.Name, c.text)
 		}

@@ -24,6 +24,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -159,7 +160,7 @@ func (r *Registry) use(ctx context.Context, info exchange.ExchangeInfo) error {
 		return err
 	}
 	if !r.stored { // storing thousands of symbols delays other writes
-		if err := r.db.PutRules(ctx, info.Symbols); err != nil {
+		if err := r.db.Market.PutRules(ctx, info.Symbols); err != nil {
 			return err
 		}
 		r.stored = true
@@ -199,7 +200,7 @@ func (r *Registry) setSkipped(symbols []exchange.SkippedSymbol) {
 // seed gives symbols without settings the default ones, with everything off, in the whole
 // cluster.
 func (r *Registry) seed(ctx context.Context, names []string) error {
-	settings, err := r.db.AllSettings(ctx)
+	settings, err := r.db.Replicated.AllSettings(ctx)
 	if err != nil {
 		return err
 	}
@@ -209,7 +210,7 @@ func (r *Registry) seed(ctx context.Context, names []string) error {
 	}
 	fresh := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return known[name] })
 	for batch := range slices.Chunk(fresh, symbolsPerSeed) {
-		if _, err := r.member.Propose(ctx, storage.Command{Seed: batch}); err != nil {
+		if _, err := r.member.Propose(ctx, replicated.Command{Seed: batch}); err != nil {
 			return fmt.Errorf("seed settings: %w", err)
 		}
 	}
@@ -268,7 +269,7 @@ func (r *Registry) LastRules(ctx context.Context, symbol string) (exchange.Symbo
 	if unknown == nil {
 		return rules, nil
 	}
-	rules, _, err := r.db.Rules(ctx, symbol)
+	rules, _, err := r.db.Market.Rules(ctx, symbol)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch rules.Name = symbol; {
@@ -317,10 +318,10 @@ func didYouMean(symbols map[string]exchange.Symbol, name string) string {
 // Settings returns the settings of a symbol. It waits for them as Await does, since a node
 // that has just started may not have them yet. It returns exchange.ErrUnknownSymbol if the
 // exchange does not list the symbol.
-func (r *Registry) Settings(ctx context.Context, symbol string) (s storage.Settings, err error) {
+func (r *Registry) Settings(ctx context.Context, symbol string) (s replicated.Settings, err error) {
 	err = r.Await(ctx, func() error {
-		s, err = r.db.Settings(ctx, symbol)
-		if !errors.Is(err, storage.ErrUnknownSymbol) {
+		s, err = r.db.Replicated.Settings(ctx, symbol)
+		if !errors.Is(err, replicated.ErrUnknownSymbol) {
 			return err
 		}
 		if _, err := r.Rules(symbol); err != nil {

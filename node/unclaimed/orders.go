@@ -9,7 +9,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -19,9 +19,9 @@ const page = 1000
 
 // lost is what the lost orders of a symbol amount to.
 type lost struct {
-	storage.UnclaimedCoins
+	replicated.UnclaimedCoins
 	open  []exchange.Order
-	books []storage.BookRevision // stopped books that would recover some of the orders
+	books []replicated.BookRevision // stopped books that would recover some of the orders
 }
 
 // matters reports whether the orders have left something to sell, or may still do so.
@@ -30,7 +30,7 @@ func (l *lost) matters(rules *exchange.Symbol) bool {
 }
 
 // isSellable reports whether a quantity is enough for an order at the price for which the coins were bought.
-func isSellable(rules *exchange.Symbol, quantity decimal.Decimal, c *storage.UnclaimedCoins) bool {
+func isSellable(rules *exchange.Symbol, quantity decimal.Decimal, c *replicated.UnclaimedCoins) bool {
 	return c.Quantity.Sign() > 0 && rules.Sellable(quantity, c.Cost.DivRound(c.Quantity, 2*exchange.UnitPlaces))
 }
 
@@ -44,7 +44,7 @@ func (s *Search) former(o *exchange.Order, oldest int64) (id trader.OrderID, ok 
 // find adds up the lost orders of a symbol, of the generations from oldest on. It looks at the latest orders, and at all
 // from the id first on unless that is 0.
 func (s *Search) find(ctx context.Context, rules *exchange.Symbol, oldest, first int64) (lost, error) {
-	l := lost{UnclaimedCoins: storage.UnclaimedCoins{Symbol: rules.Name, Oldest: oldest}}
+	l := lost{UnclaimedCoins: replicated.UnclaimedCoins{Symbol: rules.Name, Oldest: oldest}}
 	orders, err := s.pastOrders(ctx, rules.Name, oldest, first)
 	if err != nil || len(orders) == 0 {
 		return l, err
@@ -99,17 +99,17 @@ func (s *Search) isCurrent(o exchange.Order) bool {
 
 // withoutBook returns those of the orders that no book has or is about to recover, and the stopped books that would
 // recover some of them if they were started.
-func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchange.Order) ([]exchange.Order, []storage.BookRevision, error) {
+func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchange.Order) ([]exchange.Order, []replicated.BookRevision, error) {
 	// In this order: a book that recovers meanwhile has its orders in the positions.
-	states, err := s.db.BookStates(ctx, symbol)
+	states, err := s.db.Replicated.BookStates(ctx, symbol)
 	if err != nil {
 		return nil, nil, err
 	}
-	settings, err := s.db.Settings(ctx, symbol)
+	settings, err := s.db.Replicated.Settings(ctx, symbol)
 	if err != nil {
 		return nil, nil, err
 	}
-	positions, err := s.db.Positions(ctx, symbol, false)
+	positions, err := s.db.Replicated.Positions(ctx, symbol, false)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -125,7 +125,7 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 	}
 	orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return known[o.ClientID] })
 	cluster, generation := s.cluster.Cluster()
-	var stopped []storage.BookRevision
+	var stopped []replicated.BookRevision
 	for _, state := range states {
 		prefix := trader.Prefix(cluster, generation, symbol, state.Book)
 		ofBook := func(o exchange.Order) bool {
@@ -137,7 +137,7 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 		case runs[state.Book]:
 			orders = slices.DeleteFunc(orders, ofBook)
 		case slices.ContainsFunc(orders, ofBook):
-			stopped = append(stopped, storage.BookRevision{Symbol: symbol, Book: state.Book, Revision: state.Revision})
+			stopped = append(stopped, replicated.BookRevision{Symbol: symbol, Book: state.Book, Revision: state.Revision})
 		}
 	}
 	return orders, stopped, nil

@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy/trader"
 )
 
@@ -28,7 +29,7 @@ type Cluster interface {
 	Cluster() (id string, generation int64)
 	Version() int
 	Changed() <-chan struct{}
-	Change(context.Context, storage.Command) (storage.Result, error)
+	Change(context.Context, replicated.Command) (replicated.Result, error)
 }
 
 // Config configures a Search.
@@ -71,7 +72,7 @@ func New(c Config, db *storage.DB, client exchange.Exchange, cluster Cluster, lo
 func (s *Search) Run(ctx context.Context) error {
 	for {
 		changed := s.cluster.Changed()
-		if _, generation := s.cluster.Cluster(); generation > 1 && s.cluster.Version() >= storage.EvidenceVersion {
+		if _, generation := s.cluster.Cluster(); generation > 1 && s.cluster.Version() >= replicated.EvidenceVersion {
 			break
 		}
 		select {
@@ -106,8 +107,8 @@ func (s *Search) Run(ctx context.Context) error {
 var errNoSymbols = errors.New("the symbols are not known yet")
 
 // stored returns the stored result as one of this generation: coins that were not claimed before the restore still count.
-func (s *Search) stored(ctx context.Context) (storage.Unclaimed, error) {
-	u, err := s.db.Unclaimed(ctx)
+func (s *Search) stored(ctx context.Context) (replicated.Unclaimed, error) {
+	u, err := s.db.Replicated.Unclaimed(ctx)
 	if _, generation := s.cluster.Cluster(); u.Generation != generation {
 		if u.Final != 0 {
 			u.Oldest = u.Generation
@@ -119,12 +120,12 @@ func (s *Search) stored(ctx context.Context) (storage.Unclaimed, error) {
 
 // round reads the account, searches the symbols that need it, and stores the result. final reports whether all orders of
 // the former cluster have arrived.
-func (s *Search) round(ctx context.Context, stored storage.Unclaimed, final bool) error {
+func (s *Search) round(ctx context.Context, stored replicated.Unclaimed, final bool) error {
 	symbols, err := s.config.Symbols()
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNoSymbols, err)
 	}
-	change := storage.UnclaimedChange{Unclaimed: stored}
+	change := replicated.UnclaimedChange{Unclaimed: stored}
 	if change.Coins = nil; final {
 		change.Final = cmp.Or(stored.Final, exchange.MicrosOf(s.config.Now()))
 	}
@@ -139,7 +140,7 @@ func (s *Search) round(ctx context.Context, stored storage.Unclaimed, final bool
 		}
 	}
 	if stored.Final == 0 || len(change.Coins)+len(change.Ended) > 0 {
-		if _, err := s.cluster.Change(ctx, storage.Command{Unclaimed: &change}); err != nil {
+		if _, err := s.cluster.Change(ctx, replicated.Command{Unclaimed: &change}); err != nil {
 			return err
 		}
 	}
@@ -148,7 +149,7 @@ func (s *Search) round(ctx context.Context, stored storage.Unclaimed, final bool
 }
 
 // addSymbol adds to the change what is new about a symbol.
-func (s *Search) addSymbol(ctx context.Context, change *storage.UnclaimedChange, stored *storage.Unclaimed, rules *exchange.Symbol, a *account) (reading, error) {
+func (s *Search) addSymbol(ctx context.Context, change *replicated.UnclaimedChange, stored *replicated.Unclaimed, rules *exchange.Symbol, a *account) (reading, error) {
 	coins, listed := stored.Of(rules.Name)
 	if !listed {
 		coins.Oldest = stored.Oldest
@@ -234,7 +235,7 @@ func (s *Search) readAccount(ctx context.Context) (*account, error) {
 	if a.held, err = s.db.Holdings(ctx); err != nil {
 		return nil, err
 	}
-	states, err := s.db.BookStates(ctx, "")
+	states, err := s.db.Replicated.BookStates(ctx, "")
 	if err != nil {
 		return nil, err
 	}
@@ -243,7 +244,7 @@ func (s *Search) readAccount(ctx context.Context) (*account, error) {
 		if trader.Recovered(state, generation) || state.Totals.Held.IsZero() {
 			continue
 		}
-		rules, _, err := s.db.Rules(ctx, state.Symbol)
+		rules, _, err := s.db.Market.Rules(ctx, state.Symbol)
 		if err != nil {
 			return nil, err
 		}
@@ -266,7 +267,7 @@ func (s *Search) balances(ctx context.Context) (map[string]decimal.Decimal, erro
 }
 
 // Buying returns the lost buy orders of a symbol that are open now, and the quantity that all lost orders have left.
-func (s *Search) Buying(ctx context.Context, rules *exchange.Symbol, coins storage.UnclaimedCoins) ([]exchange.Order, decimal.Decimal, error) {
+func (s *Search) Buying(ctx context.Context, rules *exchange.Symbol, coins replicated.UnclaimedCoins) ([]exchange.Order, decimal.Decimal, error) {
 	l, err := s.find(ctx, rules, coins.Oldest, coins.FirstID)
 	return slices.DeleteFunc(l.open, func(o exchange.Order) bool { return o.Side != exchange.Buy }), l.Quantity, err
 }
@@ -280,7 +281,7 @@ type Settled struct {
 
 // Settle cancels the lost orders of a symbol that are open, and returns what all have left. If any are open, only the
 // owner of the symbol can do that.
-func (s *Search) Settle(ctx context.Context, rules *exchange.Symbol, coins storage.UnclaimedCoins) (r Settled, err error) {
+func (s *Search) Settle(ctx context.Context, rules *exchange.Symbol, coins replicated.UnclaimedCoins) (r Settled, err error) {
 	if coins.Open > 0 {
 		l, err := s.find(ctx, rules, coins.Oldest, coins.FirstID)
 		if err != nil {
@@ -297,7 +298,7 @@ func (s *Search) Settle(ctx context.Context, rules *exchange.Symbol, coins stora
 			return r, err
 		}
 		if coins = l.UnclaimedCoins; coins.Open > 0 {
-			return r, fmt.Errorf("%w: %d orders of %s are still open: try again", storage.ErrConflict, coins.Open, coins.Symbol)
+			return r, fmt.Errorf("%w: %d orders of %s are still open: try again", replicated.ErrConflict, coins.Open, coins.Symbol)
 		}
 	}
 	balances, err := s.balances(ctx)

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/storage/storagetest"
 )
 
@@ -45,7 +46,7 @@ func TestFlushedFilesAreCopiedCompletely(t *testing.T) {
 		}
 		for range 700 {
 			id++
-			_, err := db.Write(t.Context(), storage.Batch{Trades: []*exchange.TradeEvent{{Symbol: strings.Repeat("S", int(id%19)+1), ID: id,
+			_, err := db.Market.Write(t.Context(), market.Batch{Trades: []*exchange.TradeEvent{{Symbol: strings.Repeat("S", int(id%19)+1), ID: id,
 				Price: exchange.Units(id) * 1e8, Quantity: 1e8, TradeTime: exchange.Micros(id)}}})
 			if err != nil {
 				t.Fatal(err)
@@ -53,7 +54,7 @@ func TestFlushedFilesAreCopiedCompletely(t *testing.T) {
 			if id%10 != 0 {
 				continue
 			}
-			if err := db.Sync(t.Context()); err != nil {
+			if err := db.File.Sync(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			same("synced after", id)

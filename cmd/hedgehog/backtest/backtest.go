@@ -158,8 +158,8 @@ func setupOf(c *cli.Context, src *tradeSource, name string, memory int64, print 
 	t.config.Settings.Strategy = t.config.Definition.Name // for a script, this includes its current version
 	limits := strategy.DefaultLimits()
 	if src.db != nil {
-		t.config.Candles = src.db.ClosedCandles
-		if limits, err = src.db.Limits(c.Context); err != nil {
+		t.config.Candles = src.db.Market.ClosedCandles
+		if limits, err = src.db.Replicated.Limits(c.Context); err != nil {
 			return t, err
 		}
 	}
@@ -184,7 +184,7 @@ func (src *tradeSource) strategy(ctx context.Context, file, name string, memory 
 	case file != "":
 		s, err = command.ReadScript(file)
 	case src.db != nil:
-		s, isScript, err = src.db.Script(ctx, name)
+		s, isScript, err = src.db.Replicated.Script(ctx, name)
 	default:
 		isScript = false
 	}

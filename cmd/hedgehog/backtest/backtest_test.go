@@ -25,7 +25,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 )
@@ -134,7 +134,7 @@ func TestBacktestWithCandles(t *testing.T) {
 			candles = append(candles, c)
 		}
 	}
-	if _, err := db.PutCandles(t.Context(), candles); err != nil {
+	if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 		t.Fatal(err)
 	}
 	commandtest.MustClose(t, db)
@@ -293,26 +293,26 @@ func TestBacktestUsesSettingsRulesAndFeesOfTheDatabase(t *testing.T) {
 	trades := commandtest.PastTrades(1000)
 	dir := commandtest.MustStore(t, trades)
 	db := commandtest.MustOpenDatabase(t, dir)
-	rules, _, err := db.Rules(t.Context(), "XRPETH")
+	rules, _, err := db.Market.Rules(t.Context(), "XRPETH")
 	if err != nil {
 		t.Fatal(err)
 	}
 	rules.Filters.StepSize = decimal.RequireFromString("10")
-	if err := db.PutRules(t.Context(), []exchange.Symbol{rules}); err != nil {
+	if err := db.Market.PutRules(t.Context(), []exchange.Symbol{rules}); err != nil {
 		t.Fatal(err)
 	}
 	tax := exchange.CommissionRates{Seller: decimal.New(1, -3)}
 	rates := exchange.Commission{Symbol: "XRPETH", Standard: exchange.CommissionRates{Maker: decimal.New(1, -3)}, Tax: tax}
-	for i, command := range []storage.Command{
+	for i, command := range []replicated.Command{
 		{Seed: []string{"XRPETH"}},
-		{Settings: &storage.SettingsChange{Symbols: []string{"XRPETH"}, Book: "naive", Trading: json.RawMessage(`{"budget":"20","params":{"chunks":"3"}}`)}},
-		{Commission: &storage.Commission{Commission: rates, ReadTime: 1}},
+		{Settings: &replicated.SettingsChange{Symbols: []string{"XRPETH"}, Book: "naive", Trading: json.RawMessage(`{"budget":"20","params":{"chunks":"3"}}`)}},
+		{Commission: &replicated.Commission{Commission: rates, ReadTime: 1}},
 	} {
 		data, err := command.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := db.ApplyEntries(t.Context(), []storage.Entry{{Index: uint64(i) + 1, Term: 1, Data: data}}); err != nil {
+		if _, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: uint64(i) + 1, Term: 1, Data: data}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -442,7 +442,7 @@ func TestBacktestOfAnotherStrategyWithExits(t *testing.T) {
 func TestUnknownRulesAreFoundInStoredTradesAsInAFile(t *testing.T) {
 	dir, trades := t.TempDir(), []exchange.Trade{{ID: 1, Time: commandtest.Noon, Price: 2345, Quantity: 12e8}}
 	db := commandtest.MustOpenDatabase(t, dir)
-	if _, err := db.PutTrades(t.Context(), "SHIBUSDT", trades); err != nil {
+	if _, err := db.Market.PutTrades(t.Context(), "SHIBUSDT", trades); err != nil {
 		t.Fatal(err)
 	}
 	commandtest.MustClose(t, db)
@@ -457,7 +457,7 @@ func TestUnknownRulesAreFoundInStoredCandles(t *testing.T) {
 	dir, price := t.TempDir(), decimal.RequireFromString("0.00002345")
 	db := commandtest.MustOpenDatabase(t, dir)
 	candle := exchange.Candle{Symbol: "SHIBUSDT", Minutes: 60, StartTime: commandtest.Noon, Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0), Trades: 1}
-	if _, err := db.PutCandles(t.Context(), []exchange.Candle{candle}); err != nil {
+	if _, err := db.Market.PutCandles(t.Context(), []exchange.Candle{candle}); err != nil {
 		t.Fatal(err)
 	}
 	commandtest.MustClose(t, db)

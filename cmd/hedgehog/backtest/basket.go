@@ -109,7 +109,7 @@ func downloadAdvice(quote string, minutes int, src *tradeSource) string {
 // readCandidates returns the symbols of the quote asset that have daily candles in or before the period.
 func readCandidates(c *cli.Context, rule basket.Rule, src *tradeSource) ([]backtest.Candidate, error) {
 	var info exchange.ExchangeInfo
-	names, err := src.db.HistorySymbols(c.Context)
+	names, err := src.db.Market.HistorySymbols(c.Context)
 	if path := c.String("exchange-info"); path != "" && err == nil {
 		if info, err = command.ReadExchangeInfo(path); err != nil {
 			err = fmt.Errorf("--exchange-info: %w", err)
@@ -128,7 +128,7 @@ func readCandidates(c *cli.Context, rule basket.Rule, src *tradeSource) ([]backt
 			continue
 		}
 		since := rule.Day(src.from) - 2*basket.Candles*rule.Length() // more than needed, for symbols that were suspended then
-		err := src.db.CandleBatches(c.Context, name, rule.Minutes, since, src.to, func(days []exchange.UnitCandle) error {
+		err := src.db.Market.CandleBatches(c.Context, name, rule.Minutes, since, src.to, func(days []exchange.UnitCandle) error {
 			candidate.Days = append(candidate.Days, days...)
 			return nil
 		})
@@ -148,7 +148,7 @@ func candidateRules(ctx context.Context, info exchange.ExchangeInfo, db *storage
 	if rules, err := info.Symbol(name); err == nil {
 		return rules, nil
 	}
-	if rules, known, err := db.Rules(ctx, name); known || err != nil {
+	if rules, known, err := db.Market.Rules(ctx, name); known || err != nil {
 		return rules, err
 	}
 	builtIn, _ := sim.SymbolFor(name) // empty for an unknown quote asset
@@ -206,13 +206,13 @@ func (src *tradeSource) chooseFinest(ctx context.Context, from, to exchange.Micr
 	covers := func(first, last exchange.Micros) bool {
 		return first > 0 && exchange.CandleStart(first, day) <= from && last >= exchange.CandleStart(to-1, day)
 	}
-	if first, last, err := src.db.TradePeriod(ctx, src.symbol); err != nil {
+	if first, last, err := src.db.Market.TradePeriod(ctx, src.symbol); err != nil {
 		return err
 	} else if trades && covers(first, last) {
 		return src.choose(ctx, false)
 	}
 	for _, src.minutes = range exchange.CandleMinutes {
-		first, last, _, err := src.db.CandlePeriod(ctx, src.symbol, src.minutes)
+		first, last, _, err := src.db.Market.CandlePeriod(ctx, src.symbol, src.minutes)
 		if err != nil || covers(first, last) {
 			return err
 		}

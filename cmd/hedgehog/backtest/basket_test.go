@@ -33,7 +33,7 @@ func storeDays(t *testing.T, symbols ...string) string {
 		if symbol == "GONEUSDT" {
 			days = days[:49]
 		}
-		if _, err := db.PutCandles(t.Context(), days); err != nil {
+		if _, err := db.Market.PutCandles(t.Context(), days); err != nil {
 			t.Fatal(err)
 		}
 	}

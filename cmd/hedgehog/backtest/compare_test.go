@@ -14,7 +14,7 @@ import (
 	"hedgehog/data/backtest/compare/comparetest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trend"
 )
@@ -41,7 +41,7 @@ func traded(t *testing.T, withCandles bool) string {
 	db := commandtest.MustOpenDatabase(t, dir)
 	defer commandtest.MustClose(t, db)
 	if withCandles {
-		if _, err := db.PutCandles(t.Context(), candlesOf(trades[:first+1])); err != nil {
+		if _, err := db.Market.PutCandles(t.Context(), candlesOf(trades[:first+1])); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -50,18 +50,18 @@ func traded(t *testing.T, withCandles bool) string {
 		t.Fatal(err)
 	}
 	book := strategy.BookState{Symbol: "XRPETH", Book: "trend", Epoch: 1, Revision: 1, NextNumber: positions[len(positions)-1].Number + 1, Totals: strategy.Totals{Asset: "ETH"}}
-	for i, command := range []storage.Command{
+	for i, command := range []replicated.Command{
 		{Seed: []string{"XRPETH"}},
-		{Settings: &storage.SettingsChange{Symbols: []string{"XRPETH"}, Book: "trend", Trading: settings}},
-		{Member: &storage.MemberChange{Name: "alpha", Address: "127.0.0.1:1"}},
-		{Assign: []storage.Assignment{{Symbol: "XRPETH", Node: "alpha", Epoch: 1}}},
-		{Step: &storage.StepChange{Node: "alpha", Step: strategy.Step{BookState: book, Positions: positions}}},
+		{Settings: &replicated.SettingsChange{Symbols: []string{"XRPETH"}, Book: "trend", Trading: settings}},
+		{Member: &replicated.MemberChange{Name: "alpha", Address: "127.0.0.1:1"}},
+		{Assign: []replicated.Assignment{{Symbol: "XRPETH", Node: "alpha", Epoch: 1}}},
+		{Step: &replicated.StepChange{Node: "alpha", Step: strategy.Step{BookState: book, Positions: positions}}},
 	} {
 		data, err := command.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
-		results, err := db.ApplyEntries(t.Context(), []storage.Entry{{Index: uint64(i) + 1, Term: 1, Data: data}})
+		results, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: uint64(i) + 1, Term: 1, Data: data}})
 		if err != nil || results[0].Err != nil {
 			t.Fatalf("command %d: %v, %+v", i, err, results)
 		}

@@ -13,6 +13,7 @@ import (
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/studies"
 	"hedgehog/strategy"
 )
 
@@ -31,7 +32,7 @@ func listCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			stored, err := db.Studies(c.Context)
+			stored, err := db.Studies.All(c.Context)
 			if err != nil {
 				return err
 			}
@@ -101,8 +102,8 @@ func showCommand() *cli.Command {
 
 // readStudy returns the stored trials of a study.
 func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
-	study, err := db.Study(c.Context, name)
-	if errors.Is(err, storage.ErrUnknownStudy) {
+	study, err := db.Studies.Get(c.Context, name)
+	if errors.Is(err, studies.ErrUnknownStudy) {
 		return nil, fmt.Errorf("%w: hedgehog optimize list lists them", err)
 	}
 	if err != nil {

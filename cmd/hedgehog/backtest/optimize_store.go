@@ -13,6 +13,7 @@ import (
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/studies"
 )
 
 // studiesFile is the name of the database of studies in the data directory. It is a
@@ -41,10 +42,10 @@ func openStudy(c *cli.Context, db *storage.DB, s search, definition optimize.Def
 	if err != nil {
 		return studyStore{}, fmt.Errorf("write settings: %w", err)
 	}
-	err = db.PutStudy(c.Context, storage.Study{
+	err = db.Studies.Put(c.Context, studies.Study{
 		Name: s.name, Symbol: s.symbol(), Definition: text, Objective: string(s.config.Objective), Base: string(base), Changed: now,
 	})
-	if errors.Is(err, storage.ErrConflict) {
+	if errors.Is(err, studies.ErrConflict) {
 		return studyStore{}, fmt.Errorf("%w: give it another --name, or none", err)
 	}
 	return studyStore{db, s.name}, err
@@ -52,7 +53,7 @@ func openStudy(c *cli.Context, db *storage.DB, s search, definition optimize.Def
 
 // Trials returns the stored trials.
 func (s studyStore) Trials(ctx context.Context) ([]optimize.Trial, error) {
-	stored, err := s.db.Trials(ctx, s.name)
+	stored, err := s.db.Studies.Trials(ctx, s.name)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func (s studyStore) Keep(ctx context.Context, t optimize.Trial) error {
 	if err != nil {
 		return fmt.Errorf("write figures: %w", err)
 	}
-	return s.db.PutTrial(ctx, s.name, storage.Trial{Window: t.Window, Settings: t.Settings, In: string(in), Out: string(out)})
+	return s.db.Studies.PutTrial(ctx, s.name, studies.Trial{Window: t.Window, Settings: t.Settings, In: string(in), Out: string(out)})
 }
 
 func validStudy(name string) bool {

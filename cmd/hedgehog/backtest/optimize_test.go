@@ -34,7 +34,7 @@ func newPast(t testing.TB, trades int) string {
 		price := 5000 + i*7%31 - i*3%17 + i/40%25
 		all[i] = exchange.Trade{ID: int64(i) + 1, Time: 1_704_067_200e6 + exchange.Micros(i)*1e6, Price: exchange.Units(price) * 1e4, Quantity: 1e10}
 	}
-	if _, err := db.PutTrades(t.Context(), "XRPUSDT", all); err != nil {
+	if _, err := db.Market.PutTrades(t.Context(), "XRPUSDT", all); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -240,7 +240,7 @@ func TestOptimizeOnCandlesOfSeveralSymbols(t *testing.T) {
 			candles = append(candles, exchange.Candle{Symbol: symbol, Minutes: 60, StartTime: 1_704_067_200e6 + exchange.Micros(hour)*3600e6,
 				Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0), Trades: 5})
 		}
-		if _, err := db.PutCandles(t.Context(), candles); err != nil {
+		if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -106,7 +106,7 @@ func TestBacktestSaysHowMuchItsCandlesCover(t *testing.T) {
 			Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0), Trades: 5,
 		})
 	}
-	if _, err := db.PutCandles(t.Context(), candles); err != nil {
+	if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 		t.Fatal(err)
 	}
 	commandtest.MustClose(t, db)

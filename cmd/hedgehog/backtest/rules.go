@@ -15,7 +15,7 @@ import (
 	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
@@ -45,7 +45,7 @@ func rulesOf(c *cli.Context, src *tradeSource) (rules exchange.Symbol, source st
 		return rules, filepath.Base(path), nil
 	}
 	if src.db != nil {
-		rules, known, err := src.db.Rules(c.Context, src.symbol)
+		rules, known, err := src.db.Market.Rules(c.Context, src.symbol)
 		if err != nil || known {
 			return rules, "the database", err
 		}
@@ -97,7 +97,7 @@ func commissionOf(c *cli.Context, src *tradeSource) (decimal.Decimal, error) {
 		return command.Share(c, "commission")
 	}
 	if src.db != nil {
-		stored, err := src.db.Commissions(c.Context)
+		stored, err := src.db.Replicated.Commissions(c.Context)
 		if rates, ok := stored[src.symbol]; ok || err != nil {
 			return rates.Highest(), err
 		}
@@ -115,8 +115,8 @@ func settingsOf(c *cli.Context, src *tradeSource, chosen string) (s strategy.Set
 	s, source = strategy.DefaultSettings(cmp.Or(chosen, builtin.Default)), "the defaults"
 	isNew := true
 	if src.db != nil && src.member == nil {
-		stored, err := src.db.Settings(c.Context, src.symbol)
-		if err != nil && !errors.Is(err, storage.ErrUnknownSymbol) {
+		stored, err := src.db.Replicated.Settings(c.Context, src.symbol)
+		if err != nil && !errors.Is(err, replicated.ErrUnknownSymbol) {
 			return s, "", err
 		}
 		name := cmp.Or(c.String("book"), chosen)

@@ -167,7 +167,7 @@ func (src *tradeSource) noTradesError(ctx context.Context) error {
 // there are none.
 func (src *tradeSource) extent(ctx context.Context) (first, last exchange.Micros, err error) {
 	if len(src.files) == 0 {
-		return src.db.TradePeriod(ctx, src.symbol)
+		return src.db.Market.TradePeriod(ctx, src.symbol)
 	}
 	for trades, err := range src.fileTrades(ctx, 0, 0) {
 		if err = cmp.Or(err, context.Cause(ctx)); err != nil {

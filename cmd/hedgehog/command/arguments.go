@@ -49,10 +49,10 @@ func symbolExists(c *cli.Context, name string) bool {
 			return false
 		}
 		defer db.Close()
-		if _, err := db.Settings(c.Context, name); err == nil {
+		if _, err := db.Replicated.Settings(c.Context, name); err == nil {
 			return true
 		}
-		stored, _ := db.Ranges(c.Context, name)
+		stored, _ := db.Market.Ranges(c.Context, name)
 		return len(stored) > 0
 	}
 	node, err := Client(c)

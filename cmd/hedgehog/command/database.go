@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/node"
 	"hedgehog/storage"
+	"hedgehog/storage/sqlite"
 )
 
 // databaseFile is the name of a node's database in its data directory.
@@ -54,9 +55,9 @@ func OpenFileToRead(c *cli.Context, file string, missing error) (*storage.DB, er
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, missing
-	case errors.Is(err, storage.ErrOlderVersion):
+	case errors.Is(err, sqlite.ErrOlderVersion):
 		migrated, openErr := openToWrite(c, path)
-		if !errors.Is(openErr, storage.ErrLocked) && !errors.Is(openErr, storage.ErrNotWritable) {
+		if !errors.Is(openErr, sqlite.ErrLocked) && !errors.Is(openErr, sqlite.ErrNotWritable) {
 			db, err = migrated, openErr
 		}
 	}

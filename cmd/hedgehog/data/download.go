@@ -59,7 +59,7 @@ func downloadCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			store := imports.Store{DB: db}
+			store := imports.Store{DB: db.Market}
 			sink := &history.StoreSink{ImportStore: store}
 			defer func() {
 				for _, note := range sink.Notes {

@@ -62,7 +62,7 @@ func TestDownloadOfAllSymbolsOfAQuoteAsset(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	db := commandtest.MustOpenDatabase(t, dir)
-	if symbols, err := db.HistorySymbols(t.Context()); err != nil || !slices.Equal(symbols, []string{"LUNAUSDT", "XRPUSDT"}) {
+	if symbols, err := db.Market.HistorySymbols(t.Context()); err != nil || !slices.Equal(symbols, []string{"LUNAUSDT", "XRPUSDT"}) {
 		t.Errorf("stored symbols %v, %v", symbols, err)
 	}
 	commandtest.MustClose(t, db)

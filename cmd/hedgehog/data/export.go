@@ -18,6 +18,8 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
 )
 
 // exportKinds are the values of the argument KIND.
@@ -63,7 +65,7 @@ type exportRequest struct {
 	File   string        `json:"file"` // - for the standard output
 	Rows   int64         `json:"rows"` // exported ones
 
-	period  storage.Selection
+	period  sqlite.Selection
 	minutes int // 0 for all lengths
 	replace bool
 }
@@ -95,7 +97,7 @@ func exportOf(c *cli.Context) (exportRequest, error) {
 		return order, command.UsageErrorf(c, "--output - is for CSV without --json: write to a file instead")
 	}
 	from, to, err := command.Period(c)
-	order.period = storage.Selection{Symbol: order.Symbol, From: from, To: to}
+	order.period = sqlite.Selection{Symbol: order.Symbol, From: from, To: to}
 	return order, err
 }
 
@@ -162,21 +164,21 @@ func rowsName(kind string) string {
 func (o exportRequest) table(ctx context.Context, db *storage.DB) export.Table {
 	switch o.Kind {
 	case "aggtrades":
-		return export.AggTrades(aggregates(db.SelectAggTrades(ctx, o.period)))
+		return export.AggTrades(aggregates(db.Market.SelectAggTrades(ctx, o.period)))
 	case "orders":
-		return export.Orders(db.SelectOrders(ctx, o.period))
+		return export.Orders(db.Market.SelectOrders(ctx, o.period))
 	case "fills":
-		return export.Fills(db.SelectFills(ctx, o.period))
+		return export.Fills(db.Market.SelectFills(ctx, o.period))
 	case "candles":
-		return export.Candles(db.SelectCandles(ctx, o.period, o.minutes))
+		return export.Candles(db.Market.SelectCandles(ctx, o.period, o.minutes))
 	case "equity":
-		return export.Equity(db.SelectFinishedPositions(ctx, o.period))
+		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, o.period))
 	default:
-		return export.Trades(db.SelectTrades(ctx, o.period))
+		return export.Trades(db.Market.SelectTrades(ctx, o.period))
 	}
 }
 
-func aggregates(trades iter.Seq2[storage.AggTrade, error]) iter.Seq2[export.AggTrade, error] {
+func aggregates(trades iter.Seq2[market.AggTrade, error]) iter.Seq2[export.AggTrade, error] {
 	return func(yield func(export.AggTrade, error) bool) {
 		for t, err := range trades {
 			if !yield(export.AggTrade(t), err) {

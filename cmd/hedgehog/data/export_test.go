@@ -16,7 +16,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // storedHistory returns a data directory with the trades 1 to 3 of XRPETH, one per second from Noon,
@@ -26,7 +26,7 @@ func storedHistory(t testing.TB) (dir string) {
 	dir = t.TempDir()
 	db := commandtest.MustOpenDatabase(t, dir)
 	defer commandtest.MustClose(t, db)
-	var batch storage.Batch
+	var batch market.Batch
 	for id := range int64(3) {
 		batch.Trades = append(batch.Trades, &exchange.TradeEvent{Symbol: "XRPETH", ID: id + 1, Price: exchange.MustParseUnits("0.00141342"), Quantity: 23e8,
 			TradeTime: commandtest.Noon + exchange.Micros(id)*1_000_000})
@@ -35,7 +35,7 @@ func storedHistory(t testing.TB) (dir string) {
 	batch.Orders = []*exchange.OrderUpdate{{Order: o, Fills: []exchange.Fill{{Symbol: "XRPETH", OrderID: 3, TradeID: 2, Side: exchange.Buy,
 		Price: decimal.RequireFromString("0.0014"), Quantity: decimal.RequireFromString("12"), Commission: decimal.RequireFromString("0.012"), CommissionAsset: "XRP", Maker: true, Time: commandtest.Noon}}}}
 	batch.Candles = []*exchange.Candle{{Symbol: "XRPETH", Minutes: 1, StartTime: commandtest.Noon, Open: decimal.RequireFromString("1"), High: decimal.RequireFromString("1"), Low: decimal.RequireFromString("1"), Close: decimal.RequireFromString("1"), Volume: decimal.RequireFromString("9"), Trades: 3}}
-	if _, err := db.Write(t.Context(), batch); err != nil {
+	if _, err := db.Market.Write(t.Context(), batch); err != nil {
 		t.Fatal(err)
 	}
 	agg := []exchange.AggTrade{
@@ -43,7 +43,7 @@ func storedHistory(t testing.TB) (dir string) {
 		{Trade: exchange.Trade{ID: 9, Time: commandtest.Noon + 1_000_000, Price: 141_342, Quantity: 46e8}, FirstID: 2, LastID: 3},
 	}
 	for _, symbol := range []string{"XRPETH", "XRPUSDT"} {
-		if _, err := db.PutAggTrades(t.Context(), symbol, agg); err != nil {
+		if _, err := db.Market.PutAggTrades(t.Context(), symbol, agg); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -133,7 +133,7 @@ func TestInterruptedExportCreatesNoFile(t *testing.T) {
 	for id := range int64(100_000) {
 		more = append(more, exchange.Trade{ID: 10 + id, Time: commandtest.Noon, Price: 1, Quantity: 1})
 	}
-	if _, err := db.PutTrades(t.Context(), "XRPETH", more); err != nil {
+	if _, err := db.Market.PutTrades(t.Context(), "XRPETH", more); err != nil {
 		t.Fatal(err)
 	}
 	commandtest.MustClose(t, db)

@@ -16,7 +16,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	"hedgehog/node/imports"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 func fillCommand() *cli.Command {
@@ -52,7 +52,7 @@ func fillCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			filler, err := history.NewFiller(config, rest, imports.Store{DB: db})
+			filler, err := history.NewFiller(config, rest, imports.Store{DB: db.Market})
 			if err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ func fill(c *cli.Context, filler *history.Filler, config history.FillConfig) err
 		if c.Context.Err() != nil {
 			fmt.Fprintf(c.App.ErrWriter, "%s; run the command again to continue\n", fillLine(config.Symbol, filled, began))
 		}
-		if errors.Is(err, storage.ErrContradiction) {
+		if errors.Is(err, market.ErrContradiction) {
 			err = fmt.Errorf("%w; choose the exchange that the trades are from with --rest-url", err)
 		}
 		return err

@@ -20,7 +20,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node/imports"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // venue is a simulated exchange with trades of XRPUSDT.
@@ -80,7 +80,7 @@ func (x venue) store(t testing.TB, dir string, first, last int) {
 	for i := first - 1; i < last; i++ {
 		trades = append(trades, &x.trades[i])
 	}
-	if _, err := db.Write(t.Context(), storage.Batch{Trades: trades}); err != nil {
+	if _, err := db.Market.Write(t.Context(), market.Batch{Trades: trades}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -92,7 +92,7 @@ func (x venue) stored(t testing.TB, dir string) []int64 {
 	db := commandtest.MustOpenDatabase(t, dir)
 	defer commandtest.MustClose(t, db)
 	var ids []int64
-	for trade, err := range db.Trades(t.Context(), "XRPUSDT", storage.TradeRange{}) {
+	for trade, err := range db.Market.Trades(t.Context(), "XRPUSDT", market.TradeRange{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +185,7 @@ func TestGaps(t *testing.T) {
 		stored[id] = true
 		trades = append(trades, &exchange.TradeEvent{Symbol: "XRPUSDT", ID: id, TradeTime: exchange.Micros(1000 * id), Price: 1e8, Quantity: 1e8})
 	}
-	if _, err := db.Write(t.Context(), storage.Batch{Trades: trades}); err != nil {
+	if _, err := db.Market.Write(t.Context(), market.Batch{Trades: trades}); err != nil {
 		t.Fatal(err)
 	}
 	for first := int64(1); first < 33; first++ {
@@ -200,7 +200,7 @@ func TestGaps(t *testing.T) {
 			}
 			for _, limit := range []int{1, 2, 8} {
 				want := all[:min(limit, len(all))]
-				got, err := imports.Store{DB: db}.Gaps(t.Context(), "XRPUSDT", first, last, limit)
+				got, err := imports.Store{DB: db.Market}.Gaps(t.Context(), "XRPUSDT", first, last, limit)
 				if err != nil || !slices.Equal(got, want) {
 					t.Fatalf("gaps of %d to %d, at most %d: %v, %v; want %v", first, last, limit, got, err, want)
 				}
@@ -208,7 +208,7 @@ func TestGaps(t *testing.T) {
 		}
 	}
 	for at, want := range map[exchange.Micros][2]int64{0: {0, 3}, 3000: {0, 3}, 3001: {3, 4}, 9000: {5, 9}, 30_000: {17, 30}, 30_001: {30, 0}, math.MaxInt64: {30, 0}} {
-		before, after, err := imports.Store{DB: db}.Around(t.Context(), "XRPUSDT", at)
+		before, after, err := imports.Store{DB: db.Market}.Around(t.Context(), "XRPUSDT", at)
 		if err != nil || [2]int64{before, after} != want {
 			t.Errorf("around %d are %d and %d, %v; want %v", at, before, after, err, want)
 		}

@@ -55,7 +55,7 @@ func importCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			importer, err := history.NewImporter(config, imports.Store{DB: db})
+			importer, err := history.NewImporter(config, imports.Store{DB: db.Market})
 			if err != nil {
 				return err
 			}

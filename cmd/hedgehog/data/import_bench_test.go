@@ -107,7 +107,7 @@ func importInto(tb testing.TB, path, file string) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	importer, err := history.NewImporter(history.DefaultImport(file), imports.Store{DB: db})
+	importer, err := history.NewImporter(history.DefaultImport(file), imports.Store{DB: db.Market})
 	if err != nil {
 		tb.Fatal(err)
 	}

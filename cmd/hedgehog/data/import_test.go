@@ -18,7 +18,7 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // madeDump creates a dump of generated trades in dir and returns its path.
@@ -58,7 +58,7 @@ func TestImportAndList(t *testing.T) {
 	if one := programtest.MustRun(t, "data", "list", "xrpeth", "--data-dir", dir); one != list {
 		t.Errorf("of the one symbol that there is:\n%s", one)
 	}
-	var ranges []storage.Range
+	var ranges []market.Range
 	if err := json.Unmarshal([]byte(programtest.MustRun(t, "data", "list", "--data-dir", dir, "--json")), &ranges); err != nil || len(ranges) != 3 {
 		t.Fatalf("JSON %+v, %v; want three ranges", ranges, err)
 	}
@@ -199,7 +199,7 @@ exit $code`
 		t.Fatalf("exit code %d, %v, errors %q; want %d, a full disk and the dump", code, err, stderr.String(), program.ExitFailure)
 	}
 	db := commandtest.MustOpenDatabase(t, dir)
-	ranges, err := db.Ranges(t.Context(), "XRPETH")
+	ranges, err := db.Market.Ranges(t.Context(), "XRPETH")
 	if err != nil || len(ranges) != 1 || ranges[0].Count == 0 || ranges[0].Count == 200_000 || ranges[0].HoleCount > 0 {
 		t.Errorf("stored are %+v, %v; want a beginning without holes", ranges, err)
 	}
@@ -210,7 +210,7 @@ exit $code`
 	db = commandtest.MustOpenDatabase(t, dir)
 	defer commandtest.MustClose(t, db)
 	n := 0
-	if err := db.TradeBatches(t.Context(), "XRPETH", storage.TradeRange{}, func(page []exchange.Trade) error {
+	if err := db.Market.TradeBatches(t.Context(), "XRPETH", market.TradeRange{}, func(page []exchange.Trade) error {
 		n += len(page)
 		return nil
 	}); err != nil || n != 200_000 {

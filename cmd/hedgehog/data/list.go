@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // maxHoles is the number of gaps that the text output lists. JSON has more.
@@ -45,21 +46,21 @@ func listCommand() *cli.Command {
 }
 
 // ranges returns the stored history of the symbol, or of all symbols if it is empty.
-func ranges(c *cli.Context, db *storage.DB, symbol string) ([]storage.Range, error) {
+func ranges(c *cli.Context, db *storage.DB, symbol string) ([]market.Range, error) {
 	symbols := []string{symbol}
 	if symbol == "" {
 		var err error
-		if symbols, err = db.HistorySymbols(c.Context); err != nil {
+		if symbols, err = db.Market.HistorySymbols(c.Context); err != nil {
 			return nil, err
 		}
 	}
 	began, done := time.Now(), new(command.Fraction)
 	stop := command.ShowProgress(c, func() string { return "reading the stored history: " + command.FormatProgress(began, done.Get()) })
 	defer stop()
-	all := []storage.Range{}
+	all := []market.Range{}
 	for i, symbol := range symbols {
 		done.Set(float64(i) / float64(len(symbols)))
-		ranges, err := db.Ranges(c.Context, symbol)
+		ranges, err := db.Market.Ranges(c.Context, symbol)
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +69,7 @@ func ranges(c *cli.Context, db *storage.DB, symbol string) ([]storage.Range, err
 	return all, nil
 }
 
-func writeRanges(w io.Writer, ranges []storage.Range, zone *time.Location) {
+func writeRanges(w io.Writer, ranges []market.Range, zone *time.Location) {
 	if len(ranges) == 0 {
 		fmt.Fprintln(w, "no history stored; to get some: hedgehog data download SYMBOL --from DATE")
 		return

@@ -18,6 +18,7 @@ import (
 	"hedgehog/data/imported"
 	"hedgehog/node/api"
 	"hedgehog/storage"
+	"hedgehog/storage/sqlite"
 )
 
 // nodeFlag returns the flag with which a running node does the work. It has neither a default nor a variable, since the
@@ -29,7 +30,7 @@ func nodeFlag() cli.Flag {
 // openOrAdviseNode opens the database for writing. If it is in use, the error names the flag for a running node.
 func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
 	db, err := command.OpenOrCreateDatabase(c)
-	if errors.Is(err, storage.ErrLocked) {
+	if errors.Is(err, sqlite.ErrLocked) {
 		err = fmt.Errorf("%w; a running node stores history itself: add its address, such as --node %s", err, api.DefaultNode)
 	}
 	return db, err

@@ -12,6 +12,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 func pruneCommand() *cli.Command {
@@ -37,7 +38,7 @@ func pruneCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			options := storage.PruneOptions{Candles: c.Bool("candles"), DryRun: c.Bool("dry-run")}
+			options := market.PruneOptions{Candles: c.Bool("candles"), DryRun: c.Bool("dry-run")}
 			if options.Before, err = before(c, time.Now()); err != nil {
 				return err
 			}
@@ -66,11 +67,11 @@ func before(c *cli.Context, now time.Time) (exchange.Micros, error) {
 	return exchange.MicrosOf(now.Add(-age)), nil
 }
 
-func prune(c *cli.Context, db *storage.DB, symbol string, options storage.PruneOptions) error {
+func prune(c *cli.Context, db *storage.DB, symbol string, options market.PruneOptions) error {
 	symbols := []string{symbol}
 	if symbol == "" {
 		var err error
-		if symbols, err = db.HistorySymbols(c.Context); err != nil {
+		if symbols, err = db.Market.HistorySymbols(c.Context); err != nil {
 			return err
 		}
 	}
@@ -79,9 +80,9 @@ func prune(c *cli.Context, db *storage.DB, symbol string, options storage.PruneO
 	line := func() string { return fmt.Sprintf("%d rows deleted", deleted.Load()) }
 	stop := command.ShowProgress(c, line)
 	defer stop()
-	all := []storage.Pruned{}
+	all := []market.Pruned{}
 	for _, symbol := range symbols {
-		pruned, err := db.Prune(c.Context, symbol, options)
+		pruned, err := db.Market.Prune(c.Context, symbol, options)
 		if err != nil && c.Context.Err() != nil {
 			stop()
 			fmt.Fprintf(c.App.ErrWriter, "%s, oldest first; run the command again to continue\n", line())
@@ -95,7 +96,7 @@ func prune(c *cli.Context, db *storage.DB, symbol string, options storage.PruneO
 	return command.Print(c, all, func(w io.Writer) { writePruned(w, all, options, command.Zone(c)) })
 }
 
-func writePruned(w io.Writer, all []storage.Pruned, options storage.PruneOptions, zone *time.Location) {
+func writePruned(w io.Writer, all []market.Pruned, options market.PruneOptions, zone *time.Location) {
 	done := "deleted rows"
 	if options.DryRun {
 		done = "dry run, would delete rows"

@@ -18,7 +18,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 )
@@ -89,7 +89,7 @@ func (s *soak) reconcile() {
 		t.Errorf("difference between the books and the account: %s", d.Text)
 	}
 	db := openDatabase(t, s.c.members[s.c.leader()].database())
-	var last storage.Reconciliation
+	var last replicated.Reconciliation
 	for _, text := range query(t, db, "SELECT document FROM documents WHERE name = 'reconciled'", func(row *sql.Rows, text *string) error { return row.Scan(text) }) {
 		if err := json.Unmarshal([]byte(text), &last); err != nil {
 			t.Fatal(err)

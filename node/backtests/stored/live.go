@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/strategy"
 )
 
@@ -30,7 +30,7 @@ func (s Source) Live(ctx context.Context, config backtest.Config, progress func(
 // positions returns the positions of a book in the period. It leaves out those before the first
 // position that started while no other was open.
 func (s Source) positions(ctx context.Context, book string) ([]*strategy.Position, error) {
-	all, err := s.DB.Positions(ctx, s.Symbol, false)
+	all, err := s.DB.Replicated.Positions(ctx, s.Symbol, false)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (s Source) tradesSince(ctx context.Context, config backtest.Config, start e
 	}); err != nil || shortest == 0 || first.Time < s.From+minutes(shortest) {
 		return s.Trades(ctx, progress), err
 	}
-	candles, err := s.DB.Candles(ctx, s.Symbol, shortest, storage.CandleRange{From: s.From, To: first.Time})
+	candles, err := s.DB.Market.Candles(ctx, s.Symbol, shortest, market.CandleRange{From: s.From, To: first.Time})
 	if err != nil {
 		return nil, err
 	}

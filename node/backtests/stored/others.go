@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/strategy"
 )
 
@@ -17,7 +18,7 @@ const candlesAhead = 2000
 // ahead, since a backtest asks again after each candle. It is for one backtest.
 func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
 	type window struct {
-		storage.CandleRange
+		market.CandleRange
 		candles []exchange.Candle
 	}
 	windows := make(map[strategy.Series]window)
@@ -27,7 +28,7 @@ func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchang
 		w := windows[s]
 		if from < w.From || to > w.To {
 			w.From, w.To = from, to+minutes(candlesAhead*s.Minutes)
-			if w.candles, err = db.Candles(ctx, s.Symbol, s.Minutes, w.CandleRange); err != nil {
+			if w.candles, err = db.Market.Candles(ctx, s.Symbol, s.Minutes, w.CandleRange); err != nil {
 				return nil, err
 			}
 			windows[s] = w
@@ -36,6 +37,6 @@ func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchang
 		if end := i + s.Count; end <= len(w.candles) && w.candles[end-1].StartTime < to {
 			return w.candles[i:end], nil
 		}
-		return db.ClosedCandles(ctx, s, before) // some are missing
+		return db.Market.ClosedCandles(ctx, s, before) // some are missing
 	}
 }

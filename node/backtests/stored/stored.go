@@ -12,13 +12,14 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 )
 
 // Source selects the stored trades of a symbol in a period.
 type Source struct {
 	DB       *storage.DB
 	Symbol   string
-	From, To exchange.Micros // as in storage.TradeRange
+	From, To exchange.Micros // as in market.TradeRange
 	// Aggregate selects the aggregate trades.
 	Aggregate bool
 	// Minutes is the length of the candles that the trades are estimated from, or 0 for real trades.
@@ -48,7 +49,7 @@ func (s *Source) ChooseTrades(ctx context.Context) (found bool, err error) {
 func (s *Source) ChooseCandles(ctx context.Context) (found bool, err error) {
 	var longest exchange.Micros
 	for _, length := range exchange.CandleMinutes { // shorter candles first
-		first, last, ok, err := s.DB.CandlePeriod(ctx, s.Symbol, length)
+		first, last, ok, err := s.DB.Market.CandlePeriod(ctx, s.Symbol, length)
 		if err != nil {
 			return false, err
 		}
@@ -75,14 +76,14 @@ func CandleWarning(minutes int) string {
 // Pages calls batch with pages of the trades, up to limit trades in all, or all of them for 0. batch must not keep
 // the page.
 func (s Source) Pages(ctx context.Context, limit int, batch func([]exchange.Trade) error) error {
-	chosen := storage.TradeRange{From: s.From, To: s.To, Limit: limit}
+	chosen := market.TradeRange{From: s.From, To: s.To, Limit: limit}
 	switch {
 	case s.Minutes > 0:
 		return s.candlePages(ctx, cmp.Or(limit, math.MaxInt), batch)
 	case s.Aggregate:
-		return s.DB.AggTradeBatches(ctx, s.Symbol, chosen, batch)
+		return s.DB.Market.AggTradeBatches(ctx, s.Symbol, chosen, batch)
 	default:
-		return s.DB.TradeBatches(ctx, s.Symbol, chosen, batch)
+		return s.DB.Market.TradeBatches(ctx, s.Symbol, chosen, batch)
 	}
 }
 
@@ -90,7 +91,7 @@ func (s Source) Pages(ctx context.Context, limit int, batch func([]exchange.Trad
 func (s Source) candlePages(ctx context.Context, limit int, batch func([]exchange.Trade) error) error {
 	var page []exchange.Trade
 	id := int64(1)
-	err := s.DB.CandleBatches(ctx, s.Symbol, s.Minutes, s.From, s.To, func(candles []exchange.UnitCandle) error {
+	err := s.DB.Market.CandleBatches(ctx, s.Symbol, s.Minutes, s.From, s.To, func(candles []exchange.UnitCandle) error {
 		page = backtest.AppendCandles(page[:0], id, s.Minutes, candles)
 		if page = page[:min(len(page), limit)]; len(page) == 0 { // candles without volume
 			return nil
@@ -138,17 +139,17 @@ func (s Source) Trades(ctx context.Context, progress func(done float64)) backtes
 
 // ids returns the first and the last id of the trades. For candles the last one is an estimate.
 func (s Source) ids(ctx context.Context) (first, last int64, err error) {
-	chosen := storage.TradeRange{From: s.From, To: s.To}
+	chosen := market.TradeRange{From: s.From, To: s.To}
 	switch {
 	case s.Minutes > 0:
-		from, to, _, err := s.DB.CandlePeriod(ctx, s.Symbol, s.Minutes)
+		from, to, _, err := s.DB.Market.CandlePeriod(ctx, s.Symbol, s.Minutes)
 		if s.To > 0 {
 			to = min(to, s.To-1)
 		}
 		return 1, 4 * int64((to-max(from, s.From))/minutes(s.Minutes)+1), err
 	case s.Aggregate:
-		return s.DB.AggTradeIDs(ctx, s.Symbol, chosen)
+		return s.DB.Market.AggTradeIDs(ctx, s.Symbol, chosen)
 	default:
-		return s.DB.TradeIDs(ctx, s.Symbol, chosen)
+		return s.DB.Market.TradeIDs(ctx, s.Symbol, chosen)
 	}
 }

@@ -30,7 +30,7 @@ func TestTradesStoredDuringABacktestAreNotUsed(t *testing.T) {
 		for id := first; id <= last; id++ {
 			trades = append(trades, exchange.Trade{ID: id, Time: exchange.Micros(id) * 1_000_000, Price: 1e8, Quantity: 1e8})
 		}
-		if _, err := db.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
+		if _, err := db.Market.PutTrades(t.Context(), "XRPUSDT", trades); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -58,12 +58,12 @@ func TestOtherCandlesAreThoseOfTheDatabase(t *testing.T) {
 			candles = append(candles, exchange.Candle{Symbol: "BTCUSDT", Minutes: 1, StartTime: exchange.Micros(start + i*minute), Open: price, High: price, Low: price, Close: price, Volume: price, Trades: 1})
 		}
 	}
-	if _, err := db.PutCandles(t.Context(), candles); err != nil {
+	if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 		t.Fatal(err)
 	}
 	other, s := stored.OtherCandles(db), strategy.Series{Symbol: "BTCUSDT", Minutes: 1, Count: 20}
 	for at := exchange.Micros(start); at < start+2300*minute; at += 13*minute + 1 { // from before the first to after the last
-		if got, want := fmt.Sprint(other(t.Context(), s, at)), fmt.Sprint(db.ClosedCandles(t.Context(), s, at)); got != want {
+		if got, want := fmt.Sprint(other(t.Context(), s, at)), fmt.Sprint(db.Market.ClosedCandles(t.Context(), s, at)); got != want {
 			t.Fatalf("before %d:\n got %s\nwant %s", at, got, want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestTheCandlesThatCoverMostAreChosen(t *testing.T) {
 				at := exchange.Micros(start + fromDay*day + i*minutes*60_000_000)
 				candles = append(candles, exchange.Candle{Symbol: "BTCUSDT", Minutes: minutes, StartTime: at, Open: one, High: one, Low: one, Close: one, Volume: one, Trades: 1})
 			}
-			if _, err := db.PutCandles(t.Context(), candles); err != nil {
+			if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -63,13 +63,13 @@ func MustStore(t testing.TB, trades []exchange.Trade) (dir string) {
 	db := MustOpenDatabase(t, dir)
 	defer MustClose(t, db)
 	for part := range slices.Chunk(trades, 50_000) {
-		if _, err := db.PutTrades(t.Context(), "XRPETH", part); err != nil {
+		if _, err := db.Market.PutTrades(t.Context(), "XRPETH", part); err != nil {
 			t.Fatal(err)
 		}
 	}
 	rules, err := sim.SymbolFor("XRPETH")
 	if err == nil {
-		err = db.PutRules(t.Context(), []exchange.Symbol{rules})
+		err = db.Market.PutRules(t.Context(), []exchange.Symbol{rules})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +86,7 @@ func MustStoreAggTrades(t testing.TB, dir string, trades []exchange.Trade) {
 	for i, trade := range trades {
 		agg[i] = exchange.AggTrade{Trade: trade, FirstID: trade.ID, LastID: trade.ID}
 	}
-	if _, err := db.PutAggTrades(t.Context(), "XRPETH", agg); err != nil {
+	if _, err := db.Market.PutAggTrades(t.Context(), "XRPETH", agg); err != nil {
 		t.Fatal(err)
 	}
 }

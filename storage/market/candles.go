@@ -1,0 +1,164 @@
+package market
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// LastCandle returns the latest stored candle of symbol with the given length; ok is false
+// if there is none. It skips damaged blocks, so that their candles are built again.
+func (db *DB) LastCandle(ctx context.Context, symbol string, minutes int) (c exchange.Candle, ok bool, err error) {
+	for upTo := int64(math.MaxInt64); upTo >= 0; {
+		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.file, upTo)
+		if err != nil {
+			return exchange.Candle{}, false, fmt.Errorf("last %s candle of %d minutes: %w", symbol, minutes, err)
+		}
+		if b.row == 0 {
+			break
+		}
+		if candles, err := b.decode(nil); err == nil {
+			return candles[b.count-1].Candle(symbol, minutes), true, nil
+		}
+		upTo = b.first - 1
+	}
+	return exchange.Candle{}, false, nil
+}
+
+// CandlePeriod returns the start times of the first and the last stored candle of symbol with the
+// given length; ok is false if there are none.
+func (db *DB) CandlePeriod(ctx context.Context, symbol string, minutes int) (first, last exchange.Micros, ok bool, err error) {
+	all, ok, err := candleSeries(symbol, minutes).extent(ctx, db.file)
+	if err != nil {
+		return 0, 0, false, fmt.Errorf("read extent of the %s candles of %d minutes: %w", symbol, minutes, err)
+	}
+	return all.firstTime, all.lastTime, ok, nil
+}
+
+// CandleRange selects stored candles. Zero fields select all.
+type CandleRange struct {
+	From  exchange.Micros // minimum start time
+	To    exchange.Micros // start time is before this
+	Limit int             // maximum number of candles, the latest of the range; 0: no limit
+}
+
+// Candles returns the selected candles of symbol with the given length, sorted by time.
+func (db *DB) Candles(ctx context.Context, symbol string, minutes int, r CandleRange) ([]exchange.Candle, error) {
+	var candles []exchange.Candle // latest first
+	var buffer []exchange.UnitCandle
+	from, end, limit := int64(r.From), cmp.Or(int64(r.To), math.MaxInt64), cmp.Or(r.Limit, math.MaxInt)
+	for from < end && len(candles) < limit {
+		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.file, end-1)
+		if err != nil {
+			return nil, fmt.Errorf("read %s candles of %d minutes: %w", symbol, minutes, err)
+		}
+		if b.row == 0 || b.last < from {
+			break
+		}
+		if buffer, err = b.decode(buffer); err != nil {
+			return nil, err
+		}
+		first, last := countBefore(buffer, from), countBefore(buffer, end)-1
+		for i := last; i >= first && len(candles) < limit; i-- {
+			candles = append(candles, buffer[i].Candle(symbol, minutes))
+		}
+		end = b.first
+	}
+	slices.Reverse(candles)
+	return candles, nil
+}
+
+// CandleBatches calls batch with the candles of symbol with the given length that start in [from, to), sorted
+// by time, up to two thousand at a time. to is 0 for no end. batch must not keep the slice. If batch returns an
+// error, CandleBatches stops and returns it unchanged. It needs little memory and holds no connection while
+// batch runs.
+func (db *DB) CandleBatches(ctx context.Context, symbol string, minutes int, from, to exchange.Micros, batch func([]exchange.UnitCandle) error) error {
+	var buffer []exchange.UnitCandle
+	end := cmp.Or(int64(to), math.MaxInt64)
+	return db.eachCandleBlock(ctx, candleSeries(symbol, minutes), int64(from), end, func(b candleBlock, from int64) (err error) {
+		if buffer, err = b.decode(buffer); err != nil {
+			return err
+		}
+		if page := buffer[countBefore(buffer, from):countBefore(buffer, end)]; len(page) > 0 {
+			return batch(page)
+		}
+		return nil
+	})
+}
+
+// eachCandleBlock calls visit with each block that reaches into [from, end), in order of time. If visit returns
+// an error, eachCandleBlock stops and returns it unchanged. Blocks can be joined meanwhile, so visit gets the
+// time from which on it has not seen the candles.
+func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, visit func(b candleBlock, from int64) error) error {
+	for from < end {
+		b, err := s.candleBlockFrom(ctx, db.file, from)
+		if err != nil {
+			return fmt.Errorf("read %s candles of %d minutes: %w", s.symbol, s.minutes, err)
+		}
+		if b.row == 0 || b.first >= end {
+			break
+		}
+		if err := visit(b, from); err != nil {
+			return err
+		}
+		from = min(b.last, end-1) + 1
+	}
+	return nil
+}
+
+const (
+	// maxHole is the maximum time without stored candles that ClosedCandles fills. It is longer than the
+	// exchange's outages.
+	maxHole = 2 * 24 * 60 * 60_000_000
+	// maxDelay is the same after the last stored candle. The next one is stored after the next trade.
+	maxDelay = 10 * 60_000_000
+)
+
+// ClosedCandles returns the latest candles of another symbol that a strategy needs and that have closed
+// before a time: s.Count, or fewer if there are no more. A missing candle has the previous close as its prices
+// and no volume. If too many are missing, it returns an error.
+func (db *DB) ClosedCandles(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
+	length := exchange.Micros(s.Minutes) * 60_000_000
+	end := exchange.CandleStart(before, s.Minutes)
+	stored, err := db.Candles(ctx, s.Symbol, s.Minutes, CandleRange{To: end, Limit: s.Count})
+	if err != nil {
+		return nil, err
+	}
+	if len(stored) == 0 {
+		return nil, fmt.Errorf("the strategy needs candles of %s, and none of %d minutes are stored of the time before %s: get them with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
+			s.Symbol, s.Minutes, before.Time().UTC().Format(time.DateTime), (end - exchange.Micros(s.Count)*length).Time().UTC().Format(time.DateOnly))
+	}
+	limit := exchange.Micros(maxHole)
+	if closed := stored[len(stored)-1].StartTime + length; end > closed+maxDelay {
+		later, err := db.Candles(ctx, s.Symbol, s.Minutes, CandleRange{From: end, To: closed + maxHole + 1, Limit: 1})
+		if err != nil {
+			return nil, err
+		}
+		if len(later) == 0 {
+			limit = 0
+		}
+	}
+	var candles []exchange.Candle // latest first
+	for _, c := range slices.Backward(stored) {
+		closed := c.StartTime + length
+		if end-closed > limit {
+			return nil, fmt.Errorf("the strategy needs candles of %s, and those of %d minutes are stored only up to %s: get the next ones with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
+				s.Symbol, s.Minutes, closed.Time().UTC().Format(time.DateTime), closed.Time().UTC().Format(time.DateOnly))
+		}
+		for end -= length; end > c.StartTime && len(candles) < s.Count; end -= length {
+			candles = append(candles, exchange.Candle{Symbol: c.Symbol, Minutes: c.Minutes, StartTime: end, Open: c.Close, High: c.Close, Low: c.Close, Close: c.Close})
+		}
+		if len(candles) == s.Count {
+			break
+		}
+		candles = append(candles, c)
+	}
+	slices.Reverse(candles)
+	return candles, nil
+}

@@ -1,0 +1,85 @@
+package market
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+)
+
+// The kinds of history in Range, Pruned and ImportedDump.
+const (
+	KindTrades    = "trades"
+	KindAggTrades = "aggTrades"
+	KindCandles   = "candles"
+)
+
+// ImportedDump is a dump file that was imported completely.
+type ImportedDump struct {
+	Name      string            // of the file, without its directory
+	Sum       [sha256.Size]byte // of the file
+	Symbol    string
+	Kind      string // KindTrades, KindAggTrades or KindCandles
+	Minutes   int    // length of the candles, else 0
+	FirstTime exchange.Micros
+}
+
+// PutImported records that a dump was imported completely.
+func (db *DB) PutImported(ctx context.Context, d ImportedDump) error {
+	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(ctx, `INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time) VALUES (?, ?, ?, ?, ?, ?)
+			ON CONFLICT DO NOTHING`, d.Sum[:], d.Name, d.Symbol, d.Kind, d.Minutes, int64(d.FirstTime))
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("record import of %s: %w", d.Name, err)
+	}
+	return nil
+}
+
+// Imported reports whether the dump with this name and SHA-256 was imported completely, none of
+// its data has been pruned, and none of its candles are damaged.
+func (db *DB) Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error) {
+	// The end of a dump is not recorded. Those of a month's days can overlap with that of the month.
+	const month = 31 * 24 * 60 * 60_000_000
+	var s series
+	var from, end int64
+	err := db.file.Row(ctx, `SELECT symbol, kind, minutes, first_time, iif(kind <> ?3, 0, (SELECT coalesce(min(first_time), ?5) FROM imported_dumps
+			WHERE symbol = d.symbol AND minutes = d.minutes AND first_time >= d.first_time + ?4))
+		FROM imported_dumps AS d WHERE sha256 = ?1 AND name = ?2`, sum[:], name, KindCandles, int64(month), int64(math.MaxInt64)).
+		Scan(&s.symbol, &s.kind, &s.minutes, &from, &end)
+	if err == nil && s.kind == KindCandles {
+		err = db.eachCandleBlock(ctx, s, from, end, func(b candleBlock, _ int64) error {
+			if _, ok := b.unseal(); !ok {
+				return sqlite.ErrStop
+			}
+			return nil
+		})
+	}
+	if err != nil && !sqlite.IsNoRows(err) && !errors.Is(err, sqlite.ErrStop) {
+		return false, fmt.Errorf("look up import of %s: %w", name, err)
+	}
+	return err == nil, nil
+}
+
+// deleteImportRecords deletes the records of dumps with data older than before, so that
+// they can be imported again.
+func (s series) deleteImportRecords(ctx context.Context, tx sqlite.Tx, before exchange.Micros) error {
+	_, err := tx.Exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ? AND kind = ? AND minutes = ? AND first_time < ?",
+		s.symbol, s.kind, s.minutes, int64(before))
+	return err
+}
+
+// HasImported reports whether the database has imported trades or aggregate trades of symbol.
+func (db *DB) HasImported(ctx context.Context, symbol string) (bool, error) {
+	var has bool
+	err := db.file.Row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE symbol = ? AND kind <> ?)", symbol, KindCandles).Scan(&has)
+	if err != nil {
+		return false, fmt.Errorf("look up imports of %s: %w", symbol, err)
+	}
+	return has, nil
+}

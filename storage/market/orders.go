@@ -1,0 +1,155 @@
+package market
+
+import (
+	"context"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+)
+
+const (
+	selectOrders = `SELECT symbol, order_id, client_order_id, order_list_id, side, type, status, price, stop_price, original_quantity,
+		executed_quantity, quote_quantity, order_time, update_time FROM orders`
+	selectOrder = selectOrders + " WHERE symbol = ? AND order_id = ?"
+
+	selectFills = `SELECT symbol, order_id, trade_id, side, price, quantity, commission,
+		commission_asset, maker, fill_time FROM fills`
+
+	upsertOrder = `INSERT OR REPLACE INTO orders (symbol, order_id, client_order_id, order_list_id, side, type, status, price, stop_price, original_quantity,
+		executed_quantity, quote_quantity, order_time, update_time) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+
+	insertFill = `INSERT INTO fills (symbol, order_id, trade_id, side, price, quantity, commission,
+		commission_asset, maker, fill_time) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`
+)
+
+// putOrders stores the updates in order and returns the numbers of orders and fills that it
+// added or changed.
+func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdate) (orders, fills int64, err error) {
+	for _, u := range updates {
+		n, err := putOrder(ctx, tx, u.Order)
+		if err != nil {
+			return 0, 0, fmt.Errorf("%s order %d: %w", u.Symbol, u.ID, err)
+		}
+		orders += n
+		for _, f := range u.Fills {
+			n, err := tx.Exec(ctx, insertFill, f.Symbol, f.OrderID, f.TradeID, f.Side, sqlite.AmountText(f.Price), sqlite.AmountText(f.Quantity),
+				sqlite.AmountText(f.Commission), f.CommissionAsset, f.Maker, int64(f.Time))
+			if err != nil {
+				return 0, 0, fmt.Errorf("%s order %d, fill %d: %w", f.Symbol, f.OrderID, f.TradeID, err)
+			}
+			fills += n
+		}
+	}
+	return orders, fills, nil
+}
+
+// putOrder stores o unless the stored order is as recent or newer.
+func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (int64, error) {
+	stored, err := scanOrder(tx.Row(ctx, selectOrder, o.Symbol, o.ID))
+	switch {
+	case sqlite.IsNoRows(err):
+	case err != nil:
+		return 0, err
+	case !o.Supersedes(stored):
+		return 0, nil
+	case o.ClientID != stored.ClientID: // after a reset the exchange assigns the same ids to new orders
+		if _, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id = ?", o.Symbol, o.ID); err != nil {
+			return 0, err
+		}
+	case o.Time == 0: // not every update has the time of acceptance
+		o.Time = stored.Time
+	}
+	return tx.Exec(ctx, upsertOrder, o.Symbol, o.ID, o.ClientID, o.ListID, o.Side, o.Type, o.Status, sqlite.AmountText(o.Price), sqlite.AmountText(o.StopPrice),
+		sqlite.AmountText(o.OriginalQuantity), sqlite.AmountText(o.ExecutedQuantity), sqlite.AmountText(o.QuoteQuantity), int64(o.Time), int64(o.UpdateTime))
+}
+
+// OrderFilter selects stored orders. Zero fields select all.
+type OrderFilter struct {
+	Symbol   string
+	OpenOnly bool // only orders that can still be filled
+	Limit    int  // maximum number of orders; 0: no limit
+}
+
+// Orders returns the selected orders in their latest known state, newest first.
+func (db *DB) Orders(ctx context.Context, f OrderFilter) ([]exchange.Order, error) {
+	where, args := " WHERE true", []any{}
+	if f.Symbol != "" {
+		where, args = where+" AND symbol = ?", append(args, f.Symbol)
+	}
+	if f.OpenOnly {
+		where += " AND status IN ('NEW', 'PENDING_NEW', 'PARTIALLY_FILLED')"
+	}
+	limit := -1 // no limit
+	if f.Limit > 0 {
+		limit = f.Limit
+	}
+	orders, err := QueryOrders(ctx, db.file, where+" ORDER BY order_time DESC, order_id DESC LIMIT ?", append(args, limit)...)
+	if err != nil {
+		return nil, fmt.Errorf("read orders: %w", err)
+	}
+	return orders, nil
+}
+
+// Order returns an order in its latest known state; ok is false if it is not stored.
+func (db *DB) Order(ctx context.Context, symbol string, id int64) (o exchange.Order, ok bool, err error) {
+	o, err = scanOrder(db.file.Row(ctx, selectOrder, symbol, id))
+	switch {
+	case sqlite.IsNoRows(err):
+		return exchange.Order{}, false, nil
+	case err != nil:
+		return exchange.Order{}, false, fmt.Errorf("read %s order %d: %w", symbol, id, err)
+	}
+	return o, true, nil
+}
+
+// OrdersByClientID returns the orders of symbol with the client order id, newest first.
+// There can be several, because the exchange requires the id to be unique only among open
+// orders.
+func (db *DB) OrdersByClientID(ctx context.Context, symbol, clientID string) ([]exchange.Order, error) {
+	orders, err := QueryOrders(ctx, db.file, " WHERE symbol = ? AND client_order_id = ? ORDER BY order_id DESC", symbol, clientID)
+	if err != nil {
+		return nil, fmt.Errorf("read %s orders %q: %w", symbol, clientID, err)
+	}
+	return orders, nil
+}
+
+// QueryOrders returns the orders that the clauses in where select.
+func QueryOrders(ctx context.Context, q sqlite.Querier, where string, args ...any) ([]exchange.Order, error) {
+	return sqlite.Collect(ctx, q, scanOrder, selectOrders+where, args...)
+}
+
+func scanOrder(row sqlite.Scanner) (o exchange.Order, err error) {
+	err = row.Scan(&o.Symbol, &o.ID, &o.ClientID, &o.ListID, &o.Side, &o.Type, &o.Status, &o.Price, &o.StopPrice,
+		&o.OriginalQuantity, &o.ExecutedQuantity, &o.QuoteQuantity, &o.Time, &o.UpdateTime)
+	return o, err
+}
+
+// Fills returns the stored fills of an order, sorted by trade id.
+func (db *DB) Fills(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error) {
+	return QueryFills(ctx, db.file, symbol, orderID)
+}
+
+// QueryFills is DB.Fills within a transaction.
+func QueryFills(ctx context.Context, q sqlite.Querier, symbol string, orderID int64) ([]exchange.Fill, error) {
+	fills, err := sqlite.Collect(ctx, q, scanFill, selectFills+" WHERE symbol = ? AND order_id = ? ORDER BY trade_id", symbol, orderID)
+	if err != nil {
+		return nil, fmt.Errorf("read fills of %s order %d: %w", symbol, orderID, err)
+	}
+	return fills, nil
+}
+
+// LatestFills returns the latest fills of symbol, newest first and at most limit.
+func (db *DB) LatestFills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error) {
+	fills, err := sqlite.Collect(ctx, db.file, scanFill, selectFills+" WHERE symbol = ? ORDER BY fill_time DESC, order_id DESC, trade_id DESC LIMIT ?", symbol, limit)
+	if err != nil {
+		return nil, fmt.Errorf("read fills of %s: %w", symbol, err)
+	}
+	return fills, nil
+}
+
+func scanFill(row sqlite.Scanner) (f exchange.Fill, err error) {
+	err = row.Scan(&f.Symbol, &f.OrderID, &f.TradeID, &f.Side, &f.Price, &f.Quantity, &f.Commission,
+		&f.CommissionAsset, &f.Maker, &f.Time)
+	return f, err
+}

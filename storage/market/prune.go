@@ -1,0 +1,154 @@
+package market
+
+import (
+	"context"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+)
+
+// rowsPerPrune is about the number of rows that one transaction of Prune deletes. It
+// takes a fraction of a second, so other writers do not wait long.
+const rowsPerPrune = 20_000
+
+// PruneOptions configure Prune.
+type PruneOptions struct {
+	Before  exchange.Micros  // delete rows that are older than this
+	Candles bool             // delete candles too, not only trades and aggregate trades
+	DryRun  bool             // count rows but delete nothing
+	Deleted func(rows int64) // called after each transaction; may be nil
+}
+
+// Pruned is the number of rows of one kind of history that Prune has deleted, or would
+// delete in a dry run.
+type Pruned struct {
+	Symbol  string          `json:"symbol"`
+	Kind    string          `json:"kind"`              // KindTrades, KindAggTrades or KindCandles
+	Minutes int             `json:"minutes,omitempty"` // length of the candles
+	Rows    int64           `json:"rows"`
+	From    exchange.Micros `json:"from"` // time of the oldest row
+}
+
+// Prune deletes old history of symbol. It always keeps the latest row of each kind, because
+// collecting continues from there. It uses many transactions and deletes the oldest rows
+// first, so it can be interrupted. The file does not shrink; SQLite reuses the free space.
+func (db *DB) Prune(ctx context.Context, symbol string, o PruneOptions) ([]Pruned, error) {
+	var all []Pruned
+	for _, s := range allSeries(symbol) {
+		if s.kind == KindCandles && !o.Candles {
+			continue
+		}
+		p, err := db.prune(ctx, s, o)
+		if p.Rows > 0 {
+			all = append(all, p)
+		}
+		if err != nil {
+			return all, fmt.Errorf("prune %s of %s: %w", s.kind, symbol, err)
+		}
+	}
+	return all, nil
+}
+
+func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, error) {
+	p := Pruned{Symbol: s.symbol, Kind: s.kind, Minutes: s.minutes}
+	all, ok, err := s.extent(ctx, db.file)
+	if err != nil || !ok {
+		return p, err
+	}
+	p.From = all.firstTime
+	end, err := s.keyAtTime(ctx, db.file, o.Before)
+	end = min(end, all.last)
+	if err != nil || end <= all.first {
+		return p, err
+	}
+	if o.DryRun {
+		p.Rows, err = s.countBefore(ctx, db.file, end)
+		return p, err
+	}
+	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return s.deleteImportRecords(ctx, tx, o.Before) })
+	for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; {
+		if n, err = db.deleteBefore(ctx, s, end); err == nil && n > 0 {
+			p.Rows += n
+			if o.Deleted != nil {
+				o.Deleted(n)
+			}
+		}
+	}
+	return p, err
+}
+
+// countBefore returns the number of rows with keys below end.
+func (s series) countBefore(ctx context.Context, q sqlite.Querier, end int64) (n int64, err error) {
+	if s.kind != KindCandles {
+		err = q.Row(ctx, "SELECT sum(min(last_id, ?3 - 1) - first_id + 1) FROM trades WHERE symbol = ?1 AND kind = ?2 AND first_id < ?3", s.args(end)...).Scan(&n)
+		return n, err
+	}
+	b, err := s.candleBlockFrom(ctx, q, end)
+	if err != nil {
+		return 0, err
+	}
+	err = q.Row(ctx, "SELECT coalesce(sum(count), 0) FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 AND first_time < ?3", s.args(b.first)...).Scan(&n)
+	candles, _ := b.decode(nil) // a damaged block stays
+	return n + int64(countBefore(candles, end)), err
+}
+
+// deleteBefore deletes the first rows with keys below end, about rowsPerPrune at a
+// time, and returns their number.
+func (db *DB) deleteBefore(ctx context.Context, s series, end int64) (n int64, err error) {
+	deleteFirst := s.deleteFirstTrades
+	if s.kind == KindCandles {
+		deleteFirst = s.deleteFirstCandles
+	}
+	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		for n < rowsPerPrune {
+			deleted, err := deleteFirst(ctx, tx, end)
+			if err != nil || deleted == 0 {
+				return err
+			}
+			n += deleted
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	return n, nil
+}
+
+// deleteFirstTrades deletes the trades with ids below end in the first block, and returns their
+// number. A damaged block stays until all its trades are to be deleted.
+func (s series) deleteFirstTrades(ctx context.Context, tx sqlite.Tx, end int64) (n int64, err error) {
+	b, err := s.blockFrom(ctx, tx, 0)
+	if err != nil || b.row == 0 || b.first >= end {
+		return 0, err
+	}
+	if b.last < end {
+		return b.last - b.first + 1, b.delete(ctx, tx)
+	}
+	t, err := b.decodeList()
+	if err != nil {
+		return 0, nil
+	}
+	if err := b.delete(ctx, tx); err != nil {
+		return 0, err
+	}
+	return end - b.first, s.insert(ctx, tx, block{}, t.slice(int(end-b.first), len(t.trades)))
+}
+
+// deleteFirstCandles is deleteFirstTrades for the candles that start before end.
+func (s series) deleteFirstCandles(ctx context.Context, tx sqlite.Tx, end int64) (n int64, err error) {
+	b, err := s.candleBlockFrom(ctx, tx, 0)
+	if err != nil || b.row == 0 || b.first >= end {
+		return 0, err
+	}
+	if b.last < end {
+		return int64(b.count), b.delete(ctx, tx)
+	}
+	candles, err := b.decode(nil)
+	if err != nil {
+		return 0, nil
+	}
+	old := countBefore(candles, end)
+	return int64(old), b.replace(ctx, tx, candles[old:])
+}

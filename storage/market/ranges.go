@@ -1,0 +1,170 @@
+package market
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+)
+
+// maxHoles is the maximum number of holes that a Range lists.
+const maxHoles = 100
+
+// Range describes the stored rows of one kind of history of a symbol.
+type Range struct {
+	Symbol    string          `json:"symbol"`
+	Kind      string          `json:"kind"`              // KindTrades, KindAggTrades or KindCandles
+	Minutes   int             `json:"minutes,omitempty"` // length of the candles
+	Count     int64           `json:"count"`
+	FirstID   int64           `json:"first_id,omitempty"` // 0 for candles
+	LastID    int64           `json:"last_id,omitempty"`  // 0 for candles
+	FirstTime exchange.Micros `json:"first_time"`         // for candles, the start time
+	LastTime  exchange.Micros `json:"last_time"`          // for candles, the start time
+	Missing   int64           `json:"missing"`            // number of missing rows between the first and the last
+	HoleCount int64           `json:"hole_count"`
+	Holes     []Hole          `json:"holes"` // the first 100
+}
+
+// Hole is a run of missing rows between two stored ones. A hole in candles may be a time
+// without trades.
+type Hole struct {
+	FirstID int64           `json:"first_id,omitempty"` // first missing id; 0 for candles
+	LastID  int64           `json:"last_id,omitempty"`  // last missing id; 0 for candles
+	Missing int64           `json:"missing"`
+	After   exchange.Micros `json:"after"`  // time of the last row before the hole
+	Before  exchange.Micros `json:"before"` // time of the first row after the hole
+}
+
+// Ranges describes the stored history of symbol: trades, aggregate trades and the candles
+// of each length, without those that have no rows. It decodes only blocks in which candles
+// are missing.
+func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
+	var all []Range
+	for _, s := range allSeries(symbol) {
+		r, err := db.readRange(ctx, s)
+		if err != nil {
+			return nil, fmt.Errorf("read ranges of %s: %s: %w", symbol, s.kind, err)
+		}
+		if r.Count > 0 {
+			all = append(all, r)
+		}
+	}
+	return all, nil
+}
+
+// TradePeriod returns the times of the first and the last stored trade of symbol. If there are
+// no trades, it returns those of the aggregate trades, or 0 and 0 if there are none either.
+func (db *DB) TradePeriod(ctx context.Context, symbol string) (first, last exchange.Micros, err error) {
+	for _, s := range []series{tradeSeries(symbol), aggTradeSeries(symbol)} {
+		all, ok, err := s.extent(ctx, db.file)
+		if err != nil {
+			return 0, 0, fmt.Errorf("read extent of the %s of %s: %w", s.kind, symbol, err)
+		}
+		if ok {
+			return all.firstTime, all.lastTime, nil
+		}
+	}
+	return 0, 0, nil
+}
+
+// HistorySymbols returns the symbols that have stored trades, aggregate trades or candles,
+// sorted.
+func (db *DB) HistorySymbols(ctx context.Context) ([]string, error) {
+	all := make(map[string]bool)
+	for _, table := range []string{"trades", "candle_blocks"} {
+		symbols, err := db.symbolsIn(ctx, table)
+		if err != nil {
+			return nil, fmt.Errorf("symbols with history: %w", err)
+		}
+		for _, symbol := range symbols {
+			all[symbol] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(all)), nil
+}
+
+// symbolsIn returns the symbols in the table, sorted. It looks up each one through the
+// index, because SELECT DISTINCT would read all rows.
+func (db *DB) symbolsIn(ctx context.Context, table string) ([]string, error) {
+	return sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (symbol string, err error) { return symbol, row.Scan(&symbol) },
+		fmt.Sprintf(`WITH RECURSIVE found(symbol) AS (
+			SELECT min(symbol) FROM %[1]s
+			UNION ALL
+			SELECT (SELECT min(symbol) FROM %[1]s WHERE symbol > found.symbol) FROM found WHERE symbol IS NOT NULL
+		) SELECT symbol FROM found WHERE symbol IS NOT NULL`, table))
+}
+
+func (db *DB) readRange(ctx context.Context, s series) (Range, error) {
+	r := Range{Symbol: s.symbol, Kind: s.kind, Minutes: s.minutes, Holes: []Hole{}}
+	var last span
+	add := func(p span, count int64) {
+		if r.Count == 0 {
+			r.FirstID, r.FirstTime = p.first, p.firstTime
+		} else if p.first > last.last+s.step {
+			r.addHole(s, last, p)
+		}
+		r.Count += count
+		r.LastID, r.LastTime, last = p.last, p.lastTime, p
+	}
+	if s.kind == KindCandles {
+		err := db.eachCandleRun(ctx, s, add)
+		r.FirstID, r.LastID = 0, 0
+		return r, err
+	}
+	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+		p, err := scanSpan(row)
+		add(p, p.last-p.first+1)
+		return err
+	}, s.spans()+s.order(), s.args()...)
+	return r, err
+}
+
+// eachCandleRun calls visit with runs of consecutive candles and their number, in order of time. A damaged
+// block counts as one run.
+func (db *DB) eachCandleRun(ctx context.Context, s series, visit func(p span, count int64)) error {
+	var buffer []exchange.UnitCandle
+	return db.file.Each(ctx, func(row sqlite.Scanner) (err error) {
+		b := candleBlock{block: block{series: s}}
+		if err := row.Scan(&b.first, &b.last, &b.count, &b.data); err != nil {
+			return err
+		}
+		if b.data != nil {
+			buffer, err = b.decode(buffer)
+		}
+		if b.data == nil || err != nil {
+			visit(span{b.first, b.last, exchange.Micros(b.first), exchange.Micros(b.last)}, int64(b.count))
+			return nil
+		}
+		for _, c := range buffer {
+			visit(span{int64(c.StartTime), int64(c.StartTime), c.StartTime, c.StartTime}, 1)
+		}
+		return nil
+	}, `SELECT first_time, last_time, count, iif(last_time - first_time = (count - 1) * ?3, NULL, data)
+		FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 ORDER BY first_time`, s.args(s.step)...)
+}
+
+// addHole counts the hole between two spans, and lists it unless the list is full.
+func (r *Range) addHole(s series, before, after span) {
+	h := Hole{Missing: (after.first-before.last)/s.step - 1, After: before.lastTime, Before: after.firstTime}
+	if s.kind != KindCandles {
+		h.FirstID, h.LastID = before.last+1, after.first-1
+	}
+	r.HoleCount++
+	r.Missing += h.Missing
+	if len(r.Holes) < maxHoles {
+		r.Holes = append(r.Holes, h)
+	}
+}
+
+// TradeRuns calls visit with runs of consecutive trades of symbol, in order of their ids, from
+// the given id on. damaged trades are stored but cannot be read. If visit returns an error,
+// TradeRuns stops and returns it.
+func (db *DB) TradeRuns(ctx context.Context, symbol string, from int64, visit func(first, last int64, damaged bool) error) error {
+	return db.eachBlock(ctx, tradeSeries(symbol), TradeRange{FromID: from}, func(b block, first, end int64) error {
+		_, ok := b.columns()
+		return visit(first, end-1, !ok)
+	})
+}

@@ -1,0 +1,149 @@
+package replicated
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+)
+
+const accountDocument = "account"
+
+// Account is the exchange account that the cluster trades with.
+type Account struct {
+	// Exchange is the name of the exchange, and ID that of the account there. ID is empty until a node
+	// has had access to the account.
+	Exchange string         `json:"exchange"`
+	ID       string         `json:"id,omitempty"`
+	Money    strategy.Money `json:"money"`
+	// Wallet is the play money that the account began with, by asset. Nil: the exchange has the
+	// balances.
+	Wallet map[string]decimal.Decimal `json:"wallet,omitempty"`
+	// RealMoneyAllowed says that orders with real money are allowed.
+	RealMoneyAllowed bool `json:"real_money_allowed,omitempty"`
+}
+
+// AccountChange is a node's announcement of the account that it has access to. It fails with
+// ErrConflict if the cluster has another one.
+type AccountChange struct {
+	Account
+	// Replace moves the cluster to the account. If it is another one, all books are switched off, and
+	// their positions and profits are deleted.
+	Replace bool `json:"replace,omitempty"`
+	// AllowRealMoney allows orders with real money. The other fields are empty.
+	AllowRealMoney bool `json:"allow_real_money,omitempty"`
+}
+
+func (c *AccountChange) validate() error {
+	if c.AllowRealMoney {
+		if c.Exchange != "" || c.ID != "" || c.Replace {
+			return invalid("allow_real_money", c.AllowRealMoney, "no other change in the same command")
+		}
+		return nil
+	}
+	switch c.Money {
+	case strategy.Simulated, strategy.Paper, strategy.TestMoney, strategy.RealMoney:
+	default:
+		return invalid("money", fmt.Sprintf("%.40q", c.Money), "simulated, paper, test or real")
+	}
+	if c.Exchange == "" || validText("exchange", c.Exchange) != nil || validText("id", c.ID) != nil {
+		return invalid("account", fmt.Sprintf("%.40q at %.40q", c.ID, c.Exchange), fmt.Sprint("names of at most ", maxText, " bytes of UTF-8"))
+	}
+	if c.RealMoneyAllowed {
+		return invalid("real_money_allowed", c.RealMoneyAllowed, "a command of its own")
+	}
+	return validBalances("wallet", c.Wallet)
+}
+
+func (c *AccountChange) scope() Scope { return Scope{All: true} }
+
+func (c *AccountChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	stored, exists, err := document[Account](ctx, tx, accountDocument)
+	if err != nil {
+		return Result{}, err
+	}
+	next := c.Account
+	switch {
+	case c.AllowRealMoney && stored.Money != strategy.RealMoney:
+		return Result{}, fmt.Errorf("%w: the cluster does not trade with real money", ErrConflict)
+	case c.AllowRealMoney:
+		next = stored
+		next.RealMoneyAllowed = true
+	case !exists:
+	case c.Replace && next.Wallet != nil && !maps.EqualFunc(next.Wallet, stored.Wallet, decimal.Decimal.Equal):
+		if err := resetTrading(ctx, tx); err != nil {
+			return Result{}, err
+		}
+	case stored.Exchange == next.Exchange && (stored.ID == next.ID || stored.ID == "" || next.ID == ""):
+		if stored.ID != "" || next.ID == "" {
+			return Result{}, nil
+		}
+		next.RealMoneyAllowed = stored.RealMoneyAllowed
+	case !c.Replace:
+		return Result{}, fmt.Errorf("%w: the cluster trades with %s, and this node has %s", ErrConflict, stored, next)
+	default:
+		if err := resetTrading(ctx, tx); err != nil {
+			return Result{}, err
+		}
+	}
+	return Result{Applied: 1}, putDocument(ctx, tx, accountDocument, next)
+}
+
+// String returns the account for messages, such as "account 123 of binance".
+func (a Account) String() string {
+	if a.ID == "" {
+		return "exchange " + a.Exchange
+	}
+	return fmt.Sprintf("account %s of exchange %s", a.ID, a.Exchange)
+}
+
+// resetTrading switches all books and baskets off and deletes what belongs to the account: positions, profits and
+// commissions. The numbers of positions go on, so that no order id is used again.
+func resetTrading(ctx context.Context, tx sqlite.Tx) error {
+	books, err := sqlite.Collect(ctx, tx, func(row sqlite.Scanner) (b [2]string, err error) {
+		err = row.Scan(&b[0], &b[1])
+		return b, err
+	}, "SELECT symbol, settings FROM books")
+	if err != nil {
+		return err
+	}
+	for _, b := range books {
+		var s strategy.Settings
+		if err := json.Unmarshal([]byte(b[1]), &s); err != nil {
+			return err
+		}
+		s.Status = strategy.Off
+		text, err := json.Marshal(s)
+		if err != nil {
+			return err
+		}
+		if _, err := tx.Exec(ctx, "UPDATE books SET settings = ? WHERE symbol = ? AND book = ?", string(text), b[0], s.Book); err != nil {
+			return err
+		}
+	}
+	states, err := sqlite.Collect(ctx, tx, scanBookState, "SELECT state FROM book_states")
+	if err != nil {
+		return err
+	}
+	for _, s := range states {
+		s = strategy.BookState{Symbol: s.Symbol, Book: s.Book, Epoch: s.Epoch, Revision: s.Revision + 1, Generation: s.Generation, NextNumber: s.NextNumber}
+		if err := PutBookState(ctx, tx, s); err != nil {
+			return err
+		}
+	}
+	for _, statement := range []string{
+		"UPDATE book_states SET deleted_count = 0, deleted_profit = '0'",
+		"DELETE FROM positions", "DELETE FROM commissions", "DELETE FROM symbol_risks", "DELETE FROM asset_risks", "DELETE FROM equity",
+		"DELETE FROM documents WHERE name IN ('" + haltDocument + "', '" + reconciledDocument + "', '" + untradedDocument + "')",
+	} {
+		if _, err := tx.Exec(ctx, statement); err != nil {
+			return err
+		}
+	}
+	return stopBaskets(ctx, tx)
+}

@@ -1,0 +1,210 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+	"hedgehog/strategy/basket"
+)
+
+// maxBaskets is the maximum number of baskets.
+const maxBaskets = 100
+
+// BasketChange starts a basket or changes it; nil fields stay unchanged. Its books get the new settings at once, and
+// a BasketChoice is due. It fails with ErrConflict if other books have its name, or if its books do not allow the change.
+type BasketChange struct {
+	Name string          `json:"name"`
+	Time exchange.Micros `json:"time"` // of the exchange's clock
+	// Stop shuts the basket's books down instead. The following fields are ignored.
+	Stop    bool      `json:"stop,omitempty"`
+	Quote   *string   `json:"quote,omitempty"`
+	Top     *int      `json:"top,omitempty"`
+	Without *[]string `json:"without,omitempty"`
+	Minutes *int      `json:"minutes,omitempty"`
+	Hold    *int      `json:"hold,omitempty"`
+	// Trading changes Basket.Settings as described at strategy.Settings.Merge.
+	Trading json.RawMessage `json:"trading,omitempty"`
+}
+
+// Merge returns a basket as it is after the start, or an error that names the invalid values.
+func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
+	put(&b.Quote, c.Quote)
+	put(&b.Top, c.Top)
+	put(&b.Without, c.Without)
+	put(&b.Minutes, c.Minutes)
+	put(&b.Hold, c.Hold)
+	if b.Settings, err = b.Settings.Merge(c.Trading); err != nil {
+		return Basket{}, err
+	}
+	b.Settings.Status, b.Settings.Reason, b.Settings.ExitsOff = strategy.On, "", false
+	b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
+	if err := basket.ValidateHold(b.Hold); err != nil {
+		return Basket{}, err
+	}
+	return b, errors.Join(b.Validate(), b.Settings.Validate())
+}
+
+func (c *BasketChange) validate() error {
+	_, err := c.Merge(NewBasket(c.Name)) // unchanged settings are valid already, so the defaults can stand for them
+	return cmp.Or(asInvalid(err), validNumber("time", int64(c.Time), 1))
+}
+
+func (c *BasketChange) scope() Scope { return Scope{All: true} }
+
+func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	b, exists, err := document[Basket](ctx, tx, basketDocument+c.Name)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case c.Stop && !exists:
+		return Result{}, fmt.Errorf("%w: there is no basket %s", ErrConflict, c.Name)
+	case c.Stop:
+		return Result{Applied: 1}, b.stop(ctx, tx, c.Time)
+	case !exists:
+		b = NewBasket(c.Name)
+		if err := admitBasket(ctx, tx); err != nil {
+			return Result{}, err
+		}
+	}
+	next, err := c.Merge(b)
+	if err != nil {
+		return Result{}, asInvalid(err)
+	}
+	if err := next.keepShares(ctx, tx, &b); err != nil {
+		return Result{}, err
+	}
+	if err := next.Book().Validate(); err != nil { // its share of the budget
+		return Result{}, asInvalid(err)
+	}
+	if err := next.start(ctx, tx, &b); err != nil {
+		return Result{}, err
+	}
+	return Result{Applied: 1}, next.resizeStored(ctx, tx)
+}
+
+// admitBasket prepares for another basket. All members know the command, but the leader may not have raised the
+// cluster's version yet, which keeps nodes of earlier releases from joining.
+func admitBasket(ctx context.Context, tx sqlite.Tx) error {
+	all, err := storedBaskets(ctx, tx)
+	if err != nil {
+		return err
+	}
+	if len(all) >= maxBaskets {
+		return fmt.Errorf("%w: there are %d baskets already: use the name of one that is off", ErrConflict, len(all))
+	}
+	_, err = (&UpgradeChange{Version: basketVersion}).apply(ctx, tx)
+	return err
+}
+
+// start stores the basket, and gives its settings to the books that it had before.
+func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error {
+	latest := []strategy.Settings{b.Settings}
+	if err := chooseVersions(ctx, tx, latest); err != nil {
+		return err
+	}
+	b.Settings = latest[0]
+	b.Revision++
+	books, err := b.books(ctx, tx)
+	if err != nil {
+		return err
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(books)) {
+		switch {
+		case !books[symbol].Basket:
+			return fmt.Errorf("%w: %s has a book %s already: remove it, or give the basket another name and --strategy %s", ErrConflict, symbol, b.Name(), b.Settings.Strategy)
+		case b.Quote != before.Quote:
+			return fmt.Errorf("%w: basket %s trades in %s: stop it and wait until it is off, or start one with another name", ErrConflict, b.Name(), before.Quote)
+		case slices.Contains(b.Members, symbol):
+			err = b.join(ctx, tx, symbol)
+		default:
+			err = b.putBook(ctx, tx, symbol, books[symbol].Status)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := b.removeEnded(ctx, tx, b.Started); err != nil {
+		return err
+	}
+	return b.put(ctx, tx)
+}
+
+// stop shuts all books down.
+func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) error {
+	b.Settings.Status = strategy.Off
+	b.Revision++
+	if _, err := deleteDocument(ctx, tx, rankingDocument+b.Name()); err != nil {
+		return err
+	}
+	return b.setMembers(ctx, tx, nil, now)
+}
+
+// stopBaskets stops all baskets.
+func stopBaskets(ctx context.Context, tx sqlite.Tx) error {
+	all, err := storedBaskets(ctx, tx)
+	for i := 0; err == nil && i < len(all); i++ {
+		err = all[i].stop(ctx, tx, 0)
+	}
+	return err
+}
+
+// maxRanking is the maximum number of symbols in a ranking. It bounds a row of a snapshot; see maxLine.
+const maxRanking = 5000
+
+// BasketChoice is the leader's choice of a basket's members for a day. It starts and shuts down their books, and
+// removes those that have ended; a basket that is off only does the latter. It fails with ErrConflict if the basket has
+// another revision, or has a choice for that day.
+type BasketChoice struct {
+	Name     string          `json:"name"`
+	Revision int64           `json:"revision"`
+	Time     exchange.Micros `json:"time"` // of the exchange's clock
+	Ranking  []basket.Choice `json:"ranking,omitempty"`
+	Delisted []string        `json:"delisted,omitempty"` // see Basket.Delisted
+}
+
+func (c *BasketChoice) validate() error {
+	if len(c.Ranking)+len(c.Delisted) > maxRanking {
+		return invalid("number of symbols", len(c.Ranking)+len(c.Delisted), fmt.Sprint("at most ", maxRanking))
+	}
+	err := cmp.Or(validBook(c.Name, strategy.Off), validNumber("revision", c.Revision, 1), validNumber("time", int64(c.Time), 1))
+	for _, s := range c.Ranking {
+		err = cmp.Or(err, validSymbol(s.Symbol), validText("reason", s.Reason), validAmounts(amount{"volume", s.Volume}))
+	}
+	for _, symbol := range c.Delisted {
+		err = cmp.Or(err, validSymbol(symbol))
+	}
+	return err
+}
+
+func (c *BasketChoice) scope() Scope { return Scope{All: true} }
+
+func (c *BasketChoice) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	b, exists, err := document[Basket](ctx, tx, basketDocument+c.Name)
+	if err != nil {
+		return Result{}, err
+	}
+	if !exists || b.Revision != c.Revision || b.Day(c.Time) <= b.Chosen {
+		return Result{}, fmt.Errorf("%w: basket %s has changed meanwhile", ErrConflict, c.Name)
+	}
+	b.Chosen, b.Delisted = b.Day(c.Time), c.Delisted
+	var members []string
+	if b.On() {
+		if members = basket.In(c.Ranking); len(members) > b.Top {
+			return Result{}, invalid("number of members", len(members), fmt.Sprint("at most ", b.Top))
+		}
+		if err := putDocument(ctx, tx, rankingDocument+c.Name, c.Ranking); err != nil {
+			return Result{}, err
+		}
+	}
+	return Result{Applied: 1}, b.setMembers(ctx, tx, members, c.Time)
+}

@@ -1,0 +1,127 @@
+package replicated
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"hedgehog/storage/sqlite"
+)
+
+// ClusterState is the replicated state after the command at Index, without positions.
+type ClusterState struct {
+	Index, Term uint64 // of the last applied command; 0: none
+	// Generation is 1, and becomes higher each time that the cluster is recovered from one node's file
+	// or from a backup. Ids of orders contain it, because these may not know the latest ones.
+	Generation  int64
+	Members     []Member         // sorted by name
+	Removed     []string         // names that cannot join, sorted
+	Settings    []Settings       // sorted by symbol
+	Symbols     []ClusterSymbol  // sorted by symbol
+	Assignments []Assignment     // sorted by symbol; includes symbols without an owner
+	Watermarks  map[string]int64 // by symbol: the trade id up to which the cluster has stored all trades
+	Tokens      []Token          // sorted by name; includes expired ones
+	Account     Account          // zero before a node has announced one
+	Halt        Halt
+	Version     int // of the commands' effects that is in force; see UpgradeChange
+	// FullBaskets are the names of the baskets that may open no other symbol, sorted.
+	FullBaskets []string
+}
+
+// Former reports whether nodes of a release before ProtectionVersion may be members. Exits then do not apply to stopped
+// books, and steps have only what these nodes know.
+func (s *ClusterState) Former() bool { return s.Version < ProtectionVersion }
+
+// ClusterSymbol describes how the cluster should assign a symbol.
+type ClusterSymbol struct {
+	Symbol  string
+	Enabled bool   // a node should run it
+	Weight  int    // load relative to other symbols, 1 or more
+	Pin     string // the node that should run it; empty: any
+}
+
+const selectGeneration = "SELECT generation FROM replicated"
+
+// ClusterState returns the cluster's state in one consistent read. If symbols are given, it
+// has only their settings, assignments and watermarks, which takes much less time.
+func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState, error) {
+	where, args := " ORDER BY symbol", []any(nil)
+	if len(symbols) > 0 {
+		list, err := json.Marshal(symbols)
+		if err != nil {
+			return ClusterState{}, fmt.Errorf("read cluster state: %w", err)
+		}
+		where, args = " WHERE symbol IN (SELECT value FROM json_each(?)) ORDER BY symbol", []any{string(list)}
+	}
+	var s ClusterState
+	err := db.file.View(ctx, func(q sqlite.Querier) (err error) {
+		if s.Index, s.Term, err = scanApplied(q.Row(ctx, selectApplied)); err != nil {
+			return err
+		}
+		if err = q.Row(ctx, selectGeneration).Scan(&s.Generation); err != nil {
+			return err
+		}
+		if s.Members, err = sqlite.Collect(ctx, q, scanMember, selectMembers+" ORDER BY name"); err != nil {
+			return err
+		}
+		if s.Removed, err = sqlite.Collect(ctx, q, sqlite.ScanText, "SELECT name FROM removed_members ORDER BY name"); err != nil {
+			return err
+		}
+		if s.Tokens, err = sqlite.Collect(ctx, q, scanToken, selectTokens+" ORDER BY name"); err != nil {
+			return err
+		}
+		if s.Account, _, err = document[Account](ctx, q, accountDocument); err != nil {
+			return err
+		}
+		if s.Halt, _, err = document[Halt](ctx, q, haltDocument); err != nil {
+			return err
+		}
+		if s.Version, err = clusterVersion(ctx, q); err != nil {
+			return err
+		}
+		if s.FullBaskets, err = fullBaskets(ctx, q); err != nil {
+			return err
+		}
+		if s.Settings, err = sqlite.Collect(ctx, q, scanSettings, selectSettings+where, args...); err != nil {
+			return err
+		}
+		if s.Symbols, err = sqlite.Collect(ctx, q, scanClusterSymbol, "SELECT symbol, assigned, weight, pin FROM cluster_symbols"+where, args...); err != nil {
+			return err
+		}
+		if s.Assignments, err = sqlite.Collect(ctx, q, scanAssignment, selectAssignments+where, args...); err != nil {
+			return err
+		}
+		s.Watermarks = make(map[string]int64)
+		_, err = sqlite.Collect(ctx, q, func(row sqlite.Scanner) (symbol string, err error) {
+			var id int64
+			err = row.Scan(&symbol, &id)
+			s.Watermarks[symbol] = id
+			return symbol, err
+		}, "SELECT symbol, trade_id FROM watermarks"+where, args...)
+		return err
+	})
+	if err != nil {
+		return ClusterState{}, fmt.Errorf("read cluster state: %w", err)
+	}
+	return s, nil
+}
+
+// StartGeneration raises ClusterState.Generation by one, or to least if that is higher, and flushes it
+// to disk. Except for DeleteMembers, this is the only change of the replicated state that is not in
+// the log. Call it while the cluster is recovered from this node's file: after the log was applied,
+// and before the snapshot is taken from which the other nodes get the state.
+func (db *DB) StartGeneration(ctx context.Context, least int64) error {
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("start generation: %w", err)
+	}
+	return nil
+}
+
+func scanClusterSymbol(row sqlite.Scanner) (s ClusterSymbol, err error) {
+	err = row.Scan(&s.Symbol, &s.Enabled, &s.Weight, &s.Pin)
+	return s, err
+}

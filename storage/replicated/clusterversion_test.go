@@ -1,0 +1,93 @@
+package replicated_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+)
+
+func upgrade() replicated.Command {
+	return replicated.Command{Upgrade: &replicated.UpgradeChange{Version: replicated.CommandVersion}}
+}
+
+// Nobody should find coins sold because of an update.
+func TestUpgradeTurnsOffTheExitsOfStoppedBooks(t *testing.T) {
+	db := owned(t)
+	storagetest.Apply(t, db, replicated.Command{Seed: []string{"A"}})
+	mustStep(t, db, step(1, 1, position(0)))
+	storagetest.Apply(t, db, trading("A", `{"stop_loss":"0.1"}`))
+	for range 2 { // the second time changes nothing
+		if r := storagetest.Apply(t, db, upgrade()); r.Err != nil {
+			t.Fatal(r.Err)
+		}
+	}
+	book := func() strategy.Settings { return mustSettings(t, db, "A").Books[0] }
+	if s := book(); !s.ExitsOff || s.ExitsApply() {
+		t.Errorf("settings %+v, want the exits off", s)
+	}
+	storagetest.Apply(t, db, trading("A", `{"budget":"10"}`))
+	if !book().ExitsOff {
+		t.Error("another budget has turned the exits on")
+	}
+	storagetest.Apply(t, db, trading("A", `{"stop_loss":"0.2"}`))
+	if s := book(); s.ExitsOff {
+		t.Errorf("settings %+v, want the exits on after the user has set one", s)
+	}
+}
+
+func TestExitsOfBooksThatAreStoppedLaterGoOn(t *testing.T) {
+	db := owned(t)
+	storagetest.Apply(t, db, replicated.Command{Seed: []string{"A"}})
+	storagetest.Apply(t, db, upgrade())
+	storagetest.Apply(t, db, trading("A", `{"status":"on","stop_loss":"0.1"}`))
+	mustStep(t, db, step(1, 1, position(0)))
+	storagetest.Apply(t, db, trading("A", `{"status":"off"}`))
+	if s := mustSettings(t, db, "A").Books[0]; !s.ExitsApply() {
+		t.Errorf("settings %+v, want the exits on", s)
+	}
+}
+
+// A node of an earlier release can read snapshots until the upgrade, and refuses them after it.
+func TestSnapshotHasTheVersionOfTheCluster(t *testing.T) {
+	db := owned(t)
+	if s := string(storagetest.Snapshot(t, db)); !strings.Contains(s, `"version":1,`) {
+		t.Errorf("snapshot before the upgrade: %.200s", s)
+	}
+	storagetest.Apply(t, db, upgrade())
+	if s := string(storagetest.Snapshot(t, db)); !strings.Contains(s, `"version":5,`) {
+		t.Errorf("snapshot after the upgrade: %.200s", s)
+	}
+}
+
+func TestCommissionsInBNBAreALossOfTheDayOnWhichTheyArePaid(t *testing.T) {
+	db := owned(t)
+	storagetest.Apply(t, db, replicated.Command{Limits: &strategy.Limits{Assets: map[string]strategy.AssetLimits{"USDT": {DailyLoss: dec("20"), Drawdown: dec("20")}}}})
+	const now = 1_700_000_000 * second
+	pay := func(revision int64, total string) {
+		s := step(revision, 1, position(0))
+		s.Time, s.Totals.Asset, s.Totals.Fees = now, "USDT", map[string]decimal.Decimal{"BNB": dec(total)}
+		mustStep(t, db, s)
+	}
+	wantAt := func(price, want, when string) {
+		t.Helper()
+		storagetest.Apply(t, db, replicated.Command{Marks: &replicated.MarksChange{Node: "n1", Time: now, FeePrices: map[string]map[string]decimal.Decimal{"USDT": {"BNB": dec(price)}}}})
+		if a := mustSafety(t, db).Assets["USDT"]; a.Lost != want {
+			t.Errorf("%s: %+v, want the limit %q reached", when, a, want)
+		}
+	}
+	pay(1, "10")
+	storagetest.Apply(t, db, upgrade())
+	wantAt("300", "", "commissions before the upgrade")
+	wantAt("400", "", "a higher price of BNB")
+	pay(2, "10.049")
+	wantAt("400", "", "19.60 USDT of commissions")
+	pay(3, "10.05")
+	wantAt("400", risk.DailyLoss, "20 USDT of commissions")
+	wantAt("1", risk.DailyLoss, "a lower price of BNB")
+}

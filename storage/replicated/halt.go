@@ -1,0 +1,51 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+)
+
+const haltDocument = "halt"
+
+// Halt is the state of the emergency stop. In a command it replaces the stored one.
+type Halt struct {
+	// Level is strategy.NotHalted to resume trading. The limits of losses then count from now on.
+	Level  strategy.HaltLevel `json:"level"`
+	Reason string             `json:"reason,omitempty"`
+	By     string             `json:"by,omitempty"` // who has halted trading
+	Time   exchange.Micros    `json:"time"`
+}
+
+func (h *Halt) validate() error {
+	switch h.Level {
+	case strategy.NotHalted, strategy.HaltBuying, strategy.HaltCancel, strategy.HaltSell:
+	default:
+		return invalid("level", fmt.Sprintf("%.40q", h.Level), "halt, cancel, sell, or none to resume")
+	}
+	return cmp.Or(validText("reason", h.Reason), validText("by", h.By), validNumber("time", int64(h.Time), 1))
+}
+
+func (h *Halt) scope() Scope { return Scope{All: true} }
+
+func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	if h.Level == strategy.NotHalted {
+		assets, err := assetRisks(ctx, tx)
+		if err != nil {
+			return Result{}, err
+		}
+		for _, asset := range slices.Sorted(maps.Keys(assets)) {
+			assets[asset].ResetLosses()
+			if err := PutRisk(ctx, tx, "asset", asset, assets[asset]); err != nil {
+				return Result{}, err
+			}
+		}
+	}
+	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, h)
+}

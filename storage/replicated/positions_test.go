@@ -1,0 +1,138 @@
+package replicated_test
+
+import (
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
+)
+
+// mustFill takes the first step of a book, with the given positions.
+func mustFill(tb testing.TB, db *storage.DB, symbol, book string, positions ...*strategy.Position) {
+	tb.Helper()
+	s := step(1, int64(len(positions)), positions...)
+	s.Symbol, s.Book = symbol, book
+	for _, p := range positions {
+		p.Symbol, p.Book, p.Orders[0].Symbol = symbol, book, symbol
+	}
+	mustStep(tb, db, s)
+}
+
+// traded returns a database with positions in three books.
+func traded(tb testing.TB) *storage.DB {
+	tb.Helper()
+	db := storagetest.New(tb)
+	storagetest.Apply(tb, db, replicated.Command{Assign: []replicated.Assignment{{Symbol: "A", Node: "n1", Epoch: 1}, {Symbol: "B", Node: "n1", Epoch: 1}}})
+	unfilled := ended(3, 300, "7", strategy.Closed)
+	unfilled.Bought = decimal.Zero
+	mustFill(tb, db, "B", "naive", ended(0, 100, "0.1", strategy.Closed), ended(1, 300, "-0.05", strategy.Closed),
+		ended(2, 200, "0.20000000000000000001", strategy.Missing), unfilled, position(4))
+	mustFill(tb, db, "B", "dca", ended(0, 250, "3", strategy.Closed))
+	mustFill(tb, db, "A", "grid", position(0))
+	return db
+}
+
+// place identifies a position.
+type place struct {
+	symbol, book string
+	number       int64
+}
+
+func placeOf(p *strategy.Position) place { return place{p.Symbol, p.Book, p.Number} }
+
+func TestPositionsAreSortedByStart(t *testing.T) {
+	db := traded(t)
+	for _, tt := range []struct {
+		symbol   string
+		openOnly bool
+		want     []place
+	}{
+		{"", false, []place{{"A", "grid", 0}, {"B", "dca", 0}, {"B", "naive", 0}, {"B", "naive", 1}, {"B", "naive", 2}, {"B", "naive", 3}, {"B", "naive", 4}}},
+		{"", true, []place{{"A", "grid", 0}, {"B", "naive", 4}}},
+		{"A", false, []place{{"A", "grid", 0}}},
+		{"B", true, []place{{"B", "naive", 4}}},
+		{"C", false, nil},
+	} {
+		all, err := db.Replicated.Positions(t.Context(), tt.symbol, tt.openOnly)
+		var got []place
+		for _, p := range all {
+			got = append(got, placeOf(p))
+		}
+		if err != nil || !slices.Equal(got, tt.want) {
+			t.Errorf("symbol %q, open only %v: %v, %v; want %v", tt.symbol, tt.openOnly, got, err, tt.want)
+		}
+	}
+}
+
+func TestFinishedPositionsAreSortedByEndTime(t *testing.T) {
+	db := traded(t)
+	for from, want := range map[exchange.Micros][]place{
+		0:   {{"B", "naive", 0}, {"B", "naive", 2}, {"B", "dca", 0}, {"B", "naive", 1}},
+		201: {{"B", "dca", 0}, {"B", "naive", 1}},
+	} {
+		if got := storagetest.Select(t, db.Replicated.SelectFinishedPositions(t.Context(), sqlite.Selection{From: from}), placeOf); !slices.Equal(got, want) {
+			t.Errorf("positions that ended from %d: %v, want %v", from, got, want)
+		}
+	}
+}
+
+func TestEarningsSinceATime(t *testing.T) {
+	db := traded(t)
+	all, err := db.Replicated.Earnings(t.Context(), "", 200, 301)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []replicated.Earnings{
+		{Symbol: "A", Book: "grid", Open: 1, ProfitOf: amounts("0", "0")},
+		{Symbol: "B", Book: "dca", Finished: 1, Profit: dec("3"), ProfitOf: amounts("3", "0")},
+		{Symbol: "B", Book: "naive", Open: 1, Finished: 3, Profit: dec("0.25000000000000000001"), ProfitOf: amounts("0.15000000000000000001", "0")},
+	}
+	if storagetest.JSON(t, all) != storagetest.JSON(t, want) {
+		t.Errorf("earnings %s, want %s", storagetest.JSON(t, all), storagetest.JSON(t, want))
+	}
+	if one, err := db.Replicated.Earnings(t.Context(), "A"); err != nil || len(one) != 1 || one[0].Symbol != "A" {
+		t.Errorf("earnings of A: %+v, %v", one, err)
+	}
+	if none, err := db.Replicated.Earnings(t.Context(), "C"); err != nil || len(none) != 0 {
+		t.Errorf("earnings of a symbol without positions: %+v, %v", none, err)
+	}
+}
+
+func TestStatementsAgreeWhileStepsAreApplied(t *testing.T) {
+	const steps = 100
+	db := storagetest.New(t)
+	storagetest.Apply(t, db, replicated.Command{Assign: []replicated.Assignment{{Symbol: "A", Node: "n1", Epoch: 1}}})
+	var reading sync.WaitGroup
+	for n := int64(1); n <= steps; n++ {
+		s := step(n, n, position(n-1))
+		s.Totals.Held = decimal.NewFromInt(n)
+		mustStep(t, db, s)
+		reading.Go(func() {
+			all, err := db.Replicated.Statements(t.Context(), "A")
+			if err != nil || len(all) != 1 {
+				t.Errorf("%d statements, %v; want one", len(all), err)
+			} else if s := all[0]; s.Open < int(n) || len(s.Positions) != s.Open || s.Totals.Held.IntPart() != int64(s.Open) {
+				t.Errorf("after step %d: %d open, %d positions, %s held; want the same number", n, s.Open, len(s.Positions), s.Totals.Held)
+			}
+		})
+	}
+	reading.Wait()
+}
+
+func amounts(texts ...string) []decimal.Decimal {
+	var all []decimal.Decimal
+	for _, s := range texts {
+		all = append(all, dec(s))
+	}
+	return all
+}
+
+func dec(s string) decimal.Decimal { return decimal.RequireFromString(s) }

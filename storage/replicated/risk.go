@@ -1,0 +1,123 @@
+package replicated
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+)
+
+// riskRules returns the rules for new orders.
+func riskRules(ctx context.Context, q sqlite.Querier) (r risk.Rules, err error) {
+	halt, _, err := document[Halt](ctx, q, haltDocument)
+	if err != nil {
+		return r, err
+	}
+	a, _, err := document[Account](ctx, q, accountDocument)
+	if err != nil {
+		return r, err
+	}
+	limits, err := storedLimits(ctx, q)
+	if err != nil {
+		return r, err
+	}
+	version, err := clusterVersion(ctx, q)
+	return risk.Rules{
+		Limits: limits, Halt: halt.Level, Money: a.Money, RealMoneyAllowed: a.RealMoneyAllowed, Wallet: a.Wallet,
+		Former: version < ProtectionVersion, Version4: version < EvidenceVersion,
+	}, err
+}
+
+// symbolRisk returns the sums of a symbol's books.
+func symbolRisk(ctx context.Context, q sqlite.Querier, symbol string) (*risk.Symbol, error) {
+	var text []byte
+	s := new(risk.Symbol)
+	err := q.Row(ctx, "SELECT risk FROM symbol_risks WHERE symbol = ?", symbol).Scan(&text)
+	if sqlite.IsNoRows(err) {
+		return s, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s, json.Unmarshal(text, s)
+}
+
+// assetRisks returns the sums of all books by quote asset.
+func assetRisks(ctx context.Context, q sqlite.Querier) (map[string]*risk.Asset, error) {
+	assets := make(map[string]*risk.Asset)
+	err := q.Each(ctx, func(row sqlite.Scanner) error {
+		var name string
+		var text []byte
+		if err := row.Scan(&name, &text); err != nil {
+			return err
+		}
+		assets[name] = new(risk.Asset)
+		return json.Unmarshal(text, assets[name])
+	}, "SELECT asset, risk FROM asset_risks")
+	return assets, err
+}
+
+// PutRisk stores the sums of a kind: symbol or asset.
+func PutRisk(ctx context.Context, tx sqlite.Tx, kind, name string, sums any) error {
+	text, err := json.Marshal(sums)
+	if err != nil {
+		return err
+	}
+	_, err = tx.Exec(ctx, "INSERT INTO "+kind+"_risks ("+kind+", risk) VALUES (?, ?) ON CONFLICT DO UPDATE SET risk = excluded.risk", name, string(text))
+	return err
+}
+
+// RiskState is the account, the risk limits, the emergency stop, and the money of all books.
+type RiskState struct {
+	Account Account
+	Limits  strategy.Limits
+	Halt    Halt
+	Assets  map[string]*risk.Asset // by quote asset
+	// Reconciled is the latest comparison of the books with the account.
+	Reconciled Reconciliation
+}
+
+// RiskState returns them in one consistent read.
+func (db *DB) RiskState(ctx context.Context) (s RiskState, err error) {
+	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {
+		if s.Limits, err = storedLimits(ctx, q); err != nil {
+			return err
+		}
+		if s.Account, _, err = document[Account](ctx, q, accountDocument); err != nil {
+			return err
+		}
+		if s.Halt, _, err = document[Halt](ctx, q, haltDocument); err != nil {
+			return err
+		}
+		if s.Reconciled, _, err = document[Reconciliation](ctx, q, reconciledDocument); err != nil {
+			return err
+		}
+		s.Assets, err = assetRisks(ctx, q)
+		return err
+	})
+	if err != nil {
+		return RiskState{}, fmt.Errorf("read account and limits: %w", err)
+	}
+	return s, nil
+}
+
+// SymbolRisks returns the money of all books by symbol.
+func (db *DB) SymbolRisks(ctx context.Context) (map[string]*risk.Symbol, error) {
+	symbols := make(map[string]*risk.Symbol)
+	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+		var name string
+		var text []byte
+		if err := row.Scan(&name, &text); err != nil {
+			return err
+		}
+		symbols[name] = new(risk.Symbol)
+		return json.Unmarshal(text, symbols[name])
+	}, "SELECT symbol, risk FROM symbol_risks")
+	if err != nil {
+		return nil, fmt.Errorf("read the money of all symbols: %w", err)
+	}
+	return symbols, nil
+}

@@ -1,0 +1,262 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+)
+
+// These limits are far above what traders need. They bound the rows of a snapshot; see maxLine.
+const (
+	maxMemory    = 64 << 10 // maximum size of a strategy's memory in bytes
+	maxPosition  = 1 << 20  // maximum size of a position in bytes
+	maxPositions = 1000     // maximum number of positions that a step changes
+	maxRefusal   = 1000     // maximum size of the reason for a refused order in bytes
+)
+
+// StepChange is the next step of a book, taken by the symbol's owner. Result.Revision is the
+// book's new revision, and Result.Refused has the orders that exceed a limit. The change fails
+// with ErrConflict if the symbol is not assigned to Node in the step's Epoch, or if Revision is
+// not the book's revision plus one.
+type StepChange struct {
+	Node string `json:"node"`
+	// Open is set for the first step of a trader. The log itself takes the next revision, and
+	// only Epoch changes besides; Revision and the other fields must be empty. Steps that were
+	// proposed earlier and arrive later are refused. The trader continues with what DB.Book
+	// returns for the new revision.
+	Open bool `json:"open,omitempty"`
+	strategy.Step
+}
+
+func (c *StepChange) validate() error {
+	err := cmp.Or(validNode("node", c.Node, false), validSymbol(c.Symbol), validBook(c.Book, strategy.Off), validNumber("epoch", c.Epoch, 1))
+	if err != nil {
+		return err
+	}
+	if c.Open {
+		if c.Revision != 0 || c.Generation != 0 || c.NextNumber != 0 || len(c.Memory) > 0 || c.PausedUntil != 0 ||
+			!c.Remainder.IsZero() || !c.RemainderCost.IsZero() || len(c.Positions) > 0 || len(c.Orders) > 0 {
+			return invalid("open", c.Open, "only a node, symbol, book and epoch beside it")
+		}
+		return nil
+	}
+	if len(c.Memory) > maxMemory || !utf8.Valid(c.Memory) {
+		return invalid("memory size", len(c.Memory), fmt.Sprint("at most ", maxMemory, " bytes of UTF-8"))
+	}
+	if len(c.Positions) > maxPositions {
+		return invalid("number of positions", len(c.Positions), fmt.Sprint("at most ", maxPositions))
+	}
+	err = cmp.Or(validNumber("revision", c.Revision, 1), validNumber("next_number", c.NextNumber, 0), validNumber("paused_until", int64(c.PausedUntil), 0),
+		validNumber("generation", c.Generation, 0),
+		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
+	if err == nil {
+		err = validTotals(&c.Totals)
+	}
+	if err == nil {
+		err = cmp.Or(validNumber("time", int64(c.Time), int64(min(1, len(c.Orders)))), validNumber("price_time", int64(c.PriceTime), 0), validAmounts(amount{"price", c.Price}))
+	}
+	if err != nil {
+		return err
+	}
+	last := int64(-1)
+	for _, p := range c.Positions {
+		switch {
+		case p == nil || p.Symbol != c.Symbol || p.Book != c.Book:
+			return invalid("positions", "of another book", "those of the step's book")
+		case p.Number <= last || p.Number >= c.NextNumber:
+			return invalid("position number", p.Number, fmt.Sprintf("%d to %d, in ascending order", last+1, c.NextNumber-1))
+		}
+		last = p.Number
+		if err := validPosition(p); err != nil {
+			return fmt.Errorf("position %d: %w", p.Number, err)
+		}
+	}
+	return nil
+}
+
+func (c *StepChange) scope() Scope { return Scope{} }
+
+func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	a, err := storedAssignment(ctx, tx, c.Symbol)
+	if err != nil {
+		return Result{}, err
+	}
+	if a.Node != c.Node || a.Epoch != c.Epoch {
+		return Result{}, fmt.Errorf("%w: %s is assigned to node %q in epoch %d, not to %s in epoch %d", ErrConflict, c.Symbol, a.Node, a.Epoch, c.Node, c.Epoch)
+	}
+	stored, err := scanBookState(tx.Row(ctx, selectBookState, c.Symbol, c.Book))
+	if err != nil && !sqlite.IsNoRows(err) {
+		return Result{}, err
+	}
+	next := c.BookState
+	switch {
+	case c.Open:
+		next = stored
+		next.Symbol, next.Book, next.Epoch, next.Revision = c.Symbol, c.Book, c.Epoch, stored.Revision+1
+	case c.Revision != stored.Revision+1:
+		return Result{}, fmt.Errorf("%w: book %s of %s is at revision %d, so revision %d cannot follow: read the book again", ErrConflict, c.Book, c.Symbol, stored.Revision, c.Revision)
+	case c.NextNumber < stored.NextNumber:
+		return Result{}, fmt.Errorf("%w: the next position of book %s of %s has number %d, not %d", ErrConflict, c.Book, c.Symbol, stored.NextNumber, c.NextNumber)
+	}
+	r := Result{Applied: 1, Revision: next.Revision}
+	if !c.Open {
+		if err := c.applyLimits(ctx, tx, &stored, &next.Totals, &r); err != nil {
+			return Result{}, fmt.Errorf("limits of %s: %w", c.Symbol, err)
+		}
+	}
+	if err := PutBookState(ctx, tx, next); err != nil {
+		return Result{}, fmt.Errorf("book %s of %s: %w", c.Book, c.Symbol, err)
+	}
+	for _, p := range c.Positions {
+		if err := PutPosition(ctx, tx, p, p.Number >= stored.NextNumber); err != nil {
+			return Result{}, fmt.Errorf("position %d of book %s of %s: %w", p.Number, c.Book, c.Symbol, err)
+		}
+	}
+	if next.NextNumber/deleteEvery > stored.NextNumber/deleteEvery {
+		if err := DeleteOldPositions(ctx, tx, next, stored.NextNumber); err != nil {
+			return Result{}, fmt.Errorf("delete old positions of book %s of %s: %w", c.Book, c.Symbol, err)
+		}
+	}
+	return r, nil
+}
+
+// applyLimits adds the step's changes to the money of its symbol and asset, and refuses the orders that
+// exceed a limit. It sets the reasons in r, and the scope if the book's basket has become full, has room again or has
+// smaller shares.
+func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, stored *strategy.BookState, totals *strategy.Totals, r *Result) error {
+	if len(c.Orders) == 0 && totals.Equal(&stored.Totals) {
+		return nil
+	}
+	s, err := symbolRisk(ctx, tx, c.Symbol)
+	if err != nil {
+		return err
+	}
+	assets, err := assetRisks(ctx, tx)
+	if err != nil {
+		return err
+	}
+	rules, err := riskRules(ctx, tx)
+	if err != nil {
+		return err
+	}
+	b, inBasket, err := document[Basket](ctx, tx, basketDocument+c.Book)
+	if inBasket {
+		rules.Basket = new(risk.Basket)
+		*rules.Basket, err = b.usage(ctx, tx, c.Symbol)
+	}
+	if err != nil {
+		return err
+	}
+	if err := beginAsset(ctx, tx, assets, totals.Asset); err != nil {
+		return err
+	}
+	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
+	if inBasket {
+		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, !rules.Version4), b.count(*rules.Basket, c.Symbol, totals, !rules.Version4)
+		if r.Scope.Symbols, err = b.resize(ctx, tx, after); err != nil {
+			return err
+		}
+		if len(r.Scope.Symbols) == 0 && before.Full() != after.Full() {
+			r.Scope.Symbols = []string{c.Symbol} // with each symbol, nodes read ClusterState.FullBaskets
+		}
+	}
+	if err := PutRisk(ctx, tx, "symbol", c.Symbol, s); err != nil {
+		return err
+	}
+	return PutRisk(ctx, tx, "asset", totals.Asset, assets[totals.Asset])
+}
+
+// completeResult adds the reasons for the refused orders.
+func (c *StepChange) completeResult(ctx context.Context, tx sqlite.Tx, r Result) (Result, error) {
+	r.Refused = make(map[string]string)
+	for _, changed := range c.Positions {
+		p, err := scanPosition(tx.Row(ctx, selectPositions+" WHERE symbol = ? AND book = ? AND number = ?", c.Symbol, c.Book, changed.Number))
+		if sqlite.IsNoRows(err) {
+			continue
+		}
+		if err != nil {
+			return r, err
+		}
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.Refused != "" && slices.Contains(c.Orders, o.ClientID) {
+				r.Refused[o.ClientID] = o.Refused
+			}
+		}
+	}
+	return r, nil
+}
+
+func validTotals(t *strategy.Totals) error {
+	if !exchange.ValidSymbolName(t.Asset) {
+		return invalid("asset", fmt.Sprintf("%.40q", t.Asset), "the name of an asset")
+	}
+	for _, asset := range slices.Sorted(maps.Keys(t.Fees)) {
+		if err := cmp.Or(validText("asset", asset), validAmounts(amount{"fees", t.Fees[asset]})); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(validNumber("positions", int64(t.Positions), 0), validAmounts(amount{"cash", t.Cash}, amount{"held", t.Held},
+		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}))
+}
+
+func validPosition(p *strategy.Position) error {
+	for _, asset := range slices.Sorted(maps.Keys(p.Fees)) {
+		if err := cmp.Or(validText("asset", asset), validAmounts(amount{"fees", p.Fees[asset]})); err != nil {
+			return err
+		}
+	}
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if o.Symbol != p.Symbol {
+			return invalid("symbol of an order", fmt.Sprintf("%.40q", o.Symbol), "that of the position")
+		}
+		if err := validOrder(o); err != nil {
+			return fmt.Errorf("order %.40q: %w", o.ClientID, err)
+		}
+	}
+	return cmp.Or(validText("exit", string(p.Exit)), validNumber("start_time", int64(p.Start), 0), validNumber("held_since", int64(p.Since), 0),
+		validNumber("end_time", int64(p.End), 0), validAmounts(amount{"bought", p.Bought}, amount{"cost", p.Cost}, amount{"sold", p.Sold},
+			amount{"income", p.Income}, amount{"held", p.Held}, amount{"withdrawn", p.Withdrawn}, amount{"high", p.High}))
+}
+
+func validOrder(o *strategy.Order) error {
+	switch o.State {
+	case strategy.Pending, strategy.Unknown, strategy.Open, strategy.Closed, strategy.Void, strategy.Missing:
+	default:
+		return invalid("state", fmt.Sprintf("%.40q", o.State), "pending, unknown, open, closed, void or missing")
+	}
+	if !exchange.ValidClientID(o.ClientID) {
+		return invalid("client_order_id", fmt.Sprintf("%.40q", o.ClientID), "1 to 36 letters, digits or .:/_-")
+	}
+	if len(o.Refused) > maxRefusal || !utf8.ValidString(o.Refused) {
+		return invalid("refused", fmt.Sprintf("%.40q", o.Refused), fmt.Sprint("at most ", maxRefusal, " bytes of UTF-8"))
+	}
+	if o.Pair != "" && !exchange.ValidClientID(o.Pair) {
+		return invalid("pair", fmt.Sprintf("%.40q", o.Pair), "the client_order_id of another order")
+	}
+	if o.Leg < 0 || o.Leg > strategy.PairLeg+strategy.ProfitLeg {
+		return invalid("leg", o.Leg, fmt.Sprint("0 to ", strategy.PairLeg+strategy.ProfitLeg))
+	}
+	_, sideErr := exchange.ParseSide(string(o.Side))
+	_, typeErr := exchange.ParseOrderType(string(o.Type))
+	_, statusErr := exchange.ParseStatus(string(cmp.Or(o.Status, exchange.New))) // it has none before it is accepted
+	for i := range o.Fills {
+		f := &o.Fills[i]
+		if err := cmp.Or(validText("commission_asset", f.CommissionAsset), validAmounts(amount{"price", f.Price},
+			amount{"quantity", f.Quantity}, amount{"commission", f.Commission})); err != nil {
+			return fmt.Errorf("fill %d: %w", f.TradeID, err)
+		}
+	}
+	return cmp.Or(asInvalid(cmp.Or(sideErr, typeErr, statusErr)), validNumber("order_id", o.ID, 0),
+		validNumber("attempt", int64(o.Attempt), 1), validNumber("send_by", int64(o.SendBy), 0),
+		validAmounts(amount{"price", o.Price}, amount{"stop_price", o.StopPrice}, amount{"original_quantity", o.OriginalQuantity},
+			amount{"executed_quantity", o.ExecutedQuantity}, amount{"quote_quantity", o.QuoteQuantity}, amount{"spend", o.Spend}))
+}

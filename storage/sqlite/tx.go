@@ -1,0 +1,116 @@
+package sqlite
+
+import (
+	"context"
+	"database/sql/driver"
+	"time"
+)
+
+// Synchronous is a value of SQLite's setting of that name. It determines what a committed
+// transaction survives.
+type Synchronous string
+
+const (
+	// SyncNormal transactions survive the end of the process, but not a loss of power.
+	SyncNormal Synchronous = "NORMAL"
+	// SyncFull transactions are flushed to disk and survive a loss of power too.
+	SyncFull Synchronous = "FULL"
+)
+
+// Update runs do in a write transaction. It waits while another transaction is writing.
+func (f *File) Update(ctx context.Context, d Synchronous, do func(Tx) error) error {
+	if f.writer == nil {
+		return ErrReadOnly
+	}
+	start := time.Now()
+	f.writes.waiting.Add(1)
+	c, err := f.writer.acquire(ctx)
+	f.writes.waiting.Add(-1)
+	if err != nil {
+		return Classify(err)
+	}
+	defer f.writer.release(c)
+	acquired := time.Now()
+	err = Classify(f.transact(ctx, c, d, do))
+	f.writes.record(ctx, acquired.Sub(start), time.Since(acquired), err)
+	return err
+}
+
+func (f *File) transact(ctx context.Context, c *connection, d Synchronous, do func(Tx) error) error {
+	if err := c.setSynchronous(ctx, d); err != nil {
+		return err
+	}
+	return c.transaction(ctx, "BEGIN IMMEDIATE", func() error { return do(Tx{c}) })
+}
+
+// Tx is a write transaction. Its statements never wait for a lock, so they do not
+// watch the context while they run, which would take a goroutine for each statement. They
+// check it once, before they start.
+type Tx struct{ conn *connection }
+
+// Exec runs the statement and returns the number of rows it inserted, changed or deleted.
+func (tx Tx) Exec(ctx context.Context, text string, args ...any) (int64, error) {
+	if ctx.Err() != nil {
+		return 0, context.Cause(ctx)
+	}
+	return tx.conn.Exec(context.WithoutCancel(ctx), text, args...)
+}
+
+// Row returns the result of a query that has at most one row.
+func (tx Tx) Row(ctx context.Context, text string, args ...any) Scanner {
+	return lazyRow(func(into ...any) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return tx.conn.Row(context.WithoutCancel(ctx), text, args...).Scan(into...)
+	})
+}
+
+// Each implements Querier.
+func (tx Tx) Each(ctx context.Context, visit func(Scanner) error, text string, args ...any) error {
+	return tx.conn.Each(ctx, visit, text, args...)
+}
+
+// EachRaw implements Querier.
+func (tx Tx) EachRaw(ctx context.Context, visit func(row []driver.Value) error, text string, args ...driver.Value) error {
+	return tx.conn.EachRaw(ctx, visit, text, args...)
+}
+
+// View runs do in a read transaction. All queries of do see the database as it was at the
+// first of them.
+func (f *File) View(ctx context.Context, do func(Querier) error) error {
+	c, err := f.reader.acquire(ctx)
+	if err != nil {
+		return Classify(err)
+	}
+	defer f.reader.release(c)
+	return Classify(c.transaction(ctx, "BEGIN", func() error { return do(c) }))
+}
+
+// ReadTx is a read transaction that outlasts a call. It uses one of the connections for reading.
+type ReadTx struct {
+	Querier
+	pool *pool
+	conn *connection
+}
+
+// BeginRead begins a transaction like that of View. The caller must end it.
+func (f *File) BeginRead(ctx context.Context) (*ReadTx, error) {
+	c, err := f.reader.acquire(ctx)
+	if err != nil {
+		return nil, Classify(err)
+	}
+	tx := &ReadTx{Querier: c, pool: f.reader, conn: c}
+	if _, err := c.Exec(ctx, "BEGIN"); err != nil {
+		tx.End()
+		return nil, Classify(err)
+	}
+	return tx, nil
+}
+
+// End ends the transaction.
+func (tx *ReadTx) End() {
+	// Ignore the error: nothing was changed, and if ROLLBACK fails, no transaction was begun.
+	_, _ = tx.conn.Exec(context.Background(), "ROLLBACK")
+	tx.pool.release(tx.conn)
+}

@@ -1,0 +1,71 @@
+// Package storage opens a node's database: one SQLite file, whose parts share only that file.
+//
+// The parts are safe for concurrent use. Each of their methods is one transaction unless its comment
+// says otherwise: its changes are stored completely or not at all. Package sqlite describes what they survive.
+package storage
+
+import (
+	"context"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/storage/convert"
+	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/studies"
+)
+
+// DB is an open database. Code that needs only one of its parts takes that part.
+type DB struct {
+	File       *sqlite.File
+	Market     *market.DB     // this node's trades, candles, orders and fills
+	Replicated *replicated.DB // the state that is the same on every node
+	Studies    *studies.DB    // searches for settings
+}
+
+// Open opens the database at path for reading and writing, as sqlite.Open does, and converts one of
+// an earlier release.
+func Open(ctx context.Context, path string) (*DB, error) {
+	return OpenWithProgress(ctx, path, func(float64) {})
+}
+
+// OpenWithProgress is Open. If it has to convert a database, which can take minutes, it calls progress
+// regularly with the fraction that is done.
+func OpenWithProgress(ctx context.Context, path string, progress func(done float64)) (*DB, error) {
+	return partsOf(sqlite.Open(ctx, path, func(f *sqlite.File) error { return convert.Run(ctx, f, progress) }))
+}
+
+// OpenReadOnly opens an existing database for queries only, as sqlite.OpenReadOnly does.
+func OpenReadOnly(ctx context.Context, path string) (*DB, error) {
+	return partsOf(sqlite.OpenReadOnly(ctx, path))
+}
+
+func partsOf(f *sqlite.File, err error) (*DB, error) {
+	if err != nil {
+		return nil, err
+	}
+	return &DB{File: f, Market: market.New(f), Replicated: replicated.New(f), Studies: studies.New(f)}, nil
+}
+
+// Close closes the file. It must not be called before all other methods have returned.
+func (db *DB) Close() error { return db.File.Close() }
+
+// Holdings returns what all books hold, by base asset.
+func (db *DB) Holdings(ctx context.Context) (map[string]decimal.Decimal, error) {
+	symbols, err := db.Replicated.SymbolRisks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	held := make(map[string]decimal.Decimal)
+	for name, s := range symbols {
+		rules, known, err := db.Market.Rules(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if known {
+			held[rules.BaseAsset] = held[rules.BaseAsset].Add(s.Held)
+		}
+	}
+	return held, nil
+}

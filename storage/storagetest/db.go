@@ -1,0 +1,108 @@
+package storagetest
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"iter"
+	"path/filepath"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
+)
+
+// Open opens a database and closes it at the end of the test.
+func Open(tb testing.TB, path string) *storage.DB {
+	tb.Helper()
+	return OpenWith(tb, storage.Open, path)
+}
+
+func OpenWith(tb testing.TB, open func(context.Context, string) (*storage.DB, error), path string) *storage.DB {
+	tb.Helper()
+	db, err := open(tb.Context(), path)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() {
+		if err := db.Close(); err != nil {
+			tb.Error(err)
+		}
+	})
+	return db
+}
+
+func New(tb testing.TB) *storage.DB {
+	tb.Helper()
+	return Open(tb, filepath.Join(tb.TempDir(), "hedgehog.db"))
+}
+
+func Write(tb testing.TB, db *storage.DB, b market.Batch) market.Written {
+	tb.Helper()
+	w, err := db.Market.Write(tb.Context(), b)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return w
+}
+
+// Event returns a trade of symbol A. Its time is id seconds after the Unix epoch.
+func Event(id int64) *exchange.TradeEvent {
+	return &exchange.TradeEvent{Symbol: "A", ID: id, Price: exchange.MustParseUnits("1.5"), Quantity: 2e8,
+		TradeTime: exchange.Micros(id) * 1_000_000, Source: exchange.Replay}
+}
+
+func Events(ids ...int64) []*exchange.TradeEvent {
+	var all []*exchange.TradeEvent
+	for _, id := range ids {
+		all = append(all, Event(id))
+	}
+	return all
+}
+
+// OpenRaw opens a database without the storage package.
+func OpenRaw(tb testing.TB, path string) *sql.DB {
+	tb.Helper()
+	db, err := sql.Open("sqlite", "file:"+path+"?_pragma=busy_timeout(5000)")
+	if err != nil {
+		tb.Fatal(err)
+	}
+	tb.Cleanup(func() { _ = db.Close() }) // its changes are committed
+	return db
+}
+
+// Select returns a description of each row.
+func Select[T, K any](tb testing.TB, rows iter.Seq2[T, error], told func(T) K) []K {
+	tb.Helper()
+	var all []K
+	for row, err := range rows {
+		if err != nil {
+			tb.Fatal(err)
+		}
+		all = append(all, told(row))
+	}
+	return all
+}
+
+// JSON returns v as JSON, in which equal amounts are equal text.
+func JSON(tb testing.TB, v any) string {
+	tb.Helper()
+	text, err := json.Marshal(v)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return string(text)
+}
+
+func Exec(t *testing.T, path, statement string) {
+	t.Helper()
+	db, err := sql.Open("sqlite", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.ExecContext(t.Context(), statement); err != nil {
+		t.Fatal(err)
+	}
+}
