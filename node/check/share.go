@@ -118,6 +118,9 @@ func (c *Checker) statements() map[string]peer {
 // Evidence returns a function that gives the evidence about a symbol, as it is now.
 func (c *Checker) Evidence() func(symbol string) audit.Evidence {
 	report, all, assignments, now := c.Report(), c.statements(), c.cluster.State().Assignments, c.now()
+	c.mu.Lock()
+	failed := c.failed > report.Time
+	c.mu.Unlock()
 	findings := make(map[string][]audit.Finding)
 	for _, f := range report.Lasting() {
 		findings[f.Symbol] = append(findings[f.Symbol], f)
@@ -129,8 +132,8 @@ func (c *Checker) Evidence() func(symbol string) audit.Evidence {
 			watch.Halted, _ = c.symbols.Halted(symbol)
 		}
 		return audit.Evidence{
-			Now: now, Checked: report.Fresh(now), Findings: findings[symbol], Unpriced: slices.Contains(report.Unpriced, symbol),
-			Watch: watch, Earlier: owner.earlier,
+			Now: now, Checked: report.Fresh(now), Failed: failed, Findings: findings[symbol],
+			Unpriced: slices.Contains(report.Unpriced, symbol), Watch: watch, Earlier: owner.earlier,
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // answerFor is how long the answer of a trader is evidence that it runs. The first fill of a position is evidence for as
-// long, both for that and for the check.
+// long, both for that and for a check that has not been tried yet.
 const answerFor = 15 * second
 
 // Watch is what a node knows of a symbol that it trades.
@@ -26,6 +26,8 @@ type Evidence struct {
 	// Checked reports whether the latest Report is fresh. Findings are its lasting ones.
 	Checked  bool
 	Findings []Finding
+	// Failed reports whether a reading of this node has failed since that Report.
+	Failed bool
 	// Unpriced reports whether it has no price for the symbol, although one is needed.
 	Unpriced bool
 	// Watch is that of the symbol's owner.
@@ -57,10 +59,10 @@ func (e *Evidence) Confirm(p *strategy.Position, claimed strategy.Protection) st
 		unprotected.Reason = e.Halted
 	case against != nil:
 		unprotected.Reason = against.Reason
+	case !e.Checked && (e.Failed || !young):
+		unprotected.Reason = "no node has been able to read the exchange lately"
 	case young:
 		return claimed
-	case !e.Checked:
-		unprotected.Reason = "no node has been able to read the exchange lately"
 	case e.Unpriced:
 		unprotected.Reason = "no trades arrive, and the price cannot be read"
 	case claimed.State != strategy.ProtectedByExchange && !e.Earlier && e.Now-e.Answered[p.Book] >= answerFor:

@@ -88,6 +88,10 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		{"a recent first fill", strategy.ProtectedByNode, func(e *audit.Evidence, p *strategy.Position) {
 			e.Checked, e.Answered, p.Since = false, nil, now-14*second
 		}, ""},
+		{"a recent first fill while readings fail", strategy.Closing, func(e *audit.Evidence, p *strategy.Position) {
+			e.Checked, e.Failed, p.Since = false, true, now-4*second
+		}, stale},
+		{"one failed reading", strategy.ProtectedByExchange, func(e *audit.Evidence, _ *strategy.Position) { e.Failed = true }, ""},
 		{"findings about it, the cause first", strategy.Closing, func(e *audit.Evidence, _ *strategy.Position) {
 			e.Findings = []audit.Finding{against(audit.Exits, "grid", 0), against(audit.Coins, "grid", audit.AllPositions)}
 		}, string(audit.Coins)},
