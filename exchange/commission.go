@@ -6,6 +6,9 @@ import (
 	"github.com/shopspring/decimal"
 )
 
+// DefaultFee is the commission rate if that of an account is not known: 0.1 %, the standard rate of Binance.
+var DefaultFee = decimal.New(1, -3)
+
 // Commission has the commission rates of the account for a symbol. The commission is the sum of the three kinds.
 type Commission struct {
 	Symbol   string          `json:"symbol"`

@@ -12,6 +12,17 @@ import (
 // It is the finest resolution that the exchange provides.
 type Micros int64
 
+// Lengths of time, for arithmetic with Micros.
+const (
+	Second Micros = 1_000_000
+	Minute        = 60 * Second
+	Hour          = 60 * Minute
+	Day           = 24 * Hour
+)
+
+// Minutes returns the length of n minutes, such as that of a candle.
+func Minutes(n int) Micros { return Micros(n) * Minute }
+
 // MicrosOf returns t in microseconds since the Unix epoch.
 func MicrosOf(t time.Time) Micros { return Micros(t.UnixMicro()) }
 
@@ -111,7 +122,7 @@ type Candle struct {
 // Next returns the candle after c if there are no trades in it: the close of c is its price.
 func (c Candle) Next() Candle {
 	return Candle{
-		Symbol: c.Symbol, Minutes: c.Minutes, StartTime: c.StartTime + Micros(c.Minutes)*60*1_000_000,
+		Symbol: c.Symbol, Minutes: c.Minutes, StartTime: c.StartTime + Minutes(c.Minutes),
 		Open: c.Close, High: c.Close, Low: c.Close, Close: c.Close,
 	}
 }
@@ -122,7 +133,7 @@ var CandleMinutes = [...]int{1, 5, 15, 60, 240, 1440}
 // CandleStart returns the start of the candle that contains t: t rounded down to a
 // multiple of the candle's length, counted from the Unix epoch.
 func CandleStart(t Micros, minutes int) Micros {
-	length := Micros(minutes) * 60 * 1_000_000
+	length := Minutes(minutes)
 	start := t - t%length
 	if t < 0 && start != t {
 		start -= length

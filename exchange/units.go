@@ -93,6 +93,9 @@ func MustParseUnits(text string) Units {
 // Decimal returns u as a decimal with UnitPlaces decimal places.
 func (u Units) Decimal() decimal.Decimal { return decimal.New(int64(u), -UnitPlaces) }
 
+// Float returns u as a float. It is the nearest one if u is less than about 90 million.
+func (u Units) Float() float64 { return float64(u) / 1e8 }
+
 // String formats u as a plain decimal number without trailing zeros.
 func (u Units) String() string {
 	var buffer [24]byte
@@ -159,7 +162,7 @@ func (v Volume) Decimal() decimal.Decimal { return v.beyond.Add(v.units.Decimal(
 // Float returns the float that is nearest to the sum.
 func (v Volume) Float() float64 {
 	if v.beyond.IsZero() && v.units < 1<<53 {
-		return float64(v.units) / 1e8 // both are exact, so the quotient is rounded once
+		return v.units.Float() // both are exact, so the quotient is rounded once
 	}
 	return v.Decimal().InexactFloat64()
 }
