@@ -364,7 +364,7 @@ await run([
       await page.getByRole("button", { name: "Add a strategy" }).click();
       const dialog = page.getByRole("dialog");
       await dialog.getByText("Buys when the price rises").waitFor(); // the only one that the symbol does not have yet
-      await dialog.getByLabel("Strategy").selectOption("grid");
+      await dialog.getByLabel(/^Strategy/).selectOption("grid");
       await dialog.getByText("XRPUSDT already has grid: choose another name").waitFor();
       await dialog.getByLabel("Name").fill("grid-2");
       await dialog.getByLabel("Levels").fill("1");
