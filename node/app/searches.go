@@ -40,7 +40,7 @@ func (app *App) StartSearch(ctx context.Context, request api.SearchRequest) (api
 	if t.Task, err = app.backtestTask(ctx, request.BacktestRequest); err != nil {
 		return api.Search{}, err
 	}
-	if _, err := t.Source(ctx, app.db); err != nil {
+	if err := t.CheckTrades(); err != nil {
 		return api.Search{}, err
 	}
 	s, err := app.searches.Start(t)

@@ -14,11 +14,10 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/chart"
 	"hedgehog/data/backtest/check"
-	"hedgehog/data/backtest/compare"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests/stored"
+	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
@@ -61,7 +60,7 @@ func runCheck(ctx context.Context, _ worker.Env[struct{}], s strategy.Script) (a
 
 // Preview runs a backtest and returns an api.BacktestChart as JSON, compressed with gzip.
 func Preview(ctx context.Context, pool *worker.Pool, t Task) ([]byte, error) {
-	return previewJob.Run(ctx, pool, t.Settings.Strategy, t, nil)
+	return previewJob.Run(ctx, pool, t.part().Settings.Strategy, t, nil)
 }
 
 func runPreview(ctx context.Context, env worker.Env[float64], t Task) ([]byte, error) {
@@ -79,7 +78,7 @@ type outcome struct {
 }
 
 func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome, error) {
-	page := report.Page{Symbol: t.Symbol}
+	page := report.Page{Symbol: t.part().Symbol}
 	c, err := record(ctx, env, t, func(c *backtest.Config) {
 		c.KeepPositions, c.Indicators = report.MaxPositions, page.Indicators.Add
 		c.Fill = func(f exchange.Fill) error {
@@ -104,47 +103,52 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*backtest.Config)) (api.BacktestChart, error) {
 	out := api.BacktestChart{Findings: []output.Finding{}, Printed: *output.NewLog(maxPrinted)}
 	var recorder chart.Recorder
-	config, source, err := t.Load(ctx, env.DB, func(text string) {
-		out.Printed.Print(text)
-		recorder.Print(text)
+	reports := rate.Sometimes{Interval: 200 * time.Millisecond}
+	b, err := t.Setup.Start(ctx, env.DB, load.Hooks{
+		Print: func(_, text string) {
+			out.Printed.Print(text)
+			recorder.Print(text)
+		},
+		Progress: func(done float64) { reports.Do(func() { env.Report(done) }) },
 	})
 	if err != nil {
 		return out, err
 	}
-	config.Position, config.Candles = recorder.Position, stored.OtherCandles(env.DB)
+	config := &b.Tasks[0].Config
+	config.Position, config.Candles = recorder.Position, load.OtherCandles(env.DB)
 	config.Decided = func(in *strategy.Input, indicators []strategy.Indicator, err error) {
 		if recorder.Decided(in, indicators); err != nil && len(out.Findings) == 0 {
 			out.Findings = script.Findings(err)
 		}
 	}
-	adjust(&config)
-	reports := rate.Sometimes{Interval: 200 * time.Millisecond}
-	progress := func(done float64) { reports.Do(func() { env.Report(done) }) }
-	if t.CompareLive {
-		positions, trades, err := source.Live(ctx, config, progress)
+	adjust(config)
+	b.Tasks[0].Trades = recorder.Watch(*config, b.Tasks[0].Trades)
+	if b.CompareLive {
+		compared, err := b.Compare(ctx)
 		if err != nil {
-			return out, err
+			return out, addAdvice(err)
 		}
-		compared, err := compare.Run(ctx, config, positions, recorder.Watch(config, trades))
+		out.Result = compared[0].Repeated
+		out.Live = &api.LiveTrading{Comparison: compared[0], Trades: chart.Live(b.Live[0], out.Result.LastPrice)}
+	} else {
+		all, err := b.Run(ctx)
 		if err != nil {
-			return out, addAdvice(err, t.Symbol.Name)
+			return out, addAdvice(err)
 		}
-		out.Result, out.Live = compared.Repeated, &api.LiveTrading{Comparison: compared, Trades: chart.Live(positions, compared.Repeated.LastPrice)}
-	} else if out.Result, err = backtest.Run(ctx, config, recorder.Watch(config, source.Trades(ctx, progress))); err != nil {
-		return out, addAdvice(err, t.Symbol.Name)
+		out.Result = all.Results[0]
 	}
-	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes(source)
-	if wanted := config.Timeframe(); wanted > 0 && wanted < source.Minutes {
+	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
+	if wanted := config.Timeframe(); wanted > 0 && wanted < config.CandleMinutes {
 		out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: fmt.Sprintf(
-			"the strategy needs candles of %d minutes, but only candles of %d minutes are stored for the period: download shorter ones", wanted, source.Minutes)})
+			"the strategy needs candles of %d minutes, but only candles of %d minutes are stored for the period: download shorter ones", wanted, config.CandleMinutes)})
 	}
 	return out, nil
 }
 
 // addAdvice adds to the error of a backtest what the user can do about it.
-func addAdvice(err error, symbol string) error {
-	if hole := new(backtest.HoleError); errors.As(err, &hole) {
-		return fmt.Errorf("%w: allow holes, or download the trades of %s for that period", err, symbol)
+func addAdvice(err error) error {
+	if hole, ok := errors.AsType[*backtest.HoleError](err); ok {
+		return fmt.Errorf("%w: allow holes, or download the trades of %s for that period", err, hole.Symbol)
 	}
 	return err
 }

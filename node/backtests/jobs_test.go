@@ -18,6 +18,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests"
+	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/examples"
@@ -45,6 +46,8 @@ func withCandles(t *testing.T) (*store, []exchange.Candle) {
 	return s, candles
 }
 
+func fromCandles(r *load.Request) { r.Candles = true }
+
 func mustUnpack(t *testing.T) func([]byte, error) api.BacktestChart {
 	return func(packed []byte, err error) (c api.BacktestChart) {
 		t.Helper()
@@ -64,8 +67,8 @@ func mustUnpack(t *testing.T) func([]byte, error) api.BacktestChart {
 
 func TestTheChartExplainsEachTrade(t *testing.T) {
 	s, candles := withCandles(t)
-	request := scriptTask(t, strings.Replace(examples.First, "    if f[-1] > s", "    print(m.time)\n    if f[-1] > s", 1))
-	request.Name, request.Candles, request.Settings.StopLoss = "first try", true, decimal.New(2, -2)
+	request := s.task(t, fromCandles, withScript(strings.Replace(examples.First, "    if f[-1] > s", "    print(m.time)\n    if f[-1] > s", 1)))
+	request.Name, request.Setup.Parts[0].Settings.StopLoss = "first try", decimal.New(2, -2)
 	c := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request))
 	if c.Candles.From != candles[0].StartTime || c.Candles.Minutes != 15 || len(c.Candles.Close) != len(candles) || c.Candles.High[7] != candles[7].High.InexactFloat64() {
 		t.Fatalf("%d candles of %d minutes from %d, want the stored ones", len(c.Candles.Close), c.Candles.Minutes, c.Candles.From)
@@ -109,7 +112,7 @@ func TestTheChartExplainsEachTrade(t *testing.T) {
 	id := await(t, r, mustAdd(t, r, request).ID).ID
 	stop()
 	again := newRunner(s, dir)
-	if b, err := again.Get(id); err != nil || b.Name != "first try" || !b.Candles || b.Source != request.Script.Source {
+	if b, err := again.Get(id); err != nil || b.Name != "first try" || !b.Candles || b.Source != request.Setup.Parts[0].Script.Source {
 		t.Errorf("after a restart: %+v, %v", b.Backtest, err)
 	}
 	if kept := mustUnpack(t)(again.Chart(id)); !reflect.DeepEqual(kept, c) {
@@ -119,8 +122,7 @@ func TestTheChartExplainsEachTrade(t *testing.T) {
 
 func TestAPreviewHasTheFindingsOfItsCandles(t *testing.T) {
 	s, _ := withCandles(t)
-	request := scriptTask(t, head+"if m.price > 0.52: return 1 // 0")
-	request.Candles = true
+	request := s.task(t, fromCandles, withScript(head+"if m.price > 0.52: return 1 // 0"))
 	got := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request)).Findings
 	if len(got) != 2 || got[0].Line != 4 || !strings.Contains(got[0].Message, "division by zero") || !strings.Contains(got[1].Message, "only candles of 15 minutes") {
 		t.Errorf("findings %+v, want the division and the length of the candles", got)
@@ -133,12 +135,12 @@ func TestScriptsThatExceedALimitAreStopped(t *testing.T) {
 		"while True: pass": "it runs too long",
 		"all = [[0] * 200000000 for i in range(100)]": "it used more than",
 	} {
-		request := scriptTask(t, head+body)
+		request := s.task(t, withScript(head+body))
 		_, err := backtests.Preview(t.Context(), s.pool, request)
 		if failure, ok := errors.AsType[*worker.Failure](err); !ok || !strings.Contains(failure.Text, want) {
 			t.Errorf("preview of %q: %v, want %q", body, err, want)
 		}
-		found, err := backtests.Check(t.Context(), s.pool, *request.Script)
+		found, err := backtests.Check(t.Context(), s.pool, *request.Setup.Parts[0].Script)
 		if err != nil || len(found.Findings) != 1 || found.Findings[0].Severity != output.Error || !strings.Contains(found.Findings[0].Message, want) {
 			t.Errorf("check of %q: %+v, %v; want %q", body, found.Findings, err, want)
 		}

@@ -33,7 +33,7 @@ func (r *Runner) run(ctx context.Context, j *job) {
 
 // execute runs the backtest in a worker, and stores its report and its chart.
 func (r *Runner) execute(ctx context.Context, id string, j *job) (backtest.Result, error) {
-	out, err := backtestJob.Run(ctx, r.pool, j.task.Settings.Strategy, j.task, func(done float64) {
+	out, err := backtestJob.Run(ctx, r.pool, j.task.part().Settings.Strategy, j.task, func(done float64) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		j.state.Progress = done

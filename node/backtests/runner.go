@@ -87,12 +87,13 @@ func (r *Runner) Add(t Task) (api.Backtest, error) {
 		return api.Backtest{}, &worker.BusyError{Job: "backtest", Reason: fmt.Sprintf("too many are waiting, and at most %d can wait", r.config.MaxWaiting)}
 	}
 	r.last = max(r.last+1, r.config.Now()) // ids are made from the time, which must be unique
+	p := t.part()
 	j := &job{task: t, state: api.BacktestResult{Backtest: api.Backtest{
-		ID: strconv.FormatInt(int64(r.last), 36), Name: t.Name, Symbol: t.Symbol.Name, FromUS: t.From, ToUS: t.To, CreatedUS: r.last,
-		AllowHoles: t.AllowHoles, Candles: t.Candles, CompareLive: t.CompareLive, State: api.BacktestWaiting, Settings: t.Settings,
+		ID: strconv.FormatInt(int64(r.last), 36), Name: t.Name, Symbol: p.Symbol.Name, FromUS: t.Setup.From, ToUS: t.Setup.To, CreatedUS: r.last,
+		AllowHoles: t.Setup.AllowHoles, Candles: t.Setup.Candles, CompareLive: t.Setup.CompareLive, State: api.BacktestWaiting, Settings: p.Settings,
 	}}}
-	if t.Script != nil {
-		j.state.Source = t.Script.Source
+	if p.Script != nil {
+		j.state.Source = p.Script.Source
 	}
 	r.jobs = append(r.jobs, j)
 	r.trimLocked()

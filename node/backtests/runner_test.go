@@ -16,13 +16,12 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests"
+	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
-	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 )
 
@@ -73,22 +72,23 @@ func newStore(t *testing.T, count int64, missing ...int64) *store {
 	return &store{db, worker.NewPool(path)}
 }
 
-// task returns a backtest of the default settings on all trades.
-func task(t *testing.T) backtests.Task {
+// task returns a backtest of the default settings on all trades of XRPUSDT, after the changes to its request.
+func (s *store) task(t *testing.T, changes ...func(*load.Request)) backtests.Task {
 	t.Helper()
-	rules, err := sim.SymbolFor("XRPUSDT")
+	r := load.Request{Symbols: []string{"XRPUSDT"}, Strategies: []load.Strategy{{Name: "naive", Change: []byte(`{"params":{"min_distance":"0"}}`)}}, GuessRules: true}
+	for _, change := range changes {
+		change(&r)
+	}
+	setup, err := load.Open(t.Context(), s.DB, r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return backtests.Task{Symbol: rules, Commission: decimal.New(1, -3), Settings: strategy.DefaultSettings("naive"), Notes: []string{"Made by a test."}}
+	return backtests.Task{Setup: setup, Notes: []string{"Made by a test."}}
 }
 
-// scriptTask returns a backtest of a script.
-func scriptTask(t *testing.T, source string) backtests.Task {
-	t.Helper()
-	of := task(t)
-	of.Settings, of.Script = strategy.DefaultSettings("draft"), &strategy.Script{Name: "draft", Source: source}
-	return of
+// withScript makes a request that of a script.
+func withScript(source string) func(*load.Request) {
+	return func(r *load.Request) { r.Strategies[0] = load.Strategy{Name: "draft", Source: &source} }
 }
 
 // head is the beginning of a script, up to the body of decide in line 4.
@@ -178,22 +178,22 @@ func countFiles(t *testing.T, dir string) int {
 func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	s := newStore(t, 5_000)
 	r, dir, stop := start(t, s)
-	request := task(t)
-	request.From, request.To = 100_000_000, 4_000_000_000
+	const from, to = 100_000_000, 4_000_000_000
+	request := s.task(t, func(r *load.Request) { r.From, r.To = from, to })
 	added := mustAdd(t, r, request)
-	if added.State != api.BacktestWaiting || added.Symbol != "XRPUSDT" || added.FromUS != request.From || added.ToUS != request.To || added.Settings.Strategy != "naive" {
+	if added.State != api.BacktestWaiting || added.Symbol != "XRPUSDT" || added.FromUS != from || added.ToUS != to || added.Settings.Strategy != "naive" {
 		t.Errorf("added %+v", added)
 	}
 	b := await(t, r, added.ID)
 	var trades []exchange.Trade
-	err := s.Market.TradeBatches(t.Context(), "XRPUSDT", market.TradeRange{From: request.From, To: request.To}, func(page []exchange.Trade) error {
+	err := s.Market.TradeBatches(t.Context(), "XRPUSDT", market.TradeRange{From: from, To: to}, func(page []exchange.Trade) error {
 		trades = append(trades, page...)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := backtest.Run(t.Context(), backtest.DefaultConfig(request.Symbol, &naive.Definition), backtest.Memory(trades))
+	want, err := backtest.Run(t.Context(), backtest.DefaultConfig(request.Setup.Parts[0].Symbol, &naive.Definition), backtest.Memory(trades))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	if b.Summary.Trades != 3_900 || want.Cycles == 0 || b.Summary.Cycles != want.Cycles || !b.Summary.Profit.Equal(want.Profit) || !b.Result.Fees.Equal(want.Fees) {
 		t.Errorf("summary %+v, want %d cycles of 3900 trades and a profit of %s", b.Summary, want.Cycles, want.Profit)
 	}
-	if c := b.Summary.Coverage; want.Cycles <= 500 || len(b.Result.Positions) != 500 || c.From != request.From || c.To != request.To || c.Gaps != 0 {
+	if c := b.Summary.Coverage; want.Cycles <= 500 || len(b.Result.Positions) != 500 || c.From != from || c.To != to || c.Gaps != 0 {
 		t.Errorf("%d positions and coverage %+v, want 500 of %d and the whole period", len(b.Result.Positions), c, want.Cycles)
 	}
 	if percent := want.ProfitShare.Mul(decimal.New(100, 0)); !b.Summary.ProfitPercent.Equal(percent) {
@@ -241,16 +241,14 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 func TestErrorsExplainWhyThereIsNoResult(t *testing.T) {
 	s := newStore(t, 100, 50, 51)
 	r, dir, _ := start(t, s)
-	other := task(t)
-	other.Symbol.Name = "BTCUSDT"
-	early, late := task(t), task(t)
-	early.To, late.From = 500_000, 1_000_000_000
+	other := s.task(t, func(r *load.Request) { r.Symbols[0] = "BTCUSDT" })
+	early, late := s.task(t, func(r *load.Request) { r.To = 500_000 }), s.task(t, func(r *load.Request) { r.From = 1_000_000_000 })
 	for name, request := range map[string]backtests.Task{"no trades of the symbol": other, "none before": early, "none after": late} {
-		if _, err := request.Source(t.Context(), s.DB); !errors.Is(err, backtests.ErrNoTrades) {
+		if err := request.CheckTrades(); !errors.Is(err, backtests.ErrNoTrades) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	holes := mustAdd(t, r, task(t))
+	holes := mustAdd(t, r, s.task(t))
 	if b := await(t, r, holes.ID); b.State != api.BacktestFailed || !strings.Contains(b.Error, "50 to 51") || !strings.Contains(b.Error, "allow holes") || b.Summary != nil {
 		t.Errorf("with missing trades: %+v", b.Backtest)
 	}
@@ -260,8 +258,7 @@ func TestErrorsExplainWhyThereIsNoResult(t *testing.T) {
 	if n := countFiles(t, dir); n != 1 {
 		t.Errorf("%d files, want only the one with the error", n)
 	}
-	allowed := task(t)
-	allowed.AllowHoles = true
+	allowed := s.task(t, func(r *load.Request) { r.AllowHoles = true })
 	if b := await(t, r, mustAdd(t, r, allowed).ID); b.State != api.BacktestDone || b.Summary.Missing != 2 || b.Summary.Trades != 98 {
 		t.Errorf("with holes allowed: %+v", b.Backtest)
 	}
@@ -277,11 +274,12 @@ func TestErrorsExplainWhyThereIsNoResult(t *testing.T) {
 }
 
 func TestTheQueueAndTheNumberOfKeptBacktestsAreLimited(t *testing.T) {
-	r, dir, _ := start(t, newStore(t, 200))
-	ids := []string{mustAdd(t, r, scriptTask(t, endless)).ID}
+	s := newStore(t, 200)
+	r, dir, _ := start(t, s)
+	ids := []string{mustAdd(t, r, s.task(t, withScript(endless))).ID}
 	awaitProgress(t, r, ids[0])
-	ids = append(ids, mustAdd(t, r, task(t)).ID, mustAdd(t, r, task(t)).ID)
-	if _, err := r.Add(task(t)); !errors.As(err, new(*worker.BusyError)) {
+	ids = append(ids, mustAdd(t, r, s.task(t)).ID, mustAdd(t, r, s.task(t)).ID)
+	if _, err := r.Add(s.task(t)); !errors.As(err, new(*worker.BusyError)) {
 		t.Errorf("add to a full queue: %v", err)
 	}
 	states := func() string {
@@ -306,7 +304,7 @@ func TestTheQueueAndTheNumberOfKeptBacktestsAreLimited(t *testing.T) {
 	}
 	last := ids[2]
 	for range 3 {
-		last = mustAdd(t, r, task(t)).ID
+		last = mustAdd(t, r, s.task(t)).ID
 		await(t, r, last)
 	}
 	all := r.List()
@@ -318,9 +316,9 @@ func TestTheQueueAndTheNumberOfKeptBacktestsAreLimited(t *testing.T) {
 func TestUnfinishedBacktestsFailWhenTheNodeStops(t *testing.T) {
 	s := newStore(t, 200)
 	r, dir, stop := start(t, s)
-	ids := []string{mustAdd(t, r, scriptTask(t, endless)).ID}
+	ids := []string{mustAdd(t, r, s.task(t, withScript(endless))).ID}
 	awaitProgress(t, r, ids[0])
-	ids = append(ids, mustAdd(t, r, task(t)).ID)
+	ids = append(ids, mustAdd(t, r, s.task(t)).ID)
 	stop()
 	again := newRunner(s, dir)
 	for _, id := range ids {

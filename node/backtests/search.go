@@ -12,10 +12,9 @@ import (
 
 	"github.com/shopspring/decimal"
 
-	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests/stored"
+	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
 )
 
@@ -38,21 +37,23 @@ type searchProgress struct{ Done, Trials int }
 
 // runSearch runs a study with one window.
 func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask) (api.SearchResult, error) {
-	base, source, err := t.Load(ctx, env.DB, nil)
+	b, err := t.Setup.Start(ctx, env.DB, load.Hooks{})
 	if err != nil {
 		return api.SearchResult{}, err
 	}
-	config, err := t.config(base)
+	config, err := t.config(b)
 	if err != nil {
 		return api.SearchResult{}, err
 	}
 	// The trades get half of the memory and the indicators an eighth. The rest is for garbage.
 	config.Memory = int64(env.Memory / 8)
-	trades, err := loadTrades(ctx, source, int64(env.Memory/2))
+	markets, err := b.Markets(ctx, int64(env.Memory/2), func(_, _ int64) {})
+	if errors.Is(err, optimize.ErrMemory) {
+		return api.SearchResult{}, fmt.Errorf("%w: choose a shorter period or candles, or use hedgehog optimize", err)
+	}
 	if err != nil {
 		return api.SearchResult{}, err
 	}
-	markets := []optimize.Market{optimize.MarketOf(base, trades)}
 	windows, err := optimize.Windows(markets, 1, config.Split)
 	if err != nil {
 		return api.SearchResult{}, fmt.Errorf("%w: choose a longer period", err)
@@ -63,54 +64,36 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 	}
 	report, err := runStudy(ctx, study, env.Report)
 	if err != nil {
-		return api.SearchResult{}, addAdvice(err, t.Symbol.Name)
+		return api.SearchResult{}, addAdvice(err)
 	}
 	result := searchResult(report, config.Parameters)
-	if source.Minutes > 0 {
-		result.Warnings = append(result.Warnings, stored.CandleWarning(source.Minutes))
+	if warning := t.part().Source.Warning(); warning != "" {
+		result.Warnings = append(result.Warnings, warning)
 	}
 	return result, nil
 }
 
 // config returns the valid configuration of the study. It tries all combinations if the trials are enough for that.
-func (t *SearchTask) config(base backtest.Config) (optimize.Config, error) {
-	base.Limits = nil // they would hide how good the settings are
+func (t *SearchTask) config(b *load.Backtest) (optimize.Config, error) {
+	base, varied, err := b.Vary(t.Vary)
+	if err != nil {
+		return optimize.Config{}, err
+	}
 	c := optimize.DefaultConfig(base)
+	c.Parameters = varied
 	c.Trials, c.Objective = cmp.Or(t.Trials, 200), cmp.Or(t.Objective, c.Objective)
 	c.Jobs = min(max(runtime.GOMAXPROCS(0)-1, 1), maxSearchJobs) // leaves a core to previews
 	if !t.Split.IsZero() {
 		c.Split = t.Split
 	}
 	combinations := 1
-	for _, text := range t.Vary {
-		p, err := optimize.ParseParameter(base.Definition, text)
-		if err != nil {
-			return c, err
-		}
-		c.Parameters = append(c.Parameters, p)
+	for _, p := range varied {
 		combinations = min(combinations*len(p.Values), c.Trials+1)
 	}
 	if combinations > c.Trials {
 		c.Method = optimize.TPE
 	}
 	return c, c.Validate()
-}
-
-// loadTrades reads the trades into at most memory bytes.
-func loadTrades(ctx context.Context, source stored.Source, memory int64) (*optimize.Trades, error) {
-	trades := optimize.NewTrades(memory)
-	for batch, err := range source.Trades(ctx, func(float64) {}) {
-		if err == nil {
-			err = trades.Add(batch)
-		}
-		if errors.Is(err, optimize.ErrMemory) {
-			return nil, fmt.Errorf("%w: choose a shorter period or candles, or use hedgehog optimize", err)
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	return trades, nil
 }
 
 // runStudy runs a study and reports its progress until it has ended.

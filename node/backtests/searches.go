@@ -65,7 +65,7 @@ func (s *Searches) Run(ctx context.Context) error {
 // invalid, the search fails.
 func (s *Searches) Start(t SearchTask) (api.Search, error) {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	w, err := searchJob.Start(ctx, s.pool, t.Settings.Strategy, t)
+	w, err := searchJob.Start(ctx, s.pool, t.part().Settings.Strategy, t)
 	if err != nil {
 		cancel(nil)
 		return api.Search{}, err
@@ -79,7 +79,7 @@ func (s *Searches) Start(t SearchTask) (api.Search, error) {
 	}
 	s.last = max(s.last+1, s.now()) // ids are made from the time, which must be unique
 	added := &search{cancel: cancel, ended: make(chan struct{}), state: api.Search{
-		ID: strconv.FormatInt(int64(s.last), 36), Symbol: t.Symbol.Name, CreatedUS: s.last, State: api.BacktestRunning,
+		ID: strconv.FormatInt(int64(s.last), 36), Symbol: t.part().Symbol.Name, CreatedUS: s.last, State: api.BacktestRunning,
 	}}
 	s.all = slices.Insert(s.all[:min(len(s.all), keptSearches-1)], 0, added) // the others have ended
 	s.running.Go(func() { s.follow(added, w) })

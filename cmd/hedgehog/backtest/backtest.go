@@ -1,9 +1,9 @@
 package backtest
 
 import (
-	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,12 +13,9 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
-	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
-	"hedgehog/node/backtests/stored"
-	"hedgehog/strategy"
-	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/script"
+	"hedgehog/node/backtests/load"
 )
 
 // Command returns "hedgehog backtest".
@@ -63,153 +60,56 @@ func Command() *cli.Command {
 			compareFlag(),
 			command.TimezoneFlag(), command.JSONFlag(),
 		}),
-		Action: func(c *cli.Context) (err error) {
-			out, err := outputsOf(c)
-			if err != nil {
-				return err
-			}
-			if isBasket(c) {
-				return runBasket(c, out)
-			}
-			symbols, err := command.RequireSymbols(c)
-			if err != nil {
-				return err
-			}
-			if len(symbols) > 1 || strings.Contains(c.String("strategy"), ",") || c.IsSet("wallet") {
-				return runPortfolio(c, symbols, out)
-			}
-			symbol := symbols[0]
-			src, err := openTrades(c, symbol)
-			if err != nil {
-				return err
-			}
-			defer func() { err = errors.Join(err, src.Close()) }()
-			t, err := setupOf(c, src, c.String("strategy"), 0, func(text string) { fmt.Fprintln(c.App.ErrWriter, text) })
-			if err != nil {
-				return err
-			}
-			if c.Bool("compare-live") {
-				return compareLive(c, src, t)
-			}
-			t.config.KeepPositions = out.keepPositions(c)
-			result, err := run(c, src, t, out)
-			if err != nil {
-				return err
-			}
-			return printResult(c, t, result)
-		},
+		Action: runBacktest,
 	}
 }
 
-// setup is the configuration of a backtest, with the sources of the settings and rules.
-type setup struct {
-	config                      backtest.Config
-	settingsSource, rulesSource string
-	aggregate                   bool   // the trades are aggregate trades of the database
-	warning                     string // about trades that are estimated from candles
-}
-
-// setupFlags returns the flags that setupOf reads.
-func setupFlags() []cli.Flag {
-	return append(settings.Flags(),
-		&cli.StringFlag{Name: "book", Usage: "start with the settings of the book `NAME` in the database"},
-		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.1%", Action: command.WarnOfHighFee},
-		&cli.BoolFlag{Name: "partial-fills", Usage: "let all orders together get no more than the quantity of a trade", DisableDefaultText: true},
-		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
-		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
-		rulesFlag())
-}
-
-func candlesFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true}
-}
-
-// setupOf returns the configuration for the flags and the trades of src. name is one of the strategies or files of
-// --strategy, or empty. memory is the size of the trades that are kept, in bytes. print is called with the lines that
-// a script prints; it may be nil.
-func setupOf(c *cli.Context, src *tradeSource, name string, memory int64, print func(text string)) (t setup, err error) {
-	if t.aggregate = src.aggregate; t.aggregate {
-		src.inform(c, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s", src.symbol)
-	}
-	if src.minutes > 0 {
-		t.warning = stored.CandleWarning(src.minutes)
-		src.inform(c, "warning: %s", t.warning)
-	}
-	t.config = backtest.Config{
-		CandleMinutes: src.minutes, PartialFills: c.Bool("partial-fills"), Latency: c.Duration("latency"), AllowHoles: c.Bool("allow-holes"),
-		From: src.from, To: src.to,
-	}
-	if t.config.Commission, err = commissionOf(c, src); err != nil {
-		return t, err
-	}
-	file := ""
-	if script, isFile := command.ScriptName(name); isFile {
-		if _, err := command.ReadScript(name); err != nil { // before its name is taken for that of a book
-			return t, command.UsageErrorf(c, "%v", err)
-		}
-		file, name = name, script
-	}
-	if t.config.Settings, t.settingsSource, err = settingsOf(c, src, name); err != nil {
-		return t, err
-	}
-	if t.config.Definition, err = src.strategy(c.Context, file, t.config.Settings.Strategy, memory, print); err != nil {
-		return t, command.UsageErrorf(c, "%v", err)
-	}
-	t.config.Settings.Strategy = t.config.Definition.Name // for a script, this includes its current version
-	limits := strategy.DefaultLimits()
-	if src.db != nil {
-		t.config.Candles = src.db.Market.ClosedCandles
-		if limits, err = src.db.Replicated.Limits(c.Context); err != nil {
-			return t, err
-		}
-	}
-	t.config.Limits = &limits
-	if t.config.Symbol, t.rulesSource, err = rulesOf(c, src); err != nil {
-		return t, err
-	}
-	if err := t.config.Validate(); err != nil {
-		return t, command.UsageErrorf(c, "%v", err)
-	}
-	t.config.Settings.Params, err = t.config.Definition.Complete(t.config.Settings.Params)
-	return t, err
-}
-
-// strategy returns the strategy in a script's file, the database's script with the given name, if there is a
-// database, or a strategy that Hedgehog ships. Scripts run in this process.
-func (src *tradeSource) strategy(ctx context.Context, file, name string, memory int64, print func(text string)) (*strategy.Definition, error) {
-	var s strategy.Script
-	var err error
-	isScript := true
-	switch {
-	case file != "":
-		s, err = command.ReadScript(file)
-	case src.db != nil:
-		s, isScript, err = src.db.Replicated.Script(ctx, name)
-	default:
-		isScript = false
-	}
+func runBacktest(c *cli.Context) (err error) {
+	out, err := outputsOf(c)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if !isScript {
-		return builtin.Find(name)
+	r, err := backtestRequestOf(c)
+	if err != nil {
+		return err
 	}
-	if err := script.LimitMemory(uint64(maxMemory + memory)); err != nil {
-		return nil, err
+	db, err := openDatabase(c, &r)
+	if err != nil {
+		return err
 	}
-	return script.Local(ctx, s, print)
+	defer func() { err = errors.Join(err, closeDatabase(db)) }()
+	var read command.Fraction
+	b, err := start(c, db, &r, 0, load.Hooks{Progress: read.Set, Print: func(symbol, text string) {
+		if !r.Single() {
+			text = symbol + ": " + text
+		}
+		fmt.Fprintln(c.App.ErrWriter, text)
+	}})
+	if err != nil {
+		return err
+	}
+	if r.CompareLive {
+		return compareLive(c, &r, b)
+	}
+	result, err := run(c, &r, b, out, &read)
+	if err != nil {
+		return err
+	}
+	return printResult(c, &r, b, result)
 }
 
-// maxMemory is the maximum memory in bytes of a command that runs a script, apart from the trades that
-// optimize keeps. Only a script can exceed it.
-const maxMemory = 1 << 30
-
-// run runs the backtest, shows its progress and writes its files.
-func run(c *cli.Context, src *tradeSource, t setup, out outputs) (backtest.Result, error) {
+// run runs the backtest, shows its progress and writes its files. read is the fraction of the trades that has been read.
+func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *command.Fraction) (finished, error) {
+	for i := range b.Tasks {
+		b.Tasks[i].Config.KeepPositions = out.keepPositions(c)
+	}
 	var trades atomic.Int64
 	var at atomic.Int64 // µs
-	t.config.Progress = func(n int64, time exchange.Micros) { trades.Store(n); at.Store(int64(time)) }
-	began := time.Now()
+	title, began := "backtest", time.Now()
+	if r.Single() {
+		title += " " + r.Symbols[0]
+		b.Tasks[0].Config.Progress = func(n int64, time exchange.Micros) { trades.Store(n); at.Store(int64(time)) }
+	}
 	progress := func() string {
 		n := trades.Load()
 		if n == 0 {
@@ -218,16 +118,33 @@ func run(c *cli.Context, src *tradeSource, t setup, out outputs) (backtest.Resul
 		return fmt.Sprintf(" after %.1f million trades, at %s, %.1f million/s", float64(n)/1e6, formatISO(exchange.Micros(at.Load())),
 			float64(n)/1e6/time.Since(began).Seconds())
 	}
-	stop := command.ShowProgress(c, func() string {
-		return "backtest " + src.symbol + ": " + command.FormatProgress(began, src.done.Get()) + progress()
-	})
+	stop := command.ShowProgress(c, func() string { return title + ": " + command.FormatProgress(began, read.Get()) + progress() })
 	defer stop()
-	result, err := out.write(c.Context, t, func(config backtest.Config) (backtest.Result, error) {
-		return backtest.Run(c.Context, config, src.trades(c.Context))
+	result, err := out.write(c.Context, b.Tasks, r.Single(), func() (finished, error) {
+		all, err := b.Run(c.Context)
+		if err != nil {
+			return finished{}, err
+		}
+		return finished{all, notesOf(r, b, all.Results, c.String("exchange-info"))}, nil
 	})
 	stop()
 	if err != nil && c.Context.Err() != nil {
 		return result, fmt.Errorf("interrupted%s: nothing was written, start again", progress())
 	}
-	return result, src.withAdvice(c.Context, err)
+	return result, withAdvice(c, r, b.Parts, err)
+}
+
+// printResult prints the result in the format that the flags select.
+func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
+	if c.Bool("json") && r.Basket != nil { // start has printed nothing about its members
+		fmt.Fprintln(c.App.ErrWriter, strings.Join(result.notes, "\n"))
+	}
+	switch first := result.Results[0]; {
+	case c.Bool("csv"):
+		return report.CSV(c.App.Writer, first)
+	case r.Single():
+		return command.Print(c, first, func(w io.Writer) { writeResult(w, first, b.Parts[0].Symbol, result.notes, command.Zone(c)) })
+	default:
+		return command.Print(c, result.Portfolio, func(w io.Writer) { writePortfolio(w, result.Portfolio, result.notes, command.Zone(c)) })
+	}
 }

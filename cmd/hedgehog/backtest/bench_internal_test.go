@@ -19,6 +19,8 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
+	"hedgehog/node/backtests/load"
+	"hedgehog/storage"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 	"hedgehog/strategy/trend"
@@ -32,7 +34,7 @@ const benchTrades = 1_000_000
 func recordedTrades(b *testing.B) []exchange.Trade {
 	files := []string{exchangetest.Recorded(b, exchangetest.FirstDay), exchangetest.Recorded(b, exchangetest.SecondDay)}
 	var days []exchange.Trade
-	for trades, err := range (&tradeSource{files: files}).fileTrades(context.Background(), 0, 0) {
+	for trades, err := range mustTrades(b, nil, files...) {
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -90,6 +92,19 @@ func benchBacktests(b *testing.B, run func(b *testing.B, config backtest.Config,
 	}
 }
 
+// mustTrades returns the trades of XRPETH in the files, or else in the database, as the commands read them.
+func mustTrades(b *testing.B, db *storage.DB, files ...string) backtest.Trades {
+	setup, err := load.Open(b.Context(), db, load.Request{Symbols: []string{"XRPETH"}, Strategies: []load.Strategy{{Name: "naive"}}, GuessRules: true, Files: files})
+	if err != nil {
+		b.Fatal(err)
+	}
+	ready, err := setup.Start(b.Context(), db, load.Hooks{})
+	if err != nil {
+		b.Fatal(err)
+	}
+	return ready.Tasks[0].Trades
+}
+
 func mustRunBacktest(b *testing.B, config backtest.Config, trades backtest.Trades) (orders int) {
 	r, err := backtest.Run(context.Background(), config, trades)
 	if err != nil {
@@ -125,10 +140,9 @@ func BenchmarkBacktestFromDatabase(b *testing.B) {
 	benchBacktests(b, func(b *testing.B, config backtest.Config, trades []exchange.Trade) {
 		db := commandtest.MustOpenDatabase(b, commandtest.MustStore(b, trades))
 		defer commandtest.MustClose(b, db)
-		stored := &tradeSource{symbol: "XRPETH", db: db}
-		dump := &tradeSource{symbol: "XRPETH", files: []string{commandtest.MustDump(b, "XRPETH-trades-2019-10.csv", trades)}}
-		benchRelative(b, "of-dump", runtime.GOMAXPROCS(0), func() { mustRunBacktest(b, config, dump.trades(context.Background())) },
-			func() { mustRunBacktest(b, config, stored.trades(context.Background())) })
+		stored, dump := mustTrades(b, db), mustTrades(b, nil, commandtest.MustDump(b, "XRPETH-trades-2019-10.csv", trades))
+		benchRelative(b, "of-dump", runtime.GOMAXPROCS(0), func() { mustRunBacktest(b, config, dump) },
+			func() { mustRunBacktest(b, config, stored) })
 	})
 }
 
@@ -137,7 +151,7 @@ func BenchmarkBacktestFromDatabase(b *testing.B) {
 func BenchmarkBacktestFromDump(b *testing.B) {
 	benchBacktests(b, func(b *testing.B, config backtest.Config, trades []exchange.Trade) {
 		path := commandtest.MustDump(b, "XRPETH-trades-2019-10.csv", trades)
-		src := &tradeSource{symbol: "XRPETH", files: []string{path}}
+		src := mustTrades(b, nil, path)
 		benchRelative(b, "of-lines", 1, func() {
 			f, err := os.Open(path)
 			if err != nil {
@@ -150,7 +164,7 @@ func BenchmarkBacktestFromDump(b *testing.B) {
 			if lines != benchTrades {
 				b.Fatalf("%d lines", lines)
 			}
-		}, func() { mustRunBacktest(b, config, src.trades(context.Background())) })
+		}, func() { mustRunBacktest(b, config, src) })
 	})
 }
 

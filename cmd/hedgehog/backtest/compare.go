@@ -9,28 +9,21 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest/compare"
+	"hedgehog/node/backtests/load"
 )
 
 func compareFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of the book, and name the first decision that differs", DisableDefaultText: true}
 }
 
-// compareLive repeats the live trading of the book in the period of src as a backtest, and prints the first
-// decision that differs.
-func compareLive(c *cli.Context, src *tradeSource, t setup) error {
-	if src.db == nil || len(src.files) > 0 {
-		return command.UsageErrorf(c, "--compare-live needs the database of the node, not --file")
-	}
-	positions, trades, err := src.stored().Live(c.Context, t.config, src.done.Set)
+// compareLive repeats the live trading of the book as a backtest, and prints the first decision that differs.
+func compareLive(c *cli.Context, r *load.Request, b *load.Backtest) error {
+	b.Tasks[0].Config.NoCurve = true
+	results, err := b.Compare(c.Context)
 	if err != nil {
-		return err
+		return withAdvice(c, r, b.Parts, err)
 	}
-	t.config.NoCurve = true
-	result, err := compare.Run(c.Context, t.config, positions, trades)
-	if err != nil {
-		return src.withAdvice(c.Context, err)
-	}
-	return command.Print(c, result, func(w io.Writer) { writeComparison(w, result, command.Zone(c)) })
+	return command.Print(c, results[0], func(w io.Writer) { writeComparison(w, results[0], command.Zone(c)) })
 }
 
 func writeComparison(w io.Writer, r compare.Result, zone *time.Location) {

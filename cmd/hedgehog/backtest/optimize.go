@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
@@ -17,6 +18,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
+	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 )
 
@@ -120,26 +122,22 @@ func runOptimize(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	parts, err := openParts(c, s.symbols, []string{c.String("strategy")}, &s)
-	defer func() { err = errors.Join(err, closeParts(parts)) }()
+	r, err := requestOf(c, s.symbols, []string{c.String("strategy")})
 	if err != nil {
 		return err
 	}
-	t := parts[0].setup
-	for _, p := range parts {
-		if first, own := t.config.Symbol, p.setup.config.Symbol; own.QuoteAsset != first.QuoteAsset {
-			return command.UsageErrorf(c, "%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
-				first.Name, first.QuoteAsset, own.Name, own.QuoteAsset)
-		}
+	db, err := openDatabase(c, &r)
+	if onlyStudies := len(r.Files) > 0 && errors.Is(err, command.ErrNoDatabase); err != nil && !onlyStudies {
+		return err
 	}
-	t.config.Limits = nil // limits would hide how good the settings are
-	s.config.Backtest = t.config
-	for _, text := range c.StringSlice("param") {
-		parameter, err := optimize.ParseParameter(t.config.Definition, text)
-		if err != nil {
-			return command.UsageErrorf(c, "%v", err)
-		}
-		s.config.Parameters = append(s.config.Parameters, parameter)
+	defer func() { err = errors.Join(err, closeDatabase(db)) }()
+	var read command.Fraction
+	b, err := start(c, db, &r, s.memory, load.Hooks{Progress: read.Set})
+	if err != nil {
+		return err
+	}
+	if s.config.Backtest, s.config.Parameters, err = b.Vary(c.StringSlice("param")); err != nil {
+		return withAdvice(c, &r, b.Parts, err)
 	}
 	if err := s.config.Validate(); err != nil {
 		return command.UsageErrorf(c, "%v", err)
@@ -151,27 +149,33 @@ func runOptimize(c *cli.Context) (err error) {
 	defer func() { err = errors.Join(err, studies.Close()) }()
 	var h heap
 	defer h.restore()
-	var markets []optimize.Market
-	for _, p := range parts {
-		trades, err := load(c, p.src, s.memory, &h)
-		if err != nil {
-			return err
-		}
-		markets = append(markets, optimize.MarketOf(p.setup.config, trades))
+	markets, err := readMarkets(c, s, b, &h, &read)
+	if err != nil {
+		return withAdvice(c, &r, b.Parts, err)
 	}
 	s.config.Memory = min(s.config.Memory, s.memory-h.kept)
 	o, err := runStudy(c, s, markets, studies)
-	if hole, ok := errors.AsType[*backtest.HoleError](err); ok {
-		return parts[slices.Index(s.symbols, hole.Symbol)].src.withAdvice(c.Context, err)
-	}
 	if err != nil {
-		return err
+		return withAdvice(c, &r, b.Parts, err)
 	}
-	o.Source = t.settingsSource
+	o.Source = settingsSource(&b.Parts[0])
 	if c.Bool("csv") {
 		return writeTrialsCSV(c.App.Writer, o.Report)
 	}
 	return command.Print(c, o, o.text(s.top, command.Zone(c)))
+}
+
+// readMarkets reads all trades into memory, and shows its progress. read is the fraction of the trades that has been read.
+func readMarkets(c *cli.Context, s search, b *load.Backtest, h *heap, read *command.Fraction) ([]optimize.Market, error) {
+	var count atomic.Int64
+	began := time.Now()
+	defer command.ShowProgress(c, func() string {
+		return fmt.Sprintf("%s: %d trades read, %s", s.symbol(), count.Load(), command.FormatProgress(began, read.Get()))
+	})()
+	return b.Markets(c.Context, s.memory, func(trades, size int64) {
+		count.Store(trades)
+		h.keep(size)
+	})
 }
 
 // csvFlag returns the flag for output as CSV.

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange/sim"
@@ -20,10 +22,11 @@ func TestInterruptedReportCreatesNoFile(t *testing.T) {
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	path := filepath.Join(t.TempDir(), "report.html")
-	_, err = outputs{html: path}.write(ctx, setup{config: backtest.DefaultConfig(rules, &naive.Definition)}, func(c backtest.Config) (backtest.Result, error) {
-		result, err := backtest.Run(ctx, c, backtest.Memory(commandtest.PastTrades(100)))
+	tasks := []backtest.Task{{Config: backtest.DefaultConfig(rules, &naive.Definition), Trades: backtest.Memory(commandtest.PastTrades(100))}}
+	_, err = outputs{html: path}.write(ctx, tasks, true, func() (finished, error) {
+		result, err := backtest.RunPortfolio(ctx, decimal.Zero, tasks)
 		interrupt()
-		return result, err
+		return finished{Portfolio: result}, err
 	})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("write: %v, want that it was canceled", err)

@@ -1,4 +1,4 @@
-package stored
+package load
 
 import (
 	"cmp"

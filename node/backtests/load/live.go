@@ -1,4 +1,4 @@
-package stored
+package load
 
 import (
 	"cmp"
@@ -9,28 +9,29 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/strategy"
 )
 
-// Live returns what compare.Run needs to repeat the live trading of the config's book in the period. The config must have
+// live returns what compare.Run needs to repeat the live trading of the config's book in the period. The config must have
 // all parameters. progress is that of Trades.
-func (s Source) Live(ctx context.Context, config backtest.Config, progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
-	positions, err := s.positions(ctx, config.Settings.Book)
+func (s Source) live(ctx context.Context, db *storage.DB, config backtest.Config, progress func(done float64)) ([]*strategy.Position, backtest.Trades, error) {
+	positions, err := s.positions(ctx, db, config.Settings.Book)
 	if err != nil {
 		return nil, nil, err
 	}
 	if len(positions) == 0 {
 		return nil, nil, fmt.Errorf("there is nothing to compare: no position of the book %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
 	}
-	trades, err := s.tradesSince(ctx, config, positions[0].Start, progress)
+	trades, err := s.tradesSince(ctx, db, config, positions[0].Start, progress)
 	return positions, trades, err
 }
 
 // positions returns the positions of a book in the period. It leaves out those before the first
 // position that started while no other was open.
-func (s Source) positions(ctx context.Context, book string) ([]*strategy.Position, error) {
-	all, err := s.DB.Replicated.Positions(ctx, s.Symbol, false)
+func (s Source) positions(ctx context.Context, db *storage.DB, book string) ([]*strategy.Position, error) {
+	all, err := db.Replicated.Positions(ctx, s.Symbol, false)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +47,7 @@ func (s Source) positions(ctx context.Context, book string) ([]*strategy.Positio
 
 // tradesSince returns the stored trades, beginning a minute before start. If the strategy needs candles, the
 // trades begin early enough to build them. Trades that are not stored are then estimated from stored candles.
-func (s Source) tradesSince(ctx context.Context, config backtest.Config, start exchange.Micros, progress func(float64)) (backtest.Trades, error) {
+func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest.Config, start exchange.Micros, progress func(float64)) (backtest.Trades, error) {
 	s.From = start - minutes(1)
 	shortest := 0 // length in minutes of the shortest candles that the strategy needs
 	for _, series := range config.Series() {
@@ -56,13 +57,13 @@ func (s Source) tradesSince(ctx context.Context, config backtest.Config, start e
 		}
 	}
 	first := exchange.Trade{Time: start}
-	if err := s.Pages(ctx, 1, func(page []exchange.Trade) error {
+	if err := s.pages(ctx, db, 1, func(page []exchange.Trade) error {
 		first = page[0]
 		return nil
 	}); err != nil || shortest == 0 || first.Time < s.From+minutes(shortest) {
-		return s.Trades(ctx, progress), err
+		return s.storedTrades(ctx, db, progress), err
 	}
-	candles, err := s.DB.Market.Candles(ctx, s.Symbol, shortest, market.CandleRange{From: s.From, To: first.Time})
+	candles, err := db.Market.Candles(ctx, s.Symbol, shortest, market.CandleRange{From: s.From, To: first.Time})
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func (s Source) tradesSince(ctx context.Context, config backtest.Config, start e
 		return nil, fmt.Errorf("the strategy needs candles of %d minutes from %s on, which are not stored: get them with hedgehog data download %s --kind klines --minutes %[1]d --from %[4]s",
 			shortest, from.Format(time.RFC3339), s.Symbol, from.Format(time.DateOnly))
 	}
-	return afterCandles(candles, first, s.Trades(ctx, progress)), nil
+	return afterCandles(candles, first, s.storedTrades(ctx, db, progress)), nil
 }
 
 // afterCandles returns the trades that are estimated from the candles, and then the real ones, which begin with first.

@@ -1,4 +1,4 @@
-package stored_test
+package load_test
 
 import (
 	"fmt"
@@ -8,7 +8,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
-	"hedgehog/node/backtests/stored"
+	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 )
@@ -21,6 +21,20 @@ func mustOpen(t *testing.T) *storage.DB {
 	}
 	t.Cleanup(func() { _ = db.Close() })
 	return db
+}
+
+// request returns a request for the default settings of the symbols.
+func request(symbols ...string) load.Request {
+	return load.Request{Symbols: symbols, Strategies: []load.Strategy{{}}, GuessRules: true}
+}
+
+func mustSetUp(t *testing.T, db *storage.DB, r load.Request) load.Setup {
+	t.Helper()
+	s, err := load.Open(t.Context(), db, r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
 }
 
 func TestTradesStoredDuringABacktestAreNotUsed(t *testing.T) {
@@ -36,7 +50,7 @@ func TestTradesStoredDuringABacktestAreNotUsed(t *testing.T) {
 	}
 	put(1, 10_000)
 	read, done := 0, 0.0
-	for trades, err := range (stored.Source{DB: db, Symbol: "XRPUSDT"}).Trades(t.Context(), func(d float64) { done = d }) {
+	for trades, err := range (load.Source{Symbol: "XRPUSDT"}).Trades(t.Context(), db, func(d float64) { done = d }) {
 		if read == 0 {
 			put(10_001, 10_100)
 		}
@@ -61,7 +75,7 @@ func TestOtherCandlesAreThoseOfTheDatabase(t *testing.T) {
 	if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 		t.Fatal(err)
 	}
-	other, s := stored.OtherCandles(db), strategy.Series{Symbol: "BTCUSDT", Minutes: 1, Count: 20}
+	other, s := load.OtherCandles(db), strategy.Series{Symbol: "BTCUSDT", Minutes: 1, Count: 20}
 	for at := exchange.Micros(start); at < start+2300*minute; at += 13*minute + 1 { // from before the first to after the last
 		if got, want := fmt.Sprint(other(t.Context(), s, at)), fmt.Sprint(db.Market.ClosedCandles(t.Context(), s, at)); got != want {
 			t.Fatalf("before %d:\n got %s\nwant %s", at, got, want)
@@ -89,9 +103,10 @@ func TestTheCandlesThatCoverMostAreChosen(t *testing.T) {
 		}
 		put(1440, 0, test.days)
 		put(60, test.hoursFromDay, test.hours)
-		s := stored.Source{DB: db, Symbol: "BTCUSDT"}
-		if found, err := s.ChooseCandles(t.Context()); !found || err != nil || s.Minutes != test.want {
-			t.Errorf("%+v: chose %d minutes, found %t, %v", test, s.Minutes, found, err)
+		r := request("BTCUSDT")
+		r.Candles = true
+		if s := mustSetUp(t, db, r).Parts[0].Source; s.Missing != nil || s.Minutes != test.want {
+			t.Errorf("%+v: chose %d minutes, %v", test, s.Minutes, s.Missing)
 		}
 	}
 }

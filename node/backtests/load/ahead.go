@@ -1,6 +1,7 @@
-package backtest
+package load
 
 import (
+	"slices"
 	"sync"
 
 	"hedgehog/data/backtest"
@@ -33,9 +34,27 @@ func (s *buffers) take() []exchange.Trade {
 	return *space
 }
 
+// copied returns the trades of source in buffers, since source may reuse its batch.
+func copied(source backtest.Trades) backtest.Trades {
+	return func(yield func([]exchange.Trade, error) bool) {
+		var own buffers
+		for page, err := range source {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for part := range slices.Chunk(page, tradesPerBatch) {
+				space := own.take()
+				if !yield(space[:copy(space, part)], nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // readAhead returns the trades of source, which it reads in a second goroutine while the
-// caller processes earlier ones. The batches of source must be in buffers. The goroutine ends
-// with the caller's loop.
+// caller processes earlier ones. The goroutine ends with the caller's loop.
 func readAhead(source backtest.Trades) backtest.Trades {
 	type batch struct {
 		trades []exchange.Trade
@@ -46,7 +65,7 @@ func readAhead(source backtest.Trades) backtest.Trades {
 		var reader sync.WaitGroup
 		reader.Go(func() {
 			defer close(read)
-			for trades, err := range source {
+			for trades, err := range copied(source) {
 				select {
 				case read <- batch{trades, err}:
 				case <-stop:

@@ -1,0 +1,108 @@
+package backtest
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"hedgehog/data/backtest"
+	"hedgehog/node/backtests/load"
+)
+
+// inform prints what the user should know about the trades and the rules of each symbol, before the backtest runs. A basket
+// has too many symbols for that.
+func inform(w io.Writer, s *load.Setup) {
+	for i := range s.Parts {
+		p := &s.Parts[i]
+		if s.Basket != nil || i > 0 && p.Symbol.Name == s.Parts[i-1].Symbol.Name {
+			continue
+		}
+		for _, f := range p.Source.Files {
+			if f.Zone != "" {
+				fmt.Fprintf(w, "note: the times of %s have no zone, and are read as %s; --timezone gives another\n", f.Path, f.Zone)
+			}
+		}
+		if p.Source.Aggregate {
+			fmt.Fprintf(w, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s\n", p.Symbol.Name)
+		}
+		if warning := p.Source.Warning(); warning != "" {
+			fmt.Fprintln(w, "warning:", warning)
+		}
+		if f := p.Symbol.Filters; p.RulesFrom == load.Guessed {
+			fmt.Fprintf(w, "note: built-in rules of %s, tick %s and step %s; --exchange-info FILE gives the exchange's own\n", p.Symbol.Name, f.TickSize, f.StepSize)
+		}
+	}
+}
+
+// notesOf describes a backtest in sentences for the reader of its result, each once. rulesFile is that of --exchange-info.
+func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rulesFile string) []string {
+	rulesSource := map[load.Origin]string{load.Given: filepath.Base(rulesFile), load.Stored: "the database", load.Guessed: "built in"}
+	var notes []string
+	add := func(more ...string) {
+		for _, note := range more {
+			if !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+	for i := range b.Parts {
+		p := &b.Parts[i]
+		add("Settings: " + settingsSource(p) + ".")
+		if b.Basket == nil {
+			add(fmt.Sprintf("Rules of %s: %s; tick %s, step %s.", p.Symbol.Name, rulesSource[p.RulesFrom], p.Symbol.Filters.TickSize, p.Symbol.Filters.StepSize))
+		}
+		if p.Source.Aggregate {
+			add("The trades are aggregate trades: what one order took at one price counts as one.")
+		}
+		add(b.Notes(p)...)
+	}
+	if b.Basket != nil {
+		add(basketNotes(r, b, results)...)
+	}
+	return notes
+}
+
+// settingsSource says where the settings of a part are from.
+func settingsSource(p *load.Part) string {
+	source := "the defaults"
+	if p.FromBook {
+		source = "book " + p.Settings.Book + " in the database"
+	}
+	if p.Changed {
+		source += ", changed by flags"
+	}
+	return source
+}
+
+// basketNotes returns what the reader of a basket's result should know about the data, and the first warning of a member.
+func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) []string {
+	var notes []string
+	if b.Basket.Delisted == 0 {
+		notes = append(notes, "No symbol with candles was delisted in this period. If delisted ones were not downloaded, the result is too good: "+
+			downloadAdvice(r, b.Basket.Minutes)+" fetches them.")
+	}
+	needed, guessed, coarse := b.Basket.Minutes, 0, 0
+	for _, s := range b.Tasks[0].Config.Series() {
+		needed = min(needed, s.Minutes)
+	}
+	for i := range b.Parts {
+		if b.Parts[i].RulesFrom == load.Guessed {
+			guessed++
+		}
+		if b.Parts[i].Source.Minutes > needed {
+			coarse++
+		}
+	}
+	if coarse > 0 {
+		notes = append(notes, fmt.Sprintf("The strategy decides from candles of %d minutes, but %d of %d members have only longer ones: fetch them with %s.",
+			needed, coarse, len(b.Parts), downloadAdvice(r, needed)))
+	}
+	if guessed > 0 {
+		notes = append(notes, fmt.Sprintf("Tick and step of %d of %d members are guessed; --exchange-info FILE gives the exchange's own.", guessed, len(b.Parts)))
+	}
+	if i := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" }); i >= 0 {
+		notes = append(notes, fmt.Sprintf("Warning for %s: %s.", results[i].Symbol, results[i].Warning))
+	}
+	return notes
+}

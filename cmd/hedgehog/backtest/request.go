@@ -1,0 +1,212 @@
+package backtest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/node/backtests/load"
+	"hedgehog/storage"
+	"hedgehog/strategy/basket"
+	"hedgehog/strategy/script"
+)
+
+// tradeFlags returns the flags that select the trades.
+func tradeFlags() []cli.Flag {
+	return slices.Concat(command.PeriodFlags(), []cli.Flag{
+		&cli.StringSliceFlag{Name: "file", Usage: "use the trades or candles of `FILE`, in any form that hedgehog data import reads; can be repeated",
+			DefaultText: "the trades in the database"},
+	}, command.TableFlags(), []cli.Flag{command.DataDirFlag()})
+}
+
+// setupFlags returns the flags that select settings, rules and costs.
+func setupFlags() []cli.Flag {
+	return append(settings.Flags(),
+		&cli.StringFlag{Name: "book", Usage: "start with the settings of the book `NAME` in the database"},
+		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.1%", Action: command.WarnOfHighFee},
+		&cli.BoolFlag{Name: "partial-fills", Usage: "let all orders together get no more than the quantity of a trade", DisableDefaultText: true},
+		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
+		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
+		&cli.StringFlag{Name: "exchange-info", Usage: "read tick, step and filters from `FILE`, an exchangeInfo response of the exchange",
+			DefaultText: "those of the database, otherwise built-in ones"})
+}
+
+func candlesFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true}
+}
+
+// basketFlags returns the flags of which any makes the backtest that of a basket.
+func basketFlags() []cli.Flag {
+	rule := basket.DefaultRule()
+	return []cli.Flag{
+		&cli.IntFlag{Name: "top", Usage: "instead of given symbols, trade a basket of the `N` most active ones of each day", Value: rule.Top},
+		&cli.IntFlag{Name: "hold", Usage: "let a basket have `N` symbols open at a time, each with an equal part of the budget", Value: basket.DefaultHold},
+		&cli.StringFlag{Name: "quote", Usage: "choose a basket from the symbols with the quote `ASSET`", Value: rule.Quote},
+		&cli.StringSliceFlag{Name: "without", Usage: "leave `NAMES` out of a basket: assets or symbols, separated by commas"},
+	}
+}
+
+// requestOf returns the request for the flags that backtest and optimize share. strategies are names or files of scripts,
+// or a single empty one.
+func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, err error) {
+	r = load.Request{
+		Symbols: symbols, Book: c.String("book"), GuessRules: true, Files: c.StringSlice("file"),
+		Options: load.Options{Candles: c.Bool("candles"), AllowHoles: c.Bool("allow-holes"), PartialFills: c.Bool("partial-fills"), Latency: c.Duration("latency")},
+	}
+	if r.From, r.To, err = command.Period(c); err != nil {
+		return r, err
+	}
+	if len(r.Files) > 0 {
+		if r.FileOptions, err = command.TableOptions(c); err != nil {
+			return r, err
+		}
+	}
+	if c.IsSet("commission") {
+		commission, err := command.Share(c, "commission")
+		if err != nil {
+			return r, err
+		}
+		r.Commission = &commission
+	}
+	for _, name := range strategies {
+		chosen, err := strategyOf(c, strings.TrimSpace(name))
+		if err != nil {
+			return r, err
+		}
+		r.Strategies = append(r.Strategies, chosen)
+	}
+	if path := c.String("exchange-info"); path != "" {
+		info, err := command.ReadExchangeInfo(path)
+		if err != nil {
+			return r, fmt.Errorf("--exchange-info: %w", err)
+		}
+		r.Rules = &info
+	}
+	return r, nil
+}
+
+// strategyOf returns the strategy with a name or in a file, with the settings in the flags.
+func strategyOf(c *cli.Context, name string) (chosen load.Strategy, err error) {
+	chosen.Name = name
+	if _, isFile := command.ScriptName(name); isFile {
+		s, err := command.ReadScript(name)
+		if err != nil {
+			return chosen, command.UsageErrorf(c, "%v", err)
+		}
+		chosen.Name, chosen.Source = s.Name, &s.Source
+	}
+	chosen.Change, err = settings.ChangeFor(c, chosen.Name)
+	return chosen, err
+}
+
+// backtestRequestOf returns the request of the command backtest.
+func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
+	var symbols []string
+	b, err := basketOf(c)
+	if b == nil && err == nil {
+		symbols, err = command.RequireSymbols(c)
+	}
+	if err != nil {
+		return r, err
+	}
+	if r, err = requestOf(c, symbols, strings.Split(c.String("strategy"), ",")); err != nil {
+		return r, err
+	}
+	if r.Basket = b; b != nil && r.From == 0 {
+		return r, command.UsageErrorf(c, "no start given: use --from, such as --from 2026-01-01")
+	}
+	if c.IsSet("wallet") {
+		if r.Wallet, err = command.Decimal(c, "wallet", c.String("wallet")); err != nil {
+			return r, err
+		}
+		if r.Wallet.Sign() <= 0 {
+			return r, command.UsageErrorf(c, "--wallet %s: want an amount above 0", r.Wallet)
+		}
+	}
+	for _, name := range []string{"orders", "fills", "svg", "csv", "book"} {
+		if !r.Single() && c.IsSet(name) {
+			return r, command.UsageErrorf(c, "--%s needs a single symbol and strategy, and no --wallet", name)
+		}
+	}
+	if r.CompareLive = c.Bool("compare-live") && r.Single(); r.CompareLive && len(r.Files) > 0 {
+		return r, command.UsageErrorf(c, "--compare-live needs the database of the node, not --file")
+	}
+	return r, nil
+}
+
+// basketOf returns the basket of the flags, or nil if they ask for none.
+func basketOf(c *cli.Context) (_ *load.Basket, err error) {
+	if !slices.ContainsFunc(basketFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
+		return nil, nil
+	}
+	b := &load.Basket{Rule: basket.DefaultRule(), Hold: c.Int("hold")}
+	b.Top, b.Quote = c.Int("top"), strings.ToUpper(c.String("quote"))
+	if b.Without, err = command.Without(c); err != nil {
+		return nil, err
+	}
+	switch err := cmp.Or(b.Validate(), basket.ValidateHold(b.Hold)); {
+	case err != nil:
+		return nil, command.UsageErrorf(c, "--%v", err)
+	case c.NArg() > 0:
+		return nil, command.UsageErrorf(c, "a basket chooses its symbols: give either symbols, or --top, --hold, --quote and --without")
+	case strings.Contains(c.String("strategy"), ","):
+		return nil, command.UsageErrorf(c, "--strategy %.50q: a basket has one strategy", c.String("strategy"))
+	}
+	for _, name := range []string{"file", "compare-live"} {
+		if c.IsSet(name) {
+			return nil, command.UsageErrorf(c, "--%s does not work with a basket", name)
+		}
+	}
+	return b, nil
+}
+
+// openDatabase opens the database for a request. With files it does so only if --data-dir is set, for settings and rules, and
+// otherwise returns nil.
+func openDatabase(c *cli.Context, r *load.Request) (*storage.DB, error) {
+	if len(r.Files) > 0 && !c.IsSet("data-dir") {
+		return nil, nil
+	}
+	db, err := command.OpenDatabaseToRead(c)
+	if r.Basket != nil && errors.Is(err, command.ErrNoDatabase) {
+		return nil, fmt.Errorf("%s has no candles: fetch them with %s", c.String("data-dir"), downloadAdvice(r, r.Basket.Minutes))
+	}
+	return db, err
+}
+
+// closeDatabase closes the result of openDatabase.
+func closeDatabase(db *storage.DB) error {
+	if db == nil {
+		return nil
+	}
+	return db.Close()
+}
+
+// maxMemory is the maximum memory in bytes of a command that runs a script, apart from the trades that
+// optimize keeps. Only a script can exceed it.
+const maxMemory = 1 << 30
+
+// start returns the backtest of a request, and prints what the user should know about its data. memory is the size of the
+// trades that are kept, in bytes. Scripts run in this process.
+func start(c *cli.Context, db *storage.DB, r *load.Request, memory int64, hooks load.Hooks) (*load.Backtest, error) {
+	setup, err := load.Open(c.Context, db, *r)
+	if err != nil {
+		return nil, withAdvice(c, r, nil, err)
+	}
+	if slices.ContainsFunc(setup.Parts, func(p load.Part) bool { return p.Script != nil }) {
+		if err := script.LimitMemory(uint64(maxMemory + memory)); err != nil {
+			return nil, err
+		}
+	}
+	b, err := setup.Start(c.Context, db, hooks)
+	if err != nil {
+		return nil, withAdvice(c, r, setup.Parts, err)
+	}
+	inform(c.App.ErrWriter, &setup)
+	return b, nil
+}

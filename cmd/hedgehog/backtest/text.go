@@ -1,0 +1,95 @@
+package backtest
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/report"
+	"hedgehog/exchange"
+)
+
+// textPositions is the number of closed positions that the text lists.
+const textPositions = 10
+
+func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *time.Location) {
+	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From, zone), command.FormatTime(p.To, zone))
+	_ = report.Plot(w, p.Curve, p.To) // Flush returns the error
+	fmt.Fprintln(w)
+	writeTable(w, report.PortfolioTable(p))
+	fmt.Fprintln(w)
+	writeFigures(w, report.PortfolioFigures(p, zone))
+	writeMonths(w, p.Months, p.Asset)
+	for _, note := range notes {
+		fmt.Fprintln(w, note)
+	}
+	writePositions(w, report.Positions(p.Results, textPositions, p.Asset, zone), p.Cycles)
+}
+
+func writeResult(w io.Writer, r backtest.Result, symbol exchange.Symbol, notes []string, zone *time.Location) {
+	fmt.Fprintf(w, "%s from %s to %s\n\n", r.Symbol, command.FormatTime(r.From, zone), command.FormatTime(r.To, zone))
+	_ = report.Plot(w, r.Curve, r.To) // Flush returns the error
+	fmt.Fprintln(w)
+	quote := symbol.QuoteAsset
+	writeFigures(w, report.Figures(r, symbol, zone))
+	writeMonths(w, r.Months, quote)
+	writeFigures(w, report.Settings(r, symbol))
+	for _, note := range notes {
+		fmt.Fprintln(w, note)
+	}
+	writePositions(w, report.Positions([]backtest.Result{r}, textPositions, quote, zone), r.Cycles)
+	if len(r.Open) == 0 {
+		return
+	}
+	fmt.Fprintln(w)
+	command.Row(w, "OPEN SINCE", "HELD", "BOUGHT AT", "SELL AT", "COST", "WORTH", "PROFIT "+quote)
+	for _, o := range r.Open {
+		sell := "-"
+		if o.SellPrice != nil {
+			sell = o.SellPrice.String()
+		}
+		command.Row(w, command.FormatTime(o.Since, zone), o.Quantity, o.BuyPrice.Round(exchange.UnitPlaces), sell, o.Cost.Round(exchange.UnitPlaces), o.Value.Round(exchange.UnitPlaces), o.Profit.Round(exchange.UnitPlaces))
+	}
+}
+
+// writePositions writes the table of the latest closed positions, of which there are cycles in all.
+func writePositions(w io.Writer, t report.Table, cycles int) {
+	switch {
+	case cycles == 0:
+		return
+	case len(t.Rows) < cycles:
+		fmt.Fprintf(w, "\nThe latest %d of %d closed positions; --positions FILE writes all:\n", len(t.Rows), cycles)
+	default:
+		fmt.Fprint(w, "\nClosed positions:\n")
+	}
+	writeTable(w, t)
+}
+
+func writeTable(w io.Writer, t report.Table) {
+	fmt.Fprintln(w, strings.ToUpper(strings.Join(t.Columns, "\t")))
+	for _, row := range t.Rows {
+		fmt.Fprintln(w, strings.Join(row, "\t"))
+	}
+}
+
+func writeFigures(w io.Writer, figures []report.Figure) {
+	for _, f := range figures {
+		fmt.Fprintln(w, strings.TrimRight(strings.Join([]string{f.Name, f.Value, f.Share, f.Note}, "\t"), "\t"))
+	}
+	fmt.Fprintln(w)
+}
+
+// writeMonths writes the profit of each month, if there are several.
+func writeMonths(w io.Writer, months []backtest.Month, quote string) {
+	if len(months) < 2 {
+		return
+	}
+	command.Row(w, "MONTH", "CYCLES", "PROFIT "+quote)
+	for _, m := range months {
+		command.Row(w, m.Month, m.Cycles, m.Profit.Round(exchange.UnitPlaces))
+	}
+	fmt.Fprintln(w)
+}

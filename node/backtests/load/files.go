@@ -1,0 +1,245 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"slices"
+	"sort"
+
+	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
+	"hedgehog/exchange"
+)
+
+// File is a file of trades or candles.
+type File struct {
+	Path string
+	// Zone is the time zone in which its times are read. It is empty if they have their own.
+	Zone string
+
+	name  dump.Name
+	first int64 // id of the first trade, or start of the first candle; -1: there is none
+}
+
+// chooseFiles selects the request's files of the symbol, without empty ones. It checks that all are of one kind, and
+// verifies the checksums that are beside them.
+func (s *Source) chooseFiles(ctx context.Context, r *Request) error {
+	paths, err := r.filesOf(ctx, s.Symbol)
+	if err != nil {
+		return err
+	}
+	for _, path := range paths {
+		if err := dump.Check(ctx, path); err != nil {
+			return err
+		}
+		head, err := readHead(ctx, path, s.Symbol, r.FileOptions)
+		switch {
+		case err != nil:
+			return err
+		case head.first < 0:
+			continue
+		case len(s.Files) > 0 && head.name != s.Files[0].name:
+			return &FileError{path, fmt.Errorf("it has %s, but the file before has %s: use files of one kind", head.name, s.Files[0].name)}
+		case head.name.Kind != dump.Klines && r.Candles:
+			return &FileError{path, ErrNotCandles}
+		}
+		s.Files = append(s.Files, head)
+	}
+	if len(s.Files) == 0 {
+		return fmt.Errorf("%w of %s in the files", backtest.ErrNoTrades, s.Symbol)
+	}
+	slices.SortStableFunc(s.Files, func(a, b File) int { return cmp.Compare(a.first, b.first) })
+	s.Minutes, s.options = s.Files[0].name.Minutes, r.FileOptions
+	s.options.Symbol, s.options.Minutes = s.Symbol, s.Minutes
+	return nil
+}
+
+// readHead reads a file up to its first row of the symbol. A file that names no symbol is taken to have it.
+func readHead(ctx context.Context, path, symbol string, options dump.Options) (head File, err error) {
+	of, err := symbolOfFile(ctx, path, options)
+	if err != nil && !errors.Is(err, dump.ErrNoSymbol) {
+		return head, err
+	}
+	if of != "" && !dump.SameSymbol(of, symbol) {
+		return head, &FileError{path, fmt.Errorf("it is of %s, not of %s", of, symbol)}
+	}
+	options.Symbol = symbol
+	r, err := dump.OpenContext(ctx, path, options)
+	if err != nil {
+		return head, err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	head = File{Path: path, name: r.Name()}
+	if zone := r.Zone(); zone != nil {
+		head.Zone = zone.String()
+	}
+	switch head.name.Kind {
+	case dump.Klines:
+		var k exchange.Candle
+		k, err = r.NextCandle()
+		head.first, head.name.Minutes = int64(k.StartTime), k.Minutes
+	case dump.AggTrades:
+		var t exchange.AggTrade
+		t, err = r.NextAggTrade()
+		head.first = t.ID
+	default:
+		var t exchange.Trade
+		t, err = r.NextTrade()
+		head.first = t.ID
+	}
+	if errors.Is(err, io.EOF) {
+		head.first, err = -1, nil
+	}
+	return head, err
+}
+
+// symbolOfFile returns the symbol of a file, or an empty string if it has a column of symbols and can have any.
+func symbolOfFile(ctx context.Context, path string, options dump.Options) (string, error) {
+	r, err := dump.OpenContext(ctx, path, options)
+	if err != nil {
+		return "", err
+	}
+	if r.HasSymbols() {
+		return "", r.Close()
+	}
+	return r.Name().Symbol, r.Close()
+}
+
+// filesOf returns the files that can have trades of the symbol: all of them for a single backtest. A file must name its
+// symbol if the request has several.
+func (r *Request) filesOf(ctx context.Context, symbol string) (own []string, err error) {
+	if r.Single() {
+		return r.Files, nil
+	}
+	for _, path := range r.Files {
+		of, err := symbolOfFile(ctx, path, r.FileOptions)
+		if err != nil && (!errors.Is(err, dump.ErrNoSymbol) || len(r.Symbols) > 1) {
+			return nil, err
+		}
+		if of == "" || dump.SameSymbol(of, symbol) {
+			own = append(own, path)
+		}
+	}
+	if len(own) == 0 {
+		return nil, &FileError{Err: fmt.Errorf("there is no file of %s", symbol)}
+	}
+	return own, nil
+}
+
+// fileTrades returns the trades of the files in the period, without duplicates where files overlap.
+func (s Source) fileTrades(ctx context.Context, progress func(done float64)) backtest.Trades {
+	from, to := s.From, cmp.Or(s.To, math.MaxInt64)
+	if s.Minutes > 0 {
+		return s.fileCandles(ctx, from, to, progress)
+	}
+	return func(yield func([]exchange.Trade, error) bool) {
+		last := int64(-1)
+		err := s.eachFile(ctx, progress, func(r *dump.Reader, report func()) (more bool, err error) {
+			for trades, err := range r.Batches() {
+				if err != nil {
+					return false, err
+				}
+				report()
+				over := trades[len(trades)-1].Time >= to
+				if wanted := clip(trades, last, from, to); len(wanted) > 0 {
+					last = wanted[len(wanted)-1].ID
+					over = !yield(wanted, nil) || over
+				}
+				if over {
+					return false, nil
+				}
+			}
+			return true, nil
+		})
+		if err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+// fileCandles is fileTrades for trades that are estimated from candles.
+func (s Source) fileCandles(ctx context.Context, from, to exchange.Micros, progress func(done float64)) backtest.Trades {
+	return func(yield func([]exchange.Trade, error) bool) {
+		var batch []exchange.Trade
+		var last exchange.Candle // not in batch yet, since the next file may have it more completely
+		id, stopped := int64(1), false
+		add := func(flush bool) {
+			batch = backtest.AppendCandle(batch, id+int64(len(batch)), &last)
+			if len(batch) >= tradesPerBatch || flush && len(batch) > 0 {
+				id += int64(len(batch))
+				stopped, batch = !yield(batch, nil), batch[:0]
+			}
+		}
+		err := s.eachFile(ctx, progress, func(r *dump.Reader, report func()) (more bool, err error) {
+			for !stopped {
+				k, err := r.NextCandle()
+				report()
+				switch {
+				case errors.Is(err, io.EOF):
+					return true, nil
+				case err != nil || k.StartTime >= to:
+					return false, err
+				case k.StartTime < from:
+				case k.StartTime > last.StartTime:
+					add(false)
+					last = k
+				case k.StartTime == last.StartTime && k.Volume.GreaterThan(last.Volume):
+					last = k
+				}
+			}
+			return false, nil
+		})
+		if err != nil {
+			yield(nil, err)
+		} else if !stopped {
+			add(true)
+		}
+	}
+}
+
+// eachFile calls read with each file until it returns false or an error. report calls progress.
+func (s Source) eachFile(ctx context.Context, progress func(done float64), read func(r *dump.Reader, report func()) (more bool, err error)) error {
+	var done, all float64
+	for _, f := range s.Files {
+		all += fileSize(f.Path)
+	}
+	for _, f := range s.Files {
+		r, err := dump.OpenContext(ctx, f.Path, s.options)
+		if err != nil {
+			return err
+		}
+		size := fileSize(f.Path)
+		more, err := read(r, func() { progress((done + r.Progress()*size) / all) })
+		_ = r.Close() // nothing was written, and the loop over the trades may have ended
+		if !more {
+			return err
+		}
+		done += size
+	}
+	return nil
+}
+
+// fileSize returns the size of the file in bytes, and 1 if it is unknown.
+func fileSize(path string) float64 {
+	stat, err := os.Stat(path)
+	if err != nil {
+		return 1 // opening it returns the error
+	}
+	return float64(max(stat.Size(), 1))
+}
+
+// clip returns the trades with ids after the given one and times in [from, to).
+func clip(trades []exchange.Trade, after int64, from, to exchange.Micros) []exchange.Trade {
+	if t := trades[0]; t.ID <= after || t.Time < from {
+		trades = trades[sort.Search(len(trades), func(i int) bool { return trades[i].ID > after && trades[i].Time >= from }):]
+	}
+	if n := len(trades); n > 0 && trades[n-1].Time >= to {
+		trades = trades[:sort.Search(n, func(i int) bool { return trades[i].Time >= to })]
+	}
+	return trades
+}

@@ -1,0 +1,72 @@
+package load
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/dump"
+	"hedgehog/exchange"
+	"hedgehog/strategy/basket"
+)
+
+// Request describes a backtest. It has either Symbols or a Basket, and at least one strategy.
+type Request struct {
+	Options
+	// Symbols are traded at the same time, each with each of the Strategies.
+	Symbols    []string
+	Strategies []Strategy
+	// Basket chooses the symbols of each day. It needs a database, the start of the period, and exactly one strategy.
+	Basket *Basket
+
+	// Book names the book whose settings all strategies start with. If there is a database, each symbol must have it.
+	Book string
+	// Commission is the fee of each fill. If it is nil, it is the symbol's in the database, or else 0.1 %.
+	Commission *decimal.Decimal
+	// Rules take the place of those in the database, and must have all Symbols. They may be nil.
+	Rules *exchange.ExchangeInfo
+	// GuessRules allows built-in rules for a symbol whose own are not known. The members of a basket always may have them.
+	GuessRules bool
+
+	// Files have the trades or candles of the Symbols. Without files, they are read from the database.
+	Files       []string
+	FileOptions dump.Options
+}
+
+// Options are the part of a request that applies to all symbols and strategies.
+type Options struct {
+	// From and To limit the times of the trades to [From, To). A limit of 0 is none.
+	From, To exchange.Micros
+	// Candles estimates the trades from candles.
+	Candles bool
+	// Wallet is the amount of the quote asset that all share. If it is 0, there are only the budgets.
+	Wallet decimal.Decimal
+	// AllowHoles, PartialFills and Latency are those of backtest.Config.
+	AllowHoles, PartialFills bool
+	Latency                  time.Duration
+	// CompareLive repeats the live trading of the books, from their first position in the period on. It needs stored trades.
+	CompareLive bool
+}
+
+// Strategy selects a strategy and its settings.
+type Strategy struct {
+	// Name selects the symbol's book of that name, or else the defaults of the strategy of that name. If it is empty, it
+	// selects the symbol's only book, or builtin.Default if it has none.
+	Name string
+	// Change is applied to those settings, with strategy.Settings.Merge.
+	Change json.RawMessage
+	// Source, if set, is a script that takes the place of the strategy that the settings name.
+	Source *string
+}
+
+// Basket describes a basket. Both fields must be valid.
+type Basket struct {
+	basket.Rule
+	Hold int // number of symbols that may have a position or a buy order
+}
+
+// Single reports whether the request has one symbol with one strategy, and no wallet.
+func (r *Request) Single() bool {
+	return len(r.Symbols) == 1 && len(r.Strategies) == 1 && r.Wallet.IsZero()
+}

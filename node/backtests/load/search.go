@@ -1,0 +1,58 @@
+package load
+
+import (
+	"context"
+	"fmt"
+
+	"hedgehog/data/backtest"
+	"hedgehog/data/optimize"
+)
+
+// Vary returns what a search needs besides its trades: the backtest that it starts from, and the parameters that it varies.
+// texts are those of optimize.ParseParameter. All symbols get the settings of the first. The error is an *InvalidError.
+func (b *Backtest) Vary(texts []string) (base backtest.Config, varied []optimize.Parameter, err error) {
+	base = b.Tasks[0].Config
+	base.Limits = nil // they would hide how good the settings are
+	for _, t := range b.Tasks {
+		if first, own := base.Symbol, t.Config.Symbol; own.QuoteAsset != first.QuoteAsset {
+			return base, nil, &InvalidError{fmt.Errorf("%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
+				first.Name, first.QuoteAsset, own.Name, own.QuoteAsset)}
+		}
+	}
+	for _, text := range texts {
+		p, err := optimize.ParseParameter(base.Definition, text)
+		if err != nil {
+			return base, nil, &InvalidError{err}
+		}
+		varied = append(varied, p)
+	}
+	return base, varied, nil
+}
+
+// Markets reads the trades of all tasks into at most memory bytes, or returns optimize.ErrMemory. After each batch it calls
+// read with the number and the size in bytes of all trades so far.
+func (b *Backtest) Markets(ctx context.Context, memory int64, read func(trades, size int64)) ([]optimize.Market, error) {
+	var markets []optimize.Market
+	var count, size int64 // of the markets so far
+	for _, t := range b.Tasks {
+		trades := optimize.NewTrades(memory - size)
+		for batch, err := range t.Trades {
+			if err == nil {
+				err = trades.Add(batch)
+			}
+			if err == nil {
+				err = context.Cause(ctx)
+			}
+			if err != nil {
+				return nil, err
+			}
+			read(count+trades.Count(), size+trades.Size())
+		}
+		if trades.Count() == 0 { // candles without volume
+			return nil, &NoTradesError{Symbol: t.Config.Symbol.Name, Candles: t.Config.CandleMinutes > 0}
+		}
+		count, size = count+trades.Count(), size+trades.Size()
+		markets = append(markets, optimize.MarketOf(t.Config, trades))
+	}
+	return markets, nil
+}

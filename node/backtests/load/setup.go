@@ -1,0 +1,126 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/strategy"
+)
+
+// Setup has all that was chosen for a request. If it reads no files, it can be sent as JSON.
+type Setup struct {
+	Options
+	Parts  []Part           // at least one; by symbol, and then by strategy
+	Basket *backtest.Basket // nil if the symbols were given
+}
+
+// Part is a symbol with a strategy.
+type Part struct {
+	Market
+	Settings strategy.Settings
+	Script   *strategy.Script // named by the settings; nil for a built-in strategy
+	FromBook bool             // the settings are those of a book, not the defaults
+	Changed  bool             // the request has changed them
+}
+
+// Market is a symbol with its rules, its fee and its trades.
+type Market struct {
+	Symbol     exchange.Symbol
+	RulesFrom  Origin
+	Commission decimal.Decimal
+	Source     Source
+	// From and To are the period in which missing trades are a gap: that of the request, or the time as a member of a basket.
+	From, To exchange.Micros
+}
+
+// Open makes the choices for a request. db may be nil if the request has files. Open runs no script, and does not check the
+// parameters of strategies: Setup.Validate and Setup.Start do. A period without trades is no error yet; see Source.Missing.
+func Open(ctx context.Context, db *storage.DB, r Request) (Setup, error) {
+	s := Setup{Options: r.Options}
+	var markets []Market
+	var err error
+	if r.Basket != nil {
+		s.Basket, markets, err = r.members(ctx, db)
+	} else {
+		markets, err = r.markets(ctx, db)
+	}
+	if err != nil {
+		return Setup{}, err
+	}
+	for _, m := range markets {
+		if m.Symbol, m.RulesFrom, err = r.rules(ctx, db, m.Source); err != nil {
+			return Setup{}, err
+		}
+		if m.Commission, err = r.commission(ctx, db, m.Source.Symbol); err != nil {
+			return Setup{}, err
+		}
+		for _, chosen := range r.Strategies {
+			p, err := r.part(ctx, db, m, chosen)
+			if err != nil {
+				return Setup{}, err
+			}
+			s.Parts = append(s.Parts, p)
+		}
+	}
+	if s.Basket != nil {
+		s.Basket.Budget = s.Parts[0].Settings.Budget
+	}
+	return s, nil
+}
+
+// markets returns a market for each of the given symbols, with its trades and its period.
+func (r *Request) markets(ctx context.Context, db *storage.DB) ([]Market, error) {
+	markets := make([]Market, len(r.Symbols))
+	for i, symbol := range r.Symbols {
+		if slices.Contains(r.Symbols[:i], symbol) {
+			return nil, &InvalidError{fmt.Errorf("%s is given twice", symbol)}
+		}
+		source := Source{Symbol: symbol, From: r.From, To: r.To}
+		var err error
+		if len(r.Files) > 0 {
+			err = source.chooseFiles(ctx, r)
+		} else {
+			err = source.chooseStored(ctx, db, r.Candles)
+		}
+		if err != nil {
+			return nil, err
+		}
+		markets[i] = Market{Source: source, From: r.From, To: r.To}
+	}
+	return markets, nil
+}
+
+// config returns the valid configuration of a part with its strategy. It has all parameters.
+func (s *Setup) config(p *Part, d *strategy.Definition) (c backtest.Config, err error) {
+	c = backtest.Config{
+		Symbol: p.Symbol, Definition: d, Settings: p.Settings, Commission: p.Commission,
+		CandleMinutes: p.Source.Minutes, From: p.From, To: p.To,
+		AllowHoles: s.AllowHoles, PartialFills: s.PartialFills, Latency: s.Latency,
+	}
+	if err := c.Validate(); err != nil {
+		return c, err
+	}
+	c.Settings.Params, err = d.Complete(c.Settings.Params)
+	return c, err
+}
+
+// Notes returns sentences about what the backtest of a part assumes, for the reader of its result.
+func (s *Setup) Notes(p *Part) []string {
+	var notes []string
+	if warning := p.Source.Warning(); warning != "" {
+		notes = append(notes, warning)
+	}
+	if s.PartialFills {
+		notes = append(notes, "The fills that a trade causes are together no larger than it.")
+	}
+	if s.Latency > 0 {
+		notes = append(notes, fmt.Sprintf("An order reaches the exchange after %s.", s.Latency))
+	}
+	return notes
+}

@@ -1,0 +1,70 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"hedgehog/data/backtest"
+	"hedgehog/data/dump"
+	"hedgehog/exchange"
+	"hedgehog/storage"
+)
+
+// Source selects the past trades of a symbol in a period, in files or in the database.
+type Source struct {
+	Symbol   string
+	From, To exchange.Micros // as in Options
+	// Minutes is the length of the candles that the trades are estimated from, or 0 for real trades.
+	Minutes int
+	// Aggregate selects the aggregate trades of the database.
+	Aggregate bool
+	// Missing is set if the database has nothing for the period. For files, that shows only when they are read.
+	Missing *NoTradesError
+
+	// Files are in the order of their trades. Without files, the database is read.
+	Files   []File
+	options dump.Options
+}
+
+// Trades returns the trades. db may be nil for files. Before each batch it calls progress with the fraction that has been
+// read. If files have no trades in the period, the error is a *NoTradesError.
+func (s Source) Trades(ctx context.Context, db *storage.DB, progress func(done float64)) backtest.Trades {
+	if len(s.Files) == 0 {
+		return s.storedTrades(ctx, db, progress)
+	}
+	return func(yield func([]exchange.Trade, error) bool) {
+		empty := true
+		for trades, err := range s.fileTrades(ctx, progress) {
+			if empty = false; !yield(trades, err) {
+				return
+			}
+		}
+		if empty {
+			yield(nil, s.notInFiles(ctx))
+		}
+	}
+}
+
+// notInFiles returns the error for a period of which the files have no trades. It reads them all.
+func (s Source) notInFiles(ctx context.Context) error {
+	missing := &NoTradesError{Symbol: s.Symbol}
+	s.From, s.To = 0, 0
+	for trades, err := range s.fileTrades(ctx, func(float64) {}) {
+		if err = cmp.Or(err, context.Cause(ctx)); err != nil {
+			return err
+		}
+		missing.First, missing.Last = cmp.Or(missing.First, trades[0].Time), trades[len(trades)-1].Time
+	}
+	return missing
+}
+
+// Warning returns the warning that trades which are estimated from candles are inexact, or "" for real trades.
+func (s Source) Warning() string {
+	if s.Minutes == 0 {
+		return ""
+	}
+	return fmt.Sprintf("The prices are estimated from candles of %d minutes: they pass from the open to the low and high, and then to the close. "+
+		"How often they moved up and down is unknown, so orders closer together than the high and low can fill too rarely or in the wrong order. "+
+		"A strategy can look much better or worse than it is, so test it on trades too.", s.Minutes)
+}

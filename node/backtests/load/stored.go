@@ -1,0 +1,150 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
+)
+
+// errEnough ends the reading of pages.
+var errEnough = errors.New("enough trades")
+
+// chooseStored selects the kind of the database's trades, or the length of its candles. If it has none, it sets Missing.
+func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool) error {
+	choose := s.chooseTrades
+	if candles {
+		choose = s.chooseCandles
+	}
+	found, err := choose(ctx, db)
+	if err != nil || found {
+		return err
+	}
+	s.Missing = &NoTradesError{Symbol: s.Symbol, Candles: candles}
+	if !candles {
+		s.Missing.First, s.Missing.Last, err = db.Market.TradePeriod(ctx, s.Symbol)
+	}
+	return err
+}
+
+// chooseTrades selects single trades or, if the period has none, aggregate trades. It reports whether there are any.
+func (s *Source) chooseTrades(ctx context.Context, db *storage.DB) (found bool, err error) {
+	for _, s.Aggregate = range []bool{false, true} {
+		err := s.pages(ctx, db, 1, func([]exchange.Trade) error {
+			found = true
+			return nil
+		})
+		if err != nil || found {
+			return found, err
+		}
+	}
+	s.Aggregate = false
+	return false, nil
+}
+
+// chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they
+// cover more of it, by more than their length. It reports whether there are any.
+func (s *Source) chooseCandles(ctx context.Context, db *storage.DB) (found bool, err error) {
+	var longest exchange.Micros
+	for _, length := range exchange.CandleMinutes { // shorter candles first
+		first, last, ok, err := db.Market.CandlePeriod(ctx, s.Symbol, length)
+		if err != nil {
+			return false, err
+		}
+		if !ok || last < s.From || s.To > 0 && first >= s.To {
+			continue
+		}
+		covered := min(last+minutes(length), cmp.Or(s.To, math.MaxInt64)) - max(first, s.From)
+		if !found || covered > longest+minutes(length) {
+			s.Minutes, longest, found = length, covered, true
+		}
+	}
+	return found, nil
+}
+
+func minutes(n int) exchange.Micros { return exchange.Micros(n) * 60 * 1_000_000 }
+
+// pages calls batch with pages of the stored trades, up to limit trades in all, or all of them for 0. batch must not keep
+// the page.
+func (s Source) pages(ctx context.Context, db *storage.DB, limit int, batch func([]exchange.Trade) error) error {
+	chosen := market.TradeRange{From: s.From, To: s.To, Limit: limit}
+	switch {
+	case s.Minutes > 0:
+		return s.candlePages(ctx, db, cmp.Or(limit, math.MaxInt), batch)
+	case s.Aggregate:
+		return db.Market.AggTradeBatches(ctx, s.Symbol, chosen, batch)
+	default:
+		return db.Market.TradeBatches(ctx, s.Symbol, chosen, batch)
+	}
+}
+
+// candlePages is pages for trades that are estimated from candles.
+func (s Source) candlePages(ctx context.Context, db *storage.DB, limit int, batch func([]exchange.Trade) error) error {
+	var page []exchange.Trade
+	id := int64(1)
+	err := db.Market.CandleBatches(ctx, s.Symbol, s.Minutes, s.From, s.To, func(candles []exchange.UnitCandle) error {
+		page = backtest.AppendCandles(page[:0], id, s.Minutes, candles)
+		if page = page[:min(len(page), limit)]; len(page) == 0 { // candles without volume
+			return nil
+		}
+		id += int64(len(page))
+		limit -= len(page)
+		if err := batch(page); err != nil || limit > 0 {
+			return err
+		}
+		return errEnough
+	})
+	if errors.Is(err, errEnough) {
+		return nil
+	}
+	return err
+}
+
+// storedTrades is Trades for the database. It leaves out the trades that are stored after the first was read.
+func (s Source) storedTrades(ctx context.Context, db *storage.DB, progress func(done float64)) backtest.Trades {
+	return func(yield func([]exchange.Trade, error) bool) {
+		first, last, err := s.ids(ctx, db)
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		err = s.pages(ctx, db, 0, func(page []exchange.Trade) error {
+			for s.Minutes == 0 && len(page) > 0 && page[len(page)-1].ID > last {
+				page = page[:len(page)-1]
+			}
+			if len(page) == 0 {
+				return errEnough
+			}
+			progress(min(float64(page[len(page)-1].ID-first+1)/float64(last-first+1), 1))
+			if !yield(page, nil) {
+				return errEnough
+			}
+			return nil
+		})
+		if err != nil && !errors.Is(err, errEnough) {
+			yield(nil, err)
+		}
+	}
+}
+
+// ids returns the first and the last id of the trades. For candles the last one is an estimate.
+func (s Source) ids(ctx context.Context, db *storage.DB) (first, last int64, err error) {
+	chosen := market.TradeRange{From: s.From, To: s.To}
+	switch {
+	case s.Minutes > 0:
+		from, to, _, err := db.Market.CandlePeriod(ctx, s.Symbol, s.Minutes)
+		if s.To > 0 {
+			to = min(to, s.To-1)
+		}
+		return 1, 4 * int64((to-max(from, s.From))/minutes(s.Minutes)+1), err
+	case s.Aggregate:
+		return db.Market.AggTradeIDs(ctx, s.Symbol, chosen)
+	default:
+		return db.Market.TradeIDs(ctx, s.Symbol, chosen)
+	}
+}
