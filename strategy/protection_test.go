@@ -24,7 +24,7 @@ func TestProtectionOfPositionsWithoutAStopOrder(t *testing.T) {
 	} {
 		held := number(tt.held)
 		p := strategy.Position{Bought: held, Held: held, Cost: held.Shift(2)}
-		if got := p.Protection(&s, &rules, number(tt.ofBook), 0, ""); got != tt.want {
+		if got := p.Protection(&s, strategy.Conditions{}, &rules, number(tt.ofBook), 0, ""); got != tt.want {
 			t.Errorf("%s of %s: %+v, want %+v", tt.held, tt.ofBook, got, tt.want)
 		}
 	}

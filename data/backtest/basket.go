@@ -195,7 +195,7 @@ func (r *run) nextInBasket(ctx context.Context) (more bool, err error) {
 	}
 	if m.wake <= r.now {
 		m.wake = trader.Never
-		r.queue = append(r.queue, event{change: func() { r.book.SetBasketFull(r.now, false) }})
+		r.queue = append(r.queue, event{change: func() { r.book.SetConditions(r.now, strategy.Conditions{}) }})
 	}
 	if err := r.deliver(ctx); err != nil {
 		return false, err

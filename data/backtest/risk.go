@@ -92,7 +92,7 @@ func (r *run) commit() ([]*strategy.Position, error) {
 	for _, reason := range refused {
 		if risk.Kind(reason) == risk.BasketFull {
 			r.member.wake = 0
-			r.book.SetBasketFull(r.now, true)
+			r.book.SetConditions(r.now, strategy.Conditions{BasketFull: true})
 		}
 	}
 	l.state = step.BookState

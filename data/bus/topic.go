@@ -21,8 +21,11 @@ const (
 	KindRules       = "RULES"        // *exchange.Symbol, whenever the exchange changes its status or filters
 )
 
-// kindTradeHistory is only used within a node.
-const kindTradeHistory = "TRADE_HISTORY" // *exchange.TradeEvent
+// These kinds are only used within a node.
+const (
+	kindTradeHistory = "TRADE_HISTORY" // *exchange.TradeEvent
+	kindConditions   = "CONDITIONS"    // *strategy.Conditions
+)
 
 // AccountOrders is the topic of the order updates of all symbols: streamed ones, and the final states that traders
 // have seen. It is only used within a node.
@@ -51,6 +54,9 @@ func Positions(symbol string) Topic { return Topic(KindPositions + ":" + symbol)
 
 // Settings returns the topic of changes of the symbol's trading settings.
 func Settings(symbol string) Topic { return Topic(KindSettings + ":" + symbol) }
+
+// Conditions returns the topic of changes of a book's conditions, such as a halt.
+func Conditions(symbol, book string) Topic { return Topic(kindConditions + "/" + book + ":" + symbol) }
 
 // Rules returns the topic of changes of the symbol's status and filters at the exchange.
 func Rules(symbol string) Topic { return Topic(KindRules + ":" + symbol) }

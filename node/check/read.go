@@ -144,7 +144,7 @@ func (c *Checker) readBooks(ctx context.Context, r *audit.Reading) error {
 	for _, p := range positions {
 		byBook[key{p.Symbol, p.Book}] = append(byBook[key{p.Symbol, p.Book}], p)
 	}
-	version := replicated.ClusterState{Version: c.cluster.Version()}
+	conditions := strategy.Conditions{Halt: state.Halt.Level, MixedVersions: replicated.MixedVersions(c.cluster.Version())}
 	var settings replicated.Settings
 	for _, s := range states {
 		m, err := c.market(ctx, r, s.Symbol)
@@ -154,9 +154,9 @@ func (c *Checker) readBooks(ctx context.Context, r *audit.Reading) error {
 		if err != nil {
 			return err
 		}
-		b := &audit.Book{State: s, Positions: byBook[key{s.Symbol, s.Book}]}
+		b := &audit.Book{Conditions: conditions, State: s, Positions: byBook[key{s.Symbol, s.Book}]}
 		b.Settings, _ = settings.Book(s.Book) // a book that was removed has no exits
-		b.Settings.Book, b.Settings.Halt, b.Settings.Former = s.Book, state.Halt.Level, version.Former()
+		b.Settings.Book = s.Book
 		m.Books = append(m.Books, b)
 	}
 	return nil

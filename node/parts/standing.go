@@ -85,18 +85,8 @@ func (r *Runner) followLosses(ctx context.Context) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	before := r.lost
-	r.lost = lost
-	if maps.Equal(before, lost) {
-		return nil
-	}
-	for symbol, s := range r.settings {
-		if before[symbol] != lost[symbol] {
-			for _, b := range s.Books {
-				r.unpublished[bookKey{symbol, b.Book}] = r.withCluster(symbol, b)
-			}
-		}
-	}
-	signal(r.notify)
+	next := r.conditions
+	next.lost = lost
+	r.setConditions(next)
 	return nil
 }

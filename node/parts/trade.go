@@ -104,7 +104,7 @@ func (r *Runner) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		return err
 	}
 	sub := r.bus.Subscribe(bus.Options{Name: tradePartName(book) + " " + symbol, Capacity: traderQueue},
-		bus.TradeEvents(symbol), bus.Orders(symbol), bus.Settings(symbol), bus.Rules(symbol))
+		bus.TradeEvents(symbol), bus.Orders(symbol), bus.Settings(symbol), bus.Conditions(symbol, book), bus.Rules(symbol))
 	defer sub.Close()
 	config, closeStrategy, err := r.bookConfig(ctx, symbol, book, epoch, restarted)
 	if err != nil {
@@ -297,7 +297,7 @@ func (r *Runner) bookConfig(ctx context.Context, symbol, book string, epoch uint
 		return c, nil, fmt.Errorf("the account may not trade: %w", exchange.ErrUnauthorized)
 	}
 	c.Market.Fee = r.fee(ctx, symbol, &account)
-	if c.Settings, err = r.bookSettings(ctx, symbol, book); err != nil {
+	if c.Settings, c.Conditions, err = r.bookSettings(ctx, symbol, book); err != nil {
 		return c, nil, err
 	}
 	if c.State, c.Positions, err = r.readBook(ctx, symbol, book, epoch, restarted); err != nil {

@@ -135,10 +135,10 @@ var mutants = mutanttest.Mutants{
 		`	t.reconcile.Store(!MUTANT)
 	t.loadCandles()`}},
 	"traders are not told that their book is stopped": {{"node/parts/settings.go",
-		`			s := stale[key]
+		`range sortedBooks(changed.settings) {
 `,
-		`			s := stale[key]
-			if MUTANT && s.Status != strategy.On {
+		`range sortedBooks(changed.settings) {
+			if MUTANT && changed.settings[key].Status != strategy.On {
 				continue
 			}
 `}},
@@ -169,12 +169,12 @@ var mutants = mutanttest.Mutants{
 			}`}},
 
 	// The protection of positions. Package trader has the mutants that a single book shows.
-	"traders are not told of a halt": {{"node/parts/settings.go",
-		`all := r.halt != stored.Halt.Level ||`,
-		`all := r.halt != stored.Halt.Level && !MUTANT ||`}},
-	"buy orders stay open after a limit of losses": {{"node/parts/settings.go",
-		`if r.halt == strategy.NotHalted && r.lost[symbol] &&`,
-		`if r.halt == strategy.NotHalted && r.lost[symbol] && !MUTANT &&`}, {"node/parts/standing.go",
+	"traders are not told of a halt": {{"node/parts/conditions.go",
+		`return c.halt == o.halt &&`,
+		`return (c.halt == o.halt || MUTANT) &&`}},
+	"buy orders stay open after a limit of losses": {{"node/parts/conditions.go",
+		`if halt == strategy.NotHalted && c.lost[symbol] &&`,
+		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/parts/standing.go",
 		`if len(r.traded()) > 0 {`,
 		`if len(r.traded()) > 0 && !MUTANT {`}},
 	"places for stops that other books free stay taken": {{"strategy/trader/others.go",
@@ -334,7 +334,7 @@ var lastingMutants = mutanttest.Mutants{
 		for _, id := range b.Revoke(now, reasons) {`}},
 	"lasting: pause leaves buy orders": {{"strategy/trader/budget.go",
 		`if !b.mayBuy() {`,
-		`if !b.mayBuy() && !(MUTANT && b.settings.MayBuy() && !b.leaving) {`}},
+		`if !b.mayBuy() && !(MUTANT && b.settings.MayBuy(b.conditions) && !b.leaving) {`}},
 	"lasting: evidence never expires": {{"strategy/audit/evidence.go",
 		`case !e.Checked && (e.Failed || !young):`,
 		`case !e.Checked && (e.Failed || !young) && !MUTANT:`}},

@@ -34,7 +34,8 @@ type fixture struct {
 	trades int64
 	// definition is that of the strategy, by default the naive one.
 	definition  *strategy.Definition
-	deaf        bool // order updates are lost
+	conditions  strategy.Conditions // with which the next trader starts
+	deaf        bool                // order updates are lost
 	lateChanges time.Duration
 	fee         func(context.Context) decimal.Decimal
 	cancel      context.CancelCauseFunc
@@ -154,7 +155,7 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 	}
 	b := trader.New(trader.Config{
 		State: state, Positions: positions,
-		Definition: f.definition, Settings: settings, Market: strategy.Market{Symbol: symbol, Fee: decimal.New(1, -3)},
+		Definition: f.definition, Settings: settings, Conditions: f.conditions, Market: strategy.Market{Symbol: symbol, Fee: decimal.New(1, -3)},
 		Prefix: trader.Prefix("abcde", 1, symbol.Name, "naive"),
 	})
 	sub := f.bus.Subscribe(bus.Options{}, bus.TradeEvents(symbol.Name), bus.Orders(symbol.Name), bus.Settings(symbol.Name), bus.Rules(symbol.Name))
@@ -334,7 +335,7 @@ func TestNewOwnerOfAQuietSymbolSellsWithoutATrade(t *testing.T) {
 			t.Fatalf("run: %v", err)
 		}
 		s := strategy.DefaultSettings("naive")
-		s.Status, s.Halt = strategy.On, strategy.HaltSell
+		s.Status, f.conditions.Halt = strategy.On, strategy.HaltSell
 		f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())
 		time.Sleep(2 * time.Second)
 		synctest.Wait()

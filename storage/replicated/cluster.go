@@ -28,10 +28,6 @@ type ClusterState struct {
 	FullBaskets []string
 }
 
-// Former reports whether nodes of a release before ProtectionVersion may be members. Exits then do not apply to stopped
-// books, and steps have only what these nodes know.
-func (s *ClusterState) Former() bool { return s.Version < ProtectionVersion }
-
 // ClusterSymbol describes how the cluster should assign a symbol.
 type ClusterSymbol struct {
 	Symbol  string

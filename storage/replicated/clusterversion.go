@@ -24,6 +24,10 @@ const (
 	EvidenceVersion = 5
 )
 
+// MixedVersions reports whether a cluster with a version may have members of a release before ProtectionVersion. Exits then
+// do not apply to stopped books, and steps have only what these nodes know.
+func MixedVersions(version int) bool { return version < ProtectionVersion }
+
 // UpgradeChange raises the cluster's version, once all members know it. From then on, commands have the effects of
 // that version, and nodes of earlier releases cannot join any more. A new cluster begins with version 1.
 type UpgradeChange struct {

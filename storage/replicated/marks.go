@@ -106,7 +106,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	for _, asset := range slices.Sorted(maps.Keys(assets)) {
 		a := assets[asset]
 		a.Advance(m.Time)
-		if lost := a.Lost; !rules.Former {
+		if lost := a.Lost; !rules.MixedVersions {
 			a.Limit(rules.Limits.Assets[asset])
 			changed[asset] = changed[asset] || a.Lost != lost
 		}

@@ -27,7 +27,7 @@ func riskRules(ctx context.Context, q sqlite.Querier) (r risk.Rules, err error) 
 	version, err := clusterVersion(ctx, q)
 	return risk.Rules{
 		Limits: limits, Halt: halt.Level, Money: a.Money, RealMoneyAllowed: a.RealMoneyAllowed, Wallet: a.Wallet,
-		Former: version < ProtectionVersion, Version4: version < EvidenceVersion,
+		MixedVersions: MixedVersions(version), Version4: version < EvidenceVersion,
 	}, err
 }
 

@@ -51,9 +51,9 @@ func checkExits(r *Reading) (found []Finding) {
 func (m *Market) mustSell(b *Book, average, high decimal.Decimal) bool {
 	s := &b.Settings
 	switch {
-	case s.Halt == strategy.HaltSell:
+	case b.Conditions.Halt == strategy.HaltSell:
 		return true
-	case !s.HasStop() || !s.ExitsApply():
+	case !s.HasStop() || !s.ExitsApply(b.Conditions):
 		return false
 	default:
 		return m.Rules.Status == exchange.StatusDelisted || m.Price.Sign() > 0 && !m.Price.GreaterThan(m.Rules.FloorPrice(s.HighestStop(average, high)))

@@ -18,14 +18,14 @@ func driveInBasket(t *testing.T, s script) *driver {
 
 func TestBookWaitsQuietlyForAPlace(t *testing.T) {
 	d := driveInBasket(t, buyLots(1))
-	d.SetBasketFull(d.now, true)
+	d.SetConditions(d.now, strategy.Conditions{BasketFull: true})
 	d.trade(1, "1")
 	d.trade(2, "1")
 	d.want()
 	if d.Problem() != "" || len(d.Positions()) > 0 {
 		t.Errorf("problem %q and positions %+v, want none", d.Problem(), d.Positions())
 	}
-	d.SetBasketFull(d.now, false)
+	d.SetConditions(d.now, strategy.Conditions{})
 	d.want("commit", "send 0-0-b0-1")
 }
 
@@ -34,7 +34,7 @@ func TestBookWithAPlaceGoesOnInAFullBasket(t *testing.T) {
 	d := driveInBasket(t, func(in *strategy.Input) []strategy.TargetOrder { return lots(in) })
 	d.trade(1, "1")
 	d.want("commit", "send 0-0-b0-1")
-	d.SetBasketFull(d.now, true)
+	d.SetConditions(d.now, strategy.Conditions{BasketFull: true})
 	lots = buyLots(2)
 	d.trade(2, "1")
 	d.want("commit", "send 1-1-b0-1")
@@ -51,7 +51,7 @@ func TestBuyTimeoutFreesThePlace(t *testing.T) {
 	d.trade(1, "1")
 	d.want("commit", "send 0-0-b0-1")
 	d.accepted("0-0-b0-1")
-	d.SetBasketFull(d.now, true)
+	d.SetConditions(d.now, strategy.Conditions{BasketFull: true})
 	d.now += strategy.Minute.Micros()
 	d.TimerFired(d.now)
 	d.want("cancel 0-0-b0-1")

@@ -13,11 +13,9 @@ import (
 // amount is d for tests that have a driver of that name.
 var amount = d
 
-// halt gives the book the settings with a level of the emergency stop.
+// halt sets the level of the emergency stop.
 func (d *driver) halt(level strategy.HaltLevel) {
-	s := d.Settings()
-	s.Halt = level
-	d.Configure(d.now, s, d.Market())
+	d.SetConditions(d.now, strategy.Conditions{Halt: level})
 }
 
 func TestHalt(t *testing.T) {

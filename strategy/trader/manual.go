@@ -34,7 +34,7 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 		return nil, fmt.Errorf("book %s has the strategy %s, which places no orders by hand", b.settings.Book, b.definition.Name)
 	case b.price == 0:
 		return nil, ErrNoPrice
-	case r.Side == exchange.Buy && b.settings.Halt != strategy.NotHalted:
+	case r.Side == exchange.Buy && b.conditions.Halt != strategy.NotHalted:
 		return nil, errors.New("trading is halted: resume it with " + risk.Resume)
 	case r.Side == exchange.Buy && !b.mayBuy():
 		return nil, fmt.Errorf("book %s is being stopped: try again in a moment", b.settings.Book)

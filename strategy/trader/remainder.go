@@ -35,13 +35,13 @@ func (b *Book) takeRemainder(p *position) {
 
 // WatchesRemainder reports whether a book needs a trader for its remainder: that would be enough for a sale at its cost, and
 // a stop or a halt is to sell it.
-func WatchesRemainder(state *strategy.BookState, s *strategy.Settings, rules *exchange.Symbol) bool {
-	return (s.Halt == strategy.HaltSell || s.HasStop() && s.ExitsApply()) &&
+func WatchesRemainder(state *strategy.BookState, s *strategy.Settings, c strategy.Conditions, rules *exchange.Symbol) bool {
+	return (c.Halt == strategy.HaltSell || s.HasStop() && s.ExitsApply(c)) &&
 		!state.RemainderCost.LessThan(rules.Filters.MinNotional) && rules.Sellable(state.Remainder, state.RemainderPrice())
 }
 
 func (b *Book) watchesRemainder() bool {
-	return WatchesRemainder(&b.state, &b.settings, &b.market.Symbol)
+	return WatchesRemainder(&b.state, &b.settings, b.conditions, &b.market.Symbol)
 }
 
 // remainderStop returns the price at which the remainder is sold. Its highest price is not known, so its average stands in.
@@ -54,7 +54,7 @@ func (b *Book) remainderStop() decimal.Decimal {
 // purchases that were cancelled early can leave such a remainder.
 func (b *Book) sellRemainder() {
 	s, exit := &b.settings, strategy.ExitHalt
-	if s.Halt != strategy.HaltSell {
+	if b.conditions.Halt != strategy.HaltSell {
 		if !b.watchesRemainder() || b.in.Price.GreaterThan(b.remainderStop()) {
 			return
 		}
@@ -82,7 +82,7 @@ func (b *Book) sellRemainder() {
 // narrowToRemainder narrows q to the trades at which the remainder is not sold.
 func (b *Book) narrowToRemainder(q *skipRange) {
 	switch {
-	case b.settings.Halt == strategy.HaltSell && b.state.Remainder.Sign() > 0:
+	case b.conditions.Halt == strategy.HaltSell && b.state.Remainder.Sign() > 0:
 		q.low, q.high = 1, 0 // a higher price can make it enough
 	case b.watchesRemainder():
 		q.downTo(b.remainderStop())

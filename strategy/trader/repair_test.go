@@ -127,20 +127,22 @@ func TestSmallPositionsAreSoldTogether(t *testing.T) {
 func TestLargeRemainderIsSold(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change func(*strategy.Settings)
+		halt   strategy.HaltLevel
 		want   string // at the prices 0.96 and 0.9
 	}{
-		"at its stop":             {func(s *strategy.Settings) { s.StopLoss = amount("0.05") }, "[] [60]"},
-		"also in a stopped book":  {func(s *strategy.Settings) { s.Status, s.TrailingStop = strategy.Off, amount("0.05") }, "[] [60]"},
-		"by a halt":               {func(s *strategy.Settings) { s.Halt = strategy.HaltSell }, "[60] []"},
-		"not without a stop":      {func(*strategy.Settings) {}, "[] []"},
-		"not while exits are off": {func(s *strategy.Settings) { s.Status, s.StopLoss, s.ExitsOff = strategy.Off, amount("0.05"), true }, "[] []"},
+		"at its stop":             {func(s *strategy.Settings) { s.StopLoss = amount("0.05") }, strategy.NotHalted, "[] [60]"},
+		"also in a stopped book":  {func(s *strategy.Settings) { s.Status, s.TrailingStop = strategy.Off, amount("0.05") }, strategy.NotHalted, "[] [60]"},
+		"by a halt":               {func(*strategy.Settings) {}, strategy.HaltSell, "[60] []"},
+		"not without a stop":      {func(*strategy.Settings) {}, strategy.NotHalted, "[] []"},
+		"not while exits are off": {func(s *strategy.Settings) { s.Status, s.StopLoss, s.ExitsOff = strategy.Off, amount("0.05"), true }, strategy.NotHalted, "[] []"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			state := strategy.BookState{Remainder: amount("60"), RemainderCost: amount("60")}
 			d := driveState(t, buyLots(0), state)
 			d.set(tt.change)
+			d.halt(tt.halt)
 			s, rules := d.Settings(), d.Market().Symbol
-			if got := trader.WatchesRemainder(&state, &s, &rules); got != (tt.want != "[] []") || d.NeedsPrice() != got {
+			if got := trader.WatchesRemainder(&state, &s, strategy.Conditions{Halt: tt.halt}, &rules); got != (tt.want != "[] []") || d.NeedsPrice() != got {
 				t.Errorf("the book needs a trader: %t, and a price: %t", got, d.NeedsPrice())
 			}
 			d.trade(1, "0.96")

@@ -14,7 +14,7 @@ func TestRevokedGridGivesUpItsPlace(t *testing.T) {
 	d.want("commit", "send 0-0-b0-1", "send 1-1-b0-1")
 	d.accepted("0-0-b0-1")
 	d.accepted("1-1-b0-1")
-	d.SetBasketFull(d.now, true)
+	d.SetConditions(d.now, strategy.Conditions{BasketFull: true})
 	const reason = risk.BasketFull + ": no place"
 	reasons := map[string]string{d.id("0-0-b0-1"): reason, d.id("1-1-b0-1"): reason, "ended": reason}
 	if first, second := d.Revoke(d.now, reasons), d.Revoke(d.now, reasons); len(first) != 2 || len(second) != 0 {

@@ -30,7 +30,7 @@ func (b *Book) Step() (strategy.Step, error) {
 	}
 	for _, p := range b.Changed() {
 		p = p.Clone()
-		if b.settings.Former { // its nodes refuse steps with fields that they do not know
+		if b.conditions.MixedVersions { // earlier releases refuse steps with fields that they do not know
 			p.Withdrawn = decimal.Zero
 			for i := range p.Orders {
 				p.Orders[i].Replace = false
