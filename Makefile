@@ -3,7 +3,7 @@ BIN   := bin/hedgehog
 BENCH ?= .
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test check format vet lint fuzz bench clean
+.PHONY: help build run test check format lint fuzz bench clean
 
 help: ## show this list
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -60,7 +60,7 @@ failover: build ## measure takeovers: KILLS (20) of followers and of leaders, DR
 TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg --
 
 # The tests of whole clusters wait half of the time, so there are more packages and tests at a time than processors.
-# The packages that take longest begin first. make check runs vet.
+# The packages that take longest begin first. make lint runs vet's analyzers.
 TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 ./node ./cmd/hedgehog/e2e $(PACKAGES)
 PACKAGES ?= ./...
 
@@ -80,7 +80,7 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program ./cmd/hedgehog/backtest -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
 
 check: SEEDS = 100
-check: format vet lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx simulate-lasting faults upgrade-check ## everything that has to hold before a commit
+check: format lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx simulate-lasting faults upgrade-check ## everything that has to hold before a commit
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -90,13 +90,20 @@ format:
 # -mod=mod.
 NATS      := cluster/forward/bench
 GOBINANCE := exchange/sim/binanceserver/gobinance
-vet:
-	$(GO) vet ./...
-	for module in $(NATS) $(GOBINANCE); do $(GO) -C $$module vet -mod=mod ./... || exit; done
 
-lint:
-	$(GO) tool staticcheck ./...
-	for module in $(NATS) $(GOBINANCE); do (cd $$module && $(GO) tool -modfile=$(CURDIR)/go.mod staticcheck ./...) || exit; done
+# .ci/lint has the analyzers of go vet and staticcheck. Those in NEW_CHECKS apply to new code only.
+NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr
+.PHONY: lint-new lint-modules
+lint-modules:
+	@for module in $(NATS) $(GOBINANCE); do $(GO) -C $$module list -mod=mod -test -deps ./... >/dev/null || exit; done
+
+lint-new: lint-modules ## run the linters that apply to new Go, TypeScript and shell code
+	.ci/lint-new $(NEW_CHECKS) . $(NATS) $(GOBINANCE)
+
+lint: lint-new ## run all linters
+	lint=$$($(GO) tool -n lint) && for module in . $(NATS) $(GOBINANCE); do \
+	  (cd $$module && "$$lint" -checks inherit,-$$(echo $(NEW_CHECKS) | sed 's/,/,-/g') ./...) || exit; \
+	done
 	@if command -v mypy >/dev/null && command -v pyflakes3 >/dev/null; then \
 	  pyflakes3 data/backtest/peers && mypy --strict --ignore-missing-imports --cache-dir /dev/null data/backtest/peers; \
 	else \
