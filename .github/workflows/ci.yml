@@ -1,0 +1,22 @@
+name: CI
+on: [push, pull_request]
+permissions:
+  contents: read
+jobs:
+  check:
+    runs-on: ubuntu-latest
+    # As root in Debian, .ci/run installs the programs that tests need. The test of faults makes network namespaces.
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # for the checks of new code and the tests with earlier releases
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+      - run: git config --global --add safe.directory '*'
+      - run: apt-get update && apt-get install --yes --no-install-recommends iproute2
+      - run: .ci/run
