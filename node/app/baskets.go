@@ -4,39 +4,57 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/baskets"
+	"hedgehog/node/member"
+	"hedgehog/node/parts"
+	"hedgehog/node/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
 	"hedgehog/strategy/script"
 )
 
-// Baskets returns all baskets. It needs no other node.
-func (app *App) Baskets(ctx context.Context) ([]api.Basket, error) {
-	stored, err := app.db.Replicated.Baskets(ctx)
+// Baskets lists, starts and stops baskets.
+type Baskets struct {
+	mayTrade bool
+	now      func() time.Time
+	db       *replicated.DB
+	member   *member.Member
+	symbols  *symbols.Registry
+	parts    *parts.Runner
+	client   exchange.Client
+	settings *Settings
+	log      *slog.Logger
+}
+
+// List returns all baskets. It needs no other node.
+func (bs *Baskets) List(ctx context.Context) ([]api.Basket, error) {
+	stored, err := bs.db.Baskets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return app.describeBaskets(ctx, stored...)
+	return bs.describeBaskets(ctx, stored...)
 }
 
-func (app *App) describeBaskets(ctx context.Context, stored ...replicated.BasketState) ([]api.Basket, error) {
+func (bs *Baskets) describeBaskets(ctx context.Context, stored ...replicated.BasketState) ([]api.Basket, error) {
 	all := make([]api.Basket, len(stored))
 	if len(stored) == 0 {
 		return all, nil
 	}
-	prices, err := app.db.Replicated.SymbolRisks(ctx)
+	prices, err := bs.db.SymbolRisks(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for i := range stored {
-		ranking, err := app.db.Replicated.Ranking(ctx, stored[i].Name())
+		ranking, err := bs.db.Ranking(ctx, stored[i].Name())
 		if err != nil {
 			return nil, err
 		}
@@ -46,17 +64,17 @@ func (app *App) describeBaskets(ctx context.Context, stored ...replicated.Basket
 }
 
 // storedBasket returns a basket, or a new one if it does not exist.
-func (app *App) storedBasket(ctx context.Context, name string) (b replicated.BasketState, exists bool, err error) {
-	all, err := app.db.Replicated.Baskets(ctx)
+func (bs *Baskets) storedBasket(ctx context.Context, name string) (b replicated.BasketState, exists bool, err error) {
+	all, err := bs.db.Baskets(ctx)
 	if i := slices.IndexFunc(all, func(b replicated.BasketState) bool { return b.Name() == name }); i >= 0 {
 		return all[i], true, nil
 	}
 	return replicated.BasketState{Basket: replicated.NewBasket(name)}, false, err
 }
 
-// StartBasket starts a basket or changes it. The leader then chooses its members.
-func (app *App) StartBasket(ctx context.Context, name string, c api.BasketChange) (api.Basket, error) {
-	before, exists, err := app.storedBasket(ctx, name)
+// Start starts a basket or changes it. The leader then chooses its members.
+func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (api.Basket, error) {
+	before, exists, err := bs.storedBasket(ctx, name)
 	if err != nil {
 		return api.Basket{}, err
 	}
@@ -70,42 +88,42 @@ func (app *App) StartBasket(ctx context.Context, name string, c api.BasketChange
 		if json.Unmarshal(c.Trading, &given) != nil || given.Budget == nil {
 			return api.Basket{}, fmt.Errorf("%w: the new basket %s needs a budget: choose one with --budget", ErrSettings, name)
 		}
-		if change.Trading, err = app.complete(before.Settings, c.Trading); err != nil {
+		if change.Trading, err = bs.settings.complete(before.Settings, c.Trading); err != nil {
 			return api.Basket{}, err
 		}
 		after, _ = change.Merge(before.Basket) // initial parameters are valid
 	}
 	if before.Hold != after.Hold || before.Quote != after.Quote || !changesOnlyExits(before.Settings, after.Settings) {
-		if err := app.checkBasket(ctx, &after); err != nil {
+		if err := bs.checkBasket(ctx, &after); err != nil {
 			return api.Basket{}, err
 		}
 	}
-	return app.changeBasket(ctx, change)
+	return bs.changeBasket(ctx, change)
 }
 
-// StopBasket stops a basket's purchases. Its positions end as usual.
-func (app *App) StopBasket(ctx context.Context, name string) (api.Basket, error) {
-	_, exists, err := app.storedBasket(ctx, name)
+// Stop stops a basket's purchases. Its positions end as usual.
+func (bs *Baskets) Stop(ctx context.Context, name string) (api.Basket, error) {
+	_, exists, err := bs.storedBasket(ctx, name)
 	if err != nil {
 		return api.Basket{}, err
 	}
 	if !exists {
 		return api.Basket{}, &requestError{ErrNotFound, fmt.Sprintf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)}
 	}
-	return app.changeBasket(ctx, replicated.BasketChange{Name: name, Stop: true})
+	return bs.changeBasket(ctx, replicated.BasketChange{Name: name, Stop: true})
 }
 
-func (app *App) changeBasket(ctx context.Context, c replicated.BasketChange) (api.Basket, error) {
-	c.Time = app.exchangeTime()
-	if _, err := app.member.Change(ctx, replicated.Command{Basket: &c}); err != nil {
+func (bs *Baskets) changeBasket(ctx context.Context, c replicated.BasketChange) (api.Basket, error) {
+	c.Time = bs.exchangeTime()
+	if _, err := bs.member.Change(ctx, replicated.Command{Basket: &c}); err != nil {
 		return api.Basket{}, fmt.Errorf("basket %s: %w", c.Name, err)
 	}
-	app.log.Info("basket changed", "basket", c.Name, "on", !c.Stop, "by", app.callerName(ctx))
-	b, _, err := app.storedBasket(ctx, c.Name)
+	bs.log.Info("basket changed", "basket", c.Name, "on", !c.Stop, "by", callerName(ctx, bs.member.Name()))
+	b, _, err := bs.storedBasket(ctx, c.Name)
 	if err != nil {
 		return api.Basket{}, err
 	}
-	described, err := app.describeBaskets(ctx, b)
+	described, err := bs.describeBaskets(ctx, b)
 	if err != nil {
 		return api.Basket{}, err
 	}
@@ -117,14 +135,14 @@ const sampleSymbols = 3
 
 // checkBasket returns an error if a basket could not trade. Its members are not known yet, so its settings must fit one of a
 // few symbols.
-func (app *App) checkBasket(ctx context.Context, b *replicated.Basket) error {
-	if !app.config.MayTrade {
+func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error {
+	if !bs.mayTrade {
 		return errNoAccount
 	}
 	if b.Name() == manual.Name || b.Settings.Strategy == manual.Name {
 		return fmt.Errorf("%w: %s is for orders by hand: choose another name and strategy", ErrSettings, manual.Name)
 	}
-	definition, closeStrategy, err := script.Find(ctx, app.db.Replicated, b.Settings.Strategy, nil)
+	definition, closeStrategy, err := script.Find(ctx, bs.db, b.Settings.Strategy, nil)
 	if err == nil {
 		defer closeStrategy()
 		_, err = definition.Complete(b.Settings.Params)
@@ -133,7 +151,7 @@ func (app *App) checkBasket(ctx context.Context, b *replicated.Basket) error {
 		return fmt.Errorf("%w: %w", ErrSettings, err)
 	}
 	var listed []exchange.Symbol
-	if err := app.symbols.Await(ctx, func() (err error) { listed, err = app.symbols.All(); return err }); err != nil {
+	if err := bs.symbols.Await(ctx, func() (err error) { listed, err = bs.symbols.All(); return err }); err != nil {
 		return err
 	}
 	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return s.QuoteAsset != b.Quote })
@@ -141,16 +159,16 @@ func (app *App) checkBasket(ctx context.Context, b *replicated.Basket) error {
 		return fmt.Errorf("%w: quote %s: the exchange has no symbol with this quote asset", ErrSettings, b.Quote)
 	}
 	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return s.Halted() != "" })
-	if err := app.fitsAny(ctx, definition, b.Book(), listed[:min(len(listed), sampleSymbols)]); err != nil {
+	if err := bs.fitsAny(ctx, definition, b.Book(), listed[:min(len(listed), sampleSymbols)]); err != nil {
 		return fmt.Errorf("%w: each symbol gets the budget of %s divided by --hold %d; %w", ErrSettings, b.Settings.Budget, b.Hold, err)
 	}
-	return app.checkMoney(ctx, b.Settings.Budget, b.Quote)
+	return bs.settings.checkMoney(ctx, b.Settings.Budget, b.Quote)
 }
 
 // fitsAny returns an error if there are symbols, and a book could trade none of them.
-func (app *App) fitsAny(ctx context.Context, d *strategy.Definition, book strategy.Settings, symbols []exchange.Symbol) (failed error) {
+func (bs *Baskets) fitsAny(ctx context.Context, d *strategy.Definition, book strategy.Settings, symbols []exchange.Symbol) (failed error) {
 	for _, s := range symbols {
-		market, err := app.parts.Market(ctx, s.Name)
+		market, err := bs.parts.Market(ctx, s.Name)
 		if err == nil {
 			_, err = d.Instance(book, market)
 		}
@@ -163,22 +181,22 @@ func (app *App) fitsAny(ctx context.Context, d *strategy.Definition, book strate
 }
 
 // ChooseMembers chooses the members of the baskets until ctx ends. It runs on the leader.
-func (app *App) ChooseMembers(ctx context.Context) error {
-	from := baskets.Exchange{Now: app.exchangeTime, Symbols: app.symbols.All, Candles: app.client.Candles, Account: app.parts.Account}
-	return baskets.New(app.db.Replicated, app.member, from, app.log).Run(ctx)
+func (bs *Baskets) ChooseMembers(ctx context.Context) error {
+	from := baskets.Exchange{Now: bs.exchangeTime, Symbols: bs.symbols.All, Candles: bs.client.Candles, Account: bs.parts.Account}
+	return baskets.New(bs.db, bs.member, from, bs.log).Run(ctx)
 }
 
-// basketIssues returns the problems of the baskets.
-func (app *App) basketIssues(ctx context.Context) ([]api.Issue, error) {
-	all, err := app.db.Replicated.Baskets(ctx)
+// issues returns the problems of the baskets.
+func (bs *Baskets) issues(ctx context.Context) ([]api.Issue, error) {
+	all, err := bs.db.Baskets(ctx)
 	var issues []api.Issue
 	for i := range all {
-		issues = append(issues, baskets.Issues(&all[i], app.exchangeTime())...)
+		issues = append(issues, baskets.Issues(&all[i], bs.exchangeTime())...)
 	}
 	return issues, err
 }
 
 // exchangeTime returns the estimated time of the exchange's clock.
-func (app *App) exchangeTime() exchange.Micros {
-	return exchange.MicrosOf(app.client.Clock().Exchange(app.config.Now()))
+func (bs *Baskets) exchangeTime() exchange.Micros {
+	return exchange.MicrosOf(bs.client.Clock().Exchange(bs.now()))
 }

@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/symbols"
 )
 
 const (
@@ -26,16 +27,16 @@ const (
 )
 
 // ExchangeCandles returns the newest candles that the exchange has, oldest first. The last one is not closed.
-func (app *App) ExchangeCandles(ctx context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
-	if err := app.checkCandles(ctx, q.Symbol, q.Minutes); err != nil {
+func (mk *Market) ExchangeCandles(ctx context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
+	if err := checkCandles(ctx, mk.symbols, q.Symbol, q.Minutes); err != nil {
 		return nil, err
 	}
-	return app.candles.get(ctx, q)
+	return mk.candles.get(ctx, q)
 }
 
 // checkCandles returns an error if there cannot be candles of a symbol with that length.
-func (app *App) checkCandles(ctx context.Context, symbol string, minutes int) error {
-	if err := app.checkSymbol(ctx, symbol); err != nil {
+func checkCandles(ctx context.Context, listed *symbols.Registry, symbol string, minutes int) error {
+	if err := checkSymbol(ctx, listed, symbol); err != nil {
 		return err
 	}
 	if !slices.Contains(exchange.CandleMinutes[:], minutes) {

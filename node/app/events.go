@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
 	"hedgehog/node/member"
+	"hedgehog/node/symbols"
 	"hedgehog/strategy"
 )
 
@@ -23,6 +24,7 @@ type Events struct {
 	local   *bus.Bus
 	watched *bus.Bus
 	member  *member.Member
+	symbols *symbols.Registry
 
 	mu      sync.Mutex
 	watches map[bus.Topic]*watch // guarded by mu
@@ -35,8 +37,8 @@ type watch struct {
 }
 
 // NewEvents returns the connection of the node's bus.
-func NewEvents(local *bus.Bus, m *member.Member) *Events {
-	return &Events{local: local, watched: bus.New(), member: m, watches: make(map[bus.Topic]*watch)}
+func NewEvents(local *bus.Bus, m *member.Member, listed *symbols.Registry) *Events {
+	return &Events{local: local, watched: bus.New(), member: m, symbols: listed, watches: make(map[bus.Topic]*watch)}
 }
 
 // Subscribe passes the events that this node publishes on a topic to deliver.

@@ -11,29 +11,29 @@ import (
 )
 
 // Unready returns the reasons why the node cannot do its work.
-func (app *App) Unready(ctx context.Context) []string {
+func (st *Status) Unready(ctx context.Context) []string {
 	reasons := []string{}
-	if s := app.exchangeStatus(); !s.Ready {
+	if s := st.exchangeStatus(); !s.Ready {
 		reason := "the exchange's symbols are not known yet"
 		if s.Error != "" {
 			reason += ": " + s.Error
 		}
 		reasons = append(reasons, reason)
 	}
-	if app.account != nil {
-		for _, f := range app.account.Findings() {
+	if st.account != nil {
+		for _, f := range st.account.Findings() {
 			if f.Severity == keycheck.Error {
 				reasons = append(reasons, f.Text)
 			}
 		}
 	}
-	if _, member := app.member.State().Members[app.config.Node]; !member {
+	if _, member := st.member.State().Members[st.member.Name()]; !member {
 		reasons = append(reasons, "the node is not a member of a cluster yet")
 	}
-	if !app.member.Raft().Quorum {
+	if !st.member.Raft().Quorum {
 		reasons = append(reasons, member.ErrNoLeader.Error())
 	}
-	if err := app.probe.database(ctx, app.config.Now(), app.db.File.CheckWritable); err != nil {
+	if err := st.probe.database(ctx, st.now(), st.db.File.CheckWritable); err != nil {
 		reasons = append(reasons, fmt.Sprintf("the database is not writable: %s", err))
 	}
 	return reasons

@@ -18,18 +18,18 @@ const indicatorsTimeout = time.Minute
 
 // Indicators returns the indicators of those books of a symbol whose strategies use candles. Scripts run in processes
 // of their own, so one request is computed at a time.
-func (app *App) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.BookIndicators, error) {
-	if err := app.checkSymbol(ctx, q.Symbol); err != nil {
+func (mk *Market) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.BookIndicators, error) {
+	if err := checkSymbol(ctx, mk.symbols, q.Symbol); err != nil {
 		return nil, err
 	}
-	settings, err := app.symbols.Settings(ctx, q.Symbol)
+	settings, err := mk.symbols.Settings(ctx, q.Symbol)
 	if err != nil {
 		return nil, err
 	}
-	if err := app.computing.Acquire(ctx, 1); err != nil {
+	if err := mk.computing.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
-	defer app.computing.Release(1)
+	defer mk.computing.Release(1)
 	ctx, cancel := context.WithTimeout(ctx, indicatorsTimeout)
 	defer cancel()
 	all := []api.BookIndicators{}
@@ -37,7 +37,7 @@ func (app *App) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.Bo
 		if book.Strategy == manual.Name {
 			continue
 		}
-		found, err := app.indicatorsOf(ctx, q, book)
+		found, err := mk.indicatorsOf(ctx, q, book)
 		if err != nil {
 			found.Error = err.Error()
 		}
@@ -50,8 +50,8 @@ func (app *App) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.Bo
 }
 
 // indicatorsOf returns the indicators of a book. Minutes is 0 if its strategy uses no candles.
-func (app *App) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book strategy.Settings) (found api.BookIndicators, err error) {
-	d, closeStrategy, err := script.Find(ctx, app.db.Replicated, book.Strategy, nil)
+func (mk *Market) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book strategy.Settings) (found api.BookIndicators, err error) {
+	d, closeStrategy, err := script.Find(ctx, mk.db.Replicated, book.Strategy, nil)
 	if err != nil {
 		return found, err
 	}
@@ -60,7 +60,7 @@ func (app *App) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book st
 	if err != nil || d.Series == nil {
 		return found, err
 	}
-	rules, err := app.symbols.LastRules(ctx, q.Symbol)
+	rules, err := mk.symbols.LastRules(ctx, q.Symbol)
 	if err != nil {
 		return found, err
 	}
@@ -73,7 +73,7 @@ func (app *App) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book st
 		found.Minutes = cmp.Or(found.Minutes, series.Minutes)
 		// Each decision needs the candles before it.
 		needed := min(q.Limit*found.Minutes/series.Minutes+strategy.MaxCandles+1, 2*candlePage)
-		candles, err := app.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: cmp.Or(series.Symbol, q.Symbol), Minutes: series.Minutes, Limit: needed})
+		candles, err := mk.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: cmp.Or(series.Symbol, q.Symbol), Minutes: series.Minutes, Limit: needed})
 		if err != nil {
 			return found, err
 		}

@@ -8,15 +8,15 @@ import (
 )
 
 // Invite creates a token with which other machines can join the cluster.
-func (app *App) Invite(ctx context.Context, request api.InviteRequest) (api.Invitation, error) {
+func (c *Cluster) Invite(ctx context.Context, request api.InviteRequest) (api.Invitation, error) {
 	expires := request.ExpiresUS.Time()
-	if valid := expires.Sub(app.config.Now()); valid <= 0 || valid > maxInviteTime {
+	if valid := expires.Sub(c.now()); valid <= 0 || valid > maxInviteTime {
 		return api.Invitation{}, invalid("a join token that expires at %s: want a time within the next 24 hours", expires.UTC().Format(time.RFC3339))
 	}
 	if request.Uses < 1 || request.Uses > api.MaxInviteUses {
 		return api.Invitation{}, invalid("a join token for %d machines: want 1 to %d", request.Uses, api.MaxInviteUses)
 	}
-	token, err := app.member.Invite(request.Uses, expires)
+	token, err := c.member.Invite(request.Uses, expires)
 	if err != nil {
 		return api.Invitation{}, err
 	}
@@ -27,6 +27,6 @@ func (app *App) Invite(ctx context.Context, request api.InviteRequest) (api.Invi
 const maxInviteTime = 24 * time.Hour
 
 // RotateSecret replaces the cluster's secret on all nodes.
-func (app *App) RotateSecret(ctx context.Context) (api.Rotation, error) {
-	return app.member.RotateSecret(ctx)
+func (c *Cluster) RotateSecret(ctx context.Context) (api.Rotation, error) {
+	return c.member.RotateSecret(ctx)
 }

@@ -33,8 +33,8 @@ const (
 
 // EnforceHalt cancels the buy orders that a restore has left without a book whenever trading is halted, until ctx ends.
 // No trader does that. Run it on the leader.
-func (app *App) EnforceHalt(ctx context.Context) error {
-	if _, generation := app.member.Cluster(); generation <= 1 {
+func (cs *Claims) EnforceHalt(ctx context.Context) error {
+	if _, generation := cs.member.Cluster(); generation <= 1 {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	}
@@ -43,14 +43,14 @@ func (app *App) EnforceHalt(ctx context.Context) error {
 		if err := exchange.Sleep(ctx, enforcePause); err != nil {
 			return err
 		}
-		restored, err := app.restoreState(ctx)
+		restored, err := cs.lost.state(ctx)
 		if err != nil || slices.EqualFunc(done, restored.Coins, func(a, b replicated.UnclaimedCoins) bool { return a.Symbol == b.Symbol && a.Open == b.Open }) {
 			continue
 		}
-		if safety, err := app.db.Replicated.RiskState(ctx); err != nil || safety.Halt.Level == strategy.NotHalted {
+		if safety, err := cs.db.RiskState(ctx); err != nil || safety.Halt.Level == strategy.NotHalted {
 			continue
 		}
-		left, err := app.HaltUnclaimed(ctx)
+		left, err := cs.HaltUnclaimed(ctx)
 		for _, s := range left.Symbols {
 			if s.Error != "" {
 				err = errors.Join(err, fmt.Errorf("%s: %s", s.Symbol, s.Error))
@@ -59,20 +59,20 @@ func (app *App) EnforceHalt(ctx context.Context) error {
 		if err == nil {
 			done = restored.Coins
 		} else if ctx.Err() == nil {
-			app.log.Warn("buy orders without a book not cancelled, trying again", "error", err)
+			cs.log.Warn("buy orders without a book not cancelled, trying again", "error", err)
 		}
 	}
 }
 
 // HaltUnclaimed cancels the buy orders that a restore has left without a book, and returns what is left. Their sell orders
 // stay, and protect the coins. Trading must be halted. A node without an API key asks another one.
-func (app *App) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err error) {
-	restored, err := app.restoreState(ctx)
+func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err error) {
+	restored, err := cs.lost.state(ctx)
 	if err != nil || restored.generation == 0 {
 		return left, err
 	}
 	if member.Caller(ctx) == "" { // that node has looked, and this one can be behind
-		safety, err := app.db.Replicated.RiskState(ctx)
+		safety, err := cs.db.RiskState(ctx)
 		if err != nil {
 			return left, err
 		}
@@ -80,12 +80,12 @@ func (app *App) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err erro
 			return left, fmt.Errorf("%w: trading is not halted: use 'hedgehog halt'", replicated.ErrConflict)
 		}
 	}
-	if app.unclaimed == nil {
-		reader := app.parts.AccountReader()
-		if reader != "" && !app.config.MayTrade && member.Caller(ctx) == "" {
+	if cs.unclaimed == nil {
+		reader := cs.parts.AccountReader()
+		if reader != "" && !cs.mayTrade && member.Caller(ctx) == "" {
 			ctx, cancel := context.WithTimeout(ctx, lostBuysTimeout+time.Second)
 			defer cancel()
-			return left, app.member.Post(ctx, reader, haltUnclaimedPath, struct{}{}, &left)
+			return left, cs.member.Post(ctx, reader, haltUnclaimedPath, struct{}{}, &left)
 		}
 		if len(restored.Coins) > 0 {
 			return left, errNoAccount
@@ -99,7 +99,7 @@ func (app *App) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err erro
 	symbols.SetLimit(maxLostSymbols)
 	for i, coins := range restored.Coins {
 		symbols.Go(func() error {
-			if err := app.cancelLostBuys(ctx, coins, &left.Symbols[i]); err != nil {
+			if err := cs.cancelLostBuys(ctx, coins, &left.Symbols[i]); err != nil {
 				left.Symbols[i].Error = err.Error()
 			}
 			return nil
@@ -109,28 +109,28 @@ func (app *App) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err erro
 }
 
 // cancelLostBuys cancels the lost buy orders of a symbol. It fills in left as far as it gets.
-func (app *App) cancelLostBuys(ctx context.Context, coins replicated.UnclaimedCoins, left *api.UnclaimedSymbol) error {
+func (cs *Claims) cancelLostBuys(ctx context.Context, coins replicated.UnclaimedCoins, left *api.UnclaimedSymbol) error {
 	left.Symbol, left.Quantity = coins.Symbol, coins.Quantity.Sub(coins.Missing)
-	rules, err := app.symbols.LastRules(ctx, coins.Symbol)
+	rules, err := cs.symbols.LastRules(ctx, coins.Symbol)
 	if left.BaseAsset = rules.BaseAsset; err != nil || coins.Open == 0 {
 		return err
 	}
-	open, quantity, err := app.unclaimed.Buying(ctx, &rules, coins)
+	open, quantity, err := cs.unclaimed.Buying(ctx, &rules, coins)
 	if err != nil {
 		return err
 	}
 	if left.Open, left.Quantity = open, decimal.Max(decimal.Zero, quantity.Sub(coins.Missing)); len(open) == 0 {
 		return nil
 	}
-	settings, err := app.db.Replicated.Settings(ctx, coins.Symbol)
+	settings, err := cs.db.Settings(ctx, coins.Symbol)
 	if err == nil && !slices.ContainsFunc(settings.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off }) {
-		err = app.openManualBook(ctx, coins.Symbol) // so that the symbol has an owner with a lease
+		err = cs.manual.openManualBook(ctx, coins.Symbol) // so that the symbol has an owner with a lease
 	}
 	if err != nil {
 		return err
 	}
 	for len(left.Open) > 0 {
-		o, err := app.endOrder(ctx, exchange.OrderRef{Symbol: coins.Symbol, ClientID: left.Open[0].ClientID})
+		o, err := cs.endOrder(ctx, exchange.OrderRef{Symbol: coins.Symbol, ClientID: left.Open[0].ClientID})
 		if err != nil {
 			return err
 		}
@@ -143,13 +143,13 @@ func (app *App) cancelLostBuys(ctx context.Context, coins replicated.UnclaimedCo
 }
 
 // endOrder tries to cancel an order until it has ended, and returns its final state.
-func (app *App) endOrder(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+func (cs *Claims) endOrder(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
 	for {
-		o, err := app.CancelOrder(ctx, api.CancelRequest{Symbol: ref.Symbol, ClientID: ref.ClientID})
+		o, err := cs.manual.CancelOrder(ctx, api.CancelRequest{Symbol: ref.Symbol, ClientID: ref.ClientID})
 		if err == nil && o.Status.Done() {
 			return o, nil
 		}
-		if o, err := app.client.Order(ctx, ref); err == nil && o.Status.Done() {
+		if o, err := cs.client.Order(ctx, ref); err == nil && o.Status.Done() {
 			return o, nil
 		}
 		if ended := exchange.Sleep(ctx, lostBuyPause); ended != nil {

@@ -12,8 +12,8 @@ import (
 
 // marketLimitWarnings returns a warning for each book of a symbol whose budget allows a position that is too large for one
 // market order. It calls prices only if the exchange limits the quantity of such orders.
-func (app *App) marketLimitWarnings(s replicated.Settings, prices func() (map[string]decimal.Decimal, error)) (warnings []string) {
-	rules, err := app.symbols.Rules(s.Symbol)
+func (st *Settings) marketLimitWarnings(s replicated.Settings, prices func() (map[string]decimal.Decimal, error)) (warnings []string) {
+	rules, err := st.symbols.Rules(s.Symbol)
 	if err != nil || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On }) {
 		return nil
 	}

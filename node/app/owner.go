@@ -23,13 +23,13 @@ const manualTimeout = 15 * time.Second
 
 // forwardToOwner sends a request about a symbol to the path of its owner, and returns the owner's answer. If this
 // node is the owner, it calls do instead.
-func forwardToOwner[T any](ctx context.Context, app *App, symbol, path string, request any, do func(context.Context) (T, error)) (answer T, err error) {
+func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path string, request any, do func(context.Context) (T, error)) (answer T, err error) {
 	ctx, cancel := context.WithTimeout(ctx, manualTimeout)
 	defer cancel()
-	switch owner := app.awaitOwner(ctx, symbol); {
+	switch owner := awaitOwner(ctx, m, symbol); {
 	case owner == "":
 		return answer, fmt.Errorf("%w: no node runs %s: look at 'hedgehog cluster status'", replicated.ErrConflict, symbol)
-	case owner == app.config.Node:
+	case owner == m.Name():
 		answer, err = do(ctx)
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = unknownOutcome(err)
@@ -38,7 +38,7 @@ func forwardToOwner[T any](ctx context.Context, app *App, symbol, path string, r
 	case member.Caller(ctx) != "":
 		return answer, fmt.Errorf("%w: %s has just moved to %s: try again", member.ErrNotReady, symbol, owner)
 	default:
-		err = app.member.Post(ctx, owner, path, request, &answer)
+		err = m.Post(ctx, owner, path, request, &answer)
 		if _, refused := errors.AsType[*member.CallError](err); err != nil && !refused {
 			err = unknownOutcome(err) // the owner may have carried it out
 		}
@@ -56,21 +56,21 @@ const assignTimeout = 5 * time.Second
 
 // awaitOwner returns the owner of a symbol, or "" if it has none within assignTimeout. It does not wait if the
 // symbol is not assigned, unless another node, which may know more, takes this one for the owner.
-func (app *App) awaitOwner(ctx context.Context, symbol string) string {
+func awaitOwner(ctx context.Context, m *member.Member, symbol string) string {
 	ctx, cancel := context.WithTimeout(ctx, assignTimeout)
 	defer cancel()
 	asked := member.Caller(ctx) != ""
-	_ = app.awaitState(ctx, func(s *cluster.State) bool {
+	_ = awaitState(ctx, m, func(s *cluster.State) bool {
 		return s.Assignments[symbol].Node != "" || !s.Symbols[symbol].Enabled && !asked
 	})
-	return app.member.State().Assignments[symbol].Node
+	return m.State().Assignments[symbol].Node
 }
 
 // awaitState returns when the cluster's state is as wanted.
-func (app *App) awaitState(ctx context.Context, wanted func(*cluster.State) bool) error {
+func awaitState(ctx context.Context, m *member.Member, wanted func(*cluster.State) bool) error {
 	for {
-		changed := app.member.Changed()
-		if wanted(app.member.State()) {
+		changed := m.Changed()
+		if wanted(m.State()) {
 			return nil
 		}
 		select {

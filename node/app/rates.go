@@ -12,12 +12,12 @@ import (
 )
 
 // Rates returns the prices in a currency of the assets in which profits were made and commissions were paid.
-func (app *App) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error) {
-	safety, err := app.db.Replicated.RiskState(ctx)
+func (mk *Market) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error) {
+	safety, err := mk.db.Replicated.RiskState(ctx)
 	if err != nil {
 		return api.Rates{}, err
 	}
-	listed, err := app.symbols.All()
+	listed, err := mk.symbols.All()
 	if err != nil {
 		return api.Rates{}, err
 	}
@@ -26,7 +26,7 @@ func (app *App) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error) 
 		return api.Rates{}, invalid("currency %.20q: want an asset that the exchange trades, such as one of %v", q.Currency, m.currencies)
 	}
 	lastPrice := func(symbol string) decimal.Decimal {
-		candles, err := app.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: symbol, Minutes: 1, Limit: 1})
+		candles, err := mk.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: symbol, Minutes: 1, Limit: 1})
 		if err != nil || len(candles) == 0 {
 			return decimal.Zero
 		}

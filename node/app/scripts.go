@@ -19,17 +19,17 @@ import (
 const draftName = "draft"
 
 // CheckScript returns the findings and the parameters of a script.
-func (app *App) CheckScript(ctx context.Context, draft api.Draft) (api.ScriptCheck, error) {
+func (rs *Research) CheckScript(ctx context.Context, draft api.Draft) (api.ScriptCheck, error) {
 	s := strategy.Script{Name: draftName, Source: draft.Source}
 	if err := s.Validate(); err != nil {
 		return api.ScriptCheck{}, invalid("%v", err)
 	}
-	found, err := backtests.Check(ctx, app.workers, s)
-	return found, app.withOtherNode(ctx, err)
+	found, err := backtests.Check(ctx, rs.workers, s)
+	return found, rs.withOtherNode(ctx, err)
 }
 
 // ScriptExamples returns the examples of scripts.
-func (app *App) ScriptExamples(context.Context) ([]api.Example, error) {
+func ScriptExamples(context.Context) ([]api.Example, error) {
 	var all []api.Example
 	for _, s := range examples.All() {
 		all = append(all, api.Example{Name: s.Name, Summary: s.Summary, Source: s.Source})
@@ -38,13 +38,13 @@ func (app *App) ScriptExamples(context.Context) ([]api.Example, error) {
 }
 
 // ScriptReference returns the help for the names that scripts can use.
-func (app *App) ScriptReference(context.Context) ([]script.Help, error) {
+func ScriptReference(context.Context) ([]script.Help, error) {
 	return script.Reference(), nil
 }
 
 // Capacity returns how much more each node can compute, this node first.
-func (app *App) Capacity(ctx context.Context) ([]api.Capacity, []string, error) {
-	all, missing, err := queryNodes(ctx, app, queryTimeout, "/api/v1/capacity", struct{}{}, app.LocalCapacity)
+func (rs *Research) Capacity(ctx context.Context) ([]api.Capacity, []string, error) {
+	all, missing, err := queryNodes(ctx, rs.member, rs.log, queryTimeout, "/api/v1/capacity", struct{}{}, rs.LocalCapacity)
 	if err == nil {
 		slices.SortFunc(all[1:], func(a, b api.Capacity) int { return strings.Compare(a.Node, b.Node) })
 	}
@@ -52,17 +52,17 @@ func (app *App) Capacity(ctx context.Context) ([]api.Capacity, []string, error) 
 }
 
 // LocalCapacity returns how much more this node can compute.
-func (app *App) LocalCapacity(context.Context, struct{}) (api.Capacity, error) {
-	return api.Capacity{Node: app.config.Node, Free: app.workers.Free()}, nil
+func (rs *Research) LocalCapacity(context.Context, struct{}) (api.Capacity, error) {
+	return api.Capacity{Node: rs.member.Name(), Free: rs.workers.Free()}, nil
 }
 
 // withOtherNode adds the name of a node with capacity to an out-of-capacity error. It returns other errors unchanged.
-func (app *App) withOtherNode(ctx context.Context, err error) error {
+func (rs *Research) withOtherNode(ctx context.Context, err error) error {
 	busy, ok := errors.AsType[*worker.BusyError](err)
 	if !ok {
 		return err
 	}
-	all, _, _ := app.Capacity(ctx) // the local answer cannot fail
+	all, _, _ := rs.Capacity(ctx) // the local answer cannot fail
 	for _, other := range all[1:] {
 		if other.Free[busy.Job] > 0 {
 			return fmt.Errorf("%w; try again later, or use node %s, which has capacity", err, other.Node)

@@ -19,7 +19,7 @@ const (
 )
 
 // StartSearch starts a search for settings on the trades or candles that this node has stored.
-func (app *App) StartSearch(ctx context.Context, request api.SearchRequest) (api.Search, error) {
+func (rs *Research) StartSearch(ctx context.Context, request api.SearchRequest) (api.Search, error) {
 	t := backtests.SearchTask{Vary: request.Vary, Trials: request.Trials, Objective: optimize.Objective(request.Objective), Split: request.Split}
 	err := exchange.CheckAmount("split", t.Split)
 	if err == nil && t.Objective != "" {
@@ -37,21 +37,25 @@ func (app *App) StartSearch(ctx context.Context, request api.SearchRequest) (api
 	case request.CompareLive:
 		return api.Search{}, invalid("a search cannot have compare_live")
 	}
-	if t.Task, err = app.backtestTask(ctx, request.BacktestRequest); err != nil {
+	if t.Task, err = rs.backtestTask(ctx, request.BacktestRequest); err != nil {
 		return api.Search{}, err
 	}
 	if err := t.CheckTrades(); err != nil {
 		return api.Search{}, err
 	}
-	s, err := app.searches.Start(t)
-	return s, app.withOtherNode(ctx, err)
+	s, err := rs.searches.Start(t)
+	return s, rs.withOtherNode(ctx, err)
 }
 
 // ListSearches returns the latest searches of this node.
-func (app *App) ListSearches(context.Context) ([]api.Search, error) { return app.searches.List(), nil }
+func (rs *Research) ListSearches(context.Context) ([]api.Search, error) {
+	return rs.searches.List(), nil
+}
 
 // Search returns a search with its result.
-func (app *App) Search(_ context.Context, id string) (api.Search, error) { return app.searches.Get(id) }
+func (rs *Research) Search(_ context.Context, id string) (api.Search, error) {
+	return rs.searches.Get(id)
+}
 
 // DeleteSearch deletes a search, and stops it if it runs.
-func (app *App) DeleteSearch(_ context.Context, id string) error { return app.searches.Delete(id) }
+func (rs *Research) DeleteSearch(_ context.Context, id string) error { return rs.searches.Delete(id) }

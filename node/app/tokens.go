@@ -3,16 +3,28 @@ package app
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 )
 
-// Tokens returns the access tokens of the cluster, without their secrets.
-func (app *App) Tokens(ctx context.Context) ([]api.Token, error) {
-	state, err := app.db.Replicated.ClusterState(ctx)
+// Tokens lists, creates and revokes the access tokens of the cluster.
+type Tokens struct {
+	now    func() time.Time
+	db     *replicated.DB
+	member *member.Member
+	access *access.Authenticator
+	log    *slog.Logger
+}
+
+// List returns the access tokens of the cluster, without their secrets.
+func (ts *Tokens) List(ctx context.Context) ([]api.Token, error) {
+	state, err := ts.db.ClusterState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -23,17 +35,17 @@ func (app *App) Tokens(ctx context.Context) ([]api.Token, error) {
 	return tokens, nil
 }
 
-// CreateToken creates an access token. Only its answer has the secret.
-func (app *App) CreateToken(ctx context.Context, request api.NewToken) (api.MadeToken, error) {
-	now := app.micros()
+// Create creates an access token. Only its answer has the secret.
+func (ts *Tokens) Create(ctx context.Context, request api.NewToken) (api.MadeToken, error) {
+	now := exchange.MicrosOf(ts.now())
 	if request.ExpiresUS != 0 && request.ExpiresUS <= now {
 		return api.MadeToken{}, invalid("expires_us %d: want a time in the future, or 0 for no end", request.ExpiresUS)
 	}
 	secret := access.NewToken()
 	made := api.Token{Name: request.Name, Role: request.Role, CreatedUS: now, ExpiresUS: request.ExpiresUS}
 	hash := access.HashOf(secret)
-	err := app.changeToken(ctx, hash, true, replicated.TokenChange{
-		Name: made.Name, Role: made.Role, Hash: hash, Created: now, Expires: made.ExpiresUS, By: app.callerName(ctx),
+	err := ts.changeToken(ctx, hash, true, replicated.TokenChange{
+		Name: made.Name, Role: made.Role, Hash: hash, Created: now, Expires: made.ExpiresUS, By: callerName(ctx, ts.member.Name()),
 	})
 	if err != nil {
 		return api.MadeToken{}, err
@@ -41,9 +53,9 @@ func (app *App) CreateToken(ctx context.Context, request api.NewToken) (api.Made
 	return api.MadeToken{Token: made, Secret: secret.Text()}, nil
 }
 
-// RevokeToken revokes an access token.
-func (app *App) RevokeToken(ctx context.Context, name string) error {
-	state, err := app.db.Replicated.ClusterState(ctx)
+// Revoke revokes an access token.
+func (ts *Tokens) Revoke(ctx context.Context, name string) error {
+	state, err := ts.db.ClusterState(ctx)
 	if err != nil {
 		return err
 	}
@@ -56,18 +68,18 @@ func (app *App) RevokeToken(ctx context.Context, name string) error {
 	if hash == "" { // an empty name would be all of them
 		return fmt.Errorf("%w: %q: check the spelling", replicated.ErrUnknownToken, name)
 	}
-	return app.changeToken(ctx, hash, false, replicated.TokenChange{Name: name, Revoke: true, By: app.callerName(ctx)})
+	return ts.changeToken(ctx, hash, false, replicated.TokenChange{Name: name, Revoke: true, By: callerName(ctx, ts.member.Name())})
 }
 
-// RevokeAllTokens revokes all access tokens, for operators who have lost the last one. An operator
+// RevokeAll revokes all access tokens, for operators who have lost the last one. An operator
 // who can start a node has the cluster's secret, and so full access anyway.
-func (app *App) RevokeAllTokens(ctx context.Context) error {
-	result, err := app.member.Propose(ctx, replicated.Command{Token: &replicated.TokenChange{Revoke: true, By: "--revoke-tokens on " + app.config.Node}})
+func (ts *Tokens) RevokeAll(ctx context.Context) error {
+	result, err := ts.member.Propose(ctx, replicated.Command{Token: &replicated.TokenChange{Revoke: true, By: "--revoke-tokens on " + ts.member.Name()}})
 	switch {
 	case err == nil:
-		app.log.Warn("all tokens have been revoked, as --revoke-tokens asks: start the node without it next time", "revoked", result.Applied)
+		ts.log.Warn("all tokens have been revoked, as --revoke-tokens asks: start the node without it next time", "revoked", result.Applied)
 	case ctx.Err() == nil:
-		app.log.Error("tokens not revoked", "error", err)
+		ts.log.Error("tokens not revoked", "error", err)
 	}
 	return err
 }
@@ -77,24 +89,24 @@ const tokenTimeout = 2 * time.Second
 
 // changeToken commits a change and waits until this node has applied it, which means that the
 // token with that hash is present or, if present is false, absent.
-func (app *App) changeToken(ctx context.Context, hash string, present bool, change replicated.TokenChange) error {
-	ctx, cancel := app.member.Detach(ctx)
+func (ts *Tokens) changeToken(ctx context.Context, hash string, present bool, change replicated.TokenChange) error {
+	ctx, cancel := ts.member.Detach(ctx)
 	defer cancel()
-	if _, err := app.member.Propose(ctx, replicated.Command{Token: &change}); err != nil {
+	if _, err := ts.member.Propose(ctx, replicated.Command{Token: &change}); err != nil {
 		return err
 	}
 	// The change is committed, so a timeout is not an error.
 	ctx, cancel = context.WithTimeout(ctx, tokenTimeout)
 	defer cancel()
-	app.access.WaitForToken(ctx, hash, present)
+	ts.access.WaitForToken(ctx, hash, present)
 	return nil
 }
 
 // callerName returns a description of the request's caller for the logs of all nodes.
-func (app *App) callerName(ctx context.Context) string {
+func callerName(ctx context.Context, node string) string {
 	c := access.CallerFrom(ctx)
 	if c.Kind == access.Local {
-		return "a local user of " + app.config.Node
+		return "a local user of " + node
 	}
 	return "token " + c.Name
 }

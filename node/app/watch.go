@@ -11,16 +11,16 @@ const watchQueue = 1024
 
 // Watch subscribes to the events of a topic on all nodes until release is called.
 // The subscription is lossy.
-func (app *App) Watch(ctx context.Context, name string) (sub *bus.Subscription, release func(), err error) {
+func (e *Events) Watch(ctx context.Context, name string) (sub *bus.Subscription, release func(), err error) {
 	topic, err := bus.ParseTopic(name)
 	if err != nil {
 		return nil, nil, invalid("%v", err)
 	}
-	if _, err := app.symbols.Settings(ctx, topic.Symbol()); err != nil {
+	if _, err := e.symbols.Settings(ctx, topic.Symbol()); err != nil {
 		return nil, nil, err
 	}
-	sub = app.events.watched.Subscribe(bus.Options{Name: "watch " + name, Capacity: watchQueue, Lossy: true}, topic)
-	stop := app.events.watch(topic)
+	sub = e.watched.Subscribe(bus.Options{Name: "watch " + name, Capacity: watchQueue, Lossy: true}, topic)
+	stop := e.watch(topic)
 	return sub, func() {
 		stop()
 		sub.Close()

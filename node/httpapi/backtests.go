@@ -16,7 +16,7 @@ func (srv *Server) postPreview(w http.ResponseWriter, r *http.Request) error {
 	if err := readBody(w, r, &request, maxScriptBody); err != nil {
 		return err
 	}
-	packed, err := srv.app.Preview(r.Context(), request)
+	packed, err := srv.app.Research.Preview(r.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -24,7 +24,7 @@ func (srv *Server) postPreview(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (srv *Server) getBacktestChart(w http.ResponseWriter, r *http.Request) error {
-	packed, err := srv.app.BacktestChart(r.PathValue("id"))
+	packed, err := srv.app.Research.BacktestChart(r.PathValue("id"))
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (srv *Server) postBacktest(w http.ResponseWriter, r *http.Request) error {
 	if err := readBody(w, r, &request, maxScriptBody); err != nil {
 		return err
 	}
-	b, err := srv.app.StartBacktest(r.Context(), request)
+	b, err := srv.app.Research.StartBacktest(r.Context(), request)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (srv *Server) postBacktest(w http.ResponseWriter, r *http.Request) error {
 const reportPolicy = "sandbox allow-scripts; default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; frame-ancestors 'self'"
 
 func (srv *Server) getBacktestReport(w http.ResponseWriter, r *http.Request) error {
-	page, err := srv.app.BacktestReport(r.PathValue("id"))
+	page, err := srv.app.Research.BacktestReport(r.PathValue("id"))
 	if err != nil {
 		return err
 	}

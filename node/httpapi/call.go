@@ -10,7 +10,7 @@ import (
 )
 
 // call answers the requests to an endpoint, and has what its description says about them. get, query, send and
-// the like make one from a method of app.App; custom is for handlers that need more of HTTP.
+// the like make one from a method in package app; custom is for handlers that need more of HTTP.
 type call struct {
 	handle  handler
 	upgrade func(body []byte) []byte // translates the body of an earlier release to today's; nil: they are the same

@@ -12,12 +12,12 @@ import (
 // historyEndpoints returns the addresses for the history of this node.
 func (srv *Server) historyEndpoints() []endpoint {
 	return []endpoint{
-		{"GET /api/v1/history", access.Read, "Get the periods for which this node has trades and candles of a symbol", query(srv.app.History)},
-		{"POST /api/v1/history/downloads", access.Trade, "Start a download of trades or candles from the exchange of this node", send(srv.app.StartDownload).
+		{"GET /api/v1/history", access.Read, "Get the periods for which this node has trades and candles of a symbol", query(srv.app.Research.History)},
+		{"POST /api/v1/history/downloads", access.Trade, "Start a download of trades or candles from the exchange of this node", send(srv.app.Research.StartDownload).
 			means("The download has started.").fails(404, 409)},
-		{"GET /api/v1/history/downloads/{symbol}", access.Read, "Get the latest download of a symbol on this node", getNamed(srv.app.Download).named(symbolName).fails(404)},
+		{"GET /api/v1/history/downloads/{symbol}", access.Read, "Get the latest download of a symbol on this node", getNamed(srv.app.Research.Download).named(symbolName).fails(404)},
 		{"DELETE /api/v1/history/downloads/{symbol}", access.Trade, "Cancel the download of a symbol; what it has stored stays",
-			remove(srv.app.CancelDownload).named(symbolName).fails(404)},
+			remove(srv.app.Research.CancelDownload).named(symbolName).fails(404)},
 		{"POST /api/v1/history/files", access.Trade, "Import a file of trades or candles, of up to 1 GB, on this node; closing the connection stops the import",
 			custom(srv.postFile).asks(api.FileQuery{}).takesFile().gives(api.ImportedFile{}).fails(409).
 				means("The import has ended. If the file is invalid, the result has an error, and the rows before it are stored.")},
@@ -32,7 +32,7 @@ func (srv *Server) postFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	connection := http.NewResponseController(w)
 	_ = connection.SetWriteDeadline(time.Time{}) // without deadlines there are no limits either
-	imported, err := srv.app.ImportFile(r.Context(), q, steadyBody{r.Body, connection})
+	imported, err := srv.app.Research.ImportFile(r.Context(), q, steadyBody{r.Body, connection})
 	_ = connection.SetWriteDeadline(time.Now().Add(stallTimeout))
 	return answer(w, imported, err)
 }

@@ -6,10 +6,10 @@ import "hedgehog/node/access"
 func (srv *Server) searchEndpoints() []endpoint {
 	const id = "Id of the search."
 	return []endpoint{
-		{"GET /api/v1/searches", access.Read, "List the latest five searches since this node has started, newest first", get(srv.app.ListSearches)},
+		{"GET /api/v1/searches", access.Read, "List the latest five searches since this node has started, newest first", get(srv.app.Research.ListSearches)},
 		{"POST /api/v1/searches", access.Trade, "Start a search on the trades or candles that this node has stored. One runs at a time, for up to an hour",
-			send(srv.app.StartSearch).means("The search has started. It fails if the script or a value to try is invalid.").fails(404)},
-		{"GET /api/v1/searches/{id}", access.Read, "Get a search of this node with its progress or its result", getNamed(srv.app.Search).named(id).fails(404)},
-		{"DELETE /api/v1/searches/{id}", access.Trade, "Delete a search of this node, and cancel it if it runs", remove(srv.app.DeleteSearch).named(id).fails(404)},
+			send(srv.app.Research.StartSearch).means("The search has started. It fails if the script or a value to try is invalid.").fails(404)},
+		{"GET /api/v1/searches/{id}", access.Read, "Get a search of this node with its progress or its result", getNamed(srv.app.Research.Search).named(id).fails(404)},
+		{"DELETE /api/v1/searches/{id}", access.Trade, "Delete a search of this node, and cancel it if it runs", remove(srv.app.Research.DeleteSearch).named(id).fails(404)},
 	}
 }

@@ -44,11 +44,11 @@ func (srv *Server) withPlainValues(c call) call {
 // an unknown symbol, so that refusals quote what the caller has sent.
 func (srv *Server) findSymbol(ctx context.Context, text string) (string, error) {
 	name, err := human.FindSymbol(text, func(name string) bool {
-		_, err := srv.app.Symbol(ctx, name)
+		_, err := srv.app.Settings.Symbol(ctx, name)
 		return err == nil
 	})
 	if err == nil && name != text {
-		_, err = srv.app.Symbol(ctx, name)
+		_, err = srv.app.Settings.Symbol(ctx, name)
 	}
 	return name, err
 }

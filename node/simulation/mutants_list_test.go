@@ -252,16 +252,16 @@ var mutants = mutanttest.Mutants{
 
 	// What users are told.
 	"change acknowledged before it is committed": {{"node/app/settings.go",
-		`result, err := app.member.Change(ctx, replicated.Command{Settings:`,
-		`commit := app.member.Change
+		`result, err := st.member.Change(ctx, replicated.Command{Settings:`,
+		`commit := st.member.Change
 	if MUTANT {
 		commit = func(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 			go func() {
-				ctx, cancel := app.member.Detach(ctx)
+				ctx, cancel := st.member.Detach(ctx)
 				defer cancel()
-				_, _ = app.member.Propose(ctx, c)
+				_, _ = st.member.Propose(ctx, c)
 			}()
-			stored, err := app.db.Replicated.Settings(ctx, symbols[0])
+			stored, err := st.db.Replicated.Settings(ctx, symbols[0])
 			return replicated.Result{Settings: []replicated.Settings{stored}}, err
 		}
 	}
@@ -276,7 +276,7 @@ var mutants = mutanttest.Mutants{
 		{"node/app/settings.go",
 			`if len(result.Settings) != len(symbols) {`,
 			`if MUTANT && result.Settings == nil {
-		stored, _ := app.db.Replicated.Settings(ctx, symbols[0])
+		stored, _ := st.db.Replicated.Settings(ctx, symbols[0])
 		result.Settings = []replicated.Settings{stored}
 	}
 	if len(result.Settings) != len(symbols) {`}},

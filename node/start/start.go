@@ -23,7 +23,7 @@ import (
 	"hedgehog/strategy/manual"
 )
 
-// Node reads and changes the settings of symbols. app.App and api.Client implement it.
+// Node reads and changes the settings of symbols. app.Settings and api.Client implement it.
 type Node interface {
 	Symbol(ctx context.Context, name string) (api.Settings, error)
 	ChangeSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)

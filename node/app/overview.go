@@ -1,0 +1,114 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/check"
+	"hedgehog/node/member"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy/risk"
+)
+
+// Overview sums up the money of the account, and collects the problems of the whole cluster.
+type Overview struct {
+	started   time.Time
+	now       func() time.Time
+	db        *replicated.DB
+	member    *member.Member
+	check     *check.Checker
+	lost      *lostCoins
+	baskets   *Baskets
+	status    *Status
+	positions *Positions
+	log       *slog.Logger
+
+	waiting waiting
+}
+
+// Get returns the money and the problems of the cluster.
+func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
+	safety, err := ov.db.RiskState(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	statuses, missing, err := ov.status.ofNodes(ctx, queryTimeout)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	symbols := mergeStatus(statuses).Symbols
+	if err := ov.updatePrices(ctx, safety.Assets, symbols); err != nil {
+		return api.Overview{}, err
+	}
+	open, markets, err := ov.positions.openPositions(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	ofBaskets, err := ov.baskets.issues(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	restored, err := ov.lost.state(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	ofRestore, err := ov.lost.issues(ctx, restored)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	o := api.Overview{
+		Account: apiAccount(safety), Assets: []api.AssetOverview{}, Protection: countProtection(open),
+		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),
+			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore)...)),
+	}
+	exposed := buyingUnprotected(open, markets)
+	for name, a := range safety.Assets {
+		asset := assetOverview(name, a)
+		asset.BuyingUnprotected = exposed[name]
+		o.Assets = append(o.Assets, asset)
+	}
+	slices.SortFunc(o.Assets, func(a, b api.AssetOverview) int {
+		return cmp.Or(b.Invested.Cmp(a.Invested), strings.Compare(a.Asset, b.Asset))
+	})
+	return o, nil
+}
+
+// updatePrices brings the sums of the assets up to the present and the symbols' latest prices. Those in the
+// replicated state are some seconds old.
+func (ov *Overview) updatePrices(ctx context.Context, assets map[string]*risk.Asset, symbols []api.SymbolStatus) error {
+	risks, err := ov.db.SymbolRisks(ctx)
+	if err != nil {
+		return err
+	}
+	now := exchange.MicrosOf(ov.now())
+	for _, a := range assets {
+		a.Advance(now)
+	}
+	for i := range symbols {
+		if r, price := risks[symbols[i].Symbol], symbols[i].LastPrice; r != nil && price != nil && assets[r.Asset] != nil {
+			assets[r.Asset].Mark(r, *price)
+		}
+	}
+	for _, a := range assets {
+		a.Advance(now)
+	}
+	return nil
+}
+
+func assetOverview(name string, a *risk.Asset) api.AssetOverview {
+	o := api.AssetOverview{
+		Asset: name, Realized: a.Cash.Add(a.Invested), Unrealized: a.Unrealized(), Day: a.Profit().Sub(a.Midnight),
+		Fees: a.Fees, Invested: a.Invested, Buying: a.Buying, Positions: a.Positions, Orders: a.Orders,
+		Drawdown: a.High.Sub(a.Profit()), LossLimit: a.Lost,
+	}
+	if free, known := a.Free(); known {
+		o.Free = &free
+	}
+	return o
+}
