@@ -3,7 +3,6 @@ package node_test
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -16,15 +15,11 @@ import (
 
 func TestSymbolWithANonASCIIName(t *testing.T) {
 	t.Parallel()
-	document, err := os.ReadFile(exchangetest.Recorded(t, exchangetest.Info2026))
+	info, err := wire.ParseExchangeInfo(exchangetest.Info2026.JSON())
 	if err != nil {
 		t.Fatal(err)
 	}
-	info, err := wire.ParseExchangeInfo(document)
-	if err != nil {
-		t.Fatal(err)
-	}
-	symbols := []string{"币安人生USDT", "BTCUSDT"}
+	symbols := []string{"刺猬币USDT", "BTCUSDT"}
 	c := startCluster(t, swingingExchange(t, info, symbols...), "n1", "n2")
 	for _, symbol := range symbols {
 		c.any().mustChange(t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0001","profit_target":"0.001"}`))

@@ -16,8 +16,8 @@ import (
 	"hedgehog/exchange"
 )
 
-func TestPublishedCandlesMatchRecordedTrades(t *testing.T) {
-	trades := recordedTrades(t)
+func TestPublishedCandlesMatchTheTradesOfADay(t *testing.T) {
+	trades := tradesOfADay()
 	candles := candlesOf(aggregate(t, database{openDB(t).Market}, history(nil), discardLog(), symbol, trades))
 	for _, minutes := range exchange.CandleMinutes {
 		wantCandles(t, ofLength(candles, minutes), plainCandles(trades, int64(minutes)))

@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/data/aggregator"
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 )
 
 // drawTrades returns random trades with consecutive ids and times that never decrease.
@@ -41,15 +42,15 @@ func TestCandlesMatchSimpleGroupingOfRandomTrades(t *testing.T) {
 	})
 }
 
-func TestCandlesMatchSimpleGroupingOfRecordedTrades(t *testing.T) {
-	trades := recordedTrades(t)
+func TestCandlesMatchSimpleGroupingOfADay(t *testing.T) {
+	trades := tradesOfADay()
 	var candles aggregator.Candles
 	var complete []*exchange.Candle
 	for _, trade := range trades {
 		complete = candles.Add(trade, complete)
 	}
 	// One more trade a day later completes the open candles.
-	next := trade(trades[len(trades)-1].ID+1, midnight+day, "0.00148021")
+	next := trade(trades[len(trades)-1].ID+1, midnight+day, "0.0015")
 	complete = candles.Add(next, complete)
 	for _, minutes := range exchange.CandleMinutes {
 		want := plainCandles(append(trades, next), int64(minutes))
@@ -58,8 +59,8 @@ func TestCandlesMatchSimpleGroupingOfRecordedTrades(t *testing.T) {
 		for _, c := range want {
 			sum += c.Trades
 		}
-		if sum != 5929 {
-			t.Errorf("the candles of %d minutes count %d trades, want 5929", minutes, sum)
+		if sum != exchangetest.FirstDayTrades {
+			t.Errorf("the candles of %d minutes count %d trades, want %d", minutes, sum, exchangetest.FirstDayTrades)
 		}
 	}
 	whole := ofLength(complete, 1440)

@@ -3,7 +3,6 @@ package aggregator_test
 import (
 	"context"
 	"errors"
-	"io"
 	"iter"
 	"log/slog"
 	"path/filepath"
@@ -14,7 +13,6 @@ import (
 
 	"hedgehog/data/aggregator"
 	"hedgehog/data/bus"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
@@ -84,25 +82,12 @@ func ofLength(candles []*exchange.Candle, minutes int) []exchange.Candle {
 	return chosen
 }
 
-// recordedTrades returns the trades of one real day of XRPETH.
-func recordedTrades(tb testing.TB) []*exchange.TradeEvent {
-	tb.Helper()
-	r, err := dump.Open(exchangetest.Recorded(tb, exchangetest.FirstDay), dump.Options{})
-	if err != nil {
-		tb.Fatal(err)
+// tradesOfADay returns the generated trades of the day that begins at midnight.
+func tradesOfADay() (trades []*exchange.TradeEvent) {
+	for _, t := range exchangetest.Trades(exchangetest.FirstDay) {
+		trades = append(trades, new(t.Event(symbol)))
 	}
-	defer r.Close()
-	var trades []*exchange.TradeEvent
-	for {
-		t, err := r.NextEvent()
-		if err == io.EOF {
-			return trades
-		}
-		if err != nil {
-			tb.Fatal(err)
-		}
-		trades = append(trades, &t)
-	}
+	return trades
 }
 
 // history implements exchange.TradeHistory with trades in order of id.

@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/strategy/grid"
 )
 
@@ -20,7 +21,7 @@ func mustRunPortfolio(t *testing.T, wallet string, tasks ...backtest.Task) backt
 }
 
 func TestBacktestsWithUnlimitedWalletAreIndependent(t *testing.T) {
-	trades := recorded(t)[:10000]
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)[:10000]
 	one, two := config(t, "XRPETH", "10"), backtest.DefaultConfig(mustSymbol(t, "XRPETH"), &grid.Definition)
 	two.Settings.Budget = d("20")
 	p := mustRunPortfolio(t, "0", backtest.Task{one, backtest.Memory(trades[5000:])}, backtest.Task{two, backtest.Memory(trades)})

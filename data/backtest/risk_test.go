@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/strategy"
 )
 
@@ -76,7 +77,7 @@ func TestLossesOfOtherSymbolsCount(t *testing.T) {
 }
 
 func TestHighLimitsChangeNothing(t *testing.T) {
-	trades := recorded(t)
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	c := config(t, "XRPETH", "10")
 	want := mustRun(t, c, backtest.Memory(trades))
 	c.Limits = &strategy.Limits{Assets: map[string]strategy.AssetLimits{"ETH": {DailyLoss: d("1000"), Drawdown: d("1000")}}}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"pgregory.net/rapid"
 
 	"hedgehog/data/backtest"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
@@ -51,32 +49,6 @@ func mustSymbol(tb failer, name string) exchange.Symbol {
 		tb.Fatalf("%v", err)
 	}
 	return s
-}
-
-// recorded returns the trades of the recorded days.
-func recorded(tb testing.TB) []exchange.Trade {
-	tb.Helper()
-	var all []exchange.Trade
-	for _, day := range []string{exchangetest.FirstDay, exchangetest.SecondDay} {
-		r, err := dump.Open(exchangetest.Recorded(tb, day), dump.Options{})
-		if err != nil {
-			tb.Fatal(err)
-		}
-		for {
-			t, err := r.NextTrade()
-			if err == io.EOF {
-				break
-			}
-			if err != nil {
-				tb.Fatal(err)
-			}
-			all = append(all, t)
-		}
-		if err := r.Close(); err != nil {
-			tb.Fatal(err)
-		}
-	}
-	return all
 }
 
 // outcome is the result of a run with its orders and fills.
@@ -145,14 +117,14 @@ func compare(tb failer, c backtest.Config, trades []exchange.Trade, got outcome)
 	}
 }
 
-func TestRecordedTradesMatchReference(t *testing.T) {
-	trades := recorded(t)
+func TestTwoDaysMatchReference(t *testing.T) {
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	for name, c := range map[string]backtest.Config{
 		"defaults":               config(t, "XRPETH", "10"),
 		"a lower profit":         config(t, "XRPETH", "10", "profit_target=0.001"),
 		"one chunk":              config(t, "XRPETH", "10", "chunks=1"),
 		"many chunks, far apart": config(t, "XRPETH", "10", "chunks=20", "rebuy_interval=0.01"),
-		"far below the price":    config(t, "XRPETH", "10", "buy_down_interval=0.004"),
+		"far below the price":    config(t, "XRPETH", "10", "buy_down_interval=0.003"),
 		"positions kept apart":   config(t, "XRPETH", "10", "min_distance=1"),
 		"without commission": func() backtest.Config {
 			c := config(t, "XRPETH", "10")

@@ -20,13 +20,13 @@ var xrpeth = dump.Name{Symbol: "XRPETH"}
 
 const goodLine = "7,0.00141342,23.00000000,0.03250866,1570752011620,True,True\n"
 
-func TestRecordedDumpIsComplete(t *testing.T) {
-	r, err := dump.Open(exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
+func TestDumpOfADayIsComplete(t *testing.T) {
+	r, err := dump.Open(exchangetest.FirstDay.File(t), dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer closeReader(t, r)
-	next := int64(13519807)
+	next := int64(exchangetest.FirstID)
 	for event, err := range trades(r) {
 		if err != nil {
 			t.Fatal(err)
@@ -36,8 +36,8 @@ func TestRecordedDumpIsComplete(t *testing.T) {
 		}
 		next++
 	}
-	if last := next - 1; last != 13525735 {
-		t.Errorf("last trade %d, want 13525735", last)
+	if last := next - 1; last != exchangetest.FirstDayLastID {
+		t.Errorf("last trade %d, want %d", last, exchangetest.FirstDayLastID)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -196,10 +195,7 @@ func TestSectionsAreFullWhenReadsAreShort(t *testing.T) {
 }
 
 func TestBatchesOfZipAndPlainFile(t *testing.T) {
-	text, err := os.ReadFile(exchangetest.Recorded(t, exchangetest.FirstDay))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := exchangetest.FirstDay.CSV()
 	want := readLines(dump.ArchiveReader(strings.NewReader(string(text)), xrpeth, dump.Options{}))
 	for name, content := range map[string][]byte{"XRPETH-trades.csv": text, "XRPETH-trades.zip": mustZip(t, text)} {
 		r := mustOpen(t, mustWriteFile(t, name, content))

@@ -1,13 +1,10 @@
 package export_test
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"testing"
 
-	"hedgehog/data/dump"
 	"hedgehog/data/export"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
@@ -16,28 +13,14 @@ import (
 )
 
 func TestStoredRowsAreExportedUnchanged(t *testing.T) {
-	path := exchangetest.Recorded(t, exchangetest.FirstDay)
 	db, err := storage.Open(t.Context(), filepath.Join(t.TempDir(), "hedgehog.db"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	source, err := dump.Open(path, dump.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer source.Close()
 	var batch market.Batch
-	for {
-		next, err := source.NextEvent()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		next.Symbol = "XRPETH"
-		batch.Trades = append(batch.Trades, &next)
+	for _, trade := range exchangetest.Trades(exchangetest.FirstDay) {
+		batch.Trades = append(batch.Trades, new(trade.Event("XRPETH")))
 	}
 	if _, err := db.Market.Write(t.Context(), batch); err != nil {
 		t.Fatal(err)

@@ -432,19 +432,19 @@ func TestInvalidImportConfig(t *testing.T) {
 	}
 }
 
-func TestRecordedDumpsAreImported(t *testing.T) {
-	files := []string{exchangetest.Recorded(t, exchangetest.FirstDay), exchangetest.Recorded(t, exchangetest.SecondDay)}
+func TestDumpsOfTwoDaysAreImported(t *testing.T) {
+	files := []string{exchangetest.FirstDay.File(t), exchangetest.SecondDay.File(t)}
 	store := newArchiveStore()
 	if _, err := importInto(t, t.Context(), store, files...); err != nil {
 		t.Fatal(err)
 	}
-	for id := int64(13519807); id <= 13529869; id++ {
+	for id := int64(exchangetest.FirstID); id <= exchangetest.SecondDayLastID; id++ {
 		if store.trades["XRPETH"][id].ID != id {
 			t.Fatalf("trade %d is missing", id)
 		}
 	}
-	first := exchange.Trade{ID: 13519807, Time: 1570752011620000, Price: 141342, Quantity: 2_300_000_000, BuyerIsMaker: true}
-	if n := len(store.trades["XRPETH"]); n != 10_063 || store.trades["XRPETH"][first.ID] != first {
-		t.Errorf("%d trades, the first %+v; want 10063 and %+v", n, store.trades["XRPETH"][first.ID], first)
+	first := exchange.Trade{ID: 27400113, Time: 1570752000001000, Price: 150022, Quantity: 6_700_000_000, BuyerIsMaker: true}
+	if n := len(store.trades["XRPETH"]); n != 10_188 || store.trades["XRPETH"][first.ID] != first {
+		t.Errorf("%d trades, the first %+v; want 10188 and %+v", n, store.trades["XRPETH"][first.ID], first)
 	}
 }

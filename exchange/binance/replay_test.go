@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/exchangetest"
@@ -16,15 +15,11 @@ import (
 	"hedgehog/exchange/sim/binanceserver"
 )
 
-const (
-	firstID   = 13519807
-	lastID    = 13525735
-	forReplay = 30 * time.Second
-)
+const forReplay = 30 * time.Second
 
 var errReplayed = errors.New("last trade received")
 
-// sequence is a sink that expects all recorded trades in order.
+// sequence is a sink that expects all trades of the day in order.
 type sequence struct {
 	t         *testing.T
 	connected int
@@ -40,19 +35,14 @@ func (s *sequence) Trade(_ context.Context, trade *exchange.TradeEvent) error {
 	if trade.ID != s.next {
 		s.t.Errorf("trade %d, want %d", trade.ID, s.next)
 	}
-	if s.next = trade.ID + 1; trade.ID == lastID {
+	if s.next = trade.ID + 1; trade.ID == exchangetest.FirstDayLastID {
 		return errReplayed
 	}
 	return nil
 }
 
-// TestReplayAtFullSpeedLosesNoTrade replays a recorded day over loopback without pauses.
+// TestReplayAtFullSpeedLosesNoTrade replays a day over loopback without pauses.
 func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
-	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = day.Close() })
 	market, err := sim.SymbolFor("XRPETH")
 	if err != nil {
 		t.Fatal(err)
@@ -80,10 +70,10 @@ func TestReplayAtFullSpeedLosesNoTrade(t *testing.T) {
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 2)
 	go func() { ended <- front.Run(serving, listener) }()
-	go func() { ended <- replay.Run(ctx, day.Events()) }()
+	go func() { ended <- replay.Run(ctx, exchangetest.FirstDay.Events()) }()
 	cfg := binance.At("http://" + listener.Addr().String())
 	client := newClient(t, cfg)
-	sink := &sequence{t: t, next: firstID}
+	sink := &sequence{t: t, next: exchangetest.FirstID}
 	if err := client.StreamTrades(ctx, market.Name, sink); !errors.Is(err, errReplayed) {
 		t.Errorf("stream: %v", err)
 	}

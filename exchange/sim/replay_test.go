@@ -13,7 +13,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
@@ -74,16 +73,11 @@ func tradesAt(seconds ...int) iter.Seq2[exchange.TradeEvent, error] {
 	}
 }
 
-func TestReplayOfRecordedDayIsComplete(t *testing.T) {
+func TestReplayOfADayIsComplete(t *testing.T) {
 	e := mustOpen(t, ethConfig(t))
-	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = day.Close() })
 	replay := mustReplay(t, e, sim.DefaultReplay("XRPETH"))
-	ended := start(func() error { return replay.Run(t.Context(), day.Events()) })
-	sink := &collecting{limit: 5929}
+	ended := start(func() error { return replay.Run(t.Context(), exchangetest.FirstDay.Events()) })
+	sink := &collecting{limit: exchangetest.FirstDayTrades}
 	if err := sim.NewClient(e, alice, "test").StreamTrades(t.Context(), "XRPETH", sink); !errors.Is(err, errEnough) {
 		t.Fatal(err)
 	}
@@ -91,7 +85,7 @@ func TestReplayOfRecordedDayIsComplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, id := range sink.ids {
-		if want := int64(13519807 + i); id != want {
+		if want := int64(exchangetest.FirstID + i); id != want {
 			t.Fatalf("trade %d after %d trades, want %d", id, i, want)
 		}
 	}

@@ -16,7 +16,6 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/bus"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/paper"
@@ -27,8 +26,8 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// recordedMarket is a paper.Market that plays recorded trades at their times, on virtual time.
-type recordedMarket struct {
+// replayedMarket is a paper.Market that plays trades at their times, on virtual time.
+type replayedMarket struct {
 	symbol exchange.Symbol
 	trades []exchange.Trade
 	began  time.Time
@@ -37,9 +36,9 @@ type recordedMarket struct {
 	passing sync.Mutex
 }
 
-func (m *recordedMarket) now() time.Time { return m.trades[0].Time.Time().Add(time.Since(m.began)) }
+func (m *replayedMarket) now() time.Time { return m.trades[0].Time.Time().Add(time.Since(m.began)) }
 
-func (m *recordedMarket) StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error {
+func (m *replayedMarket) StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error {
 	if err := sink.Connected(ctx); err != nil {
 		return err
 	}
@@ -58,38 +57,38 @@ func (m *recordedMarket) StreamTrades(ctx context.Context, symbol string, sink e
 	return io.EOF
 }
 
-func (m *recordedMarket) ExchangeInfo(context.Context) (exchange.ExchangeInfo, error) {
+func (m *replayedMarket) ExchangeInfo(context.Context) (exchange.ExchangeInfo, error) {
 	return exchange.ExchangeInfo{Symbols: []exchange.Symbol{m.symbol}}, nil
 }
 
-func (m *recordedMarket) Clock() exchange.ClockEstimate {
+func (m *replayedMarket) Clock() exchange.ClockEstimate {
 	return exchange.EstimateClock(exchange.ClockSample{Sent: m.now(), Received: m.now(), Server: m.now()})
 }
 
-func (m *recordedMarket) ServerTime(context.Context) (time.Time, error) { return m.now(), nil }
-func (m *recordedMarket) Run(context.Context) error                     { return nil }
-func (m *recordedMarket) Close()                                        {}
-func (m *recordedMarket) Stats() exchange.ClientStats                   { return exchange.ClientStats{} }
-func (m *recordedMarket) ShareLimits(int, int)                          {}
+func (m *replayedMarket) ServerTime(context.Context) (time.Time, error) { return m.now(), nil }
+func (m *replayedMarket) Run(context.Context) error                     { return nil }
+func (m *replayedMarket) Close()                                        {}
+func (m *replayedMarket) Stats() exchange.ClientStats                   { return exchange.ClientStats{} }
+func (m *replayedMarket) ShareLimits(int, int)                          {}
 
-func (m *recordedMarket) TradesFrom(context.Context, string, int64, int) ([]exchange.TradeEvent, error) {
+func (m *replayedMarket) TradesFrom(context.Context, string, int64, int) ([]exchange.TradeEvent, error) {
 	return nil, errors.New("no trade was missed")
 }
 
-func (m *recordedMarket) Prices(context.Context) (map[string]decimal.Decimal, error) {
+func (m *replayedMarket) Prices(context.Context) (map[string]decimal.Decimal, error) {
 	return nil, errors.New("the stream has the prices")
 }
 
-func (m *recordedMarket) CandlesBefore(context.Context, string, int, exchange.Micros) ([]exchange.Candle, error) {
+func (m *replayedMarket) CandlesBefore(context.Context, string, int, exchange.Micros) ([]exchange.Candle, error) {
 	return nil, nil
 }
 
-func (m *recordedMarket) Candles(context.Context, string, int, int) ([]exchange.Candle, error) {
-	return nil, nil // the recorded day is the first
+func (m *replayedMarket) Candles(context.Context, string, int, int) ([]exchange.Candle, error) {
+	return nil, nil // the replayed day is the first
 }
 
 // slowLog is a replicated log that needs longer for a step than the exchange for a trade.
-type slowLog struct{ *recordedMarket }
+type slowLog struct{ *replayedMarket }
 
 func (l slowLog) Commit(context.Context, strategy.Step) (map[string]string, error) {
 	l.passing.Lock()
@@ -113,8 +112,8 @@ func (s tradeNews) Trade(ctx context.Context, t *exchange.TradeEvent) error {
 	return s.bus.Publish(ctx, bus.TradeEvents(t.Symbol), t)
 }
 
-// tradeOnPaper runs a Trader on the recorded market, and returns its orders and fills as text.
-func tradeOnPaper(t *testing.T, m *recordedMarket, c backtest.Config) (orders, fills []string) {
+// tradeOnPaper runs a Trader on the replayed market, and returns its orders and fills as text.
+func tradeOnPaper(t *testing.T, m *replayedMarket, c backtest.Config) (orders, fills []string) {
 	t.Helper()
 	m.began = time.Now()
 	config := paper.DefaultConfig()
@@ -192,29 +191,14 @@ func describeFill(f exchange.Fill) string {
 }
 
 // What differs from a backtest is left out here: orders of the same moment are sent in any order, and a
-// pause ends at its time instead of with the next trade. Without recorded trades between them, the log
+// pause ends at its time instead of with the next trade. Without trades between them, the log
 // and the network take no time.
 func TestPaperTradingGivesTheOrdersOfABacktest(t *testing.T) {
 	symbol, err := sim.SymbolFor("XRPETH")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := dump.Open(exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	m := &recordedMarket{symbol: symbol}
-	for {
-		trade, err := r.NextTrade()
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.trades = append(m.trades, trade)
-	}
+	m := &replayedMarket{symbol: symbol, trades: exchangetest.Trades(exchangetest.FirstDay)}
 	for _, tt := range []struct {
 		name   string // of the strategy
 		change func(*strategy.Settings)

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage/market"
 	"hedgehog/storage/storagetest"
 )
@@ -25,17 +26,21 @@ func mustRead(tb testing.TB, seq iter.Seq2[exchange.TradeEvent, error]) []exchan
 	return all
 }
 
-func TestRecordedTradesRoundTrip(t *testing.T) {
-	want, db := recordedTrades(t), storagetest.New(t)
-	if w := storagetest.Write(t, db, market.Batch{Trades: want}); w.Trades != 5929 {
-		t.Fatalf("wrote %d trades, want 5929", w.Trades)
+func TestTradesOfADayRoundTrip(t *testing.T) {
+	var want []*exchange.TradeEvent
+	for _, trade := range exchangetest.Trades(exchangetest.FirstDay) {
+		want = append(want, new(trade.Event("XRPETH")))
+	}
+	db := storagetest.New(t)
+	if w := storagetest.Write(t, db, market.Batch{Trades: want}); w.Trades != 5987 {
+		t.Fatalf("wrote %d trades, want 5987", w.Trades)
 	}
 	got := mustRead(t, db.Market.Trades(t.Context(), "XRPETH", market.TradeRange{}))
 	if !slices.EqualFunc(got, want, func(a exchange.TradeEvent, b *exchange.TradeEvent) bool { return a == *b }) {
 		t.Error("trades differ from those written")
 	}
 	stats, err := db.Market.TradeStats(t.Context(), "XRPETH")
-	if want := (market.TradeStats{Count: 5929, FirstID: 13519807, LastID: 13525735}); err != nil || stats != want {
+	if want := (market.TradeStats{Count: 5987, FirstID: 27400113, LastID: 27406099}); err != nil || stats != want {
 		t.Errorf("stats %+v, %v; want %+v", stats, err, want)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -56,19 +55,15 @@ func trading(symbol, change string) replicated.Command {
 }
 
 func TestSeedingAgainChangesNothing(t *testing.T) {
-	document, err := os.ReadFile(exchangetest.Recorded(t, exchangetest.Info2021))
-	if err != nil {
-		t.Fatal(err)
-	}
-	info, err := wire.ParseExchangeInfo(document)
+	info, err := wire.ParseExchangeInfo(exchangetest.Info2021.JSON())
 	if err != nil {
 		t.Fatal(err)
 	}
 	db := seeded(t, info.Names()...)
 	storagetest.Apply(t, db, settings(replicated.SettingsChange{Symbols: []string{"XRPETH"}, Streaming: new(true), Book: "grid", Trading: []byte(`{"budget":"10"}`)}))
 	before := mustAllSettings(t, db)
-	if len(before) != 1505 {
-		t.Fatalf("%d symbols have settings of every kind, want 1505", len(before))
+	if len(before) != 1500 {
+		t.Fatalf("%d symbols have settings of every kind, want 1500", len(before))
 	}
 	if r := storagetest.Apply(t, db, replicated.Command{Seed: info.Names()}); r.Err != nil || r.Applied != 0 {
 		t.Errorf("second seeding: %+v, want nothing added", r)

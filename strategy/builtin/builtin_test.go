@@ -2,7 +2,6 @@ package builtin_test
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,26 +12,19 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/data/backtest"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
 
-// recorded is the directory of the recorded market data.
-var recorded = filepath.Join("..", "..", "exchange", "exchangetest", "testdata")
-
-// info returns the recorded exchange info.
+// info returns the exchange info.
 var info = sync.OnceValues(func() (exchange.ExchangeInfo, error) {
-	document, err := os.ReadFile(filepath.Join(recorded, "exchangeInfo-2021-06-17.json"))
-	if err != nil {
-		return exchange.ExchangeInfo{}, err
-	}
-	return wire.ParseExchangeInfo(document)
+	return wire.ParseExchangeInfo(exchangetest.Info2021.JSON())
 })
 
-// market returns the market of a symbol with the rules of the real exchange.
+// market returns the market of a symbol with rules like those of Binance.
 func market(t *testing.T, name, price string) strategy.Market {
 	t.Helper()
 	info, err := info()
@@ -64,7 +56,7 @@ func TestNoStrategyNeedsMoreCandlesThanTheExchangeReturns(t *testing.T) {
 	}
 }
 
-func TestDefaultsTradeRealSymbols(t *testing.T) {
+func TestDefaultsTradeCommonSymbols(t *testing.T) {
 	markets := []strategy.Market{market(t, "BTCUSDT", "38000"), market(t, "XRPUSDT", "0.85"), market(t, "XRPETH", "0.00035")}
 	for _, d := range builtin.Definitions() {
 		t.Run(d.Name, func(t *testing.T) {
@@ -77,26 +69,9 @@ func TestDefaultsTradeRealSymbols(t *testing.T) {
 	}
 }
 
-// On two recorded days, each strategy opens and closes positions, and none of its orders is refused.
-func TestStrategiesTradeRecordedDays(t *testing.T) {
-	var trades []exchange.Trade
-	for _, day := range []string{"2019-10-11", "2019-10-12"} {
-		r, err := dump.Open(filepath.Join(recorded, "XRPETH-trades-"+day+".csv"), dump.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer r.Close()
-		for {
-			trade, err := r.NextTrade()
-			if err == io.EOF {
-				break
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			trades = append(trades, trade)
-		}
-	}
+// On two days, each strategy opens and closes positions, and none of its orders is refused.
+func TestStrategiesTradeTwoDays(t *testing.T) {
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	for _, tt := range []struct {
 		strategy string
 		set      string // for markets that move as little as on these days

@@ -1,13 +1,11 @@
 package script_test
 
 import (
-	"io"
 	"os"
 	"slices"
 	"testing"
 
 	"hedgehog/data/backtest"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
@@ -35,30 +33,6 @@ func read(tb testing.TB, path string) string {
 		tb.Fatal(err)
 	}
 	return string(text)
-}
-
-// recorded returns the trades of the recorded days.
-func recorded(tb testing.TB) []exchange.Trade {
-	tb.Helper()
-	var trades []exchange.Trade
-	for _, day := range []string{exchangetest.FirstDay, exchangetest.SecondDay} {
-		r, err := dump.Open(exchangetest.Recorded(tb, day), dump.Options{})
-		if err != nil {
-			tb.Fatal(err)
-		}
-		for {
-			trade, err := r.NextTrade()
-			if err == io.EOF {
-				break
-			}
-			if err != nil {
-				tb.Fatal(err)
-			}
-			trades = append(trades, trade)
-		}
-		r.Close()
-	}
-	return trades
 }
 
 // backtestOf returns the configuration of a backtest of candles of a minute.
@@ -90,7 +64,7 @@ func run(tb testing.TB, c backtest.Config, trades []exchange.Trade) backtest.Res
 }
 
 func TestScriptAndGoTwinGiveTheSameOrders(t *testing.T) {
-	trades := recorded(t)
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	ordersOf := func(d *strategy.Definition) []exchange.Order {
 		var orders []exchange.Order
 		c := backtestOf(t, d)
@@ -141,7 +115,7 @@ func sameOrder(a, b exchange.Order) bool {
 }
 
 func BenchmarkBacktest(b *testing.B) {
-	trades := recorded(b)
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	definitions := twins(b)
 	definitions["go"] = &trend.Definition
 	for name, d := range definitions {

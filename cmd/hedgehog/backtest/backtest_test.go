@@ -328,10 +328,10 @@ func TestBacktestUsesSettingsRulesAndFeesOfTheDatabase(t *testing.T) {
 }
 
 func TestBacktestUsesRulesOfAnInfoFile(t *testing.T) {
-	info := exchangetest.Recorded(t, exchangetest.Info2021)
+	info := exchangetest.Info2021.File(t)
 	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(1000))
 	text := programtest.MustRun(t, "backtest", "XRPETH", "--file", dump, "--exchange-info", info)
-	if !strings.Contains(text, "Rules of XRPETH: exchangeInfo-2021-06-17.json; tick 0.00000001, step 1.") {
+	if !strings.Contains(text, "Rules of XRPETH: exchangeInfo-2021.json; tick 0.00000001, step 1.") {
 		t.Error(text)
 	}
 	other := commandtest.MustDump(t, "XYZABC-trades-2019-10-11.csv", commandtest.PastTrades(10))

@@ -29,17 +29,10 @@ import (
 // benchTrades is the number of trades in the benchmarks.
 const benchTrades = 1_000_000
 
-// recordedTrades repeats the recorded days of XRPETH, alternately forwards and backwards, so that
+// quietTrades repeats the generated days of XRPETH, alternately forwards and backwards, so that
 // the price never jumps.
-func recordedTrades(b *testing.B) []exchange.Trade {
-	files := []string{exchangetest.Recorded(b, exchangetest.FirstDay), exchangetest.Recorded(b, exchangetest.SecondDay)}
-	var days []exchange.Trade
-	for trades, err := range mustTrades(b, nil, files...) {
-		if err != nil {
-			b.Fatal(err)
-		}
-		days = append(days, trades...)
-	}
+func quietTrades(*testing.B) []exchange.Trade {
+	days := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	first, last := days[0].Time, days[len(days)-1].Time
 	all := make([]exchange.Trade, benchTrades)
 	for i := range all {
@@ -83,7 +76,7 @@ func benchBacktests(b *testing.B, run func(b *testing.B, config backtest.Config,
 	for _, kind := range []struct {
 		name   string
 		trades func(*testing.B) []exchange.Trade
-	}{{"recorded", recordedTrades}, {"busy", busyTrades}} {
+	}{{"quiet", quietTrades}, {"busy", busyTrades}} {
 		b.Run(kind.name, func(b *testing.B) {
 			trades := kind.trades(b)
 			b.ReportAllocs()
@@ -174,7 +167,7 @@ func BenchmarkBacktestFromDump(b *testing.B) {
 func BenchmarkBacktestOfAverages(b *testing.B) {
 	const fast, slow, window = 12, 26, 130
 	benchBacktests(b, func(b *testing.B, config backtest.Config, trades []exchange.Trade) {
-		if b.Name() != "BenchmarkBacktestOfAverages/recorded" {
+		if b.Name() != "BenchmarkBacktestOfAverages/quiet" {
 			b.Skip("the other trades last only a few hours")
 		}
 		config.Definition = &trend.Definition

@@ -170,7 +170,7 @@ func TestOptimizeOutputAsCSV(t *testing.T) {
 }
 
 func TestOptimizeOnDumpsNeedsNoDatabase(t *testing.T) {
-	day := exchangetest.Recorded(t, exchangetest.FirstDay)
+	day := exchangetest.FirstDay.File(t)
 	dir := filepath.Join(t.TempDir(), "new")
 	r := programtest.Run(t.Context(), "optimize", "XRPETH", "--file", day, "--data-dir", dir, "--budget", "10", "--param", "profit_target=0.001,0.003", "--json")
 	var o backtest.Outcome

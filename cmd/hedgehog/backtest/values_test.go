@@ -53,10 +53,7 @@ func TestSymbolsAreFoundInAnySpelling(t *testing.T) {
 }
 
 func TestExchangeInfoWithAByteOrderMark(t *testing.T) {
-	info, err := os.ReadFile(exchangetest.Recorded(t, exchangetest.Info2021))
-	if err != nil {
-		t.Fatal(err)
-	}
+	info := exchangetest.Info2021.JSON()
 	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(10))
 	got := mustBacktest(t, "--file", dump, "--exchange-info", commandtest.WriteFile(t, "info.json", "\ufeff"+string(info)))
 	if !strings.Contains(got, "Rules of XRPETH: info.json") {

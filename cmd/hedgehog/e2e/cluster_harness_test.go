@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/exchange/exchangetest"
 	"hedgehog/node/api"
 	"hedgehog/strategy/risk"
 )
@@ -274,9 +275,9 @@ func limited(s api.SymbolStatus) bool {
 	return slices.Contains(risk.Kinds(), risk.Kind(reason)) || strings.Contains(reason, "buy orders of the strategy have ended")
 }
 
-// replayEnded reports whether the node has received the last recorded trade of the symbol.
+// replayEnded reports whether the node has received the last replayed trade of the symbol.
 func (c *cluster) replayEnded(s api.SymbolStatus) bool {
-	return s.Symbol == symbol && s.LastTradeID >= dayLastID
+	return s.Symbol == symbol && s.LastTradeID >= exchangetest.FirstDayLastID
 }
 
 // kill kills a node, as a power failure would.

@@ -32,12 +32,12 @@ func TestKilledAndPausedNodesLoseNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about a minute")
 	}
-	c := openMarket(t, simulatedSymbols, "--replay", exchangetest.Recorded(t, exchangetest.FirstDay), "--speed", "2400")
+	c := openMarket(t, simulatedSymbols, "--replay", exchangetest.FirstDay.File(t), "--speed", "2400")
 	c.symbols = append([]string{symbol}, simulatedSymbols...)
 	c.startCluster("n1", "n2", "n3")
 	c.trade()
 
-	c.replace("killed", "owner of the recorded symbol", c.owners()[symbol])
+	c.replace("killed", "owner of the replayed symbol", c.owners()[symbol])
 	c.replace("killed", "leader", c.leader())
 
 	owners := c.awaitBalance(3)
@@ -54,7 +54,7 @@ func TestKilledAndPausedNodesLoseNothing(t *testing.T) {
 	c.replace("killed", "follower", follower)
 	c.replace("killed", "leader", c.leader())
 
-	eventually(t, "the last recorded trade", func() bool {
+	eventually(t, "the last replayed trade", func() bool {
 		status, err := c.any().client.Status(t.Context())
 		return err == nil && slices.ContainsFunc(status.Symbols, c.replayEnded)
 	})

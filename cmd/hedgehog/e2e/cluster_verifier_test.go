@@ -257,7 +257,7 @@ func (c *cluster) checkBalances() {
 	c.reportViolations()
 }
 
-// checkTrades checks that the trades stored by all nodes together have no gaps. If the recorded symbol is
+// checkTrades checks that the trades stored by all nodes together have no gaps. If the replayed symbol is
 // traded, its trades must be exactly those of the dump.
 func (c *cluster) checkTrades() {
 	c.t.Helper()
@@ -269,7 +269,7 @@ func (c *cluster) checkTrades() {
 	c.verifier.CheckDatabases(checkertest.FinalState{Databases: stores, Trades: collected})
 	c.reportViolations()
 	if slices.Contains(c.symbols, symbol) {
-		checkSame(c.t, "recorded trade", storedOf(symbol, stores), readDump(c.t, exchangetest.Recorded(c.t, exchangetest.FirstDay)))
+		checkSame(c.t, "replayed trade", storedOf(symbol, stores), readDump(c.t, exchangetest.FirstDay.File(c.t)))
 	}
 }
 

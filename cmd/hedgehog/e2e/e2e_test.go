@@ -16,18 +16,13 @@ import (
 	"hedgehog/node/api"
 )
 
-// The symbol of the recorded days, and the trades of the first day.
-const (
-	symbol     = "XRPETH"
-	dayFirstID = 13519807
-	dayLastID  = 13525735
-	dayTrades  = 5929
-)
+// symbol is the symbol of the replayed days.
+const symbol = "XRPETH"
 
 // chunks is the default number of positions of a symbol.
 const chunks = 5
 
-// recording is a simulated exchange that replays recorded days, and a node that collects, aggregates and
+// recording is a simulated exchange that replays generated days, and a node that collects, aggregates and
 // trades them. Each runs in its own process.
 type recording struct {
 	t       testing.TB
@@ -44,13 +39,13 @@ type recording struct {
 }
 
 // record starts the exchange and the node, and starts collecting, aggregating and trading the symbol.
-func record(t testing.TB, days []string, speed string, more ...string) *recording {
+func record(t testing.TB, days []exchangetest.Day, speed string, more ...string) *recording {
 	t.Helper()
 	r := &recording{t: t, dir: t.TempDir(), journal: filepath.Join(t.TempDir(), "journal.jsonl")}
 	r.agent = "hedgehog/" + version(t) + " (e2e)"
 	r.args = append([]string{"--speed", speed, "--journal", r.journal, "--listen", commandtest.NodeAddress(t)}, more...)
 	for _, day := range days {
-		path := exchangetest.Recorded(t, day)
+		path := day.File(t)
 		r.trades = append(r.trades, readDump(t, path)...)
 		r.args = append(r.args, "--replay", path)
 	}
@@ -112,10 +107,10 @@ func (r *recording) finish() {
 	r.checkDatabase()
 }
 
-func TestTradingARecordedDay(t *testing.T) {
-	// The price never returns to that of the first 2,000 trades. At full speed, buy orders can arrive too late to fill.
-	r := record(t, []string{exchangetest.FirstDay}, "lockstep")
-	if len(r.trades) != dayTrades || r.trades[0].id != dayFirstID || r.lastID() != dayLastID {
+func TestTradingADay(t *testing.T) {
+	// The price rises most of the day. At full speed, buy orders can arrive too late to fill.
+	r := record(t, []exchangetest.Day{exchangetest.FirstDay}, "lockstep")
+	if len(r.trades) != exchangetest.FirstDayTrades || r.trades[0].id != exchangetest.FirstID || r.lastID() != exchangetest.FirstDayLastID {
 		t.Fatalf("the dump has %d trades from %d to %d", len(r.trades), r.trades[0].id, r.lastID())
 	}
 	r.finish()
@@ -160,15 +155,15 @@ func TestKillingTheNodeLosesNothingAndSendsNothingTwice(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name   string
-		days   []string
+		days   []exchangetest.Day
 		kills  int
 		missed int64
 		seed   uint64
 	}{
 		// Two days contain a finished candle of 1440 minutes.
-		{"while the replay waits", []string{exchangetest.FirstDay, exchangetest.SecondDay}, 3, 0, 1},
+		{"while the replay waits", []exchangetest.Day{exchangetest.FirstDay, exchangetest.SecondDay}, 3, 0, 1},
 		// The node misses more trades than a trader's queue holds.
-		{"while the replay continues", []string{exchangetest.FirstDay}, 2, 500, 2},
+		{"while the replay continues", []exchangetest.Day{exchangetest.FirstDay}, 2, 500, 2},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -195,7 +190,7 @@ func TestKillingTheExchangeLosesNothing(t *testing.T) {
 	t.Parallel()
 	// At full speed the replay could end before the trader knows the outcome of its orders. At this speed a
 	// day takes 18 s.
-	r := record(t, []string{exchangetest.FirstDay}, "4800", "--data-dir", t.TempDir())
+	r := record(t, []exchangetest.Day{exchangetest.FirstDay}, "4800", "--data-dir", t.TempDir())
 	random := rand.New(rand.NewPCG(3, 0))
 	for i := range 2 {
 		after := r.trades[i*2000+random.IntN(2000)].id
@@ -210,7 +205,7 @@ func TestKillingTheExchangeLosesNothing(t *testing.T) {
 func TestCtrlCStopsNodeAndExchangeGracefully(t *testing.T) {
 	for _, order := range []string{"node first", "exchange first"} {
 		t.Run(order, func(t *testing.T) {
-			r := record(t, []string{exchangetest.FirstDay}, "2000")
+			r := record(t, []exchangetest.Day{exchangetest.FirstDay}, "2000")
 			eventually(t, "trades", func() bool { return r.passed(r.trades[100].id) })
 			processes := []*daemon{r.node.daemon, r.market.daemon}
 			if order == "exchange first" {

@@ -23,7 +23,7 @@ const stopTime = 5 * time.Second
 // TestNodeStopsWhileScriptsCompute also deletes a backtest whose script computes, so that the next one runs.
 func TestNodeStopsWhileScriptsCompute(t *testing.T) {
 	const endless = "    while True: 1 in zeros\n" // few steps that take long
-	r := record(t, []string{exchangetest.FirstDay}, "2000")
+	r := record(t, []exchangetest.Day{exchangetest.FirstDay}, "2000")
 	n := r.node
 	eventually(t, "trades of some minutes", func() bool { return r.passed(r.trades[500].id) })
 	for _, name := range []string{"deleted", "tested", "traded"} {

@@ -91,10 +91,10 @@ func TestExchangePublishesItsLimitOfMarketOrders(t *testing.T) {
 }
 
 func TestExchangeReadsAnInfoFile(t *testing.T) {
-	info := exchangetest.Recorded(t, exchangetest.Info2021)
+	info := exchangetest.Info2021.File(t)
 	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--exchange-info", info, "--symbols", "XRPETH")
-	if n := x.Await("simulated exchange listening")["symbols"]; n != 1505.0 {
-		t.Errorf("%v symbols, want 1505", n)
+	if n := x.Await("simulated exchange listening")["symbols"]; n != 1500.0 {
+		t.Errorf("%v symbols, want 1500", n)
 	}
 }
 

@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/backtest"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
@@ -22,24 +20,21 @@ import (
 
 const documentation, directory = "../../../docs/strategies/", "../../../strategy/script/examples/"
 
-// The examples have no errors, and trade on the recorded days as their page says.
+// The examples have no errors, and open and close positions on two days.
 func TestExamples(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
 	}
-	page, err := os.ReadFile(documentation + "examples.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	trades := recorded(t)
+	trades := exchangetest.Trades(exchangetest.FirstDay, exchangetest.SecondDay)
 	for _, tt := range []struct {
 		name   string
 		params strategy.Params
+		want   string
 	}{
-		{"breakout", nil},
-		{"bollinger", nil},
-		{"btc_filter", nil},
-		{"rotation", strategy.Params{"period": decimal.New(6, 0)}}, // the recorded days are short
+		{"breakout", nil, "2 closed, 1 won, 4.50 %"},
+		{"bollinger", nil, "4 closed, 3 won, 0.65 %"},
+		{"btc_filter", nil, "3 closed, 0 won, -1.77 %"},
+		{"rotation", strategy.Params{"period": decimal.New(6, 0)}, "3 closed, 3 won, 1.73 %"}, // two days are short
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			path := directory + tt.name + ".star"
@@ -66,9 +61,9 @@ func TestExamples(t *testing.T) {
 			if r.Cycles < 2 || r.Refused > 0 {
 				t.Errorf("%d positions closed, %d orders refused (%s), want at least 2 and 0", r.Cycles, r.Refused, r.LastRefusal)
 			}
-			row := fmt.Sprintf("| %s | %d | %d | %s %% |\n", tt.name, r.Cycles, r.Won, r.ProfitShare.Shift(2).StringFixed(2))
-			if !strings.Contains(string(page), row) {
-				t.Errorf("examples.md does not have the line\n%s", row)
+			got := fmt.Sprintf("%d closed, %d won, %s %%", r.Cycles, r.Won, r.ProfitShare.Shift(2).StringFixed(2))
+			if got != tt.want {
+				t.Errorf("%s, want %s", got, tt.want)
 			}
 		})
 	}
@@ -77,27 +72,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// recorded returns the trades of two recorded days.
-func recorded(t *testing.T) []exchange.Trade {
-	t.Helper()
-	var trades []exchange.Trade
-	for _, day := range []string{exchangetest.FirstDay, exchangetest.SecondDay} {
-		r, err := dump.Open(exchangetest.Recorded(t, day), dump.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer r.Close()
-		for batch, err := range r.Batches() {
-			if err != nil {
-				t.Fatal(err)
-			}
-			trades = append(trades, batch...)
-		}
-	}
-	return trades
-}
-
-// otherSymbols returns candles of any symbol for a backtest. Only XRPETH is recorded, so each symbol has the
+// otherSymbols returns candles of any symbol for a backtest. Only XRPETH has trades, so each symbol has the
 // prices that XRPETH had some hours before or after, in a circle.
 func otherSymbols(trades []exchange.Trade) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
 	const hour = 3_600_000_000

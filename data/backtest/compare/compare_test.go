@@ -1,7 +1,6 @@
 package compare_test
 
 import (
-	"io"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -9,7 +8,6 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/compare"
 	"hedgehog/data/backtest/compare/comparetest"
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
@@ -19,27 +17,6 @@ import (
 )
 
 func d(s string) decimal.Decimal { return decimal.RequireFromString(s) }
-
-// recorded returns the trades of a recorded day.
-func recorded(t *testing.T) []exchange.Trade {
-	t.Helper()
-	r, err := dump.Open(exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	var trades []exchange.Trade
-	for {
-		trade, err := r.NextTrade()
-		if err == io.EOF {
-			return trades
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		trades = append(trades, trade)
-	}
-}
 
 func config(t *testing.T, definition *strategy.Definition, params strategy.Params) backtest.Config {
 	t.Helper()
@@ -63,7 +40,7 @@ func run(t *testing.T, c backtest.Config, positions []*strategy.Position, trades
 
 // The trades begin before the book was traded.
 func TestSameDecisions(t *testing.T) {
-	trades := recorded(t)
+	trades := exchangetest.Trades(exchangetest.FirstDay)
 	for name, c := range map[string]backtest.Config{
 		"naive": config(t, &naive.Definition, strategy.Params{"profit_target": d("0.001")}),
 		"trend": config(t, &trend.Definition, strategy.Params{"minutes": d("1"), "fast": d("3"), "slow": d("8")}),
@@ -78,7 +55,7 @@ func TestSameDecisions(t *testing.T) {
 }
 
 func TestFirstDecisionThatDiffers(t *testing.T) {
-	trades := recorded(t)
+	trades := exchangetest.Trades(exchangetest.FirstDay)
 	c := config(t, &naive.Definition, strategy.Params{"profit_target": d("0.001")})
 	positions := comparetest.Trade(t, c, trades)
 	changed := c

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -88,20 +87,10 @@ func wantInfo(tb failer, got, want exchange.ExchangeInfo) {
 	}
 }
 
-// recorded returns an exchange info document of 2021.
-func recorded(tb testing.TB) []byte {
-	tb.Helper()
-	document, err := os.ReadFile(exchangetest.Recorded(tb, exchangetest.Info2021))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return document
-}
-
 func TestParseExchangeInfoOf2021(t *testing.T) {
-	info := mustParse(t, recorded(t))
-	if len(info.Symbols) != 1505 || info.ServerTime != 1623931119196000 {
-		t.Errorf("%d symbols at %d, want 1505 at 1623931119196000", len(info.Symbols), info.ServerTime)
+	info := mustParse(t, exchangetest.Info2021.JSON())
+	if len(info.Symbols) != 1500 || info.ServerTime != 1622505600123000 {
+		t.Errorf("%d symbols at %d, want 1500 at 1622505600123000", len(info.Symbols), info.ServerTime)
 	}
 	limits := []exchange.RateLimit{
 		{Type: "REQUEST_WEIGHT", Interval: "MINUTE", IntervalNum: 1, Limit: 1200},
@@ -120,7 +109,7 @@ func TestParseExchangeInfoOf2021(t *testing.T) {
 		Filters: exchange.Filters{
 			MinPrice: amount("0.00000001"), MaxPrice: amount("1000"), TickSize: amount("0.00000001"),
 			MinQuantity: amount("1"), MaxQuantity: amount("90000000"), StepSize: amount("1"),
-			MarketMaxQuantity: amount("642515.03194444"),
+			MarketMaxQuantity: amount("1626783.47867656"),
 			NotionalFilter:    "MIN_NOTIONAL", MinNotional: amount("0.005"), ApplyMinToMarket: true,
 			PercentPriceFilter: "PERCENT_PRICE", BidMultiplierUp: amount("5"), BidMultiplierDown: amount("0.2"),
 			AskMultiplierUp: amount("5"), AskMultiplierDown: amount("0.2"), AvgPriceMinutes: 5, MaxNumOrders: 200, MaxNumAlgoOrders: 5,
@@ -170,15 +159,11 @@ func TestParseCurrentFilters(t *testing.T) {
 }
 
 func TestParseExchangeInfoOf2026WithNonASCIINames(t *testing.T) {
-	document, err := os.ReadFile(exchangetest.Recorded(t, exchangetest.Info2026))
-	if err != nil {
-		t.Fatal(err)
-	}
-	info := mustParse(t, document)
+	info := mustParse(t, exchangetest.Info2026.JSON())
 	if len(info.Symbols) != 625 || len(info.Skipped) != 0 {
 		t.Errorf("%d symbols read and %v skipped, want 625 and none", len(info.Symbols), info.Skipped)
 	}
-	for _, name := range []string{"BTCUSDT", "币安人生USDT", "这是测试币456"} {
+	for _, name := range []string{"BTCUSDT", "刺猬币USDT", "测试币789"} {
 		if s, err := info.Symbol(name); err != nil || s.Filters.TickSize.IsZero() {
 			t.Errorf("%s: tick size %s, %v", name, s.Filters.TickSize, err)
 		}

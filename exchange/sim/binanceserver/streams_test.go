@@ -15,7 +15,6 @@ import (
 
 	"github.com/gorilla/websocket"
 
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
@@ -410,17 +409,11 @@ func TestIdleConnectionDelaysTheEndByTwoSecondsAtMost(t *testing.T) {
 	})
 }
 
-func TestRecordedDayIsStreamedCompletely(t *testing.T) {
-	const first, last = 13519807, 13525735
+func TestDayIsStreamedCompletely(t *testing.T) {
 	f := open(t, options{})
 	c := f.dial(t, "/ws/xrpeth@trade")
-	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = day.Close() })
-	replay := f.replayTrades(t, day.Events())
-	for id := first; id <= last; id++ {
+	replay := f.replayTrades(t, exchangetest.FirstDay.Events())
+	for id := exchangetest.FirstID; id <= exchangetest.FirstDayLastID; id++ {
 		if got := c.next(); !strings.Contains(got, fmt.Sprintf(`"t":%d,`, id)) {
 			t.Fatalf("trade %d is %s", id, got)
 		}

@@ -20,20 +20,20 @@ import (
 	"hedgehog/storage/market"
 )
 
-// The recorded day of trades.
+// The replayed day of trades.
 const (
-	dumpFirstID = 13519807
-	dumpLastID  = 13525735
-	dumpTrades  = dumpLastID - dumpFirstID + 1
+	dumpFirstID = exchangetest.FirstID
+	dumpLastID  = exchangetest.FirstDayLastID
+	dumpTrades  = exchangetest.FirstDayTrades
 	dumpSymbol  = "XRPETH"
 	// minCycles is the minimum number of cycles, even if the trader lags far behind the replay.
 	minCycles = 1
 )
 
-// newRecordedExchange serves an exchange that replays the recorded day in two seconds.
-func newRecordedExchange(t *testing.T) *testExchange {
+// newReplayingExchange serves an exchange that replays a day in two seconds.
+func newReplayingExchange(t *testing.T) *testExchange {
 	t.Helper()
-	day, err := dump.OpenContext(t.Context(), exchangetest.Recorded(t, exchangetest.FirstDay), dump.Options{})
+	day, err := dump.OpenContext(t.Context(), exchangetest.FirstDay.File(t), dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,13 +132,13 @@ func candlesOf(trades []exchange.TradeEvent, minutes int) []exchange.Candle {
 	return candles[:len(candles)-1]
 }
 
-func TestRecordedDayIsStoredAndTradedCompletely(t *testing.T) {
+func TestDayIsStoredAndTradedCompletely(t *testing.T) {
 	t.Parallel()
-	m := newRecordedExchange(t)
+	m := newReplayingExchange(t)
 	dir := t.TempDir()
 	n := startNode(t, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
 	n.mustChange(t, dumpSymbol, allPartsWith(`"budget":"10","params":{"profit_target":"0.001","buy_down_interval":"0.0005"}`))
-	waitFor(t, "the end of the recorded day", func() (api.SymbolStatus, bool) {
+	waitFor(t, "the end of the day", func() (api.SymbolStatus, bool) {
 		s, err := n.Status(t.Context())
 		if err != nil || len(s.Symbols) == 0 {
 			return api.SymbolStatus{}, false
@@ -171,7 +171,7 @@ func waitForOrders(t *testing.T, n *testNode, m *testExchange) {
 	})
 }
 
-// checkStored compares the stored rows with the recorded trades and the exchange's journal.
+// checkStored compares the stored rows with the replayed trades and the exchange's journal.
 func checkStored(t *testing.T, m *testExchange, dir string) {
 	t.Helper()
 	db, err := storage.Open(t.Context(), filepath.Join(dir, "hedgehog.db"))
