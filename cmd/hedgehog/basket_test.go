@@ -1,4 +1,4 @@
-package basket_test
+package main_test
 
 import (
 	"slices"
@@ -14,9 +14,7 @@ import (
 	"hedgehog/strategy"
 )
 
-func TestMain(m *testing.M) { programtest.Main(m) }
-
-func trend() api.Basket {
+func trendBasket() api.Basket {
 	d := decimal.RequireFromString
 	book := strategy.DefaultSettings("trend")
 	book.Status, book.Basket, book.Budget, book.StopLoss = strategy.On, true, d("500"), d("0.1")
@@ -41,9 +39,9 @@ func trend() api.Basket {
 
 func TestBasketShowsWhoWaitsAndWhoIsNotIn(t *testing.T) {
 	node := commandtest.NewNode(t)
-	node.Answers["/api/v1/baskets"] = []api.Basket{trend()}
-	commandtest.CheckGolden(t, "all", programtest.MustRun(t, "basket", "--node", node.URL))
-	commandtest.CheckGolden(t, "one", programtest.MustRun(t, "basket", "trend", "--node", node.URL))
+	node.Answers["/api/v1/baskets"] = []api.Basket{trendBasket()}
+	commandtest.CheckGolden(t, "basket/all", programtest.MustRun(t, "basket", "--node", node.URL))
+	commandtest.CheckGolden(t, "basket/one", programtest.MustRun(t, "basket", "trend", "--node", node.URL))
 	if got := programtest.MustRun(t, "basket", "--json", "--node", node.URL); !strings.Contains(got, `"state": "waiting"`) {
 		t.Errorf("JSON: %s", got)
 	}
@@ -64,7 +62,7 @@ func TestStartSendsOnlyWhatIsGivenAndWaitsForTheMembers(t *testing.T) {
 	} {
 		node, choosing := commandtest.NewNode(t), api.Basket{Name: "trend", Choosing: true}
 		node.Answers["POST /api/v1/baskets/{name}/start"] = choosing
-		node.Answers["/api/v1/baskets"] = commandtest.InTurn([]api.Basket{choosing}, []api.Basket{trend()})
+		node.Answers["/api/v1/baskets"] = commandtest.InTurn([]api.Basket{choosing}, []api.Basket{trendBasket()})
 		r := programtest.Run(t.Context(), append([]string{"basket", "start", "--node", node.URL}, tt.args...)...)
 		if want := []string{"POST /api/v1/baskets/trend/start " + tt.want}; !slices.Equal(node.Changes, want) || r.Code != program.ExitOK || !strings.Contains(r.Stdout, "BTCUSDT") {
 			t.Errorf("%q sends %q and ends with %+v, want %q and the members", tt.args, node.Changes, r, want)
@@ -72,7 +70,7 @@ func TestStartSendsOnlyWhatIsGivenAndWaitsForTheMembers(t *testing.T) {
 	}
 }
 
-func TestStop(t *testing.T) {
+func TestBasketStop(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Answers["POST /api/v1/baskets/{name}/stop"] = api.Basket{Name: "trend", Status: api.BasketStopping}
 	said := programtest.MustRun(t, "basket", "stop", "trend", "--node", node.URL)
@@ -83,7 +81,7 @@ func TestStop(t *testing.T) {
 }
 
 func TestStatusShowsBaskets(t *testing.T) {
-	node, b := commandtest.NewNode(t), trend()
+	node, b := commandtest.NewNode(t), trendBasket()
 	node.Answers["/api/v1/baskets"] = []api.Basket{b}
 	node.Status = []api.Status{{Symbols: []api.SymbolStatus{{Settings: api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{b.Book}}}}}}
 	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend on, 2 of 2 places") {

@@ -1,4 +1,4 @@
-package doctor_test
+package main_test
 
 import (
 	"encoding/json"
@@ -19,8 +19,6 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
 )
-
-func TestMain(m *testing.M) { programtest.Main(m) }
 
 // finding is an element of the JSON output.
 type finding struct{ Check, Status, Text string }
@@ -69,7 +67,7 @@ func port(from, to, port string, open bool) api.PortCheck {
 	return api.PortCheck{From: from, To: to, Port: port, Address: "192.0.2." + to[1:] + ":7946", Open: open}
 }
 
-func TestOutput(t *testing.T) {
+func TestDoctorOutput(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -97,7 +95,7 @@ func TestOutput(t *testing.T) {
 			if r.Code != test.code {
 				t.Errorf("exit code %d, want %d; errors %q", r.Code, test.code, r.Stderr)
 			}
-			commandtest.CheckGolden(t, test.golden, space.ReplaceAllString(figures.Replace(r.Stdout), "N GB"))
+			commandtest.CheckGolden(t, "doctor/"+test.golden, space.ReplaceAllString(figures.Replace(r.Stdout), "N GB"))
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package strategy_test
+package main_test
 
 import (
 	"context"
@@ -18,10 +18,10 @@ import (
 	"hedgehog/strategy/script"
 )
 
-const documentation, directory = "../../../docs/strategies/", "../../../strategy/script/examples/"
+const documentation, directory = "../../docs/strategies/", "../../strategy/script/examples/"
 
 // The examples have no errors, and open and close positions on two days.
-func TestExamples(t *testing.T) {
+func TestStrategyExamples(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
 	}

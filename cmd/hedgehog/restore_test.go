@@ -1,4 +1,4 @@
-package restore_test
+package main_test
 
 import (
 	"os"
@@ -10,7 +10,6 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
-	"hedgehog/cmd/hedgehog/restore"
 	"hedgehog/node/backup"
 )
 
@@ -63,7 +62,12 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 			t.Errorf("it says %q, want %q in it", said, want)
 		}
 	}
-	var done restore.Restoration
+	var done struct {
+		Restored       bool
+		WrittenBy      string `json:"written_by"`
+		Node, Exchange string
+		Trading        int
+	}
 	commandtest.MustDecode(t, programtest.MustRun(t, append(args, "--yes", "--json")...), &done)
 	if !done.Restored || done.WrittenBy != "n1" || done.Node != "n2" || done.Trading != 1 || done.Exchange != "sim" {
 		t.Errorf("restored %+v", done)

@@ -1,4 +1,4 @@
-package strategy_test
+package main_test
 
 import (
 	"os"
@@ -20,7 +20,7 @@ func TestNewStrategyHasNoErrorsAndTrades(t *testing.T) {
 		output = programtest.MustRun(t, "strategy", "new", "cross") + programtest.MustRun(t, "strategy", "check", "cross.star")
 		programtest.CheckFailure(t, programtest.Run(t.Context(), "strategy", "new", "cross"), program.ExitFailure, "cross.star exists already: choose another name")
 	})
-	commandtest.CheckGolden(t, "new", output)
+	commandtest.CheckGolden(t, "strategy/new", output)
 }
 
 func TestCheckFindsErrors(t *testing.T) {
@@ -87,7 +87,7 @@ func TestCheckPrintsNoFlood(t *testing.T) {
 	}
 }
 
-func TestOutput(t *testing.T) {
+func TestStrategyOutput(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Answers["/api/v1/strategies/cross"] = api.Strategy{Name: "cross@2", Summary: "Crosses", Source: "def decide(m): pass\n", AddedUS: commandtest.Noon}
 	node.Answers["/api/v1/strategies/trend"] = api.Strategy{Name: "trend", Summary: trend.Definition.Summary, Params: trend.Definition.Params}
@@ -95,7 +95,7 @@ func TestOutput(t *testing.T) {
 		{"list", "strategy list"}, {"show", "strategy show trend"}, {"show_script", "strategy show cross"},
 	} {
 		args := append(strings.Fields(test.args), "--node", node.URL)
-		commandtest.CheckGolden(t, test.golden, programtest.MustRun(t, args...))
+		commandtest.CheckGolden(t, "strategy/"+test.golden, programtest.MustRun(t, args...))
 	}
 }
 

@@ -1,4 +1,4 @@
-package alerts_test
+package main_test
 
 import (
 	"io"
@@ -94,7 +94,7 @@ func TestChatsThatHaveWrittenToTheBotAreShown(t *testing.T) {
 	}
 }
 
-func TestWrongFlags(t *testing.T) {
+func TestAlertsWrongFlags(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"", "nothing to test: set HEDGEHOG_TELEGRAM_TOKEN, HEDGEHOG_ALERT_URLS or HEDGEHOG_HEARTBEAT_URL"},
 		{"--telegram-chat anna", `--telegram-chat "anna": want the id of a chat, such as 123456789; send the bot a message to learn it`},

@@ -1,4 +1,4 @@
-package token_test
+package main_test
 
 import (
 	"context"
@@ -97,7 +97,7 @@ func TestListAndRevokeTokens(t *testing.T) {
 		t.Errorf("printed %q, want that there are none", got)
 	}
 	n.tokens = []api.Token{{Name: "guest", Role: "trade", CreatedUS: commandtest.Noon, ExpiresUS: commandtest.Noon + exchange.Micros(time.Hour/time.Microsecond)}, {Name: "root", Role: "admin", CreatedUS: commandtest.Noon}}
-	commandtest.CheckGolden(t, "token_list", programtest.MustRun(t, "token", "list"))
+	commandtest.CheckGolden(t, "token/token_list", programtest.MustRun(t, "token", "list"))
 	if got := programtest.MustRun(t, "token", "revoke", "guest"); n.revoked != "guest" || got != "token guest revoked\n" {
 		t.Errorf("revoked %q, printed %q", n.revoked, got)
 	}
@@ -146,7 +146,7 @@ func TestCommandsSendTheirToken(t *testing.T) {
 	}
 }
 
-func TestUsageErrors(t *testing.T) {
+func TestTokenUsageErrors(t *testing.T) {
 	for _, test := range []struct{ args, says string }{
 		{"token create", "no name given"},
 		{"token create a b --role read", "want one name"},

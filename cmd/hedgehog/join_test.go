@@ -1,4 +1,4 @@
-package join_test
+package main_test
 
 import (
 	"net"

@@ -1,4 +1,4 @@
-package trade_test
+package main_test
 
 import (
 	"slices"
@@ -183,11 +183,11 @@ func TestStopWaitsAndSaysWhatItLeaves(t *testing.T) {
 	positions := []*api.Position{held("grid", 3), held("naive", 8)}
 	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = positions
 
-	commandtest.CheckGolden(t, "stop_book", programtest.MustRun(t, "trade", "stop", "XRPETH", "--book", "grid"))
+	commandtest.CheckGolden(t, "trade/stop_book", programtest.MustRun(t, "trade", "stop", "XRPETH", "--book", "grid"))
 	if b := node.Settings["XRPETH"].Books; b[0].Status != strategy.Off || b[1].Status != strategy.On {
 		t.Errorf("after the stop of grid: %+v", b)
 	}
-	commandtest.CheckGolden(t, "stop", programtest.MustRun(t, "trade", "stop", "XRPETH"))
+	commandtest.CheckGolden(t, "trade/stop", programtest.MustRun(t, "trade", "stop", "XRPETH"))
 	if b := node.Settings["XRPETH"].Books; b[0].Status != strategy.Off || b[1].Status != strategy.Off {
 		t.Errorf("after the stop of all: %+v", b)
 	}
@@ -262,7 +262,7 @@ func TestCommandContinuesAfterAFailedSymbol(t *testing.T) {
 	}
 }
 
-func TestOutput(t *testing.T) {
+func TestTradeOutput(t *testing.T) {
 	node := commandtest.NewNode(t)
 	ended, stopped := held("naive", 1), held("grid", 2)
 	ended.End, ended.Income, ended.Orders = commandtest.Noon+60_000_000, decimal.RequireFromString("1.9802"), nil
@@ -301,7 +301,7 @@ func TestOutput(t *testing.T) {
 		t.Run(test.golden, func(t *testing.T) {
 			node.Settings["XRPETH"] = test.settings
 			args := append(strings.Fields(test.args), "--node", node.URL)
-			commandtest.CheckGolden(t, test.golden, programtest.MustRun(t, args...))
+			commandtest.CheckGolden(t, "trade/"+test.golden, programtest.MustRun(t, args...))
 		})
 	}
 }

@@ -1,4 +1,4 @@
-package drill_test
+package main_test
 
 import (
 	"net/http"
@@ -18,8 +18,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
-
-func TestMain(m *testing.M) { programtest.Main(m) }
 
 // newCluster returns a fake node of a cluster in which n1 runs XRPETH until it is killed, and n3 after that.
 // It has stored trades with the ids.
@@ -71,7 +69,7 @@ func TestDrill(t *testing.T) {
 	if r.Code != program.ExitOK {
 		t.Fatalf("exit code %d, errors %q", r.Code, r.Stderr)
 	}
-	commandtest.CheckGolden(t, "drill", regexp.MustCompile(`[\d.]+ s\b`).ReplaceAllString(r.Stdout, "N s"))
+	commandtest.CheckGolden(t, "drill/drill", regexp.MustCompile(`[\d.]+ s\b`).ReplaceAllString(r.Stdout, "N s"))
 	if want := `POST /api/v1/drill {"node":"n1"}`; !slices.Contains(node.Changes, want) {
 		t.Errorf("requests %q, want %s", node.Changes, want)
 	}

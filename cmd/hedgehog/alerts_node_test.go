@@ -1,4 +1,4 @@
-package alerts_test
+package main_test
 
 import (
 	"slices"

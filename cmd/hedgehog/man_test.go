@@ -1,4 +1,4 @@
-package man_test
+package main_test
 
 import (
 	"io"
@@ -16,7 +16,7 @@ func TestManualPage(t *testing.T) {
 	version := program.NewApp(io.Discard, io.Discard).Version
 	for _, command := range []string{"trade", "version"} { // with and without subcommands
 		page := programtest.MustRun(t, "man", command)
-		commandtest.CheckGolden(t, "man_"+command, strings.Replace(page, `"hedgehog `+version+`"`, `"hedgehog VERSION"`, 1))
+		commandtest.CheckGolden(t, "man/man_"+command, strings.Replace(page, `"hedgehog `+version+`"`, `"hedgehog VERSION"`, 1))
 	}
 }
 

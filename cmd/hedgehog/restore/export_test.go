@@ -1,4 +1,0 @@
-package restore
-
-// Restoration is the output of restore.
-type Restoration = restoration
