@@ -14,8 +14,8 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/baskets"
 	"hedgehog/node/member"
-	"hedgehog/node/parts"
 	"hedgehog/node/symbols"
+	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
@@ -29,7 +29,7 @@ type Baskets struct {
 	db       *replicated.DB
 	member   *member.Member
 	symbols  *symbols.Registry
-	parts    *parts.Runner
+	books    *trading.Books
 	client   exchange.Client
 	settings *Settings
 	log      *slog.Logger
@@ -168,7 +168,7 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 // fitsAny returns an error if there are symbols, and a book could trade none of them.
 func (bs *Baskets) fitsAny(ctx context.Context, d *strategy.Definition, book strategy.Settings, symbols []exchange.Symbol) (failed error) {
 	for _, s := range symbols {
-		market, err := bs.parts.Market(ctx, s.Name)
+		market, err := bs.books.Market(ctx, s.Name)
 		if err == nil {
 			_, err = d.Instance(book, market)
 		}
@@ -182,7 +182,7 @@ func (bs *Baskets) fitsAny(ctx context.Context, d *strategy.Definition, book str
 
 // ChooseMembers chooses the members of the baskets until ctx ends. It runs on the leader.
 func (bs *Baskets) ChooseMembers(ctx context.Context) error {
-	from := baskets.Exchange{Now: bs.exchangeTime, Symbols: bs.symbols.All, Candles: bs.client.Candles, Account: bs.parts.Account}
+	from := baskets.Exchange{Now: bs.exchangeTime, Symbols: bs.symbols.All, Candles: bs.client.Candles, Account: bs.books.Account.Recent}
 	return baskets.New(bs.db, bs.member, from, bs.log).Run(ctx)
 }
 

@@ -9,8 +9,8 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/node/parts"
 	"hedgehog/node/symbols"
+	"hedgehog/node/trading"
 	"hedgehog/node/unclaimed"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -30,7 +30,8 @@ type Claims struct {
 	db        *replicated.DB
 	member    *member.Member
 	symbols   *symbols.Registry
-	parts     *parts.Runner
+	books     *trading.Books
+	risk      *trading.Risk
 	client    exchange.Client
 	unclaimed *unclaimed.Search // nil: the node has no API key
 	lost      *lostCoins
@@ -85,7 +86,7 @@ func (cs *Claims) claimHere(ctx context.Context, coins replicated.UnclaimedCoins
 		return api.Claim{}, err
 	}
 	if adopt || coins.Open > 0 { // then this node has its lease, and no stop-loss is cancelled in vain
-		if _, err := cs.parts.AwaitTrader(ctx, coins.Symbol, manual.Name); err != nil {
+		if _, err := cs.books.AwaitTrader(ctx, coins.Symbol, manual.Name); err != nil {
 			return api.Claim{}, err
 		}
 	}
@@ -127,7 +128,7 @@ func (cs *Claims) adopt(ctx context.Context, claim *api.Claim, bought exchange.M
 	if claim.Quantity.IsZero() {
 		return nil
 	}
-	t, err := cs.parts.AwaitTrader(ctx, claim.Symbol, manual.Name)
+	t, err := cs.books.AwaitTrader(ctx, claim.Symbol, manual.Name)
 	if err != nil {
 		return err
 	}

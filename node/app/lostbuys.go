@@ -81,7 +81,7 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 		}
 	}
 	if cs.unclaimed == nil {
-		reader := cs.parts.AccountReader()
+		reader := cs.risk.AccountReader()
 		if reader != "" && !cs.mayTrade && member.Caller(ctx) == "" {
 			ctx, cancel := context.WithTimeout(ctx, lostBuysTimeout+time.Second)
 			defer cancel()

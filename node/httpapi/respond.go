@@ -18,9 +18,9 @@ import (
 	"hedgehog/node/backtests"
 	"hedgehog/node/imports"
 	"hedgehog/node/member"
-	"hedgehog/node/parts"
 	"hedgehog/node/start"
 	"hedgehog/node/symbols"
+	"hedgehog/node/trading"
 	"hedgehog/node/worker"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -75,7 +75,7 @@ var statuses = []struct {
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
 	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange}},
 	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
-	{http.StatusConflict, []error{replicated.ErrConflict, replicated.ErrOlderPeer, parts.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
+	{http.StatusConflict, []error{replicated.ErrConflict, replicated.ErrOlderPeer, trading.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
 	{http.StatusServiceUnavailable, []error{member.ErrNotReady, symbols.ErrNoInfo}},
 }

@@ -2,7 +2,6 @@ package parts
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -70,17 +69,6 @@ func (r *Runner) copyOrdersPart() *part {
 	return &part{name: partCopyOrders, run: c.Run, release: sub.Close}
 }
 
-// storeClosed queues an order that a trader has closed for copyOrdersPart. While the order streams of all nodes are
-// interrupted, only the trader learns of the order, and the symbol can move on before ordersPart has read it.
-func (r *Runner) storeClosed(ctx context.Context, u *exchange.OrderUpdate) {
-	if u.Time == 0 {
-		return // Binance's cancel response has no creation time, and ordersPart would not add it later
-	}
-	if err := r.bus.Publish(ctx, bus.AccountOrders, u); err != nil {
-		r.log.Warn("closed order not stored", "symbol", u.Symbol, "order_id", u.ID, "error", err)
-	}
-}
-
 // wantedOrders is a collector.Store that drops the updates of symbols whose orders are not stored.
 type wantedOrders struct {
 	runner *Runner
@@ -111,42 +99,7 @@ func (r *Runner) ordersConnected() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, symbol := range slices.Sorted(maps.Keys(r.views)) { // the simulation needs an order
-		v := r.views[symbol]
-		signal(v.missedOrders)
-		for _, t := range v.running() {
-			t.Reconcile()
-		}
+		signal(r.views[symbol].missedOrders)
+		r.books.Reconcile(symbol)
 	}
-}
-
-// openOrdersOf returns the exchange's open orders of a symbol, and when it was asked for them.
-func (r *Runner) openOrdersOf(ctx context.Context, symbol string) ([]exchange.Order, exchange.Micros, error) {
-	all, asOf, err := r.openOrders.get(ctx, symbol)
-	return all[symbol], asOf, err
-}
-
-// maxSingleRequests is the number of requests for the open orders of single symbols that cost less of
-// the rate limit than one for those of all symbols.
-const maxSingleRequests = 13
-
-// fetchOpenOrders returns the open orders by symbol, at least those of the given symbols.
-func (r *Runner) fetchOpenOrders(ctx context.Context, symbols []string) (map[string][]exchange.Order, error) {
-	slices.Sort(symbols)
-	if symbols = slices.Compact(symbols); len(symbols) > maxSingleRequests {
-		symbols = []string{""} // all
-	}
-	bySymbol := make(map[string][]exchange.Order)
-	for _, symbol := range symbols {
-		orders, err := r.client.OpenOrders(ctx, symbol)
-		if errors.Is(err, exchange.ErrUnknownSymbol) {
-			continue // delisted: it has none, and the others must not wait for it
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, o := range orders {
-			bySymbol[o.Symbol] = append(bySymbol[o.Symbol], o)
-		}
-	}
-	return bySymbol, nil
 }

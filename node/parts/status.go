@@ -1,13 +1,9 @@
 package parts
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"strings"
 
-	"hedgehog/cluster/lease"
-	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/metrics"
 	"hedgehog/node/trading"
@@ -38,9 +34,10 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	if v == nil {
 		return s
 	}
-	s.Log = v.log.latest()
+	books := r.books.Status(stored.Symbol)
+	s.Log = books.Log
 	s.Parts = slices.DeleteFunc(s.Parts, func(p api.PartStatus) bool { // of books that are off
-		_, runs := v.traders.Load(strings.TrimPrefix(p.Name, partTrade+" "))
+		runs := slices.ContainsFunc(books.Traders, func(t trading.Status) bool { return tradePartName(t.Book) == p.Name })
 		return isTradePart(p.Name) && !runs && p.LastError == ""
 	})
 	if streamer := v.streamer.Load(); streamer != nil {
@@ -53,10 +50,10 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 			s.LastPrice = &price
 		}
 	}
-	if v.recovering.Load() > 0 {
+	if books.Recovering {
 		s.TradingError = "trading begins about a minute after the cluster was recovered, in case the former one still trades"
 	}
-	for _, book := range v.books() {
+	for _, book := range books.Traders {
 		if book.Problem != "" {
 			s.TradingError = book.Book + ": " + book.Problem
 		}
@@ -65,26 +62,6 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		}
 	}
 	return s
-}
-
-// running returns the running traders, sorted by book.
-func (v *view) running() []*trading.Trader {
-	var all []*trading.Trader
-	v.traders.Range(func(_, t any) bool {
-		all = append(all, t.(*trading.Trader))
-		return true
-	})
-	slices.SortFunc(all, func(a, b *trading.Trader) int { return strings.Compare(a.Status().Book, b.Status().Book) })
-	return all
-}
-
-// books returns the status of the running traders, sorted by book.
-func (v *view) books() []trading.Status {
-	var all []trading.Status
-	for _, t := range v.running() {
-		all = append(all, t.Status())
-	}
-	return all
 }
 
 // Trades reports whether the status shows a trader.
@@ -138,62 +115,8 @@ func (r *Runner) Metrics(symbol string) metrics.Symbol {
 			s.Last = &last
 		}
 	}
-	for _, book := range v.books() {
+	for _, book := range r.books.Status(symbol).Traders {
 		s.Trading, s.LastOrderFailed = true, s.LastOrderFailed || book.Problem != ""
 	}
 	return s
-}
-
-// decided returns the function that a symbol's trader calls when it acts on a trade.
-func (r *Runner) decided(symbol string) func(tradeID int64) {
-	v := r.view(symbol)
-	return func(id int64) {
-		if a := v.arrivals.Load(); a != nil {
-			a.ObserveDecision(id)
-		}
-	}
-}
-
-// meteredClient is the exchange client with metrics of placed orders.
-type meteredClient struct {
-	exchange.Client
-	runner *Runner
-}
-
-// PlaceOrder places an order and counts its outcome.
-func (m meteredClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
-	sent := m.runner.config.Now()
-	update, err := m.Client.PlaceOrder(ctx, o)
-	m.runner.metrics.ObserveOrder(string(o.Side), outcomeOf(err), m.runner.config.Now().Sub(sent))
-	if errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance) {
-		m.runner.symbols.Refresh() // the rules may have changed
-	}
-	if (errors.Is(err, exchange.ErrUnauthorized) || errors.Is(err, exchange.ErrRestrictedLocation)) && m.runner.config.KeyRejected != nil {
-		m.runner.config.KeyRejected()
-	}
-	return update, err
-}
-
-// outcomeOf returns the outcome for an error of PlaceOrder.
-func outcomeOf(err error) metrics.Outcome {
-	var filter *exchange.FilterError
-	switch {
-	case err == nil:
-		return metrics.Placed
-	case errors.Is(err, exchange.ErrUnknownOutcome): // whatever else it wraps
-		return metrics.Unknown
-	case errors.Is(err, lease.ErrNoLease):
-		return metrics.NoLease
-	case errors.As(err, &filter):
-		return metrics.Filtered
-	case errors.Is(err, exchange.ErrOrderRejected), errors.Is(err, exchange.ErrDuplicateOrder),
-		errors.Is(err, exchange.ErrRestrictedLocation):
-		return metrics.Rejected
-	case errors.Is(err, exchange.ErrRateLimited):
-		return metrics.RateLimited
-	case errors.Is(err, exchange.ErrUnavailable):
-		return metrics.Unavailable
-	default:
-		return metrics.Failed
-	}
 }

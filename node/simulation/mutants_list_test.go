@@ -124,7 +124,7 @@ var mutants = mutanttest.Mutants{
 		{"storage/replicated/steps.go",
 			`case c.Revision != stored.Revision+1:`,
 			`case c.Revision != stored.Revision+1 && !MUTANT:`}},
-	"restarted trader does not supersede its earlier steps": {{"node/parts/trade.go",
+	"restarted trader does not supersede its earlier steps": {{"node/trading/trade.go",
 		`	if restarted {
 		open`,
 		`	if restarted && !MUTANT {
@@ -134,7 +134,7 @@ var mutants = mutanttest.Mutants{
 	t.loadCandles()`,
 		`	t.reconcile.Store(!MUTANT)
 	t.loadCandles()`}},
-	"traders are not told that their book is stopped": {{"node/parts/settings.go",
+	"traders are not told that their book is stopped": {{"node/trading/settings.go",
 		`range sortedBooks(changed.settings) {
 `,
 		`range sortedBooks(changed.settings) {
@@ -169,14 +169,14 @@ var mutants = mutanttest.Mutants{
 			}`}},
 
 	// The protection of positions. Package trader has the mutants that a single book shows.
-	"traders are not told of a halt": {{"node/parts/conditions.go",
+	"traders are not told of a halt": {{"node/trading/conditions.go",
 		`return c.halt == o.halt &&`,
 		`return (c.halt == o.halt || MUTANT) &&`}},
-	"buy orders stay open after a limit of losses": {{"node/parts/conditions.go",
+	"buy orders stay open after a limit of losses": {{"node/trading/conditions.go",
 		`if halt == strategy.NotHalted && c.lost[symbol] &&`,
-		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/parts/standing.go",
-		`if len(r.traded()) > 0 {`,
-		`if len(r.traded()) > 0 && !MUTANT {`}},
+		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/trading/standing.go",
+		`if len(r.markets.Traded()) > 0 {`,
+		`if len(r.markets.Traded()) > 0 && !MUTANT {`}},
 	"places for stops that other books free stay taken": {{"strategy/trader/others.go",
 		`if known && (before.ended || !ended) {`,
 		`if known && (before.ended || !ended || MUTANT) {`}},
@@ -288,7 +288,7 @@ var mutants = mutanttest.Mutants{
 // lastingMutants are the mutants that only runs with -lasting find. Each brings back a cause for which coins were not sold,
 // or bought without permission, and nobody was told.
 var lastingMutants = mutanttest.Mutants{
-	"lasting: order updates are trusted": {{"node/parts/evidence.go",
+	"lasting: order updates are trusted": {{"node/trading/evidence.go",
 		`if report != before && report.Has(audit.Orders, symbol, book) {`,
 		`if report != before && report.Has(audit.Orders, symbol, book) && !MUTANT {`}},
 	"lasting: exits wait for trades": {{"node/trading/price.go",
@@ -321,12 +321,12 @@ var lastingMutants = mutanttest.Mutants{
 	"lasting: rejected sale is not halved": {{"strategy/trader/parts.go",
 		`if !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) ||`,
 		`if MUTANT || !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) ||`}},
-	"lasting: lowered limit leaves buy orders": {{"node/parts/standing.go",
+	"lasting: lowered limit leaves buy orders": {{"node/trading/standing.go",
 		`v.start(ctx, revoked)`,
 		`if !MUTANT {
 				v.start(ctx, revoked)
 			}`}},
-	"lasting: lowered basket leaves buy orders": {{"node/parts/standing.go",
+	"lasting: lowered basket leaves buy orders": {{"node/trading/standing.go",
 		`for _, id := range b.Revoke(now, reasons) {`,
 		`if MUTANT && b.Settings().Basket {
 			return nil

@@ -133,13 +133,8 @@ func tradeOnPaper(t *testing.T, m *replayedMarket, c backtest.Config) (orders, f
 	})
 	sub := events.Subscribe(bus.Options{}, bus.TradeEvents(name), bus.Orders(name), bus.Settings(name), bus.Rules(name))
 	tr := trading.New(b, trading.Options{
-		Now: now,
-		OpenOrders: func(ctx context.Context) ([]exchange.Order, exchange.Micros, error) {
-			open, err := client.OpenOrders(ctx, name)
-			return open, now(), err
-		},
-		ReconcileEvery: 2 * time.Minute, Source: exchange.Live, StopTimeout: time.Second,
-	}, client, slowLog{m}, sub, slog.New(slog.DiscardHandler))
+		Now: now, ReconcileEvery: 2 * time.Minute, Source: exchange.Live, StopTimeout: time.Second,
+	}, host{client: client, market: b.Market(), now: now}, client, slowLog{m}, sub, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancelCause(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {

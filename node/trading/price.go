@@ -71,11 +71,11 @@ func (t *Trader) loadPrice() {
 // awaitRules reads the symbol's rules again if the book needs that before new settings replace its exits. If they cannot
 // be read, the known ones apply: the user's new stop matters more than a halt that is unlikely.
 func (t *Trader) awaitRules(now exchange.Micros, next *strategy.Settings) {
-	if t.options.Rules == nil || !t.book.AwaitRules(now, next) {
+	if !t.book.AwaitRules(now, next) {
 		return
 	}
 	t.call(func(ctx context.Context) func() {
-		rules, err := t.options.Rules(ctx)
+		rules, err := t.host.Rules(ctx)
 		return func() {
 			if err != nil {
 				rules = t.book.Market().Symbol

@@ -20,9 +20,7 @@ func (t *Trader) send(a trader.Action) {
 		t.book.SendFailed(t.options.Now(), o.ClientID, errEnding)
 		return
 	}
-	if t.options.OnOrder != nil {
-		t.options.OnOrder(t.tradeID)
-	}
+	t.host.Decided(t.tradeID)
 	join, done := t.sent.Next()
 	t.call(func(ctx context.Context) func() {
 		defer done()

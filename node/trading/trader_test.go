@@ -81,6 +81,35 @@ func (c slowClient) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exc
 	}
 }
 
+// host is a node with one book.
+type host struct {
+	client exchange.Exchange
+	market strategy.Market
+	now    func() exchange.Micros
+	fee    func(context.Context) decimal.Decimal // nil: that of market
+}
+
+func (h host) OpenOrders(ctx context.Context) ([]exchange.Order, exchange.Micros, error) {
+	asOf := h.now()
+	open, err := h.client.OpenOrders(ctx, h.market.Symbol.Name)
+	return open, asOf, err
+}
+
+func (h host) Fee(ctx context.Context) decimal.Decimal {
+	if h.fee == nil {
+		return h.market.Fee
+	}
+	return h.fee(ctx)
+}
+
+func (host) Balance(context.Context) (free, missing decimal.Decimal, err error) {
+	panic("the trader asks for the balance, although no sale has failed")
+}
+
+func (h host) Rules(context.Context) (exchange.Symbol, error) { return h.market.Symbol, nil }
+func (host) Decided(int64)                                    {}
+func (host) Refused(string)                                   {}
+
 // memoryLog is a replicated log in memory.
 type memoryLog struct {
 	mu    sync.Mutex
@@ -167,18 +196,12 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 		return exchange.MicrosOf(time.Now())
 	}
 	f.trader = trading.New(b, trading.Options{
-		Now: now,
-		OpenOrders: func(ctx context.Context) ([]exchange.Order, exchange.Micros, error) {
-			asOf := now()
-			open, err := f.client.OpenOrders(ctx, symbol.Name)
-			return open, asOf, err
-		},
-		Fee:            f.fee,
+		Now:            now,
 		ReconcileEvery: time.Minute,
 		ReconcileAfter: f.lateChanges,
 		Source:         exchange.Live,
 		StopTimeout:    time.Second,
-	}, f.client, f.log, sub, slog.New(slog.DiscardHandler))
+	}, host{f.client, b.Market(), now, f.fee}, f.client, f.log, sub, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancelCause(t.Context())
 	f.cancel = cancel
 	go func() {

@@ -1,4 +1,4 @@
-package parts
+package trading
 
 import (
 	"context"
@@ -59,10 +59,10 @@ func TestCoinsOfOneBookAreNoFreeMoneyForAnother(t *testing.T) {
 			t.Fatal(err, results)
 		}
 	}
-	r := newRunner()
-	r.db = db
+	r := &Risk{node: newNode()}
+	r.node.DB = db
 	for _, tt := range []struct{ owned, free int64 }{{5, 3}, {2, 0}, {1, 0}} { // 1: the account has less than the book holds
-		r.client = richExchange{free: map[string]int64{"BTC": tt.owned, "USDT": 100, "ETH": 4, "XRP": 7}}
+		r.node.Client = richExchange{free: map[string]int64{"BTC": tt.owned, "USDT": 100, "ETH": 4, "XRP": 7}}
 		balances, held, err := r.balances(t.Context())
 		if len(held) != 2 || !held["BTC"].Equal(decimal.NewFromInt(2)) || !held["ETH"].Equal(decimal.NewFromInt(1)) {
 			t.Errorf("books hold %v of the quote assets, want 2 BTC and 1 ETH", held)

@@ -1,6 +1,7 @@
-package parts
+package trading
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -32,19 +33,34 @@ func (c *clusterConditions) equal(o *clusterConditions) bool {
 }
 
 // setConditions takes the cluster's conditions, and has those of books published that differ from before. The caller
-// holds r.mu.
-func (r *Runner) setConditions(next clusterConditions) {
-	before := r.conditions
-	r.conditions = next
+// holds f.mu.
+func (f *SettingsFeed) setConditions(next clusterConditions) {
+	before := f.conditions
+	f.conditions = next
 	if before.equal(&next) {
 		return
 	}
-	for symbol, s := range r.settings {
+	for symbol, s := range f.settings {
 		for _, b := range s.Books {
 			if c := next.of(symbol, &b); c != before.of(symbol, &b) {
-				r.unpublished.conditions[bookKey{symbol, b.Book}] = c
+				f.unpublished.conditions[bookKey{symbol, b.Book}] = c
 			}
 		}
 	}
-	signal(r.notify)
+	signal(f.notify)
+}
+
+// followLosses tells the strategies when their quote asset has reached a limit of losses, and when that has ended. Otherwise
+// they would propose orders to the log for the rest of the day, and raise a problem for each symbol.
+func (f *SettingsFeed) followLosses(ctx context.Context) error {
+	lost, err := f.node.DB.Replicated.LostSymbols(ctx)
+	if err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	next := f.conditions
+	next.lost = lost
+	f.setConditions(next)
+	return nil
 }

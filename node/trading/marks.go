@@ -1,4 +1,4 @@
-package parts
+package trading
 
 import (
 	"context"
@@ -19,52 +19,65 @@ import (
 // prices that late.
 const marksPause = 9700 * time.Millisecond
 
+// Risk is a node's share in the risk limits: it reports the prices and balances that they need, and applies them to the
+// open orders of its books.
+type Risk struct {
+	node    *Node
+	books   *Books
+	markets Markets
+}
+
+// NewRisk returns the Risk of a node's books. ReportMarks and ApplyStandingRules have to run.
+func NewRisk(books *Books, markets Markets) *Risk {
+	return &Risk{node: books.node, books: books, markets: markets}
+}
+
 // ReportMarks reports the latest prices of the symbols that this node trades until ctx ends. One node also
 // reports the balances of the account.
-func (r *Runner) ReportMarks(ctx context.Context) error {
+func (r *Risk) ReportMarks(ctx context.Context) error {
 	for {
 		if err := exchange.Sleep(ctx, marksPause); err != nil {
 			return err
 		}
-		marks := replicated.MarksChange{Node: r.member.Name(), Time: r.exchangeTime(), Prices: r.tradedPrices()}
-		if r.config.MayTrade && r.AccountReader() == r.member.Name() {
+		marks := replicated.MarksChange{Node: r.node.Member.Name(), Time: r.node.exchangeTime(), Prices: r.tradedPrices()}
+		if r.node.MayTrade && r.AccountReader() == r.node.Member.Name() {
 			var unread, unpriced error
 			marks.Balances, marks.Held, unread = r.balances(ctx)
-			if r.member.Version() < replicated.EvidenceVersion {
+			if r.node.Member.Version() < replicated.EvidenceVersion {
 				marks.Held = nil
 			}
-			if r.member.Version() >= replicated.ProtectionVersion {
+			if r.node.Member.Version() >= replicated.ProtectionVersion {
 				marks.FeePrices, unpriced = r.feePrices(ctx)
 			}
 			if err := errors.Join(unread, unpriced); err != nil {
-				r.log.Debug("balances not read", "error", err)
+				r.node.Log.Debug("balances not read", "error", err)
 			}
 		}
 		if len(marks.Prices) > 0 || len(marks.Balances) > 0 {
-			if _, err := r.member.Propose(ctx, replicated.Command{Marks: &marks}); err != nil && ctx.Err() == nil {
-				r.log.Warn("prices and balances not reported", "error", err)
+			if _, err := r.node.Member.Propose(ctx, replicated.Command{Marks: &marks}); err != nil && ctx.Err() == nil {
+				r.node.Log.Warn("prices and balances not reported", "error", err)
 			}
 		}
 	}
 }
 
 // ReportHeld reports the balances now if books hold the quote asset of a symbol and the log does not know that yet.
-func (r *Runner) ReportHeld(ctx context.Context, symbol string) error {
-	rules, _, err := r.db.Market.Rules(ctx, symbol)
-	if err != nil || r.member.Version() < replicated.EvidenceVersion {
+func (r *Risk) ReportHeld(ctx context.Context, symbol string) error {
+	rules, _, err := r.node.DB.Market.Rules(ctx, symbol)
+	if err != nil || r.node.Member.Version() < replicated.EvidenceVersion {
 		return err
 	}
-	held, err := r.db.Holdings(ctx)
+	held, err := r.node.DB.Holdings(ctx)
 	if err != nil || held[rules.QuoteAsset].Sign() <= 0 {
 		return err
 	}
-	safety, err := r.db.Replicated.RiskState(ctx)
+	safety, err := r.node.DB.Replicated.RiskState(ctx)
 	if a := safety.Assets[rules.QuoteAsset]; err != nil || a != nil && a.Held.Sign() > 0 {
 		return err
 	}
-	marks := replicated.MarksChange{Node: r.member.Name(), Time: r.exchangeTime()}
+	marks := replicated.MarksChange{Node: r.node.Member.Name(), Time: r.node.exchangeTime()}
 	if marks.Balances, marks.Held, err = r.balances(ctx); err == nil && len(marks.Balances) > 0 {
-		_, err = r.member.Propose(ctx, replicated.Command{Marks: &marks})
+		_, err = r.node.Member.Propose(ctx, replicated.Command{Marks: &marks})
 	}
 	if err != nil {
 		return fmt.Errorf("compare the account's %s with what books hold: %w", rules.QuoteAsset, err)
@@ -73,13 +86,11 @@ func (r *Runner) ReportHeld(ctx context.Context, symbol string) error {
 }
 
 // tradedPrices returns the latest prices of the symbols with a trader on this node.
-func (r *Runner) tradedPrices() map[string]decimal.Decimal {
+func (r *Risk) tradedPrices() map[string]decimal.Decimal {
 	prices := make(map[string]decimal.Decimal)
-	for _, symbol := range r.traded() {
-		if s := r.view(symbol).streamer.Load(); s != nil {
-			if latest := s.LastTrade(); latest != nil {
-				prices[symbol] = latest.Price.Decimal()
-			}
+	for _, symbol := range r.markets.Traded() {
+		if latest := r.markets.LastTrade(symbol); latest != nil {
+			prices[symbol] = latest.Price.Decimal()
 		}
 	}
 	return prices
@@ -87,8 +98,8 @@ func (r *Runner) tradedPrices() map[string]decimal.Decimal {
 
 // AccountReader returns the node that reads the account for the whole cluster. It owns a symbol, so it has an
 // API key, which the leader may lack. If no symbol has an owner, it is the leader.
-func (r *Runner) AccountReader() string {
-	return accountReader(r.member.State(), r.member.Raft().Leader)
+func (r *Risk) AccountReader() string {
+	return accountReader(r.node.Member.State(), r.node.Member.Raft().Leader)
 }
 
 func accountReader(state *cluster.State, leader string) string {
@@ -103,22 +114,22 @@ func accountReader(state *cluster.State, leader string) string {
 
 // balances returns what the account has of each quote asset that is traded or that books hold, without what they hold of it,
 // and what they hold. Play money has no balances beside the books.
-func (r *Runner) balances(ctx context.Context) (balances, held map[string]decimal.Decimal, err error) {
-	safety, err := r.db.Replicated.RiskState(ctx)
+func (r *Risk) balances(ctx context.Context) (balances, held map[string]decimal.Decimal, err error) {
+	safety, err := r.node.DB.Replicated.RiskState(ctx)
 	if err != nil || len(safety.Assets) == 0 || safety.Account.Wallet != nil {
 		return nil, nil, err
 	}
-	account, err := r.client.Account(ctx)
+	account, err := r.node.Client.Account(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	if held, err = r.db.Holdings(ctx); err != nil {
+	if held, err = r.node.DB.Holdings(ctx); err != nil {
 		return nil, nil, err
 	}
 	maps.DeleteFunc(held, func(_ string, quantity decimal.Decimal) bool { return quantity.Sign() <= 0 })
 	var quotes []string
 	if len(held) > 0 {
-		if quotes, err = r.db.Market.QuoteAssets(ctx); err != nil {
+		if quotes, err = r.node.DB.Market.QuoteAssets(ctx); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -142,8 +153,8 @@ func (r *Runner) balances(ctx context.Context) (balances, held map[string]decima
 
 // feePrices returns the latest prices of the assets in which commissions were paid, by quote asset and asset. A price
 // that cannot be read stays as it was.
-func (r *Runner) feePrices(ctx context.Context) (map[string]map[string]decimal.Decimal, error) {
-	safety, err := r.db.Replicated.RiskState(ctx)
+func (r *Risk) feePrices(ctx context.Context) (map[string]map[string]decimal.Decimal, error) {
+	safety, err := r.node.DB.Replicated.RiskState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +162,7 @@ func (r *Runner) feePrices(ctx context.Context) (map[string]map[string]decimal.D
 	for quote, a := range safety.Assets {
 		prices := maps.Clone(a.FeePrices)
 		for asset := range a.Fees {
-			if candles, err := r.client.Candles(ctx, asset+quote, 1, 1); err == nil && len(candles) > 0 {
+			if candles, err := r.node.Client.Candles(ctx, asset+quote, 1, 1); err == nil && len(candles) > 0 {
 				if prices == nil {
 					prices = make(map[string]decimal.Decimal)
 				}

@@ -1,4 +1,4 @@
-package parts
+package trading
 
 import (
 	"context"
@@ -14,19 +14,19 @@ import (
 	"hedgehog/storage/replicated"
 )
 
-// newStoringRunner returns a Runner with a database, and a function that stores commission rates in it.
-func newStoringRunner(t *testing.T) (r *Runner, put func(exchange.Commission)) {
+// newStoringFees returns Fees with a database, and a function that stores commission rates in it.
+func newStoringFees(t *testing.T) (f *Fees, put func(exchange.Commission)) {
 	t.Helper()
 	db, err := storage.Open(t.Context(), filepath.Join(t.TempDir(), "hedgehog.db"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { db.Close() })
-	r, index := newRunner(), uint64(0)
-	r.db = db
-	return r, func(c exchange.Commission) {
+	f, index := newFees(newNode()), uint64(0)
+	f.node.DB = db
+	return f, func(c exchange.Commission) {
 		t.Helper()
-		command, err := replicated.Command{Commission: &replicated.Commission{Commission: c, ReadTime: exchange.MicrosOf(r.config.Now())}}.Encode()
+		command, err := replicated.Command{Commission: &replicated.Commission{Commission: c, ReadTime: exchange.MicrosOf(f.node.Now())}}.Encode()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,9 +38,9 @@ func newStoringRunner(t *testing.T) (r *Runner, put func(exchange.Commission)) {
 }
 
 func TestCommissionsAreReadOnceADay(t *testing.T) {
-	r, put := newStoringRunner(t)
+	f, put := newStoringFees(t)
 	now := time.Now()
-	r.config.Now = func() time.Time { return now }
+	f.node.Now = func() time.Time { return now }
 	read := func(symbol string) {
 		t.Helper()
 		put(exchange.Commission{Symbol: symbol})
@@ -48,7 +48,7 @@ func TestCommissionsAreReadOnceADay(t *testing.T) {
 	next := make(map[string]time.Time)
 	want := func(want string) {
 		t.Helper()
-		if got, err := r.outdatedCommission(t.Context(), []string{"A", "B"}, next); got != want || err != nil {
+		if got, err := f.outdatedCommission(t.Context(), []string{"A", "B"}, next); got != want || err != nil {
 			t.Errorf("outdated is %q, %v, want %q", got, err, want)
 		}
 	}
@@ -83,15 +83,15 @@ func (c commissions) Commission(ctx context.Context, symbol string) (exchange.Co
 
 // The rates of each new symbol were read for its trader, and again to store them.
 func TestRatesOfANewSymbolWereReadTwice(t *testing.T) {
-	r, now := newRunner(), time.Now()
-	r.config.Now = func() time.Time { return now }
+	f, now := newFees(newNode()), time.Now()
+	f.node.Now = func() time.Time { return now }
 	for _, step := range []struct {
 		after      time.Duration
 		rate, want int64
 	}{{0, 1, 1}, {time.Minute, 2, 1}, {commissionAge, 3, 3}} {
 		now = now.Add(step.after)
-		r.client = commissions{bySymbol: map[string]exchange.Commission{"A": {Standard: exchange.CommissionRates{Taker: decimal.New(step.rate, -3)}}}}
-		if got, err := r.readCommission(t.Context(), "A"); err != nil || !got.Highest().Equal(decimal.New(step.want, -3)) {
+		f.node.Client = commissions{bySymbol: map[string]exchange.Commission{"A": {Standard: exchange.CommissionRates{Taker: decimal.New(step.rate, -3)}}}}
+		if got, err := f.readCommission(t.Context(), "A"); err != nil || !got.Highest().Equal(decimal.New(step.want, -3)) {
 			t.Errorf("after %s the rate is %s, %v, want 0.00%d", step.after, got.Highest(), err, step.want)
 		}
 	}
@@ -106,14 +106,14 @@ func TestFeeIncludesSpecialRatesAndTaxes(t *testing.T) {
 		rates := func(symbol string) exchange.Commission {
 			return exchange.Commission{Symbol: symbol, Standard: rate(-3), Special: rate(-2), Tax: exchange.CommissionRates{Seller: decimal.New(1, -1)}}
 		}
-		r, put := newStoringRunner(t)
-		r.client = commissions{bySymbol: map[string]exchange.Commission{
+		f, put := newStoringFees(t)
+		f.node.Client = commissions{bySymbol: map[string]exchange.Commission{
 			"NEW": rates("NEW"), "BAD": {Standard: exchange.CommissionRates{Buyer: decimal.New(1, 0)}},
 		}}
 		put(rates("STORED"))
 		account := &exchange.Account{MakerCommission: decimal.New(1, -3), TakerCommission: decimal.New(2, -3)}
 		for symbol, want := range map[string]string{"STORED": "0.111", "NEW": "0.111", "UNKNOWN": "0.002", "BAD": "0.002"} {
-			if got := r.fee(t.Context(), symbol, account); got.String() != want {
+			if got := f.fee(t.Context(), symbol, account); got.String() != want {
 				t.Errorf("fee in %s is %s, want %s", symbol, got, want)
 			}
 		}

@@ -1,22 +1,26 @@
-package parts
+package trading
 
 import (
 	"hedgehog/exchange"
 	"hedgehog/strategy/audit"
 )
 
+// Evidence connects the check with the traders of a node. It implements check.Traders.
+type Evidence struct {
+	Books   *Books
+	Markets Markets
+}
+
 // Watches returns what this node knows of the symbols that it trades.
-func (r *Runner) Watches() map[string]audit.Watch {
+func (e Evidence) Watches() map[string]audit.Watch {
 	watches := make(map[string]audit.Watch)
-	for _, symbol := range r.traded() {
-		v, w := r.view(symbol), audit.Watch{Answered: make(map[string]exchange.Micros)}
-		w.Halted, _ = r.symbols.Halted(symbol)
-		if s := v.streamer.Load(); s != nil {
-			if latest := s.LastTrade(); latest != nil {
-				w.Trade = audit.Price{Value: latest.Price, Time: latest.TradeTime}
-			}
+	for _, symbol := range e.Markets.Traded() {
+		w := audit.Watch{Answered: make(map[string]exchange.Micros)}
+		w.Halted, _ = e.Books.node.Symbols.Halted(symbol)
+		if latest := e.Markets.LastTrade(symbol); latest != nil {
+			w.Trade = audit.Price{Value: latest.Price, Time: latest.TradeTime}
 		}
-		for _, t := range v.running() {
+		for _, t := range e.Books.view(symbol).running() {
 			w.Answered[t.Status().Book] = t.Answered()
 		}
 		watches[symbol] = w
@@ -26,9 +30,9 @@ func (r *Runner) Watches() map[string]audit.Watch {
 
 // Prompt has all traders answer, and passes them what is new in a report since the one before. Those whose orders differ
 // compare them with the exchange, so nobody has to know that a stream is down.
-func (r *Runner) Prompt(report, before *audit.Report) {
-	for _, symbol := range r.traded() {
-		for _, t := range r.view(symbol).running() {
+func (e Evidence) Prompt(report, before *audit.Report) {
+	for _, symbol := range e.Markets.Traded() {
+		for _, t := range e.Books.view(symbol).running() {
 			book := t.Status().Book
 			if report != before && report.Has(audit.Orders, symbol, book) {
 				t.Reconcile()

@@ -1,7 +1,8 @@
-package parts
+package trading
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -21,23 +22,39 @@ const (
 	commissionPause = time.Minute
 )
 
-// RefreshCommissions reads the commission rates of the symbols that this node trades once a day,
+// Fees reads the commission rates of symbols, and knows the fees with which strategies calculate. Its methods are safe
+// for concurrent use.
+type Fees struct {
+	node   *Node
+	stored shared[map[string]replicated.Commission] // by symbol
+	// read has the latest replicated.Commission that this node has read, by symbol.
+	read sync.Map
+}
+
+func newFees(n *Node) *Fees {
+	fetch := func(ctx context.Context, _ []string) (map[string]replicated.Commission, error) {
+		return n.DB.Replicated.Commissions(ctx)
+	}
+	return &Fees{node: n, stored: shared[map[string]replicated.Commission]{now: n.micros, maxAge: accountAge, fetch: fetch}}
+}
+
+// Refresh reads the commission rates of the symbols that this node trades once a day,
 // until ctx ends, and commits them to the replicated state, where a symbol's next owner finds them.
-func (r *Runner) RefreshCommissions(ctx context.Context) error {
+func (f *Fees) Refresh(ctx context.Context, markets Markets) error {
 	next := make(map[string]time.Time) // when to check a symbol again
 	for {
 		if err := exchange.Sleep(ctx, commissionEvery); err != nil {
 			return err
 		}
-		symbol, err := r.outdatedCommission(ctx, r.traded(), next)
+		symbol, err := f.outdatedCommission(ctx, markets.Traded(), next)
 		if err == nil && symbol != "" {
-			err = r.refreshCommission(ctx, symbol)
+			err = f.refreshCommission(ctx, symbol)
 		}
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
-		r.log.Warn("commission rates not read, trying again later", "symbol", symbol, "error", err)
-		next[symbol] = r.config.Now().Add(10 * commissionPause)
+		f.node.Log.Warn("commission rates not read, trying again later", "symbol", symbol, "error", err)
+		next[symbol] = f.node.Now().Add(10 * commissionPause)
 		if err := exchange.Sleep(ctx, commissionPause); err != nil {
 			return err
 		}
@@ -46,16 +63,16 @@ func (r *Runner) RefreshCommissions(ctx context.Context) error {
 
 // outdatedCommission returns the first of the symbols whose commission rates are missing or older
 // than a day, or "". It skips symbols until their time in next, and updates that.
-func (r *Runner) outdatedCommission(ctx context.Context, symbols []string, next map[string]time.Time) (string, error) {
+func (f *Fees) outdatedCommission(ctx context.Context, symbols []string, next map[string]time.Time) (string, error) {
 	var stored map[string]replicated.Commission
-	now := r.config.Now()
+	now := f.node.Now()
 	for _, symbol := range symbols {
 		if now.Before(next[symbol]) {
 			continue
 		}
 		if stored == nil {
 			var err error
-			if stored, err = r.db.Replicated.Commissions(ctx); err != nil {
+			if stored, err = f.node.DB.Replicated.Commissions(ctx); err != nil {
 				return "", err
 			}
 		}
@@ -68,37 +85,37 @@ func (r *Runner) outdatedCommission(ctx context.Context, symbols []string, next 
 	return "", nil
 }
 
-func (r *Runner) refreshCommission(ctx context.Context, symbol string) error {
+func (f *Fees) refreshCommission(ctx context.Context, symbol string) error {
 	ctx, cancel := context.WithTimeout(ctx, commissionPause)
 	defer cancel()
-	rates, err := r.readCommission(ctx, symbol)
+	rates, err := f.readCommission(ctx, symbol)
 	if err != nil {
 		return err
 	}
-	_, err = r.member.Propose(ctx, replicated.Command{Commission: &rates})
+	_, err = f.node.Member.Propose(ctx, replicated.Command{Commission: &rates})
 	return err
 }
 
 // readCommission reads a symbol's rates from the exchange, once in commissionAge: each read costs 20 of the request weight,
-// and each new trader and RefreshCommissions ask for them.
-func (r *Runner) readCommission(ctx context.Context, symbol string) (replicated.Commission, error) {
-	if known, ok := r.commissionsRead.Load(symbol); ok {
-		if rates := known.(replicated.Commission); r.config.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge {
+// and each new trader and Refresh ask for them.
+func (f *Fees) readCommission(ctx context.Context, symbol string) (replicated.Commission, error) {
+	if known, ok := f.read.Load(symbol); ok {
+		if rates := known.(replicated.Commission); f.node.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge {
 			return rates, nil
 		}
 	}
-	commission, err := r.client.Commission(ctx, symbol)
-	rates := replicated.Commission{Commission: commission, ReadTime: exchange.MicrosOf(r.config.Now())}
+	commission, err := f.node.Client.Commission(ctx, symbol)
+	rates := replicated.Commission{Commission: commission, ReadTime: exchange.MicrosOf(f.node.Now())}
 	if err == nil {
-		r.commissionsRead.Store(symbol, rates)
+		f.read.Store(symbol, rates)
 	}
 	return rates, err
 }
 
 // storedFee returns the fee with which strategies calculate in a symbol, or another one if its rates are not stored. It asks
 // only the database, since each running trader calls it every few minutes.
-func (r *Runner) storedFee(ctx context.Context, symbol string, other decimal.Decimal) decimal.Decimal {
-	stored, _, err := r.commissions.get(ctx, symbol)
+func (f *Fees) storedFee(ctx context.Context, symbol string, other decimal.Decimal) decimal.Decimal {
+	stored, _, err := f.stored.get(ctx, symbol)
 	rates, ok := stored[symbol]
 	if fee := rates.Highest(); err == nil && ok && fee.LessThan(decimal.New(1, 0)) {
 		return fee
@@ -109,13 +126,13 @@ func (r *Runner) storedFee(ctx context.Context, symbol string, other decimal.Dec
 // fee returns the fee with which strategies calculate in a symbol: the highest that a fill can cost. While the symbol's
 // rates are not known, it is that of the account, which lacks special rates and taxes. It does not wait long for the
 // exchange, because positions need a trader.
-func (r *Runner) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
+func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
 	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
 	defer cancel()
-	stored, _, err := r.commissions.get(ctx, symbol)
+	stored, _, err := f.stored.get(ctx, symbol)
 	rates, ok := stored[symbol]
-	if err == nil && !ok { // RefreshCommissions stores them when the symbol is traded
-		rates, err = r.readCommission(ctx, symbol)
+	if err == nil && !ok { // Refresh stores them when the symbol is traded
+		rates, err = f.readCommission(ctx, symbol)
 	}
 	if fee := rates.Highest(); err == nil && fee.LessThan(decimal.New(1, 0)) {
 		return fee

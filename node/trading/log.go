@@ -1,4 +1,4 @@
-package parts
+package trading
 
 import (
 	"slices"
@@ -30,10 +30,10 @@ func (l *scriptLog) latest() []api.LogLine {
 }
 
 // logOf returns the function that logs what the script of a book prints.
-func (r *Runner) logOf(symbol, book string) func(text string) {
-	v := r.view(symbol)
+func (bs *Books) logOf(symbol, book string) func(text string) {
+	v := bs.view(symbol)
 	return func(text string) {
-		v.log.add(api.LogLine{TimeUS: r.exchangeTime(), Book: book, Text: text})
-		r.log.Info("strategy printed", "symbol", symbol, "book", book, "text", text)
+		v.log.add(api.LogLine{TimeUS: bs.node.exchangeTime(), Book: book, Text: text})
+		bs.node.Log.Info("strategy printed", "symbol", symbol, "book", book, "text", text)
 	}
 }

@@ -1,4 +1,4 @@
-package parts
+package trading
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 // endedB596399 returns a function that reports whether an order belongs to a position of release b596399 that has
 // ended, or to one from before the first that is stored. A book takes over the others: that release has sent orders
 // before it stored them.
-func (r *Runner) endedB596399(ctx context.Context, b *trader.Book, symbol string) (func(clientID string) bool, error) {
-	positions, err := r.db.Replicated.Positions(ctx, symbol, false)
+func (bs *Books) endedB596399(ctx context.Context, b *trader.Book, symbol string) (func(clientID string) bool, error) {
+	positions, err := bs.node.DB.Replicated.Positions(ctx, symbol, false)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package parts
+package trading
 
 import (
 	"cmp"
@@ -20,21 +20,21 @@ const standingPause = 2990 * time.Millisecond
 
 // ApplyStandingRules cancels the buy orders of this node's traders that the cluster's rules do not allow any more, until
 // ctx ends.
-func (r *Runner) ApplyStandingRules(ctx context.Context) error {
+func (r *Risk) ApplyStandingRules(ctx context.Context) error {
 	v := revoker{revoke: r.revoke}
 	defer v.running.Wait()
 	for {
 		if err := exchange.Sleep(ctx, standingPause); err != nil {
 			return err
 		}
-		err := r.followLosses(ctx)
-		if len(r.traded()) > 0 {
-			revoked, unread := r.db.Replicated.RevokedOrders(ctx)
+		err := r.books.Settings.followLosses(ctx)
+		if len(r.markets.Traded()) > 0 {
+			revoked, unread := r.node.DB.Replicated.RevokedOrders(ctx)
 			v.start(ctx, revoked)
 			err = errors.Join(err, unread)
 		}
 		if err != nil && ctx.Err() == nil {
-			r.log.Warn("limits not applied to open orders", "error", err)
+			r.node.Log.Warn("limits not applied to open orders", "error", err)
 		}
 	}
 }
@@ -62,31 +62,16 @@ func (v *revoker) start(ctx context.Context, revoked map[risk.BookKey]map[string
 }
 
 // revoke has the trader of a book cancel orders, if it runs on this node.
-func (r *Runner) revoke(ctx context.Context, book risk.BookKey, reasons map[string]string) {
-	t, err := r.Trader(book.Symbol, book.Name)
+func (r *Risk) revoke(ctx context.Context, book risk.BookKey, reasons map[string]string) {
+	t, err := r.books.Trader(book.Symbol, book.Name)
 	if err != nil {
 		return
 	}
 	// Do fails only if the trader or the node stops. The next owner finds the orders again.
 	_ = t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
 		for _, id := range b.Revoke(now, reasons) {
-			r.log.Warn("order cancelled by a limit", "symbol", book.Symbol, "book", book.Name, "client_order_id", id, "reason", reasons[id])
+			r.node.Log.Warn("order cancelled by a limit", "symbol", book.Symbol, "book", book.Name, "client_order_id", id, "reason", reasons[id])
 		}
 		return nil
 	})
-}
-
-// followLosses tells the strategies when their quote asset has reached a limit of losses, and when that has ended. Otherwise
-// they would propose orders to the log for the rest of the day, and raise a problem for each symbol.
-func (r *Runner) followLosses(ctx context.Context) error {
-	lost, err := r.db.Replicated.LostSymbols(ctx)
-	if err != nil {
-		return err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	next := r.conditions
-	next.lost = lost
-	r.setConditions(next)
-	return nil
 }

@@ -1,0 +1,77 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+)
+
+// accountAge is how old the account's rights and commission may be when a trader starts.
+const accountAge = 10 * exchange.Minute
+
+// balancesAge is how old the balances may be with which a budget is compared.
+const balancesAge = 10 * exchange.Second
+
+// marketTimeout is how long the reads for a book's market wait for the exchange, or for the rate limit.
+const marketTimeout = time.Second
+
+// AccountCache reads the exchange account for all books of a node, with as few requests as possible. Its methods are
+// safe for concurrent use.
+type AccountCache struct {
+	node       *Node
+	rights     shared[exchange.Account] // also for the commission
+	balances   shared[exchange.Account]
+	openOrders shared[map[string][]exchange.Order] // by symbol
+}
+
+func newAccountCache(n *Node) *AccountCache {
+	a := &AccountCache{node: n}
+	read := func(ctx context.Context, _ []string) (exchange.Account, error) { return n.Client.Account(ctx) }
+	a.rights = shared[exchange.Account]{now: n.micros, maxAge: accountAge, fetch: read}
+	a.balances = shared[exchange.Account]{now: n.micros, maxAge: balancesAge, fetch: read}
+	a.openOrders = shared[map[string][]exchange.Order]{now: n.exchangeTime, fetch: a.fetchOpenOrders}
+	return a
+}
+
+// Recent returns the exchange account with balances that may be some seconds old.
+func (a *AccountCache) Recent(ctx context.Context) (exchange.Account, error) {
+	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
+	defer cancel()
+	account, _, err := a.balances.get(ctx, "")
+	return account, err
+}
+
+// openOrdersOf returns the exchange's open orders of a symbol, and when it was asked for them.
+func (a *AccountCache) openOrdersOf(ctx context.Context, symbol string) ([]exchange.Order, exchange.Micros, error) {
+	all, asOf, err := a.openOrders.get(ctx, symbol)
+	return all[symbol], asOf, err
+}
+
+// maxSingleRequests is the number of requests for the open orders of single symbols that cost less of
+// the rate limit than one for those of all symbols.
+const maxSingleRequests = 13
+
+// fetchOpenOrders returns the open orders by symbol, at least those of the given symbols.
+func (a *AccountCache) fetchOpenOrders(ctx context.Context, symbols []string) (map[string][]exchange.Order, error) {
+	slices.Sort(symbols)
+	if symbols = slices.Compact(symbols); len(symbols) > maxSingleRequests {
+		symbols = []string{""} // all
+	}
+	bySymbol := make(map[string][]exchange.Order)
+	for _, symbol := range symbols {
+		orders, err := a.node.Client.OpenOrders(ctx, symbol)
+		if errors.Is(err, exchange.ErrUnknownSymbol) {
+			continue // delisted: it has none, and the others must not wait for it
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range orders {
+			bySymbol[o.Symbol] = append(bySymbol[o.Symbol], o)
+		}
+	}
+	return bySymbol, nil
+}

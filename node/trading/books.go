@@ -1,0 +1,171 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// Books runs the books of a node. Its methods are safe for concurrent use.
+type Books struct {
+	Account  *AccountCache
+	Fees     *Fees
+	Settings *SettingsFeed
+
+	node *Node
+
+	mu    sync.Mutex       // guards views
+	views map[string]*view // by symbol
+}
+
+// view has the running traders of a symbol, and what outlasts them.
+type view struct {
+	traders  sync.Map // *Trader by book
+	tradedIn sync.Map // epoch of the latest trader by book
+	log      scriptLog
+	// recovering is the number of books that wait because the cluster was recovered.
+	recovering atomic.Int32
+}
+
+// NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded.
+func NewBooks(n *Node) *Books {
+	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view)}
+}
+
+// SymbolStatus is the state of a symbol's books on a node.
+type SymbolStatus struct {
+	Traders []Status      // that run, sorted by book
+	Log     []api.LogLine // the latest lines that scripts have printed, oldest first
+	// Recovering says that a book waits because the cluster was recovered.
+	Recovering bool
+}
+
+// Status returns the state of a symbol's books.
+func (bs *Books) Status(symbol string) SymbolStatus {
+	v := bs.view(symbol)
+	s := SymbolStatus{Log: v.log.latest(), Recovering: v.recovering.Load() > 0}
+	for _, t := range v.running() {
+		s.Traders = append(s.Traders, t.Status())
+	}
+	return s
+}
+
+// ErrNoTrader is returned if no trader of a book runs on this node.
+var ErrNoTrader = errors.New("no trader of the book runs on this node: look at 'hedgehog status'")
+
+// traderPause is the time between two looks for a trader that is starting.
+const traderPause = 23 * time.Millisecond
+
+// Trader returns the trader of a book, or ErrNoTrader.
+func (bs *Books) Trader(symbol, book string) (*Trader, error) {
+	if t, ok := bs.view(symbol).traders.Load(book); ok {
+		return t.(*Trader), nil
+	}
+	return nil, fmt.Errorf("%.40q of %s: %w", book, symbol, ErrNoTrader)
+}
+
+// AwaitTrader is Trader, but waits until ctx ends if the trader has not started yet.
+func (bs *Books) AwaitTrader(ctx context.Context, symbol, book string) (*Trader, error) {
+	for {
+		t, err := bs.Trader(symbol, book)
+		if err == nil {
+			return t, nil
+		}
+		if exchange.Sleep(ctx, traderPause) != nil {
+			return nil, err
+		}
+	}
+}
+
+// TraderOf returns the trader that has placed an order, or ErrNoTrader.
+func (bs *Books) TraderOf(symbol, clientID string) (*Trader, error) {
+	cluster, _ := bs.node.Member.Cluster()
+	id, err := trader.ParseOrderID(clientID)
+	for _, t := range bs.view(symbol).running() {
+		book := t.Status().Book
+		if err == nil && trader.SameBook(id.Prefix, trader.Prefix(cluster, 0, symbol, book)) || trader.IsB596399(clientID, book) {
+			return t, nil
+		}
+	}
+	return nil, ErrNoTrader
+}
+
+// Reconcile calls Trader.Reconcile for all books of a symbol. It does not block.
+func (bs *Books) Reconcile(symbol string) {
+	for _, t := range bs.view(symbol).running() {
+		t.Reconcile()
+	}
+}
+
+// CancelUnprotectedBuys has all traders with a stop-loss stop buying, and waits until their buy orders have ended or ctx
+// has.
+func (bs *Books) CancelUnprotectedBuys(ctx context.Context) {
+	var leaving sync.WaitGroup
+	bs.mu.Lock()
+	symbols := slices.Sorted(maps.Keys(bs.views)) // the simulation needs an order
+	bs.mu.Unlock()
+	for _, symbol := range symbols {
+		for _, t := range bs.view(symbol).running() {
+			leaving.Go(func() {
+				if err := t.Leave(ctx); err != nil {
+					bs.node.Log.Warn("buy orders may stay open while no node trades", "symbol", symbol, "book", t.Status().Book, "error", err)
+				}
+			})
+		}
+	}
+	leaving.Wait()
+}
+
+// Market returns what a strategy has to know of a symbol to check its settings. The price and the
+// fee are 0 if the exchange does not respond: valid settings must not be refused then.
+func (bs *Books) Market(ctx context.Context, symbol string) (strategy.Market, error) {
+	rules, err := bs.node.Symbols.Rules(symbol)
+	if err != nil {
+		return strategy.Market{}, err
+	}
+	m := strategy.Market{Symbol: rules}
+	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
+	defer cancel()
+	if !bs.node.MayTrade {
+		m.Fee = exchange.DefaultFee
+	} else if account, _, err := bs.Account.rights.get(ctx, symbol); err == nil {
+		m.Fee = bs.Fees.fee(ctx, symbol, &account)
+	}
+	if candles, err := bs.node.Client.Candles(ctx, symbol, 1, 1); err == nil && len(candles) > 0 {
+		m.Price = candles[0].Close
+	}
+	return m, nil
+}
+
+func (bs *Books) view(symbol string) *view {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	v := bs.views[symbol]
+	if v == nil {
+		v = new(view)
+		bs.views[symbol] = v
+	}
+	return v
+}
+
+// running returns the running traders, sorted by book.
+func (v *view) running() []*Trader {
+	var all []*Trader
+	v.traders.Range(func(_, t any) bool {
+		all = append(all, t.(*Trader))
+		return true
+	})
+	slices.SortFunc(all, func(a, b *Trader) int { return strings.Compare(a.Status().Book, b.Status().Book) })
+	return all
+}

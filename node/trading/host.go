@@ -1,0 +1,124 @@
+package trading
+
+import (
+	"context"
+	"errors"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/cluster/lease"
+	"hedgehog/data/bus"
+	"hedgehog/exchange"
+	"hedgehog/node/metrics"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// bookHost is the node as the Host of a book.
+type bookHost struct {
+	books   *Books
+	market  strategy.Market // at the start of the trader
+	decided func(tradeID int64)
+}
+
+func (h bookHost) OpenOrders(ctx context.Context) ([]exchange.Order, exchange.Micros, error) {
+	return h.books.Account.openOrdersOf(ctx, h.market.Symbol.Name)
+}
+
+func (h bookHost) Balance(ctx context.Context) (free, missing decimal.Decimal, err error) {
+	account, err := h.books.node.Client.Account(ctx)
+	if err != nil {
+		return free, missing, err
+	}
+	held, err := h.books.node.DB.Holdings(ctx)
+	if err != nil {
+		return free, missing, err
+	}
+	asset := h.market.Symbol.BaseAsset
+	missing = held[asset]
+	for _, b := range account.Balances {
+		if b.Asset == asset {
+			free, missing = b.Free, missing.Sub(b.Free).Sub(b.Locked)
+		}
+	}
+	return free, missing, nil
+}
+
+func (h bookHost) Fee(ctx context.Context) decimal.Decimal {
+	return h.books.Fees.storedFee(ctx, h.market.Symbol.Name, h.market.Fee)
+}
+
+func (h bookHost) Rules(ctx context.Context) (exchange.Symbol, error) {
+	h.books.node.Symbols.Reread(ctx)
+	return h.books.node.Symbols.Rules(h.market.Symbol.Name)
+}
+
+func (h bookHost) Decided(tradeID int64) { h.decided(tradeID) }
+
+func (h bookHost) Refused(reason string) { h.books.node.Metrics.ObserveRefusal(reason) }
+
+// stepLog is the Log of a symbol's books under an epoch.
+type stepLog struct {
+	node   *Node
+	symbol string
+	epoch  uint64
+}
+
+// Commit commits a step, and then publishes the positions that it has changed.
+func (l stepLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]string, err error) {
+	s.Epoch = int64(l.epoch)
+	result, err := l.node.Member.Propose(ctx, replicated.Command{Step: &replicated.StepChange{Node: l.node.Member.Name(), Step: s}})
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range s.Positions {
+		if err := l.node.Bus.Publish(ctx, bus.Positions(l.symbol), p); err != nil {
+			return nil, err
+		}
+	}
+	return result.Refused, nil
+}
+
+// meteredClient is the exchange client with metrics of placed orders.
+type meteredClient struct {
+	exchange.Client
+	node *Node
+}
+
+// PlaceOrder places an order and counts its outcome.
+func (m meteredClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
+	sent := m.node.Now()
+	update, err := m.Client.PlaceOrder(ctx, o)
+	m.node.Metrics.ObserveOrder(string(o.Side), outcomeOf(err), m.node.Now().Sub(sent))
+	if errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance) {
+		m.node.Symbols.Refresh() // the rules may have changed
+	}
+	if (errors.Is(err, exchange.ErrUnauthorized) || errors.Is(err, exchange.ErrRestrictedLocation)) && m.node.KeyRejected != nil {
+		m.node.KeyRejected()
+	}
+	return update, err
+}
+
+// outcomeOf returns the outcome for an error of PlaceOrder.
+func outcomeOf(err error) metrics.Outcome {
+	var filter *exchange.FilterError
+	switch {
+	case err == nil:
+		return metrics.Placed
+	case errors.Is(err, exchange.ErrUnknownOutcome): // whatever else it wraps
+		return metrics.Unknown
+	case errors.Is(err, lease.ErrNoLease):
+		return metrics.NoLease
+	case errors.As(err, &filter):
+		return metrics.Filtered
+	case errors.Is(err, exchange.ErrOrderRejected), errors.Is(err, exchange.ErrDuplicateOrder),
+		errors.Is(err, exchange.ErrRestrictedLocation):
+		return metrics.Rejected
+	case errors.Is(err, exchange.ErrRateLimited):
+		return metrics.RateLimited
+	case errors.Is(err, exchange.ErrUnavailable):
+		return metrics.Unavailable
+	default:
+		return metrics.Failed
+	}
+}

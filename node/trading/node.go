@@ -1,0 +1,53 @@
+package trading
+
+import (
+	"log/slog"
+	"time"
+
+	"hedgehog/data/bus"
+	"hedgehog/exchange"
+	"hedgehog/node/member"
+	"hedgehog/node/metrics"
+	"hedgehog/node/symbols"
+	"hedgehog/storage"
+)
+
+// Node has the settings and the parts of the node on which books run.
+type Node struct {
+	// MayTrade says that the node has an exchange account.
+	MayTrade bool
+	// RecvWindow is how long after its timestamp the exchange may accept an order.
+	RecvWindow time.Duration
+	// LateChanges is registry.Entry.LateChanges.
+	LateChanges time.Duration
+	// SendTimeout is how long after the decision an order may be sent; 0: the traders' default.
+	SendTimeout time.Duration
+	// RecoverAfter is how long books wait after the cluster was recovered.
+	RecoverAfter time.Duration
+	Now          func() time.Time
+	// KeyRejected is called when the exchange has refused an order because of the API key. It may be nil.
+	KeyRejected func()
+
+	DB      *storage.DB
+	Client  exchange.Client
+	Member  *member.Member
+	Symbols *symbols.Registry
+	Bus     *bus.Bus
+	Metrics *metrics.Metrics
+	Log     *slog.Logger
+}
+
+func (n *Node) micros() exchange.Micros { return exchange.MicrosOf(n.Now()) }
+
+// exchangeTime returns the estimated time of the exchange's clock.
+func (n *Node) exchangeTime() exchange.Micros {
+	return exchange.MicrosOf(n.Client.Clock().Exchange(n.Now()))
+}
+
+// Markets are the symbols that a node trades. Its methods are safe for concurrent use.
+type Markets interface {
+	// Traded returns the symbols for whose books Books.Trade runs, sorted.
+	Traded() []string
+	// LastTrade returns the latest streamed trade of a symbol, or nil.
+	LastTrade(symbol string) *exchange.TradeEvent
+}

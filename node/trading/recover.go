@@ -1,0 +1,65 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy/trader"
+)
+
+// recoverOrders is the number of latest orders and fills that are read after a recovery, the
+// most that the exchange returns at once.
+const recoverOrders = 1000
+
+// awaitRecovery waits until a book can be traded after the cluster was recovered from old state.
+func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string) error {
+	state, _, err := bs.node.DB.Replicated.Book(ctx, symbol, book)
+	if err != nil {
+		return err
+	}
+	if _, generation := bs.node.Member.Cluster(); !trader.Recovered(state, generation) {
+		return nil
+	}
+	bs.node.Log.Info("waiting before trading, because the cluster was recovered", "symbol", symbol, "book", book, "for", bs.node.RecoverAfter)
+	v := bs.view(symbol)
+	v.recovering.Add(1)
+	defer v.recovering.Add(-1)
+	return exchange.Sleep(ctx, bs.node.RecoverAfter)
+}
+
+// errFormerClusterTrades is returned while nodes that do not belong to the recovered cluster still trade its books.
+var errFormerClusterTrades = errors.New("the former cluster still trades: stop all its nodes; this cluster trades about a minute later")
+
+// recoverBook completes a book after the cluster was recovered from old state. It returns errFormerClusterTrades if the
+// exchange has an order of the former cluster that is newer than began, when this node began to wait.
+func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange.Micros) error {
+	symbol := b.Market().Symbol.Name
+	orders, err := bs.node.Client.AllOrders(ctx, symbol, 0, recoverOrders)
+	if err != nil {
+		return err
+	}
+	fills, err := bs.node.Client.RecentFills(ctx, symbol, recoverOrders)
+	if err != nil {
+		return err
+	}
+	recent := make([]exchange.OrderUpdate, len(orders))
+	for i, o := range orders {
+		if o.Time > began && b.SentBeforeRecovery(o.ClientID) {
+			return errFormerClusterTrades
+		}
+		recent[i].Order = o
+		for _, f := range fills {
+			if f.OrderID == o.ID {
+				recent[i].Fills = append(recent[i].Fills, f)
+			}
+		}
+	}
+	ended, err := bs.endedB596399(ctx, b, symbol)
+	if err != nil {
+		return err
+	}
+	b.Recover(bs.node.exchangeTime(), slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) }))
+	return nil
+}

@@ -1,0 +1,116 @@
+package trading
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	"hedgehog/data/bus"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// SettingsFeed tells traders when the settings or the conditions of their books have changed. Its methods are safe for
+// concurrent use.
+type SettingsFeed struct {
+	node   *Node
+	notify chan struct{} // has a value while something is unpublished
+
+	mu          sync.Mutex                     // guards what follows
+	settings    map[string]replicated.Settings // of all symbols
+	conditions  clusterConditions
+	unpublished changes
+}
+
+func newSettingsFeed(n *Node) *SettingsFeed {
+	return &SettingsFeed{node: n, notify: make(chan struct{}, 1), settings: make(map[string]replicated.Settings), unpublished: newChanges()}
+}
+
+// StateChanged takes over new settings and conditions after a change of the replicated state. It has to be called before
+// a book that is new in that state is traded, which would start under outdated conditions.
+func (f *SettingsFeed) StateChanged(stored replicated.ClusterState) {
+	f.mu.Lock()
+	for _, s := range stored.Settings {
+		known := f.settings[s.Symbol]
+		for _, b := range s.Books {
+			// Settings end a trader's pauses after refused orders, so it must not get the same again.
+			if old, exists := known.Book(b.Book); !exists || !reflect.DeepEqual(old, b) {
+				f.unpublished.settings[bookKey{s.Symbol, b.Book}] = b
+			}
+		}
+		f.settings[s.Symbol] = s
+	}
+	next := f.conditions
+	next.halt, next.mixedVersions, next.full = stored.Halt.Level, replicated.MixedVersions(stored.Version), stored.FullBaskets
+	f.setConditions(next)
+	f.mu.Unlock()
+	signal(f.notify)
+}
+
+// bookKey identifies a book.
+type bookKey struct{ symbol, book string }
+
+// changes has what the traders of books have not been told yet.
+type changes struct {
+	settings   map[bookKey]strategy.Settings
+	conditions map[bookKey]strategy.Conditions
+}
+
+func newChanges() changes {
+	return changes{make(map[bookKey]strategy.Settings), make(map[bookKey]strategy.Conditions)}
+}
+
+// Run publishes changed settings and conditions of books for the traders until ctx ends.
+func (f *SettingsFeed) Run(ctx context.Context) error {
+	for {
+		select {
+		case <-f.notify:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		f.mu.Lock()
+		changed := f.unpublished
+		f.unpublished = newChanges()
+		f.mu.Unlock()
+		// Settings come first. The upgrade that ends MixedVersions also turns off the exits of stopped books, which
+		// would sell in between.
+		for _, key := range sortedBooks(changed.settings) {
+			if err := f.node.Bus.Publish(ctx, bus.Settings(key.symbol), new(changed.settings[key])); err != nil {
+				return err
+			}
+		}
+		for _, key := range sortedBooks(changed.conditions) {
+			if err := f.node.Bus.Publish(ctx, bus.Conditions(key.symbol, key.book), new(changed.conditions[key])); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// sortedBooks returns the keys of a map in an order, which the simulation needs.
+func sortedBooks[T any](m map[bookKey]T) []bookKey {
+	return slices.SortedFunc(maps.Keys(m), func(a, b bookKey) int {
+		return cmp.Or(strings.Compare(a.symbol, b.symbol), strings.Compare(a.book, b.book))
+	})
+}
+
+// book returns the stored settings of a book, and its conditions.
+func (f *SettingsFeed) book(ctx context.Context, symbol, book string) (strategy.Settings, strategy.Conditions, error) {
+	f.mu.Lock()
+	conditions := f.conditions // never newer than the settings; see Run
+	f.mu.Unlock()
+	all, err := f.node.DB.Replicated.Settings(ctx, symbol)
+	if err != nil {
+		return strategy.Settings{}, strategy.Conditions{}, err
+	}
+	s, exists := all.Book(book)
+	if !exists {
+		return strategy.Settings{}, strategy.Conditions{}, fmt.Errorf("%s has no book %s", symbol, book)
+	}
+	return s, conditions.of(symbol, &s), nil
+}

@@ -1,0 +1,261 @@
+package trading
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/cluster/lease"
+	"hedgehog/data/bus"
+	"hedgehog/exchange"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/trader"
+)
+
+const (
+	// traderQueue is the number of events that may wait for a trader. It is small, because a
+	// trader with a long queue acts on old prices.
+	traderQueue = 128
+	// clockMargin is the assumed error of our estimate of the exchange's clock.
+	clockMargin = 500 * time.Millisecond
+	// leasePause is how long a trader that has lost its lease waits before it checks for a new
+	// one. It is not a divisor of any other timeout, so that the two never coincide.
+	leasePause = 103 * time.Millisecond
+	// reconcileEvery is how often a trader lists its open orders although the check has found no difference. That is for
+	// what the check does not see: late orders that have filled, the stops of others, and a new fee.
+	reconcileEvery = 2 * time.Minute
+	// revisionPause is the pause between two looks for a step of this node in its database.
+	revisionPause = 3 * time.Millisecond
+)
+
+// Trade trades a book under an epoch while the lease covers it, until ctx ends or a trader fails. Each trader continues
+// from the latest step in the replicated log. decided is called with the id of each trade that has caused an order.
+// Calls for the same book must not overlap.
+func (bs *Books) Trade(ctx context.Context, symbol, book string, epoch uint64, decided func(tradeID int64)) error {
+	return bs.whileLeased(ctx, symbol, book, epoch, func(ctx context.Context, restarted bool) error {
+		return bs.trade(ctx, symbol, book, epoch, restarted, decided)
+	})
+}
+
+// whileLeased is Trade with the function that runs a trader. restarted reports whether an
+// earlier trader has run in the same epoch, also in another call.
+func (bs *Books) whileLeased(ctx context.Context, symbol, book string, epoch uint64, trade func(ctx context.Context, restarted bool) error) error {
+	hold := func() error {
+		held, done := bs.node.Member.Guard().Hold(ctx, symbol, epoch)
+		defer done()
+		if held.Err() != nil {
+			return context.Cause(held)
+		}
+		before, _ := bs.view(symbol).tradedIn.Swap(book, epoch)
+		err := trade(held, before == epoch)
+		if errors.Is(err, lease.ErrLost) {
+			bs.node.Log.Info("trading stopped with the lease", "symbol", symbol, "book", book, "reason", err)
+		}
+		if errors.Is(err, ErrFinished) {
+			return bs.turnOff(ctx, symbol, book)
+		}
+		if errors.Is(err, strategy.ErrFault) {
+			return bs.stopFaulty(ctx, symbol, book, err)
+		}
+		if errors.Is(err, ErrStrategyChanged) {
+			return nil
+		}
+		return err
+	}
+	// A lost lease is not returned, because the supervisor would count it as a failure. Usually
+	// ctx is about to end.
+	for {
+		if err := hold(); err != nil && !errors.Is(err, lease.ErrLost) {
+			return err
+		}
+		if err := exchange.Sleep(ctx, leasePause); err != nil {
+			return err
+		}
+	}
+}
+
+// trade runs a trader until ctx ends, as soon as the book needs one.
+func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, restarted bool, decided func(tradeID int64)) error {
+	if err := bs.awaitNeeded(ctx, symbol, book); err != nil {
+		return err
+	}
+	began := bs.node.exchangeTime()
+	if err := bs.awaitRecovery(ctx, symbol, book); err != nil {
+		return err
+	}
+	sub := bs.node.Bus.Subscribe(bus.Options{Name: "trade " + book + " " + symbol, Capacity: traderQueue},
+		bus.TradeEvents(symbol), bus.Orders(symbol), bus.Settings(symbol), bus.Conditions(symbol, book), bus.Rules(symbol))
+	defer sub.Close()
+	config, closeStrategy, err := bs.bookConfig(ctx, symbol, book, epoch, restarted)
+	if err != nil {
+		return err
+	}
+	defer closeStrategy()
+	config.OnClose = func(u *exchange.OrderUpdate) { bs.storeClosed(ctx, u) }
+	b := trader.New(config)
+	if b.Recovered() {
+		if err := bs.recoverBook(ctx, b, began); err != nil {
+			return err
+		}
+	}
+	t := New(b, Options{
+		Now:            bs.node.exchangeTime,
+		ReconcileEvery: reconcileEvery,
+		ReconcileAfter: bs.reconcileAfter(config.Prefix),
+		Source:         exchange.Live,
+		StopTimeout:    bs.node.RecvWindow + clockMargin,
+	}, bookHost{bs, config.Market, decided}, meteredClient{bs.node.Client, bs.node}, stepLog{bs.node, symbol, epoch}, sub, bs.node.Log)
+	bs.node.Log.Info("trader started", "symbol", symbol, "book", book, "positions", len(config.Positions))
+	v := bs.view(symbol)
+	v.traders.Store(book, t)
+	defer v.traders.Delete(book)
+	return t.Run(ctx)
+}
+
+// awaitNeeded returns when a book needs a trader. One that is off does while it has open positions, whose sell orders
+// can still be filled, or a remainder to watch.
+func (bs *Books) awaitNeeded(ctx context.Context, symbol, book string) error {
+	sub := bs.node.Bus.Subscribe(bus.Options{Name: "status of " + symbol + " " + book}, bus.Settings(symbol), bus.Conditions(symbol, book))
+	defer sub.Close()
+	for {
+		stored, conditions, err := bs.Settings.book(ctx, symbol, book)
+		if err != nil || stored.Status != strategy.Off {
+			return err
+		}
+		rules, err := bs.node.Symbols.LastRules(ctx, symbol)
+		if err != nil {
+			return err
+		}
+		state, positions, err := bs.node.DB.Replicated.Book(ctx, symbol, book)
+		if err != nil || trader.WatchesRemainder(&state, &stored, conditions, &rules) || slices.ContainsFunc(positions, func(p *strategy.Position) bool {
+			return trader.NeedsTrader(p, bs.node.exchangeTime())
+		}) {
+			return err
+		}
+		if _, err := sub.Next(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// reconcileAfter returns when the trader of the book with a prefix lists its orders again. Books that start together get
+// slightly different times, because the simulation needs an order.
+func (bs *Books) reconcileAfter(prefix string) time.Duration {
+	if bs.node.LateChanges == 0 {
+		return 0
+	}
+	return bs.node.LateChanges + time.Duration(crc32.ChecksumIEEE([]byte(prefix)))%time.Millisecond
+}
+
+// bookConfig returns the configuration of a book with its latest state. The caller must call
+// closeStrategy when the book is not used any more.
+func (bs *Books) bookConfig(ctx context.Context, symbol, book string, epoch uint64, restarted bool) (c trader.Config, closeStrategy func(), err error) {
+	if c.Market.Symbol, err = bs.node.Symbols.LastRules(ctx, symbol); err != nil {
+		return c, nil, err
+	}
+	account, _, err := bs.Account.rights.get(ctx, symbol)
+	if err != nil {
+		return c, nil, err
+	}
+	if !account.CanTrade {
+		return c, nil, fmt.Errorf("the account may not trade: %w", exchange.ErrUnauthorized)
+	}
+	c.Market.Fee = bs.Fees.fee(ctx, symbol, &account)
+	if c.Settings, c.Conditions, err = bs.Settings.book(ctx, symbol, book); err != nil {
+		return c, nil, err
+	}
+	if c.State, c.Positions, err = bs.readBook(ctx, symbol, book, epoch, restarted); err != nil {
+		return c, nil, err
+	}
+	if rules := &c.Market.Symbol; rules.QuoteAsset == "" {
+		completeDelisted(rules, c.State.Totals.Asset)
+	}
+	c.State.Epoch, c.SendTimeout = int64(epoch), exchange.Micros(bs.node.SendTimeout.Microseconds())
+	cluster, generation := bs.node.Member.Cluster()
+	c.Prefix = trader.Prefix(cluster, generation, symbol, book)
+	c.Definition, closeStrategy, err = script.Find(ctx, bs.node.DB.Replicated, c.Settings.Strategy, bs.logOf(symbol, book))
+	return c, closeStrategy, err
+}
+
+// completeDelisted gives rules to a symbol that was delisted before this node saw it, so that its books can be stopped.
+func completeDelisted(rules *exchange.Symbol, quote string) {
+	rules.BaseAsset, rules.QuoteAsset = strings.TrimSuffix(rules.Name, quote), quote
+	rules.Filters.TickSize, rules.Filters.StepSize = exchange.Units(1).Decimal(), exchange.Units(1).Decimal()
+}
+
+// readBook reads the state of a book from this node's copy of the replicated state. Steps of
+// earlier epochs are in it, because the assignment to this node came after them. Steps of an
+// earlier trader in the same epoch may be missing, or even be on their way to the log: they are
+// superseded first.
+func (bs *Books) readBook(ctx context.Context, symbol, book string, epoch uint64, restarted bool) (strategy.BookState, []*strategy.Position, error) {
+	var revision int64
+	if restarted {
+		open := &replicated.StepChange{Node: bs.node.Member.Name(), Open: true,
+			Step: strategy.Step{BookState: strategy.BookState{Symbol: symbol, Book: book, Epoch: int64(epoch)}}}
+		result, err := bs.node.Member.Propose(ctx, replicated.Command{Step: open})
+		if err != nil {
+			return strategy.BookState{}, nil, err
+		}
+		revision = result.Revision
+	}
+	for {
+		state, positions, err := bs.node.DB.Replicated.Book(ctx, symbol, book)
+		if err != nil || state.Revision >= revision {
+			return state, positions, err
+		}
+		if err := exchange.Sleep(ctx, revisionPause); err != nil { // until the step is applied here
+			return strategy.BookState{}, nil, err
+		}
+	}
+}
+
+// storeClosed queues an order that a trader has closed to be stored. While the order streams of all nodes are
+// interrupted, only the trader learns of the order, and the symbol can move on before its past orders are read.
+func (bs *Books) storeClosed(ctx context.Context, u *exchange.OrderUpdate) {
+	if u.Time == 0 {
+		return // Binance's cancel response has no creation time, and reading the past orders would not add it
+	}
+	if err := bs.node.Bus.Publish(ctx, bus.AccountOrders, u); err != nil {
+		bs.node.Log.Warn("closed order not stored", "symbol", u.Symbol, "order_id", u.ID, "error", err)
+	}
+}
+
+// turnOff sets the status of a book to off, after its shutdown or stop.
+func (bs *Books) turnOff(ctx context.Context, symbol, book string) error {
+	stored, _, err := bs.Settings.book(ctx, symbol, book)
+	if err != nil || stored.Status == strategy.On || stored.Status == strategy.Off {
+		return err
+	}
+	_, err = bs.node.Member.Propose(ctx, replicated.Command{Settings: &replicated.SettingsChange{
+		Symbols: []string{symbol}, Book: book, Trading: []byte(`{"status":"off"}`), ExpectStatus: stored.Status,
+	}})
+	if errors.Is(err, replicated.ErrConflict) { // it was turned on again
+		return nil
+	}
+	if err == nil {
+		bs.node.Log.Info("trading is off", "symbol", symbol, "book", book)
+	}
+	return err
+}
+
+// stopFaulty stops a book whose strategy must not run again, and stores why, so that the next owner of
+// the symbol does not run it either.
+func (bs *Books) stopFaulty(ctx context.Context, symbol, book string, fault error) error {
+	bs.node.Log.Error("strategy switched off", "symbol", symbol, "book", book, "reason", fault)
+	change, err := json.Marshal(map[string]string{"status": string(strategy.Stopping), "reason": shorten(fault.Error())})
+	if err != nil {
+		return err
+	}
+	_, err = bs.node.Member.Propose(ctx, replicated.Command{Settings: &replicated.SettingsChange{Symbols: []string{symbol}, Book: book, Trading: change}})
+	return err
+}
+
+// shorten returns the beginning of a text.
+func shorten(text string) string { return strings.ToValidUTF8(text[:min(len(text), 500)], "") }
