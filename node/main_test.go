@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"hedgehog/node/worker"
+	"hedgehog/strategy/script"
 )
 
 func TestMain(m *testing.M) {
+	script.Main()
 	worker.Main(worker.Normal)
 	os.Exit(m.Run())
 }

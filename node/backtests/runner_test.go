@@ -23,9 +23,11 @@ import (
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/strategy/naive"
+	"hedgehog/strategy/script"
 )
 
 func TestMain(m *testing.M) {
+	script.Main()
 	worker.Main(worker.Normal)
 	os.Exit(m.Run())
 }

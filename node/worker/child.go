@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"hedgehog/storage"
-	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/child"
 )
 
 // asWorker is the environment variable that makes a program run as a worker.
@@ -29,10 +29,9 @@ const (
 	Normal = 0
 )
 
-// Main runs the program as a worker or as the process of a script, and does not return, if it was started as one. Every
-// program with a Pool calls it first.
+// Main runs the program as a worker, and does not return, if it was started as one. Every program with a Pool calls it
+// first.
 func Main(priority int) {
-	script.Main()
 	if os.Getenv(asWorker) == "" {
 		return
 	}
@@ -59,7 +58,7 @@ func serve() error {
 	if err := gob.NewDecoder(os.Stdin).Decode(&r); err != nil {
 		return err
 	}
-	if err := script.Confine(r.Memory); err != nil {
+	if err := child.Confine(r.Memory); err != nil {
 		return err
 	}
 	go func() { // ends with the process

@@ -2,9 +2,7 @@ package worker
 
 import (
 	"context"
-	"encoding/gob"
 	"errors"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -149,12 +147,12 @@ func TestAWorkerEndsWhenTheNodeDies(t *testing.T) {
 	}
 	p := w.process
 	defer p.release()
-	if err := errors.Join(gob.NewEncoder(p.in).Encode(p.request), gob.NewDecoder(p.out).Decode(new(message))); err != nil {
+	if err := errors.Join(p.child.Send(p.request), p.child.Receive(new(message))); err != nil {
 		t.Fatal(err)
 	}
-	_ = p.in.(io.Closer).Close() // as the kernel does when the node dies
-	if _ = p.cmd.Wait(); p.cmd.ProcessState.ExitCode() != 1 {
-		t.Errorf("the worker has ended with %s", p.cmd.ProcessState)
+	p.child.CloseInput()
+	if state := p.child.Wait().State; state.ExitCode() != 1 {
+		t.Errorf("the worker has ended with %s", state)
 	}
 }
 

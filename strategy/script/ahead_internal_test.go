@@ -39,7 +39,7 @@ func TestLaterCandlesChangeNoIndicator(t *testing.T) {
 	for _, call := range calls {
 		source := fmt.Sprintf("timeframe = 1\nwarmup = 200\ndef decide(m):\n  r = %s\n  print([(c[0], c[-2], c[-1]) for c in (r if type(r) == 'tuple' else [r])])", call)
 		logs := func(together bool) (all []string) {
-			c := newChild(t.Context())
+			c := newInterpreter(t.Context())
 			if r := c.respond(&request{Name: "test", Source: source, Load: true}); r.Error != "" {
 				t.Fatal(r.Error)
 			}

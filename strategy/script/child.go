@@ -6,34 +6,25 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/signal"
-	"runtime/debug"
 	"slices"
-	"syscall"
 	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script/child"
 )
 
 // asChild is the environment variable that makes a program run as a child.
 const asChild = "HEDGEHOG_RUN_SCRIPT"
 
-// asReporter is the value of asChild for the process that LimitMemory starts.
-const asReporter = "report"
-
 // Main runs the program as the child of a Host, and does not return, if a Host has started it. Every
-// program that uses a Host calls it first.
+// program that uses a Host or child.LimitMemory calls it first.
 func Main() {
+	child.Main()
 	if os.Getenv(asChild) == "" {
 		return
 	}
-	if os.Getenv(asChild) == asReporter {
-		ignoreSignals()
-		report()
-		os.Exit(0)
-	}
-	err := Confine(maxData)
+	err := child.Confine(maxData)
 	if err == nil {
 		err = serve(os.Stdin, os.Stdout)
 	}
@@ -43,17 +34,6 @@ func Main() {
 	}
 	os.Exit(0)
 }
-
-// Confine prepares a child process for scripts. It then ends when it allocates more than a number of bytes, or when its
-// stack grows too deep. A Crash tells the parent which.
-func Confine(memory uint64) error {
-	ignoreSignals()
-	debug.SetMaxStack(16 << 20)
-	return limitChild(memory)
-}
-
-// ignoreSignals ignores the signals of a terminal or of systemd. They concern the parent, whose end closes the pipe.
-func ignoreSignals() { signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP) }
 
 // request asks the child to load the script, or to decide.
 type request struct {
@@ -92,7 +72,7 @@ type response struct {
 // serve responds to requests until there are no more.
 func serve(r io.Reader, w io.Writer) error {
 	in, out := gob.NewDecoder(r), gob.NewEncoder(w)
-	c := newChild(context.Background())
+	c := newInterpreter(context.Background())
 	// The parent kills a child that takes too long. If the parent has been killed, the timer does.
 	timer := time.AfterFunc(time.Hour, func() { os.Exit(1) })
 	defer timer.Stop()
@@ -113,18 +93,18 @@ func serve(r io.Reader, w io.Writer) error {
 // thousands, and uses a few at a time.
 const maxInstances = 64
 
-// child has the state of the process.
-type child struct {
+// interpreter has a compiled script and its instances.
+type interpreter struct {
 	ctx       context.Context // interrupts the script
 	program   *program
 	instances map[int]*instance
 }
 
-func newChild(ctx context.Context) *child {
-	return &child{ctx: ctx, instances: make(map[int]*instance)}
+func newInterpreter(ctx context.Context) *interpreter {
+	return &interpreter{ctx: ctx, instances: make(map[int]*instance)}
 }
 
-func (c *child) respond(r *request) *response {
+func (c *interpreter) respond(r *request) *response {
 	if r.Name != "" {
 		var err error
 		if c.program, err = compile(r.Name, r.Source); err != nil {

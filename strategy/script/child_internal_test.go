@@ -4,7 +4,7 @@ import "testing"
 
 func TestSlowDecisionsExceededTheLimitTogether(t *testing.T) {
 	const source = "timeframe = \"1m\"\nwarmup = 1\ndef decide(m):\n    for i in range(100000): pass"
-	c := newChild(t.Context())
+	c := newInterpreter(t.Context())
 	if r := c.respond(&request{Name: "x", Source: source, Load: true}); r.Error != "" {
 		t.Fatal(r.Error)
 	}

@@ -1,7 +1,7 @@
 // Package script runs strategies that users write in Starlark, a dialect of Python without I/O and
 // clock.
 //
-// A script is not trusted. It runs in a child process of the same binary, which has a limit of memory,
+// A script is not trusted. It runs in a process of the same binary (package child), which has a limit of memory,
 // and is killed when a decision takes too long. Each Host has a child of its own, so that a script
 // never holds up another book. The child only computes: it gets candles and positions through a pipe,
 // and returns orders. Main is the child's main function.

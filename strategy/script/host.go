@@ -2,15 +2,15 @@ package script
 
 import (
 	"context"
-	"encoding/gob"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/strategy"
+	"hedgehog/strategy/script/child"
 )
 
 const (
@@ -21,8 +21,6 @@ const (
 	maxTime = 10 * time.Second
 	// startTime is the maximum time until a new process responds.
 	startTime = 30 * time.Second
-
-	outOfMemory = "out of memory"
 )
 
 // Host runs a script in a child process, which starts when it is needed, or in this process. Its methods
@@ -73,14 +71,14 @@ func (h *Host) inspect() error {
 	return h.script.Validate()
 }
 
-// runner is a process or a local child.
+// runner is a process or a local interpreter.
 type runner interface {
 	call(r *request) (*response, error)
 	end()
 }
 
 // local runs a script in this process.
-type local struct{ *child }
+type local struct{ *interpreter }
 
 func (l *local) call(r *request) (*response, error) { return l.respond(r), nil }
 
@@ -96,7 +94,7 @@ func (h *Host) own() *Host {
 
 // Local returns the definition of a script that runs in this process, with the same limit of steps but
 // those of time and memory that the process itself has. A round trip to a child takes longer than a decision, and a
-// command that makes thousands of backtests has nothing to protect but itself: see LimitMemory. Errors are
+// command that makes thousands of backtests has nothing to protect but itself: see child.LimitMemory. Errors are
 // those of Open.
 func Local(ctx context.Context, s strategy.Script, print func(text string)) (*strategy.Definition, error) {
 	h, err := OpenLocal(ctx, s, print)
@@ -200,15 +198,15 @@ func (h *Host) call(r *request) (*response, error) {
 	case h.closed:
 		return nil, errGone
 	case h.child == nil && h.local:
-		h.child = &local{newChild(h.ctx)}
+		h.child = &local{newInterpreter(h.ctx)}
 		h.started++
 		r.Name, r.Source = h.script.Name, h.script.Source
 	case h.child == nil:
-		child, err := startProcess(h.ctx, h.script.ID(), h.limit)
+		p, err := startProcess(h.ctx, h.script.ID(), h.limit)
 		if err != nil {
 			return nil, fmt.Errorf("%w: start a process for strategy %s: %w", strategy.ErrInterrupted, h.script.Name, err)
 		}
-		h.child = child
+		h.child = p
 		h.started++
 		r.Name, r.Source = h.script.Name, h.script.Source
 	}
@@ -228,43 +226,21 @@ func (h *Host) call(r *request) (*response, error) {
 
 // process is a running child.
 type process struct {
-	cmd    *exec.Cmd
-	in     *gob.Encoder
-	out    *gob.Decoder
-	close  func() error // closes the child's standard input, upon which it ends
-	stderr Crash
-	limit  time.Duration
-	timer  *time.Timer // kills the child
-	late   bool        // the timer has fired; read after cmd.Wait
-	mu     sync.Mutex  // guards late
+	child *child.Process
+	limit time.Duration
+	timer *time.Timer // kills the child
+	late  atomic.Bool // the timer has fired
 }
 
 func startProcess(ctx context.Context, id string, limit time.Duration) (*process, error) {
-	path, err := Executable()
+	started, err := child.Start(ctx, child.Config{Title: "strategy " + id, Env: []string{asChild + "=1", "GOMAXPROCS=1"}, Memory: maxData})
 	if err != nil {
 		return nil, err
 	}
-	p := &process{cmd: exec.CommandContext(ctx, path), limit: limit}
-	p.cmd.Args = []string{"hedgehog strategy " + id} // for ps
-	p.cmd.Env = []string{asChild + "=1", "GOMAXPROCS=1", "GOGC=400", "GOTRACEBACK=none"}
-	p.cmd.Stderr = &p.stderr
-	in, err := p.cmd.StdinPipe()
-	if err != nil {
-		return nil, err
-	}
-	out, err := p.cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := p.cmd.Start(); err != nil {
-		return nil, err
-	}
-	p.in, p.out, p.close = gob.NewEncoder(in), gob.NewDecoder(out), in.Close
+	p := &process{child: started, limit: limit}
 	p.timer = time.AfterFunc(startTime, func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.late = true
-		_ = p.cmd.Process.Kill() // it may have ended
+		p.late.Store(true)
+		started.Kill()
 	})
 	return p, nil
 }
@@ -275,9 +251,9 @@ func (p *process) call(r *request) (*response, error) {
 		p.timer.Reset(p.limit)
 	}
 	answer := new(response)
-	err := p.in.Encode(r)
+	err := p.child.Send(r)
 	if err == nil {
-		err = p.out.Decode(answer)
+		err = p.child.Receive(answer)
 	}
 	if err != nil {
 		return nil, p.reason()
@@ -289,8 +265,8 @@ func (p *process) call(r *request) (*response, error) {
 // end ends the process and waits for it.
 func (p *process) end() {
 	p.timer.Reset(maxTime)
-	_ = p.close() // the timer kills a process that goes on
-	_ = p.cmd.Wait()
+	p.child.CloseInput() // the timer kills a process that goes on
+	p.child.Wait()
 	p.timer.Stop()
 }
 
@@ -298,54 +274,14 @@ func (p *process) end() {
 // is to blame.
 func (p *process) reason() error {
 	p.end()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	reason := p.stderr.Reason(maxData)
-	switch {
-	case p.late:
+	switch exit := p.child.Wait(); {
+	case p.late.Load():
 		return fmt.Errorf("%w: a decision took longer than %s", strategy.ErrFault, p.limit)
-	case reason != "":
-		return fmt.Errorf("%w: %s", strategy.ErrFault, reason)
-	case p.cmd.ProcessState.Exited() && p.cmd.ProcessState.ExitCode() != 0:
-		line, _, _ := strings.Cut(p.stderr.String(), "\n")
-		return fmt.Errorf("%w: it crashed, probably because it needs more than %d MB of memory (%.200s)", strategy.ErrFault, maxData>>20, line)
+	case exit.Exceeded != "":
+		return fmt.Errorf("%w: %s", strategy.ErrFault, exit.Exceeded)
+	case exit.State.Exited() && exit.State.ExitCode() != 0:
+		return fmt.Errorf("%w: it crashed, probably because it needs more than %d MB of memory (%.200s)", strategy.ErrFault, maxData>>20, exit.FirstLine)
 	default: // it was killed by something else
-		return fmt.Errorf("%w: %s", errGone, p.cmd.ProcessState)
+		return fmt.Errorf("%w: %s", errGone, exit.State)
 	}
-}
-
-// Crash is the standard error stream of a process that has called Confine. It keeps the beginning.
-type Crash struct{ text []byte }
-
-// Write implements io.Writer.
-func (c *Crash) Write(b []byte) (int, error) {
-	c.text = append(c.text, b[:min(len(b), 4096-len(c.text))]...)
-	return len(b), nil
-}
-
-// String returns what has been kept.
-func (c *Crash) String() string { return string(c.text) }
-
-// Reason returns the limit that the process has exceeded, or an empty string. memory is the argument of Confine.
-func (c *Crash) Reason(memory uint64) string {
-	switch text := c.String(); {
-	case lacksMemory(text):
-		return fmt.Sprintf("it used more than %d MB of memory", memory>>20)
-	case strings.Contains(text, "stack exceeds"):
-		return "its values are nested too deeply"
-	default:
-		return ""
-	}
-}
-
-// lacksMemory reports whether the standard error output of a process shows that an allocation has failed.
-func lacksMemory(stderr string) bool {
-	// The garbage collector of Go 1.26 does not check one of its allocations, and crashes with a nil pointer. In other
-	// code a nil pointer causes a panic instead.
-	if strings.HasPrefix(stderr, "SIGSEGV: segmentation violation\n") && strings.Contains(stderr, " addr=0x0\n") {
-		return true
-	}
-	return strings.Contains(stderr, outOfMemory) || strings.Contains(stderr, "cannot allocate memory") ||
-		strings.Contains(stderr, "pthread_create failed") || // thread stacks count toward the limit
-		strings.Contains(stderr, "ThreadSanitizer failed to allocate") // with the race detector
 }

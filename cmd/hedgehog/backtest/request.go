@@ -14,7 +14,7 @@ import (
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/strategy/basket"
-	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/child"
 )
 
 // tradeFlags returns the flags that select the trades.
@@ -199,7 +199,7 @@ func start(c *cli.Context, db *storage.DB, r *load.Request, memory int64, hooks 
 		return nil, withAdvice(c, r, nil, err)
 	}
 	if slices.ContainsFunc(setup.Parts, func(p load.Part) bool { return p.Script != nil }) {
-		if err := script.LimitMemory(uint64(maxMemory + memory)); err != nil {
+		if err := child.LimitMemory(uint64(maxMemory + memory)); err != nil {
 			return nil, err
 		}
 	}

@@ -36,6 +36,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/worker"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/child"
 )
 
 // The exit codes of the program.
@@ -49,11 +50,12 @@ const (
 // Main runs the command line of the process and exits. SIGINT and SIGTERM stop the command
 // gracefully; a second signal kills the process.
 func Main() {
+	script.Main()
 	worker.Main(worker.Lowest)
 	unsetMissingCredentials()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // restores the default action of signals
-	os.Exit(Run(ctx, os.Stdout, script.Stderr(), os.Args[1:]))
+	os.Exit(Run(ctx, os.Stdout, child.Stderr(), os.Args[1:]))
 }
 
 // Run runs a command line, given without the program's name, and returns the exit code.

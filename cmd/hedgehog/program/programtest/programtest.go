@@ -20,6 +20,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/node/worker"
+	"hedgehog/strategy/script"
 )
 
 // asProgram is the environment variable that makes a test binary run as hedgehog.
@@ -31,7 +32,8 @@ const asProgram = "HEDGEHOG_TEST_AS_PROGRAM"
 // the caller's environment, without the machine's configuration file and with a configuration
 // directory of their own.
 func Main(m *testing.M) {
-	worker.Main(worker.Normal) // of nodes and commands in the test's process
+	script.Main() // for nodes and commands in the test's process
+	worker.Main(worker.Normal)
 	if os.Getenv(asProgram) != "" {
 		program.Main()
 	}

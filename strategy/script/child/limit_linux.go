@@ -1,8 +1,7 @@
-package script
+package child
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -12,19 +11,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Executable returns the running binary, also after another version was installed in its place.
-func Executable() (string, error) { return "/proc/self/exe", nil }
+// executable returns the running binary, also after another version was installed in its place.
+func executable() (string, error) { return "/proc/self/exe", nil }
 
-// limitChild ends the process when it allocates more than a number of bytes.
-func limitChild(most uint64) error {
+// limit ends the process when it allocates more than a number of bytes.
+func limit(most uint64) error {
 	most *= memoryFactor
 	debug.SetMemoryLimit(int64(most / 4 * 3)) // collects garbage more often above it
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_DATA, &limit); err != nil {
+	var data unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_DATA, &data); err != nil {
 		return err
 	}
-	limit.Cur = min(most, limit.Max)
-	return unix.Setrlimit(unix.RLIMIT_DATA, &limit)
+	data.Cur = min(most, data.Max)
+	return unix.Setrlimit(unix.RLIMIT_DATA, &data)
 }
 
 // Stderr returns another descriptor of the standard error stream. The program writes to it, so that the first one
@@ -37,16 +36,19 @@ func Stderr() *os.File {
 	return os.NewFile(uintptr(fd), "/dev/stderr")
 }
 
+// asReporter is the environment variable that makes a program run as the reporter.
+const asReporter = "HEDGEHOG_RUN_REPORTER"
+
 // reporting starts the reporter once in a process.
 var reporting = sync.OnceValue(startReporter)
 
 // LimitMemory ends the process with a message when it allocates more than a number of bytes. It is for commands that
-// run scripts themselves: see Local.
-func LimitMemory(most uint64) error { return errors.Join(reporting(), limitChild(most)) }
+// run scripts themselves: see script.Local.
+func LimitMemory(most uint64) error { return errors.Join(reporting(), limit(most)) }
 
 // startReporter starts a process that gets what the runtime writes when this process crashes. It ends with this one.
 func startReporter() error {
-	path, err := Executable()
+	path, err := executable()
 	if err != nil {
 		return err
 	}
@@ -57,7 +59,7 @@ func startReporter() error {
 	defer r.Close()
 	defer w.Close()
 	reporter := exec.Command(path)
-	reporter.Env = []string{asChild + "=" + asReporter}
+	reporter.Env = []string{asReporter + "=1"}
 	reporter.Stdin, reporter.Stderr = r, os.Stderr
 	if err := reporter.Start(); err != nil {
 		return err
@@ -65,11 +67,16 @@ func startReporter() error {
 	return unix.Dup3(int(w.Fd()), 2, 0)
 }
 
-// report is the main function of the reporter.
-func report() {
+// Main runs the program as the reporter, and does not return, if LimitMemory has started it.
+func Main() {
+	if os.Getenv(asReporter) == "" {
+		return
+	}
+	ignoreSignals()
 	text, _ := io.ReadAll(os.Stdin) // as much as can be read
 	if lacksMemory(string(text)) {
-		text = []byte(fmt.Sprintln("hedgehog: the strategy needs too much memory: look for a list or a text that keeps growing"))
+		text = []byte(tooMuchMemory)
 	}
 	_, _ = os.Stderr.Write(text)
+	os.Exit(0)
 }

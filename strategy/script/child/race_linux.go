@@ -1,6 +1,6 @@
 //go:build race
 
-package script
+package child
 
 // memoryFactor is for the memory of the race detector.
 const memoryFactor = 4

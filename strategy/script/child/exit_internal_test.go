@@ -1,10 +1,6 @@
-package script_test
+package child
 
-import (
-	"testing"
-
-	"hedgehog/strategy/script"
-)
+import "testing"
 
 func TestCrashesThatFollowFromTheMemoryLimitNameIt(t *testing.T) {
 	const tooMuch = "it used more than 256 MB of memory"
@@ -15,9 +11,7 @@ func TestCrashesThatFollowFromTheMemoryLimitNameIt(t *testing.T) {
 		"SIGSEGV: segmentation violation\nPC=0x43563d m=6 sigcode=1 addr=0x7f10\n":                "",
 		"panic: nil pointer\n[signal SIGSEGV: segmentation violation code=0x1 addr=0x0 pc=0x4]\n": "",
 	} {
-		var c script.Crash
-		_, _ = c.Write([]byte(stderr)) // it never fails
-		if got := c.Reason(256 << 20); got != want {
+		if got := exitOf(nil, stderr, 256<<20).Exceeded; got != want {
 			t.Errorf("%q: reason %q, want %q", stderr, got, want)
 		}
 	}
