@@ -84,8 +84,8 @@ func ofLength(candles []*exchange.Candle, minutes int) []exchange.Candle {
 
 // tradesOfADay returns the generated trades of the day that begins at midnight.
 func tradesOfADay() (trades []*exchange.TradeEvent) {
-	for _, t := range exchangetest.Trades(exchangetest.FirstDay) {
-		trades = append(trades, new(t.Event(symbol)))
+	for t := range exchangetest.FirstDay.Events() {
+		trades = append(trades, &t)
 	}
 	return trades
 }

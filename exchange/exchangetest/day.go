@@ -48,11 +48,13 @@ func Trades(days ...Day) []exchange.Trade {
 
 func (d Day) start() time.Time { return time.Date(2019, time.October, 11+int(d), 0, 0, 0, 0, time.UTC) }
 
-// Events returns the trades as events, for a replay. The error is always nil.
+// Events returns the trades as live events, like the reader of a dump. The error is always nil.
 func (d Day) Events() iter.Seq2[exchange.TradeEvent, error] {
 	return func(yield func(exchange.TradeEvent, error) bool) {
 		for _, t := range Trades(d) {
-			if !yield(t.Event("XRPETH"), nil) {
+			event := t.Event("XRPETH")
+			event.Source = exchange.Live
+			if !yield(event, nil) {
 				return
 			}
 		}
