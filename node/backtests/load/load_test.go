@@ -1,15 +1,20 @@
 package load_test
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -35,6 +40,123 @@ func mustSetUp(t *testing.T, db *storage.DB, r load.Request) load.Setup {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// withBooks returns a database in which AUSDT has the book grid, BUSDT has dca and grid, and CUSDT has none. Each book has a
+// budget of 50. All have trades.
+func withBooks(t *testing.T) *storage.DB {
+	t.Helper()
+	db, symbols := mustOpen(t), []string{"AUSDT", "BUSDT", "CUSDT"}
+	budget := json.RawMessage(`{"budget":"50"}`)
+	for i, command := range []replicated.Command{
+		{Seed: symbols},
+		{Settings: &replicated.SettingsChange{Symbols: symbols[:2], Book: "grid", Trading: budget}},
+		{Settings: &replicated.SettingsChange{Symbols: symbols[1:2], Book: "dca", Trading: budget}},
+	} {
+		data, err := command.Encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if results, err := db.Replicated.ApplyEntries(t.Context(), []replicated.Entry{{Index: uint64(i) + 1, Term: 1, Data: data}}); err != nil || results[0].Err != nil {
+			t.Fatalf("command %d: %v, %+v", i, err, results)
+		}
+	}
+	var trades []exchange.Trade
+	for id := range int64(200) {
+		trades = append(trades, exchange.Trade{ID: id + 1, Time: exchange.Micros(id+1) * 1e6, Price: exchange.Units(1e8 + id%7*1_010_000), Quantity: 1e10})
+	}
+	for _, symbol := range symbols {
+		if _, err := db.Market.PutTrades(t.Context(), symbol, trades); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return db
+}
+
+func TestTheChoiceOfSettings(t *testing.T) {
+	db := withBooks(t)
+	for _, test := range []struct {
+		symbols    []string
+		book, name string
+		want       string
+	}{
+		{symbols: []string{"AUSDT", "CUSDT"}, want: "grid 50 true;naive 1000 false;"},
+		{symbols: []string{"AUSDT"}, name: "naive", want: "naive 1000 false;"},
+		{symbols: []string{"AUSDT", "BUSDT"}, name: "dca", want: "dca 1000 false;dca 50 true;"},
+		{symbols: []string{"AUSDT", "BUSDT"}, book: "grid", want: "grid 50 true;grid 50 true;"},
+		{symbols: []string{"AUSDT", "BUSDT"}, want: "BUSDT has several books"},
+		{symbols: []string{"BUSDT", "AUSDT"}, book: "dca", want: "AUSDT has no such book"},
+	} {
+		r := request(test.symbols...)
+		r.Book, r.Strategies[0].Name = test.book, test.name
+		s, err := load.Open(t.Context(), db, r)
+		got := ""
+		for _, p := range s.Parts {
+			got += fmt.Sprintf("%s %s %t;", p.Settings.Strategy, p.Settings.Budget, p.FromBook)
+		}
+		if refused, ok := errors.AsType[*load.BookError](err); ok {
+			got = refused.Error()
+		}
+		if got != test.want {
+			t.Errorf("%+v: got %q, %v", test, got, err)
+		}
+	}
+}
+
+func TestRulesAreGuessedOnlyOnRequest(t *testing.T) {
+	db, r := withBooks(t), request("AUSDT")
+	guessed := mustSetUp(t, db, r).Parts[0]
+	if guessed.RulesFrom != load.Guessed || guessed.Symbol.Filters.TickSize.String() != "0.0001" {
+		t.Errorf("rules from %d: %+v", guessed.RulesFrom, guessed.Symbol)
+	}
+	r.GuessRules = false
+	if _, err := load.Open(t.Context(), db, r); !errors.As(err, new(*load.RulesError)) {
+		t.Errorf("without guessing: %v", err)
+	}
+	if err := db.Market.PutRules(t.Context(), []exchange.Symbol{guessed.Symbol}); err != nil {
+		t.Fatal(err)
+	}
+	if from := mustSetUp(t, db, r).Parts[0].RulesFrom; from != load.Stored {
+		t.Errorf("stored rules are from %d", from)
+	}
+	r.Rules = &exchange.ExchangeInfo{Symbols: []exchange.Symbol{guessed.Symbol}}
+	if from := mustSetUp(t, db, r).Parts[0].RulesFrom; from != load.Given {
+		t.Errorf("the rules of the request are from %d", from)
+	}
+}
+
+func TestASetupHasTheSameResultAfterItWasSent(t *testing.T) {
+	db, r := withBooks(t), request("AUSDT", "CUSDT")
+	r.Wallet, r.Latency, r.PartialFills, r.From = decimal.New(500, 0), 2*time.Second, true, 10e6
+	run := func(s load.Setup) (backtest.Portfolio, string) {
+		done := 0.0
+		b, err := s.Start(t.Context(), db, load.Hooks{Progress: func(d float64) { done = d }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := b.Run(t.Context())
+		if err != nil || done != 1 {
+			t.Fatalf("progress %g, %v", done, err)
+		}
+		return p, string(mustMarshal(t, p))
+	}
+	setup, sent := mustSetUp(t, db, r), load.Setup{}
+	if err := json.Unmarshal(mustMarshal(t, setup), &sent); err != nil {
+		t.Fatal(err)
+	}
+	p, want := run(setup)
+	if _, got := run(sent); got != want || p.Cycles == 0 {
+		t.Errorf("%d cycles\n got %s\nwant %s", p.Cycles, got, want)
+	}
+}
+
+func mustMarshal(t *testing.T, value any) []byte {
+	t.Helper()
+	text, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
 }
 
 func TestTradesStoredDuringABacktestAreNotUsed(t *testing.T) {
