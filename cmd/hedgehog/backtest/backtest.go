@@ -46,6 +46,7 @@ func Command() *cli.Command {
 			"--json and --positions have all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
 			"--fills a line time,side,price,quantity,commission,asset for each fill, without headers.\n" +
+			"With several symbols or strategies, or a basket, each line ends with symbol,strategy.\n" +
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),
 		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), []cli.Flag{
@@ -55,8 +56,8 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "orders", Usage: "write every order to `FILE`"},
 			&cli.StringFlag{Name: "fills", Usage: "write every fill to `FILE`"},
 			&cli.StringFlag{Name: "html", Usage: "write an HTML report with charts to `FILE`"},
-			&cli.StringFlag{Name: "svg", Usage: "write a picture of the price and the first 1000 orders to `FILE`"},
-			&cli.BoolFlag{Name: "csv", Usage: "print the result as CSV: a header and one line", DisableDefaultText: true},
+			&cli.StringFlag{Name: "svg", Usage: "write a picture of the price and the first 1000 orders of each symbol and strategy to `FILE`"},
+			&cli.BoolFlag{Name: "csv", Usage: "print the result as CSV: a header and a line for each symbol and strategy", DisableDefaultText: true},
 			compareFlag(),
 			command.TimezoneFlag(), command.JSONFlag(),
 		}),
@@ -120,7 +121,7 @@ func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *c
 	}
 	stop := command.ShowProgress(c, func() string { return title + ": " + command.FormatProgress(began, read.Get()) + progress() })
 	defer stop()
-	result, err := out.write(c.Context, b.Tasks, r.Single(), func() (finished, error) {
+	result, err := out.write(c.Context, b, r.Single(), func() (finished, error) {
 		all, err := b.Run(c.Context)
 		if err != nil {
 			return finished{}, err
@@ -136,12 +137,14 @@ func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *c
 
 // printResult prints the result in the format that the flags select.
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
-	if c.Bool("json") && r.Basket != nil { // start has printed nothing about its members
+	if (c.Bool("json") || c.Bool("csv")) && r.Basket != nil { // start has printed nothing about its members
 		fmt.Fprintln(c.App.ErrWriter, strings.Join(result.notes, "\n"))
 	}
 	switch first := result.Results[0]; {
-	case c.Bool("csv"):
+	case c.Bool("csv") && r.Single():
 		return report.CSV(c.App.Writer, first)
+	case c.Bool("csv"):
+		return report.PortfolioCSV(c.App.Writer, result.Portfolio)
 	case r.Single():
 		return command.Print(c, first, func(w io.Writer) { writeResult(w, first, b.Parts[0].Symbol, result.notes, command.Zone(c)) })
 	default:

@@ -13,17 +13,46 @@ import (
 )
 
 func compareFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of the book, and name the first decision that differs", DisableDefaultText: true}
+	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of each book, and name the first decision that differs", DisableDefaultText: true}
 }
 
-// compareLive repeats the live trading of the book as a backtest, and prints the first decision that differs.
+// comparison is the result for one of several books.
+type comparison struct {
+	Symbol string `json:"symbol"`
+	Book   string `json:"book"`
+	compare.Result
+}
+
+// compareLive repeats the live trading of each book as a backtest, and prints the first decision that differs.
 func compareLive(c *cli.Context, r *load.Request, b *load.Backtest) error {
-	b.Tasks[0].Config.NoCurve = true
+	if c.IsSet("wallet") {
+		fmt.Fprintln(c.App.ErrWriter, "warning: --wallet has no effect, since --compare-live repeats each book on its own, with enough money")
+	}
+	for _, name := range []string{"positions", "orders", "fills", "html", "svg", "csv"} {
+		if c.IsSet(name) {
+			fmt.Fprintf(c.App.ErrWriter, "warning: --%s has no effect, since --compare-live only prints the first decision that differs\n", name)
+		}
+	}
+	for i := range b.Tasks {
+		b.Tasks[i].Config.NoCurve = true
+	}
 	results, err := b.Compare(c.Context)
 	if err != nil {
 		return withAdvice(c, r, b.Parts, err)
 	}
-	return command.Print(c, results[0], func(w io.Writer) { writeComparison(w, results[0], command.Zone(c)) })
+	if len(results) == 1 {
+		return command.Print(c, results[0], func(w io.Writer) { writeComparison(w, results[0], command.Zone(c)) })
+	}
+	all := make([]comparison, len(results))
+	for i, result := range results {
+		all[i] = comparison{b.Parts[i].Symbol.Name, b.Parts[i].Settings.Book, result}
+	}
+	return command.Print(c, all, func(w io.Writer) {
+		for _, one := range all {
+			fmt.Fprintf(w, "%s, book %s: ", one.Symbol, one.Book)
+			writeComparison(w, one.Result, command.Zone(c))
+		}
+	})
 }
 
 func writeComparison(w io.Writer, r compare.Result, zone *time.Location) {

@@ -2,6 +2,7 @@ package backtest_test
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -82,6 +83,28 @@ func candlesOf(trades []exchange.Trade) []exchange.Candle {
 		c.Volume, c.Trades = c.Volume.Add(t.Quantity.Decimal()), c.Trades+1
 	}
 	return candles
+}
+
+func TestCompareLiveOfSeveralBooksAndWithFlagsThatHaveNoEffect(t *testing.T) {
+	args := []string{"backtest", "XRPETH", "--data-dir", traded(t, true), "--compare-live"}
+	one := programtest.MustRun(t, args...)
+	orders := filepath.Join(t.TempDir(), "orders.csv")
+	r := programtest.Run(t.Context(), append(args, "--wallet", "1", "--orders", orders)...)
+	if r.Stdout != one || !strings.Contains(r.Stderr, "--wallet has no effect, since") || !strings.Contains(r.Stderr, "--orders has no effect, since") {
+		t.Errorf("%+v, want two warnings and\n%s", r, one)
+	}
+	args = append(args, "--book", "trend", "--strategy", "trend,naive")
+	if text := programtest.MustRun(t, args...); !strings.HasPrefix(text, "XRPETH, book trend: "+one+"XRPETH, book trend: ") || !strings.Contains(text, "differs") {
+		t.Errorf("printed\n%s\nwant a difference only for the second strategy", text)
+	}
+	var all []struct {
+		Symbol, Book string
+		Same         int
+	}
+	commandtest.MustDecode(t, programtest.MustRun(t, append(args, "--json")...), &all)
+	if len(all) != 2 || all[0].Symbol != "XRPETH" || all[0].Book != "trend" || all[0].Same <= all[1].Same {
+		t.Errorf("JSON has %+v", all)
+	}
 }
 
 func TestCompareLive(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"hedgehog/data/backtest/report"
 	"hedgehog/data/export"
 	"hedgehog/exchange"
+	"hedgehog/node/backtests/load"
 )
 
 // outputs are the paths of the files that a backtest writes, "" for none.
@@ -54,27 +55,35 @@ type finished struct {
 	notes []string
 }
 
-// write adds hooks for the files to the tasks, calls run, and returns its result. If anything fails or ctx is canceled, no
-// file is created or changed.
-func (o outputs) write(ctx context.Context, tasks []backtest.Task, single bool, run func() (finished, error)) (result finished, err error) {
-	first := &tasks[0].Config
-	page, picture := report.Page{Symbol: first.Symbol}, report.Picture{Symbol: first.Symbol}
+// write adds hooks for the files to the tasks of b, calls run, and returns its result. If anything fails or ctx is canceled,
+// no file is created or changed. single selects the report of a single backtest.
+func (o outputs) write(ctx context.Context, b *load.Backtest, single bool, run func() (finished, error)) (result finished, err error) {
+	page, pictures := report.Page{Symbol: b.Tasks[0].Config.Symbol}, make([]report.Picture, len(b.Tasks))
 	err = writeFiles([]string{o.orders, o.fills, o.positions, o.svg, o.html}, func(w []io.Writer) error {
 		orders, fills, positions, svg, html := w[0], w[1], w[2], w[3], w[4]
-		if o.orders != "" || o.svg != "" {
-			first.Order = func(order exchange.Order) error {
-				picture.Add(order)
-				return report.OrderLine(orders, order)
+		for i := range b.Tasks {
+			c := &b.Tasks[i].Config
+			var whose []string // columns that tell the tasks apart
+			if len(b.Tasks) > 1 || b.Basket != nil {
+				whose = []string{c.Symbol.Name, c.Settings.Strategy}
 			}
-		}
-		if o.fills != "" || o.html != "" && single {
-			first.Fill = func(f exchange.Fill) error {
-				page.Marks.Add(f)
-				return report.FillLine(fills, f)
+			if o.orders != "" || o.svg != "" {
+				c.Order = func(order exchange.Order) error {
+					pictures[i].Add(order)
+					return report.OrderLine(orders, order, whose...)
+				}
+			}
+			if o.fills != "" {
+				c.Fill = func(f exchange.Fill) error { return report.FillLine(fills, f, whose...) }
 			}
 		}
 		if o.html != "" && single {
-			first.Indicators = page.Indicators.Add
+			c := &b.Tasks[0].Config
+			c.Indicators = page.Indicators.Add
+			c.Fill = func(f exchange.Fill) error {
+				page.Marks.Add(f)
+				return report.FillLine(fills, f)
+			}
 		}
 		if result, err = run(); err != nil {
 			return err
@@ -84,8 +93,11 @@ func (o outputs) write(ctx context.Context, tasks []backtest.Task, single bool, 
 				return err
 			}
 		}
-		if picture.Result = result.Results[0]; o.svg != "" {
-			if err := picture.SVG(svg); err != nil {
+		if o.svg != "" {
+			for i := range pictures {
+				pictures[i].Symbol, pictures[i].Result = b.Tasks[i].Config.Symbol, result.Results[i]
+			}
+			if err := report.StackSVG(svg, pictures); err != nil {
 				return err
 			}
 		}

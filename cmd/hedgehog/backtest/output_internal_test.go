@@ -12,6 +12,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange/sim"
+	"hedgehog/node/backtests/load"
 	"hedgehog/strategy/naive"
 )
 
@@ -23,7 +24,7 @@ func TestInterruptedReportCreatesNoFile(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	path := filepath.Join(t.TempDir(), "report.html")
 	tasks := []backtest.Task{{Config: backtest.DefaultConfig(rules, &naive.Definition), Trades: backtest.Memory(commandtest.PastTrades(100))}}
-	_, err = outputs{html: path}.write(ctx, tasks, true, func() (finished, error) {
+	_, err = outputs{html: path}.write(ctx, &load.Backtest{Tasks: tasks}, true, func() (finished, error) {
 		result, err := backtest.RunPortfolio(ctx, decimal.Zero, tasks)
 		interrupt()
 		return finished{Portfolio: result}, err

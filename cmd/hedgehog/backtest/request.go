@@ -129,12 +129,7 @@ func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
 			return r, command.UsageErrorf(c, "--wallet %s: want an amount above 0", r.Wallet)
 		}
 	}
-	for _, name := range []string{"orders", "fills", "svg", "csv", "book"} {
-		if !r.Single() && c.IsSet(name) {
-			return r, command.UsageErrorf(c, "--%s needs a single symbol and strategy, and no --wallet", name)
-		}
-	}
-	if r.CompareLive = c.Bool("compare-live") && r.Single(); r.CompareLive && len(r.Files) > 0 {
+	if r.CompareLive = c.Bool("compare-live"); r.CompareLive && len(r.Files) > 0 {
 		return r, command.UsageErrorf(c, "--compare-live needs the database of the node, not --file")
 	}
 	return r, nil
@@ -156,12 +151,13 @@ func basketOf(c *cli.Context) (_ *load.Basket, err error) {
 	case c.NArg() > 0:
 		return nil, command.UsageErrorf(c, "a basket chooses its symbols: give either symbols, or --top, --hold, --quote and --without")
 	case strings.Contains(c.String("strategy"), ","):
-		return nil, command.UsageErrorf(c, "--strategy %.50q: a basket has one strategy", c.String("strategy"))
-	}
-	for _, name := range []string{"file", "compare-live"} {
-		if c.IsSet(name) {
-			return nil, command.UsageErrorf(c, "--%s does not work with a basket", name)
-		}
+		return nil, command.UsageErrorf(c, "--strategy %.50q: a basket has one strategy, as in live trading: test one after the other", c.String("strategy"))
+	case c.IsSet("book"):
+		return nil, command.UsageErrorf(c, "--book is for given symbols: all members of a basket have the same settings, those of --strategy, --set and the other flags")
+	case c.IsSet("file"):
+		return nil, command.UsageErrorf(c, "--file is for given symbols: a basket chooses from all symbols in the database, so store the files with hedgehog data import")
+	case c.Bool("compare-live"):
+		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their books, not the choice of a basket's members")
 	}
 	return b, nil
 }

@@ -3,7 +3,9 @@ package report
 import (
 	"encoding/csv"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/shopspring/decimal"
 
@@ -18,53 +20,102 @@ const csvTime = "2006-01-02T15:04:05.000000Z"
 // those of the settings. Figures that are null in JSON are empty. Open positions are summarized by their
 // number, total cost and total value.
 func CSV(w io.Writer, r backtest.Result) error {
+	return writeRecords(w, [][]field{record(&r, paramNames([]backtest.Result{r}))})
+}
+
+// PortfolioCSV is CSV with a record for each result, and a last one for the whole portfolio, whose symbol is "all" and whose
+// budget is the wallet. There is a column for each parameter of any strategy. What a record does not have is empty.
+func PortfolioCSV(w io.Writer, p backtest.Portfolio) error {
+	params := paramNames(p.Results)
+	all := backtest.Result{Symbol: "all", From: p.From, To: p.To, Performance: p.Performance}
+	all.Settings.Budget = p.Wallet
+	var records [][]field
+	for i := range p.Results {
+		r := &p.Results[i]
+		records = append(records, record(r, params))
+		all.Refused, all.BothHit, all.Reduced = all.Refused+r.Refused, all.BothHit+r.BothHit, all.Reduced+r.Reduced
+		all.Open, all.RemainderCost = append(all.Open, r.Open...), all.RemainderCost.Add(r.RemainderCost)
+	}
+	return writeRecords(w, append(records, record(&all, params)))
+}
+
+// paramNames returns the names of the parameters of the results' strategies, each once.
+func paramNames(results []backtest.Result) []string {
+	var names []string
+	for i := range results {
+		for _, p := range results[i].Definition.Params {
+			if !slices.Contains(names, p.Name) {
+				names = append(names, p.Name)
+			}
+		}
+	}
+	return names
+}
+
+// field is a value with the name of its column.
+type field struct{ name, value string }
+
+// record returns the fields of a result, with the given parameters. A result without a definition is the sum of others.
+func record(r *backtest.Result, params []string) []field {
+	own := func(value string) string { // for what does not add up
+		if r.Definition == nil {
+			return ""
+		}
+		return value
+	}
 	var cost, value decimal.Decimal
 	for _, o := range r.Open {
 		cost, value = cost.Add(o.Cost), value.Add(o.Value)
 	}
 	integer := strconv.Itoa
-	columns := [][2]string{
+	fields := []field{
 		{"symbol", r.Symbol},
 		{"from", r.From.Time().Format(csvTime)}, {"to", r.To.Time().Format(csvTime)},
 		{"strategy", r.Settings.Strategy}, {"budget", r.Settings.Budget.String()},
 	}
-	for _, p := range r.Definition.Params {
-		columns = append(columns, [2]string{p.Name, r.Settings.Params[p.Name].String()})
+	for _, name := range params {
+		f := field{name: name}
+		if value, has := r.Settings.Params[name]; has {
+			f.value = value.String()
+		}
+		fields = append(fields, f)
 	}
 	for _, e := range exits(r.Settings.Exits) {
-		columns = append(columns, [2]string{e.name, e.value.String()})
+		fields = append(fields, field{e.name, own(e.value.String())})
 	}
-	columns = append(columns, [][2]string{
-		{"commission", r.Commission.String()},
-		{"trades", strconv.FormatInt(r.Trades, 10)}, {"missing_trades", strconv.FormatInt(r.Missing, 10)},
-		{"first_price", r.FirstPrice.String()}, {"last_price", r.LastPrice.String()},
+	return append(fields, []field{
+		{"commission", own(r.Commission.String())},
+		{"trades", own(strconv.FormatInt(r.Trades, 10))}, {"missing_trades", own(strconv.FormatInt(r.Missing, 10))},
+		{"first_price", own(r.FirstPrice.String())}, {"last_price", own(r.LastPrice.String())},
 		{"orders", integer(r.Orders)}, {"fills", integer(r.Fills)},
 		{"cycles", integer(r.Cycles)}, {"won", integer(r.Won)}, {"refused", integer(r.Refused)},
 		{"profit", r.Profit.String()}, {"profit_share", r.ProfitShare.String()},
 		{"realized", r.Realized.String()}, {"fees", r.Fees.String()},
 		{"max_drawdown", r.MaxDrawdown.String()}, {"max_drawdown_share", r.MaxDrawdownShare.String()},
-		{"exposure", r.Exposure.String()}, {"time_in_market", r.TimeInMarket.String()},
+		{"exposure", own(r.Exposure.String())}, {"time_in_market", own(r.TimeInMarket.String())},
 		{"win_rate", optional(r.WinRate)}, {"profit_factor", optional(r.ProfitFactor)},
 		{"expectancy", optional(r.Expectancy)}, {"cagr", optional(r.CAGR)}, {"sharpe", optional(r.Sharpe)},
 		{"sortino", optional(r.Sortino)}, {"calmar", optional(r.Calmar)},
 		{"buy_and_hold", r.BuyAndHold.String()}, {"buy_and_hold_share", r.BuyAndHoldShare.String()},
 		{"open", integer(len(r.Open))}, {"open_cost", cost.String()}, {"open_value", value.String()},
-		{"remainder", r.Remainder.String()}, {"remainder_cost", r.RemainderCost.String()},
-		{"coverage_share", r.Coverage.Share.String()}, {"coverage_gaps", integer(r.Coverage.Gaps)},
+		{"remainder", own(r.Remainder.String())}, {"remainder_cost", r.RemainderCost.String()},
+		{"coverage_share", own(r.Coverage.Share.String())}, {"coverage_gaps", own(integer(r.Coverage.Gaps))},
 		{"both_hit", integer(r.BothHit)}, {"reduced", integer(r.Reduced)},
 	}...)
-	out := csv.NewWriter(w)
-	for i := range 2 {
-		record := make([]string, len(columns))
-		for n, c := range columns {
-			record[n] = c[i]
-		}
-		if err := out.Write(record); err != nil {
-			return err
+}
+
+// writeRecords writes a header and the records, which have the same columns.
+func writeRecords(w io.Writer, records [][]field) error {
+	lines := make([][]string, 1+len(records))
+	for _, f := range records[0] {
+		lines[0] = append(lines[0], f.name)
+	}
+	for i, fields := range records {
+		for _, f := range fields {
+			lines[1+i] = append(lines[1+i], f.value)
 		}
 	}
-	out.Flush()
-	return out.Error()
+	return csv.NewWriter(w).WriteAll(lines)
 }
 
 func optional(d *decimal.Decimal) string {
@@ -74,16 +125,20 @@ func optional(d *decimal.Decimal) string {
 	return d.String()
 }
 
-// OrderLine writes an order as a line with side, price, quantity and status, separated by commas.
-func OrderLine(w io.Writer, o exchange.Order) error {
-	_, err := io.WriteString(w, string(o.Side)+","+o.Price.String()+","+o.OriginalQuantity.String()+","+string(o.Status)+"\n")
-	return err
+// OrderLine writes an order as a line with side, price, quantity, status and the further columns, separated by commas.
+func OrderLine(w io.Writer, o exchange.Order, more ...string) error {
+	return writeLine(w, append([]string{string(o.Side), o.Price.String(), o.OriginalQuantity.String(), string(o.Status)}, more...))
 }
 
-// FillLine writes a fill as a line with time, side, price, quantity, commission and the asset of the
-// commission, separated by commas.
-func FillLine(w io.Writer, f exchange.Fill) error {
-	_, err := io.WriteString(w, f.Time.Time().Format(csvTime)+","+string(f.Side)+","+f.Price.String()+","+f.Quantity.String()+","+
-		f.Commission.String()+","+f.CommissionAsset+"\n")
+// FillLine writes a fill as a line with time, side, price, quantity, commission, the asset of the
+// commission and the further columns, separated by commas.
+func FillLine(w io.Writer, f exchange.Fill, more ...string) error {
+	return writeLine(w, append([]string{
+		f.Time.Time().Format(csvTime), string(f.Side), f.Price.String(), f.Quantity.String(), f.Commission.String(), f.CommissionAsset,
+	}, more...))
+}
+
+func writeLine(w io.Writer, columns []string) error {
+	_, err := io.WriteString(w, strings.Join(columns, ",")+"\n")
 	return err
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	_ "embed" // the template of pictures
 	"fmt"
 	"html/template"
@@ -45,6 +46,36 @@ func (p *Picture) SVG(w io.Writer) error {
 	return nil
 }
 
+// The size of a picture in its template, and the height of its title in a stack.
+const pictureWidth, pictureHeight, titleHeight = 760, 300, 30
+
+// StackSVG writes the pictures as one SVG document, one below the other, each under its title. A single picture is written
+// as it is.
+func StackSVG(w io.Writer, pictures []Picture) error {
+	if len(pictures) == 1 {
+		return pictures[0].SVG(w)
+	}
+	var b bytes.Buffer
+	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="system-ui, sans-serif">`+"\n",
+		pictureWidth, len(pictures)*(titleHeight+pictureHeight))
+	for i := range pictures {
+		top := i*(titleHeight+pictureHeight) + titleHeight
+		fmt.Fprintf(&b, `<text x="70" y="%d" font-size="14" font-weight="bold">%s</text>`+"\n", top-8, template.HTMLEscapeString(pictures[i].title()))
+		fmt.Fprintf(&b, `<svg y="%d" width="%d" height="%d">`+"\n", top, pictureWidth, pictureHeight)
+		if err := pictures[i].SVG(&b); err != nil {
+			return err
+		}
+		b.WriteString("</svg>\n")
+	}
+	b.WriteString("</svg>\n")
+	_, err := b.WriteTo(w)
+	return err
+}
+
+func (p *Picture) title() string {
+	return fmt.Sprintf("%s: orders of the strategy %s", p.Symbol.Name, p.Result.Settings.Strategy)
+}
+
 func (p *Picture) chart() chart {
 	r := &p.Result
 	var values []float64
@@ -72,7 +103,7 @@ func (p *Picture) chart() chart {
 		}
 	}
 	return chart{
-		Title: fmt.Sprintf("%s: orders of the strategy %s", p.Symbol.Name, r.Settings.Strategy),
+		Title: p.title(),
 		Unit:  p.Symbol.QuoteAsset, Values: f.valueLabels(""), Times: f.timeLabels(),
 		Series: []series{
 			{Class: "price", Path: line(price, false)},
