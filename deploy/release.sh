@@ -26,7 +26,6 @@ for platform in $(printf '%s\n' "$here" "$@" | sort -u); do
     go build -buildvcs=true -trimpath -ldflags='-s -w' -o "$work/$platform/hedgehog" ./cmd/hedgehog
 done
 version=$("$work/$here/hedgehog" version | cut -d' ' -f2)
-[[ $version == [0-9]* ]] || version=0.0.0-$version
 
 for platform in "$@"; do
   os=${platform%/*} arch=${platform#*/}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestManualPage(t *testing.T) {
-	version := program.NewApp(io.Discard, io.Discard).Version
+	version := strings.ReplaceAll(program.NewApp(io.Discard, io.Discard).Version, "-", `\-`)
 	for _, command := range []string{"trade", "version"} { // with and without subcommands
 		page := programtest.MustRun(t, "man", command)
 		commandtest.CheckGolden(t, "man/man_"+command, strings.Replace(page, `"hedgehog `+version+`"`, `"hedgehog VERSION"`, 1))

@@ -19,7 +19,7 @@ func Run(ctx context.Context, f *sqlite.File, progress func(done float64)) error
 		return err
 	case version == sqlite.B596399Version:
 		if err := f.Replace(ctx, func() error { return convertB596399(ctx, f.Path(), work) }); err != nil {
-			return fmt.Errorf("convert from release b596399: %w", err)
+			return fmt.Errorf("convert from release 0.1: %w", err)
 		}
 	case version > 0 && version <= movingCandlesVersion:
 		if err := convert8bdc121(ctx, f, version, work); err != nil {

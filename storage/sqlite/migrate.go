@@ -45,7 +45,7 @@ func (f *File) MigrateTo(ctx context.Context, version int64) error {
 func currentVersion(ctx context.Context, db *sql.DB) (int64, error) {
 	_, have, known, err := schemaVersions(ctx, db)
 	if err == nil && have == B596399Version {
-		err = fmt.Errorf("%w: it is from release b596399: open it once with this release's hedgehog node", ErrOlderVersion)
+		err = fmt.Errorf("%w: it is from release 0.1: open it once with this release's hedgehog node", ErrOlderVersion)
 	} else if err == nil && have < known {
 		err = fmt.Errorf("%w: it has schema version %d and this release works with version %d: open it once with this release's hedgehog node", ErrOlderVersion, have, known)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
+	"hedgehog/node/release"
 )
 
 // watchEvents is the number of events in the output of watch.
@@ -109,7 +110,7 @@ func writeCluster(w io.Writer, now snapshot) {
 	fmt.Fprintln(w)
 	command.Row(w, "NODE", "STATE", "ROLE", "VERSION", "UPTIME", "SYMBOLS")
 	for _, n := range s.Nodes {
-		command.Row(w, n.Name, stateOf(n), n.Role, orNone(n.Version), uptime(n), n.ActiveSymbols)
+		command.Row(w, n.Name, stateOf(n), n.Role, orNone(release.Name(n.Version)), uptime(n), n.ActiveSymbols)
 	}
 }
 

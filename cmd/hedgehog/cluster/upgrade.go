@@ -16,6 +16,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
+	"hedgehog/node/release"
 )
 
 const (
@@ -84,7 +85,7 @@ func (u *upgrade) run() error {
 			return err
 		}
 		if newer := newerNode(status, u.version); newer != nil {
-			return fmt.Errorf("%s runs %s, which is newer than %s: name the new version with --to", newer.Name, newer.Version, u.version)
+			return fmt.Errorf("%s runs %s, which is newer than %s: name the new version with --to", newer.Name, release.Name(newer.Version), u.version)
 		}
 		if next == nil && first && !u.context.IsSet("to") {
 			return u.report(upgradeEvent{Event: "done", Version: u.version}, "All nodes run %s. For a newer version, use --to VERSION.", u.version)
@@ -125,14 +126,14 @@ func nextToUpgrade(s api.ClusterStatus, version string) (*api.ClusterNode, error
 		case n.Role == api.RoleNone && n.State != api.StateAlive: // no member any more
 		case n.State != api.StateAlive:
 			return nil, fmt.Errorf("%s is down: start it first, or remove it with 'hedgehog cluster remove %[1]s'", n.Name)
-		case n.Version != version && (next == nil || next.Role == api.RoleLeader):
+		case !release.Same(n.Version, version) && (next == nil || next.Role == api.RoleLeader):
 			next = &s.Nodes[i]
 		}
 	}
 	if drained != nil {
 		next = drained
 	}
-	if next == nil || next.Version == version || next.State != api.StateAlive || next.Role != api.RoleLeader && next.Role != api.RoleVoter {
+	if next == nil || release.Same(next.Version, version) || next.State != api.StateAlive || next.Role != api.RoleLeader && next.Role != api.RoleVoter {
 		return next, nil
 	}
 	if alive, voters := s.Voters(); 2*(alive-1) <= voters {
@@ -156,8 +157,8 @@ func newerNode(s api.ClusterStatus, version string) *api.ClusterNode {
 func outdated(s api.ClusterStatus, version string) []string {
 	var names []string
 	for _, n := range s.Nodes {
-		if n.Role != api.RoleNone && n.Version != version {
-			names = append(names, n.Name+" runs "+n.Version)
+		if n.Role != api.RoleNone && !release.Same(n.Version, version) {
+			names = append(names, n.Name+" runs "+release.Name(n.Version))
 		}
 	}
 	return names
@@ -167,7 +168,7 @@ func outdated(s api.ClusterStatus, version string) []string {
 func (u *upgrade) upgrade(n api.ClusterNode) error {
 	host, _, _ := net.SplitHostPort(n.Address)
 	event := upgradeEvent{Node: n.Name, Host: host, Version: u.version}
-	if n.Version != u.version {
+	if !release.Same(n.Version, u.version) {
 		if _, err := u.change("drain", n.Name); err != nil {
 			return err
 		}
@@ -268,8 +269,8 @@ func runsVersion(name, version string) condition {
 			case n.Name != name:
 			case n.State != api.StateAlive:
 				return name + " is down"
-			case n.Version != version:
-				return name + " still runs " + n.Version
+			case !release.Same(n.Version, version):
+				return name + " still runs " + release.Name(n.Version)
 			default:
 				return ""
 			}

@@ -115,3 +115,32 @@ func TestUpgradeKeepsTheQuorum(t *testing.T) {
 		})
 	}
 }
+
+func TestUpgradeGoesByTheNumbersOfReleases(t *testing.T) {
+	node := commandtest.NewCluster(t)
+	node.Symbols, node.Plan = nil, api.Plan{}
+	for i := range node.Status.Nodes {
+		node.Status.Nodes[i].Version = "0.0.0-20261226075557-520b5dbf5489"
+	}
+	r := programtest.Run(t.Context(), "cluster", "status", "--node", node.URL)
+	if !strings.Contains(r.Stdout, " 0.4 ") || strings.Contains(r.Stdout, "520b5db") {
+		t.Errorf("status does not show release 0.4 by its number:\n%s%s", r.Stdout, r.Stderr)
+	}
+	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.4", "--yes", "--node", node.URL)
+	if r.Stdout != "All nodes run 0.4.\n" {
+		t.Errorf("upgrade to the nodes' own release: output %q, errors %q", r.Stdout, r.Stderr)
+	}
+
+	node = commandtest.NewCluster(t)
+	node.Symbols, node.Plan = nil, api.Plan{}
+	for i := range node.Status.Nodes {
+		node.Status.Nodes[i].Version = "0.0.0-20261226075557-520b5dbf5489"
+	}
+	for range 100 {
+		node.Later = append(node.Later, install("0.5.0"))
+	}
+	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.5", "--yes", "--node", node.URL)
+	if !strings.HasSuffix(r.Stdout, "All nodes run 0.5.\n") {
+		t.Errorf("upgrade to 0.5.0 as 0.5: output %q, errors %q", r.Stdout, r.Stderr)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/node/release"
 )
 
 // portTimeout is how long another node has to accept a connection.
@@ -49,10 +50,10 @@ func (e *examination) checkVersions(status api.ClusterStatus) {
 			continue
 		}
 		if n.Name == status.Node {
-			e.problem("version", "%s is installed on this machine, but the node runs %s: restart the node", installed, n.Version)
+			e.problem("version", "%s is installed on this machine, but the node runs %s: restart the node", installed, release.Name(n.Version))
 			return
 		}
-		others = append(others, n.Name+" "+n.Version)
+		others = append(others, n.Name+" "+release.Name(n.Version))
 	}
 	if len(others) > 0 {
 		e.problem("version", "this node runs %s, but others run %s: complete the upgrade with 'hedgehog cluster upgrade'", installed, strings.Join(others, ", "))

@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
+	"hedgehog/node/release"
 	"hedgehog/strategy"
 )
 
@@ -133,7 +134,7 @@ func writeOverview(w io.Writer, o api.Overview) {
 }
 
 func writeStatus(w io.Writer, s api.Status, zone *time.Location) {
-	command.Row(w, "node", fmt.Sprintf("%s, version %s, up %s", s.Node, s.Version, time.Duration(s.UptimeSeconds)*time.Second))
+	command.Row(w, "node", fmt.Sprintf("%s, version %s, up %s", s.Node, release.Name(s.Version), time.Duration(s.UptimeSeconds)*time.Second))
 	command.Row(w, "data", s.DataDir)
 	if s.Access == api.AccessOpen {
 		command.Row(w, "access", "open: anyone on this machine can control the bot; to require a login: hedgehog token create NAME --role admin")

@@ -9,6 +9,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/node/api"
+	"hedgehog/node/release"
 	"hedgehog/strategy"
 )
 
@@ -33,7 +34,7 @@ var nodeColumns = []column{
 	{title: "UPTIME", width: 10, right: true, from: 70, node: uptimeOf},
 	{title: "ZONE", width: 10, from: 90, node: func(n api.ClusterNode) string { return orNone(n.Zone) }},
 	{title: "HTTP", width: 22, from: 112, node: func(n api.ClusterNode) string { return orNone(n.HTTP) }},
-	{title: "VERSION", from: 70, node: func(n api.ClusterNode) string { return orNone(n.Version) }},
+	{title: "VERSION", from: 70, node: func(n api.ClusterNode) string { return orNone(release.Name(n.Version)) }},
 }
 
 var symbolColumns = []column{

@@ -109,7 +109,7 @@ function NodeCard({ node: n, symbols: owned, leader }: { node: ClusterNode; symb
         </div>
         <div>
           <dt>Version</dt>
-          <dd>{n.version}</dd>
+          <dd>{n.release ?? n.version}</dd>
         </div>
         {n.zone && (
           <div>

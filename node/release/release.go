@@ -1,0 +1,67 @@
+// Package release has the numbers of Hedgehog's releases, and names the versions of its builds.
+package release
+
+import (
+	"strings"
+
+	"golang.org/x/mod/module"
+)
+
+// next is the version that the next release will have.
+const next = "0.5.0"
+
+// numbers has the number of each release by the first seven digits of its commit.
+var numbers = map[string]string{
+	"b596399": "0.1",
+	"8bdc121": "0.2",
+	"95bd857": "0.3",
+	"520b5db": "0.4",
+}
+
+// Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0
+// gives 0.5.0. Other commits give prereleases of the next release, which sort by the time of the commit:
+// 0.5.0-dev.20261227093000-1a2b3c4. A build that does not know its commit is 0.5.0-dev.
+func Version(moduleVersion string) string {
+	if moduleVersion == "" || moduleVersion == "(devel)" {
+		return next + "-dev"
+	}
+	committed, err := module.PseudoVersionTime(moduleVersion)
+	if err != nil {
+		return strings.TrimPrefix(moduleVersion, "v")
+	}
+	rest, metadata, modified := strings.Cut(moduleVersion, "+")
+	version := next + "-dev." + committed.Format(module.PseudoVersionTimestampFormat) + "-" + commit(rest)
+	if modified {
+		version += "+" + metadata
+	}
+	return version
+}
+
+// Number returns the number of the release whose commit the version ends with, such as 0.4 for
+// 0.0.0-20261226075557-520b5dbf5489. It returns "" for other versions, and for builds of modified sources.
+func Number(version string) string {
+	if strings.Contains(version, "+") {
+		return ""
+	}
+	return numbers[commit(version)]
+}
+
+// Name returns a version as users read it: its Number if it has one, and otherwise the version itself.
+func Name(version string) string {
+	if number := Number(version); number != "" {
+		return number
+	}
+	return version
+}
+
+// Same reports whether a and b name the same version. 0.5 and 0.5.0 do.
+func Same(a, b string) bool {
+	a, b = Name(a), Name(b)
+	return a == b || a+".0" == b || a == b+".0"
+}
+
+// commit returns up to seven characters after the version's last hyphen.
+func commit(version string) string {
+	id := version[strings.LastIndex(version, "-")+1:]
+	return id[:min(7, len(id))]
+}
