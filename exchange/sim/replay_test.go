@@ -294,8 +294,7 @@ func TestErrorOfTheTradesEndsReplay(t *testing.T) {
 	cfg := sim.DefaultReplay("XRPETH")
 	cfg.Start = sim.StartNow
 	err := mustReplay(t, e, cfg).Run(t.Context(), func(yield func(exchange.TradeEvent, error) bool) {
-		for trade := range tradesAt(0, 1, 2) {
-			var err error
+		for trade, err := range tradesAt(0, 1, 2) {
 			if trade.ID == 2 {
 				err = errEnough
 			}

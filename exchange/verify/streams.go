@@ -45,6 +45,7 @@ func start[E any](ctx context.Context, events sink[E], connections int, stream f
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan error, 1)
 	go func() { done <- stream(ctx) }()
+	//lint:ignore errcheck the stream ends because it is cancelled
 	end = func() { cancel(); <-done }
 	for connected := 0; connected < connections; {
 		select {
@@ -57,6 +58,7 @@ func start[E any](ctx context.Context, events sink[E], connections int, stream f
 			}
 		case err = <-done:
 			cancel()
+			//lint:ignore errorlint err may be nil
 			return nil, fmt.Errorf("the stream has ended: %v", err)
 		}
 	}

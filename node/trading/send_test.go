@@ -32,7 +32,7 @@ func TestNearestOrderTakesItsPlaceFirstAndNoneWaitsForAResponse(t *testing.T) {
 		settings := strategy.DefaultSettings(dca.Definition.Name)
 		settings.Status = strategy.On
 		f.run(settings, strategy.BookState{})
-		defer f.stop()
+		defer func() { _ = f.stop() }()
 		f.trade("0.5")
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()

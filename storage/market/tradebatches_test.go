@@ -174,6 +174,7 @@ func TestTradeBatchesStopsWithCallbackAndContext(t *testing.T) {
 	db := storagetest.New(t)
 	mustPutTrades(t, db, "A", trades(1, 2, 3))
 	enough := errors.New("enough")
+	//lint:ignore errorlint the error must not be wrapped
 	if err := db.Market.TradeBatches(t.Context(), "A", market.TradeRange{}, func([]exchange.Trade) error { return enough }); err != enough {
 		t.Errorf("error %v, want the consumer's", err)
 	}

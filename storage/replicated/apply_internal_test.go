@@ -15,7 +15,7 @@ func TestEntriesAreAppliedAfterTheDiskWasFull(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }()
 	db := New(file)
 	limit := func(pages int) {
 		t.Helper()

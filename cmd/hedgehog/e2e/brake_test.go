@@ -31,7 +31,7 @@ func newBrake(t testing.TB, m exchangeProcess) *brake {
 	b := &brake{changed: make(chan struct{}, 1), until: m.newestTrade()}
 	var reading sync.WaitGroup
 	t.Cleanup(func() {
-		ws.Close()
+		_ = ws.Close()
 		reading.Wait()
 	})
 	reading.Go(func() {
