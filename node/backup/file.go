@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"hedgehog/node/member"
+	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy/trader"
 )
@@ -146,7 +146,7 @@ func list(dir string, original func(name string) string) (files, partial []File,
 func write(ctx context.Context, dir string, h Header, db *replicated.DB) error {
 	h.Format, h.Version, h.Time = format, version, h.Time.UTC().Truncate(time.Second)
 	path := filepath.Join(dir, h.Node+"-"+h.Time.Format(timeLayout)+suffix)
-	return member.WriteDurably(path, func(w io.Writer) error {
+	return atomicfile.WriteDurably(path, func(w io.Writer) error {
 		compressed := gzip.NewWriter(w)
 		if err := json.NewEncoder(compressed).Encode(h); err != nil {
 			return err

@@ -9,7 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
+
+	"hedgehog/storage/atomicfile"
 )
 
 const (
@@ -99,7 +100,7 @@ func (m *Member) storeClusterID(id string) error { return StoreClusterID(m.confi
 
 // StoreClusterID makes the cluster with the id that of the node with a data directory.
 func StoreClusterID(dataDir, id string) error {
-	err := WriteDurably(filepath.Join(dataDir, clusterIDFile), func(w io.Writer) error {
+	err := atomicfile.WriteDurably(filepath.Join(dataDir, clusterIDFile), func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, id)
 		return err
 	})
@@ -115,32 +116,4 @@ func ForgetCluster(dataDir string) error {
 		return fmt.Errorf("cluster id: %w", err)
 	}
 	return nil
-}
-
-// WriteDurably replaces a file atomically with what write writes, and syncs it to the disk. Only its
-// owner can read it.
-func WriteDurably(path string, write func(io.Writer) error) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path))
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // fails after the rename
-	err = write(f)
-	if dir, statErr := os.Stat(filepath.Dir(path)); os.Geteuid() == 0 && statErr == nil {
-		// An administrator may prepare the data directory of a node that runs as another user.
-		if owner, ok := dir.Sys().(*syscall.Stat_t); ok {
-			err = errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid)))
-		}
-	}
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return err
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

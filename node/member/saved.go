@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/cluster/invite"
 	"hedgehog/cluster/peer"
+	"hedgehog/storage/atomicfile"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 
 // SaveName stores the name under which the node with the data directory is a member of its cluster.
 func SaveName(dataDir, name string) error {
-	err := WriteDurably(filepath.Join(dataDir, nameFile), func(w io.Writer) error {
+	err := atomicfile.WriteDurably(filepath.Join(dataDir, nameFile), func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s %s\n", name, machineID())
 		return err
 	})
@@ -110,7 +111,7 @@ func (s Saved) Write(dataDir string) error {
 	for _, secret := range s.Secrets {
 		d.Secrets = append(d.Secrets, secret.Text())
 	}
-	err := WriteDurably(SavedPath(dataDir), func(w io.Writer) error {
+	err := atomicfile.WriteDurably(SavedPath(dataDir), func(w io.Writer) error {
 		e := json.NewEncoder(w)
 		e.SetIndent("", "  ")
 		return e.Encode(d)

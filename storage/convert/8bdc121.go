@@ -12,6 +12,7 @@ import (
 	"hedgehog/storage/sqlite"
 
 	"hedgehog/exchange"
+	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/market"
 )
 
@@ -59,12 +60,12 @@ func keepCopy8bdc121(ctx context.Context, f *sqlite.File, work *tally) error {
 	before := work.done
 	err = f.CopyTo(ctx, unfinished, func(copied int64) { work.add(before + copied - work.done) })
 	if err == nil {
-		err = errors.Join(keepOwner(f.Path(), unfinished), syncFile(unfinished))
+		err = errors.Join(keepOwner(f.Path(), unfinished), atomicfile.Sync(unfinished))
 	}
 	if err == nil {
 		err = os.Rename(unfinished, f.Path()+suffix8bdc121)
 	}
-	return errors.Join(err, syncFile(dir), removeDatabase(unfinished))
+	return errors.Join(err, atomicfile.Sync(dir), removeDatabase(unfinished))
 }
 
 // convertCandleRows puts the candles of a table that has a row for each into blocks, page by page. If move is

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"hedgehog/exchange"
+	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/market"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
@@ -36,12 +37,12 @@ func convertB596399(ctx context.Context, path string, work *tally) error {
 		err = errors.Join(copyB596399(ctx, f, path, work), f.Close())
 	}
 	if err == nil {
-		err = errors.Join(keepOwner(path, unfinished), syncFile(unfinished), keepCopy(path, path+b596399Suffix))
+		err = errors.Join(keepOwner(path, unfinished), atomicfile.Sync(unfinished), keepCopy(path, path+b596399Suffix))
 	}
 	if err == nil {
 		err = os.Rename(unfinished, path)
 	}
-	return errors.Join(err, syncFile(filepath.Dir(path)), removeDatabase(unfinished))
+	return errors.Join(err, atomicfile.Sync(filepath.Dir(path)), removeDatabase(unfinished))
 }
 
 // copyB596399 copies everything from the database at path to f, which is empty.

@@ -51,11 +51,3 @@ func keepCopy(path, to string) error {
 	_, err = io.Copy(f, from)
 	return errors.Join(err, f.Sync(), f.Close())
 }
-
-func syncFile(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
-}

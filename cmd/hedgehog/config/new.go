@@ -17,6 +17,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange/registry"
 	"hedgehog/node"
+	"hedgehog/storage/atomicfile"
 )
 
 // defaultFile is the file that "hedgehog config new" writes.
@@ -207,20 +208,8 @@ func write(path, text string, force bool) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+"-*") // mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name())
-	_, err = file.WriteString(text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if force {
-		return os.Rename(file.Name(), path)
-	}
-	err = os.Link(file.Name(), path) // os.Rename would replace the file
-	if errors.Is(err, fs.ErrExist) {
+	err := atomicfile.Write(path, text, force)
+	if !force && errors.Is(err, fs.ErrExist) {
 		return exists(path)
 	}
 	return err

@@ -13,6 +13,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/storage/atomicfile"
 )
 
 // secretVariable is the environment variable with the cluster's secret;
@@ -75,16 +76,7 @@ func createSecret(path string) error {
 	if err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+"-*") // mode 0600
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name())
-	_, err = fmt.Fprintln(file, secret.Text())
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	if err := os.Link(file.Name(), path); !errors.Is(err, fs.ErrExist) { // os.Rename would replace the file
+	if err := atomicfile.Write(path, secret.Text()+"\n", false); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return nil
