@@ -103,17 +103,6 @@ func (db *DB) Order(ctx context.Context, symbol string, id int64) (o exchange.Or
 	return o, true, nil
 }
 
-// OrdersByClientID returns the orders of symbol with the client order id, newest first.
-// There can be several, because the exchange requires the id to be unique only among open
-// orders.
-func (db *DB) OrdersByClientID(ctx context.Context, symbol, clientID string) ([]exchange.Order, error) {
-	orders, err := QueryOrders(ctx, db.file, " WHERE symbol = ? AND client_order_id = ? ORDER BY order_id DESC", symbol, clientID)
-	if err != nil {
-		return nil, fmt.Errorf("read %s orders %q: %w", symbol, clientID, err)
-	}
-	return orders, nil
-}
-
 // QueryOrders returns the orders that the clauses in where select.
 func QueryOrders(ctx context.Context, q sqlite.Querier, where string, args ...any) ([]exchange.Order, error) {
 	return sqlite.Collect(ctx, q, scanOrder, selectOrders+where, args...)

@@ -123,11 +123,16 @@ func TestOutdatedOrderUpdateIsIgnored(t *testing.T) {
 			}
 		}
 		want := slices.MaxFunc(news, func(a, b *exchange.OrderUpdate) int { return a.ExecutedQuantity.Cmp(b.ExecutedQuantity) }).Order
-		orders, err := db.Market.OrdersByClientID(t.Context(), "A", want.ClientID)
-		if err != nil || len(orders) != 1 || !sameOrder(orders[0], want) {
-			rt.Fatalf("stored %+v (%v), want %+v", orders, err, want)
+		if orders := withClientID(t, db, want.ClientID); len(orders) != 1 || !sameOrder(orders[0], want) {
+			rt.Fatalf("stored %+v, want %+v", orders, want)
 		}
 	})
+}
+
+// withClientID returns the stored orders of symbol A with a client order id, newest first.
+func withClientID(t *testing.T, db *storage.DB, id string) []exchange.Order {
+	t.Helper()
+	return slices.DeleteFunc(mustOrders(t, db, market.OrderFilter{Symbol: "A"}), func(o exchange.Order) bool { return o.ClientID != id })
 }
 
 func TestOrderUpdateKeepsTheOrderTime(t *testing.T) {
@@ -178,9 +183,8 @@ func TestOrderFilter(t *testing.T) {
 	if o, ok, err := db.Market.Order(t.Context(), "B", 3); err != nil || ok {
 		t.Errorf("order 3 of another symbol: %+v, %v, %v", o, ok, err)
 	}
-	orders, err := db.Market.OrdersByClientID(t.Context(), "A", "client-1")
-	if got := ids(orders); err != nil || !slices.Equal(got, []int64{5, 1}) {
-		t.Errorf("orders of client-1: %v, %v; want 5 and 1", got, err)
+	if got := ids(withClientID(t, db, "client-1")); !slices.Equal(got, []int64{5, 1}) {
+		t.Errorf("orders of client-1: %v, want 5 and 1", got)
 	}
 }
 
