@@ -75,7 +75,7 @@ func (s Series) Window(closed exchange.Micros) int {
 }
 
 // length returns the length of a candle.
-func (s Series) length() exchange.Micros { return exchange.Micros(s.Minutes) * 60_000_000 }
+func (s Series) length() exchange.Micros { return exchange.Minutes(s.Minutes) }
 
 // Strategy decides which orders should exist.
 //

@@ -16,7 +16,7 @@ type gap struct {
 
 // recordsDelay is how long after the end of a candle the exchange is asked for it. Its
 // records can lag behind by seconds.
-const recordsDelay = exchange.Micros(60_000_000)
+const recordsDelay = exchange.Minute
 
 // addGap records that trades before t are missing, and not only in the candle that contains t
 // if there is an open one.
@@ -24,7 +24,7 @@ func (a *Aggregator) addGap(t *exchange.TradeEvent) {
 	for i, minutes := range exchange.CandleMinutes {
 		g := &a.gaps[i]
 		g.last = exchange.CandleStart(t.TradeTime, minutes)
-		g.due = g.last + exchange.Micros(minutes)*60_000_000 + recordsDelay
+		g.due = g.last + exchange.Minutes(minutes) + recordsDelay
 		if open := &a.candles.open[i]; g.first == 0 && open.trades > 0 {
 			g.first = open.start
 		} else if g.first == 0 {
@@ -40,8 +40,8 @@ func (a *Aggregator) replaceCandles(ctx context.Context, now exchange.Micros) er
 		if g.first == 0 || now < g.due {
 			continue
 		}
-		g.due = now + recordsDelay                                                // after an error
-		count := min((now-g.first)/(exchange.Micros(minutes)*60_000_000)+2, 1000) // with the current one
+		g.due = now + recordsDelay                                    // after an error
+		count := min((now-g.first)/exchange.Minutes(minutes)+2, 1000) // with the current one
 		candles, err := a.exchange.Candles(exchange.WithLowPriority(ctx), a.symbol, minutes, int(count))
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

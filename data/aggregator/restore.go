@@ -49,7 +49,7 @@ func (a *Aggregator) skipStored(ctx context.Context) (from exchange.Micros, err 
 		}
 		var next exchange.Micros
 		if ok {
-			next = c.StartTime + exchange.Micros(minutes)*60*1_000_000
+			next = c.StartTime + exchange.Minutes(minutes)
 			a.candles.SkipUntil(minutes, next)
 		}
 		if i == 0 || next < from {

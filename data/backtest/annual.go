@@ -9,10 +9,9 @@ import (
 )
 
 const (
-	day  exchange.Micros = 24 * 60 * 60 * 1_000_000
-	year                 = 365 * day
+	year = 365 * exchange.Day
 	// minAnnual is the minimum length of a run with annual figures.
-	minAnnual = 30 * day
+	minAnnual = 30 * exchange.Day
 	// ratioPlaces is the number of decimal places of figures that are computed with floats.
 	ratioPlaces = 4
 )
@@ -57,7 +56,7 @@ func annual(span exchange.Micros, growth, drawdown float64, days []float64) Annu
 		deviation += (change - mean) * (change - mean)
 		loss += min(change, 0) * min(change, 0)
 	}
-	scale := mean * math.Sqrt(float64(year/day))
+	scale := mean * math.Sqrt(float64(year/exchange.Day))
 	return Annual{
 		CAGR:    ratio(cagr, 1),
 		Sharpe:  ratio(scale, math.Sqrt(deviation/float64(len(returns)-1))),
@@ -83,13 +82,13 @@ type days struct {
 }
 
 func newDays(start exchange.Micros, budget decimal.Decimal) days {
-	first := start - start%day
-	return days{first: first, end: first + day, equity: []float64{budget.InexactFloat64()}}
+	first := start - start%exchange.Day
+	return days{first: first, end: first + exchange.Day, equity: []float64{budget.InexactFloat64()}}
 }
 
 // advance ends all days that are over at the time now, with the given equity.
 func (d *days) advance(now exchange.Micros, equity float64) {
-	for ; d.end <= now; d.end += day {
+	for ; d.end <= now; d.end += exchange.Day {
 		d.equity = append(d.equity, equity)
 	}
 }

@@ -19,7 +19,7 @@ func AppendCandle(trades []exchange.Trade, id int64, c *exchange.Candle) []excha
 
 // AppendCandles is AppendCandle for many candles of the given length.
 func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exchange.UnitCandle) []exchange.Trade {
-	length := exchange.Micros(minutes) * 60 * 1_000_000
+	length := exchange.Minutes(minutes)
 	at := [...]exchange.Micros{0, length / 4, length / 2, length - 1}
 	for i := range candles {
 		c := &candles[i]

@@ -69,9 +69,6 @@ type Config struct {
 	period *Period // that the trades are from, or nil
 }
 
-// DefaultCommission is the commission rate if that of the account is not known: 0.1 %.
-var DefaultCommission = decimal.New(1, -3)
-
 // DefaultConfig returns the configuration for a symbol with the default settings of a strategy and
 // 0.1 % commission.
 func DefaultConfig(symbol exchange.Symbol, definition *strategy.Definition) Config {
@@ -79,7 +76,7 @@ func DefaultConfig(symbol exchange.Symbol, definition *strategy.Definition) Conf
 		Symbol:     symbol,
 		Definition: definition,
 		Settings:   strategy.DefaultSettings(definition.Name),
-		Commission: DefaultCommission,
+		Commission: exchange.DefaultFee,
 	}
 }
 

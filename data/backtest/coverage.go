@@ -56,7 +56,7 @@ func (c *Config) watchCandles(trades Trades) Trades {
 					if end > 0 && start > end {
 						g.add(end, start)
 					}
-					end = start + exchange.Micros(minutes)*minute
+					end = start + exchange.Minutes(minutes)
 				}
 			}
 			if !yield(batch, err) {
@@ -66,11 +66,9 @@ func (c *Config) watchCandles(trades Trades) Trades {
 	}
 }
 
-const minute exchange.Micros = 60 * 1_000_000
-
 // maxQuiet is the longest time without trades at the start or end of a period that is not a gap. No ids show there whether
 // trades are missing or there were none.
-const maxQuiet = 60 * minute
+const maxQuiet = exchange.Hour
 
 // coverage returns the coverage after the last trade.
 func (r *run) coverage() Coverage {
@@ -79,7 +77,7 @@ func (r *run) coverage() Coverage {
 		gaps = *r.config.candleGaps
 	}
 	if minutes := r.config.CandleMinutes; minutes > 0 {
-		length := exchange.Micros(minutes) * minute
+		length := exchange.Minutes(minutes)
 		first, last, quiet = exchange.CandleStart(first, minutes), exchange.CandleStart(last, minutes)+length, length-1
 	}
 	c := Coverage{From: first, To: max(last, r.config.To), Share: decimal.New(1, 0)}

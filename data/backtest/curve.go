@@ -32,8 +32,8 @@ type curve struct {
 	end    exchange.Micros // of the open point
 }
 
-// firstStep is the initial length of a point: one second.
-const firstStep exchange.Micros = 1_000_000
+// firstStep is the initial length of a point.
+const firstStep = exchange.Second
 
 // begin begins a new point with the trade. The open point ends with the current holding of the ledger.
 func (c *curve) begin(t exchange.Trade, l *ledger) {

@@ -225,11 +225,11 @@ func (w *wallet) days(initial decimal.Decimal) []float64 {
 	for _, r := range w.runs {
 		first, end = min(first, r.days.first), max(end, r.days.end)
 	}
-	equity := slices.Repeat([]float64{initial.InexactFloat64()}, int((end-first)/day))
+	equity := slices.Repeat([]float64{initial.InexactFloat64()}, int((end-first)/exchange.Day))
 	for _, r := range w.runs {
 		own := r.days.equity
 		for i := range equity {
-			n := i - int((r.days.first-first)/day)
+			n := i - int((r.days.first-first)/exchange.Day)
 			equity[i] += own[min(max(n, 0), len(own)-1)] - own[0]
 		}
 	}

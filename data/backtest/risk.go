@@ -27,7 +27,7 @@ type sharedRisk struct {
 }
 
 // markEvery is the time between two calls of mark. Live, nodes report prices about as often.
-const markEvery exchange.Micros = 10 * 1_000_000
+const markEvery = 10 * exchange.Second
 
 // newSharedRisk returns the limits for an account with the given amount of the quote asset. If amount is 0, the
 // balance is unlimited, and the limits have no reserve.

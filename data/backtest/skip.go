@@ -125,7 +125,7 @@ func (r *run) leap() int {
 
 // pass passes trades that change nothing to the trader and the exchange. The exchange needs only those of its average price.
 func (r *run) pass(trades []exchange.Trade) error {
-	since := trades[len(trades)-1].Time - exchange.Micros(r.config.Symbol.Filters.AvgPriceMinutes)*60_000_000
+	since := trades[len(trades)-1].Time - exchange.Minutes(r.config.Symbol.Filters.AvgPriceMinutes)
 	n := len(trades) - 1
 	for step := 1; n > 0 && trades[n].Time >= since; step *= 2 { // a few more do no harm
 		n = max(n-step, 0)

@@ -12,21 +12,17 @@ import (
 	"hedgehog/exchange"
 )
 
-const (
-	second exchange.Micros = 1_000_000
-	minute                 = 60 * second
-	hour                   = 60 * minute
-	day                    = 24 * hour
-)
-
-func lengthOf(minutes int) exchange.Micros { return exchange.Micros(minutes) * minute }
-
 var (
 	lengthText  = regexp.MustCompile(`^([1-9]\d{0,3}) ?(S|M|MIN|H|HR|HOUR|D|DAY|W|MO)$`)
 	lengthUnits = map[string]exchange.Micros{
-		"S": second, "M": minute, "MIN": minute, "H": hour, "HR": hour, "HOUR": hour, "D": day, "DAY": day, "W": 7 * day, "MO": 30 * day,
+		"S": exchange.Second, "M": exchange.Minute, "MIN": exchange.Minute,
+		"H": exchange.Hour, "HR": exchange.Hour, "HOUR": exchange.Hour,
+		"D": exchange.Day, "DAY": exchange.Day, "W": 7 * exchange.Day, "MO": 30 * exchange.Day,
 	}
-	lengthWords = map[string]exchange.Micros{"MINUTE": minute, "HOUR": hour, "HOURLY": hour, "D": day, "DAY": day, "DAILY": day}
+	lengthWords = map[string]exchange.Micros{
+		"MINUTE": exchange.Minute, "HOUR": exchange.Hour, "HOURLY": exchange.Hour,
+		"D": exchange.Day, "DAY": exchange.Day, "DAILY": exchange.Day,
+	}
 )
 
 // parseLength parses the length of candles in capitals, such as 15M or DAILY.
@@ -41,12 +37,12 @@ func parseLength(text string) (length exchange.Micros, ok bool) {
 
 // formatLength formats the length of candles as the exchange does.
 func formatLength(length exchange.Micros) string {
-	for i, unit := range []exchange.Micros{day, hour, minute} {
+	for i, unit := range []exchange.Micros{exchange.Day, exchange.Hour, exchange.Minute} {
 		if length%unit == 0 {
 			return fmt.Sprintf("%d%c", length/unit, "dhm"[i])
 		}
 	}
-	return fmt.Sprintf("%ds", length/second)
+	return fmt.Sprintf("%ds", length/exchange.Second)
 }
 
 var errInterval = errors.New("want 1m, 5m, 15m, 1h, 4h or 1d")
@@ -56,7 +52,7 @@ func ParseInterval(text string) (minutes int, err error) {
 	minutes, err = strconv.Atoi(text)
 	if err != nil {
 		length, _ := parseLength(strings.ToUpper(strings.TrimSpace(text)))
-		minutes = int(length / minute)
+		minutes = int(length / exchange.Minute)
 	}
 	if !slices.Contains(exchange.CandleMinutes[:], minutes) {
 		return 0, errInterval
@@ -68,7 +64,8 @@ func ParseInterval(text string) (minutes int, err error) {
 var commonLengths = []exchange.Micros{1, 3, 5, 10, 15, 30, 60, 120, 240, 360, 480, 720}
 
 func isCommon(length exchange.Micros) bool {
-	return length == second || length%minute == 0 && (length >= day || slices.Contains(commonLengths, length/minute))
+	return length == exchange.Second ||
+		length%exchange.Minute == 0 && (length >= exchange.Day || slices.Contains(commonLengths, length/exchange.Minute))
 }
 
 // findInterval sets the minutes of s.name, after comparing what the options or the file's name say with the times.
@@ -81,7 +78,7 @@ func (s *survey) findInterval() (err error) {
 		s.name.Minutes = cmp.Or(s.opts.Minutes, s.name.Minutes)
 		return nil
 	}
-	claimed := cmp.Or(lengthOf(s.opts.Minutes), s.named.length)
+	claimed := cmp.Or(exchange.Minutes(s.opts.Minutes), s.named.length)
 	starts, lengths, err := s.candleTimes()
 	if err != nil {
 		return err
@@ -96,7 +93,7 @@ func (s *survey) findInterval() (err error) {
 		return fmt.Errorf("it has candles of %s, not of %s: correct --interval", formatLength(length), formatLength(claimed))
 	case claimed != 0 && claimed != length:
 		return fmt.Errorf("its name says %s, but its times are those of candles of %s: say which is right with --interval", formatLength(claimed), formatLength(length))
-	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool { return t%length == 0 || t%minute != 0 && s.has(colEnd) }):
+	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool { return t%length == 0 || t%exchange.Minute != 0 && s.has(colEnd) }):
 		// Whole days of the archive are off the minute. They have ends, and their rows are left out.
 		return fmt.Errorf("a candle begins at %s, but those of %s are counted from midnight UTC; if the times are local, give their zone with --timezone",
 			starts[0].Time().Format("15:04:05 UTC"), formatLength(length))
@@ -118,7 +115,7 @@ func (s *survey) candleTimes() (starts, lengths []exchange.Micros, err error) {
 		starts = append(starts, start)
 		if end, err := s.parseTime(s.cell(cells, colEnd), start); err == nil {
 			// The end is the start of the next candle, or up to a second before it.
-			if length := (end - start + second) / minute * minute; length >= end-start && isCommon(length) {
+			if length := (end - start + exchange.Second) / exchange.Minute * exchange.Minute; length >= end-start && isCommon(length) {
 				lengths = append(lengths, length)
 			}
 		}
@@ -145,7 +142,7 @@ func (s *survey) measure(claimed exchange.Micros, starts, lengths []exchange.Mic
 	slices.Sort(steps)
 	step, n := mostCommon(steps)
 	switch {
-	case n == 0 || step%second != 0:
+	case n == 0 || step%exchange.Second != 0:
 		return claimed
 	case claimed == 0, step < claimed:
 		return step

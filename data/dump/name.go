@@ -47,7 +47,7 @@ type Name struct {
 // String returns a description such as "XRPETH trades" or "BTCUSDT 1h candles".
 func (n Name) String() string {
 	if n.Kind == Klines {
-		return n.Symbol + " " + formatLength(lengthOf(n.Minutes)) + " candles"
+		return n.Symbol + " " + formatLength(exchange.Minutes(n.Minutes)) + " candles"
 	}
 	return n.Symbol + " " + n.Kind.String()
 }
@@ -144,7 +144,7 @@ func isAsset(word string) bool {
 // content can show that the name is wrong.
 func NameOf(path string) Name {
 	n := parseFileName(path)
-	return Name{Symbol: n.symbol, Kind: n.kind, Minutes: int(n.length / minute)}
+	return Name{Symbol: n.symbol, Kind: n.kind, Minutes: int(n.length / exchange.Minute)}
 }
 
 // with returns what the name of a zip and that of the file in it say together.

@@ -227,7 +227,7 @@ func (w row) asCandle() (c exchange.Candle, err error) {
 	}
 	c.Open, c.High, c.Low, c.Close = w.price(colOpen), w.price(colHigh), w.price(colLow), w.price(colClose)
 	c.Volume, c.Trades = w.volume()
-	length := lengthOf(c.Minutes)
+	length := exchange.Minutes(c.Minutes)
 	id, end := int64(c.StartTime/length), w.end(c.StartTime)
 	switch {
 	case w.err != nil:

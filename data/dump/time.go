@@ -58,8 +58,8 @@ func (n *notation) parseTime(text string, notBefore exchange.Micros) (t exchange
 // timestamp converts seconds, milliseconds, microseconds or nanoseconds since 1970.
 func timestamp(n int64) exchange.Micros {
 	switch t := exchange.Micros(n); {
-	case t < endOfTime/second:
-		return t * second
+	case t < endOfTime/exchange.Second:
+		return t * exchange.Second
 	case t < endOfTime/1000:
 		return t * 1000
 	case t < endOfTime:
@@ -113,9 +113,9 @@ func (n *notation) timeOfNumber(d decimal.Decimal, notBefore exchange.Micros) (e
 	case digits == 5:
 		unit := int64(1000)
 		if d.Exponent() > -8 { // too few places for milliseconds
-			unit = int64(second)
+			unit = int64(exchange.Second)
 		}
-		since1970 := d.Sub(decimal.NewFromInt(daysTo1970)).Mul(decimal.NewFromInt(int64(day)/unit)).Round(0).IntPart() * unit
+		since1970 := d.Sub(decimal.NewFromInt(daysTo1970)).Mul(decimal.NewFromInt(int64(exchange.Day)/unit)).Round(0).IntPart() * unit
 		return n.parseOtherTime(exchange.Micros(since1970).Time().Format("2006-01-02 15:04:05.000"), notBefore)
 	case digits == 10, digits == 13, digits == 16, digits == 19:
 		return exchange.Micros(d.Shift(int32(16 - digits)).Round(0).IntPart()), nil

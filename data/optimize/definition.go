@@ -89,7 +89,7 @@ func digestCandles(ctx context.Context, config backtest.Config, first, last exch
 			continue
 		}
 		needed = true
-		page := exchange.Micros(s.Minutes) * 60_000_000 * strategy.MaxCandles
+		page := exchange.Minutes(s.Minutes) * strategy.MaxCandles
 		for at := first; ; at = min(at+page, last) {
 			candles, err := config.Candles(ctx, s, at)
 			if err != nil {

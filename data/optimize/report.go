@@ -100,11 +100,9 @@ func (r *Report) warn(window int) {
 	}
 }
 
-const microsPerDay = 86_400_000_000
-
 // perDay returns the profit per day as a fraction of the budget. span is the length of the backtest.
 func perDay(f *Figures, span exchange.Micros) decimal.Decimal {
-	return f.ProfitShare.Mul(decimal.NewFromInt(microsPerDay)).DivRound(decimal.NewFromInt(int64(span)), 16)
+	return f.ProfitShare.Mul(decimal.NewFromInt(int64(exchange.Day))).DivRound(decimal.NewFromInt(int64(span)), 16)
 }
 
 // Varied returns the names of the settings that differ between trials.

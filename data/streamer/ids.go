@@ -10,7 +10,7 @@ import (
 
 // idsCheckInterval is the least trade time between two checks for a reset, for an
 // exchange that sends old ids with new times.
-const idsCheckInterval = exchange.Micros(10_000_000)
+const idsCheckInterval = 10 * exchange.Second
 
 // The exchange's answers may lag behind its stream. To confirm an id, it is asked
 // up to confirmTries times, confirmPause apart.

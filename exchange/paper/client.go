@@ -169,7 +169,7 @@ func (c *Client) pause(ctx context.Context, b *book) {
 }
 
 // logDelay is how far the orders that the node knows may be behind the latest news.
-const logDelay = exchange.Micros(2_000_000)
+const logDelay = 2 * exchange.Second
 
 // load replaces the orders of a book by those of Config.Orders, and matches them with the trades since
 // their latest change.

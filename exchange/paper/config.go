@@ -33,7 +33,7 @@ type Config struct {
 // DefaultConfig returns a configuration for a node that trades alone, with a commission of 0.1 % and
 // DefaultWallet.
 func DefaultConfig() Config {
-	return Config{Commission: decimal.New(1, -3), Wallet: DefaultWallet(), Now: time.Now}
+	return Config{Commission: exchange.DefaultFee, Wallet: DefaultWallet(), Now: time.Now}
 }
 
 // DefaultWallet returns play money in the usual quote assets.

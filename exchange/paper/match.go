@@ -91,7 +91,7 @@ func (c *Client) matchMissed(ctx context.Context, b *book, t *exchange.TradeEven
 
 // maxPriceAge is the maximum age of the price that a market order gets without a request for newer trades. The
 // stream may be interrupted.
-const maxPriceAge = exchange.Micros(10_000_000)
+const maxPriceAge = 10 * exchange.Second
 
 // updatePrice matches the trades that were missed, if the last one is older than maxPriceAge.
 func (c *Client) updatePrice(ctx context.Context, b *book) error {

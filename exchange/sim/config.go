@@ -67,7 +67,7 @@ func DefaultConfig(info exchange.ExchangeInfo) Config {
 	}
 	return Config{
 		Info:       info,
-		Commission: decimal.New(1, -3),
+		Commission: exchange.DefaultFee,
 		Balances:   balances,
 		KeepTrades: 50_000, // at 40 bytes
 		KeepOrders: 5000,   // at 500 bytes

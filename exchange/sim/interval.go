@@ -12,7 +12,7 @@ type Interval exchange.Micros
 
 // Some intervals.
 const (
-	Second Interval = 1_000_000
+	Second          = Interval(exchange.Second)
 	Minute          = 60 * Second
 	Hour            = 60 * Minute
 	Day             = 24 * Hour

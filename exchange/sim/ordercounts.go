@@ -2,12 +2,9 @@ package sim
 
 import "hedgehog/exchange"
 
-// The intervals of the ORDERS limits. They start at multiples of their length, a day at
+// tenSeconds and a day are the intervals of the ORDERS limits. They start at multiples of their length, a day at
 // midnight UTC.
-const (
-	tenSeconds exchange.Micros = 10 * 1_000_000
-	oneDay     exchange.Micros = 24 * 3600 * 1_000_000
-)
+const tenSeconds = 10 * exchange.Second
 
 // fillCredit returns the number by which the count decreases when an order has its first
 // fill, as in the examples of the exchange's documentation.
@@ -32,7 +29,7 @@ type intervalCount struct {
 // change adds n to the counts. They never go below 0 and restart at 0 with each interval.
 func (c *orderCounts) change(now exchange.Micros, n int) {
 	c.TenSeconds = c.TenSeconds.at(now, tenSeconds).plus(n)
-	c.Day = c.Day.at(now, oneDay).plus(n)
+	c.Day = c.Day.at(now, exchange.Day).plus(n)
 }
 
 func (c intervalCount) plus(n int) intervalCount {
@@ -56,7 +53,7 @@ func (c orderCounts) exceeded(limits []exchange.RateLimit, n int, now exchange.M
 		}
 		switch {
 		case l.Interval == "SECOND" && l.IntervalNum == 10 && c.TenSeconds.at(now, tenSeconds).Count+n > l.Limit,
-			l.Interval == "DAY" && l.IntervalNum == 1 && c.Day.at(now, oneDay).Count+n > l.Limit:
+			l.Interval == "DAY" && l.IntervalNum == 1 && c.Day.at(now, exchange.Day).Count+n > l.Limit:
 			return l, true
 		}
 	}

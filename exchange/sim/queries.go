@@ -152,7 +152,7 @@ func (e *Engine) OrderCount(account string) (inTenSeconds, inDay int) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now, counts := e.micros(), e.state.account(account).counts
-	return counts.TenSeconds.at(now, tenSeconds).Count, counts.Day.at(now, oneDay).Count
+	return counts.TenSeconds.at(now, tenSeconds).Count, counts.Day.at(now, exchange.Day).Count
 }
 
 // find returns the order that ref identifies, or nil. If several orders have had the same

@@ -37,7 +37,7 @@ type market struct {
 }
 
 func newMarket(rules exchange.Symbol, listed bool, keep int) *market {
-	window := exchange.Micros(rules.Filters.AvgPriceMinutes) * 60_000_000
+	window := exchange.Minutes(rules.Filters.AvgPriceMinutes)
 	return &market{rules: rules, listed: listed, history: history{keep: keep}, average: average{window: window}}
 }
 

@@ -23,7 +23,7 @@ func (rs *Research) History(ctx context.Context, query api.HistoryQuery) (api.Hi
 	for _, r := range ranges {
 		h.Stored = append(h.Stored, api.StoredHistory{
 			Kind: r.Kind, Minutes: r.Minutes, Count: r.Count, Missing: r.Missing,
-			FromUS: r.FirstTime, ToUS: r.LastTime + exchange.Micros(r.Minutes)*60_000_000,
+			FromUS: r.FirstTime, ToUS: r.LastTime + exchange.Minutes(r.Minutes),
 		})
 	}
 	return h, err

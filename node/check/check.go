@@ -113,7 +113,7 @@ const (
 	// idleEvery is the time between two readings while there is nothing to protect.
 	idleEvery = audit.MaxEvery
 	// failedFor is how long the other nodes do not wait for one whose reading has failed.
-	failedFor = exchange.Micros(60_000_000)
+	failedFor = exchange.Minute
 )
 
 // takeTurns makes a reading whenever it is this node's turn, until ctx ends.

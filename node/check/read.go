@@ -21,7 +21,7 @@ const (
 	queryTimeout = 2 * time.Second
 	// allEvery is how often the open orders of all symbols are read, also if few are traded. Orders in other symbols can
 	// need the coins of the books.
-	allEvery = exchange.Micros(60_000_000)
+	allEvery = exchange.Minute
 	// maxSingle is the largest number of symbols whose orders, or prices, are requested one by one. More would save
 	// little of the rate limit, and make the reading slow.
 	maxSingle = 8

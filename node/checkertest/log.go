@@ -8,12 +8,12 @@ import (
 
 // giveUpAfter is the time after strategy.Order.SendBy for which a trader waits for an order that the
 // exchange does not have. Then it continues without the order.
-const giveUpAfter = exchange.Micros(60_000_000)
+const giveUpAfter = exchange.Minute
 
 // statusDelay is the maximum time for which a trader may still decide according to the old status of
 // a book, after its node has applied a new one. It includes the error of the node's estimate of the
 // exchange's clock.
-const statusDelay = exchange.Micros(1_000_000)
+const statusDelay = exchange.Second
 
 // bookStatus is the status of a book according to the replicated log.
 type bookStatus struct {

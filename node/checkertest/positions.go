@@ -13,7 +13,7 @@ import (
 
 // resolvedAfter is the maximum time after strategy.Order.SendBy for which the outcome of an order may
 // be unknown. It includes the time for the last cancellation and query after giveUpAfter.
-const resolvedAfter = giveUpAfter + 10_000_000
+const resolvedAfter = giveUpAfter + 10*exchange.Second
 
 // CheckLog checks the books and positions in the replicated log against the journal so far.
 // Changes after settled are ignored. CheckDatabases includes it.

@@ -70,7 +70,7 @@ func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[str
 			}
 		}
 	}
-	if edge := step.Time % minute; edge > clockError && edge < minute-clockError { // near the edge, nodes may count orders towards another minute
+	if edge := step.Time % exchange.Minute; edge > clockError && edge < exchange.Minute-clockError { // near the edge, nodes may count orders towards another minute
 		c.countOrders(step.Time, len(step.Orders)-len(refused))
 	}
 	if len(buys) == 0 {
@@ -104,17 +104,14 @@ func moneyOf(p *strategy.Position, refused map[string]string) (m money) {
 
 // The limit for orders applies to each minute. clockError is the maximum difference between the clocks that
 // determine the minute of an order.
-const (
-	minute     = exchange.Micros(60_000_000)
-	clockError = exchange.Micros(1_000_000)
-)
+const clockError = exchange.Second
 
 // countOrders counts the orders of a minute.
 func (c *Checker) countOrders(at exchange.Micros, count int) {
-	if at/minute > c.minute {
-		c.minute, c.orders = at/minute, 0
+	if at/exchange.Minute > c.minute {
+		c.minute, c.orders = at/exchange.Minute, 0
 	}
-	if at/minute == c.minute {
+	if at/exchange.Minute == c.minute {
 		c.orders += count
 	}
 }
@@ -123,8 +120,8 @@ func (c *Checker) countOrders(at exchange.Micros, count int) {
 // the exchange accepted it, and thus before sell orders that were accepted within that second. These are
 // counted later.
 func (c *Checker) countAccepted(o *order) {
-	const delay = exchange.Micros(1_000_000) + clockError
-	if edge := o.Time % minute; c.cfg.LogRecorded || edge < delay || edge > minute-clockError {
+	const delay = exchange.Second + clockError
+	if edge := o.Time % exchange.Minute; c.cfg.LogRecorded || edge < delay || edge > exchange.Minute-clockError {
 		return
 	}
 	if o.Side == exchange.Sell {
@@ -165,7 +162,7 @@ func (c *Checker) checkLimits(s *symbolState, at exchange.Micros, id string, ope
 	if limit := c.limits.Positions; opens && limit > 0 && all.positions > limit {
 		c.violateAt(at, WithinLimits, s.rules.Name, "with %s, %d positions are open, and the limit is %d", id, all.positions, limit)
 	}
-	if limit := c.limits.OrdersPerMinute; limit > 0 && at/minute == c.minute && c.orders > limit {
+	if limit := c.limits.OrdersPerMinute; limit > 0 && at/exchange.Minute == c.minute && c.orders > limit {
 		c.violateAt(at, WithinLimits, s.rules.Name, "%s is order %d of the minute, and the limit is %d", id, c.orders, limit)
 	}
 }

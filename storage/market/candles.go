@@ -115,16 +115,16 @@ func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, vi
 const (
 	// maxHole is the maximum time without stored candles that ClosedCandles fills. It is longer than the
 	// exchange's outages.
-	maxHole = 2 * 24 * 60 * 60_000_000
+	maxHole = 2 * exchange.Day
 	// maxDelay is the same after the last stored candle. The next one is stored after the next trade.
-	maxDelay = 10 * 60_000_000
+	maxDelay = 10 * exchange.Minute
 )
 
 // ClosedCandles returns the latest candles of another symbol that a strategy needs and that have closed
 // before a time: s.Count, or fewer if there are no more. A missing candle has the previous close as its prices
 // and no volume. If too many are missing, it returns an error.
 func (db *DB) ClosedCandles(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
-	length := exchange.Micros(s.Minutes) * 60_000_000
+	length := exchange.Minutes(s.Minutes)
 	end := exchange.CandleStart(before, s.Minutes)
 	stored, err := db.Candles(ctx, s.Symbol, s.Minutes, CandleRange{To: end, Limit: s.Count})
 	if err != nil {

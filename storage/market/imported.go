@@ -45,7 +45,7 @@ func (db *DB) PutImported(ctx context.Context, d ImportedDump) error {
 // its data has been pruned, and none of its candles are damaged.
 func (db *DB) Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error) {
 	// The end of a dump is not recorded. Those of a month's days can overlap with that of the month.
-	const month = 31 * 24 * 60 * 60_000_000
+	const month = 31 * exchange.Day
 	var s series
 	var from, end int64
 	err := db.file.Row(ctx, `SELECT symbol, kind, minutes, first_time, iif(kind <> ?3, 0, (SELECT coalesce(min(first_time), ?5) FROM imported_dumps

@@ -24,7 +24,7 @@ func tradeSeries(symbol string) series { return series{symbol, KindTrades, 0, 1}
 func aggTradeSeries(symbol string) series { return series{symbol, KindAggTrades, 0, 1} }
 
 func candleSeries(symbol string, minutes int) series {
-	return series{symbol, KindCandles, minutes, int64(minutes) * 60_000_000}
+	return series{symbol, KindCandles, minutes, int64(exchange.Minutes(minutes))}
 }
 
 // allSeries returns every series that symbol can have, candles last.

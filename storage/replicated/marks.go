@@ -178,23 +178,19 @@ func setFeePrices(a *risk.Asset, prices map[string]decimal.Decimal) {
 	a.FeePrices = prices
 }
 
-const (
-	sampleMinute = exchange.Micros(60 * 1_000_000)
-	sampleHour   = 60 * sampleMinute
-	// minutesKept is how long the samples of every minute are kept. Later, only that of the first minute
-	// of each hour is left.
-	minutesKept = 48 * sampleHour
-)
+// minutesKept is how long the samples of every minute are kept. Later, only that of the first minute
+// of each hour is left.
+const minutesKept = 48 * exchange.Hour
 
 // sampleEquity records the profit of an asset.
 func sampleEquity(ctx context.Context, tx sqlite.Tx, asset string, a *risk.Asset, now exchange.Micros) error {
-	at := now - now%sampleMinute
+	at := now - now%exchange.Minute
 	if _, err := tx.Exec(ctx, "INSERT INTO equity (asset, sample_time, realized, unrealized) VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING",
 		asset, int64(at), sqlite.AmountText(a.Cash.Add(a.Invested)), sqlite.AmountText(a.Unrealized())); err != nil {
 		return err
 	}
 	_, err := tx.Exec(ctx, "DELETE FROM equity WHERE asset = ? AND sample_time BETWEEN ? AND ? AND sample_time % ? >= ?",
-		asset, int64(at-minutesKept-2*sampleHour), int64(at-minutesKept), int64(sampleHour), int64(sampleMinute))
+		asset, int64(at-minutesKept-2*exchange.Hour), int64(at-minutesKept), int64(exchange.Hour), int64(exchange.Minute))
 	return err
 }
 

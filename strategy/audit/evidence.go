@@ -9,7 +9,7 @@ import (
 
 // answerFor is how long the answer of a trader is evidence that it runs. The first fill of a position is evidence for as
 // long, both for that and for a check that has not been tried yet.
-const answerFor = 15 * second
+const answerFor = 15 * exchange.Second
 
 // Watch is what a node knows of a symbol that it trades.
 type Watch struct {

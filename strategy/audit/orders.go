@@ -71,7 +71,7 @@ func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) st
 func (r *Reading) Doubtful() (orders []*strategy.Order) {
 	open := r.Account.byID()
 	for _, o := range r.orders() {
-		if o.Side == exchange.Buy && o.State != strategy.Open && trader.CanFill(o, r.Time) && r.Time > o.SendBy+second && open[o.ClientID] == nil {
+		if o.Side == exchange.Buy && o.State != strategy.Open && trader.CanFill(o, r.Time) && r.Time > o.SendBy+exchange.Second && open[o.ClientID] == nil {
 			orders = append(orders, o)
 		}
 	}

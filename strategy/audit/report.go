@@ -8,20 +8,19 @@ import (
 )
 
 const (
-	second = exchange.Micros(1_000_000)
 	// Every is the shortest time between two readings.
-	Every = 5 * second
+	Every = 5 * exchange.Second
 	// MaxEvery is the longest time between two readings.
-	MaxEvery = 60 * second
+	MaxEvery = exchange.Minute
 	// perOrder lengthens the time for accounts with many orders, whose list has many pages at some exchanges.
-	perOrder = 5 * second / 1000
+	perOrder = 5 * exchange.Second / 1000
 	// LastsFor is how long a finding must be in every reading before it counts: normally three.
-	LastsFor = 9 * second
+	LastsFor = 9 * exchange.Second
 	// overdueFor is how long a report is evidence after the next one was due. It leaves a second for the error of clocks, so
 	// that evidence has expired 30 seconds after the last reading.
-	overdueFor = 24 * second
+	overdueFor = 24 * exchange.Second
 	// behindFor is how long a report may be overdue before a node with older books replaces it.
-	behindFor = 7 * second
+	behindFor = 7 * exchange.Second
 )
 
 // Report is the result of a reading. Nodes send it to each other and never store it. The zero value is no evidence.

@@ -73,4 +73,4 @@ func (r Rule) StayRank() int { return r.Top * 3 / 2 }
 func (r Rule) Day(at exchange.Micros) exchange.Micros { return exchange.CandleStart(at, r.Minutes) }
 
 // Length returns the length of a day.
-func (r Rule) Length() exchange.Micros { return exchange.Micros(r.Minutes) * 60 * 1_000_000 }
+func (r Rule) Length() exchange.Micros { return exchange.Minutes(r.Minutes) }

@@ -1,6 +1,10 @@
 package script
 
-import "slices"
+import (
+	"slices"
+
+	"hedgehog/exchange"
+)
 
 // An indicator begins with the same candle for 100 decisions (strategy.Series.Window), and a request of a backtest has the
 // candles of several decisions. So an indicator is computed once for all of them, and each sees the results up to its own
@@ -40,7 +44,7 @@ func (i *instance) ahead(f *indicator, columns []*column, numbers [maxPeriods]fl
 	if s == nil || f.name == "ta.ht_dcphase" { // the library moves its results to the beginning
 		return nil
 	}
-	key := callKey{indicator: f, numbers: numbers, first: int(s.time/60_000_000)/s.Minutes - length}
+	key := callKey{indicator: f, numbers: numbers, first: int(s.time/exchange.Minute)/s.Minutes - length}
 	for at, c := range columns {
 		if key.arguments[at] = c.origin; c.origin.series != s {
 			return nil

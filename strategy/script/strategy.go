@@ -212,7 +212,7 @@ func (s *scripted) appendInput(to []float64, in *strategy.Input, since []exchang
 	for i, c := range in.Candles {
 		added, reset := len(c.Close), 1.0
 		if since != nil {
-			if n := int((c.Time - since[i]) / (exchange.Micros(s.series[i].Minutes) * 60_000_000)); n >= 0 && n <= added {
+			if n := int((c.Time - since[i]) / exchange.Minutes(s.series[i].Minutes)); n >= 0 && n <= added {
 				added, reset = n, 0
 			}
 		}

@@ -164,7 +164,7 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 	case "budget":
 		return starlark.Float(m.budget), nil
 	case "time":
-		return starlark.MakeInt64(int64(m.series.time / 1_000_000)), nil
+		return starlark.MakeInt64(int64(m.series.time / exchange.Second)), nil
 	case "memory":
 		if m.memory == nil {
 			m.memory = starlark.NewDict(0)

@@ -30,7 +30,7 @@ type series struct {
 }
 
 func newSeries(s strategy.Series) *series {
-	return &series{Series: s, length: exchange.Micros(s.Minutes) * 60_000_000, keep: strategy.MaxCandles + spare}
+	return &series{Series: s, length: exchange.Minutes(s.Minutes), keep: strategy.MaxCandles + spare}
 }
 
 // Candles returns the candles of a length in minutes that a book builds from the trades, without the last one, which
@@ -76,7 +76,7 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 		return closed
 	}
 	for t.Time >= s.start+s.length {
-		s.append(float(s.first), float(s.highest), float(s.lowest), float(s.at), s.traded.Float())
+		s.append(s.first.Float(), s.highest.Float(), s.lowest.Float(), s.at.Float(), s.traded.Float())
 		s.begin(s.start+s.length, s.at) // one without trades has the previous close as its prices
 		closed = true
 	}
@@ -87,8 +87,6 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	s.traded.Add(t.Quantity)
 	return closed
 }
-
-func float(u exchange.Units) float64 { return float64(u) / 1e8 }
 
 // begin begins a candle at a price.
 func (s *series) begin(start exchange.Micros, price exchange.Units) {

@@ -10,9 +10,9 @@ import (
 
 const (
 	// quoteLag is how far a price that the exchange reports can be behind its trades.
-	quoteLag = exchange.Micros(4_000_000)
+	quoteLag = 4 * exchange.Second
 	// maxDelay is the longest delay of a stream. Older trades are those of a replay, and count from their arrival.
-	maxDelay = exchange.Micros(3600 * 1_000_000)
+	maxDelay = exchange.Hour
 )
 
 // Quote takes a price that the exchange has reported at a time, unless the book's price can be newer.

@@ -14,7 +14,7 @@ type series struct {
 	indicators []Indicator
 }
 
-func (s *series) length() exchange.Micros { return exchange.Micros(s.Minutes) * 60_000_000 }
+func (s *series) length() exchange.Micros { return exchange.Minutes(s.Minutes) }
 
 // index returns the index of the candle with a time.
 func (s *series) index(t exchange.Micros) int { return int((t - s.From) / s.length()) }
@@ -28,12 +28,10 @@ func (s *series) addTrades(trades []exchange.Trade) {
 		for ; n < len(trades) && trades[n].Time < end; n++ {
 			low, high = min(low, trades[n].Price), max(high, trades[n].Price)
 		}
-		s.Low[last], s.High[last], s.Close[last] = min(s.Low[last], float(low)), max(s.High[last], float(high)), float(trades[n-1].Price)
+		s.Low[last], s.High[last], s.Close[last] = min(s.Low[last], low.Float()), max(s.High[last], high.Float()), trades[n-1].Price.Float()
 		trades = trades[n:]
 	}
 }
-
-func float(u exchange.Units) float64 { return float64(u) / 1e8 }
 
 // reach adds the candles up to that of a trade, and returns the index of the last one.
 func (s *series) reach(t *exchange.Trade) int {
@@ -44,7 +42,7 @@ func (s *series) reach(t *exchange.Trade) int {
 		s.lengthen()
 	}
 	for at := s.index(t.Time); len(s.Open) <= at; {
-		price := float(t.Price)
+		price := t.Price.Float()
 		if len(s.Open) < at { // a candle without trades has the previous close as its prices
 			price = s.Close[len(s.Close)-1]
 		}

@@ -83,7 +83,7 @@ func compare(ctx context.Context, a, b *strategy.Definition, params strategy.Par
 	if err != nil {
 		return 0, err
 	}
-	market := strategy.Market{Symbol: symbol, Fee: decimal.New(1, -3), Budget: decimal.New(1000, 0)}
+	market := strategy.Market{Symbol: symbol, Fee: exchange.DefaultFee, Budget: decimal.New(1000, 0)}
 	first, err := a.New(market, params)
 	if err != nil {
 		return 0, err
@@ -99,7 +99,7 @@ func compare(ctx context.Context, a, b *strategy.Definition, params strategy.Par
 		if ctx.Err() != nil {
 			return 0, context.Cause(ctx)
 		}
-		now := start + exchange.Micros(i*seriesOfA[0].Minutes)*60_000_000
+		now := start + exchange.Minutes(i*seriesOfA[0].Minutes)
 		planOfA, errOfA := first.Decide(inputAt(now, 0, seriesOfA, positions, memoryOfA))
 		planOfB, errOfB := second.Decide(inputAt(now, exchange.Micros(later.Microseconds()), seriesOfB, positions, memoryOfB))
 		if err := errors.Join(errOfA, errOfB); errors.Is(err, strategy.ErrFault) {
@@ -122,8 +122,8 @@ func inputAt(now, later exchange.Micros, all []strategy.Series, positions []*str
 		end := exchange.CandleStart(now, s.Minutes)
 		c := strategy.Candles{Time: end + later}
 		for i := s.Count; i > 0; i-- {
-			at := end - exchange.Micros(i*s.Minutes)*60_000_000
-			open, closing := priceOf(at, all[0].Minutes), priceOf(at+exchange.Micros(s.Minutes)*60_000_000, all[0].Minutes)
+			at := end - exchange.Minutes(i*s.Minutes)
+			open, closing := priceOf(at, all[0].Minutes), priceOf(at+exchange.Minutes(s.Minutes), all[0].Minutes)
 			c.Open, c.Close, c.Volume = append(c.Open, open), append(c.Close, closing), append(c.Volume, 1+math.Abs(closing-open))
 			c.High, c.Low = append(c.High, max(open, closing)+50), append(c.Low, min(open, closing)-50)
 		}
@@ -134,7 +134,7 @@ func inputAt(now, later exchange.Micros, all []strategy.Series, positions []*str
 
 // priceOf returns the made-up price at a time, with waves that fit candles of a length.
 func priceOf(t exchange.Micros, minutes int) float64 {
-	return priceAt(float64(t-start) / float64(minutes) / 60e6)
+	return priceAt(float64(t-start) / float64(minutes) / float64(exchange.Minute))
 }
 
 // samePlan reports whether two plans have the same orders, apart from small differences in price and amount.

@@ -117,7 +117,7 @@ func trades(minutes, n int) backtest.Trades {
 		batch := make([]exchange.Trade, 0, 4096)
 		for i := range n * perCandle {
 			batch = append(batch, exchange.Trade{
-				ID: int64(i) + 1, Time: start + exchange.Micros(i*minutes)*60_000_000/perCandle,
+				ID: int64(i) + 1, Time: start + exchange.Minutes(i*minutes)/perCandle,
 				Price: exchange.Units(priceAt(float64(i)/perCandle) * 1e8), Quantity: 1e8,
 			})
 			if len(batch) == cap(batch) || i == n*perCandle-1 {
@@ -132,7 +132,7 @@ func trades(minutes, n int) backtest.Trades {
 
 // candles returns made-up candles of another symbol.
 func candles(_ context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
-	length := exchange.Micros(s.Minutes) * 60_000_000
+	length := exchange.Minutes(s.Minutes)
 	last := exchange.CandleStart(before, s.Minutes)
 	var all []exchange.Candle
 	for i := s.Count; i > 0; i-- {

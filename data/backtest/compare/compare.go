@@ -42,9 +42,9 @@ type Result struct {
 
 const (
 	// tolerance is the maximum difference between the times of the same decision.
-	tolerance = exchange.Micros(10_000_000)
+	tolerance = 10 * exchange.Second
 	// startWindow is the maximum time from the trade that caused the first live order to that order.
-	startWindow = exchange.Micros(2_000_000)
+	startWindow = 2 * exchange.Second
 )
 
 // Run repeats the trading of a book as a backtest, and compares the decisions. positions must have at least

@@ -32,7 +32,7 @@ func (m *Marks) Add(f exchange.Fill) {
 	m.fills++
 	m.put(mark{f.Time, f.Side, f.Quantity, f.Price.Mul(f.Quantity)})
 	for len(m.marks) > maxMarks {
-		m.step = max(2*m.step, 1_000_000)
+		m.step = max(2*m.step, exchange.Second)
 		all := m.marks
 		m.marks = all[:0] // safe: put never writes beyond the marks that were already read
 		for _, one := range all {

@@ -140,7 +140,7 @@ func (r *request) timeRange(day bool) (start, end exchange.Micros) {
 	case start == 0 || end == 0:
 	case start > end:
 		r.fail(invalid("startTime"))
-	case day && end-start > 24*60*60*1_000_000:
+	case day && end-start > exchange.Day:
 		r.fail(refuse(codeIntervalTooBig, "More than 24 hours between startTime and endTime."))
 	}
 	return start, end

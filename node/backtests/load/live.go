@@ -48,11 +48,11 @@ func (s Source) positions(ctx context.Context, db *storage.DB, book string) ([]*
 // tradesSince returns the stored trades, beginning a minute before start. If the strategy needs candles, the
 // trades begin early enough to build them. Trades that are not stored are then estimated from stored candles.
 func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest.Config, start exchange.Micros, progress func(float64)) (backtest.Trades, error) {
-	s.From = start - minutes(1)
+	s.From = start - exchange.Minute
 	shortest := 0 // length in minutes of the shortest candles that the strategy needs
 	for _, series := range config.Series() {
 		if series.Symbol == "" {
-			s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-minutes(series.Count*series.Minutes))
+			s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-exchange.Minutes(series.Count*series.Minutes))
 			shortest = min(cmp.Or(shortest, series.Minutes), series.Minutes)
 		}
 	}
@@ -60,7 +60,7 @@ func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest
 	if err := s.pages(ctx, db, 1, func(page []exchange.Trade) error {
 		first = page[0]
 		return nil
-	}); err != nil || shortest == 0 || first.Time < s.From+minutes(shortest) {
+	}); err != nil || shortest == 0 || first.Time < s.From+exchange.Minutes(shortest) {
 		return s.storedTrades(ctx, db, progress), err
 	}
 	candles, err := db.Market.Candles(ctx, s.Symbol, shortest, market.CandleRange{From: s.From, To: first.Time})

@@ -24,10 +24,10 @@ func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchang
 	windows := make(map[strategy.Series]window)
 	return func(ctx context.Context, s strategy.Series, before exchange.Micros) (_ []exchange.Candle, err error) {
 		to := exchange.CandleStart(before, s.Minutes)
-		from := to - minutes(s.Count*s.Minutes)
+		from := to - exchange.Minutes(s.Count*s.Minutes)
 		w := windows[s]
 		if from < w.From || to > w.To {
-			w.From, w.To = from, to+minutes(candlesAhead*s.Minutes)
+			w.From, w.To = from, to+exchange.Minutes(candlesAhead*s.Minutes)
 			if w.candles, err = db.Market.Candles(ctx, s.Symbol, s.Minutes, w.CandleRange); err != nil {
 				return nil, err
 			}

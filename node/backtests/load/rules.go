@@ -5,7 +5,6 @@ import (
 
 	"github.com/shopspring/decimal"
 
-	"hedgehog/data/backtest"
 	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
@@ -105,5 +104,5 @@ func (r *Request) commission(ctx context.Context, db *storage.DB, symbol string)
 			return rates.Highest(), err
 		}
 	}
-	return backtest.DefaultCommission, nil
+	return exchange.DefaultFee, nil
 }

@@ -59,15 +59,13 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB) (found bool,
 		if !ok || last < s.From || s.To > 0 && first >= s.To {
 			continue
 		}
-		covered := min(last+minutes(length), cmp.Or(s.To, math.MaxInt64)) - max(first, s.From)
-		if !found || covered > longest+minutes(length) {
+		covered := min(last+exchange.Minutes(length), cmp.Or(s.To, math.MaxInt64)) - max(first, s.From)
+		if !found || covered > longest+exchange.Minutes(length) {
 			s.Minutes, longest, found = length, covered, true
 		}
 	}
 	return found, nil
 }
-
-func minutes(n int) exchange.Micros { return exchange.Micros(n) * 60 * 1_000_000 }
 
 // pages calls batch with pages of the stored trades, up to limit trades in all, or all of them for 0. batch must not keep
 // the page.
@@ -141,7 +139,7 @@ func (s Source) ids(ctx context.Context, db *storage.DB) (first, last int64, err
 		if s.To > 0 {
 			to = min(to, s.To-1)
 		}
-		return 1, 4 * int64((to-max(from, s.From))/minutes(s.Minutes)+1), err
+		return 1, 4 * int64((to-max(from, s.From))/exchange.Minutes(s.Minutes)+1), err
 	case s.Aggregate:
 		return db.Market.AggTradeIDs(ctx, s.Symbol, chosen)
 	default:
