@@ -64,11 +64,6 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	return s
 }
 
-// Trades reports whether the status shows a trader.
-func Trades(s api.SymbolStatus) bool {
-	return slices.ContainsFunc(s.Parts, func(p api.PartStatus) bool { return isTradePart(p.Name) })
-}
-
 // status returns the running parts, sorted by name.
 func (g *group) status() []api.PartStatus {
 	g.mu.Lock()
