@@ -42,8 +42,11 @@ func EstimateClock(samples ...ClockSample) ClockEstimate {
 // measured.
 func (e ClockEstimate) IsZero() bool { return e.local.IsZero() }
 
-// Exchange returns the time of the exchange's clock at the local time.
+// Exchange returns the time of the exchange's clock at the local time. The zero estimate returns the local time.
 func (e ClockEstimate) Exchange(local time.Time) time.Time {
+	if e.IsZero() {
+		return local
+	}
 	return e.server.Add(local.Sub(e.local))
 }
 

@@ -54,3 +54,10 @@ func TestEstimateClockUsesTheShortestRoundTrip(t *testing.T) {
 		t.Error("the estimate without samples is not zero")
 	}
 }
+
+func TestClockThatWasNotMeasuredHasTheLocalTime(t *testing.T) {
+	local := time.Unix(1_700_000_000, 0)
+	if got := exchange.EstimateClock().Exchange(local); !got.Equal(local) {
+		t.Errorf("the exchange's time is %s, want %s", got, local)
+	}
+}

@@ -68,13 +68,7 @@ func (c *Clock) Replace(ctx context.Context, old exchange.ClockEstimate) (exchan
 
 // Now returns the estimated time of the exchange's clock, or the local time if
 // there is no estimate yet.
-func (c *Clock) Now() time.Time {
-	now := c.now()
-	if e := c.Last(); !e.IsZero() {
-		return e.Exchange(now)
-	}
-	return now
-}
+func (c *Clock) Now() time.Time { return c.Last().Exchange(c.now()) }
 
 // measure requests the time three times and uses the most accurate response.
 func (c *Clock) measure(ctx context.Context) (exchange.ClockEstimate, error) {

@@ -78,13 +78,7 @@ func New(c Config, m Market, log *slog.Logger) (*Client, error) {
 }
 
 // now returns the time of the market's clock, or the local time before that was measured.
-func (c *Client) now() time.Time {
-	now := c.config.Now()
-	if clock := c.Clock(); !clock.IsZero() {
-		return clock.Exchange(now)
-	}
-	return now
-}
+func (c *Client) now() time.Time { return c.Clock().Exchange(c.config.Now()) }
 
 // ExchangeInfo implements exchange.Exchange.
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {

@@ -99,11 +99,7 @@ func (c *Checker) take(r *audit.Report) {
 
 // now returns the estimated time of the exchange's clock, which all nodes share, or the local time before that is measured.
 func (c *Checker) now() exchange.Micros {
-	now := c.config.Now()
-	if clock := c.client.Clock(); !clock.IsZero() {
-		now = clock.Exchange(now)
-	}
-	return exchange.MicrosOf(now)
+	return exchange.MicrosOf(c.client.Clock().Exchange(c.config.Now()))
 }
 
 const (
