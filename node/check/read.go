@@ -79,16 +79,8 @@ func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (
 		return fmt.Errorf("read the account: %w", err)
 	}
 	r.Account.Balances = account.Balances
-	symbols := r.Account.Symbols
-	if symbols == nil {
-		symbols = []string{""} // all
-	}
-	for _, symbol := range symbols {
-		open, err := c.client.OpenOrders(ctx, symbol)
-		if err != nil && !errors.Is(err, exchange.ErrUnknownSymbol) { // a delisted symbol has none
-			return fmt.Errorf("read the open orders: %w", err)
-		}
-		r.Account.Open = append(r.Account.Open, open...)
+	if r.Account.Open, err = exchange.OpenOrdersOf(ctx, c.client, r.Account.Symbols); err != nil {
+		return fmt.Errorf("read the open orders: %w", err)
 	}
 	for _, o := range r.Account.Open {
 		if _, err := c.market(ctx, r, o.Symbol); err != nil {

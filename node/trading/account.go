@@ -2,7 +2,6 @@ package trading
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -58,20 +57,15 @@ const maxSingleRequests = 13
 func (a *AccountCache) fetchOpenOrders(ctx context.Context, symbols []string) (map[string][]exchange.Order, error) {
 	slices.Sort(symbols)
 	if symbols = slices.Compact(symbols); len(symbols) > maxSingleRequests {
-		symbols = []string{""} // all
+		symbols = nil // all
+	}
+	orders, err := exchange.OpenOrdersOf(ctx, a.node.Client, symbols)
+	if err != nil {
+		return nil, err
 	}
 	bySymbol := make(map[string][]exchange.Order)
-	for _, symbol := range symbols {
-		orders, err := a.node.Client.OpenOrders(ctx, symbol)
-		if errors.Is(err, exchange.ErrUnknownSymbol) {
-			continue // delisted: it has none, and the others must not wait for it
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, o := range orders {
-			bySymbol[o.Symbol] = append(bySymbol[o.Symbol], o)
-		}
+	for _, o := range orders {
+		bySymbol[o.Symbol] = append(bySymbol[o.Symbol], o)
 	}
 	return bySymbol, nil
 }
