@@ -2,6 +2,6 @@
 // order and stops them in reverse.
 //
 // Run is the place to see what a node consists of. The packages below it have the parts:
-// member takes part in the cluster, symbols knows the exchange's rules, parts streams, stores
-// and trades, and httpapi serves the API and the page.
+// member takes part in the cluster, symbols knows the exchange's rules, parts streams and stores,
+// trading runs the books, and httpapi serves the API and the page.
 package node
