@@ -56,31 +56,37 @@ cluster-stop: ## stop all that make cluster has started
 failover: build ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20)
 	@deploy/local/failover.sh
 
-# gotestsum lists skipped tests with their reasons at the end, which go test leaves out.
-TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg --
+# gotestsum ends with a summary: failed tests with their output, and skipped ones with their reasons unless SUMMARY hides them.
+TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg $(SUMMARY) --
 
 # The tests of whole clusters wait half of the time, so there are more packages and tests at a time than processors.
 # The packages that take longest begin first. make lint runs vet's analyzers.
-TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 ./node ./cmd/hedgehog/e2e $(PACKAGES)
-PACKAGES ?= ./...
+TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 $(PACKAGES)
+PACKAGES ?= ./node ./cmd/hedgehog/e2e ./cmd/hedgehog ./...
+TESTS    ?= .
 
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
 .PHONY: test-all
+test: SUMMARY = --hide-summary skipped
 test: ## run the tests, but for the longest
 	$(TEST_ALL) -short
 
-test-all: ## run all tests
-	$(TEST_ALL)
+test-all: ## run all tests, or those in PACKAGES that match TESTS
+	$(TEST_ALL) -run '$(TESTS)'
 	$(GO) -C $(GOBINANCE) test -mod=mod ./...
 
 .PHONY: record-release
 record-release: ## record what the commit stores, answers and takes as NAME (its id), for the tests of later releases
 	$(GO) test -count=1 -run '^TestReleased' ./node ./cmd/hedgehog/program ./cmd/hedgehog/backtest -record $(or $(NAME),$$(git rev-parse --short=7 HEAD))
 
-check: SEEDS = 100
-check: format lint vulnerabilities build page-check race test-all package-check fuzz simulate simulate-okx simulate-lasting faults upgrade-check ## everything that has to hold before a commit
+# The first half only computes. The second runs in real time and often waits, so .ci/run has the first one run meanwhile.
+.PHONY: check-computed check-timed
+check: check-computed check-timed ## everything that has to hold before a commit
+check-computed: SEEDS = 100
+check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
+check-timed: build test-all faults upgrade-check race package-check fuzz
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -117,12 +123,15 @@ vulnerabilities: ## report known vulnerabilities that the program can reach, if 
 
 # Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
 CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+# Watching the memory of SQLite and of the compressors would make the tests several times slower.
+UNWATCHED = -gcflags=modernc.org/...=-race=false -gcflags=github.com/klauspost/compress/...=-race=false
 .PHONY: race
 race: ## run the tests of concurrent code with the race detector, but for the longest
-	$(TEST) -race -vet=off -short -count=1 -timeout 20m $(CONCURRENT)
+	CGO_ENABLED=1 $(TEST) -race $(UNWATCHED) -vet=off -parallel 4 -short -count=1 -timeout 20m $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
-# target whose time ends in the wrong moment is reported as failed.
+# target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
+# fuzzer: go test -fuzz would compile all libraries again.
 FUZZTIME ?= 2000x
 # Of whole requests to a node and of processes, each of which takes as long as a hundred of the others.
 FUZZREQUESTS ?= 300x
@@ -130,7 +139,7 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@mkdir -p bin; binary=$$PWD/bin/fuzz.test; cache=$$($(GO) env GOCACHE)/fuzz/hedgehog; log=$$(mktemp); \
 	trap 'rm -f "$$binary" "$$log"' EXIT; \
 	for dir in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
-	  $(GO) test -c -fuzz . -o "$$binary" "./$$dir" || exit 1; \
+	  $(GO) test -c -vet=off -gcflags=hedgehog/...=-d=libfuzzer -o "$$binary" "./$$dir" || exit 1; \
 	  for target in $$(cat "$$dir"/*_test.go | grep -o '^func Fuzz[A-Za-z0-9_]*' | cut -c6-); do \
 	    echo "fuzz $$target"; \
 	    runs=$(FUZZTIME); case $$target in FuzzRequests|FuzzScript) runs=$(FUZZREQUESTS) ;; esac; \
