@@ -279,7 +279,7 @@ func TestRunReturnsWhyANodeCannotStart(t *testing.T) {
 			config := node.DefaultConfig()
 			config.HTTP, config.DataDir, config.Exchange = "127.0.0.1:0", t.TempDir(), m.url
 			tt.change(&config)
-			n, err := node.New(config, discardLog())
+			n, err := node.New(node.DefaultEnvironment(), config, discardLog())
 			if err == nil {
 				err = n.Run(t.Context())
 			}
@@ -294,7 +294,7 @@ func TestNodeStartsWhileTheExchangeIsUnavailable(t *testing.T) {
 	t.Parallel()
 	config := node.DefaultConfig()
 	config.HTTP, config.DataDir, config.Exchange = "127.0.0.1:0", t.TempDir(), "http://127.0.0.1:1"
-	n, err := node.New(config, discardLog())
+	n, err := node.New(node.DefaultEnvironment(), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func TestNodesOfReleaseB596399JoinAgainAndKeepTheirTrades(t *testing.T) {
 	}
 	config := node.DefaultConfig()
 	config.Name, config.DataDir, config.HTTP, config.Exchange = "n1", c.dirs["n1"], "127.0.0.1:0", c.exchange.url
-	undecided, err := node.New(config, discardLog())
+	undecided, err := node.New(node.DefaultEnvironment(), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

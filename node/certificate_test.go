@@ -118,7 +118,7 @@ func TestRunFailsWithoutAValidCertificate(t *testing.T) {
 	config := node.DefaultConfig()
 	config.HTTP, config.DataDir = "127.0.0.1:0", t.TempDir()
 	config.HTTPCert, config.HTTPKey = filepath.Join(t.TempDir(), "none.pem"), filepath.Join(t.TempDir(), "none.pem")
-	n, err := node.New(config, discardLog())
+	n, err := node.New(node.DefaultEnvironment(), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,7 @@ func listeningNode(t *testing.T, log slog.Handler, change func(*node.Config)) *n
 	config := node.DefaultConfig()
 	config.Name, config.HTTP, config.DataDir, config.Profile, config.Exchange = "n1", "127.0.0.1:0", t.TempDir(), "local", newExchange(t).url
 	change(&config)
-	n, err := node.New(config, slog.New(log))
+	n, err := node.New(node.DefaultEnvironment(), config, slog.New(log))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,7 @@ func startError(t *testing.T, change func(*node.Config)) error {
 	config := node.DefaultConfig()
 	config.HTTP, config.Profile = "127.0.0.1:0", "local"
 	change(&config)
-	n, err := node.New(config, discardLog())
+	n, err := node.New(node.DefaultEnvironment(), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

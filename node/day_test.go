@@ -33,7 +33,7 @@ const (
 // newReplayingExchange serves an exchange that replays a day in two seconds.
 func newReplayingExchange(t *testing.T) *testExchange {
 	t.Helper()
-	day, err := dump.OpenContext(t.Context(), exchangetest.FirstDay.File(t), dump.Options{})
+	day, err := dump.Open(t.Context(), exchangetest.FirstDay.File(t), dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

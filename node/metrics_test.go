@@ -236,7 +236,7 @@ func TestReadinessReportsWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	config := node.DefaultConfig()
 	config.HTTP, config.DataDir, config.Exchange, config.Profile = "127.0.0.1:0", t.TempDir(), "http://127.0.0.1:1", "local"
-	n, err := node.New(config, discardLog())
+	n, err := node.New(node.DefaultEnvironment(), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

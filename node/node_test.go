@@ -112,7 +112,7 @@ func openNode(t testing.TB, token access.Secret, env node.Environment, change fu
 	if testing.Verbose() {
 		lines = io.MultiWriter(log, t.Output())
 	}
-	n, err := node.NewIn(env, config, slog.New(checkedHandler{Handler: slog.NewTextHandler(lines, nil), t: t}))
+	n, err := node.New(env, config, slog.New(checkedHandler{Handler: slog.NewTextHandler(lines, nil), t: t}))
 	if err != nil {
 		t.Fatalf("node: %v", err)
 	}

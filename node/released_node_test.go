@@ -51,7 +51,7 @@ func startSolitaryNodeWith(t *testing.T, dir string, change func(*node.Config, *
 	c.Name, c.DataDir, c.Exchange, c.LoopbackOnly = "n1", filepath.Join(dir, "data"), "http://127.0.0.1:9090", false
 	env := s.environment()
 	change(&c, &env)
-	n, err := node.NewIn(env, c, discardLog())
+	n, err := node.New(env, c, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -351,7 +351,7 @@ func TestJoiningNodeRefusesRequestsUntilItKnowsTheTokens(t *testing.T) {
 	config := node.DefaultConfig()
 	config.HTTP, config.DataDir, config.Exchange = "127.0.0.1:0", t.TempDir(), newExchange(t).url
 	config.Join = []string{"127.0.0.1:1"} // no node listens there
-	n, err := node.New(config, discardLog())
+	n, err := node.New(node.DefaultEnvironment(), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

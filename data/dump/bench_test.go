@@ -117,7 +117,7 @@ func readBulk(tb testing.TB, path string) (trades int) {
 
 func mustOpen(tb testing.TB, path string) *dump.Reader {
 	tb.Helper()
-	r, err := dump.Open(path, dump.Options{})
+	r, err := dump.Open(tb.Context(), path, dump.Options{})
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -34,13 +34,8 @@ type Options struct {
 	SkipBad bool
 }
 
-// Open is OpenContext without a context.
-func Open(path string, opts Options) (*Reader, error) {
-	return OpenContext(context.Background(), path, opts)
-}
-
-// OpenContext returns a Reader of the file at path, as NewReader does.
-func OpenContext(ctx context.Context, path string, opts Options) (*Reader, error) {
+// Open returns a Reader of the file at path, as NewReader does.
+func Open(ctx context.Context, path string, opts Options) (*Reader, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -46,7 +46,7 @@ func mustZip(tb testing.TB, text []byte) []byte {
 // readFile opens and reads a dump and returns the first error, io.EOF at the end.
 func readFile(tb testing.TB, path string) error {
 	tb.Helper()
-	r, err := dump.Open(path, dump.Options{SkipBad: true})
+	r, err := dump.Open(tb.Context(), path, dump.Options{SkipBad: true})
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ var xrpeth = dump.Name{Symbol: "XRPETH"}
 const goodLine = "7,0.00141342,23.00000000,0.03250866,1570752011620,True,True\n"
 
 func TestDumpOfADayIsComplete(t *testing.T) {
-	r, err := dump.Open(exchangetest.FirstDay.File(t), dump.Options{})
+	r, err := dump.Open(t.Context(), exchangetest.FirstDay.File(t), dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func TestOverlongLineIsSkipped(t *testing.T) {
 func TestZipIsReadLikeThePlainFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "XRPETH-trades-2019-10-11.zip")
 	writeZip(t, path, map[string]string{"XRPETH-trades-2019-10-11.csv": goodLine})
-	r, err := dump.Open(path, dump.Options{})
+	r, err := dump.Open(t.Context(), path, dump.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +180,7 @@ func TestDamagedZipIsAnErrorEvenWhenBadLinesAreSkipped(t *testing.T) {
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r, err := dump.Open(path, dump.Options{SkipBad: true})
+	r, err := dump.Open(t.Context(), path, dump.Options{SkipBad: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +205,7 @@ func TestOpenRejectsOtherFiles(t *testing.T) {
 	}
 	for _, path := range []string{two, text, plain, filepath.Join(dir, "XRPETH-none.csv"), dir} {
 		t.Run(filepath.Base(path), func(t *testing.T) {
-			if r, err := dump.Open(path, dump.Options{}); err == nil {
+			if r, err := dump.Open(t.Context(), path, dump.Options{}); err == nil {
 				closeReader(t, r)
 				t.Error("no error")
 			}

@@ -15,7 +15,7 @@ const sampleSize = 1000
 // FirstTrades returns the symbol of the file of trades at path, and its first thousand valid trades.
 func FirstTrades(ctx context.Context, path string, opts Options) (symbol string, first []exchange.Trade, err error) {
 	opts.SkipBad = true // invalid lines are reported when the whole file is read
-	reader, err := OpenContext(ctx, path, opts)
+	reader, err := Open(ctx, path, opts)
 	if err != nil {
 		return "", nil, err
 	}

@@ -37,7 +37,7 @@ func TestFirstTradesSkipInvalidLines(t *testing.T) {
 
 func TestInvalidLineEndsEventsUnlessSkipped(t *testing.T) {
 	for skip, want := range map[bool]string{false: "[trade 1 line 2]", true: "[trade 1 trade 2]"} {
-		r, err := dump.OpenContext(t.Context(), withBadLine(t), dump.Options{SkipBad: skip})
+		r, err := dump.Open(t.Context(), withBadLine(t), dump.Options{SkipBad: skip})
 		if err != nil {
 			t.Fatal(err)
 		}

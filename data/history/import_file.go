@@ -75,7 +75,7 @@ func (f *importFile) read(ctx context.Context, store ImportStore) {
 			return
 		}
 	}
-	r, err := dump.OpenContext(ctx, f.path, f.opts)
+	r, err := dump.Open(ctx, f.path, f.opts)
 	if err != nil {
 		f.err = err
 		return

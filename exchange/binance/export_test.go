@@ -1,6 +1,7 @@
 package binance
 
 import (
+	"errors"
 	"log/slog"
 
 	"hedgehog/exchange"
@@ -28,4 +29,13 @@ func DecodeOrderUpdate(message []byte) (*exchange.OrderUpdate, error) {
 
 func DecodeOrders(body []byte) ([]exchange.Order, error) {
 	return (&Client{log: slog.New(slog.DiscardHandler)}).decodeOrders(body)
+}
+
+// Decode is decode for a frame that must be a trade.
+func (d *TradeDecoder) Decode(frame []byte) (*exchange.TradeEvent, error) {
+	t, kind, err := d.decode(frame)
+	if err == nil && kind != frameTrade {
+		err = errors.New("trade frame: not a trade")
+	}
+	return t, err
 }

@@ -25,16 +25,6 @@ const (
 // TradeDecoder must be used by a single goroutine.
 type TradeDecoder struct{ symbols map[string]string }
 
-// Decode decodes a trade from a message of a raw or combined market stream. Times can be in
-// milliseconds or microseconds. Unknown fields are ignored. Errors name the invalid field and value.
-func (d *TradeDecoder) Decode(frame []byte) (*exchange.TradeEvent, error) {
-	t, kind, err := d.decode(frame)
-	if err == nil && kind != frameTrade {
-		err = errors.New("trade frame: not a trade")
-	}
-	return t, err
-}
-
 // symbol returns the symbol called value. It returns an error if the name is invalid.
 func (d *TradeDecoder) symbol(value []byte) (string, error) {
 	if name, ok := d.symbols[string(value)]; ok {
@@ -62,7 +52,8 @@ type tradeFrame struct {
 	nested   bool // decoding the data of a combined stream
 }
 
-// decode returns the kind of frame, and its trade if it is one.
+// decode returns the kind of a message of a raw or combined stream, and its trade if it is one. Times can be in
+// milliseconds or microseconds. Unknown fields are ignored. Errors name the invalid field and value.
 func (d *TradeDecoder) decode(frame []byte) (*exchange.TradeEvent, frameKind, error) {
 	t := new(exchange.TradeEvent)
 	f := tradeFrame{trade: t, decoder: d}

@@ -121,7 +121,7 @@ func (m *machine) start() {
 	if *okx {
 		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
 	}
-	n, err := node.NewIn(inc.environment(), config, w.log)
+	n, err := node.New(inc.environment(), config, w.log)
 	if err != nil {
 		panic(err)
 	}

@@ -26,7 +26,7 @@ func (r replay) feed(engine *sim.Engine, log *slog.Logger) (func(context.Context
 	}
 	r.options.Symbol = r.config.Symbol
 	return func(ctx context.Context) (err error) {
-		reader, err := dump.OpenContext(ctx, r.path, r.options)
+		reader, err := dump.Open(ctx, r.path, r.options)
 		if err != nil {
 			return fmt.Errorf("replay: %w", err)
 		}

@@ -1,11 +1,9 @@
 package okxserver
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -45,7 +43,7 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 	return s, nil
 }
 
-// Handler returns the HTTP handler, for callers that do not use Run. They must call Close to end the websocket
+// Handler returns the HTTP handler. The caller must call Close to end the websocket
 // connections. Requests with paths of other protocols go to other.
 func (s *Server) Handler(other http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -67,13 +65,6 @@ func (s *Server) Handler(other http.Handler) http.Handler {
 			answer(w, nil, &wire.Error{Status: http.StatusNotFound, Code: wire.CodeNoEndpoint, Message: "API endpoint is inactive or unavailable."})
 		}
 	})
-}
-
-// Run serves l until ctx ends. Then it waits up to two seconds for running requests, closes the Server and returns
-// nil. It returns an error if l fails. It always closes l.
-func (s *Server) Run(ctx context.Context, l net.Listener) error {
-	defer s.Close()
-	return socket.Serve(ctx, l, s.Handler(http.NotFoundHandler()), s.log)
 }
 
 // Close closes all websocket connections and waits until they have ended. After Close, new ones are refused.

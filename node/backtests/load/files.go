@@ -69,7 +69,7 @@ func readHead(ctx context.Context, path, symbol string, options dump.Options) (h
 		return head, &FileError{path, fmt.Errorf("it is of %s, not of %s", of, symbol)}
 	}
 	options.Symbol = symbol
-	r, err := dump.OpenContext(ctx, path, options)
+	r, err := dump.Open(ctx, path, options)
 	if err != nil {
 		return head, err
 	}
@@ -100,7 +100,7 @@ func readHead(ctx context.Context, path, symbol string, options dump.Options) (h
 
 // symbolOfFile returns the symbol of a file, or an empty string if it has a column of symbols and can have any.
 func symbolOfFile(ctx context.Context, path string, options dump.Options) (string, error) {
-	r, err := dump.OpenContext(ctx, path, options)
+	r, err := dump.Open(ctx, path, options)
 	if err != nil {
 		return "", err
 	}
@@ -209,7 +209,7 @@ func (s Source) eachFile(ctx context.Context, progress func(done float64), read 
 		all += fileSize(f.Path)
 	}
 	for _, f := range s.Files {
-		r, err := dump.OpenContext(ctx, f.Path, s.options)
+		r, err := dump.Open(ctx, f.Path, s.options)
 		if err != nil {
 			return err
 		}
