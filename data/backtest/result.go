@@ -141,7 +141,7 @@ func (r *run) result() Result {
 	if _, err := r.config.Definition.New(market, r.config.Settings.Params); err != nil {
 		out.Warning = "trading would refuse these settings: " + err.Error()
 	}
-	if missing := r.book.Series(); len(missing) > 0 && out.Warning == "" {
+	if missing := r.book.Candles().Missing(); len(missing) > 0 && out.Warning == "" {
 		out.Warning = fmt.Sprintf("the strategy has decided nothing: it needs %d candles of %d minutes first, more than the trades have", missing[0].Count, missing[0].Minutes)
 	}
 	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, amountOf(&r.ledger.fees)

@@ -327,10 +327,10 @@ func (r *run) deliver(ctx context.Context) error {
 
 // loadCandles loads the candles of other symbols that the strategy needs.
 func (r *run) loadCandles(ctx context.Context) error {
-	if !r.book.CandlesOutdated() {
+	if !r.book.Candles().Outdated() {
 		return nil
 	}
-	for _, s := range r.book.Series() {
+	for _, s := range r.book.Candles().Missing() {
 		if s.Symbol == "" {
 			continue
 		}

@@ -15,7 +15,7 @@ func (t *Trader) loadCandles() {
 	if t.ending {
 		return
 	}
-	for _, s := range t.book.Series() {
+	for _, s := range t.book.Candles().Missing() {
 		if t.loading[s] {
 			continue
 		}
@@ -48,7 +48,7 @@ func (t *Trader) loadCandles() {
 func (t *Trader) followCandles() {
 	switch {
 	case len(t.loading) > 0:
-	case t.book.CandlesOutdated():
+	case t.book.Candles().Outdated():
 		t.loadCandles()
 	default:
 		t.setWaiting(describeWait(t.book.CandleWait()))

@@ -1,0 +1,176 @@
+package trader
+
+import (
+	"cmp"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// CandleSet has the series of candles that the strategy of a book needs. The zero value has none.
+type CandleSet struct {
+	series   []*series
+	past     *strategy.Past          // see Config.Past
+	upcoming func() []exchange.Trade // see Config.Upcoming
+
+	// upcomingInputs reuses these buffers.
+	inputs []strategy.Input
+	views  []strategy.Candles // of all inputs
+}
+
+// Missing returns the series that the strategy needs before it can decide. Pass their candles to Book.LoadCandles.
+func (c *CandleSet) Missing() []strategy.Series {
+	var missing []strategy.Series
+	for _, s := range c.series {
+		if !s.complete() {
+			missing = append(missing, s.Series)
+		}
+	}
+	return missing
+}
+
+// Outdated reports whether a candle of another symbol has closed, so that its series is missing again.
+func (c *CandleSet) Outdated() bool {
+	return slices.ContainsFunc(c.series, func(s *series) bool { return s.Symbol != "" && s.start == 0 })
+}
+
+// Drop discards the candles of the book's symbol, because trades were missed. The strategy waits until they are
+// loaded again; exits do not.
+func (c *CandleSet) Drop() {
+	for i, s := range c.series {
+		if s.Symbol == "" {
+			c.series[i] = newSeries(s.Series)
+		}
+	}
+}
+
+// reset changes the series, and keeps the candles of those that it had before.
+func (c *CandleSet) reset(wanted []strategy.Series) {
+	before := c.series
+	c.series = nil
+	for _, w := range wanted {
+		s := newSeries(w)
+		if c.past != nil && w.Symbol == "" {
+			s.past = c.past.Series(w.Minutes)
+		}
+		for _, old := range before {
+			if old.Series == w {
+				s = old
+			}
+		}
+		c.series = append(c.series, s)
+	}
+}
+
+// add adds a trade and reports whether a candle has closed before it.
+func (c *CandleSet) add(t *exchange.Trade) (closed bool) {
+	for _, s := range c.series {
+		closed = s.add(t) || closed
+	}
+	return closed
+}
+
+// addAll adds one or more trades.
+func (c *CandleSet) addAll(trades []exchange.Trade) {
+	for _, s := range c.series {
+		if s.past != nil {
+			s.add(&trades[len(trades)-1])
+			continue
+		}
+		for i := range trades {
+			s.add(&trades[i])
+		}
+	}
+}
+
+// load takes the exchange's candles for a series, if that is missing. It reports false if they are out of date.
+func (c *CandleSet) load(now exchange.Micros, of strategy.Series, candles []exchange.Candle) bool {
+	for _, s := range c.series {
+		switch {
+		case s.Series != of || s.complete():
+		case s.Symbol != "":
+			s.loadOther(now, candles)
+		case !s.load(candles):
+			return false
+		}
+	}
+	return true
+}
+
+// show puts the closed candles of each series into views. It reports false if a series is missing.
+func (c *CandleSet) show(views []strategy.Candles) bool {
+	for i, s := range c.series {
+		if !s.complete() {
+			return false
+		}
+		views[i] = s.view()
+	}
+	return true
+}
+
+// nextClose returns when the next candle closes that can change something, or Never if there are no series. The strategy
+// needs none before the time from.
+func (c *CandleSet) nextClose(from exchange.Micros) exchange.Micros {
+	next := Never
+	for _, s := range c.series {
+		if s.past != nil && s.start != 0 && !s.complete() {
+			next = min(next, s.start+exchange.Micros(s.Count-s.past.Closed(s.start))*s.length)
+		} else {
+			next = min(next, max(s.end(), from))
+		}
+	}
+	return next
+}
+
+// CandleWait is a series with fewer closed candles than the strategy needs. The zero value is none.
+type CandleWait struct {
+	strategy.Series
+	Until exchange.Micros // when the last missing candle closes
+}
+
+// wait returns the missing series that is complete last.
+func (c *CandleSet) wait(now exchange.Micros) (wait CandleWait) {
+	for _, s := range c.series {
+		if s.complete() {
+			continue
+		}
+		start := cmp.Or(s.start, exchange.CandleStart(now, s.Minutes))
+		if until := start + exchange.Micros(s.Count-len(s.close))*s.length; until > wait.Until {
+			wait = CandleWait{s.Series, until}
+		}
+	}
+	return wait
+}
+
+// maxUpcoming is the maximum number of trades that upcomingInputs looks at.
+const maxUpcoming = 4096
+
+// upcomingInputs returns up to n inputs of the decisions that follow the present one when only candles close. price is
+// that of the latest trade.
+func (c *CandleSet) upcomingInputs(n int, price exchange.Units) []strategy.Input {
+	if len(c.series) == 0 || n == 0 {
+		return nil
+	}
+	trades := c.upcoming()
+	trades = trades[:min(len(trades), maxUpcoming)]
+	ahead := CandleSet{series: make([]*series, len(c.series))}
+	for i, s := range c.series {
+		if s.Symbol != "" {
+			return nil // nobody knows the other symbol's
+		}
+		ahead.series[i] = s.copy()
+	}
+	inputs, views := c.inputs[:0], slices.Grow(c.views[:0], n*len(c.series))
+	for i := 0; i < len(trades) && len(inputs) < n; i++ {
+		if ahead.add(&trades[i]) {
+			for _, s := range ahead.series {
+				views = append(views, s.view())
+			}
+			inputs = append(inputs, strategy.Input{Price: price.Decimal(), Candles: views[len(views)-len(c.series):]})
+		}
+		price = trades[i].Price
+	}
+	c.inputs, c.views = inputs, views
+	return inputs
+}
