@@ -42,7 +42,7 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 		return nil, fmt.Errorf("book %s is not traded: %s", b.settings.Book, b.problem)
 	}
 	b.problem, b.refusal = "", ""
-	clear(b.failures)
+	b.pauses.forgetAll()
 	if r.Side == exchange.Sell && r.Quantity.IsZero() {
 		b.gather()
 	}
@@ -124,7 +124,7 @@ func (b *Book) abandon(p *position) {
 	for i := range p.Orders {
 		if o := &p.Orders[i]; o.Live() {
 			o.State, o.Canceling = strategy.Missing, false
-			b.endCall(o.ClientID)
+			b.calls.end(o.ClientID)
 		}
 	}
 	price := b.price.Decimal()

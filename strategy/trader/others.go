@@ -19,6 +19,35 @@ type otherStop struct {
 	at    exchange.Micros // when that became known
 }
 
+// note takes the state of a stop order, and reports whether it has freed a place.
+func (s *otherStops) note(now exchange.Micros, o *exchange.Order) (freed bool) {
+	ended := o.Status.Done()
+	before, known := s.orders[o.ID]
+	if known && (before.ended || !ended) {
+		return false
+	}
+	if s.orders == nil {
+		s.orders = make(map[int64]otherStop)
+	}
+	s.orders[o.ID] = otherStop{ended: ended, at: now}
+	if !ended {
+		s.open++
+	} else if known {
+		s.open--
+	}
+	return ended && known
+}
+
+// forget forgets what was known up to a time.
+func (s *otherStops) forget(asOf exchange.Micros) {
+	maps.DeleteFunc(s.orders, func(_ int64, o otherStop) bool {
+		if o.at <= asOf && !o.ended {
+			s.open--
+		}
+		return o.at <= asOf
+	})
+}
+
 // noteOther takes the state of an order that no position has, and reports whether it has freed a place for a stop.
 func (b *Book) noteOther(o *exchange.Order) (freed bool) {
 	if !o.Type.HasStopPrice() {
@@ -27,34 +56,16 @@ func (b *Book) noteOther(o *exchange.Order) (freed bool) {
 	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, b.prefix) {
 		return false // a repeated update of an order that the book has replaced
 	}
-	s, ended := &b.others, o.Status.Done()
-	before, known := s.orders[o.ID]
-	if known && (before.ended || !ended) {
-		return false
-	}
-	if s.orders == nil {
-		s.orders = make(map[int64]otherStop)
-	}
-	s.orders[o.ID] = otherStop{ended: ended, at: b.in.Time}
-	if !ended {
-		s.open++
-	} else if known {
-		s.open--
+	if freed = b.others.note(b.in.Time, o); freed {
 		// Two books can try to take the same place. The one that was refused need not wait any longer.
-		maps.DeleteFunc(b.failures, func(of lotSide, _ failure) bool { return of.side == restSide })
+		b.pauses.forgetSide(restSide)
 	}
-	return ended && known
+	return freed
 }
 
 // countOthers replaces what was known of other stops before asOf with the orders that were open then.
 func (b *Book) countOthers(asOf exchange.Micros, open []exchange.Order) {
-	s := &b.others
-	maps.DeleteFunc(s.orders, func(_ int64, o otherStop) bool {
-		if o.at <= asOf && !o.ended {
-			s.open--
-		}
-		return o.at <= asOf
-	})
+	b.others.forget(asOf)
 	for i := range open {
 		if _, o := b.find(open[i].ClientID); o == nil {
 			b.noteOther(&open[i])

@@ -47,8 +47,8 @@ func (b *Book) halve(p *position, o *strategy.Order, err error) bool {
 		p.part = decimal.Zero
 		return false
 	}
-	of := lotSide{p.Lot, exchange.Sell}
-	b.problem, b.failures[of] = err.Error(), failure{count: b.failures[of].count, until: b.in.Time + partPause}
+	b.problem = err.Error()
+	b.pauses.delay(lotSide{p.Lot, exchange.Sell}, b.in.Time+partPause)
 	return true
 }
 

@@ -60,7 +60,7 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 		for i := range u.Fills {
 			b.apply(p, &u.Fills[i])
 		}
-		if u.Status.Done() && b.hasAllFills(&o) {
+		if u.Status.Done() && hasAllFills(&o) {
 			o.State, o.Fills = strategy.Closed, nil
 		}
 		p.Orders = append(p.Orders, o)
