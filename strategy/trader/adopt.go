@@ -22,7 +22,7 @@ func IsAdopted(p *strategy.Position, bought exchange.Micros) bool {
 func (b *Book) Adopt(now, bought exchange.Micros, quantity, cost decimal.Decimal) (*strategy.Position, error) {
 	b.in.Time = now
 	lot := 0
-	for _, p := range b.positions {
+	for _, p := range b.positions.open {
 		if IsAdopted(&p.Position, bought) {
 			return p.Clone(), nil
 		}
@@ -36,7 +36,7 @@ func (b *Book) Adopt(now, bought exchange.Micros, quantity, cost decimal.Decimal
 		Symbol: b.market.Symbol.Name, Book: b.settings.Book, Number: b.state.NextNumber, Lot: lot, Orders: []strategy.Order{},
 		Bought: quantity, Held: quantity, Cost: cost, Start: bought, Since: now, High: price,
 	}}
-	b.insert(p)
+	b.positions.insert(p)
 	b.state.NextNumber++
 	b.state.Totals.Cash, b.changed = b.state.Totals.Cash.Sub(cost), true
 	b.checkExits()

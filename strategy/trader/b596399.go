@@ -37,14 +37,12 @@ func (b *Book) parseB596399(clientID string) OrderID {
 	if found[2] == "B" {
 		id.Side = exchange.Buy
 	}
-	for _, list := range [...][]*position{b.positions, b.ended} {
-		for _, p := range list {
-			if len(p.Orders) > 0 && strings.HasPrefix(p.Orders[0].ClientID, "hh-"+found[1]+separator) {
-				id.Number, id.Lot = p.Number, p.Lot
-				return id
-			}
-			id.Lot = max(id.Lot, p.Lot+1)
+	for p := range b.positions.all {
+		if len(p.Orders) > 0 && strings.HasPrefix(p.Orders[0].ClientID, "hh-"+found[1]+separator) {
+			id.Number, id.Lot = p.Number, p.Lot
+			return id
 		}
+		id.Lot = max(id.Lot, p.Lot+1)
 	}
 	return id
 }

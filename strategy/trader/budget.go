@@ -21,17 +21,11 @@ func (p *position) committed() decimal.Decimal {
 
 // usedBudget returns the part of the budget that the positions and the remainder use.
 func (b *Book) usedBudget() decimal.Decimal {
-	for _, p := range b.positions {
-		if p.changed || !p.counted {
-			b.used = exchange.Minus(b.used, p.used)
-			p.used, p.counted = p.committed(), true
-			b.used = exchange.Plus(b.used, p.used)
-		}
-	}
+	used := b.positions.committed()
 	if b.state.RemainderCost.Sign() <= 0 {
-		return b.used
+		return used
 	}
-	return exchange.Plus(b.used, b.state.RemainderCost)
+	return exchange.Plus(used, b.state.RemainderCost)
 }
 
 // dust is the part of the budget by which remainders may exceed it. Nearly every position leaves one, and to count each
@@ -45,7 +39,7 @@ func (b *Book) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) error 
 	if r.Side == exchange.Sell || b.definition.Requests { // a user decides how much to spend
 		return nil
 	}
-	budget, used, cost := b.settings.Budget, exchange.Minus(b.usedBudget(), freed), b.cost(r)
+	budget, used, cost := b.settings.Budget, exchange.Minus(b.usedBudget(), freed), orderCost(r, b.in.Price)
 	total := exchange.Plus(used, cost)
 	if !total.GreaterThan(budget) {
 		return nil
@@ -54,9 +48,9 @@ func (b *Book) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) error 
 	if !total.GreaterThan(most) {
 		return nil
 	}
-	if !total.Sub(b.remainderCosts()).GreaterThan(most) {
+	if !total.Sub(b.positions.remainderCosts(b.state.RemainderCost)).GreaterThan(most) {
 		// The log adds up the books of a basket exactly.
-		if isDust := !b.settings.Basket && total.Sub(budget).LessThan(budget.Mul(dust)); isDust || b.shrink(r, budget.Sub(used)) {
+		if isDust := !b.settings.Basket && total.Sub(budget).LessThan(budget.Mul(dust)); isDust || shrink(r, budget.Sub(used), &b.market.Symbol, b.in.Price) {
 			return nil
 		}
 	}
@@ -64,8 +58,8 @@ func (b *Book) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) error 
 }
 
 // shrink makes a buy order spend only an amount, unless the exchange would refuse it then. It reports whether it has.
-func (b *Book) shrink(r *exchange.OrderRequest, amount decimal.Decimal) bool {
-	smaller, symbol := *r, &b.market.Symbol
+func shrink(r *exchange.OrderRequest, amount decimal.Decimal, symbol *exchange.Symbol, price decimal.Decimal) bool {
+	smaller := *r
 	switch {
 	case amount.Sign() <= 0:
 		return false
@@ -74,45 +68,28 @@ func (b *Book) shrink(r *exchange.OrderRequest, amount decimal.Decimal) bool {
 	case r.Price.Sign() > 0:
 		smaller.Quantity = symbol.Affordable(amount, r.Price)
 	default:
-		smaller.Quantity = symbol.Affordable(amount, b.in.Price)
+		smaller.Quantity = symbol.Affordable(amount, price)
 	}
-	if cost := b.cost(&smaller); cost.IsZero() || cost.LessThan(symbol.Filters.MinNotional) {
+	if cost := orderCost(&smaller, price); cost.IsZero() || cost.LessThan(symbol.Filters.MinNotional) {
 		return false
 	}
 	*r = smaller
 	return true
 }
 
-// remainderCosts returns the cost of the remainder, and of those that open positions have taken over.
-func (b *Book) remainderCosts() decimal.Decimal {
-	total := decimal.Max(decimal.Zero, b.state.RemainderCost)
-	for _, p := range b.positions {
-		taken := p.Cost
-		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Side == exchange.Buy {
-				taken = exchange.Minus(taken, o.QuoteQuantity)
-			}
-		}
-		if taken.Sign() > 0 {
-			total = total.Add(taken)
-		}
-	}
-	return total
-}
-
-// cost returns what a buy order can spend.
-func (b *Book) cost(r *exchange.OrderRequest) decimal.Decimal {
-	if spend := b.spend(r); !spend.IsZero() {
+// orderCost returns what a buy order can spend at the latest price.
+func orderCost(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
+	if spend := marketSpend(r, price); !spend.IsZero() {
 		return spend
 	}
 	return r.Price.Mul(r.Quantity)
 }
 
-// spend returns what a market buy order spends, at the last price if it has a quantity. It returns 0 for
+// marketSpend returns what a market buy order spends, at the last price if it has a quantity. It returns 0 for
 // other orders.
-func (b *Book) spend(r *exchange.OrderRequest) decimal.Decimal {
+func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
 	if r.Side == exchange.Buy && r.Type == exchange.Market && r.QuoteAmount.IsZero() {
-		return b.in.Price.Mul(r.Quantity)
+		return price.Mul(r.Quantity)
 	}
 	return r.QuoteAmount
 }
@@ -125,7 +102,7 @@ func (b *Book) affordable(amount decimal.Decimal) decimal.Decimal {
 		return amount
 	}
 	left, invested := b.settings.Budget.Add(b.state.Totals.Cash), decimal.Zero
-	for _, p := range b.positions {
+	for _, p := range b.positions.open {
 		invested = invested.Add(p.Invested())
 		for i := range p.Orders {
 			left = left.Sub(p.Orders[i].Unspent())
@@ -141,7 +118,7 @@ func (b *Book) affordable(amount decimal.Decimal) decimal.Decimal {
 // until the rest fits the budget.
 func (b *Book) revokeBuys() {
 	if !b.mayBuy() {
-		for _, p := range b.positions {
+		for _, p := range b.positions.open {
 			b.cancelBuys(p)
 		}
 		return
@@ -151,10 +128,10 @@ func (b *Book) revokeBuys() {
 		return
 	}
 	excess := used.Sub(b.settings.Budget).Sub(b.settings.Budget.Mul(strategy.BudgetSlack))
-	for i := len(b.positions) - 1; i >= 0 && excess.Sign() > 0; i-- {
-		for j := range b.positions[i].Orders {
-			excess = excess.Sub(b.positions[i].Orders[j].Unspent())
+	for i := len(b.positions.open) - 1; i >= 0 && excess.Sign() > 0; i-- {
+		for j := range b.positions.open[i].Orders {
+			excess = excess.Sub(b.positions.open[i].Orders[j].Unspent())
 		}
-		b.cancelBuys(b.positions[i])
+		b.cancelBuys(b.positions.open[i])
 	}
 }

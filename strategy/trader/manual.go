@@ -62,12 +62,12 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 func (b *Book) gather() {
 	price := b.price.Decimal()
 	var largest *position
-	for _, p := range b.positions {
+	for _, p := range b.positions.open {
 		if p.Exit == "" && p.Held.Sign() > 0 && !p.busy() && (largest == nil || p.Held.GreaterThan(largest.Held)) {
 			largest = p
 		}
 	}
-	for _, p := range slices.Clone(b.positions) {
+	for _, p := range slices.Clone(b.positions.open) {
 		if p != largest && p.Exit == "" && p.Held.Sign() > 0 && !p.live() && !b.sellable(p.Held, price) {
 			b.end(p)
 		}
@@ -81,11 +81,11 @@ func (b *Book) gather() {
 func (b *Book) requested(before []strategy.TargetOrder) []Requested {
 	var orders []Requested
 	for _, t := range b.targets {
-		p := b.position(t.Lot)
+		p := b.positions.ofLot(t.Lot)
 		if p == nil || slices.ContainsFunc(before, func(o strategy.TargetOrder) bool { return o.Lot == t.Lot && o.Side == t.Side && o.Leg == t.Leg }) {
 			continue
 		}
-		id := b.nextID(p, t.Side, t.Leg)
+		id := p.nextID(b.prefix, t.Side, t.Leg)
 		if last := p.Last(t.Side, t.Leg); last != nil && last.State == strategy.Pending && !last.Canceling { // it is planned already
 			id.Attempt = last.Attempt
 		}
@@ -98,7 +98,7 @@ func (b *Book) requested(before []strategy.TargetOrder) []Requested {
 // the position off.
 func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 	b.in.Time = now
-	p := b.positionByNumber(number)
+	p := b.positions.withNumber(number)
 	switch {
 	case p == nil || p.End != 0:
 		return errNoPosition
@@ -141,7 +141,7 @@ func (b *Book) abandon(p *position) {
 // CancelOrder cancels an open order. Strategies may place another one.
 func (b *Book) CancelOrder(now exchange.Micros, clientID string) error {
 	b.in.Time = now
-	p, o := b.find(clientID)
+	p, o := b.positions.find(clientID)
 	if !o.Live() {
 		return errNoOrder
 	}

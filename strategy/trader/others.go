@@ -67,7 +67,7 @@ func (b *Book) noteOther(o *exchange.Order) (freed bool) {
 func (b *Book) countOthers(asOf exchange.Micros, open []exchange.Order) {
 	b.others.forget(asOf)
 	for i := range open {
-		if _, o := b.find(open[i].ClientID); o == nil {
+		if _, o := b.positions.find(open[i].ClientID); o == nil {
 			b.noteOther(&open[i])
 		}
 	}

@@ -21,17 +21,16 @@ var (
 // partPause is the pause after a rejected sale that can be made smaller.
 const partPause = exchange.Micros(250_000)
 
-// nextPart returns how much of a quantity the next market order of a position sells.
-func (b *Book) nextPart(p *position, quantity decimal.Decimal) decimal.Decimal {
-	symbol := &b.market.Symbol
-	most := symbol.MarketLimit(b.in.Price)
-	if b.sellable(p.part, b.in.Price) && (most.IsZero() || p.part.LessThan(most)) {
+// nextPart returns how much of a quantity the next market order of the position sells at the latest price.
+func (p *position) nextPart(quantity decimal.Decimal, symbol *exchange.Symbol, price decimal.Decimal) decimal.Decimal {
+	most := symbol.MarketLimit(price)
+	if symbol.Sellable(p.part, price) && (most.IsZero() || p.part.LessThan(most)) {
 		most = symbol.FloorQuantity(p.part)
 	}
 	if most.IsZero() || !quantity.GreaterThan(most) {
 		return quantity
 	}
-	if even := symbol.FloorQuantity(quantity.Mul(half)); !b.sellable(quantity.Sub(most), b.in.Price) && b.sellable(even, b.in.Price) {
+	if even := symbol.FloorQuantity(quantity.Mul(half)); !symbol.Sellable(quantity.Sub(most), price) && symbol.Sellable(even, price) {
 		return decimal.Min(even, most) // the last part must be large enough, too
 	}
 	return most

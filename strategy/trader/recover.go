@@ -41,20 +41,20 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 		if err != nil {
 			continue
 		}
-		if p, o := b.find(u.ClientID); o != nil {
+		if p, o := b.positions.find(u.ClientID); o != nil {
 			if o.State == strategy.Missing {
 				o.State, p.changed = strategy.Unknown, true
 			}
 			continue // Start queries it
 		}
-		p := b.positionByNumber(id.Number)
+		p := b.positions.withNumber(id.Number)
 		if p == nil && id.Number < known {
 			continue // it has ended
 		}
 		if p == nil {
 			p = &position{Position: strategy.Position{Symbol: u.Symbol, Book: b.settings.Book, Number: id.Number, Lot: id.Lot, Start: u.Time}}
 			b.state.NextNumber = max(b.state.NextNumber, id.Number+1)
-			b.insert(p)
+			b.positions.insert(p)
 		}
 		o := strategy.Order{Order: u.Order, Leg: id.Leg, Attempt: id.Attempt, State: strategy.Open, SendBy: u.Time, Fills: slices.Clone(u.Fills)}
 		for i := range u.Fills {
@@ -69,7 +69,7 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 		found = append(found, p)
 	}
 	for _, p := range found {
-		if slices.Contains(b.positions, p) {
+		if slices.Contains(b.positions.open, p) {
 			b.endIfDone(p)
 		}
 	}
@@ -91,19 +91,6 @@ func (b *Book) parse(clientID string) (OrderID, error) {
 func (b *Book) SentBeforeRecovery(clientID string) bool {
 	id, err := b.parse(clientID)
 	return err == nil && generationOf(id.Prefix) < generationOf(b.prefix)
-}
-
-// positionByNumber returns the position with a number that is open or has orders that are not settled, or
-// nil.
-func (b *Book) positionByNumber(number int64) *position {
-	for _, list := range [...][]*position{b.positions, b.ended} {
-		for _, p := range list {
-			if p.Number == number {
-				return p
-			}
-		}
-	}
-	return nil
 }
 
 // SameBook reports whether two prefixes differ in the generation at most.

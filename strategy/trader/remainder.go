@@ -69,11 +69,11 @@ func (b *Book) sellRemainder() {
 		Symbol: b.market.Symbol.Name, Book: s.Book, Number: b.state.NextNumber, Orders: []strategy.Order{},
 		Start: b.in.Time, Since: b.in.Time, High: b.in.Price, Exit: exit,
 	}}
-	for b.position(p.Lot) != nil {
+	for b.positions.ofLot(p.Lot) != nil {
 		p.Lot++
 	}
 	b.state.NextNumber++
-	b.insert(p)
+	b.positions.insert(p)
 	b.takeRemainder(p)
 	b.pause()
 	b.exit(p)

@@ -14,7 +14,7 @@ import (
 // up its place in a basket.
 func (b *Book) Revoke(now exchange.Micros, reasons map[string]string) (canceled []string) {
 	b.in.Time = now
-	for _, p := range b.positions {
+	for _, p := range b.positions.open {
 		reason := ""
 		for i := range p.Orders {
 			if o := &p.Orders[i]; reasons[o.ClientID] != "" && o.Side == exchange.Buy && o.Live() && !o.Canceling && !o.Status.Done() {

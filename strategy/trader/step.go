@@ -50,30 +50,14 @@ func (b *Book) Step() (strategy.Step, error) {
 func (b *Book) Changed() []*strategy.Position {
 	// This includes what was planned after the Commit action. The log must check all new orders.
 	b.sending, b.planned, b.changed = b.planned, b.sending[:0], false
-	var changed []*strategy.Position
-	for _, list := range [...][]*position{b.positions, b.ended} {
-		for _, p := range list {
-			if p.changed {
-				p.changed, p.counted, p.storedHigh = false, false, p.High
-				changed = append(changed, &p.Position)
-			}
-		}
-	}
-	b.forgetEnded()
-	return changed
+	return b.positions.takeChanged()
 }
 
 // Flush requests a Commit if something has changed that the protocol does not need in the log at
 // once, such as a partial fill.
 func (b *Book) Flush(now exchange.Micros) {
-	changed := func(p *position) bool { return p.changed }
-	if slices.ContainsFunc(b.positions, changed) || slices.ContainsFunc(b.ended, changed) {
+	if b.positions.anyChanged() {
 		b.changed = true
 		b.finish(now)
 	}
-}
-
-// forgetEnded forgets the ended positions that cannot change any more and are in the log.
-func (b *Book) forgetEnded() {
-	b.ended = slices.DeleteFunc(b.ended, func(p *position) bool { return !p.changed && p.settled() })
 }

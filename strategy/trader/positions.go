@@ -1,0 +1,169 @@
+package trader
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// positionSet has the positions of a book. The zero value has none.
+type positionSet struct {
+	open  []*position          // sorted by lot
+	views []*strategy.Position // the open ones, as strategies and the book's owner see them
+	ended []*position          // until the log has them, and all their orders are settled
+	used  decimal.Decimal      // the sum of position.used of the open ones
+}
+
+// all yields the open positions, and then the ended ones.
+func (s *positionSet) all(yield func(*position) bool) {
+	for _, list := range [...][]*position{s.open, s.ended} {
+		for _, p := range list {
+			if !yield(p) {
+				return
+			}
+		}
+	}
+}
+
+// ofLot returns the open position of a lot, or nil.
+func (s *positionSet) ofLot(lot int) *position {
+	if i, ok := slices.BinarySearchFunc(s.open, lot, compareLot); ok {
+		return s.open[i]
+	}
+	return nil
+}
+
+func compareLot(p *position, lot int) int { return cmp.Compare(p.Lot, lot) }
+
+// withNumber returns the open or ended position with a number, or nil.
+func (s *positionSet) withNumber(number int64) *position {
+	for p := range s.all {
+		if p.Number == number {
+			return p
+		}
+	}
+	return nil
+}
+
+// find returns an order by its client order id, with its position, or nil.
+func (s *positionSet) find(clientID string) (*position, *strategy.Order) {
+	for _, list := range [...][]*position{s.open, s.ended} {
+		for _, p := range list {
+			if o := p.order(clientID); o != nil {
+				return p, o
+			}
+		}
+	}
+	return nil, nil
+}
+
+// insert adds a position.
+func (s *positionSet) insert(p *position) {
+	if p.End != 0 {
+		s.ended = append(s.ended, p)
+		return
+	}
+	i, _ := slices.BinarySearchFunc(s.open, p.Lot, compareLot)
+	s.open = slices.Insert(s.open, i, p)
+	s.views = slices.Insert(s.views, i, &p.Position)
+}
+
+// remove removes an open position.
+func (s *positionSet) remove(p *position) {
+	s.used, p.used = exchange.Minus(s.used, p.used), decimal.Zero
+	i := slices.Index(s.open, p)
+	s.open = slices.Delete(s.open, i, i+1)
+	s.views = slices.Delete(s.views, i, i+1)
+}
+
+// end moves a position that has ended from the open ones to the ended ones.
+func (s *positionSet) end(p *position) {
+	s.remove(p)
+	s.ended = append(s.ended, p)
+}
+
+// reopen moves a position whose End was cleared back to the open ones.
+func (s *positionSet) reopen(p *position) {
+	s.ended = slices.DeleteFunc(s.ended, func(o *position) bool { return o == p })
+	s.insert(p)
+}
+
+// anyChanged reports whether a position has changed since takeChanged.
+func (s *positionSet) anyChanged() bool {
+	changed := func(p *position) bool { return p.changed }
+	return slices.ContainsFunc(s.open, changed) || slices.ContainsFunc(s.ended, changed)
+}
+
+// takeChanged returns the positions that have changed since the previous call, for the log. It then forgets the ended ones
+// that cannot change any more.
+func (s *positionSet) takeChanged() (changed []*strategy.Position) {
+	for p := range s.all {
+		if p.changed {
+			p.changed, p.counted, p.storedHigh = false, false, p.High
+			changed = append(changed, &p.Position)
+		}
+	}
+	s.ended = slices.DeleteFunc(s.ended, (*position).settled)
+	return changed
+}
+
+// stops returns the number of live orders with a stop price.
+func (s *positionSet) stops() (n int) {
+	for _, p := range s.open {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.Type.HasStopPrice() && o.Live() {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// committed returns the part of the budget that the open positions use.
+func (s *positionSet) committed() decimal.Decimal {
+	for _, p := range s.open {
+		if p.changed || !p.counted {
+			s.used = exchange.Minus(s.used, p.used)
+			p.used, p.counted = p.committed(), true
+			s.used = exchange.Plus(s.used, p.used)
+		}
+	}
+	return s.used
+}
+
+// remainderCosts returns the cost of the book's remainder, and of those that open positions have taken over.
+func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Decimal {
+	total := decimal.Max(decimal.Zero, remainderCost)
+	for _, p := range s.open {
+		taken := p.Cost
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.Side == exchange.Buy {
+				taken = exchange.Minus(taken, o.QuoteQuantity)
+			}
+		}
+		if taken.Sign() > 0 {
+			total = total.Add(taken)
+		}
+	}
+	return total
+}
+
+// lateSaleFor is how long after Order.SendBy a sell order that was given up may have sold what is missing.
+const lateSaleFor = 2 * giveUpAfter
+
+// lateSales returns what sell orders that were given up may have sold.
+func (s *positionSet) lateSales(now exchange.Micros) decimal.Decimal {
+	quantity := decimal.Zero
+	for p := range s.all {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.Side == exchange.Sell && o.State == strategy.Missing && now < o.SendBy+lateSaleFor {
+				quantity = quantity.Add(o.OriginalQuantity)
+			}
+		}
+	}
+	return quantity
+}

@@ -1,0 +1,51 @@
+package trader
+
+import (
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+func TestOnlyOpenPositionsHaveALotAndUseTheBudget(t *testing.T) {
+	first := &position{Position: strategy.Position{Lot: 1, Number: 7, Cost: decimal.New(10, 0)}}
+	second := &position{Position: strategy.Position{Lot: 2, Number: 6, Cost: decimal.New(20, 0)}}
+	var s positionSet
+	s.insert(second)
+	s.insert(first)
+	wantBoth := func() {
+		t.Helper()
+		if len(s.views) != 2 || s.views[0] != &first.Position || s.ofLot(1) != first || len(s.ended) > 0 || s.committed().IntPart() != 30 {
+			t.Errorf("positions %+v use %s, want both by lot, and 30", s.views, s.committed())
+		}
+	}
+	wantBoth()
+	first.End, first.changed = 1, true
+	s.end(first)
+	if len(s.views) != 1 || s.ofLot(1) != nil || s.withNumber(7) != first || s.committed().IntPart() != 20 {
+		t.Errorf("positions %+v use %s, want the second, and 20", s.views, s.committed())
+	}
+	first.End = 0
+	s.reopen(first)
+	wantBoth()
+}
+
+func TestEndedPositionIsKeptUntilItsOrdersAreSettled(t *testing.T) {
+	late := strategy.Order{Order: exchange.Order{ClientID: "a"}, State: strategy.Missing}
+	p := &position{changed: true, Position: strategy.Position{End: 1, Orders: []strategy.Order{late}}}
+	var s positionSet
+	s.insert(p)
+	if changed := s.takeChanged(); len(changed) != 1 || s.anyChanged() {
+		t.Errorf("changed %+v, want the position, once", changed)
+	}
+	found, o := s.find("a")
+	if found != p {
+		t.Fatal("the position is forgotten while its order can appear")
+	}
+	o.State, p.changed = strategy.Closed, true
+	if changed := s.takeChanged(); len(changed) != 1 || len(s.ended) > 0 {
+		t.Errorf("changed %+v and %d ended, want the position for the last time", changed, len(s.ended))
+	}
+}
