@@ -32,4 +32,16 @@
 //
 // Positions that an exit closes and that are too small alone are sold together: one takes over the
 // remainder, to which the others go. The remainder counts towards the budget, and has a stop of its own.
+//
+// # Parts of a Book
+//
+// Book connects these types, none of which knows it:
+//
+//	positionSet  the open and ended positions, and what they use of the budget
+//	CandleSet    the strategy's series of candles
+//	exitRules    the prices and times at which positions are sold
+//	calls        cancellations and queries of orders, and when an order is given up
+//	pauses       which orders wait after failures
+//	balance      when to read the balance after a sale that it did not cover
+//	otherStops   the places for stops that other books and the user take
 package trader

@@ -44,18 +44,12 @@ func (b *Book) watchesRemainder() bool {
 	return WatchesRemainder(&b.state, &b.settings, b.conditions, &b.market.Symbol)
 }
 
-// remainderStop returns the price at which the remainder is sold. Its highest price is not known, so its average stands in.
-func (b *Book) remainderStop() decimal.Decimal {
-	average := b.state.RemainderPrice()
-	return b.settings.HighestStop(average, average)
-}
-
 // sellRemainder sells the remainder as a position of its own, if it is enough for that and has reached its stop. Many
 // purchases that were cancelled early can leave such a remainder.
 func (b *Book) sellRemainder() {
 	s, exit := &b.settings, strategy.ExitHalt
 	if b.conditions.Halt != strategy.HaltSell {
-		if !b.watchesRemainder() || b.in.Price.GreaterThan(b.remainderStop()) {
+		if !b.watchesRemainder() || b.in.Price.GreaterThan(b.exits().remainderStop(&b.state)) {
 			return
 		}
 		if exit = strategy.ExitStopLoss; s.StopLoss.IsZero() {
@@ -85,6 +79,6 @@ func (b *Book) narrowToRemainder(q *skipRange) {
 	case b.conditions.Halt == strategy.HaltSell && b.state.Remainder.Sign() > 0:
 		q.low, q.high = 1, 0 // a higher price can make it enough
 	case b.watchesRemainder():
-		q.downTo(b.remainderStop())
+		q.downTo(b.exits().remainderStop(&b.state))
 	}
 }

@@ -1,0 +1,73 @@
+package trader
+
+import (
+	"math"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+var parseDecimal = decimal.RequireFromString
+
+// heldAt100 returns a position that was bought at 100, and whose highest price was 110.
+func heldAt100() *position {
+	high := parseDecimal("110")
+	return &position{storedHigh: high, Position: strategy.Position{Bought: one, Held: one, Cost: parseDecimal("100"), High: high}}
+}
+
+func rulesAt(price string, exits strategy.Exits) exitRules {
+	symbol := &exchange.Symbol{Filters: exchange.Filters{TickSize: one, StepSize: parseDecimal("0.01")}}
+	return exitRules{Exits: &exits, symbol: symbol, price: parseDecimal(price)}
+}
+
+// A trade at which an exit is due must not be skipped.
+func TestExitIsDueOnlyOutsideTheSkipRange(t *testing.T) {
+	tenth := parseDecimal("0.1")
+	for _, tt := range []struct {
+		exits       strategy.Exits
+		before, due string
+		want        strategy.ExitReason
+	}{
+		{strategy.Exits{StopLoss: tenth}, "90.00000001", "90", strategy.ExitStopLoss},
+		{strategy.Exits{TrailingStop: tenth}, "99.00000001", "99", strategy.ExitTrailingStop},
+		{strategy.Exits{TakeProfit: tenth}, "109.99999999", "110", strategy.ExitTakeProfit},
+	} {
+		for price, want := range map[string]strategy.ExitReason{tt.before: "", tt.due: tt.want} {
+			p, rules := heldAt100(), rulesAt(price, tt.exits)
+			q := skipRange{high: math.MaxInt64, highest: math.MaxInt64, until: Never}
+			rules.narrow(&q, p)
+			units, _ := exchange.UnitsOf(rules.price)
+			if got, skipped := rules.due(p), q.low <= units && units <= q.high; got != want || skipped != (want == "") {
+				t.Errorf("%s at %s: exit %q, want %q; skipped: %t", tt.want, price, got, want, skipped)
+			}
+		}
+	}
+}
+
+func TestHighIsStoredWhenTheStopHasMovedByATenth(t *testing.T) {
+	for _, tt := range []struct {
+		price, high string
+		store       bool
+	}{{"105", "110", false}, {"111.1", "111.1", false}, {"111.2", "111.2", true}} {
+		p := heldAt100()
+		store := rulesAt(tt.price, strategy.Exits{TrailingStop: parseDecimal("0.1")}).trackHigh(p)
+		if store != tt.store || p.High.String() != tt.high {
+			t.Errorf("at %s: high %s, stored %t, want %s and %t", tt.price, p.High, store, tt.high, tt.store)
+		}
+	}
+}
+
+func TestRangeHitsTheStopAsItRestsAtTheExchange(t *testing.T) {
+	rules := rulesAt("100", strategy.Exits{StopLoss: parseDecimal("0.055"), TakeProfit: parseDecimal("0.1")})
+	for _, tt := range []struct {
+		low, high string
+		want      bool
+	}{{"94", "110", true}, {"94.5", "110", false}, {"94", "109", false}} {
+		if stop, ok := rules.hitsBoth(heldAt100(), parseDecimal(tt.low), parseDecimal(tt.high)); ok != tt.want || stop.String() != "94" {
+			t.Errorf("from %s to %s: stop %s, both hit %t, want 94 and %t", tt.low, tt.high, stop, ok, tt.want)
+		}
+	}
+}
