@@ -125,14 +125,10 @@ func selling(p *strategy.Position) bool {
 
 // stop returns the price at which the stop-loss or the trailing stop sells a position, or 0.
 func (r *Recorder) stop(p *strategy.Position) float64 {
-	var stop decimal.Decimal
-	if p.Held.Sign() > 0 && r.exits.StopLoss.Sign() > 0 {
-		stop = r.exits.StopLossPrice(p.AveragePrice())
+	if p.Held.Sign() <= 0 {
+		return 0
 	}
-	if p.Held.Sign() > 0 && r.exits.TrailingStop.Sign() > 0 {
-		stop = decimal.Max(stop, r.exits.TrailingStopPrice(p.High))
-	}
-	return stop.Round(exchange.UnitPlaces).InexactFloat64()
+	return r.exits.HighestStop(p.AveragePrice(), p.High).Round(exchange.UnitPlaces).InexactFloat64()
 }
 
 // addStop notes the stop if it has moved. If there are too many, the latest replaces the one before.
