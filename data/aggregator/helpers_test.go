@@ -84,8 +84,10 @@ func ofLength(candles []*exchange.Candle, minutes int) []exchange.Candle {
 
 // tradesOfADay returns the generated trades of the day that begins at midnight.
 func tradesOfADay() (trades []*exchange.TradeEvent) {
-	for t := range exchangetest.FirstDay.Events() {
-		trades = append(trades, &t)
+	for _, t := range exchangetest.Trades(exchangetest.FirstDay) {
+		event := t.Event("XRPETH")
+		event.Source = exchange.Live
+		trades = append(trades, &event)
 	}
 	return trades
 }

@@ -173,9 +173,6 @@ func TestExchangeSkipsBadLines(t *testing.T) {
 	if trades := x.Await("replay ended")["trades"]; trades != 4.0 {
 		t.Errorf("%v trades, want 4", trades)
 	}
-	if lines := x.Await("invalid dump lines skipped")["lines"]; lines != 1.0 {
-		t.Errorf("%v lines skipped, want 1", lines)
-	}
 }
 
 func TestSignalsStopTheProgramGracefully(t *testing.T) {

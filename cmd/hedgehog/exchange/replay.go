@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"hedgehog/data/dump"
+	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 )
 
@@ -31,12 +32,11 @@ func (r replay) feed(engine *sim.Engine, log *slog.Logger) (func(context.Context
 			return fmt.Errorf("replay: %w", err)
 		}
 		defer func() { err = errors.Join(err, reader.Close()) }()
-		if err := replay.Run(ctx, reader.Events()); err != nil {
-			return err
-		}
-		if skipped, first := reader.Skipped(); skipped > 0 {
-			log.Warn("invalid dump lines skipped", "symbol", r.config.Symbol, "lines", skipped, "first", first)
-		}
-		return nil
+		return replay.Run(ctx, func(yield func(exchange.TradeEvent, error) bool) {
+			reader.Events()(yield)
+			if skipped, first := reader.Skipped(); skipped > 0 {
+				log.Warn("invalid dump lines skipped", "symbol", r.config.Symbol, "lines", skipped, "first", first)
+			}
+		})
 	}, nil
 }
