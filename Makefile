@@ -62,7 +62,7 @@ TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg $(SUMMARY) 
 # The tests of whole clusters wait half of the time, so there are more packages and tests at a time than processors.
 # The packages that take longest begin first. make lint runs vet's analyzers.
 TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 $(PACKAGES)
-PACKAGES ?= ./node ./cmd/hedgehog/e2e ./cmd/hedgehog ./...
+PACKAGES ?= ./node ./cmd/hedgehog/e2e ./...
 TESTS    ?= .
 
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
@@ -70,7 +70,8 @@ export RAPID_SEED ?= 1
 
 .PHONY: test-all
 test: SUMMARY = --hide-summary skipped
-test: ## run the tests, but for the longest
+test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -v '/e2e$$')
+test: ## run the tests, but for the longest and those with real processes
 	$(TEST_ALL) -short
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS

@@ -111,6 +111,9 @@ func startFuzzTarget(tb testing.TB) (*testNode, access.Secret) {
 }
 
 func TestBadRequestsNeverCauseInternalErrors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("sends thousands of requests")
+	}
 	t.Parallel()
 	n, root := startFuzzTarget(t)
 	for _, a := range allOperations(t) {

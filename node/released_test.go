@@ -11,7 +11,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
 	"time"
+
+	"hedgehog/node/release"
 )
 
 var record = flag.String("record", "", "record the answers of this release in testdata/released/`NAME`.txt")
@@ -74,6 +77,10 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("recordings %v, %v; want at least one", paths, err)
 	}
+	var latest string
+	for _, path := range paths {
+		latest = max(latest, release.Number(strings.TrimSuffix(filepath.Base(path), ".txt")))
+	}
 	used := make([]bool, len(corrections))
 	for _, path := range paths {
 		name := strings.TrimSuffix(filepath.Base(path), ".txt")
@@ -89,6 +96,9 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 			}
 		}
 		t.Run(name, func(t *testing.T) {
+			if testing.Short() && release.Number(name) != latest {
+				t.Skip("each release takes seconds")
+			}
 			now := parseTranscript(t, readText(t, path))
 			send(t, now)
 			for i, c := range now {

@@ -16,9 +16,6 @@ import (
 // read-only role. The script fakes the API. The files come from Handler, so that the browser also applies
 // their headers.
 func TestThePageShowsRareStatesInABrowser(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes half a minute")
-	}
 	server := httptest.NewServer(web.Handler(web.Built()))
 	defer server.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)

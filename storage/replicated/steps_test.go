@@ -167,6 +167,9 @@ func TestOpeningFencesEarlierSteps(t *testing.T) {
 }
 
 func TestOldPositionsAreDeletedAndStillCounted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes more than 10,000 positions")
+	}
 	db := owned(t)
 	never := func(number int64) *strategy.Position {
 		p := ended(number, 50, "0", strategy.Void)

@@ -15,6 +15,9 @@ type single struct{ strategy.Strategy }
 
 // The trader asks again while a purchase is refused. Each time, the child got all candles and decided for hundreds of them.
 func TestBacktestWasSlowOnceTheBudgetWasLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for seconds")
+	}
 	const minutes = 1000
 	var trades []exchange.Trade
 	for i := range int64(4 * minutes) {

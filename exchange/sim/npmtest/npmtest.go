@@ -19,6 +19,9 @@ func CCXT(t *testing.T) string {
 // its files. Without npm or a network it skips the test.
 func Install(t *testing.T, name, version, file string) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("needs a package of npm")
+	}
 	for _, program := range []string{"node", "npm"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("%s is not installed", program)

@@ -16,6 +16,9 @@ import (
 // requests, so that every request comes from the page. It skips the test if Chromium is not installed.
 func Chromium(tb testing.TB) (path string, flags []string) {
 	tb.Helper()
+	if testing.Short() {
+		tb.Skip("starts a browser")
+	}
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		tb.Skip("chromium is not installed")
