@@ -14,7 +14,7 @@ import (
 // candlesAhead is the number of candles of another symbol that are read before they are needed.
 const candlesAhead = 2000
 
-// OtherCandles returns a function for backtest.Config.Candles. It has the results of storage.DB.ClosedCandles, but reads
+// OtherCandles returns a function for backtest.Config.Candles. It has the results of market.DB.ClosedCandles, but reads
 // ahead, since a backtest asks again after each candle. It is for one backtest.
 func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
 	type window struct {
