@@ -32,6 +32,16 @@ func TestOnlyOpenPositionsHaveALotAndUseTheBudget(t *testing.T) {
 	wantBoth()
 }
 
+// A new owner finds such an order in the log.
+func TestOrderOfUnknownOutcomeUsesTheBudget(t *testing.T) {
+	buy := exchange.Order{Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(3, 0), OriginalQuantity: decimal.New(200, 0)}
+	var s positionSet
+	s.insert(&position{Position: strategy.Position{Orders: []strategy.Order{{Order: buy, State: strategy.Unknown}}}})
+	if used := s.committed(); used.IntPart() != 600 {
+		t.Errorf("%s is in use, want 600", used)
+	}
+}
+
 func TestEndedPositionIsKeptUntilItsOrdersAreSettled(t *testing.T) {
 	late := strategy.Order{Order: exchange.Order{ClientID: "a"}, State: strategy.Missing}
 	p := &position{changed: true, Position: strategy.Position{End: 1, Orders: []strategy.Order{late}}}
