@@ -98,6 +98,23 @@ func TestBacktestOutputAsJSONAndCSV(t *testing.T) {
 	}
 }
 
+func TestBacktestWarnsOfWhatItDoesNotUse(t *testing.T) {
+	trades, dir := commandtest.PastTrades(100), t.TempDir()
+	one, other := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", trades), commandtest.MustDump(t, "LTCETH-trades-2019-10-11.csv", trades)
+	if r := programtest.Run(t.Context(), "data", "import", one, "--data-dir", dir); r.Code != program.ExitOK {
+		t.Fatal(r.Stderr)
+	}
+	for want, flags := range map[string][]string{
+		other + " has no rows of XRPETH, and is not used": {"--wallet", "30", "--file", one, "--file", other},
+		"--interval has no effect without --file":         {"--interval", "1h", "--data-dir", dir},
+	} {
+		r := programtest.Run(t.Context(), append([]string{"backtest", "XRPETH", "--budget", "10"}, flags...)...)
+		if r.Code != program.ExitOK || !strings.Contains(r.Stderr, "warning: "+want) {
+			t.Errorf("%q: exit code %d, errors %q; want the warning %q", flags, r.Code, r.Stderr, want)
+		}
+	}
+}
+
 func TestBacktestOfSeveralSymbolsAndStrategies(t *testing.T) {
 	trades := commandtest.PastTrades(3000)
 	one, two := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", trades), commandtest.MustDump(t, "LTCETH-trades-2019-10-11.csv", trades[1000:])
@@ -382,6 +399,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --file " + dump + " --file " + other, program.ExitFailure, "verify dump " + other + ": wrong checksum: sha256 is "},
 		{"XRPETH XRPETH --file " + dump, program.ExitUsage, "XRPETH is given twice"},
 		{"XRPETH LTCETH --file " + dump, program.ExitUsage, "--file: there is no file of LTCETH"},
+		{"XRPETH LTCETH --symbol XRPETH --file " + dump, program.ExitUsage, "--symbol is for the files of one symbol"},
 		{"XRPETH --wallet 0 --file " + dump, program.ExitUsage, "--wallet 0: want an amount above 0"},
 		{"XRPETH --wallet 5 --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such book; see`},
 		{"XRPETH --wallet 5 --compare-live --file " + dump, program.ExitUsage, "--compare-live needs the database of the node, not --file"},

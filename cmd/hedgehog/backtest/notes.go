@@ -5,10 +5,33 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
 	"hedgehog/node/backtests/load"
 )
+
+// warnOfUnused warns of files, and flags for files, that have no effect.
+func warnOfUnused(c *cli.Context, r *load.Request, s *load.Setup) {
+	for _, flag := range command.TableFlags() {
+		if name := flag.Names()[0]; c.IsSet(name) && len(r.Files) == 0 {
+			fmt.Fprintf(c.App.ErrWriter, "warning: --%s has no effect without --file\n", name)
+		}
+	}
+	if r.Single() { // which refuses the files of other symbols
+		return
+	}
+	for _, path := range r.Files {
+		if !slices.ContainsFunc(s.Parts, func(p load.Part) bool {
+			return slices.ContainsFunc(p.Source.Files, func(f load.File) bool { return f.Path == path })
+		}) {
+			fmt.Fprintf(c.App.ErrWriter, "warning: %s has no rows of %s, and is not used\n", path, strings.Join(r.Symbols, " or "))
+		}
+	}
+}
 
 // inform prints what the user should know about the trades and the rules of each symbol, before the backtest runs. A basket
 // has too many symbols for that.

@@ -63,6 +63,9 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 		return r, err
 	}
 	if len(r.Files) > 0 {
+		if len(symbols) > 1 && c.IsSet("symbol") {
+			return r, command.UsageErrorf(c, "--symbol is for the files of one symbol: with several, begin the name of each file with its symbol, as in BTCUSDT-1h.csv")
+		}
 		if r.FileOptions, err = command.TableOptions(c); err != nil {
 			return r, err
 		}
@@ -203,6 +206,7 @@ func start(c *cli.Context, db *storage.DB, r *load.Request, memory int64, hooks 
 	if err != nil {
 		return nil, withAdvice(c, r, setup.Parts, err)
 	}
+	warnOfUnused(c, r, &setup)
 	inform(c.App.ErrWriter, &setup)
 	return b, nil
 }

@@ -36,7 +36,7 @@ func startCommand() *cli.Command {
 			settings.Strategies(),
 		Flags: command.ClientFlags(append(bookFlags(),
 			&cli.BoolFlag{Name: "no-store", Usage: "do not begin to store trades, orders and candles", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be started", DisableDefaultText: true})...),
+			&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be started, without checking the strategy, its parameters or the account", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
 			trading, err := settings.Change(c)
 			if err != nil {
