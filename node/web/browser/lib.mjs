@@ -1,13 +1,13 @@
 // Functions for the scripts that control the page in a browser.
 
-import { createRequire } from "node:module";
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { chromium } from "playwright-core";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 /** The viewport sizes for tests and screenshots. */
-export const desktop = { width: 1280, height: 860 };
+export const desktop = { width: 1440, height: 900 };
 export const phone = { width: 390, height: 844 };
 
 /** Starts the browser at the path in CHROMIUM, with the flags in CHROMIUM_FLAGS, a JSON array. */
@@ -20,7 +20,12 @@ export function launch() {
  * include failed requests, and requests to other hosts. Those that match a pattern in expected are ignored.
  */
 export async function open(browser, { url, size = desktop, look = "light", expected = [] }) {
-  const context = await browser.newContext({ viewport: size, colorScheme: look, reducedMotion: "reduce", locale: "en-GB" });
+  const context = await browser.newContext({
+    viewport: size,
+    colorScheme: look,
+    reducedMotion: "reduce",
+    locale: "en-GB",
+  });
   const page = await context.newPage();
   page.setDefaultTimeout(15_000);
   const problems = [];
@@ -33,19 +38,24 @@ export async function open(browser, { url, size = desktop, look = "light", expec
   page.on("pageerror", (e) => report(`${e.stack}`));
   const origin = new URL(url).origin;
   page.on("request", (r) => {
-    if (new URL(r.url()).origin !== origin && !r.url().startsWith("data:")) report(`a request to another host: ${r.url()}`);
+    if (new URL(r.url()).origin !== origin && !r.url().startsWith("data:"))
+      report(`a request to another host: ${r.url()}`);
   });
   return { page, context, problems };
 }
 
-/** Returns the serious and critical accessibility violations that axe finds, as text. */
+/** Returns the accessibility violations that axe finds, as text. */
 export async function faults(page) {
   // The page's Content-Security-Policy blocks injected script elements, but not evaluate.
   await page.evaluate(axe);
   const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
-  return violations
-    .filter((v) => v.impact === "serious" || v.impact === "critical")
-    .map((v) => `${v.impact}: ${v.help}: ${v.nodes.slice(0, 5).map((n) => `${n.target} ${n.failureSummary}`).join(" | ")}`);
+  return violations.map(
+    (v) =>
+      `${v.impact}: ${v.help}: ${v.nodes
+        .slice(0, 5)
+        .map((n) => `${n.target} ${n.failureSummary}`)
+        .join(" | ")}`,
+  );
 }
 
 /**
@@ -54,7 +64,10 @@ export async function faults(page) {
  */
 export function overflow(page) {
   return page.evaluate(() =>
-    Math.max(...[document.documentElement, ...document.querySelectorAll("dialog")].map((e) => e.scrollWidth - e.clientWidth)));
+    Math.max(
+      ...[document.documentElement, ...document.querySelectorAll("dialog")].map((e) => e.scrollWidth - e.clientWidth),
+    ),
+  );
 }
 
 export function check(holds, what) {
@@ -82,6 +95,16 @@ export async function until(what, holds, patience = 15_000) {
     if (Date.now() > end) throw new Error(`still waiting for ${what}${last}`);
     await new Promise((resolve) => setTimeout(resolve, 25));
   }
+}
+
+/**
+ * Returns the steps of the views that the variable VIEWS names, such as "overview,symbol", or else of all. Of
+ * those, STEPS selects the ones whose names match it.
+ */
+export function selected(views) {
+  const names = process.env.VIEWS?.split(",") ?? Object.keys(views);
+  for (const name of names) check(name in views, `VIEWS names ${name}, want some of ${Object.keys(views)}`);
+  return names.flatMap((name) => views[name]).filter(([name]) => new RegExp(process.env.STEPS ?? "").test(name));
 }
 
 /** Runs named steps in order. After a failure it stops, unless the steps are independent. */

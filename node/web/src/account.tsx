@@ -1,67 +1,14 @@
-// The exchange account: the kind of money, the emergency stop, risk limits and manual orders.
+// The exchange account: risk limits and manual orders.
 
 import { useState } from "preact/hooks";
 import * as api from "./api";
 import { sign } from "./decimal";
 import { faultOf, numberOf, type Field } from "./draft";
-import { quantity, stamp } from "./format";
+import { quantity } from "./format";
 import { FieldInput } from "./settings";
-import { may, moneyName, now, overview, refresh, say } from "./store";
-import { Button, DialogForm, confirm, openDialog } from "./ui";
-import { assetLimitFields, limitFields, type AssetLimits, type Halt, type Limits, type Order, type Position, type Profit } from "./api.gen";
-
-export function MoneyBadge() {
-  const account = overview.value?.account;
-  return account ? <span class={`money-kind ${account.money}`}>{moneyName}</span> : null;
-}
-
-async function changeHalt(level: Halt["level"]): Promise<string> {
-  const account = await api.halt(level);
-  if (overview.value) overview.value = { ...overview.value, account };
-  void refresh();
-  return level === "" ? "Trading is allowed again" : "Trading is halted";
-}
-
-/** Halts trading with one click. */
-export function HaltButton() {
-  if (!may("trade") || overview.value?.account.halt.level !== "") return null;
-  return (
-    <Button small kind="danger" label="Halt trading" onClick={() => void changeHalt("halt").then(say, (e: Error) => say(`Trading may not be halted: ${e.message}`, true))}>
-      Halt
-    </Button>
-  );
-}
-
-const halted = {
-  halt: "Nothing is bought, and open buy orders are cancelled.",
-  cancel: "Nothing is bought, and open buy orders are cancelled.",
-  sell: "Nothing is bought, and all positions are to be sold at the market price. Their list shows what is left.",
-};
-
-/** Shows that trading is halted, with buttons to sell everything and to resume. */
-export function HaltBanner() {
-  const h = overview.value?.account.halt;
-  if (!h || h.level === "") return null;
-  const ask = (level: Halt["level"], title: string, text: string, action: string) => () =>
-    confirm({ title, text: `${moneyName}: ${text}`, action, danger: level !== "", run: () => changeHalt(level) });
-  return (
-    <div class="banner bad" data-banner="halt">
-      <span>
-        <b>Trading is halted{h.by && ` by ${h.by}`}{h.time_us && ` since ${stamp(h.time_us, now.value)}`}{h.reason && `: ${h.reason}`}.</b> {halted[h.level]}
-      </span>
-      <span class="buttons">
-        {h.level !== "sell" && (
-          <Button small need="trade" onClick={ask("sell", "Sell everything?", "this sells all positions at the market price.", "Sell everything")}>
-            Sell everything
-          </Button>
-        )}
-        <Button small need="admin" onClick={ask("", "Resume trading?", "strategies buy again. The limits of losses count from now on.", "Resume")}>
-          Resume
-        </Button>
-      </span>
-    </div>
-  );
-}
+import { moneyName, overview, refresh } from "./store";
+import { DialogForm, confirm, openDialog } from "./ui";
+import { assetLimitFields, limitFields, type AssetLimits, type Limits, type Order, type Position, type Profit } from "./api.gen";
 
 /** Opens the form to change the risk limits. */
 export function changeLimits(): void {

@@ -1,161 +1,115 @@
-// The layout of the page: header, navigation, banners, current view and footer.
+// The frame of the page around the current view.
 
 import { useEffect, useRef } from "preact/hooks";
-import { HaltButton, MoneyBadge } from "./account";
-import { Banners, ConnectionVoice } from "./banners";
 import { ClusterView } from "./clusterview";
 import { EventsView } from "./eventsview";
+import { Banner } from "./frame/banner";
+import { Footer } from "./frame/footer";
+import { Top } from "./frame/top";
 import { lazy } from "./lazy";
 import { Login } from "./login";
 import { OverviewView } from "./overviewview";
-import { titleOf, type Route } from "./route";
-import { connection, leave, notice, role, route, session } from "./store";
+import { type Route, titleOf } from "./route";
+import { connection, notice, role, route, session } from "./store";
 import { SymbolView } from "./symbolview";
-import { switchTheme, theme } from "./theme";
-import { browserZone, switchZone, zone } from "./zone";
-import { Button, DialogPlace } from "./ui";
+import { DialogPlace, Empty, Notice } from "./ui";
 
 const Workbench = lazy(() => import("./workbench").then((m) => m.Workbench));
 
-const navigation: { view: Route["view"]; also?: Route["view"][]; href: string; name: string }[] = [
-  { view: "overview", also: ["symbol"], href: "#/", name: "Overview" },
-  { view: "strategies", also: ["strategy", "backtests", "backtest"], href: "#/strategies", name: "Strategies" },
-  { view: "cluster", href: "#/cluster", name: "Cluster" },
-  { view: "events", href: "#/events", name: "Events" },
-];
+/** Returns the class of the main element, which lays out the panels of a view, and its content. */
+function viewOf(r: Route) {
+  switch (r.view) {
+    case "overview":
+      return { layout: "overview", content: <OverviewView /> };
+
+    case "symbol":
+      return { layout: "symbol", content: <SymbolView key={r.symbol} symbol={r.symbol} /> };
+
+    case "strategies":
+    case "strategy":
+    case "backtests":
+    case "backtest":
+      return { layout: "workbench", content: <Workbench route={r} /> };
+
+    case "cluster":
+      return { layout: "cluster", content: <ClusterView /> };
+
+    case "symbols":
+    case "activity":
+      return { layout: "", content: <EventsView /> };
+
+    case "nowhere":
+      return { layout: "", content: <Nowhere /> };
+  }
+}
 
 export function App() {
   const main = useRef<HTMLElement>(null);
-  const r = route.value;
   const loggedOut = session.value !== null && role.value === "none";
-  const title = loggedOut ? "Log in" : titleOf(r);
-  const first = useRef(true);
+  const title = loggedOut ? "Log in" : titleOf(route.value);
+  const node = session.value?.node;
+  const shown = useRef(title);
   useEffect(() => {
-    document.title = `${title} · Hedgehog${session.value ? ` ${session.value.node}` : ""}`;
+    document.title = `${title} · Hedgehog${node ? ` ${node}` : ""}`;
+    if (shown.current === title) return;
+    shown.current = title;
     // When the view changes, move the keyboard focus to its content.
-    if (!first.current) main.current?.focus({ preventScroll: true });
-    first.current = false;
+    if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
     window.scrollTo(0, 0);
-  }, [title]);
+  }, [title, node]);
+  const { layout, content } = loggedOut ? { layout: "login", content: <Login /> } : viewOf(route.value);
   return (
     <>
-      <a class="skip" href="#main" onClick={(e) => { e.preventDefault(); main.current?.focus(); }}>
+      {/* biome-ignore lint/a11y/useValidAnchor: following the link would change the route */}
+      <a
+        class="skip button"
+        href="#main"
+        onClick={(e) => {
+          e.preventDefault();
+          main.current?.focus();
+        }}
+      >
         Skip to the content
       </a>
-      <header>
-        <a class="brand" href="#/">
-          <img src="icon.svg" alt="" width="28" height="28" />
-          Hedgehog
-        </a>
-        {!loggedOut && <MoneyBadge />}
-        {!loggedOut && (
-          <nav aria-label="Views">
-            {navigation.map((p) => (
-              <a key={p.view} href={p.href} aria-current={p.view === r.view || p.also?.includes(r.view) ? "page" : undefined}>
-                {p.name}
-              </a>
-            ))}
-          </nav>
-        )}
-        <div class="who">
-          {!loggedOut && <HaltButton />}
-          {loggedOut ? <b>{session.value?.node}</b> : <Connection />}
-          <Who />
-          <Button small label={theme.value === "dark" ? "Light colours" : "Dark colours"} onClick={switchTheme}>
-            {theme.value === "dark" ? "☀" : "☾"}
-          </Button>
-        </div>
-      </header>
-      <ConnectionVoice />
-      {!loggedOut && <Banners />}
-      <main id="main" ref={main} tabIndex={-1}>
-        {loggedOut ? <Login /> : <View route={r} />}
+      <Top loggedOut={loggedOut} />
+      {!loggedOut && <Banner />}
+      <main id="main" class={layout} ref={main} tabIndex={-1}>
+        {content}
       </main>
-      <footer>
-        <span>
-          Hedgehog {session.value?.version}
-          {role.value === "read" && " · your role is read: changes need the role trade or admin"}
-          {role.value === "trade" && " · your role is trade: changes of the cluster need the role admin"}
-        </span>
-        <span>
-          Times are in {zone}{" "}
-          {browserZone !== "UTC" && <Button small onClick={switchZone}>Use {zone === "UTC" ? browserZone : "UTC"}</Button>}
-        </span>
-        <span>
-          Charts by{" "}
-          <a href="https://www.tradingview.com/" rel="noreferrer">
-            TradingView
-          </a>{" "}
-          Lightweight Charts™
-        </span>
-      </footer>
-      <Notice />
+      <Footer loggedOut={loggedOut} />
+      <Messages />
       <DialogPlace />
     </>
   );
 }
 
-function View({ route: r }: { route: Route }) {
-  switch (r.view) {
-    case "cluster":
-      return <ClusterView />;
-    case "overview":
-      return <OverviewView />;
-    case "symbol":
-      return <SymbolView key={r.symbol} symbol={r.symbol} />;
-    case "events":
-      return <EventsView />;
-    case "strategies":
-    case "strategy":
-    case "backtests":
-    case "backtest":
-      return <Workbench route={r} />;
-    case "nowhere":
-      return (
-        <>
-          <h1>Page not found</h1>
-          <p>
-            Go to the <a href="#/">overview</a>.
-          </p>
-        </>
-      );
-  }
-}
-
-function Connection() {
-  const is = connection.value.is;
-  const word = { live: "Live", connecting: "Connecting", cut: "Disconnected" }[is];
+function Nowhere() {
   return (
-    <span class={`connection ${is}`} data-connection={is}>
-      <span class="lamp" aria-hidden="true" /> {word}
-      {session.value && <b> {session.value.node}</b>}
-    </span>
+    <div class="panel">
+      <Empty title={<h1>Page not found</h1>}>
+        <a class="button" href="#/">
+          Go to the overview
+        </a>
+      </Empty>
+    </div>
   );
 }
 
-function Who() {
-  const s = session.value;
-  if (!s || s.role === "none") return null;
-  if (s.access === "open") return <span class="role">open</span>;
-  return (
-    <>
-      <span class="role" title={`role ${s.role}`}>
-        {s.name || "token"} · {s.role}
-      </span>
-      {s.access === "session" && (
-        <Button small onClick={() => void leave()}>
-          Log out
-        </Button>
-      )}
-    </>
-  );
-}
-
-function Notice() {
+/** Shows the result of the last action, and tells screen readers when the connection is lost and restored. */
+function Messages() {
   const n = notice.value;
   return (
-    <div class="notices" role="status">
-      {n && <p class={`notice ${n.bad ? "bad" : ""}`}>{n.text}</p>}
-    </div>
+    <>
+      <div class="toast" role="status">
+        {n && (
+          <Notice tone={n.bad ? "danger" : "plain"} icon={n.bad ? "warn" : "check"}>
+            {n.text}
+          </Notice>
+        )}
+      </div>
+      <span class="unseen" role="status">
+        {{ cut: "Connection lost. The data may be old.", live: "Connected.", connecting: "" }[connection.value.is]}
+      </span>
+    </>
   );
 }

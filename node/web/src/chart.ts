@@ -1,16 +1,49 @@
-// What all charts have in common.
+// What all charts have in common. Their colours are the tokens of the style sheet.
 
-import { createChart, TickMarkType, type IChartApi, type Time } from "lightweight-charts";
-import { clock, day, moment } from "./format";
+import {
+  CrosshairMode,
+  createChart,
+  type IChartApi,
+  type ISeriesApi,
+  type PriceFormatCustom,
+  type SeriesType,
+  TickMarkType,
+  type Time,
+} from "lightweight-charts";
+import type { RefObject } from "preact";
+import { useEffect, useRef } from "preact/hooks";
+import { date, day, fixed, minute, moment, signed } from "./format";
+import { theme } from "./theme";
 
-/** Returns the current value of a colour variable of the style sheet, which depends on the theme. */
-export function colour(element: HTMLElement, name: string): string {
-  const probe = document.createElement("span");
+/** Returns a colour of the style sheet in the current theme. */
+export function token(name: string, alpha = 1): string {
+  const probe = document.body.appendChild(document.createElement("i"));
   probe.style.color = `var(--${name})`;
-  element.append(probe);
-  const found = getComputedStyle(probe).color;
+  const [r, g, b] = getComputedStyle(probe).color.match(/[\d.]+/g) ?? [];
   probe.remove();
-  return found;
+  return `rgba(${r}, ${g}, ${b}, ${alpha})`;
+}
+
+export const colour = (_: HTMLElement, name: string) => token(name);
+
+/** Reports whether the window is as narrow as a phone. */
+export const onPhone = () => innerWidth <= 700;
+
+/** The options of a series without a price line and labels. */
+export const plain = {
+  priceLineVisible: false,
+  lastValueVisible: false,
+  crosshairMarkerVisible: false,
+  lineWidth: 1,
+} as const;
+
+/** Returns the format of an axis with the given decimal places. */
+export function axisFormat(decimals: number, withSign = false): PriceFormatCustom {
+  return {
+    type: "custom",
+    minMove: 10 ** -decimals,
+    formatter: (v: number) => (withSign ? signed : fixed)(v, decimals),
+  };
 }
 
 /** Labels the time axis in the page's time zone. The library's own labels are in UTC. */
@@ -20,31 +53,86 @@ function tickLabel(time: Time, type: TickMarkType): string {
     case TickMarkType.Year:
       return day(us).slice(0, 4);
     case TickMarkType.Month:
-      return day(us).slice(0, 7);
+      return date(us, us / 1000).slice(-3);
     case TickMarkType.DayOfMonth:
-      return day(us).slice(5);
+      return date(us, us / 1000);
     default:
-      return clock(us).slice(0, 5);
+      return minute(us);
   }
 }
 
-/** Creates a chart that fills the element. */
-export function newChart(element: HTMLElement): IChartApi {
-  return createChart(element, {
+/** Creates a chart that fills the element. The margins are fractions of its height. */
+export function newChart(element: HTMLElement, scaleMargins = { top: 0.1, bottom: 0.06 }): IChartApi {
+  const chart = createChart(element, {
     autoSize: true,
-    layout: { attributionLogo: false, fontFamily: getComputedStyle(element).fontFamily, fontSize: 11 },
-    rightPriceScale: { borderVisible: false, entireTextOnly: true, scaleMargins: { top: 0.12, bottom: 0.12 } },
-    timeScale: { borderVisible: false, timeVisible: true, rightOffset: 4, minBarSpacing: 0.01, tickMarkFormatter: tickLabel },
+    // The footer has the attribution.
+    layout: {
+      background: { color: "transparent" },
+      fontFamily: getComputedStyle(element).fontFamily,
+      fontSize: 11,
+      attributionLogo: false,
+    },
+    grid: { vertLines: { visible: false } },
+    rightPriceScale: { borderVisible: false, scaleMargins, entireTextOnly: true, tickMarkDensity: 4 },
+    timeScale: {
+      borderVisible: false,
+      timeVisible: true,
+      minBarSpacing: 0.01,
+      allowBoldLabels: false,
+      lockVisibleTimeRangeOnResize: true,
+      tickMarkFormatter: tickLabel,
+    },
+    crosshair: { mode: CrosshairMode.Normal },
     localization: { timeFormatter: (t: Time) => moment((t as number) * 1_000_000) },
-    handleScale: { axisPressedMouseMove: true },
+    handleScroll: { vertTouchDrag: false }, // or a phone cannot scroll past the chart
+  });
+  paint(chart);
+  return chart;
+}
+
+/** Applies the colours of the current theme to the axes, the grid and the crosshair. */
+export function paint(chart: IChartApi, _?: HTMLElement): void {
+  const hair = { color: token("field"), labelBackgroundColor: token("chosen") };
+  chart.applyOptions({
+    layout: { textColor: token("text-3"), panes: { separatorColor: token("line") } },
+    grid: { horzLines: { color: token("grid") } },
+    crosshair: { vertLine: hair, horzLine: hair },
   });
 }
 
-/** Applies the colours of the page's current theme to a chart. */
-export function paint(chart: IChartApi, element: HTMLElement): void {
-  const line = colour(element, "line");
-  chart.applyOptions({
-    layout: { background: { color: "transparent" }, textColor: colour(element, "quiet") },
-    grid: { vertLines: { color: line }, horzLines: { color: line } },
+/**
+ * Returns the ref for the element of a chart. The chart is created and passed to build, which may return a
+ * function that cleans up. That is repeated when the theme or a value in "on" changes.
+ */
+export function useChart(build: (chart: IChartApi) => unknown, ...on: unknown[]): RefObject<HTMLDivElement | null> {
+  const element = useRef<HTMLDivElement>(null);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the caller names them
+  useEffect(() => {
+    if (!element.current) return;
+    const chart = newChart(element.current);
+    const cleanUp = build(chart);
+    return () => {
+      if (typeof cleanUp === "function") cleanUp();
+      chart.remove();
+    };
+  }, [theme.value, ...on]);
+  return element;
+}
+
+/** Draws on the pane of a series whenever the chart is painted. Coordinates are in CSS pixels. */
+export function overlay(
+  series: ISeriesApi<SeriesType>,
+  zOrder: "bottom" | "normal" | "top",
+  draw: (c: CanvasRenderingContext2D, size: { width: number; height: number }) => void,
+): void {
+  series.attachPrimitive({
+    paneViews: () => [
+      {
+        zOrder: () => zOrder,
+        renderer: () => ({
+          draw: (target) => target.useMediaCoordinateSpace(({ context, mediaSize }) => draw(context, mediaSize)),
+        }),
+      },
+    ],
   });
 }

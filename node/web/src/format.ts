@@ -7,6 +7,9 @@ import { wallTime } from "./zone";
 /** The length of a day in microseconds. */
 export const dayUS = 86_400_000_000;
 
+/** What stands in place of a value that does not exist. */
+export const nothing = "–";
+
 // These currencies have two decimal places. Other assets have up to eight, like on exchanges.
 const cents = new Set(["USDT", "USDC", "BUSD", "FDUSD", "TUSD", "USD", "EUR", "GBP", "TRY", "DAI"]);
 
@@ -41,29 +44,71 @@ export function quantity(amount: string): string {
   return group(trim(amount));
 }
 
-/** Formats a fraction as a percentage: 0.0025 is 0.25 %. */
-export function percent(share: string): string {
-  return group(trim(multiply(share, "100"))) + "\u00a0%";
+/** Formats a rough amount, such as a budget: without decimal places from 100 on, and otherwise like money. */
+export function rough(amount: string, asset: string): string {
+  return Math.abs(Number(amount)) >= 100 || places(amount) === 0 ? group(round(amount, 0)) : money(amount, asset);
 }
 
-/** Formats a gain or a loss in percent of a positive amount, with its sign: +1.25 %. */
-export function share(part: string, whole: string): string {
-  const rounded = round(String((100 * Number(part)) / Number(whole)), 2);
-  return `${sign(rounded) > 0 ? "+" : ""}${group(rounded)}\u00a0%`;
+/** Formats a number with the given decimal places. */
+export function fixed(value: number, decimals: number): string {
+  return Number.isFinite(value) ? group(round(String(value), decimals)) : nothing;
 }
 
-/** Formats the time of day of a time in microseconds, in the page's time zone. */
+/** Formats a number like fixed, with a plus sign if the result is positive. */
+export function signed(value: number, decimals: number): string {
+  const text = fixed(value, decimals);
+  return value > 0 && /[1-9]/.test(text) ? `+${text}` : text;
+}
+
+/** Formats a volume: 12.35, 18 205, 2.67M. */
+export function compact(value: number): string {
+  if (value >= 1e9) return `${fixed(value / 1e9, 2)}B`;
+  if (value >= 1e6) return `${fixed(value / 1e6, 2)}M`;
+  return fixed(value, value >= 100 ? 0 : 2);
+}
+
+/** Formats a fraction as a percentage, without rounding it: 0.0025 is 0.25%. */
+export function percent(fraction: string): string {
+  return `${group(trim(multiply(fraction, "100")))}%`;
+}
+
+/** Formats a fraction as a percentage with its sign: 0.0125 is +1.25%. */
+export function change(fraction: number, decimals = 2): string {
+  return Number.isFinite(fraction) ? `${signed(100 * fraction, decimals)}%` : nothing;
+}
+
+/** Formats a gain or a loss in percent of a positive amount, with its sign: +1.25%. */
+export function share(part: string, whole: string, decimals = 2): string {
+  return change(Number(part) / Number(whole), decimals);
+}
+
+/** Formats the time of day of a time in microseconds, in the page's time zone: 09:12:05. */
 export function clock(us: number): string {
   return wallTime(us / 1000).slice(11);
 }
 
-/** Formats the date and the time of day, without seconds. */
-export function moment(us: number): string {
-  return wallTime(us / 1000).slice(0, 16).replace("T", " ");
+/** Formats the time of day without seconds: 09:12. */
+export function minute(us: number): string {
+  return clock(us).slice(0, 5);
 }
 
+/** Formats a date as the API and date fields have it: 2026-06-15. */
 export function day(us: number): string {
   return wallTime(us / 1000).slice(0, 10);
+}
+
+const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+
+/** Formats a date: 26 Nov. It has its year unless that is the year of now, which is in milliseconds. */
+export function date(us: number, now = Date.now()): string {
+  const [year = "", month, dayOfMonth] = day(us).split("-");
+  const text = `${Number(dayOfMonth)} ${months[Number(month) - 1]}`;
+  return day(now * 1000).startsWith(year) ? text : `${text} ${year}`;
+}
+
+/** Formats the date and the time of day: 21 Dec 15:00. */
+export function moment(us: number, now = Date.now()): string {
+  return `${date(us, now)} ${minute(us)}`;
 }
 
 /**
@@ -71,7 +116,7 @@ export function day(us: number): string {
  * milliseconds.
  */
 export function stamp(us: number, now: number): string {
-  return day(us) === day(now * 1000) ? clock(us) : moment(us);
+  return day(us) === day(now * 1000) ? minute(us) : moment(us, now);
 }
 
 /** Formats a duration in its two largest units: 3 d 4 h, 2 min 5 s, 12 s. */
@@ -88,6 +133,11 @@ function join(large: number, unit: string, small: number, smallUnit: string): st
   return small === 0 ? first : `${first} ${small}\u00a0${smallUnit}`;
 }
 
+/** Formats an age like span, but without seconds from a minute on: 21 min. */
+export function age(seconds: number): string {
+  return span(seconds < 60 ? seconds : seconds - (seconds % 60));
+}
+
 /** Formats a number with its noun: 1 symbol, 2 symbols. */
 export function count(n: number, one: string, many = one + "s"): string {
   return `${n}\u00a0${n === 1 ? one : many}`;
@@ -101,5 +151,14 @@ export function lengthName(minutes: number): string {
 
 /** Returns the label of a kind of money. */
 export function moneyLabel(kind: Account["money"]): string {
-  return { simulated: "SIMULATED", paper: "PAPER", test: "TEST MONEY", real: "REAL MONEY", "": "NO ACCOUNT" }[kind];
+  return { simulated: "Simulated", paper: "Paper", test: "Test money", real: "Real money", "": "No account" }[kind];
+}
+
+const quotes = /^(.+?)(FDUSD|USDT|USDC|BUSD|TUSD|USD|EUR|GBP|TRY|BRL|JPY|DAI|BTC|ETH|BNB)$/;
+
+/** Splits a symbol into its base and quote asset. Without a quote asset, it tries the usual ones. */
+export function assetsOf(symbol: string, quote = ""): [base: string, quote: string] {
+  if (quote !== "" && symbol.endsWith(quote)) return [symbol.slice(0, -quote.length), quote];
+  const [, base = symbol, usual = ""] = quotes.exec(symbol) ?? [];
+  return [base, usual];
 }

@@ -2,15 +2,24 @@
 
 import { signal } from "@preact/signals";
 import type { ComponentType } from "preact";
+import { Loading, Notice } from "./ui";
 
 /** Returns a component that loads the real one, and then renders it. */
 export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
   const found = signal<ComponentType<P> | "failed" | null>(null);
   let loading: Promise<unknown> | undefined;
   return (props) => {
-    loading ??= load().then((c) => (found.value = c), () => (found.value = "failed"));
+    loading ??= load().then(
+      (c) => (found.value = c),
+      () => (found.value = "failed"),
+    );
     const Loaded = found.value;
-    if (Loaded === "failed") return <p class="error" role="alert">This part of the page could not be loaded, perhaps because the node was upgraded. Load the page again.</p>;
-    return Loaded ? <Loaded {...props} /> : <p class="empty">Loading …</p>;
+    if (Loaded === "failed")
+      return (
+        <Notice tone="danger" alert>
+          This part of the page could not be loaded, perhaps because the node was upgraded. Load the page again.
+        </Notice>
+      );
+    return Loaded ? <Loaded {...props} /> : <Loading />;
   };
 }

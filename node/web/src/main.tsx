@@ -1,8 +1,8 @@
+import "./style.css"; // first, so that the rules of the views follow it
 import { render } from "preact";
 import { App } from "./app";
 import { begin } from "./store";
 import { beginTheme } from "./theme";
-import "./style.css";
 
 beginTheme();
 begin();

@@ -4,7 +4,8 @@ export type Route =
   | { view: "overview" }
   | { view: "cluster" }
   | { view: "symbol"; symbol: string }
-  | { view: "events" }
+  | { view: "symbols" }
+  | { view: "activity" }
   | { view: "strategies" }
   | { view: "strategy"; id: string }
   | { view: "backtests" }
@@ -23,8 +24,13 @@ export function parseRoute(hash: string): Route {
   switch (first) {
     case "":
       return { view: "overview" };
-    case "cluster":
     case "events":
+      return { view: "activity" };
+    case "workbench":
+      return { view: "strategies" };
+    case "cluster":
+    case "symbols":
+    case "activity":
     case "strategies":
     case "backtests":
       return { view: first };
@@ -61,6 +67,8 @@ export function titleOf(r: Route): string {
       return r.symbol;
     case "strategy":
       return r.id;
+    case "strategies":
+      return "Workbench";
     case "backtest":
       return "Backtest";
     case "nowhere":

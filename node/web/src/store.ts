@@ -5,6 +5,7 @@ import * as api from "./api";
 import { moneyLabel } from "./format";
 import { Live, type Frame, type Socket, type State } from "./live";
 import { parseRoute } from "./route";
+import { store, stored } from "./stored";
 import { arrivals, mergeEvents } from "./takeover";
 import type { ClusterEvent, ClusterStatus, ClusterSymbol, Overview, Session, Status } from "./api.gen";
 
@@ -18,7 +19,7 @@ export const status = signal<Status | null>(null);
 export const overview = signal<Overview | null>(null);
 /** Whether the latest request for the overview has failed. */
 export const outdated = signal(false);
-/** The label of the account's kind of money, such as REAL MONEY. */
+/** The label of the account's kind of money, such as "Real money". */
 export const moneyName = computed(() => moneyLabel(overview.value?.account.money ?? ""));
 /** The nodes that do not answer the node that serves this page. */
 export const missing = signal<string[]>([]);
@@ -28,6 +29,13 @@ export const events = signal<ClusterEvent[]>([]);
 export const arrived = signal<ReadonlyMap<string, number>>(new Map());
 /** The current time in milliseconds, updated every second, to display ages. */
 export const now = signal(Date.now());
+/** The currency that the user has chosen for totals, or null. */
+const chosenCurrency = signal(stored("currency"));
+/** The currency of totals: the chosen one, or else USDT, or else one that is traded in. */
+export const currency = computed(() => {
+  const assets = overview.value?.assets.map((a) => a.asset).sort() ?? [];
+  return chosenCurrency.value ?? (assets.includes("USDT") ? "USDT" : (assets[0] ?? "USDT"));
+});
 export const route = signal(parseRoute(location.hash));
 /** The result of the user's last action. */
 export const notice = signal<{ text: string; bad: boolean } | null>(null);
@@ -122,6 +130,11 @@ export async function leave(): Promise<void> {
   events.value = [];
   missing.value = [];
   await meet();
+}
+
+export function chooseCurrency(name: string): void {
+  chosenCurrency.value = name;
+  store("currency", name);
 }
 
 /** Shows the result of an action for a few seconds. */

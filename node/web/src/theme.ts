@@ -1,42 +1,29 @@
 // The light or dark theme: that of the system, unless the user has chosen one.
 
-import { signal } from "@preact/signals";
+import { computed, effect, signal } from "@preact/signals";
+import { store, stored } from "./stored";
 
-export type Look = "light" | "dark";
+export const looks = ["system", "light", "dark"] as const;
 
-const key = "hedgehog-look";
-const system = matchMedia("(prefers-color-scheme: dark)");
+export type Look = (typeof looks)[number];
 
-function stored(): Look | null {
-  try {
-    const look = localStorage.getItem(key);
-    return look === "light" || look === "dark" ? look : null;
-  } catch {
-    return null; // the browser allows no storage for this page
-  }
-}
+/** What the user has chosen. */
+export const look = signal<Look>(looks.find((l) => l === stored("look")) ?? "system");
 
-const current = (): Look => stored() ?? (system.matches ? "dark" : "light");
+const systemIsDark = signal(false);
 
-export const theme = signal<Look>(current());
+export const theme = computed(() => (look.value !== "system" ? look.value : systemIsDark.value ? "dark" : "light"));
 
-function apply(): void {
-  theme.value = current();
-  document.documentElement.dataset["look"] = theme.value;
-}
-
-export function switchTheme(): void {
-  const look: Look = theme.value === "dark" ? "light" : "dark";
-  try {
-    localStorage.setItem(key, look);
-  } catch {
-    // Without storage, the choice lasts until the page is closed.
-  }
-  theme.value = look;
-  document.documentElement.dataset["look"] = look;
+export function chooseLook(chosen: Look): void {
+  look.value = chosen;
+  store("look", chosen);
 }
 
 export function beginTheme(): void {
-  apply();
-  system.addEventListener("change", apply);
+  const system = matchMedia("(prefers-color-scheme: dark)");
+  systemIsDark.value = system.matches;
+  system.addEventListener("change", () => (systemIsDark.value = system.matches));
+  effect(() => {
+    document.documentElement.dataset.theme = theme.value;
+  });
 }

@@ -37,7 +37,7 @@ test("prices have a minimum number of decimal places", () => {
 });
 
 test("fractions are formatted as percentages", () => {
-  expect(plain(percent("0.0025"))).toBe("0.25 %");
+  expect(plain(percent("0.0025"))).toBe("0.25%");
 });
 
 test.each([
@@ -53,8 +53,8 @@ test.each([
 
 test("times of another day are shown with their date", () => {
   const noon = new Date("2026-06-15T12:30:05Z");
-  expect(stamp(noon.getTime() * 1000, noon.getTime())).toBe("12:30:05");
-  expect(stamp(noon.getTime() * 1000, noon.getTime() + 86_400_000)).toBe("2026-06-15 12:30");
+  expect(stamp(noon.getTime() * 1000, noon.getTime())).toBe("12:30");
+  expect(stamp(noon.getTime() * 1000, noon.getTime() + 86_400_000)).toBe("15 Jun 12:30");
   expect(day(noon.getTime() * 1000)).toBe("2026-06-15");
 });
 

@@ -1,0 +1,114 @@
+// The steps of the view Cluster, with a real cluster.
+
+import { check, sound, until } from "../lib.mjs";
+import { answer, command, dialog, go, nodes, page, takeover } from "./window.mjs";
+
+/** Returns the symbols in a node's card. */
+const symbolsOf = (name) =>
+  page.locator(`[data-node=${name}] [data-symbol]`).evaluateAll((all) => all.map((e) => e.dataset.symbol));
+const cards = () =>
+  page.evaluate(() =>
+    Object.fromEntries(
+      [...document.querySelectorAll("[data-node]")].map((card) => [
+        card.dataset.node,
+        [...card.querySelectorAll("[data-symbol]")].map((e) => e.dataset.symbol),
+      ]),
+    ),
+  );
+const others = Object.keys(nodes).filter((n) => n !== "n1");
+
+let killed;
+
+export const steps = [
+  [
+    "the page shows the nodes with their symbols",
+    async () => {
+      await go("#/cluster");
+      for (const n of Object.keys(nodes)) await page.locator(`[data-node=${n}]`).getByText("● alive").waitFor();
+      await page.locator("[data-banner=open]").waitFor();
+      const symbols = (await answer("/cluster/symbols")).map((s) => s.symbol).sort();
+      await until(
+        "all symbols to be in a card",
+        async () =>
+          Object.values(await cards())
+            .flat()
+            .sort()
+            .join() === symbols.join(),
+      );
+      await sound(page, "cluster");
+    },
+  ],
+  [
+    "the symbols of a killed node move to other nodes in time",
+    async () => {
+      await go("#/cluster");
+      killed = others.find((n) => n !== "n1");
+      await until("the node to own something", async () => (await symbolsOf(killed)).length > 0);
+      const theirs = await symbolsOf(killed);
+      const start = Date.now();
+      await command(`/kill/${killed}`);
+      const moved = async () => {
+        const at = await cards();
+        const alive = Object.entries(at)
+          .filter(([n]) => n !== killed)
+          .flatMap(([, s]) => s);
+        return theirs.every((s) => alive.includes(s));
+      };
+      await until("its symbols to be elsewhere", moved);
+      const took = Date.now() - start;
+      console.log(`the ${theirs.length} symbols of ${killed} were elsewhere on the page after ${took} ms`);
+      check(took <= takeover, `that took ${took} ms, want at most ${takeover}`);
+      await page.locator(".chip.fresh").first().waitFor();
+      await page.locator(`[data-node=${killed}]`).getByText("✕ failed").waitFor();
+      await page.getByRole("log").getByText(`from ${killed} (epoch`).first().waitFor();
+      await sound(page, "a node is dead");
+    },
+  ],
+  [
+    "the killed node rejoins",
+    async () => {
+      await command(`/start/${killed}`);
+      await page.locator(`[data-node=${killed}]`).getByText("● alive").waitFor();
+    },
+  ],
+  [
+    "a node is drained and undrained",
+    async () => {
+      const drained = others.find((n) => n !== killed);
+      await page.getByRole("button", { name: `Drain ${drained}` }).click();
+      await dialog.getByRole("button", { name: "Drain" }).click();
+      await dialog.waitFor({ state: "detached" });
+      await page.locator(`[data-node=${drained}]`).getByText("draining").waitFor();
+      await until("the node to be empty", async () => (await symbolsOf(drained)).length === 0);
+      await page.getByRole("button", { name: `Undrain ${drained}` }).click();
+      await dialog.getByRole("button", { name: "Undrain" }).click();
+      await page.getByRole("button", { name: `Drain ${drained}` }).waitFor();
+    },
+  ],
+  [
+    "a symbol is moved and pinned",
+    async () => {
+      const [symbol] = await symbolsOf("n1");
+      await go(`#/symbols/${symbol}`);
+      await page.getByRole("button", { name: "Move" }).click();
+      await dialog.getByLabel("Node").selectOption(killed);
+      await dialog.getByText("Pin it there").click();
+      await dialog.getByRole("button", { name: "Move" }).click();
+      await dialog.waitFor({ state: "detached" });
+      await go("#/cluster");
+      await page.locator(`[data-node=${killed}] [data-symbol=${symbol}]`).getByText("pinned").waitFor();
+    },
+  ],
+  [
+    "the failure is in the list of events",
+    async () => {
+      await go("#/events");
+      await page.getByRole("searchbox").fill("failed");
+      await page
+        .getByRole("row")
+        .filter({ hasText: `${killed} has failed` })
+        .waitFor();
+      await sound(page, "events");
+    },
+  ],
+];

@@ -1,0 +1,316 @@
+// The steps of the frame, and of the views Symbols and Activity, with a fake node.
+
+import { tell } from "../fake.mjs";
+import { check, phone, sound, until } from "../lib.mjs";
+import { fits, url, within } from "./within.mjs";
+
+export const steps = [
+  fits("activity", "#/activity", "leads term 4"),
+  [
+    "the login refuses an invalid token and accepts a valid one",
+    () =>
+      within(
+        (w) => {
+          w.session = { ...w.session, access: "none", role: "none", tokens: true };
+          w.tokens = { hh_good: { role: "trade", name: "desk" } };
+        },
+        async (page) => {
+          const field = page.getByLabel("Token");
+          await field.waitFor();
+          await sound(page, "login");
+          check((await page.getByRole("navigation").count()) === 0, "the navigation is shown before the login");
+          await field.fill("hh_bad");
+          await page.getByRole("button", { name: "Log in" }).click();
+          await page.getByRole("alert").getByText("no such token").waitFor();
+          await field.fill("hh_good");
+          await field.press("Enter");
+          await page.getByText("desk · trade").waitFor();
+          await page.getByRole("heading", { name: "n2" }).waitFor();
+          await page.getByRole("button", { name: "Log out" }).click();
+          await field.waitFor();
+          check((await page.getByRole("heading", { name: "n2" }).count()) === 0, "the cluster is still shown");
+        },
+        { at: "#/cluster", expected: [/401/] },
+      ),
+  ],
+  [
+    "the login of a cluster without tokens explains how to create the first one",
+    () =>
+      within(
+        (w) => {
+          w.session = { ...w.session, access: "none", role: "none", tokens: false };
+        },
+        async (page) => {
+          await page.getByText("hedgehog token create NAME --role admin").waitFor();
+        },
+      ),
+  ],
+  [
+    "actions that the role does not allow are disabled, with the reason",
+    () =>
+      within(
+        (w) => {
+          w.session = { ...w.session, access: "session", role: "read", name: "guest", tokens: true };
+        },
+        async (page) => {
+          const stop = page.getByRole("button", { name: "Stop naive" });
+          await stop.waitFor();
+          check(await stop.isDisabled(), "a reader may stop");
+          check((await stop.getAttribute("title")).includes("needs the role trade"), "no reason is given");
+          await page.getByText("your role is read").waitFor();
+          check((await page.getByRole("button", { name: "Halt trading" }).count()) === 0, "a reader may halt trading");
+          await page.goto(url + "#/cluster");
+          const drain = page.getByRole("button", { name: "Drain n2" });
+          await drain.waitFor();
+          check(await drain.isDisabled(), "a reader may drain");
+        },
+        { at: "#/symbols/XRPUSDT" },
+      ),
+  ],
+  [
+    "the login appears when the session is revoked",
+    () =>
+      within(
+        (w) => {
+          w.session = { ...w.session, access: "session", role: "read", name: "guest", tokens: true };
+        },
+        async (page, w) => {
+          await page.getByText("guest · read").waitFor();
+          w.session = { ...w.session, access: "none", role: "none", name: "" };
+          w.sockets.at(-1).close({ code: 1008 });
+          await page.getByLabel("Token").waitFor();
+        },
+      ),
+  ],
+  [
+    "a lost connection is shown, and restored automatically",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const banner = page.locator("[data-banner=cut]");
+          await page.locator("[data-connection=live]").waitFor();
+          check((await banner.count()) === 0, "the banner is there before");
+          w.live = false;
+          w.sockets.at(-1).close({ code: 1001 });
+          await banner.waitFor();
+          const text = await banner.innerText();
+          check(
+            /No connection to n1\. The data on this page is from \d+\ss ago/.test(text),
+            `the banner says: ${text}`,
+          );
+          check((await banner.getByRole("link", { name: "n2" }).count()) === 1, "no link to another node's page");
+          await page.getByRole("status").getByText("Connection lost").waitFor({ state: "attached" });
+          await page.waitForFunction(() => parseInt(document.querySelector("[data-heard]").textContent) >= 2);
+          await sound(page, "cut off");
+          w.live = true;
+          await page.locator("[data-connection=live]").waitFor();
+          await banner.waitFor({ state: "detached" });
+        },
+        { size: phone },
+      ),
+  ],
+  [
+    "a node that sends nothing counts as disconnected",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await page.locator("[data-connection=live]").waitFor();
+          w.live = false;
+          w.silent = true;
+          await page.locator("[data-banner=cut]").waitFor();
+        },
+      ),
+  ],
+  [
+    "nodes that do not answer, a lost quorum and critical problems are shown on every view",
+    () =>
+      within(
+        (w) => {
+          w.missing = ["n2"];
+          w.cluster.quorum = false;
+          w.overview.issues.unshift({
+            severity: "critical",
+            kind: "exchange",
+            node: "n1",
+            text: "The exchange's symbols cannot be read: dial tcp: refused.",
+          });
+        },
+        async (page, w) => {
+          await page.locator("[data-banner=missing]").getByText("No answer from n2.").waitFor();
+          await page.locator("[data-banner=quorum]").waitFor();
+          await page.locator("[data-banner=critical]").getByText("dial tcp: refused").waitFor();
+          await sound(page, "warnings");
+          w.missing = [];
+          w.cluster = { ...w.cluster, quorum: true };
+          w.overview.issues.shift();
+          tell(w);
+          await until("no banner but one", async () => (await page.locator("[data-banner]").count()) === 1);
+        },
+        { at: "#/cluster" },
+      ),
+  ],
+  [
+    "the note that access is open can be hidden",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          await page.locator("[data-banner=open]").waitFor();
+          await page.getByRole("button", { name: "Hide the note" }).click();
+          await page.reload();
+          await page.locator("[data-connection=live]").waitFor();
+          check((await page.locator("[data-banner=open]").count()) === 0, "the banner is back");
+        },
+      ),
+  ],
+  [
+    "one click halts trading; the stronger levels and resuming need a confirmation",
+    () =>
+      within(
+        (w) => {
+          w.overview.account.money = "real";
+        },
+        async (page, w) => {
+          await page.getByText("REAL MONEY").first().waitFor();
+          await page.getByRole("button", { name: "Halt trading" }).click();
+          const banner = page.locator("[data-banner=halt]");
+          await banner.getByText("Trading is halted by anna").waitFor();
+          await banner.getByText("open buy orders are cancelled").waitFor();
+          check(w.overview.account.halt.level === "halt", JSON.stringify(w.overview.account.halt));
+          await sound(page, "halted");
+          const dialog = page.getByRole("dialog");
+          await banner.getByRole("button", { name: "Sell everything" }).click();
+          await dialog.getByText("REAL MONEY: this sells all positions").waitFor();
+          check(w.overview.account.halt.level === "halt", "sold without a confirmation");
+          await dialog.getByRole("button", { name: "Sell everything" }).click();
+          await banner.getByText("all positions are to be sold").waitFor();
+          await banner.getByRole("button", { name: "Resume" }).click();
+          check(w.overview.account.halt.level === "sell", "resumed without a confirmation");
+          await dialog.getByRole("button", { name: "Resume" }).click();
+          await banner.waitFor({ state: "detached" });
+          await page.getByRole("button", { name: "Halt trading" }).waitFor();
+        },
+        { at: "#/events" },
+      ),
+  ],
+  [
+    "a thousand symbols are sorted and searched without delay",
+    () =>
+      within(
+        (w) => {
+          const [first] = w.status.symbols;
+          w.status.symbols = Array.from({ length: 1000 }, (_, i) => ({
+            ...first,
+            symbol: `S${i}USDT`,
+            open_positions: (i * 7) % 1000,
+          }));
+          w.profits = w.status.symbols.map((s, i) => ({
+            ...w.profits[1],
+            symbol: s.symbol,
+            realized: String(i),
+            unrealized: "0",
+          }));
+        },
+        async (page, w) => {
+          const table = page.getByRole("table", { name: "Symbols" });
+          await page.getByRole("button", { name: "Show all 1000" }).click();
+          await until("all rows", async () => (await table.getByRole("row").count()) === 1001);
+          await table.getByRole("button", { name: "Profit", exact: true }).click();
+          await until("the largest profit to be the first", async () =>
+            (await table.getByRole("row").nth(1).textContent()).startsWith("S999USDT"),
+          );
+          // The longest time for which the page does not react while it receives the status ten times. It is
+          // about 50 ms, and ten times as long on a busy machine.
+          const longest = page.evaluate(
+            () =>
+              new Promise((resolve) => {
+                let last = performance.now();
+                let most = 0;
+                const end = last + 2000;
+                const frame = () => {
+                  const now = performance.now();
+                  most = Math.max(most, now - last);
+                  last = now;
+                  if (now < end) setTimeout(frame);
+                  else resolve(most);
+                };
+                frame();
+              }),
+          );
+          for (let i = 0; i < 10; i++) {
+            tell(w);
+            await page.waitForTimeout(150);
+          }
+          console.log(`1000 rows: the page was busy for at most ${Math.round(await longest)} ms`);
+          check((await longest) < 3000, `the page did not react for ${await longest} ms`);
+          await page.getByRole("searchbox").fill("s12u");
+          await until("one row", async () => (await table.getByRole("row").count()) === 2);
+        },
+      ),
+  ],
+  [
+    "the browser's back button closes an open dialog",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await page.getByRole("link", { name: "Events", exact: true }).click();
+          await page.getByRole("heading", { name: "Events", level: 1 }).waitFor();
+          await page.getByRole("link", { name: "XRPUSDT" }).click();
+          await page.getByRole("button", { name: "Data" }).click();
+          await page.getByRole("dialog").waitFor();
+          await page.goBack();
+          await page.getByRole("heading", { name: "Events", level: 1 }).waitFor();
+          await page.getByRole("dialog").waitFor({ state: "detached" });
+          check(w.changed.length === 0, "something was changed");
+        },
+      ),
+  ],
+  [
+    "the page can be used with the keyboard, and the focus is visible",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          await page.locator("[data-connection=live]").waitFor();
+          await page.keyboard.press("Tab");
+          const skip = page.getByText("Skip to the content");
+          check(
+            await skip.evaluate((e) => e === document.activeElement && e.getBoundingClientRect().left >= 0),
+            "the first link is not the one to the content",
+          );
+          await page.keyboard.press("Enter");
+          check(
+            await page.evaluate(() => document.activeElement.id === "main"),
+            "the link does not lead to the content",
+          );
+          const events = page.getByRole("link", { name: "Events", exact: true });
+          await events.focus();
+          check(await events.evaluate((e) => getComputedStyle(e).outlineStyle !== "none"), "the focus is not visible");
+          await page.keyboard.press("Enter");
+          await page.getByRole("heading", { name: "Events", level: 1 }).waitFor();
+          await until("the focus to follow", () => page.evaluate(() => document.activeElement.id === "main"));
+          await until("the title to follow", async () => (await page.title()).startsWith("Events"));
+        },
+      ),
+  ],
+  [
+    "the chosen theme is kept",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+          const light = await background();
+          await page.getByRole("button", { name: "Dark colours" }).click();
+          const dark = await background();
+          check(light !== dark, `the background is still ${light}`);
+          await page.reload();
+          await page.getByRole("button", { name: "Light colours" }).waitFor();
+          check((await background()) === dark, "not kept");
+        },
+      ),
+  ],
+];

@@ -1,0 +1,59 @@
+// The browser that the steps with a fake node share.
+
+import { play, say, world } from "../fake.mjs";
+import { check, desktop, launch, open, overflow, phone, sound, until } from "../lib.mjs";
+
+export const url = process.argv[2];
+export const browser = await launch();
+
+/**
+ * Opens the page with a fake node, whose data change has modified. Then it calls go, and checks that the
+ * browser has reported no problems.
+ */
+export async function within(change, go, options = {}) {
+  const w = world();
+  change(w);
+  const { page, context, problems } = await open(browser, { url, ...options });
+  await play(page, w);
+  // A real node sends a beat every second.
+  const beat = setInterval(
+    () => w.live && w.sockets.length > 0 && !w.silent && say(w, { kind: "beat", time_us: 0 }),
+    500,
+  );
+  try {
+    await page.goto(url + (options.at ?? ""));
+    await go(page, w);
+    check(problems.length === 0, `problems: ${problems.join("\n")}`);
+  } finally {
+    clearInterval(beat);
+    await context.close();
+  }
+}
+
+/** Returns the step that checks a view in both sizes and themes, once it shows a text. change modifies the node's data. */
+export function fits(name, at, text, { chart = false, expected = [], change = () => {} } = {}) {
+  return [
+    `the view ${name} is accessible and fits the window on desktop and phone, light and dark`,
+    () =>
+      within(
+        change,
+        async (page) => {
+          await page.getByText(text).first().waitFor();
+          if (chart) await page.locator(".chart canvas").first().waitFor();
+          for (const [size, look] of [
+            [desktop, "light"],
+            [desktop, "dark"],
+            [phone, "dark"],
+            [phone, "light"],
+          ]) {
+            await page.setViewportSize(size);
+            await page.emulateMedia({ colorScheme: look });
+            await page.locator(`html[data-theme=${look}]`).waitFor();
+            await until("the charts to shrink", async () => (await overflow(page)) <= 0);
+            await sound(page, `${size.width} wide, ${look}`);
+          }
+        },
+        { at, expected },
+      ),
+  ];
+}

@@ -1,0 +1,130 @@
+// The steps of the workbench, with a fake node.
+
+import { check, phone, sound } from "../lib.mjs";
+import { fits, within } from "./within.mjs";
+
+/** The fake's backtests are those of an earlier release, which have a report but no chart. */
+const noChart = /status of 404.*\/chart$/;
+
+export const steps = [
+  fits("workbench", "#/strategies", "naive on XRPUSDT"),
+  fits("backtest", "#/backtests/b1", "Report in a window", { expected: [noChart] }),
+  [
+    "a report cannot access the page",
+    () =>
+      within(
+        (w) => {
+          w.report =
+            "<!doctype html><html lang=en><title>r</title><p id=out>?</p><script>try { parent.document.title; out.textContent = 'reached' } catch { out.textContent = 'kept out' }</script>";
+        },
+        async (page) => {
+          await page.frameLocator("iframe.report").getByText("kept out").waitFor();
+        },
+        { at: "#/backtests/b1", expected: [/Blocked a frame|sandbox/, noChart] },
+      ),
+  ],
+  [
+    "a backtest shows its gaps and closed positions",
+    () =>
+      within(
+        (w) => {
+          const [b] = w.backtests;
+          const position = {
+            entry_time: b.from_us,
+            entry_price: "100",
+            exit_time: b.to_us,
+            exit_price: "95",
+            reason: "stop_loss",
+            duration_us: 5400e6,
+            quantity: "9.99",
+            cost: "1000",
+            profit: "-51.89905",
+            profit_share: "-0.05189905",
+          };
+          b.result.coverage = {
+            from: b.from_us,
+            to: b.to_us,
+            share: "0.99999",
+            gaps: 2,
+            longest_gap: { from: b.from_us, to: b.to_us },
+          };
+          b.result.positions = [{ ...position, reason: "strategy" }, position];
+        },
+        async (page) => {
+          await page.getByText(/history for 99\.99\s% of the period\. The longest of 2\sgaps/).waitFor();
+          await page.getByText("the latest 2 of 12").waitFor();
+          const latest = await page.getByRole("table", { name: "Trades" }).getByRole("row").nth(1).innerText();
+          check(/^12\s.*100\s+95\s+1\sh 30\smin\s+stop loss\s+.51\.90 .5\.19\s%/s.test(latest), latest);
+          await sound(page, "backtest with positions");
+        },
+        { at: "#/backtests/b1", expected: [noChart] },
+      ),
+  ],
+  [
+    "backtests are compared",
+    () =>
+      within(
+        (w) => {
+          const [first] = w.backtests;
+          w.backtests.push({
+            ...first,
+            id: "b2",
+            settings: { ...first.settings, budget: "500" },
+            summary: { ...first.summary, profit_percent: "7.5", sharpe: "1.234" },
+          });
+        },
+        async (page) => {
+          const boxes = page.getByRole("checkbox", { name: "Compare naive on XRPUSDT" });
+          await boxes.first().check();
+          const compare = page.getByRole("button", { name: "Compare" });
+          check(await compare.isDisabled(), "a single backtest can be compared");
+          await boxes.last().check();
+          await compare.click();
+          const table = page.getByRole("table", { name: "The chosen backtests side by side" });
+          for (const text of ["budget 1000", "budget 500", "7.5", "1.23"]) await table.getByText(text).waitFor();
+          await sound(page, "comparison");
+          await page.setViewportSize(phone);
+          await sound(page, "comparison on a phone");
+        },
+        { at: "#/backtests", expected: [noChart] },
+      ),
+  ],
+  [
+    "with real money, no button of the workbench pretends to trade on paper",
+    () =>
+      within(
+        (w) => {
+          w.overview.account.money = "real";
+        },
+        async (page, w) => {
+          await page.getByRole("button", { name: "Start with real money" }).click();
+          const dialog = page.getByRole("dialog");
+          await dialog.getByText("this can lose money").waitFor();
+          await dialog.getByRole("button", { name: "Cancel" }).click();
+          await page.getByRole("button", { name: "Start on paper" }).click();
+          await dialog.getByText("hedgehog node --exchange paper").waitFor();
+          check(w.changed.length === 0, JSON.stringify(w.changed));
+        },
+        { at: "#/strategies/grid" },
+      ),
+  ],
+  [
+    "the role read can read a script, and nothing runs for it",
+    () =>
+      within(
+        (w) => {
+          w.session = { ...w.session, access: "session", role: "read", tokens: true };
+        },
+        async (page, w) => {
+          const editor = page.getByRole("textbox", { name: "Script" });
+          await editor.press("x");
+          check((await editor.innerText()) === "warmup = 9", await editor.innerText());
+          await page.getByRole("link", { name: "naive on XRPUSDT" }).waitFor();
+          for (const name of ["Keep backtest", "Store", "Start on paper"])
+            check(await page.getByRole("button", { name }).isDisabled(), `${name} is enabled`);
+          check(w.changed.length === 0, JSON.stringify(w.changed));
+        },
+        { at: "#/strategies/cross.star" },
+      ),
+  ],
+];

@@ -1,0 +1,100 @@
+// The one banner. It shows the first of: no connection, no quorum, a halt.
+
+import type { ComponentChildren } from "preact";
+import type { Halt } from "../api.gen";
+import { day, span, stamp } from "../format";
+import type { State } from "../live";
+import { cluster, connection, live, now, overview, session } from "../store";
+import { Button, Icon, type IconName } from "../ui";
+import { resume, sellEverything } from "./halt";
+
+export function Banner() {
+  const halt = overview.value?.account.halt;
+  if (connection.value.is === "cut") return <CutOff state={connection.value} />;
+  if (cluster.value?.quorum === false) {
+    return (
+      <Alarm id="quorum" icon="warn" title="No quorum.">
+        Nothing is traded until most nodes answer again. Orders at the exchange stay in place.
+      </Alarm>
+    );
+  }
+  return halt && halt.level !== "" ? <Halted halt={halt} /> : null;
+}
+
+function Alarm(p: {
+  id: string;
+  icon: IconName;
+  title: string;
+  buttons?: ComponentChildren;
+  children: ComponentChildren;
+}) {
+  return (
+    <section class="alarm" aria-label="Warning" data-banner={p.id}>
+      <Icon name={p.icon} class="danger" />
+      <p>
+        <b>{p.title}</b> <span class="soft">{p.children}</span>
+      </p>
+      {p.buttons && <span class="row end">{p.buttons}</span>}
+    </section>
+  );
+}
+
+function Halted({ halt: h }: { halt: Halt }) {
+  const when = h.time_us
+    ? ` ${day(h.time_us) === day(now.value * 1000) ? "at" : "on"} ${stamp(h.time_us, now.value)}`
+    : "";
+  const buttons = (
+    <>
+      {h.level !== "sell" && (
+        <Button kind="quiet" need="trade" onClick={sellEverything}>
+          Sell everything…
+        </Button>
+      )}
+      <Button need="admin" onClick={resume}>
+        Resume…
+      </Button>
+    </>
+  );
+  return (
+    <Alarm
+      id="halt"
+      icon="halt"
+      title={`Halted${when}${h.by ? ` by ${h.by}` : ""}${h.reason ? `: ${h.reason}` : ""}.`}
+      buttons={buttons}
+    >
+      {h.level === "sell"
+        ? "Nothing is bought, and all positions are to be sold at the market price."
+        : "Nothing is bought, and open buy orders are cancelled. Stop-losses and sell orders stay active."}
+    </Alarm>
+  );
+}
+
+function CutOff({ state }: { state: State & { is: "cut" } }) {
+  const own = session.value?.node;
+  const others = cluster.value?.nodes.filter((n) => n.name !== own && n.state === "alive" && n.http !== "") ?? [];
+  const left = state.retryAt === null ? 0 : Math.ceil((state.retryAt - now.value) / 1000);
+  const buttons = (
+    <>
+      {others.map((n) => (
+        <a
+          key={n.name}
+          class="button quiet"
+          href={(n.http.includes("://") ? n.http : `${location.protocol}//${n.http}`) + location.hash}
+        >
+          Use {n.name}
+        </a>
+      ))}
+      <Button onClick={() => live.retry()}>Try now</Button>
+    </>
+  );
+  return (
+    <Alarm id="cut" icon="warn" title={`No connection to ${own ?? "the node"}.`} buttons={buttons}>
+      {state.lastHeard !== null && (
+        <>
+          The data on this page is from <span data-heard>{span((now.value - state.lastHeard) / 1000)} ago</span>.{" "}
+        </>
+      )}
+      {left > 0 ? `Trying again in ${span(left)}.` : "Trying again…"}
+    </Alarm>
+  );
+}

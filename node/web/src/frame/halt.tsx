@@ -1,0 +1,46 @@
+// The emergency stop.
+
+import * as api from "../api";
+import type { Halt } from "../api.gen";
+import { may, overview, refresh, say } from "../store";
+import { Button, confirm } from "../ui";
+import { MoneyBadge } from "./money";
+
+async function changeHalt(level: Halt["level"]): Promise<string> {
+  const account = await api.halt(level);
+  if (overview.value) overview.value = { ...overview.value, account };
+  void refresh();
+  return level === "" ? "Trading is allowed again" : "Trading is halted";
+}
+
+/** Halts trading with one click. */
+export function HaltButton() {
+  if (!may("trade") || overview.value?.account.halt.level !== "") return null;
+  const halt = () => changeHalt("halt").then(say, (e: Error) => say(`Trading may not be halted: ${e.message}`, true));
+  return (
+    <Button kind="danger" icon="halt" label="Halt trading" onClick={halt}>
+      Halt
+    </Button>
+  );
+}
+
+export function sellEverything(): void {
+  confirm({
+    title: "Sell everything?",
+    text: "This sells all positions at the market price.",
+    note: <MoneyBadge />,
+    action: "Sell everything",
+    danger: true,
+    run: () => changeHalt("sell"),
+  });
+}
+
+export function resume(): void {
+  confirm({
+    title: "Resume trading?",
+    text: "Strategies buy again. The loss limits count from now on.",
+    note: <MoneyBadge />,
+    action: "Resume",
+    run: () => changeHalt(""),
+  });
+}
