@@ -26,6 +26,18 @@ type Role struct {
 	Owner bool
 	// HasLease is set if the node holds the lease for the symbol, and so may trade.
 	HasLease bool
+	// Gap is set if the node has got the lease and the leader knew what was before.
+	Gap Gap
+}
+
+// Gap is the time between the leases of two owners of a symbol.
+type Gap struct {
+	// Since is when the previous owner was last known to act, by this node's clock.
+	Since time.Time
+	// Expired is set if the previous owner's lease has expired. Otherwise it was released.
+	Expired bool
+
+	epoch uint64 // of the new owner
 }
 
 // Parts starts and stops what a node runs for its symbols. Its methods do not
@@ -70,6 +82,7 @@ type Agent struct {
 
 	// Only Run's goroutine uses the fields below.
 	dropped     map[string]uint64 // symbol → highest epoch under which the node must not act again
+	gaps        map[string]Gap    // by symbol
 	lastRenewal Renewal           // the latest renewal, answered or not
 	lastState   *State            // the state when it was sent
 	lastSent    time.Time         // when it was sent
@@ -82,7 +95,7 @@ type Agent struct {
 func NewAgent(c AgentConfig, leader Leader, state func() *State, guard *lease.Guard, parts Parts, logger *slog.Logger) *Agent {
 	return &Agent{
 		config: c, leader: leader, state: state, guard: guard, parts: parts, logger: logger,
-		wake: make(chan struct{}, 1), dropped: make(map[string]uint64), lastGranted: c.Now(),
+		wake: make(chan struct{}, 1), dropped: make(map[string]uint64), gaps: make(map[string]Gap), lastGranted: c.Now(),
 	}
 }
 
@@ -142,6 +155,9 @@ func (a *Agent) renew(ctx context.Context, leaving bool) bool {
 	for symbol, epoch := range g.Revoked {
 		a.drop(symbol, epoch)
 	}
+	for symbol, idle := range g.Idle {
+		a.gaps[symbol] = Gap{Since: a.config.Now().Add(-idle), Expired: idle >= a.config.Timing.Lease, epoch: g.Covered[symbol]}
+	}
 	a.guard.Renewed(a.lastSent, a.config.Timing.Lease, g.Covered)
 	return true
 }
@@ -165,6 +181,12 @@ func (a *Agent) applyRoles() {
 			roles[symbol] = Role{Symbol: symbol, Epoch: at.Epoch, Owner: true, HasLease: ok && epoch == at.Epoch && epoch > a.dropped[symbol]}
 		case at.Next == a.config.Node:
 			roles[symbol] = Role{Symbol: symbol, Epoch: at.Epoch}
+		}
+	}
+	for symbol, gap := range a.gaps {
+		if role := roles[symbol]; role.Epoch == gap.epoch {
+			role.Gap = gap
+			roles[symbol] = role
 		}
 	}
 	maps.DeleteFunc(a.dropped, func(symbol string, epoch uint64) bool { return state.Assignments[symbol].Epoch > epoch })

@@ -64,6 +64,7 @@ type Controller struct {
 	reports   uint64                 // number of renewals that reported something new
 	revoked   map[string]uint64      // symbol → revoked epoch; kept across terms, as in leases
 	handovers map[string]handover    // by symbol
+	active    map[string]activity    // by symbol; kept across terms
 	last      decision               // of the latest reconcile
 }
 
@@ -102,7 +103,7 @@ func NewController(c ControllerConfig, log Log, state func() *State, peers func(
 	return &Controller{
 		config: c, log: log, state: state, peers: peers, logger: logger,
 		wake: make(chan struct{}, 1), wakeVoters: make(chan struct{}, 1),
-		leases: lease.NewTable(c.Timing, c.Now), revoked: make(map[string]uint64),
+		leases: lease.NewTable(c.Timing, c.Now), revoked: make(map[string]uint64), active: make(map[string]activity),
 	}
 }
 

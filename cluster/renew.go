@@ -97,6 +97,7 @@ func (c *Controller) grant(r Renewal, received time.Time, state *State) Grant {
 		}
 	}
 	g.Covered = c.leases.Grant(incarnationID(r.Node, r.Incarnation), received, owned)
+	g.Idle = c.noteActivity(r, g, received)
 	return g
 }
 

@@ -84,6 +84,9 @@ type Grant struct {
 	// Revoked holds the symbols, with their epochs, that the node must stop acting
 	// for and then release.
 	Revoked map[string]uint64 `json:"revoked,omitempty"`
+	// Idle holds the symbols that are covered for the first time under their epoch, with the
+	// time since the previous owner was last known to act for them. It is only for reports.
+	Idle map[string]time.Duration `json:"idle,omitempty"`
 }
 
 var (

@@ -33,6 +33,8 @@ type Config struct {
 	// OnTrade is called for each trade that the stream delivers, before it is published.
 	// The stream waits until it returns.
 	OnTrade func(t *exchange.TradeEvent)
+	// OnConnected, if set, is called when the stream has connected. It must not block.
+	OnConnected func()
 }
 
 // Streamer publishes the trades of one symbol. Run and RunHistory run concurrently; each
@@ -115,6 +117,9 @@ func (s liveSink) Connected(context.Context) error {
 	s.stats.connections.Add(1)
 	s.log.Info("trade stream connected")
 	s.queue.Connected()
+	if s.config.OnConnected != nil {
+		s.config.OnConnected()
+	}
 	return nil
 }
 

@@ -91,7 +91,29 @@ type SymbolStatus struct {
 	TickSize decimal.Decimal `json:"tick_size,omitzero"`
 	// Quantities of orders are multiples of it.
 	StepSize decimal.Decimal `json:"step_size,omitzero"`
+	// How the owner got the symbol from another node. Missing if it did not, or has been restarted since.
+	Takeover *Takeover `json:"takeover,omitempty"`
 }
+
+// Takeover is the move of a symbol from another node to its owner.
+type Takeover struct {
+	From string `json:"from"` // the previous owner
+	// Missing if it is not known.
+	Reason TakeoverReason  `json:"reason,omitempty"`
+	TimeUS exchange.Micros `json:"time_us"` // when the symbol was assigned to its owner
+	// How long the symbol was not traded, in milliseconds: from the last contact with the previous owner until the new one
+	// had the lease and the trade stream. Missing until then, and if it was not measured.
+	PauseMS *int64 `json:"pause_ms,omitempty"`
+}
+
+// TakeoverReason says why a symbol has moved.
+type TakeoverReason string
+
+// The reasons for a takeover.
+const (
+	TakeoverFailure  TakeoverReason = "failure"  // the lease of the previous owner has expired
+	TakeoverHandover TakeoverReason = "handover" // the previous owner has released the symbol, or was shut down
+)
 
 // LogLine is a line that the script of a book has printed.
 type LogLine struct {
@@ -191,6 +213,8 @@ type StrategyBook struct {
 type NewScript struct {
 	Name   string `json:"name"` // name in lower case, without a version
 	Source string `json:"source"`
+	// Convert the name as that of a file is converted: "My Cross" becomes my-cross.
+	ConvertName bool `json:"convert_name,omitempty"`
 }
 
 // Message is one line of GET /watch: either an event with its topic, or the number of

@@ -125,6 +125,13 @@ type BacktestChart struct {
 type LiveTrading struct {
 	Trades     []chart.Trade  `json:"trades"` // the latest 5,000 positions that have bought something, oldest first
 	Comparison compare.Result `json:"comparison"`
+	// Live profit in the period of the comparison, with what is held at its last price. That of the backtest is in the
+	// result. This and the next two fields are missing in the backtests of releases that did not compute them.
+	Profit *decimal.Decimal `json:"profit,omitempty"`
+	// Number of live decisions that were not compared, because the stored trades end before them or just after them.
+	LaterOrders *int `json:"later_orders,omitempty"`
+	// Number of the same decisions whose orders were filled at another price or with another quantity.
+	OtherFills *int `json:"other_fills,omitempty"`
 }
 
 // Preview runs a backtest without keeping it.

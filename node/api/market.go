@@ -43,6 +43,26 @@ type Rates struct {
 	Currencies []string `json:"currencies"`
 }
 
+// Ticker has the price of a symbol and its last 24 hours: GET /exchange/tickers.
+type Ticker struct {
+	Symbol string `json:"symbol"`
+	// Price of the latest trade, some seconds ago. Missing if it is not known.
+	Price decimal.Decimal `json:"price,omitzero"`
+	// Missing until the node has the candles. Each request gets those of up to 20 more symbols.
+	Day *TickerDay `json:"day,omitempty"`
+}
+
+// TickerDay describes the last 24 hours of a symbol, to a quarter of an hour.
+type TickerDay struct {
+	Open   decimal.Decimal `json:"open"`   // the price at their beginning
+	Change decimal.Decimal `json:"change"` // since then, as a fraction of open
+	High   decimal.Decimal `json:"high"`
+	Low    decimal.Decimal `json:"low"`
+	Volume decimal.Decimal `json:"volume"` // in the base asset
+	// Up to 49 prices, half an hour apart, from open to the latest price.
+	Sparkline []float64 `json:"sparkline"`
+}
+
 // BookIndicators has the indicators of a book's strategy for the latest closed candles: GET /indicators. They are computed
 // from the exchange's candles, as if the book had no position.
 type BookIndicators struct {
@@ -58,6 +78,11 @@ type BookIndicators struct {
 func (c *Client) ExchangeCandles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	query := url.Values{"symbol": {symbol}, "minutes": {strconv.Itoa(minutes)}, "limit": {strconv.Itoa(limit)}}
 	return get[[]exchange.Candle](ctx, c, "/exchange/candles", query)
+}
+
+// Tickers returns the prices of the symbols that are active or have a book, sorted by symbol.
+func (c *Client) Tickers(ctx context.Context) ([]Ticker, error) {
+	return get[[]Ticker](ctx, c, "/exchange/tickers", nil)
 }
 
 // Rates returns the prices of the account's quote assets in a currency.

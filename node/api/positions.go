@@ -1,6 +1,15 @@
 package api
 
-import "hedgehog/strategy"
+import (
+	"context"
+	"net/url"
+	"strconv"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
 
 // Position is a position of a book, from its first buy order to its last sell order: GET /positions.
 type Position struct {
@@ -10,4 +19,39 @@ type Position struct {
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`
+	// The highest price at which a stop-loss or a trailing stop sells. Missing if there is none, and where protection is.
+	StopPrice decimal.Decimal `json:"stop_price,omitzero"`
+	// The lowest price at which a limit order or the take-profit sells. Missing likewise.
+	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
+}
+
+// PositionFill is what an order of a position has bought or sold: GET /positions/fills.
+type PositionFill struct {
+	Symbol   string          `json:"symbol"`
+	Book     string          `json:"book"`
+	Position int64           `json:"position"` // its number
+	ClientID string          `json:"client_order_id"`
+	Side     exchange.Side   `json:"side"`
+	TimeUS   exchange.Micros `json:"time_us"`  // when the order last changed
+	Price    decimal.Decimal `json:"price"`    // average
+	Quantity decimal.Decimal `json:"quantity"` // in the base asset
+	// base_asset and quote_asset are missing if the node has never received the symbol's exchange info.
+	BaseAsset  string `json:"base_asset,omitempty"`
+	QuoteAsset string `json:"quote_asset,omitempty"`
+	// What a sale has realized, in the quote asset, after commissions. Missing for purchases.
+	Profit *decimal.Decimal `json:"profit,omitempty"`
+	// What has sold. Missing for the orders of the strategy.
+	Exit strategy.ExitReason `json:"exit,omitempty"`
+}
+
+// ClosedPositions returns the positions of a symbol that have bought something and ended, newest first. If symbol is
+// empty, it returns those of all symbols.
+func (c *Client) ClosedPositions(ctx context.Context, symbol string, limit int) ([]*Position, error) {
+	return get[[]*Position](ctx, c, "/positions", url.Values{"symbol": {symbol}, "closed": {"true"}, "limit": {strconv.Itoa(limit)}})
+}
+
+// PositionFills returns what the orders of a symbol's positions have bought and sold, newest first. If symbol is empty, it
+// returns that of all symbols.
+func (c *Client) PositionFills(ctx context.Context, symbol string, limit int) ([]PositionFill, error) {
+	return get[[]PositionFill](ctx, c, "/positions/fills", url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}})
 }

@@ -59,7 +59,7 @@ func mergeStatus(answers []api.Status) api.Status {
 	bySymbol := make(map[string]api.SymbolStatus)
 	for _, a := range answers {
 		for _, s := range a.Symbols {
-			if known, ok := bySymbol[s.Symbol]; !ok || len(s.Parts) > len(known.Parts) {
+			if known, ok := bySymbol[s.Symbol]; !ok || len(s.Parts) > len(known.Parts) || len(s.Parts) == len(known.Parts) && s.Takeover != nil {
 				bySymbol[s.Symbol] = s
 			}
 		}

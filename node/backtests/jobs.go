@@ -128,8 +128,12 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		if err != nil {
 			return out, addAdvice(err)
 		}
-		out.Result = compared[0].Repeated
-		out.Live = &api.LiveTrading{Comparison: compared[0], Trades: chart.Live(b.Live[0], out.Result.LastPrice)}
+		c := &compared[0]
+		out.Result = c.Repeated
+		out.Live = &api.LiveTrading{
+			Comparison: *c, Trades: chart.Live(b.Live[0], out.Result.LastPrice),
+			Profit: &c.LiveProfit, LaterOrders: &c.Later, OtherFills: &c.OtherFills,
+		}
 	} else {
 		all, err := b.Run(ctx)
 		if err != nil {

@@ -28,7 +28,11 @@ func (l leaderClient) Renew(ctx context.Context, r cluster.Renewal) (cluster.Gra
 		return l.controller.Renew(ctx, r)
 	}
 	var g cluster.Grant
-	return g, l.Post(ctx, leader.Name, RenewPath, r, &g)
+	err := l.Post(ctx, leader.Name, RenewPath, r, &g)
+	if err == nil {
+		l.controller.HeardFromLeader(leader.Name)
+	}
+	return g, err
 }
 
 // AnswerRenewal renews the lease of the calling node. This node has to lead.

@@ -22,6 +22,7 @@ func (r *Runner) StateChanged(stored replicated.ClusterState, before, changed *c
 	for symbol, a := range changed.Assignments {
 		if how, ok := takeoverBy(r.member.Name(), before.Assignments[symbol], a); ok {
 			r.metrics.ObserveTakeover(how)
+			r.takeovers.begin(before.Assignments[symbol], a, how)
 		}
 	}
 }

@@ -17,6 +17,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	if until, _, held := r.member.Guard().Until(stored.Symbol); held {
 		s.LeaseMS = until.Sub(r.config.Now()).Milliseconds()
 	}
+	s.Takeover = r.takeovers.of(r.member.State().Assignments[stored.Symbol])
 	rules, _ := r.symbols.Rules(stored.Symbol) // zero if the exchange does not list the symbol
 	s.MarketStatus, s.TickSize, s.StepSize = rules.Status, rules.Filters.TickSize, rules.Filters.StepSize
 	s.Halted, s.HaltedSinceUS = r.symbols.Halted(stored.Symbol)

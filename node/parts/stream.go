@@ -23,6 +23,7 @@ func (r *Runner) streamPart(symbol string) *part {
 			arrivals.Add(t, r.client.Clock())
 			r.symbols.Traded(symbol, t.TradeTime)
 		},
+		OnConnected: func() { r.takeovers.resumed(symbol, r.config.Now()) },
 		Resume:      func(ctx context.Context) (int64, bool, error) { return r.lastStored(ctx, symbol) },
 		OnIDReset:   func(ctx context.Context, newest int64) error { return r.idsRestarted(ctx, symbol, newest) },
 		MaxBackfill: r.config.MaxBackfill,

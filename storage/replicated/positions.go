@@ -78,6 +78,38 @@ func (db *DB) UnsettledPositions(ctx context.Context) ([]*strategy.Position, err
 	return positions, nil
 }
 
+// LatestFinished returns up to limit finished positions (see Earnings), those that have ended last first. An empty
+// symbol or book selects all.
+func (db *DB) LatestFinished(ctx context.Context, symbol, book string, limit int) ([]*strategy.Position, error) {
+	// The only index with the end time is sorted by book, so the latest of each book are found first.
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectPositions+` WHERE rowid IN (
+		SELECT p.rowid FROM book_states b, positions p WHERE ?1 IN ('', b.symbol) AND ?2 IN ('', b.book) AND p.rowid IN (
+			SELECT rowid FROM positions WHERE symbol = b.symbol AND book = b.book AND end_time > 0 AND finished = 1 ORDER BY end_time DESC LIMIT ?3)
+		ORDER BY p.end_time DESC, p.symbol, p.book, p.number DESC LIMIT ?3)
+		ORDER BY end_time DESC, symbol, book, number DESC`, symbol, book, limit)
+	if err != nil {
+		return nil, fmt.Errorf("read the latest positions of %s: %w", symbol, err)
+	}
+	return positions, nil
+}
+
+// PositionsFrom returns up to limit positions of a book, sorted by number: those with the given numbers, which must be
+// below from, and those from that number on.
+func (db *DB) PositionsFrom(ctx context.Context, symbol, book string, numbers []int64, from int64, limit int) ([]*strategy.Position, error) {
+	list, err := json.Marshal(append([]int64{}, numbers...))
+	if err != nil {
+		return nil, err
+	}
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectPositions+` WHERE symbol = ?1 AND book = ?2 AND number IN (
+		SELECT value FROM json_each(?3)
+		UNION ALL SELECT * FROM (SELECT number FROM positions WHERE symbol = ?1 AND book = ?2 AND number >= ?4 ORDER BY number LIMIT ?5))
+		ORDER BY number LIMIT ?5`, symbol, book, string(list), from, limit)
+	if err != nil {
+		return nil, fmt.Errorf("read positions of book %s of %s: %w", book, symbol, err)
+	}
+	return positions, nil
+}
+
 // Earnings is the profit of one book's finished positions: those that have ended and had bought
 // something.
 type Earnings struct {
@@ -85,6 +117,8 @@ type Earnings struct {
 	Book     string
 	Open     int // number of open positions
 	Finished int
+	Deleted  int               // number of the finished positions that are not stored any more
+	Won      int               // number of the stored finished positions with a profit
 	Profit   decimal.Decimal   // total, in the quote asset
 	ProfitOf []decimal.Decimal // of the positions that ended at or after each of the given times
 }
@@ -116,6 +150,11 @@ func readEarnings(ctx context.Context, q sqlite.Querier, symbol string, since []
 			return fmt.Errorf("profit of a position of %s: %w", name, err)
 		}
 		e.Finished += finished
+		if row[5].(int64) == 1 {
+			e.Deleted = finished
+		} else if profit.Sign() > 0 {
+			e.Won++
+		}
 		e.Profit = e.Profit.Add(profit)
 		for i, from := range since {
 			if end >= from {
@@ -124,8 +163,8 @@ func readEarnings(ctx context.Context, q sqlite.Querier, symbol string, since []
 		}
 		return nil
 	}
-	err := q.EachRaw(ctx, add, `SELECT symbol, book, end_time, finished, profit FROM positions WHERE ?1 IN ('', symbol)
-		UNION ALL SELECT symbol, book, 1, deleted_count, deleted_profit FROM book_states WHERE ?1 IN ('', symbol) AND deleted_count > 0
+	err := q.EachRaw(ctx, add, `SELECT symbol, book, end_time, finished, profit, 0 FROM positions WHERE ?1 IN ('', symbol)
+		UNION ALL SELECT symbol, book, 1, deleted_count, deleted_profit, 1 FROM book_states WHERE ?1 IN ('', symbol) AND deleted_count > 0
 		ORDER BY symbol, book`, symbol)
 	if err != nil {
 		return nil, fmt.Errorf("read profit of %s: %w", symbol, sqlite.Classify(err))
@@ -185,7 +224,7 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 		return invalid("size", len(text), fmt.Sprint("at most ", maxPosition, " bytes"))
 	}
 	ended := p.End != 0
-	args := []any{int64(p.Start), int64(p.End), ended && p.Bought.Sign() > 0, ended && settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number}
+	args := []any{int64(p.Start), int64(p.End), ended && p.Bought.Sign() > 0, Settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number}
 	if isNew {
 		_, err := tx.Exec(ctx, `INSERT INTO positions (start_time, end_time, finished, settled, profit, position, symbol, book, number)
 			VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`, args...)
@@ -199,14 +238,14 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 	return err
 }
 
-// settled reports whether the orders of the position cannot change any more.
-func settled(p *strategy.Position) bool {
+// Settled reports whether the position has ended and its orders cannot change any more.
+func Settled(p *strategy.Position) bool {
 	for _, o := range p.Orders {
 		if o.State != strategy.Closed && o.State != strategy.Void {
 			return false
 		}
 	}
-	return true
+	return p.End != 0
 }
 
 // DeleteOldPositions deletes the positions of the book that are not kept. It adds the finished ones to the

@@ -42,6 +42,8 @@ type Candles struct {
 	High    []float64       `json:"high"`
 	Low     []float64       `json:"low"`
 	Close   []float64       `json:"close"`
+	// In the base asset. Missing in the backtests of releases that did not record it.
+	Volume []float64 `json:"volume,omitempty"`
 }
 
 // Indicator has the results of an indicator for each candle.
@@ -113,6 +115,12 @@ type Candle struct {
 type Value struct {
 	Name    string  `json:"name"`
 	Results Numbers `json:"results"`
+}
+
+// sevenDigits rounds a sum, whose 17 digits would only make the chart larger.
+func sevenDigits(v float64) float64 {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 6, 64), 64) // it was a float
+	return rounded
 }
 
 // Numbers are results of indicators. In JSON they have about seven digits, and null stands for those that are not defined.

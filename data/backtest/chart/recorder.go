@@ -141,6 +141,9 @@ func (rec *record) addStop(now exchange.Micros, price float64) {
 // Chart returns the chart, given the result of the backtest.
 func (r *Recorder) Chart(result backtest.Result) Chart {
 	c := Chart{Candles: r.series.Candles, Indicators: r.series.finished()}
+	for i, v := range c.Candles.Volume {
+		c.Candles.Volume[i] = sevenDigits(v)
+	}
 	for _, p := range result.Curve {
 		c.Equity.Time = append(c.Equity.Time, p.Time)
 		c.Equity.Value = append(c.Equity.Value, p.Equity.Round(exchange.UnitPlaces).InexactFloat64())

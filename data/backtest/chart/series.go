@@ -24,10 +24,11 @@ func (s *series) addTrades(trades []exchange.Trade) {
 	for len(trades) > 0 {
 		last := s.reach(&trades[0])
 		end := s.From + exchange.Micros(last+1)*s.length()
-		low, high, n := trades[0].Price, trades[0].Price, 1
+		low, high, volume, n := trades[0].Price, trades[0].Price, float64(trades[0].Quantity), 1
 		for ; n < len(trades) && trades[n].Time < end; n++ {
-			low, high = min(low, trades[n].Price), max(high, trades[n].Price)
+			low, high, volume = min(low, trades[n].Price), max(high, trades[n].Price), volume+float64(trades[n].Quantity)
 		}
+		s.Volume[last] += volume / math.Pow10(exchange.UnitPlaces)
 		s.Low[last], s.High[last], s.Close[last] = min(s.Low[last], low.Float()), max(s.High[last], high.Float()), trades[n-1].Price.Float()
 		trades = trades[n:]
 	}
@@ -47,6 +48,7 @@ func (s *series) reach(t *exchange.Trade) int {
 			price = s.Close[len(s.Close)-1]
 		}
 		s.Open, s.High, s.Low, s.Close = append(s.Open, price), append(s.High, price), append(s.Low, price), append(s.Close, price)
+		s.Volume = append(s.Volume, 0)
 	}
 	return len(s.Open) - 1
 }
@@ -79,6 +81,7 @@ func (s *series) lengthen() {
 	}
 	s.Open = merge(s.Open, func(earlier, _ float64) float64 { return earlier })
 	s.High, s.Low, s.Close = merge(s.High, math.Max), merge(s.Low, math.Min), merge(s.Close, latest)
+	s.Volume = merge(s.Volume, func(earlier, later float64) float64 { return earlier + later })
 	for _, indicator := range s.indicators {
 		for i, line := range indicator.Lines {
 			indicator.Lines[i] = merge(line, latest)

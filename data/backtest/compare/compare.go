@@ -25,6 +25,10 @@ type Decision struct {
 	Leg      int             `json:"leg"`
 	Price    decimal.Decimal `json:"price"` // 0: market order
 	Quantity decimal.Decimal `json:"quantity"`
+
+	// Filled is what its orders have executed in the base asset, and Value that in the quote asset.
+	Filled decimal.Decimal `json:"-"`
+	Value  decimal.Decimal `json:"-"`
 }
 
 // Result is the result of a comparison.
@@ -38,6 +42,12 @@ type Result struct {
 	Backtest *Decision `json:"backtest"`
 
 	Repeated backtest.Result `json:"-"` // of the backtest
+	// LiveProfit is what live trading has made until To, with what it held then at the last price.
+	LiveProfit decimal.Decimal `json:"-"`
+	// Later is the number of live decisions that were not compared, because the trades end too early.
+	Later int `json:"-"`
+	// OtherFills is the number of the Same decisions that were filled at another price or with another quantity.
+	OtherFills int `json:"-"`
 }
 
 const (
@@ -45,6 +55,8 @@ const (
 	tolerance = 10 * exchange.Second
 	// startWindow is the maximum time from the trade that caused the first live order to that order.
 	startWindow = 2 * exchange.Second
+	// fillLag is the maximum time from a trade to the update of a live order that it has filled.
+	fillLag = exchange.Second / 10
 )
 
 // Run repeats the trading of a book as a backtest, and compares the decisions. positions must have at least
@@ -75,8 +87,37 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 		return Result{}, err
 	}
 	result := Result{From: positions[0].Start, To: r.To, Repeated: r}
+	for _, p := range positions {
+		result.LiveProfit = result.LiveProfit.Add(profitUntil(p, r.To+fillLag, r.LastPrice))
+	}
 	result.compare(live.sorted(), repeated.sorted())
 	return result, nil
+}
+
+// profitUntil returns the profit of a position's orders that were filled until a time. What it held then counts at a price.
+func profitUntil(p *strategy.Position, until exchange.Micros, price decimal.Decimal) decimal.Decimal {
+	// The position knows only its totals, so later orders are taken back, with their share of the commissions.
+	profit := p.Profit().Add(p.Held.Mul(price))
+	var turnover, later decimal.Decimal
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		quantity, value := o.Booked()
+		if turnover = turnover.Add(value); o.UpdateTime <= until {
+			continue
+		}
+		gain := value.Sub(quantity.Mul(price))
+		if o.Side == exchange.Buy {
+			gain = gain.Neg()
+		}
+		profit, later = profit.Sub(gain), later.Add(value)
+	}
+	switch {
+	case later.Equal(turnover) && !later.IsZero():
+		return decimal.Zero
+	case later.IsZero():
+		return profit
+	}
+	return profit.Add(p.Commission().Mul(later).DivRound(turnover, exchange.UnitPlaces))
 }
 
 // key identifies a decision among those of a book.
@@ -90,7 +131,10 @@ type key struct {
 type decisions map[key]Decision
 
 func (d decisions) add(k key, o *exchange.Order, at exchange.Micros) {
-	d[k] = Decision{Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity}
+	d[k] = Decision{
+		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity,
+		Filled: d[k].Filled.Add(o.ExecutedQuantity), Value: d[k].Value.Add(o.QuoteQuantity),
+	}
 }
 
 // sorted returns the decisions sorted by position, side and leg. It numbers the positions from 1.
@@ -135,6 +179,8 @@ func (r *Result) compare(live, repeated []Decision) {
 	for _, p := range pairs {
 		if time(p) < r.To-tolerance { // the other decision may be after the end
 			ordered = append(ordered, p)
+		} else if p.live != nil {
+			r.Later++
 		}
 	}
 	slices.SortFunc(ordered, func(a, b pair) int { return cmp.Compare(time(a), time(b)) })
@@ -144,6 +190,9 @@ func (r *Result) compare(live, repeated []Decision) {
 			return
 		}
 		r.Same++
+		if !sameFills(p.live, p.backtest) {
+			r.OtherFills++
+		}
 	}
 }
 
@@ -154,6 +203,15 @@ func keyOf(d *Decision) key { return key{int64(d.Position), d.Side, d.Leg} }
 func same(a, b *Decision) bool {
 	later := max(a.Time, b.Time) - min(a.Time, b.Time)
 	return a.Price.Equal(b.Price) && later <= tolerance && a.Quantity.Sub(b.Quantity).Abs().LessThanOrEqual(a.Quantity.Div(decimal.New(100, 0)))
+}
+
+// sameFills reports whether two decisions were filled with the same quantity, to 1 %, and at the same average price.
+func sameFills(a, b *Decision) bool {
+	if a.Filled.IsZero() || b.Filled.IsZero() {
+		return a.Filled.Equal(b.Filled)
+	}
+	return a.Filled.Sub(b.Filled).Abs().LessThanOrEqual(a.Filled.Shift(-2)) &&
+		a.Value.DivRound(a.Filled, exchange.UnitPlaces).Equal(b.Value.DivRound(b.Filled, exchange.UnitPlaces))
 }
 
 // delay returns a strategy that does nothing before the trade that caused the first live order. That is the

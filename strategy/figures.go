@@ -1,0 +1,97 @@
+package strategy
+
+import (
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+// Commission returns the commissions that the position's profit includes, in the quote asset. Those in the base asset
+// count at the average price of the purchases. Fees has the others.
+//
+// Commissions are not stored: they are the difference between what the orders have executed and what was booked. That of
+// the sales is left out if a part was withdrawn, because its price is not stored either.
+func (p *Position) Commission() decimal.Decimal {
+	bought, spent := p.booked(exchange.Buy)
+	sold, received := p.booked(exchange.Sell)
+	var paid decimal.Decimal
+	switch inBase := p.Bought.Sub(p.Sold).Sub(p.Held); {
+	case bought.IsZero():
+	case !inBase.IsZero():
+		paid = inBase.Mul(spent).DivRound(bought, exchange.UnitPlaces)
+	case bought.Equal(p.Bought): // otherwise the cost has that of a remainder
+		paid = p.Cost.Sub(spent)
+	}
+	if sold.Equal(p.Sold) {
+		paid = paid.Add(received.Sub(p.Income))
+	}
+	return paid
+}
+
+// booked returns the quantity and the value of the booked fills of one side, before commissions.
+func (p *Position) booked(side exchange.Side) (quantity, value decimal.Decimal) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Side == side {
+			q, v := o.Booked()
+			quantity, value = quantity.Add(q), value.Add(v)
+		}
+	}
+	return quantity, value
+}
+
+// Booked returns the quantity and the value of the order's fills that its position has booked, before commissions. The
+// exchange can report more as executed before the fills are known.
+func (o *Order) Booked() (quantity, value decimal.Decimal) {
+	if o.State == Closed {
+		return o.ExecutedQuantity, o.QuoteQuantity
+	}
+	for i := range o.Fills {
+		f := &o.Fills[i]
+		quantity, value = quantity.Add(f.Quantity), value.Add(f.Price.Mul(f.Quantity))
+	}
+	return quantity, value
+}
+
+// Realized returns the part of the position's realized profit that one of its sell orders has made.
+func (p *Position) Realized(sale *Order) decimal.Decimal {
+	quantity, value := sale.Booked()
+	sold, received := p.booked(exchange.Sell)
+	if quantity.IsZero() || p.Sold.IsZero() {
+		return decimal.Zero
+	}
+	income := value // if a part was withdrawn, the commission is not known
+	if sold.Equal(p.Sold) {
+		income = p.Income.Mul(value).DivRound(received, exchange.UnitPlaces)
+	}
+	return income.Sub(p.Cost.Sub(p.Invested()).Mul(quantity).DivRound(p.Sold, exchange.UnitPlaces))
+}
+
+// Bracket returns the highest price at which a stop sells the position, and the lowest at which a limit order or the
+// take-profit does. Each is 0 if there is none.
+func (p *Position) Bracket(s *Settings, c Conditions, rules *exchange.Symbol) (stop, target decimal.Decimal) {
+	if p.Held.Sign() <= 0 {
+		return stop, target
+	}
+	lower := func(price decimal.Decimal) {
+		if target.IsZero() || price.LessThan(target) {
+			target = price
+		}
+	}
+	for i := range p.Orders {
+		switch o := &p.Orders[i]; {
+		case o.Side != exchange.Sell || !o.Live():
+		case o.Type.HasStopPrice():
+			stop = decimal.Max(stop, o.StopPrice)
+		case o.Type.HasPrice():
+			lower(o.Price)
+		}
+	}
+	if !s.ExitsApply(c) || rules.Filters.TickSize.IsZero() {
+		return stop, target
+	}
+	average := p.AveragePrice()
+	if s.TakeProfit.Sign() > 0 {
+		lower(rules.LimitPrice(exchange.Sell, average.Add(average.Mul(s.TakeProfit))))
+	}
+	return decimal.Max(stop, rules.FloorPrice(s.HighestStop(average, p.High))), target
+}
