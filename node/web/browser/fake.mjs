@@ -34,7 +34,7 @@ const strategies = [
 
 const symbolStatus = (symbol, name, status = "on") => ({
   ...settings(symbol, status), node: name, lease_ms: 1150, tick_size: "0.0001", step_size: "0.1", parts: [], stream_connected: true, last_trade_id: 9, trades_published: 9,
-  trades_backfilled: 0, trades_missing: 0, open_positions: 2,
+  trades_backfilled: 0, trades_missing: 0, open_positions: 2, held: "0", invested: "0",
 });
 
 const order = (id, side, status, price, executed, minutes) => ({
@@ -43,7 +43,7 @@ const order = (id, side, status, price, executed, minutes) => ({
 });
 
 const position = (number, more) => ({
-  symbol: "XRPUSDT", book: "naive", number, lot: number, bought: "0", cost: "0", sold: "0", income: "0", held: "0", start_time: us() - 540e6, held_since: 0, high: "0", ...more,
+  symbol: "XRPUSDT", book: "naive", base_asset: "XRP", number, lot: number, bought: "0", cost: "0", sold: "0", income: "0", held: "0", start_time: us() - 540e6, held_since: 0, high: "0", ...more,
 });
 
 /** Returns the candles of a length up to the current one, whose prices swing around 0.43. */
@@ -59,9 +59,19 @@ function candlesOf(minutes, count) {
 }
 
 const profit = (symbol, more) => ({
-  symbol, book: "naive", base_asset: symbol.slice(0, 3), quote_asset: symbol.slice(3), cycles: 1, profit: "0", profit_day: "0", profit_week: "0", realized: "0", budget: "1000",
+  symbol, book: "naive", base_asset: symbol.slice(0, 3), quote_asset: symbol.slice(3), cycles: 1, counted: 1, won: 1, fees_paid: "0.5", profit: "0", profit_day: "0", profit_week: "0", realized: "0", budget: "1000",
   open_positions: 0, holding: 0, buy_orders: 0, buying: "0", held: "0", invested: "0", last_price: null, unrealized: "0", ...more,
 });
+
+const positionFill = (id, side, price, minutes, more) => ({
+  symbol: "XRPUSDT", book: "naive", position: 1, client_order_id: `hh-${id}`, side, time_us: us() - minutes * 60e6, price, quantity: "232.1", base_asset: "XRP", quote_asset: "USDT", ...more,
+});
+
+/** Returns the last 24 hours of a symbol, whose prices swing like those of the candles. */
+function tickerOf(symbol) {
+  const sparkline = Array.from({ length: 49 }, (_, i) => 0.4321 + 0.004 * Math.sin((i - 48) / 5) + (i - 48) * 0.0001);
+  return { symbol, price: "0.4321", day: { open: "0.4280", change: "0.0096", high: "0.4370", low: "0.4240", volume: "2670000", sparkline } };
+}
 
 const sent = (order, state) => ({ ...order, leg: 0, attempt: 1, state, send_by: order.time });
 
@@ -84,7 +94,7 @@ export function world() {
         exchange: "binance", id: "35356478", money: "paper", real_money_allowed: false, halt: { level: "" },
         limits: { assets: { USDT: { budget: "5000", symbol_budget: "0", daily_loss: "100", drawdown: "0", reserve: "0" } }, positions: 50, orders_per_minute: 0, distance: "0.5", price_age: "5m" },
       },
-      assets: [{ asset: "USDT", realized: "12345.7789", unrealized: "-50.07", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", free: "812.25", positions: 7 }],
+      assets: [{ asset: "USDT", realized: "12345.7789", unrealized: "-50.07", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", drawdown: "60", free: "812.25", positions: 7 }],
       protection: { none: 1, exchange: 5, node: 0, closing: 0, unprotected: 1 },
       issues: [
         { severity: "warning", kind: "order refused", symbol: "XRPUSDT", text: "XRPUSDT is not traded as planned: budget: 5000 USDT of 5000 are in use.", since_us: us() - hour },
@@ -100,16 +110,18 @@ export function world() {
     ],
     profits: [
       profit("BTCUSDT", { profit: "0.1", realized: "0.1", buy_orders: 2, buying: "34.5" }),
-      profit("XRPUSDT", { cycles: 12, profit: "12345.6789", realized: "12345.6789", profit_day: "0.2", profit_week: "-3.5", budget: "99000", holding: 1, buy_orders: 1, buying: "100.04", held: "100", invested: "43.5", last_price: "0.4321", unrealized: "-0.29" }),
+      profit("XRPUSDT", { cycles: 12, counted: 12, won: 11, profit: "12345.6789", realized: "12345.6789", profit_day: "0.2", profit_week: "-3.5", budget: "99000", holding: 1, buy_orders: 1, buying: "100.04", held: "100", invested: "43.5", last_price: "0.4321", unrealized: "-0.29" }),
     ],
     orders,
     positions: [
       position(3, { orders: [sent(orders[0], "open")] }),
-      position(2, { orders: [sent({ ...orders[2], order_id: 4 }, "closed")], bought: "100", cost: "43.5", held: "100", held_since: us() - 60e6, high: "0.4350",
+      position(2, { orders: [sent({ ...orders[2], order_id: 4 }, "closed")], bought: "100", cost: "43.5", held: "100", held_since: us() - 60e6, high: "0.4350", stop_price: "0.4133", target_price: "0.4420",
         protection: { state: "unprotected", reason: "no node", since_us: us() - 40e6 } }),
       position(1, { orders: [sent(orders[2], "closed"), sent(orders[1], "closed")], bought: "232.1", cost: "99.97", sold: "232.1", withdrawn: "20", income: "100.15", end_time: us() - 240e6, exit: "take_profit" }),
     ],
     fills: [{ symbol: "XRPUSDT", order_id: 2, trade_id: 2, side: "SELL", price: "0.4315", quantity: "50", commission: "0.021575", commission_asset: "USDT", maker: true, time: us() - 240e6 }],
+    positionFills: [positionFill(4, "BUY", "0.4350", 1, { position: 2, quantity: "100" }), positionFill(2, "SELL", "0.4319", 4, { profit: "0.18", exit: "take_profit" }), positionFill(1, "BUY", "0.4307", 9)],
+    balances: [{ asset: "USDT", free: "812.25", locked: "134.54", books: "0" }, { asset: "XRP", free: "12.5", locked: "100", books: "100" }],
     trades: [1, 2, 3].map((i) => ({ symbol: "XRPUSDT", trade_id: i, price: `0.432${i}`, quantity: "100.5", trade_time: us() - (4 - i) * 1e6, buyer_is_maker: i % 2 === 0, source: "live" })),
     settings: [...["BTCUSDT", "ETHUSDT", "LTCUSDT", "XRPUSDT"].map((s) => settings(s, "off")), { ...settings("XRPETH"), books: [] }],
     /** The prices of assets, by currency. */
@@ -127,6 +139,8 @@ export function world() {
     /** Returns the response to a request that changes something: [status, body]. */
     changes: () => [200, {}],
     changed: [],
+    /** The paths of all GET requests. */
+    asked: [],
     live: true,
     sockets: [],
   };
@@ -134,7 +148,7 @@ export function world() {
 
 /** Adds profits in ETH to a world. One of its symbols has no price. */
 export function addAsset(w) {
-  w.overview.assets.push({ asset: "ETH", realized: "0.01", unrealized: "0", day: "0.002", invested: "0.1", buying: "0", free: "1.5", positions: 1 });
+  w.overview.assets.push({ asset: "ETH", realized: "0.01", unrealized: "0", day: "0.002", invested: "0.1", buying: "0", drawdown: "0", free: "1.5", positions: 1 });
   w.profits.push(profit("XRPETH", { realized: "0.01", budget: "0.5", holding: 1, held: "400", invested: "0.1", unrealized: null }));
 }
 
@@ -161,6 +175,32 @@ export function addBasket(w) {
   w.profits.push(profit("SOLUSDT", { book: "trend", budget: "500", realized: "15.5" }), profit("DOTUSDT", { book: "trend", budget: "500", unrealized: "-2" }));
 }
 
+/** Lets a node of a world fail. Its symbols move to another node, after a pause in milliseconds if that is measured. */
+export function fail(w, name, to, pause_ms) {
+  const takeover = { from: name, reason: "failure", time_us: us(), pause_ms };
+  const moved = w.symbols.filter((s) => s.node === name);
+  w.cluster = { ...w.cluster, nodes: w.cluster.nodes.map((n) => (n.name === name ? { ...n, state: "failed", since_us: us() } : n)) };
+  w.symbols = w.symbols.map((s) => (s.node === name ? { ...s, node: to, epoch: s.epoch + 1, since_us: us() } : s));
+  w.status = { ...w.status, symbols: w.status.symbols.map((s) => (s.node === name ? { ...s, node: to, takeover } : s)) };
+  w.events = [
+    ...moved.map((s) => ({ time_us: takeover.time_us, kind: "owner", node: to, symbol: s.symbol, text: `moved here from ${name} (epoch ${s.epoch + 1})` })),
+    { time_us: takeover.time_us - 1e6, kind: "member", node: name, text: "has failed" },
+  ];
+}
+
+/** Replaces the nodes and symbols of a world by five nodes and many symbols, each with a strategy and a position. */
+export function enlarge(w, length = 400) {
+  const names = Array.from({ length }, (_, i) => [`S${i}USDT`, `n${1 + (i % 5)}`]);
+  w.cluster.nodes.push(node("n4"), node("n5"));
+  w.symbols = names.map(([symbol, name]) => owned(symbol, name));
+  w.status.symbols = names.map(([symbol, name]) => ({ ...symbolStatus(symbol, name), books: [book("naive", "on")], last_price: "0.4321" }));
+  w.settings = w.status.symbols;
+  w.profits = names.map(([symbol], i) => ({ ...w.profits[1], symbol, base_asset: `S${i}`, budget: "1000", realized: String(i) }));
+  w.positions = names.map(([symbol], i) => ({ ...w.positions[1], symbol, base_asset: `S${i}`, protection: { state: "exchange" } }));
+  w.overview.protection = { exchange: length };
+  w.overview.issues = [];
+}
+
 /** Answers a window's API requests with the data of a world. */
 export async function play(page, w) {
   await page.route("**/api/v1/**", (route) => {
@@ -185,22 +225,26 @@ export async function play(page, w) {
       const [status, body] = w.changes(request.method(), path, request.postDataJSON());
       return answer(body, status);
     }
+    w.asked.push(path);
     if (path === "/backtests/b1/report") return route.fulfill({ body: w.report, contentType: "text/html" });
     if (path.startsWith("/symbols/")) return answer(w.settings.find((s) => path.endsWith(s.symbol)) ?? { error: "unknown" });
-    const { symbol, currency, minutes, limit } = Object.fromEntries(new URL(request.url()).searchParams);
+    const { symbol, currency, minutes, limit, all, closed, since_us } = Object.fromEntries(new URL(request.url()).searchParams);
     if (path === "/exchange/rates") return answer({ currency, prices: w.rates[currency], currencies: Object.keys(w.rates) });
     if (path === "/exchange/candles") {
       const candles = w.exchangeCandles(Number(minutes), Number(limit));
       return candles ? answer(candles) : answer({ error: "the exchange has not sent the candles" }, 503);
     }
     if (path === "/candles") return answer(candlesOf(Number(minutes), 4).slice(0, -1));
+    if (path === "/exchange/tickers") return answer(w.status.symbols.map((s) => tickerOf(s.symbol)));
+    if (path === "/positions") return answer(w.positions.filter((p) => all === "true" || Boolean(p.end_time) === (closed === "true")));
+    if (path === "/equity") return answer(w.equity.filter((p) => p.time_us >= Number(since_us)));
     if (path === "/indicators") return answer(w.indicators);
     const answers = {
-      "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions": w.positions, "/trades": w.trades,
+      "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions/fills": w.positionFills, "/trades": w.trades,
       "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests,
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
       "/history": { symbol, listed: true, stored: [] }, "/scripts/reference": [],
-      "/overview": w.overview, "/equity": w.equity, "/baskets": w.baskets,
+      "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);
   });

@@ -1,8 +1,8 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Basket, BasketChange, BookIndicators, Change, Candle, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan, Position,
-  Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, TradeEvent,
+  Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, DrillRequest, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan,
+  Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
 
@@ -75,6 +75,7 @@ export const liveURL = () => new URL(base + "/live", location.href).href.replace
 
 export const overview = () => call<Overview>("GET", "/overview").then(data);
 export const equity = (since: number) => call<EquityPoint[]>("GET", "/equity" + query({ since_us: since })).then(data);
+export const balances = () => call<Balance[]>("GET", "/balances").then(data);
 export const halt = (level: Halt["level"]) => call<Account>("POST", "/halt", { level }).then(data);
 export const setLimits = (l: Limits) => call<Account>("PUT", "/limits", l).then(data);
 export const placeOrder = (o: ManualOrder) => call<Position>("POST", "/orders", o).then(data);
@@ -100,6 +101,9 @@ export const stopBasket = (name: string) => call<Basket>("POST", `/baskets/${enc
 export const orders = (symbol: string, limit: number) => call<Order[]>("GET", "/orders" + query({ symbol, limit }));
 export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fills" + query({ symbol, limit }));
 export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", "/positions" + query({ symbol, all }));
+export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
+export const closedPositions = (limit: number) => call<Position[]>("GET", "/positions" + query({ closed: true, limit })).then(data);
+export const positionFills = (limit: number) => call<PositionFill[]>("GET", "/positions/fills" + query({ limit })).then(data);
 export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
@@ -107,6 +111,7 @@ export const exchangeCandles = (symbol: string, minutes: number, limit: number) 
   call<Candle[]>("GET", "/exchange/candles" + query({ symbol, minutes, limit })).then(data);
 export const indicators = (symbol: string) => call<BookIndicators[]>("GET", "/indicators" + query({ symbol, limit: 500 })).then(data);
 
+export const tickers = () => call<Ticker[]>("GET", "/exchange/tickers").then(data);
 export const rates = (currency: string) => call<Rates>("GET", "/exchange/rates" + query({ currency })).then(data);
 export const profits = () => call<Profit[]>("GET", "/profit").then(data);
 export const profitsOf = (symbol: string) => call<Profit[]>("GET", "/profit" + query({ symbol })).then(data);
@@ -117,5 +122,6 @@ export const pin = (symbol: string, node: string, dryRun: boolean) =>
   call<Plan>("POST", "/cluster/pin", { symbols: [symbol], node, dry_run: dryRun }).then(data);
 export const changeNode = (what: "drain" | "undrain" | "remove" | "transfer-leader", node: string, dryRun: boolean) =>
   call<Plan>("POST", `/cluster/${what}`, { node, dry_run: dryRun }).then(data);
+export const drill = (r: DrillRequest) => call<Plan>("POST", "/drill", r).then(data);
 export const rebalance = (dryRun: boolean) =>
   call<Plan>("POST", "/cluster/rebalance" + query({ dry_run: dryRun })).then(data);

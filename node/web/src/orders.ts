@@ -39,6 +39,21 @@ export const open = (p: Position): boolean => !p.end_time;
 /** Reports whether a position is open and holds something. Other open ones wait for a buy order to fill. */
 export const holds = (p: Position): boolean => open(p) && sign(p.held) > 0;
 
+/** The words for what has closed a position. */
+export const exitNames: Record<NonNullable<Position["exit"]>, string> = {
+  stop_loss: "stop-loss",
+  trailing_stop: "trailing stop",
+  take_profit: "take-profit",
+  max_age: "maximum age",
+  manual: "by hand",
+  halt: "halt",
+};
+
+/** Returns the cost of what a position holds. */
+export function investedIn(p: Position): number {
+  return (Number(p.cost) * Number(p.held)) / (Number(p.held) + Number(p.sold));
+}
+
 /** Describes what a position is doing, or how it has ended. */
 export function stage(p: Position): string {
   const exit = p.exit === "manual" ? "hand" : p.exit?.replace(/_/g, " ");

@@ -7,7 +7,7 @@ const amounts = ["realized", "unrealized", "budget", "invested", "buying"] as co
 
 /** The money of some books, in one asset. */
 export interface Sum extends Record<(typeof amounts)[number], string> {
-  /** The whole profit, after feesValue. */
+  /** Realized and unrealized. Like the recorded profit over time, it is before feesValue. */
   profit: string;
   /** The value of the commissions in other assets, and those whose price is not known, such as "0.05 BNB". */
   feesValue: string;
@@ -35,7 +35,7 @@ export function sumOf(books: Profit[], baskets: Basket[] = []): Sum {
     for (const [asset, paid] of Object.entries(p.fees ?? {})) unpricedFees.set(asset, add(unpricedFees.get(asset) ?? "0", paid));
   }
   return {
-    realized, unrealized, feesValue, profit: subtract(add(realized, unrealized), feesValue),
+    realized, unrealized, feesValue, profit: add(realized, unrealized),
     unpricedFees: [...unpricedFees].map(([asset, paid]) => `${paid} ${asset}`),
     budget: sum([...own.map((p) => (sign(p.budget) > 0 ? p.budget : p.invested)), ...shared.map((b) => b.budget)]),
     invested: sum(books.map((p) => p.invested)),

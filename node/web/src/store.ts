@@ -6,7 +6,7 @@ import { moneyLabel } from "./format";
 import { Live, type Frame, type Socket, type State } from "./live";
 import { parseRoute } from "./route";
 import { store, stored } from "./stored";
-import { arrivals, mergeEvents } from "./takeover";
+import { arrivals, mergeEvents, recentMoves } from "./takeover";
 import type { ClusterEvent, ClusterStatus, ClusterSymbol, Overview, Session, Status } from "./api.gen";
 
 /** The user's session; null until the node has answered. */
@@ -29,6 +29,8 @@ export const events = signal<ClusterEvent[]>([]);
 export const arrived = signal<ReadonlyMap<string, number>>(new Map());
 /** The current time in milliseconds, updated every second, to display ages. */
 export const now = signal(Date.now());
+/** The symbols that have moved to another node in the last ten minutes. */
+export const moves = computed(() => recentMoves(status.value?.symbols ?? [], now.value));
 /** The currency that the user has chosen for totals, or null. */
 const chosenCurrency = signal(stored("currency"));
 /** The currency of totals: the chosen one, or else USDT, or else one that is traded in. */

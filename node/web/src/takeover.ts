@@ -1,6 +1,30 @@
 // Symbols that have moved to another node, and the history of cluster events.
 
-import type { ClusterEvent, ClusterSymbol } from "./api.gen";
+import type { ClusterEvent, ClusterSymbol, SymbolStatus, Takeover } from "./api.gen";
+
+/** How a symbol came to its node. */
+export type Moved = Takeover & { node: string };
+
+/** How long a move is shown, in milliseconds. */
+const shownFor = 10 * 60_000;
+
+/** Returns the moves of the last ten minutes by symbol. now is in milliseconds. */
+export function recentMoves(active: SymbolStatus[], now: number): Map<string, Moved> {
+  return new Map(
+    active.flatMap(({ symbol, node, takeover: t }) =>
+      t && t.from !== node && now - t.time_us / 1000 < shownFor ? [[symbol, { ...t, node }] as const] : [],
+    ),
+  );
+}
+
+/** Formats the time in which a symbol was not traded. */
+export const pauseText = (ms: number) => (ms < 100 ? `${Math.round(ms)}\u00a0ms` : `${(ms / 1000).toFixed(1)}\u00a0s`);
+
+/** Describes a move in a sentence. */
+export function moveText(symbol: string, m: Moved): string {
+  const pause = m.pause_ms === undefined ? "" : `; it was not traded for ${pauseText(m.pause_ms)}`;
+  return `${m.node} took over ${symbol} from ${m.from}${pause}`;
+}
 
 /** Returns the symbols with a new owner or epoch. before is null if the previous owners are not known. */
 export function arrivals(before: ClusterSymbol[] | null, after: ClusterSymbol[]): string[] {

@@ -6,7 +6,7 @@ import { verdictOf } from "../src/verdict";
 import type { AssetOverview, Basket, Issue, Overview, Profit } from "../src/api.gen";
 
 const book = (more: Partial<Profit>): Profit => ({
-  symbol: "XRPUSDT", book: "naive", base_asset: "XRP", quote_asset: "USDT", cycles: 0, profit: "0", profit_day: "0", profit_week: "0", realized: "0", budget: "100",
+  symbol: "XRPUSDT", book: "naive", base_asset: "XRP", quote_asset: "USDT", cycles: 0, counted: 0, won: 0, profit: "0", profit_day: "0", profit_week: "0", realized: "0", budget: "100",
   open_positions: 3, holding: 1, buy_orders: 2, buying: "0", held: "0", invested: "0", last_price: null, unrealized: "0", ...more,
 });
 
@@ -31,9 +31,9 @@ test("the profit of today has the prices of the rows", () => {
   expect(assetSum(asset("USDT", { unrealized: "-9", day: "-4" }), [book({ unrealized: "-3" })], [])).toMatchObject({ profit: "-3", day: "2" });
 });
 
-test("fees in other assets are subtracted, or named if they have no price", () => {
+test("fees in other assets are valued, or named if they have no price", () => {
   const books = [book({ realized: "40", fees: { BNB: "0.05" }, fees_value: "30" }), book({ fees: { OKB: "1" } }), book({ fees: { OKB: "2" } })];
-  expect(assetSum(asset("USDT", { realized: "40", day: "10" }), books, [])).toMatchObject({ profit: "10", day: "10", feesValue: "30", unpricedFees: ["3 OKB"] });
+  expect(assetSum(asset("USDT", { realized: "40", day: "10" }), books, [])).toMatchObject({ profit: "40", day: "10", feesValue: "30", unpricedFees: ["3 OKB"] });
 });
 
 test("the total is converted, and names what has no price", () => {

@@ -4,6 +4,7 @@ export * from "./answer";
 export * from "./controls";
 export * from "./dialog";
 export * from "./fields";
+export * from "./gauge";
 export * from "./icon";
 export * from "./menu";
 export * from "./panel";

@@ -83,7 +83,7 @@ export function Loading() {
 }
 
 interface NoticeProps {
-  tone?: "plain" | "warn" | "danger";
+  tone?: "plain" | "good" | "warn" | "danger";
   icon?: IconName;
   title?: ComponentChildren;
   /** Makes screen readers read it at once. */
@@ -95,7 +95,7 @@ interface NoticeProps {
 export function Notice({ tone = "plain", icon, title, alert, children }: NoticeProps) {
   return (
     <div class={`notice ${tone}`} role={alert ? "alert" : undefined}>
-      <Icon name={icon ?? (tone === "plain" ? "info" : "warn")} />
+      <Icon name={icon ?? (tone === "plain" ? "info" : tone === "good" ? "check" : "warn")} />
       <p>
         {title && <b>{title}</b>}
         {children}

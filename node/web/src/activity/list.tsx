@@ -1,0 +1,107 @@
+// The list of what has happened, for the overview and for the view Activity.
+
+import { computed } from "@preact/signals";
+import { Fragment } from "preact";
+import * as api from "../api";
+import type { PositionFill } from "../api.gen";
+import { count, date, day, fixed, minute, moment, quantity } from "../format";
+import { exitNames } from "../orders";
+import { polled } from "../polled";
+import { decimalsOf, shortName } from "../prices";
+import { symbolPath } from "../route";
+import { events } from "../store";
+import { Gain, Icon, Loading } from "../ui";
+import { type Entry, entriesOf, type Happening } from "./entries";
+
+const fills = polled(() => api.positionFills(200));
+
+/** The latest fills and events of the cluster, newest first; null until the first are known. */
+export const activity = computed(() =>
+  fills.value || events.value.length > 0 ? entriesOf(fills.value ?? [], events.value) : null,
+);
+
+interface ListProps {
+  entries: Entry[] | null;
+  label: string;
+  /** What to say if there are no entries. */
+  empty: string;
+}
+
+/** Lists entries, with the date above those of earlier days. It scrolls in its panel. */
+export function ActivityList({ entries, label, empty }: ListProps) {
+  if (!entries) return <Loading />;
+  if (entries.length === 0) return <p class="empty dim">{empty}</p>;
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the arrow keys scroll it
+    <ol class="feed scroll" tabIndex={0} aria-label={label}>
+      {entries.map((e, i) => (
+        <Fragment key={e.key}>
+          {day(e.time_us) !== day(entries[i - 1]?.time_us ?? Date.now() * 1000) && (
+            <li class="day">{date(e.time_us)}</li>
+          )}
+          <li>
+            <time title={moment(e.time_us)}>{minute(e.time_us)}</time>
+            {e.kind === "orders" ? <Filled fill={e.fill} /> : <Happened {...e} />}
+          </li>
+        </Fragment>
+      ))}
+    </ol>
+  );
+}
+
+function Filled({ fill: f }: { fill: PositionFill }) {
+  const buys = f.side === "BUY";
+  return (
+    <>
+      <i class={buys ? "mark" : "mark sell"} />
+      <p title={`${quantity(f.quantity)} ${f.base_asset ?? ""}, ${f.book} #${f.position}`}>
+        <a class="subject" href={symbolPath(f.symbol)}>
+          <b>
+            {buys ? "Bought" : "Sold"} {shortName(f.symbol)}
+          </b>
+        </a>{" "}
+        at <FillPrice fill={f} />
+        {f.exit && <span class="dim"> · {exitNames[f.exit]}</span>}
+      </p>
+      {f.profit === undefined ? (
+        <span class="dim">{f.book}</span>
+      ) : (
+        <Gain amount={f.profit} asset={f.quote_asset ?? ""} />
+      )}
+    </>
+  );
+}
+
+/** The only part of a row that depends on the status, which changes every second. */
+function FillPrice({ fill }: { fill: PositionFill }) {
+  return <span class="num">{fixed(Number(fill.price), decimalsOf(fill.symbol, fill.price))}</span>;
+}
+
+const marks = {
+  move: () => <Icon name="move" class="accent" />,
+  info: () => <Icon name="info" class="dim" />,
+  up: () => <i class="dot" />,
+  failed: () => <i class="dot failed" />,
+  left: () => <i class="dot off" />,
+};
+
+function Happened({ mark, lead, symbols, rest }: Happening) {
+  const [first] = symbols;
+  return (
+    <>
+      {marks[mark]()}
+      <p title={[lead, symbols.join(", "), rest].join(" ").trim()}>
+        <b>{lead}</b>{" "}
+        {symbols.length > 1
+          ? count(symbols.length, "symbol")
+          : first && (
+              <a class="subject" href={symbolPath(first)}>
+                {shortName(first)}
+              </a>
+            )}
+        {first && rest && ": "}
+        {rest}
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,39 @@
+// Answers of the API that stay current while a view shows them.
+
+import { effect, type ReadonlySignal, signal } from "@preact/signals";
+import { notice } from "./store";
+
+/**
+ * Returns the latest answer to a request, which is null before the first. While something reads the signal, the
+ * request is repeated after each pause, in milliseconds, and after each action of the user. It is also repeated when a
+ * signal changes that ask reads before it awaits.
+ */
+export function polled<T>(ask: () => Promise<T>, pause = 5000): ReadonlySignal<T | null> {
+  const poll = () => {
+    void notice.value; // reports an action
+    let current = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const read = async () => {
+      try {
+        const a = await ask();
+        if (current) answer.value = a;
+      } catch {
+        // The banner or Health shows that the node does not answer.
+      }
+      if (current) timer = setTimeout(read, pause);
+    };
+    void read();
+    return () => {
+      current = false;
+      clearTimeout(timer);
+    };
+  };
+  let stop = () => {};
+  const answer = signal<T | null>(null, {
+    watched: () => {
+      stop = effect(poll);
+    },
+    unwatched: () => stop(),
+  });
+  return answer;
+}

@@ -1,0 +1,216 @@
+// The tables of positions, for all symbols or for one.
+
+import { closePosition } from "./account";
+import type { Position } from "./api.gen";
+import { sign } from "./decimal";
+import { age, assetsOf, change, fixed, quantity, stamp } from "./format";
+import { exitNames, investedIn, profitOf, protectionOf } from "./orders";
+import { decimalsOf, priceOf } from "./prices";
+import { currency, now } from "./store";
+import { Button, type Column, Gain, Gauge, Icon, Money, Nothing, Protected, SymbolName, Table } from "./ui";
+
+interface Props {
+  positions: Position[];
+  /** Whether all are of the view's symbol. The table then has more about each in place of the symbol. */
+  ofSymbol?: boolean;
+}
+
+export const quoteOf = ({ symbol, base_asset: base }: Position) =>
+  base && symbol.startsWith(base) ? symbol.slice(base.length) : assetsOf(symbol)[1];
+
+const id = (p: Position) => `${p.symbol} ${p.book} ${p.number}`;
+const entryOf = (p: Position) => Number(p.cost) / Number(p.bought);
+const ageOf = (p: Position) => age(now.value / 1000 - (p.held_since || p.start_time) / 1e6);
+const priceText = (p: Position, price: number | string) => fixed(Number(price), decimalsOf(p.symbol, String(price)));
+
+/** Returns the columns that name a position. On a phone, detail is in their second line. */
+export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => string, ofSymbol = false): Column<T>[] {
+  const number = (row: T) => <span class="dim">#{of(row).number}</span>;
+  if (ofSymbol) {
+    const cell = (row: T) => (
+      <>
+        <b>{of(row).book}</b> {number(row)}
+        <small class="narrow dim">{detail(row)}</small>
+      </>
+    );
+    return [{ head: "Position", main: true, cell }];
+  }
+  const symbol = (row: T) => (
+    <>
+      <SymbolName symbol={of(row).symbol} quote={quoteOf(of(row))} link />
+      <small class="narrow dim">
+        {of(row).book} · {detail(row)}
+      </small>
+    </>
+  );
+  const strategy = (row: T) => (
+    <>
+      <span class="soft">{of(row).book}</span> {number(row)}
+    </>
+  );
+  return [
+    { head: "Symbol", main: true, cell: symbol, sort: (row) => of(row).symbol },
+    { head: "Strategy", wide: true, cell: strategy },
+  ];
+}
+
+/** An amount of a position's quote asset, which is named unless it is the currency of the totals. */
+export function Cost({ of: p, amount }: { of: Position; amount: number | string }) {
+  return <Money amount={String(amount)} asset={quoteOf(p)} unit={quoteOf(p) !== currency.value} />;
+}
+
+function Result({
+  of: p,
+  profit,
+  cost,
+  ofSymbol,
+}: {
+  of: Position;
+  profit: number | string;
+  cost: number;
+  ofSymbol: boolean;
+}) {
+  return (
+    <>
+      <Gain amount={String(profit)} asset={quoteOf(p)} unit={!ofSymbol && quoteOf(p) !== currency.value} />
+      <span class="share num dim">{change(Number(profit) / cost)}</span>
+    </>
+  );
+}
+
+function unrealized(p: Position): number | undefined {
+  const price = priceOf(p.symbol);
+  return price === undefined ? undefined : Number((Number(p.held) * Number(price) - investedIn(p)).toFixed(8));
+}
+
+function Bounds({ of: p }: { of: Position }) {
+  const bound = (price: string | undefined) => (
+    <span class={price ? "bound soft" : "bound"}>{price ? priceText(p, price) : <Nothing />}</span>
+  );
+  const optional = (price: string | undefined) => (price ? Number(price) : undefined);
+  return (
+    <span class="row">
+      {bound(p.stop_price)}
+      <Gauge
+        entry={entryOf(p)}
+        price={optional(priceOf(p.symbol)) ?? entryOf(p)}
+        stop={optional(p.stop_price)}
+        target={optional(p.target_price)}
+      />
+      {bound(p.target_price)}
+      {p.protection?.state === "unprotected" && (
+        <span class="sign danger" role="img" aria-label={protectionOf(p, now.value)} title={protectionOf(p, now.value)}>
+          <Icon name="warn" />
+        </span>
+      )}
+    </span>
+  );
+}
+
+const boundsTitle = (
+  <span class="row">
+    <span class="bound">Stop-loss</span>
+    <span class="gauge-room" />
+    <span class="bound">Target</span>
+  </span>
+);
+
+/** Positions that hold something, in the given order. */
+export function OpenPositions({ positions, ofSymbol = false }: Props) {
+  const entry = (p: Position) => (
+    <>
+      {priceText(p, entryOf(p))}
+      {ofSymbol && (
+        <small class="narrow dim">{p.stop_price ? `stop ${priceText(p, p.stop_price)}` : "no stop-loss"}</small>
+      )}
+    </>
+  );
+  const result = (p: Position) => {
+    const profit = unrealized(p);
+    return profit === undefined ? (
+      <Nothing />
+    ) : (
+      <Result of={p} profit={profit} cost={investedIn(p)} ofSymbol={ofSymbol} />
+    );
+  };
+  const close = (p: Position) => (
+    <Button
+      small
+      kind="quiet"
+      need="trade"
+      label={`Close position ${p.book} ${p.number}${ofSymbol ? "" : ` of ${p.symbol}`}`}
+      onClick={() => closePosition(p, p.base_asset ?? "")}
+    >
+      Close
+    </Button>
+  );
+  const columns: (Column<Position> | false)[] = [
+    ...nameColumns((p: Position) => p, ageOf, ofSymbol),
+    {
+      head: "Age",
+      end: true,
+      wide: true,
+      cell: (p) => <span class="soft">{ageOf(p)}</span>,
+      sort: (p) => -p.held_since,
+    },
+    ofSymbol
+      ? { head: "Quantity", end: true, wide: true, class: "roomy", cell: (p) => quantity(p.held) }
+      : { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={investedIn(p).toFixed(8)} /> },
+    { head: "Bought at", end: true, cell: entry },
+    { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: (p) => <Bounds of={p} /> },
+    ofSymbol && { head: "Protection", wide: true, cell: (p) => <Protected protection={p.protection} /> },
+    { head: "Unrealized", end: true, class: ofSymbol ? "" : "edge", cell: result, sort: (p) => unrealized(p) ?? 0 },
+    { head: "", wide: !ofSymbol, cell: close },
+  ];
+  return (
+    <Table
+      caption="Open positions"
+      dense
+      rows={positions}
+      id={id}
+      empty="No open positions"
+      columns={columns.filter((c) => c !== false)}
+    />
+  );
+}
+
+function closedBy(p: Position): string {
+  const missing = sign(p.withdrawn ?? "0") > 0 ? `, ${quantity(p.withdrawn!)} were not on the account` : "";
+  return (p.exit ? exitNames[p.exit] : "strategy") + missing;
+}
+
+/** Positions that have bought and sold, in the given order. */
+export function ClosedPositions({ positions, ofSymbol = false }: Props) {
+  const ended = (p: Position) => stamp(p.end_time!, now.value);
+  const soft = (text: string) => <span class="soft">{text}</span>;
+  return (
+    <Table<Position>
+      caption="Closed positions"
+      dense
+      rows={positions}
+      id={id}
+      empty="No closed positions yet"
+      columns={[
+        ...nameColumns((p: Position) => p, ended, ofSymbol),
+        { head: "Closed", end: true, wide: true, cell: (p) => soft(ended(p)) },
+        {
+          head: "Held",
+          end: true,
+          wide: true,
+          class: "roomy",
+          cell: (p) => soft(age((p.end_time! - (p.held_since || p.start_time)) / 1e6)),
+        },
+        { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={p.cost} /> },
+        { head: "Bought at", end: true, wide: true, cell: (p) => priceText(p, entryOf(p)) },
+        { head: "Sold at", end: true, cell: (p) => priceText(p, Number(p.income) / Number(p.sold)) },
+        { head: "Exit", wide: true, class: "apart", cell: (p) => soft(closedBy(p)) },
+        {
+          head: "Profit",
+          end: true,
+          cell: (p) => <Result of={p} profit={profitOf(p)} cost={Number(p.cost)} ofSymbol={ofSymbol} />,
+          sort: (p) => Number(profitOf(p)),
+        },
+      ]}
+    />
+  );
+}
