@@ -36,7 +36,7 @@ PICTURES ?= bin/screenshots
 screenshots: page ## make pictures of the page's views in PICTURES (bin/screenshots), after AFTER (3m) of trading
 	$(GO) test -count=1 -timeout 30m -run '^TestScreenshots$$' ./cmd/hedgehog/e2e -screenshots $(abspath $(PICTURES)) -screenshots-after $(or $(AFTER),3m)
 
-run: build ## run one node that trades a symbol on a simulated exchange
+run: build ## run one node that trades on a simulated exchange
 	@deploy/local/run.sh
 
 # In the foreground; the other targets of the cluster are for another terminal.

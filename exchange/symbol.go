@@ -61,6 +61,8 @@ type Symbol struct {
 	Filters             Filters `json:"filters"`
 	// Permissions are what an account needs to trade the symbol: one of each list. They are not stored.
 	Permissions [][]string `json:"-"`
+	// Generated is the kind of prices if a simulated exchange generates them, and else empty. It is not stored.
+	Generated PriceKind `json:"-"`
 }
 
 // OpenTo reports whether an account may trade the symbol, as far as that is known.

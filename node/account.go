@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -11,17 +10,18 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
+	"hedgehog/exchange/sim"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
-// account returns the node's account. The exchange knows the id of one with an API key.
-func (n *Node) account() replicated.Account {
+// account returns the node's account. The exchange knows the id of one with an API key. prices are those of the exchange sim.
+func (n *Node) account(prices sim.Prices) replicated.Account {
 	a := replicated.Account{Exchange: n.exchange.Name}
 	switch {
 	case n.exchange.Name == registry.Sim:
-		a.Money, a.Wallet, a.ID = strategy.Simulated, n.config.Wallet, fmt.Sprint("seed ", n.config.SimSeed)
+		a.Money, a.Wallet, a.ID = strategy.Simulated, n.config.Wallet, prices.String()
 	case n.exchange.Paper:
 		a.Money, a.Wallet = strategy.Paper, n.config.Wallet
 	case n.exchange.Simulated:

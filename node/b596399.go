@@ -13,6 +13,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
@@ -87,7 +88,7 @@ func setAside(dir string) error {
 // adoptAccount makes the account of this node that of the converted books. Orders with real money stay allowed if the former
 // release has traded with it, which needed no permission. Play money is what the wallet has and the books have made of it.
 func (n *Node) adoptAccount(ctx context.Context, db *storage.DB, state replicated.ClusterState) error {
-	account := n.account()
+	account := n.account(sim.Prices{Kind: exchange.Classic, Seed: n.config.SimSeed})
 	commands := []replicated.Command{{Account: &replicated.AccountChange{Account: account}}}
 	trades := slices.ContainsFunc(state.Settings, func(s replicated.Settings) bool {
 		return slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })

@@ -90,6 +90,8 @@ type Config struct {
 	SimSymbols []string
 	// SimSeed is the random seed of the generated prices. Nodes with the same seed see the same ones.
 	SimSeed uint64
+	// SimPrices is the kind of the generated prices. Empty: that of the cluster, and lively in a new one.
+	SimPrices exchange.PriceKind
 	// Wallet has the play money for the exchanges sim and paper, by asset.
 	Wallet map[string]decimal.Decimal
 	// NewAccount moves the cluster to the account of this node. It deletes the positions and profits of
@@ -160,6 +162,9 @@ func (c Config) Validate() error {
 		if !exchange.ValidSymbolName(s) {
 			errs = append(errs, fmt.Errorf("simulated symbol %q is not a symbol's name", s))
 		}
+	}
+	if _, err := exchange.ParsePriceKind(string(c.SimPrices)); err != nil && c.SimPrices != "" {
+		errs = append(errs, fmt.Errorf("simulated prices %w", err))
 	}
 	for asset, amount := range c.Wallet {
 		if amount.IsNegative() {

@@ -7,16 +7,21 @@ import (
 
 	"hedgehog/data/history"
 	"hedgehog/exchange"
+	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/imports"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // connection is the client of the exchange.
 type connection struct {
 	client exchange.Client
 	url    string // of the REST API; empty without one
+	// account returns the node's account there. The exchange sim has no prices until that has succeeded, which it may once.
+	account func(context.Context) (replicated.Account, error)
 }
 
 // openExchange returns a client of the exchange. It sends an order only if the node has a lease that
@@ -30,10 +35,19 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	config.Jitter = n.env.Jitter
 	config.Now = time.Now
 	n.env.Exchange(&config)
-	if n.exchange.Paper {
-		c.client, err = n.openPaper(config, db, m)
+	var market paper.Market
+	if n.exchange.Name == registry.Sim {
+		var generated *sim.GeneratedMarket
+		generated, err = sim.NewGeneratedMarket(n.config.SimSymbols, config.Now)
+		market = generated
+		c.account = func(ctx context.Context) (replicated.Account, error) { return n.openPrices(ctx, db, m, generated) }
 	} else {
 		c.client, err = n.exchange.NewClient(config, n.log)
+		market = c.client
+		c.account = func(context.Context) (replicated.Account, error) { return n.account(sim.Prices{}), nil }
+	}
+	if err == nil && n.exchange.Paper {
+		c.client, err = n.openPaper(market, config, db, m)
 	}
 	if err != nil {
 		return c, fmt.Errorf("exchange %s: %w", n.config.Exchange, err)

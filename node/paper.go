@@ -6,8 +6,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/paper"
-	"hedgehog/exchange/registry"
-	"hedgehog/exchange/sim"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
@@ -16,17 +14,7 @@ import (
 
 // openPaper returns a client that trades with play money. All nodes see the same prices, and the new
 // owner of a symbol finds its orders in the replicated log.
-func (n *Node) openPaper(config exchange.Config, db *storage.DB, m *member.Member) (exchange.Client, error) {
-	var market paper.Market
-	var err error
-	if n.exchange.Name == registry.Sim {
-		market, err = sim.NewGeneratedMarket(n.config.SimSymbols, n.config.SimSeed, config.Now)
-	} else {
-		market, err = n.exchange.NewClient(config, n.log)
-	}
-	if err != nil {
-		return nil, err
-	}
+func (n *Node) openPaper(market paper.Market, config exchange.Config, db *storage.DB, m *member.Member) (exchange.Client, error) {
 	c := paper.DefaultConfig()
 	c.Now, c.Wallet = config.Now, n.config.Wallet
 	c.Lease = func(symbol string) (epoch uint64, ok bool) {

@@ -71,10 +71,11 @@ func TestChoiceIsThatOfLiveTrading(t *testing.T) {
 	const days = 20
 	names := []string{"AUSDT", "BUSDT", "DUSDT", "EUSDT", "FUSDT"}
 	now := firstDay + days*oneDay
-	market, err := sim.NewGeneratedMarket(names, 1, func() time.Time { return now.Time() })
+	market, err := sim.NewGeneratedMarket(names, func() time.Time { return now.Time() })
 	if err != nil {
 		t.Fatal(err)
 	}
+	market.Open(sim.Prices{Seed: 1})
 	read := func(limit int) (markets []basket.Market) {
 		for _, name := range names {
 			candles, err := market.Candles(t.Context(), name, 1440, limit)
@@ -138,7 +139,7 @@ func TestBasketKeepsItsLimits(t *testing.T) {
 	names := []string{"AUSDT", "BUSDT", "CUSDT", "DUSDT"}
 	generators := make(map[string]*sim.Generator)
 	for _, name := range names {
-		generators[name] = sim.NewGenerator(mustSymbol(t, name), 1, 1)
+		generators[name] = sim.NewGenerator(mustSymbol(t, name), sim.Prices{Seed: 1}, 1)
 	}
 	members := [][]string{names[:3], names[1:], {"AUSDT", "DUSDT"}, names[:3]}
 	for hold := 1; hold <= 2; hold++ {

@@ -219,7 +219,7 @@ check_trades() {
     echo "The stored trades of all symbols have no gaps."
 }
 
-"$here/cluster.sh" boot
+BUSY=true "$here/cluster.sh" boot
 settle
 for i in $(seq "$kills"); do
     echo "kill $i of $kills"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a node with generated prices and trades one symbol on it.
+# Runs a node with generated prices and trades a symbol on it. A new node gets limits and some other strategies too.
 # Usage: deploy/local/run.sh [SYMBOL]. Ctrl-C stops the node. Its data is kept in
 # DATA_DIR (.hedgehog) for the next run.
 set -euo pipefail
@@ -11,6 +11,11 @@ address=${HTTP:-127.0.0.1:8080}
 export HEDGEHOG_NODE=http://$address
 export HEDGEHOG_CONFIG= # without the configuration file of this machine
 
+# shellcheck source=deploy/local/demo.sh
+. "$(dirname "$0")/demo.sh"
+
+fresh=true
+[ ! -e "$data/hedgehog.db" ] || fresh=false
 mkdir -p "$data"
 log=$data/node.log
 "$hedgehog" node --data-dir "$data" --http "$address" --log-format text >>"$log" 2>&1 &
@@ -30,7 +35,14 @@ if ! "$hedgehog" status --wait 30s >/dev/null || ! kill -0 "$node" 2>/dev/null; 
     tail -n 3 "$log" >&2
     exit 1
 fi
-"$hedgehog" trade start "$symbol" --strategy naive --set profit_target=0.001 --set buy_down_interval=0.0002 --buy-timeout 30s >/dev/null
+if $fresh; then
+    set_limits
+    for other in BTCUSDT ETHUSDT BNBUSDT SOLUSDT DOGEUSDT; do
+        [ "$other" = "$symbol" ] || start_strategy "$other"
+    done
+fi
+start_busy "$symbol" --stop-loss 5%
+! $fresh || download_past "$symbol" BTCUSDT ETHUSDT
 
 # Wait up to 30 s for the first order, which the node places after the first trade.
 for _ in $(seq 150); do
@@ -39,7 +51,7 @@ for _ in $(seq 150); do
 done
 
 cat <<EOF
-The node is trading $symbol on generated prices, with play money. To see it in a
+The node is trading on generated prices, with play money. To see it in a
 browser, open $HEDGEHOG_NODE. Its log is $log.
 
 The latest trades on the exchange:

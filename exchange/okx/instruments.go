@@ -93,6 +93,7 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 			MaxNumOrders: maxOpenOrders, MaxNumAlgoOrders: maxOpenAlgos,
 		},
 	}
+	s.Generated, _ = exchange.ParsePriceKind(w.Generated) // empty for real prices
 	switch w.State {
 	case "live":
 		s.Status = exchange.StatusTrading

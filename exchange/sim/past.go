@@ -44,13 +44,13 @@ func (p past) complete(sum *bar, end exchange.Micros) {
 // bar returns the prices and volumes of the trades in [from, to). Their value and the takers' half are estimates.
 func (g *Generator) bar(from, to exchange.Micros) bar {
 	first, last := g.First(from), g.First(to)-1
-	price := g.price(g.path(max(last, 0)))
+	price := g.price(g.path.at(max(last, 0)))
 	b := bar{Open: price, High: price, Low: price, Close: price}
 	if first > last {
 		return b
 	}
-	b.Open, b.High, b.Low = g.price(g.path(first)), g.price(g.highest(first, last, 1)), g.price(-g.highest(first, last, -1))
-	steps, step, average := uint64(g.volume(last+1)-g.volume(first)), uint128{low: uint64(g.step)}, uint64((b.High+b.Low+b.Close)/3/g.tickSize*g.tickSize)
+	b.Open, b.High, b.Low = g.price(g.path.at(first)), g.price(g.path.highest(first, last, 1)), g.price(-g.path.highest(first, last, -1))
+	steps, step, average := uint64(g.path.volume(last+1)-g.path.volume(first)), uint128{low: uint64(g.step)}, uint64((b.High+b.Low+b.Close)/3/g.tickSize*g.tickSize)
 	b.Volume, b.Taker, b.Trades = step.times(steps), step.times(steps/2), last-first+1
 	b.Quote, b.TakerQuote = b.Volume.times(average), b.Taker.times(average)
 	return b

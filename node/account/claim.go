@@ -19,7 +19,8 @@ import (
 // Claim announces a node's account to the cluster, so that all nodes trade with the same one. It decides
 // whether the node may own symbols.
 type Claim struct {
-	account  replicated.Account // without the id that the watcher finds out
+	find     func(context.Context) (replicated.Account, error)
+	account  *replicated.Account // from find, without the id that the watcher finds out
 	replace  bool
 	watcher  *Watcher // nil: the node has no API key
 	member   *member.Member
@@ -28,11 +29,11 @@ type Claim struct {
 	stored   atomic.Pointer[replicated.Account]
 }
 
-// NewClaim returns a Claim for an account whose id the watcher finds out. The watcher is nil for a node
-// without an API key, which has play money or only market data. With replace, the cluster moves to the
-// account if it has another one.
-func NewClaim(a replicated.Account, replace bool, w *Watcher, m *member.Member, log *slog.Logger) *Claim {
-	return &Claim{account: a, replace: replace, watcher: w, member: m, log: log}
+// NewClaim returns a Claim for the account that find returns, whose id the watcher finds out. Run calls find until it
+// succeeds. The watcher is nil for a node without an API key, which has play money or only market data.
+// With replace, the cluster moves to the account if it has another one.
+func NewClaim(find func(context.Context) (replicated.Account, error), replace bool, w *Watcher, m *member.Member, log *slog.Logger) *Claim {
+	return &Claim{find: find, replace: replace, watcher: w, member: m, log: log}
 }
 
 // CanTrade reports whether the node can trade with the cluster's account.
@@ -93,7 +94,14 @@ func (c *Claim) await(ctx context.Context, changed, checked <-chan struct{}) err
 
 // announce proposes the account to the cluster, and sets whether the node can trade.
 func (c *Claim) announce(ctx context.Context) error {
-	a, canTrade, replaced := c.account, true, c.replace
+	if c.account == nil {
+		a, err := c.find(ctx)
+		if err != nil {
+			return err
+		}
+		c.account = &a
+	}
+	a, canTrade, replaced := *c.account, true, c.replace
 	if c.watcher != nil {
 		known, ok := c.watcher.Account()
 		a.ID, canTrade = known.ID, ok && c.watcher.MayTrade()

@@ -32,6 +32,8 @@ type Account struct {
 	ID               string         `json:"id,omitempty"` // the exchange's id of the account
 	Money            strategy.Money `json:"money"`
 	RealMoneyAllowed bool           `json:"real_money_allowed"` // whether orders with real money are allowed
+	// The kind of prices, if the exchange generates them.
+	Prices exchange.PriceKind `json:"prices,omitempty"`
 	// Whether nobody has verified Hedgehog at the exchange yet. To allow real money then needs the parameter unverified.
 	Unverified bool            `json:"unverified,omitempty"`
 	Halt       Halt            `json:"halt"`

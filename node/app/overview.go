@@ -12,6 +12,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/check"
 	"hedgehog/node/member"
+	"hedgehog/node/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy/risk"
 )
@@ -22,6 +23,7 @@ type Overview struct {
 	now       func() time.Time
 	db        *replicated.DB
 	member    *member.Member
+	symbols   *symbols.Registry
 	check     *check.Checker
 	lost      *lostCoins
 	baskets   *Baskets
@@ -63,7 +65,7 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		return api.Overview{}, err
 	}
 	o := api.Overview{
-		Account: apiAccount(safety), Assets: []api.AssetOverview{}, Protection: countProtection(open),
+		Account: apiAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open),
 		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),
 			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore)...)),
 	}

@@ -71,10 +71,11 @@ type fixture struct {
 func start(t *testing.T, archive string) *fixture {
 	t.Helper()
 	clock := func() time.Time { return now }
-	generated, err := sim.NewGeneratedMarket([]string{"XRPUSDT", "BTCUSDT", "ETHUSDT"}, 1, clock)
+	generated, err := sim.NewGeneratedMarket([]string{"XRPUSDT", "BTCUSDT", "ETHUSDT"}, clock)
 	if err != nil {
 		t.Fatal(err)
 	}
+	generated.Open(sim.Prices{Seed: 1})
 	f := &fixture{market: &generatedMarket{GeneratedMarket: generated}, dir: t.TempDir()}
 	if f.db, err = storage.Open(t.Context(), filepath.Join(f.dir, "hedgehog.db")); err != nil {
 		t.Fatal(err)

@@ -231,6 +231,18 @@ func (r *Registry) Status() Status {
 	return Status{Ready: r.ready, Symbols: len(r.symbols), Err: r.err}
 }
 
+// Generated returns the kind of prices that the exchange generates, or "" if it generates none.
+func (r *Registry) Generated() exchange.PriceKind {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range r.symbols {
+		if s.Generated != "" {
+			return s.Generated
+		}
+	}
+	return ""
+}
+
 // NoInfo returns ErrNoInfo with the reason.
 func (r *Registry) NoInfo() error {
 	if err := r.Status().Err; err != nil {

@@ -21,10 +21,11 @@ func storeDays(t *testing.T, symbols ...string) string {
 	dir := t.TempDir()
 	db := commandtest.MustOpenDatabase(t, dir)
 	defer commandtest.MustClose(t, db)
-	market, err := sim.NewGeneratedMarket(symbols, 1, func() time.Time { return time.Date(2025, 2, 28, 23, 59, 59, 0, time.UTC) })
+	market, err := sim.NewGeneratedMarket(symbols, func() time.Time { return time.Date(2025, 2, 28, 23, 59, 59, 0, time.UTC) })
 	if err != nil {
 		t.Fatal(err)
 	}
+	market.Open(sim.Prices{Seed: 1})
 	for _, symbol := range symbols {
 		days, err := market.Candles(t.Context(), symbol, 1440, 59)
 		if err != nil {

@@ -167,7 +167,7 @@ func withoutEffect(name string, values map[string]string) string {
 	paper := x.Paper
 	telegram := values["telegram-token"]+values["telegram-token-file"] != ""
 	switch name {
-	case "sim-symbols", "sim-seed":
+	case "sim-symbols", "sim-seed", "sim-prices":
 		if values["exchange"] != registry.Sim {
 			return "it is for exchange: sim"
 		}

@@ -45,6 +45,7 @@ type symbolJSON struct {
 	Filters             []filterJSON    `json:"filters"`
 	Permissions         any             `json:"permissions"`
 	PermissionSets      json.RawMessage `json:"permissionSets,omitempty"`
+	Generated           string          `json:"generatedPrices,omitempty"` // only at the simulated exchange
 }
 
 // filterJSON is the union of the fields of all filters. Numbers are raw because they are
@@ -115,6 +116,7 @@ func ParseExchangeInfo(document []byte) (exchange.ExchangeInfo, error) {
 		}
 		permissions[string(s.PermissionSets)] = sets
 		symbol.Permissions = sets
+		symbol.Generated, _ = exchange.ParsePriceKind(s.Generated) // empty for real prices
 		info.Symbols = append(info.Symbols, symbol)
 	}
 	return info, nil
@@ -296,6 +298,7 @@ func MarshalExchangeInfo(info exchange.ExchangeInfo) ([]byte, error) {
 			SpotAllowed: true,
 			Filters:     filtersJSON(s.Filters),
 			Permissions: []string{"SPOT"}, PermissionSets: permissions,
+			Generated: string(s.Generated),
 		})
 		if err != nil {
 			return nil, fmt.Errorf("exchange info: symbol %q: %w", s.Name, err)

@@ -25,6 +25,7 @@ type Instrument struct {
 	MaxStopSize    string   `json:"maxStopSz"`
 	FeeGroup       string   `json:"groupId"`
 	Listed         string   `json:"listTime"`
+	Generated      string   `json:"generatedPrices,omitempty"` // only at the simulated exchange
 }
 
 // Ticker has the latest price of a symbol.

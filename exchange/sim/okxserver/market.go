@@ -92,7 +92,7 @@ func (s *Server) instruments(r *request) (any, error) {
 		return wire.Instrument{
 			InstType: wire.Spot, InstID: instID(symbol), BaseCcy: symbol.BaseAsset, QuoteCcy: symbol.QuoteAsset, TradeQuoteCcys: []string{symbol.QuoteAsset},
 			State: state, TickSize: f.TickSize.String(), LotSize: f.StepSize.String(), MinSize: f.MinQuantity.String(), MaxLimitSize: f.MaxQuantity.String(),
-			MaxMarketValue: maximum, MaxMarketSize: maximum, MaxStopSize: maximum, FeeGroup: feeGroup,
+			MaxMarketValue: maximum, MaxMarketSize: maximum, MaxStopSize: maximum, FeeGroup: feeGroup, Generated: string(symbol.Generated),
 		}
 	}), nil
 }
