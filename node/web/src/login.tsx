@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import * as api from "./api";
 import { enter, session } from "./store";
-import { Button } from "./ui";
+import { Button, Input, Notice } from "./ui";
 
 export function Login() {
   const [token, setToken] = useState("");
@@ -23,34 +23,19 @@ export function Login() {
       setBusy(false);
     }
   };
+  const first = session.value?.tokens === false;
   return (
-    <form class="panel login" onSubmit={submit}>
-      <h1>Log in to {session.value?.node ?? "the node"}</h1>
-      {session.value?.tokens === false ? (
-        <p>
-          The cluster has no tokens yet. Without one, this page works only on the node's own machine. To create the first token, run there:{" "}
-          <code>hedgehog token create NAME --role admin</code>
-        </p>
-      ) : (
-        <p>
-          Enter an access token of this cluster. An admin can create one: <code>hedgehog token create NAME --role read</code>
-        </p>
-      )}
-      <label class="field">
-        <span>Token</span>
-        <input type="password" name="token" autoComplete="current-password" required spellcheck={false} placeholder="hh_…"
-          value={token} onInput={(e) => setToken(e.currentTarget.value)} aria-describedby={error === "" ? undefined : "login-error"} aria-invalid={error !== ""} />
-      </label>
-      {error !== "" && (
-        <p class="error" role="alert" id="login-error">
-          {error}
-        </p>
-      )}
-      <div class="buttons">
-        <Button submit kind="primary" disabled={busy || token.trim() === ""}>
-          {busy ? "Logging in …" : "Log in"}
-        </Button>
-      </div>
+    <form class="panel form" onSubmit={submit}>
+      <h1 class="title">Log in to {session.value?.node ?? "the node"}</h1>
+      <Input label="Token" type="password" autoComplete="current-password" placeholder="hh_…" value={token} set={setToken} />
+      {error !== "" && <Notice tone="danger" alert>{error}</Notice>}
+      <Button submit large kind="primary" disabled={busy || token.trim() === ""}>{busy ? "Logging in…" : "Log in"}</Button>
+      <small class="dim">
+        {first
+          ? "The cluster has no tokens yet. Without one, this page works only on the node's own machine. To create the first token, run there:"
+          : "An admin of this cluster can create a token for you:"}
+      </small>
+      <code class="soft">hedgehog token create NAME --role {first ? "admin" : "read"}</code>
     </form>
   );
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { count, day, gain, lengthName, money, percent, price, span, stamp } from "../src/format";
+import { age, assetsOf, change, compact, date, moment, rough, share, count, day, gain, lengthName, money, percent, price, span, stamp } from "../src/format";
 
 const plain = (text: string) => text.replace(/[\u00a0\u202f]/g, " ");
 
@@ -62,4 +62,27 @@ test("candle lengths and counts are formatted", () => {
   expect([1, 5, 15, 60, 240, 1440].map(lengthName)).toEqual(["1m", "5m", "15m", "1h", "4h", "1d"]);
   expect(plain(count(1, "symbol"))).toBe("1 symbol");
   expect(plain(count(2, "symbol"))).toBe("2 symbols");
+});
+
+test("changes have a real minus, and no sign if they round to zero", () => {
+  expect([0.01634, -0.0044, 0.00001, -0.00001, 1e-9].map((f) => change(f))).toEqual(["+1.63%", "−0.44%", "0.00%", "0.00%", "0.00%"]);
+  expect(share("184.06", "2500", 1)).toBe("+7.4%");
+  expect(share("1", "0")).toBe("–");
+});
+
+test("budgets and volumes are short", () => {
+  expect(["2500.40", "20", "0.5"].map((a) => plain(rough(a, "USDT")))).toEqual(["2 500", "20", "0.50"]);
+  expect([12.345, 18_205.2, 2_670_000].map((v) => plain(compact(v)))).toEqual(["12.35", "18 205", "2.67M"]);
+  expect([45, 1290].map((s) => plain(age(s)))).toEqual(["45 s", "21 min"]);
+});
+
+test("dates of another year have their year", () => {
+  const us = Date.parse("2025-11-06T15:00:00Z") * 1000;
+  expect(date(us, Date.parse("2025-12-31"))).toBe("6 Nov");
+  expect(moment(us, Date.parse("2026-01-01"))).toBe("6 Nov 2025 15:00");
+});
+
+test("symbols are split into their assets", () => {
+  expect(["BTCUSDT", "XRPETH", "BTCFDUSD", "ODD"].map((s) => assetsOf(s).join("/"))).toEqual(["BTC/USDT", "XRP/ETH", "BTC/FDUSD", "ODD/"]);
+  expect(assetsOf("DOTUSD", "USD")).toEqual(["DOT", "USD"]);
 });

@@ -17,6 +17,12 @@ const cards = () =>
   );
 const others = Object.keys(nodes).filter((n) => n !== "n1");
 
+/** Chooses an item in the menu of a node or a symbol. */
+async function choose(of, name) {
+await page.getByRole("button", { name: `Actions of ${of}` }).click();
+await page.getByRole("menuitem", { name }).click();
+}
+
 let killed;
 
 export const steps = [
@@ -24,8 +30,8 @@ export const steps = [
     "the page shows the nodes with their symbols",
     async () => {
       await go("#/cluster");
-      for (const n of Object.keys(nodes)) await page.locator(`[data-node=${n}]`).getByText("● alive").waitFor();
-      await page.locator("[data-banner=open]").waitFor();
+      for (const n of Object.keys(nodes)) await page.locator(`[data-node=${n}]`).locator("[data-state=alive]").waitFor();
+      await page.getByText("No login is required on this machine").waitFor();
       const symbols = (await answer("/cluster/symbols")).map((s) => s.symbol).sort();
       await until(
         "all symbols to be in a card",
@@ -58,8 +64,8 @@ export const steps = [
       const took = Date.now() - start;
       console.log(`the ${theirs.length} symbols of ${killed} were elsewhere on the page after ${took} ms`);
       check(took <= takeover, `that took ${took} ms, want at most ${takeover}`);
-      await page.locator(".chip.fresh").first().waitFor();
-      await page.locator(`[data-node=${killed}]`).getByText("✕ failed").waitFor();
+      await page.locator(".chip.moved").first().waitFor();
+      await page.locator(`[data-node=${killed}]`).getByText(/^failed/).waitFor();
       await page.getByRole("log").getByText(`from ${killed} (epoch`).first().waitFor();
       await sound(page, "a node is dead");
     },
@@ -68,29 +74,29 @@ export const steps = [
     "the killed node rejoins",
     async () => {
       await command(`/start/${killed}`);
-      await page.locator(`[data-node=${killed}]`).getByText("● alive").waitFor();
+      await page.locator(`[data-node=${killed}]`).locator("[data-state=alive]").waitFor();
     },
   ],
   [
     "a node is drained and undrained",
     async () => {
       const drained = others.find((n) => n !== killed);
-      await page.getByRole("button", { name: `Drain ${drained}` }).click();
+      await choose(drained, /^Drain/);
       await dialog.getByRole("button", { name: "Drain" }).click();
       await dialog.waitFor({ state: "detached" });
       await page.locator(`[data-node=${drained}]`).getByText("draining").waitFor();
       await until("the node to be empty", async () => (await symbolsOf(drained)).length === 0);
-      await page.getByRole("button", { name: `Undrain ${drained}` }).click();
+      await choose(drained, /^Undrain/);
       await dialog.getByRole("button", { name: "Undrain" }).click();
-      await page.getByRole("button", { name: `Drain ${drained}` }).waitFor();
+      await page.locator(`[data-node=${drained}]`).getByText("draining").waitFor({ state: "detached" });
     },
   ],
   [
     "a symbol is moved and pinned",
     async () => {
       const [symbol] = await symbolsOf("n1");
-      await go(`#/symbols/${symbol}`);
-      await page.getByRole("button", { name: "Move" }).click();
+      await go("#/symbols");
+await choose(symbol, /^Move/);
       await dialog.getByLabel("Node").selectOption(killed);
       await dialog.getByText("Pin it there").click();
       await dialog.getByRole("button", { name: "Move" }).click();
@@ -100,13 +106,13 @@ export const steps = [
     },
   ],
   [
-    "the failure is in the list of events",
+    "the failure is in the activity",
     async () => {
       await go("#/events");
       await page.getByRole("searchbox").fill("failed");
       await page
-        .getByRole("row")
-        .filter({ hasText: `${killed} has failed` })
+        .getByRole("listitem")
+        .filter({ hasText: `${killed} failed` })
         .waitFor();
       await sound(page, "events");
     },

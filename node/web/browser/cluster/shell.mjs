@@ -22,7 +22,7 @@ export const steps = [
     "all views fit a phone",
     async () => {
       await page.setViewportSize(phone);
-      for (const hash of ["#/", "#/cluster", `#/symbols/${off}`, "#/events", "#/strategies"]) {
+      for (const hash of ["#/", "#/cluster", `#/symbols/${off}`, "#/symbols", "#/activity", "#/strategies"]) {
         await go(hash);
         await page.locator("[data-connection=live]").waitFor();
         await sound(page, `${hash} on a phone`);
@@ -40,14 +40,15 @@ export const steps = [
       await sound(page, "login");
       useProxy();
       await go("#/cluster");
-      await field.fill("hh_" + "0".repeat(43));
+      await field.fill(`hh_${"0".repeat(43)}`);
       await page.getByRole("button", { name: "Log in" }).click();
       await page.getByRole("alert").waitFor();
       check((await page.locator("[data-node]").count()) === 0, "the cluster is shown to a wrong token");
       await field.fill(tokens.admin);
       await page.getByRole("button", { name: "Log in" }).click();
       await page.locator("[data-node=n1]").waitFor();
-      check(await page.getByRole("button", { name: "Drain n1" }).isEnabled(), "an admin may not drain");
+      await page.getByRole("button", { name: "Actions of n1" }).click();
+check(await page.getByRole("menuitem", { name: /^Drain/ }).isEnabled(), "an admin may not drain");
       check((await page.evaluate(() => document.cookie)) === "", "scripts may read the cookie");
       const paths = (await context.cookies()).map((c) => c.path).join();
       check(paths === new URL(url).pathname, `the cookie is for ${paths}, and not only for the page`);
@@ -70,7 +71,7 @@ export const steps = [
     "a token with the role read cannot change anything",
     async () => {
       const second = await open(browser, { url, expected: [/status of 40[13]/, /HTTP Authentication failed/] });
-      await second.page.goto(url + `#/symbols/${off}`);
+      await second.page.goto(`${url}#/symbols/${off}`);
       await second.page.getByLabel("Token").fill(await command("/token/read"));
       await second.page.getByRole("button", { name: "Log in" }).click();
       const settings = second.page.getByRole("button", { name: "Settings of naive" });
@@ -110,7 +111,7 @@ export const steps = [
       await field.fill(tokens.admin);
       await field.press("Enter");
       await page.locator("[data-connection=live]").waitFor();
-      await page.locator("[data-node=n1]").getByText("● alive").waitFor();
+      await page.locator("[data-node=n1]").locator("[data-state=alive]").waitFor();
     },
   ],
 ];

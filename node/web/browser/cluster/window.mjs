@@ -3,7 +3,7 @@
 import { check, launch, open } from "../lib.mjs";
 
 export const { nodes, proxy, off, takeover, control } = JSON.parse(process.argv[2]);
-export let url = nodes.n1 + "/";
+export let url = `${nodes.n1}/`;
 
 export const browser = await launch();
 // The browser logs requests that the test expects to fail.

@@ -5,7 +5,8 @@ import { check, phone, sound, until } from "../lib.mjs";
 import { fits, url, within } from "./within.mjs";
 
 export const steps = [
-  fits("activity", "#/activity", "leads term 4"),
+  fits("activity", "#/activity", "is the leader"),
+  fits("symbols", "#/symbols", "Unrealized"),
   [
     "the login refuses an invalid token and accepts a valid one",
     () =>
@@ -24,9 +25,10 @@ export const steps = [
           await page.getByRole("alert").getByText("no such token").waitFor();
           await field.fill("hh_good");
           await field.press("Enter");
-          await page.getByText("desk · trade").waitFor();
+          await page.getByText("Logged in as desk with the role trade").waitFor();
           await page.getByRole("heading", { name: "n2" }).waitFor();
-          await page.getByRole("button", { name: "Log out" }).click();
+          await page.getByRole("button", { name: "Preferences" }).click();
+await page.getByRole("button", { name: "Log out" }).click();
           await field.waitFor();
           check((await page.getByRole("heading", { name: "n2" }).count()) === 0, "the cluster is still shown");
         },
@@ -57,10 +59,11 @@ export const steps = [
           await stop.waitFor();
           check(await stop.isDisabled(), "a reader may stop");
           check((await stop.getAttribute("title")).includes("needs the role trade"), "no reason is given");
-          await page.getByText("your role is read").waitFor();
+          await page.getByText("with the role read: changes need the role trade or admin").waitFor();
           check((await page.getByRole("button", { name: "Halt trading" }).count()) === 0, "a reader may halt trading");
-          await page.goto(url + "#/cluster");
-          const drain = page.getByRole("button", { name: "Drain n2" });
+          await page.goto(`${url}#/cluster`);
+          await page.getByRole("button", { name: "Actions of n2" }).click();
+const drain = page.getByRole("menuitem", { name: /^Drain/ });
           await drain.waitFor();
           check(await drain.isDisabled(), "a reader may drain");
         },
@@ -75,7 +78,7 @@ export const steps = [
           w.session = { ...w.session, access: "session", role: "read", name: "guest", tokens: true };
         },
         async (page, w) => {
-          await page.getByText("guest · read").waitFor();
+          await page.getByText("Logged in as guest with the role read").waitFor();
           w.session = { ...w.session, access: "none", role: "none", name: "" };
           w.sockets.at(-1).close({ code: 1008 });
           await page.getByLabel("Token").waitFor();
@@ -101,7 +104,7 @@ export const steps = [
           );
           check((await banner.getByRole("link", { name: "n2" }).count()) === 1, "no link to another node's page");
           await page.getByRole("status").getByText("Connection lost").waitFor({ state: "attached" });
-          await page.waitForFunction(() => parseInt(document.querySelector("[data-heard]").textContent) >= 2);
+          await page.waitForFunction(() => parseInt(document.querySelector("[data-heard]").textContent, 10) >= 2);
           await sound(page, "cut off");
           w.live = true;
           await page.locator("[data-connection=live]").waitFor();
@@ -138,34 +141,76 @@ export const steps = [
           });
         },
         async (page, w) => {
-          await page.locator("[data-banner=missing]").getByText("No answer from n2.").waitFor();
+          await page.getByRole("contentinfo").getByText("No answer from n2").waitFor();
           await page.locator("[data-banner=quorum]").waitFor();
-          await page.locator("[data-banner=critical]").getByText("dial tcp: refused").waitFor();
+          await page.getByRole("link", { name: /1\sproblem: .*dial tcp: refused/ }).waitFor();
           await sound(page, "warnings");
           w.missing = [];
           w.cluster = { ...w.cluster, quorum: true };
           w.overview.issues.shift();
           tell(w);
-          await until("no banner but one", async () => (await page.locator("[data-banner]").count()) === 1);
+          await until("no warning", async () => (await page.locator("[data-banner], [data-critical], .foot .warn").count()) === 0);
         },
         { at: "#/cluster" },
       ),
   ],
   [
-    "the note that access is open can be hidden",
-    () =>
-      within(
-        () => {},
-        async (page) => {
-          await page.locator("[data-banner=open]").waitFor();
-          await page.getByRole("button", { name: "Hide the note" }).click();
-          await page.reload();
-          await page.locator("[data-connection=live]").waitFor();
-          check((await page.locator("[data-banner=open]").count()) === 0, "the banner is back");
-        },
-      ),
-  ],
-  [
+"the footer says that access is open, and how to require a login", () => within(() => {}, async (page) => {
+await page.getByRole("contentinfo").getByText("No login is required on this machine").waitFor();
+await page.getByRole("button", { name: "Require one" }).click();
+await page.getByRole("dialog").getByText("hedgehog token create NAME --role admin").waitFor();
+await sound(page, "require a login");
+})],
+["there is only one banner", () => within((w) => {
+w.overview.account.halt = { level: "halt" };
+}, async (page, w) => {
+const shown = (id) => until(`only the banner ${id}`, async () => (await page.locator("[data-banner]").getAttribute("data-banner")) === id);
+await page.locator("[data-connection=live]").waitFor();
+await shown("halt");
+w.cluster.quorum = false;
+tell(w);
+await shown("quorum");
+w.live = false;
+w.sockets.at(-1).close({ code: 1001 });
+await shown("cut");
+await page.getByRole("link", { name: "Offline" }).waitFor();
+}, { at: "#/activity" })],
+["the top bar names lively prices and counts the nodes, also on a phone", () => within((w) => {
+Object.assign(w.overview.account, { money: "simulated", prices: "lively" });
+w.cluster.nodes[1].state = "failed";
+}, async (page) => {
+await page.getByRole("banner").getByText("Lively prices · demo only").waitFor();
+await page.getByRole("link", { name: "2 of 3 nodes" }).waitFor();
+await page.setViewportSize(phone);
+await sound(page, "top bar");
+}, { at: "#/activity" })],
+["the activity is filtered and searched", () => within(() => {}, async (page) => {
+const [move, sale] = [page.getByText("n2 took over"), page.getByText("Sold XRP").first()];
+await move.waitFor();
+await sale.waitFor();
+await page.getByRole("button", { name: "Orders" }).click();
+await move.waitFor({ state: "detached" });
+await page.getByRole("button", { name: "All" }).click();
+await page.getByRole("searchbox").fill("xrp n2");
+await move.waitFor();
+await sale.waitFor({ state: "detached" });
+}, { at: "#/events" })],
+["the search finds symbols that are not active, and the menu of a row works by keyboard", () => within(() => {}, async (page) => {
+await page.getByRole("row", { name: /^XRP\s?USDT.*grid, naive.*Holding 1.*trades, candles, orders.*n2/ }).waitFor();
+check((await page.getByRole("link", { name: "XRPETH" }).count()) === 0, "an inactive symbol is listed");
+await page.getByRole("searchbox").fill("xrp/eth");
+const actions = page.getByRole("button", { name: "Actions of XRPETH" });
+await actions.press("Enter");
+await sound(page, "menu");
+await page.keyboard.press("Escape");
+await page.getByRole("menu").waitFor({ state: "detached" });
+await page.keyboard.press("Enter");
+await page.getByRole("menu").waitFor();
+await page.keyboard.press("ArrowDown");
+await page.keyboard.press("Enter");
+await page.getByRole("dialog").getByText("Store candles").waitFor();
+}, { at: "#/symbols" })],
+[
     "one click halts trading; the stronger levels and resuming need a confirmation",
     () =>
       within(
@@ -173,16 +218,18 @@ export const steps = [
           w.overview.account.money = "real";
         },
         async (page, w) => {
-          await page.getByText("REAL MONEY").first().waitFor();
+          await page.getByText("Real money · Binance").first().waitFor();
           await page.getByRole("button", { name: "Halt trading" }).click();
           const banner = page.locator("[data-banner=halt]");
-          await banner.getByText("Trading is halted by anna").waitFor();
+          await banner.getByText("Halted by anna").waitFor();
           await banner.getByText("open buy orders are cancelled").waitFor();
           check(w.overview.account.halt.level === "halt", JSON.stringify(w.overview.account.halt));
           await sound(page, "halted");
           const dialog = page.getByRole("dialog");
           await banner.getByRole("button", { name: "Sell everything" }).click();
-          await dialog.getByText("REAL MONEY: this sells all positions").waitFor();
+          await dialog.getByText("This sells all positions").waitFor();
+await dialog.getByText("Real money").waitFor();
+await sound(page, "sell everything");
           check(w.overview.account.halt.level === "halt", "sold without a confirmation");
           await dialog.getByRole("button", { name: "Sell everything" }).click();
           await banner.getByText("all positions are to be sold").waitFor();
@@ -215,8 +262,11 @@ export const steps = [
         },
         async (page, w) => {
           const table = page.getByRole("table", { name: "Symbols" });
-          await page.getByRole("button", { name: "Show all 1000" }).click();
-          await until("all rows", async () => (await table.getByRole("row").count()) === 1001);
+          await until("all rows", async () => (await table.getAttribute("aria-rowcount")) === "1001");
+check((await table.getByRole("row").count()) < 100, "rows are rendered that nobody sees");
+await page.getByRole("group", { name: "Symbols", exact: true }).press("End");
+await table.getByRole("link", { name: "S9USDT" }).waitFor();
+await page.keyboard.press("Home");
           await table.getByRole("button", { name: "Profit", exact: true }).click();
           await until("the largest profit to be the first", async () =>
             (await table.getByRole("row").nth(1).textContent()).startsWith("S999USDT"),
@@ -247,7 +297,7 @@ export const steps = [
           check((await longest) < 3000, `the page did not react for ${await longest} ms`);
           await page.getByRole("searchbox").fill("s12u");
           await until("one row", async () => (await table.getByRole("row").count()) === 2);
-        },
+        }, { at: "#/symbols" },
       ),
   ],
   [
@@ -256,13 +306,14 @@ export const steps = [
       within(
         () => {},
         async (page, w) => {
-          await page.getByRole("link", { name: "Events", exact: true }).click();
-          await page.getByRole("heading", { name: "Events", level: 1 }).waitFor();
-          await page.getByRole("link", { name: "XRPUSDT" }).click();
-          await page.getByRole("button", { name: "Data" }).click();
+          await page.getByRole("link", { name: "Activity", exact: true }).click();
+          await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
+          await page.getByRole("link", { name: "Symbols", exact: true }).click();
+await page.getByRole("button", { name: "Actions of XRPUSDT" }).click();
+await page.getByRole("menuitem", { name: /^Data/ }).click();
           await page.getByRole("dialog").waitFor();
           await page.goBack();
-          await page.getByRole("heading", { name: "Events", level: 1 }).waitFor();
+          await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
           await page.getByRole("dialog").waitFor({ state: "detached" });
           check(w.changed.length === 0, "something was changed");
         },
@@ -286,13 +337,13 @@ export const steps = [
             await page.evaluate(() => document.activeElement.id === "main"),
             "the link does not lead to the content",
           );
-          const events = page.getByRole("link", { name: "Events", exact: true });
-          await events.focus();
-          check(await events.evaluate((e) => getComputedStyle(e).outlineStyle !== "none"), "the focus is not visible");
+          const activity = page.getByRole("link", { name: "Activity", exact: true });
+          await activity.focus();
+          check(await activity.evaluate((e) => getComputedStyle(e).outlineStyle !== "none"), "the focus is not visible");
           await page.keyboard.press("Enter");
-          await page.getByRole("heading", { name: "Events", level: 1 }).waitFor();
+          await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
           await until("the focus to follow", () => page.evaluate(() => document.activeElement.id === "main"));
-          await until("the title to follow", async () => (await page.title()).startsWith("Events"));
+          await until("the title to follow", async () => (await page.title()).startsWith("Activity"));
         },
       ),
   ],
@@ -304,11 +355,14 @@ export const steps = [
         async (page) => {
           const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
           const light = await background();
-          await page.getByRole("button", { name: "Dark colours" }).click();
+          await page.getByRole("button", { name: "Preferences" }).click();
+await sound(page, "preferences");
+await page.getByRole("button", { name: "Dark" }).click();
           const dark = await background();
           check(light !== dark, `the background is still ${light}`);
           await page.reload();
-          await page.getByRole("button", { name: "Light colours" }).waitFor();
+          await page.getByRole("button", { name: "Preferences" }).click();
+await page.getByRole("button", { name: "Dark", pressed: true }).waitFor();
           check((await background()) === dark, "not kept");
         },
       ),
