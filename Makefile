@@ -32,9 +32,10 @@ page-check: ## test the page's sources, and check that the built page is current
 	diff -rq "$$built" node/web/dist/page || { echo "the built page is out of date: run make page, and commit node/web/dist" >&2; exit 1; }
 
 .PHONY: screenshots
-PICTURES ?= bin/screenshots
-screenshots: page ## make pictures of the page's views in PICTURES (bin/screenshots), after AFTER (3m) of trading
-	$(GO) test -count=1 -timeout 30m -run '^TestScreenshots$$' ./cmd/hedgehog/e2e -screenshots $(abspath $(PICTURES)) -screenshots-after $(or $(AFTER),3m)
+PICTURES ?= docs/pictures
+screenshots: page ## make the manual's pictures in PICTURES (docs/pictures), after AFTER (3m) of trading
+	$(MAKE) --silent build
+	HEDGEHOG=$(abspath bin/hedgehog) $(GO) test -count=1 -timeout 30m -run '^TestScreenshots$$' ./node/web -screenshots $(abspath $(PICTURES)) -screenshots-after $(or $(AFTER),3m)
 
 run: build ## run one node that trades on a simulated exchange
 	@deploy/local/run.sh

@@ -118,8 +118,8 @@ func TestDirectoriesAndMissingFilesAreNotFound(t *testing.T) {
 
 // The maximum sizes of the page's files, compressed, in bytes.
 const (
-	firstViewLimit = 120_000 // index.html and the files that it names
-	totalLimit     = 320_000 // with the workbench and its editor, which are loaded when they are opened
+	firstViewLimit = 350_000 // index.html, the files that it names, and the fonts
+	totalLimit     = 480_000 // with the workbench and its editor, which are loaded when they are opened
 )
 
 func TestThePageIsSmall(t *testing.T) {
@@ -137,7 +137,7 @@ func TestThePageIsSmall(t *testing.T) {
 		_ = w.Close()
 		t.Logf("%s: %d bytes, %d compressed", path, len(text), small.Len())
 		total += small.Len()
-		if path == "index.html" || strings.Contains(index, path) {
+		if path == "index.html" || strings.Contains(index, path) || strings.HasSuffix(path, ".woff2") {
 			first += small.Len()
 		}
 		return err

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -32,7 +31,7 @@ type scriptRequest struct {
 
 // runScript runs a script that tests the page in a browser. It passes information about the cluster to the
 // script, executes the script's requests, and logs its output.
-func (c *cluster) runScript(script string, about map[string]any, env ...string) {
+func (c *cluster) runScript(script string, about map[string]any) {
 	c.t.Helper()
 	t := c.t.(*testing.T)
 	requests := make(chan scriptRequest)
@@ -60,7 +59,6 @@ func (c *cluster) runScript(script string, about map[string]any, env ...string) 
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	command := browsertest.Script(ctx, t, pageSources, script, string(argument))
-	command.Env = append(command.Env, env...)
 	var said bytes.Buffer
 	command.Stdout, command.Stderr = &said, &said
 	ended := make(chan error, 1)
@@ -180,22 +178,4 @@ func TestWorkbench(t *testing.T) {
 	c := openMarket(t, []string{"XRPUSDT"})
 	c.startCluster("n1")
 	c.runScript("workbench.mjs", map[string]any{})
-}
-
-var (
-	pictures = flag.String("screenshots", "", "make pictures of the page in `DIR`")
-	warm     = flag.Duration("screenshots-after", 3*time.Minute, "have the cluster trade for so long before")
-)
-
-// TestScreenshots takes screenshots of all views of the page.
-func TestScreenshots(t *testing.T) {
-	if *pictures == "" {
-		t.Skip("for make screenshots")
-	}
-	c, off := openPage(t)
-	begun := time.Now()
-	for time.Since(begun) < *warm { // let the cluster trade, so that the page has data to show
-		time.Sleep(time.Second)
-	}
-	c.runScript("screenshots.mjs", map[string]any{"off": off}, "PICTURES="+*pictures)
 }
