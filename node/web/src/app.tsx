@@ -1,8 +1,8 @@
 // The frame of the page around the current view.
 
 import { useEffect, useRef } from "preact/hooks";
-import { ClusterView } from "./clusterview";
-import { EventsView } from "./eventsview";
+import { ActivityView } from "./activity/view";
+import { ClusterView } from "./cluster/view";
 import { Banner } from "./frame/banner";
 import { Footer } from "./frame/footer";
 import { Top } from "./frame/top";
@@ -11,6 +11,7 @@ import { Login } from "./login";
 import { OverviewView } from "./overviewview";
 import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
+import { SymbolsView } from "./symbols/view";
 import { SymbolView } from "./symbolview";
 import { DialogPlace, Empty, Notice } from "./ui";
 
@@ -35,8 +36,10 @@ function viewOf(r: Route) {
       return { layout: "cluster", content: <ClusterView /> };
 
     case "symbols":
+      return { layout: "symbols", content: <SymbolsView /> };
+
     case "activity":
-      return { layout: "", content: <EventsView /> };
+      return { layout: "activity", content: <ActivityView /> };
 
     case "nowhere":
       return { layout: "", content: <Nowhere /> };

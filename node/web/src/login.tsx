@@ -27,9 +27,22 @@ export function Login() {
   return (
     <form class="panel form" onSubmit={submit}>
       <h1 class="title">Log in to {session.value?.node ?? "the node"}</h1>
-      <Input label="Token" type="password" autoComplete="current-password" placeholder="hh_…" value={token} set={setToken} />
-      {error !== "" && <Notice tone="danger" alert>{error}</Notice>}
-      <Button submit large kind="primary" disabled={busy || token.trim() === ""}>{busy ? "Logging in…" : "Log in"}</Button>
+      <Input
+        label="Token"
+        type="password"
+        autoComplete="current-password"
+        placeholder="hh_…"
+        value={token}
+        set={setToken}
+      />
+      {error !== "" && (
+        <Notice tone="danger" alert>
+          {error}
+        </Notice>
+      )}
+      <Button submit large kind="primary" disabled={busy || token.trim() === ""}>
+        {busy ? "Logging in…" : "Log in"}
+      </Button>
       <small class="dim">
         {first
           ? "The cluster has no tokens yet. Without one, this page works only on the node's own machine. To create the first token, run there:"

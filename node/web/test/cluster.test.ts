@@ -2,7 +2,14 @@ import { expect, test } from "vitest";
 import type { ClusterStatus, SymbolStatus } from "../src/api.gen";
 import { canTrade, leaderOf, leaseOf } from "../src/cluster/facts";
 
-const cluster = { leader: "n1", quorum: true, nodes: [{ name: "n1", state: "alive" }, { name: "n2", state: "failed" }] } as ClusterStatus;
+const cluster = {
+  leader: "n1",
+  quorum: true,
+  nodes: [
+    { name: "n1", state: "alive" },
+    { name: "n2", state: "failed" },
+  ],
+} as ClusterStatus;
 const on = (node: string, lease_ms: number) => ({ node, lease_ms }) as SymbolStatus;
 
 test("without a quorum there is no leader, and nothing is traded", () => {

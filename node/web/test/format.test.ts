@@ -1,5 +1,23 @@
 import { expect, test } from "vitest";
-import { age, assetsOf, change, compact, date, moment, rough, share, count, day, gain, lengthName, money, percent, price, span, stamp } from "../src/format";
+import {
+  age,
+  assetsOf,
+  change,
+  compact,
+  count,
+  date,
+  day,
+  gain,
+  lengthName,
+  moment,
+  money,
+  percent,
+  price,
+  rough,
+  share,
+  span,
+  stamp,
+} from "../src/format";
 
 const plain = (text: string) => text.replace(/[\u00a0\u202f]/g, " ");
 
@@ -65,7 +83,13 @@ test("candle lengths and counts are formatted", () => {
 });
 
 test("changes have a real minus, and no sign if they round to zero", () => {
-  expect([0.01634, -0.0044, 0.00001, -0.00001, 1e-9].map((f) => change(f))).toEqual(["+1.63%", "−0.44%", "0.00%", "0.00%", "0.00%"]);
+  expect([0.01634, -0.0044, 0.00001, -0.00001, 1e-9].map((f) => change(f))).toEqual([
+    "+1.63%",
+    "−0.44%",
+    "0.00%",
+    "0.00%",
+    "0.00%",
+  ]);
   expect(share("184.06", "2500", 1)).toBe("+7.4%");
   expect(share("1", "0")).toBe("–");
 });
@@ -83,6 +107,11 @@ test("dates of another year have their year", () => {
 });
 
 test("symbols are split into their assets", () => {
-  expect(["BTCUSDT", "XRPETH", "BTCFDUSD", "ODD"].map((s) => assetsOf(s).join("/"))).toEqual(["BTC/USDT", "XRP/ETH", "BTC/FDUSD", "ODD/"]);
+  expect(["BTCUSDT", "XRPETH", "BTCFDUSD", "ODD"].map((s) => assetsOf(s).join("/"))).toEqual([
+    "BTC/USDT",
+    "XRP/ETH",
+    "BTC/FDUSD",
+    "ODD/",
+  ]);
   expect(assetsOf("DOTUSD", "USD")).toEqual(["DOT", "USD"]);
 });

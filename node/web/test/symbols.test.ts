@@ -18,9 +18,15 @@ test.each<[Filter, string, string]>([
   ["All", "grid-2", "BTCUSDT"],
   ["Active", "eth", "ETHUSDT"],
 ])("the filter %s and the search %j find %j", (filter, search, want) => {
-  expect(select(rows, filter, search).map((r) => r.symbol).join(" ")).toBe(want);
+  expect(
+    select(rows, filter, search)
+      .map((r) => r.symbol)
+      .join(" "),
+  ).toBe(want);
 });
 
 test("what is stored of a symbol is named", () => {
-  expect(storedOf({ collecting: { trade_events: true, ohlc: true, orders: false } } as Settings)).toBe("trades, candles");
+  expect(storedOf({ collecting: { trade_events: true, ohlc: true, orders: false } } as Settings)).toBe(
+    "trades, candles",
+  );
 });

@@ -19,8 +19,8 @@ const others = Object.keys(nodes).filter((n) => n !== "n1");
 
 /** Chooses an item in the menu of a node or a symbol. */
 async function choose(of, name) {
-await page.getByRole("button", { name: `Actions of ${of}` }).click();
-await page.getByRole("menuitem", { name }).click();
+  await page.getByRole("button", { name: `Actions of ${of}` }).click();
+  await page.getByRole("menuitem", { name }).click();
 }
 
 let killed;
@@ -30,7 +30,8 @@ export const steps = [
     "the page shows the nodes with their symbols",
     async () => {
       await go("#/cluster");
-      for (const n of Object.keys(nodes)) await page.locator(`[data-node=${n}]`).locator("[data-state=alive]").waitFor();
+      for (const n of Object.keys(nodes))
+        await page.locator(`[data-node=${n}]`).locator("[data-state=alive]").waitFor();
       await page.getByText("No login is required on this machine").waitFor();
       const symbols = (await answer("/cluster/symbols")).map((s) => s.symbol).sort();
       await until(
@@ -65,7 +66,10 @@ export const steps = [
       console.log(`the ${theirs.length} symbols of ${killed} were elsewhere on the page after ${took} ms`);
       check(took <= takeover, `that took ${took} ms, want at most ${takeover}`);
       await page.locator(".chip.moved").first().waitFor();
-      await page.locator(`[data-node=${killed}]`).getByText(/^failed/).waitFor();
+      await page
+        .locator(`[data-node=${killed}]`)
+        .getByText(/^failed/)
+        .waitFor();
       await page.getByRole("log").getByText(`from ${killed} (epoch`).first().waitFor();
       await sound(page, "a node is dead");
     },
@@ -96,7 +100,7 @@ export const steps = [
     async () => {
       const [symbol] = await symbolsOf("n1");
       await go("#/symbols");
-await choose(symbol, /^Move/);
+      await choose(symbol, /^Move/);
       await dialog.getByLabel("Node").selectOption(killed);
       await dialog.getByText("Pin it there").click();
       await dialog.getByRole("button", { name: "Move" }).click();

@@ -48,7 +48,7 @@ export const steps = [
       await page.getByRole("button", { name: "Log in" }).click();
       await page.locator("[data-node=n1]").waitFor();
       await page.getByRole("button", { name: "Actions of n1" }).click();
-check(await page.getByRole("menuitem", { name: /^Drain/ }).isEnabled(), "an admin may not drain");
+      check(await page.getByRole("menuitem", { name: /^Drain/ }).isEnabled(), "an admin may not drain");
       check((await page.evaluate(() => document.cookie)) === "", "scripts may read the cookie");
       const paths = (await context.cookies()).map((c) => c.path).join();
       check(paths === new URL(url).pathname, `the cookie is for ${paths}, and not only for the page`);

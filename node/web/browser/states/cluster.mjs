@@ -6,34 +6,61 @@ import { fits, within } from "./within.mjs";
 
 /** Makes the cluster one of five nodes with 400 symbols. */
 function enlarge(w) {
-const [[node], [owned], [status]] = [w.cluster.nodes, w.symbols, w.status.symbols];
-w.cluster.nodes.push({ ...node, name: "n4", role: "voter" }, { ...node, name: "n5", role: "voter", state: "failed" });
-w.symbols = Array.from({ length: 400 }, (_, i) => ({ ...owned, symbol: `S${i}USDT`, node: `n${1 + (i % 4)}` }));
-w.status.symbols = w.symbols.map(({ symbol, node }) => ({ ...status, symbol, node }));
+  const [[node], [owned], [status]] = [w.cluster.nodes, w.symbols, w.status.symbols];
+  w.cluster.nodes.push({ ...node, name: "n4", role: "voter" }, { ...node, name: "n5", role: "voter", state: "failed" });
+  w.symbols = Array.from({ length: 400 }, (_, i) => ({ ...owned, symbol: `S${i}USDT`, node: `n${1 + (i % 4)}` }));
+  w.status.symbols = w.symbols.map(({ symbol, node }) => ({ ...status, symbol, node }));
 }
 
 export const steps = [
   fits("cluster", "#/cluster", "Quorum"),
-["five nodes with 400 symbols fit the window", () => within(enlarge, async (page) => {
-await page.getByText("400 of 400").waitFor();
-check(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), "the page scrolls");
-await sound(page, "400 symbols");
-}, { at: "#/cluster" })],
-["a single node says that none can take over", () => within((w) => {
-w.cluster.nodes.length = 1;
-}, async (page) => {
-await page.getByText("No node can take over").waitFor();
-await page.getByRole("link", { name: /^1\snode$/ }).waitFor();
-}, { at: "#/cluster" })],
-["without a quorum, no leader is named and no symbol counts as traded", () => within(() => {}, async (page, w) => {
-const summary = page.getByRole("region", { name: "Summary" });
-await summary.getByText(/Quorum\s*Yes\s*Leader\s*n1 term 4\s*Symbols traded\s*3 of 4/).waitFor();
-w.cluster.quorum = false;
-tell(w);
-await summary.getByText(/Quorum\s*No\s*Leader\s*– term 4\s*Symbols traded\s*0 of 4/).waitFor();
-check((await page.locator("[data-node]").getByText("Leader").count()) === 0, "a node is called the leader");
-check((await page.getByRole("img", { name: "traded", exact: true }).count()) === 0, "a symbol is called traded");
-}, { at: "#/cluster" })],
+  [
+    "five nodes with 400 symbols fit the window",
+    () =>
+      within(
+        enlarge,
+        async (page) => {
+          await page.getByText("400 of 400").waitFor();
+          check(await page.evaluate(() => document.documentElement.scrollHeight <= innerHeight), "the page scrolls");
+          await sound(page, "400 symbols");
+        },
+        { at: "#/cluster" },
+      ),
+  ],
+  [
+    "a single node says that none can take over",
+    () =>
+      within(
+        (w) => {
+          w.cluster.nodes.length = 1;
+        },
+        async (page) => {
+          await page.getByText("No node can take over").waitFor();
+          await page.getByRole("link", { name: /^1\snode$/ }).waitFor();
+        },
+        { at: "#/cluster" },
+      ),
+  ],
+  [
+    "without a quorum, no leader is named and no symbol counts as traded",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const summary = page.getByRole("region", { name: "Summary" });
+          await summary.getByText(/Quorum\s*Yes\s*Leader\s*n1 term 4\s*Symbols traded\s*3 of 4/).waitFor();
+          w.cluster.quorum = false;
+          tell(w);
+          await summary.getByText(/Quorum\s*No\s*Leader\s*– term 4\s*Symbols traded\s*0 of 4/).waitFor();
+          check((await page.locator("[data-node]").getByText("Leader").count()) === 0, "a node is called the leader");
+          check(
+            (await page.getByRole("img", { name: "traded", exact: true }).count()) === 0,
+            "a symbol is called traded",
+          );
+        },
+        { at: "#/cluster" },
+      ),
+  ],
   [
     "a node without a lease is marked",
     () =>
@@ -65,7 +92,10 @@ check((await page.getByRole("img", { name: "traded", exact: true }).count()) ===
           await chip("n1").waitFor();
           check(!(await chip("n1").getAttribute("class")).includes("moved"), "highlighted without a move");
           w.symbols = w.symbols.map((s) => (s.symbol === "BTCUSDT" ? { ...s, node: "n3", epoch: 4 } : s));
-Object.assign(w.status.symbols[0], { node: "n3", takeover: { from: "n1", reason: "handover", time_us: Date.now() * 1000 } });
+          Object.assign(w.status.symbols[0], {
+            node: "n3",
+            takeover: { from: "n1", reason: "handover", time_us: Date.now() * 1000 },
+          });
           w.events = [
             {
               time_us: Date.now() * 1000,
@@ -92,12 +122,15 @@ Object.assign(w.status.symbols[0], { node: "n3", takeover: { from: "n1", reason:
         },
         async (page, w) => {
           const actions = page.getByRole("button", { name: "Actions of n2" });
-const drain = async () => {
-await actions.press("Enter");
-await page.getByRole("menuitem", { name: /^Drain/ }).press("Enter");
-};
-await drain();
-          await page.getByRole("dialog").getByText(/XRPUSDT n2\s+to n3/).waitFor();
+          const drain = async () => {
+            await actions.press("Enter");
+            await page.getByRole("menuitem", { name: /^Drain/ }).press("Enter");
+          };
+          await drain();
+          await page
+            .getByRole("dialog")
+            .getByText(/XRPUSDT n2\s+to n3/)
+            .waitFor();
           await sound(page, "drain");
           await page.keyboard.press("Escape");
           await page.getByRole("dialog").waitFor({ state: "detached" });

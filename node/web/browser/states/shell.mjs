@@ -28,7 +28,7 @@ export const steps = [
           await page.getByText("Logged in as desk with the role trade").waitFor();
           await page.getByRole("heading", { name: "n2" }).waitFor();
           await page.getByRole("button", { name: "Preferences" }).click();
-await page.getByRole("button", { name: "Log out" }).click();
+          await page.getByRole("button", { name: "Log out" }).click();
           await field.waitFor();
           check((await page.getByRole("heading", { name: "n2" }).count()) === 0, "the cluster is still shown");
         },
@@ -63,7 +63,7 @@ await page.getByRole("button", { name: "Log out" }).click();
           check((await page.getByRole("button", { name: "Halt trading" }).count()) === 0, "a reader may halt trading");
           await page.goto(`${url}#/cluster`);
           await page.getByRole("button", { name: "Actions of n2" }).click();
-const drain = page.getByRole("menuitem", { name: /^Drain/ });
+          const drain = page.getByRole("menuitem", { name: /^Drain/ });
           await drain.waitFor();
           check(await drain.isDisabled(), "a reader may drain");
         },
@@ -149,68 +149,115 @@ const drain = page.getByRole("menuitem", { name: /^Drain/ });
           w.cluster = { ...w.cluster, quorum: true };
           w.overview.issues.shift();
           tell(w);
-          await until("no warning", async () => (await page.locator("[data-banner], [data-critical], .foot .warn").count()) === 0);
+          await until(
+            "no warning",
+            async () => (await page.locator("[data-banner], [data-critical], .foot .warn").count()) === 0,
+          );
         },
         { at: "#/cluster" },
       ),
   ],
   [
-"the footer says that access is open, and how to require a login", () => within(() => {}, async (page) => {
-await page.getByRole("contentinfo").getByText("No login is required on this machine").waitFor();
-await page.getByRole("button", { name: "Require one" }).click();
-await page.getByRole("dialog").getByText("hedgehog token create NAME --role admin").waitFor();
-await sound(page, "require a login");
-})],
-["there is only one banner", () => within((w) => {
-w.overview.account.halt = { level: "halt" };
-}, async (page, w) => {
-const shown = (id) => until(`only the banner ${id}`, async () => (await page.locator("[data-banner]").getAttribute("data-banner")) === id);
-await page.locator("[data-connection=live]").waitFor();
-await shown("halt");
-w.cluster.quorum = false;
-tell(w);
-await shown("quorum");
-w.live = false;
-w.sockets.at(-1).close({ code: 1001 });
-await shown("cut");
-await page.getByRole("link", { name: "Offline" }).waitFor();
-}, { at: "#/activity" })],
-["the top bar names lively prices and counts the nodes, also on a phone", () => within((w) => {
-Object.assign(w.overview.account, { money: "simulated", prices: "lively" });
-w.cluster.nodes[1].state = "failed";
-}, async (page) => {
-await page.getByRole("banner").getByText("Lively prices · demo only").waitFor();
-await page.getByRole("link", { name: "2 of 3 nodes" }).waitFor();
-await page.setViewportSize(phone);
-await sound(page, "top bar");
-}, { at: "#/activity" })],
-["the activity is filtered and searched", () => within(() => {}, async (page) => {
-const [move, sale] = [page.getByText("n2 took over"), page.getByText("Sold XRP").first()];
-await move.waitFor();
-await sale.waitFor();
-await page.getByRole("button", { name: "Orders" }).click();
-await move.waitFor({ state: "detached" });
-await page.getByRole("button", { name: "All" }).click();
-await page.getByRole("searchbox").fill("xrp n2");
-await move.waitFor();
-await sale.waitFor({ state: "detached" });
-}, { at: "#/events" })],
-["the search finds symbols that are not active, and the menu of a row works by keyboard", () => within(() => {}, async (page) => {
-await page.getByRole("row", { name: /^XRP\s?USDT.*grid, naive.*Holding 1.*trades, candles, orders.*n2/ }).waitFor();
-check((await page.getByRole("link", { name: "XRPETH" }).count()) === 0, "an inactive symbol is listed");
-await page.getByRole("searchbox").fill("xrp/eth");
-const actions = page.getByRole("button", { name: "Actions of XRPETH" });
-await actions.press("Enter");
-await sound(page, "menu");
-await page.keyboard.press("Escape");
-await page.getByRole("menu").waitFor({ state: "detached" });
-await page.keyboard.press("Enter");
-await page.getByRole("menu").waitFor();
-await page.keyboard.press("ArrowDown");
-await page.keyboard.press("Enter");
-await page.getByRole("dialog").getByText("Store candles").waitFor();
-}, { at: "#/symbols" })],
-[
+    "the footer says that access is open, and how to require a login",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          await page.getByRole("contentinfo").getByText("No login is required on this machine").waitFor();
+          await page.getByRole("button", { name: "Require one" }).click();
+          await page.getByRole("dialog").getByText("hedgehog token create NAME --role admin").waitFor();
+          await sound(page, "require a login");
+        },
+      ),
+  ],
+  [
+    "there is only one banner",
+    () =>
+      within(
+        (w) => {
+          w.overview.account.halt = { level: "halt" };
+        },
+        async (page, w) => {
+          const shown = (id) =>
+            until(
+              `only the banner ${id}`,
+              async () => (await page.locator("[data-banner]").getAttribute("data-banner")) === id,
+            );
+          await page.locator("[data-connection=live]").waitFor();
+          await shown("halt");
+          w.cluster.quorum = false;
+          tell(w);
+          await shown("quorum");
+          w.live = false;
+          w.sockets.at(-1).close({ code: 1001 });
+          await shown("cut");
+          await page.getByRole("link", { name: "Offline" }).waitFor();
+        },
+        { at: "#/activity" },
+      ),
+  ],
+  [
+    "the top bar names lively prices and counts the nodes, also on a phone",
+    () =>
+      within(
+        (w) => {
+          Object.assign(w.overview.account, { money: "simulated", prices: "lively" });
+          w.cluster.nodes[1].state = "failed";
+        },
+        async (page) => {
+          await page.getByRole("banner").getByText("Lively prices · demo only").waitFor();
+          await page.getByRole("link", { name: "2 of 3 nodes" }).waitFor();
+          await page.setViewportSize(phone);
+          await sound(page, "top bar");
+        },
+        { at: "#/activity" },
+      ),
+  ],
+  [
+    "the activity is filtered and searched",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          const [move, sale] = [page.getByText("n2 took over"), page.getByText("Sold XRP").first()];
+          await move.waitFor();
+          await sale.waitFor();
+          await page.getByRole("button", { name: "Orders" }).click();
+          await move.waitFor({ state: "detached" });
+          await page.getByRole("button", { name: "All" }).click();
+          await page.getByRole("searchbox").fill("xrp n2");
+          await move.waitFor();
+          await sale.waitFor({ state: "detached" });
+        },
+        { at: "#/events" },
+      ),
+  ],
+  [
+    "the search finds symbols that are not active, and the menu of a row works by keyboard",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          await page
+            .getByRole("row", { name: /^XRP\s?USDT.*grid, naive.*Holding 1.*trades, candles, orders.*n2/ })
+            .waitFor();
+          check((await page.getByRole("link", { name: "XRPETH" }).count()) === 0, "an inactive symbol is listed");
+          await page.getByRole("searchbox").fill("xrp/eth");
+          const actions = page.getByRole("button", { name: "Actions of XRPETH" });
+          await actions.press("Enter");
+          await sound(page, "menu");
+          await page.keyboard.press("Escape");
+          await page.getByRole("menu").waitFor({ state: "detached" });
+          await page.keyboard.press("Enter");
+          await page.getByRole("menu").waitFor();
+          await page.keyboard.press("ArrowDown");
+          await page.keyboard.press("Enter");
+          await page.getByRole("dialog").getByText("Store candles").waitFor();
+        },
+        { at: "#/symbols" },
+      ),
+  ],
+  [
     "one click halts trading; the stronger levels and resuming need a confirmation",
     () =>
       within(
@@ -228,8 +275,8 @@ await page.getByRole("dialog").getByText("Store candles").waitFor();
           const dialog = page.getByRole("dialog");
           await banner.getByRole("button", { name: "Sell everything" }).click();
           await dialog.getByText("This sells all positions").waitFor();
-await dialog.getByText("Real money").waitFor();
-await sound(page, "sell everything");
+          await dialog.getByText("Real money").waitFor();
+          await sound(page, "sell everything");
           check(w.overview.account.halt.level === "halt", "sold without a confirmation");
           await dialog.getByRole("button", { name: "Sell everything" }).click();
           await banner.getByText("all positions are to be sold").waitFor();
@@ -263,10 +310,10 @@ await sound(page, "sell everything");
         async (page, w) => {
           const table = page.getByRole("table", { name: "Symbols" });
           await until("all rows", async () => (await table.getAttribute("aria-rowcount")) === "1001");
-check((await table.getByRole("row").count()) < 100, "rows are rendered that nobody sees");
-await page.getByRole("group", { name: "Symbols", exact: true }).press("End");
-await table.getByRole("link", { name: "S9USDT" }).waitFor();
-await page.keyboard.press("Home");
+          check((await table.getByRole("row").count()) < 100, "rows are rendered that nobody sees");
+          await page.getByRole("group", { name: "Symbols", exact: true }).press("End");
+          await table.getByRole("link", { name: "S9USDT" }).waitFor();
+          await page.keyboard.press("Home");
           await table.getByRole("button", { name: "Profit", exact: true }).click();
           await until("the largest profit to be the first", async () =>
             (await table.getByRole("row").nth(1).textContent()).startsWith("S999USDT"),
@@ -297,7 +344,8 @@ await page.keyboard.press("Home");
           check((await longest) < 3000, `the page did not react for ${await longest} ms`);
           await page.getByRole("searchbox").fill("s12u");
           await until("one row", async () => (await table.getByRole("row").count()) === 2);
-        }, { at: "#/symbols" },
+        },
+        { at: "#/symbols" },
       ),
   ],
   [
@@ -309,8 +357,8 @@ await page.keyboard.press("Home");
           await page.getByRole("link", { name: "Activity", exact: true }).click();
           await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
           await page.getByRole("link", { name: "Symbols", exact: true }).click();
-await page.getByRole("button", { name: "Actions of XRPUSDT" }).click();
-await page.getByRole("menuitem", { name: /^Data/ }).click();
+          await page.getByRole("button", { name: "Actions of XRPUSDT" }).click();
+          await page.getByRole("menuitem", { name: /^Data/ }).click();
           await page.getByRole("dialog").waitFor();
           await page.goBack();
           await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
@@ -339,7 +387,10 @@ await page.getByRole("menuitem", { name: /^Data/ }).click();
           );
           const activity = page.getByRole("link", { name: "Activity", exact: true });
           await activity.focus();
-          check(await activity.evaluate((e) => getComputedStyle(e).outlineStyle !== "none"), "the focus is not visible");
+          check(
+            await activity.evaluate((e) => getComputedStyle(e).outlineStyle !== "none"),
+            "the focus is not visible",
+          );
           await page.keyboard.press("Enter");
           await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
           await until("the focus to follow", () => page.evaluate(() => document.activeElement.id === "main"));
@@ -356,13 +407,13 @@ await page.getByRole("menuitem", { name: /^Data/ }).click();
           const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
           const light = await background();
           await page.getByRole("button", { name: "Preferences" }).click();
-await sound(page, "preferences");
-await page.getByRole("button", { name: "Dark" }).click();
+          await sound(page, "preferences");
+          await page.getByRole("button", { name: "Dark" }).click();
           const dark = await background();
           check(light !== dark, `the background is still ${light}`);
           await page.reload();
           await page.getByRole("button", { name: "Preferences" }).click();
-await page.getByRole("button", { name: "Dark", pressed: true }).waitFor();
+          await page.getByRole("button", { name: "Dark", pressed: true }).waitFor();
           check((await background()) === dark, "not kept");
         },
       ),

@@ -18,10 +18,21 @@ export function ActivityView() {
       <div class="head filters">
         <h1>Activity</h1>
         <span class="count">{found && `latest ${found.length}`}</span>
-        <Choice class="end" legend="Kind of activity" options={Object.keys(kinds) as Kind[]} name={(k) => kinds[k]} chosen={kind} choose={setKind} />
+        <Choice
+          class="end"
+          legend="Kind of activity"
+          options={Object.keys(kinds) as Kind[]}
+          name={(k) => kinds[k]}
+          chosen={kind}
+          choose={setKind}
+        />
         <Search label="Search for a symbol, a strategy, a node or a word" value={search} set={setSearch} />
       </div>
-      <ActivityList entries={found} label="Fills and events, latest first" empty={activity.value?.length ? "Nothing found." : "Nothing has happened yet."} />
+      <ActivityList
+        entries={found}
+        label="Fills and events, latest first"
+        empty={activity.value?.length ? "Nothing found." : "Nothing has happened yet."}
+      />
     </section>
   );
 }

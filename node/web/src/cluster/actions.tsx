@@ -9,7 +9,13 @@ import { Check, confirm, DialogForm, type MenuItem, openDialog, Preview, Select 
 
 /** Returns the actions that apply to a node. */
 export function nodeItems(c: ClusterStatus, n: ClusterNode): MenuItem[] {
-  const item = (what: Parameters<typeof api.changeNode>[0], action: string, title: string, text: string, done: string): MenuItem => ({
+  const item = (
+    what: Parameters<typeof api.changeNode>[0],
+    action: string,
+    title: string,
+    text: string,
+    done: string,
+  ): MenuItem => ({
     name: `${action}…`,
     help: text,
     need: "admin",
@@ -29,13 +35,35 @@ export function nodeItems(c: ClusterStatus, n: ClusterNode): MenuItem[] {
   });
   const alive = n.state === "alive";
   return [
-    alive && n.name !== c.leader && n.role === "voter" &&
-      item("transfer-leader", "Make leader", `Make ${n.name} the leader?`, "Trading continues during the change.", "becomes the leader"),
-    alive && !n.draining &&
-      item("drain", "Drain", `Drain ${n.name}?`, "Its symbols move to other nodes. It gets no new ones until you undrain it.", "is draining"),
-    n.draining && item("undrain", "Undrain", `Undrain ${n.name}?`, "It can run symbols again.", "can run symbols again"),
+    alive &&
+      n.name !== c.leader &&
+      n.role === "voter" &&
+      item(
+        "transfer-leader",
+        "Make leader",
+        `Make ${n.name} the leader?`,
+        "Trading continues during the change.",
+        "becomes the leader",
+      ),
+    alive &&
+      !n.draining &&
+      item(
+        "drain",
+        "Drain",
+        `Drain ${n.name}?`,
+        "Its symbols move to other nodes. It gets no new ones until you undrain it.",
+        "is draining",
+      ),
+    n.draining &&
+      item("undrain", "Undrain", `Undrain ${n.name}?`, "It can run symbols again.", "can run symbols again"),
     !alive &&
-      item("remove", "Remove", `Remove ${n.name}?`, "Its symbols move to the other nodes. It can join again after: hedgehog cluster readmit.", "is removed"),
+      item(
+        "remove",
+        "Remove",
+        `Remove ${n.name}?`,
+        "Its symbols move to the other nodes. It can join again after: hedgehog cluster readmit.",
+        "is removed",
+      ),
   ].filter((i) => i !== false);
 }
 
@@ -58,7 +86,8 @@ function MoveForm({ symbol: s }: { symbol: ClusterSymbol }) {
   const nodes = (cluster.value?.nodes ?? []).filter((n) => n.state === "alive" && n.role !== "none");
   const [node, setNode] = useState(s.pin ?? nodes.find((n) => n.name !== s.node && !n.draining)?.name ?? s.node);
   const [pinned, setPinned] = useState(s.pin !== undefined);
-  const plan = (dryRun: boolean) => (node === "" || pinned ? api.pin(s.symbol, node, dryRun) : api.assign({ symbols: [s.symbol], node }, dryRun));
+  const plan = (dryRun: boolean) =>
+    node === "" || pinned ? api.pin(s.symbol, node, dryRun) : api.assign({ symbols: [s.symbol], node }, dryRun);
   return (
     <DialogForm
       title={`Move ${s.symbol}`}
@@ -72,12 +101,18 @@ function MoveForm({ symbol: s }: { symbol: ClusterSymbol }) {
       <Select label="Node" value={node} set={setNode} help="It takes over the orders and positions.">
         {nodes.map((n) => (
           <option key={n.name} value={n.name} disabled={n.draining}>
-            {n.name}{n.name === s.node ? " (has it now)" : ""}{n.draining ? " (draining)" : ""}
+            {n.name}
+            {n.name === s.node ? " (has it now)" : ""}
+            {n.draining ? " (draining)" : ""}
           </option>
         ))}
         {s.pin && <option value="">any node</option>}
       </Select>
-      {node !== "" && <Check checked={pinned} set={setPinned}>Pin it there</Check>}
+      {node !== "" && (
+        <Check checked={pinned} set={setPinned}>
+          Pin it there
+        </Check>
+      )}
       <Preview plan={() => plan(true)} on={`${node} ${pinned}`} />
     </DialogForm>
   );

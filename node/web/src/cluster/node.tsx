@@ -30,7 +30,9 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
       </div>
       <div class="row">
         <Badge tone={n.name === leaderOf(c) ? "accent" : "plain"}>
-          {n.name === leaderOf(c) ? "Leader" : { leader: "Voter", voter: "Voter", "non-voter": "Non-voter", none: "Not a member" }[n.role]}
+          {n.name === leaderOf(c)
+            ? "Leader"
+            : { leader: "Voter", voter: "Voter", "non-voter": "Non-voter", none: "Not a member" }[n.role]}
         </Badge>
         {n.draining && <Badge tone="warn">Draining</Badge>}
         {alive && lease === 0 && <Badge tone="warn">No lease</Badge>}
@@ -38,15 +40,28 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
       </div>
       <dl class="pairs small">
         <dt>Symbols</dt>
-        <dd>{owned.length}{load !== owned.length && <span class="dim">, weight {load}</span>}</dd>
+        <dd>
+          {owned.length}
+          {load !== owned.length && <span class="dim">, weight {load}</span>}
+        </dd>
         <dt title="The node may send orders for this long. It renews the lease several times a second.">Lease</dt>
         <dd>{alive && c.quorum && lease ? `${fixed(lease / 1000, 1)}\u00a0s` : <Nothing />}</dd>
         <dt>Version</dt>
         <dd>{n.release ?? n.version}</dd>
         <dt>Address</dt>
         <dd>{n.address}</dd>
-        {c.nodes.some((o) => o.zone) && <><dt>Zone</dt><dd>{n.zone || <Nothing />}</dd></>}
-        {c.nodes.some((o) => o.weight !== 1) && <><dt>Weight</dt><dd>{n.weight}</dd></>}
+        {c.nodes.some((o) => o.zone) && (
+          <>
+            <dt>Zone</dt>
+            <dd>{n.zone || <Nothing />}</dd>
+          </>
+        )}
+        {c.nodes.some((o) => o.weight !== 1) && (
+          <>
+            <dt>Weight</dt>
+            <dd>{n.weight}</dd>
+          </>
+        )}
       </dl>
       <Symbols label={`Symbols of ${n.name}`} owned={owned} trades={alive && c.quorum} />
     </section>
@@ -54,7 +69,11 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
 }
 
 function Down({ node: n }: { node: ClusterNode }) {
-  return <>{n.state === "failed" ? "failed" : "stopped"} {stamp(n.since_us, now.value)}</>;
+  return (
+    <>
+      {n.state === "failed" ? "failed" : "stopped"} {stamp(n.since_us, now.value)}
+    </>
+  );
 }
 
 /** The symbols that wait for a node, if there are any. */
@@ -83,7 +102,10 @@ function Symbols({ label, owned, trades }: { label: string; owned: ClusterSymbol
             <li key={s.symbol} class={notes ? "noted" : undefined}>
               <a href={symbolPath(s.symbol)} class={moved(s) ? "chip moved" : "chip"} data-symbol={s.symbol}>
                 <i class={`dot ${dot}`} role="img" aria-label={state} title={state} />
-                <span>{base}<span class="soft">{quote}</span></span>
+                <span>
+                  {base}
+                  <span class="soft">{quote}</span>
+                </span>
                 {notes && <span class="end soft">{notes}</span>}
               </a>
             </li>
@@ -94,4 +116,9 @@ function Symbols({ label, owned, trades }: { label: string; owned: ClusterSymbol
   );
 }
 
-const signs = { on: ["", "traded"], shutdown: ["half", "finishing"], stopping: ["half", "stopping"], off: ["off", "not traded"] } as const;
+const signs = {
+  on: ["", "traded"],
+  shutdown: ["half", "finishing"],
+  stopping: ["half", "stopping"],
+  off: ["off", "not traded"],
+} as const;

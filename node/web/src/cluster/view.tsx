@@ -17,7 +17,13 @@ export function ClusterView() {
     <>
       <h1 class="unseen">Cluster</h1>
       {c ? <Summary cluster={c} /> : <div class="panel ticker" />}
-      {c ? <Members cluster={c} /> : <div class="panel"><Loading /></div>}
+      {c ? (
+        <Members cluster={c} />
+      ) : (
+        <div class="panel">
+          <Loading />
+        </div>
+      )}
       <Events />
     </>
   );
@@ -29,12 +35,22 @@ function Summary({ cluster: c }: { cluster: ClusterStatus }) {
   return (
     <section class="panel ticker" aria-label="Summary">
       <dl class="figures">
-        <Figure name="Nodes up">{members.filter((n) => n.state === "alive").length} <small class="dim">of {members.length}</small></Figure>
+        <Figure name="Nodes up">
+          {members.filter((n) => n.state === "alive").length} <small class="dim">of {members.length}</small>
+        </Figure>
         <Figure name="Quorum">{c.quorum ? "Yes" : <span class="danger">No</span>}</Figure>
-        <Figure name="Leader">{leaderOf(c) || <Nothing />} <small class="dim">term {c.term}</small></Figure>
-        <Figure name="Symbols traded">{traded} <small class="dim">of {symbols.value?.length ?? 0}</small></Figure>
+        <Figure name="Leader">
+          {leaderOf(c) || <Nothing />} <small class="dim">term {c.term}</small>
+        </Figure>
+        <Figure name="Symbols traded">
+          {traded} <small class="dim">of {symbols.value?.length ?? 0}</small>
+        </Figure>
       </dl>
-      {members.length > 1 && <Button class="end" need="admin" disabled={!c.quorum} onClick={rebalance}>Rebalance…</Button>}
+      {members.length > 1 && (
+        <Button class="end" need="admin" disabled={!c.quorum} onClick={rebalance}>
+          Rebalance…
+        </Button>
+      )}
     </section>
   );
 }
@@ -45,12 +61,15 @@ function Members({ cluster: c }: { cluster: ClusterStatus }) {
       {c.nodes.length === 1 && (
         <div class="panel fixed">
           <Notice title="No node can take over">
-            If this one fails, only orders at the exchange protect you. With three nodes, one can fail: see <code>hedgehog cluster --help</code>.
+            If this one fails, only orders at the exchange protect you. With three nodes, one can fail: see{" "}
+            <code>hedgehog cluster --help</code>.
           </Notice>
         </div>
       )}
       <div class="members">
-        {c.nodes.map((n) => <NodePanel key={n.name} cluster={c} node={n} />)}
+        {c.nodes.map((n) => (
+          <NodePanel key={n.name} cluster={c} node={n} />
+        ))}
         <Unassigned />
       </div>
     </div>
@@ -87,7 +106,9 @@ function Events() {
             ))}
           </ol>
         </div>
-        {found.length === 0 && <p class="empty dim">{sought ? "No events found." : "No events since the node started."}</p>}
+        {found.length === 0 && (
+          <p class="empty dim">{sought ? "No events found." : "No events since the node started."}</p>
+        )}
       </Scroll>
     </Section>
   );

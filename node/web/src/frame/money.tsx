@@ -14,8 +14,13 @@ function detail(a: Account): string {
 export function MoneyBadge() {
   const account = overview.value?.account;
   if (!account) return null;
-  if (account.prices === "lively") {
-    return <Badge tone="warn"><span class="wide">Lively prices · demo only</span><span class="narrow">Demo</span></Badge>;
+  if ("prices" in account && account.prices === "lively") {
+    return (
+      <Badge tone="warn">
+        <span class="wide">Lively prices · demo only</span>
+        <span class="narrow">Demo</span>
+      </Badge>
+    );
   }
   return (
     <Badge tone={account.money === "real" ? "real" : account.money === "" ? "plain" : "accent"}>

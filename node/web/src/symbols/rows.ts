@@ -23,7 +23,12 @@ export function rowsOf(known: Settings[], active: SymbolStatus[], profits: Profi
   const rows = new Map<string, Row>();
   const add = (settings: Settings, status?: SymbolStatus) => {
     const own = books.get(settings.symbol);
-    rows.set(settings.symbol, { symbol: settings.symbol, settings, status, sum: own && { ...sumOf(own), asset: own[0]!.quote_asset } });
+    rows.set(settings.symbol, {
+      symbol: settings.symbol,
+      settings,
+      status,
+      sum: own && { ...sumOf(own), asset: own[0]!.quote_asset },
+    });
   };
   for (const s of active) add(s, s);
   for (const s of known) if (!rows.has(s.symbol)) add(s);
