@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, DrillRequest, EquityPoint, Fill, Halt, Limits, ManualOrder, Order, Overview, Plan,
+  Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
@@ -93,6 +93,9 @@ export async function start(symbol: string, what: Omit<StartRequest, "symbols">)
   if (why) throw new Error(why);
 }
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
+
+export const history = (symbol: string) => call<History>("GET", "/history" + query({ symbol })).then(data);
+export const download = (r: DownloadRequest) => call<Download>("POST", "/history/downloads", r).then(data);
 
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
 export const startBasket = (name: string, what: BasketChange) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what).then(data);

@@ -12,7 +12,7 @@ import { OverviewView } from "./overviewview";
 import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
 import { SymbolsView } from "./symbols/view";
-import { SymbolView } from "./symbolview";
+import { SymbolView } from "./symbol/view";
 import { DialogPlace, Empty, Notice } from "./ui";
 
 const Workbench = lazy(() => import("./workbench").then((m) => m.Workbench));

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import * as api from "./api";
 import { changesOf, draftOf, faultsOf, settingsOf, type Draft } from "./draft";
-import { BookFields, Loaded } from "./settings";
+import { BookFields, Loaded } from "./start/fields";
 import { moneyName } from "./store";
 import { DialogForm, confirm, openDialog } from "./ui";
 import type { Basket, BasketChange, Strategy } from "./api.gen";

@@ -1,8 +1,8 @@
 // The settings of a book while the user edits them, and the resulting changes.
 
-import { compare, isDecimal, multiply } from "./decimal";
-import { percent } from "./format";
-import { exitFields, type Book, type Param, type Strategy } from "./api.gen";
+import { type Book, exitFields, type Param, type Strategy } from "./api.gen";
+import { compare, group, isDecimal, multiply, trim } from "./decimal";
+import { lengthName, percent } from "./format";
 
 /** A field of the form: a parameter of the strategy, or a setting that all strategies have. */
 export interface Field {
@@ -15,7 +15,12 @@ export interface Field {
   high?: string;
 }
 
-export const budget: Field = { name: "budget", help: "the most that all positions together may cost, in the quote asset", unit: "number", default: "1000" };
+export const budget: Field = {
+  name: "budget",
+  help: "the most that all positions together may cost, in the quote asset",
+  unit: "number",
+  default: "1000",
+};
 
 export const exits = exitFields;
 
@@ -30,11 +35,18 @@ export interface Draft {
 }
 
 const texts = (fields: Field[], values?: Record<string, unknown>) =>
-  Object.fromEntries(fields.map((f) => [f.name, String(values ? (values[f.name] ?? f.default) : (f.initial ?? f.default))]));
+  Object.fromEntries(
+    fields.map((f) => [f.name, String(values ? (values[f.name] ?? f.default) : (f.initial ?? f.default))]),
+  );
 
 /** Returns the draft of a book, or of a new one with the default settings. */
 export function draftOf(s: Strategy, b?: Book): Draft {
-  return { book: b?.book ?? s.name, strategy: s.name, common: texts(common, b && { ...b }), params: texts(s.params, b && { ...b.params }) };
+  return {
+    book: b?.book ?? s.name.replace(/@\d+$/, ""),
+    strategy: s.name,
+    common: texts(common, b && { ...b }),
+    params: texts(s.params, b && { ...b.params }),
+  };
 }
 
 /** Returns all settings of a draft in the form of the API. */
@@ -49,24 +61,76 @@ export function numberOf(text: string, fraction = false): string | null {
   return isDecimal(digits) ? digits : null;
 }
 
-/** Formats the text of a field, with a fraction as a percentage. */
+/** Formats the text of a field, with a fraction as a percentage and minutes as the length of a candle. */
 export function shown(f: Field, text: string): string {
   const n = numberOf(text, true);
-  return f.unit === "fraction" && n !== null ? percent(n) : text;
+  if (n === null) return text;
+  return f.unit === "fraction" ? percent(n) : f.unit === "minutes" ? lengthName(Number(n)) : text;
 }
 
-/** Returns the error in the text of a field, or "" if it is valid. The node reads the text, and does the remaining checks. */
-export function faultOf(f: Field, text: string): string {
-  if (f.unit === "duration") return /^(0|([\d_.]+ ?[a-z]+ ?)+)$/i.test(text) ? "" : `${f.name} "${text}": want a duration such as 10m, 12h or 3d`;
+/** Returns the name of a field in a form. Parameters, which have a range, keep the lower case of their script. */
+export function labelOf(f: Field): string {
+  const words = f.name === "minutes" ? "candle length" : f.name.replace("stop_loss", "stop-loss").replace(/_/g, " ");
+  return f.low === undefined ? words[0]!.toUpperCase() + words.slice(1) : words;
+}
+
+const zero = (text: string) => /^0s?$/.test(text);
+
+/** Reports whether a field is off at 0. Its input is empty then. */
+export const optional = (f: Field): boolean => f.low === undefined && zero(f.default);
+
+/** Returns what an input shows for the text of a field: 5 for the fraction 0.05, and 1 000 for 1000. */
+export function inputOf(f: Field, text: string): string {
+  if (optional(f) && zero(text)) return "";
+  const n = numberOf(text, true);
+  if (n === null) return text.replace(/%$/, "");
+  return group(f.unit === "fraction" ? trim(multiply(n, "100")) : n);
+}
+
+/** Returns the text of a field for what the user has typed. Fractions are typed in percent. */
+export function textOf(f: Field, input: string): string {
+  const text = input.replace(/\s/g, "").replace("−", "-");
+  if (text === "") return optional(f) ? f.default : "";
+  return f.unit === "fraction" ? text.replace(/%?$/, "%") : text;
+}
+
+/** Returns the range of a field, such as "2 to 100". */
+export const rangeOf = (f: Field): string => `${shown(f, f.low ?? "")} to ${shown(f, f.high ?? "")}`;
+
+/** Returns what a field needs in place of a text, or "" if that is valid. The node does the remaining checks. */
+export function wantOf(f: Field, text: string): string {
+  if (f.unit === "duration") return /^(0|([\d_.]+ ?[a-z]+ ?)+)$/i.test(text) ? "" : "a duration such as 10m, 12h or 3d";
   const n = numberOf(text, f.unit === "fraction");
-  if (n === null) return `${f.name} "${text}": want ${f.unit === "fraction" ? "a percentage such as 1%" : "a number such as 0.01"}`;
+  if (n === null) return f.unit === "fraction" ? "a percentage such as 1%" : "a number such as 0.01";
   const inRange = (f.low === undefined || compare(n, f.low) >= 0) && (f.high === undefined || compare(n, f.high) <= 0);
-  return inRange ? "" : `${f.name} ${shown(f, text)}: want ${shown(f, f.low ?? "")} to ${shown(f, f.high ?? "")}`;
+  return inRange ? "" : rangeOf(f);
+}
+
+/** Returns the error in the text of a field, with its name, or "" if it is valid. */
+export function faultOf(f: Field, text: string): string {
+  const want = wantOf(f, text);
+  return want && `${f.name} ${want === rangeOf(f) ? shown(f, text) : `"${text}"`}: want ${want}`;
+}
+
+/** An error of the node that is about one field. */
+export interface Rejection {
+  name: string;
+  why: string;
+}
+
+/** Finds the field of a draft in an error such as "budget 20: too small". It returns null for other errors. */
+export function rejectionOf(d: Draft, error: string): Rejection | null {
+  const names = [...Object.keys(d.common), ...Object.keys(d.params)];
+  const found = [...error.matchAll(/(\w+) [^\s:]+: /g)].find(([, name]) => names.includes(name!));
+  return found ? { name: found[1]!, why: error.slice(found.index + found[0].length).replace(/ --/g, " ") } : null;
 }
 
 /** Returns the errors that prevent a draft from being sent. */
 export function faultsOf(s: Strategy, d: Draft): string[] {
-  return [...common.map((f) => faultOf(f, d.common[f.name]!)), ...s.params.map((f) => faultOf(f, d.params[f.name]!))].filter(Boolean);
+  return [
+    ...common.map((f) => faultOf(f, d.common[f.name]!)),
+    ...s.params.map((f) => faultOf(f, d.params[f.name]!)),
+  ].filter(Boolean);
 }
 
 /** Returns the differences between a book and its draft, for the API and as text. */

@@ -143,6 +143,11 @@ export function count(n: number, one: string, many = one + "s"): string {
   return `${n}\u00a0${n === 1 ? one : many}`;
 }
 
+/** Makes a sentence of a text of the node. A first word that is a name, such as n1 or stop_loss, keeps its case. */
+export function sentence(text: string): string {
+  return text.replace(/^[a-z](?=[a-z-]*[ ,])/, (first) => first.toUpperCase()).replace(/[^.!?]$/, "$&.");
+}
+
 /** Returns the name of a candle length, such as 5m, 4h or 1d. */
 export function lengthName(minutes: number): string {
   if (minutes >= 1440) return `${minutes / 1440}d`;

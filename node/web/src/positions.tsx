@@ -1,12 +1,12 @@
 // The tables of positions, for all symbols or for one.
 
-import { closePosition } from "./account";
 import type { Position } from "./api.gen";
 import { sign } from "./decimal";
 import { age, assetsOf, change, fixed, quantity, stamp } from "./format";
 import { exitNames, investedIn, profitOf, protectionOf } from "./orders";
 import { decimalsOf, priceOf } from "./prices";
 import { currency, now } from "./store";
+import { closePosition } from "./symbol/manual";
 import { Button, type Column, Gain, Gauge, Icon, Money, Nothing, Protected, SymbolName, Table } from "./ui";
 
 interface Props {
@@ -139,7 +139,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       kind="quiet"
       need="trade"
       label={`Close position ${p.book} ${p.number}${ofSymbol ? "" : ` of ${p.symbol}`}`}
-      onClick={() => closePosition(p, p.base_asset ?? "")}
+      onClick={() => closePosition(p)}
     >
       Close
     </Button>

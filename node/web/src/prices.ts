@@ -4,6 +4,7 @@
 import { computed } from "@preact/signals";
 import * as api from "./api";
 import { places } from "./decimal";
+import { assetsOf } from "./format";
 import { polled } from "./polled";
 import { atPrice } from "./profit";
 import { overview, status } from "./store";
@@ -34,11 +35,16 @@ export const profits = computed(() => storedProfits.value?.map((p) => atPrice(p,
 
 /** The quote asset of most symbols: USDT if it is traded, or else that with the most invested. */
 export const mainAsset = computed(() => {
-  const assets = overview.value?.assets.map((a) => a.asset) ?? [];
-  return assets.includes("USDT") ? "USDT" : (assets[0] ?? "USDT");
+  const traded = overview.value?.assets.map((a) => a.asset) ?? [];
+  return traded.includes("USDT") ? "USDT" : (traded[0] ?? "USDT");
 });
 
 /** Returns a symbol without the main quote asset: ETH for ETHUSDT, but ETHBTC in full. */
 export function shortName(symbol: string): string {
   return (symbol.endsWith(mainAsset.value) && symbol.slice(0, -mainAsset.value.length)) || symbol;
+}
+
+/** Returns the base and the quote asset of a symbol. */
+export function assets(symbol: string): [base: string, quote: string] {
+  return assetsOf(symbol, storedProfits.value?.find((p) => p.symbol === symbol)?.quote_asset);
 }

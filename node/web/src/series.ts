@@ -1,8 +1,8 @@
 // The candles of a chart: the stored ones, and the current one, which is built from shorter candles and
 // from trades. Floating-point numbers are precise enough for a chart.
 
-import { open, resting } from "./orders";
-import type { Book, Candle, Order, Position, TradeEvent } from "./api.gen";
+import type { Candle, TickerDay, TradeEvent } from "./api.gen";
+import { compare, sum } from "./decimal";
 
 /** The lengths of the candles that the node builds, in minutes. */
 export const lengths = [1, 5, 15, 60, 240, 1440] as const;
@@ -14,6 +14,8 @@ export interface Bar {
   high: number;
   low: number;
   close: number;
+  /** In the base asset. */
+  volume: number;
 }
 
 /** Returns the start of the candle that contains a time, in seconds since the Unix epoch. */
@@ -29,6 +31,7 @@ export function barOf(c: Candle): Bar {
     high: Number(c.high),
     low: Number(c.low),
     close: Number(c.close),
+    volume: Number(c.volume),
   };
 }
 
@@ -66,7 +69,12 @@ export function union(older: Bar[], newer: Bar[], minutes: number): Bar[] {
   const all = new Map(older.map((b) => [b.time, b]));
   for (const b of newer) {
     const known = all.get(b.time) ?? b;
-    all.set(b.time, { ...b, high: Math.max(b.high, known.high), low: Math.min(b.low, known.low) });
+    all.set(b.time, {
+      ...b,
+      high: Math.max(b.high, known.high),
+      low: Math.min(b.low, known.low),
+      volume: Math.max(b.volume, known.volume),
+    });
   }
   return [...all.values()].sort((a, b) => a.time - b.time).slice(-chartLength(minutes));
 }
@@ -84,6 +92,7 @@ function add(all: Bar[], b: Bar, minutes: number): Bar {
     last.high = Math.max(last.high, b.high);
     last.low = Math.min(last.low, b.low);
     last.close = b.close;
+    last.volume += b.volume;
     return last;
   }
   const bar = { ...b, time };
@@ -97,7 +106,11 @@ function add(all: Bar[], b: Bar, minutes: number): Bar {
  */
 export function addTrade(all: Bar[], t: TradeEvent, minutes: number): Bar {
   const p = Number(t.price);
-  return add(all, { time: t.trade_time / 1_000_000, open: p, high: p, low: p, close: p }, minutes);
+  return add(
+    all,
+    { time: t.trade_time / 1_000_000, open: p, high: p, low: p, close: p, volume: Number(t.quantity) },
+    minutes,
+  );
 }
 
 /** Replaces the bar built from trades by the finished candle. Returns false if it is older than all bars. */
@@ -119,60 +132,18 @@ export function finish(all: Bar[], c: Candle): boolean {
   return true;
 }
 
-/** The number of our orders on one side that were filled, at least partly, within one candle. */
-export interface Mark {
-  time: number;
-  side: "BUY" | "SELL";
-  count: number;
-}
-
-/**
- * Returns a mark for each candle and side with filled orders, in chronological order. An order belongs to the
- * candle of its last update.
- */
-export function marks(orders: Iterable<Order>, minutes: number): Mark[] {
-  const found = new Map<string, Mark>();
-  for (const o of orders) {
-    if (Number(o.executed_quantity) === 0) continue;
-    const time = startOf(o.update_time, minutes);
-    const key = `${time} ${o.side}`;
-    const mark = found.get(key);
-    if (mark) mark.count++;
-    else found.set(key, { time, side: o.side, count: 1 });
-  }
-  return [...found.values()].sort((a, b) => a.time - b.time || a.side.localeCompare(b.side));
-}
-
-/** A price at which the bot buys, sells with a profit, or stops a loss. */
-export interface Level {
-  price: number;
-  kind: "buy" | "target" | "stop";
-  /** The number of orders and positions with this price. */
-  count: number;
-}
-
-/** Returns the levels of open orders and of the exits that a node watches, highest first. */
-export function levels(orders: Iterable<Order>, positions: Iterable<Position>, books: Book[]): Level[] {
-  const found = new Map<string, Level>();
-  const note = (kind: Level["kind"], price: number) => {
-    if (price > 0) found.set(`${kind} ${price}`, { kind, price, count: (found.get(`${kind} ${price}`)?.count ?? 0) + 1 });
+/** Returns the figures of the 24 hours that candles cover, oldest first. */
+export function dayOf(candles: Candle[]): Omit<TickerDay, "sparkline"> | undefined {
+  const [first, last] = [candles[0], candles.at(-1)];
+  if (!first || !last) return undefined;
+  return {
+    open: first.open,
+    change: (Number(last.close) / Number(first.open) - 1).toFixed(6),
+    high: candles
+      .map((c) => c.high)
+      .sort(compare)
+      .at(-1)!,
+    low: candles.map((c) => c.low).sort(compare)[0]!,
+    volume: sum(candles.map((c) => c.volume)),
   };
-  for (const o of orders) {
-    if (resting(o.status)) note(o.side === "BUY" ? "buy" : isStop(o) ? "stop" : "target", Number(o.stop_price ?? 0) || Number(o.price));
-  }
-  for (const p of positions) {
-    const b = books.find(({ book }) => book === p.book);
-    if (!b || !open(p) || !(Number(p.held) > 0) || (b.exits_off && !b.reason && (b.status === "off" || b.status === "stopping"))) continue;
-    const placed = p.orders.filter((o) => o.state === "open");
-    const average = Number(p.cost) / Number(p.bought);
-    const stopLoss = Number(b.stop_loss) > 0 && !placed.some(isStop) ? average * (1 - Number(b.stop_loss)) : 0;
-    note("stop", Math.max(stopLoss, Number(b.trailing_stop) > 0 ? Number(p.high) * (1 - Number(b.trailing_stop)) : 0));
-    if (Number(b.take_profit) > 0 && !placed.some((o) => o.leg === profitLeg)) note("target", average * (1 + Number(b.take_profit)));
-  }
-  return [...found.values()].sort((a, b) => b.price - a.price);
 }
-
-const isStop = (o: Order) => o.type.startsWith("STOP_LOSS");
-
-/** The leg of a take-profit that rests at the exchange: ProfitLeg in strategy/position.go. */
-const profitLeg = 102;

@@ -8,7 +8,8 @@ import { count } from "./format";
 import { Return } from "./money";
 import { sumOf, type Sum } from "./profit";
 import { symbolPath } from "./route";
-import { changeData, startTrading } from "./settings";
+import { startStrategy } from "./start/open";
+import { changeData } from "./symbol/data";
 import { status, symbols } from "./store";
 import { Button, Choice, Gain, Money, Section, Table, useAnswer } from "./ui";
 import type { Profit, Settings, SymbolStatus } from "./api.gen";
@@ -110,7 +111,7 @@ function Rows({ rows, empty }: { rows: Row[]; empty: string }) {
           cell: ({ settings: s }) => (
             <span class="buttons">
               {tradingOf(s) === "off" && (
-                <Button small need="trade" label={`Start trading ${s.symbol}`} onClick={() => startTrading(s.symbol, ownBook(s))}>
+                <Button small need="trade" label={`Start trading ${s.symbol}`} onClick={() => startStrategy({ symbol: s.symbol, book: ownBook(s) })}>
                   Start
                 </Button>
               )}

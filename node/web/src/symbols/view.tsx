@@ -8,8 +8,9 @@ import { tradingOf } from "../cluster/facts";
 import { price } from "../format";
 import { polled } from "../polled";
 import { decimalsOf, priceOf, profits, tickers } from "../prices";
-import { changeData, startTrading } from "../settings";
+import { startStrategy } from "../start/open";
 import { cluster, status, symbols } from "../store";
+import { changeData } from "../symbol/data";
 import {
   Button,
   Change,
@@ -223,7 +224,7 @@ function Actions({ symbol }: { symbol: string }) {
       label={`Actions of ${symbol}`}
       class="button quiet square small"
       items={[
-        { name: "Start a strategy…", need: "trade", run: () => startTrading(symbol) },
+        { name: "Start a strategy…", need: "trade", run: () => startStrategy({ symbol }) },
         { name: "Data…", help: "What is streamed and stored", need: "trade", run: () => changeData(symbol) },
         movable && { name: "Move…", help: "Run it on another node", need: "admin", run: () => move(assigned) },
       ]}

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import * as api from "../api";
 import { faultsOf, settingsOf } from "../draft";
 import { strategyPath } from "../route";
-import { BookFields } from "../settings";
+import { BookFields } from "../start/fields";
 import { moneyName, overview } from "../store";
 import { Button, DialogForm, closeDialog, confirm, openDialog } from "../ui";
 import { loadCatalog, nameFault, versionOf, versions } from "./catalog";

@@ -5,7 +5,7 @@ import { useEffect, useMemo } from "preact/hooks";
 import { budget, exits, shown } from "../draft";
 import { lazy } from "../lazy";
 import { strategyPath } from "../route";
-import { FieldInput } from "../settings";
+import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Badge, Button, Choice, Section } from "../ui";
 import { Actions } from "./actions";

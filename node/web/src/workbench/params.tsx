@@ -3,7 +3,7 @@
 import { useId } from "preact/hooks";
 import { compare } from "../decimal";
 import { faultOf, numberOf, shown } from "../draft";
-import { FieldInput } from "../settings";
+import { FieldInput } from "../start/fields";
 import type { Param } from "../api.gen";
 
 interface Props {

@@ -46,7 +46,7 @@ export function PriceChart({ symbol, chart: data, selected, select, focus }: Pro
     const marks = new Marks(chart, series);
     series.attachPrimitive(marks);
     chart.subscribeClick(({ point, paneIndex }) => point && paneIndex === 0 && select(marks.tradeAt(point.x, point.y)));
-    parts.current = { chart, series, marks, lines: new Lines(chart, place.current!), candles: "" };
+    parts.current = { chart, series, marks, lines: new Lines(chart), candles: "" };
     return () => chart.remove();
   }, []);
 

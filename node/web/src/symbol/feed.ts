@@ -1,12 +1,14 @@
 // The data of one symbol, updated while its view is open.
 
 import { signal } from "@preact/signals";
-import * as api from "./api";
-import { places } from "./decimal";
-import type { Live } from "./live";
-import { inOrder, note, open, positionKey } from "./orders";
-import { addTrade, barOf, bars, chartLength, complete, finish, union, type Bar } from "./series";
-import type { Candle, Fill, Order, Position, Profit, TradeEvent } from "./api.gen";
+import * as api from "../api";
+import type { Candle, Fill, Order, Position, Profit, TradeEvent } from "../api.gen";
+import { places } from "../decimal";
+import type { Live } from "../live";
+import { inOrder, note, open, positionKey } from "../orders";
+import { priceOf, statuses } from "../prices";
+import { atPrice } from "../profit";
+import { addTrade, type Bar, barOf, bars, chartLength, complete, finish, union } from "../series";
 
 const maxTrades = 60;
 const maxFills = 100;
@@ -15,6 +17,17 @@ const maxOrders = 500;
 const tradesPause = 300;
 
 export const fillKey = (f: Fill): string => `${f.order_id} ${f.trade_id}`;
+
+/** Returns a position with the protection, stop and target of another version of it, if it is open. */
+function withExits(p: Position, from: Position | undefined): Position {
+  if (!open(p) || !from) return p;
+  return {
+    ...p,
+    protection: from.protection,
+    stop_price: from.stop_price,
+    target_price: from.target_price,
+  } as Position;
+}
 
 /** An update of the chart: all bars, or only the latest one. */
 export type ChartNews = { all: Bar[] } | { latest: Bar };
@@ -27,12 +40,12 @@ export class Feed {
   readonly fills = signal<Fill[]>([]); // newest first
   /** The profits of the symbol's books. */
   readonly profits = signal<Profit[]>([]);
+  /** Whether the orders, positions and fills have been loaded. */
+  readonly loaded = signal(false);
   readonly missing = signal<string[]>([]);
   readonly error = signal("");
   /** Why the exchange's candles are missing, or "". */
   readonly chartError = signal("");
-  /** The price of the latest trade, and whether the last change of the price was a rise. */
-  readonly price = signal<{ amount: string; up: boolean } | null>(null);
   readonly decimals = signal(0);
 
   private bars: Bar[] = [];
@@ -51,6 +64,17 @@ export class Feed {
     readonly symbol: string,
     private readonly live: Live,
   ) {}
+
+  /** The price of the latest trade. Stored trades of an inactive symbol are too old. */
+  get price(): string | undefined {
+    const latest = statuses.value.get(this.symbol)?.streaming ? this.trades.value[0]?.price : undefined;
+    return latest ?? priceOf(this.symbol);
+  }
+
+  /** The profits at the price that the tables of positions use. */
+  get currentProfits(): Profit[] {
+    return this.profits.value.map((p) => atPrice(p, priceOf(this.symbol)));
+  }
 
   start(): void {
     // All topics can report a gap at the same time. Load the data only once then.
@@ -100,7 +124,8 @@ export class Feed {
       const known = new Map(this.orders.value);
       for (const o of orders.data) note(known, o);
       // Positions have their orders also if the symbol's orders are not stored.
-      for (const p of inOrder(positions.data).slice(0, maxOrders)) for (const o of p.orders) if (o.order_id !== 0) note(known, o);
+      for (const p of inOrder(positions.data).slice(0, maxOrders))
+        for (const o of p.orders) if (o.order_id !== 0) note(known, o);
       this.orders.value = known;
       // An event that arrived during the request can be newer than the response. The position is then
       // outdated until its next event.
@@ -108,6 +133,7 @@ export class Feed {
       this.addFills(fills.data);
       this.missing.value = [...new Set([...orders.missing, ...fills.missing, ...positions.missing])];
       this.error.value = "";
+      this.loaded.value = true;
       for (const o of orders.data) this.updateDecimals(o.price);
     } catch (e) {
       if (request === this.requests) this.error.value = (e as Error).message;
@@ -134,7 +160,9 @@ export class Feed {
 
   /** Adds the exchange's candles. */
   private async fetchBars(minutes: number): Promise<void> {
-    const fetched = await api.exchangeCandles(this.symbol, minutes, chartLength(minutes)).catch((e: Error) => e.message);
+    const fetched = await api
+      .exchangeCandles(this.symbol, minutes, chartLength(minutes))
+      .catch((e: Error) => e.message);
     if (minutes !== this.minutes) return;
     this.chartError.value = typeof fetched === "string" ? fetched : "";
     if (typeof fetched !== "string") this.addBars(fetched.map(barOf), fetched);
@@ -157,15 +185,15 @@ export class Feed {
     }
   }
 
-  /** Loads who protects the open positions, which live events do not say. */
+  /** Loads the protection, stop and target of the open positions, which live events do not say. */
   private async loadProtection(): Promise<void> {
     try {
       const { data } = await api.positions(this.symbol, false);
       if (this.cleanups.length === 0) return;
       const known = new Map(this.positions.value);
-      for (const { protection, ...p } of data) {
+      for (const p of data) {
         const before = known.get(positionKey(p));
-        if (before && protection) known.set(positionKey(p), { ...before, protection });
+        if (before) known.set(positionKey(p), withExits(before, p));
       }
       this.positions.value = known;
     } catch {
@@ -194,10 +222,6 @@ export class Feed {
   }
 
   private show(latestFirst: TradeEvent[]): void {
-    const before = this.price.value;
-    const amount = latestFirst[0]!.price;
-    const changed = before ? Number(amount) - Number(before.amount) : 0;
-    this.price.value = { amount, up: changed === 0 ? (before?.up ?? true) : changed > 0 };
     this.trades.value = [...latestFirst, ...this.trades.value].slice(0, maxTrades);
   }
 
@@ -216,8 +240,8 @@ export class Feed {
   }
 
   private onPosition(p: Position): void {
-    const before = this.positions.value.get(positionKey(p))?.protection;
-    this.positions.value = new Map(this.positions.value).set(positionKey(p), open(p) && before ? { ...p, protection: before } : p);
+    const before = this.positions.value.get(positionKey(p));
+    this.positions.value = new Map(this.positions.value).set(positionKey(p), withExits(p, before));
     this.positionTimer ??= setTimeout(() => {
       this.positionTimer = null;
       void Promise.all([this.loadProfits(), this.loadProtection()]);

@@ -1,0 +1,124 @@
+// What the user can do with a strategy of a symbol, as items of menus, and their confirmations.
+
+import * as api from "../api";
+import type { Book } from "../api.gen";
+import { changeBasket, leaveOut } from "../basketsettings";
+import { budget, exits } from "../draft";
+import { count } from "../format";
+import { MoneyBadge } from "../frame/money";
+import { holds } from "../orders";
+import { strategyPath } from "../route";
+import { confirm, type MenuItem } from "../ui";
+import { readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
+import { changeStrategy, startStrategy } from "./open";
+import { byHand } from "./plan";
+
+type Items = (MenuItem | false)[];
+
+/** Returns the ways to stop a strategy that holds a number of positions. */
+export function stopItems(symbol: string, { book, status }: Book, holding: number): Items {
+  const running = status === "on" || status === "shutdown";
+  return [
+    status === "on" && {
+      name: "Finish",
+      help: "Buy no more, sell as planned",
+      need: "trade",
+      run: () => finish(symbol, book),
+    },
+    running && {
+      name: "Stop now",
+      help: "Cancel buy orders, keep positions",
+      need: "trade",
+      run: () => stop(symbol, book),
+    },
+    holding > 0 && {
+      name: running ? "Stop and sell…" : "Sell…",
+      help: `Sell ${count(holding, "position")} at the market price`,
+      danger: true,
+      need: "trade",
+      run: () => stopAndSell(symbol, book, running),
+    },
+  ];
+}
+
+/** Returns all that can be done with a strategy that holds a number of positions. */
+export function strategyItems(symbol: string, b: Book, holding: number): Items {
+  if (b.basket) {
+    return [
+      { name: "Basket settings…", need: "trade", run: () => changeBasket(b.book) },
+      b.status === "on" && { name: "Leave out…", need: "trade", run: () => leaveOut(symbol, b.book) },
+    ];
+  }
+  return [
+    b.status !== "on" && { name: "Start…", need: "trade", run: () => startStrategy({ symbol, book: b.book }) },
+    { name: "Settings…", need: "trade", run: () => changeStrategy(symbol, b.book) },
+    !byHand(b) && { name: "Backtest", run: () => backtest(symbol, b) },
+    ...stopItems(symbol, b, holding),
+    b.status === "off" && { name: "Remove…", danger: true, need: "trade", run: () => remove(symbol, b.book) },
+  ];
+}
+
+/** Opens a strategy in the workbench, with the symbol and its settings there. */
+export function backtest(symbol: string, b: Book): void {
+  const common = Object.fromEntries([budget, ...exits].map((f) => [f.name, String(b[f.name as keyof Book])]));
+  writeSetup({ ...readSetup(), symbol, common });
+  writeDraft(b.strategy, { ...readDraft(b.strategy), params: b.params ?? {} });
+  location.hash = strategyPath(b.strategy);
+}
+
+function finish(symbol: string, book: string): void {
+  confirm({
+    title: `Finish ${book} on ${symbol}?`,
+    text: "It buys no more and sells what it holds as planned. It stops when its last position is closed.",
+    action: "Finish",
+    run: async () => {
+      await api.change(symbol, { book, trading: { status: "shutdown" } });
+      return `${book} on ${symbol} is finishing`;
+    },
+  });
+}
+
+function stop(symbol: string, book: string): void {
+  confirm({
+    title: `Stop ${book} on ${symbol}?`,
+    text: "Its buy orders are cancelled. What it holds keeps its sell orders, its stop-loss and other exits.",
+    action: "Stop",
+    danger: true,
+    run: async () => {
+      await api.change(symbol, { book, trading: { status: "stopping" } });
+      return `${book} on ${symbol} is stopping`;
+    },
+  });
+}
+
+function stopAndSell(symbol: string, book: string, running: boolean): void {
+  confirm({
+    title: running ? `Stop ${book} on ${symbol} and sell?` : `Sell what ${book} holds on ${symbol}?`,
+    text: "Its orders are cancelled, and all its positions are sold at the market price.",
+    action: running ? "Stop and sell" : "Sell",
+    danger: true,
+    note: <MoneyBadge />,
+    run: async () => {
+      if (running) await api.change(symbol, { book, trading: { status: "stopping" } });
+      const held = (await api.positions(symbol, false)).data.filter((p) => p.book === book && holds(p));
+      const failures: string[] = [];
+      for (const p of held) await api.closePosition(p).catch((e: Error) => failures.push(`#${p.number}: ${e.message}`));
+      if (failures.length > 0)
+        throw new Error(`${book} buys no more, but these positions are not sold: ${failures.join("; ")}`);
+      return `${book} on ${symbol} sells ${count(held.length, "position")}`;
+    },
+  });
+}
+
+function remove(symbol: string, book: string): void {
+  confirm({
+    title: `Remove ${book} from ${symbol}?`,
+    text: "Its settings are deleted. Its orders and profits stay in the history.",
+    action: "Remove",
+    danger: true,
+    run: async () => {
+      await api.change(symbol, { book, remove_book: true });
+      return `${book} is removed from ${symbol}`;
+    },
+  });
+}

@@ -1,0 +1,234 @@
+// The fields for the settings of a strategy, which the dialogs of symbols and of baskets share.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import * as api from "../api";
+import type { Strategy } from "../api.gen";
+import {
+  budget,
+  type Draft,
+  draftOf,
+  exits,
+  type Field,
+  inputOf,
+  labelOf,
+  optional,
+  type Rejection,
+  rangeOf,
+  textOf,
+  wantOf,
+} from "../draft";
+import { lengthName, rough, sentence } from "../format";
+import { lengths } from "../series";
+import { DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
+import "./start.css";
+
+/** Loads what a dialog changes and the strategies, and renders children with them. */
+export function Loaded<T>(p: {
+  title: string;
+  load: () => Promise<T>;
+  children: (loaded: T, all: Strategy[]) => ComponentChildren;
+}) {
+  const [found, setFound] = useState<[T, Strategy[]] | string | null>(null);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a dialog loads once
+  useEffect(() => {
+    Promise.all([p.load(), api.strategies()]).then(setFound, (e: Error) => setFound(e.message));
+  }, []);
+  // The dialog had no field to focus when it opened.
+  useEffect(() => {
+    if (found) document.querySelector<HTMLElement>("dialog .form input")?.focus();
+  }, [found]);
+  if (found && typeof found !== "string") return <>{p.children(...found)}</>;
+  return (
+    <DialogForm title={p.title}>
+      {found ? (
+        <Notice tone="danger" alert>
+          {found}
+        </Notice>
+      ) : (
+        <Loading />
+      )}
+    </DialogForm>
+  );
+}
+
+interface FieldProps {
+  field: Field;
+  text: string;
+  set: (text: string) => void;
+  /** Replaces the help of the field. */
+  help?: string | undefined;
+  unit?: string;
+  /** Why the node has not accepted the text. */
+  rejected?: string | undefined;
+}
+
+/** The input for a field, with its help or its error. */
+export function FieldInput({ field: f, text, set, help, unit = "", rejected }: FieldProps) {
+  // What is typed stays as it is, such as "0." on the way to 0.5.
+  const [typed, setTyped] = useState<string | null>(null);
+  const want = wantOf(f, text);
+  const common = {
+    label: labelOf(f),
+    help: help ?? (f.help ? sentence(f.help) : f.low !== undefined && rangeOf(f)),
+    error: want ? `Enter ${want}.` : rejected && sentence(rejected),
+  };
+  if (f.unit === "minutes") {
+    return (
+      <Select {...common} value={text} set={set}>
+        {lengths.map((l) => (
+          <option key={l} value={l}>
+            {lengthName(l)}
+          </option>
+        ))}
+      </Select>
+    );
+  }
+  return (
+    <Input
+      {...common}
+      value={typed !== null && textOf(f, typed) === text ? typed : inputOf(f, text)}
+      set={(input) => {
+        setTyped(input);
+        set(textOf(f, input));
+      }}
+      unit={f.unit === "fraction" ? "%" : unit}
+      placeholder={optional(f) ? "Off" : ""}
+      decimal={f.unit !== "duration"}
+    />
+  );
+}
+
+/** A field whose control is a button or a fixed value. */
+export function Picked({
+  label,
+  help,
+  children,
+}: {
+  label: string;
+  help: ComponentChildren;
+  children: ComponentChildren;
+}) {
+  return (
+    <div class="field">
+      <span>{label}</span>
+      {children}
+      <small>{help}</small>
+    </div>
+  );
+}
+
+interface BookProps {
+  strategies: Strategy[];
+  draft: Draft;
+  set: (d: Draft) => void;
+  /** Whether the strategy cannot be changed. */
+  fixed: boolean;
+  /** Marks the strategy as a script that is not saved. */
+  unsaved?: boolean;
+  /** The field beside the strategy. */
+  beside?: ComponentChildren;
+  /** The quote asset, and how much of it is free. */
+  quote?: string;
+  free?: string | undefined;
+  rejected?: Rejection | null;
+  /** The field of the name and what belongs to it, which are folded away unless nameMatters. */
+  name?: ComponentChildren;
+  nameMatters?: boolean;
+}
+
+const rare = exits.filter((f) => f.name === "pause" || f.name === "buy_timeout");
+
+/** The inputs for the strategy, budget, parameters and exits of a draft. */
+export function BookFields(p: BookProps) {
+  const { draft, set, quote = "" } = p;
+  const strategy = p.strategies.find((s) => s.name === draft.strategy)!;
+  const input = (part: "common" | "params", f: Field, more?: Partial<FieldProps>) => (
+    <FieldInput
+      key={f.name}
+      field={f}
+      text={draft[part][f.name]!}
+      set={(text) => set({ ...draft, [part]: { ...draft[part], [f.name]: text } })}
+      rejected={p.rejected?.name === f.name ? p.rejected.why : undefined}
+      {...more}
+    />
+  );
+  const free = p.free === undefined ? "" : ` ${rough(p.free, quote)} ${quote} are free.`;
+  const [unfolded, setUnfolded] = useState(false);
+  const faulty = rare.some((f) => wantOf(f, draft.common[f.name]!) || p.rejected?.name === f.name);
+  return (
+    <>
+      <div class="fields">
+        <StrategyField {...p} strategy={strategy} />
+        {p.beside}
+      </div>
+      {input("common", budget, { unit: quote, help: `The most that its positions may cost together.${free}` })}
+      {strategy.params.length > 0 && (
+        <>
+          <h3>Settings</h3>
+          <div class={strategy.params.some((f) => f.help) ? "settings" : "settings short"}>
+            {strategy.params.map((f) => input("params", f))}
+          </div>
+        </>
+      )}
+      <h3>
+        Exits<small>apply on top of the strategy</small>
+      </h3>
+      <div class="settings short">
+        {exits
+          .filter((f) => !rare.includes(f))
+          .map((f) => (
+            <div key={f.name} title={sentence(f.help)}>
+              {input("common", f, { help: "" })}
+            </div>
+          ))}
+      </div>
+      <details
+        class="rare"
+        open={unfolded || faulty || p.nameMatters}
+        onToggle={(e) => setUnfolded(e.currentTarget.open)}
+      >
+        <summary class="sign soft">
+          <Icon name="right" />
+          {p.name ? "Name, pause" : "Pause"} and buy timeout
+        </summary>
+        <div class="settings">
+          {rare.map((f) => input("common", f))}
+          {p.name}
+        </div>
+      </details>
+    </>
+  );
+}
+
+function StrategyField({ strategy, strategies, draft, set, fixed, unsaved }: BookProps & { strategy: Strategy }) {
+  const [name, version] = strategy.name.split("@");
+  const chosen = (
+    <>
+      <b>{name}</b> <span class="dim">{unsaved ? "draft" : version && `version ${version}`}</span>
+    </>
+  );
+  return (
+    <Picked label="Strategy" help={strategy.summary}>
+      {fixed ? (
+        <span class="input">{chosen}</span>
+      ) : (
+        <Menu
+          label={`Strategy: ${strategy.name}`}
+          class="input"
+          button={
+            <>
+              {chosen}
+              <Icon name="down" class="dim end" />
+            </>
+          }
+          items={strategies.map((s) => ({
+            name: s.name,
+            help: s.summary,
+            run: () => set({ ...draftOf(s), common: draft.common }),
+          }))}
+        />
+      )}
+    </Picked>
+  );
+}

@@ -1,0 +1,222 @@
+// The consequences of a strategy's settings: how they did in the past, and what a loss costs.
+
+import { CrosshairMode, LineSeries } from "lightweight-charts";
+import { useState } from "preact/hooks";
+import * as api from "../api";
+import type { BacktestChart, BacktestRequest, History } from "../api.gen";
+import { plain, token, useChart } from "../chart";
+import { type Draft, numberOf, settingsOf } from "../draft";
+import { change, count, date, dayUS, fixed, percent, rough, sentence } from "../format";
+import { assets } from "../prices";
+import { addProfit } from "../profitchart";
+import { overview } from "../store";
+import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
+import { useLoaded } from "../workbench/load";
+import { preview } from "../workbench/requests";
+import { byHand, curvesOf, stopOf, testDays, testedOn } from "./plan";
+
+export type Period = Pick<BacktestRequest, "from_us" | "to_us">;
+
+interface Props {
+  symbol: string;
+  draft: Draft;
+  /** Whether the draft has no errors. */
+  valid: boolean;
+  /** What differs from the present settings. */
+  changes: string[];
+  /** The script, if it is not saved. */
+  source: string | undefined;
+  period: Period | undefined;
+}
+
+export function Outlook({ symbol, draft, valid, changes, source, period }: Props) {
+  const history = useLoaded(byHand(draft) ? null : symbol, () => api.history(symbol), {
+    again: (h) => (h?.download?.state === "running" ? 500 : 0),
+  });
+  const known = history.data?.symbol === symbol ? history.data : null;
+  const on = known && known.download?.state !== "running" ? testedOn(known.stored) : null;
+  const request: BacktestRequest = {
+    symbol,
+    ...on,
+    ...period,
+    allow_holes: true,
+    book: "draft",
+    settings: settingsOf(draft),
+    ...(source && { source }),
+  };
+  const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
+    pause: 300,
+  });
+  const error = history.error || test.error || test.data?.findings.find((f) => f.severity === "error")?.message;
+  const chart = on && !error && test.data?.result.symbol === symbol ? test.data : null;
+  return (
+    <>
+      <h3>
+        With these settings <span class="count">{chart && periodName(chart.result.from, chart.result.to)}</span>
+      </h3>
+      {chart ? (
+        <Backtest chart={chart} old={test.busy || !valid} />
+      ) : error ? (
+        <Notice title="No backtest">{sentence(error)}</Notice>
+      ) : known && !on ? (
+        <NoHistory
+          history={known}
+          minutes={Math.min(15, Number(draft.params.minutes ?? 15))}
+          changed={history.reload}
+        />
+      ) : (
+        !byHand(draft) && <Loading />
+      )}
+      <div class="risk">
+        {changes.length > 0 && (
+          <ul aria-label="What will change">
+            {changes.map((c) => (
+              <li key={c}>{c}</li>
+            ))}
+          </ul>
+        )}
+        <Loss draft={draft} quote={assets(symbol)[1]} commission={Number(chart?.result.commission ?? 0)} />
+        <WhoseMoney />
+      </div>
+    </>
+  );
+}
+
+function periodName(from: number, to: number): string {
+  const recent = Date.now() * 1000 - to < dayUS;
+  return recent ? `last ${count(Math.max(1, Math.round((to - from) / dayUS)), "day")}` : `${date(from)} – ${date(to)}`;
+}
+
+function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
+  const r = chart.result;
+  const place = useChart((c) => {
+    const { profit, hold } = curvesOf(chart);
+    c.applyOptions({
+      rightPriceScale: { visible: false },
+      timeScale: { visible: false },
+      grid: { horzLines: { visible: false } },
+      crosshair: { mode: CrosshairMode.Hidden },
+      handleScroll: false,
+      handleScale: false,
+    });
+    c.addSeries(LineSeries, { ...plain, color: token("field") }).setData(hold);
+    addProfit(c).setData(profit);
+    c.timeScale().fitContent();
+  }, chart);
+  return (
+    <div class="backtest" aria-busy={old}>
+      <div class="chart">
+        <div ref={place} data-chart role="img" aria-label="The profit over time, beside that of buying and holding" />
+      </div>
+      <dl class="pairs">
+        <dt>Profit after fees</dt>
+        <dd>
+          <Change fraction={Number(r.profit_share)} decimals={1} />
+        </dd>
+        <dt>
+          <span class="sign">
+            <i class="key" />
+            Buy and hold
+          </span>
+        </dt>
+        <dd>{change(Number(r.buy_and_hold_share), 1)}</dd>
+        <dt>Max drawdown</dt>
+        <dd>{fixed(100 * Number(r.max_drawdown_share), 1)}%</dd>
+        <dt>Positions won</dt>
+        <dd>
+          {fixed(r.won, 0)} of {fixed(r.cycles, 0)}
+        </dd>
+      </dl>
+      <small class="dim">
+        {r.warning
+          ? sentence(r.warning)
+          : chart.notes[0]
+            ? sentence(chart.notes[0])
+            : "A backtest. The past does not promise a profit."}
+      </small>
+    </div>
+  );
+}
+
+/** Offers to download the candles that a backtest needs, and shows the progress. */
+function NoHistory({
+  history: { symbol, listed, download },
+  minutes,
+  changed,
+}: {
+  history: History;
+  minutes: number;
+  changed: () => void;
+}) {
+  const [refused, setRefused] = useState("");
+  if (download?.state === "running") {
+    return (
+      <Empty title={`Downloading ${symbol}: ${Math.floor(100 * download.progress)}%`}>
+        <Meter used={download.progress} />
+        <small class="dim">{download.waiting}</small>
+      </Empty>
+    );
+  }
+  const start = () => {
+    setRefused("");
+    api
+      .download({ symbol, minutes, from_us: Date.now() * 1000 - testDays * dayUS })
+      .then(changed, (e: Error) => setRefused(e.message));
+  };
+  const error = refused || download?.error;
+  return (
+    <Empty title={`No history of ${symbol} yet`}>
+      <small class="dim">
+        {listed ? "With it, you see how these settings would have done." : "Import it from files in the workbench."}
+      </small>
+      {listed && (
+        <Button need="trade" onClick={start}>
+          Download {testDays} days
+        </Button>
+      )}
+      {error && (
+        <small class="danger" role="alert">
+          The download failed: {error}
+        </small>
+      )}
+    </Empty>
+  );
+}
+
+/** Says what the stop-loss costs. commission is the fraction that a fill pays. */
+function Loss({ draft, quote, commission }: { draft: Draft; quote: string; commission: number }) {
+  const [stop, budget] = [stopOf(draft), numberOf(draft.common.budget ?? "")];
+  if (stop === null) {
+    return (
+      <Notice tone="warn" icon="none" title="No stop-loss">
+        Only the strategy limits a loss. It can lose its whole budget.
+      </Notice>
+    );
+  }
+  if (budget === null) return null;
+  const cost = Number(budget) * (Number(stop) + 2 * commission);
+  return (
+    <Notice
+      icon="shield"
+      title={`One stop-loss costs about ${rough(cost.toFixed(cost >= 10 ? 0 : 8), quote)} ${quote}`}
+    >
+      {percent(stop)} of the budget if all is invested, plus fees. A sudden fall can cost more.
+    </Notice>
+  );
+}
+
+function WhoseMoney() {
+  switch (overview.value?.account.money) {
+    case "real":
+      return (
+        <Notice tone="warn" title="The orders go to your account">
+          To try it with play money first, start another node:{" "}
+          <code>hedgehog node --exchange paper --data-dir paper</code>
+        </Notice>
+      );
+    case "":
+      return <Notice tone="warn">The cluster has not reached its account yet, so the money may be real.</Notice>;
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,83 @@
+// What the dialog that starts a strategy proposes and predicts.
+
+import type { UTCTimestamp } from "lightweight-charts";
+import type { Account, BacktestChart, BacktestRequest, Book, StoredHistory, Strategy } from "../api.gen";
+import { compare, sign } from "../decimal";
+import { type Draft, numberOf } from "../draft";
+import { dayUS } from "../format";
+
+/** Reports whether settings are those of the orders by hand. */
+export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
+
+/** Returns the strategy of a book. The node lists none for the orders by hand. */
+export function strategyOf(book: Book, all: Strategy[]): Strategy {
+  return (
+    all.find((s) => s.name === book.strategy) ?? {
+      name: book.strategy,
+      summary: byHand(book) ? "Orders by hand" : "",
+      params: [],
+    }
+  );
+}
+
+/** Returns a strategy that a symbol with these books does not have yet, if there is one. */
+export function proposed(all: Strategy[], books: Book[]): Strategy {
+  const unused = all.filter((s) => !books.some((b) => b.book === s.name));
+  return unused.find((s) => s.name === "naive") ?? unused[0] ?? all[0]!;
+}
+
+/** Returns a name, with a number if a book has it already: grid-2. */
+export function freeName(name: string, books: Pick<Book, "book">[]): string {
+  let free = name;
+  for (let n = 2; books.some((b) => b.book === free); n++) free = `${name}-${n}`;
+  return free;
+}
+
+/** Returns the text of a button that trades with a kind of money: Start with play money. */
+export function withMoney(verb: string, money: Account["money"]): string {
+  const kind = { simulated: "play", paper: "play", test: "test", real: "real", "": "" }[money];
+  return kind ? `${verb} with ${kind} money` : verb;
+}
+
+/** Returns the fraction by which a new position falls before an exit sells it, or null if none does. */
+export function stopOf(d: Draft): string | null {
+  const stops = ["stop_loss", "trailing_stop"].map((name) => numberOf(d.common[name] ?? "", true) ?? "0");
+  return stops.filter((s) => sign(s) > 0).sort(compare)[0] ?? null;
+}
+
+/** The number of days that the dialog's backtest covers at most. */
+export const testDays = 90;
+
+/**
+ * Returns what the dialog's backtest runs on: the latest stored days, as candles if there are any. It returns null
+ * with less than a day, which says nothing about a strategy.
+ */
+export function testedOn(stored: StoredHistory[]): Pick<BacktestRequest, "candles" | "from_us"> | null {
+  const long = stored.filter((s) => s.to_us - s.from_us >= dayUS);
+  const candles = long.filter((s) => s.kind === "candles");
+  const rows = candles.length > 0 ? candles : long;
+  if (rows.length === 0) return null;
+  const [from, to] = [Math.min(...rows.map((s) => s.from_us)), Math.max(...rows.map((s) => s.to_us))];
+  return { candles: candles.length > 0, from_us: Math.max(from, to - testDays * dayUS) };
+}
+
+/** The number of points that a curve in the dialog has at most. */
+const maxPoints = 300;
+
+/** Returns the profit of a backtest over time, and that of buying for its budget and holding. */
+export function curvesOf({ result, equity, candles }: BacktestChart) {
+  const budget = Number(result.settings.budget);
+  const last = equity.time_us.length - 1;
+  const step = Math.ceil(equity.time_us.length / maxPoints);
+  const curve = (value: (i: number) => number) =>
+    equity.time_us.flatMap((us, i) =>
+      (last - i) % step === 0 ? [{ time: (us / 1e6) as UTCTimestamp, value: value(i) }] : [],
+    );
+  // A value is that at the end of its interval.
+  const close = (i: number) =>
+    candles.close[Math.ceil(((equity.time_us[i + 1] ?? Infinity) - candles.from_us) / 60e6 / candles.minutes) - 1];
+  return {
+    profit: curve((i) => equity.value[i]! - budget),
+    hold: curve((i) => budget * ((close(i) ?? Number(result.last_price)) / Number(result.first_price) - 1)),
+  };
+}

@@ -1,0 +1,107 @@
+// What the user does by hand: buy, sell, close a position and cancel an order.
+
+import { useState } from "preact/hooks";
+import * as api from "../api";
+import type { Order, Position } from "../api.gen";
+import { sign } from "../decimal";
+import { numberOf } from "../draft";
+import { quantity } from "../format";
+import { MoneyBadge } from "../frame/money";
+import { assets, statuses } from "../prices";
+import { withMoney } from "../start/plan";
+import { moneyName, overview } from "../store";
+import { confirm, DialogForm, Input, Notice, openDialog } from "../ui";
+
+/** Opens the form for an order by hand. */
+export function trade(symbol: string, side: Order["side"]): void {
+  openDialog(() => <OrderForm symbol={symbol} side={side} />);
+}
+
+const faultOf = (text: string) => (text === "" || sign(numberOf(text) ?? "0") > 0 ? "" : "Enter a number above 0.");
+
+function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
+  const [amount, setAmount] = useState("");
+  const [price, setPrice] = useState("");
+  const [base, quote] = assets(symbol);
+  const { tick_size: tick, step_size: step } = statuses.value.get(symbol) ?? {};
+  const buys = side === "BUY";
+  const verb = buys ? "Buy" : "Sell";
+  const ready = (amount !== "" || !buys) && faultOf(amount) === "" && faultOf(price) === "";
+  const what = buys
+    ? `buy ${symbol} for ${amount} ${quote}`
+    : `sell ${amount === "" ? "all that was bought by hand" : `${amount} ${base}`} on ${symbol}`;
+  return (
+    <DialogForm
+      title={`${verb} ${symbol}`}
+      action={withMoney(verb, overview.value?.account.money ?? "")}
+      kind={buys ? "primary" : "danger"}
+      ready={ready}
+      run={async () => {
+        const p = await api.placeOrder({
+          symbol,
+          side,
+          quantity: buys ? "0" : amount || "0",
+          spend: buys ? amount : "0",
+          price: price || "0",
+        });
+        return `Ordered: position ${p.book} #${p.number} of ${symbol}`;
+      }}
+    >
+      <Input
+        label={buys ? "Amount" : "Quantity"}
+        unit={buys ? quote : base}
+        placeholder={buys ? "" : "All that was bought by hand"}
+        help={step && `The quantity is a multiple of ${step} ${base}.`}
+        decimal
+        value={amount}
+        set={(text) => setAmount(text.trim())}
+        error={faultOf(amount)}
+      />
+      <Input
+        label="Limit price"
+        unit={quote}
+        placeholder="Market price"
+        help={tick && `A multiple of ${tick}.`}
+        decimal
+        value={price}
+        set={(text) => setPrice(text.trim())}
+        error={faultOf(price)}
+      />
+      {ready && (
+        <Notice>
+          {moneyName}: {what} at {price === "" ? "the market price" : `a price of ${price} ${quote}`}.
+        </Notice>
+      )}
+    </DialogForm>
+  );
+}
+
+/** Asks for confirmation, and then sells what a position holds. */
+export function closePosition(p: Position): void {
+  confirm({
+    title: `Close position ${p.book} #${p.number} of ${p.symbol}?`,
+    text: `This sells ${quantity(p.held)} ${assets(p.symbol)[0]} at the market price and cancels the position's other orders.`,
+    action: "Close position",
+    danger: true,
+    note: <MoneyBadge />,
+    run: async () => {
+      await api.closePosition(p);
+      return `Position ${p.book} #${p.number} is being closed`;
+    },
+  });
+}
+
+/** Asks for confirmation, and then cancels an order. */
+export function cancelOrder(o: Order): void {
+  confirm({
+    title: "Cancel this order?",
+    text: `This cancels the order to ${o.side.toLowerCase()} ${quantity(o.original_quantity)} ${assets(o.symbol)[0]}. Its strategy can place a new one.`,
+    action: "Cancel the order",
+    danger: true,
+    note: <MoneyBadge />,
+    run: async () => {
+      await api.cancelOrder(o.symbol, o.client_order_id);
+      return "The order is cancelled";
+    },
+  });
+}

@@ -1,0 +1,161 @@
+// The strategies of a symbol, each with its state, money, settings and buttons.
+
+import * as api from "../api";
+import type { Book, Position, Profit, Strategy } from "../api.gen";
+import { changeBasket } from "../basketsettings";
+import { sign } from "../decimal";
+import { fixed, gain, rough, sentence, share } from "../format";
+import { holds } from "../orders";
+import { assets, statuses } from "../prices";
+import { sumOf } from "../profit";
+import { backtest, stopItems, strategyItems } from "../start/actions";
+import { changeStrategy, startStrategy } from "../start/open";
+import { byHand, strategyOf } from "../start/plan";
+import { Badge, Button, Empty, Gain, Icon, Menu, Meter, State, useAnswer } from "../ui";
+import type { Feed } from "./feed";
+import { settingsText, stopText } from "./words";
+
+export function Strategies({ feed, books }: { feed: Feed; books: Book[] }) {
+  const { symbol } = feed;
+  const all = useAnswer(api.strategies, books.map((b) => b.strategy).join());
+  if (books.length === 0) {
+    return (
+      <Empty title="No strategy trades this symbol yet">
+        <Button
+          need="trade"
+          icon="plus"
+          label={`Start a strategy on ${symbol}`}
+          onClick={() => startStrategy({ symbol })}
+        >
+          Start a strategy
+        </Button>
+      </Empty>
+    );
+  }
+  const held = [...feed.positions.value.values()].filter(holds);
+  const profits = feed.currentProfits;
+  return (
+    <>
+      {books.map((b) => (
+        <Card
+          key={b.book}
+          symbol={symbol}
+          book={b}
+          strategy={strategyOf(b, all ?? [])}
+          profit={profits.find((p) => p.book === b.book)}
+          held={held.filter((p) => p.book === b.book)}
+        />
+      ))}
+      {statuses.value.get(symbol)?.waiting?.map((text) => (
+        <p key={text} class="book dim">
+          <small>{text}</small>
+        </p>
+      ))}
+    </>
+  );
+}
+
+interface CardProps {
+  symbol: string;
+  book: Book;
+  strategy: Strategy;
+  profit: Profit | undefined;
+  /** Its positions that hold something. */
+  held: Position[];
+}
+
+function Card({ symbol, book: b, strategy, profit: p, held }: CardProps) {
+  const quote = assets(symbol)[1];
+  const total = p && sumOf([p]);
+  const part = (amount = "0") => Number(amount) / Number(b.budget);
+  const settings = settingsText(b, strategy);
+  const stop = stopText(b, held);
+  return (
+    <article class="book" aria-label={b.book}>
+      <div class="row">
+        <h3 title={b.book}>{b.book}</h3>
+        <small>
+          <State status={b.status} holding={held.length} />
+        </small>
+        {b.basket && <Badge>Basket</Badge>}
+        {total && (
+          <>
+            <span class="end">
+              <Gain amount={total.profit} asset={quote} />
+            </span>
+            {sign(total.budget) > 0 && <small class="num dim">{share(total.profit, total.budget, 1)}</small>}
+          </>
+        )}
+      </div>
+      {b.reason && <small class="warn">{sentence(b.reason)}</small>}
+      <div class="limits">
+        <span class="dim">Invested</span>
+        {sign(b.budget) > 0 ? <Meter used={part(p?.invested)} pending={part(p?.buying)} /> : <span />}
+        <span class="num">
+          {rough(p?.invested ?? "0", quote)}{" "}
+          {sign(b.budget) > 0 && <span class="dim">of {rough(b.budget, quote)}</span>}
+        </span>
+      </div>
+      <dl class="pairs small">
+        {settings && (
+          <>
+            <dt>Settings</dt>
+            <dd title={settings}>{settings}</dd>
+          </>
+        )}
+        <dt>Stop-loss</dt>
+        <dd class={stop.tone}>{stop.text}</dd>
+        {p && p.counted > 0 && (
+          <>
+            <dt>Won</dt>
+            <dd title={`Realized: ${gain(p.profit_day, quote)} in 24 hours, ${gain(p.profit_week, quote)} in 7 days`}>
+              {fixed(p.won, 0)} of {fixed(p.counted, 0)}
+            </dd>
+          </>
+        )}
+      </dl>
+      <Buttons symbol={symbol} book={b} holding={held.length} />
+    </article>
+  );
+}
+
+function Buttons({ symbol, book: b, holding }: { symbol: string; book: Book; holding: number }) {
+  const settings = () => (b.basket ? changeBasket(b.book) : changeStrategy(symbol, b.book));
+  return (
+    <div class="row">
+      <Button small need="trade" label={`Settings of ${b.book}`} onClick={settings}>
+        Settings
+      </Button>
+      {!byHand(b) && (
+        <Button small label={`Backtest ${b.book}`} onClick={() => backtest(symbol, b)}>
+          Backtest
+        </Button>
+      )}
+      <span class="end" />
+      {!b.basket && b.status !== "on" && (
+        <Button small need="trade" label={`Start ${b.book}`} onClick={() => startStrategy({ symbol, book: b.book })}>
+          Start
+        </Button>
+      )}
+      {!b.basket && b.status === "on" ? (
+        <Menu
+          label={`Stop ${b.book}`}
+          class="button small"
+          button={
+            <>
+              Stop
+              <Icon name="down" />
+            </>
+          }
+          items={stopItems(symbol, b, holding)}
+        />
+      ) : (
+        <Menu
+          label={`More for ${b.book}`}
+          class="button quiet square small"
+          items={strategyItems(symbol, b, holding)}
+        />
+      )}
+    </div>
+  );
+}

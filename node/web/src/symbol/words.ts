@@ -1,0 +1,45 @@
+// The short texts that describe a symbol's strategies and orders.
+
+import type { Book, Order, Position, PositionOrder, Strategy } from "../api.gen";
+import { sign } from "../decimal";
+import { labelOf, shown } from "../draft";
+import { percent } from "../format";
+
+/** Returns the parameters of a book: "15m, fast 48, slow 192". Prices of 0, which are not set, are left out. */
+export function settingsText(b: Book, s: Strategy): string {
+  const params = s.params.flatMap((f) => {
+    const text = b.params?.[f.name] ?? f.default;
+    if (f.unit === "price" && sign(text) === 0) return [];
+    return [f.unit === "minutes" ? shown(f, text) : `${labelOf(f)} ${shown(f, text)}`];
+  });
+  return [...(b.strategy === b.book ? [] : [b.strategy]), ...params].join(", ");
+}
+
+/** Returns the stop-loss of a book with the weakest protection of the positions that it holds, and the class of its colour. */
+export function stopText(b: Book, held: Position[]): { text: string; tone: string } {
+  const set = [
+    sign(b.stop_loss) > 0 && percent(b.stop_loss),
+    sign(b.trailing_stop) > 0 && `${percent(b.trailing_stop)} trailing`,
+  ].filter(Boolean);
+  const some = (state: string) => held.some((p) => p.protection?.state === state);
+  const text = (more: string) => [...set, more].filter(Boolean).join(", ");
+  if (some("unprotected")) return { text: text("unprotected"), tone: "danger" };
+  if (set.length === 0 && !some("node") && !some("exchange")) return { text: "None", tone: "warn" };
+  if (some("none")) return { text: text("not active"), tone: "warn" };
+  return { text: text(some("node") ? "watched by a node" : some("exchange") ? "at the exchange" : ""), tone: "" };
+}
+
+const statuses: Record<string, string> = {
+  PENDING_NEW: "Being placed",
+  NEW: "Open",
+  PARTIALLY_FILLED: "Partly filled",
+  CANCELED: "Cancelled",
+};
+
+/** Returns the state of an order. own is the order as its position has it. */
+export function orderState(o: Order, own: PositionOrder | undefined): string {
+  if (own?.state === "pending") return "Being placed";
+  if (own?.state === "unknown") return "Being checked";
+  if (own?.state === "open" && own.canceling) return "Being cancelled";
+  return statuses[o.status] ?? o.status[0] + o.status.slice(1).toLowerCase().replace(/_/g, " ");
+}
