@@ -14,5 +14,5 @@ export default defineConfig({
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
   },
-  server: { proxy: { "/api": { target: node, ws: true, changeOrigin: true } } },
+  server: { proxy: { "/api": { target: node, ws: true } } },
 });
