@@ -7,12 +7,14 @@ import { Loading, Notice } from "./ui";
 /** Returns a component that loads the real one, and then renders it. */
 export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): ComponentType<P> {
   const found = signal<ComponentType<P> | "failed" | null>(null);
-  let loading: Promise<unknown> | undefined;
+  let asked = false;
   return (props) => {
-    loading ??= load().then(
-      (c) => (found.value = c),
-      () => (found.value = "failed"),
-    );
+    if (!asked)
+      void load().then(
+        (c) => (found.value = c),
+        () => (found.value = "failed"),
+      );
+    asked = true;
     const Loaded = found.value;
     if (Loaded === "failed")
       return (

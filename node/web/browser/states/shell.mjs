@@ -97,7 +97,7 @@ export const steps = [
           w.live = false;
           w.sockets.at(-1).close({ code: 1001 });
           await banner.waitFor();
-          const text = await banner.innerText();
+          const text = await banner.textContent();
           check(
             /No connection to n1\. The data on this page is from \d+\ss ago/.test(text),
             `the banner says: ${text}`,
@@ -132,6 +132,7 @@ export const steps = [
       within(
         (w) => {
           w.missing = ["n2"];
+          w.overview.account.money = "real"; // the widest badge
           w.cluster.quorum = false;
           w.overview.issues.unshift({
             severity: "critical",
@@ -145,6 +146,8 @@ export const steps = [
           await page.locator("[data-banner=quorum]").waitFor();
           await page.getByRole("link", { name: /1\sproblem: .*dial tcp: refused/ }).waitFor();
           await sound(page, "warnings");
+          await page.setViewportSize(phone);
+          await sound(page, "warnings on a phone");
           w.missing = [];
           w.cluster = { ...w.cluster, quorum: true };
           w.overview.issues.shift();

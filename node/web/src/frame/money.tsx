@@ -14,7 +14,7 @@ function detail(a: Account): string {
 export function MoneyBadge() {
   const account = overview.value?.account;
   if (!account) return null;
-  if ("prices" in account && account.prices === "lively") {
+  if (account.prices === "lively") {
     return (
       <Badge tone="warn">
         <span class="wide">Lively prices · demo only</span>

@@ -77,7 +77,11 @@ export function SymbolsView() {
 const dayOf = (r: Row) => tickers.value.get(r.symbol)?.day;
 const changeOf = (r: Row) => <Change fraction={dayOf(r) && Number(dayOf(r)?.change)} />;
 const stateOf = (r: Row) =>
-  r.settings.books.length === 0 ? "" : stateName(tradingOf(r.settings), r.sum?.holding ?? 0);
+  r.settings.books.length === 0
+    ? r.settings.streaming
+      ? "Streaming"
+      : ""
+    : stateName(tradingOf(r.settings), r.sum?.holding ?? 0);
 const strategiesOf = (r: Row) => r.settings.books.map((b) => b.book).join(", ");
 
 function priceCell({ symbol }: Row) {
@@ -86,14 +90,15 @@ function priceCell({ symbol }: Row) {
 }
 
 function stateCell(r: Row) {
-  if (!problemOf(r))
-    return stateOf(r) ? <State status={tradingOf(r.settings)} holding={r.sum?.holding ?? 0} /> : <Nothing />;
-  return (
-    <span class="sign warn" title={problemOf(r)}>
-      <Icon name="warn" />
-      {r.status?.halted ? "Halted" : "Problem"}
-    </span>
-  );
+  if (problemOf(r))
+    return (
+      <span class="sign warn" title={problemOf(r)}>
+        <Icon name="warn" />
+        {r.status?.halted ? "Halted" : "Problem"}
+      </span>
+    );
+  if (r.settings.books.length > 0) return <State status={tradingOf(r.settings)} holding={r.sum?.holding ?? 0} />;
+  return stateOf(r) ? <span class="dim">{stateOf(r)}</span> : <Nothing />;
 }
 
 type Figures = NonNullable<Row["sum"]>;
