@@ -101,7 +101,7 @@ export function world() {
         { severity: "notice", kind: "real money not allowed", text: "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'." },
       ],
     },
-    equity: Array.from({ length: 300 }, (_, i) => ({ time_us: Math.floor(us() / 60e6 - 300 + i) * 60e6, asset: "USDT", realized: String(i / 30), unrealized: String(-i / 6 + 10 * Math.sin(i / 20)) })),
+    equity: Array.from({ length: 300 }, (_, i) => ({ time_us: Math.floor(us() / 60e6 - 300 + i) * 60e6, asset: "USDT", realized: String(i * 41.3), unrealized: String(-i / 6 + 10 * Math.sin(i / 20)) })),
     missing: [],
     events: [
       { time_us: us() - 60e6, kind: "owner", node: "n2", symbol: "XRPUSDT", text: "moved here from n3 (epoch 3)" },

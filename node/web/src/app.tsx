@@ -8,7 +8,7 @@ import { Footer } from "./frame/footer";
 import { Top } from "./frame/top";
 import { lazy } from "./lazy";
 import { Login } from "./login";
-import { OverviewView } from "./overviewview";
+import { OverviewView } from "./overview";
 import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
 import { SymbolsView } from "./symbols/view";

@@ -2,11 +2,13 @@
 
 import { useState } from "preact/hooks";
 import * as api from "./api";
-import { changesOf, draftOf, faultsOf, settingsOf, type Draft } from "./draft";
-import { BookFields, Loaded } from "./start/fields";
-import { moneyName } from "./store";
-import { DialogForm, confirm, openDialog } from "./ui";
 import type { Basket, BasketChange, Strategy } from "./api.gen";
+import { changesOf, type Draft, draftOf, faultsOf, settingsOf } from "./draft";
+import { MoneyBadge } from "./frame/money";
+import { BookFields, Loaded } from "./start/fields";
+import { withMoney } from "./start/plan";
+import { overview } from "./store";
+import { confirm, DialogForm, Input, Notice, openDialog } from "./ui";
 
 /** Opens the form to change a basket and start it. Without a name, the form creates a new one. */
 export function changeBasket(name?: string): void {
@@ -17,15 +19,15 @@ export function changeBasket(name?: string): void {
   ));
 }
 
-/** Asks for confirmation, and then stops a basket. */
+/** Asks for confirmation, and then lets a basket finish. */
 export function stopBasket(name: string): void {
   confirm({
-    title: `Stop basket ${name}?`,
-    text: "It buys nothing more and sells what it holds as planned. When the last position has ended, it is off.",
-    action: "Stop",
+    title: `Finish basket ${name}?`,
+    text: "It buys no more and sells what it holds as planned. It stops when its last position is closed.",
+    action: "Finish",
     run: async () => {
       await api.stopBasket(name);
-      return `Basket ${name} buys nothing more`;
+      return `Basket ${name} is finishing`;
     },
   });
 }
@@ -43,59 +45,114 @@ export function leaveOut(symbol: string, name: string): void {
   });
 }
 
-const labels = {
-  top: ["Members", "how many of the most active symbols"],
-  hold: ["Places", "how many of them may be bought at a time; each gets an equal share of the budget"],
-  quote: ["Quote asset", "of the members and the budget"],
-  without: ["Without", "assets or symbols that are never members, such as WBTC, PAXG"],
-} as const;
-
 /** The text of the fields that only baskets have. */
-type Rule = Record<keyof typeof labels, string>;
+type Rule = Record<"top" | "hold" | "quote" | "without", string>;
 
-const ruleOf = (b?: Basket): Rule => ({ top: String(b?.top ?? 20), hold: String(b?.hold ?? 5), quote: b?.quote ?? "USDT", without: b?.without.join(", ") ?? "" });
+const ruleOf = (b?: Basket): Rule => ({
+  top: String(b?.top ?? 20),
+  hold: String(b?.hold ?? 5),
+  quote: b?.quote ?? "USDT",
+  without: b?.without.join(", ") ?? "",
+});
 
 /** Returns the fields that differ, so that the form does not undo what others have changed meanwhile. */
 function ruleChange(before: Rule, after: Rule): BasketChange {
-  const all = { top: Number(after.top), hold: Number(after.hold), quote: after.quote.trim().toUpperCase(), without: after.without.toUpperCase().split(/[\s,;]+/).filter(Boolean) };
-  return Object.fromEntries(Object.entries(all).filter(([key]) => before[key as keyof Rule] !== after[key as keyof Rule]));
+  const all = {
+    top: Number(after.top),
+    hold: Number(after.hold),
+    quote: after.quote.trim().toUpperCase(),
+    without: after.without
+      .toUpperCase()
+      .split(/[\s,;]+/)
+      .filter(Boolean),
+  };
+  return Object.fromEntries(
+    Object.entries(all).filter(([key]) => before[key as keyof Rule] !== after[key as keyof Rule]),
+  );
 }
 
-function BasketForm({ all, strategies, basket }: { all: Basket[]; strategies: Strategy[]; basket: Basket | undefined }) {
+const countFault = (text: string) => (/^\s*[1-9]\d{0,5}\s*$/.test(text) ? "" : "Enter a whole number from 1.");
+
+function BasketForm({
+  all,
+  strategies,
+  basket,
+}: {
+  all: Basket[];
+  strategies: Strategy[];
+  basket: Basket | undefined;
+}) {
   const book = basket && { ...basket.book, budget: basket.budget };
-  const [draft, setDraft] = useState<Draft>(() => draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book));
+  const [draft, setDraft] = useState<Draft>(() =>
+    draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book),
+  );
   const [rule, setRule] = useState(ruleOf(basket));
   const strategy = strategies.find((s) => s.name === draft.strategy)!;
-  const faults = faultsOf(strategy, draft);
-  for (const key of ["top", "hold"] as const) if (!/^\s*[1-9]\d{0,5}\s*$/.test(rule[key])) faults.push(`${labels[key][0]} "${rule[key]}": want a whole number from 1`);
-  if (!basket && all.some((b) => b.name === draft.book)) faults.push(`There is a basket ${draft.book} already: choose another name`);
-  const change = { ...ruleChange(ruleOf(basket), rule), trading: book ? changesOf(strategy, book, draft).trading : settingsOf(draft) };
+  const taken = !basket && all.some((b) => b.name === draft.book);
+  const nameFault =
+    draft.book === "" ? "Enter a name." : taken ? `There is a basket ${draft.book} already: choose another name.` : "";
+  const change = {
+    ...ruleChange(ruleOf(basket), rule),
+    trading: book ? changesOf(strategy, book, draft).trading : settingsOf(draft),
+  };
   const on = basket?.status === "on";
+  const field = (key: keyof Rule) => ({ value: rule[key], set: (text: string) => setRule({ ...rule, [key]: text }) });
+  const members = (
+    <>
+      <h3>Which symbols</h3>
+      <Input
+        label="Members"
+        help="How many of the most active symbols."
+        decimal
+        error={countFault(rule.top)}
+        {...field("top")}
+      />
+      <Input
+        label="Places"
+        help="How many of them may be bought at a time. Each gets an equal share of the budget."
+        decimal
+        error={countFault(rule.hold)}
+        {...field("hold")}
+      />
+      <Input label="Quote asset" help="Of the members and the budget." {...field("quote")} />
+      <Input
+        label="Without"
+        help="Assets or symbols that are never members, such as WBTC, PAXG."
+        {...field("without")}
+      />
+      {on && <Notice>Saving also chooses the members again.</Notice>}
+    </>
+  );
   return (
     <DialogForm
       title={on ? `Settings of basket ${basket.name}` : basket ? `Start basket ${basket.name}` : "Start a basket"}
-      action={on ? "Save" : "Start trading"}
-      ready={faults.length === 0 && draft.book !== ""}
+      action={on ? "Save" : withMoney("Start", overview.value?.account.money ?? "")}
+      ready={faultsOf(strategy, draft).length === 0 && !nameFault && !countFault(rule.top) && !countFault(rule.hold)}
+      outlook={members}
+      note={<MoneyBadge />}
       run={async () => {
         await api.startBasket(draft.book, change);
         return `Basket ${draft.book} is choosing its members`;
       }}
     >
-      <BookFields strategies={strategies} draft={draft} set={setDraft} fixed={basket !== undefined} />
-      {(Object.keys(labels) as (keyof Rule)[]).map((key) => (
-        <label class="field" key={key}>
-          <span>{labels[key][0]} <small>{labels[key][1]}</small></span>
-          <input autoComplete="off" value={rule[key]} onInput={(e) => setRule({ ...rule, [key]: e.currentTarget.value })} />
-        </label>
-      ))}
-      {!basket && (
-        <label class="field">
-          <span>Name <small>of the basket and its books</small></span>
-          <input autoComplete="off" value={draft.book} onInput={(e) => setDraft({ ...draft, book: e.currentTarget.value.trim() })} />
-        </label>
-      )}
-      {faults.map((f) => <p class="error" key={f}>{f}</p>)}
-      <p class="note">{on ? "Saving also chooses the members again." : <><b>{moneyName}:</b> this can lose money.</>}</p>
+      <BookFields
+        strategies={strategies}
+        draft={draft}
+        set={setDraft}
+        fixed={basket !== undefined}
+        quote={rule.quote.trim().toUpperCase()}
+        beside={
+          !basket && (
+            <Input
+              label="Name"
+              help="Of the basket."
+              error={nameFault}
+              value={draft.book}
+              set={(name) => setDraft({ ...draft, book: name.trim() })}
+            />
+          )
+        }
+      />
     </DialogForm>
   );
 }

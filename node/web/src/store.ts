@@ -6,7 +6,7 @@ import { moneyLabel } from "./format";
 import { Live, type Frame, type Socket, type State } from "./live";
 import { parseRoute } from "./route";
 import { store, stored } from "./stored";
-import { arrivals, mergeEvents, recentMoves } from "./takeover";
+import { mergeEvents, recentMoves } from "./takeover";
 import type { ClusterEvent, ClusterStatus, ClusterSymbol, Overview, Session, Status } from "./api.gen";
 
 /** The user's session; null until the node has answered. */
@@ -25,8 +25,6 @@ export const moneyName = computed(() => moneyLabel(overview.value?.account.money
 export const missing = signal<string[]>([]);
 /** The events of the cluster, newest first. */
 export const events = signal<ClusterEvent[]>([]);
-/** The symbols that have just moved to another node, with the time of the move in milliseconds. */
-export const arrived = signal<ReadonlyMap<string, number>>(new Map());
 /** The current time in milliseconds, updated every second, to display ages. */
 export const now = signal(Date.now());
 /** The symbols that have moved to another node in the last ten minutes. */
@@ -53,24 +51,14 @@ export function may(needed: Role): boolean {
   return order.indexOf(role.value) >= order.indexOf(needed);
 }
 
-/** How long a symbol is highlighted after a move, in milliseconds. */
-const highlightTime = 6000;
-
 function take(f: Frame): void {
   switch (f.kind) {
     case "cluster":
       cluster.value = f.data;
       break;
-    case "symbols": {
-      const after = f.data ?? [];
-      const moved = arrivals(symbols.value, after);
-      symbols.value = after;
-      if (moved.length > 0) {
-        const at = Date.now();
-        arrived.value = new Map([...arrived.value, ...moved.map((s) => [s, at] as const)]);
-      }
+    case "symbols":
+      symbols.value = f.data ?? [];
       break;
-    }
     case "status":
       status.value = f.data;
       missing.value = f.missing ?? [];
@@ -157,10 +145,6 @@ export function begin(): void {
   });
   setInterval(() => {
     now.value = Date.now();
-    const old = now.value - highlightTime;
-    if ([...arrived.value.values()].some((at) => at < old)) {
-      arrived.value = new Map([...arrived.value].filter(([, at]) => at >= old));
-    }
   }, 1000);
   setInterval(() => void refresh(), 5000);
   void meet();

@@ -1,6 +1,6 @@
 // Symbols that have moved to another node, and the history of cluster events.
 
-import type { ClusterEvent, ClusterSymbol, SymbolStatus, Takeover } from "./api.gen";
+import type { ClusterEvent, SymbolStatus, Takeover } from "./api.gen";
 
 /** How a symbol came to its node. */
 export type Moved = Takeover & { node: string };
@@ -24,13 +24,6 @@ export const pauseText = (ms: number) => (ms < 100 ? `${Math.round(ms)}\u00a0ms`
 export function moveText(symbol: string, m: Moved): string {
   const pause = m.pause_ms === undefined ? "" : `; it was not traded for ${pauseText(m.pause_ms)}`;
   return `${m.node} took over ${symbol} from ${m.from}${pause}`;
-}
-
-/** Returns the symbols with a new owner or epoch. before is null if the previous owners are not known. */
-export function arrivals(before: ClusterSymbol[] | null, after: ClusterSymbol[]): string[] {
-  if (!before) return [];
-  const epochs = new Map(before.map((s) => [s.symbol, `${s.node} ${s.epoch}`]));
-  return after.filter((s) => s.node !== "" && epochs.get(s.symbol) !== `${s.node} ${s.epoch}`).map((s) => s.symbol);
 }
 
 /** The maximum number of events to keep. */

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { changesOf, draftOf, faultsOf, settingsOf } from "../src/draft";
 import { inOrder, note, profitOf, protectionOf, resting, stage, supersedes } from "../src/orders";
 import { parseRoute, symbolPath, titleOf } from "../src/route";
-import { arrivals, mergeEvents } from "../src/takeover";
-import type { Book, ClusterEvent, ClusterSymbol, Order, Position, PositionOrder, Protection, Strategy } from "../src/api.gen";
+import { mergeEvents } from "../src/takeover";
+import type { Book, ClusterEvent, Order, Position, PositionOrder, Protection, Strategy } from "../src/api.gen";
 
 function order(status: Order["status"], executed: string, more: Partial<Order> = {}): Order {
   return {
@@ -90,15 +90,7 @@ describe("positions", () => {
   });
 });
 
-describe("takeovers", () => {
-  const owned = (symbol: string, node: string, epoch: number): ClusterSymbol => ({ symbol, node, epoch, since_us: 1, weight: 1, active: true });
-
-  test("are symbols with a new owner", () => {
-    const before = [owned("A", "n1", 1), owned("B", "n2", 1), owned("C", "", 0)];
-    expect(arrivals(before, [owned("A", "n1", 1), owned("B", "n3", 2), owned("C", "n1", 1), owned("D", "", 0)])).toEqual(["B", "C"]);
-    expect(arrivals(null, before)).toEqual([]);
-  });
-
+describe("cluster events", () => {
   test("repeated events are listed once, latest first", () => {
     const event = (time_us: number, text: string): ClusterEvent => ({ time_us, kind: "owner", symbol: "A", node: "n1", text });
     const first = mergeEvents([], [event(1, "a"), event(2, "b")]);

@@ -1,11 +1,58 @@
 // The steps of the overview, with a fake node.
 
-import { addAsset, addBasket } from "../fake.mjs";
-import { check, phone, sound } from "../lib.mjs";
+import { addAsset, addBasket, enlarge, fail, tell } from "../fake.mjs";
+import { check, phone, sound, until } from "../lib.mjs";
 import { fits, url, within } from "./within.mjs";
 
+const healthOf = (page) => page.getByRole("region", { name: "Health" });
+const strategiesOf = (page) => page.getByRole("table", { name: "Strategies" });
+const heightOf = (page) => page.evaluate(() => document.documentElement.scrollHeight);
+
+function withoutProblems(w) {
+  w.overview.issues = [];
+  w.overview.protection.unprotected = 0;
+}
+
+/** Submits the open dialog, and returns the request that it has sent. */
+async function submit(page, w, name) {
+  await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  return w.changed.at(-1);
+}
+
+async function choose(page, menu, item) {
+  await page.getByRole("button", { name: menu }).click();
+  await page.getByRole("menuitem", { name: item }).click();
+}
+
+/** Returns the longest time in milliseconds for which the page does not react while it receives the status ten times. */
+async function longestFreeze(page, w) {
+  const longest = page.evaluate(
+    () =>
+      new Promise((resolve) => {
+        let last = performance.now();
+        let most = 0;
+        const end = last + 2000;
+        const frame = () => {
+          const now = performance.now();
+          most = Math.max(most, now - last);
+          last = now;
+          if (now < end) setTimeout(frame);
+          else resolve(most);
+        };
+        frame();
+      }),
+  );
+  for (let i = 0; i < 10; i++) {
+    for (const s of w.status.symbols) s.last_price = `0.43${i}1`;
+    tell(w);
+    await page.waitForTimeout(150);
+  }
+  return longest;
+}
+
 export const steps = [
-  fits("overview", "#/", "Profit over time", { chart: true }),
+  fits("overview", "#/", "Bought XRP", { chart: true }),
   [
     "risk limits are changed in a form",
     () =>
@@ -14,15 +61,13 @@ export const steps = [
           w.changes = () => [200, w.overview.account];
         },
         async (page, w) => {
-          await page.getByRole("button", { name: "Risk limits" }).click();
+          await page.getByRole("button", { name: /^Risk limits Invested 43.50 of 5.000 Loss today/ }).click();
           const dialog = page.getByRole("dialog");
           await dialog.getByLabel(/^Reserve/).fill("much");
           check(await dialog.getByRole("button", { name: "Save" }).isDisabled(), "a wrong limit can be sent");
           await dialog.getByLabel(/^Reserve/).fill("200");
           await sound(page, "limits");
-          await dialog.getByRole("button", { name: "Save" }).click();
-          await dialog.waitFor({ state: "detached" });
-          const [method, path, { assets, positions, distance }] = w.changed.at(-1);
+          const [method, path, { assets, positions, distance }] = await submit(page, w, "Save");
           check(
             method === "PUT" &&
               path === "/limits" &&
@@ -36,97 +81,260 @@ export const steps = [
       ),
   ],
   [
-    "the total is in the chosen currency, at the prices of the rows, and names what has no price",
+    "the total and its curve are in the chosen currency, at the prices of the rows, and name what has no price",
     () =>
       within(
-        addAsset,
+        (w) => {
+          addAsset(w);
+          Object.assign(w.profits[1], { fees: { BNB: "0.0123" }, fees_value: "7.38" });
+        },
         async (page) => {
+          const panel = page.getByRole("region", { name: "Profit" });
           const total = page.locator("[data-profit]");
-          // 12345.7789 − 0.29, not the overview's − 50.07; 0.01 ETH; less 0.0123 BNB. The budgets are 100,000 USDT and 0.5 ETH.
-          await total.getByText("+12\u202f358.11 USDT").waitFor();
-          await total.getByText("+12.24\u00a0%").waitFor();
-          await page
-            .getByRole("row", { name: /^XRPUSDT/ })
-            .getByText("+12\u202f345.39 USDT")
+          // 12345.7789 − 0.29, not the overview's − 50.07, and 0.01 ETH. The budgets are 100,000 USDT and 0.5 ETH.
+          await total.getByText("+12\u202f365.49 USDT").waitFor();
+          await panel.getByText("+12.24% of 101\u202f000 budget").waitFor();
+          await panel.locator("[data-last='12365.4889']").waitFor();
+          await strategiesOf(page)
+            .getByRole("row", { name: /^XRPUSDT.*naive/ })
+            .getByText("+12\u202f345.39")
             .waitFor();
-          await page.getByText("No price of XRPETH").waitFor();
-          check(
-            /Open positions\s+2\s.*Waiting buy orders\s+3\s/s.test(await page.getByLabel("Money in USDT").innerText()),
-            "positions and buy orders are not apart",
-          );
+          await strategiesOf(page)
+            .getByRole("row", { name: /^XRPETH/ })
+            .getByText("+20.00")
+            .waitFor();
+          await panel.getByText("No price of XRPETH").waitFor();
+          await panel.getByText("Before fees of 7.38 USDT").waitFor();
+          for (const name of ["Open positions 1", "Closed 14", "Buy orders 1"])
+            await page.getByRole("tab", { name }).waitFor();
+          await page.getByRole("button", { name: "Balances" }).click();
+          await page
+            .getByRole("dialog")
+            .getByRole("row", { name: /^XRP 12.5 100 100/ })
+            .waitFor();
+          await page
+            .getByRole("dialog")
+            .getByRole("row", { name: /^ETH \+0.01 / })
+            .waitFor();
+          await sound(page, "balances");
+          await page.keyboard.press("Escape");
+          await page.getByRole("button", { name: "Preferences" }).click();
           await page.getByLabel("Currency of the total").selectOption("EUR");
           await page.reload();
-          await total.getByText("+9\u202f870.49 EUR").waitFor();
-          await page.getByText("Not in the total: ETH. The exchange has given no price in EUR.").waitFor();
+          await total.getByText("+9\u202f876.39 EUR").waitFor();
+          await page.getByText("Without ETH: the exchange has given no price in EUR.").waitFor();
           await sound(page, "two assets");
-          await page.goto(url + "#/symbols/XRPUSDT");
-          await total.getByText("+12\u202f345.41 USDT").waitFor(); // at the latest trade, like its position
-          await page.getByRole("table", { name: "Positions" }).getByText("−0.27 USDT").waitFor();
+          await page.goto(`${url}#/symbols/XRPUSDT`);
+          await page.getByText("+12\u202f345.41").first().waitFor(); // at the latest trade, like its position
+          await page.getByRole("table", { name: "Open positions" }).getByText("−0.27").waitFor();
         },
         { size: phone },
       ),
   ],
   [
-    "a position without protection and a halt are problems from the beginning",
+    "Health shows the worst problem first, and a position without protection and a halt from the beginning",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const health = healthOf(page);
+          await health.getByText("1 position unprotected").waitFor();
+          await health.getByText("6 of 7 positions have a stop-loss").waitFor();
+          await health.getByRole("button", { name: "2 more" }).click();
+          await page.getByRole("dialog").getByRole("link", { name: "Show XRPUSDT" }).waitFor();
+          await page.getByRole("dialog").locator("code", { hasText: "hedgehog trade allow-real-money" }).waitFor();
+          await sound(page, "problems");
+          await page.keyboard.press("Escape");
+          await health.getByRole("button", { name: "1 unprotected" }).click();
+          await page.getByText("Only those that no stop-loss protects").waitFor();
+          await page
+            .getByRole("table", { name: "Open positions" })
+            .getByRole("img", { name: /no node/ })
+            .waitFor();
+          withoutProblems(w);
+          await page.reload();
+          await health.getByText("All 3 nodes are up").waitFor();
+          await health.getByRole("button", { name: "1 has none" }).waitFor();
+          check((await page.getByText("No problems").count()) === 0, "no problems, but a position without a stop-loss");
+          await page.getByRole("button", { name: "Halt trading" }).click();
+          await health.getByText("Trading is halted").waitFor();
+        },
+      ),
+  ],
+  [
+    "a symbol slides to its new node, and Health says how long it was not traded once that is measured",
+    () =>
+      within(withoutProblems, async (page, w) => {
+        const health = healthOf(page);
+        const chip = (node, look = "") => health.locator(`[data-node=${node}] .chip${look}[data-symbol=XRPUSDT]`);
+        await page.emulateMedia({ reducedMotion: "no-preference" });
+        await chip("n2").waitFor();
+        await page.evaluate(() =>
+          addEventListener("transitionrun", (e) => {
+            document.body.dataset.slid = `${document.body.dataset.slid ?? ""}${e.target.dataset.symbol}`;
+          }),
+        );
+        fail(w, "n2", "n3");
+        tell(w);
+        await chip("n3", ".moved").waitFor();
+        await chip("n2", ".gone").waitFor();
+        await page.locator("body[data-slid=XRPUSDT]").waitFor();
+        await health.getByText(/n3 took over its symbol, at \d\d:\d\d\. Restart n2/).waitFor();
+        const { takeover } = w.status.symbols.find((s) => s.takeover);
+        takeover.pause_ms = 1234;
+        tell(w);
+        await health.getByText(/n3 took over its symbol in 1\.2\ss, at/).waitFor();
+        await page.getByRole("list", { name: "Latest activity" }).getByText("n3 took over XRP").waitFor();
+        await sound(page, "takeover");
+        takeover.time_us -= 600e6;
+        tell(w);
+        await chip("n2").waitFor({ state: "detached" });
+        await chip("n3", ":not(.moved)").waitFor();
+        w.cluster.quorum = false;
+        w.missing = ["n3"];
+        tell(w);
+        await health.getByText("2 of 3 nodes do not answer. Restart one.").waitFor();
+        await chip("n3", ".gone").waitFor();
+        await sound(page, "no quorum");
+      }),
+  ],
+  [
+    "a failover is tested after a confirmation, with real money after two",
     () =>
       within(
         (w) => {
-          w.overview.issues = [];
+          withoutProblems(w);
+          w.overview.account.money = "real";
         },
         async (page, w) => {
-          await page.getByRole("heading", { name: "Unprotected positions: 1" }).waitFor();
-          await page
-            .getByText("Positions: 1 UNPROTECTED, 5 protected by the exchange, 1 without a stop-loss")
-            .waitFor();
-          await sound(page, "unprotected");
-          w.overview.protection.unprotected = 0;
-          await page.reload();
-          await page.getByRole("heading", { name: "No problems" }).waitFor();
-          await page.getByRole("button", { name: "Halt trading" }).click();
-          await page.getByRole("heading", { name: "Trading is halted", exact: true }).waitFor();
+          await page.getByRole("button", { name: "Test a failover" }).click();
+          const dialog = page.getByRole("dialog");
+          check(await dialog.getByRole("button", { name: "Kill n2" }).isDisabled(), "real money is not confirmed");
+          await dialog.getByLabel("real money").check();
+          await sound(page, "drill");
+          const sent = JSON.stringify(await submit(page, w, "Kill n2"));
+          check(sent === '["POST","/drill",{"node":"n2","real_money":true,"restart_by_hand":false}]', sent);
         },
       ),
+  ],
+  [
+    "a first start says what to do",
+    () =>
+      within(
+        (w) => {
+          Object.assign(w, { symbols: [], profits: [], positions: [], positionFills: [], equity: [], events: [] });
+          Object.assign(w.overview, { assets: [], issues: [], protection: {} });
+          w.cluster.nodes.length = 1;
+          w.status.symbols = [];
+        },
+        async (page) => {
+          for (const text of [
+            "Nothing trades yet",
+            "No node can take over",
+            "No open positions",
+            "Nothing has happened yet",
+            "The curve begins",
+          ]) {
+            await page.getByText(text).waitFor();
+          }
+          await page.getByRole("button", { name: "Risk limits" }).waitFor();
+          await sound(page, "first start");
+          await page.getByRole("button", { name: "Start a strategy" }).click();
+          await page.getByRole("dialog").waitFor();
+        },
+      ),
+  ],
+  [
+    "a strategy is finished, a position closed and a buy order cancelled",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const sends = async (button, want) => {
+            const sent = JSON.stringify(await submit(page, w, button));
+            check(sent === want, sent);
+          };
+          await choose(page, "Actions of naive on XRPUSDT", "Finish");
+          await sends("Finish", '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"status":"shutdown"}}]');
+          await page.getByRole("row", { name: /^XRPUSDT naive #2 .* 43.50 0.4350 0.4133 0.4420 .*−0.29/ }).waitFor();
+          await page.getByRole("button", { name: "Close position naive 2 of XRPUSDT" }).click();
+          await sends("Close position", '["POST","/positions/close",{"symbol":"XRPUSDT","book":"naive","number":2}]');
+          await page.getByRole("tab", { name: "Open positions" }).press("ArrowRight");
+          await page.getByRole("row", { name: /naive #1 .*take-profit, 20 were not on the account \+0.18/ }).waitFor();
+          await page.keyboard.press("ArrowRight");
+          await page.getByRole("button", { name: "Cancel order 3 of XRPUSDT" }).click();
+          await sends("Cancel the order", '["POST","/orders/cancel",{"symbol":"XRPUSDT","client_order_id":"hh-3"}]');
+        },
+      ),
+  ],
+  [
+    "400 symbols on five nodes stay smooth, get their prices in one request, and fit a phone",
+    () =>
+      within(enlarge, async (page, w) => {
+        const table = strategiesOf(page);
+        await table.locator(".spark polyline[points*=',']").first().waitFor({ state: "attached" });
+        const asked = (path) => w.asked.filter((p) => p === path).length;
+        // The overview is asked for as often, every five seconds.
+        check(asked("/exchange/tickers") <= asked("/overview") + 1, `asked ${asked("/exchange/tickers")} times`);
+        check(!w.asked.some((p) => /candles|trades|symbols\//.test(p)), `asked for single symbols: ${w.asked}`);
+        check((await table.getAttribute("aria-rowcount")) === "401", "not all strategies are listed");
+        await table.getByRole("button", { name: "Profit, USDT" }).click();
+        await until("the largest profit to be the first", async () =>
+          (await table.getByRole("row").nth(1).textContent()).startsWith("S399USDT"),
+        );
+        fail(w, "n2", "n1", 1500);
+        // It is about 50 ms, and many times as long on a busy machine.
+        const longest = await longestFreeze(page, w);
+        console.log(`400 symbols: the page was busy for at most ${Math.round(longest)} ms`);
+        check(longest < 3000, `the page did not react for ${longest} ms`);
+        check((await page.locator("[data-node=n1] .chip.moved").count()) === 3, "the moved symbols are not the first");
+        await page.locator("[data-node=n1]").getByText("+157").waitFor();
+        await page.getByText(/n1 took over 80\ssymbols/).waitFor();
+        check((await heightOf(page)) <= 900, `the page is ${await heightOf(page)} pixels high`);
+        await page.setViewportSize(phone);
+        await until("the page to be under 1,700 pixels", async () => (await heightOf(page)) < 1700);
+        await page.getByRole("button", { name: "Search the strategies" }).click();
+        await page.keyboard.type("s12/u");
+        await until("one row", async () => (await table.getByRole("row").count()) === 2);
+        await sound(page, "many symbols on a phone");
+      }),
   ],
   [
     "a basket is one row, which opens to its members and to why others are not in",
     () =>
       within(addBasket, async (page) => {
-        const row = page.locator(".basket > summary");
-        const text = await row.innerText();
-        check(/trend.*2 of 2.*999\.20 of 1.000\.00.*\+13\.50.*\+1\.35\s%.*\d\d:\d\d/s.test(text), text);
-        await page.getByText(/Baskets trade 3\smore symbols/).waitFor();
-        check((await page.getByRole("link", { name: "ADAUSDT" }).count()) === 0, "a member is in the table of symbols");
-        await row.click();
-        const members = page.getByRole("table", { name: "Members of trend" });
-        await members.locator(".badge.plain", { hasText: "waits for a place" }).waitFor();
-        await members.getByRole("row", { name: /9 DOTUSDT.*leaving not among the top 2/ }).waitFor();
-        await page.getByText("why they are not in").click();
-        await page.getByLabel("Search the other symbols").fill("usdc/usdt");
-        await page.getByText("price moved less than 2 %").waitFor();
+        const table = strategiesOf(page);
+        const dialog = page.getByRole("dialog");
+        await table.getByRole("row", { name: /basket trend .*2 of 2 places taken.*\+13\.50\s?\+1\.4%/ }).waitFor();
+        check((await table.getByRole("link", { name: "ADAUSDT" }).count()) === 0, "a member has a row of its own");
+        await page.getByRole("button", { name: "Top 2" }).click();
+        await table.getByRole("row", { name: /^ADAUSDT.*Needs a place/ }).waitFor();
+        await table.getByRole("row", { name: /^SOLUSDT.*\+15\.50/ }).waitFor();
+        await page.getByRole("button", { name: "Top 2" }).click();
+        await page.getByRole("button", { name: "Search the strategies" }).click();
+        await page.keyboard.type("ada");
+        await table.getByRole("link", { name: "ADAUSDT" }).waitFor();
+        await page.getByRole("searchbox").fill("");
+        await page.getByRole("button", { name: "2 of 2" }).click();
+        await dialog.getByText(/999\.20 of 1.000\.00 USDT.*Next choice: .*\d\d:\d\d/).waitFor();
+        await dialog.getByRole("row", { name: /9 DOTUSDT.*Leaving not among the top 2/ }).waitFor();
+        await dialog.getByLabel("Search the other symbols").fill("usdc/usdt");
+        await dialog.getByText("price moved less than 2 %").waitFor();
         await page.setViewportSize(phone);
-        await sound(page, "an open basket on a phone");
-        await page.getByLabel("Search for a symbol").fill("ada");
-        await page
-          .getByRole("table", { name: "Symbols", exact: true })
-          .getByRole("link", { name: "ADAUSDT" })
-          .waitFor();
+        await sound(page, "a basket on a phone");
       }),
   ],
   [
-    "a basket is started, stopped, and changed from the view of a member",
+    "a basket is started, finished, and changed from the view of a member",
     () =>
       within(addBasket, async (page, w) => {
         const dialog = page.getByRole("dialog");
-        const submit = async (name) => {
-          await dialog.getByRole("button", { name, exact: true }).click();
-          await dialog.waitFor({ state: "detached" });
-          return w.changed.at(-1);
-        };
         await page.getByRole("button", { name: "Start a basket" }).click();
         await dialog.getByText("There is a basket trend already").waitFor();
         await dialog.getByLabel(/^Name/).fill("wide");
         await dialog.getByLabel(/^Members/).fill("50");
-        const [, path, body] = await submit("Start trading");
+        await sound(page, "a new basket");
+        const [, path, body] = await submit(page, w, "Start with play money");
         check(
           path === "/baskets/wide/start" &&
             body.top === 50 &&
@@ -134,17 +342,17 @@ export const steps = [
             body.trading.budget === "1000",
           `${path} ${JSON.stringify(body)}`,
         );
-        await page.locator(".basket > summary").click();
-        await page.getByRole("button", { name: "Stop basket trend" }).click();
-        check((await submit("Stop"))[1] === "/baskets/trend/stop", "the basket is not stopped");
-        await page.getByRole("link", { name: "ADAUSDT" }).click();
-        await page.getByRole("button", { name: "Basket settings" }).click();
+        await choose(page, "Actions of basket trend", "Finish");
+        check((await submit(page, w, "Finish"))[1] === "/baskets/trend/stop", "the basket is not stopped");
+        await page.getByRole("button", { name: "Top 2" }).click();
+        await strategiesOf(page).getByRole("link", { name: "ADAUSDT" }).click();
+        await page.getByRole("button", { name: "Settings of trend" }).click();
         check(
-          (await dialog.getByLabel(/^Budget/).inputValue()) === "1000",
+          (await dialog.getByLabel(/^Budget/).inputValue()) === "1\u202f000",
           "the budget is not that of the whole basket",
         );
         await dialog.getByLabel(/^Without/).fill("WBTC, paxg");
-        const change = JSON.stringify(await submit("Save"));
+        const change = JSON.stringify(await submit(page, w, "Save"));
         check(change === '["POST","/baskets/trend/start",{"without":["WBTC","PAXG"],"trading":{}}]', change);
       }),
   ],

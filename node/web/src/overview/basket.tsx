@@ -1,0 +1,106 @@
+// The dialog that shows the members of a basket, and why other symbols are not in it.
+
+import { useState } from "preact/hooks";
+import type { Basket, BasketCandidate, BasketMember } from "../api.gen";
+import { changeBasket, stopBasket } from "../basketsettings";
+import { compact, count, money, stamp } from "../format";
+import { now } from "../store";
+import { Button, type Column, DialogForm, Nothing, openDialog, Search, SymbolName, Table } from "../ui";
+import { baskets } from "./data";
+
+export const memberStates: Record<BasketMember["state"], string> = {
+  open: "Has a place",
+  ready: "Ready",
+  waiting: "Needs a place",
+  leaving: "Leaving",
+  failed: "Failed",
+  delisted: "Delisted",
+};
+
+export function showMembers(name: string): void {
+  openDialog(() => {
+    const b = baskets.value?.find((other) => other.name === name);
+    return (
+      <DialogForm title={`Basket ${name}`} note={b && <Buttons basket={b} />}>
+        {b ? <Members basket={b} /> : <p class="dim">The basket does not exist any more.</p>}
+      </DialogForm>
+    );
+  });
+}
+
+function Buttons({ basket: { name, status } }: { basket: Basket }) {
+  return (
+    <>
+      <Button large need="trade" onClick={() => changeBasket(name)}>
+        {status === "on" ? "Settings…" : "Start…"}
+      </Button>
+      {status === "on" && (
+        <Button large need="trade" onClick={() => stopBasket(name)}>
+          Finish…
+        </Button>
+      )}
+    </>
+  );
+}
+
+function nextChoice(b: Basket): string {
+  if (!b.next_choice_us) return "";
+  const due = b.choosing || b.next_choice_us <= now.value * 1000;
+  return due ? "The members are being chosen." : `Next choice: ${stamp(b.next_choice_us, now.value)}.`;
+}
+
+function Members({ basket: b }: { basket: Basket }) {
+  const [text, setText] = useState("");
+  const plain = (symbol: string) => symbol.trim().toUpperCase().replace(/[/_-]/, "");
+  const candidate: Column<BasketCandidate>[] = [
+    { head: "Rank", end: true, cell: (c) => c.rank ?? <Nothing /> },
+    { head: "Symbol", main: true, cell: (c) => <SymbolName symbol={c.symbol} quote={b.quote} link /> },
+    { head: "Daily volume", end: true, wide: true, cell: (c) => compact(Number(c.volume)) },
+  ];
+  const state = (m: BasketMember) => (
+    <>
+      {memberStates[m.state]} <span class="dim">{m.reason}</span>
+    </>
+  );
+  return (
+    <>
+      <p class="soft">
+        The top {b.top} in {b.quote} by volume{b.without.length > 0 && `, without ${b.without.join(", ")}`}. {b.open} of{" "}
+        {count(b.hold, "place")} are taken, and each may cost {money(b.book.budget, b.quote)} {b.quote}.{" "}
+        {money(b.used, b.quote)} of {money(b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
+      </p>
+      <div class="panel candidates">
+        <Table<BasketMember>
+          caption={`Members of ${b.name}`}
+          dense
+          rows={b.members}
+          id={(m) => m.symbol}
+          empty="No members"
+          columns={[...candidate, { head: "State", class: "prose", cell: state }]}
+        />
+      </div>
+      {b.others.length > 0 && (
+        <div class="panel candidates">
+          <div class="head">
+            <h3>Not in it</h3>
+            <span class="count">{b.others.length}</span>
+            <span class="end" />
+            <Search label="Search the other symbols" value={text} set={setText} />
+          </div>
+          <Table<BasketCandidate>
+            caption={`Symbols that are not in ${b.name}`}
+            dense
+            rows={b.others.filter((c) => plain(c.symbol).includes(plain(text)))}
+            page={10}
+            id={(c) => c.symbol}
+            empty="No symbols found"
+            columns={[
+              ...candidate,
+              { head: "Reason", class: "prose", cell: (c) => <span class="soft">{c.reason}</span> },
+            ]}
+          />
+        </div>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,38 @@
+// The profit over time, in one currency.
+
+import type { EquityPoint } from "../api.gen";
+
+export interface Point {
+  /** In seconds. */
+  time: number;
+  value: number;
+}
+
+const maxPoints = 400;
+
+/**
+ * Adds up the profits of all assets, each at its rate, from a time until now, both in seconds. The last point is total,
+ * the present profit. The points are evenly spaced, since the chart draws them so. recorded is sorted by time.
+ */
+export function curveOf(
+  recorded: EquityPoint[],
+  rates: Record<string, string>,
+  since: number,
+  now: number,
+  total: number,
+): Point[] {
+  if (recorded.length === 0) return [];
+  const from = Math.max(since, recorded[0]!.time_us / 1e6);
+  const step = 60 * Math.max(1, Math.ceil((now - from) / 60 / maxPoints));
+  const latest = new Map<string, number>();
+  const points: Point[] = [];
+  let next = 0;
+  for (let time = Math.ceil(from / step) * step; time < now; time += step) {
+    for (; next < recorded.length && recorded[next]!.time_us / 1e6 <= time; next++) {
+      const p = recorded[next]!;
+      latest.set(p.asset, (Number(p.realized) + Number(p.unrealized)) * Number(rates[p.asset] ?? 0));
+    }
+    points.push({ time, value: [...latest.values()].reduce((a, b) => a + b, 0) });
+  }
+  return [...points, { time: now, value: total }];
+}

@@ -1,0 +1,52 @@
+// What the panels of the overview show. All figures are added up from the same profits, so that they agree.
+
+import { computed } from "@preact/signals";
+import * as api from "../api";
+import type { EquityPoint } from "../api.gen";
+import { polled } from "../polled";
+import { mainAsset, profits } from "../prices";
+import { currency, overview } from "../store";
+import { assetSum } from "./total";
+
+export const baskets = polled(api.baskets);
+
+/** The positions that have not ended, also those that only wait to buy. */
+export const positions = polled(api.openPositions);
+
+/** The money in each quote asset, the main one first; null until it is known. */
+export const assets = computed(() => {
+  const [o, all, shared] = [overview.value, profits.value, baskets.value];
+  if (!o || !all || !shared) return null;
+  const main = (asset: string) => Number(asset === mainAsset.value);
+  return o.assets.map((a) => assetSum(a, all, shared)).sort((a, b) => main(b.asset) - main(a.asset));
+});
+
+/** The assets that need a rate, as one text, which changes only with them. */
+const foreign = computed(() =>
+  (overview.value?.assets ?? [])
+    .map((a) => a.asset)
+    .filter((a) => a !== currency.value)
+    .sort()
+    .join(),
+);
+
+const loadedRates = polled(async () => {
+  const none = { currency: currency.value, prices: {} };
+  return foreign.value === "" ? none : api.rates(currency.value).catch(() => none);
+}, 30_000);
+
+/** The price of each asset in the currency of the totals; null until they are loaded. */
+export const rates = computed((): Record<string, string> | null => {
+  const loaded = loadedRates.value;
+  return loaded?.currency === currency.value ? { ...loaded.prices, [loaded.currency]: "1" } : null;
+});
+
+let recorded: EquityPoint[] = [];
+
+/** The profit of each asset over time, oldest first. Only the first request loads all of it. */
+export const equity = polled(async () => {
+  const since = recorded.at(-1)?.time_us ?? 0;
+  const more = await api.equity(since);
+  recorded = [...recorded.filter((p) => p.time_us < since), ...more];
+  return recorded;
+}, 20_000);

@@ -1,0 +1,148 @@
+// Health: the worst problem with its remedy, the nodes, the protection of the positions, and the risk limits.
+
+import { computed } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import type { Overview } from "../api.gen";
+import { symbolPath } from "../route";
+import { cluster, connection, missing, moves, outdated, overview, symbols } from "../store";
+import { DialogForm, Icon, Loading, Notice, openDialog, refusal } from "../ui";
+import { testFailover } from "./drill";
+import { Meters } from "./limits";
+import { Nodes } from "./nodes";
+import { showWithoutStop } from "./positions";
+import { isUp, type Known, membersOf, problemsOf, resilienceOf, type Verdict } from "./verdict";
+
+const known = computed((): Known | null => {
+  if (!overview.value || !cluster.value) return null;
+  return {
+    overview: overview.value,
+    cluster: cluster.value,
+    symbols: symbols.value ?? [],
+    moves: [...moves.value.values()],
+    missing: missing.value,
+    current: connection.value.is !== "cut" && !outdated.value,
+  };
+});
+
+export function Health() {
+  const k = known.value;
+  const problems = k ? problemsOf(k) : [];
+  const resilience = k && resilienceOf(k);
+  const refused = refusal("admin");
+  return (
+    <section class="panel health fixed" aria-label="Health">
+      <div class="head wide">
+        <h2>Health</h2>
+        {k?.cluster.nodes.every((n) => n.role === "none" || isUp(n, k.missing)) && resilience?.tone === "good" ? (
+          <button
+            type="button"
+            class="link end"
+            disabled={refused !== undefined}
+            title={refused}
+            onClick={testFailover}
+          >
+            Test a failover
+          </button>
+        ) : (
+          <a class="link end" href="#/cluster">
+            Cluster
+          </a>
+        )}
+      </div>
+      {k && resilience ? (
+        <>
+          <div class="body">
+            <div role="status">
+              <Told verdict={problems[0] ?? resilience}>
+                {problems.length > 1 && (
+                  <button type="button" class="link" onClick={() => openDialog(Problems)}>
+                    {problems.length - 1} more
+                  </button>
+                )}
+                {problems.length === 0 && resilience.tone === "plain" && (
+                  <button type="button" class="link" onClick={() => openDialog(AddNodes)}>
+                    {membersOf(k.cluster).length === 1 ? "Add two nodes" : "Add a node"}
+                  </button>
+                )}
+              </Told>
+            </div>
+            {membersOf(k.cluster).length > 1 && <Nodes known={k} />}
+          </div>
+          <StopLosses counts={k.overview.protection} />
+          <Meters limits={k.overview.account.limits} />
+        </>
+      ) : (
+        <Loading />
+      )}
+    </section>
+  );
+}
+
+/** A verdict, with commands formatted as code and a link to its symbol. children follow it. */
+function Told({ verdict: v, children }: { verdict: Verdict; children?: ComponentChildren }) {
+  const parts = v.text
+    .split(/'(hedgehog [^']+)'/)
+    .map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part));
+  return (
+    <Notice title={v.title} tone={v.tone}>
+      {parts}{" "}
+      {v.symbol && (
+        <a class="link" href={symbolPath(v.symbol)} aria-label={`Show ${v.symbol}`}>
+          Show
+        </a>
+      )}{" "}
+      {children}
+    </Notice>
+  );
+}
+
+function Problems() {
+  const problems = known.value ? problemsOf(known.value) : [];
+  return (
+    <DialogForm title="Problems">
+      {problems.map((p) => (
+        <Told key={p.title + p.text} verdict={p} />
+      ))}
+      {problems.length === 0 && <p class="dim">None is left.</p>}
+    </DialogForm>
+  );
+}
+
+function AddNodes() {
+  return (
+    <DialogForm title="Add nodes">
+      <p>With three nodes on three machines, trading continues when one of them fails.</p>
+      <p>
+        Run <code>hedgehog cluster invite</code> on the machine of this node. It prints a command with a token. Install
+        Hedgehog on each new machine, and run that command there.
+      </p>
+      <p class="soft">The page "Three servers" of the manual has all steps.</p>
+    </DialogForm>
+  );
+}
+
+function StopLosses({ counts }: { counts: Overview["protection"] }) {
+  const all = Object.values(counts).reduce((a, b) => a + b, 0);
+  const [none, unprotected] = [counts.none ?? 0, counts.unprotected ?? 0];
+  if (all === 0) return null;
+  const details = `${counts.exchange ?? 0} at the exchange, ${counts.node ?? 0} watched by a node, ${counts.closing ?? 0} being sold`;
+  return (
+    <div class="strip" data-protection>
+      <span class="sign" title={details}>
+        <Icon name="shield" />
+        {all - none} of {all} {all === 1 ? "position has" : "positions have"} a stop-loss
+      </span>
+      {unprotected + none > 0 && (
+        <button
+          type="button"
+          class={`sign end ${unprotected > 0 ? "danger" : "warn"}`}
+          title="Show these positions"
+          onClick={showWithoutStop}
+        >
+          <Icon name={unprotected > 0 ? "warn" : "none"} />
+          {unprotected > 0 ? `${unprotected} unprotected` : `${none} ${none === 1 ? "has" : "have"} none`}
+        </button>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,126 @@
+// The risk limits: how much of them is used, and the dialog that changes them.
+
+import { Fragment } from "preact";
+import { useState } from "preact/hooks";
+import * as api from "../api";
+import { type AssetLimits, assetLimitFields, type Limits, limitFields } from "../api.gen";
+import { sign } from "../decimal";
+import { type Field, faultOf, numberOf } from "../draft";
+import { rough } from "../format";
+import { mainAsset } from "../prices";
+import { FieldInput } from "../start/fields";
+import { currency, overview, refresh } from "../store";
+import { DialogForm, Meter, openDialog, refusal } from "../ui";
+import { assets } from "./data";
+import { usesOf } from "./meters";
+
+/** The meters of the main limits. A click on them opens the dialog. */
+export function Meters({ limits }: { limits: Limits }) {
+  const uses = usesOf(assets.value ?? [], limits);
+  const refused = refusal("admin");
+  return (
+    <button
+      type="button"
+      class="strip limits wide"
+      disabled={refused !== undefined}
+      title={refused ?? "Change the risk limits"}
+      onClick={changeLimits}
+    >
+      <span class={uses.length > 0 ? "unseen" : "link"}>Risk limits</span>
+      {uses.map((u) => {
+        const limited = sign(u.limit) > 0;
+        const part = (amount: string) => (limited ? Number(amount) / Number(u.limit) : 0);
+        return (
+          <Fragment key={u.name}>
+            <span class="dim">{u.name}</span>
+            <Meter used={part(u.amount)} pending={part(u.buying)} near={u.loss && part(u.amount) >= 0.8} />
+            <span class="num">
+              {rough(u.amount, u.asset)}
+              <span class="dim">
+                {limited && ` of ${rough(u.limit, u.asset)}`}
+                {u.asset !== currency.value && ` ${u.asset}`}
+                {!limited && " · no limit"}
+              </span>
+            </span>
+          </Fragment>
+        );
+      })}
+    </button>
+  );
+}
+
+/** Opens the form to change the risk limits. */
+export function changeLimits(): void {
+  const o = overview.value;
+  if (o) openDialog(() => <LimitsForm limits={o.account.limits} traded={o.assets.map((a) => a.asset)} />);
+}
+
+type Texts = Record<string, string>;
+
+function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
+  const [names] = useState(() => [...new Set([mainAsset.value, ...traded, ...Object.keys(limits.assets ?? {})])]);
+  const [common, setCommon] = useState(() => texts(limitFields, limits));
+  const [amounts, setAmounts] = useState(() =>
+    Object.fromEntries(names.map((a) => [a, texts(assetLimitFields, limits.assets?.[a])])),
+  );
+  const valid = (fields: Field[], typed: Texts) => fields.every((f) => faultOf(f, typed[f.name]!) === "");
+  const save = async () => {
+    await api.setLimits({
+      ...limits,
+      ...valuesOf(limitFields, common),
+      assets: Object.fromEntries(names.map((a) => [a, valuesOf(assetLimitFields, amounts[a]!) as AssetLimits])),
+    });
+    void refresh();
+    return "The risk limits are saved";
+  };
+  return (
+    <DialogForm
+      title="Risk limits"
+      action="Save"
+      ready={valid(limitFields, common) && names.every((a) => valid(assetLimitFields, amounts[a]!))}
+      run={save}
+    >
+      <p class="soft">They apply to all strategies together, and only to orders that buy. 0 disables a limit.</p>
+      {names.map((a) => (
+        <Group
+          key={a}
+          title={`In ${a}`}
+          fields={assetLimitFields}
+          typed={amounts[a]!}
+          set={(typed) => setAmounts({ ...amounts, [a]: typed })}
+        />
+      ))}
+      <Group title="All assets" fields={limitFields} typed={common} set={setCommon} />
+    </DialogForm>
+  );
+}
+
+function Group({
+  title,
+  fields,
+  typed,
+  set,
+}: {
+  title: string;
+  fields: Field[];
+  typed: Texts;
+  set: (typed: Texts) => void;
+}) {
+  return (
+    <fieldset class="two-columns">
+      <legend>{title}</legend>
+      {fields.map((f) => (
+        <FieldInput key={f.name} field={f} text={typed[f.name]!} set={(text) => set({ ...typed, [f.name]: text })} />
+      ))}
+    </fieldset>
+  );
+}
+
+const texts = (fields: Field[], values: object = {}): Texts =>
+  Object.fromEntries(fields.map((f) => [f.name, String((values as Record<string, unknown>)[f.name] ?? f.default)]));
+
+/** Returns the texts of fields in the form of the API, in which counts are numbers. */
+const valuesOf = (fields: Field[], typed: Texts): object =>
+  Object.fromEntries(
+    fields.map((f) => [f.name, f.unit === "count" ? Number(numberOf(typed[f.name]!)) : typed[f.name]]),
+  );

@@ -1,0 +1,147 @@
+// The positions of all symbols: open ones, closed ones, and the orders that wait to buy.
+
+import { signal } from "@preact/signals";
+import * as api from "../api";
+import type { Position, PositionOrder } from "../api.gen";
+import { multiply, sign, subtract } from "../decimal";
+import { age, change, price, quantity } from "../format";
+import { holds, investedIn } from "../orders";
+import { polled } from "../polled";
+import { ClosedPositions, Cost, nameColumns, OpenPositions, quoteOf } from "../positions";
+import { decimalsOf, priceOf, profits } from "../prices";
+import { now } from "../store";
+import { cancelOrder } from "../symbol/manual";
+import { Button, Loading, Nothing, Table, Tabs } from "../ui";
+import { positions, rates } from "./data";
+
+/** The tab that is shown. "exposed" is that of the open positions, with only those that no stop-loss protects. */
+const shown = signal<"open" | "exposed" | "closed" | "buying">("open");
+
+export function showWithoutStop(): void {
+  shown.value = "exposed";
+  document.querySelector<HTMLElement>("#positions [role=tab]")?.focus();
+}
+
+const shownClosed = 200;
+
+const closed = polled(() => api.closedPositions(shownClosed));
+
+interface Buy {
+  position: Position;
+  order: PositionOrder;
+}
+
+const waits = (o: PositionOrder) => o.side === "BUY" && ["pending", "unknown", "open"].includes(o.state);
+
+export function Positions() {
+  const all = positions.value;
+  const size = (p: Position) => investedIn(p) * Number(rates.value?.[quoteOf(p)] ?? 0);
+  const open = all?.filter(holds).sort((a, b) => size(b) - size(a));
+  const buys = all?.flatMap((position) => position.orders.filter(waits).map((order) => ({ position, order })));
+  const ended = profits.value?.reduce((n, p) => n + p.cycles, 0);
+  const tab = shown.value === "exposed" ? "open" : shown.value;
+  const exposed = (p: Position) => p.protection?.state === "none" || p.protection?.state === "unprotected";
+  return (
+    <section class="panel grow positions" id="positions" aria-label="Positions">
+      <div class="head ruled">
+        <Tabs
+          label="Positions"
+          chosen={tab}
+          choose={(id) => {
+            shown.value = id;
+          }}
+          tabs={[
+            { id: "open", name: "Open positions", count: open?.length },
+            { id: "closed", name: "Closed", count: ended },
+            { id: "buying", name: "Buy orders", count: buys?.length },
+          ]}
+        />
+        {tab === "closed" && (ended ?? 0) > shownClosed && <span class="count end wide">the latest {shownClosed}</span>}
+      </div>
+      {shown.value === "exposed" && (
+        <p class="strip filter">
+          Only those that no stop-loss protects.
+          <button
+            type="button"
+            class="link"
+            onClick={() => {
+              shown.value = "open";
+            }}
+          >
+            Show all
+          </button>
+        </p>
+      )}
+      {!open || !buys ? (
+        <Loading />
+      ) : tab === "open" ? (
+        <OpenPositions positions={shown.value === "exposed" ? open.filter(exposed) : open} />
+      ) : tab === "buying" ? (
+        <BuyOrders buys={buys} />
+      ) : closed.value ? (
+        <ClosedPositions positions={closed.value} />
+      ) : (
+        <Loading />
+      )}
+    </section>
+  );
+}
+
+function BuyOrders({ buys }: { buys: Buy[] }) {
+  const waiting = ({ order: o, position: p }: Buy) => age(now.value / 1000 - (o.time || p.start_time) / 1e6);
+  const left = (o: PositionOrder) => subtract(o.original_quantity, o.executed_quantity);
+  const distance = ({ order: o, position: p }: Buy) => {
+    const last = priceOf(p.symbol);
+    return last && sign(o.price) > 0 ? Number(o.price) / Number(last) - 1 : undefined;
+  };
+  const cancel = ({ order: o, position: p }: Buy) =>
+    o.state === "open" && (
+      <Button
+        small
+        kind="quiet"
+        need="trade"
+        label={`Cancel order ${o.order_id} of ${p.symbol}`}
+        onClick={() => cancelOrder(o)}
+      >
+        Cancel
+      </Button>
+    );
+  return (
+    <Table<Buy>
+      caption="Buy orders"
+      dense
+      rows={buys}
+      id={(b) => b.order.client_order_id}
+      empty="No order waits to buy"
+      columns={[
+        ...nameColumns((b: Buy) => b.position, waiting),
+        { head: "Age", end: true, wide: true, cell: (b) => <span class="soft">{waiting(b)}</span> },
+        {
+          head: "Quantity",
+          end: true,
+          wide: true,
+          cell: ({ order: o }) => (o.spend ? <Nothing /> : quantity(left(o))),
+        },
+        {
+          head: "Cost",
+          end: true,
+          wide: true,
+          cell: ({ order: o, position }) => <Cost of={position} amount={o.spend ?? multiply(left(o), o.price)} />,
+        },
+        {
+          head: "Price",
+          end: true,
+          cell: ({ order: o, position: p }) => (sign(o.price) > 0 ? price(o.price, decimalsOf(p.symbol)) : "market"),
+        },
+        {
+          head: "Distance",
+          end: true,
+          class: "edge",
+          cell: (b) => <span class="num soft">{change(distance(b) ?? Number.NaN)}</span>,
+          sort: (b) => distance(b) ?? 0,
+        },
+        { head: "", wide: true, cell: cancel },
+      ]}
+    />
+  );
+}

@@ -1,0 +1,131 @@
+// The profit as one sum in one currency, and the same sum over time.
+
+import type { IChartApi, ISeriesApi, UTCTimestamp } from "lightweight-charts";
+import { useEffect, useState } from "preact/hooks";
+import * as api from "../api";
+import { onPhone, useChart } from "../chart";
+import { sign } from "../decimal";
+import { date, money, rough } from "../format";
+import { polled } from "../polled";
+import { addProfit, profitFormat } from "../profitchart";
+import { currency, now } from "../store";
+import { Change, Choice, Gain, Loading, Money, Nothing } from "../ui";
+import { showBalances } from "./balances";
+import { curveOf, type Point } from "./curve";
+import { assets, equity, rates } from "./data";
+import { caveats, type Total, totalOf } from "./total";
+
+const ranges = [1, 7, 30, 365] as const; // days
+
+/** Tells what is free before anything is traded. */
+const balances = polled(api.balances, 30_000);
+
+export function ProfitPanel() {
+  const [days, setDays] = useState<(typeof ranges)[number]>(30);
+  const [all, prices, recorded, asset] = [assets.value, rates.value, equity.value, currency.value];
+  const total = all && prices && totalOf(all, prices);
+  const seconds = Math.floor(now.value / 1000);
+  const points = total && recorded && curveOf(recorded, prices, seconds - days * 86_400, seconds, Number(total.profit));
+  const lacking = total ? caveats(all, total, asset, (amount) => money(amount, asset)) : [];
+  return (
+    <section class="panel profit" aria-label="Profit">
+      <div class="summary">
+        <div class="head">
+          <h2>Profit</h2>
+          {recorded?.[0] && <span class="count">since {date(recorded[0].time_us)}</span>}
+        </div>
+        {total ? <Summary total={total} asset={asset} traded={all.length > 0} /> : <Loading />}
+      </div>
+      <div class="stack">
+        <div class="head wide">
+          <span class="count">Realized and unrealized, in {asset}</span>
+          <Choice
+            legend="Time range"
+            class="end"
+            options={ranges}
+            name={(d) => (d === 365 ? "1y" : `${d}d`)}
+            chosen={days}
+            choose={setDays}
+          />
+        </div>
+        {!points ? (
+          <Loading />
+        ) : points.length < 2 ? (
+          <p class="empty dim">The curve begins a minute after the first order.</p>
+        ) : (
+          <Curve points={points} label={`Profit over time in ${asset}`} />
+        )}
+        {lacking.length > 0 && <p class="strip">{lacking.join(" ")}</p>}
+      </div>
+    </section>
+  );
+}
+
+function Summary({ total: t, asset, traded }: { total: Total; asset: string; traded: boolean }) {
+  const known = (amount: string | undefined) =>
+    amount === undefined ? <Nothing /> : <Money amount={amount} asset={asset} />;
+  return (
+    <>
+      <p class="total" data-profit>
+        <Gain amount={t.profit} asset={asset} /> <small class="dim">{asset}</small>
+      </p>
+      {sign(t.budget) > 0 && (
+        <p class="dim">
+          <small>
+            <Change fraction={Number(t.profit) / Number(t.budget)} /> of {rough(t.budget, asset)} budget
+          </small>
+        </p>
+      )}
+      <dl class="pairs">
+        <dt title="Since midnight UTC">Today</dt>
+        <dd>
+          <Gain amount={t.day} asset={asset} />
+        </dd>
+        <dt>Realized</dt>
+        <dd>
+          <Gain amount={t.realized} asset={asset} />
+        </dd>
+        <dt>Unrealized</dt>
+        <dd>
+          <Gain amount={t.unrealized} asset={asset} />
+        </dd>
+        <dt class="wide">Fees paid</dt>
+        <dd class="wide">{known(t.feesPaid)}</dd>
+        <dt class="wide">
+          <button type="button" class="opens" title="Show the balances" onClick={showBalances}>
+            Free to invest
+          </button>
+        </dt>
+        <dd class="wide">{known(traded ? t.free : balances.value?.find((b) => b.asset === asset)?.free)}</dd>
+      </dl>
+    </>
+  );
+}
+
+function Curve({ points, label }: { points: Point[]; label: string }) {
+  const [drawn, setDrawn] = useState<{ chart: IChartApi; series: ISeriesApi<"Baseline"> }>();
+  const bare = onPhone();
+  const element = useChart((chart) => {
+    chart.applyOptions({
+      handleScroll: false,
+      handleScale: false,
+      rightPriceScale: { visible: !bare },
+      timeScale: { visible: !bare },
+      grid: { horzLines: { visible: !bare } },
+    });
+    const series = addProfit(chart);
+    setDrawn({ chart, series });
+    return () => setDrawn(undefined);
+  }, bare);
+  useEffect(() => {
+    if (!drawn) return;
+    drawn.series.applyOptions({ priceFormat: profitFormat(points.map((p) => p.value)) });
+    drawn.series.setData(points.map(({ time, value }) => ({ time: time as UTCTimestamp, value })));
+    drawn.chart.timeScale().fitContent();
+  }, [drawn, points]);
+  return (
+    <div class="chart" role="img" aria-label={label} data-last={points.at(-1)?.value}>
+      <div data-chart ref={element} />
+    </div>
+  );
+}

@@ -1,0 +1,88 @@
+// The rows of the table of strategies. Together they have the whole profit.
+
+import type { Basket, Book, Position, Profit, Protection, SymbolStatus } from "../api.gen";
+import { sign } from "../decimal";
+import { belongsTo, type Sum, sumOf } from "../profit";
+
+interface Common {
+  key: string;
+  /** The name of the strategy or the basket. */
+  name: string;
+  quote: string;
+  sum: Sum;
+  /** The worst of its positions; undefined without positions. */
+  protection: Protection | undefined;
+}
+
+/** A strategy on a symbol. */
+export interface StrategyRow extends Common {
+  symbol: string;
+  /** Undefined if only its profit is known: the symbol is not active, or the strategy was removed. */
+  book: Book | undefined;
+}
+
+export interface BasketRow extends Common {
+  basket: Basket;
+  members: StrategyRow[];
+}
+
+export type Row = StrategyRow | BasketRow;
+
+const worstFirst: Protection["state"][] = ["unprotected", "none", "node", "closing", "exchange"];
+
+function worst(all: (Protection | undefined)[]): Protection | undefined {
+  return all
+    .filter((p) => p !== undefined)
+    .sort((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state))[0];
+}
+
+const keyOf = (of: { symbol: string; book: string }) => `${of.symbol} ${of.book}`;
+
+/** Returns the baskets, and then the other strategies: those that are not stopped first, the largest budget first. */
+export function rowsOf(active: SymbolStatus[], profits: Profit[], baskets: Basket[], open: Position[]): Row[] {
+  const protections = new Map<string, Protection | undefined>();
+  for (const p of open.filter((p) => sign(p.held) > 0)) {
+    protections.set(keyOf(p), worst([protections.get(keyOf(p)), p.protection]));
+  }
+  const profitOf = new Map(profits.map((p) => [keyOf(p), p]));
+  const rows = new Map<string, StrategyRow>();
+  const addRow = (symbol: string, name: string, book?: Book) => {
+    const key = keyOf({ symbol, book: name });
+    const p = profitOf.get(key);
+    const sum = sumOf(p ? [p] : []);
+    rows.set(key, { key, symbol, name, book, quote: p?.quote_asset ?? "", sum, protection: protections.get(key) });
+  };
+  for (const s of active) for (const b of s.books) addRow(s.symbol, b.book, b);
+  for (const p of profits) {
+    if (!rows.has(keyOf(p)) && (p.cycles > 0 || p.open_positions > 0)) addRow(p.symbol, p.book);
+  }
+
+  const basketRows = baskets.map((basket): BasketRow => {
+    const own = profits.filter((p) => belongsTo(basket, p));
+    // The present members by rank, and then the former ones.
+    const keys = new Set([...basket.members, ...own].map(({ symbol }) => keyOf({ symbol, book: basket.name })));
+    for (const { symbol } of basket.members)
+      if (!rows.has(keyOf({ symbol, book: basket.name }))) addRow(symbol, basket.name);
+    const members = [...keys].flatMap((key) => rows.get(key) ?? []);
+    for (const key of keys) rows.delete(key);
+    const sum = { ...sumOf(own), budget: basket.budget };
+    const protection = worst(members.map((m) => m.protection));
+    return { key: basket.name, name: basket.name, quote: basket.quote, basket, members, sum, protection };
+  });
+
+  const stopped = (r: StrategyRow) => Number((r.book?.status ?? "off") === "off");
+  const budget = (r: StrategyRow) => Number(r.book?.budget ?? 0);
+  const others = [...rows.values()].sort(
+    (a, b) => stopped(a) - stopped(b) || budget(b) - budget(a) || (a.key < b.key ? -1 : 1),
+  );
+  return [...basketRows, ...others];
+}
+
+/** Returns the strategies whose symbol or name has a text, also those in baskets. BTC/USDT finds BTCUSDT. */
+export function search(rows: Row[], text: string): StrategyRow[] {
+  const plain = (s: string) => s.toLowerCase().replace(/[/_-]/g, "");
+  const words = plain(text).split(/\s+/);
+  return rows
+    .flatMap((r) => ("basket" in r ? r.members : r))
+    .filter((r) => words.every((w) => plain(r.key).includes(w)));
+}

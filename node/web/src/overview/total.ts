@@ -1,0 +1,73 @@
+// The money in all quote assets as one sum.
+
+import type { AssetOverview, Basket, Profit } from "../api.gen";
+import { add, multiply, sign, subtract, sum } from "../decimal";
+import { type Sum, sumOf } from "../profit";
+
+/** The money in a quote asset. */
+export interface AssetSum extends Sum {
+  asset: string;
+  /** The change of the profit since midnight UTC. */
+  day: string;
+  /** How far the profit is below its highest. */
+  drawdown: string;
+  free: string | undefined;
+  /** The commissions that the profit includes; undefined while the node adds them up. */
+  feesPaid: string | undefined;
+}
+
+/** Adds up the strategies with an asset as their quote asset, so that the sum has their prices. */
+export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[]): AssetSum {
+  const own = profits.filter((p) => p.quote_asset === a.asset);
+  const s = sumOf(own, baskets);
+  const since = subtract(s.profit, add(a.realized, a.unrealized)); // the node's sum has older prices
+  const drawdown = subtract(a.drawdown, since);
+  return {
+    ...s,
+    asset: a.asset,
+    day: add(a.day, since),
+    drawdown: sign(drawdown) > 0 ? drawdown : "0",
+    free: a.free,
+    feesPaid: own.every((p) => p.fees_paid !== undefined) ? sum(own.map((p) => p.fees_paid!)) : undefined,
+  };
+}
+
+/** The money in all assets, in one currency. */
+export interface Total
+  extends Pick<AssetSum, "profit" | "realized" | "unrealized" | "day" | "budget" | "feesValue" | "free" | "feesPaid"> {
+  /** The assets without a rate, which are left out. */
+  without: string[];
+}
+
+/** Converts and adds up the money in assets. rates has the price of each asset in the currency of the total. */
+export function totalOf(assets: AssetSum[], rates: Record<string, string>): Total {
+  const rated = assets.filter((a) => rates[a.asset]);
+  const all = (amount: (a: AssetSum) => string) => sum(rated.map((a) => multiply(amount(a), rates[a.asset]!)));
+  const known = (amount: (a: AssetSum) => string | undefined) =>
+    rated.every((a) => amount(a) !== undefined) ? all((a) => amount(a)!) : undefined;
+  return {
+    profit: all((a) => a.profit),
+    realized: all((a) => a.realized),
+    unrealized: all((a) => a.unrealized),
+    day: all((a) => a.day),
+    budget: all((a) => a.budget),
+    feesValue: all((a) => a.feesValue),
+    free: known((a) => a.free),
+    feesPaid: known((a) => a.feesPaid && add(a.feesPaid, a.feesValue)),
+    without: assets.filter((a) => !rates[a.asset]).map((a) => a.asset),
+  };
+}
+
+/** Returns what the total lacks, in short sentences. format formats an amount of its currency. */
+export function caveats(assets: AssetSum[], t: Total, currency: string, format: (amount: string) => string): string[] {
+  const unpriced = assets.flatMap((a) => a.unpriced);
+  const fees = [
+    ...(sign(t.feesValue) > 0 ? [`${format(t.feesValue)} ${currency}`] : []),
+    ...assets.flatMap((a) => a.unpricedFees),
+  ];
+  return [
+    t.without.length > 0 && `Without ${t.without.join(", ")}: the exchange has given no price in ${currency}.`,
+    unpriced.length > 0 && `No price of ${unpriced.join(", ")}: its positions count at their cost.`,
+    fees.length > 0 && `Before fees of ${fees.join(" and ")} that were paid in other assets.`,
+  ].filter((text) => text !== false);
+}
