@@ -6,13 +6,16 @@
 
 import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
-const url = JSON.parse(process.argv[2]).nodes.n1 + "/";
+const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
 const patience = 120_000;
 
 const browser = await launch();
 // The node refuses the backtest of a script with an error, and a comparison before the first trade. On a busy machine it
 // can lack capacity for a moment.
-const { page, problems } = await open(browser, { url, expected: [/status of 4\d\d.*\/previews$/, /status of 503.*\/(previews|check)$/] });
+const { page, problems } = await open(browser, {
+  url,
+  expected: [/status of 4\d\d.*\/previews$/, /status of 503.*\/(previews|check)$/],
+});
 page.setDefaultTimeout(patience);
 
 const markup = "<img src=x id=injected>";
@@ -35,9 +38,9 @@ def decide(m):
 const dialog = page.getByRole("dialog");
 const editor = page.getByRole("textbox", { name: "Script" });
 const button = (name, within = page) => within.getByRole("button", { name, exact: true });
-const tab = (name) => page.getByRole("group", { name: "Show" }).getByText(name).click();
-const answer = (path) => page.evaluate(async (p) => (await fetch("/api/v1" + p)).json(), path);
-const result = page.locator(".outcome[aria-busy=false]:not(.stale)");
+const tab = (name) => page.getByRole("tab", { name }).click();
+const answer = (path) => page.evaluate(async (p) => (await fetch(`/api/v1${p}`)).json(), path);
+const result = page.locator(".outcome[aria-busy=false]:not(.dimmed)");
 
 async function clean(what) {
   check((await page.locator("#injected").count()) === 0, `${what}: the script's text has become markup`);
@@ -45,109 +48,172 @@ async function clean(what) {
 }
 
 async function keep(name) {
-  await button("Keep backtest").click();
+  await button("Keep").click();
   await dialog.getByLabel("Name").fill(name);
   await button("Keep", dialog).click();
   await page.getByRole("checkbox", { name: `Compare ${name}`, disabled: false }).waitFor();
 }
 
 await run([
-  ["the editor is loaded only when it is opened", async () => {
-    const loaded = () => page.evaluate(() => performance.getEntriesByType("resource").map((r) => r.name).join());
-    await page.goto(url);
-    await page.locator("[data-connection=live]").waitFor();
-    check(!/workbench|editor/.test(await loaded()), `the first view has loaded ${await loaded()}`);
-    await page.getByRole("link", { name: "Strategies" }).click();
-    await page.getByRole("link", { name: "breakout" }).waitFor();
-    await button("New strategy").click();
-    await dialog.getByLabel("Name").fill("always");
-    await dialog.getByText("An empty editor").click();
-    await button("Create", dialog).click();
-    await editor.waitFor();
-    check(/editor/.test(await loaded()), "the editor has no file of its own");
-  }],
-  ["an error is shown at its line, and completion corrects it", async () => {
-    await editor.click();
-    await page.keyboard.insertText(script);
-    await page.locator(".cm-lintRange-error").waitFor();
-    check(await button("Start on paper").isDisabled(), "a script with an error can be started");
-    await page.getByRole("list", { name: "Findings" }).getByRole("button", { name: "Line 9" }).click();
-    await page.keyboard.press("End");
-    await page.keyboard.press("Shift+Home");
-    await page.keyboard.type("f = ta.em");
-    const option = page.getByRole("option", { name: "ema", exact: true });
-    await option.click();
-    await page.keyboard.insertText("(m.close, fast)");
-    await page.locator(".editor-help").getByText("ta.ema(").waitFor();
-    await page.getByText("no findings").waitFor();
-  }],
-  ["history is downloaded, and the result appears", async () => {
-    await page.getByRole("combobox", { name: "Symbol" }).fill("xrp-usdt");
-    await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
-    await page.getByLabel("From", { exact: true }).fill(new Date(Date.now() - 86_400_000).toJSON().slice(0, 10));
-    await page.getByText("This node has no candles of XRPUSDT yet").waitFor();
-    await button("Download").click();
-    await result.getByRole("heading", { name: "XRPUSDT, 1m candles" }).waitFor();
-  }],
-  ["a trade shows the values that led to it", async () => {
-    await result.getByRole("button", { name: "Show trade" }).nth(1).click();
-    const details = page.getByRole("group", { name: "The chosen trade" });
-    for (const text of ["ema 5", "sma 12", markup]) await details.getByText(text).first().waitFor();
-    await clean("a result");
-    await keep("first");
-  }],
-  ["a slider changes the result, and the draft survives a reload", async () => {
-    await page.getByRole("slider", { name: "fast" }).press("ArrowRight");
-    await page.getByText("Use the defaults").waitFor();
-    await page.reload();
-    await editor.getByText("Always in").waitFor();
-    await result.locator(".legend").getByText("ema 6").waitFor();
-    await keep("second");
-  }],
-  ["two kept backtests are compared on one chart", async () => {
-    for (const name of ["first", "second"]) await page.getByRole("checkbox", { name: `Compare ${name}` }).check();
-    await button("Compare").click();
-    await page.getByRole("img", { name: "Profit of each backtest" }).waitFor();
-    await page.getByRole("cell", { name: "fast 5" }).waitFor();
-    await page.getByRole("link", { name: "second" }).click();
-    await page.setViewportSize(phone);
-    await page.getByText("def decide(m):").waitFor();
-    await clean("a kept backtest on a phone");
-    await page.setViewportSize(desktop);
-    await button("Continue from here").click();
-  }],
-  ["a search finds settings, which the sliders take", async () => {
-    await tab("Search");
-    for (const name of ["fast steps", "slow steps"]) await page.getByLabel(name).fill("2");
-    await button("Search").click();
-    const best = page.getByRole("grid", { name: "Out of sample" }).getByRole("button", { name: "with fast 9, slow 10" });
-    await best.waitFor();
-    await clean("a search");
-    await best.click();
-    await result.locator(".legend").getByText("ema 9").waitFor();
-  }],
-  ["the script is stored and started on paper, and trades", async () => {
-    await button("Start on paper").click();
-    await dialog.getByText("generated prices and play money").waitFor();
-    await dialog.getByLabel(/^Budget/).fill("100");
-    await dialog.getByText("Exits:").click();
-    await dialog.getByLabel(/^Stop loss/).fill("20%");
-    await button("Start on paper", dialog).click();
-    await page.getByRole("table", { name: "Live trades" }).getByRole("row").nth(1).waitFor();
-    await page.getByRole("heading", { name: "Trades of the backtest" }).waitFor();
-    const [book] = (await answer("/symbols/XRPUSDT")).books;
-    const got = [book.strategy, book.status, book.budget, book.stop_loss, book.params.fast].join();
-    check(got === "always@1,on,100,0.2,9", got);
-    await page.setViewportSize(phone);
-    await clean("live trades on a phone");
-  }],
-  ["the list says where the strategy trades", async () => {
-    await page.getByRole("link", { name: "Strategies" }).click();
-    const own = page.getByRole("table", { name: "Your own strategies" });
-    await own.getByRole("link", { name: "XRPUSDT version 1" }).waitFor();
-    await until("the draft to be gone", async () => (await own.getByText("draft").count()) === 0, patience);
-    await clean("the list");
-  }],
+  [
+    "the editor is loaded only when it is opened",
+    async () => {
+      const loaded = () =>
+        page.evaluate(() =>
+          performance
+            .getEntriesByType("resource")
+            .map((r) => r.name)
+            .join(),
+        );
+      await page.goto(url);
+      await page.locator("[data-connection=live]").waitFor();
+      check(!/workbench|editor/.test(await loaded()), `the first view has loaded ${await loaded()}`);
+      await page.getByRole("link", { name: "Workbench" }).click();
+      await page.getByRole("button", { name: "Strategy:" }).click();
+      await page.getByRole("link", { name: "breakout" }).waitFor();
+      await button("New strategy…").click();
+      await dialog.getByLabel("Name").fill("Always In");
+      await dialog.getByText("Its name will be always-in.").waitFor();
+      await dialog.getByText("An empty editor").click();
+      await button("Create", dialog).click();
+      await button("Strategy: always-in").waitFor();
+      await editor.waitFor();
+      check(/editor/.test(await loaded()), "the editor has no file of its own");
+    },
+  ],
+  [
+    "an error is shown at its line, and completion corrects it",
+    async () => {
+      await editor.click();
+      await page.keyboard.insertText(script);
+      await page.locator(".cm-lintRange-error").waitFor();
+      check(await button("Start…").isDisabled(), "a script with an error can be started");
+      await page.getByRole("list", { name: "Findings" }).getByRole("button", { name: "Line 9" }).click();
+      await page.keyboard.press("End");
+      await page.keyboard.press("Shift+Home");
+      await page.keyboard.type("f = ta.em");
+      const option = page.getByRole("option", { name: "ema", exact: true });
+      await option.click();
+      await page.keyboard.insertText("(m.close, fast)");
+      await page.locator(".editor-help").getByText("ta.ema(").waitFor();
+      await page.getByText("No errors").waitFor();
+      await button("Reference").click();
+      await page.getByLabel("Search the reference").fill("bbands");
+      await page.getByRole("term").getByText("ta.bbands(").waitFor();
+      await page.keyboard.press("Escape");
+    },
+  ],
+  [
+    "history is downloaded, and the result appears",
+    async () => {
+      await page.getByRole("button", { name: "Symbol:" }).click();
+      await page.getByRole("textbox", { name: "Symbol" }).fill("xrp-usdt");
+      await page.keyboard.press("Enter");
+      await page.getByText("This node has no candles of XRPUSDT yet").waitFor();
+      // The days are so long ago that the tab Live lacks its candles.
+      await page.getByRole("button", { name: "Period:" }).click();
+      for (const name of ["First day", "Last day"])
+        await page.getByLabel(name).fill(new Date(Date.now() - 3 * 86_400_000).toJSON().slice(0, 10));
+      await button("Use these days").click();
+      await button("Download 1m candles").click();
+      await result.getByText("XRPUSDT · 1m").waitFor();
+      await result.getByText("Generated prices: this tests the script, not the idea.").waitFor();
+    },
+  ],
+  [
+    "a position shows the values that led to it",
+    async () => {
+      await page.getByRole("button", { name: "Show position" }).nth(1).press("Enter");
+      const details = page.getByRole("region", { name: "The chosen position" });
+      for (const text of ["EMA 5", "SMA 12", markup]) await details.getByText(text).first().waitFor();
+      await clean("a result");
+      for (const name of ["Months", "Exits", "Output"]) await tab(name);
+      await page.getByRole("group", { name: "Printed by the script" }).getByText(markup).waitFor();
+    },
+  ],
+  [
+    "the old result stays, dimmed, while the script has an error",
+    async () => {
+      await editor.press("Control+End");
+      await page.keyboard.insertText("?");
+      await page.getByText("This result is old.").waitFor();
+      await page.locator(".outcome.dimmed").getByText("Profit after fees").waitFor();
+      await clean("an old result");
+      await page.keyboard.press("Backspace");
+      await result.waitFor();
+      await keep("first");
+    },
+  ],
+  [
+    "a slider changes the result, and the draft survives a reload",
+    async () => {
+      await page.getByRole("slider", { name: "fast" }).press("ArrowRight");
+      await page.getByText("Use the defaults").waitFor();
+      await page.reload();
+      await editor.getByText("Always in").waitFor();
+      await result.locator(".legend").getByText("EMA 6", { exact: true }).waitFor();
+      await keep("second");
+    },
+  ],
+  [
+    "two kept backtests are compared on one chart",
+    async () => {
+      for (const name of ["first", "second"]) await page.getByRole("checkbox", { name: `Compare ${name}` }).check();
+      await button("Compare").click();
+      await page.getByRole("img", { name: "Profit of each backtest" }).waitFor();
+      await page.getByRole("cell", { name: "fast 5" }).waitFor();
+      await page.getByRole("link", { name: "second" }).click();
+      await page.setViewportSize(phone);
+      await page.getByText("def decide(m):").waitFor();
+      await clean("a kept backtest on a phone");
+      await page.setViewportSize(desktop);
+      await button("Continue from here").click();
+    },
+  ],
+  [
+    "a search finds settings, which the sliders take",
+    async () => {
+      await tab("Search");
+      for (const name of ["fast steps", "slow steps"]) await page.getByLabel(name).fill("2");
+      await button("Search").click();
+      const best = page
+        .getByRole("grid", { name: "Out of sample" })
+        .getByRole("button", { name: "with fast 9, slow 10" });
+      await best.waitFor();
+      await clean("a search");
+      await best.click();
+      await result.locator(".legend").getByText("EMA 9", { exact: true }).waitFor();
+    },
+  ],
+  [
+    "the script is saved and started, and the tab Live fetches its candles and compares",
+    async () => {
+      await button("Start…").click();
+      await dialog.getByText("Saves the draft as version 1.").waitFor();
+      await dialog.getByLabel(/^Budget/).fill("100");
+      await dialog.getByLabel(/^Stop-loss/).fill("20");
+      await button("Start with play money", dialog).click();
+      await page.getByRole("table", { name: "Live positions" }).getByRole("row").nth(1).waitFor();
+      await page.getByRole("tab", { name: "In the backtest" }).waitFor();
+      for (const name of ["Live profit", "Backtest's profit"]) await page.getByText(name, { exact: true }).waitFor();
+      await page.getByText("Compared are the time, side, price and quantity of the orders").waitFor();
+      const [book] = (await answer("/symbols/XRPUSDT")).books;
+      const got = [book.strategy, book.status, book.budget, book.stop_loss, book.params.fast].join();
+      check(got === "always-in@1,on,100,0.2,9", got);
+      await page.setViewportSize(phone);
+      await clean("live positions on a phone");
+    },
+  ],
+  [
+    "the list says where the strategy trades",
+    async () => {
+      await button("Strategy: always-in").click();
+      const own = page.getByRole("list", { name: "Your own" });
+      await own.getByRole("link", { name: "Trades XRPUSDT (version 1)" }).waitFor();
+      await until("the draft to be gone", async () => (await own.getByText("draft").count()) === 0, patience);
+      await clean("the list");
+    },
+  ],
   ["the browser reported no problems", async () => check(problems.length === 0, problems.join("\n"))],
 ]);
 await browser.close();

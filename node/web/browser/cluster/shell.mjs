@@ -59,7 +59,7 @@ export const steps = [
     async () => {
       await page.waitForFunction(() => document.querySelector(".brand img").naturalWidth > 0);
       await go("#/strategies");
-      await page.getByRole("link", { name: "breakout" }).waitFor();
+      await page.getByRole("button", { name: "Examples" }).waitFor();
       await page.getByRole("button", { name: "Halt trading" }).click();
       await page.locator("[data-banner=halt]").getByRole("button", { name: "Resume" }).click();
       await dialog.getByRole("button", { name: "Resume" }).click();

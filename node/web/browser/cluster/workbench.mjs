@@ -8,9 +8,11 @@ export const steps = [
     async () => {
       await go("#/strategies/naive");
       const symbol = (await answer("/cluster/symbols")).find((s) => s.node === "n1").symbol;
-      await page.getByRole("combobox", { name: "Symbol" }).fill(symbol);
-      await page.getByRole("combobox", { name: "Symbol" }).press("Enter");
-      await page.getByRole("group", { name: "Test on" }).getByText("trades").click();
+      await page.getByRole("button", { name: "Symbol:" }).click();
+      await page.getByRole("textbox", { name: "Symbol" }).fill(symbol);
+      await page.keyboard.press("Enter");
+      await page.getByRole("button", { name: /^On (candles|trades)/ }).click();
+      await page.getByRole("menuitem", { name: "On trades" }).click();
       await page.getByRole("img", { name: `Candles of ${symbol}` }).waitFor({ timeout: 60_000 });
     },
   ],

@@ -1,13 +1,14 @@
 // The steps of the workbench, with a fake node.
 
-import { check, phone, sound } from "../lib.mjs";
+import { check, phone, sound, until } from "../lib.mjs";
 import { fits, within } from "./within.mjs";
 
 /** The fake's backtests are those of an earlier release, which have a report but no chart. */
 const noChart = /status of 404.*\/chart$/;
 
 export const steps = [
-  fits("workbench", "#/strategies", "naive on XRPUSDT"),
+  fits("workbench", "#/strategies/naive", "This node has no candles of"),
+  fits("kept backtests", "#/backtests", "naive on XRPUSDT"),
   fits("backtest", "#/backtests/b1", "Report in a window", { expected: [noChart] }),
   [
     "a report cannot access the page",
@@ -51,10 +52,11 @@ export const steps = [
           b.result.positions = [{ ...position, reason: "strategy" }, position];
         },
         async (page) => {
-          await page.getByText(/history for 99\.99\s% of the period\. The longest of 2\sgaps/).waitFor();
+          await page.getByText(/history for 99\.99% of the period\. The longest of 2\sgaps/).waitFor();
           await page.getByText("the latest 2 of 12").waitFor();
-          const latest = await page.getByRole("table", { name: "Trades" }).getByRole("row").nth(1).innerText();
-          check(/^12\s.*100\s+95\s+1\sh 30\smin\s+stop loss\s+.51\.90 .5\.19\s%/s.test(latest), latest);
+          const latest = await page.getByRole("table", { name: "Positions" }).getByRole("row").nth(1).innerText();
+          check(/^12\s.*1\sh 30\smin\s+100\s+95\s+Stop-loss\s+−5\.19%/s.test(latest), latest);
+          await page.getByTitle("−51.90 USDT").first().waitFor();
           await sound(page, "backtest with positions");
         },
         { at: "#/backtests/b1", expected: [noChart] },
@@ -81,7 +83,10 @@ export const steps = [
           await boxes.last().check();
           await compare.click();
           const table = page.getByRole("table", { name: "The chosen backtests side by side" });
-          for (const text of ["budget 1000", "budget 500", "7.5", "1.23"]) await table.getByText(text).waitFor();
+          for (const text of ["budget 1000", "budget 500", "7.5", "1.23"])
+            await table.getByRole("cell", { name: text }).waitFor();
+          const names = await page.getByRole("list", { name: "Curves" }).getByRole("listitem").allInnerTexts();
+          check(new Set(names).size === 2, `the curves are named ${names}`);
           await sound(page, "comparison");
           await page.setViewportSize(phone);
           await sound(page, "comparison on a phone");
@@ -97,15 +102,49 @@ export const steps = [
           w.overview.account.money = "real";
         },
         async (page, w) => {
-          await page.getByRole("button", { name: "Start with real money" }).click();
+          await page.getByRole("button", { name: "Start…" }).click();
           const dialog = page.getByRole("dialog");
-          await dialog.getByText("this can lose money").waitFor();
-          await dialog.getByRole("button", { name: "Cancel" }).click();
-          await page.getByRole("button", { name: "Start on paper" }).click();
+          await dialog.getByRole("button", { name: "Start with real money" }).waitFor();
+          await dialog.getByText("The orders go to your account").waitFor();
+          check(
+            (await page.getByRole("button", { name: /paper|play money/ }).count()) === 0,
+            "a button offers play money",
+          );
           await dialog.getByText("hedgehog node --exchange paper").waitFor();
           check(w.changed.length === 0, JSON.stringify(w.changed));
         },
         { at: "#/strategies/grid" },
+      ),
+  ],
+  [
+    "a failed download stays in view with its reason, and goes on",
+    () =>
+      within(
+        (w) => {
+          w.download = {
+            minutes: 15,
+            from_us: 1e15,
+            to_us: 2e15,
+            state: "failed",
+            progress: 0.25,
+            written: 8760,
+            error: "the exchange does not answer",
+          };
+        },
+        async (page, w) => {
+          const failure = page.getByRole("alert").filter({ hasText: /failed at 25%.*The exchange does not answer/ });
+          await failure.waitFor();
+          await page.getByRole("tab", { name: "Data" }).click();
+          await sound(page, "a failed download");
+          await failure.getByRole("button", { name: "Download the rest" }).click();
+          await until("the request", () => w.changed.length > 0);
+          const [[, path, body]] = w.changed;
+          check(
+            path === "/history/downloads" && body.minutes === 15 && body.from_us === 1e15,
+            JSON.stringify(w.changed),
+          );
+        },
+        { at: "#/strategies/naive" },
       ),
   ],
   [
@@ -120,7 +159,8 @@ export const steps = [
           await editor.press("x");
           check((await editor.innerText()) === "warmup = 9", await editor.innerText());
           await page.getByRole("link", { name: "naive on XRPUSDT" }).waitFor();
-          for (const name of ["Keep backtest", "Store", "Start on paper"])
+          await page.getByRole("tab", { name: "Backtest" }).click();
+          for (const name of ["Keep", "Save", "Start…"])
             check(await page.getByRole("button", { name }).isDisabled(), `${name} is enabled`);
           check(w.changed.length === 0, JSON.stringify(w.changed));
         },

@@ -1,44 +1,73 @@
-// What the user can do with the strategy on the bench: keep its backtest, store it, and trade with it.
+// What the user can do with the strategy on the bench: keep its backtest, save it, and trade with it.
 
 import { useState } from "preact/hooks";
-import * as api from "../api";
-import { faultsOf, settingsOf } from "../draft";
+import { moment } from "../format";
 import { strategyPath } from "../route";
-import { BookFields } from "../start/fields";
-import { moneyName, overview } from "../store";
-import { Button, DialogForm, closeDialog, confirm, openDialog } from "../ui";
-import { loadCatalog, nameFault, versionOf, versions } from "./catalog";
-import { useLoaded } from "./load";
+import { startStrategy } from "../start/open";
+import { Button, confirm, DialogForm, Input, Menu, type MenuItem, openDialog } from "../ui";
+import { loadCatalog, nameFault, scriptName, versionOf, versions } from "./catalog";
+import { NameInput } from "./chooser";
 import * as requests from "./requests";
 import { readDraft, writeDraft } from "./saved";
 import type { Trial } from "./trial";
-import type { Account } from "../api.gen";
 
-/** The label of the button that starts trading, and what it trades with, by the cluster's kind of money. */
-const starts: Record<Account["money"], [label: string, money: string]> = {
-  paper: ["Start on paper", "real prices and play money."],
-  simulated: ["Start on paper", "generated prices and play money."],
-  test: ["Start with test money", "the orders go to the exchange's demo or test account."],
-  real: ["Start with real money", "the orders go to your account, and this can lose money."],
-  "": ["Start", "the cluster has not reached its account yet, so the money may be real."],
-};
-
-const money = () => overview.value?.account.money ?? "";
-
-export function Actions({ trial: t, kept, started }: { trial: Trial; kept: () => void; started: () => void }) {
-  const valid = t.sound && t.faults.length === 0;
+export function Actions({ trial: t, started }: { trial: Trial; started: (id: string) => void }) {
+  const isScript = t.source !== undefined;
+  const save = () => openDialog(() => <SaveForm trial={t} />);
+  const others = versions(t.name).filter((s) => s.name !== t.stored?.name);
+  const items: (MenuItem | false)[] = [
+    { name: "Save as…", help: "Under another name", need: "admin", disabled: !t.sound, run: save },
+    t.changed && { name: "Discard the draft…", danger: true, run: () => discard(t) },
+    !t.changed &&
+      Boolean(t.stored?.added_us) && {
+        name: "Remove this version…",
+        danger: true,
+        need: "admin",
+        run: () => remove(t.stored!.name),
+      },
+    ...others.map((s) => ({
+      name: `Version ${versionOf(s.name)}`,
+      help: `Saved ${moment(s.added_us!)}`,
+      run: () => location.assign(strategyPath(s.name)),
+    })),
+  ];
   return (
-    <div class="buttons">
-      {t.changed && <Button onClick={() => discard(t)}>Discard draft</Button>}
-      {!t.changed && t.stored?.added_us && <Button need="admin" onClick={() => remove(t.stored!.name)}>Remove version</Button>}
-      <Button need="trade" disabled={!valid || t.market.rows.length === 0} onClick={() => openDialog(() => <KeepForm trial={t} done={kept} />)}>Keep backtest</Button>
-      {t.unstored && <Button need="admin" disabled={!t.sound} onClick={() => openDialog(() => <StoreForm trial={t} />)}>Store</Button>}
-      {money() === "real" && <Button onClick={() => openDialog(PaperHelp)}>Start on paper</Button>}
-      <Button kind={money() === "real" ? "danger" : "primary"} need={t.unstored ? "admin" : "trade"} disabled={!valid} onClick={() => openDialog(() => <StartForm trial={t} done={started} />)}>
-        {starts[money()][0]}
+    <span class="row end fixed">
+      {isScript && (
+        <Button need="admin" disabled={!t.unsaved || !t.sound} onClick={save}>
+          Save
+        </Button>
+      )}
+      <Button kind="primary" need={t.unsaved ? "admin" : "trade"} disabled={!t.valid} onClick={() => start(t, started)}>
+        Start…
       </Button>
-    </div>
+      {isScript && <Menu label="Versions and more" items={items} />}
+    </span>
   );
+}
+
+const nextVersion = (name: string) => versionOf(versions(name)[0]?.name ?? "") + 1;
+
+function start(t: Trial, started: (id: string) => void): void {
+  const { symbol, from, to } = t.market.setup;
+  const unsaved = {
+    source: t.source ?? "",
+    note: `Saves the draft as version ${nextVersion(t.name)}.`,
+    save: async () => (await requests.addStrategy(t.name, t.source!)).name,
+  };
+  startStrategy({
+    symbol,
+    trial: {
+      strategy: t.strategy,
+      draft: t.draft,
+      ...(t.unsaved && { unsaved }),
+      period: { from_us: from, to_us: to },
+      started: async (id) => {
+        await (t.unsaved ? openSaved(t, id) : loadCatalog());
+        started(id);
+      },
+    },
+  });
 }
 
 function discard(t: Trial): void {
@@ -73,6 +102,11 @@ function remove(id: string): void {
   });
 }
 
+/** Asks for a name, and then keeps the backtest of the present script and settings. */
+export function keep(t: Trial, done: () => void): void {
+  openDialog(() => <KeepForm trial={t} done={done} />);
+}
+
 function KeepForm({ trial: t, done }: { trial: Trial; done: () => void }) {
   const [name, setName] = useState("");
   return (
@@ -86,16 +120,18 @@ function KeepForm({ trial: t, done }: { trial: Trial; done: () => void }) {
       }}
     >
       <p>The node keeps it with its script, settings and period. It gets a link, and you can compare it with others.</p>
-      <label class="field">
-        <span>Name <small>optional, such as what you have tried</small></span>
-        <input autoComplete="off" maxLength={100} value={name} onInput={(e) => setName(e.currentTarget.value)} />
-      </label>
+      <Input
+        label="Name"
+        value={name}
+        set={(text) => setName(text.slice(0, 100))}
+        help="Optional, such as what you have tried."
+      />
     </DialogForm>
   );
 }
 
-/** Opens a version that was just stored in place of the draft. The sliders stay where they are. */
-async function openStored(t: Trial, id: string): Promise<void> {
+/** Opens a version that was just saved in place of the draft. The sliders stay where they are. */
+async function openSaved(t: Trial, id: string): Promise<void> {
   writeDraft(t.id, { params: {} });
   writeDraft(id, { ...readDraft(id), params: t.moved });
   await loadCatalog();
@@ -103,76 +139,27 @@ async function openStored(t: Trial, id: string): Promise<void> {
   location.hash = strategyPath(id);
 }
 
-const nextVersion = (name: string) => `version ${versionOf(versions(name)[0]?.name ?? "") + 1} of ${name}`;
-
-function StoreForm({ trial: t }: { trial: Trial }) {
-  const [name, setName] = useState(t.name);
+function SaveForm({ trial: t }: { trial: Trial }) {
+  const [text, setText] = useState(t.name);
+  const name = scriptName(text);
   const fault = nameFault(name);
   return (
     <DialogForm
-      title="Store the script in the cluster"
-      action="Store"
+      title="Save the script in the cluster"
+      action="Save"
       ready={fault === ""}
       run={async () => {
-        const stored = await requests.addStrategy(name, t.source!);
-        await openStored(t, stored.name);
-        return `${stored.name} is stored`;
+        const saved = await requests.addStrategy(name, t.source!);
+        await openSaved(t, saved.name);
+        return `${saved.name} is saved`;
       }}
     >
-      <label class="field">
-        <span>Name</span>
-        <input autoComplete="off" autoCapitalize="none" value={name} onInput={(e) => setName(e.currentTarget.value.trim().toLowerCase())} />
-      </label>
-      {fault ? <p class="error">{fault}</p> : <p class="note">This becomes {nextVersion(name)}. Symbols stay on the version that they trade with.</p>}
+      <NameInput
+        text={text}
+        set={setText}
+        fault={fault}
+        help={`This becomes version ${nextVersion(name)}. Symbols stay on the version that they trade with.`}
+      />
     </DialogForm>
-  );
-}
-
-function StartForm({ trial: t, done }: { trial: Trial; done: () => void }) {
-  const { symbol } = t.market.setup;
-  const [draft, setDraft] = useState(t.draft);
-  const settings = useLoaded(symbol, () => api.setting(symbol));
-  const before = settings.data?.books.find((b) => b.book === draft.book);
-  const faults = [settings.error, ...faultsOf(t.strategy, draft)].filter(Boolean);
-  const [label, what] = starts[money()];
-  return (
-    <DialogForm
-      title={`Trade ${symbol} with ${t.name}`}
-      action={label}
-      kind={money() === "real" ? "danger" : "primary"}
-      ready={settings.data !== null && faults.length === 0}
-      run={async () => {
-        const id = t.unstored ? (await requests.addStrategy(t.name, t.source!)).name : t.strategy.name;
-        // The comparison with a backtest needs the stored trades.
-        await api.start(symbol, { store: true, book: draft.book, trading: { ...settingsOf(draft), strategy: id } });
-        await (t.unstored ? openStored(t, id) : loadCatalog());
-        done();
-        return `${id} trades ${symbol}`;
-      }}
-    >
-      <p class="notice-line"><b>{moneyName}:</b> {what}</p>
-      <BookFields strategies={[t.strategy]} draft={draft} set={setDraft} fixed />
-      <label class="field">
-        <span>Name <small>of this book of {symbol}</small></span>
-        <input autoComplete="off" required value={draft.book} onInput={(e) => setDraft({ ...draft, book: e.currentTarget.value.trim() })} />
-      </label>
-      {before && <p class="notice-line">{symbol} has this book already, with {before.strategy}. It gets these settings and keeps its positions. Choose another name to trade beside it.</p>}
-      <p class="note">{t.unstored && `The script is stored first, as ${nextVersion(t.name)}. `}The trades of {symbol} are stored from now on, so that you can compare with a backtest.</p>
-      {faults.map((f) => <p class="error" key={f}>{f}</p>)}
-    </DialogForm>
-  );
-}
-
-function PaperHelp() {
-  return (
-    <form method="dialog">
-      <h2 id="dialog-title">Paper trading needs a node of its own</h2>
-      <p>This cluster trades with real money, and a cluster has one kind of money. Start a paper node on your computer. It needs no account:</p>
-      <p><code>hedgehog node --exchange paper --data-dir paper</code></p>
-      <p>Open the page that it names, and copy the script into a new strategy there. On a machine that runs another node, it needs other ports: see <code>hedgehog node --help</code>.</p>
-      <div class="buttons">
-        <Button onClick={closeDialog}>Close</Button>
-      </div>
-    </form>
   );
 }

@@ -1,55 +1,124 @@
-// The view of several kept backtests: on one chart, and side by side.
+// Several kept backtests: on one chart, and side by side.
 
 import { useMemo } from "preact/hooks";
-import { round } from "../decimal";
+import { assetsOf, change } from "../format";
 import { backtestPath } from "../route";
-import { Gain, Section, Table } from "../ui";
-import { ProfitChart } from "./curves";
-import { differences } from "./differences";
+import { Change, Empty, Gain, Loading, Nothing, Table } from "../ui";
+import { isGenerated } from "./caveats";
+import { ComparedCurves, curveColour } from "./curves";
+import { differences, distinct } from "./differences";
+import { labelOf, Period, periodOf } from "./kept";
+import { loadRun } from "./keptview";
 import { useLoaded } from "./load";
-import { Swatch, lineColour } from "../indicators";
-import { Missing, loadRun } from "./run";
-import { Period, labelOf, percents } from "./runs";
+import { part, ratio, whole } from "./words";
 
 export function Comparison({ ids }: { ids: string[] }) {
-  const { data: runs, error } = useLoaded("", async () => (await Promise.all([...new Set(ids)].map(loadRun))).filter((b) => b.summary));
-  const curves = useMemo(() => (runs ?? []).map((b) => b.chart && { equity: b.chart.equity, budget: Number(b.settings.budget) }), [runs]);
-  if (!runs) return <Missing title="Comparison" error={error} />;
-  const different = differences(runs.map((b) => b.settings));
+  const { data: runs, error } = useLoaded("", async () =>
+    (await Promise.all([...new Set(ids)].map(loadRun))).filter((b) => b.summary),
+  );
+  const curves = useMemo(
+    () => (runs ?? []).map((b) => b.chart && { equity: b.chart.equity, budget: Number(b.settings.budget) }),
+    [runs],
+  );
+  const back = (
+    <a class="link end fixed" href="#/backtests">
+      All kept
+    </a>
+  );
+  if (!runs) {
+    const failed = (
+      <Empty title="No comparison">
+        <p class="soft" role="alert">
+          {error}
+        </p>
+        <a class="button" href="#/backtests">
+          All kept
+        </a>
+      </Empty>
+    );
+    return <section class="panel grow">{error ? failed : <Loading />}</section>;
+  }
   const scripts = [...new Set(runs.map((b) => b.source).filter(Boolean))];
-  const rows = runs.map((b, i) => {
-    const script = scripts.length > 1 && b.source ? [`script ${scripts.indexOf(b.source) + 1}`] : [];
-    return { b, i, s: b.summary!, settings: [...script, ...different[i]!].join(", ") };
+  const settings = differences(runs.map((b) => b.settings)).map((different, i) => {
+    const { source } = runs[i]!;
+    return [...(scripts.length > 1 && source ? [`script ${scripts.indexOf(source) + 1}`] : []), ...different].join(
+      ", ",
+    );
   });
+  const names = distinct(runs.map(labelOf), settings, runs.map(periodOf));
+  const rows = runs.map((b, i) => ({
+    b,
+    s: b.summary!,
+    name: names[i]!,
+    settings: settings[i],
+    key: <i class="key" style={{ color: `var(--${curveColour(i)})` }} />,
+  }));
+  const generated = runs.flatMap((b) => b.chart?.notes ?? []).find(isGenerated);
   return (
     <>
-      <div class="head">
-        <h1>Comparison</h1>
-        <a class="button" href="#/backtests">All backtests</a>
-      </div>
-      <Section title="Profit over time">
-        <p class="legend">{rows.map(({ b, i }) => <span key={b.id}><Swatch name={lineColour(i)} /> {labelOf(b)}{!b.chart && " (an earlier release has kept no chart)"}</span>)}</p>
-        {curves.some(Boolean) && <ProfitChart curves={curves} />}
-      </Section>
-      <Section title="Figures">
+      <section class="panel grow market">
+        <div class="head">
+          <h2>Profit</h2>
+          <span class="count">in percent of the budget</span>
+          {back}
+        </div>
+        <ul class="keys" aria-label="Curves">
+          {rows.map(({ b, key, name }) => (
+            <li key={b.id}>
+              {key} {name}
+              {!b.chart && ": an earlier release has kept no chart"}
+            </li>
+          ))}
+        </ul>
+        {curves.some(Boolean) && <ComparedCurves curves={curves} />}
+        {generated && <p class="strip">{generated}</p>}
+      </section>
+      <section class="panel fixed compared">
         <Table
           caption="The chosen backtests side by side"
           rows={rows}
           id={({ b }) => b.id}
           empty="None of these backtests is done."
           columns={[
-            { head: "Backtest", main: true, cell: ({ b, i }) => <><Swatch name={lineColour(i)} /> <a href={backtestPath(b.id)}>{labelOf(b)}</a></> },
-            { head: "Period", cell: ({ b }) => <Period backtest={b} /> },
-            { head: "Differences", cell: ({ settings }) => settings || "none" },
-            { head: "Profit", end: true, cell: ({ s }) => percents(s.profit_percent) },
-            { head: "Buy and hold", end: true, cell: ({ s }) => percents(s.buy_and_hold_percent) },
-            { head: "Drawdown", end: true, cell: ({ s }) => percents(s.max_drawdown_percent) },
-            { head: "Sharpe ratio", end: true, cell: ({ s }) => (s.sharpe ? round(s.sharpe, 2) : "–") },
-            { head: "Trades", end: true, cell: ({ s }) => `${s.cycles}, ${s.won} won` },
-            { head: "Profit of a trade", end: true, cell: ({ s }) => (s.expectancy ? <Gain amount={s.expectancy} asset="" /> : "–") },
+            {
+              head: "Backtest",
+              main: true,
+              class: "wrap",
+              cell: ({ b, key, name }) => (
+                <>
+                  {key}{" "}
+                  <a href={backtestPath(b.id)}>
+                    <b>{name}</b>
+                  </a>
+                  <small>
+                    <Period backtest={b} />
+                  </small>
+                </>
+              ),
+            },
+            { head: "Differences", class: "wrap", cell: ({ settings }) => settings || <Nothing /> },
+            { head: "Profit", end: true, cell: ({ s }) => <Change fraction={Number(s.profit_percent) / 100} /> },
+            { head: "Buy and hold", end: true, cell: ({ s }) => change(Number(s.buy_and_hold_percent) / 100) },
+            { head: "Max drawdown", end: true, cell: ({ s }) => part(Number(s.max_drawdown_percent) / 100) },
+            { head: "Sharpe ratio", end: true, cell: ({ s }) => ratio(s.sharpe) },
+            {
+              head: "Won",
+              end: true,
+              cell: ({ s }) => (
+                <>
+                  {whole(s.won)} <span class="dim">of {whole(s.cycles)}</span>
+                </>
+              ),
+            },
+            {
+              head: "Per position",
+              end: true,
+              cell: ({ b, s }) =>
+                s.expectancy ? <Gain amount={s.expectancy} asset={assetsOf(b.symbol)[1]} /> : <Nothing />,
+            },
           ]}
         />
-      </Section>
+      </section>
     </>
   );
 }

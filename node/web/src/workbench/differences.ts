@@ -12,5 +12,20 @@ export function differences(books: Book[]): string[][] {
   });
   const names = new Set(all.flatMap((settings) => [...settings.keys()]));
   const different = [...names].filter((name) => new Set(all.map((settings) => settings.get(name))).size > 1);
-  return all.map((settings) => different.filter((name) => settings.has(name)).map((name) => `${name.replaceAll("_", " ")} ${settings.get(name)}`));
+  return all.map((settings) =>
+    different.filter((name) => settings.has(name)).map((name) => `${name.replaceAll("_", " ")} ${settings.get(name)}`),
+  );
+}
+
+/**
+ * Returns the names so that no two are the same. Equal ones get the first kind of detail that tells them
+ * apart, or else a number. Each kind has a text for every name.
+ */
+export function distinct(names: string[], ...details: string[][]): string[] {
+  return names.map((name, i) => {
+    const equal = names.flatMap((other, j) => (other === name ? [j] : []));
+    if (equal.length === 1) return name;
+    const detail = details.find((texts) => new Set(equal.map((j) => texts[j])).size === equal.length);
+    return `${name} (${detail?.[i] || equal.indexOf(i) + 1})`;
+  });
 }

@@ -3,15 +3,23 @@
 import { acceptCompletion, autocompletion, closeBrackets, closeBracketsKeymap } from "@codemirror/autocomplete";
 import { defaultKeymap, history, historyKeymap, indentWithTab } from "@codemirror/commands";
 import { bracketMatching } from "@codemirror/language";
-import { lintGutter, setDiagnostics, type Diagnostic } from "@codemirror/lint";
+import { type Diagnostic, setDiagnostics } from "@codemirror/lint";
 import { highlightSelectionMatches, searchKeymap } from "@codemirror/search";
 import { EditorState, type Extension } from "@codemirror/state";
-import { EditorView, highlightActiveLine, hoverTooltip, keymap, lineNumbers, placeholder } from "@codemirror/view";
+import {
+  EditorView,
+  highlightActiveLine,
+  highlightActiveLineGutter,
+  hoverTooltip,
+  keymap,
+  lineNumbers,
+  placeholder,
+} from "@codemirror/view";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Finding, ScriptHelp } from "../api.gen";
 import { Badge } from "../ui";
 import { look } from "./editorlook";
 import { complete, helpOf, nameAt, starlark } from "./starlark";
-import type { Finding, ScriptHelp } from "../api.gen";
 
 interface Props {
   source: string;
@@ -31,10 +39,15 @@ export function Editor(props: Props) {
   const reported = useRef(source);
   latest.current = props;
 
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the editor is created once
   useLayoutEffect(() => {
     const onUpdate = EditorView.updateListener.of(({ state, docChanged, selectionSet }) => {
-      if (docChanged) latest.current.onChange?.((reported.current = state.doc.toString()));
-      if (docChanged || selectionSet) setAtCursor(nameAt(state, state.selection.main.head, latest.current.names, true)?.name ?? null);
+      if (docChanged) {
+ reported.current = state.doc.toString();
+ latest.current.onChange?.(reported.current);
+}
+      if (docChanged || selectionSet)
+        setAtCursor(nameAt(state, state.selection.main.head, latest.current.names, true)?.name ?? null);
     });
     // In a shadow root, CodeMirror adopts its style sheet. Elsewhere it adds a style element, which the page's policy forbids.
     const root = place.current!.attachShadow({ mode: "open" });
@@ -51,7 +64,12 @@ export function Editor(props: Props) {
 
   useEffect(() => {
     const v = view.current!;
-    v.dispatch(setDiagnostics(v.state, findings.filter((f) => f.line > 0).map((f) => diagnostic(v.state, f))));
+    v.dispatch(
+      setDiagnostics(
+        v.state,
+        findings.filter((f) => f.line > 0).map((f) => diagnostic(v.state, f)),
+      ),
+    );
   }, [findings]);
 
   const show = (f: Finding) => {
@@ -62,14 +80,25 @@ export function Editor(props: Props) {
   return (
     <>
       <div ref={place} class="editor" />
-      <p class="editor-help">
-        {atCursor ? <><code>{atCursor.signature}</code> {atCursor.text}</> : "Ctrl-Space completes, Ctrl-F finds, and Escape and then Tab leaves the editor."}
-      </p>
+      {atCursor && (
+        <p class="editor-help">
+          <code class="accent">{atCursor.signature}</code> {atCursor.text}
+        </p>
+      )}
       <ul class="findings" aria-label="Findings" aria-live="polite">
-        {findings.map((f, i) => (
-          <li key={i}>
-            <Badge tone={f.severity === "error" ? "bad" : "warn"}>{f.severity}</Badge>{" "}
-            {f.line > 0 && <button type="button" class="link" onClick={() => show(f)}>Line {f.line}</button>} {f.message}
+        {findings.map((f) => (
+          <li key={`${f.line} ${f.column} ${f.message}`}>
+            <Badge tone={f.severity === "error" ? "danger" : "warn"}>
+              {f.severity === "error" ? "Error" : "Warning"}
+            </Badge>
+            <p>
+              {f.line > 0 && (
+                <button type="button" class="link" onClick={() => show(f)}>
+                  Line {f.line}
+                </button>
+              )}{" "}
+              {f.message}
+            </p>
           </li>
         ))}
       </ul>
@@ -81,10 +110,10 @@ function features(names: () => ScriptHelp[]): Extension {
   return [
     starlark,
     look,
-    lintGutter(),
     lineNumbers(),
     history(),
     highlightActiveLine(),
+    highlightActiveLineGutter(),
     highlightSelectionMatches(),
     bracketMatching(),
     closeBrackets(),
@@ -93,10 +122,20 @@ function features(names: () => ScriptHelp[]): Extension {
       const found = nameAt(state, pos, names(), false);
       return found && { pos: found.from, end: found.to, above: true, create: () => ({ dom: helpOf(found.name) }) };
     }),
-    keymap.of([{ key: "Tab", run: acceptCompletion }, indentWithTab, ...closeBracketsKeymap, ...defaultKeymap, ...searchKeymap, ...historyKeymap]),
+    keymap.of([
+      { key: "Tab", run: acceptCompletion },
+      indentWithTab,
+      ...closeBracketsKeymap,
+      ...defaultKeymap,
+      ...searchKeymap,
+      ...historyKeymap,
+    ]),
     placeholder('Begin with timeframe = "15m" and def decide(m):'),
-    EditorView.lineWrapping,
-    EditorView.contentAttributes.of({ "aria-label": "Script", tabindex: "0" }),
+    EditorView.contentAttributes.of({
+      "aria-label": "Script",
+      "aria-description": "Escape and then Tab leaves the editor",
+      tabindex: "0",
+    }),
   ];
 }
 

@@ -1,41 +1,77 @@
-// The figures of a backtest, and how the workbench formats numbers.
+// The figures of a backtest, and the line with its caveats.
 
-import { group, round } from "../decimal";
-import { count, moment, percent } from "../format";
-import { Figure, Gain, Money } from "../ui";
-import type { Coverage, Result } from "../api.gen";
-
-const sevenDigits = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 7, useGrouping: false });
-
-/** Formats a price or the value of an indicator with up to seven digits. */
-export const digits = (value: number | string | null) => (value === null ? "not defined" : group(sevenDigits.format(Number(value))));
-
-/** Formats a fraction as a percentage with up to two decimal places. */
-export const share = (fraction: string) => percent(round(fraction, 4));
-
-/** Formats the part of the period that has trades. It is cut after two places, so that it is never rounded up to 100 %. */
-export const covered = (c: Coverage) => percent(c.share.slice(0, "0.9999".length));
+import type { Result } from "../api.gen";
+import { assetsOf, change, gain, money } from "../format";
+import { Change, DialogForm, Figure, Icon, openDialog, Popover } from "../ui";
+import { caveatsOf } from "./caveats";
+import { part, placesFor, ratio, whole } from "./words";
 
 export function Figures({ result: r }: { result: Result }) {
-  const c = r.coverage;
+  const [, quote] = assetsOf(r.symbol);
+  const [profit, hold] = [Number(r.profit_share), Number(r.buy_and_hold_share)];
   return (
-    <>
-      <dl class="figures compact">
-        <Figure name="Profit"><Gain amount={r.profit} asset="" /> <span class="unit">{share(r.profit_share)}</span></Figure>
-        <Figure name="Buy and hold">{share(r.buy_and_hold_share)}</Figure>
-        <Figure name="Drawdown">{share(r.max_drawdown_share)}</Figure>
-        <Figure name="Closed trades">{group(String(r.cycles))} <span class="unit">{r.won} won</span></Figure>
-        <Figure name="Fees"><Money amount={r.fees} asset="" /></Figure>
-        <Figure name="Sharpe ratio">{r.sharpe ? group(round(r.sharpe, 2)) : "–"}</Figure>
-      </dl>
-      {r.warning && <p class="notice-line">{r.warning}</p>}
-      {r.refused > 0 && <p class="notice-line">{count(r.refused, "order")} could not be placed. The latest: {r.last_refusal}</p>}
-      {c?.longest_gap && (
-        <p class="notice-line">
-          This node has history for {covered(c)} of the period. {c.gaps > 1 ? `The longest of ${count(c.gaps, "gap")}` : "The gap"} is from{" "}
-          {moment(c.longest_gap.from)} to {moment(c.longest_gap.to)}.
-        </p>
+    <dl class="figures">
+      <Figure name="Profit after fees" class="lead">
+        <Change fraction={profit} decimals={placesFor(profit)} />{" "}
+        <small class="dim">
+          {gain(r.profit, quote)} {quote}
+        </small>
+      </Figure>
+      <Figure name="Buy and hold">{change(hold, placesFor(hold))}</Figure>
+      <Figure name="Max drawdown">{part(Number(r.max_drawdown_share))}</Figure>
+      <Figure name="Positions won">
+        {whole(r.won)} <small class="dim">of {whole(r.cycles)}</small>
+      </Figure>
+      <Figure name="Profit factor">{ratio(r.profit_factor)}</Figure>
+      <Figure name="Sharpe ratio">{ratio(r.sharpe)}</Figure>
+      <Figure name="Fees">{money(r.fees, quote)}</Figure>
+    </dl>
+  );
+}
+
+/** The caveats in one line. Its icon opens all of them, with the notes of the backtest. */
+export function CaveatLine({ result, notes }: { result: Result; notes: string[] }) {
+  const { generated, warnings, estimated } = caveatsOf(result, notes);
+  const all = [...warnings, ...notes];
+  if (all.length === 0) return null;
+  const icon = warnings.length > 0 ? <Icon name="warn" class="warn" /> : <Icon name="info" class="dim" />;
+  return (
+    <div class="strip caveats">
+      <Popover label="All notes on this backtest" class="row fixed" button={icon}>
+        {() => (
+          <ul class="form">
+            {all.map((text) => (
+              <li key={text}>{text}</li>
+            ))}
+          </ul>
+        )}
+      </Popover>
+      <p class="cut" title={warnings.join(" ")}>
+        {generated} <span class="warn">{warnings.join(" ")}</span> {estimated}
+        {!generated && !estimated && warnings.length === 0 && notes.at(-1)}
+      </p>
+      {generated && (
+        <button type="button" class="link end fixed" onClick={() => openDialog(RealPrices)}>
+          Get real prices
+        </button>
       )}
-    </>
+    </div>
+  );
+}
+
+function RealPrices() {
+  return (
+    <DialogForm title="Get real prices">
+      <p>
+        This cluster's exchange generates its prices. A paper node has real prices and play money, and needs no account:
+      </p>
+      <p>
+        <code>hedgehog node --exchange paper --data-dir paper</code>
+      </p>
+      <p>
+        Open the page that it names, and copy the script into a new strategy there. On a machine that runs another node,
+        it needs other ports: see <code>hedgehog node --help</code>.
+      </p>
+    </DialogForm>
   );
 }

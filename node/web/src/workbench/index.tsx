@@ -1,48 +1,77 @@
 // The workbench: strategies, their editor and their backtests. The page loads it when one of its views opens.
 
-import type { Route } from "../route";
+import { useLayoutEffect } from "preact/hooks";
+import { type Route, strategyPath } from "../route";
 import { Bench } from "./bench";
-import { catalog, loadCatalog, versions } from "./catalog";
-import { Comparison } from "./comparison";
-import { StrategyList } from "./list";
+import { catalog, examples, loadCatalog, versions } from "./catalog";
+import { Divider } from "./divider";
+import { KeptView } from "./keptview";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
-import { RunView } from "./run";
-import { RunsView } from "./runs";
-import { readDraft } from "./saved";
-import type { Example } from "../api.gen";
+import { readDraft, readLatest, writeLatest } from "./saved";
+import { Waiting } from "./waiting";
 import "./workbench.css";
 
-export function Workbench({ route }: { route: Route }) {
-  return <div class="workbench"><View route={route} /></div>;
-}
-
-function View({ route: r }: { route: Route }) {
+export function Workbench({ route: r }: { route: Route }) {
   const all = useLoaded("", loadCatalog, { again: () => 5000 });
-  const examples = useLoaded("", requests.examples, { again: (data) => (data ? 0 : 5000) });
-  if (r.view === "backtests") return <RunsView />;
-  if (r.view === "backtest") return r.id.includes(",") ? <Comparison key={r.id} ids={r.id.split(",")} /> : <RunView key={r.id} id={r.id} />;
-  if (!all.data || !examples.data) return <Waiting error={all.error || examples.error} />;
-  return r.view === "strategy" ? <Opened key={r.id} id={r.id} examples={examples.data} /> : <StrategyList examples={examples.data} />;
+  const gallery = useLoaded("", async () => (examples.value = await requests.examples()), {
+    again: (data) => (data ? 0 : 5000),
+  });
+  const kept = r.view === "backtest" ? r.id.split(",") : r.view === "backtests" ? [] : undefined;
+  if (kept?.length === 1)
+    return (
+      <>
+        <KeptView key={kept[0]} id={kept[0]!} />
+        <Divider />
+      </>
+    );
+  if (!all.data || !gallery.data) return <Waiting title="Workbench" error={all.error || gallery.error} />;
+  const id = r.view === "strategy" ? r.id : usual();
+  return <Opened key={id} id={id} kept={kept} />;
 }
 
 /** Finds what an id stands for: a built-in strategy, a version, the latest version of a name, an example, or only a draft. */
-function Opened({ id, examples }: { id: string; examples: Example[] }) {
+function find(id: string) {
   const stored = catalog.value.find((s) => s.name === id) ?? versions(id)[0];
-  const script = useLoaded(stored?.added_us ? stored.name : null, () => requests.strategy(stored!.name));
-  if (stored?.added_us && script.data?.name !== stored.name) return <Waiting error={script.error} />;
-  const original = stored?.added_us ? script.data!.source : examples.find((e) => `${e.name}.star` === id)?.source;
-  if (!stored && original === undefined && readDraft(id).source === undefined) {
-    return (
-      <>
-        <h1>No such strategy</h1>
-        <p>The cluster has no strategy {id}, and this browser has no draft of it. See <a href="#/strategies">all strategies</a>.</p>
-      </>
-    );
-  }
-  return <Bench id={id} stored={stored} original={original} />;
+  const example = examples.value.find((e) => `${e.name}.star` === id);
+  return stored || example || readDraft(id).source !== undefined ? { stored, example } : null;
 }
 
-function Waiting({ error }: { error: string }) {
-  return error ? <p class="error" role="alert">{error}</p> : <p class="empty">Loading …</p>;
+/** Returns the strategy to open if the address names none: the one that was open last, or else the first example. */
+function usual(): string {
+  return [readLatest(), `${examples.value[0]?.name}.star`].find(find) ?? catalog.value[0]?.name ?? "";
+}
+
+function Opened({ id, kept }: { id: string; kept: string[] | undefined }) {
+  const found = find(id);
+  const version = found?.stored?.added_us ? found.stored.name : null;
+  const script = useLoaded(version, () => requests.strategy(version!));
+  const exists = found !== null;
+  useLayoutEffect(() => {
+    if (exists) writeLatest(id);
+  }, [id, exists]);
+  if (!found) {
+    return (
+      <Waiting
+        title="No such strategy"
+        error={`The cluster has no strategy ${id}, and this browser has no draft of it.`}
+      >
+        <a class="button" href={strategyPath(usual())}>
+          Open another
+        </a>
+      </Waiting>
+    );
+  }
+  if (version && script.data?.name !== version) return <Waiting title="Workbench" error={script.error} />;
+  return (
+    <>
+      <Bench
+        id={id}
+        stored={found.stored}
+        original={version ? script.data?.source : found.example?.source}
+        kept={kept}
+      />
+      <Divider />
+    </>
+  );
 }

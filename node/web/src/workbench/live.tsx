@@ -1,17 +1,19 @@
-// What a strategy has traded, beside the backtest of the same time.
+// The tab Live: what a strategy has traded, beside the backtest of the same time.
 
-import { useState } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
 import * as api from "../api";
-import { clock, count, day, moment } from "../format";
+import { sentence } from "../format";
 import { symbolPath } from "../route";
-import { may, session, symbols } from "../store";
-import { Badge, Choice, Gain, Side } from "../ui";
+import { cluster, may, session, symbols } from "../store";
+import { Empty, Gain, Icon, Loading, Menu, State, SymbolName } from "../ui";
 import { booksOf, type PlacedBook } from "./catalog";
-import { digits } from "./figures";
+import { DownloadState } from "./data";
+import { useHistory } from "./history";
+import { warmupOf } from "./liveplan";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
 import { ResultView } from "./result";
-import type { LiveTrading as Live } from "../api.gen";
 
 const keyOf = (b: PlacedBook) => `${b.symbol} ${b.book}`;
 
@@ -19,62 +21,152 @@ export function LiveTrading({ name }: { name: string }) {
   const books = booksOf(name);
   const [chosen, choose] = useState("");
   const book = books.find((b) => keyOf(b) === chosen) ?? books.find((b) => b.status !== "off") ?? books[0];
-  if (!book) return <p class="empty">No symbol has {name} yet. After a start, its trades appear here, beside a backtest of the same time.</p>;
+  if (!book) {
+    return (
+      <section class="panel grow">
+        <Empty title={`No symbol has ${name} yet`}>
+          <p class="soft">After a start, its positions appear here, beside a backtest of the same time.</p>
+        </Empty>
+      </section>
+    );
+  }
+  const others = books.map((b) => ({ name: keyOf(b), help: b.strategy.name, run: () => choose(keyOf(b)) }));
+  const head = (
+    <div class="strip traded">
+      {books.length > 1 ? (
+        <Menu
+          label={`Traded symbol: ${book.symbol}`}
+          button={
+            <>
+              <SymbolName symbol={book.symbol} />
+              <Icon name="down" />
+            </>
+          }
+          items={others}
+        />
+      ) : (
+        <SymbolName symbol={book.symbol} />
+      )}
+      <span>{book.strategy.name}</span>
+      <SoFar key={keyOf(book)} book={book} />
+      <a class="link end" href={symbolPath(book.symbol)}>
+        Open {book.symbol}
+      </a>
+    </div>
+  );
+  if (may("trade")) return <Repeated key={keyOf(book)} book={book} head={head} />;
   return (
-    <>
-      <p class="tools">
-        <span><a href={symbolPath(book.symbol)}>{book.symbol}</a> with {book.strategy.name}</span>
-        <Badge tone={book.status === "on" ? "good" : "plain"}>{book.status}</Badge>
-        <SoFar key={keyOf(book)} book={book} />
-      </p>
-      {books.length > 1 && <Choice legend="Book" options={books.map(keyOf)} name={(key) => key} chosen={keyOf(book)} choose={choose} />}
-      {may("trade") ? <Repeated key={keyOf(book)} book={book} /> : <p class="empty">The comparison runs a backtest, which needs the role trade.</p>}
-    </>
+    <section class="panel grow">
+      {head}
+      <Empty title="The comparison runs a backtest, which needs the role trade" />
+    </section>
   );
 }
 
-function SoFar({ book: { symbol, book } }: { book: PlacedBook }) {
-  const p = useLoaded(symbol, () => api.profitsOf(symbol), { again: () => 5000 }).data?.find((one) => one.book === book);
+function SoFar({ book: { symbol, book, status } }: { book: PlacedBook }) {
+  const p = useLoaded(symbol, () => api.profitsOf(symbol), { again: () => 5000 }).data?.find(
+    (one) => one.book === book,
+  );
   if (!p) return null;
   return (
-    <span>
-      {p.open_positions} open and {p.cycles} closed, <Gain amount={p.realized} asset={p.quote_asset} unit /> realized
-      {p.unrealized !== null && <>, <Gain amount={p.unrealized} asset={p.quote_asset} /> unrealized</>}
-    </span>
-  );
-}
-
-function Repeated({ book: { symbol, book, strategy } }: { book: PlacedBook }) {
-  // What the book has traded before this version existed cannot be repeated with it.
-  const request = { symbol, book, from_us: strategy.added_us ?? 0, compare_live: true, allow_holes: true };
-  const { data, error } = useLoaded(JSON.stringify(request), (signal) => requests.preview(request, signal), { again: (d) => (d?.live?.trades.length ? 20_000 : 3000) });
-  const owner = symbols.value?.find((s) => s.symbol === symbol)?.node;
-  const elsewhere = owner && owner !== session.value?.node && <p class="note">Node {owner} trades {symbol} and stores its trades, so its page has the complete comparison.</p>;
-  return (
     <>
-      {error && <p class="notice-line">No comparison yet: {error}. This is tried again every few seconds.</p>}
-      {elsewhere}
-      {!data && !error && <p class="empty">Computing …</p>}
-      {data?.live && <Verdict comparison={data.live.comparison} />}
-      {data && <ResultView result={data.result} chart={data} />}
+      <State status={status} holding={p.holding} />
+      <span>
+        <span class="dim">Since its start:</span> {p.cycles} closed, <Gain amount={p.realized} asset={p.quote_asset} />{" "}
+        realized
+        {p.unrealized !== null && (
+          <>
+            , <Gain amount={p.unrealized} asset={p.quote_asset} /> unrealized
+          </>
+        )}
+      </span>
     </>
   );
 }
 
-function Verdict({ comparison: c }: { comparison: Live["comparison"] }) {
-  const same = c.same === 0 ? "" : `The backtest makes the same ${count(c.same, "decision")} from ${moment(c.from)} on. `;
-  if (!c.live && !c.backtest) return <p class="notice-line">{same ? same + "None differs." : "The first decision is too recent to compare."} The figures are those of the backtest.</p>;
-  const order = (d: typeof c.live) =>
-    d ? <><Side side={d.side} /> {digits(d.quantity)} at {Number(d.price) === 0 ? "the market price" : digits(d.price)}, {day(d.time)} {clock(d.time)}</> : "no such order";
+function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook; head: ComponentChildren }) {
+  const history = useHistory(symbol);
+  const state = history.download?.state;
+  // What the book has traded before this version existed cannot be repeated with it.
+  const request = { symbol, book, from_us: strategy.added_us ?? 0, compare_live: true, allow_holes: true };
+  const { data, error } = useLoaded(
+    JSON.stringify([request, history.known?.stored]),
+    (signal) => requests.preview(request, signal),
+    { again: (d) => (d?.live?.trades.length ? 20_000 : 3000) },
+  );
+
+  // The candles are fetched once. After a failure, the user decides.
+  const warmup = warmupOf(error, data);
+  const fetched = useRef(false);
+  useEffect(() => {
+    if (!warmup || fetched.current || !history.known || state === "running") return;
+    fetched.current = true;
+    history.start({ symbol, ...warmup });
+  });
+
+  const download = fetched.current && (state === "running" || state === "failed") && (
+    <DownloadState history={history} />
+  );
+  if (data) {
+    const problem = error && (
+      <p class="strip problem" role="status">
+        <span>
+          <b class="warn">This comparison is old.</b> {sentence(error)}
+        </span>
+      </p>
+    );
+    return (
+      <ResultView
+        result={data.result}
+        chart={data}
+        stale={error !== ""}
+        above={
+          <>
+            {head}
+            <Elsewhere symbol={symbol} />
+            {state === "failed" && download}
+            {problem}
+          </>
+        }
+      />
+    );
+  }
+  const lacking =
+    history.refusal ||
+    (state === "done"
+      ? "The exchange lacks the candles that the strategy needs before its first decision"
+      : "The strategy needs candles from before its first decision");
   return (
-    <div class="notice-line">
-      <p>{same}The {same ? "next one" : "first decision"} differs. Reasons can be an order that filled late, an outage, or changed settings.</p>
-      <dl class="known">
-        <dt>Live</dt>
-        <dd>{order(c.live)}</dd>
-        <dt>Backtest</dt>
-        <dd>{order(c.backtest)}</dd>
-      </dl>
-    </div>
+    <section class="panel grow">
+      {head}
+      <Elsewhere symbol={symbol} />
+      {error ? (
+        <Empty title={warmup && state === "running" ? "Downloading the candles" : "No comparison yet"}>
+          <p class="soft">{warmup ? sentence(lacking) : `${sentence(error)} This is tried again every few seconds.`}</p>
+          {download}
+        </Empty>
+      ) : (
+        <Loading />
+      )}
+    </section>
+  );
+}
+
+/** Names the node that has the trades of a symbol, if that is not this one. */
+function Elsewhere({ symbol }: { symbol: string }) {
+  const owner = symbols.value?.find((s) => s.symbol === symbol)?.node;
+  if (!owner || owner === session.value?.node) return null;
+  const address = cluster.value?.nodes.find((n) => n.name === owner)?.http;
+  return (
+    <p class="strip problem">
+      <span>
+        {owner} trades {symbol} and stores its trades, so its page has the complete comparison.
+      </span>
+      {address?.startsWith("http") && (
+        <a class="link end" href={`${address}/${location.hash}`}>
+          Open it on {owner}
+        </a>
+      )}
+    </p>
   );
 }

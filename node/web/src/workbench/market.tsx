@@ -1,53 +1,148 @@
-// The choice of what a strategy is tested on: the symbol and the period.
+// The choice of what a strategy is tested on: the symbol, the period and the kind of history.
 
-import { useEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { day, dayUS } from "../format";
 import { status } from "../store";
+import { Button, Icon, Input, Menu, Popover, SymbolName } from "../ui";
 import { parseWallTime } from "../zone";
 import type { Market } from "./trial";
+import { periodText } from "./words";
 
-const periods = { "last week": 7, "last month": 30, "last 3 months": 91, "last year": 365 };
-
-export function MarketBar({ market: { setup, set, rows } }: { market: Market }) {
-  const startOf = (date: string) => (date === "" ? 0 : parseWallTime(date + "T00:00") * 1000);
-  const setDate = (end: "from" | "to") => (date: string) => startOf(date) >= 0 && set({ [end]: startOf(date) });
+export function MarketChoice({ market }: { market: Market }) {
+  const { setup, set, rows, data } = market;
   // Periods end with the stored history, which can be old.
   const end = Math.max(0, ...rows.map((r) => r.to_us)) || Date.now() * 1000;
-  const presets = [{ name: "all history", from: 0 }, ...Object.entries(periods).map(([name, days]) => ({ name, from: startOf(day(end - days * dayUS)) }))];
-  const preset = presets.find((p) => p.from === setup.from && setup.to === 0);
+  const from = setup.from || Math.min(...rows.map((r) => r.from_us));
+  const period = Number.isFinite(from) ? periodText(from, (setup.to || end) - 1) : "All history";
+  const down = <Icon name="down" />;
   return (
-    <div class="panel market">
-      <label class="field">
-        <span>Symbol</span>
-        <LateInput type="text" list="bench-symbols" value={setup.symbol} commit={(text) => set({ symbol: text.replace(/[\s/_]/g, "").toUpperCase() })} />
-        <Symbols />
-      </label>
-      <label class="field">
-        <span>Period</span>
-        <select value={preset?.name ?? ""} onChange={(e) => set({ from: presets.find((p) => p.name === e.currentTarget.value)!.from, to: 0 })}>
-          {presets.map((p) => <option key={p.name}>{p.name}</option>)}
-          {!preset && <option value="" disabled>these days</option>}
-        </select>
-      </label>
-      <label class="field">
-        <span>From</span>
-        <LateInput type="date" value={setup.from ? day(setup.from) : ""} commit={setDate("from")} />
-      </label>
-      <label class="field">
-        <span>Until</span>
-        <LateInput type="date" value={setup.to ? day(setup.to) : ""} commit={setDate("to")} />
-      </label>
-    </div>
+    <>
+      <Popover
+        label={`Symbol: ${setup.symbol}`}
+        button={
+          <>
+            <SymbolName symbol={setup.symbol} />
+            {down}
+          </>
+        }
+      >
+        {(close) => (
+          <Symbols
+            choose={(symbol) => {
+              set({ symbol });
+              close();
+            }}
+          />
+        )}
+      </Popover>
+      <Popover
+        label={`Period: ${period}`}
+        button={
+          <>
+            {period}
+            {down}
+          </>
+        }
+      >
+        {(close) => (
+          <Periods
+            from={setup.from}
+            to={setup.to}
+            end={end}
+            choose={(from, to) => {
+              set({ from, to });
+              close();
+            }}
+          />
+        )}
+      </Popover>
+      <Menu
+        label={`On ${data}`}
+        button={
+          <>
+            On {data}
+            {down}
+          </>
+        }
+        items={[
+          {
+            name: "On candles",
+            help: "Quick to get and to test. Fills are estimated.",
+            run: () => set({ data: "candles" }),
+          },
+          { name: "On trades", help: "Exact, but much more data.", run: () => set({ data: "trades" }) },
+        ]}
+      />
+    </>
   );
 }
 
-function Symbols() {
-  return <datalist id="bench-symbols">{status.value?.symbols?.map((s) => <option key={s.symbol} value={s.symbol} />)}</datalist>;
+function Symbols({ choose }: { choose: (symbol: string) => void }) {
+  const [text, setText] = useState("");
+  const typed = text.replace(/[\s/_]/g, "").toUpperCase();
+  const found = (status.value?.symbols ?? []).map((s) => s.symbol).filter((s) => s.includes(typed));
+  const submit = (e: Event) => {
+    e.preventDefault();
+    if (typed !== "") choose(found.length === 1 ? found[0]! : typed);
+  };
+  return (
+    <>
+      <form class="form" onSubmit={submit}>
+        <Input
+          label="Symbol"
+          value={text}
+          set={setText}
+          placeholder="BTCUSDT"
+          help="Type any symbol, and press Enter."
+        />
+      </form>
+      {found.slice(0, 10).map((s) => (
+        <button key={s} type="button" onClick={() => choose(s)}>
+          <SymbolName symbol={s} />
+        </button>
+      ))}
+    </>
+  );
 }
 
-/** An input that reports its text only when the user has finished it. */
-function LateInput({ value, commit, ...rest }: { type: "text" | "date"; list?: string; value: string; commit: (text: string) => void }) {
-  const [text, setText] = useState(value);
-  useEffect(() => setText(value), [value]);
-  return <input {...rest} autoComplete="off" value={text} onInput={(e) => setText(e.currentTarget.value)} onChange={(e) => commit(e.currentTarget.value)} />;
+const periods = { "Last week": 7, "Last month": 30, "Last 3 months": 91, "Last year": 365 };
+
+/** Returns the start of a day in microseconds, or 0 for no day. */
+const startOf = (date: string) => (date === "" ? 0 : parseWallTime(`${date}T00:00`) * 1000);
+
+function Periods(p: { from: number; to: number; end: number; choose: (from: number, to: number) => void }) {
+  const [first, setFirst] = useState(p.from ? day(p.from) : "");
+  const [last, setLast] = useState(p.to ? day(p.to - 1) : "");
+  // The last day counts. It can have 23 or 25 hours.
+  const [from, to] = [startOf(first), startOf(last) > 0 ? startOf(day(startOf(last) + 1.5 * dayUS)) : startOf(last)];
+  const valid = from >= 0 && (to === 0 || to > from);
+  const submit = (e: Event) => {
+    e.preventDefault();
+    p.choose(from, to);
+  };
+  return (
+    <>
+      {Object.entries(periods).map(([name, days]) => (
+        <button key={name} type="button" onClick={() => p.choose(startOf(day(p.end - days * dayUS)), 0)}>
+          {name}
+        </button>
+      ))}
+      <button type="button" onClick={() => p.choose(0, 0)}>
+        All history
+      </button>
+      <form class="form" onSubmit={submit}>
+        <Input label="First day" type="date" value={first} set={setFirst} />
+        <Input
+          label="Last day"
+          type="date"
+          value={last}
+          set={setLast}
+          error={to > 0 && to <= from ? "It is before the first day." : ""}
+        />
+        <Button submit disabled={!valid}>
+          Use these days
+        </Button>
+      </form>
+    </>
+  );
 }

@@ -1,13 +1,21 @@
-// The candles of a backtest, with the strategy's indicators and trades.
+// The candles of a backtest, with their volume, the strategy's indicators and its positions.
 
-import { CandlestickSeries, type IChartApi, type ISeriesApi, type UTCTimestamp } from "lightweight-charts";
-import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
-import { colour, newChart, paint } from "../chart";
-import { Lines, Swatch, lineColour } from "../indicators";
-import { theme } from "../theme";
-import { Marks, indexAt, type Colours } from "./marks";
-import type { Trade } from "./trades";
-import type { BacktestChart } from "../api.gen";
+import {
+  CandlestickSeries,
+  HistogramSeries,
+  type IChartApi,
+  type ISeriesApi,
+  type UTCTimestamp,
+} from "lightweight-charts";
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { BacktestChart, ChartCandles, ChartTrade, Result } from "../api.gen";
+import { axisFormat, plain, token, useChart } from "../chart";
+import { lengthName } from "../format";
+import { indicatorName } from "../indicatorname";
+import { Lines, lineColour } from "../indicators";
+import { Button } from "../ui";
+import { Marks } from "./marks";
+import { indexAt } from "./series";
 
 /** A period in microseconds that the chart moves to. */
 export interface Focus {
@@ -16,105 +24,161 @@ export interface Focus {
 }
 
 interface Props {
-  symbol: string;
+  result: Result;
   chart: BacktestChart;
-  selected: Trade | null;
-  select: (t: Trade | null) => void;
+  decimals: number;
+  selected: ChartTrade | null;
+  select: (t: ChartTrade | null) => void;
   focus: Focus | null;
+  setFocus: (f: Focus) => void;
 }
-
-type Candles = BacktestChart["candles"];
 
 interface Parts {
   chart: IChartApi;
   series: ISeriesApi<"Candlestick">;
+  volume: ISeriesApi<"Histogram">;
   marks: Marks;
   lines: Lines;
   /** Identifies the candles that the chart has. A change of the script mostly leaves them. */
   candles: string;
 }
 
-export function PriceChart({ symbol, chart: data, selected, select, focus }: Props) {
-  const place = useRef<HTMLDivElement>(null);
-  const parts = useRef<Parts | null>(null);
-  const look = theme.value;
+/** The height of the candles, in panes of an indicator, as Lines sets it. */
+const candlePanes = 5;
+
+export function PriceChart({ result: r, chart: data, decimals, selected, select, focus, setFocus }: Props) {
+  const [parts, setParts] = useState<Parts | null>(null);
+  const place = useChart((chart) => setParts(build(chart, select)));
 
   useLayoutEffect(() => {
-    const chart = newChart(place.current!);
-    chart.applyOptions({ timeScale: { enableConflation: true }, handleScroll: { vertTouchDrag: false } });
-    const series = chart.addSeries(CandlestickSeries, { priceLineVisible: false, lastValueVisible: false });
-    const marks = new Marks(chart, series);
-    series.attachPrimitive(marks);
-    chart.subscribeClick(({ point, paneIndex }) => point && paneIndex === 0 && select(marks.tradeAt(point.x, point.y)));
-    parts.current = { chart, series, marks, lines: new Lines(chart), candles: "" };
-    return () => chart.remove();
-  }, []);
+    if (!parts) return;
+    setCandles(parts, data, decimals);
+    parts.lines.show(
+      data.indicators.map((one) => ({ ...one, from_us: data.candles.from_us, minutes: data.candles.minutes })),
+    );
+  }, [parts, data, decimals]);
 
+  useLayoutEffect(() => parts?.marks.show(data, selected), [parts, data, selected]);
+
+  // biome-ignore lint/correctness/useExhaustiveDependencies: new candles leave the view where the user has moved it
   useLayoutEffect(() => {
-    setCandles(parts.current!, symbol, data.candles, place.current!);
-    parts.current!.lines.show(data.indicators.map((one) => ({ ...one, from_us: data.candles.from_us, minutes: data.candles.minutes })));
-  }, [data]);
+    if (parts && focus)
+      moveTo(parts.chart, data.candles, indexAt(data.candles, focus.from), indexAt(data.candles, focus.to));
+  }, [parts, focus]);
 
-  useLayoutEffect(() => {
-    const { chart, series, lines } = parts.current!;
-    const element = place.current!;
-    // Grey candles leave the colours to trades and indicators.
-    const [edge, hollow] = [colour(element, "edge"), colour(element, "panel")];
-    paint(chart, element);
-    lines.paint();
-    series.applyOptions({ upColor: hollow, downColor: edge, borderUpColor: edge, borderDownColor: edge, wickUpColor: edge, wickDownColor: edge });
-  }, [look]);
-
-  useLayoutEffect(() => {
-    const names = ["buy", "sell", "good", "bad", "text", "panel", "flash"] as const;
-    parts.current!.marks.show(data, selected, Object.fromEntries(names.map((n) => [n, colour(place.current!, n)])) as Colours);
-  }, [data, selected, look]);
-
-  useEffect(() => {
-    if (focus) moveTo(parts.current!.chart, data.candles, indexAt(data.candles, focus.from), indexAt(data.candles, focus.to), place.current!);
-  }, [focus]);
-
-  const panes = data.indicators.filter((one) => !one.price).length;
+  const named = data.indicators.map((one, i) => ({
+    name: indicatorName(one.name),
+    price: one.price,
+    colour: `var(--${lineColour(i)})`,
+  }));
+  const panes = named.filter((one) => !one.price);
   return (
-    <div
-      ref={place} class="chart prices" style={{ "--panes": panes }} role="img"
-      aria-label={`Candles of ${symbol} with the indicators, and with the trades, which the list below has too`}
-    />
+    <div class="chart" style={{ "--panes": candlePanes + panes.length }}>
+      <div class="legend">
+        <p class="row dim">
+          <b class="soft">
+            {r.symbol} · {lengthName(data.candles.minutes)}
+          </b>
+          {named
+            .filter((one) => one.price)
+            .map((one) => (
+              <span key={one.name} class="sign">
+                <i class="key" style={{ color: one.colour }} />
+                {one.name}
+              </span>
+            ))}
+          <span class="sign">
+            <i class="mark" />
+            Bought
+          </span>
+          <span class="sign">
+            <i class="mark sell" />
+            Sold
+          </span>
+          {selected?.stops && (
+            <span class="sign">
+              <i class="key warn" />
+              Stop
+            </span>
+          )}
+          {data.live && (
+            <span class="sign">
+              <i class="ring" />
+              Live
+            </span>
+          )}
+        </p>
+      </div>
+      {panes.map((one, i) => (
+        <div key={one.name} class="legend pane" style={{ "--pane": candlePanes + i }}>
+          <p class="row dim">{one.name}</p>
+        </div>
+      ))}
+      <div class="row zoom">
+        <Button small onClick={() => setFocus({ from: r.from, to: r.to })}>
+          Whole period
+        </Button>
+        <Button small onClick={() => setFocus({ from: r.to, to: r.to })}>
+          Latest
+        </Button>
+      </div>
+      <div
+        data-chart
+        ref={place}
+        role="img"
+        aria-label={`Candles of ${r.symbol} with the indicators, and with the positions, which the list below has too`}
+      />
+    </div>
   );
 }
 
-/** Shows the candles between two indexes with a margin, and at least as many as are readable in the element. */
-function moveTo(chart: IChartApi, c: Candles, from: number, to: number, element: HTMLElement): void {
+function build(chart: IChartApi, select: Props["select"]): Parts {
+  chart.applyOptions({ timeScale: { enableConflation: true }, layout: { panes: { enableResize: false } } });
+  const volume = chart.addSeries(HistogramSeries, { ...plain, priceScaleId: "volume" });
+  volume.priceScale().applyOptions({ scaleMargins: { top: 0.86, bottom: 0 } });
+  const [up, down] = [token("candle-up"), token("candle-down")];
+  const series = chart.addSeries(CandlestickSeries, {
+    ...plain,
+    upColor: up,
+    downColor: down,
+    wickUpColor: up,
+    wickDownColor: down,
+    borderVisible: false,
+  });
+  series.priceScale().applyOptions({ scaleMargins: { top: 0.13, bottom: 0.17 } });
+  const marks = new Marks(chart, series);
+  series.attachPrimitive(marks);
+  chart.subscribeClick(
+    ({ point, paneIndex }) => point && paneIndex === 0 && select(marks.positionAt(point.x, point.y)),
+  );
+  return { chart, series, volume, marks, lines: new Lines(chart), candles: "" };
+}
+
+/** Shows the candles between two indexes with a margin, and at least as many as are readable. */
+function moveTo(chart: IChartApi, c: ChartCandles, from: number, to: number): void {
   const last = c.open.length - 1;
-  const width = Math.max(Math.min(element.clientWidth / 6, Math.max(last, 30)), Math.min((to - from) * 1.5, last)) * 1.04;
+  const readable = Math.min(chart.chartElement().clientWidth / 5, Math.max(last, 30));
+  const width = Math.max(readable, Math.min((to - from) * 2.5, last)) * 1.04;
   const end = Math.min(Math.max((from + to + width) / 2, width * 0.98), last + width * 0.02 + 1);
   chart.timeScale().setVisibleLogicalRange({ from: end - width - 1, to: end });
 }
 
-const timeAt = (c: Candles, i: number) => (c.from_us / 1_000_000 + i * c.minutes * 60) as UTCTimestamp;
-
-function setCandles(p: Parts, symbol: string, c: Candles, element: HTMLElement): void {
+function setCandles(p: Parts, { candles: c, result }: BacktestChart, decimals: number): void {
   const last = c.open.length - 1;
-  const start = `${symbol} ${c.from_us} ${c.minutes};`;
+  const start = `${result.symbol} ${c.from_us} ${c.minutes};`;
   const all = start + [last, c.high[last], c.low[last], c.close[last]].join();
   if (all === p.candles) return;
   const range = p.chart.timeScale().getVisibleLogicalRange();
-  const precision = Math.max(0, ...c.close.slice(-200).map((price) => price.toFixed(8).replace(/0+$/, "").split(".")[1]!.length));
-  p.series.applyOptions({ priceFormat: { type: "price", precision, minMove: 10 ** -precision } });
-  p.series.setData(c.open.map((open, i) => ({ time: timeAt(c, i), open, high: c.high[i]!, low: c.low[i]!, close: c.close[i]! })));
-  // The user keeps the view if only the end has changed.
-  if (!p.candles.startsWith(start) || !range || range.from > last) moveTo(p.chart, c, last, last, element);
-  p.candles = all;
-}
-
-export function Legend({ chart }: { chart: BacktestChart }) {
-  return (
-    <p class="legend">
-      <span class="buy">▲ buy</span>
-      <span class="sell">▼ sell</span>
-      {chart.live && <span>○ live</span>}
-      {chart.trades.some((t) => t.stops) && <span><Swatch name="bad" /> stop</span>}
-      {chart.indicators.map((one, i) => <span key={one.name}><Swatch name={lineColour(i)} /> {one.name}</span>)}
-    </p>
+  const timeAt = (i: number) => (c.from_us / 1_000_000 + i * c.minutes * 60) as UTCTimestamp;
+  const [up, down] = [token("candle-up", 0.3), token("candle-down", 0.3)];
+  p.series.applyOptions({ priceFormat: axisFormat(decimals) });
+  p.series.setData(
+    c.open.map((open, i) => ({ time: timeAt(i), open, high: c.high[i]!, low: c.low[i]!, close: c.close[i]! })),
   );
+  p.volume.setData(
+    (c.volume ?? []).map((value, i) => ({ time: timeAt(i), value, color: c.close[i]! >= c.open[i]! ? up : down })),
+  );
+  // The user keeps the view if only the end has changed.
+  if (!p.candles.startsWith(start) || !range || range.from > last) moveTo(p.chart, c, last, last);
+  p.candles = all;
 }

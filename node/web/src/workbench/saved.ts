@@ -1,6 +1,11 @@
 // What the workbench keeps in the browser: drafts, and the market on which they are tested.
 
-/** The changes of a strategy that are not stored in the cluster. */
+import type { Book } from "../api.gen";
+import { budget, exits } from "../draft";
+import { strategyPath } from "../route";
+import { store, stored } from "../stored";
+
+/** The changes of a strategy that are not saved in the cluster. */
 export interface Changes {
   /** Missing if the script is unchanged. */
   source?: string;
@@ -58,7 +63,9 @@ export function writeDraft(id: string, c: Changes): boolean {
 /** Returns the ids of the strategies whose script is changed. */
 export function drafts(): string[] {
   try {
-    const ids = Object.keys(localStorage).filter((key) => key.startsWith(draftKey)).map((key) => key.slice(draftKey.length));
+    const ids = Object.keys(localStorage)
+      .filter((key) => key.startsWith(draftKey))
+      .map((key) => key.slice(draftKey.length));
     return ids.filter((id) => readDraft(id).source !== undefined).sort();
   } catch {
     return []; // no storage for this page
@@ -69,14 +76,30 @@ export function readSetup(): Setup {
   const s = read(setupKey);
   const time = (value: unknown) => (Number.isSafeInteger(value) ? (value as number) : 0);
   return {
-    symbol: typeof s["symbol"] === "string" ? s["symbol"] : "",
-    from: time(s["from"]),
-    to: time(s["to"]),
-    data: s["data"] === "trades" || s["data"] === "candles" ? s["data"] : "",
-    common: texts(s["common"]),
+    symbol: typeof s.symbol === "string" ? s.symbol : "",
+    from: time(s.from),
+    to: time(s.to),
+    data: s.data === "trades" || s.data === "candles" ? s.data : "",
+    common: texts(s.common),
   };
 }
 
 export function writeSetup(s: Setup): void {
   write(setupKey, s);
+}
+
+/** Returns the id of the strategy that was open last, or "". */
+export const readLatest = () => stored("strategy") ?? "";
+
+export const writeLatest = (id: string) => store("strategy", id);
+
+/** Returns the text of a book's budget and of each of its exits. */
+export const commonOf = (b: Book) =>
+  Object.fromEntries([budget, ...exits].map((f) => [f.name, String(b[f.name as keyof Book] ?? f.default)]));
+
+/** Makes the workbench test a book's settings on its symbol. It returns the address to open. */
+export function preset(symbol: string, book: Book): string {
+  writeDraft(book.strategy, { ...readDraft(book.strategy), params: book.params ?? {} });
+  writeSetup({ ...readSetup(), symbol, common: commonOf(book) });
+  return strategyPath(book.strategy);
 }

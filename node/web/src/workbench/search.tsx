@@ -1,13 +1,14 @@
 // The search for settings: what to vary, the progress, and the result.
 
 import { useEffect, useState } from "preact/hooks";
-import { call, data } from "../api";
+import { call, type Refusal } from "../api";
+import type { BacktestRequest, Search as Job, Param, SearchRequest } from "../api.gen";
 import { group } from "../decimal";
-import { exits, type Draft, type Field } from "../draft";
-import { Button, Section } from "../ui";
-import { defaultRange, maxSteps, valuesOf, type Range } from "./searchplan";
+import { type Draft, exits, type Field } from "../draft";
+import { Button, Check, Empty, Input, Notice, Select } from "../ui";
+import { defaultRange, type Range, valuesOf } from "./searchplan";
 import { Outcome } from "./searchresult";
-import type { BacktestRequest, Param, Search as Job, SearchRequest } from "../api.gen";
+import { settingName, whole } from "./words";
 import "./search.css";
 
 interface Props {
@@ -21,7 +22,15 @@ interface Props {
   apply: (draft: Draft) => void;
 }
 
-const objectives = { profit: "profit", drawdown_adjusted: "profit for its drawdown", sharpe: "Sharpe ratio", sortino: "Sortino ratio", calmar: "Calmar ratio" };
+const objectives = {
+  profit: "Profit",
+  drawdown_adjusted: "Profit for its drawdown",
+  sharpe: "Sharpe ratio",
+  sortino: "Sortino ratio",
+  calmar: "Calmar ratio",
+};
+
+const maxTrials = 5000;
 
 const path = (id: string) => `/searches/${encodeURIComponent(id)}`;
 
@@ -63,7 +72,12 @@ export function Search({ request, params, draft, apply }: Props) {
     e.preventDefault();
     setRanges({ ...ranges, ...Object.fromEntries(chosen.map((r) => [r.field.name, r.range])) }); // they stay when settings are applied
     setSearched(subject);
-    start({ ...request, objective, trials: Number(trials), vary: chosen.map((r) => `${r.field.name}=${(r.values as string[]).join(",")}`) });
+    start({
+      ...request,
+      objective,
+      trials: Number(trials),
+      vary: chosen.map((r) => `${r.field.name}=${(r.values as string[]).join(",")}`),
+    });
   };
   const use = (values: Record<string, string>) => {
     const next = { ...draft, params: { ...draft.params }, common: { ...draft.common } };
@@ -72,72 +86,148 @@ export function Search({ request, params, draft, apply }: Props) {
     }
     apply(next);
   };
+  const enough = /^[1-9]\d*$/.test(trials) && Number(trials) <= maxTrials;
   const running = job?.state === "running";
   return (
-    <Section title="Search for settings">
-      <form class="search" onSubmit={submit}>
-        {rows.map(({ field, range, on }) => (
-          <RangeRow
-            key={field.name} field={field} range={range} on={on}
-            tick={(value) => setTicked({ ...ticked, [field.name]: value })} set={(r) => setRanges({ ...ranges, [field.name]: r })}
-          />
-        ))}
-        <div class="pair">
-          <label class="field">
-            <span>Rank by</span>
-            <select value={objective} onChange={(e) => setObjective(e.currentTarget.value)}>
-              {Object.entries(objectives).map(([value, name]) => <option key={value} value={value}>{name}</option>)}
-            </select>
-          </label>
-          <label class="field">
-            <span>Trials at most</span>
-            <input type="number" required min={1} max={5000} value={trials} onInput={(e) => setTrials(e.currentTarget.value)} />
-          </label>
+    <>
+      <form class="panel fixed" aria-label="Search for settings" onSubmit={submit}>
+        <div class="ranges">
+          {rows.map(({ field, range, on }) => (
+            <RangeRow
+              key={field.name}
+              field={field}
+              range={range}
+              on={on}
+              tick={(value) => setTicked({ ...ticked, [field.name]: value })}
+              set={(r) => setRanges({ ...ranges, [field.name]: r })}
+            />
+          ))}
         </div>
-        {faults.map((fault) => <p key={fault} class="error">{fault}</p>)}
-        {running ? (
-          <div class="tools">
-            <progress max={job.trials || 1} {...(job.trials > 0 && { value: job.done })} aria-label="Progress of the search" />
-            <span>{job.symbol}: {job.trials > 0 ? `${job.done} of ${job.trials} trials` : "reading the history"}</span>
-            <Button need="trade" label="Cancel the search" onClick={cancel}>Cancel</Button>
-          </div>
-        ) : (
-          <div class="tools">
-            <Button submit kind="primary" need="trade" disabled={chosen.length === 0 || faults.length > 0}>Search</Button>
-            {faults.length === 0 && <span class="unit">{plan(chosen.length, combinations, Number(trials))}</span>}
-          </div>
-        )}
-        {(error || job?.error) && <p class="error" role="alert">{error || job?.error}</p>}
+        {faults.map((fault) => (
+          <p key={fault} class="hint danger">
+            {fault}
+          </p>
+        ))}
+        <div class="strip line">
+          <Select label="Rank by" value={objective} set={setObjective}>
+            {Object.entries(objectives).map(([value, name]) => (
+              <option key={value} value={value}>
+                {name}
+              </option>
+            ))}
+          </Select>
+          <Input
+            label="Trials at most"
+            decimal
+            value={trials}
+            set={setTrials}
+            error={enough ? "" : `Want 1 to ${whole(maxTrials)}.`}
+          />
+          <Button
+            large
+            submit
+            icon="search"
+            need="trade"
+            disabled={running || chosen.length === 0 || faults.length > 0 || !enough}
+          >
+            Search
+          </Button>
+          {faults.length === 0 && enough && (
+            <span class="dim plan">{plan(chosen.length, combinations, Number(trials))}</span>
+          )}
+        </div>
       </form>
-      {job?.result && searched !== subject && <p class="note">This search was not started with the present script, symbol and period.</p>}
-      {job?.result && <Outcome key={job.id} result={job.result} fields={fields} present={present} use={use} />}
-    </Section>
+      <section class="panel grow">
+        {(error || job?.error) && (
+          <Notice tone="danger" alert>
+            {error || job?.error}
+          </Notice>
+        )}
+        {job?.result && searched !== subject && (
+          <Notice>This search was not started with the present script, symbol and period.</Notice>
+        )}
+        {running ? (
+          <Empty title={`Searching on ${job.symbol}`}>
+            <div class="progress">
+              <progress
+                max={job.trials || 1}
+                {...(job.trials > 0 && { value: job.done })}
+                aria-label="Progress of the search"
+              />
+              <span class="soft num">
+                {job.trials > 0 ? `${job.done} of ${job.trials} trials` : "Reading the history"}
+              </span>
+              <Button small need="trade" label="Cancel the search" onClick={cancel}>
+                Cancel
+              </Button>
+            </div>
+          </Empty>
+        ) : job?.result ? (
+          <Outcome key={job.id} result={job.result} fields={fields} present={present} use={use} />
+        ) : (
+          <Empty title="Search for better settings">
+            <p class="soft">
+              The search tries them on the first part of the period. The rest shows how they do on prices that it has
+              not seen.
+            </p>
+          </Empty>
+        )}
+      </section>
+    </>
   );
 }
 
 function plan(settings: number, combinations: number, trials: number): string {
   if (settings === 0) return "Choose the settings to vary.";
   const all = `${group(BigInt(combinations).toString())} combinations`;
-  return combinations <= trials ? `It tries all ${all}.` : `It tries ${trials} of ${all}, and prefers those near good ones.`;
+  return combinations <= trials
+    ? `It tries all ${all}.`
+    : `It tries ${trials} of ${all}, and prefers those near good ones.`;
 }
 
-function RangeRow({ field: f, range, on, tick, set }: { field: Field; range: Range; on: boolean; tick: (on: boolean) => void; set: (r: Range) => void }) {
+function RangeRow({
+  field: f,
+  range,
+  on,
+  tick,
+  set,
+}: {
+  field: Field;
+  range: Range;
+  on: boolean;
+  tick: (on: boolean) => void;
+  set: (r: Range) => void;
+}) {
   const input = (part: keyof Range, name: string) => (
-    <label>
-      <span class="unseen">{f.name} </span>{name}
-      <input
-        {...(part === "steps" ? { type: "number", min: 2, max: maxSteps } : { inputMode: "decimal" })} autoComplete="off"
-        value={range[part]} onInput={(e) => set({ ...range, [part]: e.currentTarget.value.trim() })}
-      />
+    <label class="row dim">
+      <span class="unseen">{f.name} </span>
+      {name}
+      <span class="input small">
+        <input
+          inputMode="decimal"
+          autoComplete="off"
+          value={range[part]}
+          onInput={(e) => set({ ...range, [part]: e.currentTarget.value.trim() })}
+        />
+      </span>
     </label>
   );
   return (
-    <div class="search-range">
-      <label class="check" title={f.help}>
-        <input type="checkbox" checked={on} onChange={(e) => tick(e.currentTarget.checked)} />
-        <span><span class="unseen">Vary </span>{f.name}</span>
-      </label>
-      {on && (f.unit === "minutes" ? <span class="unit">all lengths of candles</span> : <>{input("low", "from")}{input("high", "to")}{input("steps", "steps")}</>)}
+    <div class="range" title={f.help}>
+      <Check checked={on} set={tick}>
+        <span class="unseen">Vary </span>
+        {settingName(f.name)}
+      </Check>
+      {on &&
+        (f.unit === "minutes" ? (
+          <span class="dim">all lengths</span>
+        ) : (
+          <>
+            {input("low", "from")}
+            {input("high", "to")}
+            {input("steps", "steps")}
+          </>
+        ))}
     </div>
   );
 }
@@ -146,19 +236,25 @@ function RangeRow({ field: f, range, on, tick, set }: { field: Field; range: Ran
 function useSearch() {
   const [job, setJob] = useKept<Job | null>("job", null);
   const [error, setError] = useState("");
+  const update = (now: Job | null, failure?: Error) => {
+    setJob(now);
+    setError(failure?.message ?? "");
+  };
+  // biome-ignore lint/correctness/useExhaustiveDependencies: it asks once
   useEffect(() => {
     call<Job[]>("GET", "/searches").then(
       (a) => a.data[0]?.state === "running" && setJob(a.data[0]),
       () => {}, // starting one shows the problem
     );
   }, []);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: update is new in every render
   useEffect(() => {
     if (job?.state !== "running") return;
     let current = true;
     const timer = setTimeout(() => {
-      call<Job>("GET", path(job.id)).then(data).then(
-        (now) => current && (setJob(now), setError("")),
-        (e: Error & { status?: number }) => current && (setJob(e.status === 404 ? null : { ...job }), setError(e.message)),
+      call<Job>("GET", path(job.id)).then(
+        (a) => current && update(a.data),
+        (e: Refusal) => current && update(e.status === 404 ? null : { ...job }, e),
       );
     }, 300);
     return () => {
@@ -166,15 +262,13 @@ function useSearch() {
       clearTimeout(timer);
     };
   }, [job]);
-  const fail = (e: Error) => setError(e.message);
   const start = (request: SearchRequest) => {
     setError("");
-    call<Job>("POST", "/searches", request).then((a) => setJob(a.data), fail);
+    call<Job>("POST", "/searches", request).then((a) => update(a.data), (e: Error) => update(job, e));
   };
   const cancel = () => {
-    setJob(null);
-    setError("");
-    call("DELETE", path(job!.id)).catch((e: Error) => (setJob(job), fail(e)));
+    update(null);
+    call("DELETE", path(job!.id)).catch((e: Error) => update(job, e));
   };
   return { job, error, start, cancel };
 }

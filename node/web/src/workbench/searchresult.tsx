@@ -1,12 +1,14 @@
 // The result of a search: heat maps in sample and out of sample, the best trials, and reasons for doubt.
 
 import { useState } from "preact/hooks";
-import { compare, round, sign } from "../decimal";
-import { numberOf, shown, type Field } from "../draft";
-import { moment } from "../format";
-import { Badge, Button, Table } from "../ui";
-import { grid } from "./searchplan";
 import type { SearchResult, SearchSample, SearchTrial, VariedSetting } from "../api.gen";
+import { compare, sign } from "../decimal";
+import { type Field, numberOf, shown } from "../draft";
+import { fixed, sentence, signed } from "../format";
+import { Badge, Button, Change, Figure, Notice, Scroll, Select, Table } from "../ui";
+import { isGenerated } from "./caveats";
+import { grid } from "./searchplan";
+import { periodText, settingName } from "./words";
 
 interface Props {
   result: SearchResult;
@@ -16,45 +18,70 @@ interface Props {
   use: (values: Record<string, string>) => void;
 }
 
-const signed = (percent: string, places: number) => (sign(round(percent, places)) > 0 ? "+" : "") + round(percent, places);
-
 function Profit({ percent }: { percent: string }) {
-  return <span class={["loss", "", "gain"][sign(percent) + 1]}>{signed(percent, 2)}&nbsp;%</span>;
+  return <Change fraction={Number(percent) / 100} />;
 }
 
 export function Outcome({ result: r, fields, present, use }: Props) {
   const [axes, setAxes] = useState([0, 1]);
-  const text = (name: string, value: string) => shown(fields.find((f) => f.name === name) ?? { name, help: "", unit: "number", default: "" }, value);
-  const describe = (t: SearchTrial) => r.varied.map((v) => `${v.name} ${text(v.name, t.values[v.name]!)}`).join(", ");
-  const applied = (t: SearchTrial) => r.varied.every((v) => compare(numberOf(present(v.name), true) ?? "0", t.values[v.name]!) === 0);
+  const text = (name: string, value: string) => {
+    const field = fields.find((f) => f.name === name);
+    return field ? shown(field, value) : value;
+  };
+  const describe = (t: SearchTrial) =>
+    r.varied.map((v) => `${settingName(v.name)} ${text(v.name, t.values[v.name]!)}`).join(", ");
+  const applied = (t: SearchTrial) =>
+    r.varied.every((v) => compare(numberOf(present(v.name), true) ?? "0", t.values[v.name]!) === 0);
   const [x, y] = [r.varied[axes[0]!]!, r.varied[axes[1]!]];
   const map = { x, y, cells: grid(r.trials, x, y), text, describe, applied, use };
   const ranked = r.trials.map((t, i) => ({ ...t, rank: i + 1 }));
   const axis = (n: number, name: string) => (
-    <label class="field">
-      <span>{name}</span>
-      <select value={axes[n]} onChange={(e) => setAxes(exchanged(axes, n, Number(e.currentTarget.value)))}>
-        {r.varied.map((v, i) => <option key={v.name} value={i}>{v.name}</option>)}
-      </select>
-    </label>
+    <Select label={name} value={String(axes[n])} set={(to) => setAxes(exchanged(axes, n, Number(to)))}>
+      {r.varied.map((v, i) => (
+        <option key={v.name} value={i}>
+          {settingName(v.name)}
+        </option>
+      ))}
+    </Select>
   );
+  const best = r.trials[0]!;
+  const generated = r.warnings.find(isGenerated);
+  const warnings = r.warnings.filter((w) => w !== generated);
   return (
-    <div class="search search-result">
+    <Scroll label="Result of the search" class="found">
       <div role="status">
-        <p>The best settings in sample made <Profit percent={r.trials[0]!.in_sample.profit_percent} /> there, and{" "}
-          <Profit percent={r.trials[0]!.out_of_sample.profit_percent} /> in the time after it, which the search has not seen.</p>
-        {r.luck_text && <p>{r.luck_text}.</p>}
+        <dl class="figures">
+          <Figure name="The best settings, in sample" class="lead">
+            <Profit percent={best.in_sample.profit_percent} />
+          </Figure>
+          <Figure name="Out of sample, which the search has not seen" class="lead">
+            <Profit percent={best.out_of_sample.profit_percent} />
+          </Figure>
+          <Figure name="Trials">{r.trials.length}</Figure>
+        </dl>
       </div>
-      {r.warnings.length > 0 && <ul class="search-warnings" aria-label="Warnings">{r.warnings.map((w) => <li key={w}>{w}</li>)}</ul>}
-      {r.varied.length > 2 && <div class="pair">{axis(0, "Columns")}{axis(1, "Rows")}</div>}
-      <div class="heat-maps">
-        <HeatMap key={`in ${axes}`} {...map} part="in_sample" title="In sample" sample={r.in_sample} />
-        <HeatMap key={`out ${axes}`} {...map} part="out_of_sample" title="Out of sample" sample={r.out_of_sample} />
+      <div class="padded">
+        {(r.luck_text || r.warnings.length > 0) && (
+          <Notice tone={warnings.length > 0 ? "warn" : "plain"} title={generated}>
+            {[r.luck_text ?? [], warnings].flat().map(sentence).join(" ")}
+          </Notice>
+        )}
+        {r.varied.length > 2 && (
+          <div class="line">
+            {axis(0, "Columns")}
+            {axis(1, "Rows")}
+          </div>
+        )}
+        <div class="heat-maps">
+          <HeatMap key={`in ${axes}`} {...map} part="in_sample" title="In sample" sample={r.in_sample} />
+          <HeatMap key={`out ${axes}`} {...map} part="out_of_sample" title="Out of sample" sample={r.out_of_sample} />
+        </div>
+        <small class="dim">
+          Cells show the profit in percent of the budget
+          {r.varied.length > 2 && ", for the other settings that are best in sample"}. A click, or the arrow keys and
+          Enter, apply one. Trust a region that is good in both maps, not a single cell.
+        </small>
       </div>
-      <p class="note">
-        Cells show the profit in percent of the budget{r.varied.length > 2 && ", for the other settings that are best in sample"}. A click, or the arrow
-        keys and Enter, apply one. Trust a region that is good in both maps, not a single cell.
-      </p>
       <Table
         caption="Trials, the best in sample first"
         rows={ranked}
@@ -62,21 +89,55 @@ export function Outcome({ result: r, fields, present, use }: Props) {
         empty=""
         page={5}
         columns={[
-          { head: "Rank", cell: (t) => t.rank, sort: (t) => t.rank },
-          { head: "Settings", main: true, cell: (t) => <>{describe(t)} {t.base && <Badge>before the search</Badge>}</> },
+          { head: "Rank", wide: true, cell: (t) => t.rank, sort: (t) => t.rank },
+          {
+            head: "Settings",
+            main: true,
+            class: "wrap",
+            cell: (t) => (
+              <>
+                {describe(t)} {t.base && <Badge>Before the search</Badge>}
+              </>
+            ),
+          },
           { head: "In sample", end: true, cell: (t) => <Profit percent={t.in_sample.profit_percent} /> },
           { head: "Out of sample", end: true, cell: (t) => <Profit percent={t.out_of_sample.profit_percent} /> },
-          { head: "Drawdown in, out", end: true, wide: true, cell: (t) => `${round(t.in_sample.max_drawdown_percent, 1)}\u00a0%, ${round(t.out_of_sample.max_drawdown_percent, 1)}\u00a0%` },
-          { head: "Cycles in, out", end: true, cell: (t) => `${t.in_sample.cycles}, ${t.out_of_sample.cycles}` },
-          { head: "", end: true, cell: (t) => <Button small label={`${applied(t) ? "Applied:" : "Apply"} ${describe(t)}`} onClick={() => use(t.values)}>{applied(t) ? "Applied" : "Apply"}</Button> },
+          {
+            head: "Drawdown in, out",
+            end: true,
+            wide: true,
+            cell: (t) =>
+              `${fixed(Number(t.in_sample.max_drawdown_percent), 1)}%, ${fixed(Number(t.out_of_sample.max_drawdown_percent), 1)}%`,
+          },
+          {
+            head: "Positions in, out",
+            end: true,
+            wide: true,
+            cell: (t) => `${t.in_sample.cycles}, ${t.out_of_sample.cycles}`,
+          },
+          {
+            head: "",
+            end: true,
+            cell: (t) => (
+              <Button
+                small
+                kind="quiet"
+                label={`${applied(t) ? "Applied:" : "Apply"} ${describe(t)}`}
+                onClick={() => use(t.values)}
+              >
+                {applied(t) ? "Applied" : "Apply"}
+              </Button>
+            ),
+          },
         ]}
       />
-    </div>
+    </Scroll>
   );
 }
 
 /** Returns the two axes with another setting at one of them. If the other axis has that setting, they change places. */
-const exchanged = (axes: number[], n: number, setting: number) => axes.map((old, i) => (i === n ? setting : old === setting ? axes[n]! : old));
+const exchanged = (axes: number[], n: number, setting: number) =>
+  axes.map((old, i) => (i === n ? setting : old === setting ? axes[n]! : old));
 
 interface MapProps {
   title: string;
@@ -91,7 +152,14 @@ interface MapProps {
   use: (values: Record<string, string>) => void;
 }
 
-const moves: Record<string, [number, number]> = { ArrowUp: [-1, 0], ArrowDown: [1, 0], ArrowLeft: [0, -1], ArrowRight: [0, 1], Home: [0, -Infinity], End: [0, Infinity] };
+const moves: Record<string, [number, number]> = {
+  ArrowUp: [-1, 0],
+  ArrowDown: [1, 0],
+  ArrowLeft: [0, -1],
+  ArrowRight: [0, 1],
+  Home: [0, -Infinity],
+  End: [0, Infinity],
+};
 
 /** A table of profits. Each cell has its number with a sign, so the colour only repeats it. The table is one stop of the tab key. */
 function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, use }: MapProps) {
@@ -108,30 +176,70 @@ function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, us
     (e.currentTarget as HTMLElement).querySelectorAll("button")[to]?.focus();
   };
   const cell = (t: SearchTrial | undefined, i: number, j: number) => {
-    const focus = { type: "button" as const, tabIndex: i === row && j === column ? 0 : -1, onFocus: () => setFocus([i, j]) };
-    if (!t) return <button {...focus} aria-disabled="true" aria-label="not tried">·</button>;
+    const focus = {
+      type: "button" as const,
+      tabIndex: i === row && j === column ? 0 : -1,
+      onFocus: () => setFocus([i, j]),
+    };
+    if (!t)
+      return (
+        <button {...focus} aria-disabled="true" aria-label="not tried">
+          ·
+        </button>
+      );
     const profit = t[part].profit_percent;
     const size = (Math.abs(Number(profit)) - smallest) / (largest - smallest || 1);
-    const shade = `${["down", "", "up"][sign(profit) + 1]} shade-${1 + Math.round(3 * size)}`;
-    const label = `${signed(profit, places)} % with ${describe(t)}`;
-    return <button {...focus} class={shade} aria-pressed={applied(t)} aria-label={label} title={label} onClick={() => use(t.values)}>{signed(profit, places)}</button>;
+    const shade = `${["lost", "", "won"][sign(profit) + 1]} shade-${1 + Math.round(3 * size)}`;
+    const label = `${signed(Number(profit), places)}% with ${describe(t)}`;
+    return (
+      <button
+        {...focus}
+        class={shade}
+        aria-pressed={applied(t)}
+        aria-label={label}
+        title={label}
+        onClick={() => use(t.values)}
+      >
+        {signed(Number(profit), places)}
+      </button>
+    );
   };
   return (
     <div class="heat-map">
-      <p><b>{title}</b> <span class="unit">{moment(sample.from_us)} to {moment(sample.to_us)}; buying and holding</span> <Profit percent={sample.buy_and_hold_percent} /></p>
+      <p>
+        <b>{title}</b>{" "}
+        <small class="dim">
+          {periodText(sample.from_us, sample.to_us - 1)} · buy and hold <Profit percent={sample.buy_and_hold_percent} />
+        </small>
+      </p>
       <div>
+        {/* biome-ignore lint/a11y/noNoninteractiveElementToInteractiveRole: the arrow keys move between its cells */}
         <table role="grid" aria-label={`${title}: profit by ${x.name}${y ? ` and ${y.name}` : ""}`} onKeyDown={move}>
           <thead>
             <tr>
-              <th scope="col">{y && <>{y.name}&nbsp;↓<br /></>}{x.name}&nbsp;→</th>
-              {x.values.map((v) => <th key={v} scope="col">{text(x.name, v)}</th>)}
+              <th scope="col">
+                {y && (
+                  <>
+                    {settingName(y.name)}&nbsp;↓
+                    <br />
+                  </>
+                )}
+                {settingName(x.name)}&nbsp;→
+              </th>
+              {x.values.map((v) => (
+                <th key={v} scope="col">
+                  {text(x.name, v)}
+                </th>
+              ))}
             </tr>
           </thead>
           <tbody>
             {cells.map((trials, i) => (
-              <tr key={i}>
+              <tr key={y?.values[i]}>
                 <th scope="row">{y ? text(y.name, y.values[i]!) : "profit"}</th>
-                {trials.map((t, j) => <td key={j}>{cell(t, i, j)}</td>)}
+                {trials.map((t, j) => (
+                  <td key={x.values[j]}>{cell(t, i, j)}</td>
+                ))}
               </tr>
             ))}
           </tbody>

@@ -1,14 +1,14 @@
 // The state of a strategy on the bench: its draft, its check, and the backtest that follows both.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { draftOf, faultsOf, type Draft } from "../draft";
+import type { BacktestRequest, Param, Strategy } from "../api.gen";
+import { type Draft, draftOf, faultsOf } from "../draft";
 import { may, say, status } from "../store";
 import { nameOf } from "./catalog";
-import { storedHistory } from "./history";
+import { useHistory } from "./history";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
-import { readDraft, readSetup, writeDraft, writeSetup, type Changes, type Setup } from "./saved";
-import type { BacktestRequest, Param, Strategy } from "../api.gen";
+import { type Changes, readDraft, readSetup, type Setup, writeDraft, writeSetup } from "./saved";
 
 /** What is opened on the bench. */
 export interface Subject {
@@ -30,10 +30,12 @@ export function useTrial({ id, stored, original }: Subject) {
   const [changes, change] = useChanges(id, original);
   const market = useMarket();
   const source = changes.source ?? original; // missing for built-in strategies
-  const unstored = changes.source !== undefined || !stored;
+  const unsaved = changes.source !== undefined || !stored;
   const runs = may("trade") && source?.trim() !== "";
 
-  const check = useLoaded(runs ? (source ?? null) : null, (signal) => requests.check(source!, signal), { pause: pauses.check });
+  const check = useLoaded(runs ? (source ?? null) : null, (signal) => requests.check(source!, signal), {
+    pause: pauses.check,
+  });
   const broken = runs && (check.data?.findings.some((f) => f.severity === "error") ?? false);
   // While the top level of the script has an error, its parameters are unknown. The sliders then stay as they were.
   const declared = useRef(stored?.params ?? []);
@@ -41,29 +43,71 @@ export function useTrial({ id, stored, original }: Subject) {
   const params = declared.current;
   useNewDefaults(params, (names) => change((c) => ({ ...c, params: pick(c.params, (p) => !names.includes(p)) })));
 
-  const strategy: Strategy = { name: unstored ? name : stored.name, summary: check.data?.summary || stored?.summary || "", params };
+  const strategy: Strategy = {
+    name: unsaved ? name : stored.name,
+    summary: check.data?.summary || stored?.summary || "",
+    params,
+  };
   const defaults = draftOf(strategy);
   const moved = pick(changes.params, (p, text) => Object.hasOwn(defaults.params, p) && text !== defaults.params[p]);
-  const draft: Draft = { book: name, strategy: strategy.name, common: { ...defaults.common, ...market.setup.common }, params: { ...defaults.params, ...moved } };
+  const draft: Draft = {
+    book: name,
+    strategy: strategy.name,
+    common: { ...defaults.common, ...market.setup.common },
+    params: { ...defaults.params, ...moved },
+  };
   const faults = faultsOf(strategy, draft);
 
   // The request leaves out the defaults of a script, so that it need not wait for the check.
   const request: BacktestRequest = {
-    symbol: market.setup.symbol, from_us: market.setup.from, to_us: market.setup.to, candles: market.data === "candles", allow_holes: true,
-    book: "draft", settings: { strategy: strategy.name, ...draft.common, params: source === undefined ? draft.params : moved },
-    ...(unstored && { source: source! }),
+    symbol: market.setup.symbol,
+    from_us: market.setup.from,
+    to_us: market.setup.to,
+    candles: market.data === "candles",
+    allow_holes: true,
+    book: "draft",
+    settings: { strategy: strategy.name, ...draft.common, params: source === undefined ? draft.params : moved },
+    ...(unsaved && { source: source! }),
   };
-  const ready = runs && !(broken && !check.busy) && market.rows.length > 0 && faults.length === 0;
-  const preview = useLoaded(ready ? JSON.stringify([request, market.rows]) : null, (signal) => requests.preview(request, signal), { pause: pauses.preview });
+  const downloading = market.history.download?.state === "running";
+  const ready = runs && !(broken && !check.busy) && market.rows.length > 0 && !downloading && faults.length === 0;
+  const preview = useLoaded(
+    ready ? JSON.stringify([request, market.rows]) : null,
+    (signal) => requests.preview(request, signal),
+    { pause: pauses.preview },
+  );
 
   // A decision can also fail on real prices only.
   const failed = broken || preview.busy || preview.error ? undefined : preview.data?.findings;
-  const findings = useMemo(() => (runs ? [...(check.data?.findings ?? []), ...(failed ?? [])] : []), [runs, check.data, failed]);
+  const findings = useMemo(
+    () => (runs ? [...(check.data?.findings ?? []), ...(failed ?? [])] : []),
+    [runs, check.data, failed],
+  );
+  const sound = runs && !broken && !check.busy;
   return {
-    id, name, stored, source, unstored, strategy, draft, moved, faults, request, market, check, preview, findings, broken, runs,
+    id,
+    name,
+    stored,
+    source,
+    unsaved,
+    strategy,
+    draft,
+    moved,
+    faults,
+    request,
+    market,
+    check,
+    preview,
+    findings,
+    broken,
+    runs,
     changed: changes.source !== undefined,
-    /** Whether the script can be stored and traded. */
-    sound: runs && !broken && !check.busy,
+    /** Whether the script can be saved. */
+    sound,
+    /** Whether the settings can be traded, too. */
+    valid: sound && faults.length === 0,
+    /** The length of the candles that the backtest needs, or 0 for trades. */
+    minutes: market.data === "trades" ? 0 : (check.data?.minutes ?? Number(draft.params.minutes ?? 15)),
     setSource: (text: string) => change((c) => ({ ...c, source: text })),
     setParam: (param: string, text: string) => change((c) => ({ ...c, params: { ...c.params, [param]: text } })),
     apply: (d: Draft) => {
@@ -86,7 +130,8 @@ function useChanges(id: string, original: string | undefined): [Changes, (how: (
   const change = (how: (c: Changes) => Changes) => {
     latest.current = tidy(how(latest.current));
     setChanges(latest.current);
-    if (!writeDraft(id, latest.current)) say("This browser does not save the draft: store the strategy before you leave", true);
+    if (!writeDraft(id, latest.current))
+      say("This browser does not keep the draft: save the strategy before you leave", true);
   };
   return [changes, change];
 }
@@ -94,8 +139,11 @@ function useChanges(id: string, original: string | undefined): [Changes, (how: (
 /** Calls reset with the parameters whose default the user has just changed in the script, so that it wins over the slider. */
 function useNewDefaults(params: Param[], reset: (names: string[]) => void): void {
   const before = useRef(params);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: reset is new in every render
   useEffect(() => {
-    const names = params.filter((p) => before.current.some((old) => old.name === p.name && old.default !== p.default)).map((p) => p.name);
+    const names = params
+      .filter((p) => before.current.some((old) => old.name === p.name && old.default !== p.default))
+      .map((p) => p.name);
     before.current = params;
     if (names.length > 0) reset(names);
   }, [params]);
@@ -108,15 +156,16 @@ function useMarket() {
   const [chosen, setChosen] = useState(readSetup);
   const [first] = useState(() => status.peek()?.symbols?.[0]?.symbol ?? "BTCUSDT");
   const setup = { ...chosen, symbol: chosen.symbol || first };
-  const history = useLoaded(setup.symbol, () => storedHistory(setup.symbol), { again: (h) => (h?.stored.length && h.download?.state !== "running" ? 0 : 5000) });
-  const stored = history.data?.symbol === setup.symbol ? history.data.stored : [];
+  const history = useHistory(setup.symbol);
+  const stored = history.known?.stored ?? [];
   const data = setup.data || (stored.length > 0 && !stored.some((s) => s.kind === "candles") ? "trades" : "candles");
   const set = (part: Partial<Setup>) => {
     setChosen({ ...setup, ...part });
     writeSetup({ ...setup, ...part });
   };
   // Replace the typed symbol with the exchange's spelling, which the node returns.
-  const spelled = history.busy || history.error ? undefined : history.data?.symbol;
+  const spelled = history.known?.symbol;
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only a new answer counts
   useLayoutEffect(() => {
     if (spelled && spelled !== setup.symbol) set({ symbol: spelled });
   }, [spelled]);

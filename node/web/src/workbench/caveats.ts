@@ -1,0 +1,33 @@
+// The reasons to doubt the result of a backtest.
+
+import type { Result } from "../api.gen";
+import { count, moment, sentence } from "../format";
+import { covered } from "./words";
+
+export interface Caveats {
+  /** The note that the prices are generated, or "". */
+  generated: string;
+  /** What went wrong in this backtest. */
+  warnings: string[];
+  /** The note that the backtest ran on candles, or "". */
+  estimated: string;
+}
+
+/** Reports whether a note of the node is the one about generated prices. */
+export const isGenerated = (note: string) => note.startsWith("Generated prices");
+
+export function caveatsOf(r: Result, notes: string[]): Caveats {
+  const c = r.coverage;
+  const gap = c?.longest_gap;
+  const warnings = [
+    r.warning,
+    r.refused > 0 && `${count(r.refused, "order")} could not be placed. The latest: ${r.last_refusal}`,
+    gap &&
+      `This node has history for ${covered(c)} of the period. ${c.gaps > 1 ? `The longest of ${count(c.gaps, "gap")}` : "The gap"} is from ${moment(gap.from)} to ${moment(gap.to)}`,
+  ];
+  return {
+    generated: notes.find(isGenerated) ?? "",
+    warnings: warnings.flatMap((w) => (w ? [sentence(w)] : [])),
+    estimated: notes.some((n) => n.includes("estimated from")) ? "Fills are estimated from candles." : "",
+  };
+}

@@ -1,0 +1,51 @@
+// The history that the node has of a symbol, and its download.
+
+import { useState } from "preact/hooks";
+import * as api from "../api";
+import type { DownloadRequest } from "../api.gen";
+import { dayUS } from "../format";
+import { useLoaded } from "./load";
+import * as requests from "./requests";
+import type { Setup } from "./saved";
+
+export type History = ReturnType<typeof useHistory>;
+
+/** Returns what the node has of a symbol, and follows its latest download. */
+export function useHistory(symbol: string) {
+  const history = useLoaded(symbol, () => api.history(symbol), {
+    again: (h) => (h?.stored.length && h.download?.state !== "running" ? 0 : 5000),
+  });
+  const known = history.busy || history.error ? null : history.data;
+  const latest = known?.download;
+  const running = latest?.state === "running";
+  // Counting the stored rows is slow, so only the download is asked for often.
+  const follow = async () => {
+    const now = await requests.downloadState(symbol);
+    if (now.state !== "running") history.reload();
+    return now;
+  };
+  const progress = useLoaded(running ? JSON.stringify([symbol, latest.from_us, latest.to_us]) : null, follow, {
+    again: (d) => (d?.state === "running" ? 400 : 3000),
+  });
+  const [refused, setRefused] = useState({ symbol, error: "" });
+  const send = (request: Promise<unknown>) => {
+    setRefused({ symbol, error: "" });
+    request.then(history.reload, (e: Error) => setRefused({ symbol, error: e.message }));
+  };
+  return {
+    known,
+    error: history.error,
+    reload: history.reload,
+    download: running && !progress.busy && progress.data?.state === "running" ? progress.data : latest,
+    /** Why the node has not started or canceled a download, or "". */
+    refusal: refused.symbol === symbol ? refused.error : "",
+    start: (r: DownloadRequest) => send(api.download(r)),
+    cancel: () => send(requests.cancelDownload(symbol)),
+  };
+}
+
+/** Returns the request for candles of a length, or for trades with 0. Without a start it is for a year of candles, or a week of trades. */
+export function requestFor({ symbol, from, to }: Setup, minutes: number): DownloadRequest & { to_us: number } {
+  const end = Math.min(to || Infinity, Date.now() * 1000);
+  return { symbol, minutes, from_us: from || end - (minutes === 0 ? 7 : 365) * dayUS, to_us: end };
+}

@@ -1,0 +1,41 @@
+// What the comparison of live trading with a backtest needs, and what it has found.
+
+import type { BacktestChart, LiveTrading } from "../api.gen";
+import { count, moment } from "../format";
+
+/** The candles that a strategy needs before its first decision. */
+export interface Warmup {
+  minutes: number;
+  from_us: number;
+}
+
+/**
+ * Returns the candles to download for a comparison, or null if it needs none. Either the node's error names them, or
+ * the backtest has begun with stored ones, which can end too early.
+ */
+export function warmupOf(error: string, chart: BacktestChart | null): Warmup | null {
+  const [, minutes, day] = /--minutes (\d+).* --from (\d{4}-\d\d-\d\d)/.exec(error) ?? [];
+  if (day) return { minutes: Number(minutes), from_us: Date.parse(day) * 1000 };
+  return chart?.indicators.length ? { minutes: chart.candles.minutes, from_us: chart.candles.from_us } : null;
+}
+
+/** Returns in words which orders were compared, and how they differ. */
+export function verdictOf({ comparison: c, other_fills: fills, later_orders: later }: LiveTrading): {
+  title: string;
+  text: string;
+} {
+  const differs = c.live !== null || c.backtest !== null;
+  const same =
+    c.same === 0
+      ? "No order could be compared yet"
+      : c.same === 1
+        ? "The compared order is the same"
+        : `The ${count(c.same, "compared order")} are the same`;
+  const text = [
+    `Compared are the time, side, price and quantity of the orders from ${moment(c.from)} to ${moment(c.to)}.`,
+    fills && `Of the same orders, ${fills} got another fill, so the profits can differ.`,
+    later && `${count(later, "later order")} ${later === 1 ? "is" : "are"} not compared, and not in the live profit.`,
+    differs && "An order can differ after a late fill, an outage, or changed settings.",
+  ];
+  return { title: differs ? `Order ${c.same + 1} differs` : same, text: text.filter(Boolean).join(" ") };
+}

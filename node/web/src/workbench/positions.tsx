@@ -1,0 +1,210 @@
+// The lists of a backtest: its positions, their sums by month and by exit, and what the script has printed.
+
+import { useState } from "preact/hooks";
+import type { BacktestChart, ChartTrade, ClosedPosition, Result, ScriptLog } from "../api.gen";
+import { age, assetsOf, date, gain, minute } from "../format";
+import { Change, Gain, Nothing, Scroll, Table, Tabs } from "../ui";
+import { priceText, reasons, whole } from "./words";
+
+type Listed = ClosedPosition & { open?: boolean };
+
+/** Returns how many closed positions a list lacks. It can have only the latest. */
+const omittedOf = (list: Listed[], closed: number) => Math.max(0, closed - list.filter((p) => !p.open).length);
+
+/** Returns the number of the position at an index of a list. closed is the number of all closed positions. */
+export const numberOf = (list: Listed[], closed: number, index: number) => omittedOf(list, closed) + index + 1;
+
+interface Props {
+  result: Result;
+  /** Missing for the backtests of earlier releases. */
+  chart?: BacktestChart;
+  decimals?: number;
+  selected?: ChartTrade | null;
+  pick?: (t: ChartTrade) => void;
+}
+
+export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
+  const live = chart?.live?.trades;
+  const [open, setOpen] = useState(live ? "live" : "positions");
+  const [, quote] = assetsOf(r.symbol);
+  const own: Listed[] = chart?.trades ?? r.positions ?? [];
+  const omitted = omittedOf(own, r.cycles);
+  const tabs = [
+    ...(live ? [{ id: "live", name: "Live positions", count: live.length }] : []),
+    { id: "positions", name: live ? "In the backtest" : "Positions", count: omitted + own.length },
+    { id: "months", name: "Months" },
+    { id: "exits", name: "Exits" },
+    { id: "output", name: "Output" },
+  ];
+  return (
+    <section class="panel">
+      <div class="head ruled">
+        <Tabs label="Lists" tabs={tabs} chosen={open} choose={setOpen} />
+        {open === "positions" && omitted > 0 && (
+          <span class="count end cut">
+            the latest {whole(r.cycles - omitted)} of {whole(r.cycles)}
+          </span>
+        )}
+      </div>
+      {open === "live" && (
+        <Positions title="Live positions" list={live ?? []} omitted={0} quote={quote} decimals={decimals} />
+      )}
+      {open === "positions" && (
+        <Positions
+          title="Positions"
+          list={own}
+          omitted={omitted}
+          quote={quote}
+          decimals={decimals}
+          selected={selected}
+          pick={pick && ((p) => pick(p as ChartTrade))}
+        />
+      )}
+      {open === "months" && (
+        <Sums head="Month" rows={(r.months ?? []).map((m) => ({ ...m, name: m.month })).reverse()} result={r} />
+      )}
+      {open === "exits" && (
+        <Sums head="Closed by" rows={(r.exits ?? []).map((e) => ({ ...e, name: reasons[e.reason] }))} result={r} />
+      )}
+      {open === "output" && <Output log={chart?.printed} />}
+    </section>
+  );
+}
+
+interface PositionsProps {
+  title: string;
+  /** Oldest first. */
+  list: Listed[];
+  omitted: number;
+  quote: string;
+  decimals: number | undefined;
+  selected?: Listed | null | undefined;
+  pick?: ((p: Listed) => void) | undefined;
+}
+
+const closedBy = (p: Listed) => (p.open ? "Still open" : reasons[p.reason]);
+
+function Positions({ title, list, omitted, quote, decimals, selected, pick }: PositionsProps) {
+  const rows = list.map((p, i) => ({ p, number: omitted + i + 1 })).reverse();
+  const sold = (p: Listed) => (p.open ? <Nothing /> : priceText(p.exit_price, decimals));
+  return (
+    <Table
+      dense
+      caption={title}
+      rows={rows}
+      id={(r) => r.number}
+      empty="Nothing was bought."
+      mark={({ p }) => (!pick ? "" : p === selected ? "pickable chosen" : "pickable")}
+      {...(pick && { choose: ({ p }: { p: Listed }) => pick(p) })}
+      columns={[
+        {
+          head: "#",
+          main: true,
+          // A click on the button is one on its row.
+          cell: ({ number }) =>
+            pick ? (
+              <button type="button" class="dim" aria-label={`Show position ${number}`}>
+                {number}
+              </button>
+            ) : (
+              <span class="dim">{number}</span>
+            ),
+          sort: (r) => r.number,
+        },
+        {
+          head: "Opened",
+          cell: ({ p }) => (
+            <>
+              {date(p.entry_time)} <span class="dim">{minute(p.entry_time)}</span>
+              <small class="narrow dim">{closedBy(p)}</small>
+            </>
+          ),
+          sort: ({ p }) => p.entry_time,
+        },
+        {
+          head: "Held",
+          end: true,
+          wide: true,
+          cell: ({ p }) => (p.open ? <Nothing /> : age(p.duration_us / 1_000_000)),
+          sort: ({ p }) => p.duration_us,
+        },
+        {
+          head: "Bought",
+          end: true,
+          cell: ({ p }) => (
+            <>
+              {priceText(p.entry_price, decimals)}
+              {!p.open && <small class="narrow dim">sold {sold(p)}</small>}
+            </>
+          ),
+        },
+        { head: "Sold", end: true, wide: true, cell: ({ p }) => sold(p) },
+        {
+          head: "Closed by",
+          wide: true,
+          class: "apart",
+          cell: ({ p }) => <span class="soft">{closedBy(p)}</span>,
+          sort: ({ p }) => closedBy(p),
+        },
+        {
+          head: "Profit",
+          end: true,
+          cell: ({ p }) => (
+            <>
+              <span title={`${gain(p.profit, quote)} ${quote}`}>
+                <Change fraction={Number(p.profit_share)} />
+              </span>
+              <small class="narrow dim">{gain(p.profit, quote)}</small>
+            </>
+          ),
+          sort: ({ p }) => Number(p.profit_share),
+        },
+      ]}
+    />
+  );
+}
+
+function Sums({
+  head,
+  rows,
+  result: r,
+}: {
+  head: string;
+  rows: { name: string; cycles: number; profit: string }[];
+  result: Result;
+}) {
+  const [, quote] = assetsOf(r.symbol);
+  return (
+    <Table
+      dense
+      caption={`Closed positions: ${head.toLowerCase()}`}
+      rows={rows}
+      id={(row) => row.name}
+      empty="No position was closed."
+      columns={[
+        { head, main: true, cell: (row) => row.name },
+        { head: "Positions", end: true, cell: (row) => whole(row.cycles) },
+        {
+          head: quote ? `Profit, ${quote}` : "Profit",
+          end: true,
+          cell: (row) => <Gain amount={row.profit} asset={quote} />,
+        },
+        {
+          head: "Of the budget",
+          end: true,
+          cell: (row) => <Change fraction={Number(row.profit) / Number(r.settings.budget)} />,
+        },
+      ]}
+    />
+  );
+}
+
+function Output({ log }: { log: ScriptLog | undefined }) {
+  if (!log?.lines.length) return <p class="empty dim">What a script prints appears here.</p>;
+  return (
+    <Scroll label="Printed by the script" class="padded">
+      <pre>{log.lines.join("\n")}</pre>
+      {log.omitted > 0 && <small class="dim">Without {whole(log.omitted)} repeated or later lines.</small>}
+    </Scroll>
+  );
+}

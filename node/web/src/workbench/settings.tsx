@@ -1,0 +1,163 @@
+// The settings of the strategy on the bench: a slider for each parameter, the budget and the exits.
+
+import { useId, useState } from "preact/hooks";
+import type { Param } from "../api.gen";
+import { compare } from "../decimal";
+import { budget, exits, faultOf, inputOf, numberOf, shown, textOf } from "../draft";
+import { assetsOf, lengthName, rough } from "../format";
+import { lengths } from "../series";
+import { FieldInput } from "../start/fields";
+import { may } from "../store";
+import { Icon, Popover, Section } from "../ui";
+import type { Trial } from "./trial";
+import { settingName } from "./words";
+
+export function Settings({ trial: t, search }: { trial: Trial; search: () => void }) {
+  const { common } = t.draft;
+  const { params } = t.strategy;
+  const active = exits.filter((f) => /[1-9]/.test(common[f.name]!) && f.name !== "pause");
+  const amount = numberOf(common.budget!);
+  const [, quote] = assetsOf(t.market.setup.symbol);
+  const links = may("trade") && (
+    <>
+      {Object.keys(t.moved).length > 0 && (
+        <button type="button" class="link" onClick={t.resetParams}>
+          Use the defaults
+        </button>
+      )}
+      <button type="button" class="link" onClick={search}>
+        Search for better ones
+      </button>
+    </>
+  );
+  return (
+    <Section title="Settings" class="fixed links" extra={links}>
+      {params.length === 0 ? (
+        <p class="hint dim">
+          A line such as <code>n = param("n", 20, low = 2, high = 100)</code> gets a slider here.
+        </p>
+      ) : (
+        <div class="sliders">
+          {params.map((p) => (
+            <Slider key={p.name} param={p} text={t.draft.params[p.name]!} set={(text) => t.setParam(p.name, text)} />
+          ))}
+        </div>
+      )}
+      {t.faults.map((f) => (
+        <p class="hint danger" key={f}>
+          {f}
+        </p>
+      ))}
+      <div class="strip">
+        <p class="cut summed">
+          <span class="dim">Budget</span> {amount === null ? common.budget : rough(amount, quote)} {quote}
+          {active.map((f) => (
+            <span key={f.name}>
+              {" "}
+              <span class="dim">{settingName(f.name)}</span> {shown(f, common[f.name]!)}
+            </span>
+          ))}
+          {active.length === 0 && (
+            <span>
+              {" "}
+              <span class="dim">No exits</span>
+            </span>
+          )}
+        </p>
+        {may("trade") && (
+          <Popover label="Change the budget and the exits" class="link end fixed" button="Change">
+            {() => (
+              <div class="form">
+                {[budget, ...exits].map((f) => (
+                  <FieldInput
+                    key={f.name}
+                    field={f}
+                    text={common[f.name]!}
+                    unit={f === budget ? quote : ""}
+                    set={(text) => t.market.set({ common: { ...common, [f.name]: text } })}
+                  />
+                ))}
+              </div>
+            )}
+          </Popover>
+        )}
+      </div>
+    </Section>
+  );
+}
+
+/** A row of the sliders: the name, the slider if the parameter has a useful range, and the value. */
+function Slider({ param: p, text, set }: { param: Param; text: string; set: (text: string) => void }) {
+  const id = useId();
+  // What is typed stays as it is, such as "0." on the way to 0.5.
+  const [typed, setTyped] = useState<string | null>(null);
+  const label = (
+    <label for={id} class="soft cut" title={p.help}>
+      {settingName(p.name)}
+    </label>
+  );
+  const disabled = !may("trade");
+  if (p.unit === "minutes") {
+    return (
+      <>
+        {label}
+        <span class="input small last">
+          <select id={id} value={text} disabled={disabled} onChange={(e) => set(e.currentTarget.value)}>
+            {lengths.map((l) => (
+              <option key={l} value={l}>
+                {lengthName(l)}
+              </option>
+            ))}
+          </select>
+          <Icon name="down" class="dim" />
+        </span>
+      </>
+    );
+  }
+  const fraction = p.unit === "fraction";
+  const value = numberOf(text, fraction);
+  const invalid = faultOf(p, text) !== "";
+  const slides = p.unit !== "price" && compare(p.low, p.high) !== 0;
+  const at = (Number(value ?? p.default) - Number(p.low)) / (Number(p.high) - Number(p.low));
+  return (
+    <>
+      {label}
+      {slides && (
+        <input
+          type="range"
+          aria-label={`Slider for ${p.name}`}
+          aria-valuetext={shown(p, text)}
+          title={p.help}
+          disabled={disabled}
+          min={p.low}
+          max={p.high}
+          step={stepOf(p)}
+          value={value ?? p.default}
+          style={{ "--at": `${100 * at}%` }}
+          onInput={(e) => set(e.currentTarget.value)}
+        />
+      )}
+      <span class={`input small${slides ? "" : " long"}${invalid ? " invalid" : ""}`}>
+        <input
+          id={id}
+          inputMode="decimal"
+          autoComplete="off"
+          value={typed !== null && textOf(p, typed) === text ? typed : inputOf(p, text)}
+          disabled={disabled}
+          aria-invalid={invalid}
+          aria-description={p.help}
+          onInput={(e) => {
+            setTyped(e.currentTarget.value);
+            set(textOf(p, e.currentTarget.value));
+          }}
+        />
+        {fraction && <span class="dim">%</span>}
+      </span>
+    </>
+  );
+}
+
+/** Returns the step of a slider: 1 for whole numbers, and otherwise a power of ten that gives 100 to 1,000 positions. */
+function stepOf(p: Param): string {
+  return p.unit === "count" ? "1" : `1e${Math.floor(Math.log10(Number(p.high) - Number(p.low))) - 2}`;
+}

@@ -1,0 +1,54 @@
+// How the workbench names things and formats numbers.
+
+import type { ClosedPosition, Coverage } from "../api.gen";
+import { group } from "../decimal";
+import { budget, exits, labelOf } from "../draft";
+import { date, fixed, lengthName, nothing, percent } from "../format";
+
+const significant = (maximumSignificantDigits: number) =>
+  new Intl.NumberFormat("en-US", { maximumSignificantDigits, useGrouping: false });
+const [four, seven] = [significant(4), significant(7)];
+
+/** Formats a price with the tick's decimal places, or with up to seven digits if they are not known. */
+export function priceText(value: number | string, decimals?: number): string {
+  return decimals === undefined ? group(seven.format(Number(value))) : fixed(Number(value), decimals);
+}
+
+/** Formats the value of an indicator that is no price. */
+export const valueText = (value: number) => (Math.abs(value) >= 1000 ? fixed(value, 0) : group(four.format(value)));
+
+export const whole = (n: number) => fixed(n, 0);
+
+export const ratio = (value: string | null | undefined) => (value ? fixed(Number(value), 2) : nothing);
+
+/** Returns the decimal places for a fraction in percent: one, or two below 1%. */
+export const placesFor = (fraction: number) => (Math.abs(fraction) < 0.01 ? 2 : 1);
+
+/** Formats a fraction as a percentage without a sign. */
+export const part = (fraction: number) => `${fixed(100 * fraction, placesFor(fraction))}%`;
+
+/** Formats the part of the period that has trades. It is cut after two places, so that it is never rounded up to 100%. */
+export const covered = (c: Coverage) => percent(c.share.slice(0, "0.9999".length));
+
+export const periodText = (from: number, to: number) =>
+  date(from) === date(to) ? date(from) : `${date(from)} – ${date(to)}`;
+
+/** Returns the name of a kind of history: candles of a length, or trades for 0. */
+export const kindName = (minutes = 0) => (minutes === 0 ? "trades" : `${lengthName(minutes)} candles`);
+
+/** What has closed a position. */
+export const reasons: Record<ClosedPosition["reason"], string> = {
+  strategy: "Strategy",
+  stop_loss: "Stop-loss",
+  trailing_stop: "Trailing stop",
+  take_profit: "Take profit",
+  max_age: "Max age",
+  manual: "By hand",
+  halt: "Halt",
+};
+
+/** Returns the label of a setting, of which only the name is known. A parameter has the name that its script uses. */
+export function settingName(name: string): string {
+  const common = [budget, ...exits].find((f) => f.name === name);
+  return common ? labelOf(common) : name === "minutes" ? "candle length" : name;
+}

@@ -1,0 +1,73 @@
+import { expect, test } from "vitest";
+import type { BacktestChart, ComparedOrder, LiveTrading, Result } from "../src/api.gen";
+import { nameFault, scriptName } from "../src/workbench/catalog";
+import { caveatsOf } from "../src/workbench/caveats";
+import { verdictOf, warmupOf } from "../src/workbench/liveplan";
+import { aligned } from "../src/workbench/series";
+
+test.each([
+  ["My Supertrend", "my-supertrend"],
+  ["  My  Cross.star ", "my-cross"],
+  ["btc_filter", "btc_filter"],
+])("a script named %j is saved as %s", (text, want) => {
+  expect(scriptName(text)).toBe(want);
+  expect(nameFault(want)).toBe("");
+});
+
+test("the caveats of a result are short, and name generated prices", () => {
+  const generated = "Generated prices: this tests the script, not the idea.";
+  const result = { refused: 0, warning: "no order was placed" } as Result;
+  expect(
+    caveatsOf(result, [generated, "The prices are estimated from candles of 15 minutes: they pass from the open."]),
+  ).toEqual({
+    generated,
+    warnings: ["No order was placed."],
+    estimated: "Fills are estimated from candles.",
+  });
+  expect(caveatsOf({ refused: 0 } as Result, ["Settings: the defaults."])).toEqual({
+    generated: "",
+    warnings: [],
+    estimated: "",
+  });
+});
+
+test("the candles that a comparison lacks are read from the node's error, or from its chart", () => {
+  const error = "not stored: get them with hedgehog data download ETHUSDT --kind klines --minutes 15 --from 2026-12-20";
+  expect(warmupOf(error, null)).toEqual({ minutes: 15, from_us: Date.UTC(2026, 11, 20) * 1000 });
+  expect(warmupOf("there is nothing to compare", null)).toBeNull();
+  const chart = { candles: { minutes: 5, from_us: 7 }, indicators: [{ name: "ema 5" }] } as BacktestChart;
+  expect(warmupOf("", chart)).toEqual({ minutes: 5, from_us: 7 });
+  expect(warmupOf("", { ...chart, indicators: [] })).toBeNull();
+});
+
+const live = (same: number, more: Partial<LiveTrading> = {}, order: ComparedOrder | null = null): LiveTrading => ({
+  trades: [],
+  comparison: { from: 0, to: 3_600_000_000, same, live: order, backtest: null },
+  ...more,
+});
+
+test("equal orders are not called equal results", () => {
+  const { title, text } = verdictOf(live(12, { other_fills: 3, later_orders: 40 }));
+  expect(title).toMatch(/^The 12\scompared orders are the same$/);
+  expect(text).toMatch(
+    /orders from 1 Jan 1970 00:00 to 1 Jan 1970 01:00\. Of the same orders, 3 got another fill.* 40\slater orders are not compared/,
+  );
+});
+
+test("a comparison says where the orders begin to differ", () => {
+  const order = { side: "BUY" } as ComparedOrder;
+  expect(verdictOf(live(0)).title).toBe("No order could be compared yet");
+  expect(verdictOf(live(0, {}, order)).title).toBe("Order 1 differs");
+  expect(verdictOf(live(7, {}, order)).title).toBe("Order 8 differs");
+});
+
+test("compared curves have the same times, and values only in their own period", () => {
+  const curve = (seconds: number[], value: number[]) => ({
+    budget: 100,
+    equity: { time_us: seconds.map((s) => s * 1e6), value, drawdown: [] },
+  });
+  const [a, none, b] = aligned([curve([0, 1], [100, 150]), null, curve([1, 2], [100, 50])]);
+  expect(a).toEqual([{ time: 0, value: 0 }, { time: 1, value: 50 }, { time: 2 }]);
+  expect(none).toEqual([]);
+  expect(b).toEqual([{ time: 0 }, { time: 1, value: 0 }, { time: 2, value: -50 }]);
+});
