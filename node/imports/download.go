@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v5"
+
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -26,6 +28,8 @@ const (
 	// and a quarter of Binance's request limit.
 	candleInterval = 100 * time.Millisecond
 	tradeInterval  = time.Second
+	// maxOutage is how long the exchange may be unavailable before a download of candles fails.
+	maxOutage = 5 * time.Minute
 	// maxNote is the length at which a note is cut, in bytes.
 	maxNote = 500
 )
@@ -185,7 +189,7 @@ func (r *Runner) fetchCandles(ctx context.Context, d *download) (notes []string,
 	symbol, minutes := d.request.Symbol, d.request.Minutes
 	from, to := exchange.CandleStart(d.request.FromUS, minutes), min(d.request.ToUS, exchange.CandleStart(r.now(), minutes))
 	for before := to; before > from; {
-		page, err := r.exchange.CandlesBefore(ctx, symbol, minutes, before)
+		page, err := r.candlesBefore(ctx, d, before)
 		switch {
 		case err != nil:
 			return nil, err
@@ -205,6 +209,20 @@ func (r *Runner) fetchCandles(ctx context.Context, d *download) (notes []string,
 		}
 	}
 	return nil, nil
+}
+
+// candlesBefore requests a page of candles, and repeats that while the exchange is unavailable.
+func (r *Runner) candlesBefore(ctx context.Context, d *download, before exchange.Micros) ([]exchange.Candle, error) {
+	defer d.update(func() { d.state.Waiting = "" })
+	return backoff.Retry(ctx, func() ([]exchange.Candle, error) {
+		page, err := r.exchange.CandlesBefore(ctx, d.request.Symbol, d.request.Minutes, before)
+		if err != nil && !errors.Is(err, exchange.ErrUnavailable) && !errors.Is(err, exchange.ErrRateLimited) {
+			err = backoff.Permanent(err)
+		}
+		return page, err
+	}, backoff.WithMaxElapsedTime(maxOutage), backoff.WithNotify(func(err error, delay time.Duration) {
+		d.update(func() { d.state.Waiting = fmt.Sprintf("%v; next attempt in %s", err, delay.Round(time.Second)) })
+	}))
 }
 
 // fetchTrades gets trades from the exchange's API.

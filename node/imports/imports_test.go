@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
@@ -36,6 +37,8 @@ func ago(d time.Duration) exchange.Micros { return exchange.MicrosOf(now.Add(-d)
 type generatedMarket struct {
 	*sim.GeneratedMarket
 	blocked atomic.Bool // requests for candles never end
+	// failing returns the error for a request for candles before a time. It may be nil.
+	failing func(before exchange.Micros) error
 }
 
 func (m *generatedMarket) Rules(symbol string) (exchange.Symbol, error) {
@@ -56,6 +59,11 @@ func (m *generatedMarket) CandlesBefore(ctx context.Context, symbol string, minu
 	}
 	if m.blocked.Load() {
 		<-ctx.Done()
+	}
+	if m.failing != nil {
+		if err := m.failing(before); err != nil {
+			return nil, err
+		}
 	}
 	return m.GeneratedMarket.CandlesBefore(ctx, symbol, minutes, before)
 }
@@ -142,6 +150,31 @@ func TestDownloadStoresTheClosedCandlesOfThePeriod(t *testing.T) {
 	got, _, errStored := f.db.Market.LastCandle(t.Context(), "XRPUSDT", 15)
 	if err != nil || errStored != nil || fmt.Sprint(got) != fmt.Sprint(want[0]) {
 		t.Errorf("last candle %v, %v; want %v, %v", got, errStored, want[0], err)
+	}
+}
+
+func TestOneTimeoutEndedADownloadOfCandles(t *testing.T) {
+	for outage, want := range map[time.Duration]api.DownloadState{time.Minute: api.DownloadDone, time.Hour: api.DownloadFailed} {
+		synctest.Test(t, func(t *testing.T) {
+			f, back := start(t, ""), time.Now().Add(outage)
+			f.market.failing = func(before exchange.Micros) error {
+				if before < ago(time.Hour) && time.Now().Before(back) { // from the second page on
+					return fmt.Errorf("%w: no response", exchange.ErrUnavailable)
+				}
+				return nil
+			}
+			f.mustStart(t, api.DownloadRequest{Symbol: "XRPUSDT", Minutes: 1, FromUS: ago(2000 * time.Minute)})
+			time.Sleep(30 * time.Second)
+			waiting, _ := f.Download("XRPUSDT")
+			if waiting.State != api.DownloadRunning || waiting.Progress == 0 || !strings.Contains(waiting.Waiting, "no response; next attempt") {
+				t.Errorf("during the outage: %+v", waiting)
+			}
+			time.Sleep(10 * time.Minute)
+			d := f.ended("XRPUSDT")
+			if failed := strings.Contains(d.Error, "no response") && d.Progress == waiting.Progress; d.State != want || d.Waiting != "" || failed != (want == api.DownloadFailed) {
+				t.Errorf("after an outage of %s: %+v, want %s", outage, d, want)
+			}
+		})
 	}
 }
 
