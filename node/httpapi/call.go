@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
+	"time"
 
 	"hedgehog/node/api"
 )
@@ -118,6 +119,19 @@ func (c call) fails(statuses ...int) call { c.errors = statuses; return c }
 func (c call) named(path string) call     { c.path = path; return c }
 func (c call) means(result string) call   { c.result = result; return c }
 func (c call) noting(note string) call    { c.note = note; return c }
+
+// computing lifts the server's time limit for a call that waits for a worker, which has limits of its own.
+func (c call) computing() call {
+	handle := c.handle
+	c.handle = func(w http.ResponseWriter, r *http.Request) error {
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(maxComputing)) // otherwise there is no limit
+		return handle(w, r)
+	}
+	return c
+}
+
+// maxComputing is longer than the worker of a preview can take on a busy machine.
+const maxComputing = 3 * time.Hour
 
 // upgrading lets the call take the bodies of an earlier release, too.
 func (c call) upgrading(upgrade func(body []byte) []byte) call { c.upgrade = upgrade; return c }

@@ -10,7 +10,9 @@ import (
 	"runtime"
 	"sync"
 	"syscall"
+	"time"
 
+	"hedgehog/exchange/human"
 	"hedgehog/storage"
 	"hedgehog/strategy/script/child"
 )
@@ -82,6 +84,14 @@ func serve() error {
 		defer mu.Unlock()
 		return out.Encode(m)
 	}
+	go func() { // ends with the process, which the node kills after the message
+		limit := job.Time
+		if job.Cores == 0 {
+			limit *= time.Duration(runtime.GOMAXPROCS(0))
+		}
+		awaitProcessorTime(limit)
+		_ = send(message{Error: fmt.Sprintf("the %s took longer than %s of processor time: look for a slow loop in the script, or ask for less", r.Job, human.Duration(limit))})
+	}()
 	result, err := job.run(ctx, Env[any]{DB: db, Memory: r.Memory, Report: func(progress any) {
 		if text, err := json.Marshal(progress); err == nil {
 			_ = send(message{Progress: text}) // the last message has the same error
@@ -91,4 +101,18 @@ func serve() error {
 		return send(message{Error: fmt.Sprintf("%.*s", maxError, err)})
 	}
 	return send(message{Result: result})
+}
+
+// awaitProcessorTime returns when the process has used that much more processor time.
+func awaitProcessorTime(limit time.Duration) {
+	for began := processorTime(); processorTime()-began < limit; {
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// processorTime returns the processor time that all threads of the process have used.
+func processorTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it fails only for invalid arguments
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

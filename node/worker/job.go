@@ -16,7 +16,8 @@ type Limits struct {
 	Cores int
 	// Memory is the maximum memory of a worker in bytes. It gets less if the machine has less to spare.
 	Memory uint64
-	// Time is the maximum time of a worker.
+	// Time is the maximum processor time of a worker; if it uses all cores, that of each. On a busy machine it can take up
+	// to 60 times as long.
 	Time time.Duration
 }
 

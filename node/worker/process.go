@@ -10,6 +10,10 @@ import (
 	"hedgehog/strategy/script/child"
 )
 
+// maxSlowdown is how many times its processor time a worker may take by the clock. It gets only the time that nothing
+// else needs, and limits its processor time itself.
+const maxSlowdown = 60
+
 // request is what a worker reads from its standard input.
 type request struct {
 	Job, Database string
@@ -32,7 +36,8 @@ type process struct {
 }
 
 func startProcess(ctx context.Context, r request, subject string, limit time.Duration, release func()) (*process, error) {
-	late := &Failure{fmt.Sprintf("the %s took longer than %s: look for a slow loop in the script, or ask for less", r.Job, human.Duration(limit))}
+	limit *= maxSlowdown
+	late := &Failure{fmt.Sprintf("the %s took longer than %s because the machine is busy: try again later, or on another node", r.Job, human.Duration(limit))}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, late)
 	started, err := child.Start(ctx, child.Config{
 		Title: r.Job + " " + subject, Env: []string{asWorker + "=1"}, Memory: r.Memory,

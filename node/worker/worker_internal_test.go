@@ -21,6 +21,9 @@ import (
 // priority is that of the tests' workers: lower than that of the tests, but not so low that they starve.
 const priority = 1
 
+// briefTime is the processor time of the job brief.
+const briefTime = 400 * time.Millisecond
+
 func TestMain(m *testing.M) {
 	Main(priority)
 	os.Exit(m.Run())
@@ -33,6 +36,7 @@ var (
 	testJob = Define("test", generous, runTest)
 	other   = Define("other test", generous, runTest)
 	hasty   = Define("hasty test", Limits{Parallel: 1, Memory: 256 << 20, Time: time.Millisecond}, runTest)
+	brief   = Define("brief test", Limits{Parallel: 1, Cores: 1, Memory: 256 << 20, Time: briefTime}, runTest)
 )
 
 // runTest reports the id of its process, and does what it is asked to.
@@ -41,6 +45,12 @@ func runTest(_ context.Context, env Env[int], what string) (values []int, err er
 	switch what {
 	case "wait":
 		time.Sleep(time.Hour)
+	case "starve": // as if other processes had the processor
+		time.Sleep(briefTime * 3 / 2)
+	case "compute":
+		for {
+			runtime.Gosched()
+		}
 	case "allocate":
 		for {
 			kept = append(kept, make([]byte, 64<<20))
@@ -106,6 +116,19 @@ func TestFailuresSayWhyAndLeaveNoProcess(t *testing.T) {
 	if free := pool.Free(); free["test"] != 1 || free["hasty test"] != 1 {
 		t.Errorf("free %v, want all", free)
 	}
+}
+
+func TestTimeOfOtherProcessesCountedAgainstTheLimit(t *testing.T) {
+	pool := newPool(t)
+	if _, err := brief.Run(t.Context(), pool, "", "starve", nil); err != nil {
+		t.Errorf("without the processor: %v", err)
+	}
+	pid := 0
+	_, err := brief.Run(t.Context(), pool, "", "compute", func(p int) { pid = p })
+	if _, failure := errors.AsType[*Failure](err); !failure || !strings.Contains(err.Error(), "of processor time: look for a slow loop") {
+		t.Errorf("in a loop: %v", err)
+	}
+	checkGone(t, pid)
 }
 
 func TestAllThreadsHaveTheLowPriority(t *testing.T) {
