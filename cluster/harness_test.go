@@ -45,6 +45,7 @@ type fakeNode struct {
 	leaving bool
 	revoked map[string]uint64 // of the latest answer
 	covered map[string]uint64 // of the latest answer
+	idle    []time.Duration   // of all answers
 }
 
 // command changes a copy of the replicated state.
@@ -209,6 +210,7 @@ func (h *controllerHarness) renew(name string) error {
 	g, err := h.controller.Renew(context.Background(), r)
 	if err == nil {
 		n.revoked, n.covered = g.Revoked, g.Covered
+		n.idle = slices.AppendSeq(n.idle, maps.Values(g.Idle))
 	}
 	return err
 }

@@ -39,6 +39,19 @@ func (r *testNode) mustAddScript(t *testing.T, s api.NewScript) api.Strategy {
 	return added
 }
 
+func TestNameOfAScriptIsConvertedOnRequest(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, func(*node.Config) {})
+	s := scriptOf(" My  Supertrend", "pass")
+	if _, err := n.AddScript(t.Context(), s); statusOf(t, err) != 400 {
+		t.Errorf("without the request: %v, want status 400", err)
+	}
+	s.ConvertName = true
+	if added := n.mustAddScript(t, s); added.Name != "my-supertrend@1" {
+		t.Errorf("name %q, want my-supertrend@1", added.Name)
+	}
+}
+
 func TestScriptTradesInItsVersionUntilItIsChanged(t *testing.T) {
 	t.Parallel()
 	m := newExchangeWithCandles(t)

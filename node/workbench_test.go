@@ -37,6 +37,9 @@ func TestLiveTradesBesideTheBacktestAndWhoMayRunIt(t *testing.T) {
 	if err != nil || c.Live == nil || len(c.Live.Trades) == 0 || c.Live.Trades[0].Fills[0].Side != exchange.Buy || c.Live.Comparison.From == 0 || len(c.Candles.Close) == 0 {
 		t.Fatalf("live %+v, %v; want the purchase", c.Live, err)
 	}
+	if c.Live.Profit == nil || c.Live.LaterOrders == nil || c.Live.OtherFills == nil || len(c.Candles.Volume) != len(c.Candles.Close) {
+		t.Errorf("live %+v and volumes %v, want what was compared, and a volume for each candle", c.Live, c.Candles.Volume)
+	}
 	all, err := n.Strategies(t.Context())
 	for _, s := range all {
 		if want := []api.StrategyBook{{Symbol: "XRPUSDT", Book: "naive", Status: strategy.On}}; slices.Equal(s.Books, want) != (s.Name == "naive") {

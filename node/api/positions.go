@@ -19,9 +19,9 @@ type Position struct {
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`
-	// The highest price at which a stop-loss or a trailing stop sells. Missing if there is none, and where protection is.
+	// The highest price at which a stop-loss or a trailing stop sells. Missing if there is none, or if protection is missing.
 	StopPrice decimal.Decimal `json:"stop_price,omitzero"`
-	// The lowest price at which a limit order or the take-profit sells. Missing likewise.
+	// The lowest price at which a limit order or the take-profit sells. Missing if there is none, or if protection is missing.
 	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
 }
 

@@ -84,6 +84,38 @@ func TestFinishedPositionsAreSortedByEndTime(t *testing.T) {
 	}
 }
 
+func placesOf(positions []*strategy.Position) (places []place) {
+	for _, p := range positions {
+		places = append(places, placeOf(p))
+	}
+	return places
+}
+
+func TestLatestFinishedPositionsOfAllBooks(t *testing.T) {
+	db := traded(t)
+	for _, tt := range []struct {
+		symbol, book string
+		limit        int
+		want         []place
+	}{
+		{"", "", 10, []place{{"B", "naive", 1}, {"B", "dca", 0}, {"B", "naive", 2}, {"B", "naive", 0}}},
+		{"B", "", 2, []place{{"B", "naive", 1}, {"B", "dca", 0}}},
+		{"", "naive", 2, []place{{"B", "naive", 1}, {"B", "naive", 2}}},
+		{"A", "", 10, nil},
+	} {
+		if got, err := db.Replicated.LatestFinished(t.Context(), tt.symbol, tt.book, tt.limit); err != nil || !slices.Equal(placesOf(got), tt.want) {
+			t.Errorf("%+v: %v, %v", tt, placesOf(got), err)
+		}
+	}
+}
+
+func TestPositionsFromANumberOn(t *testing.T) {
+	got, err := traded(t).Replicated.PositionsFrom(t.Context(), "B", "naive", []int64{0}, 2, 3)
+	if want := []place{{"B", "naive", 0}, {"B", "naive", 2}, {"B", "naive", 3}}; err != nil || !slices.Equal(placesOf(got), want) {
+		t.Errorf("positions %v, %v; want %v", placesOf(got), err, want)
+	}
+}
+
 func TestEarningsSinceATime(t *testing.T) {
 	db := traded(t)
 	all, err := db.Replicated.Earnings(t.Context(), "", 200, 301)
@@ -92,8 +124,8 @@ func TestEarningsSinceATime(t *testing.T) {
 	}
 	want := []replicated.Earnings{
 		{Symbol: "A", Book: "grid", Open: 1, ProfitOf: amounts("0", "0")},
-		{Symbol: "B", Book: "dca", Finished: 1, Profit: dec("3"), ProfitOf: amounts("3", "0")},
-		{Symbol: "B", Book: "naive", Open: 1, Finished: 3, Profit: dec("0.25000000000000000001"), ProfitOf: amounts("0.15000000000000000001", "0")},
+		{Symbol: "B", Book: "dca", Finished: 1, Won: 1, Profit: dec("3"), ProfitOf: amounts("3", "0")},
+		{Symbol: "B", Book: "naive", Open: 1, Finished: 3, Won: 2, Profit: dec("0.25000000000000000001"), ProfitOf: amounts("0.15000000000000000001", "0")},
 	}
 	if storagetest.JSON(t, all) != storagetest.JSON(t, want) {
 		t.Errorf("earnings %s, want %s", storagetest.JSON(t, all), storagetest.JSON(t, want))

@@ -14,7 +14,7 @@ func TestTooManyCandlesBecomeThoseOfALongerLength(t *testing.T) {
 	const minute = 60_000_000
 	grown, long := series{Candles: Candles{Minutes: 1}}, series{Candles: Candles{Minutes: 5}}
 	for i := range maxCandles + 100 {
-		trade := exchange.Trade{Time: exchange.Micros(i+3) * minute, Price: exchange.Units(1e8 + i*7919%1000)}
+		trade := exchange.Trade{Time: exchange.Micros(i+3) * minute, Price: exchange.Units(1e8 + i*7919%1000), Quantity: 1e8}
 		for _, s := range []*series{&grown, &long} {
 			s.addTrades([]exchange.Trade{trade})
 			s.addIndicators(trade.Time, []strategy.Indicator{{Name: "count", Values: []float64{float64(i)}}})
@@ -27,8 +27,8 @@ func TestTooManyCandlesBecomeThoseOfALongerLength(t *testing.T) {
 
 func TestCandlesWithoutTradesHaveThePreviousClose(t *testing.T) {
 	s := series{Candles: Candles{Minutes: 1}}
-	s.addTrades([]exchange.Trade{{Time: 61e6, Price: 2e8}, {Time: 62e6, Price: 4e8}, {Time: 63e6, Price: 3e8}, {Time: 180e6, Price: 5e8}})
-	want := Candles{From: 60e6, Minutes: 1, Open: []float64{2, 3, 5}, High: []float64{4, 3, 5}, Low: []float64{2, 3, 5}, Close: []float64{3, 3, 5}}
+	s.addTrades([]exchange.Trade{{Time: 61e6, Price: 2e8, Quantity: 1e8}, {Time: 62e6, Price: 4e8, Quantity: 5e7}, {Time: 63e6, Price: 3e8}, {Time: 180e6, Price: 5e8, Quantity: 7e8}})
+	want := Candles{From: 60e6, Minutes: 1, Open: []float64{2, 3, 5}, High: []float64{4, 3, 5}, Low: []float64{2, 3, 5}, Close: []float64{3, 3, 5}, Volume: []float64{1.5, 0, 7}}
 	if !reflect.DeepEqual(s.Candles, want) {
 		t.Errorf("candles %+v, want %+v", s.Candles, want)
 	}

@@ -63,14 +63,7 @@ const (
 // one element and be sorted by start time, and no other position may have been open when the first one
 // started. trades must begin early enough for the candles that the strategy needs.
 func Run(ctx context.Context, config backtest.Config, positions []*strategy.Position, trades backtest.Trades) (Result, error) {
-	live := make(decisions)
-	for _, p := range positions {
-		for i := range p.Orders {
-			o := &p.Orders[i]
-			live.add(key{p.Number, o.Side, o.Leg}, &o.Order, cmp.Or(o.Time, o.SendBy))
-		}
-	}
-	first := live.sorted()
+	first := liveDecisions(positions, 0)
 	if len(first) == 0 {
 		return Result{}, errors.New("the positions have no orders")
 	}
@@ -90,8 +83,22 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	for _, p := range positions {
 		result.LiveProfit = result.LiveProfit.Add(profitUntil(p, r.To+fillLag, r.LastPrice))
 	}
-	result.compare(live.sorted(), repeated.sorted())
+	result.compare(liveDecisions(positions, r.To+fillLag), repeated.sorted())
 	return result, nil
+}
+
+// liveDecisions returns the sorted decisions of positions, with the fills until a time.
+func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Decision {
+	live := make(decisions)
+	for _, p := range positions {
+		for _, o := range p.Orders {
+			if o.UpdateTime > until {
+				o.ExecutedQuantity, o.QuoteQuantity = decimal.Zero, decimal.Zero
+			}
+			live.add(key{p.Number, o.Side, o.Leg}, &o.Order, cmp.Or(o.Time, o.SendBy))
+		}
+	}
+	return live.sorted()
 }
 
 // profitUntil returns the profit of a position's orders that were filled until a time. What it held then counts at a price.

@@ -1,6 +1,9 @@
 package compare_test
 
 import (
+	"cmp"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -67,5 +70,53 @@ func TestFirstDecisionThatDiffers(t *testing.T) {
 	positions[3].Orders = nil // the node was down
 	if r := run(t, c, positions, trades); r.Live != nil || r.Backtest == nil || r.Backtest.Position != 4 || r.Same < 3 {
 		t.Errorf("after %d decisions live %+v, backtest %+v; want the purchase of position 4 in the backtest only", r.Same, r.Live, r.Backtest)
+	}
+}
+
+// booked runs a backtest, and returns its positions with their amounts, sorted by number.
+func booked(t *testing.T, c backtest.Config, trades []exchange.Trade) []*strategy.Position {
+	t.Helper()
+	latest := make(map[int64]*strategy.Position)
+	c.LargeAccount, c.Position = true, func(_ exchange.Micros, p *strategy.Position) { latest[p.Number] = p.Clone() }
+	if _, err := backtest.Run(t.Context(), c, backtest.Memory(trades)); err != nil {
+		t.Fatal(err)
+	}
+	return slices.SortedFunc(maps.Values(latest), func(a, b *strategy.Position) int { return cmp.Compare(a.Number, b.Number) })
+}
+
+// A node has the trades of a symbol only for the time in which it owned it, but all positions.
+func TestNoDecisionDifferedAlthoughTheProfitsDid(t *testing.T) {
+	trades := exchangetest.Trades(exchangetest.FirstDay)
+	c := config(t, &naive.Definition, strategy.Params{"profit_target": d("0.001")})
+	positions := booked(t, c, trades)
+	whole, half := run(t, c, positions, trades), run(t, c, positions, trades[:len(trades)/2])
+	for _, r := range []compare.Result{whole, half} {
+		// Only the backtest counts the value of its remainder.
+		if r.Live != nil || r.Backtest != nil || r.OtherFills != 0 || r.LiveProfit.Sub(r.Repeated.Profit).Abs().GreaterThan(d("0.0001")) {
+			t.Errorf("live profit %s with %d other fills, difference %+v, %+v; want the backtest's %s", r.LiveProfit, r.OtherFills, r.Live, r.Backtest, r.Repeated.Profit)
+		}
+	}
+	if half.Later == 0 || half.Same+half.Later != whole.Same+whole.Later || half.LiveProfit.Sub(whole.LiveProfit).Abs().LessThan(d("0.001")) {
+		t.Errorf("half of the trades: %d decisions, %d later ones, profit %s; all: %d, %d, %s", half.Same, half.Later, half.LiveProfit, whole.Same, whole.Later, whole.LiveProfit)
+	}
+
+	sold := positions[slices.IndexFunc(positions, func(p *strategy.Position) bool { return p.Sold.IsPositive() })]
+	sale := sold.Last(exchange.Sell, 0)
+	sale.QuoteQuantity, sold.Income = sale.QuoteQuantity.Add(d("0.5")), sold.Income.Add(d("0.5"))
+	if r := run(t, c, positions, trades); r.Live != nil || r.OtherFills != 1 || !r.LiveProfit.Equal(whole.LiveProfit.Add(d("0.5"))) {
+		t.Errorf("with a better fill: %d other fills and a profit of %s, want 1 and 0.5 more than %s", r.OtherFills, r.LiveProfit, whole.LiveProfit)
+	}
+}
+
+func TestCommissionsOfPositionsAreThoseOfTheBacktest(t *testing.T) {
+	trades := exchangetest.Trades(exchangetest.FirstDay)
+	c := config(t, &naive.Definition, strategy.Params{"profit_target": d("0.001")})
+	positions := booked(t, c, trades)
+	var paid decimal.Decimal
+	for _, p := range positions {
+		paid = paid.Add(p.Commission())
+	}
+	if want := run(t, c, positions, trades).Repeated.Fees; want.IsZero() || paid.Sub(want).Abs().GreaterThan(d("0.000001")) {
+		t.Errorf("commissions %s, want %s", paid, want)
 	}
 }
