@@ -11,8 +11,8 @@ import { Login } from "./login";
 import { OverviewView } from "./overview";
 import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
-import { SymbolsView } from "./symbols/view";
 import { SymbolView } from "./symbol/view";
+import { SymbolsView } from "./symbols/view";
 import { DialogPlace, Empty, Notice } from "./ui";
 
 const Workbench = lazy(() => import("./workbench").then((m) => m.Workbench));

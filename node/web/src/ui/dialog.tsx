@@ -7,7 +7,7 @@ import type { Plan } from "../api.gen";
 import { role, route, say } from "../store";
 import { Button } from "./controls";
 import { Icon } from "./icon";
-import { Loading, Notice } from "./panel";
+import { Loading, Notice, Scroll } from "./panel";
 
 /** The content of the open dialog. Only one dialog can be open. */
 const shown = signal<{ content: () => ComponentChildren } | null>(null);
@@ -126,14 +126,16 @@ export function Preview({ plan, on }: { plan: () => Promise<Plan>; on: unknown }
   if (typeof found === "string") return <Notice tone="danger">{found}</Notice>;
   if (found.moves.length === 0) return <Notice>No symbols move.</Notice>;
   return (
-    <ul aria-label="Planned moves">
-      {found.moves.map((m) => (
-        <li key={m.symbol} class="row">
-          <b>{m.symbol}</b> <span class="end soft">{m.from || "no node"}</span> <Icon name="move" class="accent" />
-          <span class="unseen">to</span> {m.to || "no node"}
-        </li>
-      ))}
-    </ul>
+    <Scroll label="Planned moves" class="moves">
+      <ul>
+        {found.moves.map((m) => (
+          <li key={m.symbol} class="row">
+            <b>{m.symbol}</b> <span class="end soft">{m.from || "no node"}</span> <Icon name="move" class="accent" />
+            <span class="unseen">to</span> {m.to || "no node"}
+          </li>
+        ))}
+      </ul>
+    </Scroll>
   );
 }
 
