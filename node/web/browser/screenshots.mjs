@@ -14,7 +14,7 @@ page.setDefaultTimeout(60_000);
 /** Takes a picture when the view has its data. */
 async function picture(name) {
   await page.locator(".chart canvas").first().waitFor();
-  await page.waitForFunction(() => !document.querySelector(".skeleton, [aria-busy=true]"));
+  await page.waitForFunction(() => !document.querySelector(".skeleton, .dimmed"));
   await page.waitForTimeout(1000); // for the charts, which do not tell when they are drawn
   await page.screenshot({ path: join(directory, `${name}.png`) });
 }

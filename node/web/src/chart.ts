@@ -24,8 +24,6 @@ export function token(name: string, alpha = 1): string {
   return `rgba(${r}, ${g}, ${b}, ${alpha})`;
 }
 
-export const colour = (_: HTMLElement, name: string) => token(name);
-
 /** Reports whether the window is as narrow as a phone. */
 export const onPhone = () => innerWidth <= 700;
 
@@ -61,19 +59,27 @@ function tickLabel(time: Time, type: TickMarkType): string {
   }
 }
 
-/** Creates a chart that fills the element. The margins are fractions of its height. */
-export function newChart(element: HTMLElement, scaleMargins = { top: 0.1, bottom: 0.06 }): IChartApi {
-  const chart = createChart(element, {
+/** Creates a chart that fills the element. */
+function newChart(element: HTMLElement): IChartApi {
+  const hair = { color: token("field"), labelBackgroundColor: token("chosen") };
+  return createChart(element, {
     autoSize: true,
     // The footer has the attribution.
     layout: {
       background: { color: "transparent" },
       fontFamily: getComputedStyle(element).fontFamily,
       fontSize: 11,
+      textColor: token("text-3"),
+      panes: { separatorColor: token("line") },
       attributionLogo: false,
     },
-    grid: { vertLines: { visible: false } },
-    rightPriceScale: { borderVisible: false, scaleMargins, entireTextOnly: true, tickMarkDensity: 4 },
+    grid: { vertLines: { visible: false }, horzLines: { color: token("grid") } },
+    rightPriceScale: {
+      borderVisible: false,
+      scaleMargins: { top: 0.1, bottom: 0.06 },
+      entireTextOnly: true,
+      tickMarkDensity: 4,
+    },
     timeScale: {
       borderVisible: false,
       timeVisible: true,
@@ -82,21 +88,9 @@ export function newChart(element: HTMLElement, scaleMargins = { top: 0.1, bottom
       lockVisibleTimeRangeOnResize: true,
       tickMarkFormatter: tickLabel,
     },
-    crosshair: { mode: CrosshairMode.Normal },
+    crosshair: { mode: CrosshairMode.Normal, vertLine: hair, horzLine: hair },
     localization: { timeFormatter: (t: Time) => moment((t as number) * 1_000_000) },
     handleScroll: { vertTouchDrag: false }, // or a phone cannot scroll past the chart
-  });
-  paint(chart);
-  return chart;
-}
-
-/** Applies the colours of the current theme to the axes, the grid and the crosshair. */
-export function paint(chart: IChartApi, _?: HTMLElement): void {
-  const hair = { color: token("field"), labelBackgroundColor: token("chosen") };
-  chart.applyOptions({
-    layout: { textColor: token("text-3"), panes: { separatorColor: token("line") } },
-    grid: { horzLines: { color: token("grid") } },
-    crosshair: { vertLine: hair, horzLine: hair },
   });
 }
 

@@ -81,7 +81,7 @@ export const live = new Live(
 );
 
 /** Reads the session, and connects if the role allows it. */
-export async function meet(): Promise<void> {
+async function meet(): Promise<void> {
   try {
     enter(await api.session());
   } catch {

@@ -1,16 +1,8 @@
 // The time zone of all times on the page: UTC, unless the user has chosen that of the browser.
 
-const key = "hedgehog-zone";
+import { store, stored } from "./stored";
 
-function isLocal(): boolean {
-  try {
-    return localStorage.getItem(key) === "local";
-  } catch {
-    return false; // the browser allows no storage for this page
-  }
-}
-
-const local = isLocal();
+const local = stored("zone") === "local";
 
 export const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -19,7 +11,7 @@ export const zone = local ? browserZone : "UTC";
 
 /** Changes between UTC and the browser's zone. It loads the page again, so that charts change, too. */
 export function switchZone(): void {
-  localStorage.setItem(key, local ? "utc" : "local");
+  store("zone", local ? "utc" : "local");
   location.reload();
 }
 

@@ -55,7 +55,8 @@ export const steps = [
           w.session = { ...w.session, access: "session", role: "read", name: "guest", tokens: true };
         },
         async (page) => {
-          const stop = page.getByRole("button", { name: "Stop naive" });
+          await page.getByRole("button", { name: "Stop naive" }).click();
+          const stop = page.getByRole("menuitem", { name: /^Stop now/ });
           await stop.waitFor();
           check(await stop.isDisabled(), "a reader may stop");
           check((await stop.getAttribute("title")).includes("needs the role trade"), "no reason is given");

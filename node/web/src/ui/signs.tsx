@@ -6,19 +6,8 @@ import { assetsOf, change, gain, money, nothing } from "../format";
 import { symbolPath } from "../route";
 import { Icon } from "./icon";
 
-const tones = {
-  plain: "",
-  accent: "accent",
-  warn: "warn",
-  danger: "danger",
-  real: "real",
-  good: "",
-  busy: "accent",
-  bad: "danger",
-};
-
-export function Badge({ tone = "plain", children }: { tone?: keyof typeof tones; children: ComponentChildren }) {
-  return <span class={`badge ${tones[tone]}`}>{children}</span>;
+export function Badge(p: { tone?: "plain" | "accent" | "warn" | "danger" | "real"; children: ComponentChildren }) {
+  return <span class={`badge ${p.tone ?? ""}`}>{p.children}</span>;
 }
 
 /** Returns the class that colours a gain or a loss. */

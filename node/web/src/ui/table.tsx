@@ -17,7 +17,6 @@ export interface Column<T> {
   wide?: boolean;
   /** More classes of its cells: narrow, roomy, apart, edge. */
   class?: string;
-  long?: boolean;
   /** Makes the cells of the column row headers. */
   main?: boolean;
   /** The value to sort by. Columns without it cannot be sorted. */
@@ -36,7 +35,6 @@ interface TableProps<T> {
   /** Called on a click in a row. For the keyboard, a cell needs a link or a button that does the same. */
   choose?: (row: T) => void;
   dense?: boolean;
-  flat?: boolean;
   /** The number of rows to show until the user asks for all. */
   page?: number;
 }
