@@ -18,8 +18,8 @@ test("differences are the settings that are not the same in all books", () => {
   };
   expect(differences([book, { ...book, book: "b", status: "off" }])).toEqual([[], []]);
   expect(differences([book, { ...book, stop_loss: "0.05", params: { levels: "10", width: "0.1" } }])).toEqual([
-    ["levels 20", "stop loss 0"],
-    ["levels 10", "stop loss 0.05"],
+    ["levels 20", "stop-loss 0%"],
+    ["levels 10", "stop-loss 5%"],
   ]);
   expect(differences([book, { ...book, strategy: "trend", params: { fast: "9" } }])).toEqual([
     ["levels 20", "width 0.1"],

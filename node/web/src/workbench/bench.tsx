@@ -1,6 +1,5 @@
 // The view of one strategy: its script and settings on one side, and what they lead to on the other.
 
-import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { strategyPath } from "../route";
 import { may } from "../store";
@@ -17,14 +16,9 @@ import { ResultView } from "./result";
 import { Script } from "./script";
 import { Search } from "./search";
 import { Settings } from "./settings";
+import { type Tab, tab, tabs } from "./tab";
 import { type Subject, type Trial, useTrial } from "./trial";
 import { kindName } from "./words";
-
-const tabs = ["Backtest", "Search", "Kept", "Live", "Data"] as const;
-type Tab = (typeof tabs)[number];
-
-/** The open tab. It stays when another version opens. */
-const tab = signal<{ name: string; tab: Tab } | null>(null);
 
 /** kept is set if the address is that of kept backtests. It has the ids of those to compare. */
 export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefined }) {

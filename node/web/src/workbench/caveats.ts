@@ -16,6 +16,11 @@ export interface Caveats {
 /** Reports whether a note of the node is the one about generated prices. */
 export const isGenerated = (note: string) => note.startsWith("Generated prices");
 
+const estimated = "Fills are estimated from candles.";
+
+/** Returns a note of the node, or the short form of the long one about candles. */
+export const brief = (note: string) => (note.includes("estimated from") ? estimated : sentence(note));
+
 export function caveatsOf(r: Result, notes: string[]): Caveats {
   const c = r.coverage;
   const gap = c?.longest_gap;
@@ -28,6 +33,6 @@ export function caveatsOf(r: Result, notes: string[]): Caveats {
   return {
     generated: notes.find(isGenerated) ?? "",
     warnings: warnings.flatMap((w) => (w ? [sentence(w)] : [])),
-    estimated: notes.some((n) => n.includes("estimated from")) ? "Fills are estimated from candles." : "",
+    estimated: notes.map(brief).find((n) => n === estimated) ?? "",
   };
 }

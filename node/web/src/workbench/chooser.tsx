@@ -30,17 +30,19 @@ export function Chooser({ trial: t }: { trial: Trial }) {
       >
         {(close) => (
           <>
-            <Button
-              kind="quiet"
-              icon="plus"
-              need="trade"
-              onClick={() => {
-                close();
-                openDialog(() => <NewForm />);
-              }}
-            >
-              New strategy…
-            </Button>
+            <div class="choices">
+              <Button
+                kind="quiet"
+                icon="plus"
+                need="trade"
+                onClick={() => {
+                  close();
+                  openDialog(() => <NewForm />);
+                }}
+              >
+                New strategy…
+              </Button>
+            </div>
             <Links title="Your own" links={own()} close={close} />
             <Links
               title="Built in"

@@ -1,6 +1,7 @@
 // Compares the settings of several backtests.
 
 import type { Book } from "../api.gen";
+import { settingText } from "./words";
 
 const ignored = new Set(["book", "strategy", "status", "reason", "params"]);
 
@@ -13,7 +14,7 @@ export function differences(books: Book[]): string[][] {
   const names = new Set(all.flatMap((settings) => [...settings.keys()]));
   const different = [...names].filter((name) => new Set(all.map((settings) => settings.get(name))).size > 1);
   return all.map((settings) =>
-    different.filter((name) => settings.has(name)).map((name) => `${name.replaceAll("_", " ")} ${settings.get(name)}`),
+    different.filter((name) => settings.has(name)).map((name) => settingText(name, settings.get(name)!)),
   );
 }
 

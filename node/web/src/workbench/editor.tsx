@@ -43,9 +43,9 @@ export function Editor(props: Props) {
   useLayoutEffect(() => {
     const onUpdate = EditorView.updateListener.of(({ state, docChanged, selectionSet }) => {
       if (docChanged) {
- reported.current = state.doc.toString();
- latest.current.onChange?.(reported.current);
-}
+        reported.current = state.doc.toString();
+        latest.current.onChange?.(reported.current);
+      }
       if (docChanged || selectionSet)
         setAtCursor(nameAt(state, state.selection.main.head, latest.current.names, true)?.name ?? null);
     });

@@ -8,13 +8,19 @@ import { notice } from "../store";
 import { Badge, Button, Change, confirm, Empty, Loading, Nothing, Notice, Table } from "../ui";
 import { type Loaded, useLoaded } from "./load";
 import * as requests from "./requests";
-import { covered, periodText, whole } from "./words";
+import { covered, periodText, settingText, whole } from "./words";
 
 export const ended = (b: Backtest) => b.state === "done" || b.state === "failed";
 
 export const subjectOf = (b: Backtest) => `${b.settings.strategy} on ${b.symbol}`;
 
 export const labelOf = (b: Backtest) => b.name || subjectOf(b);
+
+/** Returns what the label of a backtest does not tell. */
+function detailsOf(b: Backtest): string {
+  const params = Object.entries(b.settings.params ?? {}).map(([name, text]) => settingText(name, text));
+  return [...(b.name ? [subjectOf(b)] : []), ...params].join(", ");
+}
 
 /** Returns the kept backtests. They are loaded again around each notice, which may report a new or deleted one. */
 export function useKeptList(): Loaded<Backtest[]> {
@@ -61,7 +67,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
                   onChange={(e) => choose(b.id, e.currentTarget.checked)}
                 />
                 <a class="cut" href={backtestPath(b.id)}>
-                  <b>{labelOf(b)}</b> {b.name && <span class="dim">{subjectOf(b)}</span>}
+                  <b>{labelOf(b)}</b> <span class="dim">{detailsOf(b)}</span>
                 </a>
               </span>
             ),

@@ -3,8 +3,6 @@
 import { Fragment } from "preact";
 import { Refusal } from "../api";
 import type { BacktestChart, BacktestResult } from "../api.gen";
-import { budget, exits, shown } from "../draft";
-import { lengthName } from "../format";
 import { strategyPath } from "../route";
 import { Badge, Button, confirm, Empty, Section } from "../ui";
 import { CaveatLine, Figures } from "./figures";
@@ -15,8 +13,9 @@ import * as requests from "./requests";
 import { ResultView } from "./result";
 import { commonOf, readDraft, writeDraft, writeSetup } from "./saved";
 import { Editor } from "./script";
+import { tab } from "./tab";
 import { Waiting } from "./waiting";
-import { settingName } from "./words";
+import { settingName, settingValue } from "./words";
 
 export type Run = BacktestResult & { chart: BacktestChart | null };
 
@@ -68,7 +67,7 @@ export function KeptView({ id }: { id: string }) {
             {settingsOf(b).map(([name, text]) => (
               <Fragment key={name}>
                 <dt>{settingName(name)}</dt>
-                <dd>{text}</dd>
+                <dd>{settingValue(name, text)}</dd>
               </Fragment>
             ))}
           </dl>
@@ -134,13 +133,8 @@ function Outcome({ run: b }: { run: Run }) {
 
 /** Returns the name and the text of the parameters, the budget, and the exits that are on. */
 function settingsOf({ settings }: Run): [string, string][] {
-  const params = Object.entries(settings.params ?? {}).map(([name, text]): [string, string] => [
-    name,
-    name === "minutes" ? lengthName(Number(text)) : text,
-  ]);
-  const common = commonOf(settings);
-  const active = [budget, ...exits].filter((f) => /[1-9]/.test(common[f.name]!));
-  return [...params, ...active.map((f): [string, string] => [f.name, shown(f, common[f.name]!)])];
+  const active = Object.entries(commonOf(settings)).filter(([, text]) => /[1-9]/.test(text));
+  return [...Object.entries(settings.params ?? {}), ...active];
 }
 
 /** Opens the script, settings and period of a backtest on the bench. It asks before it replaces another draft. */
@@ -157,6 +151,7 @@ function reopen(b: Run): void {
       data: b.candles ? "candles" : "trades",
       common: commonOf(b.settings),
     });
+    tab.value = null;
     location.hash = strategyPath(id);
     return `The draft of ${id} is replaced`;
   };

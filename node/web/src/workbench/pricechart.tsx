@@ -97,7 +97,7 @@ export function PriceChart({ result: r, chart: data, decimals, selected, select,
           </span>
           {selected?.stops && (
             <span class="sign">
-              <i class="key warn" />
+              <i class="key stop warn" />
               Stop
             </span>
           )}

@@ -6,8 +6,9 @@ import type { BacktestRequest, Search as Job, Param, SearchRequest } from "../ap
 import { group } from "../decimal";
 import { type Draft, exits, type Field } from "../draft";
 import { Button, Check, Empty, Input, Notice, Select } from "../ui";
-import { defaultRange, type Range, valuesOf } from "./searchplan";
+import { defaultRange, maxSteps, type Range, valuesOf } from "./searchplan";
 import { Outcome } from "./searchresult";
+import { ValueInput } from "./valueinput";
 import { settingName, whole } from "./words";
 import "./search.css";
 
@@ -28,6 +29,15 @@ const objectives = {
   sharpe: "Sharpe ratio",
   sortino: "Sortino ratio",
   calmar: "Calmar ratio",
+};
+
+const steps: Field = {
+  name: "steps",
+  help: "how many values to try",
+  unit: "count",
+  default: "10",
+  low: "2",
+  high: String(maxSteps),
 };
 
 const maxTrials = 5000;
@@ -199,17 +209,15 @@ function RangeRow({
   set: (r: Range) => void;
 }) {
   const input = (part: keyof Range, name: string) => (
+    // biome-ignore lint/a11y/noLabelWithoutControl: ValueInput has it
     <label class="row dim">
       <span class="unseen">{f.name} </span>
       {name}
-      <span class="input small">
-        <input
-          inputMode="decimal"
-          autoComplete="off"
-          value={range[part]}
-          onInput={(e) => set({ ...range, [part]: e.currentTarget.value.trim() })}
-        />
-      </span>
+      <ValueInput
+        field={part === "steps" ? steps : f}
+        text={range[part]}
+        set={(text) => set({ ...range, [part]: text })}
+      />
     </label>
   );
   return (
@@ -264,7 +272,10 @@ function useSearch() {
   }, [job]);
   const start = (request: SearchRequest) => {
     setError("");
-    call<Job>("POST", "/searches", request).then((a) => update(a.data), (e: Error) => update(job, e));
+    call<Job>("POST", "/searches", request).then(
+      (a) => update(a.data),
+      (e: Error) => update(job, e),
+    );
   };
   const cancel = () => {
     update(null);

@@ -4,9 +4,9 @@ import { useState } from "preact/hooks";
 import type { SearchResult, SearchSample, SearchTrial, VariedSetting } from "../api.gen";
 import { compare, sign } from "../decimal";
 import { type Field, numberOf, shown } from "../draft";
-import { fixed, sentence, signed } from "../format";
+import { fixed, signed } from "../format";
 import { Badge, Button, Change, Figure, Notice, Scroll, Select, Table } from "../ui";
-import { isGenerated } from "./caveats";
+import { brief, isGenerated } from "./caveats";
 import { grid } from "./searchplan";
 import { periodText, settingName } from "./words";
 
@@ -63,7 +63,7 @@ export function Outcome({ result: r, fields, present, use }: Props) {
       <div class="padded">
         {(r.luck_text || r.warnings.length > 0) && (
           <Notice tone={warnings.length > 0 ? "warn" : "plain"} title={generated}>
-            {[r.luck_text ?? [], warnings].flat().map(sentence).join(" ")}
+            {[r.luck_text ?? [], warnings].flat().map(brief).join(" ")}
           </Notice>
         )}
         {r.varied.length > 2 && (

@@ -1,15 +1,16 @@
 // The settings of the strategy on the bench: a slider for each parameter, the budget and the exits.
 
-import { useId, useState } from "preact/hooks";
+import { useId } from "preact/hooks";
 import type { Param } from "../api.gen";
 import { compare } from "../decimal";
-import { budget, exits, faultOf, inputOf, numberOf, shown, textOf } from "../draft";
+import { budget, exits, numberOf, shown } from "../draft";
 import { assetsOf, lengthName, rough } from "../format";
 import { lengths } from "../series";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Icon, Popover, Section } from "../ui";
 import type { Trial } from "./trial";
+import { ValueInput } from "./valueinput";
 import { settingName } from "./words";
 
 export function Settings({ trial: t, search }: { trial: Trial; search: () => void }) {
@@ -89,8 +90,6 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
 /** A row of the sliders: the name, the slider if the parameter has a useful range, and the value. */
 function Slider({ param: p, text, set }: { param: Param; text: string; set: (text: string) => void }) {
   const id = useId();
-  // What is typed stays as it is, such as "0." on the way to 0.5.
-  const [typed, setTyped] = useState<string | null>(null);
   const label = (
     <label for={id} class="soft cut" title={p.help}>
       {settingName(p.name)}
@@ -114,9 +113,7 @@ function Slider({ param: p, text, set }: { param: Param; text: string; set: (tex
       </>
     );
   }
-  const fraction = p.unit === "fraction";
-  const value = numberOf(text, fraction);
-  const invalid = faultOf(p, text) !== "";
+  const value = numberOf(text, p.unit === "fraction");
   const slides = p.unit !== "price" && compare(p.low, p.high) !== 0;
   const at = (Number(value ?? p.default) - Number(p.low)) / (Number(p.high) - Number(p.low));
   return (
@@ -137,22 +134,7 @@ function Slider({ param: p, text, set }: { param: Param; text: string; set: (tex
           onInput={(e) => set(e.currentTarget.value)}
         />
       )}
-      <span class={`input small${slides ? "" : " long"}${invalid ? " invalid" : ""}`}>
-        <input
-          id={id}
-          inputMode="decimal"
-          autoComplete="off"
-          value={typed !== null && textOf(p, typed) === text ? typed : inputOf(p, text)}
-          disabled={disabled}
-          aria-invalid={invalid}
-          aria-description={p.help}
-          onInput={(e) => {
-            setTyped(e.currentTarget.value);
-            set(textOf(p, e.currentTarget.value));
-          }}
-        />
-        {fraction && <span class="dim">%</span>}
-      </span>
+      <ValueInput id={id} field={p} text={text} set={set} disabled={disabled} class={slides ? "" : "long"} />
     </>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { ClosedPosition, Coverage } from "../api.gen";
 import { group } from "../decimal";
-import { budget, exits, labelOf } from "../draft";
+import { budget, exits, labelOf, shown } from "../draft";
 import { date, fixed, lengthName, nothing, percent } from "../format";
 
 const significant = (maximumSignificantDigits: number) =>
@@ -47,8 +47,20 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   halt: "Halt",
 };
 
+const fieldOf = (name: string) => [budget, ...exits].find((f) => f.name === name);
+
 /** Returns the label of a setting, of which only the name is known. A parameter has the name that its script uses. */
 export function settingName(name: string): string {
-  const common = [budget, ...exits].find((f) => f.name === name);
-  return common ? labelOf(common) : name === "minutes" ? "candle length" : name;
+  const f = fieldOf(name);
+  return f ? labelOf(f) : name === "minutes" ? "candle length" : name;
 }
+
+/** Formats the value of a setting, of which only the name is known. */
+export function settingValue(name: string, text: string): string {
+  const f = fieldOf(name);
+  return f ? shown(f, text) : name === "minutes" ? lengthName(Number(text)) : text;
+}
+
+/** Returns a setting as a part of a list: stop-loss 5%. */
+export const settingText = (name: string, text: string) =>
+  `${settingName(name).toLowerCase()} ${settingValue(name, text)}`;

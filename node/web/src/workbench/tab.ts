@@ -1,0 +1,9 @@
+// The tabs of the workbench's right side.
+
+import { signal } from "@preact/signals";
+
+export const tabs = ["Backtest", "Search", "Kept", "Live", "Data"] as const;
+export type Tab = (typeof tabs)[number];
+
+/** The tab that the user has chosen, with the name of the strategy. It stays when another version opens. */
+export const tab = signal<{ name: string; tab: Tab } | null>(null);
