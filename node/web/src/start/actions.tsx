@@ -3,13 +3,12 @@
 import * as api from "../api";
 import type { Book } from "../api.gen";
 import { changeBasket, leaveOut } from "../basketsettings";
-import { budget, exits } from "../draft";
 import { count } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
-import { readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
+import { commonOf, readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
 import { changeStrategy, startStrategy } from "./open";
 import { byHand } from "./plan";
 
@@ -60,8 +59,7 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
 
 /** Opens a strategy in the workbench, with the symbol and its settings there. */
 export function backtest(symbol: string, b: Book): void {
-  const common = Object.fromEntries([budget, ...exits].map((f) => [f.name, String(b[f.name as keyof Book])]));
-  writeSetup({ ...readSetup(), symbol, common });
+  writeSetup({ ...readSetup(), symbol, common: commonOf(b) });
   writeDraft(b.strategy, { ...readDraft(b.strategy), params: b.params ?? {} });
   location.hash = strategyPath(b.strategy);
 }

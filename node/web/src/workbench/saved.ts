@@ -2,7 +2,6 @@
 
 import type { Book } from "../api.gen";
 import { budget, exits } from "../draft";
-import { strategyPath } from "../route";
 import { store, stored } from "../stored";
 
 /** The changes of a strategy that are not saved in the cluster. */
@@ -96,10 +95,3 @@ export const writeLatest = (id: string) => store("strategy", id);
 /** Returns the text of a book's budget and of each of its exits. */
 export const commonOf = (b: Book) =>
   Object.fromEntries([budget, ...exits].map((f) => [f.name, String(b[f.name as keyof Book] ?? f.default)]));
-
-/** Makes the workbench test a book's settings on its symbol. It returns the address to open. */
-export function preset(symbol: string, book: Book): string {
-  writeDraft(book.strategy, { ...readDraft(book.strategy), params: book.params ?? {} });
-  writeSetup({ ...readSetup(), symbol, common: commonOf(book) });
-  return strategyPath(book.strategy);
-}
