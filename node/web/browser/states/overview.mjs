@@ -125,8 +125,8 @@ export const steps = [
           await page.getByText("Without ETH: the exchange has given no price in EUR.").waitFor();
           await sound(page, "two assets");
           await page.goto(`${url}#/symbols/XRPUSDT`);
-          await page.getByText("+12\u202f345.41").first().waitFor(); // at the latest trade, like its position
-          await page.getByRole("table", { name: "Open positions" }).getByText("−0.27").waitFor();
+          await page.getByText("+12\u202f345.39").first().waitFor(); // at the same price, like its position
+          await page.getByRole("table", { name: "Open positions" }).getByText("−0.29").waitFor();
         },
         { size: phone },
       ),

@@ -1,7 +1,7 @@
 // The profit as one sum in one currency, and the same sum over time.
 
-import type { IChartApi, ISeriesApi, UTCTimestamp } from "lightweight-charts";
-import { useEffect, useState } from "preact/hooks";
+import type { UTCTimestamp } from "lightweight-charts";
+import { useEffect, useRef, useState } from "preact/hooks";
 import * as api from "../api";
 import { onPhone, useChart } from "../chart";
 import { sign } from "../decimal";
@@ -103,7 +103,7 @@ function Summary({ total: t, asset, traded }: { total: Total; asset: string; tra
 }
 
 function Curve({ points, label }: { points: Point[]; label: string }) {
-  const [drawn, setDrawn] = useState<{ chart: IChartApi; series: ISeriesApi<"Baseline"> }>();
+  const draw = useRef<(points: Point[]) => void>(null);
   const bare = onPhone();
   const element = useChart((chart) => {
     chart.applyOptions({
@@ -114,15 +114,13 @@ function Curve({ points, label }: { points: Point[]; label: string }) {
       grid: { horzLines: { visible: !bare } },
     });
     const series = addProfit(chart);
-    setDrawn({ chart, series });
-    return () => setDrawn(undefined);
+    draw.current = (all) => {
+      series.applyOptions({ priceFormat: profitFormat(all.map((p) => p.value)) });
+      series.setData(all.map(({ time, value }) => ({ time: time as UTCTimestamp, value })));
+      chart.timeScale().fitContent();
+    };
   }, bare);
-  useEffect(() => {
-    if (!drawn) return;
-    drawn.series.applyOptions({ priceFormat: profitFormat(points.map((p) => p.value)) });
-    drawn.series.setData(points.map(({ time, value }) => ({ time: time as UTCTimestamp, value })));
-    drawn.chart.timeScale().fitContent();
-  }, [drawn, points]);
+  useEffect(() => draw.current?.(points)); // after each render, which includes those that build the chart
   return (
     <div class="chart" role="img" aria-label={label} data-last={points.at(-1)?.value}>
       <div data-chart ref={element} />
