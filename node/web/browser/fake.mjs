@@ -243,7 +243,7 @@ export async function play(page, w) {
       "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions/fills": w.positionFills, "/trades": w.trades,
       "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests,
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
-      "/history": { symbol, listed: true, stored: [], download: w.download && { symbol, ...w.download } }, "/scripts/reference": [],
+      "/history": { symbol, listed: true, stored: w.stored ?? [], download: w.download && { symbol, ...w.download } }, "/scripts/reference": [],
       "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);

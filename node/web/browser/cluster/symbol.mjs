@@ -1,6 +1,6 @@
 // The steps of a symbol's view, with a real cluster.
 
-import { sound, until } from "../lib.mjs";
+import { check, sound, until } from "../lib.mjs";
 import { answer, dialog, go, off, ownedBy, page } from "./window.mjs";
 
 const price = () => page.locator("[data-price]").getAttribute("data-price");
@@ -13,12 +13,16 @@ export const steps = [
       const [symbol] = await ownedBy("n2"); // owned by another node
       await go(`#/symbols/${symbol}`);
       await page.locator(".chart canvas").first().waitFor();
-      await page.getByLabel("Indicators").check();
+      await page.getByRole("button", { name: "Indicators" }).click();
+      await page.getByLabel("Show what the strategies use").check();
       await page.getByText("No strategy of this symbol uses indicators.").waitFor();
+      await page.keyboard.press("Escape");
       const seen = new Set();
       await until("five prices", async () => seen.add(await price()).size >= 6);
-      await page.getByRole("table", { name: "Orders, latest first", exact: true }).getByRole("row").nth(1).waitFor();
-      await page.getByRole("table", { name: "Positions" }).getByRole("row").nth(1).waitFor();
+      await page.getByRole("tab", { name: "Orders" }).click();
+      await page.getByRole("table", { name: "Orders, open ones first" }).getByRole("row").nth(1).waitFor();
+      await page.getByRole("tab", { name: "Open positions" }).click();
+      await page.getByRole("table", { name: "Open positions" }).getByRole("row").nth(1).waitFor();
       for (const length of ["5m", "15m", "1h", "4h", "1d", "1m"]) await page.getByText(length, { exact: true }).click();
       await sound(page, "symbol");
     },
@@ -26,46 +30,54 @@ export const steps = [
   [
     "the user finds a symbol and starts trading it",
     async () => {
-      await go("#/");
-      await page.getByRole("searchbox").waitFor();
-      await page.getByText("all", { exact: true }).click();
+      await page.getByRole("button", { name: "Start a strategy", exact: true }).click();
+      await dialog.getByRole("button", { name: /^Symbol: / }).click();
       await page.getByRole("searchbox").fill(off.toLowerCase());
-      await page.getByRole("button", { name: `Start trading ${off}` }).click();
-      await dialog.getByText("this can lose money").waitFor();
-      await dialog.getByRole("button", { name: "Start trading" }).click();
+      await dialog.getByRole("button", { name: off }).click();
+      await dialog.getByRole("button", { name: /^Strategy: / }).click();
+      await page.getByRole("menuitem", { name: /^naive/ }).click();
+      await dialog.getByText("It can lose its whole budget").waitFor();
+      await dialog.getByRole("button", { name: "Download 90 days" }).click();
+      await dialog.getByText("Positions won").waitFor({ timeout: 60_000 });
+      await dialog.getByRole("textbox", { name: "Stop-loss" }).fill("20");
+      await dialog.getByText("One stop-loss costs about").waitFor();
+      await sound(page, "start");
+      await dialog.getByRole("button", { name: "Start with play money" }).click();
       await page.getByRole("status").getByText(`naive trades ${off}`).waitFor();
-      await page.getByRole("link", { name: off }).click();
-      await page.getByRole("button", { name: "Shut down naive" }).waitFor();
       await page
-        .getByRole("table", { name: "Positions" })
-        .getByText(/buying|selling/)
-        .first()
-        .waitFor();
+        .getByRole("table", { name: "Symbols" })
+        .getByRole("link", { name: off.replace("USDT", "") })
+        .click();
+      await page.getByRole("button", { name: `Symbol: ${off}` }).waitFor();
+      await page.getByRole("button", { name: "Stop naive" }).waitFor();
+      await page.getByRole("tab", { name: /^Orders [1-9]/ }).waitFor();
       await until("the node to know", async () => (await naive()).status === "on");
+      check((await naive()).stop_loss === "0.2", "the stop-loss is not 20%");
     },
   ],
   [
     "a setting is changed",
     async () => {
       await page.getByRole("button", { name: "Settings of naive" }).click();
-      await dialog.getByLabel(/^Budget/).fill("1500.5");
+      await dialog.getByRole("textbox", { name: "Budget" }).fill("1500.5");
       await dialog.getByRole("button", { name: "Save 1 change" }).click();
       await dialog.waitFor({ state: "detached" });
       await until("the node to have the budget", async () => (await naive()).budget === "1500.5");
       await page.getByRole("button", { name: "Settings of naive" }).click();
-      await dialog.getByLabel(/^Budget/).fill("-1");
+      await dialog.getByRole("textbox", { name: "Budget" }).fill("-1");
       await dialog.getByRole("button", { name: "Save 1 change" }).click();
-      await dialog.getByRole("alert").getByText("budget -1: want more than 0").waitFor();
+      await dialog.locator(".invalid + small").getByText("Want more than 0").waitFor();
       await dialog.getByRole("button", { name: "Cancel" }).click();
     },
   ],
   [
-    "trading is shut down",
+    "a strategy is finished",
     async () => {
-      await page.getByRole("button", { name: "Shut down naive" }).click();
-      await dialog.getByRole("button", { name: "Shut down" }).click();
+      await page.getByRole("button", { name: "Stop naive" }).click();
+      await page.getByRole("menuitem", { name: "Finish" }).click();
+      await dialog.getByRole("button", { name: "Finish" }).click();
       await dialog.waitFor({ state: "detached" });
-      await until("trading to be shut down or off", async () => (await naive()).status !== "on");
+      await until("it to be finishing or stopped", async () => (await naive()).status !== "on");
       await page.getByRole("button", { name: "Start naive" }).waitFor();
     },
   ],
@@ -75,8 +87,8 @@ export const steps = [
       const symbol = (await answer("/cluster/symbols")).find((s) => s.node === "n2").symbol; // owned by another node
       await go(`#/symbols/${symbol}`);
       await page.getByRole("button", { name: `Buy ${symbol}` }).click();
-      await dialog.getByLabel(/^Amount/).fill("50");
-      const order = dialog.getByRole("button", { name: "Buy with SIMULATED" });
+      await dialog.getByRole("textbox", { name: "Amount" }).fill("50");
+      const order = dialog.getByRole("button", { name: "Buy with play money" });
       await until("the order to be placed", async () => {
         // the book is new and waits for a first trade
         if ((await order.count()) > 0 && (await order.isEnabled())) await order.click();

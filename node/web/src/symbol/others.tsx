@@ -5,7 +5,8 @@ import type { Ticker, TradeEvent } from "../api.gen";
 import { clock, price, quantity } from "../format";
 import { decimalsOf, priceOf, shortName, tickers } from "../prices";
 import { symbolPath } from "../route";
-import { Change, Spark, Table, Tabs } from "../ui";
+import { status } from "../store";
+import { Change, Loading, Spark, Table, Tabs } from "../ui";
 import type { Feed } from "./feed";
 
 const tabs = [
@@ -33,7 +34,7 @@ function Symbols({ feed }: { feed: Feed }) {
       caption="Symbols"
       rows={[...tickers.value.values()]}
       id={(t) => t.symbol}
-      empty="No symbol is active."
+      empty={status.value?.symbols.length === 0 ? "No symbol is active." : <Loading />}
       mark={(t) => (t.symbol === feed.symbol ? "chosen" : "")}
       choose={(t) => location.assign(symbolPath(t.symbol))}
       columns={[

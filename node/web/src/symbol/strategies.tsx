@@ -11,13 +11,14 @@ import { sumOf } from "../profit";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
 import { byHand, strategyOf } from "../start/plan";
-import { Badge, Button, Empty, Gain, Icon, Menu, Meter, State, useAnswer } from "../ui";
+import { Badge, Button, Empty, Gain, Icon, Loading, Menu, Meter, State, useAnswer } from "../ui";
 import type { Feed } from "./feed";
 import { settingsText, stopText } from "./words";
 
 export function Strategies({ feed, books }: { feed: Feed; books: Book[] }) {
   const { symbol } = feed;
   const all = useAnswer(api.strategies, books.map((b) => b.strategy).join());
+  if (!feed.loaded.value && feed.error.value === "") return <Loading />;
   if (books.length === 0) {
     return (
       <Empty title="No strategy trades this symbol yet">

@@ -8,7 +8,7 @@ import { sumOf } from "../profit";
 import { symbolPath } from "../route";
 import { startStrategy } from "../start/open";
 import { cluster, moves, symbols } from "../store";
-import { Button, Change, Figure, Gain, Menu, type MenuItem } from "../ui";
+import { Button, Change, Figure, Gain, Menu, type MenuItem, Nothing } from "../ui";
 import { changeData } from "./data";
 import { useDay } from "./day";
 import type { Feed } from "./feed";
@@ -89,7 +89,8 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
 }
 
 function Owner({ symbol }: { symbol: string }) {
-  const owner = symbols.value?.find((s) => s.symbol === symbol);
+  if (symbols.value === null) return <Nothing />;
+  const owner = symbols.value.find((s) => s.symbol === symbol);
   if (!owner?.node)
     return (
       <span class="sign dim">

@@ -1,0 +1,187 @@
+// The steps of the dialogs that start, change and stop a strategy, with a fake node.
+
+import { check, phone, sound, until } from "../lib.mjs";
+import { within } from "./within.mjs";
+
+const at = "#/symbols/XRPUSDT";
+const day = 86_400_000_000;
+
+const dialogOf = (page) => page.locator("dialog");
+const field = (page, name) => dialogOf(page).getByRole("textbox", { name, exact: true });
+const start = (page) => page.getByRole("button", { name: "Start a strategy", exact: true }).click();
+
+async function choose(page, menu, item) {
+  await page.getByRole("button", { name: menu }).click();
+  await page.getByRole("menuitem", { name: item }).click();
+}
+
+/** Submits the dialog, and returns the request that it has sent last. */
+async function submit(page, w, name) {
+  await dialogOf(page).getByRole("button", { name }).click();
+  await dialogOf(page).waitFor({ state: "detached" });
+  return JSON.stringify(w.changed.at(-1));
+}
+
+/** Returns the preview of a backtest of the 90 days until a time. */
+const previewUntil = (to) => ({
+  result: {
+    symbol: "XRPUSDT",
+    settings: { budget: "1000" },
+    commission: "0.001",
+    from: to - 90 * day,
+    to,
+    first_price: "0.4",
+    last_price: "0.5",
+    cycles: 20,
+    won: 7,
+    profit_share: "0.145",
+    buy_and_hold_share: "0.25",
+    max_drawdown_share: "0.125",
+  },
+  candles: { from_us: to - 90 * day, minutes: 45 * 1440, close: [0.45, 0.5] },
+  equity: { time_us: [to - 90 * day, to - 45 * day], value: [990, 1145] },
+  findings: [],
+  notes: [],
+});
+
+export const steps = [
+  [
+    "a changed setting is validated and sent, and an error of the node is shown below its field",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await page.getByRole("button", { name: "Settings of naive" }).click();
+          const dialog = dialogOf(page);
+          const save = dialog.getByRole("button", { name: "Save 1 change" });
+          await field(page, "Budget").fill("ten");
+          await dialog.getByText("Enter a number").waitFor();
+          check(await save.isDisabled(), "an invalid budget can be sent");
+          await sound(page, "settings");
+          await field(page, "Budget").fill("2500.50");
+          await dialog.getByText("budget 1000 → 2500.50").waitFor();
+          w.changes = () => [400, { error: "invalid settings: budget 2500.50: too much" }];
+          await save.click();
+          await dialog.locator(".invalid:focus-within + small").getByText("Too much.").waitFor();
+          w.changes = () => [200, {}];
+          const sent = await submit(page, w, "Save 1 change");
+          check(
+            sent === '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"budget":"2500.50"}}]',
+            `sent ${sent}`,
+          );
+        },
+        { at, expected: [/400/] },
+      ),
+  ],
+  [
+    "a strategy is added with its parameters and exits, and removed",
+    () =>
+      within(
+        (w) => {
+          w.changes = () => [200, { failed: { XRPUSDT: "XRPUSDT: the book belongs to a basket" } }];
+        },
+        async (page, w) => {
+          await start(page);
+          const dialog = dialogOf(page);
+          const go = dialog.getByRole("button", { name: "Start with play money" });
+          await dialog.getByText("Buys when the price rises").waitFor(); // the only one that the symbol does not have yet
+          await dialog.getByText("812 USDT are free").waitFor();
+          await choose(page, "Strategy: trend", "grid");
+          await dialog.getByText("Name, pause and buy timeout").click();
+          check((await field(page, "Name").inputValue()) === "grid-2", "the proposed name is not free");
+          await field(page, "Name").fill("grid");
+          await dialog.getByText("XRPUSDT already has grid: choose another name").waitFor();
+          await field(page, "Name").fill("grid-2");
+          await field(page, "levels").fill("1");
+          await dialog.getByText("Enter 2 to 100.").waitFor();
+          check(await go.isDisabled(), "an invalid number of levels can be sent");
+          await field(page, "levels").fill("30");
+          await dialog.getByText("levels: Number of prices to buy at.").waitFor();
+          await dialog.getByText("No stop-loss").waitFor();
+          await field(page, "Stop-loss").pressSequentially("0.7");
+          await dialog.getByText("One stop-loss costs about 7 USDT").waitFor();
+          await sound(page, "new strategy");
+          await page.setViewportSize(phone);
+          await until("the page to shrink", () => sound(page, "new strategy on a phone").then(() => true));
+          const box = await go.boundingBox();
+          check(box.y + box.height <= phone.height, "the button is below the window");
+          await go.click();
+          await dialog.getByRole("alert").getByText("the book belongs to a basket").waitFor();
+          check(!("store" in w.changed.at(-1)[2]), "the page decides what is stored");
+          w.changes = () => [200, { failed: {} }];
+          await dialog.getByRole("checkbox").uncheck();
+          const [, path, { symbols, book, trading, store }] = JSON.parse(
+            await submit(page, w, "Start with play money"),
+          );
+          check(
+            path === "/symbols/start" && symbols.join() === "XRPUSDT" && book === "grid-2" && store === false,
+            JSON.stringify(w.changed.at(-1)),
+          );
+          check(
+            trading.strategy === "grid" && trading.params.levels === "30" && trading.stop_loss === "0.7%",
+            JSON.stringify(trading),
+          );
+          await page.getByRole("tab", { name: "Strategies" }).click();
+          await choose(page, "More for grid", "Remove…");
+          const sent = await submit(page, w, "Remove");
+          check(sent === '["PATCH","/symbols/XRPUSDT",{"book":"grid","remove_book":true}]', `sent ${sent}`);
+        },
+        { at },
+      ),
+  ],
+  [
+    "without history the dialog downloads it, says why that failed, and then shows the backtest",
+    () =>
+      within(
+        (w) => {
+          w.overview.account.money = "real";
+        },
+        async (page, w) => {
+          const dialog = dialogOf(page);
+          const download = dialog.getByRole("button", { name: "Download 90 days" });
+          const now = Math.floor(Date.now() / 1000) * 1e6;
+          await start(page);
+          await dialog.getByRole("button", { name: "Start with real money" }).waitFor();
+          await dialog.getByText("hedgehog node --exchange paper").waitFor();
+          await download.waitFor();
+          w.download = { state: "running", progress: 0.25 };
+          await download.click();
+          await dialog.getByText("Downloading XRPUSDT: 25%").waitFor();
+          w.download = { state: "failed", progress: 0.25, error: "no answer" };
+          await dialog.getByRole("alert").getByText("The download failed: no answer").waitFor();
+          w.stored = [{ kind: "candles", minutes: 15, from_us: now - 90 * day, to_us: now }];
+          w.changes = (_, path) => [200, path === "/previews" ? previewUntil(now) : {}];
+          await download.click();
+          for (const text of ["last 90 days", "+14.5%", "+25.0%", "7 of 20"]) await dialog.getByText(text).waitFor();
+          await field(page, "Stop-loss").fill("5");
+          await dialog.getByText("One stop-loss costs about 52 USDT").waitFor();
+          await until("a backtest with the stop-loss", () => w.changed.at(-1)[2].settings.stop_loss === "5%");
+          await sound(page, "backtest");
+        },
+        { at },
+      ),
+  ],
+  [
+    "one strategy is stopped without the others, and can sell what it holds",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const stopping = '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"status":"stopping"}}]';
+          await choose(page, "Stop naive", "Stop now");
+          await dialogOf(page).getByText("keeps its sell orders").waitFor();
+          const sent = await submit(page, w, "Stop");
+          check(sent === stopping, `sent ${sent}`);
+          w.changed = [];
+          await choose(page, "Stop naive", /Sell 1.position/);
+          await submit(page, w, "Stop and sell");
+          const all = JSON.stringify(w.changed);
+          check(
+            all === `[${stopping},["POST","/positions/close",{"symbol":"XRPUSDT","book":"naive","number":2}]]`,
+            `sent ${all}`,
+          );
+        },
+        { at },
+      ),
+  ],
+];
