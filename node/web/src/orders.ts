@@ -54,21 +54,6 @@ export function investedIn(p: Position): number {
   return (Number(p.cost) * Number(p.held)) / (Number(p.held) + Number(p.sold));
 }
 
-/** Describes what a position is doing, or how it has ended. */
-export function stage(p: Position): string {
-  const exit = p.exit === "manual" ? "hand" : p.exit?.replace(/_/g, " ");
-  if (!open(p)) {
-    const missing = sign(p.withdrawn ?? "0") > 0 ? `, ${p.withdrawn} were not on the account` : "";
-    return (exit ? `closed by ${exit}` : sign(p.bought) > 0 ? "closed" : "cancelled") + missing;
-  }
-  if (exit) return `closing by ${exit}`;
-  const live = p.orders.filter((o) => o.state === "pending" || o.state === "unknown" || o.state === "open");
-  if (live.some((o) => o.state === "unknown")) return "checking an order";
-  const does = (side: Order["side"]) => live.some((o) => o.side === side);
-  if (sign(p.held) === 0) return does("BUY") ? "buying" : "waiting";
-  return does("SELL") ? "selling" : does("BUY") ? "buying more" : "holding";
-}
-
 /** Says who sells a position when the price falls to its stop-loss. now is in milliseconds. */
 export function protectionOf({ protection: p }: Position, now: number): string {
   if (!p || (p.state === "none" && !p.reason)) return "–";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { changesOf, draftOf, faultsOf, settingsOf } from "../src/draft";
-import { inOrder, note, profitOf, protectionOf, resting, stage, supersedes } from "../src/orders";
+import { inOrder, note, profitOf, protectionOf, resting, supersedes } from "../src/orders";
 import { parseRoute, symbolPath, titleOf } from "../src/route";
 import { mergeEvents } from "../src/takeover";
-import type { Book, ClusterEvent, Order, Position, PositionOrder, Protection, Strategy } from "../src/api.gen";
+import type { Book, ClusterEvent, Order, Position, Protection, Strategy } from "../src/api.gen";
 
 function order(status: Order["status"], executed: string, more: Partial<Order> = {}): Order {
   return {
@@ -56,21 +56,7 @@ describe("orders", () => {
 });
 
 describe("positions", () => {
-  const sent = (side: Order["side"], state: PositionOrder["state"]): PositionOrder => ({ ...order("NEW", "0", { side }), leg: 0, attempt: 1, state, send_by: 1 });
   const held = { bought: "10", held: "10", cost: "4.3" };
-  test.each([
-    [position(), "waiting"],
-    [position({ orders: [sent("BUY", "open")] }), "buying"],
-    [position({ orders: [sent("BUY", "unknown")] }), "checking an order"],
-    [position({ orders: [sent("BUY", "void")] }), "waiting"],
-    [position({ ...held, orders: [sent("BUY", "closed")] }), "holding"],
-    [position({ ...held, orders: [sent("BUY", "open")] }), "buying more"],
-    [position({ ...held, orders: [sent("BUY", "open"), sent("SELL", "pending")] }), "selling"],
-    [position({ ...held, exit: "stop_loss" }), "closing by stop loss"],
-    [position({ bought: "10", end_time: 2 }), "closed"],
-    [position({ bought: "10", end_time: 2, exit: "max_age" }), "closed by max age"],
-    [position({ end_time: 2 }), "cancelled"],
-  ])("say what they do (%#)", (p, want) => expect(stage(p)).toBe(want));
 
   test("have a profit of income minus cost, plus the value of the quantity held", () => {
     expect(profitOf(position(held), "0.44")).toBe("0.10");

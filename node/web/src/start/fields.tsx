@@ -70,7 +70,7 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected }: F
   const want = wantOf(f, text);
   const common = {
     label: labelOf(f),
-    help: help ?? (f.help ? sentence(f.help) : f.low !== undefined && rangeOf(f)),
+    help: help ?? sentence(f.help),
     error: want ? `Enter ${want}.` : rejected && sentence(rejected),
   };
   if (f.unit === "minutes") {
@@ -154,6 +154,8 @@ export function BookFields(p: BookProps) {
     />
   );
   const free = p.free === undefined ? "" : ` ${rough(p.free, quote)} ${quote} are free.`;
+  const [focused, setFocused] = useState("");
+  const explained = strategy.params.find((f) => f.name === focused) ?? strategy.params[0];
   const [unfolded, setUnfolded] = useState(false);
   const faulty = rare.some((f) => wantOf(f, draft.common[f.name]!) || p.rejected?.name === f.name);
   return (
@@ -166,9 +168,18 @@ export function BookFields(p: BookProps) {
       {strategy.params.length > 0 && (
         <>
           <h3>Settings</h3>
-          <div class={strategy.params.some((f) => f.help) ? "settings" : "settings short"}>
-            {strategy.params.map((f) => input("params", f))}
+          <div class="settings short">
+            {strategy.params.map((f) => (
+              <div key={f.name} title={sentence(f.help)} onFocusIn={() => setFocused(f.name)}>
+                {input("params", f, { help: f.unit === "price" || f.unit === "minutes" ? "" : rangeOf(f) })}
+              </div>
+            ))}
           </div>
+          {strategy.params.some((f) => f.help) && (
+            <small class="explained dim" aria-live="polite">
+              {explained?.help && `${labelOf(explained)}: ${sentence(explained.help)}`}
+            </small>
+          )}
         </>
       )}
       <h3>

@@ -88,7 +88,10 @@ export class Feed {
     watch("ORDERS", (data) => this.onOrder(data as Order));
     watch("POSITIONS", (data) => this.onPosition(data as Position));
     watch("OHLC", (data) => this.onCandle(data as Candle));
-    const timer = setInterval(() => void Promise.all([this.loadProfits(), this.loadProtection()]), 10_000);
+    const timer = setInterval(() => {
+      void Promise.all([this.loadProfits(), this.loadProtection()]);
+      if (this.chartError.value !== "") void this.fetchBars(this.minutes);
+    }, 10_000);
     this.cleanups.push(() => clearInterval(timer));
   }
 
@@ -103,10 +106,14 @@ export class Feed {
 
   /** Passes the bars of a length, in minutes, to chart, now and whenever they change. */
   draw(minutes: number, chart: (news: ChartNews) => void): void {
+    this.chart = chart;
+    if (minutes === this.minutes && this.drawn) {
+      chart({ all: this.bars });
+      return;
+    }
     this.minutes = minutes;
     this.bars = [];
     this.drawn = false;
-    this.chart = chart;
     this.loadBars().catch((e: Error) => (this.error.value = e.message));
   }
 

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Fill, LogLine, Order, Position, PositionOrder } from "../api.gen";
-import { sign } from "../decimal";
+import { multiply, sign } from "../decimal";
 import { clock, money, price, quantity, stamp } from "../format";
 import { holds, inOrder, open, resting } from "../orders";
 import { ClosedPositions, OpenPositions } from "../positions";
@@ -110,6 +110,10 @@ function orderPrice(o: Order, decimals: number): string {
   return o.stop_price ? `${limit} stop ${price(o.stop_price, decimals)}`.trim() : limit;
 }
 
+/** Returns what an order has traded, or else what it would at its price. */
+const worth = (o: Order) =>
+  sign(o.executed_quantity) > 0 ? o.quote_quantity : multiply(o.original_quantity, o.stop_price ?? o.price);
+
 function Orders({ rows, decimals }: { rows: OrderRow[]; decimals: number }) {
   const amount = ({ order: o, own }: OrderRow) =>
     own?.spend && sign(o.original_quantity) === 0 ? `for ${money(own.spend, "")}` : quantity(o.original_quantity);
@@ -160,7 +164,7 @@ function Orders({ rows, decimals }: { rows: OrderRow[]; decimals: number }) {
           end: true,
           wide: true,
           class: "roomy",
-          cell: ({ order: o }) => <Money amount={o.quote_quantity} asset={assets(o.symbol)[1]} />,
+          cell: ({ order: o }) => <Money amount={worth(o)} asset={assets(o.symbol)[1]} />,
         },
         { head: "State", class: "apart", cell: (r) => <span class={r.waits ? "accent" : "dim"}>{state(r)}</span> },
         {
