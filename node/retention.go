@@ -58,7 +58,7 @@ func (r retention) prune(ctx context.Context) error {
 }
 
 func (r retention) pruneSymbol(ctx context.Context, symbol string) error {
-	imported, err := r.db.Market.HasImported(ctx, symbol)
+	imported, err := r.db.Market.HasImported(ctx, symbol, 0)
 	if err != nil || imported {
 		return err
 	}

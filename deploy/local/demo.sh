@@ -24,7 +24,11 @@ start_strategy() {
     local settings
     case "$1" in
     BTCUSDT) settings=(--strategy dca --budget 2500 --set safety_orders=3 --set deviation=0.003 --set profit_target=0.002 --stop-loss 5%) ;;
-    ETHUSDT) settings=(--strategy grid --budget 1200 --set width=0.02 --set levels=8 --stop-loss 5%) ;;
+    ETHUSDT)
+        "$hedgehog" strategy add "$(dirname "$0")/../../strategy/script/examples/breakout.star" >/dev/null
+        "$hedgehog" trade start "$1" --strategy breakout --budget 1000 --stop-loss 4% >/dev/null
+        settings=(--strategy grid --budget 1200 --set width=0.02 --set levels=8 --stop-loss 5%)
+        ;;
     BNBUSDT) settings=(--strategy trend --budget 1200 --set minutes=15 --stop-loss 4%) ;;
     SOLUSDT) settings=(--strategy reversion --budget 1000 --set minutes=1 --set period=5 --set buy_below=45 --set sell_above=55 --stop-loss 5%) ;;
     DOGEUSDT) settings=(--strategy grid --budget 600 --set width=0.015 --set levels=6) ;;

@@ -4,7 +4,7 @@
 // An Engine is the matching engine with all state. Its methods are safe for concurrent
 // use, and it starts no goroutines. Trades come from a feed that the caller runs: Replay
 // replays past trades, Walk makes the trades of Generators, which
-// compute random prices from a seed. Clients reach an Engine through package
+// compute lively, realistic or classic prices from a seed. Clients reach an Engine through package
 // exchange/sim/binanceserver, which speaks Binance's protocol, exchange/sim/okxserver, which speaks OKX's, or in the same
 // process through Client, which implements exchange.Exchange for tests and backtests.
 //

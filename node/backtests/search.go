@@ -70,6 +70,7 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 	if warning := t.part().Source.Warning(); warning != "" {
 		result.Warnings = append(result.Warnings, warning)
 	}
+	result.Warnings = t.Setup.WithOrigin(result.Warnings)
 	return result, nil
 }
 

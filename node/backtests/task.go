@@ -34,5 +34,5 @@ func (t *Task) notes() []string {
 	if p.Source.Aggregate {
 		notes = append(notes, fmt.Sprintf("Single trades of %s are not stored for this period, so aggregate trades are used.", p.Symbol.Name))
 	}
-	return append(notes, t.Setup.Notes(p)...)
+	return t.Setup.WithOrigin(append(notes, t.Setup.Notes(p)...))
 }

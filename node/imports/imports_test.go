@@ -312,7 +312,7 @@ func TestImportOfFiles(t *testing.T) {
 			t.Errorf("%+v: %s, %v\nwant %s", tt.query, got, err, tt.want)
 		}
 	}
-	if imported, err := f.db.Market.HasImported(t.Context(), "BTCUSDT"); imported || err != nil {
+	if imported, err := f.db.Market.HasImported(t.Context(), "BTCUSDT", 0); imported || err != nil {
 		t.Errorf("imported candles keep the node from deleting old trades (%v)", err)
 	}
 }

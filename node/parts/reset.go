@@ -16,7 +16,7 @@ import (
 //
 // If the stored trades are from another exchange, idsRestarted deletes nothing and returns an error.
 func (r *Runner) idsRestarted(ctx context.Context, symbol string, newest int64) error {
-	imported, err := r.db.Market.HasImported(ctx, symbol)
+	imported, err := r.db.Market.HasImported(ctx, symbol, 0)
 	if err != nil {
 		return err
 	}

@@ -74,10 +74,11 @@ func (s series) deleteImportRecords(ctx context.Context, tx sqlite.Tx, before ex
 	return err
 }
 
-// HasImported reports whether the database has imported trades or aggregate trades of symbol.
-func (db *DB) HasImported(ctx context.Context, symbol string) (bool, error) {
+// HasImported reports whether the database has imported candles of symbol with a length in minutes, or for 0 trades or
+// aggregate trades.
+func (db *DB) HasImported(ctx context.Context, symbol string, minutes int) (bool, error) {
 	var has bool
-	err := db.file.Row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE symbol = ? AND kind <> ?)", symbol, KindCandles).Scan(&has)
+	err := db.file.Row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE symbol = ? AND minutes = ?)", symbol, minutes).Scan(&has)
 	if err != nil {
 		return false, fmt.Errorf("look up imports of %s: %w", symbol, err)
 	}

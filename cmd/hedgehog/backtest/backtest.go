@@ -137,8 +137,12 @@ func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *c
 
 // printResult prints the result in the format that the flags select.
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
-	if (c.Bool("json") || c.Bool("csv")) && r.Basket != nil { // start has printed nothing about its members
+	switch {
+	case !c.Bool("json") && !c.Bool("csv"): // the text has the notes
+	case r.Basket != nil: // start has printed nothing about its members
 		fmt.Fprintln(c.App.ErrWriter, strings.Join(result.notes, "\n"))
+	case b.Generated:
+		fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 	}
 	switch first := result.Results[0]; {
 	case c.Bool("csv") && r.Single():

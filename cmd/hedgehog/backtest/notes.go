@@ -83,7 +83,7 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 	if b.Basket != nil {
 		add(basketNotes(r, b, results)...)
 	}
-	return notes
+	return b.WithOrigin(notes)
 }
 
 // settingsSource says where the settings of a part are from.

@@ -159,10 +159,8 @@ func runOptimize(c *cli.Context) (err error) {
 		return withAdvice(c, &r, b.Parts, err)
 	}
 	o.Source = settingsSource(&b.Parts[0])
-	if c.Bool("csv") {
-		return writeTrialsCSV(c.App.Writer, o.Report)
-	}
-	return command.Print(c, o, o.text(s.top, command.Zone(c)))
+	o.generated = b.Generated
+	return o.print(c, s.top)
 }
 
 // readMarkets reads all trades into memory, and shows its progress. read is the fraction of the trades that has been read.

@@ -12,9 +12,11 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
+	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/storage/studies"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 )
 
 func listCommand() *cli.Command {
@@ -92,10 +94,7 @@ func showCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if c.Bool("csv") {
-				return writeTrialsCSV(c.App.Writer, o.Report)
-			}
-			return command.Print(c, o, o.text(c.Int("top"), command.Zone(c)))
+			return o.print(c, c.Int("top"))
 		},
 	}
 }
@@ -128,5 +127,26 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	return &outcome{
 		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),
 		Report: optimize.NewReport(objective, base, definition.Windows, trials, trials), Source: "the last run",
+		generated: hasGeneratedPrices(c, definition),
 	}, nil
+}
+
+// hasGeneratedPrices reports whether the database beside a study has generated prices for its period. A study does not
+// store where its trades are from, and can be shown without that database.
+func hasGeneratedPrices(c *cli.Context, d optimize.Definition) bool {
+	db, err := command.OpenDatabaseToRead(c)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = db.Close() }()
+	for _, w := range d.Windows {
+		s, err := load.Open(c.Context, db, load.Request{
+			Options: load.Options{From: w.From, To: w.To, Candles: d.CandleMinutes > 0},
+			Symbols: []string{d.Rules.Name}, Strategies: []load.Strategy{{Name: builtin.Default}}, GuessRules: true,
+		})
+		if err == nil && s.Generated && s.Parts[0].Source.Missing == nil {
+			return true
+		}
+	}
+	return false
 }

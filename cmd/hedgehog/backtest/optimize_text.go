@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"github.com/shopspring/decimal"
+	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/optimize"
+	"hedgehog/node/backtests/load"
 	"hedgehog/strategy"
 )
 
@@ -24,6 +26,21 @@ type outcome struct {
 	Kept   int    `json:"kept"`   // trials from earlier runs
 	Source string `json:"source"` // of the settings that were varied
 	optimize.Report
+	generated bool // the prices are generated
+}
+
+// print prints the outcome in the format that the flags select. The text has the top trials.
+func (o *outcome) print(c *cli.Context, top int) error {
+	if c.Bool("csv") {
+		if o.generated {
+			fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
+		}
+		return writeTrialsCSV(c.App.Writer, o.Report)
+	}
+	if o.generated {
+		o.Warnings = slices.Insert(o.Warnings, 0, load.GeneratedNote)
+	}
+	return command.Print(c, o, o.text(top, command.Zone(c)))
 }
 
 // text returns a function that writes the top trials of each window as tables.

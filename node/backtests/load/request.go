@@ -28,6 +28,8 @@ type Request struct {
 	Rules *exchange.ExchangeInfo
 	// GuessRules allows built-in rules for a symbol whose own are not known. The members of a basket always may have them.
 	GuessRules bool
+	// Replayed says that the stored prices are not generated, even if they are from a simulated exchange.
+	Replayed bool
 
 	// Files have the trades or candles of the Symbols. Without files, they are read from the database.
 	Files       []string

@@ -18,6 +18,8 @@ type Setup struct {
 	Options
 	Parts  []Part           // at least one; by symbol, and then by strategy
 	Basket *backtest.Basket // nil if the symbols were given
+	// Generated says that the prices are generated, as far as that is known.
+	Generated bool
 }
 
 // Part is a symbol with a strategy.
@@ -49,6 +51,9 @@ func Open(ctx context.Context, db *storage.DB, r Request) (Setup, error) {
 		s.Basket, markets, err = r.members(ctx, db)
 	} else {
 		markets, err = r.markets(ctx, db)
+	}
+	if err == nil {
+		s.Generated, err = r.generated(ctx, db, markets)
 	}
 	if err != nil {
 		return Setup{}, err
