@@ -119,7 +119,7 @@ func TestDirectoriesAndMissingFilesAreNotFound(t *testing.T) {
 // The maximum sizes of the page's files, compressed, in bytes.
 const (
 	firstViewLimit = 350_000 // index.html, the files that it names, and the fonts
-	totalLimit     = 480_000 // with the workbench and its editor, which are loaded when they are opened
+	totalLimit     = 410_000 // with the workbench and its editor, which are loaded when they are opened
 )
 
 func TestThePageIsSmall(t *testing.T) {
