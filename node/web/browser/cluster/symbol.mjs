@@ -37,8 +37,7 @@ export const steps = [
       await dialog.getByRole("button", { name: /^Strategy: / }).click();
       await page.getByRole("menuitem", { name: /^naive/ }).click();
       await dialog.getByText("It can lose its whole budget").waitFor();
-      await dialog.getByRole("button", { name: "Download 90 days" }).click();
-      await dialog.getByText("Positions won").waitFor({ timeout: 60_000 });
+      await dialog.getByRole("button", { name: "Download 90 days" }).waitFor();
       await dialog.getByRole("textbox", { name: "Stop-loss" }).fill("20");
       await dialog.getByText("One stop-loss costs about").waitFor();
       await sound(page, "start");

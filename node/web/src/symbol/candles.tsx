@@ -28,7 +28,7 @@ const spacing = () => (onPhone() ? 5 : 7.25);
 
 /** Shows the latest candles of a number, and leaves room for the labels. */
 function showLatest(chart: IChartApi, count: number): void {
-  const width = chart.chartElement().clientWidth - 68; // without the price scale
+  const width = Math.max(0, chart.chartElement().clientWidth - 68); // without the price scale
   const to = count - 1 + labelRoom() / spacing();
   chart.timeScale().setVisibleLogicalRange({ from: to - width / spacing(), to });
 }

@@ -106,14 +106,10 @@ export class Feed {
 
   /** Passes the bars of a length, in minutes, to chart, now and whenever they change. */
   draw(minutes: number, chart: (news: ChartNews) => void): void {
-    this.chart = chart;
-    if (minutes === this.minutes && this.drawn) {
-      chart({ all: this.bars });
-      return;
-    }
+    if (minutes !== this.minutes) this.bars = [];
     this.minutes = minutes;
-    this.bars = [];
     this.drawn = false;
+    this.chart = chart;
     this.loadBars().catch((e: Error) => (this.error.value = e.message));
   }
 
