@@ -9,7 +9,7 @@ import { exitNames } from "../orders";
 import { polled } from "../polled";
 import { decimalsOf, shortName } from "../prices";
 import { symbolPath } from "../route";
-import { events } from "../store";
+import { currency, events } from "../store";
 import { Gain, Icon, Loading } from "../ui";
 import { type Entry, entriesOf, type Happening } from "./entries";
 
@@ -66,7 +66,7 @@ function Filled({ fill: f }: { fill: PositionFill }) {
       {f.profit === undefined ? (
         <span class="dim">{f.book}</span>
       ) : (
-        <Gain amount={f.profit} asset={f.quote_asset ?? ""} />
+        <Gain amount={f.profit} asset={f.quote_asset ?? ""} unit={f.quote_asset !== currency.value} />
       )}
     </>
   );

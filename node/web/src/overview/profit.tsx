@@ -114,10 +114,12 @@ function Curve({ points, label }: { points: Point[]; label: string }) {
       grid: { horzLines: { visible: !bare } },
     });
     const series = addProfit(chart);
+    chart.timeScale().applyOptions({ fixLeftEdge: false, fixRightEdge: false });
     draw.current = (all) => {
       series.applyOptions({ priceFormat: profitFormat(all.map((p) => p.value)) });
       series.setData(all.map(({ time, value }) => ({ time: time as UTCTimestamp, value })));
-      chart.timeScale().fitContent();
+      // fitContent would leave half a step empty at each side.
+      chart.timeScale().setVisibleLogicalRange({ from: 0.5, to: Math.max(1, all.length - 1.5) });
     };
   }, bare);
   useEffect(() => draw.current?.(points)); // after each render, which includes those that build the chart
