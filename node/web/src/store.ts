@@ -51,6 +51,9 @@ export function may(needed: Role): boolean {
   return order.indexOf(role.value) >= order.indexOf(needed);
 }
 
+/** Returns the number of symbols that are traded again after a takeover. */
+const measured = (s: Status) => s.symbols.filter((symbol) => symbol.takeover?.pause_ms !== undefined).length;
+
 function take(f: Frame): void {
   switch (f.kind) {
     case "cluster":
@@ -60,6 +63,8 @@ function take(f: Frame): void {
       symbols.value = f.data ?? [];
       break;
     case "status":
+      // Positions were unprotected until the takeover, and the overview would go on saying so for some seconds.
+      if (status.value && measured(f.data) !== measured(status.value)) void refresh();
       status.value = f.data;
       missing.value = f.missing ?? [];
       break;
