@@ -54,7 +54,8 @@ export const steps = [
         async (page) => {
           await page.getByText(/history for 99\.99% of the period\. The longest of 2\sgaps/).waitFor();
           await page.getByText("the latest 2 of 12").waitFor();
-          const latest = await page.getByRole("table", { name: "Positions" }).getByRole("row").nth(1).innerText();
+          const row = page.getByRole("table", { name: "Positions" }).getByRole("row").nth(1);
+          const latest = (await row.locator("th, td").allInnerTexts()).join(" ");
           check(/^12\s.*1\sh 30\smin\s+100\s+95\s+Stop-loss\s+−5\.19%/s.test(latest), latest);
           await page.getByTitle("−51.90 USDT").first().waitFor();
           await sound(page, "backtest with positions");
@@ -85,7 +86,7 @@ export const steps = [
           const table = page.getByRole("table", { name: "The chosen backtests side by side" });
           for (const text of ["budget 1000", "budget 500", "7.5", "1.23"])
             await table.getByRole("cell", { name: text }).waitFor();
-          const names = await page.getByRole("list", { name: "Curves" }).getByRole("listitem").allInnerTexts();
+          const names = await page.getByRole("list", { name: "Curves" }).getByRole("listitem").allTextContents();
           check(new Set(names).size === 2, `the curves are named ${names}`);
           await sound(page, "comparison");
           await page.setViewportSize(phone);
@@ -157,7 +158,7 @@ export const steps = [
         async (page, w) => {
           const editor = page.getByRole("textbox", { name: "Script" });
           await editor.press("x");
-          check((await editor.innerText()) === "warmup = 9", await editor.innerText());
+          check((await editor.textContent()) === "warmup = 9", await editor.textContent());
           await page.getByRole("link", { name: "naive on XRPUSDT" }).waitFor();
           await page.getByRole("tab", { name: "Backtest" }).click();
           for (const name of ["Keep", "Save", "Start…"])

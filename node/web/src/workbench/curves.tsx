@@ -1,10 +1,10 @@
 // The charts of profit: that of one backtest beside buying and holding, and those of several together.
 
-import { type BarPrice, type IChartApi, LineSeries, LineStyle, type UTCTimestamp } from "lightweight-charts";
+import { type IChartApi, LineSeries, LineStyle, type UTCTimestamp } from "lightweight-charts";
 import { useState } from "preact/hooks";
 import type { BacktestChart } from "../api.gen";
-import { plain, token, useChart } from "../chart";
-import { assetsOf } from "../format";
+import { axisFormat, plain, token, useChart } from "../chart";
+import { assetsOf, signed } from "../format";
 import { addProfit, profitFormat } from "../profitchart";
 import { curvesOf } from "../start/plan";
 import { Icon, Menu } from "../ui";
@@ -21,10 +21,8 @@ function showAll(chart: IChartApi): void {
   chart.timeScale().fitContent();
 }
 
-function percentFormat(points: { value?: number }[]) {
-  const format = profitFormat(points.map((p) => p.value ?? 0));
-  return { ...format, formatter: (v: BarPrice) => `${format.formatter(v)}%` };
-}
+/** The format of an axis in percent. Its labels have only the decimal places that they need. */
+const inPercent = { ...axisFormat(3), formatter: (v: number) => `${signed(v, 3).replace(/\.?0+$/, "")}%` };
 
 /** The profit of a backtest or its drawdown. pick gets the time of a click. */
 export function ProfitPanel({ chart: data, pick }: { chart: BacktestChart; pick: (us: number) => void }) {
@@ -38,7 +36,7 @@ export function ProfitPanel({ chart: data, pick }: { chart: BacktestChart; pick:
           value: -100 * d,
         }));
         const series = addProfit(chart);
-        series.applyOptions({ topLineColor: token("down"), priceFormat: percentFormat(points) });
+        series.applyOptions({ topLineColor: token("down"), priceFormat: inPercent });
         series.setData(points);
       } else {
         const { profit, hold } = curvesOf(data);
@@ -97,9 +95,16 @@ export const curveColour = (i: number) => colours[i % colours.length]!;
 export function ComparedCurves({ curves }: { curves: (Curve | null)[] }) {
   const place = useChart((chart) => {
     const lines = aligned(curves);
-    const priceFormat = percentFormat(lines.flat());
+    const times = lines.find((points) => points.length > 0) ?? [];
+    const days = ((times.at(-1)?.time ?? 0) - (times[0]?.time ?? 0)) / 86_400;
+    chart.applyOptions({ timeScale: { timeVisible: days < 7 } });
     for (const [i, points] of lines.entries()) {
-      const series = chart.addSeries(LineSeries, { ...plain, lineWidth: 2, priceFormat, color: token(curveColour(i)) });
+      const series = chart.addSeries(LineSeries, {
+        ...plain,
+        lineWidth: 2,
+        priceFormat: inPercent,
+        color: token(curveColour(i)),
+      });
       series.setData(points.map((p) => ({ ...p, time: p.time as UTCTimestamp })));
       series.createPriceLine({ price: 0, color: token("edge"), lineStyle: LineStyle.Solid, axisLabelVisible: false });
     }
