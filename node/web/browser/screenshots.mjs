@@ -9,7 +9,7 @@ import { check, launch, open } from "./lib.mjs";
 const [url, directory] = process.argv.slice(2);
 const browser = await launch();
 const { page, problems } = await open(browser, { url, look: "dark" });
-page.setDefaultTimeout(60_000);
+page.setDefaultTimeout(180_000);
 
 /** Takes a picture when the view has its data. */
 async function picture(name) {

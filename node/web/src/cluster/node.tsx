@@ -47,7 +47,9 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
         <dt title="The node may send orders for this long. It renews the lease several times a second.">Lease</dt>
         <dd>{alive && c.quorum && lease ? `${fixed(lease / 1000, 1)}\u00a0s` : <Nothing />}</dd>
         <dt>Version</dt>
-        <dd>{n.release ?? n.version}</dd>
+        <dd>
+          <span class="sign">{n.release ?? n.version}</span>
+        </dd>
         <dt>Address</dt>
         <dd>{n.address}</dd>
         {c.nodes.some((o) => o.zone) && (

@@ -95,7 +95,11 @@ function Events() {
               <li key={`${e.time_us} ${words(e)}`}>
                 <time title={moment(e.time_us)}>{clock(e.time_us)}</time>
                 <p>
-                  {e.symbol && <a href={symbolPath(e.symbol)}>{e.symbol}</a>}
+                  {e.symbol && (
+                    <a class="subject" href={symbolPath(e.symbol)}>
+                      {e.symbol}
+                    </a>
+                  )}
                   {e.symbol && e.node && " on "}
                   <b>{e.node}</b>
                   {e.symbol ? ": " : " "}
