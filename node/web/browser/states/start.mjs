@@ -34,6 +34,7 @@ const previewUntil = (to) => ({
     last_price: "0.5",
     cycles: 20,
     won: 7,
+    warning: "losses have left too little",
     profit_share: "0.145",
     buy_and_hold_share: "0.25",
     max_drawdown_share: "0.125",
@@ -41,7 +42,7 @@ const previewUntil = (to) => ({
   candles: { from_us: to - 90 * day, minutes: 45 * 1440, close: [0.45, 0.5] },
   equity: { time_us: [to - 90 * day, to - 45 * day], value: [990, 1145] },
   findings: [],
-  notes: [],
+  notes: ["Generated prices: this tests the script, not the idea."],
 });
 
 export const steps = [
@@ -152,7 +153,8 @@ export const steps = [
           w.stored = [{ kind: "candles", minutes: 15, from_us: now - 90 * day, to_us: now }];
           w.changes = (_, path) => [200, path === "/previews" ? previewUntil(now) : {}];
           await download.click();
-          for (const text of ["last 90 days", "+14.5%", "+25.0%", "7 of 20"]) await dialog.getByText(text).waitFor();
+          for (const text of ["last 90 days", "+14.5%", "+25.0%", "7 of 20", "Generated prices", "Losses have left"])
+            await dialog.getByText(text).waitFor();
           await field(page, "Stop-loss").fill("5");
           await dialog.getByText("One stop-loss costs about 52 USDT").waitFor();
           await until("a backtest with the stop-loss", () => w.changed.at(-1)[2].settings.stop_loss === "5%");

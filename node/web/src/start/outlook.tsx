@@ -127,13 +127,8 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
           {fixed(r.won, 0)} of {fixed(r.cycles, 0)}
         </dd>
       </dl>
-      <small class="dim">
-        {r.warning
-          ? sentence(r.warning)
-          : chart.notes[0]
-            ? sentence(chart.notes[0])
-            : "A backtest. The past does not promise a profit."}
-      </small>
+      <small class="dim">{sentence(chart.notes[0] ?? "A backtest. The past does not promise a profit.")}</small>
+      {r.warning && <small class="warn">{sentence(r.warning)}</small>}
     </div>
   );
 }
