@@ -222,6 +222,7 @@ export async function play(page, w) {
     }
     if (request.method() !== "GET") {
       w.changed.push([request.method(), path, request.postDataJSON()]);
+      if (path === "/scripts/check") return answer({ findings: [], summary: "", params: [], minutes: 15 });
       const [status, body] = w.changes(request.method(), path, request.postDataJSON());
       return answer(body, status);
     }
