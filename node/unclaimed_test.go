@@ -252,7 +252,7 @@ func TestWhatALostOrderBuysLaterIsUnclaimed(t *testing.T) {
 		r.wantUnclaimed("can still buy LTC")
 		r.price("94")
 		time.Sleep(20 * time.Second)
-		r.wantUnclaimed("bought 1.998 LTC for 190 USDT that no book holds (open orders: 1)")
+		r.wantUnclaimed("bought 1.998 LTC for 190 USDT that no strategy holds (open orders: 1)")
 		r.claim("adopt", "1.998 for 190, 0 missing, 1 cancelled")
 		if open := r.engine.OpenOrders("hedgehog", "LTCUSDT"); len(open) > 0 {
 			t.Errorf("open orders %+v, want none", open)
@@ -294,7 +294,7 @@ func TestUnclaimedCoinsThatTheUserSells(t *testing.T) {
 			lose(r)
 			r.onWebsite(exchange.Sell, "0.999")
 			time.Sleep(40 * time.Second)
-			r.wantUnclaimed("the account has 3.996 LTC that no book holds, of 4.995")
+			r.wantUnclaimed("the account has 3.996 LTC that no strategy holds, of 4.995")
 			r.claim("adopt", "3.996 for 400, 0.999 missing, 0 cancelled")
 		})
 	})

@@ -106,6 +106,14 @@ func (d *Definition) Complete(given Params) (Params, error) {
 	return all, errors.Join(errs...)
 }
 
+// StartValue returns the value of the parameter in a new book that does not set it.
+func (p Param) StartValue() decimal.Decimal {
+	if p.Initial.IsZero() {
+		return p.Default
+	}
+	return p.Initial
+}
+
 // Initial returns the parameters that a new book stores: the given ones and the initial values of others.
 func (d *Definition) Initial(given Params) Params {
 	params := make(Params)

@@ -114,11 +114,11 @@ func (g *Guard) Check(symbol string, at time.Time, window time.Duration) error {
 		return fmt.Errorf("%w for %s", ErrNoLease, symbol)
 	}
 	if over := g.now().Sub(until); over >= 0 {
-		return fmt.Errorf("%w for %s: it expired %v ago", ErrNoLease, symbol, over)
+		return fmt.Errorf("%w for %s: it expired %v ago", ErrNoLease, symbol, over.Round(time.Millisecond))
 	}
 	if left := until.Sub(at); left <= window {
-		return fmt.Errorf("%w for %s: it expires %v after the request's timestamp, %v short of the window %v",
-			ErrNoLease, symbol, left, window-left, window)
+		return fmt.Errorf("%w for %s: it was not renewed in time: %v are left, and an order needs %v",
+			ErrNoLease, symbol, left.Round(time.Millisecond), window.Round(time.Millisecond))
 	}
 	return nil
 }

@@ -73,7 +73,7 @@ func (g *Guard) lostReason(h *hold, now time.Time) error {
 	case epoch != h.epoch:
 		return fmt.Errorf("%w: %s epoch %d: epoch %d is covered", ErrLost, h.symbol, h.epoch, epoch)
 	case !now.Before(g.until):
-		return fmt.Errorf("%w: %s epoch %d: it expired %v ago", ErrLost, h.symbol, h.epoch, now.Sub(g.until))
+		return fmt.Errorf("%w: %s epoch %d: it expired %v ago", ErrLost, h.symbol, h.epoch, now.Sub(g.until).Round(time.Millisecond))
 	}
 	return nil
 }

@@ -84,7 +84,7 @@ func TestStatusShowsBaskets(t *testing.T) {
 	node, b := commandtest.NewNode(t), trendBasket()
 	node.Answers["/api/v1/baskets"] = []api.Basket{b}
 	node.Status = []api.Status{{Symbols: []api.SymbolStatus{{Settings: api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{b.Book}}}}}}
-	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend on, 2 of 2 places") {
+	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend trading, 2 of 2 places") {
 		t.Errorf("status: %s", said)
 	}
 }

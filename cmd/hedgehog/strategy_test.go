@@ -9,6 +9,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 	"hedgehog/strategy/script/examples"
 	"hedgehog/strategy/trend"
 )
@@ -21,6 +22,16 @@ func TestNewStrategyHasNoErrorsAndTrades(t *testing.T) {
 		programtest.CheckFailure(t, programtest.Run(t.Context(), "strategy", "new", "cross"), program.ExitFailure, "cross.star exists already: choose another name")
 	})
 	commandtest.CheckGolden(t, "strategy/new", output)
+}
+
+func TestNewStrategyIsTheExampleOfItsName(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, want := range append(examples.All(), strategy.Script{Name: "mine", Source: examples.First}) {
+		programtest.MustRun(t, "strategy", "new", want.Name)
+		if got, err := os.ReadFile(want.Name + ".star"); err != nil || string(got) != want.Source {
+			t.Errorf("%s.star has %q, %v; want %q", want.Name, got, err, want.Source)
+		}
+	}
 }
 
 func TestCheckFindsErrors(t *testing.T) {

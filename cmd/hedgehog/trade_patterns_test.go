@@ -65,7 +65,7 @@ func TestPatternEndsOnlySymbolsWithTheBook(t *testing.T) {
 func TestStartAddsUpTheBudgetsAlsoInADryRun(t *testing.T) {
 	node := nodeWithUSDT(t)
 	programtest.MustRun(t, "trade", "settings", "XRPUSDT", "--strategy", "grid", "--budget", "50")
-	const want = "XRPUSDT: grid on, budget 50\nBTCUSDT: naive on, budget 1000\nthe budget is per symbol: these 2 can spend 1050 together\n"
+	const want = "XRPUSDT: grid trading, budget 50\nBTCUSDT: naive trading, budget 1000\nthe budget is per symbol: these 2 can spend 1050 together\n"
 	if said := programtest.MustRun(t, "trade", "start", "XRPUSDT", "*USDT", "--dry-run"); said != want+"dry run, nothing changed\n" || len(node.Changes) != 1 {
 		t.Errorf("dry run says %q, changes %q", said, node.Changes)
 	}
@@ -81,7 +81,7 @@ func TestStartLeavesTheBooksOfBasketsAlone(t *testing.T) {
 	node.Settings["BTCUSDT"] = api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{member}}
 	node.Settings["XRPUSDT"] = api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{member, strategy.DefaultSettings("grid")}}
 	r := programtest.Run(t.Context(), "trade", "start", "*USDT", "--dry-run")
-	if !strings.HasPrefix(r.Stdout, "XRPUSDT: grid on") || !strings.Contains(r.Stderr, "BTCUSDT: the book trend belongs to a basket") {
+	if !strings.HasPrefix(r.Stdout, "XRPUSDT: grid trading") || !strings.Contains(r.Stderr, "BTCUSDT: the book trend belongs to a basket") {
 		t.Errorf("says %q, errors %q", r.Stdout, r.Stderr)
 	}
 }

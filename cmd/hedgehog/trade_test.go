@@ -50,16 +50,16 @@ const storing = "trades, orders and candles are stored from now on; to end that:
 func TestStartSwitchesOnWhatTradingNeeds(t *testing.T) {
 	const parts = `"streaming":true,"aggregating":true,"collect_trade_events":true,"collect_orders":true,"collect_ohlc":true,`
 	for _, test := range []struct{ args, change, says string }{
-		{"XRPETH", `XRPETH {` + parts + `"book":"naive","trading":{"status":"on"}}`, "XRPETH: naive on, budget 1000\n"},
+		{"XRPETH", `XRPETH {` + parts + `"book":"naive","trading":{"status":"on"}}`, "XRPETH: naive trading, budget 1000\n"},
 		{"XRPETH BNBBTC --strategy grid --budget 500 --set levels=20",
 			`XRPETH BNBBTC {` + parts + `"book":"grid","trading":{"budget":"500","params":{"levels":"20"},"status":"on","strategy":"grid"}}`,
-			"XRPETH: grid on, budget 500, levels 20\nBNBBTC: grid on, budget 500, levels 20\n" + perSymbol},
+			"XRPETH: grid trading, budget 500, levels 20\nBNBBTC: grid trading, budget 500, levels 20\n" + perSymbol},
 		{"XRPETH --strategy grid --book tight --stop-loss 5% --trailing-stop 2% --take-profit 3% --max-age 3d",
 			`XRPETH {` + parts + `"book":"tight","trading":{"max_age":"3d","status":"on","stop_loss":"0.05","strategy":"grid","take_profit":"0.03","trailing_stop":"0.02"}}`,
-			"XRPETH: tight on, strategy grid, budget 1000, stop_loss 5 %, trailing_stop 2 %, take_profit 3 %, max_age 3d\n"},
+			"XRPETH: tight trading, strategy grid, budget 1000, stop_loss 5 %, trailing_stop 2 %, take_profit 3 %, max_age 3d\n"},
 		// The name of a book has no version.
 		{"XRPETH --strategy cross@1", `XRPETH {` + parts + `"book":"cross","trading":{"status":"on","strategy":"cross@1"}}`,
-			"XRPETH: cross on, strategy cross@1, budget 1000\n"},
+			"XRPETH: cross trading, strategy cross@1, budget 1000\n"},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			node := commandtest.NewNode(t)
@@ -104,13 +104,13 @@ func TestStartWithoutABook(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "grid", "--budget", "500")
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--set", "levels=7")
-	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid on, budget 500, levels 7\nBNBBTC: naive on, budget 1000\n"+perSymbol+storing; said != want {
+	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid trading, budget 500, levels 7\nBNBBTC: naive trading, budget 1000\n"+perSymbol+storing; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
 	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	r := programtest.Run(t.Context(), "trade", "settings", "XRPETH", "--budget", "10")
 	programtest.CheckFailure(t, r, program.ExitFailure,
-		"XRPETH has several books: choose one with --book: grid on, budget 500, levels 7; naive on, budget 1000")
+		"XRPETH has several books: choose one with --book: grid trading, budget 500, levels 7; naive trading, budget 1000")
 }
 
 func TestStartWorksWithANodeOfAnEarlierRelease(t *testing.T) {
@@ -118,7 +118,7 @@ func TestStartWorksWithANodeOfAnEarlierRelease(t *testing.T) {
 		node := commandtest.NewNode(t)
 		node.Earlier = earlier
 		node.Settings["XRPETH"] = api.Settings{Symbol: "XRPETH", Books: []strategy.Settings{strategy.DefaultSettings("grid")}}
-		const books = "XRPETH: grid on, budget 5\nBNBBTC: naive on, budget 5\n" + perSymbol
+		const books = "XRPETH: grid trading, budget 5\nBNBBTC: naive trading, budget 5\n" + perSymbol
 		for _, step := range []struct{ flag, says string }{{"--dry-run", books + "dry run, nothing changed\n"}, {"--dry-run=false", books + storing}} {
 			r := programtest.Run(t.Context(), "trade", "start", "XRPETH", "NOPE", "BNBBTC", "--budget", "5", step.flag, "--node", node.URL)
 			if r.Code != program.ExitFailure || r.Stdout != step.says || !strings.Contains(r.Stderr, `unknown symbol: "NOPE"`) {
@@ -136,14 +136,14 @@ func TestStartTookTheBookOfOrdersByHandForAStrategy(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "manual", "--budget", "7")
-	for _, want := range []string{"naive on, budget 500", "naive on, budget 600"} {
+	for _, want := range []string{"naive trading, budget 500", "naive trading, budget 600"} {
 		budget := want[len(want)-3:]
 		said := programtest.MustRun(t, "trade", "start", "XRPETH", "--budget", budget, "--no-store")
-		if want = "XRPETH: manual off, budget 7; " + want + "\n"; said != want {
+		if want = "XRPETH: manual stopped, budget 7; " + want + "\n"; said != want {
 			t.Errorf("says %q, want %q", said, want)
 		}
 	}
-	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "--book", "manual"), "XRPETH: manual on, budget 7; naive on, budget 600\n"; said != want {
+	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "--book", "manual"), "XRPETH: manual trading, budget 7; naive trading, budget 600\n"; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
 }
@@ -311,7 +311,7 @@ func TestTradeListHasScriptsThatWereSwitchedOff(t *testing.T) {
 	node.Settings = map[string]api.Settings{"XRPETH": {Symbol: "XRPETH", Streaming: true, Books: []strategy.Settings{
 		{Book: "cross", Strategy: "cross@1", Status: strategy.Off, Reason: "it needs too much memory"},
 	}}}
-	if said := programtest.MustRun(t, "trade", "list", "--node", node.URL); !strings.Contains(said, "cross off") || !strings.Contains(said, "it needs too much memory") {
+	if said := programtest.MustRun(t, "trade", "list", "--node", node.URL); !strings.Contains(said, "cross stopped") || !strings.Contains(said, "it needs too much memory") {
 		t.Errorf("trade list says %q", said)
 	}
 }

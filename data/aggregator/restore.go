@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // restore rebuilds the open candles from the stored trades, once.
@@ -45,7 +46,7 @@ func (a *Aggregator) skipStored(ctx context.Context) (from exchange.Micros, err 
 	for i, minutes := range exchange.CandleMinutes {
 		c, ok, err := a.store.LastCandle(ctx, a.symbol, minutes)
 		if err != nil {
-			return 0, fmt.Errorf("last candle of %d minutes: %w", minutes, err)
+			return 0, fmt.Errorf("last candle of %s: %w", human.Count(minutes, "minute"), err)
 		}
 		var next exchange.Micros
 		if ok {

@@ -106,7 +106,7 @@ func TestNextRunContinuesAfterFailedRead(t *testing.T) {
 	trades := history{trade(1, midnight, "10"), trade(2, midnight+second, "11"), trade(3, midnight+minute, "12"), trade(4, midnight+2*minute, "12")}
 	f := &failing{database: database{openDB(t).Market}, history: trades, err: errors.New("disk is full")}
 	p := newRestartable(t, f, f, 100)
-	if err := p.Run(t.Context()); !errors.Is(err, f.err) || !strings.HasPrefix(err.Error(), "aggregate XRPETH: last candle of 1 minutes") {
+	if err := p.Run(t.Context()); !errors.Is(err, f.err) || !strings.HasPrefix(err.Error(), "aggregate XRPETH: last candle of 1 minute") {
 		t.Errorf("run on a store that fails: %v", err)
 	}
 	f.err = nil

@@ -7,6 +7,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -142,7 +143,7 @@ func (r *run) result() Result {
 		out.Warning = "trading would refuse these settings: " + err.Error()
 	}
 	if missing := r.book.Candles().Missing(); len(missing) > 0 && out.Warning == "" {
-		out.Warning = fmt.Sprintf("the strategy has decided nothing: it needs %d candles of %d minutes first, more than the trades have", missing[0].Count, missing[0].Minutes)
+		out.Warning = fmt.Sprintf("the strategy has decided nothing: it needs %s of %s first, more than the trades have", human.Count(missing[0].Count, "candle"), human.Count(missing[0].Minutes, "minute"))
 	}
 	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, amountOf(&r.ledger.fees)
 	out.Profit = r.ledger.profit(last.Price)

@@ -7,6 +7,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -96,7 +97,7 @@ func (r *Report) warn(window int) {
 		warn("out of sample the best settings performed worse than the current ones")
 	}
 	if best.In.Cycles < minCycles {
-		warn("the best settings had only %d cycles in sample: too few to rule out luck", best.In.Cycles)
+		warn("the best settings closed only %s in sample: too few to rule out luck", human.Count(best.In.Cycles, "position"))
 	}
 }
 

@@ -28,7 +28,7 @@ func TestReportWarnings(t *testing.T) {
 		"as good out of sample":        {trial("0.003", "0.07", "0.03", 50), trial("0.002", "0.01", "0.01", 50), nil},
 		"overfitted":                   {trial("0.003", "0.07", "0.0149", 50), trial("0.002", "0.01", "0.01", 50), []string{"1 % of the budget a day in sample and 0.4967 % out of sample"}},
 		"worse than the base settings": {trial("0.003", "0.07", "0.03", 50), trial("0.002", "0.01", "0.04", 50), []string{"performed worse than the current ones"}},
-		"few cycles":                   {trial("0.003", "0.07", "0.03", 9), trial("0.002", "0.01", "0.01", 50), []string{"only 9 cycles"}},
+		"few cycles":                   {trial("0.003", "0.07", "0.03", 9), trial("0.002", "0.01", "0.01", 50), []string{"only 9 positions"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			report := optimize.NewReport(optimize.Profit, base, windows, []optimize.Trial{test.base, test.best}, nil)

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 )
@@ -180,4 +182,20 @@ func FuzzParse(f *testing.F) {
 		_, _ = human.ParseInt(text)
 		human.DecodeText([]byte(text))
 	})
+}
+
+func TestMoney(t *testing.T) {
+	for amount, want := range map[string]string{"0": "0.00", "144.61985": "144.62", "-0.24651702": "-0.247", "0.0019916": "0.00199", "0.00000001": "0.00000001"} {
+		if got := human.Money(decimal.RequireFromString(amount)); got != want {
+			t.Errorf("Money(%s) = %q, want %q", amount, got, want)
+		}
+	}
+}
+
+func TestCount(t *testing.T) {
+	for n, want := range []string{"0 minutes", "1 minute", "2 minutes"} {
+		if got := human.Count(n, "minute"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }

@@ -58,6 +58,23 @@ func ParseFraction(text string) (decimal.Decimal, error) {
 // Percent formats a fraction as a percentage with all its digits: 0.005 is "0.5 %".
 func Percent(fraction decimal.Decimal) string { return fraction.Shift(2).String() + " %" }
 
+// Money formats an amount of money with two decimals, or with three significant digits if it is small.
+func Money(d decimal.Decimal) string {
+	places := int32(2)
+	for limit := decimal.New(1, 0); !d.IsZero() && places < exchange.UnitPlaces && d.Abs().LessThan(limit); places++ {
+		limit = limit.Shift(-1)
+	}
+	return d.StringFixed(places)
+}
+
+// Count formats a number with a noun whose plural ends in s: "1 minute", "15 minutes".
+func Count[N ~int | ~int64](n N, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.FormatInt(int64(n), 10) + " " + noun
+}
+
 // ParseInt parses a whole number such as 42 or 1_000. Leading zeros mean nothing: 010 is ten. Other bases
 // need their prefix, as in 0x2A.
 func ParseInt(text string) (int64, error) {

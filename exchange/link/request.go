@@ -70,9 +70,6 @@ func MayHaveExecuted(err error, rejected func(error) bool) bool {
 	return errors.As(err, new(*unansweredError)) || rejected(err)
 }
 
-// errResponseTimeout is returned when a response does not start in time.
-var errResponseTimeout = errors.New("no response within two receive windows and a second")
-
 // ResponseTimeout returns how long a request may take until its response starts. After that it is most likely lost.
 // Waiting longer would delay a takeover, or all orders if the request is for the exchange's time.
 func (l *Link) ResponseTimeout() time.Duration {
@@ -105,7 +102,7 @@ func (l *Link) Do(ctx context.Context, r Request) (Response, error) {
 	timeout := time.AfterFunc(l.ResponseTimeout(), cancel)
 	httpResponse, err := l.http.Do(req)
 	if !timeout.Stop() && errors.Is(err, context.Canceled) {
-		err = errResponseTimeout
+		err = fmt.Errorf("the exchange did not answer within %s", l.ResponseTimeout())
 	}
 	if err != nil {
 		err = fmt.Errorf("%s %s: %w", r.Method, r.Path, withoutURL(err))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/data/backtest/chart"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
@@ -78,7 +79,7 @@ func (mk *Market) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book 
 			return found, err
 		}
 		if len(candles) <= series.Count {
-			return found, fmt.Errorf("it needs %d candles of %d minutes, and the exchange has %d", series.Count, series.Minutes, max(len(candles)-1, 0))
+			return found, fmt.Errorf("it needs %s of %s, and the exchange has %d", human.Count(series.Count, "candle"), human.Count(series.Minutes, "minute"), max(len(candles)-1, 0))
 		}
 		inputs = append(inputs, chart.Input{Series: series, Closed: candles[:len(candles)-1]})
 	}

@@ -89,25 +89,25 @@ func (l *lostCoins) issues(ctx context.Context, found restoreState) ([]api.Issue
 	var issues []api.Issue
 	if found.searching {
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueSearching,
-			Text: "The cluster was restored or recovered, and is searching the account for coins that its books lack: look again in a minute."})
+			Text: "The cluster was restored or recovered, and is searching the account for coins that its strategies lack: look again in a minute."})
 	}
 	for _, c := range found.Coins {
 		rules, err := l.symbols.LastRules(ctx, c.Symbol)
 		if err != nil {
 			return nil, err
 		}
-		text := fmt.Sprintf("%s: before the cluster was restored, it bought %s %s for %s %s that no book holds", c.Symbol, c.Quantity, rules.BaseAsset, c.Cost, rules.QuoteAsset)
+		text := fmt.Sprintf("%s: before the cluster was restored, it bought %s %s for %s %s that no strategy holds", c.Symbol, c.Quantity, rules.BaseAsset, c.Cost, rules.QuoteAsset)
 		if c.Missing.Sign() > 0 {
-			text = fmt.Sprintf("%s: the account has %s %s that no book holds, of %s that the cluster bought before it was restored", c.Symbol, c.Quantity.Sub(c.Missing), rules.BaseAsset, c.Quantity)
+			text = fmt.Sprintf("%s: the account has %s %s that no strategy holds, of %s that the cluster bought before it was restored", c.Symbol, c.Quantity.Sub(c.Missing), rules.BaseAsset, c.Quantity)
 		}
 		switch {
 		case c.Quantity.IsZero():
-			text = fmt.Sprintf("%s: orders from before the cluster was restored can still buy %s that no book will hold", c.Symbol, rules.BaseAsset)
+			text = fmt.Sprintf("%s: orders from before the cluster was restored can still buy %s that no strategy will hold", c.Symbol, rules.BaseAsset)
 		case c.Open > 0:
 			text += fmt.Sprintf(" (open orders: %d)", c.Open)
 		}
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Coins), Symbol: c.Symbol, Since: found.Final,
-			Text: text + fmt.Sprintf(": move them to the book manual with 'hedgehog position adopt %s', or keep them as your own with 'hedgehog position release %[1]s'.", c.Symbol)})
+			Text: text + fmt.Sprintf(": move them to the strategy manual with 'hedgehog position adopt %s', or keep them as your own with 'hedgehog position release %[1]s'.", c.Symbol)})
 	}
 	return issues, nil
 }

@@ -16,6 +16,7 @@ import (
 	"hedgehog/data/backtest/check"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
@@ -144,7 +145,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
 	if wanted := config.Timeframe(); wanted > 0 && wanted < config.CandleMinutes {
 		out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: fmt.Sprintf(
-			"the strategy needs candles of %d minutes, but only candles of %d minutes are stored for the period: download shorter ones", wanted, config.CandleMinutes)})
+			"the strategy needs candles of %s, but only candles of %d minutes are stored for the period: download shorter ones", human.Count(wanted, "minute"), config.CandleMinutes)})
 	}
 	return out, nil
 }

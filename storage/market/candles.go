@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -18,7 +19,7 @@ func (db *DB) LastCandle(ctx context.Context, symbol string, minutes int) (c exc
 	for upTo := int64(math.MaxInt64); upTo >= 0; {
 		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.file, upTo)
 		if err != nil {
-			return exchange.Candle{}, false, fmt.Errorf("last %s candle of %d minutes: %w", symbol, minutes, err)
+			return exchange.Candle{}, false, fmt.Errorf("last %s candle of %s: %w", symbol, human.Count(minutes, "minute"), err)
 		}
 		if b.row == 0 {
 			break
@@ -36,7 +37,7 @@ func (db *DB) LastCandle(ctx context.Context, symbol string, minutes int) (c exc
 func (db *DB) CandlePeriod(ctx context.Context, symbol string, minutes int) (first, last exchange.Micros, ok bool, err error) {
 	all, ok, err := candleSeries(symbol, minutes).extent(ctx, db.file)
 	if err != nil {
-		return 0, 0, false, fmt.Errorf("read extent of the %s candles of %d minutes: %w", symbol, minutes, err)
+		return 0, 0, false, fmt.Errorf("read extent of the %s candles of %s: %w", symbol, human.Count(minutes, "minute"), err)
 	}
 	return all.firstTime, all.lastTime, ok, nil
 }
@@ -56,7 +57,7 @@ func (db *DB) Candles(ctx context.Context, symbol string, minutes int, r CandleR
 	for from < end && len(candles) < limit {
 		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.file, end-1)
 		if err != nil {
-			return nil, fmt.Errorf("read %s candles of %d minutes: %w", symbol, minutes, err)
+			return nil, fmt.Errorf("read %s candles of %s: %w", symbol, human.Count(minutes, "minute"), err)
 		}
 		if b.row == 0 || b.last < from {
 			break
@@ -99,7 +100,7 @@ func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, vi
 	for from < end {
 		b, err := s.candleBlockFrom(ctx, db.file, from)
 		if err != nil {
-			return fmt.Errorf("read %s candles of %d minutes: %w", s.symbol, s.minutes, err)
+			return fmt.Errorf("read %s candles of %s: %w", s.symbol, human.Count(s.minutes, "minute"), err)
 		}
 		if b.row == 0 || b.first >= end {
 			break
@@ -131,7 +132,7 @@ func (db *DB) ClosedCandles(ctx context.Context, s strategy.Series, before excha
 		return nil, err
 	}
 	if len(stored) == 0 {
-		return nil, fmt.Errorf("the strategy needs candles of %s, and none of %d minutes are stored of the time before %s: get them with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
+		return nil, fmt.Errorf("the strategy needs candles of %s, and no %d-minute candles are stored of the time before %s: get them with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
 			s.Symbol, s.Minutes, before.Time().UTC().Format(time.DateTime), (end - exchange.Micros(s.Count)*length).Time().UTC().Format(time.DateOnly))
 	}
 	limit := exchange.Micros(maxHole)
@@ -148,7 +149,7 @@ func (db *DB) ClosedCandles(ctx context.Context, s strategy.Series, before excha
 	for _, c := range slices.Backward(stored) {
 		closed := c.StartTime + length
 		if end-closed > limit {
-			return nil, fmt.Errorf("the strategy needs candles of %s, and those of %d minutes are stored only up to %s: get the next ones with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
+			return nil, fmt.Errorf("the strategy needs candles of %s, and the %d-minute candles are stored only up to %s: get the next ones with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
 				s.Symbol, s.Minutes, closed.Time().UTC().Format(time.DateTime), closed.Time().UTC().Format(time.DateOnly))
 		}
 		for end -= length; end > c.StartTime && len(candles) < s.Count; end -= length {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/storage/sqlite"
 )
 
@@ -50,7 +51,7 @@ func WriteCandles(ctx context.Context, tx sqlite.Tx, candles []*exchange.Candle)
 		run = slices.CompactFunc(run, func(a, b exchange.UnitCandle) bool { return a.StartTime == b.StartTime })
 		n, err := candleSeries(c.Symbol, c.Minutes).putCandles(ctx, tx, run)
 		if err != nil {
-			return 0, fmt.Errorf("%s candles of %d minutes: %w", c.Symbol, c.Minutes, err)
+			return 0, fmt.Errorf("%s candles of %s: %w", c.Symbol, human.Count(c.Minutes, "minute"), err)
 		}
 		written += n
 		run = run[:0]

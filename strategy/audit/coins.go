@@ -24,10 +24,10 @@ func checkCoins(r *Reading) (found []Finding) {
 		}
 		switch {
 		case m.Rules.FloorQuantity(missing).Sign() > 0:
-			f.Reason, f.Amount = fmt.Sprintf("the account has less %s than the books hold", asset), missing.Neg()
+			f.Reason, f.Amount = fmt.Sprintf("the account has less %s than the strategies hold", asset), missing.Neg()
 			f.Advice = "If it was sold, withdrawn or used for fees, buy it back or close the positions; 'hedgehog balance' shows both amounts"
 		case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0:
-			f.Reason = fmt.Sprintf("other orders need the %s that the books hold", asset)
+			f.Reason = fmt.Sprintf("other orders need the %s that the strategies hold", asset)
 			f.Advice = "Cancel them, or the positions cannot be sold; 'hedgehog reconcile' lists those that Hedgehog has not placed"
 		default:
 			continue

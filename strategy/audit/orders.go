@@ -21,7 +21,7 @@ func checkOrders(r *Reading) (found []Finding) {
 		delete(open, o.ClientID)
 		reason := ""
 		if slices.Contains(r.Account.Executed, o.ClientID) {
-			reason = "an order has bought, and its book does not know that"
+			reason = "an order has bought, and its strategy does not know that"
 		} else if r.Account.Symbols == nil || slices.Contains(r.Account.Symbols, p.Symbol) {
 			reason = difference(o, there, r.Time)
 		}
@@ -36,7 +36,7 @@ func checkOrders(r *Reading) (found []Finding) {
 		if r.placed(id) {
 			found = append(found, Finding{
 				Kind: Orders, Key: "order " + id, Symbol: o.Symbol, Number: NoPosition, Order: id, Amount: o.OriginalQuantity,
-				Reason: fmt.Sprintf("order %s is open at the exchange, and no book has it", id), Advice: fmt.Sprintf("Cancel it with 'hedgehog order cancel %s'", id),
+				Reason: fmt.Sprintf("order %s is open at the exchange, and no strategy has it", id), Advice: fmt.Sprintf("Cancel it with 'hedgehog order cancel %s'", id),
 			})
 		}
 	}
@@ -56,11 +56,11 @@ func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) st
 	case o.Status.Done() && o.UpdateTime >= at, !o.Status.Done() && o.State == strategy.Open && o.Time >= at:
 		return "" // the book knows more than the reading
 	case there == nil && o.State == strategy.Open:
-		return "an order has ended at the exchange, and its book does not know how"
+		return "an order has ended at the exchange, and its strategy does not know how"
 	case there != nil && o.State != strategy.Open:
-		return "an order is open at the exchange, and its book does not know that"
+		return "an order is open at the exchange, and its strategy does not know that"
 	case there != nil && there.ExecutedQuantity.GreaterThan(booked(o)):
-		return "an order has fills that its book lacks"
+		return "an order has fills that its strategy lacks"
 	default:
 		return ""
 	}

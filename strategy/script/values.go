@@ -8,6 +8,7 @@ import (
 	"go.starlark.net/starlark"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -93,7 +94,9 @@ type series struct {
 	time exchange.Micros    // when the latest candle closed
 }
 
-func (s *series) String() string      { return fmt.Sprintf("candles of %d minutes", s.Minutes) }
+func (s *series) String() string {
+	return fmt.Sprintf("candles of %s", human.Count(s.Minutes, "minute"))
+}
 func (s *series) Type() string        { return "candles" }
 func (s *series) AttrNames() []string { return columnNames }
 

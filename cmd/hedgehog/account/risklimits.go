@@ -245,7 +245,7 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 		for _, l := range amountLimits {
 			value, text := l.field(&amounts), "-"
 			if amount := l.used(byAsset[asset]); amount != nil {
-				text = command.Round(*amount)
+				text = human.Money(*amount)
 				switch {
 				case l.name == "reserve":
 					text += " free"

@@ -48,7 +48,7 @@ func TestSalesAreReported(t *testing.T) {
 	}{
 		{"all", "position close xrpeth/manual/3", closing, []api.Position{state("0", "0"), closing, state("1000", "0")},
 			"XRPETH/manual/3: sold 1000 XRP\n"},
-		{"less than the books hold", "position close XRPETH/manual/3", closing, []api.Position{state("0", "0"), state("1000", "20")},
+		{"less than the strategies hold", "position close XRPETH/manual/3", closing, []api.Position{state("0", "0"), state("1000", "20")},
 			"XRPETH/manual/3: sold 980 XRP; 20 XRP were not on the account\n"},
 		{"after an earlier sale", "position close XRPETH/manual/3", closing, []api.Position{state("300", "0"), state("1000", "20")},
 			"XRPETH/manual/3: sold 680 XRP; 20 XRP were not on the account\n"},
@@ -56,7 +56,7 @@ func TestSalesAreReported(t *testing.T) {
 			"XRPETH: sold 1000 XRP\n"},
 		{"a part by hand", "sell XRPETH --quantity 400", state("400", "0", part), []api.Position{state("400", "0", part)},
 			"XRPETH: sold 400 XRP\n"},
-		{"by hand, less than the books hold", "sell XRPETH", closing, []api.Position{closing, state("1000", "20")},
+		{"by hand, less than the strategies hold", "sell XRPETH", closing, []api.Position{closing, state("1000", "20")},
 			"XRPETH: sold 980 XRP; 20 XRP were not on the account\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

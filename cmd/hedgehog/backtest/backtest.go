@@ -42,7 +42,7 @@ func Command() *cli.Command {
 			"--quote USDT). Members are traded on their stored trades, or else on their shortest candles.\n\n" +
 			"A strategy buys with what its losses have left of the budget. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
-			"The result lists the latest closed positions with entry, exit, reason, duration and profit.\n" +
+			"The result lists the latest closed positions with their times, prices, reason and profit.\n" +
 			"--json and --positions have all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
 			"--fills a line time,side,price,quantity,commission,asset for each fill, without headers.\n" +
@@ -52,7 +52,7 @@ func Command() *cli.Command {
 		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), []cli.Flag{
 			candlesFlag(),
 			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "each has its budget"},
-			&cli.StringFlag{Name: "positions", Usage: "write every closed position (trade) to `FILE`, as CSV"},
+			&cli.StringFlag{Name: "positions", Usage: "write every closed position to `FILE`, as CSV"},
 			&cli.StringFlag{Name: "orders", Usage: "write every order to `FILE`"},
 			&cli.StringFlag{Name: "fills", Usage: "write every fill to `FILE`"},
 			&cli.StringFlag{Name: "html", Usage: "write an HTML report with charts to `FILE`"},
@@ -88,6 +88,9 @@ func runBacktest(c *cli.Context) (err error) {
 	}})
 	if err != nil {
 		return err
+	}
+	if r.Basket == nil && (r.CompareLive || c.Bool("json") || c.Bool("csv")) {
+		warnOfCandles(c.App.ErrWriter, b.Parts)
 	}
 	if r.CompareLive {
 		return compareLive(c, &r, b)

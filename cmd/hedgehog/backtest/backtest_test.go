@@ -160,11 +160,14 @@ func TestBacktestWithCandles(t *testing.T) {
 		return programtest.Run(t.Context(), append([]string{"backtest", "XRPETH", "--budget", "10", "--data-dir", dir, "--candles"}, args...)...)
 	}
 	r := run()
-	if r.Code != program.ExitOK || !strings.Contains(r.Stderr, "warning: "+warning) || !strings.Contains(r.Stdout, warning) || !strings.Contains(r.Stdout, "10000\n") {
+	if r.Code != program.ExitOK || strings.Contains(r.Stderr, warning) || strings.Count(r.Stdout, warning) != 1 || !strings.Contains(r.Stdout, "10000\n") {
 		t.Errorf("exit code %d, errors %s\noutput %s", r.Code, r.Stderr, r.Stdout)
 	}
 	var result backtest.Result
 	r = run("--json", "--from", "2019-11-01", "--to", "2020-01-01")
+	if strings.Count(r.Stderr, "warning: "+warning) != 1 {
+		t.Errorf("errors %s, want the warning once, since JSON has no notes", r.Stderr)
+	}
 	if err := json.Unmarshal([]byte(r.Stdout), &result); err != nil || result.Trades != 4*61*24 || result.CAGR == nil || len(result.Months) != 2 {
 		t.Errorf("two months give %s, %v", r.Stdout, err)
 	}
@@ -426,7 +429,7 @@ func TestBacktestErrors(t *testing.T) {
 			}
 		})
 	}
-	if text := mustBacktest(t, "--file", holeDump, "--allow-holes"); !strings.Contains(text, "missing trades    10 ") {
+	if text := mustBacktest(t, "--file", holeDump, "--allow-holes"); !strings.Contains(text, "missing trades  10 ") {
 		t.Errorf("with holes allowed:\n%s", text)
 	}
 }

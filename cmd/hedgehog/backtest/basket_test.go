@@ -79,7 +79,7 @@ func TestBasketSaysWhatIsMissing(t *testing.T) {
 	}{
 		{"--top 2 --from 2025-01-20", program.ExitFailure, "the 30 days before 2025-01-20: choose another period, or fetch them with " + fetch + "1-20"},
 		{"--top 2 --from 2025-02-01 --to 2025-04-01", program.ExitFailure, "before 2025-03-02"},
-		{"--without A --from 2025-02-01", program.ExitFailure, "none of the 1 symbols in USDT"},
+		{"--without A --from 2025-02-01", program.ExitFailure, "of 1 symbol in USDT with daily candles, none"},
 		{"--quote EUR --from 2025-02-01", program.ExitFailure, "--quote EUR --kind klines"},
 		{"--top 2 --from 2025-02-01 --data-dir " + t.TempDir(), program.ExitFailure, fetch + "2-01"},
 		{"--top 2", program.ExitUsage, "no start given"},

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
+	"hedgehog/exchange/human"
 	"hedgehog/node/backtests/load"
 )
 
@@ -49,11 +50,19 @@ func inform(w io.Writer, s *load.Setup) {
 		if p.Source.Aggregate {
 			fmt.Fprintf(w, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s\n", p.Symbol.Name)
 		}
-		if warning := p.Source.Warning(); warning != "" {
-			fmt.Fprintln(w, "warning:", warning)
-		}
 		if f := p.Symbol.Filters; p.RulesFrom == load.Guessed {
 			fmt.Fprintf(w, "note: built-in rules of %s, tick %s and step %s; --exchange-info FILE gives the exchange's own\n", p.Symbol.Name, f.TickSize, f.StepSize)
+		}
+	}
+}
+
+// warnOfCandles prints that prices are estimated from candles, if they are. It is for output without the notes of notesOf.
+func warnOfCandles(w io.Writer, parts []load.Part) {
+	var printed []string
+	for i := range parts {
+		if warning := parts[i].Source.Warning(); warning != "" && !slices.Contains(printed, warning) {
+			fmt.Fprintln(w, "warning:", warning)
+			printed = append(printed, warning)
 		}
 	}
 }
@@ -118,8 +127,8 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 		}
 	}
 	if coarse > 0 {
-		notes = append(notes, fmt.Sprintf("The strategy decides from candles of %d minutes, but %d of %d members have only longer ones: fetch them with %s.",
-			needed, coarse, len(b.Parts), downloadAdvice(r, needed)))
+		notes = append(notes, fmt.Sprintf("The strategy decides from candles of %s, but %d of %d members have only longer ones: fetch them with %s.",
+			human.Count(needed, "minute"), coarse, len(b.Parts), downloadAdvice(r, needed)))
 	}
 	if guessed > 0 {
 		notes = append(notes, fmt.Sprintf("Tick and step of %d of %d members are guessed; --exchange-info FILE gives the exchange's own.", guessed, len(b.Parts)))

@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/optimize"
+	"hedgehog/exchange/human"
 	"hedgehog/node/backtests/load"
 	"hedgehog/strategy"
 )
@@ -50,7 +51,7 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 		for _, window := range o.Windows {
 			trials += len(window.Trials)
 		}
-		fmt.Fprintf(w, "study %s: %d trials on %d trades of %s, %d of them from earlier runs\n", o.Study, trials, o.Trades, o.Symbol, o.Kept)
+		fmt.Fprintf(w, "study %s: %s on %s of %s, %d of them from earlier runs\n", o.Study, human.Count(trials, "trial"), human.Count(o.Trades, "trade"), o.Symbol, o.Kept)
 		fmt.Fprintf(w, "present settings, from %s: %s\n", o.Source, settingsText(&o.Base))
 		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 			fmt.Fprintf(w, "score: %s\n", o.Objective)
@@ -88,7 +89,7 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 	if slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 		score = string(o.Objective)
 	}
-	command.Row(w, append(head, strings.ToUpper(strings.ReplaceAll(score, "_", " ")), "IN SAMPLE", "CYCLES", "DRAWDOWN", "OUT OF SAMPLE", "CYCLES", "DRAWDOWN")...)
+	command.Row(w, append(head, strings.ToUpper(strings.ReplaceAll(score, "_", " ")), "IN SAMPLE", "POSITIONS", "DRAWDOWN", "OUT OF SAMPLE", "POSITIONS", "DRAWDOWN")...)
 	for i := range window.Trials {
 		t := &window.Trials[i]
 		present := t == window.Base

@@ -86,7 +86,7 @@ func TestBacktestSaysHowMuchItsTradesCover(t *testing.T) {
 	if want := "coverage 1 gap 75 % of the period has data; nothing from 2019-10-11 15:00:00 CEST to 2019-10-11 15:41:40 CEST"; !strings.Contains(text, want) {
 		t.Errorf("output %s\nwant %s", text, want)
 	}
-	if want := "<span>coverage</span><b>75 %</b>"; !strings.Contains(mustRead(t, page), want) {
+	if want := "<dt>Coverage</dt><dd><b>75 %</b>"; !strings.Contains(mustRead(t, page), want) {
 		t.Errorf("the report lacks %s", want)
 	}
 	text = strings.Join(strings.Fields(mustBacktest(t, "--file", dump, "--allow-holes", "--wallet", "10")), " ")

@@ -45,23 +45,16 @@ func writeResult(w io.Writer, r backtest.Result, symbol exchange.Symbol, notes [
 		return
 	}
 	fmt.Fprintln(w)
-	command.Row(w, "OPEN SINCE", "HELD", "BOUGHT AT", "SELL AT", "COST", "WORTH", "PROFIT "+quote)
-	for _, o := range r.Open {
-		sell := "-"
-		if o.SellPrice != nil {
-			sell = o.SellPrice.String()
-		}
-		command.Row(w, command.FormatTime(o.Since, zone), o.Quantity, o.BuyPrice.Round(exchange.UnitPlaces), sell, o.Cost.Round(exchange.UnitPlaces), o.Value.Round(exchange.UnitPlaces), o.Profit.Round(exchange.UnitPlaces))
-	}
+	writeTable(w, report.OpenPositions(r.Open, quote, zone))
 }
 
-// writePositions writes the table of the latest closed positions, of which there are cycles in all.
-func writePositions(w io.Writer, t report.Table, cycles int) {
+// writePositions writes the table of the latest closed positions, and how many there are in all.
+func writePositions(w io.Writer, t report.Table, all int) {
 	switch {
-	case cycles == 0:
+	case all == 0:
 		return
-	case len(t.Rows) < cycles:
-		fmt.Fprintf(w, "\nThe latest %d of %d closed positions; --positions FILE writes all:\n", len(t.Rows), cycles)
+	case len(t.Rows) < all:
+		fmt.Fprintf(w, "\nThe latest %d of %d closed positions; --positions FILE writes all:\n", len(t.Rows), all)
 	default:
 		fmt.Fprint(w, "\nClosed positions:\n")
 	}
@@ -87,9 +80,6 @@ func writeMonths(w io.Writer, months []backtest.Month, quote string) {
 	if len(months) < 2 {
 		return
 	}
-	command.Row(w, "MONTH", "CYCLES", "PROFIT "+quote)
-	for _, m := range months {
-		command.Row(w, m.Month, m.Cycles, m.Profit.Round(exchange.UnitPlaces))
-	}
+	writeTable(w, report.Months(months, quote))
 	fmt.Fprintln(w)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -38,7 +39,7 @@ func writeBasket(w io.Writer, b api.Basket, zone *time.Location) {
 		case m.Reason != "":
 			state += ": " + m.Reason
 		}
-		command.Row(w, m.Symbol, rank(m.BasketCandidate), m.Volume.Round(0), m.Positions, command.Round(m.Used), command.Round(m.Profit), state)
+		command.Row(w, m.Symbol, rank(m.BasketCandidate), m.Volume.Round(0), m.Positions, human.Money(m.Used), human.Money(m.Profit), state)
 	}
 }
 

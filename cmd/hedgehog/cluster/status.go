@@ -96,7 +96,7 @@ func writeCluster(w io.Writer, now snapshot) {
 		}
 	}
 	command.Row(w, "nodes", fmt.Sprintf("%d of %d alive, as seen by %s", alive, len(s.Nodes), s.Node))
-	if s.Leader == "" {
+	if s.Leader == "" || !s.Quorum { // Raft remembers a leader for a moment after it is lost
 		command.Row(w, "leader", fmt.Sprintf("none (term %d)", s.Term))
 	} else {
 		command.Row(w, "leader", fmt.Sprintf("%s (term %d)", s.Leader, s.Term))

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -153,5 +154,5 @@ func remaining(left []string, all int, state string) string {
 	if len(left) > maxNamed {
 		named += ", …"
 	}
-	return fmt.Sprintf("%d of %d symbols %s: %s", len(left), all, state, named)
+	return fmt.Sprintf("%d of %s %s: %s", len(left), human.Count(all, "symbol"), state, named)
 }

@@ -16,6 +16,29 @@ import (
 	"hedgehog/strategy/builtin"
 )
 
+// FormatState returns the word for the status of a strategy whose positions are not known.
+func FormatState(status strategy.Status) string {
+	switch status {
+	case strategy.On:
+		return "trading"
+	case strategy.Shutdown:
+		return "finishing"
+	case strategy.Off:
+		return "stopped"
+	default:
+		return string(status)
+	}
+}
+
+// FormatHolding describes a strategy that trades, as the page does: "holding 3" with the number of its positions
+// that hold something, or "waiting".
+func FormatHolding(positions int) string {
+	if positions == 0 {
+		return "waiting"
+	}
+	return fmt.Sprintf("holding %d", positions)
+}
+
 // FormatBooks describes the books of a symbol.
 func FormatBooks(books []strategy.Settings) string {
 	if len(books) == 0 {
@@ -29,17 +52,20 @@ func FormatBooks(books []strategy.Settings) string {
 }
 
 // FormatBook formats the status and settings of a book, without those that have their defaults:
-// "grid on, budget 500, levels 20, stop_loss 5 %".
+// "grid trading, budget 500, levels 20, stop_loss 5 %".
 func FormatBook(b strategy.Settings) string {
 	if b.Basket {
-		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, b.Status, FormatSettings(b))
+		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, FormatState(b.Status), FormatSettings(b))
 	}
-	return fmt.Sprintf("%s %s, %s", b.Book, b.Status, FormatSettings(b))
+	return fmt.Sprintf("%s %s, %s", b.Book, FormatState(b.Status), FormatSettings(b))
 }
 
-// FormatBasket formats the status of a basket and what it uses: "trend on, 3 of 5 places, 600.00 of 1000 USDT used, profit 2.10".
+// FormatBasket formats the status of a basket and what it uses: "trend trading, 3 of 5 places, 600.00 of 1000 USDT used,
+// profit 2.10".
 func FormatBasket(b api.Basket) string {
-	return fmt.Sprintf("%s %s, %d of %d places, %s of %s %s used, profit %s%s", b.Name, b.Status, b.Open, b.Hold, Round(b.Used), b.Budget, b.Quote, Round(b.Profit), api.LessFees(b.Fees))
+	state := map[api.BasketStatus]strategy.Status{api.BasketOn: strategy.On, api.BasketStopping: strategy.Shutdown, api.BasketOff: strategy.Off}[b.Status]
+	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "place"),
+		human.Money(b.Used), b.Budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
 }
 
 // FormatSettings is FormatBook without the name and the status.
@@ -106,7 +132,7 @@ func FormatStage(p *strategy.Position) string {
 	does := func(side exchange.Side) bool {
 		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == side && o.Live() && o.Type != exchange.StopLoss })
 	}
-	exit := string(p.Exit)
+	exit := strings.NewReplacer("stop_loss", "stop-loss", "_", " ").Replace(string(p.Exit))
 	if p.Exit == strategy.ExitManual {
 		exit = "hand"
 	}

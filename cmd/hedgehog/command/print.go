@@ -9,7 +9,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/exchange"
@@ -50,16 +49,6 @@ func Row(w io.Writer, cells ...any) {
 		texts[i] = cellSeparators.Replace(fmt.Sprint(cell))
 	}
 	fmt.Fprintln(w, strings.Join(texts, "\t"))
-}
-
-// Round formats an amount of money for people: with two decimals, or three significant digits if it is
-// small.
-func Round(d decimal.Decimal) string {
-	places := int32(2)
-	for limit := decimal.New(1, 0); !d.IsZero() && places < exchange.UnitPlaces && d.Abs().LessThan(limit); places++ {
-		limit = limit.Shift(-1)
-	}
-	return d.StringFixed(places)
 }
 
 // FormatStatus formats PARTIALLY_FILLED as "partially filled".

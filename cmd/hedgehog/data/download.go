@@ -15,6 +15,7 @@ import (
 	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/imports"
 )
 
@@ -173,9 +174,9 @@ func download(c *cli.Context, downloader *history.Downloader, config history.Dow
 		document.Rejected = len(incomplete.Rejected)
 	}
 	return errors.Join(command.Print(c, document, func(w io.Writer) {
-		fmt.Fprintf(w, "%s: %d dumps of %s downloaded (%s)", config.Symbol, done.Fetched, config.Kind, megabytes(done.Bytes))
+		fmt.Fprintf(w, "%s: %s of %s downloaded (%s)", config.Symbol, human.Count(done.Fetched, "dump"), config.Kind, megabytes(done.Bytes))
 		if done.Recent.Stored > 0 {
-			fmt.Fprintf(w, ", and %d trades from the exchange's API", done.Recent.Stored)
+			fmt.Fprintf(w, ", and %s from the exchange's API", human.Count(done.Recent.Stored, "trade"))
 		}
 		fmt.Fprintln(w)
 	}), err)
@@ -186,7 +187,7 @@ func downloadLine(config history.DownloadConfig, p history.DownloadProgress, beg
 	if p.Done == p.Files {
 		return fillLine(config.Symbol, p.Recent, began)
 	}
-	line := fmt.Sprintf("%s: %d of %d dumps, %s downloaded%s", config.Symbol, p.Done, p.Files, megabytes(p.Bytes), command.TimeLeft(began, p.Share))
+	line := fmt.Sprintf("%s: %d of %s, %s downloaded%s", config.Symbol, p.Done, human.Count(p.Files, "dump"), megabytes(p.Bytes), command.TimeLeft(began, p.Share))
 	if p.Waiting != "" {
 		line += ", " + p.Waiting
 	}

@@ -13,6 +13,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // quoteDownload is the result of a download of all symbols of a quote asset.
@@ -35,7 +36,7 @@ func downloadQuote(c *cli.Context, config history.DownloadConfig, rest exchange.
 	}
 	began, done := time.Now(), new(command.Fraction)
 	stop := command.ShowProgress(c, func() string {
-		return fmt.Sprintf("%d symbols in %s: %s", len(symbols), result.Quote, command.FormatProgress(began, done.Get()))
+		return fmt.Sprintf("%s in %s: %s", human.Count(len(symbols), "symbol"), result.Quote, command.FormatProgress(began, done.Get()))
 	})
 	defer stop()
 	var problems []error
@@ -64,7 +65,7 @@ func downloadQuote(c *cli.Context, config history.DownloadConfig, rest exchange.
 	}
 	stop()
 	if result.Symbols == 0 {
-		return fmt.Errorf("the archive has no candles of this period for any of the %d symbols in %s", len(symbols), result.Quote)
+		return fmt.Errorf("the archive has no candles of this period for any of the %s in %s", human.Count(len(symbols), "symbol"), result.Quote)
 	}
 	return errors.Join(append(problems, command.Print(c, result, result.write))...)
 }
@@ -88,7 +89,7 @@ func (d *quoteDownload) symbols(c *cli.Context, config history.DownloadConfig, r
 }
 
 func (d *quoteDownload) write(w io.Writer) {
-	fmt.Fprintf(w, "%d symbols in %s: %d dumps of klines downloaded (%s)\n", d.Symbols, d.Quote, d.Files, megabytes(d.Bytes))
+	fmt.Fprintf(w, "%s in %s: %s of klines downloaded (%s)\n", human.Count(d.Symbols, "symbol"), d.Quote, human.Count(d.Files, "dump"), megabytes(d.Bytes))
 	if !d.WithDelisted {
 		fmt.Fprintln(w, "Delisted symbols are missing, so backtests of baskets will look too good.")
 	}

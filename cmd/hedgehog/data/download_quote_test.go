@@ -70,7 +70,7 @@ func TestDownloadOfAllSymbolsOfAQuoteAsset(t *testing.T) {
 		t.Errorf("again: %+v", r)
 	}
 	r := download(t.TempDir(), s.url)
-	if r.Code != program.ExitOK || !strings.HasPrefix(r.Stdout, "1 symbols in USDT: 3 dumps") || !strings.Contains(r.Stdout, "Delisted symbols are missing") {
+	if r.Code != program.ExitOK || !strings.HasPrefix(r.Stdout, "1 symbol in USDT: 3 dumps") || !strings.Contains(r.Stdout, "Delisted symbols are missing") {
 		t.Errorf("without a listing: %+v", r)
 	}
 	programtest.CheckFailureContains(t, download(dir, listed, "--quote", "EUR"), program.ExitFailure, "no symbol has this quote asset")

@@ -94,7 +94,7 @@ func writeFilled(w io.Writer, config history.FillConfig, filled history.FillProg
 		fmt.Fprintf(w, "%s: %d of %d missing trades downloaded\n", config.Symbol, filled.Stored, filled.Missing)
 		return
 	}
-	fmt.Fprintf(w, "%s: %d trades missing in %d gaps\n", config.Symbol, filled.Missing, filled.Gaps)
+	fmt.Fprintf(w, "%s: %s missing in %s\n", config.Symbol, human.Count(filled.Missing, "trade"), human.Count(filled.Gaps, "gap"))
 	command.Row(w, "FIRST", "LAST", "TRADES")
 	for _, g := range filled.Found {
 		command.Row(w, g.First, g.Last, g.Size())

@@ -13,6 +13,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
+	"hedgehog/exchange/human"
 	"hedgehog/node/imports"
 )
 
@@ -84,7 +85,7 @@ func importDumps(c *cli.Context, importer *history.Importer) error {
 
 // importLine returns the progress of an import.
 func importLine(i history.ImportProgress, began time.Time) string {
-	line := fmt.Sprintf("%d of %d files, %d rows, %s", i.Done, i.Files, i.Rows, command.FormatProgress(began, i.Share))
+	line := fmt.Sprintf("%d of %s, %s, %s", i.Done, human.Count(i.Files, "file"), human.Count(i.Rows, "row"), command.FormatProgress(began, i.Share))
 	if i.File != "" {
 		line += ": " + filepath.Base(i.File)
 	}

@@ -16,6 +16,7 @@ import (
 	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage"
 	"hedgehog/storage/sqlite"
@@ -101,7 +102,7 @@ func importAtNode(c *cli.Context, files []string) error {
 		return err
 	}
 	var done atomic.Int64
-	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d of %d files", done.Load(), len(files)) })
+	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d of %s", done.Load(), human.Count(len(files), "file")) })
 	defer stop()
 	var results []imported.FileResult
 	var errs []error

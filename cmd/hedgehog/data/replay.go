@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -77,5 +78,5 @@ func replayInterrupted(last api.ReplayProgress, zone *time.Location) error {
 
 // progressText returns the progress of a replay.
 func progressText(progress api.ReplayProgress, zone *time.Location) string {
-	return fmt.Sprintf("%d trades replayed, up to %s", progress.Published, command.FormatTime(progress.AtUS, zone))
+	return fmt.Sprintf("%s replayed, up to %s", human.Count(progress.Published, "trade"), command.FormatTime(progress.AtUS, zone))
 }

@@ -1,6 +1,7 @@
 package program_test
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -35,6 +36,20 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 			t.Errorf("%s --help has no example", name)
 		}
 	})
+}
+
+// The manual is not installed with the program.
+func TestHelpDoesNotReferToFilesOfTheManual(t *testing.T) {
+	var check func([]*cli.Command)
+	check = func(commands []*cli.Command) {
+		for _, c := range commands {
+			if help := fmt.Sprint(c.Usage, c.Description, c.Flags); strings.Contains(help, "docs/") {
+				t.Errorf("the help of %s refers to docs/", c.Name)
+			}
+			check(c.Subcommands)
+		}
+	}
+	check(program.NewApp(io.Discard, io.Discard).Commands)
 }
 
 func TestEveryExampleIsAValidCommandLine(t *testing.T) {

@@ -54,7 +54,7 @@ func TestOutput(t *testing.T) {
 	node.Answers["/api/v1/profit?symbol="] = []api.Profit{
 		{Symbol: "ADAETH", Book: "naive", BaseAsset: "ADA", QuoteAsset: "ETH", OpenPositions: 1, Held: decimal.RequireFromString("10"), Invested: decimal.RequireFromString("0.01")},
 		{Symbol: "BTCUSDT", Book: "grid", BaseAsset: "BTC", QuoteAsset: "USDT", Cycles: 2, Profit: decimal.RequireFromString("4.5"), Realized: decimal.RequireFromString("4.5"), ProfitDay: decimal.RequireFromString("0.5"), ProfitWeek: decimal.RequireFromString("4.5"), Unrealized: new(decimal.Decimal)},
-		{Symbol: "XRPETH", Book: "naive", BaseAsset: "XRP", QuoteAsset: "ETH", Cycles: 12, Profit: decimal.RequireFromString("0.0123"), Realized: decimal.RequireFromString("0.0123"), ProfitDay: decimal.RequireFromString("0"), ProfitWeek: decimal.RequireFromString("0.00116355"),
+		{Symbol: "XRPETH", Book: "naive", BaseAsset: "XRP", QuoteAsset: "ETH", Cycles: 12, Counted: 12, Won: 7, Profit: decimal.RequireFromString("0.0123"), Realized: decimal.RequireFromString("0.0123"), ProfitDay: decimal.RequireFromString("0"), ProfitWeek: decimal.RequireFromString("0.00116355"),
 			OpenPositions: 2, Held: decimal.RequireFromString("1415"), Invested: decimal.RequireFromString("1.99898465"), LastPrice: &price, Unrealized: &unrealized},
 		{Symbol: "XRPUSDT", Book: "trend", BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 1, Profit: decimal.RequireFromString("-0.25"), Realized: decimal.RequireFromString("-0.25"), Unrealized: new(decimal.Decimal)},
 	}
@@ -84,6 +84,10 @@ func TestOutput(t *testing.T) {
 	quiet.Access, busy.Access = api.AccessOpen, api.AccessTokens
 	waiting.Exchange = api.ExchangeStatus{Name: "binance", URL: "https://api.binance.com", Error: "exchange unavailable: no such host"}
 
+	held := &api.Position{Position: strategy.Position{Symbol: "XRPETH", Book: "grid", Held: decimal.New(1415, 0)}}
+	buying := &api.Position{Position: strategy.Position{Symbol: "XRPETH", Book: "grid"}}
+	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{held, held, buying}
+	alone := api.Overview{Issues: []api.Issue{{Severity: api.Critical, Kind: "no leader", Text: "No majority of the voters can be reached, so no node trades."}}}
 	calm := node.Answers["/api/v1/overview"].(api.Overview)
 	troubled := api.Overview{
 		Account:    api.Account{Exchange: "binance", ID: "35356478", Money: strategy.RealMoney, RealMoneyAllowed: true},
@@ -103,6 +107,7 @@ func TestOutput(t *testing.T) {
 	}{
 		{golden: "status_quiet", args: "status", status: quiet, overview: calm},
 		{golden: "status_busy", args: "status", status: busy, overview: troubled},
+		{golden: "status_no_quorum", args: "status", status: busy, overview: alone},
 		{golden: "status_waiting", args: "status", status: waiting},
 		{golden: "orders", args: "orders xrpeth"},
 		{golden: "orders_none", args: "orders --open --limit 5"},

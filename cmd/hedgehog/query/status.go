@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/release"
 	"hedgehog/strategy"
@@ -60,6 +61,12 @@ func StatusCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			var open []*api.Position
+			if !c.Bool("json") && slices.ContainsFunc(status.Symbols, func(s api.SymbolStatus) bool { return s.OpenPositions > 0 }) {
+				if open, err = node.Positions(c.Context, "", false); err != nil {
+					return err
+				}
+			}
 			document := struct {
 				api.Status
 				Account    api.Account                      `json:"account"`
@@ -73,7 +80,9 @@ func StatusCommand() *cli.Command {
 				for _, b := range baskets {
 					command.Row(w, "basket", command.FormatBasket(b))
 				}
-				writeStatus(w, status, command.Zone(c))
+				writeNode(w, status)
+				writeSymbols(w, status.Symbols, open, !slices.ContainsFunc(overview.Issues, api.Issue.NoQuorum))
+				writeErrors(w, status.Symbols, command.Zone(c))
 			})
 		},
 	}
@@ -125,7 +134,7 @@ func writeOverview(w io.Writer, o api.Overview) {
 	}
 	for _, a := range o.Assets {
 		if a.BuyingUnprotected.Sign() > 0 {
-			command.Row(w, api.Warning, fmt.Sprintf("without any node, %s %s could be bought without a stop-loss", strings.TrimSuffix(command.Round(a.BuyingUnprotected), ".00"), a.Asset))
+			command.Row(w, api.Warning, fmt.Sprintf("without any node, %s %s could be bought without a stop-loss", strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00"), a.Asset))
 		}
 	}
 	if text := command.FormatProtectionCount(o.Protection); text != "" {
@@ -133,7 +142,7 @@ func writeOverview(w io.Writer, o api.Overview) {
 	}
 }
 
-func writeStatus(w io.Writer, s api.Status, zone *time.Location) {
+func writeNode(w io.Writer, s api.Status) {
 	command.Row(w, "node", fmt.Sprintf("%s, version %s, up %s", s.Node, release.Name(s.Version), time.Duration(s.UptimeSeconds)*time.Second))
 	command.Row(w, "data", s.DataDir)
 	if s.Access == api.AccessOpen {
@@ -144,32 +153,48 @@ func writeStatus(w io.Writer, s api.Status, zone *time.Location) {
 		at += " at " + s.Exchange.URL
 	}
 	if s.Exchange.Ready {
-		command.Row(w, "exchange", fmt.Sprintf("%s, %d symbols", at, s.Exchange.Symbols))
+		command.Row(w, "exchange", fmt.Sprintf("%s, %s", at, human.Count(s.Exchange.Symbols, "symbol")))
 	} else {
 		command.Row(w, "exchange", fmt.Sprintf("%s, not ready: %s", at, notReady(s.Exchange)))
 	}
-	if len(s.Symbols) == 0 {
+}
+
+// writeSymbols writes a table of the symbols. open are their positions.
+func writeSymbols(w io.Writer, symbols []api.SymbolStatus, open []*api.Position, quorum bool) {
+	if len(symbols) == 0 {
 		command.Row(w, "symbols", "none active; to trade one: hedgehog trade start SYMBOL")
 		return
 	}
 	fmt.Fprintln(w)
-	command.Row(w, "SYMBOL", "RUNNING", "LAST PRICE", "TRADES", "BACKFILLED", "MISSING", "POSITIONS", "TRADING", "TICK", "STEP")
-	for _, symbol := range s.Symbols {
+	command.Row(w, "SYMBOL", "RUNNING", "LAST PRICE", "TRADES", "BACKFILLED", "MISSING", "POSITIONS", "STRATEGIES", "TICK", "STEP")
+	for _, symbol := range symbols {
 		command.Row(w, symbol.Symbol, running(symbol.Parts), known(symbol.LastPrice), symbol.TradesPublished, symbol.TradesBackfilled,
-			symbol.TradesMissing, symbol.OpenPositions, trading(symbol.Books), symbol.TickSize, symbol.StepSize)
+			symbol.TradesMissing, symbol.OpenPositions, states(symbol.Settings, open, quorum), symbol.TickSize, symbol.StepSize)
 	}
-	writeErrors(w, s.Symbols, zone)
 }
 
-// trading lists the books that are not off, with their status.
-func trading(books []strategy.Settings) string {
+// states lists the strategies of a symbol that are not stopped, each with what it does.
+func states(s api.Settings, open []*api.Position, quorum bool) string {
 	var texts []string
-	for _, b := range books {
-		if b.Status != strategy.Off {
-			texts = append(texts, fmt.Sprintf("%s %s", b.Book, b.Status))
+	for _, b := range s.Books {
+		state := command.FormatState(b.Status)
+		switch {
+		case b.Status == strategy.Off:
+			continue
+		case !quorum:
+			state = "without quorum"
+		case b.Status == strategy.On:
+			holding := 0
+			for _, p := range open {
+				if p.Symbol == s.Symbol && p.Book == b.Book && p.Held.Sign() > 0 {
+					holding++
+				}
+			}
+			state = command.FormatHolding(holding)
 		}
+		texts = append(texts, b.Book+" "+state)
 	}
-	return cmp.Or(strings.Join(texts, ", "), "off")
+	return cmp.Or(strings.Join(texts, ", "), "-")
 }
 
 // running lists the running parts.

@@ -26,7 +26,7 @@ func TestWatchFormatsEveryKindOfEvent(t *testing.T) {
 		"ORDERS:XRPETH":       "2019-10-11 12:00:00.000 UTC  order 3  buy 12 at 0.0014  partially filled, 5 filled\n",
 		"OHLC:XRPETH":         "2019-10-11 12:00:00.000 UTC  5 min  open 1  high 4  low 0.5  close 2  volume 9  trades 3\n",
 		"POSITIONS:XRPETH":    "naive 10  buying  holds 0  orders buy 12 at 0.0014\n",
-		"SETTINGS:XRPETH":     "naive on, budget 10, profit_target 20 %, stop_loss 5 %\n",
+		"SETTINGS:XRPETH":     "naive trading, budget 10, profit_target 20 %, stop_loss 5 %\n",
 		"RULES:XRPETH":        "trading halted by the exchange  tick 0.00000001  step 1  minimum value 0.005 ETH\n",
 	} {
 		t.Run(topic, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/check"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/output"
 )
@@ -37,7 +38,7 @@ func checkCommand() *cli.Command {
 				warnings = append(warnings, warning.Message)
 			}
 			return command.Print(c, checkResult{result, warnings}, func(w io.Writer) {
-				fmt.Fprintf(w, "%s has no errors. On %d candles of made-up prices it placed %d orders", path, check.Candles, result.Orders)
+				fmt.Fprintf(w, "%s has no errors. On %s of made-up prices it placed %s", path, human.Count(check.Candles, "candle"), human.Count(result.Orders, "order"))
 				if result.Refused > 0 {
 					fmt.Fprintf(w, ", and %d were refused: %s", result.Refused, result.LastRefusal)
 				}

@@ -21,8 +21,8 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "strategy",
 		Usage: "list the strategies, and write your own",
-		Description: "A strategy of your own is a file in Starlark, which is like Python. See docs/strategies/scripts.md.\n" +
-			"To write one, test it and trade with it:\n\n" +
+		Description: "A strategy of your own is a file in Starlark, which is like Python. The workbench on the page has a\n" +
+			"reference of all that it can use. To write one, test it and trade with it:\n\n" +
 			"  hedgehog strategy new cross\n" +
 			"  hedgehog strategy check cross.star\n" +
 			"  hedgehog backtest XRPUSDT --strategy cross.star\n" +
@@ -35,14 +35,21 @@ func Command() *cli.Command {
 func newCommand() *cli.Command {
 	return &cli.Command{
 		Name: "new", Usage: "write an example to a new file", ArgsUsage: "NAME",
-		Description: "It writes NAME.star in the current directory: a complete strategy to begin with. Example:\n\n" +
-			"  hedgehog strategy new cross",
+		Description: "It writes NAME.star in the current directory: a complete strategy to begin with. That is the example of\n" +
+			"this name, or else the first of them: " + exampleNames() + ". Examples:\n\n" +
+			"  hedgehog strategy new breakout\n" +
+			"  hedgehog strategy new mine",
 		Action: func(c *cli.Context) error {
 			name, err := argument(c, "name")
 			if err != nil {
 				return err
 			}
 			s := strategy.Script{Name: strings.TrimSuffix(name, ".star"), Source: examples.First}
+			for _, example := range examples.All() {
+				if example.Name == s.Name {
+					s.Source = example.Source
+				}
+			}
 			if err := s.Validate(); err != nil {
 				return command.UsageErrorf(c, "%v", err)
 			}
@@ -54,7 +61,7 @@ func newCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			_, err = file.WriteString(examples.First)
+			_, err = file.WriteString(s.Source)
 			if err = errors.Join(err, file.Close()); err != nil {
 				return err
 			}
@@ -62,6 +69,15 @@ func newCommand() *cli.Command {
 			return nil
 		},
 	}
+}
+
+// exampleNames lists the names of the examples.
+func exampleNames() string {
+	var names []string
+	for _, example := range examples.All() {
+		names = append(names, example.Name)
+	}
+	return strings.Join(names, ", ")
 }
 
 // argument returns the only argument of a command. what describes it.
@@ -177,7 +193,7 @@ func writeParams(w io.Writer, params []strategy.Param) {
 	}
 	command.Row(w, "  PARAMETER", "DEFAULT", "RANGE", "MEANING")
 	for _, p := range params {
-		command.Row(w, "  "+p.Name, p.Unit.Format(p.Default), p.Unit.Format(p.Low)+" to "+p.Unit.Format(p.High), p.Help)
+		command.Row(w, "  "+p.Name, p.Unit.Format(p.StartValue()), p.Unit.Format(p.Low)+" to "+p.Unit.Format(p.High), p.Help)
 	}
 }
 

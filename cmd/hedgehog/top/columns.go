@@ -8,6 +8,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/shopspring/decimal"
 
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/release"
 	"hedgehog/strategy"
@@ -39,7 +40,7 @@ var nodeColumns = []column{
 
 var symbolColumns = []column{
 	{title: "SYMBOL", width: 12, symbol: func(r Row) string { return clean(r.Symbol) }},
-	{title: "OWNER", width: 10, symbol: ownerOf},
+	{title: "NODE", width: 10, symbol: ownerOf},
 	{title: "PRICE", width: 11, right: true, symbol: func(r Row) string { return amountOrNone(r.Price, 11) }},
 	{title: "TRADES/S", width: 8, right: true, from: 70, symbol: func(r Row) string {
 		if r.TradesPerSecond == nil {
@@ -48,8 +49,8 @@ var symbolColumns = []column{
 		return fmt.Sprintf("%.1f", *r.TradesPerSecond)
 	}},
 	{title: "POS", width: 3, right: true, from: 60, symbol: func(r Row) string { return fmt.Sprint(r.OpenPositions) }},
-	{title: "PROFIT", width: 12, right: true, from: 70, symbol: func(r Row) string { return amountOrNone(r.Profit, 12) }},
-	{title: "24 H", width: 12, right: true, from: 96, symbol: func(r Row) string { return amountOrNone(r.ProfitDay, 12) }},
+	{title: "PROFIT", width: 10, right: true, from: 70, symbol: func(r Row) string { return moneyOrNone(r.wholeProfit()) }},
+	{title: "24 H", width: 12, right: true, from: 96, symbol: func(r Row) string { return moneyOrNone(r.ProfitDay) }},
 	{title: "STOP-LOSS", width: 11, from: 110, symbol: func(r Row) string {
 		switch {
 		case r.Protection == nil || r.Protection.State == strategy.NoStopLoss:
@@ -63,9 +64,9 @@ var symbolColumns = []column{
 	{title: "PIN", width: 8, from: 122, symbol: func(r Row) string { return orNone(r.Pin) }},
 	{title: "STATE", symbol: func(r Row) string {
 		if r.Problem != "" {
-			return "! " + r.State
+			return "! " + r.stateText()
 		}
-		return r.State
+		return r.stateText()
 	}},
 }
 
@@ -103,6 +104,13 @@ func amountOrNone(d *decimal.Decimal, width int) string {
 	return amount(*d, width)
 }
 
+func moneyOrNone(d *decimal.Decimal) string {
+	if d == nil {
+		return "-"
+	}
+	return human.Money(*d)
+}
+
 func orNone(text string) string {
 	if text == "" {
 		return "-"
@@ -110,9 +118,9 @@ func orNone(text string) string {
 	return clean(text)
 }
 
-// leaderOf describes the leader.
+// leaderOf describes the leader. Without a quorum there is none, although Raft remembers the last one for a moment.
 func leaderOf(c *api.ClusterStatus) string {
-	if c.Leader == "" {
+	if c.Leader == "" || !c.Quorum {
 		return fmt.Sprintf("none (term %d)", c.Term)
 	}
 	return fmt.Sprintf("%s (term %d)", clean(c.Leader), c.Term)

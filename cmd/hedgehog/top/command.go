@@ -13,7 +13,7 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "top",
 		Usage: "show and control the cluster live on the terminal",
-		Description: "It shows nodes, symbols with owner, price and profit, and events. Keys start and stop\n" +
+		Description: "It shows nodes, symbols with their node, price and profit, and events. Keys start, stop and halt\n" +
 			"trading, assign symbols and drain nodes, after a confirmation; ? lists them. If the node\n" +
 			"stops answering, another node is used. NO_COLOR=1 disables colors.\n\n" +
 			"With --once or --json it prints the current state and exits. Examples:\n\n" +

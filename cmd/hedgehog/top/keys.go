@@ -20,6 +20,7 @@ var keyHelp = [][2]string{
 	{"tab", "switch between nodes and symbols"},
 	{"s", "start trading the symbol"},
 	{"x", "stop trading the symbol, at once or when all positions are sold"},
+	{"h", "halt the whole cluster: buy nothing more; or resume"},
 	{"a", "assign the symbol to another node, or symbols to the node"},
 	{"d", "drain the node, or allow it to own symbols again"},
 	{"e", "show all events"},
@@ -102,6 +103,8 @@ func (m *model) overviewKey(name string) tea.Cmd {
 		return m.start()
 	case "x":
 		m.askStop()
+	case "h":
+		m.askHalt()
 	case "d":
 		m.askDrain()
 	case "a":
@@ -209,7 +212,7 @@ func (m *model) askStop() {
 		return
 	}
 	m.ask(question{text: "Stop trading " + row.Symbol + "?", options: []option{
-		{key: "s", text: "when the last position is sold", do: changeSettings(row.Symbol, command.StatusChange("", strategy.Shutdown), "stops trading when the last position is sold")},
+		{key: "s", text: "finish: sell as planned", do: changeSettings(row.Symbol, command.StatusChange("", strategy.Shutdown), "stops trading when the last position is sold")},
 		{key: "x", text: "now, sell orders can still fill", do: changeSettings(row.Symbol, command.StatusChange("", strategy.Stopping), "stops trading")},
 	}})
 }
@@ -219,6 +222,26 @@ func changeSettings(symbol string, change api.Change, done string) action {
 	return func(ctx context.Context, node *api.Client) (string, error) {
 		_, err := node.Change(ctx, symbol, change)
 		return symbol + " " + done, err
+	}
+}
+
+// askHalt asks whether to halt the cluster, or to resume if it is halted.
+func (m *model) askHalt() {
+	if m.overview == nil || m.overview.Account.Halt.Level == strategy.NotHalted {
+		m.ask(question{text: "Halt? Nothing more is bought, and buy orders are cancelled. Exits go on.",
+			options: []option{{key: "y", text: "yes", do: changeHalt(strategy.HaltBuying, "trading is halted; press h to resume")}}})
+		return
+	}
+	// Another key than for the halt, so that repeating those keys in a hurry does not undo it.
+	m.ask(question{text: "Trading is halted. Resume, and reset the limits of losses?",
+		options: []option{{key: "r", text: "resume", do: changeHalt(strategy.NotHalted, "trading is allowed")}}})
+}
+
+// changeHalt returns the action that sets the level of the emergency stop.
+func changeHalt(level strategy.HaltLevel, done string) action {
+	return func(ctx context.Context, node *api.Client) (string, error) {
+		_, err := node.Halt(ctx, api.Halt{Level: level})
+		return done, err
 	}
 }
 
@@ -252,7 +275,7 @@ func (m *model) askAssign() {
 		}})
 		return
 	}
-	c := &choice{text: "Owner of " + row.Symbol}
+	c := &choice{text: "Node of " + row.Symbol}
 	for _, n := range m.nodes() {
 		if n.State == api.StateAlive && !n.Draining && n.Name != row.Node {
 			c.options = append(c.options, option{text: clean(n.Name), do: assignSymbols(api.AssignRequest{Symbols: []string{row.Symbol}, Node: n.Name})})

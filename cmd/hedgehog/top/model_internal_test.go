@@ -18,6 +18,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/top/toptest"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 // start is the time at which the tests begin.
@@ -160,6 +161,7 @@ func TestScreens(t *testing.T) {
 			s.send(settingsMsg{Symbol: "BNBUSDT"})
 		}},
 		{"ask_stop", 80, 24, func(s *screen) { s.sendAll(); s.press("down", "x") }},
+		{"ask_halt", 80, 24, func(s *screen) { s.sendAll(); s.press("h") }},
 		{"ask_drain", 80, 24, func(s *screen) { s.sendAll(); s.press("tab", "d") }},
 		{"ask_owner", 80, 24, func(s *screen) { s.sendAll(); s.press("a", "right") }},
 		{"ask_symbols", 80, 24, func(s *screen) { s.sendAll(); s.press("tab", "a", "sol") }},
@@ -183,6 +185,8 @@ func TestKeysChangeTheClusterAfterConfirmation(t *testing.T) {
 		{"a right right enter", `POST cluster/assign {"symbols":["BNBUSDT"]}`, "XRPUSDT assigned; 2 symbols move"},
 		{"a left enter", `POST cluster/assign {"symbols":["BNBUSDT"],"unassign":true}`, "XRPUSDT unassigned; 2 symbols move"},
 		{"tab a solx backspace * enter", `POST cluster/assign {"symbols":["SOL*"],"node":"n1"}`, "XRPUSDT assigned; 2 symbols move"},
+		{"h y", `POST halt {"level":"halt"}`, "trading is halted; press h to resume"},
+		{"h n", "", ""},
 		{"s n", "", ""},
 		{"s enter", "", ""},
 		{"down x esc", "", ""},
@@ -224,6 +228,50 @@ func TestDrainAndUndrain(t *testing.T) {
 	s.press("tab", "d", "y")
 	if got := node.Requests(); !slices.Equal(got, []string{`POST cluster/undrain {"node":"n1"}`}) {
 		t.Errorf("asked the node for %q", got)
+	}
+}
+
+func TestResumeNeedsAnotherKeyThanHalt(t *testing.T) {
+	node := toptest.New(t)
+	s := newScreen(t, node.URL, 80, 24)
+	s.sendAll()
+	s.overview.Account.Halt.Level = strategy.HaltBuying
+	s.press("h", "y", "h", "r")
+	if got := node.Requests(); !slices.Equal(got, []string{`POST halt {"level":""}`}) {
+		t.Errorf("asked the node for %q", got)
+	}
+}
+
+func TestProfitsOfRowsAddUpToTheTotal(t *testing.T) {
+	s := newScreen(t, nowhere, 80, 24)
+	if s.sendAll(); strings.Count(s.text(), " -37.72 ") != 2 {
+		t.Errorf("want -37.72 as the total and for XRPUSDT in\n%s", s.text())
+	}
+}
+
+func TestScreenAgreesAboutTheQuorum(t *testing.T) {
+	s := newScreen(t, nowhere, 120, 24)
+	s.sendAll()
+	s.overview.Issues = []api.Issue{{Severity: api.Critical, Kind: "no leader", Text: "No majority"}}
+	if strings.Contains(s.text(), "No majority") {
+		t.Errorf("an old issue is shown beside the quorum:\n%s", s.text())
+	}
+	c := toptest.Cluster()
+	c.Quorum = false // with the former leader
+	s.send(frame(api.LiveCluster, c, 0))
+	if text := s.text(); !strings.Contains(text, "leader none") || strings.Count(text, "no quorum") != 2 {
+		t.Errorf("want no leader, and no quorum for both traded symbols in\n%s", text)
+	}
+}
+
+func TestHoldingsAndMissingStopLossesAreShown(t *testing.T) {
+	s := newScreen(t, nowhere, 80, 24)
+	s.sendAll()
+	held := &api.Position{Position: strategy.Position{Symbol: "BTCUSDT", Held: decimal.New(1, 0)}}
+	s.send(positionsMsg{held, held, {Position: strategy.Position{Symbol: "BTCUSDT"}}})
+	s.overview.Protection = map[strategy.ProtectionState]int{strategy.NoStopLoss: 2}
+	if text := s.text(); !strings.Contains(text, "holding 2") || !strings.Contains(text, "2 positions without a stop-loss") {
+		t.Errorf("want two positions that hold something and have no stop-loss in\n%s", text)
 	}
 }
 
@@ -457,7 +505,7 @@ func TestProfitNamesFeesInOtherAssets(t *testing.T) {
 	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
 		{Asset: "USDT", Realized: decimal.New(8, 0), Day: decimal.New(-22, 0), Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
 	}}}
-	if got, want := s.earned(), "8 USDT less fees of 0.05 BNB (today -22)"; got != want {
+	if got, want := s.earned(), "8.00 USDT less fees of 0.05 BNB (today -22.00)"; got != want {
 		t.Errorf("profit %q, want %q", got, want)
 	}
 }

@@ -111,7 +111,7 @@ const printedEvents = 10
 func (s Snapshot) Write(w io.Writer, zone *time.Location) {
 	if s.Overview != nil {
 		fmt.Fprintf(w, "%s\t%s\n", "money", s.Overview.Account.Money.Label())
-		for _, issue := range s.Overview.Issues {
+		for _, issue := range problemsOf(s.Overview) {
 			fmt.Fprintf(w, "%s\t%s\n", issue.Severity, clean(command.FormatIssue(issue)))
 		}
 	}

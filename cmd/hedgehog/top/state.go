@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -47,6 +48,7 @@ type state struct {
 	profits  map[string]api.Profit
 	// protection is by symbol that of the position that is protected worst.
 	protection map[string]*strategy.Protection
+	holding    map[string]int     // number of positions that hold something, by symbol; nil if unknown
 	counts     map[string][]count // of trades, by symbol, oldest first
 	nodeTime   exchange.Micros
 
@@ -89,8 +91,11 @@ func (s *state) apply(what any) {
 	case overviewMsg:
 		s.overview = (*api.Overview)(&what)
 	case positionsMsg:
-		s.protection = make(map[string]*strategy.Protection)
+		s.protection, s.holding = make(map[string]*strategy.Protection), make(map[string]int)
 		for _, p := range what {
+			if p.Held.Sign() > 0 {
+				s.holding[p.Symbol]++
+			}
 			if known := s.protection[p.Symbol]; p.Protection != nil && (known == nil || risk(p.Protection) > risk(known)) {
 				s.protection[p.Symbol] = p.Protection
 			}
@@ -102,11 +107,24 @@ func (s *state) apply(what any) {
 		}
 		s.profits = make(map[string]api.Profit)
 		for _, p := range what { // one for each book
-			sum := s.profits[p.Symbol]
-			p.Realized, p.ProfitDay = p.Realized.Add(sum.Realized), p.ProfitDay.Add(sum.ProfitDay)
+			if p.Unrealized == nil && p.Held.IsZero() {
+				p.Unrealized = new(decimal.Decimal) // it needs no price
+			}
+			if sum, ok := s.profits[p.Symbol]; ok {
+				p.Realized, p.ProfitDay = p.Realized.Add(sum.Realized), p.ProfitDay.Add(sum.ProfitDay)
+				p.Unrealized = add(p.Unrealized, sum.Unrealized)
+			}
 			s.profits[p.Symbol] = p
 		}
 	}
+}
+
+// add returns the sum of two amounts, or nil if one is unknown.
+func add(a, b *decimal.Decimal) *decimal.Decimal {
+	if a == nil || b == nil {
+		return nil
+	}
+	return new(a.Add(*b))
 }
 
 // risk is higher for positions that are protected worse.
@@ -211,15 +229,36 @@ type Row struct {
 	Protection *strategy.Protection `json:"protection,omitempty"`
 	// Profit is that of all that was sold, and ProfitDay that of the positions that ended in the last 24 hours. They
 	// are in the quote asset, and nil if unknown or if there never was a position.
-	Profit     *decimal.Decimal `json:"profit"`
-	ProfitDay  *decimal.Decimal `json:"profit_day"`
+	Profit    *decimal.Decimal `json:"profit"`
+	ProfitDay *decimal.Decimal `json:"profit_day"`
+	// Unrealized is the profit of what is held, nil if unknown.
+	Unrealized *decimal.Decimal `json:"unrealized,omitempty"`
 	QuoteAsset string           `json:"quote_asset,omitempty"`
 	// State is trading, shutdown, stopping, collecting, streaming or off.
 	State string `json:"state"`
 	// Problem describes what is wrong, if anything.
 	Problem string `json:"trouble,omitempty"`
 
-	status *api.SymbolStatus // nil if nothing is switched on
+	status   *api.SymbolStatus // nil if nothing is switched on
+	holding  *int              // number of positions that hold something, nil if unknown
+	noQuorum bool
+}
+
+// wholeProfit returns the realized and the unrealized profit together, as in the total above the rows.
+func (r Row) wholeProfit() *decimal.Decimal { return add(r.Profit, r.Unrealized) }
+
+// stateText returns the state in the words of the page.
+func (r Row) stateText() string {
+	switch {
+	case r.noQuorum && r.status != nil && r.status.Traded():
+		return "no quorum"
+	case r.State == "trading" && r.holding != nil:
+		return command.FormatHolding(*r.holding)
+	case r.State == "shutdown", r.State == "off":
+		return command.FormatState(strategy.Status(r.State))
+	default:
+		return r.State
+	}
 }
 
 // rows returns the symbols that are assigned or have something switched on, sorted by name.
@@ -239,7 +278,7 @@ func (s *state) rows() []Row {
 	sorted := make([]Row, 0, len(rows))
 	for _, symbol := range slices.Sorted(maps.Keys(rows)) {
 		row := rows[symbol]
-		row.Protection = s.protection[symbol]
+		row.Protection, row.noQuorum = s.protection[symbol], s.cluster != nil && !s.cluster.Quorum
 		row.Problem = row.findProblem(s.nodeTime, s.zone)
 		s.addFigures(&row)
 		sorted = append(sorted, row)
@@ -247,13 +286,17 @@ func (s *state) rows() []Row {
 	return sorted
 }
 
-// addFigures sets price, trades per second and profits if they are known.
+// addFigures sets price, trades per second, profits and holdings if they are known.
 func (s *state) addFigures(row *Row) {
 	if rate, ok := s.rate(row.Symbol); ok {
 		row.TradesPerSecond = &rate
 	}
 	if profit, ok := s.profits[row.Symbol]; ok {
 		row.Profit, row.ProfitDay, row.QuoteAsset, row.Price = &profit.Realized, &profit.ProfitDay, profit.QuoteAsset, profit.LastPrice
+		row.Unrealized = profit.Unrealized
+	}
+	if s.holding != nil {
+		row.holding = new(s.holding[row.Symbol])
 	}
 	if price, ok := s.prices[row.Symbol]; ok {
 		row.Price = &price
@@ -289,7 +332,7 @@ func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
 	case !r.Assigned && r.State != "off":
 		return "not assigned to a node; press a to assign it"
 	case r.Node == "" && r.Assigned:
-		return "no owner yet"
+		return "no node yet"
 	case r.status == nil:
 		return ""
 	case r.status.Halted != "":
@@ -307,13 +350,23 @@ func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
 	return ""
 }
 
-// earned returns the profit by quote asset, unrealized profit included: "8.3 USDT less fees of 0.01 BNB (today 1.5)".
+// earned returns the profit by quote asset, unrealized profit included: "8.30 USDT less fees of 0.01 BNB (today 1.50)".
 func (s *state) earned() string {
 	var texts []string
 	for _, a := range s.overview.Assets {
-		texts = append(texts, fmt.Sprintf("%s %s%s (today %s)", amount(a.Realized.Add(a.Unrealized), 8), clean(a.Asset), clean(api.LessFees(a.Fees)), amount(a.Day, 8)))
+		texts = append(texts, fmt.Sprintf("%s %s%s (today %s)", human.Money(a.Realized.Add(a.Unrealized)), clean(a.Asset), clean(api.LessFees(a.Fees)), human.Money(a.Day)))
 	}
 	return strings.Join(texts, ", ")
+}
+
+// problemsOf returns the issues of an overview, and a notice of positions without a stop-loss. It leaves out a lost quorum:
+// the overview can be seconds older than the state of the cluster, which shows that.
+func problemsOf(o *api.Overview) []api.Issue {
+	issues := slices.DeleteFunc(slices.Clone(o.Issues), api.Issue.NoQuorum)
+	if n := o.Protection[strategy.NoStopLoss]; n > 0 {
+		issues = append(issues, api.Issue{Severity: api.Notice, Text: human.Count(n, "position") + " without a stop-loss"})
+	}
+	return issues
 }
 
 // amount formats an amount with as many decimals as fit the width.

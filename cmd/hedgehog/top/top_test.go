@@ -118,7 +118,7 @@ func TestTopOnATerminal(t *testing.T) {
 	node := toptest.New(t)
 	node.SendAll()
 	v := openTerminal(t, 80, 24, nil, "top", "--node", node.URL)
-	for _, text := range []string{"leader n1 (term 4)", "> BNBUSDT", "XRPUSDT       n2→n3               0.5", "12.345678", "moved here from n1", "q quit"} {
+	for _, text := range []string{"leader n1 (term 4)", "> BNBUSDT", "XRPUSDT       n2→n3               0.5", "-37.72  !", "moved here from n1", "q quit"} {
 		v.await(text, true)
 	}
 	node.Trade("BTCUSDT", "59123.45")

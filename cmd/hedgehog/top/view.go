@@ -134,10 +134,11 @@ func (m *model) issuesView() []string {
 		return nil
 	}
 	var lines []string
-	for i, issue := range m.overview.Issues {
+	issues := problemsOf(m.overview)
+	for i, issue := range issues {
 		style := map[api.Severity]lipgloss.Style{api.Critical: bad, api.Warning: cautious}[issue.Severity]
 		if i == shownIssues {
-			return append(lines, fmt.Sprintf("%d more: hedgehog status", len(m.overview.Issues)-i))
+			return append(lines, fmt.Sprintf("%d more: hedgehog status", len(issues)-i))
 		}
 		lines = append(lines, style.Render("! "+clean(command.FormatIssue(issue))))
 	}
@@ -151,7 +152,7 @@ func (m *model) overviewView() []string {
 	lines = append(lines, m.symbolsView(l.symbols)...)
 	lines = append(lines, heading.Render("EVENTS"))
 	lines = append(lines, m.lastEvents(l.events, 0)...)
-	return m.withFooter(lines, m.detail(), "s start  x stop  a assign  d drain  e events  / filter  tab  ? help  q quit")
+	return m.withFooter(lines, m.detail(), "s start  x stop  h halt  a assign  d drain  e events  / filter  ? help  q quit")
 }
 
 // withFooter adds the two lines at the bottom.
@@ -301,9 +302,11 @@ func (m *model) helpView() []string {
 	for _, k := range keyHelp {
 		lines = append(lines, "  "+fit(k[0], 10, false)+"  "+k[1])
 	}
-	lines = append(lines, "", "POS is the number of open positions, PROFIT the profit after fees in the quote",
-		"asset, TRADES/S the average of five seconds, STOP-LOSS who acts on it for the",
-		"position that is protected worst. ! marks a problem: select the symbol to read",
-		"it. If the node stops answering, another node is used.")
+	lines = append(lines, "", "POS is the number of open positions, PROFIT the realized and unrealized profit",
+		"after fees in the quote asset, 24 H that of closed positions, TRADES/S the",
+		"average of five seconds, STOP-LOSS who acts on it for the position that is",
+		"protected worst. The total also has symbols that are not listed any more.",
+		"! marks a problem: select the symbol to read it. If the node stops answering,",
+		"another node is used.")
 	return m.withFooter(lines, "", "? back  q quit")
 }

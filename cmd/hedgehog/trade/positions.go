@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -20,7 +21,7 @@ func positionsCommand() *cli.Command {
 		Description: "The open positions of a symbol, or of all. STOP-LOSS says who sells a position when the price falls: an\n" +
 			"order at the exchange, or a node that watches the price. To sell one: hedgehog position close. Example:\n\n" +
 			"  hedgehog trade positions XRPUSDT --all",
-		Flags: command.ClientFlags(&cli.BoolFlag{Name: "all", Usage: "those that have ended too", DisableDefaultText: true}),
+		Flags: command.ClientFlags(&cli.BoolFlag{Name: "all", Usage: "closed positions too", DisableDefaultText: true}),
 		Action: func(c *cli.Context) error {
 			symbol, err := command.OptionalSymbol(c)
 			if err != nil {
@@ -48,11 +49,11 @@ func positionsCommand() *cli.Command {
 // writePositions writes a table of positions.
 func writePositions(w io.Writer, positions []*api.Position, zone *time.Location) {
 	now := exchange.MicrosOf(time.Now())
-	command.Row(w, "POSITION", "STATE", "HELD", "AVERAGE PRICE", "ORDERS", "STOP-LOSS", "PROFIT", "STARTED", "ENDED")
+	command.Row(w, "POSITION", "STATE", "HELD", "AVERAGE PRICE", "ORDERS", "STOP-LOSS", "PROFIT", "OPENED", "CLOSED")
 	for _, p := range positions {
 		profit := "-"
 		if p.End != 0 {
-			profit = command.Round(p.Profit())
+			profit = human.Money(p.Profit())
 		}
 		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, p.AveragePrice().Round(exchange.UnitPlaces),
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))

@@ -95,7 +95,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		if i > 0 {
 			fmt.Fprintln(w)
 		}
-		fmt.Fprintf(w, "%s %s: %s\n", s.Symbol, b.Book, b.Status)
+		fmt.Fprintf(w, "%s %s: %s\n", s.Symbol, b.Book, command.FormatState(b.Status))
 		if b.Basket {
 			command.Row(w, "basket", b.Book, "to change these settings: hedgehog basket start "+b.Book)
 		}

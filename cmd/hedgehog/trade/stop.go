@@ -105,7 +105,7 @@ func positionsOf(ctx context.Context, node *api.Client, symbols []api.Settings, 
 
 func shutdownCommand() *cli.Command {
 	return changeCommand(change{
-		name: "shutdown", usage: "buy nothing more, and stop when the last position is sold", needsBook: true,
+		name: "shutdown", usage: "finish: buy nothing more, and stop when the last position is sold", needsBook: true,
 		example: "hedgehog trade shutdown XRPUSDT",
 		flags:   []cli.Flag{bookFlag(allBooks)},
 		to: func(c *cli.Context) (api.Change, error) {
@@ -125,7 +125,7 @@ func shutdownCommand() *cli.Command {
 
 func removeCommand() *cli.Command {
 	return changeCommand(change{
-		name: "remove", usage: "remove a book that is off; its profit stays in the history", needsBook: true,
+		name: "remove", usage: "remove a stopped book; its profit stays in the history", needsBook: true,
 		example: "hedgehog trade remove XRPUSDT --book grid",
 		flags:   []cli.Flag{bookFlag("remove the book `NAME`")},
 		to: func(c *cli.Context) (api.Change, error) {

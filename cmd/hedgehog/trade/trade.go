@@ -29,7 +29,7 @@ func Command() *cli.Command {
 			stopCommand(),
 			shutdownCommand(),
 			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff,
-				start: "hedgehog trade start", header: []any{"BOOKS"},
+				start: "hedgehog trade start", header: []any{"STRATEGIES"},
 				cells: func(s api.Settings) []any { return []any{command.FormatBooks(s.Books)} }}),
 			settingsCommand(),
 			removeCommand(),

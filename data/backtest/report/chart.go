@@ -21,7 +21,7 @@ type chart struct {
 	Unit   string
 	Low    bool // draw the chart with less height
 	Series []series
-	Values []label // on the left axis, from the top
+	Values []label // on the value axis, from the top
 	Times  []label // on the lower axis, from the left
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -22,11 +23,11 @@ type Figure struct {
 
 // Figures returns the figures of a result. symbol is the symbol of the backtest. Times are shown in zone.
 func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []Figure {
-	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, percent(r.Commission)+" of each fill")...)
+	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, human.Percent(r.Commission)+" of each fill")...)
 	figures = append(figures,
 		Figure{"exposure", "", percent(r.Exposure), "of the budget was spent, on average over time"},
 		Figure{"time in market", "", percent(r.TimeInMarket), "of the time something was held"})
-	figures = append(figures, cycles(&r.Performance, symbol.QuoteAsset)...)
+	figures = append(figures, closed(&r.Performance, symbol.QuoteAsset)...)
 	figures = append(figures, assumptions(r.BothHit, r.Reduced)...)
 	if r.Refused > 0 {
 		figures = append(figures, Figure{"refused orders", strconv.Itoa(r.Refused), "", "the last one: " + r.LastRefusal})
@@ -36,7 +37,7 @@ func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []F
 	}
 	change := r.LastPrice.Sub(r.FirstPrice).DivRound(r.FirstPrice, 8)
 	figures = append(figures,
-		Figure{"price", in(symbol.QuoteAsset, r.LastPrice), percent(change), "at first " + r.FirstPrice.String()},
+		Figure{"price", r.LastPrice.String() + " " + symbol.QuoteAsset, percent(change), "at first " + r.FirstPrice.String()},
 		Figure{Name: "trades", Value: strconv.FormatInt(r.Trades, 10)})
 	if r.Missing > 0 {
 		figures = append(figures, Figure{"missing trades", strconv.FormatInt(r.Missing, 10), "", "skipped"})
@@ -53,8 +54,8 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 		gaps = append(gaps, coverage(r.Coverage, " in "+r.Symbol, zone)...)
 		bothHit, reduced = bothHit+r.BothHit, reduced+r.Reduced
 	}
-	return slices.Concat(slices.Compact(gaps), basket(p.Basket), []Figure{{"wallet", in(p.Asset, p.Wallet), "", "initial"}},
-		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), cycles(&p.Performance, p.Asset), assumptions(bothHit, reduced))
+	return slices.Concat(slices.Compact(gaps), basket(p.Basket), []Figure{{"wallet", p.Wallet.String() + " " + p.Asset, "", "initial"}},
+		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
 }
 
 // basket returns the figures of a basket, if there is one.
@@ -73,7 +74,7 @@ func basket(b *backtest.Basket) []Figure {
 	return []Figure{
 		{"symbols", strconv.Itoa(b.Candidates), "", fmt.Sprintf("had daily candles; %d of them were delisted", b.Delisted)},
 		{"members", strconv.Itoa(len(b.Members())), "", fmt.Sprintf("in all; %d times one joined after the first day", joined)},
-		{"places", strconv.Itoa(b.Hold), "", "share a budget of " + in(b.Quote, b.Budget)},
+		{"places", strconv.Itoa(b.Hold), "", "share a budget of " + b.Budget.String() + " " + b.Quote},
 	}
 }
 
@@ -103,47 +104,47 @@ func assumptions(bothHit, reduced int) []Figure {
 }
 
 // in formats an amount of an asset.
-func in(asset string, d decimal.Decimal) string { return amount(d) + " " + asset }
+func in(asset string, d decimal.Decimal) string { return human.Money(d) + " " + asset }
 
 // money returns the figures that are amounts of money, also in percent.
 func money(p *backtest.Performance, initial decimal.Decimal, quote, fees string) []Figure {
 	return []Figure{
 		{"profit", in(quote, p.Profit), percent(p.ProfitShare), "after fees; open positions at the last price"},
 		{"buy and hold", in(quote, p.BuyAndHold), percent(p.BuyAndHoldShare), "the budget spent at the first price"},
-		{"realized", in(quote, p.Realized), percent(p.Realized.DivRound(initial, 8)), "by finished cycles"},
+		{"realized", in(quote, p.Realized), percent(p.Realized.DivRound(initial, 8)), "by closed positions"},
 		{"fees", in(quote, p.Fees), percent(p.Fees.DivRound(initial, 8)), fees},
-		{"maximum drawdown", in(quote, p.MaxDrawdown), percent(p.MaxDrawdownShare), "from the highest equity"},
+		{"max drawdown", in(quote, p.MaxDrawdown), percent(p.MaxDrawdownShare), "from the highest equity"},
 	}
 }
 
-// cycles returns the figures of the finished cycles, the annual figures, and the number of orders.
-func cycles(p *backtest.Performance, quote string) []Figure {
-	figures := []Figure{{"cycles", strconv.Itoa(p.Cycles), "", fmt.Sprintf("%d won", p.Won)}, winRate(p), profitFactor(p)}
+// closed returns the figures of the closed positions, the annual figures, and the number of orders.
+func closed(p *backtest.Performance, quote string) []Figure {
+	figures := []Figure{won(p), profitFactor(p)}
 	if p.Expectancy != nil {
-		figures = append(figures, Figure{"expectancy", in(quote, *p.Expectancy), "", "average profit of a cycle"})
+		figures = append(figures, Figure{"expectancy", in(quote, *p.Expectancy), "", "average profit of a closed position"})
 	}
 	for _, e := range p.Exits {
 		if e.Reason == backtest.ByStrategy && len(p.Exits) == 1 {
-			continue // all cycles
+			continue // all positions
 		}
-		figures = append(figures, Figure{"closed by " + words(string(e.Reason)), strconv.Itoa(e.Cycles), "", "for a profit of " + in(quote, e.Profit)})
+		figures = append(figures, Figure{"closed by " + reason(string(e.Reason)), strconv.Itoa(e.Cycles), "", "for a profit of " + in(quote, e.Profit)})
 	}
 	figures = append(figures, annual(p.Annual)...)
-	return append(figures, Figure{"orders", strconv.Itoa(p.Orders), "", fmt.Sprintf("%d fills", p.Fills)})
+	return append(figures, Figure{"orders", strconv.Itoa(p.Orders), "", human.Count(p.Fills, "fill")})
 }
 
-func winRate(p *backtest.Performance) Figure {
+func won(p *backtest.Performance) Figure {
 	if p.WinRate == nil {
-		return Figure{Name: "win rate", Share: "-", Note: "no cycle has finished"}
+		return Figure{"positions won", "0 of 0", "", "no position was closed"}
 	}
-	return Figure{Name: "win rate", Share: percent(*p.WinRate), Note: "of the cycles were profitable"}
+	return Figure{"positions won", fmt.Sprintf("%d of %d", p.Won, p.Cycles), percent(*p.WinRate), "of the closed positions made a profit"}
 }
 
 func profitFactor(p *backtest.Performance) Figure {
 	if p.ProfitFactor == nil {
-		return Figure{Name: "profit factor", Value: "-", Note: "no cycle made a loss"}
+		return Figure{Name: "profit factor", Value: "-", Note: "no position made a loss"}
 	}
-	return Figure{Name: "profit factor", Value: p.ProfitFactor.Round(3).String(), Note: "profits divided by losses"}
+	return Figure{Name: "profit factor", Value: p.ProfitFactor.StringFixed(2), Note: "profits divided by losses"}
 }
 
 // annual returns the annual figures that are not null, or a figure that explains why there are none.
@@ -162,7 +163,7 @@ func annual(a backtest.Annual) []Figure {
 		{"Calmar ratio", a.Calmar, "CAGR divided by the maximum drawdown"},
 	} {
 		if f.value != nil {
-			figures = append(figures, Figure{f.name, f.value.String(), "", f.note})
+			figures = append(figures, Figure{f.name, f.value.StringFixed(2), "", f.note})
 		}
 	}
 	if figures == nil {
@@ -176,12 +177,12 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 	s := r.Settings
 	figures := []Figure{
 		{"strategy", s.Strategy, "", r.Definition.Summary},
-		{"budget", amount(s.Budget) + " " + symbol.QuoteAsset, "", "for all positions together"},
+		{"budget", s.Budget.String() + " " + symbol.QuoteAsset, "", "for all positions together"},
 	}
 	for _, p := range r.Definition.Params {
 		f := Figure{Name: words(p.Name), Value: s.Params[p.Name].String(), Note: p.Help}
 		if p.Unit == strategy.Fraction {
-			f.Share = percent(s.Params[p.Name])
+			f.Share = human.Percent(s.Params[p.Name])
 		}
 		figures = append(figures, f)
 	}
@@ -189,7 +190,7 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 	for _, e := range exits(s.Exits) {
 		f := Figure{Name: words(e.name), Value: e.value.String(), Note: e.note}
 		if fraction, ok := e.value.(decimal.Decimal); ok {
-			f.Share = percent(fraction)
+			f.Share = human.Percent(fraction)
 		}
 		disabled := f.Value == "0" || f.Value == "0s" || e.name == "pause" && len(figures) == none
 		if !disabled {
@@ -220,8 +221,15 @@ func exits(e strategy.Exits) []exit {
 // words replaces the underscores in a name such as profit_target by spaces.
 func words(name string) string { return strings.ReplaceAll(name, "_", " ") }
 
-// amount formats an amount, rounded to the decimal places of the exchange.
-func amount(d decimal.Decimal) string { return d.Round(exchange.UnitPlaces).String() }
+// reason names what has closed a position.
+func reason(name string) string { return words(strings.Replace(name, "stop_loss", "stop-loss", 1)) }
 
-// percent formats a fraction in percent.
-func percent(share decimal.Decimal) string { return share.Shift(2).Round(4).String() + " %" }
+// level formats an average price or an equity, whose changes are small: with six digits, but at least two decimals and at
+// most those of the exchange.
+func level(d decimal.Decimal) string {
+	whole := int32(d.NumDigits()) + d.Exponent() // digits before the point; negative for zeros after it
+	return d.Round(min(max(6-whole, 2), exchange.UnitPlaces)).String()
+}
+
+// percent formats a fraction of a result in percent.
+func percent(share decimal.Decimal) string { return human.Percent(share.Round(4)) }

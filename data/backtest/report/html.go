@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -28,6 +29,48 @@ type Page struct {
 //go:embed page.html
 var pageText string
 
+// pageFuncs format the texts of figures and tables as the page of a node does.
+var pageFuncs = template.FuncMap{
+	"title": capitalize,
+	"minus": minus,
+	// gain formats a profit or a loss with its sign, and tone returns the class of its colour.
+	"gain": func(text string) string {
+		if tone(text) == "up" {
+			return "+" + text
+		}
+		return minus(text)
+	},
+	"tone": tone,
+	// isGain reports whether a column has profits and losses.
+	"isGain": func(column string) bool { return strings.HasPrefix(column, "profit") || column == "%" },
+}
+
+// capitalize makes the first letter of an English text a capital.
+func capitalize(text string) string {
+	first := min(1, len(text))
+	return strings.ToUpper(text[:first]) + text[first:]
+}
+
+// minus replaces the hyphen of a negative number by a minus sign.
+func minus(text string) string {
+	if rest, negative := strings.CutPrefix(text, "-"); negative {
+		return "−" + rest
+	}
+	return text
+}
+
+// tone returns up or down for a text that begins with a positive or negative number, and "" for zero.
+func tone(text string) string {
+	switch number, _, _ := strings.Cut(text, " "); {
+	case !strings.ContainsAny(number, "123456789"):
+		return ""
+	case number[0] == '-':
+		return "down"
+	default:
+		return "up"
+	}
+}
+
 // HTML writes the page. If ctx is cancelled before it is complete, the error wraps the cause.
 func HTML(ctx context.Context, w io.Writer, p Page) error {
 	r := p.Result
@@ -40,12 +83,10 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"Tiles":    tiles(figures),
 		"Figures":  figures,
 		"Settings": Settings(r, p.Symbol),
-		"Months":   r.Months,
+		"Months":   Months(r.Months, p.Symbol.QuoteAsset),
 		"Closed":   Positions([]backtest.Result{r}, MaxPositions, p.Symbol.QuoteAsset, time.UTC),
 		"Cycles":   r.Cycles,
-		"Open":     openRows(r.Open),
-		"Quote":    p.Symbol.QuoteAsset,
-		"Base":     p.Symbol.BaseAsset,
+		"Open":     OpenPositions(r.Open, p.Symbol.QuoteAsset, time.UTC),
 		"Charts":   charts(p),
 		"Notes":    append(p.Notes, p.sampling()...),
 		"Names":    []string{"price", "equity", "buy and hold", "drawdown"},
@@ -54,7 +95,7 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 }
 
 func execute(ctx context.Context, w io.Writer, values map[string]any) error {
-	page, err := template.New("page").Parse(pageText)
+	page, err := template.New("page").Funcs(pageFuncs).Parse(pageText)
 	if err == nil {
 		err = page.Execute(contextWriter{ctx, w}, values)
 	}
@@ -64,15 +105,32 @@ func execute(ctx context.Context, w io.Writer, values map[string]any) error {
 	return nil
 }
 
-// tiles returns the figures at the top of the page. Their Value is the text in large type.
-func tiles(figures []Figure) []Figure {
-	var all []Figure
-	for _, f := range figures {
-		switch f.Name {
-		case "coverage", "profit", "buy and hold", "maximum drawdown":
-			all = append(all, Figure{Name: f.Name, Value: f.Share, Note: f.Value})
-		case "cycles":
-			all = append(all, f)
+// tile is a figure at the top of the page.
+type tile struct {
+	Name, Value, Note string
+	Gain              bool // Value and Note are profits or losses
+}
+
+// tiles returns the figures at the top of the page, the profit first.
+func tiles(figures []Figure) []tile {
+	var all []tile
+	for _, name := range []string{"profit", "buy and hold", "max drawdown", "positions won", "profit factor", "Sharpe ratio", "fees", "coverage"} {
+		for _, f := range figures {
+			if f.Name != name || f.Value == "-" {
+				continue
+			}
+			t := tile{Name: name, Value: f.Value}
+			switch name {
+			case "profit":
+				t = tile{"profit after fees", f.Share, f.Value, true}
+			case "buy and hold":
+				t.Value, t.Gain = f.Share, true
+			case "max drawdown":
+				t.Value = f.Share
+			case "coverage":
+				t.Value, t.Note = f.Share, f.Value
+			}
+			all = append(all, t)
 		}
 	}
 	return all
@@ -158,7 +216,7 @@ func priceChart(p Page) chart {
 		}
 	}
 	return chart{Title: "Price", Unit: p.Symbol.QuoteAsset, Values: f.valueLabels(""), Times: f.timeLabels(), Series: append(drawn,
-		series{"dots buys", "buys", dots(marks[exchange.Buy])}, series{"dots sells", "sells", dots(marks[exchange.Sell])})}
+		series{"dots buys", "bought", dots(marks[exchange.Buy])}, series{"dots sells", "sold", dots(marks[exchange.Sell])})}
 }
 
 func equityChart(p Page) chart {
@@ -175,9 +233,9 @@ func equityChart(p Page) chart {
 		equity = append(equity, spot{x, f.y(point.Equity.InexactFloat64())})
 		hold = append(hold, spot{x, f.y(buyAndHold(&r, point.Close.Decimal()).InexactFloat64())})
 	}
-	level := []spot{{0, f.y(budget)}, {side, f.y(budget)}}
+	start := []spot{{0, f.y(budget)}, {side, f.y(budget)}}
 	return chart{Title: "Equity", Unit: p.Symbol.QuoteAsset, Values: f.valueLabels(""), Times: f.timeLabels(), Series: []series{
-		{"line budget", "budget", line(level, false)},
+		{"line budget", "budget", line(start, false)},
 		{"line hold", "buy and hold", line(hold, false)},
 		{"line equity", "equity", line(equity, false)},
 	}}
@@ -211,21 +269,7 @@ func readout(p Page) [][]any {
 	for _, point := range r.Curve {
 		price := point.Close.Decimal()
 		at := max(point.Time, r.From)
-		rows = append(rows, []any{f.x(at), clock(at), price.String(), amount(point.Equity), amount(buyAndHold(&r, price)), percent(point.Drawdown)})
-	}
-	return rows
-}
-
-// openRow is an open position, formatted for the table.
-type openRow struct{ Since, Quantity, Buy, Sell, Cost, Value, Profit string }
-
-func openRows(open []backtest.OpenPosition) []openRow {
-	rows := make([]openRow, len(open))
-	for i, o := range open {
-		rows[i] = openRow{clock(o.Since), o.Quantity.String(), amount(o.BuyPrice), "none", amount(o.Cost), amount(o.Value), amount(o.Profit)}
-		if o.SellPrice != nil {
-			rows[i].Sell = o.SellPrice.String()
-		}
+		rows = append(rows, []any{f.x(at), clock(at), price.String(), level(point.Equity), level(buyAndHold(&r, price)), percent(point.Drawdown)})
 	}
 	return rows
 }

@@ -1,9 +1,12 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -89,7 +92,7 @@ func (i *indicator) series(f frame, n int) []series {
 				spots = append(spots, spot{f.x(m.time), f.y(m.values[v])})
 			}
 		}
-		name := i.name
+		name := indicatorName(i.name)
 		if v > 0 {
 			name = "" // one entry in the legend is enough
 		}
@@ -107,7 +110,34 @@ func (a *Indicators) charts(from, to exchange.Micros) []chart {
 			continue
 		}
 		f := frameOf(from, to, values...)
-		charts = append(charts, chart{Title: i.name, Low: true, Values: f.valueLabels(""), Times: f.timeLabels(), Series: i.series(f, n)})
+		charts = append(charts, chart{Title: indicatorName(i.name), Low: true, Values: f.valueLabels(""), Times: f.timeLabels(), Series: i.series(f, n)})
 	}
 	return charts
+}
+
+// usualNames has the functions whose usual name is not theirs in capitals.
+var usualNames = map[string]string{
+	"aroon": "Aroon", "aroonosc": "Aroon oscillator", "bbands": "Bollinger bands", "correl": "Correlation", "linearreg": "Linear regression",
+	"max": "Highest", "min": "Lowest", "minus_di": "−DI", "mom": "Momentum", "plus_di": "+DI", "stddev": "Standard deviation",
+	"stoch": "Stochastic", "stochf": "Fast stochastic", "stochrsi": "Stochastic RSI", "sum": "Sum", "trange": "True range",
+	"ultosc": "Ultimate oscillator", "var": "Variance", "willr": "Williams %R",
+}
+
+// scriptIndicator matches the name of a script's indicator: its function, its arguments, and another symbol.
+var scriptIndicator = regexp.MustCompile(`^(\w+)((?: -?\d\S*)*)( of \S+)?$`)
+
+// indicatorName returns a name as traders write it: EMA 20 for "ema 20", MACD 12/26/9 for "macd 12 26 9". The page of a
+// node has the same rules in indicatorname.ts.
+func indicatorName(name string) string {
+	parts := scriptIndicator.FindStringSubmatch(name)
+	if parts == nil {
+		return capitalize(name) // that of a built-in strategy, such as "fast average"
+	}
+	function := parts[1]
+	args := slices.DeleteFunc(strings.Fields(parts[2]), func(arg string) bool { return arg == "0" }) // the default kind of average
+	text := strings.Join(args, "/")
+	if function == "bbands" && len(args) == 3 && args[1] == args[2] {
+		text = args[0] + " ±" + args[1]
+	}
+	return strings.TrimSpace(cmp.Or(usualNames[function], strings.ToUpper(words(function)))+" "+text) + parts[3]
 }

@@ -33,7 +33,7 @@ func Plot(w io.Writer, points []backtest.Point, until exchange.Micros) error {
 	width := 0 // of the value labels
 	for _, c := range drawn {
 		low, high := c.bounds()
-		width = max(width, len(amount(low)), len(amount(high)))
+		width = max(width, len(level(low)), len(level(high)))
 	}
 	for _, c := range drawn {
 		for _, line := range c.area(width) {
@@ -86,7 +86,7 @@ func (c curve) area(width int) []string {
 			levels[i] = 1 + int(v.Sub(low).Mul(decimal.New(maxLevel-1, 0)).Div(high.Sub(low)).IntPart())
 		}
 	}
-	labels := [plotLines]string{0: amount(high), plotLines - 1: amount(low)}
+	labels := [plotLines]string{0: level(high), plotLines - 1: level(low)}
 	names := [plotLines]string{0: c.name}
 	lines := make([]string, plotLines)
 	for row := range lines {

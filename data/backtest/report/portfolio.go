@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // PortfolioTable returns a row for each backtest of a portfolio, followed by a row for the whole portfolio.
@@ -20,24 +21,21 @@ func PortfolioTable(p backtest.Portfolio) Table {
 	for i := range p.Results {
 		r := &p.Results[i]
 		refused += r.Refused
-		rows = append(rows, portfolioRow(r.Symbol, r.Settings.Strategy, amount(r.Settings.Budget), &r.Performance, r.Refused))
+		rows = append(rows, portfolioRow(r.Symbol, r.Settings.Strategy, r.Settings.Budget.String(), &r.Performance, r.Refused))
 	}
 	return Table{
-		Columns: []string{"symbol", "strategy", "budget", "profit", "%", "buy and hold", "max drawdown", "cycles", "win rate", "Sharpe", "refused"},
-		Rows:    append(rows, portfolioRow("all", "", amount(p.Wallet), &p.Performance, refused)),
+		Columns: []string{"symbol", "strategy", "budget", "profit", "%", "buy and hold", "max drawdown", "positions won", "Sharpe", "refused"},
+		Rows:    append(rows, portfolioRow("all", "", p.Wallet.String(), &p.Performance, refused)),
 	}
 }
 
 func portfolioRow(symbol, strategy, budget string, p *backtest.Performance, refused int) []string {
-	rate, sharpe := "-", "-"
-	if p.WinRate != nil {
-		rate = percent(p.WinRate.Round(4))
-	}
+	sharpe := "-"
 	if p.Sharpe != nil {
-		sharpe = p.Sharpe.String()
+		sharpe = p.Sharpe.StringFixed(2)
 	}
-	return []string{symbol, strategy, budget, amount(p.Profit), percent(p.ProfitShare.Round(4)), percent(p.BuyAndHoldShare.Round(4)),
-		percent(p.MaxDrawdownShare.Round(4)), strconv.Itoa(p.Cycles), rate, sharpe, strconv.Itoa(refused)}
+	return []string{symbol, strategy, budget, human.Money(p.Profit), percent(p.ProfitShare), percent(p.BuyAndHoldShare),
+		percent(p.MaxDrawdownShare), won(p).Value, sharpe, strconv.Itoa(refused)}
 }
 
 // PortfolioTitle returns the symbols of a portfolio, separated by commas, or what a basket has.
@@ -71,7 +69,7 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 	f := frame{from: p.From, to: max(p.To, p.From+1)}
 	for i, point := range p.Curve {
 		at := max(point.Time, p.From)
-		rows[i] = []any{f.x(at), clock(at), amount(point.Equity), percent(point.Drawdown)}
+		rows[i] = []any{f.x(at), clock(at), level(point.Equity), percent(point.Drawdown)}
 	}
 	return execute(ctx, w, map[string]any{
 		"Title":    PortfolioTitle(p),
@@ -82,10 +80,9 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 		"Figures":  figures,
 		"Results":  PortfolioTable(p),
 		"Settings": settings,
-		"Months":   p.Months,
+		"Months":   Months(p.Months, p.Asset),
 		"Closed":   Positions(p.Results, MaxPositions, p.Asset, time.UTC),
 		"Cycles":   p.Cycles,
-		"Quote":    p.Asset,
 		"Charts":   []chart{profitChart(p), walletChart(p), drawdownChart(p.Curve, p.From, p.To)},
 		"Notes":    notes,
 		"Names":    []string{"equity", "drawdown"},
@@ -131,9 +128,9 @@ func walletChart(p backtest.Portfolio) chart {
 	for i, point := range p.Curve {
 		equity = append(equity, spot{f.x(max(point.Time, p.From)), f.y(values[i+1])})
 	}
-	level := []spot{{0, f.y(values[0])}, {side, f.y(values[0])}}
+	start := []spot{{0, f.y(values[0])}, {side, f.y(values[0])}}
 	return chart{Title: "Equity", Unit: p.Asset, Values: f.valueLabels(""), Times: f.timeLabels(), Series: []series{
-		{"line budget", "wallet at first", line(level, false)},
+		{"line budget", "wallet at first", line(start, false)},
 		{"line equity", "all together", line(equity, false)},
 	}}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"io"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -48,13 +49,37 @@ func Positions(results []backtest.Result, limit int, quote string, zone *time.Lo
 	if len(results) > 1 {
 		first = 0
 	}
-	t := Table{Columns: []string{"symbol", "strategy", "entry", "at", "exit", "at", "closed by", "duration", "quantity", "profit " + quote, "%"}[first:]}
+	t := Table{Columns: []string{"symbol", "strategy", "opened", "bought", "closed", "sold", "closed by", "held", "quantity", "profit " + quote, "%"}[first:]}
 	all := positionsOf(results)
 	for _, p := range all[max(len(all)-limit, 0):] {
 		t.Rows = append(t.Rows, []string{
-			p.of.Symbol, p.of.Settings.Strategy, clockIn(p.EntryTime, zone), p.EntryPrice.String(), clockIn(p.ExitTime, zone), p.ExitPrice.String(),
-			words(string(p.Reason)), span(p.EntryTime, p.ExitTime), p.Quantity.String(), amount(p.Profit), percent(p.ProfitShare.Round(4)),
+			p.of.Symbol, p.of.Settings.Strategy, clockIn(p.EntryTime, zone), level(p.EntryPrice), clockIn(p.ExitTime, zone), level(p.ExitPrice),
+			reason(string(p.Reason)), span(p.EntryTime, p.ExitTime), p.Quantity.String(), human.Money(p.Profit), percent(p.ProfitShare),
 		}[first:])
+	}
+	return t
+}
+
+// OpenPositions returns a table of the positions that are open at the end of a backtest.
+func OpenPositions(open []backtest.OpenPosition, quote string, zone *time.Location) Table {
+	t := Table{Columns: []string{"open since", "quantity", "bought", "target", "cost", "worth", "profit " + quote}}
+	for _, o := range open {
+		target := "none"
+		if o.SellPrice != nil {
+			target = o.SellPrice.String()
+		}
+		t.Rows = append(t.Rows, []string{
+			clockIn(o.Since, zone), o.Quantity.String(), level(o.BuyPrice), target, human.Money(o.Cost), human.Money(o.Value), human.Money(o.Profit),
+		})
+	}
+	return t
+}
+
+// Months returns a table of the positions that were closed in each month.
+func Months(months []backtest.Month, quote string) Table {
+	t := Table{Columns: []string{"month", "positions", "profit " + quote}}
+	for _, m := range months {
+		t.Rows = append(t.Rows, []string{m.Month, strconv.Itoa(m.Cycles), human.Money(m.Profit)})
 	}
 	return t
 }

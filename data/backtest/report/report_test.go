@@ -20,6 +20,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
@@ -75,20 +76,22 @@ func TestPageHasChartsAndFigures(t *testing.T) {
 	}
 	page := mustHTML(t, p)
 	for part, want := range map[string]int{
-		"<svg viewBox=\"0 0 1000 1000\"":            3,
-		`class="line price"`:                        2, // with its legend
-		`class="dots buys"`:                         2,
-		`class="dots sells"`:                        2,
-		`class="line equity"`:                       2,
-		`class="line hold"`:                         2,
-		`class="area drawdown"`:                     1,
-		p.Result.Profit.Round(8).String() + " USDT": 2, // in a tile and in the table
-		"<title>Backtest XRPUSDT</title>":           1,
-		"those of a &lt;test&gt; &amp; nothing":     1,
-		"default-src &#39;none&#39;":                0, // the policy must not be escaped
-		`content="default-src 'none'; `:             1,
-		"NaN":                                       0,
-		"ZgotmplZ":                                  0, // html/template writes it instead of unsafe content
+		"<svg viewBox=\"0 0 1000 1000\"":                        3,
+		`class="line price"`:                                    2, // with its legend
+		`class="dots buys"`:                                     2,
+		`class="dots sells"`:                                    2,
+		`class="line equity"`:                                   2,
+		`class="line hold"`:                                     2,
+		`class="area drawdown"`:                                 1,
+		human.Money(p.Result.Profit.Abs()) + " USDT":            2, // in a tile and in the table
+		fmt.Sprintf("%d of %d<", p.Result.Won, p.Result.Cycles): 2,
+		"ycle":                                  0,
+		"<title>Backtest XRPUSDT</title>":       1,
+		"those of a &lt;test&gt; &amp; nothing": 1,
+		"default-src &#39;none&#39;":            0, // the policy must not be escaped
+		`content="default-src 'none'; `:         1,
+		"NaN":                                   0,
+		"ZgotmplZ":                              0, // html/template writes it instead of unsafe content
 	} {
 		if got := strings.Count(page, part); got != want {
 			t.Errorf("%q is there %d times, want %d", part, got, want)

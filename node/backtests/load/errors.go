@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -85,5 +86,5 @@ type NoMembersError struct {
 }
 
 func (e *NoMembersError) Error() string {
-	return fmt.Sprintf("none of the %d symbols in %s with daily candles was chosen and has candles in the period", e.Candidates, e.Quote)
+	return fmt.Sprintf("of %s in %s with daily candles, none was chosen and has candles in the period", human.Count(e.Candidates, "symbol"), e.Quote)
 }

@@ -11,7 +11,7 @@ import (
 //go:embed *.star
 var files embed.FS
 
-// First is the source of the simplest example, which "hedgehog strategy new" writes.
+// First is the source of the simplest example, which "hedgehog strategy new" writes unless its name is that of another.
 //
 //go:embed cross.star
 var First string

@@ -55,6 +55,7 @@ func New(tb testing.TB) *Node {
 	mux.HandleFunc("GET /api/v1/positions", func(w http.ResponseWriter, _ *http.Request) { n.answer(w, Positions()) })
 	mux.HandleFunc("GET /api/v1/symbols/{symbol}", n.symbol)
 	mux.HandleFunc("PATCH /api/v1/symbols/{symbol}", n.change)
+	mux.HandleFunc("POST /api/v1/halt", n.change)
 	mux.HandleFunc("POST /api/v1/cluster/{what}", n.change)
 	n.server = httptest.NewServer(mux)
 	n.URL = n.server.URL
@@ -285,11 +286,12 @@ func Events() []api.ClusterEvent {
 // Profits are the profits of the two books of XRPUSDT.
 func Profits() []api.Profit {
 	price := decimal.RequireFromString("0.5")
-	book := func(name, profit, day string) api.Profit {
+	book := func(name, profit, unrealized, day string) api.Profit {
 		return api.Profit{Symbol: "XRPUSDT", Book: name, BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 7,
-			Realized: decimal.RequireFromString(profit), ProfitDay: decimal.RequireFromString(day), OpenPositions: 1, LastPrice: &price}
+			Realized: decimal.RequireFromString(profit), ProfitDay: decimal.RequireFromString(day), OpenPositions: 1, LastPrice: &price,
+			Unrealized: new(decimal.RequireFromString(unrealized))}
 	}
-	return []api.Profit{book("grid", "10.345678", "1"), book("naive", "2", "0.25")}
+	return []api.Profit{book("grid", "10.345678", "-50", "1"), book("naive", "2", "-0.07", "0.25")}
 }
 
 // Positions are two of XRPUSDT, one of which is unprotected since 40 seconds before Noon.
