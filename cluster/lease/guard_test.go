@@ -62,8 +62,8 @@ func TestCheckRequiresTheWholeWindowWithinTheLease(t *testing.T) {
 	}{
 		{"immediately", "XRPETH", 0, 0, ""},
 		{"the window ends before the lease", "XRPETH", 599 * time.Millisecond, 599 * time.Millisecond, ""},
-		{"the window ends with the lease", "XRPETH", 600 * time.Millisecond, 600 * time.Millisecond, "0s short"},
-		{"the window ends after the lease", "XRPETH", 750 * time.Millisecond, 750 * time.Millisecond, "150ms short"},
+		{"the window ends with the lease", "XRPETH", 600 * time.Millisecond, 600 * time.Millisecond, "400ms are left, and an order needs 400ms"},
+		{"the window ends after the lease", "XRPETH", 750 * time.Millisecond, 750 * time.Millisecond, "250ms are left, and an order needs 400ms"},
 		{"checked late in the lease", "XRPETH", 0, 999 * time.Millisecond, ""},
 		{"checked when the lease has ended", "XRPETH", 0, 1500 * time.Millisecond, "expired 500ms ago"},
 		{"another symbol", "XRPBTC", 0, 0, "no lease for XRPBTC"},
