@@ -95,7 +95,7 @@ test("URL fragments are parsed into views", () => {
   expect(parseRoute("#/backtests/7")).toEqual({ view: "backtest", id: "7" });
   expect(parseRoute("#/events/7").view).toBe("nowhere");
   expect(parseRoute("#/%").view).toBe("nowhere");
-  expect(titleOf(parseRoute("#/events"))).toBe("Events");
+  expect(titleOf(parseRoute("#/events"))).toBe("Activity");
 });
 
 describe("a draft of a book", () => {
@@ -139,7 +139,7 @@ describe("a draft of a book", () => {
     expect(faultsOf(grid, typed)).toEqual([]);
     const { trading, list } = changesOf(grid, book, typed);
     expect(trading).toEqual({ stop_loss: "5%", take_profit: "0.5", max_age: "2weeks" });
-    expect(list[1]).toBe("take_profit 0\u00a0% → 50\u00a0%");
+    expect(list[1]).toBe("take_profit 0% → 50%");
     expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "5%" } })).toHaveLength(1);
   });
 
