@@ -117,7 +117,7 @@ export const steps = [
       await page
         .getByRole("listitem")
         .filter({ hasText: `${killed} failed` })
-        .waitFor();
+        .first().waitFor();
       await sound(page, "events");
     },
   ],
