@@ -117,7 +117,8 @@ export const steps = [
       await page
         .getByRole("listitem")
         .filter({ hasText: `${killed} failed` })
-        .first().waitFor();
+        .first()
+        .waitFor();
       await sound(page, "events");
     },
   ],

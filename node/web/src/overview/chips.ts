@@ -27,8 +27,9 @@ export function chipsOf(node: string, trades: boolean, symbols: ClusterSymbol[],
     else if (move?.node === node) changed.push({ symbol, look: "moved" });
     else own.push({ symbol, look: "" });
   }
-  const all = own.length + changed.length;
-  if (all <= room) return { chips: [...own, ...changed], more: 0 };
-  const order = [...changed.filter((c) => c.look === "moved"), ...own, ...changed.filter((c) => c.look === "gone")];
-  return { chips: order.slice(0, room - 1), more: all - (room - 1) };
+  if (own.length + changed.length <= room) return { chips: [...own, ...changed], more: 0 };
+  const gone = trades ? [] : changed.filter((c) => c.look === "gone"); // they must not hide what the node trades
+  const order = [...changed.filter((c) => c.look === "moved"), ...own, ...gone];
+  if (order.length <= room) return { chips: order, more: 0 };
+  return { chips: order.slice(0, room - 1), more: order.length - (room - 1) };
 }

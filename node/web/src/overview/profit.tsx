@@ -13,7 +13,7 @@ import { Change, Choice, Gain, Loading, Money, Nothing } from "../ui";
 import { showBalances } from "./balances";
 import { curveOf, type Point } from "./curve";
 import { assets, equity, rates } from "./data";
-import { caveats, type Total, totalOf } from "./total";
+import { caveats, type Total, today, totalOf } from "./total";
 
 const ranges = [1, 7, 30, 365] as const; // days
 
@@ -26,6 +26,7 @@ export function ProfitPanel() {
   const total = all && prices && totalOf(all, prices);
   const seconds = Math.floor(now.value / 1000);
   const points = total && recorded && curveOf(recorded, prices, seconds - days * 86_400, seconds, Number(total.profit));
+  const day = total && recorded ? today(total.profit, recorded, prices, seconds) : undefined;
   const lacking = total ? caveats(all, total, asset, (amount) => money(amount, asset)) : [];
   return (
     <section class="panel profit" aria-label="Profit">
@@ -34,7 +35,7 @@ export function ProfitPanel() {
           <h2>Profit</h2>
           {recorded?.[0] && <span class="count">since {date(recorded[0].time_us)}</span>}
         </div>
-        {total ? <Summary total={total} asset={asset} traded={all.length > 0} /> : <Loading />}
+        {total ? <Summary total={total} day={day} asset={asset} traded={all.length > 0} /> : <Loading />}
       </div>
       <div class="stack">
         <div class="head wide">
@@ -61,7 +62,17 @@ export function ProfitPanel() {
   );
 }
 
-function Summary({ total: t, asset, traded }: { total: Total; asset: string; traded: boolean }) {
+function Summary({
+  total: t,
+  day,
+  asset,
+  traded,
+}: {
+  total: Total;
+  day: string | undefined;
+  asset: string;
+  traded: boolean;
+}) {
   const known = (amount: string | undefined) =>
     amount === undefined ? <Nothing /> : <Money amount={amount} asset={asset} />;
   return (
@@ -78,9 +89,7 @@ function Summary({ total: t, asset, traded }: { total: Total; asset: string; tra
       )}
       <dl class="pairs">
         <dt title="Since midnight UTC">Today</dt>
-        <dd>
-          <Gain amount={t.day} asset={asset} />
-        </dd>
+        <dd>{day === undefined ? <Nothing /> : <Gain amount={day} asset={asset} />}</dd>
         <dt>Realized</dt>
         <dd>
           <Gain amount={t.realized} asset={asset} />

@@ -1,13 +1,13 @@
 // The money in all quote assets as one sum.
 
-import type { AssetOverview, Basket, Profit } from "../api.gen";
+import type { AssetOverview, Basket, EquityPoint, Profit } from "../api.gen";
 import { add, multiply, sign, subtract, sum } from "../decimal";
 import { type Sum, sumOf } from "../profit";
 
 /** The money in a quote asset. */
 export interface AssetSum extends Sum {
   asset: string;
-  /** The change of the profit since midnight UTC. */
+  /** The change of the profit since midnight UTC, or since the limits of losses were reset. */
   day: string;
   /** How far the profit is below its highest. */
   drawdown: string;
@@ -34,7 +34,7 @@ export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[])
 
 /** The money in all assets, in one currency. */
 export interface Total
-  extends Pick<AssetSum, "profit" | "realized" | "unrealized" | "day" | "budget" | "feesValue" | "free" | "feesPaid"> {
+  extends Pick<AssetSum, "profit" | "realized" | "unrealized" | "budget" | "feesValue" | "free" | "feesPaid"> {
   /** The assets without a rate, which are left out. */
   without: string[];
 }
@@ -49,13 +49,19 @@ export function totalOf(assets: AssetSum[], rates: Record<string, string>): Tota
     profit: all((a) => a.profit),
     realized: all((a) => a.realized),
     unrealized: all((a) => a.unrealized),
-    day: all((a) => a.day),
     budget: all((a) => a.budget),
     feesValue: all((a) => a.feesValue),
     free: known((a) => a.free),
     feesPaid: known((a) => a.feesPaid && add(a.feesPaid, a.feesValue)),
     without: assets.filter((a) => !rates[a.asset]).map((a) => a.asset),
   };
+}
+
+/** Returns the change of a total profit since the last points, oldest first, that were recorded by midnight UTC. */
+export function today(profit: string, recorded: EquityPoint[], rates: Record<string, string>, seconds: number): string {
+  const midnight = (seconds - (seconds % 86_400)) * 1e6;
+  const last = new Map(recorded.filter((p) => p.time_us <= midnight && rates[p.asset]).map((p) => [p.asset, p]));
+  return subtract(profit, sum([...last.values()].map((p) => multiply(add(p.realized, p.unrealized), rates[p.asset]!))));
 }
 
 /** Returns what the total lacks, in short sentences. format formats an amount of its currency. */

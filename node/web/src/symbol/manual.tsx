@@ -80,7 +80,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
 export function closePosition(p: Position): void {
   confirm({
     title: `Close position ${p.book} #${p.number} of ${p.symbol}?`,
-    text: `This sells ${quantity(p.held)} ${assets(p.symbol)[0]} at the market price and cancels the position's other orders.`,
+    text: `This sells ${quantity(p.held)} ${assets(p.symbol)[0]} at the market price and cancels the position's other orders.${p.book === "manual" ? "" : " The strategy then pauses, as after any exit, before it buys again."}`,
     action: "Close position",
     danger: true,
     note: <MoneyBadge />,

@@ -131,6 +131,7 @@ function features(names: () => ScriptHelp[]): Extension {
       ...historyKeymap,
     ]),
     placeholder('Begin with timeframe = "15m" and def decide(m):'),
+    EditorView.lineWrapping,
     EditorView.contentAttributes.of({
       "aria-label": "Script",
       "aria-description": "Escape and then Tab leaves the editor",
