@@ -57,7 +57,11 @@ func TestTickersOfManySymbolsAreQuickAndNeedFewRequests(t *testing.T) {
 		ts := newTickers(source, func(context.Context) ([]replicated.Settings, error) { return source.symbols, nil }, time.Now, slog.New(slog.DiscardHandler))
 		ended := make(chan error)
 		go func() { ended <- ts.Run(t.Context()) }()
-		t.Cleanup(func() { <-ended })
+		t.Cleanup(func() {
+			if err := <-ended; !errors.Is(err, context.Canceled) {
+				t.Errorf("Run returned %v", err)
+			}
+		})
 		// poll asks every five seconds, and returns the last answer and the number of requests to the exchange.
 		poll := func(times int) (tickers []api.Ticker, requests int64) {
 			t.Helper()

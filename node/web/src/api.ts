@@ -94,7 +94,7 @@ export async function start(symbol: string, what: Omit<StartRequest, "symbols">)
 }
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
 
-export const history = (symbol: string) => call<History>("GET", "/history" + query({ symbol })).then(data);
+export const history = (symbol: string) => call<History>("GET", `/history${query({ symbol })}`).then(data);
 export const download = (r: DownloadRequest) => call<Download>("POST", "/history/downloads", r).then(data);
 
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
@@ -105,8 +105,8 @@ export const orders = (symbol: string, limit: number) => call<Order[]>("GET", "/
 export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fills" + query({ symbol, limit }));
 export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", "/positions" + query({ symbol, all }));
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
-export const closedPositions = (limit: number) => call<Position[]>("GET", "/positions" + query({ closed: true, limit })).then(data);
-export const positionFills = (limit: number) => call<PositionFill[]>("GET", "/positions/fills" + query({ limit })).then(data);
+export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
+export const positionFills = (limit: number) => call<PositionFill[]>("GET", `/positions/fills${query({ limit })}`).then(data);
 export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
