@@ -125,11 +125,9 @@ vulnerabilities: ## report known vulnerabilities that the program can reach, if 
 
 # Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
 CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-# Watching the memory of SQLite and of the compressors would make the tests several times slower.
-UNWATCHED = -gcflags=modernc.org/...=-race=false -gcflags=github.com/klauspost/compress/...=-race=false
 .PHONY: race
 race: ## run the tests of concurrent code with the race detector, but for the longest
-	CGO_ENABLED=1 $(TEST) -race $(UNWATCHED) -vet=off -parallel 4 -short -count=1 -timeout 20m $(CONCURRENT)
+	CGO_ENABLED=1 $(TEST) -race -vet=off -short -count=1 -timeout 20m $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
