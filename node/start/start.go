@@ -129,7 +129,7 @@ func planOf(s api.Settings, r api.StartRequest, strategyID string) (plan, error)
 	return plan{present: s, book: names[0], store: store}, nil
 }
 
-// BookNames returns the books that a user may mean who has named a book, a strategy or neither. There is at least one,
+// BookNames returns the books that match the given book or strategy; both may be empty. There is at least one,
 // which may not exist yet. If there are several, the user has to choose.
 func BookNames(books []strategy.Settings, book, strategyID string) (names []string) {
 	strategyName, _ := strategy.SplitID(strategyID)

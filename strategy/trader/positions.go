@@ -14,7 +14,7 @@ import (
 type positionSet struct {
 	open  []*position          // sorted by lot
 	views []*strategy.Position // the open ones, as strategies and the book's owner see them
-	ended []*position          // until the log has them, and all their orders are settled
+	ended []*position          // kept until they are committed and all their orders are settled
 	used  decimal.Decimal      // the sum of position.used of the open ones
 }
 

@@ -59,7 +59,7 @@ test("problems are listed with the worst first", () => {
   ]);
 });
 
-test("a takeover is told with its longest pause, and without one until that is measured", () => {
+test("a takeover shows its longest pause once that is measured", () => {
   const of = (more: object) => told(problemsOf(known({ all: nodes("alive", "failed", "alive"), ...more }))[0]);
   const remedy = "Restart n2: another failure would stop trading.";
   expect(of({ symbols: [owned("A", "n2")] })).toBe(

@@ -19,8 +19,8 @@ export function differences(books: Book[]): string[][] {
 }
 
 /**
- * Returns the names so that no two are the same. Equal ones get the first kind of detail that tells them
- * apart, or else a number. Each kind has a text for every name.
+ * Returns unique names. Equal names are extended by the first kind of detail in which they differ, or else by a
+ * number. Each kind of detail has one text for each name.
  */
 export function distinct(names: string[], ...details: string[][]): string[] {
   return names.map((name, i) => {
