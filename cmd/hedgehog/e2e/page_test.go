@@ -144,7 +144,7 @@ func TestPage(t *testing.T) {
 		t.Skip("lasts about a minute")
 	}
 	c, off := openPage(t)
-	c.runScript("cluster.mjs", map[string]any{"proxy": proxyTo(t, c.members["n1"].url), "off": off, "takeover": 3000})
+	c.runScript("cluster.mjs", map[string]any{"proxy": proxyTo(t, c.members["n1"].url), "off": off})
 }
 
 // proxyTo starts a reverse proxy that serves a node in a sub-path, and returns the URL of its page. Like most proxies, it

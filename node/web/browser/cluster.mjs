@@ -1,10 +1,10 @@
 // Tests the page of a real cluster:
 //
-//   node browser/cluster.mjs '{"nodes": {"n1": "http://…", …}, "proxy": "http://…/bot1/", "off": "LTCUSDT", "takeover": 3000, "control": "http://…"}'
+//   node browser/cluster.mjs '{"nodes": {"n1": "http://…", …}, "proxy": "http://…/bot1/", "off": "LTCUSDT", "control": "http://…"}'
 //
 // The test opens the page of n1, and from the login on through the proxy. off is the only symbol that is not traded yet.
-// takeover is the maximum time in milliseconds until the page shows a takeover. control is the URL of a server that kills and starts
-// nodes, and creates and revokes tokens: POST /kill/NODE, /start/NODE, /token/ROLE, /revoke/ROLE.
+// control is the URL of a server that kills and starts nodes, and creates and revokes tokens:
+// POST /kill/NODE, /start/NODE, /token/ROLE, /revoke/ROLE.
 // The variables VIEWS and STEPS select steps, as for states.mjs.
 
 import { steps as cluster } from "./cluster/cluster.mjs";

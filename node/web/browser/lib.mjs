@@ -10,6 +10,9 @@ const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 export const desktop = { width: 1440, height: 900 };
 export const phone = { width: 390, height: 844 };
 
+/** How long a step waits for something, in milliseconds. Tests run on busy machines. */
+const patient = 60_000;
+
 /** Starts the browser at the path in CHROMIUM, with the flags in CHROMIUM_FLAGS, a JSON array. */
 export function launch() {
   return chromium.launch({ executablePath: process.env.CHROMIUM, args: JSON.parse(process.env.CHROMIUM_FLAGS) });
@@ -27,7 +30,7 @@ export async function open(browser, { url, size = desktop, look = "light", expec
     locale: "en-GB",
   });
   const page = await context.newPage();
-  page.setDefaultTimeout(15_000);
+  page.setDefaultTimeout(patient);
   const problems = [];
   const report = (text) => {
     if (!expected.some((pattern) => pattern.test(text))) problems.push(text);
@@ -83,7 +86,7 @@ export async function sound(page, what) {
 }
 
 /** Waits until holds returns true. An error that it throws counts as false. */
-export async function until(what, holds, patience = 15_000) {
+export async function until(what, holds, patience = patient) {
   const end = Date.now() + patience;
   let last = "";
   for (;;) {

@@ -112,8 +112,8 @@ await run([
       await page.getByText("This node has no candles of XRPUSDT yet").waitFor();
       // The days are so long ago that the tab Live lacks its candles.
       await page.getByRole("button", { name: "Period:" }).click();
-      for (const name of ["First day", "Last day"])
-        await page.getByLabel(name).fill(new Date(Date.now() - 3 * 86_400_000).toJSON().slice(0, 10));
+      const day = new Date(Date.now() - 3 * 86_400_000).toJSON().slice(0, 10);
+      for (const name of ["First day", "Last day"]) await page.getByLabel(name).fill(day);
       await button("Use these days").click();
       await button("Download 1m candles").click();
       await result.getByText("XRPUSDT · 1m").waitFor();

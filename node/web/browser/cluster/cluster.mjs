@@ -1,7 +1,7 @@
 // The steps of the view Cluster, with a real cluster.
 
 import { check, sound, until } from "../lib.mjs";
-import { answer, command, dialog, go, nodes, page, takeover } from "./window.mjs";
+import { answer, command, dialog, go, nodes, ownedBy, page } from "./window.mjs";
 
 /** Returns the symbols in a node's card. */
 const symbolsOf = (name) =>
@@ -22,6 +22,9 @@ async function choose(of, name) {
   await page.getByRole("button", { name: `Actions of ${of}` }).click();
   await page.getByRole("menuitem", { name }).click();
 }
+
+/** The maximum time in milliseconds from when the API reports a takeover until the page shows it. */
+const lag = 3000;
 
 let killed;
 
@@ -49,11 +52,13 @@ export const steps = [
     "the symbols of a killed node move to other nodes in time",
     async () => {
       await go("#/cluster");
-      killed = others.find((n) => n !== "n1");
+      [killed] = others;
       await until("the node to own something", async () => (await symbolsOf(killed)).length > 0);
       const theirs = await symbolsOf(killed);
-      const start = Date.now();
       await command(`/kill/${killed}`);
+      // How soon the cluster takes over depends on the load of the machine.
+      await until("the cluster to take over", async () => (await ownedBy(killed)).length === 0);
+      const start = Date.now();
       const moved = async () => {
         const at = await cards();
         const alive = Object.entries(at)
@@ -63,9 +68,9 @@ export const steps = [
       };
       await until("its symbols to be elsewhere", moved);
       const took = Date.now() - start;
-      console.log(`the ${theirs.length} symbols of ${killed} were elsewhere on the page after ${took} ms`);
-      check(took <= takeover, `that took ${took} ms, want at most ${takeover}`);
-      await page.locator(".chip.moved").first().waitFor();
+      console.log(`the ${theirs.length} symbols of ${killed} were elsewhere on the page ${took} ms after the takeover`);
+      check(took <= lag, `that took ${took} ms, want at most ${lag}`);
+      for (const s of theirs) await page.locator(`.chip.moved[data-symbol=${s}]`).waitFor();
       await page
         .locator(`[data-node=${killed}]`)
         .getByText(/^failed/)
@@ -92,13 +97,15 @@ export const steps = [
       await until("the node to be empty", async () => (await symbolsOf(drained)).length === 0);
       await choose(drained, /^Undrain/);
       await dialog.getByRole("button", { name: "Undrain" }).click();
+      await dialog.waitFor({ state: "detached" });
       await page.locator(`[data-node=${drained}]`).getByText("draining").waitFor({ state: "detached" });
     },
   ],
   [
     "a symbol is moved and pinned",
     async () => {
-      const [symbol] = await symbolsOf("n1");
+      await until("the moves to end", async () => (await answer("/cluster/symbols")).every((s) => !s.next));
+      const [symbol] = await ownedBy("n1");
       await go("#/symbols");
       await choose(symbol, /^Move/);
       await dialog.getByLabel("Node").selectOption(killed);

@@ -1,21 +1,11 @@
 // The steps of the overview, with a real cluster.
 
 import { check, sound, until } from "../lib.mjs";
-import { answer, command, dialog, go, ownedBy, page } from "./window.mjs";
+import { answer, buy, command, dialog, go, ownedBy, page, post } from "./window.mjs";
 
 const health = page.getByRole("region", { name: "Health" });
 const activity = page.getByRole("list", { name: "Latest activity" });
 const short = (symbol) => symbol.replace(/USDT$/, "");
-const post = (path, body) =>
-  page.evaluate(
-    async ([p, b]) => {
-      const request = { method: "POST", body: JSON.stringify(b), headers: { "Content-Type": "application/json" } };
-      const response = await fetch(`api/v1${p}`, request);
-      if (!response.ok) throw new Error(await response.text());
-      return response.json();
-    },
-    [path, body],
-  );
 
 /** A symbol of n2, and the position that is bought of it by hand. */
 let symbol;
@@ -45,11 +35,7 @@ export const steps = [
     "a fill appears in Activity",
     async () => {
       [symbol] = await ownedBy("n2");
-      // The book is new, and waits for a first trade.
-      await until("the order to be placed", async () => {
-        position = await post("/orders", { symbol, side: "BUY", quantity: "0", spend: "50", price: "0" });
-        return true;
-      });
+      position = await buy(symbol);
       await page.getByRole("button", { name: "Orders", exact: true }).click();
       await activity
         .getByRole("listitem")
@@ -74,8 +60,8 @@ export const steps = [
       const { node } = taken.find((s) => s.symbol === symbol);
       check((await moved.evaluate((e) => e.closest("[data-node]").dataset.node)) === node, `it is not on ${node}`);
       await page.getByRole("button", { name: "Cluster", exact: true }).click();
-      await activity.getByText(`${node} took over ${short(symbol)}`).waitFor();
-      await activity.getByText("n2 failed").waitFor();
+      await activity.getByText(`${node} took over ${short(symbol)}`).first().waitFor();
+      await activity.getByText("n2 failed").first().waitFor();
       await sound(page, "a takeover");
     },
   ],

@@ -1,7 +1,7 @@
 // The steps of a symbol's view, with a real cluster.
 
 import { check, sound, until } from "../lib.mjs";
-import { answer, dialog, go, off, ownedBy, page } from "./window.mjs";
+import { answer, buy, dialog, go, off, ownedBy, page } from "./window.mjs";
 
 const price = () => page.locator("[data-price]").getAttribute("data-price");
 const naive = async () => (await answer(`/symbols/${off}`)).books.find((b) => b.book === "naive");
@@ -22,7 +22,8 @@ export const steps = [
       await page.getByRole("tab", { name: "Orders" }).click();
       await page.getByRole("table", { name: "Orders, open ones first" }).getByRole("row").nth(1).waitFor();
       await page.getByRole("tab", { name: "Open positions" }).click();
-      await page.getByRole("table", { name: "Open positions" }).getByRole("row").nth(1).waitFor();
+      const { number } = await buy(symbol);
+      await page.getByRole("table", { name: "Open positions" }).getByText(`manual #${number}`).waitFor();
       for (const length of ["5m", "15m", "1h", "4h", "1d", "1m"]) await page.getByText(length, { exact: true }).click();
       await sound(page, "symbol");
     },
@@ -83,17 +84,21 @@ export const steps = [
   [
     "a position is bought manually and closed",
     async () => {
-      const symbol = (await answer("/cluster/symbols")).find((s) => s.node === "n2").symbol; // owned by another node
+      const [symbol] = await ownedBy("n2"); // owned by another node
       await go(`#/symbols/${symbol}`);
       await page.getByRole("button", { name: `Buy ${symbol}` }).click();
       await dialog.getByRole("textbox", { name: "Amount" }).fill("50");
       const order = dialog.getByRole("button", { name: "Buy with play money" });
+      let response;
+      // The first order is refused until the new strategy manual has seen a trade.
       await until("the order to be placed", async () => {
-        // the book is new and waits for a first trade
-        if ((await order.count()) > 0 && (await order.isEnabled())) await order.click();
-        return (await dialog.count()) === 0;
+        const answered = page.waitForResponse((r) => r.request().method() === "POST" && r.url().endsWith("/orders"));
+        [response] = await Promise.all([answered, order.click()]);
+        return response.ok();
       });
-      const close = page.getByRole("button", { name: /Close position manual/ });
+      await dialog.waitFor({ state: "detached" });
+      const { number } = await response.json();
+      const close = page.getByRole("button", { name: `Close position manual ${number}`, exact: true });
       await close.click();
       await dialog.getByRole("button", { name: "Close position" }).click();
       await dialog.waitFor({ state: "detached" });
