@@ -17,8 +17,8 @@ type Past struct {
 	series map[int]*PastSeries // by the length of a candle in minutes
 }
 
-// NewPast returns a Past. load returns all candles of a length that have closed in the period. Indicators use
-// about the given number of bytes. Those that do not fit are computed again by each backtest.
+// NewPast returns a Past. load returns all candles of a length that have closed in the period, after its
+// history. Indicators use about the given number of bytes. Those that do not fit are computed again by each backtest.
 func NewPast(load func(minutes int) Candles, memory int64) *Past {
 	p := &Past{load: load, series: make(map[int]*PastSeries)}
 	p.memory.Store(memory)
@@ -64,6 +64,30 @@ func (s *PastSeries) Until(closed exchange.Micros, wanted Series) Candles {
 		c.past = s
 	}
 	return c
+}
+
+// A gap in the history ends it if it is longer than both of these. A node would have real candles for that time, and a
+// strategy must not decide from invented ones.
+const (
+	maxGapCandles = 24
+	maxGap        = exchange.Hour
+)
+
+// Between returns those of the candles that a backtest from first to last sees: the history before first, and the ones
+// that close until last. The history has up to MaxCandles, begins with a trade, and has no long gap.
+func (c *Candles) Between(first, last exchange.Micros, minutes int) Candles {
+	length := exchange.Minutes(minutes)
+	index := func(t exchange.Micros) int { return len(c.Close) - int(c.Time/length-t/length) }
+	start, longest := index(first), max(maxGapCandles, int(maxGap/length))
+	from := start
+	for i := start - 1; i >= max(start-MaxCandles, 0) && from-i-1 <= longest; i-- {
+		if c.Volume[i] > 0 {
+			from = i
+		}
+	}
+	seen := c.slice(from, index(last))
+	seen.Time = exchange.CandleStart(last, minutes)
+	return seen
 }
 
 // slice returns the candles with the indexes from from to before to.

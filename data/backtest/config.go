@@ -47,6 +47,9 @@ type Config struct {
 	// candleGaps is set by watchCandles.
 	candleGaps *gaps
 
+	// History has what was before the first trade. The strategy begins with its candles, as in a node that starts then. If
+	// it is nil, the strategy waits until the trades have made enough.
+	History History
 	// Candles returns the latest s.Count candles of another symbol that closed before the given time. If it
 	// is nil, Run returns an error if the strategy needs such candles.
 	Candles func(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error)

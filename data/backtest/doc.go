@@ -6,6 +6,9 @@
 // processed. Live trading does the same if each trade is handled before the next one arrives; a test in
 // node/trading compares the orders and fills of both. The result depends only on the config and the trades.
 //
+// A backtest begins as a node that starts at its first trade: the strategy gets the candles that it asks for from
+// Config.History.
+//
 // RunPortfolio runs several backtests with one wallet. A basket takes two passes: Select chooses the members of each
 // day from daily candles, and RunBasket trades all that were ever members.
 //

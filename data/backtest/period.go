@@ -5,7 +5,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/trader"
 )
 
 // Period has trades in memory for the backtests of a search. These have the same results as on their own, but share the
@@ -13,6 +12,7 @@ import (
 type Period struct {
 	batches [][]exchange.Trade
 	spans   [][]span // by batch
+	candles *Candles
 	past    *strategy.Past
 }
 
@@ -25,10 +25,17 @@ type span struct {
 
 const spanLength = 32
 
-// NewPeriod returns the period of the trades, which must not change. Indicators use up to about memory bytes.
-func NewPeriod(batches [][]exchange.Trade, memory int64) *Period {
-	candles := func(minutes int) strategy.Candles { return trader.Candles(batches, minutes) }
-	p := &Period{batches: batches, spans: make([][]span, len(batches)), past: strategy.NewPast(candles, memory)}
+// NewPeriod returns the period of the trades, which must not change. No batch may be empty. They are a part of the trades
+// of candles, which has the history before them, or is nil if there is none. Indicators use up to about memory bytes.
+func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Period {
+	if candles == nil {
+		candles = NewCandles(nil, batches)
+	}
+	load := func(minutes int) strategy.Candles {
+		all, last := candles.all(minutes), batches[len(batches)-1]
+		return all.Between(batches[0][0].Time, last[len(last)-1].Time, minutes)
+	}
+	p := &Period{batches: batches, spans: make([][]span, len(batches)), candles: candles, past: strategy.NewPast(load, memory)}
 	var before exchange.Trade
 	for i, batch := range batches {
 		p.spans[i] = make([]span, 0, len(batch)/spanLength+1)

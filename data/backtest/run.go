@@ -181,6 +181,9 @@ func (r *run) begin(ctx context.Context) (more bool, err error) {
 	if err := r.book.Start(r.now); err != nil {
 		return false, err
 	}
+	if err := r.warmUp(); err != nil {
+		return false, err
+	}
 	if r.member != nil {
 		r.setStatus(strategy.Shutdown) // until it joins
 	}

@@ -69,7 +69,7 @@ type fileName struct {
 
 var (
 	// quoteAssets are the assets that the end of a symbol is recognized by.
-	quoteAssets = strings.Fields("USDT USDC FDUSD BUSD TUSD USDP USD DAI EUR EURI GBP TRY BRL JPY AUD CAD CHF PLN ARS MXN ZAR UAH RUB KRW BTC ETH BNB")
+	quoteAssets = exchange.QuoteAssets
 	// otherWords are common in the names of files, and are no assets or symbols.
 	otherWords = strings.Fields("BINANCE BYBIT KRAKEN COINBASE BITSTAMP BITFINEX KUCOIN OKX GEMINI SPOT MY IN OF DATA EXPORT HISTORY " +
 		"PRICE PRICES CANDLES KLINES OHLC OHLCV TRADES AGGTRADES ENTRY RETRY COUNTRY")

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -16,10 +17,11 @@ import (
 )
 
 // definitionVersion must be incremented when a release changes the results of trials.
-const definitionVersion = 4
+const definitionVersion = 5
 
 // Definition contains everything besides the settings that determines the results of a trial. Studies
-// with equal definitions can share their trials.
+// with equal definitions can share their trials. A new field must be left out of the JSON if it is zero, so that the
+// definitions of stored studies stay the same.
 type Definition struct {
 	Version  int    `json:"version"`
 	Strategy string `json:"strategy"`
@@ -39,13 +41,15 @@ type MarketDefinition struct {
 	Commission    decimal.Decimal `json:"commission"`
 	CandleMinutes int             `json:"candle_minutes,omitempty"`
 	Trades        int64           `json:"trades"`
-	Digest        string          `json:"digest"` // of the trades
+	Digest        string          `json:"digest"`            // of the trades
+	History       string          `json:"history,omitempty"` // digest of the candles before them, if the strategy needs any
 }
 
 // Define returns the definition of a study with this configuration, markets and windows. It reads all
-// trades, and the candles of other symbols that the strategy needs, to compute their digests. If ctx is canceled,
-// it returns the cause.
-func Define(ctx context.Context, config backtest.Config, markets []Market, windows []Window) (Definition, error) {
+// trades, and the history and the candles of other symbols that the strategy needs, to compute their digests. If
+// ctx is canceled, it returns the cause.
+func Define(ctx context.Context, study Config, markets []Market, windows []Window) (Definition, error) {
+	config, lengths := study.Backtest, study.candleLengths()
 	all := make([]MarketDefinition, len(markets))
 	for i, m := range markets {
 		digest, err := m.Trades.Digest(ctx)
@@ -53,6 +57,9 @@ func Define(ctx context.Context, config backtest.Config, markets []Market, windo
 			return Definition{}, err
 		}
 		all[i] = MarketDefinition{Rules: m.Symbol, Commission: m.Commission, CandleMinutes: m.CandleMinutes, Trades: m.Trades.Count(), Digest: digest}
+		if all[i].History, err = digestHistory(m.Candles, lengths); err != nil {
+			return Definition{}, err
+		}
 	}
 	candles, err := digestCandles(ctx, config, markets[0].Trades.First().Time, markets[0].Trades.Last().Time)
 	if err != nil {
@@ -71,6 +78,54 @@ func (d *Definition) AllTrades() int64 {
 		n += d.Others[i].Trades
 	}
 	return n
+}
+
+// candleLengths returns the sorted lengths of the own candles that the strategy needs: with the base settings, or after one
+// parameter has changed.
+func (c Config) candleLengths() (lengths []int) {
+	b := c.Backtest
+	if b.Definition.Series == nil {
+		return nil
+	}
+	base := complete(b.Definition, b.Settings)
+	all := []strategy.Settings{base}
+	for _, p := range c.Parameters {
+		for i := range p.Values {
+			if i < len(exchange.CandleMinutes) || i == len(p.Values)-1 { // the values between these select no other length
+				all = append(all, space{p}.settings(base, i))
+			}
+		}
+	}
+	for _, b.Settings = range all {
+		for _, s := range b.Series() {
+			if s.Symbol == "" && slices.Contains(exchange.CandleMinutes[:], s.Minutes) {
+				lengths = append(lengths, s.Minutes)
+			}
+		}
+	}
+	slices.Sort(lengths)
+	return slices.Compact(lengths)
+}
+
+// digestHistory returns the SHA-256 of the candles before the first trade in hexadecimal digits, or "" if there are none.
+func digestHistory(candles *backtest.Candles, lengths []int) (string, error) {
+	if candles == nil {
+		return "", nil
+	}
+	var text []byte
+	for _, minutes := range lengths {
+		c, err := candles.History(minutes)
+		if err != nil {
+			return "", err
+		}
+		if len(c.Close) > 0 {
+			text = fmt.Appendln(text, minutes, c.Open, c.High, c.Low, c.Close, c.Volume)
+		}
+	}
+	if text == nil {
+		return "", nil
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(text)), nil
 }
 
 // digestCandles returns the SHA-256 of the candles of other symbols that the strategy needs from the time first

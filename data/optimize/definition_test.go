@@ -40,7 +40,7 @@ func TestDefinitionMissedCandlesOfOtherSymbols(t *testing.T) {
 			}
 			return candles, nil
 		}
-		definition, err := optimize.Define(t.Context(), c, all, windows)
+		definition, err := optimize.Define(t.Context(), optimize.DefaultConfig(c), all, windows)
 		if err != nil {
 			t.Fatal(err)
 		}

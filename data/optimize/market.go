@@ -15,11 +15,17 @@ type Market struct {
 	Commission    decimal.Decimal
 	CandleMinutes int
 	Trades        *Trades
+	// Candles give each part of a window the history before it. Nil: each begins without.
+	Candles *backtest.Candles
+	Guessed bool // the rules of Symbol are not the exchange's
 }
 
-// MarketOf returns the market of a backtest.
+// MarketOf returns the market of a backtest, with all its trades.
 func MarketOf(c backtest.Config, trades *Trades) Market {
-	return Market{Symbol: c.Symbol, Commission: c.Commission, CandleMinutes: c.CandleMinutes, Trades: trades}
+	return Market{
+		Symbol: c.Symbol, Commission: c.Commission, CandleMinutes: c.CandleMinutes,
+		Trades: trades, Candles: backtest.NewCandles(c.History, trades.blocks),
+	}
 }
 
 // backtest returns c for the market.
@@ -39,7 +45,7 @@ type part struct {
 func newPart(markets []Market, from, to exchange.Micros, memory int64) *part {
 	p := &part{from: from, to: to, markets: markets}
 	for _, m := range markets {
-		p.periods = append(p.periods, backtest.NewPeriod(m.Trades.Between(from, to), memory/int64(len(markets))))
+		p.periods = append(p.periods, backtest.NewPeriod(m.Trades.Between(from, to), m.Candles, memory/int64(len(markets))))
 	}
 	return p
 }

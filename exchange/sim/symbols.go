@@ -41,11 +41,10 @@ func defaultsOf(name string) (d symbolDefaults, known bool) {
 // otherSymbols are the defaults of all other symbols.
 var otherSymbols = symbolDefaults{tickSize: "0.0001", step: "0.1", lots: 10_000}
 
-// quoteAssets are the known quote assets with the minimum value of an order. A longer name
-// is listed before the names that it ends with.
-var quoteAssets = []struct{ asset, minNotional string }{
-	{"FDUSD", "5"}, {"TUSD", "5"}, {"USDT", "5"}, {"BUSD", "5"}, {"USDC", "5"}, {"USD", "5"},
-	{"BTC", "0.0001"}, {"ETH", "0.005"}, {"BNB", "0.05"}, {"EUR", "5"}, {"TRY", "10"},
+// minNotionals are the minimum values of an order, by quote asset.
+var minNotionals = map[string]string{
+	"FDUSD": "5", "TUSD": "5", "USDT": "5", "BUSD": "5", "USDC": "5", "USD": "5",
+	"BTC": "0.0001", "ETH": "0.005", "BNB": "0.05", "EUR": "5", "TRY": "10",
 }
 
 // InfoFor returns an exchange info with the symbols and the current rate limits of the real
@@ -98,17 +97,13 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 	if !exchange.ValidSymbolName(name) {
 		return exchange.Symbol{}, fmt.Errorf("%q is not a symbol's name", name)
 	}
-	for _, quote := range quoteAssets {
-		base, found := strings.CutSuffix(name, quote.asset)
-		if base = strings.TrimSuffix(base, "-"); !found || base == "" { // OKX writes BTC-USDT
-			continue
-		}
+	if base, quote, ok := exchange.SplitSymbol(name); ok && minNotionals[quote] != "" {
 		five, fifth := decimal.New(5, 0), decimal.New(2, -1)
 		return exchange.Symbol{
 			Name:                name,
 			Status:              exchange.StatusTrading,
 			BaseAsset:           base,
-			QuoteAsset:          quote.asset,
+			QuoteAsset:          quote,
 			BaseAssetPrecision:  8,
 			QuoteAssetPrecision: 8,
 			Filters: exchange.Filters{
@@ -119,7 +114,7 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 				MaxQuantity:        decimal.New(90_000_000, 0),
 				StepSize:           step,
 				NotionalFilter:     "NOTIONAL",
-				MinNotional:        decimal.RequireFromString(quote.minNotional),
+				MinNotional:        decimal.RequireFromString(minNotionals[quote]),
 				ApplyMinToMarket:   true,
 				PercentPriceFilter: "PERCENT_PRICE",
 				BidMultiplierUp:    five,

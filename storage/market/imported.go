@@ -84,3 +84,12 @@ func (db *DB) HasImported(ctx context.Context, symbol string, minutes int) (bool
 	}
 	return has, nil
 }
+
+// ImportedFiles returns the sorted names under which imports of symbol are recorded. Each begins with the name of a file.
+func (db *DB) ImportedFiles(ctx context.Context, symbol string) ([]string, error) {
+	names, err := sqlite.Collect(ctx, db.file, sqlite.ScanText, "SELECT name FROM imported_dumps WHERE symbol = ? ORDER BY name", symbol)
+	if err != nil {
+		return nil, fmt.Errorf("look up imports of %s: %w", symbol, err)
+	}
+	return names, nil
+}

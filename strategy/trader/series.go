@@ -31,19 +31,6 @@ func newSeries(s strategy.Series) *series {
 	return &series{Series: s, length: exchange.Minutes(s.Minutes), keep: strategy.MaxCandles + spare}
 }
 
-// Candles returns the candles of a length in minutes that a book builds from the trades, without the last one, which
-// has not closed.
-func Candles(trades [][]exchange.Trade, minutes int) strategy.Candles {
-	s := newSeries(strategy.Series{Minutes: minutes})
-	s.keep = math.MaxInt
-	for _, batch := range trades {
-		for i := range batch {
-			s.add(&batch[i])
-		}
-	}
-	return s.from(0)
-}
-
 // spare is the number of candles after which the oldest ones are dropped, all at once.
 const spare = 128
 
@@ -73,10 +60,8 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 		}
 		return closed
 	}
-	for t.Time >= s.start+s.length {
-		s.append(s.first.Float(), s.highest.Float(), s.lowest.Float(), s.at.Float(), s.traded.Float())
-		s.begin(s.start+s.length, s.at) // one without trades has the previous close as its prices
-		closed = true
+	if closed = t.Time >= s.start+s.length; closed {
+		s.closeUntil(t.Time)
 	}
 	if s.traded.IsZero() {
 		s.begin(s.start, t.Price)
@@ -84,6 +69,14 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	s.highest, s.lowest, s.at = max(s.highest, t.Price), min(s.lowest, t.Price), t.Price
 	s.traded.Add(t.Quantity)
 	return closed
+}
+
+// closeUntil closes the candles that have ended at a time.
+func (s *series) closeUntil(now exchange.Micros) {
+	for now >= s.start+s.length {
+		s.append(s.first.Float(), s.highest.Float(), s.lowest.Float(), s.at.Float(), s.traded.Float())
+		s.begin(s.start+s.length, s.at) // one without trades has the previous close as its prices
+	}
 }
 
 // begin begins a candle at a price.

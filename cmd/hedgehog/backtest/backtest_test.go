@@ -30,17 +30,17 @@ import (
 	"hedgehog/strategy/naive"
 )
 
-const builtInNote = "note: built-in rules of XRPETH, tick 0.00000001 and step 1; --exchange-info FILE gives the exchange's own\n"
+const assumedNote = "note: the rules of XRPETH are assumed; XRP for ETH, at any price and quantity with up to 8 decimal places; --exchange-info FILE gives the exchange's own\n"
 
 // progressLine matches the progress that a backtest prints every ten seconds on slow machines.
 var progressLine = regexp.MustCompile(`(?m)^backtest XRPETH.*\n`)
 
 // mustBacktest runs a backtest of XRPETH and returns its output. It fails the test for any message
-// other than progress and the note about built-in rules.
+// other than progress and the note about assumed rules.
 func mustBacktest(t testing.TB, args ...string) string {
 	t.Helper()
 	r := programtest.Run(t.Context(), append([]string{"backtest", "XRPETH", "--budget", "10", "--set", "profit_target=0.001"}, args...)...)
-	if r.Code != program.ExitOK || strings.TrimPrefix(progressLine.ReplaceAllString(r.Stderr, ""), builtInNote) != "" {
+	if r.Code != program.ExitOK || strings.TrimPrefix(progressLine.ReplaceAllString(r.Stderr, ""), assumedNote) != "" {
 		t.Fatalf("backtest %s: exit code %d, errors %q", strings.Join(args, " "), r.Code, r.Stderr)
 	}
 	return r.Stdout
@@ -121,7 +121,7 @@ func TestBacktestOfSeveralSymbolsAndStrategies(t *testing.T) {
 	page := filepath.Join(t.TempDir(), "report.html")
 	args := []string{"backtest", "XRPETH", "LTCETH", "--file", one, "--file", two, "--strategy", "naive,grid", "--budget", "10"}
 	r := programtest.Run(t.Context(), append(args, "--wallet", "30", "--html", page)...)
-	if r.Code != program.ExitOK || strings.Count(r.Stderr, "note: built-in rules") != 2 {
+	if r.Code != program.ExitOK || strings.Count(r.Stderr, "note: the rules of") != 2 {
 		t.Fatalf("exit code %d, errors %s", r.Code, r.Stderr)
 	}
 	commandtest.CheckGolden(t, "portfolio", r.Stdout)
@@ -202,6 +202,7 @@ func TestBacktestFiles(t *testing.T) {
 	if n := strings.Count(orders.String(), "\n"); n != result.Orders || n < 50 {
 		t.Fatalf("%d orders of %d", n, result.Orders)
 	}
+	onlyRules := commandtest.MustStore(t, nil)
 	for name, source := range map[string][]string{
 		"dump":     {"--file", commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", trades)},
 		"aggTrade": {"--file", commandtest.MustDump(t, "XRPETH-aggTrades-2019-10-11.csv", trades)},
@@ -212,6 +213,9 @@ func TestBacktestFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			ordersFile, fillsFile := filepath.Join(dir, "orders.csv"), filepath.Join(dir, "fills.csv")
+			if source[0] == "--file" {
+				source = append(source, "--data-dir", onlyRules)
+			}
 			mustBacktest(t, append(source, "--orders", ordersFile, "--fills", fillsFile)...)
 			checkFile(t, ordersFile, orders.String())
 			checkFile(t, fillsFile, fills.String())
@@ -231,9 +235,9 @@ func checkFile(t testing.TB, path, want string) {
 
 func TestPeriodIsTheSameForDumpsAndDatabase(t *testing.T) {
 	trades := commandtest.PastTrades(20_000)
-	period := []string{"--from", "2019-10-12", "--to", "2019-10-13T06:00:00Z", "--json"}
+	period := []string{"--from", "2019-10-12", "--to", "2019-10-13T06:00:00Z", "--json", "--data-dir", commandtest.MustStore(t, trades)} // with the rules
 	fromDump := mustBacktest(t, append(period, "--file", commandtest.MustDump(t, "XRPETH-trades-a.csv", trades[:9000]), "--file", commandtest.MustDump(t, "XRPETH-trades-b.csv", trades[9000:]))...)
-	fromDatabase := mustBacktest(t, append(period, "--data-dir", commandtest.MustStore(t, trades))...)
+	fromDatabase := mustBacktest(t, period...)
 	if fromDump != fromDatabase {
 		t.Errorf("from dumps\n%s\nfrom the database\n%s", fromDump, fromDatabase)
 	}
@@ -255,7 +259,7 @@ func TestBacktestFallsBackToAggregateTrades(t *testing.T) {
 	}
 	const note = "note: single trades of XRPETH are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download XRPETH\n"
 	late := []string{"--from", "2019-10-12T05:00:00Z"} // only aggregate trades are stored of this period
-	want := run(append(late, "--file", commandtest.MustDump(t, "XRPETH-aggTrades-2019-10.csv", trades))...)
+	want := run(append(late, "--data-dir", dir, "--file", commandtest.MustDump(t, "XRPETH-aggTrades-2019-10.csv", trades))...)
 	got := run(append(late, "--data-dir", dir)...)
 	if got.Code != program.ExitOK || got.Stdout != want.Stdout || progressLine.ReplaceAllString(got.Stderr, "") != note {
 		t.Errorf("%+v, want the result of the dump\n%s", got, want.Stdout)
@@ -463,7 +467,7 @@ func TestBacktestOfAnotherStrategyWithExits(t *testing.T) {
 	}
 }
 
-func TestUnknownRulesAreFoundInStoredTradesAsInAFile(t *testing.T) {
+func TestUnknownRulesAreTheSameForStoredTradesAndAFile(t *testing.T) {
 	dir, trades := t.TempDir(), []exchange.Trade{{ID: 1, Time: commandtest.Noon, Price: 2345, Quantity: 12e8}}
 	db := commandtest.MustOpenDatabase(t, dir)
 	if _, err := db.Market.PutTrades(t.Context(), "SHIBUSDT", trades); err != nil {
@@ -472,21 +476,8 @@ func TestUnknownRulesAreFoundInStoredTradesAsInAFile(t *testing.T) {
 	commandtest.MustClose(t, db)
 	stored := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--data-dir", dir)
 	file := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--file", commandtest.MustDump(t, "SHIBUSDT-trades-2019-10-11.csv", trades))
-	if !strings.Contains(stored.Stdout, "Rules of SHIBUSDT: built in; tick 0.00000001, step 1.") || stored.Stdout != file.Stdout {
+	if !strings.Contains(stored.Stdout, "Rules of SHIBUSDT: assumed; SHIB for USDT,") || stored.Stdout != file.Stdout {
 		t.Errorf("from the database:\n%s%s\nfrom the file:\n%s", stored.Stderr, stored.Stdout, file.Stdout)
-	}
-}
-
-func TestUnknownRulesAreFoundInStoredCandles(t *testing.T) {
-	dir, price := t.TempDir(), decimal.RequireFromString("0.00002345")
-	db := commandtest.MustOpenDatabase(t, dir)
-	candle := exchange.Candle{Symbol: "SHIBUSDT", Minutes: 60, StartTime: commandtest.Noon, Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0), Trades: 1}
-	if _, err := db.Market.PutCandles(t.Context(), []exchange.Candle{candle}); err != nil {
-		t.Fatal(err)
-	}
-	commandtest.MustClose(t, db)
-	if r := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--data-dir", dir, "--candles"); !strings.Contains(r.Stdout, "tick 0.00000001, step 1.") {
-		t.Errorf("output %s%s, want the tick of the prices and the step of the volume", r.Stderr, r.Stdout)
 	}
 }
 

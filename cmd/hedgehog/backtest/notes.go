@@ -50,8 +50,8 @@ func inform(w io.Writer, s *load.Setup) {
 		if p.Source.Aggregate {
 			fmt.Fprintf(w, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s\n", p.Symbol.Name)
 		}
-		if f := p.Symbol.Filters; p.RulesFrom == load.Guessed {
-			fmt.Fprintf(w, "note: built-in rules of %s, tick %s and step %s; --exchange-info FILE gives the exchange's own\n", p.Symbol.Name, f.TickSize, f.StepSize)
+		if p.RulesFrom == load.Guessed {
+			fmt.Fprintf(w, "note: the rules of %s are %s; --exchange-info FILE gives the exchange's own\n", p.Symbol.Name, p.DescribeRules(""))
 		}
 	}
 }
@@ -69,7 +69,7 @@ func warnOfCandles(w io.Writer, parts []load.Part) {
 
 // notesOf describes a backtest in sentences for the reader of its result, each once. rulesFile is that of --exchange-info.
 func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rulesFile string) []string {
-	rulesSource := map[load.Origin]string{load.Given: filepath.Base(rulesFile), load.Stored: "the database", load.Guessed: "built in"}
+	rulesSource := map[load.Origin]string{load.Given: filepath.Base(rulesFile), load.Stored: "the database"}
 	var notes []string
 	add := func(more ...string) {
 		for _, note := range more {
@@ -82,7 +82,7 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 		p := &b.Parts[i]
 		add("Settings: " + settingsSource(p) + ".")
 		if b.Basket == nil {
-			add(fmt.Sprintf("Rules of %s: %s; tick %s, step %s.", p.Symbol.Name, rulesSource[p.RulesFrom], p.Symbol.Filters.TickSize, p.Symbol.Filters.StepSize))
+			add(fmt.Sprintf("Rules of %s: %s.", p.Symbol.Name, p.DescribeRules(rulesSource[p.RulesFrom])))
 		}
 		if p.Source.Aggregate {
 			add("The trades are aggregate trades: what one order took at one price counts as one.")
@@ -131,7 +131,8 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 			human.Count(needed, "minute"), coarse, len(b.Parts), downloadAdvice(r, needed)))
 	}
 	if guessed > 0 {
-		notes = append(notes, fmt.Sprintf("Tick and step of %d of %d members are guessed; --exchange-info FILE gives the exchange's own.", guessed, len(b.Parts)))
+		notes = append(notes, fmt.Sprintf("The rules of %d of %d members are assumed: they trade %s; --exchange-info FILE gives the exchange's own.",
+			guessed, len(b.Parts), load.AssumedRules))
 	}
 	if i := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" }); i >= 0 {
 		notes = append(notes, fmt.Sprintf("Warning for %s: %s.", results[i].Symbol, results[i].Warning))

@@ -203,14 +203,12 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 	if err != nil {
 		return nil, fmt.Errorf("%w: choose a longer period, or fewer windows with --walk-forward", err)
 	}
-	definition, err := optimize.Define(c.Context, s.config.Backtest, markets, windows)
+	definition, err := optimize.Define(c.Context, s.config, markets, windows)
 	if err != nil {
 		return nil, err
 	}
-	if s.name == "" {
-		if s.name, err = definition.Name(); err != nil {
-			return nil, err
-		}
+	if s.name, definition, err = chooseStudy(c.Context, studies, s.name, definition, markets); err != nil {
+		return nil, err
 	}
 	store, err := openStudy(c, studies, s, definition, exchange.MicrosOf(time.Now()))
 	if err != nil {
@@ -232,6 +230,7 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 		}
 		return nil, err
 	}
+	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
 	return &outcome{Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Report: report}, nil
 }
 

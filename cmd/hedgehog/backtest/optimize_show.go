@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -124,9 +125,11 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	report := optimize.NewReport(objective, base, definition.Windows, trials, trials)
+	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
 	return &outcome{
 		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),
-		Report: optimize.NewReport(objective, base, definition.Windows, trials, trials), Source: "the last run",
+		Report: report, Source: "the last run",
 		generated: hasGeneratedPrices(c, definition),
 	}, nil
 }

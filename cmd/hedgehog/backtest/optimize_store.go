@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,6 +31,28 @@ func openStudies(c *cli.Context) (*storage.DB, error) {
 type studyStore struct {
 	db   *storage.DB
 	name string
+}
+
+// chooseStudy returns the name and the definition of the study for a search. name is empty if the user gave none. If the
+// search repeats a study of an earlier release, that goes on, with markets that are changed to match it.
+func chooseStudy(ctx context.Context, db *storage.DB, name string, d optimize.Definition, markets []optimize.Market) (string, optimize.Definition, error) {
+	stored, err := db.Studies.All(ctx)
+	if err != nil {
+		return "", d, err
+	}
+	for _, s := range stored {
+		var old optimize.Definition
+		if json.Unmarshal([]byte(s.Definition), &old) != nil {
+			continue // openStudy refuses it if it has the name
+		}
+		if own, err := old.Name(); err == nil && s.Name == cmp.Or(name, own) && d.Continues(old, markets) {
+			return s.Name, old, nil
+		}
+	}
+	if name == "" {
+		name, err = d.Name()
+	}
+	return name, d, err
 }
 
 // openStudy stores the definition of the study. It fails if another study has the same name.

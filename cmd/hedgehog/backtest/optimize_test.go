@@ -44,7 +44,7 @@ func newPast(t testing.TB, trades int) string {
 func optimized(t testing.TB, dir string, args ...string) string {
 	t.Helper()
 	r := programtest.Run(t.Context(), append([]string{"optimize", "XRPUSDT", "--data-dir", dir}, args...)...)
-	if r.Code != program.ExitOK || !strings.HasPrefix(r.Stderr, "note: built-in rules") || strings.Count(r.Stderr, "\n") != 1 {
+	if r.Code != program.ExitOK || !strings.HasPrefix(r.Stderr, "note: the rules of") || strings.Count(r.Stderr, "\n") != 1 {
 		t.Fatalf("hedgehog optimize %q: exit code %d, errors %q", args, r.Code, r.Stderr)
 	}
 	return r.Stdout

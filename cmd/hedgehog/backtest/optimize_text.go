@@ -117,9 +117,13 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 	}
 }
 
-// scoreText returns the score of a trial, or none if it has no value.
+// scoreText returns the score of a trial with up to 8 places, or none if it has no value.
 func scoreText(o optimize.Objective, t *optimize.Trial, none string) string {
-	return textOr(o.Score(&t.In), none)
+	score := o.Score(&t.In)
+	if score == nil {
+		return none
+	}
+	return score.Round(8).String()
 }
 
 func textOr(d *decimal.Decimal, none string) string {
@@ -164,7 +168,7 @@ func writeTrialsCSV(w io.Writer, r optimize.Report) error {
 			for _, name := range names {
 				line = append(line, optimize.Text(&t.Settings, name))
 			}
-			line = append(line, scoreText(r.Objective, t, ""))
+			line = append(line, textOr(r.Objective.Score(&t.In), ""))
 			for _, f := range figuresOf(t) {
 				line = append(line, f.value)
 			}

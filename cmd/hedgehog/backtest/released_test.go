@@ -58,6 +58,15 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 			if all := len(continued.Windows[0].Trials) + len(continued.Windows[1].Trials); continued.Study != was.Study || continued.Kept != trials || all != trials+4 {
 				t.Errorf("study %s has %d trials, %d from earlier runs; want %s with %d and %d", continued.Study, all, continued.Kept, was.Study, trials+4, trials)
 			}
+
+			var anew backtest.Outcome
+			commandtest.MustDecode(t, optimized(t, dir, strings.Fields(search+" --name anew")...), &anew)
+			warns := func(o backtest.Outcome) bool {
+				return strings.Contains(strings.Join(o.Warnings, "\n"), "an earlier release began")
+			}
+			if want := name == "520b5db"; warns(shown) != want || warns(continued) != want || warns(anew) || anew.Kept != 0 {
+				t.Errorf("warnings %q when shown, %q when continued, and %q under a new name with %d earlier trials", shown.Warnings, continued.Warnings, anew.Warnings, anew.Kept)
+			}
 		})
 	}
 }

@@ -34,7 +34,7 @@ func setupFlags() []cli.Flag {
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
 		&cli.StringFlag{Name: "exchange-info", Usage: "read tick, step and filters from `FILE`, an exchangeInfo response of the exchange",
-			DefaultText: "those of the database, otherwise built-in ones"})
+			DefaultText: "those of the database, otherwise any price and quantity"})
 }
 
 func candlesFlag() cli.Flag {

@@ -90,7 +90,7 @@ func (s *Setup) localConfig(ctx context.Context, p *Part, print func(symbol, tex
 	return s.config(p, d)
 }
 
-// add adds the task of a configuration, with the trades of the source and the risk limits of the database.
+// add adds the task of a configuration, with the trades and the history of the source, and the risk limits of the database.
 func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Config, source Source, progress func(float64)) (err error) {
 	limits := strategy.DefaultLimits()
 	if db != nil {
@@ -99,7 +99,7 @@ func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Conf
 			return err
 		}
 	}
-	config.Limits = &limits
+	config.Limits, config.History = &limits, source.history(ctx, db)
 	trades := source.Trades(ctx, db, progress)
 	if b.CompareLive {
 		var positions []*strategy.Position

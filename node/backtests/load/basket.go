@@ -6,7 +6,6 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim"
 	"hedgehog/storage"
 	"hedgehog/strategy/basket"
 )
@@ -64,8 +63,10 @@ func (r *Request) candidates(ctx context.Context, db *storage.DB) ([]backtest.Ca
 			return nil, err
 		}
 		if from == Guessed {
-			builtIn, _ := sim.SymbolFor(name) // empty for an unknown quote asset
-			rules = exchange.Symbol{Name: name, BaseAsset: builtIn.BaseAsset, QuoteAsset: builtIn.QuoteAsset}
+			rules.Name = name
+			if rules.BaseAsset, rules.QuoteAsset, err = (Source{Symbol: name}).assets(ctx, db); err != nil {
+				return nil, err
+			}
 		}
 		if rules.QuoteAsset != rule.Quote {
 			continue

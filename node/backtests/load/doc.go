@@ -10,7 +10,7 @@
 //
 //   - an assumption about the market is a field of Options, which Setup.config passes on and Setup.Notes describes;
 //   - Request.rules chooses the rules of a symbol, and Request.settings the settings of a part;
-//   - Backtest.add gives a strategy its trades.
+//   - Backtest.add gives a strategy its trades, and Source.history what was before them.
 //
 // Errors name neither flags nor fields. Those about which a caller can give advice have types of their own.
 package load

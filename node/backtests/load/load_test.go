@@ -106,7 +106,7 @@ func TestTheChoiceOfSettings(t *testing.T) {
 func TestRulesAreGuessedOnlyOnRequest(t *testing.T) {
 	db, r := withBooks(t), request("AUSDT")
 	guessed := mustSetUp(t, db, r).Parts[0]
-	if guessed.RulesFrom != load.Guessed || guessed.Symbol.Filters.TickSize.String() != "0.0001" {
+	if guessed.RulesFrom != load.Guessed || guessed.Symbol.Filters.TickSize.String() != "0.00000001" {
 		t.Errorf("rules from %d: %+v", guessed.RulesFrom, guessed.Symbol)
 	}
 	r.GuessRules = false

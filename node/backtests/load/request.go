@@ -26,7 +26,7 @@ type Request struct {
 	Commission *decimal.Decimal
 	// Rules take the place of those in the database, and must have all Symbols. They may be nil.
 	Rules *exchange.ExchangeInfo
-	// GuessRules allows built-in rules for a symbol whose own are not known. The members of a basket always may have them.
+	// GuessRules allows assumed rules for a symbol whose own are not known. The members of a basket always may have them.
 	GuessRules bool
 	// Replayed says that the stored prices are not generated, even if they are from a simulated exchange.
 	Replayed bool

@@ -2,12 +2,15 @@ package load
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"unicode"
 
 	"github.com/shopspring/decimal"
 
-	"hedgehog/data/dump"
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim"
 	"hedgehog/storage"
 )
 
@@ -18,11 +21,8 @@ type Origin int
 const (
 	Given   Origin = iota // Request.Rules
 	Stored                // the database
-	Guessed               // built in, or with the tick and the step of the first trades
+	Guessed               // assumed: see guessRules
 )
-
-// guessFrom is the number of trades or candles from which rules are guessed.
-const guessFrom = 1000
 
 // rules returns the rules for the symbol of the source.
 func (r *Request) rules(ctx context.Context, db *storage.DB, source Source) (exchange.Symbol, Origin, error) {
@@ -62,36 +62,69 @@ func (r *Request) knownRules(ctx context.Context, db *storage.DB, symbol string)
 	return exchange.Symbol{}, Guessed, nil
 }
 
-// guessRules returns built-in rules whose tick and step fit the first trades or candles.
+// Guessed rules are as fine as amounts can be, and have no maximums. Their minimums are only there so that what rounding
+// leaves of a position does not keep it open.
+var (
+	finest         = exchange.Units(1).Decimal()
+	dustQuantity   = exchange.Units(10).Decimal()
+	dustOrderValue = exchange.Units(100).Decimal()
+)
+
+// guessRules returns rules that do not get in the way at any price. They do not depend on the trades.
 func (s Source) guessRules(ctx context.Context, db *storage.DB) (exchange.Symbol, error) {
-	var first []exchange.Trade
-	var err error
-	switch {
-	case len(s.Files) == 0:
-		parts := 1
-		if s.Minutes > 0 {
-			parts = 4 // trades that share the volume of a candle
-		}
-		err = s.pages(ctx, db, guessFrom*parts, func(trades []exchange.Trade) error {
-			for _, t := range trades {
-				t.Quantity *= exchange.Units(parts)
-				first = append(first, t)
-			}
-			return nil
-		})
-	case s.Minutes > 0:
-		for trades, failure := range s.fileTrades(ctx, func(float64) {}) {
-			first, err = trades[:min(len(trades), guessFrom)], failure
-			break
-		}
-	default:
-		_, first, err = dump.FirstTrades(ctx, s.Files[0].Path, s.options)
-	}
+	base, quote, err := s.assets(ctx, db)
 	if err != nil {
 		return exchange.Symbol{}, err
 	}
-	return sim.SymbolOfTrades(s.Symbol, first)
+	if quote == "" {
+		return exchange.Symbol{}, errors.New("its name ends with no known quote asset, and no file has it with a separator, as in BTC-USD.csv")
+	}
+	return exchange.Symbol{
+		Name: s.Symbol, Status: exchange.StatusTrading, BaseAsset: base, QuoteAsset: quote,
+		BaseAssetPrecision: exchange.UnitPlaces, QuoteAssetPrecision: exchange.UnitPlaces,
+		Filters: exchange.Filters{
+			TickSize: finest, StepSize: finest, MinQuantity: dustQuantity,
+			NotionalFilter: "NOTIONAL", MinNotional: dustOrderValue, ApplyMinToMarket: true,
+		},
+	}, nil
 }
+
+// assets returns the base and the quote asset of the symbol, or empty strings. A separator decides: in its name, or in that
+// of a file that is read or was imported. Otherwise the end of its name does.
+func (s Source) assets(ctx context.Context, db *storage.DB) (base, quote string, err error) {
+	var files []string
+	for _, f := range s.Files {
+		files = append(files, filepath.Base(f.Path))
+	}
+	if len(files) == 0 {
+		if files, err = db.Market.ImportedFiles(ctx, s.Symbol); err != nil {
+			return "", "", err
+		}
+	}
+	for _, file := range files {
+		words := strings.FieldsFunc(strings.ToUpper(file), func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+		for i := 1; i < len(words); i++ {
+			if words[i-1]+words[i] == s.Symbol {
+				return words[i-1], words[i], nil
+			}
+		}
+	}
+	base, quote, _ = exchange.SplitSymbol(s.Symbol)
+	return base, quote, nil
+}
+
+// DescribeRules returns the rules of the market for the reader of a result. known says where they are from, unless they are
+// guessed.
+func (m *Market) DescribeRules(known string) string {
+	s := &m.Symbol
+	if m.RulesFrom == Guessed {
+		return fmt.Sprintf("assumed; %s for %s, %s", s.BaseAsset, s.QuoteAsset, AssumedRules)
+	}
+	return fmt.Sprintf("%s; tick %s, step %s", known, s.Filters.TickSize, s.Filters.StepSize)
+}
+
+// AssumedRules describes all guessed rules.
+const AssumedRules = "at any price and quantity with up to 8 decimal places"
 
 // commission returns the fee of each fill: that of the request, that with which the node trades the symbol, or the default.
 func (r *Request) commission(ctx context.Context, db *storage.DB, symbol string) (decimal.Decimal, error) {

@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/shopspring/decimal"
@@ -29,6 +30,11 @@ type Part struct {
 	Script   *strategy.Script // named by the settings; nil for a built-in strategy
 	FromBook bool             // the settings are those of a book, not the defaults
 	Changed  bool             // the request has changed them
+}
+
+// repeats reports whether two parts have the same strategy and settings.
+func (p *Part) repeats(other Part) bool {
+	return reflect.DeepEqual(p.Settings, other.Settings) && reflect.DeepEqual(p.Script, other.Script)
 }
 
 // Market is a symbol with its rules, its fee and its trades.
@@ -65,10 +71,13 @@ func Open(ctx context.Context, db *storage.DB, r Request) (Setup, error) {
 		if m.Commission, err = r.commission(ctx, db, m.Source.Symbol); err != nil {
 			return Setup{}, err
 		}
-		for _, chosen := range r.Strategies {
+		for i, chosen := range r.Strategies {
 			p, err := r.part(ctx, db, m, chosen)
 			if err != nil {
 				return Setup{}, err
+			}
+			if slices.ContainsFunc(s.Parts[len(s.Parts)-i:], p.repeats) {
+				return Setup{}, &InvalidError{fmt.Errorf("the strategy %s is given twice", p.Settings.Strategy)}
 			}
 			s.Parts = append(s.Parts, p)
 		}

@@ -35,16 +35,21 @@ func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool)
 // chooseTrades selects single trades or, if the period has none, aggregate trades. It reports whether there are any.
 func (s *Source) chooseTrades(ctx context.Context, db *storage.DB) (found bool, err error) {
 	for _, s.Aggregate = range []bool{false, true} {
-		err := s.pages(ctx, db, 1, func([]exchange.Trade) error {
-			found = true
-			return nil
-		})
-		if err != nil || found {
+		if found, err := s.hasTrades(ctx, db); err != nil || found {
 			return found, err
 		}
 	}
 	s.Aggregate = false
 	return false, nil
+}
+
+// hasTrades reports whether the database has anything of the source.
+func (s Source) hasTrades(ctx context.Context, db *storage.DB) (found bool, err error) {
+	err = s.pages(ctx, db, 1, func([]exchange.Trade) error {
+		found = true
+		return nil
+	})
+	return found, err
 }
 
 // chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they

@@ -1,0 +1,54 @@
+package optimize
+
+import (
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+// coldVersion is the definition's version in release 520b5db. Each part of a window began without candles, and guessed rules
+// had the tick and the step of the first trades.
+const coldVersion = 4
+
+// Continues reports whether a study with the definition d repeats one of release 520b5db. If so, it changes the markets of
+// d so that new trials are computed as the stored ones were.
+func (d *Definition) Continues(old Definition, markets []Market) bool {
+	if old.Version != coldVersion || len(old.Others) != len(d.Others) {
+		return false
+	}
+	then := append([]MarketDefinition{old.MarketDefinition}, old.Others...)
+	now := append([]MarketDefinition{d.MarketDefinition}, d.Others...)
+	for i := range now {
+		if markets[i].Guessed && then[i].Rules.Name == now[i].Rules.Name && wasGuessed(&then[i].Rules.Filters) {
+			now[i].Rules = then[i].Rules
+		}
+		now[i].History = ""
+	}
+	same := *d
+	same.Version, same.MarketDefinition, same.Others = coldVersion, now[0], slices.Clip(now[1:])
+	a, errA := same.JSON()
+	b, errB := old.JSON()
+	if errA != nil || errB != nil || a != b {
+		return false
+	}
+	for i := range markets {
+		markets[i].Symbol, markets[i].Candles = then[i].Rules, nil
+	}
+	return true
+}
+
+// wasGuessed reports whether filters have the maximums that release 520b5db gave to all guessed rules.
+func wasGuessed(f *exchange.Filters) bool {
+	return f.MaxPrice.Equal(decimal.New(1, 6)) && f.MaxQuantity.Equal(decimal.New(9, 7))
+}
+
+// Warnings returns what the reader of a study must know if an earlier release has begun it.
+func (d *Definition) Warnings() []string {
+	if d.Version > coldVersion {
+		return nil
+	}
+	return []string{"an earlier release began this study, so its trials start without the candles before each part, keep the rules of that time, " +
+		"and can lack later corrections: run the search with a new --name to compute all trials again"}
+}
