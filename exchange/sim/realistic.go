@@ -66,6 +66,8 @@ const (
 	// swingPercent is the largest swing in the middle of a span, in percent of spreadOver its length. It gives a volatility
 	// of about 640 % a year, ten times that of ETH.
 	swingPercent = 550
+	// leastSwing is the swing of spans of seconds, 0.5 %. With it, orders near the price fill as soon as with classic prices.
+	leastSwing = logOne / 200
 
 	minuteMicros = exchange.Micros(Minute)
 	yearMicros   = 365 * exchange.Micros(Day)
@@ -148,6 +150,9 @@ func (p *realisticPath) addSwings(since int64, interval exchange.Micros) {
 		l := &p.levels[i]
 		if interval<<i < 10*minuteMicros {
 			l.swing, p.swingsFrom = spreadOver(interval<<i)*swingPercent/100, since>>i<<i
+			if interval<<i >= exchange.Second/2 {
+				l.swing = max(l.swing, leastSwing)
+			}
 		}
 		l.swingReach = l.swing + p.levels[i-1].swingReach
 	}
