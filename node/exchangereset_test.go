@@ -89,6 +89,9 @@ func serveNewExchange(t *testing.T, listener net.Listener, id int64, at time.Tim
 }
 
 func TestNodeContinuesAfterAResetOfTheExchange(t *testing.T) {
+	if testing.Short() {
+		t.Skip("trades for seconds")
+	}
 	t.Parallel()
 	for name, down := range map[string]bool{"while the node runs": false, "while the node is stopped": true} {
 		t.Run(name, func(t *testing.T) {

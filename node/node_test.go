@@ -150,21 +150,19 @@ func openNode(t testing.TB, token access.Secret, env node.Environment, change fu
 	return &testNode{Client: client, node: n, log: log, stop: stop}
 }
 
-// waitFor calls poll every 5 ms until it returns true, and returns its value. It fails the test
-// after 20 seconds.
+// waitFor calls poll until it returns true, and returns its value. The pauses grow from 2 to 50 ms, so that tests
+// that wait leave the processors to the others. It fails the test after a minute.
 func waitFor[T any](t testing.TB, what string, poll func() (T, bool)) T {
 	t.Helper()
 	deadline := time.NewTimer(time.Minute)
 	defer deadline.Stop()
-	ticker := time.NewTicker(5 * time.Millisecond)
-	defer ticker.Stop()
-	for {
+	for pause := 2 * time.Millisecond; ; pause = min(pause*3/2, 50*time.Millisecond) {
 		v, ok := poll()
 		if ok {
 			return v
 		}
 		select {
-		case <-ticker.C:
+		case <-time.After(pause):
 		case <-deadline.C:
 			t.Fatalf("timed out waiting for %s; last seen: %+v", what, v)
 		}

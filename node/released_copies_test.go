@@ -27,6 +27,9 @@ var withoutCopies = []string{"b596399", "8bdc121", "95bd857"}
 // TestReleasedCopiesGoOn starts a node without its database, from the backup and from the Raft snapshot of each
 // release. It must have the replicated state that the database had, and trade on with it.
 func TestReleasedCopiesGoOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("trades on with the copies of each release")
+	}
 	for _, name := range releasedtest.Names(t) {
 		if slices.Contains(withoutCopies, name) {
 			continue

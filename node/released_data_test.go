@@ -26,6 +26,9 @@ import (
 // TestReleasedDataGoesOn opens what each release has stored. Nothing may be missing. Then a node trades on with it: the
 // orders that were open at the exchange still belong to their positions, and books that are on buy again.
 func TestReleasedDataGoesOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("trades on with the data of each release")
+	}
 	if *record != "" {
 		recordData(t, *record)
 	}

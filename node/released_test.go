@@ -13,8 +13,6 @@ import (
 	"testing"
 
 	"time"
-
-	"hedgehog/node/release"
 )
 
 var record = flag.String("record", "", "record the answers of this release in testdata/released/`NAME`.txt")
@@ -73,6 +71,9 @@ func withoutRun(text string) string {
 // that release must get the same answers. Only additions are allowed: fields, lines of
 // text, and things with a name in a list.
 func TestReleasedAnswersStayTheSame(t *testing.T) {
+	if testing.Short() {
+		t.Skip("sends hundreds of calls for each release")
+	}
 	t.Setenv("NOTIFY_SOCKET", "") // a drill kills a process that systemd would start again
 	if *record != "" {
 		recordRelease(t, releasePath(*record))
@@ -80,10 +81,6 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 	paths, err := filepath.Glob(releasePath("*"))
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("recordings %v, %v; want at least one", paths, err)
-	}
-	var latest string
-	for _, path := range paths {
-		latest = max(latest, release.Number(strings.TrimSuffix(filepath.Base(path), ".txt")))
 	}
 	used := make([]bool, len(corrections))
 	for _, path := range paths {
@@ -100,9 +97,6 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 			}
 		}
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && release.Number(name) != latest {
-				t.Skip("each release takes seconds")
-			}
 			now := parseTranscript(t, readText(t, path))
 			send(t, now)
 			for i, c := range now {

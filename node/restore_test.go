@@ -244,6 +244,9 @@ func TestRestoredPlayMoneyIsTraded(t *testing.T) {
 }
 
 func TestRestoredClusterWaitsWhileTheFormerOneTrades(t *testing.T) {
+	if testing.Short() {
+		t.Skip("trades in two clusters for seconds")
+	}
 	t.Parallel()
 	m, backups := newExchange(t), t.TempDir()
 	old := startCluster(t, m)

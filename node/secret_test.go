@@ -172,6 +172,9 @@ func (c *testCluster) orders() int {
 }
 
 func TestSecretIsReplacedWhileTheClusterTrades(t *testing.T) {
+	if testing.Short() {
+		t.Skip("trades on four nodes for seconds")
+	}
 	t.Parallel()
 	c := startPatientCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3", "n4")
 	c.startTrading(sixSymbols...)
