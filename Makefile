@@ -62,9 +62,12 @@ TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg $(SUMMARY) 
 
 # The tests of whole clusters wait half of the time, so there are more packages and tests at a time than processors.
 # The packages that take longest begin first. make lint runs vet's analyzers.
-TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 3 / 2)) -parallel 8 $(PACKAGES)
+TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 2)) -parallel 8 $(PACKAGES)
 PACKAGES ?= ./node ./cmd/hedgehog/e2e ./...
 TESTS    ?= .
+
+# Without inlining, debug information and threads, our packages compile in half the time.
+QUICK = -gcflags='hedgehog/...=-l -dwarf=false -c=1'
 
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
@@ -73,7 +76,7 @@ export RAPID_SEED ?= 1
 test: SUMMARY = --hide-summary skipped
 test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -v '/e2e$$')
 test: ## run the tests, but for the longest and those with real processes
-	$(TEST_ALL) -short
+	$(TEST_ALL) -short $(QUICK)
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
 	$(TEST_ALL) -run '$(TESTS)'
@@ -125,9 +128,11 @@ vulnerabilities: ## report known vulnerabilities that the program can reach, if 
 
 # Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
 CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+# -race also checks unsafe pointers. In SQLite and the compressors, that would double the time.
+UNCHECKED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=github.com/klauspost/compress/...=-d=checkptr=0
 .PHONY: race
 race: ## run the tests of concurrent code with the race detector, but for the longest
-	CGO_ENABLED=1 $(TEST) -race -vet=off -short -count=1 -timeout 20m $(CONCURRENT)
+	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -vet=off -short -count=1 -timeout 20m $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
