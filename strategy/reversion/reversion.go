@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/ta"
 )
 
 // Definition defines the strategy.
@@ -43,7 +44,7 @@ const warmUp = 10
 type rsi int
 
 // Compute implements strategy.Function.
-func (n rsi) Compute(prices []float64) []float64 { return talib.Rsi(prices, int(n)) }
+func (n rsi) Compute(prices []float64) []float64 { return talib.Rsi(ta.Enlarge(prices)[0], int(n)) }
 
 func newReversion(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 	buyBelow, sellAbove := p["buy_below"].InexactFloat64(), p["sell_above"].InexactFloat64()

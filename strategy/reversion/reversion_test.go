@@ -41,6 +41,17 @@ func TestDecide(t *testing.T) {
 	}
 }
 
+func TestRSIOfSmallPricesOutlastsAPause(t *testing.T) {
+	for _, price := range []float64{1e-8, 1e-5, 1, 1e6} {
+		closes := append([]float64{0.99 * price}, strategytest.Closes(price, 34, 0.9*price)...)
+		s := strategytest.New(t, &reversion.Definition, strategytest.Market("0.5"), "period=3")
+		plan := strategytest.Decide(t, s, strategy.Input{Candles: []strategy.Candles{{Close: closes, Time: 2000}}})
+		if got := strategytest.Format(plan); got != "0.0 buy market for 1000" {
+			t.Errorf("plan %q after a fall from %v, want a purchase", got, price)
+		}
+	}
+}
+
 func TestBuyLimitMustBeBelowTheSellLimit(t *testing.T) {
 	_, err := strategytest.TryNew(&reversion.Definition, strategytest.Market("0.5"), "buy_below=70")
 	if err == nil || !strings.Contains(err.Error(), "buy_below 70, sell_above 70: ") {

@@ -41,7 +41,7 @@ const (
 // decision alone.
 func (i *instance) ahead(f *indicator, columns []*column, numbers [maxPeriods]float64, lookback int) *call {
 	s, length := columns[0].origin.series, len(columns[0].window)
-	if s == nil || f.name == "ta.ht_dcphase" { // the library moves its results to the beginning
+	if s == nil {
 		return nil
 	}
 	key := callKey{indicator: f, numbers: numbers, first: int(s.time/exchange.Minute)/s.Minutes - length}

@@ -31,7 +31,7 @@ func TestLaterCandlesChangeNoIndicator(t *testing.T) {
 		var arguments []string
 		for _, param := range strings.Fields(f.params) {
 			if !strings.Contains(param, "=") {
-				arguments = append(arguments, "m."+strings.NewReplacer("real1", "open", "real0", "close", "real", "close").Replace(param))
+				arguments = append(arguments, "m."+strings.NewReplacer("periods", "volume", "real1", "open", "real0", "close", "real", "close").Replace(param))
 			}
 		}
 		calls = append(calls, fmt.Sprintf("ta.%s(%s)", name, strings.Join(arguments, ", ")))

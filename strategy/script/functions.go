@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/markcheno/go-talib"
+
+	"hedgehog/strategy/ta"
 )
 
 // functions has the functions of ta: those of TA-Lib, with the names and defaults of its parameters.
@@ -24,13 +26,13 @@ var functions = map[string]struct {
 	"atan":                {talib.Atan, "real", "The arc tangent of each value."},
 	"atr":                 {talib.Atr, "high low close timeperiod=14", "Average true range: how far the price moves in a candle, with gaps."},
 	"avgprice":            {talib.AvgPrice, "open high low close", "The mean of open, high, low and close."},
-	"bbands":              {talib.BBands, "real timeperiod=5 nbdevup=2 nbdevdn=2 matype=0", "Bollinger bands: returns upper, middle and lower, an average plus and minus standard deviations."},
+	"bbands":              {ta.BBands, "real timeperiod=5 nbdevup=2 nbdevdn=2 matype=0", "Bollinger bands: returns upper, middle and lower, an average plus and minus standard deviations."},
 	"beta":                {talib.Beta, "real0 real1 timeperiod=5", "How strongly the changes of the second series follow those of the first."},
 	"bop":                 {talib.Bop, "open high low close", "Balance of power: close minus open, divided by high minus low."},
 	"cci":                 {talib.Cci, "high low close timeperiod=14", "Commodity channel index: the distance of the price from its average, mostly from -100 to 100."},
 	"ceil":                {talib.Ceil, "real", "Each value rounded up."},
 	"cmo":                 {talib.Cmo, "real timeperiod=14", "Chande momentum oscillator: gains minus losses as a percentage of both, from -100 to 100."},
-	"correl":              {talib.Correl, "real0 real1 timeperiod=30", "The correlation of two series, from -1 to 1."},
+	"correl":              {ta.Correl, "real0 real1 timeperiod=30", "The correlation of two series, from -1 to 1."},
 	"cos":                 {talib.Cos, "real", "The cosine of each value."},
 	"cosh":                {talib.Cosh, "real", "The hyperbolic cosine of each value."},
 	"dema":                {talib.Dema, "real timeperiod=30", "Double exponential moving average, which lags less than ema."},
@@ -40,7 +42,7 @@ var functions = map[string]struct {
 	"exp":                 {talib.Exp, "real", "The number e to the power of each value."},
 	"floor":               {talib.Floor, "real", "Each value rounded down."},
 	"ht_dcperiod":         {talib.HtDcPeriod, "real", "The length of the dominant cycle in candles, by the Hilbert transform."},
-	"ht_dcphase":          {talib.HtDcPhase, "real", "The phase of the dominant cycle in degrees, by the Hilbert transform."},
+	"ht_dcphase":          {ta.HtDcPhase, "real", "The phase of the dominant cycle in degrees, by the Hilbert transform."},
 	"ht_phasor":           {talib.HtPhasor, "real", "Returns the in-phase and the quadrature component of the Hilbert transform."},
 	"ht_sine":             {talib.HtSine, "real", "Returns the sine and the lead sine of the dominant cycle's phase."},
 	"ht_trendline":        {talib.HtTrendline, "real", "The price without its dominant cycle, by the Hilbert transform."},
@@ -57,10 +59,11 @@ var functions = map[string]struct {
 	"macdext":             {talib.MacdExt, "real fastperiod=12 fastmatype=0 slowperiod=26 slowmatype=0 signalperiod=9 signalmatype=0", "Like macd, with the kinds of averages that ma has."},
 	"macdfix":             {talib.MacdFix, "real signalperiod=9", "Like macd, with the periods 12 and 26."},
 	"mama":                {talib.Mama, "real fastlimit=0.5 slowlimit=0.05", "MESA adaptive moving average: returns mama and the slower fama."},
+	"mavp":                {talib.MaVp, "real periods minperiod=2 maxperiod=30 matype=0", "Like ma, with a period of its own for each value."},
 	"max":                 {talib.Max, "real timeperiod=30", "The highest value of the period."},
 	"maxindex":            {talib.MaxIndex, "real timeperiod=30", "The position of the highest value of the period."},
 	"medprice":            {talib.MedPrice, "high low", "The mean of high and low."},
-	"mfi":                 {talib.Mfi, "high low close volume timeperiod=14", "Money flow index: like rsi, but weighted by volume, from 0 to 100."},
+	"mfi":                 {ta.MFI, "high low close volume timeperiod=14", "Money flow index: like rsi, but weighted by volume, from 0 to 100."},
 	"midpoint":            {talib.MidPoint, "real timeperiod=14", "The mean of the highest and the lowest value of the period."},
 	"midprice":            {talib.MidPrice, "high low timeperiod=14", "The mean of the highest high and the lowest low of the period."},
 	"min":                 {talib.Min, "real timeperiod=30", "The lowest value of the period."},
@@ -71,7 +74,7 @@ var functions = map[string]struct {
 	"minus_dm":            {talib.MinusDM, "high low timeperiod=14", "Minus directional movement: how far the lows have fallen, smoothed."},
 	"mom":                 {talib.Mom, "real timeperiod=10", "Momentum: the value minus that one period earlier."},
 	"mult":                {talib.Mult, "real0 real1", "The products of two series."},
-	"natr":                {talib.Natr, "high low close timeperiod=14", "The average true range as a percentage of the close."},
+	"natr":                {ta.NATR, "high low close timeperiod=14", "The average true range as a percentage of the close."},
 	"obv":                 {talib.Obv, "real volume", "On-balance volume, which adds the volume of rising candles and subtracts that of falling ones."},
 	"plus_di":             {talib.PlusDI, "high low close timeperiod=14", "Plus directional indicator: the strength of rising prices, from 0 to 100."},
 	"plus_dm":             {talib.PlusDM, "high low timeperiod=14", "Plus directional movement: how far the highs have risen, smoothed."},
@@ -82,11 +85,12 @@ var functions = map[string]struct {
 	"rocr100":             {talib.Rocr100, "real timeperiod=10", "The value as a percentage of that one period earlier."},
 	"rsi":                 {talib.Rsi, "real timeperiod=14", "Relative strength index, from 0 to 100: below 30 counts as oversold, above 70 as overbought."},
 	"sar":                 {talib.Sar, "high low acceleration=0.02 maximum=0.2", "Parabolic stop and reverse: a trailing stop that changes sides when the price crosses it."},
+	"sarext":              {talib.SarExt, "high low startvalue=0 offsetonreverse=0 accelerationinitlong=0.02 accelerationlong=0.02 accelerationmaxlong=0.2 accelerationinitshort=0.02 accelerationshort=0.02 accelerationmaxshort=0.2", "Like sar, with settings for each side, and negative while it is above the price."},
 	"sin":                 {talib.Sin, "real", "The sine of each value."},
 	"sinh":                {talib.Sinh, "real", "The hyperbolic sine of each value."},
 	"sma":                 {talib.Sma, "real timeperiod=30", "Simple moving average: the mean of the period."},
 	"sqrt":                {talib.Sqrt, "real", "The square root of each value."},
-	"stddev":              {talib.StdDev, "real timeperiod=5 nbdev=1", "The standard deviation of the period, times nbdev."},
+	"stddev":              {ta.StdDev, "real timeperiod=5 nbdev=1", "The standard deviation of the period, times nbdev."},
 	"stoch":               {talib.Stoch, "high low close fastk_period=5 slowk_period=3 slowk_matype=0 slowd_period=3 slowd_matype=0", "Stochastic oscillator: returns slow k and d, the place of the close in the recent range from 0 to 100."},
 	"stochf":              {talib.StochF, "high low close fastk_period=5 fastd_period=3 fastd_matype=0", "Fast stochastic oscillator: returns k without smoothing, and its average d."},
 	"stochrsi":            {talib.StochRsi, "real timeperiod=14 fastk_period=5 fastd_period=3 fastd_matype=0", "The fast stochastic oscillator of the rsi: returns k and d."},
@@ -108,6 +112,9 @@ var functions = map[string]struct {
 	"wma":                 {talib.Wma, "real timeperiod=30", "Weighted moving average, whose weights rise evenly to the latest value."},
 }
 
+// oscillators are the functions whose arguments need ta.Enlarge.
+var oscillators = strings.Fields("adx adxr cmo dx minus_di plus_di rsi stochrsi")
+
 // priceFunctions are the functions whose results are prices if their arguments are.
-var priceFunctions = strings.Fields("avgprice bbands dema ema ht_trendline kama linearreg linearreg_intercept ma mama max medprice midpoint midprice min minmax " +
+var priceFunctions = strings.Fields("avgprice bbands dema ema ht_trendline kama linearreg linearreg_intercept ma mama mavp max medprice midpoint midprice min minmax " +
 	"sar sma t3 tema trima tsf typprice wclprice wma")

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.starlark.net/starlark"
+
+	"hedgehog/strategy/ta"
 )
 
 // indicators is the module ta.
@@ -19,27 +21,27 @@ type indicators struct {
 }
 
 func newIndicators() indicators {
-	ta := indicators{all: make(starlark.StringDict, len(functions))}
+	module := indicators{all: make(starlark.StringDict, len(functions))}
 	for name, f := range functions {
 		i := &indicator{name: "ta." + name, f: reflect.ValueOf(f.f), price: slices.Contains(priceFunctions, name),
-			variants: make(map[[maxPeriods]uint64]variant)}
+			oscillator: slices.Contains(oscillators, name), positions: strings.HasSuffix(name, "index"), variants: make(map[[maxPeriods]uint64]variant)}
 		for _, param := range strings.Fields(f.params) {
 			param, value, _ := strings.Cut(param, "=")
 			number, _ := strconv.ParseFloat(value, 64)
 			i.params, i.defaults = append(i.params, param), append(i.defaults, number)
 		}
-		ta.all[name] = starlark.NewBuiltin(i.name, i.call)
+		module.all[name] = starlark.NewBuiltin(i.name, i.call)
 	}
-	return ta
+	return module
 }
 
-func (indicators) String() string         { return "ta" }
-func (indicators) Type() string           { return "module" }
-func (ta indicators) AttrNames() []string { return ta.all.Keys() }
+func (indicators) String() string        { return "ta" }
+func (indicators) Type() string          { return "module" }
+func (m indicators) AttrNames() []string { return m.all.Keys() }
 
 // Attr implements starlark.HasAttrs. TA-Lib's names in capitals are known too.
-func (ta indicators) Attr(name string) (starlark.Value, error) {
-	if f, ok := ta.all[strings.ToLower(name)]; ok {
+func (m indicators) Attr(name string) (starlark.Value, error) {
+	if f, ok := m.all[strings.ToLower(name)]; ok {
 		return f, nil
 	}
 	return nil, nil
@@ -47,11 +49,13 @@ func (ta indicators) Attr(name string) (starlark.Value, error) {
 
 // indicator is a function of ta.
 type indicator struct {
-	name     string
-	f        reflect.Value
-	params   []string
-	defaults []float64
-	price    bool // it is one of priceFunctions
+	name       string
+	f          reflect.Value
+	params     []string
+	defaults   []float64
+	price      bool // it is one of priceFunctions
+	oscillator bool // it is one of oscillators
+	positions  bool // its results are positions in its argument
 	// variants is keyed by the bits of the numbers, because integers hash faster than floats.
 	variants map[[maxPeriods]uint64]variant
 }
@@ -63,7 +67,7 @@ type variant struct {
 }
 
 const (
-	maxPeriods = 6 // number of a function's parameters that are numbers
+	maxPeriods = 8 // number of a function's parameters that are numbers
 	maxPeriod  = 1000
 )
 
@@ -110,7 +114,7 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		return nil, i.tooFew(len(real[0]), lookback+1)
 	}
 	length := len(real[0])
-	widened := len(windows) == len(real) && !strings.HasSuffix(i.name, "index") // those results are positions in the arguments
+	widened := len(windows) == len(real) && !i.positions
 	caller, _ := thread.Local(instanceKey).(*instance)
 	var shared *call
 	if widened {
@@ -174,6 +178,11 @@ func (i *indicator) results(real [][]float64, numbers [maxPeriods]float64, lookb
 	for r, values := range results {
 		for at := range lookback {
 			values[at] = math.NaN() // the library has zeros, which look like results
+		}
+		if i.positions {
+			for at := range values {
+				values[at] += float64(undefined)
+			}
 		}
 		if undefined > 0 {
 			results[r] = append(slices.Repeat([]float64{math.NaN()}, undefined), values...)
@@ -268,6 +277,9 @@ func (i *indicator) compute(real [][]float64, numbers [maxPeriods]float64) (resu
 			err = fmt.Errorf("%s cannot compute %d values with these periods: raise warmup (%v)", i.name, len(real[0]), reason)
 		}
 	}()
+	if i.oscillator {
+		real = ta.Enlarge(real...)
+	}
 	if f, ok := i.f.Interface().(func([]float64, int) []float64); ok { // without the cost of reflection
 		return [][]float64{f(real[0], int(numbers[0]))}, nil
 	}
@@ -291,7 +303,7 @@ func (i *indicator) compute(real [][]float64, numbers [maxPeriods]float64) (resu
 func (i *indicator) measure(numbers [maxPeriods]float64) int {
 	length := 200
 	for _, n := range numbers {
-		length += 8 * int(n)
+		length += 8 * int(min(max(n, 0), maxPeriod)) // numbers that are no periods can have any size
 	}
 	var real [][]float64
 	for at, name := range i.params {
@@ -306,6 +318,8 @@ func (i *indicator) measure(numbers [maxPeriods]float64) int {
 				values[x] += 20
 			case "low":
 				values[x] -= 20
+			case "periods":
+				values[x] = maxPeriod
 			}
 		}
 		real = append(real, values)

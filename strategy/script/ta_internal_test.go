@@ -14,7 +14,7 @@ func TestFunctionsOfTA(t *testing.T) {
 	ta := newIndicators()
 	for _, length := range []int{0, 1, 2, 10, 50, 600} {
 		arguments := make(map[string]*column)
-		for at, name := range []string{"real", "real0", "real1", "open", "high", "low", "close", "volume"} {
+		for at, name := range []string{"real", "real0", "real1", "open", "high", "low", "close", "volume", "periods"} {
 			c := new(column)
 			for i := range length {
 				v := 100 + 10*math.Sin(float64(i)/5+float64(at)/10)

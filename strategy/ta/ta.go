@@ -1,0 +1,127 @@
+// Package ta corrects those functions of go-talib that are wrong for some prices or volumes.
+//
+// The library takes any number below a fixed limit for 0, although the variance of a cheap coin is far below it. Where the
+// library is right, the functions here return the same bits, so that orders do not change. Like those of the library, they
+// return a result for each value, with zeros before the first one that is defined, and can panic if there are too few.
+package ta
+
+import (
+	"math"
+	"slices"
+
+	"github.com/markcheno/go-talib"
+)
+
+// smallPrice is the price below which Enlarge changes prices.
+const smallPrice = 0.001
+
+// Enlarge returns columns of small prices multiplied by a power of two, which is exact, so that they begin at about 100.
+// It returns other columns as they are.
+//
+// It is for oscillators that divide averages of changes, such as the RSI. These averages shrink while the price stands
+// still, and those of small prices would soon count as 0.
+func Enlarge(columns ...[]float64) [][]float64 {
+	if len(columns[0]) == 0 {
+		return columns
+	}
+	first := math.Abs(columns[0][0]) // later values must not change earlier results
+	if first == 0 || first >= smallPrice {
+		return columns
+	}
+	_, exponent := math.Frexp(first)
+	factor := math.Ldexp(128, -exponent)
+	enlarged := make([][]float64, len(columns))
+	for at, values := range columns {
+		enlarged[at] = make([]float64, len(values))
+		for i, v := range values {
+			enlarged[at][i] = v * factor
+		}
+	}
+	return enlarged
+}
+
+// StdDev returns the standard deviation of each period, multiplied by times.
+func StdDev(values []float64, period int, times float64) []float64 {
+	results := talib.StdDev(values, period, times)
+	for i := period - 1; i < len(results); i++ {
+		if results[i] == 0 {
+			x := values[i+1-period : i+1]
+			results[i] = math.Sqrt(covariance(x, x)) * times
+		}
+	}
+	return results
+}
+
+// BBands returns Bollinger bands, which are up and down standard deviations away from a moving average.
+func BBands(values []float64, period int, up, down float64, average talib.MaType) (upper, middle, lower []float64) {
+	upper, middle, lower = StdDev(values, period, 1), talib.Ma(values, period, average), make([]float64, len(values))
+	for i, deviation := range upper {
+		upper[i], lower[i] = middle[i]+deviation*up, middle[i]-deviation*down
+	}
+	return upper, middle, lower
+}
+
+// Correl returns the correlation of each period. It is 0 if one of the series stands still.
+func Correl(first, second []float64, period int) []float64 {
+	results := talib.Correl(first, second, period)
+	for i := period - 1; i < len(results); i++ {
+		if results[i] != 0 {
+			continue
+		}
+		x, y := first[i+1-period:i+1], second[i+1-period:i+1]
+		if variances := covariance(x, x) * covariance(y, y); variances > 0 {
+			results[i] = covariance(x, y) / math.Sqrt(variances)
+		}
+	}
+	return results
+}
+
+// covariance is exactly 0 if all of x or all of y are equal, since it sums up the distances from the first values.
+func covariance(x, y []float64) float64 {
+	var sumX, sumY, sumXY float64
+	for i := range x {
+		dx, dy := x[i]-x[0], y[i]-y[0]
+		sumX, sumY, sumXY = sumX+dx, sumY+dy, sumXY+dx*dy
+	}
+	n := float64(len(x))
+	return (sumXY - sumX*sumY/n) / n
+}
+
+// MFI returns the money flow index. It is 0 for a period without any flow. The library returns 0 if less than one unit of
+// the quote asset has flowed, and if that is so in the first period, it returns all results one candle early.
+func MFI(high, low, closes, volume []float64, period int) []float64 {
+	results, flows := make([]float64, len(closes)), make([]float64, len(closes)) // flows are negative when the price falls
+	var in, out, previous float64
+	lastFlow := 0
+	for i := range closes {
+		if i > period {
+			in, out = in-max(flows[i-period], 0), out-max(-flows[i-period], 0)
+		}
+		price := (high[i] + low[i] + closes[i]) / 3
+		if i > 0 && price != previous && volume[i] != 0 {
+			flows[i], lastFlow = math.Copysign(price*volume[i], price-previous), i
+		}
+		in, out, previous = in+max(flows[i], 0), out+max(-flows[i], 0), price
+		if i >= period && i-lastFlow < period && in+out > 0 {
+			results[i] = 100 * (in / (in + out))
+		}
+	}
+	return results
+}
+
+// NATR returns the average true range as a percentage of the close. For a period of 1, the library returns the range itself.
+func NATR(high, low, closes []float64, period int) []float64 {
+	results := talib.Natr(high, low, closes, period)
+	if period == 1 {
+		for i := range results {
+			results[i] *= 100 / closes[i]
+		}
+	}
+	return results
+}
+
+// HtDcPhase returns the phase of the dominant cycle. The library returns each result 63 candles early.
+func HtDcPhase(values []float64) []float64 {
+	const lookback = 63
+	return slices.Concat(make([]float64, lookback), talib.HtDcPhase(values))[:len(values)]
+}
