@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"hedgehog/exchange"
 )
 
 // role is the meaning of a column.
@@ -47,23 +49,26 @@ var headerNames = [roles][]string{
 	colQuantity: {"quantity", "qty", "baseqty", "amount", "size", "volume", "q"},
 	colFirstID:  {"firsttradeid", "firstid", "f"},
 	colLastID:   {"lasttradeid", "lastid", "l"},
-	colTime: {"unix", "unixtimestamp", "unixtime", "opentime", "opentimestamp", "klineopentime", "starttime", "tradetime", "transacttime",
+	colTime: {"unix", "unixtimestamp", "unixtime", "opentime", "timeopen", "opentimestamp", "klineopentime", "starttime", "tradetime", "transacttime",
 		"timestamp", "timestampms", "ts", "datetime", "start", "date", "time", "gmttime", "t", unnamedIndex},
-	colMaker:    {"isbuyermaker", "buyerismaker", "buyermaker", "wasthebuyerthemaker", "m"},
+	colMaker:    {"isbuyermaker", "buyerismaker", "buyermaker", "wasthebuyerthemaker", "m", "takerside", "side"},
 	colOpen:     {"open", "openprice", "o"},
 	colHigh:     {"high", "highprice", "h"},
 	colLow:      {"low", "lowprice", "l"},
-	colClose:    {"close", "closeprice", "c"},
-	colVolume:   {"volume", "basevolume", "baseassetvolume", "volumefrom", "vol", "v"},
-	colEnd:      {"closetime", "closetimestamp", "klineclosetime", "endtime", "end"},
+	colClose:    {"close", "closeprice", "c", "closelast", "last", "price"},
+	colVolume:   {"volume", "basevolume", "baseassetvolume", "volumefrom", "vol", "v", "realvolume", "tickvolume", "tickvol"},
+	colEnd:      {"closetime", "timeclose", "closetimestamp", "klineclosetime", "endtime", "end"},
 	colTrades:   {"trades", "numberoftrades", "numtrades", "tradecount", "count", "n"},
 	colInterval: {"minutes", "interval", "timeframe"},
-	colSymbol:   {"symbol", "pair", "ticker"},
+	colSymbol:   {"symbol", "pair", "ticker", okxSymbols},
 	colClock:    {"timeofday"},
 }
 
 // unnamedIndex stands for a first column without a name, in which pandas writes its index.
 const unnamedIndex = "indexlevel0"
+
+// okxSymbols is the name of the column of symbols in the files of OKX.
+const okxSymbols = "instrumentname"
 
 // rolesOf are the columns that each kind needs, and those that it can have.
 var rolesOf = [...]struct{ needed, optional []role }{
@@ -77,7 +82,9 @@ type layout struct {
 	kind  Kind
 	at    [roles]int // index of the cell; -1: there is none
 	width int        // number of columns; cells after them must be empty
-	// okx reports whether the file is from OKX's archive, where colMaker holds the taker's side.
+	// side reports whether colMaker holds the taker's side, buy or sell.
+	side bool
+	// okx reports whether the file is from OKX's archive, which also has files of futures.
 	okx bool
 	// exact reports whether symbols use the exchange's own spelling. Hyphens are then kept.
 	exact bool
@@ -94,6 +101,12 @@ var archiveLayouts = [...]layout{
 
 // oldOKX reports whether the file is an older one from OKX's archive. These have no column of symbols, and are not sorted.
 func (l *layout) oldOKX() bool { return l.okx && !l.has(colSymbol) }
+
+// Candles without a header that are not from the archive: those of Kraken, and of MetaTrader 4.
+var (
+	countedCandles = layoutOf(Klines, strings.Split("time,open,high,low,close,volume,trades", ","))
+	clockedCandles = layoutOf(Klines, strings.Split("date,timeofday,open,high,low,close,volume", ","))
+)
 
 // The first columns of the files in OKX's archive, of its older ones, and of Hedgehog's exports.
 var (
@@ -122,12 +135,15 @@ func layoutOf(kind Kind, names []string) layout {
 	begins := func(header []string) bool { return slices.Equal(names[:min(len(names), len(header))], header) }
 	switch {
 	case kind == Trades && begins(okxHeader):
-		l.okx, l.exact, l.at[colSymbol], l.at[colMaker], l.at[colTime] = true, true, 0, 2, 5
+		l.okx, l.exact, l.at[colTime] = true, true, 5
 	case kind == Trades && slices.Equal(names, oldOKXHeader):
-		l.okx, l.at[colMaker], l.at[colTime] = true, 1, 4
+		l.okx, l.at[colTime] = true, 4
+	case l.has(colSymbol) && names[l.at[colSymbol]] == okxSymbols:
+		l.okx, l.exact = true, true
 	default:
 		l.exact = begins(exportHeaders[kind])
 	}
+	l.side = l.has(colMaker) && strings.HasSuffix(names[l.at[colMaker]], "side")
 	return l
 }
 
@@ -246,6 +262,10 @@ func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 	switch {
 	case len(cells) == len(oldOKXHeader) && named.okxSymbol != "" && isSide(cells[1]):
 		l = layoutOf(Trades, oldOKXHeader)
+	case isCountedCandle(cells):
+		l = countedCandles
+	case len(cells) == clockedCandles.width && isClock(cells[1]):
+		l = clockedCandles
 	case flagAt(5, Trades):
 		l = archiveLayouts[Trades]
 	case flagAt(6, AggTrades):
@@ -261,6 +281,21 @@ func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 	l.width = len(cells)
 	return l, true
 }
+
+// isCountedCandle reports whether a row has the form of countedCandles. Two others have as many cells: a trade, whose fifth
+// is a time, and a candle of Yahoo, which repeats the close.
+func isCountedCandle(cells []string) bool {
+	atLeast := func(text string, least int64) bool {
+		n, ok := parseWhole(text, '.')
+		return ok && n >= least
+	}
+	const firstSecond = int64(firstTime / exchange.Second)
+	return len(cells) == countedCandles.width && atLeast(cells[0], firstSecond) && !atLeast(cells[4], firstSecond) &&
+		cells[5] != cells[4] && atLeast(cells[6], 0)
+}
+
+// isClock reports whether a cell begins as a time of day does.
+func isClock(text string) bool { return strings.Contains(text[:min(3, len(text))], ":") }
 
 // confirms reports whether a header, which lacks needed names, agrees with the layout that the rows have by
 // their form. It must name one of the columns that their form cannot tell apart.

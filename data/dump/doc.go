@@ -7,7 +7,8 @@
 // The symbol comes from a column or else from the file's name (name.go). Where a file can be
 // read in two ways, Open returns an error that names the option that decides.
 //
-// Files without a header have the columns of the exchange's archive, or the first six of its candles:
+// Files without a header have the columns of the exchange's archive, or the first six of its candles (see
+// layoutByForm for those of Kraken and MetaTrader):
 //
 //   - trades: id, price, quantity, quote quantity, time, buyer is maker, best match;
 //   - aggregate trades: id, price, quantity, first trade id, last trade id, time, buyer is
@@ -17,6 +18,7 @@
 //
 // A Reader must be used by a single goroutine. It returns the rows oldest first, and validates each
 // (row.go). It leaves out and counts the irregular rows that the exchange's own files have; see Reader.LeftOut.
+// Prices with too many places are rounded or refused by parsePrice.
 //
 // Trades in the form of the archive are parsed without splitting their lines and without
 // allocating (trade.go), and by Reader.Batches on all cores. Any other line takes the general way.

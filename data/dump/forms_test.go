@@ -2,6 +2,7 @@ package dump_test
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -78,6 +79,20 @@ var candleForms = map[string]string{
 	"CryptoDataDownload": "https://www.CryptoDataDownload.com\nUnix,Date,Symbol,Open,High,Low,Close,Volume USDT,Volume BTC,tradecount\n" +
 		"1705190400000,2024-01-14 00:00:00,BTC/USDT,40200.5,40350,40100,40250,12000,0.3,7\n" +
 		"1705186800,2024-01-13 11-PM,BTC/USDT,40000,40300,39900,40200.5,44000000,1100.5,NULL\n",
+	"rounded rows that overlap": "unix,open,high,low,close,volume\n1705190400000,40200.5,40350,40100,40250,0.3\n" +
+		"1705186800000,40000,40300,39900,40200.5,1100.5\n1705186800.0,39999.99,40300,39900,40201,1101\n",
+	"CoinMarketCap": "timeOpen;timeClose;open;high;low;close;volume;timestamp\n" +
+		"2024-01-13T23:00:00.000Z;2024-01-13T23:59:59.999Z;40000.000000001;40300;39900;40200.5;1100.5;2024-01-13T23:59:59.999Z\n" +
+		"2024-01-14T00:00:00.000Z;2024-01-14T00:59:59.999Z;40200.5;40350;40100;40250;0.3;2024-01-14T00:59:59.999Z\n",
+	"Investing.com": "Date,Price,Open,High,Low,Vol.\n1705186800,40200.5,40000,40300,39900,1.1005K\n1705190400,40250,40200.5,40350,40100,0.0000003 m\n",
+	"yfinance": "Price,Close,High,Low,Open,Volume\nTicker,BTC-USDT,BTC-USDT,BTC-USDT,BTC-USDT,BTC-USDT\nDatetime,,,,,\n" +
+		"2024-01-13 23:00:00+00:00,40200.5,40300,39900,40000,1100.5\n2024-01-14 00:00:00+00:00,40250,40350,40100,40200.5,0.3\n",
+	"yfinance, rearranged": "Volume,Open,Low,High,Close,Price,Remark\n,,,,,Date,x\n" +
+		"1100.5,40000,39900,40300,40200.5,1705186800,x\n0.3,40200.5,40100,40350,40250,1705190400,x\n",
+	"Kraken":       "1705186800,40000,40300,39900,40200.5,1100.5,4\n1705190400,40200.5,40350,40100,40250,0.3,1\n",
+	"MetaTrader 4": "2024.01.13,23:00,40000,40300,39900,40200.5,1100.5\n2024.01.14,00:00,40200.5,40350,40100,40250,0.3\n",
+	"MetaTrader 5 with a volume": "<DATE>\t<TIME>\t<OPEN>\t<HIGH>\t<LOW>\t<CLOSE>\t<TICKVOL>\t<VOL>\n" +
+		"2024.01.13\t23:00:00\t40000\t40300\t39900\t40200.5\t7\t1100.5\n2024.01.14\t00:00:00\t40200.5\t40350\t40100\t40250\t8\t0.3\n",
 	"pandas without names": ",0,1,2,3,4,5\n0,1705186800000,40000,40300,39900,40200.5,1100.5\n1,1705190400000,40200.5,40350,40100,40250,0.3\n",
 	"pandas with an index": strings.TrimPrefix(plainCandles, "date"),
 	"freqtrade":            "[[1705186800000,40000.0,40300.0,39900.0,40200.5,1100.5],[1705190400000,40200.5,40350.0,40100.0,40250.0,0.3]]",
@@ -164,6 +179,7 @@ func TestTradesInAnyForm(t *testing.T) {
 	const trades, aggregates = "XRPETH 7 0.5 585 1570752004136 true\nXRPETH 8 0.25 782 1570752004137 false\n", "XRPETH 7 0.5 585 11 13 1570752004136 false\n"
 	for name, c := range map[string]struct{ text, want string }{
 		"other order":  {"id,qty,price,quote_qty,time,is_buyer_maker\n7,585,0.5,1,1570752004136,True\n8,782,0.25,1,1570752004137,False\n", trades},
+		"taker's side": {"id,timestamp,price,volume,side\n7,1570752004136,0.5,585,Sell\n8,1570752004137,0.2500000001,782,buy\n", trades},
 		"newest first": {"8,0.25,782,1,1570752004137,False,True\n7,0.5,585,1,1570752004136,True,True\n", trades},
 		"edited lines": {"\ufeff7,5E-01,585,1,1570752004136,1,1\n\n 8, 0.25, 782, 1, 1570752004137, False, True,\n\n", trades},
 		"spreadsheet":  {"7;0,5;585;1;1.570.752.004.136;WAHR;WAHR\n8;0,25;782;1;1.570.752.004.137;FALSCH;WAHR\n", trades},
@@ -257,6 +273,9 @@ func TestFilesThatCannotBeReadSayWhy(t *testing.T) {
 		"is not closed":                        plainCandles + "2024-01-14 01:00:00,2,3,1,2,\"1\n2024-01-14 02:00:00,2,3,1,2,1\n",
 		"sort the rows by time":                plainCandles + "2024-01-14 02:00:00,2,3,1,2,1\n2024-01-14 01:00:00,2,3,1,2,1\n",
 		"sort the rows by id":                  goodLine + "9" + goodLine[1:] + "10" + goodLine[1:] + "8" + goodLine[1:],
+		"with other prices: remove one":        ohlcv("1705186800", "1705186800") + "1705190400,2,3,1,2,1\n",
+		"at most 8 decimal places":             plainCandles + "2024-01-14 01:00:00,0.0000123456789012345,3,1,2,1\n",
+		"there is no header":                   "1705186800,2,3,1,2.5,2.5,700\n1705190400,2,3,1,2,2,800\n", // Yahoo's, with the adjusted close
 		"save the sheet as CSV":                "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1",
 		"a row is longer":                      strings.Repeat("x", 2<<20),
 	} {
@@ -292,6 +311,34 @@ func TestIrregularRowsAreCounted(t *testing.T) {
 		if got := describe(r); got != c.want || r.LeftOut() != c.left {
 			t.Errorf("%s: left out %+v of\n%s\nwant %+v of\n%s", name, r.LeftOut(), got, c.left, c.want)
 		}
+	}
+}
+
+func TestPricesAreRoundedByLessThanAMillionth(t *testing.T) {
+	for price, c := range map[string]struct {
+		want    string // empty: it is refused
+		rounded int64
+	}{
+		"2548.814453125":         {"2548.81445313", 1},
+		"1.2340000466792844e-05": {"0.00001234", 1},
+		"0.0010000009":           {"0.001", 1},
+		"0.0000123400000":        {"0.00001234", 0},
+		"0.0010000011":           {},
+		"0.000000001":            {},
+	} {
+		for _, line := range []string{"7,P,1,1,1570752011620,True,True", "7,P,1,11,13,1570752011620,True,True", "1570752000,P,P,P,P,1"} {
+			r := mustRead(t, "XRPETH-1m.csv", strings.ReplaceAll(line, "P", price), dump.Options{})
+			want := " " + cmp.Or(c.want, "at most 8 decimal places,") + " "
+			if got := describe(r); !strings.Contains(got, want) || r.Rounded() != c.rounded {
+				t.Errorf("%s in %s: read %s with %d rounded rows, want %+v", price, line, got, r.Rounded(), c)
+			}
+		}
+	}
+}
+
+func TestSymbolInALineOfTheHeader(t *testing.T) {
+	if got := describe(mustRead(t, "data.csv", candleForms["yfinance"], dump.Options{})); got != twoCandles {
+		t.Errorf("read\n%s\nwant\n%s", got, twoCandles)
 	}
 }
 

@@ -73,6 +73,12 @@ var (
 	// otherWords are common in the names of files, and are no assets or symbols.
 	otherWords = strings.Fields("BINANCE BYBIT KRAKEN COINBASE BITSTAMP BITFINEX KUCOIN OKX GEMINI SPOT MY IN OF DATA EXPORT HISTORY " +
 		"PRICE PRICES CANDLES KLINES OHLC OHLCV TRADES AGGTRADES ENTRY RETRY COUNTRY")
+	// futuresWords show that a file has no prices of the spot market, unless its name begins with them.
+	futuresWords = strings.Fields("FUTURES FUTURE PERP PERPS PERPETUAL SWAP MARK FUNDING")
+	// futuresName matches TradingView's BTCUSDT.P, and a date of delivery in an archive, as in BTCUSD_250328-1h-2025-01.zip.
+	futuresName = regexp.MustCompile(`[A-Z]\.P\b|[A-Z][-_]\d{6}-\w+-\d{4}-\d\d`)
+	// futuresSymbol matches a symbol that cannot be mistaken for one of the spot market.
+	futuresSymbol = regexp.MustCompile(`.(PERP|SWAP|FUT|\.P$|\d{6}$)`)
 	// okxName matches a name such as BTC-USDT-trades-2023-05-01.zip.
 	okxName = regexp.MustCompile(`^([A-Z0-9]{1,20}-[A-Z0-9]{1,10})-trades-\d{4}-`)
 	// symbolAndInterval matches a name such as BTCUSDT1H.
@@ -87,6 +93,7 @@ func parseFileName(path string) (n fileName) {
 		return strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	}
 	words := split(symbolAndInterval.ReplaceAllString(strings.ToUpper(base), "$1 $2"))
+	n.futures = futuresName.MatchString(base)
 	kindAt := -1
 	for i, word := range slices.Backward(words) { // the first one counts
 		length, isLength := parseLength(word)
@@ -97,7 +104,7 @@ func parseFileName(path string) (n fileName) {
 			n.kind, kindAt = Trades, i
 		case isLength && i > 0:
 			n.kind, n.length, kindAt = Klines, length, i
-		case i > 0 && (word == "FUTURES" || word == "PERP" || word == "MARK" || word == "FUNDING"):
+		case i > 0 && slices.Contains(futuresWords, word):
 			n.futures = true
 		}
 	}

@@ -1,6 +1,8 @@
 package dump
 
 import (
+	"errors"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -81,7 +83,7 @@ func countNumbers(cells []string) (n int) {
 // floatDigits is the number of digits from which on a number is taken for a binary floating-point number.
 const floatDigits = 15
 
-// withoutNoise rounds a number such as 0.30000000000000004 to the places that the exchange has.
+// withoutNoise rounds a quantity such as 0.30000000000000004 to the places that the exchange has.
 func withoutNoise(d decimal.Decimal) decimal.Decimal {
 	if d.Exponent() < -exchange.UnitPlaces && d.NumDigits() >= floatDigits {
 		return d.Round(exchange.UnitPlaces)
@@ -89,7 +91,42 @@ func withoutNoise(d decimal.Decimal) decimal.Decimal {
 	return d
 }
 
-// parseAmount parses the price or the quantity of a trade.
+var (
+	errPrice  = errors.New("want a decimal number above 0")
+	errPlaces = fmt.Errorf("prices can have at most %d decimal places, and rounding would change this one by a millionth or more", exchange.UnitPlaces)
+)
+
+// parsePrice parses the price of a trade or a candle. It rounds one with more places than exchange.Units have, unless
+// that changes it by a millionth or more.
+func parsePrice(text string, sign byte) (price decimal.Decimal, rounded bool, err error) {
+	exact, ok := parseNumber(text, sign)
+	if !ok || exact.IsZero() {
+		return price, false, errPrice
+	}
+	if exact.Exponent() >= -exchange.UnitPlaces {
+		return exact, false, nil
+	}
+	price = exact.Round(exchange.UnitPlaces)
+	if !near(exact, price, 6) {
+		return price, false, errPlaces
+	}
+	return price, !price.Equal(exact), nil
+}
+
+// near reports whether b differs from a by less than a / 10^digits.
+func near(a, b decimal.Decimal, digits int32) bool { return a.Sub(b).Abs().Shift(digits).LessThan(a) }
+
+// cutMagnitude splits a number such as 69.21K into 69.21 and the power of ten that its letter stands for.
+func cutMagnitude(text string) (number string, power int32) {
+	if last := len(text) - 1; last > 0 && !isDigit(text[last]) {
+		if i := strings.IndexByte("KMBT", text[last]&^('a'-'A')); i >= 0 {
+			return strings.TrimSpace(text[:last]), 3 * int32(i+1)
+		}
+	}
+	return text, 0
+}
+
+// parseAmount parses an amount that must fit into exchange.Units.
 func parseAmount(text string, sign byte) (exchange.Units, bool) {
 	if sign == '.' {
 		if u, err := exchange.ParseUnits(text); err == nil {

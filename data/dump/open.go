@@ -78,7 +78,7 @@ func newReader(ctx context.Context, content io.ReaderAt, size int64, file string
 	if outer.symbol != "" && outer.symbol != s.named.symbol && opts.Symbol == "" && !s.has(colSymbol) {
 		return nil, fmt.Errorf("its name says %s, but the file in it is %.100q: say which symbol is right with --symbol", outer.symbol, f.Name)
 	}
-	r := &Reader{form: s.form, opts: opts, file: file, name: s.name, orders: make(map[Name]sequence)}
+	r := &Reader{form: s.form, opts: opts, file: file, name: s.name, futures: s.named.futures, orders: make(map[Name]sequence)}
 	if f.Plain() && r.likeArchive() {
 		return r, r.readLines(f)
 	}

@@ -173,7 +173,7 @@ func FuzzChecksum(f *testing.F) {
 }
 
 func FuzzName(f *testing.F) {
-	for _, name := range []string{"XRPETH-trades-2019-10-11.zip", "XRPETH-1m.csv", "X-", "-", "XRPETH-.csv", ".csv", ".0-"} {
+	for _, name := range []string{"XRPETH-trades-2019-10-11.zip", "XRPETH-1m.csv", "X-", "-", "XRPETH-.csv", ".csv", ".0-", "BINANCE_BTCUSDT.P, 60.csv", "ETH-USDT-SWAP-candlesticks-2025-03-02.csv"} {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, path string) {

@@ -34,9 +34,12 @@ type Reader struct {
 	held    exchange.Candle // the next candle, which the row after it may complete; Minutes is 0 if there is none
 	heldErr error           // the error after it
 
-	leftOut  imported.LeftOut
-	skipped  int
-	firstBad error
+	futures bool // by the file's name
+
+	leftOut     imported.LeftOut
+	roundedRows int64
+	skipped     int
+	firstBad    error
 }
 
 // Close closes the file.
@@ -75,6 +78,12 @@ func (r *Reader) Progress() float64 {
 
 // LeftOut returns the numbers of irregular rows so far.
 func (r *Reader) LeftOut() imported.LeftOut { return r.leftOut }
+
+// Rounded returns the number of rows so far with a price that was rounded to exchange.UnitPlaces.
+func (r *Reader) Rounded() int64 { return r.roundedRows }
+
+// FuturesAsSpot reports whether the file has prices of futures by its name, while its symbol does not say so.
+func (r *Reader) FuturesAsSpot() bool { return r.futures && !futuresSymbol.MatchString(r.name.Symbol) }
 
 // Skipped returns the number of lines skipped because of Options.SkipBad, and the error
 // of the first one.

@@ -107,7 +107,7 @@ func TestLineErrorNamesTheColumnAndTheValue(t *testing.T) {
 		"negative price":            {"8,-0.1,1,0.1,1570752011620,True,True", "price", "-0.1"},
 		"price with two points":     {"8,1.0.0,1,0.1,1570752011620,True,True", "price", "1.0.0"},
 		"price without digits":      {"8,.,1,0.1,1570752011620,True,True", "price", "."},
-		"price of nine places":      {"8,1.000000001,1,0.1,1570752011620,True,True", "price", "1.000000001"},
+		"price of nine places":      {"8,0.000010001,1,0.1,1570752011620,True,True", "price", "0.000010001"},
 		"price of 100 billion":      {"8,100000000000.5,1,0.1,1570752011620,True,True", "price", "100000000000.5"},
 		"no quantity":               {"8,0.1,,0.1,1570752011620,True,True", "quantity", ""},
 		"zero quantity":             {"8,0.1,0,0.1,1570752011620,True,True", "quantity", "0"},
@@ -230,6 +230,8 @@ func FuzzReader(f *testing.F) {
 	f.Add("\n\r\n,,,,,,\n9223372036854775807,1,1,1,1570752011620,True", true)
 	f.Add(aggLine+"8,1,1,14,14,1570752011620,False", true)
 	f.Add(klineLine+"1570752060000,1,1,1,1,0,1570752119999,0,0,0,0,0", true)
+	f.Add("timestamp,id,type,side,price,amount\n1710892800000,501,,sell,2200.000000001,2\n1710892800700,502,,BUY,1e-9,3\n", true)
+	f.Add("instrument_name,open,high,low,close,vol,open_time\nBTC-USDT,2,3,1,2,1 k,1740844800000\nBTC-USDT-SWAP,2,3,1,2,T,1740844860000\n", true)
 	for _, text := range candleForms {
 		f.Add(text, true)
 	}

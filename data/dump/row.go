@@ -37,8 +37,9 @@ const maxSeries = 30_000
 // row is the row that a Reader is parsing. Its methods keep the first error.
 type row struct {
 	*Reader
-	cells []string
-	err   error
+	cells   []string
+	err     error
+	rounded bool // one of its prices
 }
 
 // cell returns the text of a column, which is empty if the file or the row lacks it.
@@ -82,20 +83,43 @@ func (w *row) whole(r role) int64 {
 	return n
 }
 
-func (w *row) amount(r role) exchange.Units {
-	u, ok := parseAmount(w.text(r), w.sign)
+func (w *row) quantity() exchange.Units {
+	u, ok := parseAmount(w.text(colQuantity), w.sign)
 	if !ok || u == 0 {
-		w.fail(r, "want a decimal number above 0 and below 92 billion, with at most 8 decimal places")
+		w.fail(colQuantity, "want a decimal number above 0 and below 92 billion, with at most 8 decimal places")
 	}
 	return u
 }
 
 func (w *row) price(r role) decimal.Decimal {
-	d, ok := parseNumber(w.text(r), w.sign)
-	if d = withoutNoise(d); !ok || d.IsZero() {
-		w.fail(r, "want a decimal number above 0")
+	d, rounded, err := parsePrice(w.text(r), w.sign)
+	if err != nil {
+		w.fail(r, "%v", err)
 	}
+	w.rounded = w.rounded || rounded
 	return d
+}
+
+// tradePrice is price for a trade. The usual ones need no allocation.
+func (w *row) tradePrice() exchange.Units {
+	if w.sign == '.' {
+		if u, err := exchange.ParseUnits(w.text(colPrice)); err == nil && u > 0 {
+			return u
+		}
+	}
+	u, ok := exchange.UnitsOf(w.price(colPrice))
+	if !ok {
+		w.fail(colPrice, "want a price below 92 billion")
+	}
+	return u
+}
+
+// accept adds a valid row that follows the previous ones.
+func (w *row) accept(id int64, at exchange.Micros) {
+	w.order.add(id, at)
+	if w.rounded {
+		w.roundedRows++
+	}
 }
 
 func (w *row) time(notBefore exchange.Micros) exchange.Micros {
@@ -149,7 +173,7 @@ func (l *layout) symbol(text string) (string, error) {
 	switch {
 	case l.exact && strings.Count(text, "-") == 1 && exchange.ValidSymbolName(text):
 		return strings.Clone(text), nil
-	case l.okx:
+	case l.okx && strings.Contains(text, "-"):
 		return "", errors.New("want a symbol of the spot market, such as BTC-USDT")
 	default:
 		return parseSymbol(text)
@@ -176,7 +200,7 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 	if aggregate && w.markedInvalid() {
 		w.leaveOut(&w.leftOut.Invalid)
 	}
-	t.ID, t.Price, t.Quantity = w.whole(colID), w.amount(colPrice), w.amount(colQuantity)
+	t.ID, t.Price, t.Quantity = w.whole(colID), w.tradePrice(), w.quantity()
 	if aggregate {
 		if t.FirstID, t.LastID = w.whole(colFirstID), w.whole(colLastID); t.LastID < t.FirstID {
 			w.fail(colLastID, "want the first id, %d, or more", t.FirstID)
@@ -184,7 +208,7 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 	}
 	t.Time = w.time(w.order.lastTime)
 	var ok bool
-	if text := w.text(colMaker); w.okx {
+	if text := w.text(colMaker); w.side {
 		if t.BuyerIsMaker = strings.EqualFold(text, "sell"); !isSide(text) {
 			w.fail(colMaker, "want buy or sell")
 		}
@@ -194,7 +218,7 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 	switch {
 	case w.err != nil:
 	case w.order.follows(t.ID, t.Time):
-		w.order.add(t.ID, t.Time)
+		w.accept(t.ID, t.Time)
 	case t.ID >= w.order.next:
 		w.fail(colTime, "times must not fall, the previous one is %d µs", w.order.lastTime)
 	case w.order.had(t.ID) && t.Time <= w.order.lastTime:
@@ -238,15 +262,22 @@ func (w row) asCandle() (c exchange.Candle, err error) {
 	case c.StartTime%length != 0 || end > c.StartTime+length:
 		w.leaveOut(&w.leftOut.OffGrid)
 	case w.order.follows(id, c.StartTime):
-		w.order.add(id, c.StartTime)
+		w.accept(id, c.StartTime)
 	case !w.order.had(id):
 		w.fail(colTime, "the previous one is %s: sort the rows by time", w.order.lastTime.Time().Format("2006-01-02 15:04 UTC"))
 	case held.StartTime != c.StartTime || held.Symbol != c.Symbol || held.Minutes != c.Minutes:
 		w.leaveOut(&w.leftOut.Repeated)
-	case !held.Open.Equal(c.Open):
-		w.fail(colTime, "another candle has this time too; if the times are local, give their zone with --timezone")
-	default:
+	case held.Open.Equal(c.Open):
 		if c.Volume.GreaterThan(held.Volume) {
+			*held = c
+		}
+		w.leaveOut(&w.leftOut.Repeated)
+	case w.localTimes:
+		w.fail(colTime, "another candle has this time too; if the times are local, give their zone with --timezone")
+	case !nearlyEqual(held, &c):
+		w.fail(colTime, "another candle has this time too, with other prices: remove one of them")
+	default:
+		if c.Volume.Exponent() < held.Volume.Exponent() { // it is less rounded
 			*held = c
 		}
 		w.leaveOut(&w.leftOut.Repeated)
@@ -254,11 +285,26 @@ func (w row) asCandle() (c exchange.Candle, err error) {
 	return c, w.err
 }
 
+// nearlyEqual reports whether two candles can be the same one with other rounding: their amounts differ by less than 0.1 %.
+func nearlyEqual(a, b *exchange.Candle) bool {
+	others := b.Amounts()
+	for i, amount := range a.Amounts() {
+		if !amount.Equal(*others[i]) && !near(*amount, *others[i], 3) {
+			return false
+		}
+	}
+	return true
+}
+
 // volume returns the volume of a candle and its number of trades. That is 1 if the file does not have it.
 func (w *row) volume() (volume decimal.Decimal, trades int64) {
-	volume, ok := parseNumber(w.text(colVolume), w.sign)
+	text, power := cutMagnitude(w.text(colVolume))
+	volume, ok := parseNumber(text, w.sign)
 	if !ok {
 		w.fail(colVolume, "want a decimal number of 0 or more")
+	}
+	if power > 0 {
+		volume = volume.Shift(power)
 	}
 	if volume.Exponent() < -exchange.UnitPlaces {
 		volume = volume.Round(exchange.UnitPlaces)

@@ -134,7 +134,26 @@ func (s *survey) findHeader() (header []string, found int) {
 			header, found = cells, n
 		}
 	}
+	// If the header has several lines, pandas writes the name of the column of times into the last one.
+	if l, _ := closestLayout(normalize(header)); header != nil && !l.has(colTime) {
+		last := s.above[len(s.above)-1]
+		isTime := func(name string) bool { return name != unnamedIndex && slices.Contains(headerNames[colTime], name) }
+		if at := slices.IndexFunc(normalize(last), isTime); at >= 0 && at < len(header) {
+			header = slices.Replace(slices.Clone(header), at, at+1, last[at])
+		}
+	}
 	return header, found
+}
+
+// symbolAbove returns the symbol in a line of the header such as "Ticker,BTC-USD,BTC-USD", or an empty string.
+func (s *survey) symbolAbove() string {
+	for _, cells := range s.above {
+		if len(cells) == s.width && slices.Contains(headerNames[colSymbol], normalize(cells)[0]) && len(slices.Compact(slices.Clone(cells))) == 2 {
+			symbol, _ := parseSymbol(cells[1])
+			return symbol
+		}
+	}
+	return ""
 }
 
 // checkEmpty returns an error unless a file without data is empty or has a header.
@@ -200,7 +219,7 @@ func (s *survey) findLayout() error {
 func (s *survey) layoutOfHeader(names, typical []string) layout {
 	l, _ := closestLayout(names)
 	if clock := slices.Index(names, "time"); clock >= 0 && clock < len(typical) && !l.has(colClock) && l.has(colTime) && names[l.at[colTime]] == "date" {
-		if strings.Contains(typical[clock][:min(3, len(typical[clock]))], ":") {
+		if isClock(typical[clock]) {
 			l.at[colClock] = clock
 		} else if !strings.Contains(l.cell(typical, colTime), ":") {
 			l.at[colTime] = clock
@@ -213,6 +232,11 @@ func (s *survey) layoutOfHeader(names, typical []string) layout {
 			asset, found := strings.CutPrefix(name, "volume")
 			return found && strings.HasPrefix(symbol, asset)
 		})
+	}
+	// Many brokers know no volume. MetaTrader then has 0 for it, beside the number of ticks.
+	if ticks := slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, "tickvol") }); ticks >= 0 && l.kind == Klines &&
+		slices.ContainsFunc(s.sample, func(cells []string) bool { return strings.Trim(l.cell(cells, colVolume), "0.,") == "" }) {
+		l.at[colVolume] = ticks
 	}
 	return l
 }
@@ -268,11 +292,11 @@ func (s *survey) findSymbol() (err error) {
 			return fmt.Errorf("line %d: symbol %.60q: %w", s.firstLine, text, err)
 		}
 	case s.named.futures:
-		return errors.New("by its name it has prices of futures, which differ from those of the spot market: to use them anyway, give the symbol with --symbol")
-	case s.named.symbol == "":
-		return fmt.Errorf("%w: give it with --symbol, or begin the file's name with it, as in BTCUSDT-1h.csv", ErrNoSymbol)
+		return errors.New("by its name it has prices of futures, which differ from those of the spot market: to use them anyway, give them a symbol of their own, such as --symbol BTCPERPUSDT")
 	default:
-		s.name.Symbol = s.named.symbol
+		if s.name.Symbol = cmp.Or(s.named.symbol, s.symbolAbove()); s.name.Symbol == "" {
+			return fmt.Errorf("%w: give it with --symbol, or begin the file's name with it, as in BTCUSDT-1h.csv", ErrNoSymbol)
+		}
 	}
 	return nil
 }
@@ -286,7 +310,7 @@ func (s *survey) findSign() error {
 	votes, unclear := 0, ""
 	for _, cells := range s.sample {
 		for _, r := range []role{colID, colTime, colPrice, colQuantity, colOpen, colHigh, colLow, colClose, colVolume} {
-			text := s.cell(cells, r)
+			text, _ := cutMagnitude(s.cell(cells, r))
 			if !strings.ContainsAny(text, ".,") {
 				continue
 			}

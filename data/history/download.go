@@ -142,6 +142,7 @@ type StoreSink struct {
 // Import implements Sink.
 func (s *StoreSink) Import(ctx context.Context, path string) error {
 	config := DefaultImport(path)
+	config.AllowUnusable = true
 	config.Batch = s.Batch
 	importer, err := NewImporter(config, s.ImportStore)
 	if err != nil {

@@ -55,6 +55,8 @@ type ImportConfig struct {
 	Jobs int
 	// Batch is the largest number of rows in a transaction; 0: the number that is fastest.
 	Batch int
+	// AllowUnusable accepts a file whose rows are all left out, as the exchange's archive has for some days.
+	AllowUnusable bool
 }
 
 // DefaultImport returns a configuration that imports the files.
@@ -157,7 +159,7 @@ func (m *Importer) Run(ctx context.Context) error {
 // order is that of symbol, kind, length and name, which contains the date.
 func (m *Importer) files() (files []*importFile, bytes int64) {
 	for _, path := range m.cfg.Files {
-		f := &importFile{path: path, opts: m.cfg.Options, batch: cmp.Or(m.cfg.Batch, rowsPerChunk), named: dump.NameOf(path), stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
+		f := &importFile{path: path, opts: m.cfg.Options, batch: cmp.Or(m.cfg.Batch, rowsPerChunk), allowUnusable: m.cfg.AllowUnusable, named: dump.NameOf(path), stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
 		if stat, err := os.Stat(path); err == nil {
 			f.size = stat.Size()
 		}
@@ -219,7 +221,7 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 		}
 	}
 	f.leftOut.ReusedID += result.LeftOut.ReusedID
-	result.LeftOut = f.leftOut
+	result.LeftOut, result.Rounded = f.leftOut, f.rounded
 	if f.zone != nil {
 		result.Zone = f.zone.String()
 	}

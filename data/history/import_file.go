@@ -18,18 +18,20 @@ import (
 // importFile is a file that is being imported. One goroutine reads the file, sends its rows
 // to chunks and closes chunks. The fields after chunks must not be read before that.
 type importFile struct {
-	path    string
-	opts    dump.Options
-	named   dump.Name // what the file's name says
-	size    int64
-	batch   int           // rows in a chunk
-	stopped chan struct{} // closed when no more chunks are received
-	chunks  chan chunk
+	path          string
+	opts          dump.Options
+	named         dump.Name // what the file's name says
+	size          int64
+	batch         int           // rows in a chunk
+	allowUnusable bool          // see ImportConfig
+	stopped       chan struct{} // closed when no more chunks are received
+	chunks        chan chunk
 
 	sum     [sha256.Size]byte
 	name    dump.Name      // of the first row
 	zone    *time.Location // in which times without a zone were read; nil: there are none
 	leftOut imported.LeftOut
+	rounded int64 // rows with rounded prices
 	skipped bool  // it was imported before
 	err     error // why the file was not read completely
 }
@@ -82,7 +84,7 @@ func (f *importFile) read(ctx context.Context, store ImportStore) {
 	}
 	f.name, f.zone = r.Name(), r.Zone()
 	f.err = errors.Join(f.send(ctx, r), r.Close())
-	f.leftOut = r.LeftOut()
+	f.leftOut, f.rounded = r.LeftOut(), r.Rounded()
 }
 
 // withContent returns the name under which a file is recorded if its own does not say what it has.
@@ -95,9 +97,13 @@ func (f *importFile) nameDecides() bool {
 
 // send sends the rows of r to f.chunks.
 func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
-	for found := false; ; {
+	if r.FuturesAsSpot() {
+		return fmt.Errorf("%s: by its name it has prices of futures, which must not replace those of %s in the spot market: "+
+			"give them a symbol with PERP, SWAP or FUT in it, such as --symbol BTCPERPUSDT, or use the file with hedgehog backtest --file", f.path, f.name.Symbol)
+	}
+	for found, empty := false, false; ; {
 		c, err := readChunk(r, f.batch)
-		found = found || len(c.parts) > 0 || c.empty > 0
+		found, empty = found || len(c.parts) > 0, empty || c.empty > 0
 		select {
 		case f.chunks <- c:
 		case <-f.stopped:
@@ -109,12 +115,18 @@ func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 		case err == nil:
 		case err != io.EOF:
 			return err
-		case !found && left.NotSelected > 0:
-			return fmt.Errorf("%s: the file has no %s: correct --symbol or --interval", f.path, f.name)
-		case !found && left == imported.LeftOut{}:
-			return fmt.Errorf("%s: the file has no rows", f.path)
-		default:
+		case found, empty && f.allowUnusable:
 			return nil
+		case empty:
+			return fmt.Errorf("%s: nothing is stored, since its candles have a volume of 0: if another column has the volume, name it with --columns", f.path)
+		case left.NotSelected > 0:
+			return fmt.Errorf("%s: the file has no %s: correct --symbol or --interval", f.path, f.name)
+		case left == imported.LeftOut{}:
+			return fmt.Errorf("%s: the file has no rows", f.path)
+		case f.allowUnusable:
+			return nil
+		default:
+			return fmt.Errorf("%s: nothing is stored: %s", f.path, strings.Join(left.Notes(), ", "))
 		}
 	}
 }

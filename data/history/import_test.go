@@ -448,3 +448,51 @@ func TestDumpsOfTwoDaysAreImported(t *testing.T) {
 		t.Errorf("%d trades, the first %+v; want 10188 and %+v", n, store.trades["XRPETH"][first.ID], first)
 	}
 }
+
+func TestImportThatStoresNothingFails(t *testing.T) {
+	for want, text := range map[string]string{
+		"its candles have a volume of 0":     "1570752000,2,3,1,2,0\n1570752060,2,3,1,2,0\n",
+		"nothing is stored: candles without": "time,open,high,low,close,volume\n1570752000,,,,,0\n1570752060,,,,,0\n",
+	} {
+		store, path := newArchiveStore(), mustFile(t, t.TempDir(), "XRPETH-1m-2019-10-11.csv", []byte(text))
+		if _, err := importInto(t, t.Context(), store, path); err == nil || !strings.Contains(err.Error(), want) || len(store.imported) > 0 {
+			t.Errorf("error %v after recording %v, want %q", err, store.imported, want)
+		}
+		// A download must get past such a day.
+		if err := (&history.StoreSink{ImportStore: store}).Import(t.Context(), path); err != nil {
+			t.Errorf("download: %v", err)
+		}
+	}
+}
+
+func TestFuturesAreNotStoredAsTheSpotMarket(t *testing.T) {
+	const (
+		plain  = "1570752000,2,3,1,2,9\n1570752060,2,3,1,2,9\n"
+		column = "symbol,time,open,high,low,close,volume\nS,1570752000,2,3,1,2,9\nS,1570752060,2,3,1,2,9\n"
+	)
+	for _, c := range []struct{ file, text, symbol, want string }{ // want is empty if the file is refused
+		{"ETH-USDT-SWAP-1m.csv", plain, "", ""},
+		{"BINANCE_ETHUSDT.P, 1.csv", plain, "", ""},
+		{"ETHUSD_250328-1m-2025-01.csv", plain, "", ""},
+		{"ETH_USDT_USDT-1m-futures.csv", plain, "ETHUSDT", ""},
+		{"ETHUSDT_perpetual.csv", strings.ReplaceAll(column, "S", "ETH/USDT"), "", ""},
+		{"ETHUSDT_perpetual.csv", plain, "ETHPERPUSDT", "ETHPERPUSDT"},
+		{"ftx_futures.csv", strings.ReplaceAll(column, "S", "ETH-PERP"), "", "ETHPERP"},
+		{"SWAP-USDT-1m.csv", plain, "", "SWAPUSDT"},
+		{"ETHUSDT_250328.csv", plain, "", "ETHUSDT"},
+	} {
+		store, config := newArchiveStore(), history.DefaultImport(mustFile(t, t.TempDir(), c.file, []byte(c.text)))
+		config.Options.Symbol = c.symbol
+		importer, err := history.NewImporter(config, store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err, got := importer.Run(t.Context()), ""
+		if len(store.candles) > 0 {
+			got = store.candles[0].Symbol
+		}
+		if got != c.want || c.want == "" && (err == nil || !strings.Contains(err.Error(), "prices of futures")) {
+			t.Errorf("%s as %q: stored %q with the error %v, want %q", c.file, c.symbol, got, err, c.want)
+		}
+	}
+}

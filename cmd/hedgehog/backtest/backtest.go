@@ -99,6 +99,7 @@ func runBacktest(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	noteRounding(c.App.ErrWriter, b.Parts)
 	return printResult(c, &r, b, result)
 }
 

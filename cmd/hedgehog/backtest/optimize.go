@@ -159,6 +159,7 @@ func runOptimize(c *cli.Context) (err error) {
 	if err != nil {
 		return withAdvice(c, &r, b.Parts, err)
 	}
+	noteRounding(c.App.ErrWriter, b.Parts)
 	o.Source = settingsSource(&b.Parts[0])
 	o.generated = b.Generated
 	return o.print(c, s.top)

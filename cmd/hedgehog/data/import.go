@@ -22,14 +22,15 @@ func importCommand() *cli.Command {
 		Name:      "import",
 		Usage:     "import files of trades or candles",
 		ArgsUsage: "FILE...",
-		Description: "Reads the files of Binance's archive, of hedgehog data export, and candles of freqtrade,\n" +
-			"CryptoDataDownload, TradingView, ccxt, pandas or a spreadsheet: CSV or JSON, also as .zip or .gz,\n" +
+		Description: "Reads the archives of Binance and OKX, the files of hedgehog data export and freqtrade, and\n" +
+			"candles of Kraken, Yahoo, CoinMarketCap, Investing.com, MetaTrader, CryptoDataDownload,\n" +
+			"TradingView, ccxt, pandas or a spreadsheet: CSV or JSON, also as .zip or .gz,\n" +
 			"feather and Parquet. Columns are found by their names. The symbol comes from a column or from the\n" +
 			"file's name. Times without a zone are in that of --timezone. If a file can be read in two ways,\n" +
 			"the error names the flag that decides. A checksum next to a file (FILE.CHECKSUM) is verified first.\n\n" +
 			"Files can overlap, and importing one again changes nothing. If the command is interrupted, run\n" +
-			"it again to continue. If a file is invalid, the rows before the error are stored, the other\n" +
-			"files are imported, and the exit code is 1. Examples:\n\n" +
+			"it again to continue. If a file is invalid or has nothing to store, the rows before the error\n" +
+			"are stored, the other files are imported, and the exit code is 1. Examples:\n\n" +
 			"  hedgehog data import XRPETH-trades-2019-10-*.zip\n" +
 			"  hedgehog data import user_data/data/binance/*.feather\n" +
 			"  hedgehog data import --symbol BTCUSDT --timezone Europe/Berlin prices.csv",

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sort"
+	"sync/atomic"
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/dump"
@@ -22,9 +23,13 @@ type File struct {
 	// Zone is the time zone in which its times are read. It is empty if they have their own.
 	Zone string
 
-	name  dump.Name
-	first int64 // id of the first trade, or start of the first candle; -1: there is none
+	name    dump.Name
+	first   int64        // id of the first trade, or start of the first candle; -1: there is none
+	rounded *atomic.Bool // shared by the copies of the File
 }
+
+// Rounded reports whether prices have been rounded in the rows that were read so far.
+func (f File) Rounded() bool { return f.rounded.Load() }
 
 // chooseFiles selects the request's files of the symbol, without empty ones. It checks that all are of one kind, and
 // verifies the checksums that are beside them.
@@ -74,7 +79,7 @@ func readHead(ctx context.Context, path, symbol string, options dump.Options) (h
 		return head, err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	head = File{Path: path, name: r.Name()}
+	head = File{Path: path, name: r.Name(), rounded: new(atomic.Bool)}
 	if zone := r.Zone(); zone != nil {
 		head.Zone = zone.String()
 	}
@@ -215,6 +220,9 @@ func (s Source) eachFile(ctx context.Context, progress func(done float64), read 
 		}
 		size := fileSize(f.Path)
 		more, err := read(r, func() { progress((done + r.Progress()*size) / all) })
+		if r.Rounded() > 0 {
+			f.rounded.Store(true)
+		}
 		_ = r.Close() // nothing was written, and the loop over the trades may have ended
 		if !more {
 			return err
