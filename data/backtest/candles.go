@@ -6,6 +6,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
 )
 
@@ -31,8 +32,11 @@ func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exc
 			volume, repeats = splitVolume(c.Exact.Volume)
 		}
 		prices := [...]exchange.Units{c.Open, c.Low, c.High, c.Close} // 0 if one does not fit, which a run refuses
-		if c.Close < c.Open {
-			prices[1], prices[2] = c.High, c.Low
+		if c.Exact != nil {
+			prices = roundedPrices(c.Exact)
+		}
+		if prices[3] < prices[0] {
+			prices[1], prices[2] = prices[2], prices[1]
 		}
 		n := len(trades)
 		trades = slices.Grow(trades, 4*repeats)[:n+4*repeats]
@@ -45,6 +49,19 @@ func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exc
 		}
 	}
 	return trades
+}
+
+// roundedPrices returns the open, low, high and close of a candle, or 0 for one that cannot be rounded. Imports of
+// release 0.4 have stored prices with any number of places.
+func roundedPrices(c *exchange.Candle) (prices [4]exchange.Units) {
+	for i, exact := range [...]decimal.Decimal{c.Open, c.Low, c.High, c.Close} {
+		if price, _, err := imported.RoundPrice(exact); err == nil {
+			if u, fits := exchange.UnitsOf(price); fits {
+				prices[i] = u
+			}
+		}
+	}
+	return prices
 }
 
 // splitVolume halves a volume until a part fits into Units.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -72,6 +74,18 @@ func TestAppendCandleKeepsTheVolumeOfCheapCoins(t *testing.T) {
 }
 
 // The volume of an hour of trillions of coins was negative.
+func TestAppendCandleRoundsStoredPrices(t *testing.T) {
+	d := decimal.RequireFromString
+	c := exchange.Candle{Minutes: 1, Open: d("2519.689453125"), High: d("2548.814453125"), Low: d("0.000012345"), Close: d("2216.5"), Volume: d("4")}
+	var prices []string
+	for _, trade := range backtest.AppendCandle(nil, 1, &c) {
+		prices = append(prices, trade.Price.String())
+	}
+	if want := []string{"2519.68945313", "2548.81445313", "0", "2216.5"}; !slices.Equal(prices, want) {
+		t.Errorf("prices %q, want %q", prices, want)
+	}
+}
+
 func TestStrategiesSeeTheVolumeOfCheapCoins(t *testing.T) {
 	var seen []string
 	var trades []exchange.Trade

@@ -146,7 +146,7 @@ func (f *feed) check(t exchange.Trade) error {
 		f.gaps.add(f.last.Time, t.Time)
 	}
 	if t.Price <= 0 || t.Quantity <= 0 {
-		return fmt.Errorf("trade %d of %s: price %s and quantity %s must be above 0", t.ID, f.symbol, t.Price, t.Quantity)
+		return fmt.Errorf("trade %d of %s: price %s and quantity %s must be above 0, with at most 8 decimal places", t.ID, f.symbol, t.Price, t.Quantity)
 	}
 	return nil
 }

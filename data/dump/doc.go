@@ -18,7 +18,7 @@
 //
 // A Reader must be used by a single goroutine. It returns the rows oldest first, and validates each
 // (row.go). It leaves out and counts the irregular rows that the exchange's own files have; see Reader.LeftOut.
-// Prices with too many places are rounded or refused by parsePrice.
+// Prices with too many places are rounded or refused by imported.RoundPrice.
 //
 // Trades in the form of the archive are parsed without splitting their lines and without
 // allocating (trade.go), and by Reader.Batches on all cores. Any other line takes the general way.

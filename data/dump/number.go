@@ -1,8 +1,6 @@
 package dump
 
 import (
-	"errors"
-	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -90,31 +88,6 @@ func withoutNoise(d decimal.Decimal) decimal.Decimal {
 	}
 	return d
 }
-
-var (
-	errPrice  = errors.New("want a decimal number above 0")
-	errPlaces = fmt.Errorf("prices can have at most %d decimal places, and rounding would change this one by a millionth or more", exchange.UnitPlaces)
-)
-
-// parsePrice parses the price of a trade or a candle. It rounds one with more places than exchange.Units have, unless
-// that changes it by a millionth or more.
-func parsePrice(text string, sign byte) (price decimal.Decimal, rounded bool, err error) {
-	exact, ok := parseNumber(text, sign)
-	if !ok || exact.IsZero() {
-		return price, false, errPrice
-	}
-	if exact.Exponent() >= -exchange.UnitPlaces {
-		return exact, false, nil
-	}
-	price = exact.Round(exchange.UnitPlaces)
-	if !near(exact, price, 6) {
-		return price, false, errPlaces
-	}
-	return price, !price.Equal(exact), nil
-}
-
-// near reports whether b differs from a by less than a / 10^digits.
-func near(a, b decimal.Decimal, digits int32) bool { return a.Sub(b).Abs().Shift(digits).LessThan(a) }
 
 // cutMagnitude splits a number such as 69.21K into 69.21 and the power of ten that its letter stands for.
 func cutMagnitude(text string) (number string, power int32) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 )
@@ -92,7 +93,12 @@ func (w *row) quantity() exchange.Units {
 }
 
 func (w *row) price(r role) decimal.Decimal {
-	d, rounded, err := parsePrice(w.text(r), w.sign)
+	d, ok := parseNumber(w.text(r), w.sign)
+	if !ok || d.IsZero() {
+		w.fail(r, "want a decimal number above 0")
+		return d
+	}
+	d, rounded, err := imported.RoundPrice(d)
 	if err != nil {
 		w.fail(r, "%v", err)
 	}
@@ -285,11 +291,11 @@ func (w row) asCandle() (c exchange.Candle, err error) {
 	return c, w.err
 }
 
-// nearlyEqual reports whether two candles can be the same one with other rounding: their amounts differ by less than 0.1 %.
+// nearlyEqual reports whether two candles can be the same one with other rounding: their amounts differ by at most 0.1 %.
 func nearlyEqual(a, b *exchange.Candle) bool {
 	others := b.Amounts()
 	for i, amount := range a.Amounts() {
-		if !amount.Equal(*others[i]) && !near(*amount, *others[i], 3) {
+		if amount.Sub(*others[i]).Abs().Shift(3).GreaterThan(*amount) {
 			return false
 		}
 	}
