@@ -116,6 +116,8 @@ func TestInvalidBacktestsAreRefused(t *testing.T) {
 		`{"symbol":"XRPUSDT","settings":{"budget":"1e1000000000"}}`:                       http.StatusBadRequest,
 		`{"symbol":"XRPUSDT","settings":{"params":{"profit_target":"1e-1000000000"}}}`:    http.StatusBadRequest,
 		`{"symbol":"XRPUSDT","settings":{"spread":"1"}}`:                                  http.StatusBadRequest,
+		`{"symbol":"XRPUSDT","slippage":"11%"}`:                                           http.StatusBadRequest,
+		`{"symbol":"XRPUSDT","slippage":"1e1000000000"}`:                                  http.StatusBadRequest,
 		`{"symbol":"NOPE"}`:    http.StatusNotFound,
 		`{"symbol":"XRPUSDT"}`: http.StatusNotFound, // has no trades
 		`{"symbol":"XRPUSDT","settings":{"params":{"chunks":1}},"allow_holes":true,"from_us":100}`: http.StatusNotFound,

@@ -20,6 +20,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
+	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node/alerts"
@@ -94,6 +95,8 @@ type Config struct {
 	SimPrices exchange.PriceKind
 	// Wallet has the play money for the exchanges sim and paper, by asset.
 	Wallet map[string]decimal.Decimal
+	// Slippage is the fraction by which market orders and triggered stops with play money fill worse than the latest trade.
+	Slippage decimal.Decimal
 	// NewAccount moves the cluster to the account of this node. It deletes the positions and profits of
 	// the former account, and nothing trades until it is started again.
 	NewAccount bool
@@ -151,7 +154,7 @@ func (c Config) Validate() error {
 	if (c.APIKey == "") != (c.APISecret == "") {
 		errs = append(errs, errors.New("API key and API secret: want both or none"))
 	}
-	errs = append(errs, c.validateCluster(), c.Alerts.Validate())
+	errs = append(errs, c.validateCluster(), c.Alerts.Validate(), sim.CheckSlippage(c.Slippage))
 	if c.MaxBackfill < 1 {
 		errs = append(errs, fmt.Errorf("backfill limit %d: want at least 1 trade", c.MaxBackfill))
 	}
@@ -309,7 +312,7 @@ func (c Config) member(api net.Addr) member.Config {
 }
 
 // SharedSettings are the flags of the settings that all nodes of a cluster have in common.
-var SharedSettings = []string{"exchange", "rest-url", "stream-url", "ws-api-url", "profile", "sim-symbols", "sim-seed", "wallet"}
+var SharedSettings = []string{"exchange", "rest-url", "stream-url", "ws-api-url", "profile", "sim-symbols", "sim-seed", "wallet", "slippage"}
 
 // sharedSettings returns the values of SharedSettings, without empty ones.
 func (c Config) sharedSettings() map[string]string {
@@ -320,6 +323,9 @@ func (c Config) sharedSettings() map[string]string {
 	settings := map[string]string{
 		"exchange": c.Exchange, "rest-url": c.RESTURL, "stream-url": c.StreamURL, "ws-api-url": c.APIURL, "profile": c.Profile,
 		"sim-symbols": strings.Join(c.SimSymbols, ","), "sim-seed": strconv.FormatUint(c.SimSeed, 10), "wallet": strings.Join(wallet, ","),
+	}
+	if !c.Slippage.IsZero() {
+		settings["slippage"] = c.Slippage.Shift(2).String() + "%"
 	}
 	maps.DeleteFunc(settings, func(_, value string) bool { return value == "" })
 	return settings

@@ -10,8 +10,9 @@ import (
 
 const (
 	year = 365 * exchange.Day
-	// minAnnual is the minimum length of a run with annual figures.
-	minAnnual = 30 * exchange.Day
+	// minAnnual is the minimum time from the first to the last trade of a run with annual figures. The trades of 30 days
+	// begin and end a little within them.
+	minAnnual = 30*exchange.Day - 2*maxQuiet
 	// ratioPlaces is the number of decimal places of figures that are computed with floats.
 	ratioPlaces = 4
 )

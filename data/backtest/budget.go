@@ -8,6 +8,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 )
 
@@ -25,14 +26,14 @@ func (r *run) pay(o *exchange.OrderRequest) error {
 	case r.wallet != nil && r.wallet.reduces:
 		left = r.wallet.free()
 	case r.wallet != nil:
-		return r.wallet.check(costOf(o, r.feed.current.Price))
+		return r.wallet.check(r.costOf(o))
 	case r.config.LargeAccount || r.cycles.lost.LessThanOrEqual(r.cycles.earned):
 		return nil
 	default:
 		left = r.config.Settings.Budget.Add(r.cash())
 	}
 	symbol := &r.config.Symbol
-	cost, left := costOf(o, r.feed.current.Price), left.RoundFloor(int32(symbol.QuoteAssetPrecision))
+	cost, left := r.costOf(o), left.RoundFloor(int32(symbol.QuoteAssetPrecision))
 	switch {
 	case cost.LessThanOrEqual(left):
 	case o.QuoteAmount.Sign() > 0 && left.Sign() > 0 && left.GreaterThanOrEqual(symbol.Filters.MinNotional):
@@ -63,18 +64,18 @@ func (r *run) lostBudget(profit decimal.Decimal) string {
 	if r.unpaidSince == 0 || r.wallet != nil || budget.Add(profit).GreaterThanOrEqual(enough) {
 		return ""
 	}
-	return "losses have left too little of the budget: the strategy could not buy after " + r.unpaidSince.Time().UTC().Format("2006-01-02 15:04 MST")
+	return "losses have left too little of the budget: the strategy could not buy after " + minute(r.unpaidSince)
 }
 
-// costOf returns what a buy order costs. price is the current market price, for orders without a limit.
-func costOf(o *exchange.OrderRequest, price exchange.Units) decimal.Decimal {
+// costOf returns what a buy order costs.
+func (r *run) costOf(o *exchange.OrderRequest) decimal.Decimal {
 	switch {
 	case o.QuoteAmount.Sign() > 0:
 		return o.QuoteAmount
 	case o.Price.Sign() > 0:
 		return o.Price.Mul(o.Quantity)
 	default:
-		return price.Decimal().Mul(o.Quantity)
+		return sim.Slipped(o.Side, r.feed.current.Price.Decimal(), r.config.Slippage).Mul(o.Quantity)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 )
 
@@ -22,6 +23,8 @@ type Config struct {
 	// Commission is the fee of every fill as a fraction of the amount received: 0.001 is 0.1 %. The
 	// strategy uses the same fee.
 	Commission decimal.Decimal
+	// Slippage is the fraction by which market orders and triggered stops fill worse than the latest trade.
+	Slippage decimal.Decimal
 	// LargeAccount lets the strategy spend its whole budget again after losses, as live trading does if the account has more
 	// than the budget. It can then lose more than the budget.
 	LargeAccount bool
@@ -40,6 +43,8 @@ type Config struct {
 	// NoCurve leaves out the Curve of the result, which has thousands of decimals, and the gaps between
 	// candles. A search for settings does not need them.
 	NoCurve bool
+	// Resample adds Resampled to a result with enough positions. That takes some milliseconds.
+	Resample bool
 	// KeepPositions is how many closed positions the result lists: the latest ones.
 	KeepPositions int
 	// From and To are the period that was asked for, or 0 for no limit. They only affect the Coverage of the result.
@@ -116,6 +121,9 @@ func (c Config) Validate() error {
 		errs = append(errs, err)
 	} else if c.Commission.IsNegative() || c.Commission.GreaterThanOrEqual(decimal.New(1, 0)) {
 		errs = append(errs, fmt.Errorf("commission %s: want a share from 0 up to below 1 (0.001 is 0.1 %%)", c.Commission))
+	}
+	if err := sim.CheckSlippage(c.Slippage); err != nil {
+		errs = append(errs, err)
 	}
 	if c.Limits != nil {
 		if err := c.Limits.Validate(); err != nil {

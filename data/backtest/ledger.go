@@ -27,6 +27,7 @@ type ledger struct {
 	*holding
 	cost        big.Int // of what is held, at the average price
 	fees        big.Int // those in the base asset are valued at the price of their fill
+	taken       big.Int // value of the fills as taker
 	buys, sells int     // fills
 
 	since    exchange.Micros // time until which inMarket and exposure are computed
@@ -90,6 +91,9 @@ func (l *ledger) apply(f exchange.Fill, remainder decimal.Decimal) {
 		l.fees.Add(&l.fees, commission)
 	}
 	l.value.Mul(price, quantity)
+	if !f.Maker {
+		l.taken.Add(&l.taken, &l.value)
+	}
 	if f.Side == exchange.Buy {
 		l.buys++
 		next.cash.Sub(&next.cash, &l.value)

@@ -21,6 +21,9 @@ type Task struct {
 
 // Portfolio is the result of several backtests with the same wallet.
 type Portfolio struct {
+	// Flaws has one flaw of each kind that the results have, which names them.
+	Flaws []Flaw `json:"flaws,omitempty"`
+
 	Asset string `json:"asset"` // quote asset of all symbols
 	// Wallet is the initial amount of that asset. ProfitShare and BuyAndHoldShare are fractions of it.
 	Wallet decimal.Decimal `json:"wallet"`
@@ -37,7 +40,7 @@ type Portfolio struct {
 }
 
 // RunPortfolio runs backtests of several symbols or strategies with one wallet. All symbols must have the
-// same quote asset. amount is the initial balance of the wallet. A buy order is refused if it costs more than
+// same quote asset, and all tasks the same slippage. amount is the initial balance of the wallet. A buy order is refused if it costs more than
 // the free balance, so one backtest can lose what another has left. If amount is 0, each has its own budget, and the
 // results are those of Run. The functions of the configs are called in the calling goroutine.
 func RunPortfolio(ctx context.Context, amount decimal.Decimal, tasks []Task) (Portfolio, error) {
@@ -153,7 +156,8 @@ func (w *wallet) check(cost decimal.Decimal) error {
 func (w *wallet) result() Portfolio {
 	p := Portfolio{Asset: w.asset, Wallet: w.amount}
 	var all cycles
-	var budgets decimal.Decimal
+	var budgets, taken decimal.Decimal
+	var open []OpenPosition
 	var step exchange.Micros
 	for _, r := range w.runs {
 		all.add(&r.cycles)
@@ -175,12 +179,16 @@ func (w *wallet) result() Portfolio {
 		p.From, p.To = min(p.From, one.From), max(p.To, one.To)
 		p.Orders += one.Orders
 		p.Fills += one.Fills
+		taken, open = taken.Add(*one.TakerVolume), append(open, one.Open...)
 		p.Profit, p.Fees, p.BuyAndHold = p.Profit.Add(one.Profit), p.Fees.Add(one.Fees), p.BuyAndHold.Add(one.BuyAndHold)
 	}
 	p.BuyAndHoldShare = p.BuyAndHold.DivRound(budgets, sharePlaces)
 	p.BuyAndHold = p.BuyAndHoldShare.Mul(p.Wallet)
 	p.addCurve()
 	p.complete(p.Wallet, p.To-p.From, w.days(p.Wallet))
+	p.breakEven(taken, p.Results[0].Slippage)
+	p.resample(all.profits, open, p.Wallet)
+	p.Flaws = flawsOf(p.Results)
 	return p
 }
 

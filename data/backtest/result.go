@@ -16,11 +16,16 @@ import (
 //
 // Fractions are rounded to eight decimal places.
 type Result struct {
+	// What makes the figures meaningless. Missing if there is nothing, and in results of releases that did not look for it.
+	Flaws []Flaw `json:"flaws,omitempty"`
+
 	Symbol string `json:"symbol"`
 	// Definition is the strategy, and Settings have a value for each of its parameters.
 	Definition *strategy.Definition `json:"-"`
 	Settings   strategy.Settings    `json:"settings"`
 	Commission decimal.Decimal      `json:"commission"` // commission rate of every fill, as a fraction of 1
+	// Fraction by which market orders and triggered stops have filled worse than the latest trade. Missing if it is 0.
+	Slippage decimal.Decimal `json:"slippage,omitzero"`
 
 	Trades     int64           `json:"trades"`
 	Missing    int64           `json:"missing_trades"` // ids between the first and the last trade without a trade
@@ -75,6 +80,11 @@ type Performance struct {
 	Realized    decimal.Decimal `json:"realized"`     // profit of the completed cycles
 	// Commissions. Those in the base asset are valued at the price of their fill.
 	Fees decimal.Decimal `json:"fees"`
+	// Value of the fills of market orders and triggered stops. Missing in results of releases that did not compute it.
+	TakerVolume *decimal.Decimal `json:"taker_volume,omitempty"`
+	// The slippage at which the profit would be gone, estimated for the same orders. Missing without such fills, and if
+	// there is no profit even without slippage.
+	BreakEvenSlippage *decimal.Decimal `json:"break_even_slippage,omitempty"`
 	// Amount of the drawdown with the largest share.
 	MaxDrawdown      decimal.Decimal `json:"max_drawdown"`
 	MaxDrawdownShare decimal.Decimal `json:"max_drawdown_share"` // as a fraction of the peak before it
@@ -91,8 +101,10 @@ type Performance struct {
 	// Average profit of a cycle, null without cycles.
 	Expectancy *decimal.Decimal `json:"expectancy"`
 	Annual
-	Exits  []Exit  `json:"exits"`  // the cycles by what closed them
-	Months []Month `json:"months"` // the cycles by the month in which they ended
+	// Missing with fewer than 30 cycles.
+	Resampled *Resampled `json:"resampled,omitempty"`
+	Exits     []Exit     `json:"exits"`  // the cycles by what closed them
+	Months    []Month    `json:"months"` // the cycles by the month in which they ended
 }
 
 // ByStrategy is the reason of the cycles that the strategy itself closed.
@@ -130,6 +142,7 @@ func (r *run) result() Result {
 	r.ledger.advance(last.Time, r.book.Remainder())
 	out := Result{
 		Symbol: r.config.Symbol.Name, Definition: r.config.Definition, Settings: r.config.Settings, Commission: r.config.Commission,
+		Slippage: r.config.Slippage, Flaws: r.flaws(),
 		Trades: r.feed.trades, Missing: r.feed.missing, From: r.first.Time, To: last.Time,
 		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(), Coverage: r.coverage(),
 		Performance: r.cycles.performance(), Positions: r.cycles.positions(),
@@ -155,6 +168,8 @@ func (r *run) result() Result {
 	}
 	r.days.advance(r.days.end, r.ledger.equity(last.Price))
 	out.complete(budget, out.To-out.From, r.days.equity)
+	out.breakEven(amountOf(&r.ledger.taken), r.config.Slippage)
+	out.resample(r.cycles.profits, out.Open, budget)
 	afterFee := decimal.New(1, 0).Sub(r.config.Commission)
 	out.BuyAndHoldShare = out.LastPrice.Mul(afterFee).DivRound(out.FirstPrice, valuePlaces).Sub(decimal.New(1, 0)).Round(sharePlaces)
 	out.BuyAndHold = out.LastPrice.Mul(afterFee).Mul(budget).DivRound(out.FirstPrice, sharePlaces).Sub(budget)
@@ -166,6 +181,16 @@ func (r *run) result() Result {
 func (p *Performance) complete(initial decimal.Decimal, span exchange.Micros, days []float64) {
 	p.ProfitShare = p.Profit.DivRound(initial, sharePlaces)
 	p.Annual = annual(span, p.ProfitShare.InexactFloat64()+1, p.MaxDrawdownShare.InexactFloat64(), days)
+}
+
+// breakEven sets TakerVolume, and BreakEvenSlippage for a profit that was made with the given slippage.
+func (p *Performance) breakEven(takerVolume, slippage decimal.Decimal) {
+	if p.TakerVolume = &takerVolume; takerVolume.IsZero() {
+		return
+	}
+	if gone := slippage.Add(p.Profit.DivRound(takerVolume, sharePlaces)); gone.Sign() > 0 {
+		p.BreakEvenSlippage = &gone
+	}
 }
 
 // open returns the positions that hold something, valued at the price.

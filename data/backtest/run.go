@@ -46,6 +46,8 @@ type run struct {
 	log    orderLog
 	cycles cycles
 
+	incidents incidents
+
 	now     exchange.Micros // current time of the exchange and the trader
 	first   exchange.Trade
 	client  *sim.Client
@@ -100,7 +102,7 @@ func newRun(config Config, trades Trades) (*run, error) {
 		path:         path{minutes: config.CandleMinutes, tick: 1},
 		stop:         stop,
 		log:          orderLog{emit: config.Order},
-		cycles:       cycles{keep: config.KeepPositions},
+		cycles:       cycles{keep: config.KeepPositions, resample: config.Resample},
 		nextProgress: progressEvery,
 	}
 	if tick, ok := exchange.UnitsOf(config.Symbol.Filters.TickSize); ok && tick > 0 {
@@ -127,7 +129,7 @@ func (r *run) close() {
 // start creates the simulated exchange and the trader.
 func (r *run) start() error {
 	market := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{r.config.Symbol}))
-	market.Commission = r.config.Commission
+	market.Commission, market.Slippage = r.config.Commission, r.config.Slippage
 	market.PartialFills, market.ShareTrades = r.config.PartialFills, r.config.PartialFills
 	market.KeepTrades, market.KeepOrders, market.KeepFills = historySize, historySize, historySize
 	market.Balances = map[string]decimal.Decimal{r.config.Symbol.QuoteAsset: unlimited} // pay limits spending
@@ -145,6 +147,9 @@ func (r *run) start() error {
 		Market:     strategy.Market{Symbol: r.config.Symbol, Fee: r.config.Commission},
 		Prefix:     trader.Prefix(account, 0, r.config.Symbol.Name, r.config.Settings.Book),
 		Upcoming:   r.upcoming,
+
+		OnUndecided:  r.noteUndecided,
+		OnFailedSale: r.noteFailedSale,
 	}
 	if r.config.period != nil {
 		book.Past = r.config.period.past
@@ -244,10 +249,12 @@ func (r *run) beginPeriods(t exchange.Trade) {
 
 // process passes the next trade to the exchange, and queues it for the trader unless the trader can skip it.
 func (r *run) process() error {
+	before := r.feed.current
 	t, err := r.nextTrade()
 	if err != nil {
 		return err
 	}
+	r.noteJump(&before, &t)
 	r.one[0] = t
 	taken := r.one[:]
 	r.now = t.Time
@@ -282,7 +289,7 @@ func (r *run) process() error {
 // recordEquity records the equity of the account at the price.
 func (r *run) recordEquity(price exchange.Units) {
 	r.ledger.record(price)
-	r.skip.narrow(r.ledger)
+	r.skip.narrow(r.ledger, price)
 }
 
 // event is a trade, the new state of an order, or a change of the book's settings.
@@ -379,6 +386,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 			return err
 		}
 		r.cycles.count(changed)
+		r.countInstant(changed)
 		r.config.observePositions(r.now, changed)
 		r.book.Committed(r.now)
 	case trader.Send:
@@ -424,10 +432,11 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 }
 
 // countRefusals counts the orders that could not be placed. The same reason is counted again only if it
-// was gone in between. An order that has expired is a problem for the trader too, but it was placed.
+// was gone in between. An order that has expired is a problem for the trader too, but it was placed. So is a
+// decision that has failed.
 func (r *run) countRefusals() {
 	if problem := r.book.Problem(); problem != r.problem {
-		if r.problem = problem; problem != "" && (r.log.expired == "" || !strings.Contains(problem, r.log.expired)) {
+		if r.problem = problem; problem != "" && problem != r.incidents.lastFailure && (r.log.expired == "" || !strings.Contains(problem, r.log.expired)) {
 			r.refused++
 			r.lastProblem = problem
 		}

@@ -105,6 +105,7 @@ func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 		}
 		c.PartialFills, c.NoCurve, c.LargeAccount = rapid.Bool().Draw(rt, "partial fills"), rapid.Bool().Draw(rt, "no curve"), rapid.Bool().Draw(rt, "large account")
 		c.Latency = rapid.SampledFrom([]time.Duration{0, 0, 40 * time.Second}).Draw(rt, "latency")
+		c.Slippage = fraction("slippage")
 		c.CandleMinutes = rapid.IntRange(0, 1).Draw(rt, "candles")
 		var results [2][]byte
 		keep := func(at int, r backtest.Result, err error) (backtest.Result, error) {

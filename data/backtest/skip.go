@@ -11,7 +11,7 @@ import (
 type skipRange struct {
 	noFillLow, noFillHigh exchange.Units // no order is filled
 	traderLow, traderHigh exchange.Units // and the trader does nothing
-	low, high             exchange.Units // and the equity has no new peak
+	low, high             exchange.Units // and the equity has no new peak, and the price does not jump
 	until                 exchange.Micros
 }
 
@@ -20,9 +20,9 @@ func (q *skipRange) mayAct(t exchange.Trade) bool {
 	return t.Price < q.traderLow || t.Price > q.traderHigh || t.Time >= q.until
 }
 
-// narrow computes low and high from the ledger's range.
-func (q *skipRange) narrow(l *ledger) {
-	q.low, q.high = max(q.traderLow, 1), min(q.traderHigh, l.high)
+// narrow computes low and high from the ledger's range and the latest price.
+func (q *skipRange) narrow(l *ledger, price exchange.Units) {
+	q.low, q.high = max(q.traderLow, price/nearby+1), min(q.traderHigh, l.high, min(price, math.MaxInt64/nearby)*nearby)
 }
 
 // updateSkipRange computes the range of trades that change nothing.
@@ -39,7 +39,7 @@ func (r *run) updateSkipRange() error {
 		until = min(until, r.member.due())
 	}
 	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: max(low, traderLow), traderHigh: min(high, traderHigh), until: until}
-	r.skip.narrow(r.ledger)
+	r.skip.narrow(r.ledger, r.feed.current.Price)
 	return nil
 }
 

@@ -30,7 +30,8 @@ type Definition struct {
 	Others       []MarketDefinition `json:"others,omitempty"` // the markets after the first
 	PartialFills bool               `json:"partial_fills"`
 	LargeAccount bool               `json:"large_account,omitempty"`
-	Latency      time.Duration      `json:"latency"`           // in nanoseconds
+	Latency      time.Duration      `json:"latency"` // in nanoseconds
+	Slippage     decimal.Decimal    `json:"slippage,omitzero"`
 	Candles      string             `json:"candles,omitempty"` // digest of the candles of other symbols, if the strategy needs any
 	Windows      []Window           `json:"windows"`
 }
@@ -68,6 +69,7 @@ func Define(ctx context.Context, study Config, markets []Market, windows []Windo
 	return Definition{
 		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest, MarketDefinition: all[0], Others: all[1:],
 		PartialFills: config.PartialFills, LargeAccount: config.LargeAccount, Latency: config.Latency, Candles: candles, Windows: windows,
+		Slippage: config.Slippage,
 	}, nil
 }
 

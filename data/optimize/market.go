@@ -53,6 +53,7 @@ func newPart(markets []Market, from, to exchange.Micros, memory int64) *part {
 // run runs a backtest on each market.
 func (p *part) run(ctx context.Context, config backtest.Config) (Figures, error) {
 	config.Order, config.Progress, config.NoCurve = nil, nil, true
+	config.Resample = false
 	tasks, accounts := make([]backtest.Task, len(p.markets)), make([]account, len(p.markets))
 	for i, m := range p.markets {
 		accounts[i] = account{trades: m.Trades, from: p.from, to: p.to, base: m.Symbol.BaseAsset}
@@ -66,12 +67,14 @@ func (p *part) run(ctx context.Context, config backtest.Config) (Figures, error)
 			return Figures{}, err
 		}
 		figures = figuresOf(&r.Performance, []backtest.Result{r})
+		figures.Flaws = r.Flaws
 	} else {
 		all, err := backtest.RunPortfolio(ctx, decimal.Zero, tasks)
 		if err != nil {
 			return Figures{}, err
 		}
 		figures = figuresOf(&all.Performance, all.Results)
+		figures.Flaws = all.Flaws
 	}
 	figures.Returns = returnsOfAll(accounts)
 	return figures, nil

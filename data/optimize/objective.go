@@ -107,11 +107,17 @@ func (o Objective) Score(f *Figures) *decimal.Decimal {
 // worst stands for a score without a value, and for that of invalid settings.
 var worst = decimal.New(-1, 100)
 
-// order returns the score, or worst.
-func (o Objective) order(f *Figures) decimal.Decimal { return *cmp.Or(o.Score(f), &worst) }
+// order returns the score, or worst. With flaws it is less than either.
+func (o Objective) order(f *Figures) decimal.Decimal {
+	score := *cmp.Or(o.Score(f), &worst)
+	if len(f.Flaws) > 0 {
+		return score.Add(worst.Shift(1))
+	}
+	return score
+}
 
-// rank sorts trials of one window by their in-sample score, best first. Trials with equal scores are
-// sorted by their settings.
+// rank sorts trials of one window by their in-sample score, best first, and those with flaws last. Trials with equal
+// scores are sorted by their settings.
 func (o Objective) rank(trials []Trial) {
 	type scored struct {
 		score decimal.Decimal

@@ -6,6 +6,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
@@ -13,6 +14,9 @@ import (
 
 // Report is the result of a study.
 type Report struct {
+	// Flaws are those of the best settings, in or out of sample: the first of each kind.
+	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+
 	Objective Objective `json:"objective"`
 	// Base has the base settings, including the parameters that were left at their defaults.
 	Base    strategy.Settings `json:"base"`
@@ -75,7 +79,7 @@ func NewReport(objective Objective, base strategy.Settings, windows []Window, tr
 // minCycles is the number of in-sample cycles below which the report warns that a result may be luck.
 const minCycles = 10
 
-// warn adds the warnings about the best settings of a window.
+// warn adds the flaws and the warnings about the best settings of a window.
 func (r *Report) warn(window int) {
 	w := r.Windows[window]
 	if len(w.Trials) == 0 {
@@ -85,6 +89,14 @@ func (r *Report) warn(window int) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("window %d: ", window+1)+fmt.Sprintf(format, args...))
 	}
 	best := w.Trials[0]
+	for _, f := range slices.Concat(best.In.Flaws, best.Out.Flaws) {
+		if !slices.ContainsFunc(r.Flaws, func(first backtest.Flaw) bool { return first.Kind == f.Kind }) {
+			r.Flaws = append(r.Flaws, f)
+		}
+	}
+	if i := slices.IndexFunc(w.Trials, func(t Trial) bool { return len(t.In.Flaws) > 0 }); i > 0 {
+		warn("the results of %d of %d trials are meaningless, and rank last; in the first, %s", len(w.Trials)-i, len(w.Trials), w.Trials[i].In.Flaws[0].Message)
+	}
 	if r.Objective.Score(&best.In) == nil {
 		warn("the objective has no value for any trial, so their order means nothing: cagr, sharpe, sortino and calmar need 30 days in sample")
 	}
@@ -93,7 +105,7 @@ func (r *Report) warn(window int) {
 		warn("the best settings made %s %% of the budget a day in sample and %s %% out of sample: they may be overfitted",
 			in.Shift(2).Round(4), out.Shift(2).Round(4))
 	}
-	if w.Base != nil && best.Out.ProfitShare.LessThan(w.Base.Out.ProfitShare) {
+	if w.Base != nil && len(w.Base.Out.Flaws) == 0 && best.Out.ProfitShare.LessThan(w.Base.Out.ProfitShare) {
 		warn("out of sample the best settings performed worse than the current ones")
 	}
 	if best.In.Cycles < minCycles {

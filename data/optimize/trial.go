@@ -19,6 +19,9 @@ type Trial struct {
 // Figures are the results of one of a trial's two backtests. Amounts are in the quote asset. Shares are
 // fractions: 0.01 is 1 %. With several symbols, they are those of all together, each with its own budget.
 type Figures struct {
+	// Flaws make the other figures meaningless. A trial with any in sample ranks last.
+	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+
 	From             exchange.Micros `json:"from"` // time of the first trade
 	To               exchange.Micros `json:"to"`   // time of the last trade
 	Trades           int64           `json:"trades"`
@@ -33,8 +36,9 @@ type Figures struct {
 	BuyAndHoldShare  decimal.Decimal `json:"buy_and_hold_share"`
 	Returns          Returns         `json:"returns"`
 	// These are nil as in backtest.Performance, and in trials of releases that did not store them.
-	WinRate      *decimal.Decimal `json:"win_rate"`
-	ProfitFactor *decimal.Decimal `json:"profit_factor"`
+	WinRate           *decimal.Decimal `json:"win_rate"`
+	ProfitFactor      *decimal.Decimal `json:"profit_factor"`
+	BreakEvenSlippage *decimal.Decimal `json:"break_even_slippage,omitempty"`
 	backtest.Annual
 }
 
@@ -43,7 +47,7 @@ func figuresOf(all *backtest.Performance, results []backtest.Result) Figures {
 	f := Figures{
 		From: results[0].From, Cycles: all.Cycles, Profit: all.Profit, ProfitShare: all.ProfitShare, Realized: all.Realized, Fees: all.Fees,
 		MaxDrawdownShare: all.MaxDrawdownShare, BuyAndHoldShare: all.BuyAndHoldShare, WinRate: all.WinRate, ProfitFactor: all.ProfitFactor,
-		Annual: all.Annual,
+		BreakEvenSlippage: all.BreakEvenSlippage, Annual: all.Annual,
 	}
 	for i := range results {
 		r := &results[i]

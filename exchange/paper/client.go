@@ -64,7 +64,7 @@ func New(c Config, m Market, log *slog.Logger) (*Client, error) {
 	}
 	client := &Client{Market: m, config: c, log: log, books: make(map[string]*book)}
 	config := sim.DefaultConfig(exchange.ExchangeInfo{})
-	config.Commission = c.Commission
+	config.Commission, config.Slippage = c.Commission, c.Slippage
 	config.AnyBalance, config.OrderIDsFromTime, config.LateTrades = true, true, true
 	config.KeepTrades = 1 // the market has them
 	config.Now = client.now

@@ -14,6 +14,8 @@ import (
 type Config struct {
 	// Commission is the fee of every fill as a fraction of the amount received: 0.001 is 0.1 %.
 	Commission decimal.Decimal
+	// Slippage is the fraction by which market orders and triggered stops fill worse than the latest trade.
+	Slippage decimal.Decimal
 	// Wallet has the balances of the account while Balances is nil, by asset. They do not change,
 	// and orders are accepted whatever they are.
 	Wallet map[string]decimal.Decimal

@@ -369,6 +369,23 @@ func TestMarketOrdersGetTheLatestPriceAfterAnInterruption(t *testing.T) {
 	})
 }
 
+func TestMarketOrdersAndStopsHaveSlippage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, config, symbol := newMarket(t), paper.DefaultConfig(), exchangetest.Symbol().Name
+		config.Slippage = decimal.New(5, -4)
+		c := mustOpen(t, config, m)
+		s := start(t, m, c)
+		s.trade(t, "0.5", "1")
+		buy := mustPlace(t, c, exchange.OrderRequest{Symbol: symbol, Side: exchange.Buy, Type: exchange.Market, Quantity: decimal.New(100, 0)})
+		mustPlace(t, c, exchange.OrderRequest{Symbol: symbol, ClientID: "stop", Side: exchange.Sell, Type: exchange.StopLoss, Quantity: decimal.New(100, 0), StopPrice: decimal.New(45, -2)})
+		s.trade(t, "0.4", "1")
+		stop, err := c.Order(t.Context(), exchange.OrderRef{Symbol: symbol, ClientID: "stop"})
+		if err != nil || buy.QuoteQuantity.String() != "50.025" || stop.QuoteQuantity.String() != "39.98" {
+			t.Errorf("bought for %s and sold for %s, %v; want 50.025 and 39.98", buy.QuoteQuantity, stop.QuoteQuantity, err)
+		}
+	})
+}
+
 func TestNodeWithoutTheLeaseFillsNothing(t *testing.T) {
 	m, l := newMarket(t), new(cluster)
 	l.move("node")

@@ -18,6 +18,9 @@ type Config struct {
 	// Commission is the fee of every fill as a fraction of the amount received: 0.001
 	// is 0.1 %.
 	Commission decimal.Decimal
+	// Slippage is the fraction by which market orders and triggered stops without a limit fill
+	// worse than the latest trade.
+	Slippage decimal.Decimal
 	// PartialFills limits fills to the quantity of the trade. If false, orders fill
 	// completely.
 	PartialFills bool
@@ -81,6 +84,9 @@ func DefaultConfig(info exchange.ExchangeInfo) Config {
 func (c Config) Validate() error {
 	if c.Commission.IsNegative() || c.Commission.GreaterThanOrEqual(decimal.New(1, 0)) {
 		return fmt.Errorf("config field Commission %s: want at least 0 and less than 1", c.Commission)
+	}
+	if err := CheckSlippage(c.Slippage); err != nil {
+		return err
 	}
 	seen := make(map[string]bool)
 	for _, s := range c.Info.Symbols {

@@ -74,10 +74,11 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 		}
 		working := o.Order
 		working.WorkingTime, working.UpdateTime = now, now
+		price := s.takerPrice(&o.Order, available.price)
 		if o.Unreserved {
 			cost := working.locked()
 			if o.Side == exchange.Buy && !o.Type.HasPrice() {
-				cost = available.price.Mul(o.remaining())
+				cost = price.Mul(o.remaining())
 			}
 			if !s.spend(spent, m, o, cost) {
 				changes = append(changes, expired(o.Order, NoFunds, now))
@@ -88,7 +89,7 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 		if !o.immediate() {
 			continue
 		}
-		missing := available.price.Mul(o.remaining()).Sub(o.lockedWithOther())
+		missing := price.Mul(o.remaining()).Sub(o.lockedWithOther())
 		if o.Side == exchange.Buy && !o.Type.HasPrice() && missing.Sign() > 0 && !o.Unreserved {
 			// The price has jumped over the stop price, so the order costs more than it locks.
 			if !s.spend(spent, m, o, missing) {
@@ -155,7 +156,7 @@ func (s *state) take(o Order, available liquidity, now exchange.Micros) []change
 	complete := quantity.Equal(o.remaining())
 	var changes []change
 	if o.takes(available.price) && quantity.Sign() > 0 && (complete || o.TimeInForce != FillOrKill) {
-		fill := s.filled(o, available.tradeID, available.price, quantity, false, now)
+		fill := s.filled(o, available.tradeID, s.takerPrice(&o, available.price), quantity, false, now)
 		changes, o = append(changes, fill), fill.Order
 	}
 	if !o.Status.Done() {

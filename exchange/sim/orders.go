@@ -122,14 +122,15 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 	if o.Type != exchange.Market {
 		cost = o.locked()
 	} else {
-		if rejected := setQuantity(&o, &m.rules, last); rejected != nil {
+		price := e.state.takerPrice(&o, last)
+		if rejected := setQuantity(&o, &m.rules, price); rejected != nil {
 			return Order{}, rejected
 		}
 		if m.tooLarge(o.OriginalQuantity, last) {
 			return Order{}, wire.FilterFailure(exchange.MarketNotionalFilter)
 		}
 		if cost = o.OriginalQuantity; o.Side == exchange.Buy {
-			cost = o.OriginalQuantity.Mul(last)
+			cost = o.OriginalQuantity.Mul(price)
 		}
 	}
 	if rejected := checkImmediate(&o, last); rejected != nil && !r.ExpireIfTaking {

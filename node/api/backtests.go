@@ -47,6 +47,9 @@ type BacktestRequest struct {
 	Source string `json:"source,omitempty"`
 	// Estimate the trades from the shortest stored candles. This is less exact.
 	Candles bool `json:"candles,omitempty"`
+	// Fraction by which market orders and triggered stops fill worse than the latest trade, up to 0.1. With compare_live
+	// and play money, the default is that of the node.
+	Slippage decimal.Decimal `json:"slippage,omitzero" value:"fraction"`
 	// Repeat the live trading of the book, from its first position in the period on. The chart then has the live trades,
 	// too.
 	CompareLive bool `json:"compare_live,omitempty"`
@@ -65,6 +68,7 @@ type Backtest struct {
 	AllowHoles  bool              `json:"allow_holes"`
 	Candles     bool              `json:"candles,omitempty"`      // whether the trades are estimated from candles
 	CompareLive bool              `json:"compare_live,omitempty"` // whether it repeats live trading
+	Slippage    decimal.Decimal   `json:"slippage,omitzero"`      // missing if it is 0
 	CreatedUS   exchange.Micros   `json:"created_us"`
 	EndedUS     exchange.Micros   `json:"ended_us,omitempty"` // missing until the backtest is done or has failed
 	State       BacktestState     `json:"state"`
@@ -76,6 +80,9 @@ type Backtest struct {
 // BacktestSummary has the key figures of a backtest. Amounts are in the quote asset. Percentages are relative to the
 // budget, that of the drawdown to the preceding peak of the account's value.
 type BacktestSummary struct {
+	// What makes the figures meaningless, as in the result.
+	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+
 	Trades  int64 `json:"trades"`
 	Missing int64 `json:"missing_trades"`
 	Orders  int   `json:"orders"`

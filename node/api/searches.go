@@ -7,6 +7,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 )
 
@@ -37,10 +38,14 @@ type Search struct {
 
 // SearchResult is the result of a search.
 type SearchResult struct {
+	// What makes the figures of the best trial meaningless, in or out of sample. Missing if there is nothing.
+	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+
 	Varied      []VariedSetting `json:"varied"`
 	InSample    SearchSample    `json:"in_sample"`     // by which trials are ranked
 	OutOfSample SearchSample    `json:"out_of_sample"` // which has no influence on the search
-	// The best in sample first. Combinations that the strategy does not allow are missing.
+	// The best in sample first, and those with flaws in sample last. Combinations that the strategy does not allow are
+	// missing.
 	Trials []SearchTrial `json:"trials"`
 	// The probability that the best trial would do as well in sample if none had any merit, 0 to 1. Missing if it has
 	// not traded.
@@ -73,9 +78,12 @@ type SearchTrial struct {
 
 // TrialFigures are the figures of a trial in one part of the period, as in a BacktestSummary.
 type TrialFigures struct {
+	Flaws              []backtest.Flaw `json:"flaws,omitempty"`
 	ProfitPercent      decimal.Decimal `json:"profit_percent"`
 	MaxDrawdownPercent decimal.Decimal `json:"max_drawdown_percent"`
 	Cycles             int             `json:"cycles"`
+	// As a fraction, as in the result of a backtest.
+	BreakEvenSlippage *decimal.Decimal `json:"break_even_slippage,omitempty"`
 }
 
 // StartSearch starts a search on the history that the node has stored.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/shopspring/decimal"
 	"golang.org/x/sync/errgroup"
 
 	"hedgehog/node/backtests"
@@ -23,6 +24,7 @@ type Research struct {
 	backtests *backtests.Runner
 	searches  *backtests.Searches
 	imports   *imports.Runner
+	slippage  decimal.Decimal // see Config.Slippage
 	log       *slog.Logger
 }
 

@@ -16,7 +16,6 @@ import (
 	"hedgehog/data/backtest/check"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
@@ -143,9 +142,10 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		out.Result = all.Results[0]
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
-	if wanted := config.Timeframe(); wanted > 0 && wanted < config.CandleMinutes {
-		out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: fmt.Sprintf(
-			"the strategy needs candles of %s, but only candles of %d minutes are stored for the period: download shorter ones", human.Count(wanted, "minute"), config.CandleMinutes)})
+	for _, f := range out.Result.Flaws {
+		if f.Kind == backtest.LongCandles { // for the clients of releases without flaws
+			out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: f.Message})
+		}
 	}
 	return out, nil
 }

@@ -129,6 +129,17 @@ func TestAPreviewHasTheFindingsOfItsCandles(t *testing.T) {
 	}
 }
 
+func TestKeptBacktestHasItsFlawsAndSlippage(t *testing.T) {
+	s, _ := withCandles(t)
+	slippage := decimal.New(5, -4)
+	request := s.task(t, fromCandles, func(r *load.Request) { r.Slippage = slippage }, withScript(head+"return 1 // 0"))
+	r, _, _ := start(t, s)
+	b := await(t, r, mustAdd(t, r, request).ID)
+	if b.Summary == nil || len(b.Summary.Flaws) != 2 || !reflect.DeepEqual(b.Summary.Flaws, b.Result.Flaws) || !b.Slippage.Equal(slippage) || !b.Result.Slippage.Equal(slippage) {
+		t.Errorf("%+v with the result %+v, want two flaws and the slippage", b.Backtest, b.Result)
+	}
+}
+
 func TestScriptsThatExceedALimitAreStopped(t *testing.T) {
 	s := newStore(t, 200)
 	for body, want := range map[string]string{

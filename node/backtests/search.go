@@ -128,7 +128,7 @@ func searchResult(report optimize.Report, varied []optimize.Parameter) api.Searc
 	r := api.SearchResult{
 		InSample:    api.SearchSample{FromUS: w.From, ToUS: w.Split, BuyAndHoldPercent: w.Base.In.BuyAndHoldShare.Shift(2)},
 		OutOfSample: api.SearchSample{FromUS: w.Split, ToUS: w.To, BuyAndHoldPercent: w.Base.Out.BuyAndHoldShare.Shift(2)},
-		Luck:        w.Luck, LuckText: w.LuckText(), Warnings: []string{},
+		Luck:        w.Luck, LuckText: w.LuckText(), Warnings: []string{}, Flaws: report.Flaws,
 	}
 	for _, p := range varied {
 		r.Varied = append(r.Varied, api.VariedSetting{Name: p.Name, Values: p.Texts()})
@@ -137,7 +137,10 @@ func searchResult(report optimize.Report, varied []optimize.Parameter) api.Searc
 		r.Warnings = append(r.Warnings, strings.TrimPrefix(warning, "window 1: "))
 	}
 	figures := func(f *optimize.Figures) api.TrialFigures {
-		return api.TrialFigures{ProfitPercent: f.ProfitShare.Shift(2), MaxDrawdownPercent: f.MaxDrawdownShare.Shift(2), Cycles: f.Cycles}
+		return api.TrialFigures{
+			Flaws: f.Flaws, ProfitPercent: f.ProfitShare.Shift(2), MaxDrawdownPercent: f.MaxDrawdownShare.Shift(2), Cycles: f.Cycles,
+			BreakEvenSlippage: f.BreakEvenSlippage,
+		}
 	}
 	for i := range w.Trials {
 		t := &w.Trials[i]

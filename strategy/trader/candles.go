@@ -30,6 +30,16 @@ func (c *CandleSet) Missing() []strategy.Series {
 	return missing
 }
 
+// Shortest returns the length in minutes of the shortest candles of the book's symbol, or 0 if it needs none.
+func (c *CandleSet) Shortest() (minutes int) {
+	for _, s := range c.series {
+		if s.Symbol == "" && (minutes == 0 || s.Minutes < minutes) {
+			minutes = s.Minutes
+		}
+	}
+	return minutes
+}
+
 // Outdated reports whether a candle of another symbol has closed, so that its series is missing again.
 func (c *CandleSet) Outdated() bool {
 	return slices.ContainsFunc(c.series, func(s *series) bool { return s.Symbol != "" && s.start == 0 })

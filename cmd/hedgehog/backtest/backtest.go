@@ -42,6 +42,8 @@ func Command() *cli.Command {
 			"--quote USDT). Members are traded on their stored trades, or else on their shortest candles.\n\n" +
 			"A strategy buys with what its losses have left of the budget. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
+			"What makes a result meaningless stands before it: candles that are too long for the strategy,\n" +
+			"a jump of the price, errors of a script, refused sales, or positions that last no time.\n\n" +
 			"The result lists the latest closed positions with their times, prices, reason and profit.\n" +
 			"--json and --positions have all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
@@ -141,6 +143,9 @@ func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *c
 
 // printResult prints the result in the format that the flags select.
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
+	if c.Bool("json") || c.Bool("csv") {
+		writeFlaws(c.App.ErrWriter, result.Flaws)
+	}
 	switch {
 	case !c.Bool("json") && !c.Bool("csv"): // the text has the notes
 	case r.Basket != nil: // start has printed nothing about its members

@@ -13,6 +13,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/report"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange/human"
 	"hedgehog/node/backtests/load"
@@ -32,6 +34,9 @@ type outcome struct {
 
 // print prints the outcome in the format that the flags select. The text has the top trials.
 func (o *outcome) print(c *cli.Context, top int) error {
+	if c.Bool("json") || c.Bool("csv") {
+		writeFlaws(c.App.ErrWriter, o.Flaws)
+	}
 	if c.Bool("csv") {
 		if o.generated {
 			fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
@@ -47,6 +52,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 // text returns a function that writes the top trials of each window as tables.
 func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 	return func(w io.Writer) {
+		writeFlaws(w, o.Flaws)
 		trials := 0
 		for _, window := range o.Windows {
 			trials += len(window.Trials)
@@ -102,8 +108,8 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 		}
 		cells = append(cells, scoreText(o.Objective, t, "-"), percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
 			percent(t.Out.ProfitShare), t.Out.Cycles, percent(t.Out.MaxDrawdownShare))
-		if present {
-			cells = append(cells, "present settings")
+		if notes := trialNotes(t, present); notes != "" {
+			cells = append(cells, notes)
 		}
 		command.Row(w, cells...)
 	}
@@ -115,6 +121,20 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 		}
 		command.Row(w, append(cells, "", percent(t.In.BuyAndHoldShare), "", "", percent(t.Out.BuyAndHoldShare), "", "", "buying and holding")...)
 	}
+}
+
+// trialNotes returns what follows the figures of a trial, or "".
+func trialNotes(t *optimize.Trial, present bool) string {
+	var notes []string
+	if present {
+		notes = append(notes, "present settings")
+	}
+	if len(t.In.Flaws) > 0 {
+		notes = append(notes, "meaningless: "+backtest.FlawKinds(t.In.Flaws))
+	} else if len(t.Out.Flaws) > 0 {
+		notes = append(notes, "meaningless out of sample: "+backtest.FlawKinds(t.Out.Flaws))
+	}
+	return strings.Join(notes, "; ")
 }
 
 // scoreText returns the score of a trial with up to 8 places, or none if it has no value.
@@ -144,6 +164,9 @@ func (o *outcome) writeSum(w io.Writer) {
 	for i, window := range o.Windows {
 		if text := window.LuckText(); text != "" {
 			fmt.Fprintf(w, "window %d: %s\n", i+1, text)
+		}
+		if len(window.Trials) > 0 && window.Trials[0].Out.BreakEvenSlippage != nil {
+			fmt.Fprintf(w, "window %d: out of sample, the profit of the best settings is gone at a slippage of %s\n", i+1, report.SlippageText(*window.Trials[0].Out.BreakEvenSlippage))
 		}
 	}
 }
@@ -186,7 +209,7 @@ type figure struct{ name, value string }
 
 // figuresOf returns the columns of a trial. Programs count on their places, so new ones go to the end.
 func figuresOf(t *optimize.Trial) (all []figure) {
-	for _, group := range []func(*optimize.Figures) []figure{sumsOf, ratiosOf} {
+	for _, group := range []func(*optimize.Figures) []figure{sumsOf, ratiosOf, doubtsOf} {
 		for _, f := range group(&t.In) {
 			all = append(all, figure{"in_" + f.name, f.value})
 		}
@@ -204,6 +227,10 @@ func sumsOf(f *optimize.Figures) []figure {
 		{"fees", f.Fees.String()}, {"max_drawdown_share", f.MaxDrawdownShare.String()}, {"exposure", f.Exposure.String()},
 		{"buy_and_hold_share", f.BuyAndHoldShare.String()},
 	}
+}
+
+func doubtsOf(f *optimize.Figures) []figure {
+	return []figure{{"break_even_slippage", textOr(f.BreakEvenSlippage, "")}, {"flaws", backtest.FlawKinds(f.Flaws)}}
 }
 
 func ratiosOf(f *optimize.Figures) []figure {

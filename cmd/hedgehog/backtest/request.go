@@ -30,6 +30,7 @@ func setupFlags() []cli.Flag {
 	return append(settings.Flags(),
 		&cli.StringFlag{Name: "book", Usage: "start with the settings of the book `NAME` in the database"},
 		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.1%", Action: command.WarnOfHighFee},
+		&cli.StringFlag{Name: "slippage", Usage: "fill market orders and triggered stops worse by a `SHARE` of the price, such as 0.05%", DefaultText: "0"},
 		&cli.BoolFlag{Name: "partial-fills", Usage: "let all orders together get no more than the quantity of a trade", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
@@ -69,6 +70,9 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 		if r.FileOptions, err = command.TableOptions(c); err != nil {
 			return r, err
 		}
+	}
+	if r.Slippage, err = command.Slippage(c); err != nil {
+		return r, err
 	}
 	if c.IsSet("commission") {
 		commission, err := command.Share(c, "commission")

@@ -15,7 +15,20 @@ import (
 // textPositions is the number of closed positions that the text lists.
 const textPositions = 10
 
+// writeFlaws writes what makes a result meaningless. It comes before everything else.
+func writeFlaws(w io.Writer, flaws []backtest.Flaw) {
+	if len(flaws) == 0 {
+		return
+	}
+	fmt.Fprintln(w, "This result is meaningless:")
+	for _, f := range flaws {
+		fmt.Fprintf(w, "- %s\n", f.Message)
+	}
+	fmt.Fprintln(w)
+}
+
 func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *time.Location) {
+	writeFlaws(w, p.Flaws)
 	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From, zone), command.FormatTime(p.To, zone))
 	_ = report.Plot(w, p.Curve, p.To) // Flush returns the error
 	fmt.Fprintln(w)
@@ -30,6 +43,7 @@ func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *tim
 }
 
 func writeResult(w io.Writer, r backtest.Result, symbol exchange.Symbol, notes []string, zone *time.Location) {
+	writeFlaws(w, r.Flaws)
 	fmt.Fprintf(w, "%s from %s to %s\n\n", r.Symbol, command.FormatTime(r.From, zone), command.FormatTime(r.To, zone))
 	_ = report.Plot(w, r.Curve, r.To) // Flush returns the error
 	fmt.Fprintln(w)

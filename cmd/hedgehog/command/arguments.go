@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/sim"
 )
 
 // NoArguments returns a usage error if there are arguments.
@@ -169,6 +170,25 @@ func Share(c *cli.Context, flag string) (decimal.Decimal, error) {
 		return value, UsageErrorf(c, "--%s %.50q: %v", flag, c.String(flag), err)
 	}
 	return value, nil
+}
+
+// Slippage returns the value of --slippage, or 0. It warns of a fraction that was probably meant as a percentage.
+func Slippage(c *cli.Context) (decimal.Decimal, error) {
+	text := c.String("slippage")
+	if text == "" {
+		return decimal.Zero, nil
+	}
+	slippage, err := Share(c, "slippage")
+	if err != nil {
+		return slippage, err
+	}
+	if err := sim.CheckSlippage(slippage); err != nil {
+		return slippage, UsageErrorf(c, "--%v", err)
+	}
+	if _, err := human.ParseNumber(text); err == nil && slippage.GreaterThanOrEqual(decimal.New(1, -2)) {
+		fmt.Fprintf(c.App.ErrWriter, "warning: --slippage %s is %s of each price: did you mean %[1]s%%?\n", slippage, human.Percent(slippage))
+	}
+	return slippage, nil
 }
 
 // WarnOfHighFee is the action of a flag with a commission. No exchange takes 1 % or more, so a fraction like that

@@ -171,7 +171,7 @@ func withoutEffect(name string, values map[string]string) string {
 		if values["exchange"] != registry.Sim {
 			return "it is for exchange: sim"
 		}
-	case "wallet":
+	case "wallet", "slippage":
 		if !paper {
 			return "it is for exchange: sim and exchange: paper"
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
@@ -65,7 +66,29 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 		warn("warmup", "it depends on the length of its warm-up: with warmup = %d instead of %d, %d of %d decisions are different; raise warmup until this warning disappears",
 			longer, warmup, different, Candles)
 	}
-	return warnings, nil
+	instant, err := sellsAtOnce(ctx, d, series)
+	if instant != "" {
+		warn("sell(", "on made-up prices, %s", instant)
+	}
+	return warnings, err
+}
+
+// sellsAtOnce returns the message of backtest.InstantPositions for candles whose highs are far above their closes, or "".
+// These show a stop that follows a high from before the purchase.
+func sellsAtOnce(ctx context.Context, d *strategy.Definition, series []strategy.Series) (string, error) {
+	symbol, err := sim.SymbolFor("BTCUSDT")
+	if err != nil {
+		return "", err
+	}
+	config := backtest.DefaultConfig(symbol, d)
+	config.NoCurve, config.Candles = true, candles
+	r, err := backtest.Run(ctx, config, trades(series, 0.05))
+	for _, f := range r.Flaws {
+		if f.Kind == backtest.InstantPositions {
+			return f.Message, nil
+		}
+	}
+	return "", err
 }
 
 // lineOf returns the number of the first line that has a word outside of a comment, or 0.

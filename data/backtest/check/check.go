@@ -68,12 +68,6 @@ func (r *Report) try(ctx context.Context, d *strategy.Definition) error {
 		_, err := d.New(strategy.Market{Symbol: symbol}, params)
 		return err
 	}
-	shortest, span := r.Series[0].Minutes, 0
-	for _, s := range r.Series {
-		if s.Symbol == "" {
-			shortest, span = min(shortest, s.Minutes), max(span, s.Count*s.Minutes)
-		}
-	}
 	config := backtest.DefaultConfig(symbol, d)
 	config.NoCurve, config.Candles = true, candles
 	var failed error // the first decision that has failed
@@ -82,7 +76,7 @@ func (r *Report) try(ctx context.Context, d *strategy.Definition) error {
 			failed = err
 		}
 	}
-	r.Result, err = backtest.Run(ctx, config, trades(shortest, (span+Candles*r.Series[0].Minutes)/shortest+1))
+	r.Result, err = backtest.Run(ctx, config, trades(r.Series, 0))
 	if errors.Is(err, strategy.ErrFault) {
 		return errors.Unwrap(err) // without the symbol, which the user has not chosen
 	}
@@ -110,15 +104,27 @@ func priceAt(step float64) float64 {
 	return math.Round(50_000 + 5_000*math.Sin(step/60) + 1_000*math.Sin(step/7) + 200*math.Sin(step*2.3))
 }
 
-// trades returns four trades for each of n candles.
-func trades(minutes, n int) backtest.Trades {
+// trades returns four trades for each of the shortest candles of a strategy, for its warm-up and Candles decisions. The second
+// of each is higher by the fraction wick.
+func trades(series []strategy.Series, wick float64) backtest.Trades {
 	const perCandle = 4
+	minutes, span := series[0].Minutes, 0
+	for _, s := range series {
+		if s.Symbol == "" {
+			minutes, span = min(minutes, s.Minutes), max(span, s.Count*s.Minutes)
+		}
+	}
+	n := (span+Candles*series[0].Minutes)/minutes + 1
 	return func(yield func([]exchange.Trade, error) bool) {
 		batch := make([]exchange.Trade, 0, 4096)
 		for i := range n * perCandle {
+			price := priceAt(float64(i) / perCandle)
+			if i%perCandle == 1 {
+				price += math.Round(price * wick)
+			}
 			batch = append(batch, exchange.Trade{
 				ID: int64(i) + 1, Time: start + exchange.Minutes(i*minutes)/perCandle,
-				Price: exchange.Units(priceAt(float64(i)/perCandle) * 1e8), Quantity: 1e8,
+				Price: exchange.Units(price * 1e8), Quantity: 1e8,
 			})
 			if len(batch) == cap(batch) || i == n*perCandle-1 {
 				if !yield(batch, nil) {

@@ -27,7 +27,7 @@ func CSV(w io.Writer, r backtest.Result) error {
 // budget is the wallet. There is a column for each parameter of any strategy. What a record does not have is empty.
 func PortfolioCSV(w io.Writer, p backtest.Portfolio) error {
 	params := paramNames(p.Results)
-	all := backtest.Result{Symbol: "all", From: p.From, To: p.To, Performance: p.Performance}
+	all := backtest.Result{Symbol: "all", From: p.From, To: p.To, Performance: p.Performance, Flaws: p.Flaws}
 	all.Settings.Budget = p.Wallet
 	var records [][]field
 	for i := range p.Results {
@@ -62,6 +62,10 @@ func record(r *backtest.Result, params []string) []field {
 			return ""
 		}
 		return value
+	}
+	resampled := make([]string, 4)
+	if s := r.Resampled; s != nil {
+		resampled = []string{s.ProfitShare.Low.String(), s.ProfitShare.High.String(), s.MaxDrawdownShare.Low.String(), s.MaxDrawdownShare.High.String()}
 	}
 	var cost, value decimal.Decimal
 	for _, o := range r.Open {
@@ -101,6 +105,10 @@ func record(r *backtest.Result, params []string) []field {
 		{"remainder", own(r.Remainder.String())}, {"remainder_cost", r.RemainderCost.String()},
 		{"coverage_share", own(r.Coverage.Share.String())}, {"coverage_gaps", own(integer(r.Coverage.Gaps))},
 		{"both_hit", integer(r.BothHit)}, {"reduced", integer(r.Reduced)},
+		{"slippage", own(r.Slippage.String())}, {"break_even_slippage", optional(r.BreakEvenSlippage)},
+		{"profit_share_low", resampled[0]}, {"profit_share_high", resampled[1]},
+		{"max_drawdown_share_low", resampled[2]}, {"max_drawdown_share_high", resampled[3]},
+		{"flaws", backtest.FlawKinds(r.Flaws)},
 	}...)
 }
 

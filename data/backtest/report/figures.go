@@ -24,6 +24,7 @@ type Figure struct {
 // Figures returns the figures of a result. symbol is the symbol of the backtest. Times are shown in zone.
 func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []Figure {
 	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, human.Percent(r.Commission)+" of each fill")...)
+	figures = append(figures, certainty(&r.Performance, r.Slippage)...)
 	figures = append(figures,
 		Figure{"exposure", "", percent(r.Exposure), "of the budget was spent, on average over time"},
 		Figure{"time in market", "", percent(r.TimeInMarket), "of the time something was held"})
@@ -55,7 +56,7 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 		bothHit, reduced = bothHit+r.BothHit, reduced+r.Reduced
 	}
 	return slices.Concat(slices.Compact(gaps), basket(p.Basket), []Figure{{"wallet", p.Wallet.String() + " " + p.Asset, "", "initial"}},
-		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
+		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), certainty(&p.Performance, p.Results[0].Slippage), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
 }
 
 // basket returns the figures of a basket, if there is one.
@@ -115,6 +116,30 @@ func money(p *backtest.Performance, initial decimal.Decimal, quote, fees string)
 		{"fees", in(quote, p.Fees), percent(p.Fees.DivRound(initial, 8)), fees},
 		{"max drawdown", in(quote, p.MaxDrawdown), percent(p.MaxDrawdownShare), "from the highest equity"},
 	}
+}
+
+// certainty returns the figures that say how far the profit can be trusted.
+func certainty(p *backtest.Performance, slippage decimal.Decimal) []Figure {
+	figures := []Figure{{"slippage", "", human.Percent(slippage), "there is no profit to lose"}}
+	switch {
+	case p.BreakEvenSlippage != nil:
+		figures[0].Note = "the profit is gone at " + SlippageText(*p.BreakEvenSlippage)
+	case p.Profit.Sign() > 0:
+		figures[0].Note = "cannot take the profit: only limit orders have filled"
+	}
+	if r := p.Resampled; r != nil {
+		figures = append(figures, Figure{"resampled", "", "", fmt.Sprintf("profit %s to %s, max drawdown %s to %s, in 90 %% of runs",
+			percent(r.ProfitShare.Low), percent(r.ProfitShare.High), percent(r.MaxDrawdownShare.Low), percent(r.MaxDrawdownShare.High))})
+	}
+	return figures
+}
+
+// SlippageText formats an estimated slippage in percent, with two digits.
+func SlippageText(d decimal.Decimal) string {
+	if d.GreaterThan(decimal.New(1, 0)) {
+		return "more than 100 %"
+	}
+	return "about " + human.Percent(d.Round(2-int32(d.NumDigits())-d.Exponent()))
 }
 
 // closed returns the figures of the closed positions, the annual figures, and the number of orders.

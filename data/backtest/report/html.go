@@ -80,6 +80,7 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"From":     clock(r.From),
 		"To":       clock(r.To),
 		"Span":     span(r.From, r.To),
+		"Flaws":    r.Flaws,
 		"Tiles":    tiles(figures),
 		"Figures":  figures,
 		"Settings": Settings(r, p.Symbol),

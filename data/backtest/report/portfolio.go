@@ -76,6 +76,7 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 		"From":     clock(p.From),
 		"To":       clock(p.To),
 		"Span":     span(p.From, p.To),
+		"Flaws":    p.Flaws,
 		"Tiles":    tiles(figures),
 		"Figures":  figures,
 		"Results":  PortfolioTable(p),

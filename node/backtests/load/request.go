@@ -47,6 +47,8 @@ type Options struct {
 	// AllowHoles, PartialFills and Latency are those of backtest.Config.
 	AllowHoles, PartialFills bool
 	Latency                  time.Duration
+	// Slippage is that of backtest.Config.
+	Slippage decimal.Decimal
 	// CompareLive repeats the live trading of the books, from their first position in the period on. It needs stored trades.
 	CompareLive bool
 }

@@ -1,0 +1,176 @@
+package backtest
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+)
+
+// Flaw is a reason why the figures of a backtest are meaningless.
+type Flaw struct {
+	Kind    FlawKind `json:"kind" enum:"long_candles,price_jump,strategy_error,refused_sale,instant_positions"`
+	Message string   `json:"message"` // what has happened, and what to do about it
+}
+
+// FlawKind classifies a flaw.
+type FlawKind string
+
+// The kinds of flaws, in the order in which a result lists them.
+const (
+	LongCandles      FlawKind = "long_candles"      // the strategy's candles are invented from longer ones
+	PriceJump        FlawKind = "price_jump"        // the symbol has probably become another coin
+	StrategyError    FlawKind = "strategy_error"    // decisions have failed
+	RefusedSale      FlawKind = "refused_sale"      // the symbol's rules have refused a sell order
+	InstantPositions FlawKind = "instant_positions" // the strategy sells as soon as it has bought
+)
+
+// FlawKinds returns the kinds of the flaws, separated by spaces.
+func FlawKinds(flaws []Flaw) string {
+	kinds := make([]string, len(flaws))
+	for i, f := range flaws {
+		kinds[i] = string(f.Kind)
+	}
+	return strings.Join(kinds, " ")
+}
+
+const (
+	// minJump is the smallest factor of a PriceJump. It finds a swap of 100 coins for one even if the market has moved.
+	minJump = 50
+	// nearby is the factor by which skipped trades can differ from the latest processed one. Its square is less than
+	// minJump, so that a jump is never skipped.
+	nearby = 7
+	// minPause is the shortest time between two real trades that can have a PriceJump.
+	minPause = exchange.Minute
+	// A result has InstantPositions if there are minInstant, and they are one of instantShare. A few can be chance.
+	minInstant, instantShare = 3, 10
+)
+
+// incidents has what a run has seen that can be a flaw.
+type incidents struct {
+	jump, refusedSale string // messages about the first of each
+	failed            int    // number of decisions
+	firstFailure      string // its time and error
+	lastFailure       string // as the book's problem has it
+	instant           int    // number of positions
+}
+
+// noteJump notes a jump between two trades that follow each other. Within a candle, or without a pause, it is a crash.
+func (r *run) noteJump(before, t *exchange.Trade) {
+	low, high := min(before.Price, t.Price), max(before.Price, t.Price)
+	if high/minJump < low || low == 0 || r.incidents.jump != "" {
+		return
+	}
+	paused := t.Time-before.Time >= minPause
+	if minutes := r.config.CandleMinutes; minutes > 0 {
+		paused = exchange.CandleStart(t.Time, minutes) > before.Time
+	}
+	if paused {
+		r.incidents.jump = fmt.Sprintf("the price jumps by a factor of %.0f at %s, from %s to %s, as when a coin is swapped for a new one with the same name: "+
+			"test the periods before and after that on their own", math.Round(float64(high)/float64(low)), minute(t.Time), before.Price, t.Price)
+	}
+}
+
+// noteUndecided notes a decision that has failed.
+func (r *run) noteUndecided(err error) {
+	in := &r.incidents
+	if in.failed, in.lastFailure = in.failed+1, err.Error(); in.failed == 1 {
+		in.firstFailure = minute(r.now) + ": " + in.lastFailure
+	}
+}
+
+// noteFailedSale notes a sell order that the rules have refused. One that is too far from the price does not count: it
+// could not have filled, and is placed when the price comes near.
+func (r *run) noteFailedSale(err error) {
+	if r.incidents.refusedSale != "" {
+		return
+	}
+	if broken, ok := errors.AsType[*exchange.FilterError](err); ok && !strings.HasPrefix(broken.Filter, "PERCENT_PRICE") {
+		r.incidents.refusedSale = fmt.Sprintf("the strategy could not sell at %s, since the symbol's rules refused the order (%v): "+
+			"check the rules, and the budget and the size of the orders", minute(r.now), err)
+	}
+}
+
+// countInstant counts the positions that the strategy has sold at the market price as soon as it knew of their purchase.
+// Limit orders and exits can fill at the time of the purchase, too, but only because the price has moved.
+func (r *run) countInstant(changed []*strategy.Position) {
+	for _, p := range changed {
+		if p.End == 0 || p.End-p.Since > exchange.Micros(r.config.Latency.Microseconds()) || p.Exit != "" || p.Sold.IsZero() {
+			continue
+		}
+		if p.Orders[len(p.Orders)-1].Type == exchange.Market {
+			r.incidents.instant++
+		}
+	}
+}
+
+// flaws returns the flaws after the last trade.
+func (r *run) flaws() (all []Flaw) {
+	in := &r.incidents
+	add := func(kind FlawKind, message string) {
+		if message != "" {
+			all = append(all, Flaw{kind, message})
+		}
+	}
+	add(LongCandles, r.config.longCandles(r.book.Candles().Shortest()))
+	add(PriceJump, in.jump)
+	if in.failed > 0 {
+		add(StrategyError, fmt.Sprintf("%s failed, first at %s", human.Count(in.failed, "decision"), in.firstFailure))
+	}
+	add(RefusedSale, in.refusedSale)
+	if in.instant >= minInstant && in.instant*instantShare >= r.cycles.finished {
+		add(InstantPositions, fmt.Sprintf("%d of %d positions were sold as soon as they were bought. A strategy decides again after each fill, with the same candles: "+
+			"let it sell only for what happens after the purchase, or use a trailing stop instead of an earlier high", in.instant, r.cycles.finished))
+	}
+	return all
+}
+
+// longCandles returns a message if the trades are made from longer candles than the needed ones, or "".
+func (c *Config) longCandles(needed int) string {
+	if needed == 0 || needed >= c.CandleMinutes {
+		return ""
+	}
+	change := "change the timeframe in the script"
+	if i := slices.IndexFunc(c.Definition.Params, func(p strategy.Param) bool { return p.Unit == strategy.Minutes }); i >= 0 {
+		change = fmt.Sprintf("let it use the longer ones (--set %s=%d)", c.Definition.Params[i].Name, c.CandleMinutes)
+	}
+	return fmt.Sprintf("the strategy needs candles of %s, but there are only candles of %s, so its candles are invented: get shorter candles or trades, or %s",
+		human.Count(needed, "minute"), human.Count(c.CandleMinutes, "minute"), change)
+}
+
+// maxNamed is the number of further results that a flaw of a portfolio names.
+const maxNamed = 10
+
+// flawsOf returns a flaw of each kind that the results have. It has the message of the first, and names the others.
+func flawsOf(results []Result) (all []Flaw) {
+	others := make(map[FlawKind][]string)
+	for i := range results {
+		r := &results[i]
+		name := r.Symbol + " " + r.Settings.Strategy
+		for _, f := range r.Flaws {
+			if slices.ContainsFunc(all, func(first Flaw) bool { return first.Kind == f.Kind }) {
+				others[f.Kind] = append(others[f.Kind], name)
+			} else {
+				all = append(all, Flaw{f.Kind, name + ": " + f.Message})
+			}
+		}
+	}
+	for i, f := range all {
+		names := others[f.Kind]
+		if len(names) > maxNamed {
+			names = append(names[:maxNamed], fmt.Sprintf("and %d more", len(names)-maxNamed))
+		}
+		if len(names) > 0 {
+			all[i].Message += ". Likewise " + strings.Join(names, ", ")
+		}
+	}
+	return all
+}
+
+// minute formats a time for a message.
+func minute(t exchange.Micros) string { return t.Time().UTC().Format("2006-01-02 15:04 MST") }

@@ -1,0 +1,148 @@
+package backtest_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// deciding is a strategy that is a function.
+type deciding func(in *strategy.Input) (strategy.Plan, error)
+
+func (f deciding) Decide(in *strategy.Input) (strategy.Plan, error) { return f(in) }
+
+// configOf returns a backtest of XRPUSDT with a budget of 1000, whose strategy needs the series.
+func configOf(tb failer, decide deciding, series ...strategy.Series) backtest.Config {
+	return backtest.DefaultConfig(mustSymbol(tb, "XRPUSDT"), &strategy.Definition{
+		Name: "test", Series: func(strategy.Params) []strategy.Series { return series },
+		New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return decide, nil },
+	})
+}
+
+func idle(*strategy.Input) (strategy.Plan, error) { return strategy.Plan{}, nil }
+
+func lastClose(in *strategy.Input) float64 { return in.Candles[0].Close[len(in.Candles[0].Close)-1] }
+
+var everyMinute = strategy.Series{Minutes: 1, Count: 1}
+
+// checkFlaw fails unless there is one flaw with the kind and the text, or none if the text is empty.
+func checkFlaw(t *testing.T, flaws []backtest.Flaw, kind backtest.FlawKind, text string) {
+	t.Helper()
+	if text == "" && len(flaws) > 0 || text != "" && (len(flaws) != 1 || flaws[0].Kind != kind || !strings.Contains(flaws[0].Message, text)) {
+		t.Errorf("flaws %q, want %s with %q", flaws, kind, text)
+	}
+}
+
+func TestCandlesLongerThanAnyOwnSeriesAreAFlaw(t *testing.T) {
+	for want, second := range map[string]strategy.Series{
+		"candles of 5 minutes, but there are only candles of 60 minutes": {Minutes: 5, Count: 1},
+		"": {Minutes: 240, Count: 1},
+	} {
+		c := configOf(t, idle, strategy.Series{Minutes: 60, Count: 1}, second)
+		c.CandleMinutes = 60
+		checkFlaw(t, mustRun(t, c, backtest.Memory(tradesOf(t, "1", "1"))).Flaws, backtest.LongCandles, want)
+	}
+}
+
+// A strategy that does nothing skips all trades, in a search without looking at them.
+func TestJumpAfterAPauseIsAFlaw(t *testing.T) {
+	for _, tt := range []struct {
+		name, before, after string
+		pause               exchange.Micros
+		candles             int
+		want                string
+	}{
+		{"up", "0.002", "2", exchange.Hour, 0, "factor of 1000 at 2001-09-09 02:48 UTC, from 0.002 to 2"},
+		{"down, and the market has moved", "90", "1", exchange.Hour, 0, "factor of 90"},
+		{"small", "1", "10", exchange.Hour, 0, ""},
+		{"a crash", "100", "1", 0, 0, ""},
+		{"a crash within a candle", "100", "1", exchange.Hour, 1440, ""},
+		{"between candles", "100", "1", exchange.Hour, 60, "factor of 100"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			trades := tradesOf(t, slices.Concat(slices.Repeat([]string{tt.before}, 100), slices.Repeat([]string{tt.after}, 100))...)
+			for i := range trades[100:] {
+				trades[100+i].Time += tt.pause
+			}
+			c := configOf(t, idle)
+			c.CandleMinutes = tt.candles
+			checkFlaw(t, mustRun(t, c, backtest.Memory(trades)).Flaws, backtest.PriceJump, tt.want)
+			c.NoCurve = true
+			task := backtest.NewPeriod([][]exchange.Trade{trades}, 0).Task(c)
+			checkFlaw(t, mustRun(t, task.Config, task.Trades).Flaws, backtest.PriceJump, tt.want)
+		})
+	}
+}
+
+func TestFailedDecisionsWereCountedAsRefusedOrders(t *testing.T) {
+	c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
+		if lastClose(in) == 2 {
+			return strategy.Plan{}, errors.New("division by zero")
+		}
+		return strategy.Plan{}, nil
+	}, everyMinute)
+	got := mustRun(t, c, backtest.Memory(minuteTrades(t, "1", "1", "2", "1", "2", "2", "1", "1")))
+	checkFlaw(t, got.Flaws, backtest.StrategyError, "3 decisions failed, first at 2001-09-09 01:49 UTC: strategy test: division by zero")
+	if got.Refused != 0 || got.LastRefusal != "" {
+		t.Errorf("%d refused orders (%s), want none", got.Refused, got.LastRefusal)
+	}
+}
+
+func TestRefusedSaleIsAFlaw(t *testing.T) {
+	for _, tt := range []struct {
+		name, want string
+		change     func(*exchange.Filters)
+	}{
+		{"too large", "could not sell at 2001-09-09 01:46 UTC", func(f *exchange.Filters) { f.MaxPrice = d("1.5") }},
+		{"too far from the price to fill", "", func(f *exchange.Filters) { f.AskMultiplierUp = d("1.5") }},
+		{"the purchase is refused", "", func(f *exchange.Filters) { f.MinNotional = d("2000") }},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), &holding)
+			c.Settings.TakeProfit = d("0.9")
+			tt.change(&c.Symbol.Filters)
+			got := mustRun(t, c, backtest.Memory(minuteTrades(t, "1", "1", "1")))
+			if checkFlaw(t, got.Flaws, backtest.RefusedSale, tt.want); got.Refused == 0 {
+				t.Error("no order was refused")
+			}
+		})
+	}
+}
+
+// once buys at the close of each candle, and sells at once if the candle has closed at 2, or else with the next one.
+func once(in *strategy.Input) (strategy.Plan, error) {
+	closed := in.Event.Kind == strategy.CandleClosed
+	return strategy.SignalPlan(in, d("100"), closed && len(in.Positions) == 0, len(in.Positions) > 0 && (closed || lastClose(in) == 2)), nil
+}
+
+func TestPositionsThatLastNoTimeAreAFlaw(t *testing.T) {
+	for _, latency := range []time.Duration{0, time.Second} {
+		for want, prices := range map[string][]string{
+			"5 of 5 positions were sold as soon as they were bought": slices.Repeat([]string{"2"}, 6),
+			"": slices.Concat(slices.Repeat([]string{"2"}, 3), slices.Repeat([]string{"1.99"}, 80)), // a few
+		} {
+			c := configOf(t, once, everyMinute)
+			c.Latency = latency
+			checkFlaw(t, mustRun(t, c, backtest.Memory(minuteTrades(t, prices...))).Flaws, backtest.InstantPositions, want)
+		}
+	}
+}
+
+func TestBasketNamesTheMembersWithAFlaw(t *testing.T) {
+	p, _ := runBasket(t, 1, [][]string{{"AUSDT", "BUSDT", "CUSDT"}}, nil, func(symbol string, n int) exchange.Units {
+		if symbol != "BUSDT" && n > 2 {
+			return 1000e8
+		}
+		return 1e8
+	})
+	checkFlaw(t, p.Flaws, backtest.PriceJump, "Likewise CUSDT")
+	if len(p.Flaws) != 1 || !strings.HasPrefix(p.Flaws[0].Message, "AUSDT") || len(p.Results[1].Flaws) != 0 {
+		t.Errorf("flaws %q, and of the second member %q", p.Flaws, p.Results[1].Flaws)
+	}
+}
