@@ -6,7 +6,116 @@ import { fits, within } from "./within.mjs";
 /** The fake's backtests are those of an earlier release, which have a report but no chart. */
 const noChart = /status of 404.*\/chart$/;
 
+const [first, day] = [1_704_067_200_000_000, 86_400_000_000];
+const flaws = [{ kind: "long_candles", message: "the strategy needs candles of 240 minutes" }];
+
+/** Gives the node candles, and lets it answer each preview with the fields of a result that more returns for the request. */
+const previewing = (more) => (w) => {
+  const prices = [0.4, 0.5];
+  const preview = (request) => ({
+    result: { ...w.backtests[0].result, symbol: "XRPUSDT", settings: { budget: "1000" }, ...more(request) },
+    candles: { from_us: first, minutes: 1440, open: prices, high: prices, low: prices, close: prices },
+    equity: { time_us: [first, first + day], value: [990, 1145], drawdown: [0.01, 0] },
+    indicators: [],
+    trades: [],
+    findings: [],
+    printed: { lines: ["a printed line"], omitted: 0 },
+    notes: [],
+  });
+  w.stored = [{ kind: "candles", minutes: 1440, from_us: first, to_us: first + 2 * day }];
+  w.changes = (_, path, request) => [200, path === "/previews" ? preview(request) : {}];
+};
+
 export const steps = [
+  [
+    "a meaningless result has no figures, nor has it beside the start",
+    () =>
+      within(
+        previewing(() => ({ flaws })),
+        async (page) => {
+          const figures = page.getByText(/Profit|Buy and hold|Max drawdown|Months/);
+          await page.getByRole("alert").getByText("The strategy needs candles of 240 minutes.").waitFor();
+          await page.getByText("a printed line").waitFor();
+          check((await figures.count()) === 0, `figures: ${await figures.allTextContents()}`);
+          await sound(page, "a meaningless result");
+          await page.getByRole("button", { name: "Start…" }).click();
+          await page.getByRole("dialog").getByText("The backtest is meaningless").waitFor();
+          check((await figures.count()) === 0, `figures: ${await figures.allTextContents()}`);
+        },
+        { at: "#/strategies/grid" },
+      ),
+  ],
+  [
+    "a meaningless backtest is listed without figures",
+    () =>
+      within(
+        (w) => {
+          w.backtests[0].summary.flaws = flaws;
+        },
+        async (page) => {
+          const row = page.getByRole("row").filter({ hasText: "Meaningless" });
+          check(await row.getByRole("checkbox").isDisabled(), "it can be compared");
+          check(!/[+−][\d.]+%/.test(await row.textContent()), await row.textContent());
+        },
+        { at: "#/backtests" },
+      ),
+  ],
+  [
+    "a search shows no figures of meaningless trials",
+    () =>
+      within(
+        previewing(() => ({})),
+        async (page, w) => {
+          const figures = (profit_percent, more) => ({ profit_percent, max_drawdown_percent: "1", cycles: 9, ...more });
+          const trial = (chunks, f) => ({ values: { chunks }, score: "1", in_sample: f, out_of_sample: f });
+          const sample = { from_us: first, to_us: first + day, buy_and_hold_percent: "1" };
+          const result = {
+            varied: [{ name: "chunks", values: ["1", "2"] }],
+            in_sample: sample,
+            out_of_sample: sample,
+            trials: [trial("1", figures("5")), trial("2", figures("239", { flaws }))],
+            warnings: [],
+          };
+          await page.getByRole("tab", { name: "Search" }).click();
+          const search = page.getByRole("form", { name: "Search for settings" }).locator("[type=submit]");
+          w.changes = () => [200, { id: "s1", state: "done", trials: 2, done: 2, result }];
+          await search.click();
+          await page.getByText("Meaningless", { exact: true }).first().waitFor();
+          check((await page.getByText("239").count()) === 0, "the profit of a meaningless trial is shown");
+          result.flaws = flaws;
+          await search.click();
+          await page.getByText("The result of the best settings is meaningless").waitFor();
+          check((await page.getByText("+5.0").count()) === 0, "a profit is shown");
+        },
+        { at: "#/strategies/naive", expected: [/status of 404.*\/searches$/] },
+      ),
+  ],
+  [
+    "a result says how sure it is, and follows the slippage",
+    () =>
+      within(
+        previewing(({ slippage }) => ({
+          break_even_slippage: slippage === "0.05%" ? "0.0012345" : "0.002",
+          resampled: {
+            profit_share: { low: "-0.041", high: "0.217" },
+            max_drawdown_share: { low: "0.032", high: "0.119" },
+          },
+        })),
+        async (page) => {
+          await page.getByText("profit −4.1% to +21.7%, max drawdown 3.2% to 11.9%").waitFor();
+          await page.getByRole("button", { name: "Change the budget" }).click();
+          await page.getByRole("textbox", { name: "Slippage" }).fill("0.05");
+          await page.getByText("gone at a slippage of about 0.12%").waitFor();
+          await page.reload();
+          await page.getByText("Slippage 0.05%").waitFor();
+          await page.getByText("gone at a slippage of about 0.12%").waitFor();
+          await sound(page, "a result with slippage");
+          await page.getByRole("button", { name: "Start…" }).click();
+          await page.getByRole("dialog").getByText("gone at a slippage of about 0.12%").waitFor();
+        },
+        { at: "#/strategies/grid" },
+      ),
+  ],
   fits("workbench", "#/strategies/naive", "This node has no candles of"),
   fits("kept backtests", "#/backtests", "naive on XRPUSDT"),
   fits("backtest", "#/backtests/b1", "Report in a window", { expected: [noChart] }),

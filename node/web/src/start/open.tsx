@@ -21,7 +21,7 @@ export interface Trial {
   draft: Draft;
   /** A script that save stores first. save returns the name of the version, and note announces it. */
   unsaved?: { source: string; note: string; save: () => Promise<string> } | undefined;
-  /** The period of the backtest. */
+  /** The period and the slippage of the backtest. */
   period?: Period | undefined;
   started: (strategy: string, symbol: string) => void | Promise<void>;
 }

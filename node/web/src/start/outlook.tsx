@@ -11,11 +11,13 @@ import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
+import { certaintyOf } from "../workbench/caveats";
+import { Flaws } from "../workbench/figures";
 import { useLoaded } from "../workbench/load";
 import { preview } from "../workbench/requests";
 import { byHand, curvesOf, stopOf, testDays, testedOn } from "./plan";
 
-export type Period = Pick<BacktestRequest, "from_us" | "to_us">;
+export type Period = Pick<BacktestRequest, "from_us" | "to_us" | "slippage">;
 
 interface Props {
   symbol: string;
@@ -54,7 +56,9 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
       <h3>
         With these settings <span class="count">{chart && periodName(chart.result.from, chart.result.to)}</span>
       </h3>
-      {chart ? (
+      {chart?.result.flaws ? (
+        <Flaws flaws={chart.result.flaws} title="The backtest is meaningless" />
+      ) : chart ? (
         <Backtest chart={chart} old={test.busy || !valid} />
       ) : error ? (
         <Notice title="No backtest">{sentence(error)}</Notice>
@@ -89,6 +93,7 @@ function periodName(from: number, to: number): string {
 
 function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   const r = chart.result;
+  const certainty = certaintyOf(r);
   const place = useChart((c) => {
     const { profit, hold } = curvesOf(chart);
     c.applyOptions({
@@ -127,6 +132,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
           {fixed(r.won, 0)} of {fixed(r.cycles, 0)}
         </dd>
       </dl>
+      {certainty && <small class="dim">{certainty}</small>}
       <small class="dim">{sentence(chart.notes[0] ?? "A backtest. The past does not promise a profit.")}</small>
       {r.warning && <small class="warn">{sentence(r.warning)}</small>}
     </div>

@@ -61,7 +61,7 @@ function start(t: Trial, started: (id: string) => void): void {
       strategy: t.strategy,
       draft: t.draft,
       ...(t.unsaved && { unsaved }),
-      period: { from_us: from, to_us: to },
+      period: { from_us: from, to_us: to, ...(t.request.slippage && { slippage: t.request.slippage }) },
       started: async (id) => {
         await (t.unsaved ? openSaved(t, id) : loadCatalog());
         started(id);

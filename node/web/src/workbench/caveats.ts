@@ -1,8 +1,8 @@
 // The reasons to doubt the result of a backtest.
 
 import type { Result } from "../api.gen";
-import { count, moment, sentence } from "../format";
-import { covered } from "./words";
+import { change, count, moment, sentence } from "../format";
+import { breakEven, covered, part, placesFor } from "./words";
 
 export interface Caveats {
   /** The note that the prices are generated, or "". */
@@ -20,6 +20,20 @@ const estimated = "Fills are estimated from candles.";
 
 /** Returns a note of the node, or the short form of the long one about candles. */
 export const brief = (note: string) => (note.includes("estimated from") ? estimated : sentence(note));
+
+/** Returns sentences on how far the profit can be trusted. Results of earlier releases have none. */
+export function certaintyOf(r: Result): string {
+  const all = [];
+  if (r.resampled) {
+    const { profit_share: profit, max_drawdown_share: drawdown } = r.resampled;
+    const [low, high] = [profit.low, profit.high].map((n) => change(Number(n), placesFor(Number(n))));
+    const [least, most] = [drawdown.low, drawdown.high].map((n) => part(Number(n)));
+    all.push(`In 90% of resampled runs: profit ${low} to ${high}, max drawdown ${least} to ${most}.`);
+  }
+  if (r.break_even_slippage) all.push(`The profit is gone at a slippage of ${breakEven(r.break_even_slippage)}.`);
+  else if (r.taker_volume && Number(r.profit) > 0) all.push("Slippage takes nothing: only limit orders have filled.");
+  return all.join(" ");
+}
 
 export function caveatsOf(r: Result, notes: string[]): Caveats {
   const c = r.coverage;

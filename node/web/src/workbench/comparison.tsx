@@ -7,14 +7,14 @@ import { Change, Empty, Gain, Loading, Nothing, Table } from "../ui";
 import { isGenerated } from "./caveats";
 import { ComparedCurves, curveColour } from "./curves";
 import { differences, distinct } from "./differences";
-import { labelOf, Period, periodOf } from "./kept";
+import { figuresOf, labelOf, Period, periodOf } from "./kept";
 import { loadRun } from "./keptview";
 import { useLoaded } from "./load";
 import { part, ratio, whole } from "./words";
 
 export function Comparison({ ids }: { ids: string[] }) {
   const { data: runs, error } = useLoaded("", async () =>
-    (await Promise.all([...new Set(ids)].map(loadRun))).filter((b) => b.summary),
+    (await Promise.all([...new Set(ids)].map(loadRun))).filter(figuresOf),
   );
   const curves = useMemo(
     () => (runs ?? []).map((b) => b.chart && { equity: b.chart.equity, budget: Number(b.settings.budget) }),
@@ -39,12 +39,14 @@ export function Comparison({ ids }: { ids: string[] }) {
     return <section class="panel grow">{error ? failed : <Loading />}</section>;
   }
   const scripts = [...new Set(runs.map((b) => b.source).filter(Boolean))];
-  const settings = differences(runs.map((b) => b.settings)).map((different, i) => {
-    const { source } = runs[i]!;
-    return [...(scripts.length > 1 && source ? [`script ${scripts.indexOf(source) + 1}`] : []), ...different].join(
-      ", ",
-    );
-  });
+  const settings = differences(runs.map((b) => ({ ...b.settings, slippage: b.slippage ?? "0" }))).map(
+    (different, i) => {
+      const { source } = runs[i]!;
+      return [...(scripts.length > 1 && source ? [`script ${scripts.indexOf(source) + 1}`] : []), ...different].join(
+        ", ",
+      );
+    },
+  );
   const names = distinct(runs.map(labelOf), settings, runs.map(periodOf));
   const rows = runs.map((b, i) => ({
     b,
@@ -78,7 +80,7 @@ export function Comparison({ ids }: { ids: string[] }) {
           caption="The chosen backtests side by side"
           rows={rows}
           id={({ b }) => b.id}
-          empty="None of these backtests is done."
+          empty="None of these backtests has figures."
           columns={[
             {
               head: "Backtest",

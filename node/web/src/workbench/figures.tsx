@@ -1,10 +1,28 @@
-// The figures of a backtest, and the line with its caveats.
+// The figures of a backtest, the flaws that take their place, and the line with its caveats.
 
-import type { Result } from "../api.gen";
-import { assetsOf, change, gain, money } from "../format";
-import { Change, DialogForm, Figure, Icon, openDialog, Popover } from "../ui";
-import { caveatsOf } from "./caveats";
+import type { Flaw, Result } from "../api.gen";
+import { assetsOf, change, gain, money, sentence } from "../format";
+import { Badge, Change, DialogForm, Figure, Icon, Notice, openDialog, Popover } from "../ui";
+import { caveatsOf, certaintyOf } from "./caveats";
 import { part, placesFor, ratio, whole } from "./words";
+
+/** What makes a result meaningless. No figures may stand beside it. */
+export function Flaws({ flaws, title = "This result is meaningless" }: { flaws: Flaw[]; title?: string }) {
+  return (
+    <Notice tone="danger" title={title} alert>
+      {flaws.map((f) => sentence(f.message)).join(" ")}
+    </Notice>
+  );
+}
+
+/** Takes the place of a profit in a table. */
+export function Meaningless({ flaws }: { flaws: Flaw[] }) {
+  return (
+    <span title={flaws.map((f) => sentence(f.message)).join(" ")}>
+      <Badge tone="warn">Meaningless</Badge>
+    </span>
+  );
+}
 
 export function Figures({ result: r }: { result: Result }) {
   const [, quote] = assetsOf(r.symbol);
@@ -27,6 +45,11 @@ export function Figures({ result: r }: { result: Result }) {
       <Figure name="Fees">{money(r.fees, quote)}</Figure>
     </dl>
   );
+}
+
+export function CertaintyLine({ result }: { result: Result }) {
+  const text = certaintyOf(result);
+  return text ? <p class="certainty dim">{text}</p> : null;
 }
 
 /** The caveats in one line. Its icon opens all of them, with the notes of the backtest. */

@@ -6,11 +6,15 @@ import { assetsOf, gain, moment } from "../format";
 import { backtestPath } from "../route";
 import { notice } from "../store";
 import { Badge, Button, Change, confirm, Empty, Loading, Nothing, Notice, Table } from "../ui";
+import { Meaningless } from "./figures";
 import { type Loaded, useLoaded } from "./load";
 import * as requests from "./requests";
 import { covered, periodText, settingText, whole } from "./words";
 
 export const ended = (b: Backtest) => b.state === "done" || b.state === "failed";
+
+/** Returns the figures of a backtest, if it has any that mean something. */
+export const figuresOf = (b: Backtest) => (b.summary?.flaws ? undefined : b.summary);
 
 export const subjectOf = (b: Backtest) => `${b.settings.strategy} on ${b.symbol}`;
 
@@ -62,7 +66,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
                 <input
                   type="checkbox"
                   aria-label={`Compare ${labelOf(b)}`}
-                  disabled={!b.summary}
+                  disabled={!figuresOf(b)}
                   checked={compared.includes(b.id)}
                   onChange={(e) => choose(b.id, e.currentTarget.checked)}
                 />
@@ -77,7 +81,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
             head: "Won",
             end: true,
             cell: ({ summary: s }) =>
-              s ? (
+              s && !s.flaws ? (
                 <>
                   {whole(s.won)} <span class="dim">of {whole(s.cycles)}</span>
                 </>
@@ -89,7 +93,9 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
             head: "Profit",
             end: true,
             cell: (b) =>
-              b.summary ? (
+              b.summary?.flaws ? (
+                <Meaningless flaws={b.summary.flaws} />
+              ) : b.summary ? (
                 <>
                   <Change fraction={Number(b.summary.profit_percent) / 100} />{" "}
                   <small class="dim share">{gain(b.summary.profit, assetsOf(b.symbol)[1])}</small>
@@ -97,7 +103,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
               ) : (
                 <Progress backtest={b} />
               ),
-            sort: (b) => Number(b.summary?.profit_percent ?? -Infinity),
+            sort: (b) => Number(figuresOf(b)?.profit_percent ?? -Infinity),
           },
           { head: "Kept", wide: true, class: "apart", cell: (b) => <time class="dim">{moment(b.created_us)}</time> },
           {

@@ -131,9 +131,9 @@ function Outcome({ run: b }: { run: Run }) {
   );
 }
 
-/** Returns the name and the text of the parameters, the budget, and the exits that are on. */
-function settingsOf({ settings }: Run): [string, string][] {
-  const active = Object.entries(commonOf(settings)).filter(([, text]) => /[1-9]/.test(text));
+/** Returns the name and the text of the parameters, the budget, and the exits and the slippage if they are on. */
+function settingsOf({ settings, slippage = "0" }: Run): [string, string][] {
+  const active = Object.entries({ ...commonOf(settings), slippage }).filter(([, text]) => /[1-9]/.test(text));
   return [...Object.entries(settings.params ?? {}), ...active];
 }
 
@@ -150,6 +150,7 @@ function reopen(b: Run): void {
       to: b.to_us,
       data: b.candles ? "candles" : "trades",
       common: commonOf(b.settings),
+      slippage: b.slippage ?? "0",
     });
     tab.value = null;
     location.hash = strategyPath(id);

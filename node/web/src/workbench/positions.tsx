@@ -25,7 +25,7 @@ interface Props {
 
 export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
   const live = chart?.live?.trades;
-  const [open, setOpen] = useState(live ? "live" : "positions");
+  const [chosen, setOpen] = useState(live ? "live" : "positions");
   const [, quote] = assetsOf(r.symbol);
   const own: Listed[] = chart?.trades ?? r.positions ?? [];
   const omitted = omittedOf(own, r.cycles);
@@ -35,7 +35,8 @@ export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
     { id: "months", name: "Months" },
     { id: "exits", name: "Exits" },
     { id: "output", name: "Output" },
-  ];
+  ].filter(({ id }) => !r.flaws || id === "live" || id === "output");
+  const open = tabs.some(({ id }) => id === chosen) ? chosen : "output";
   return (
     <section class="panel">
       <div class="head ruled">

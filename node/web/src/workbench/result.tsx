@@ -5,7 +5,7 @@ import { useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestChart, ChartTrade, Result } from "../api.gen";
 import { Compared } from "./compared";
 import { ProfitPanel } from "./curves";
-import { CaveatLine, Figures } from "./figures";
+import { CaveatLine, CertaintyLine, Figures, Flaws } from "./figures";
 import { Lists, numberOf } from "./positions";
 import { type Focus, PriceChart } from "./pricechart";
 import { decimalsOf } from "./series";
@@ -29,7 +29,9 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
   const decimals = useMemo(() => decimalsOf(chart.candles), [chart]);
   // The selection outlasts a new result that has the same entry.
   const same = (t: ChartTrade) => t.entry_time === picked?.entry_time && t.entry_price === picked.entry_price;
-  const selected = picked && (chart.trades.includes(picked) ? picked : (chart.trades.find(same) ?? null));
+  const selected = r.flaws
+    ? null
+    : picked && (chart.trades.includes(picked) ? picked : (chart.trades.find(same) ?? null));
   const pick = (t: ChartTrade) => {
     setPicked(t);
     setFocus({ from: t.entry?.time_us ?? t.entry_time, to: t.exit_time || r.to });
@@ -41,7 +43,16 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
       <section class="panel grow market">
         {above}
         <div class={`outcome${dimmed}`} aria-busy={busy}>
-          {chart.live ? <Compared result={r} live={chart.live} /> : <Figures result={r} />}
+          {r.flaws ? (
+            <Flaws flaws={r.flaws} />
+          ) : chart.live ? (
+            <Compared result={r} live={chart.live} />
+          ) : (
+            <>
+              <Figures result={r} />
+              <CertaintyLine result={r} />
+            </>
+          )}
           <div ref={plot} class="plot">
             <PriceChart
               result={r}
@@ -65,9 +76,9 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
           <CaveatLine result={r} notes={chart.notes} />
         </div>
       </section>
-      <div class={`below${dimmed}`}>
+      <div class={`below${r.flaws ? " single" : ""}${dimmed}`}>
         <Lists result={r} chart={chart} decimals={decimals} selected={selected} pick={pick} />
-        <ProfitPanel chart={chart} pick={(us) => setFocus({ from: us, to: us })} />
+        {!r.flaws && <ProfitPanel chart={chart} pick={(us) => setFocus({ from: us, to: us })} />}
       </div>
     </>
   );

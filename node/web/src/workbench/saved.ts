@@ -1,7 +1,7 @@
 // What the workbench keeps in the browser: drafts, and the market on which they are tested.
 
 import type { Book } from "../api.gen";
-import { budget, exits } from "../draft";
+import { budget, exits, type Field } from "../draft";
 import { store, stored } from "../stored";
 
 /** The changes of a strategy that are not saved in the cluster. */
@@ -22,7 +22,16 @@ export interface Setup {
   data: "" | "candles" | "trades";
   /** The text of the budget and of each exit. */
   common: Record<string, string>;
+  /** The text of the slippage. */
+  slippage: string;
 }
+
+export const slippage: Field = {
+  name: "slippage",
+  help: "how much worse market orders and stops fill in backtests and searches, such as 0.05%",
+  unit: "fraction",
+  default: "0",
+};
 
 const draftKey = "hedgehog-draft:";
 const setupKey = "hedgehog-setup";
@@ -80,6 +89,7 @@ export function readSetup(): Setup {
     to: time(s.to),
     data: s.data === "trades" || s.data === "candles" ? s.data : "",
     common: texts(s.common),
+    slippage: typeof s.slippage === "string" ? s.slippage : slippage.default,
   };
 }
 

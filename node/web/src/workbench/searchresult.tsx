@@ -1,14 +1,15 @@
 // The result of a search: heat maps in sample and out of sample, the best trials, and reasons for doubt.
 
 import { useState } from "preact/hooks";
-import type { SearchResult, SearchSample, SearchTrial, VariedSetting } from "../api.gen";
+import type { SearchResult, SearchSample, SearchTrial, TrialFigures, VariedSetting } from "../api.gen";
 import { compare, sign } from "../decimal";
 import { type Field, numberOf, shown } from "../draft";
-import { fixed, signed } from "../format";
+import { fixed, nothing, signed } from "../format";
 import { Badge, Button, Change, Figure, Notice, Scroll, Select, Table } from "../ui";
 import { brief, isGenerated } from "./caveats";
+import { Flaws, Meaningless } from "./figures";
 import { grid } from "./searchplan";
-import { periodText, settingName } from "./words";
+import { breakEven, periodText, settingName } from "./words";
 
 interface Props {
   result: SearchResult;
@@ -22,8 +23,19 @@ function Profit({ percent }: { percent: string }) {
   return <Change fraction={Number(percent) / 100} />;
 }
 
+function TrialProfit({ figures: f }: { figures: TrialFigures }) {
+  return f.flaws ? <Meaningless flaws={f.flaws} /> : <Profit percent={f.profit_percent} />;
+}
+
 export function Outcome({ result: r, fields, present, use }: Props) {
   const [axes, setAxes] = useState([0, 1]);
+  if (r.flaws) {
+    return (
+      <div class="padded">
+        <Flaws flaws={r.flaws} title="The result of the best settings is meaningless" />
+      </div>
+    );
+  }
   const text = (name: string, value: string) => {
     const field = fields.find((f) => f.name === name);
     return field ? shown(field, value) : value;
@@ -57,6 +69,9 @@ export function Outcome({ result: r, fields, present, use }: Props) {
           <Figure name="Out of sample, which the search has not seen" class="lead">
             <Profit percent={best.out_of_sample.profit_percent} />
           </Figure>
+          {best.out_of_sample.break_even_slippage && (
+            <Figure name="Gone at a slippage of">{breakEven(best.out_of_sample.break_even_slippage)}</Figure>
+          )}
           <Figure name="Trials">{r.trials.length}</Figure>
         </dl>
       </div>
@@ -100,20 +115,19 @@ export function Outcome({ result: r, fields, present, use }: Props) {
               </>
             ),
           },
-          { head: "In sample", end: true, cell: (t) => <Profit percent={t.in_sample.profit_percent} /> },
-          { head: "Out of sample", end: true, cell: (t) => <Profit percent={t.out_of_sample.profit_percent} /> },
+          { head: "In sample", end: true, cell: (t) => <TrialProfit figures={t.in_sample} /> },
+          { head: "Out of sample", end: true, cell: (t) => <TrialProfit figures={t.out_of_sample} /> },
           {
             head: "Drawdown in, out",
             end: true,
             wide: true,
-            cell: (t) =>
-              `${fixed(Number(t.in_sample.max_drawdown_percent), 1)}%, ${fixed(Number(t.out_of_sample.max_drawdown_percent), 1)}%`,
+            cell: (t) => both(t, (f) => `${fixed(Number(f.max_drawdown_percent), 1)}%`),
           },
           {
             head: "Positions in, out",
             end: true,
             wide: true,
-            cell: (t) => `${t.in_sample.cycles}, ${t.out_of_sample.cycles}`,
+            cell: (t) => both(t, (f) => String(f.cycles)),
           },
           {
             head: "",
@@ -134,6 +148,10 @@ export function Outcome({ result: r, fields, present, use }: Props) {
     </Scroll>
   );
 }
+
+/** Returns a figure of a trial in sample and out of sample. */
+const both = (t: SearchTrial, text: (f: TrialFigures) => string) =>
+  [t.in_sample, t.out_of_sample].map((f) => (f.flaws ? nothing : text(f))).join(", ");
 
 /** Returns the two axes with another setting at one of them. If the other axis has that setting, they change places. */
 const exchanged = (axes: number[], n: number, setting: number) =>
@@ -164,7 +182,7 @@ const moves: Record<string, [number, number]> = {
 /** A table of profits. Each cell has its number with a sign, so the colour only repeats it. The table is one stop of the tab key. */
 function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, use }: MapProps) {
   const [[row, column], setFocus] = useState([0, 0] as [number, number]);
-  const sizes = cells.flat().flatMap((t) => (t ? [Math.abs(Number(t[part].profit_percent))] : []));
+  const sizes = cells.flat().flatMap((t) => (t && !t[part].flaws ? [Math.abs(Number(t[part].profit_percent))] : []));
   const [smallest, largest] = [Math.min(...sizes), Math.max(...sizes)];
   const places = largest >= 100 ? 0 : largest >= 1 ? 1 : 2;
   const move = (e: KeyboardEvent) => {
@@ -181,9 +199,9 @@ function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, us
       tabIndex: i === row && j === column ? 0 : -1,
       onFocus: () => setFocus([i, j]),
     };
-    if (!t)
+    if (!t || t[part].flaws)
       return (
-        <button {...focus} aria-disabled="true" aria-label="not tried">
+        <button {...focus} aria-disabled="true" aria-label={t ? "meaningless" : "not tried"}>
           ·
         </button>
       );

@@ -9,6 +9,7 @@ import { lengths } from "../series";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Icon, Popover, Section } from "../ui";
+import { slippage } from "./saved";
 import type { Trial } from "./trial";
 import { ValueInput } from "./valueinput";
 import { settingName } from "./words";
@@ -64,9 +65,15 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
               <span class="dim">No exits</span>
             </span>
           )}
+          {t.request.slippage && (
+            <span>
+              {" "}
+              <span class="dim">Slippage</span> {shown(slippage, t.request.slippage)}
+            </span>
+          )}
         </p>
         {may("trade") && (
-          <Popover label="Change the budget and the exits" class="link end fixed" button="Change">
+          <Popover label="Change the budget, the exits and the slippage" class="link end fixed" button="Change">
             {() => (
               <div class="form">
                 {[budget, ...exits].map((f) => (
@@ -78,6 +85,11 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
                     set={(text) => t.market.set({ common: { ...common, [f.name]: text } })}
                   />
                 ))}
+                <FieldInput
+                  field={slippage}
+                  text={t.market.setup.slippage}
+                  set={(text) => t.market.set({ slippage: text })}
+                />
               </div>
             )}
           </Popover>

@@ -2,13 +2,13 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestRequest, Param, Strategy } from "../api.gen";
-import { type Draft, draftOf, faultsOf } from "../draft";
+import { type Draft, draftOf, faultOf, faultsOf } from "../draft";
 import { may, say, status } from "../store";
 import { nameOf } from "./catalog";
 import { useHistory } from "./history";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
-import { type Changes, readDraft, readSetup, type Setup, writeDraft, writeSetup } from "./saved";
+import { type Changes, readDraft, readSetup, type Setup, slippage, writeDraft, writeSetup } from "./saved";
 
 /** What is opened on the bench. */
 export interface Subject {
@@ -56,7 +56,7 @@ export function useTrial({ id, stored, original }: Subject) {
     common: { ...defaults.common, ...market.setup.common },
     params: { ...defaults.params, ...moved },
   };
-  const faults = faultsOf(strategy, draft);
+  const faults = [...faultsOf(strategy, draft), faultOf(slippage, market.setup.slippage)].filter(Boolean);
 
   // The request leaves out the defaults of a script, so that it need not wait for the check.
   const request: BacktestRequest = {
@@ -65,6 +65,7 @@ export function useTrial({ id, stored, original }: Subject) {
     to_us: market.setup.to,
     candles: market.data === "candles",
     allow_holes: true,
+    ...(/[1-9]/.test(market.setup.slippage) && { slippage: market.setup.slippage }),
     book: "draft",
     settings: { strategy: strategy.name, ...draft.common, params: source === undefined ? draft.params : moved },
     ...(unsaved && { source: source! }),

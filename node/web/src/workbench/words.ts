@@ -4,10 +4,11 @@ import type { ClosedPosition, Coverage } from "../api.gen";
 import { group } from "../decimal";
 import { budget, exits, labelOf, shown } from "../draft";
 import { date, fixed, lengthName, nothing, percent } from "../format";
+import { slippage } from "./saved";
 
 const significant = (maximumSignificantDigits: number) =>
   new Intl.NumberFormat("en-US", { maximumSignificantDigits, useGrouping: false });
-const [four, seven] = [significant(4), significant(7)];
+const [two, four, seven] = [significant(2), significant(4), significant(7)];
 
 /** Formats a price with the tick's decimal places, or with up to seven digits if they are not known. */
 export function priceText(value: number | string, decimals?: number): string {
@@ -26,6 +27,10 @@ export const placesFor = (fraction: number) => (Math.abs(fraction) < 0.01 ? 2 : 
 
 /** Formats a fraction as a percentage without a sign. */
 export const part = (fraction: number) => `${fixed(100 * fraction, placesFor(fraction))}%`;
+
+/** Formats the slippage at which a profit is gone. */
+export const breakEven = (fraction: string) =>
+  Number(fraction) > 1 ? "more than 100%" : `about ${two.format(100 * Number(fraction))}%`;
 
 /** Formats the part of the period that has trades. It is cut after two places, so that it is never rounded up to 100%. */
 export const covered = (c: Coverage) => percent(c.share.slice(0, "0.9999".length));
@@ -47,7 +52,7 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   halt: "Halt",
 };
 
-const fieldOf = (name: string) => [budget, ...exits].find((f) => f.name === name);
+const fieldOf = (name: string) => [budget, ...exits, slippage].find((f) => f.name === name);
 
 /** Returns the label of a setting, of which only the name is known. A parameter has the name that its script uses. */
 export function settingName(name: string): string {
