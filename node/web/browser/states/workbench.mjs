@@ -13,7 +13,7 @@ const flaws = [{ kind: "long_candles", message: "the strategy needs candles of 2
 const previewing = (more) => (w) => {
   const prices = [0.4, 0.5];
   const preview = (request) => ({
-    result: { ...w.backtests[0].result, symbol: "XRPUSDT", settings: { budget: "1000" }, ...more(request) },
+    result: { ...w.backtests[0].result, symbol: request.symbol, settings: { budget: "1000" }, ...more(request) },
     candles: { from_us: first, minutes: 1440, open: prices, high: prices, low: prices, close: prices },
     equity: { time_us: [first, first + day], value: [990, 1145], drawdown: [0.01, 0] },
     indicators: [],
