@@ -74,7 +74,7 @@ func TestJumpAfterAPauseIsAFlaw(t *testing.T) {
 			c.CandleMinutes = tt.candles
 			checkFlaw(t, mustRun(t, c, backtest.Memory(trades)).Flaws, backtest.PriceJump, tt.want)
 			c.NoCurve = true
-			task := backtest.NewPeriod([][]exchange.Trade{trades}, 0).Task(c)
+			task := backtest.NewPeriod([][]exchange.Trade{trades}, nil, 0).Task(c)
 			checkFlaw(t, mustRun(t, task.Config, task.Trades).Flaws, backtest.PriceJump, tt.want)
 		})
 	}

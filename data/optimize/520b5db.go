@@ -50,5 +50,5 @@ func (d *Definition) Warnings() []string {
 		return nil
 	}
 	return []string{"an earlier release began this study, so its trials start without the candles before each part, keep the rules of that time, " +
-		"and can lack later corrections: run the search with a new --name to compute all trials again"}
+		"are not checked for meaningless results, and can lack later corrections: run the search with a new --name to compute all trials again"}
 }

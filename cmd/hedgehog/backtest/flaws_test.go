@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	flawsDir    = "testdata/flaws/"
+	flawsDir    = "testdata/cases/flaws/"
 	meaningless = "This result is meaningless"
 )
 

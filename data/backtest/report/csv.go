@@ -105,7 +105,7 @@ func record(r *backtest.Result, params []string) []field {
 		{"remainder", own(r.Remainder.String())}, {"remainder_cost", r.RemainderCost.String()},
 		{"coverage_share", own(r.Coverage.Share.String())}, {"coverage_gaps", own(integer(r.Coverage.Gaps))},
 		{"both_hit", integer(r.BothHit)}, {"reduced", integer(r.Reduced)},
-		{"slippage", own(r.Slippage.String())}, {"break_even_slippage", optional(r.BreakEvenSlippage)},
+		{"slippage", own(r.Slippage.String())}, {"taker_volume", optional(r.TakerVolume)}, {"break_even_slippage", optional(r.BreakEvenSlippage)},
 		{"profit_share_low", resampled[0]}, {"profit_share_high", resampled[1]},
 		{"max_drawdown_share_low", resampled[2]}, {"max_drawdown_share_high", resampled[3]},
 		{"flaws", backtest.FlawKinds(r.Flaws)},

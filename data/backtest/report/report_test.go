@@ -256,6 +256,9 @@ func TestPageWithLargeBudget(t *testing.T) {
 
 func TestCSVMatchesJSON(t *testing.T) {
 	p := mustRun(t, walk(5000))
+	p.Result.Flaws = []backtest.Flaw{{Kind: backtest.LongCandles}, {Kind: backtest.PriceJump}}
+	p.Result.Slippage, p.Result.BreakEvenSlippage = d("0.0005"), new(d("0.002"))
+	p.Result.Resampled = &backtest.Resampled{ProfitShare: backtest.Range{Low: d("-0.1"), High: d("0.2")}, MaxDrawdownShare: backtest.Range{Low: d("0.3"), High: d("0.4")}}
 	var out bytes.Buffer
 	if err := report.CSV(&out, p.Result); err != nil {
 		t.Fatal(err)
@@ -283,6 +286,7 @@ func TestCSVMatchesJSON(t *testing.T) {
 		"from": "2019-10-11T12:00:00.000000Z", "to": "2019-10-11T13:23:19.000000Z",
 		"open": strconv.Itoa(len(p.Result.Open)), "win_rate": p.Result.WinRate.String(), "profit_factor": "",
 		"cagr": "", "sharpe": "", "sortino": "", "calmar": "", "coverage_share": "1", "coverage_gaps": "0", "both_hit": "0", "reduced": "0",
+		"flaws": "long_candles price_jump", "profit_share_low": "-0.1", "profit_share_high": "0.2", "max_drawdown_share_low": "0.3", "max_drawdown_share_high": "0.4",
 	}
 	for name, got := range seen {
 		want, special := own[name]
@@ -296,7 +300,7 @@ func TestCSVMatchesJSON(t *testing.T) {
 		}
 	}
 	for name := range fields {
-		if _, there := seen[name]; !there && !slices.Contains([]string{"settings", "params", "book", "status", "exits", "months", "coverage", "positions"}, name) {
+		if _, there := seen[name]; !there && !slices.Contains([]string{"settings", "params", "book", "status", "exits", "months", "coverage", "positions", "resampled"}, name) {
 			t.Errorf("there is no column %s", name)
 		}
 	}
