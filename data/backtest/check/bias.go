@@ -82,7 +82,10 @@ func sellsAtOnce(ctx context.Context, d *strategy.Definition, series []strategy.
 	}
 	config := backtest.DefaultConfig(symbol, d)
 	config.NoCurve, config.Candles = true, candles
-	r, err := backtest.Run(ctx, config, trades(series, 0.05))
+	r, err := backtest.Run(ctx, config, trades(series, func(i int) float64 {
+		open, last := priceAt(float64(i/perCandle)), priceAt(float64(i/perCandle+1)) // no signal changes from a close to the next open
+		return [perCandle]float64{open, math.Round(1.05 * open), last, last}[i%perCandle]
+	}))
 	for _, f := range r.Flaws {
 		if f.Kind == backtest.InstantPositions {
 			return f.Message, nil

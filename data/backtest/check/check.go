@@ -76,7 +76,7 @@ func (r *Report) try(ctx context.Context, d *strategy.Definition) error {
 			failed = err
 		}
 	}
-	r.Result, err = backtest.Run(ctx, config, trades(r.Series, 0))
+	r.Result, err = backtest.Run(ctx, config, trades(r.Series, func(i int) float64 { return priceAt(float64(i) / perCandle) }))
 	if errors.Is(err, strategy.ErrFault) {
 		return errors.Unwrap(err) // without the symbol, which the user has not chosen
 	}
@@ -104,10 +104,11 @@ func priceAt(step float64) float64 {
 	return math.Round(50_000 + 5_000*math.Sin(step/60) + 1_000*math.Sin(step/7) + 200*math.Sin(step*2.3))
 }
 
-// trades returns four trades for each of the shortest candles of a strategy, for its warm-up and Candles decisions. The second
-// of each is higher by the fraction wick.
-func trades(series []strategy.Series, wick float64) backtest.Trades {
-	const perCandle = 4
+// perCandle is the number of trades in each of the shortest candles of a strategy.
+const perCandle = 4
+
+// trades returns the trades for the warm-up of a strategy and Candles decisions. price returns that of each.
+func trades(series []strategy.Series, price func(i int) float64) backtest.Trades {
 	minutes, span := series[0].Minutes, 0
 	for _, s := range series {
 		if s.Symbol == "" {
@@ -118,13 +119,9 @@ func trades(series []strategy.Series, wick float64) backtest.Trades {
 	return func(yield func([]exchange.Trade, error) bool) {
 		batch := make([]exchange.Trade, 0, 4096)
 		for i := range n * perCandle {
-			price := priceAt(float64(i) / perCandle)
-			if i%perCandle == 1 {
-				price += math.Round(price * wick)
-			}
 			batch = append(batch, exchange.Trade{
 				ID: int64(i) + 1, Time: start + exchange.Minutes(i*minutes)/perCandle,
-				Price: exchange.Units(price * 1e8), Quantity: 1e8,
+				Price: exchange.Units(price(i) * 1e8), Quantity: 1e8,
 			})
 			if len(batch) == cap(batch) || i == n*perCandle-1 {
 				if !yield(batch, nil) {
