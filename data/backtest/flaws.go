@@ -47,7 +47,8 @@ const (
 	nearby = 7
 	// minPause is the shortest time between two real trades that can have a PriceJump.
 	minPause = exchange.Minute
-	// A result has InstantPositions if there are minInstant, and they are one of instantShare. A few can be chance.
+	// Fewer than minInstant positions that last no time can be chance. More are a warning, and a flaw if they are
+	// one of instantShare.
 	minInstant, instantShare = 3, 10
 )
 
@@ -123,11 +124,21 @@ func (r *run) flaws() (all []Flaw) {
 		add(StrategyError, fmt.Sprintf("%s failed, first at %s", human.Count(in.failed, "decision"), in.firstFailure))
 	}
 	add(RefusedSale, in.refusedSale)
-	if in.instant >= minInstant && in.instant*instantShare >= r.cycles.finished {
-		add(InstantPositions, fmt.Sprintf("%d of %d positions were sold as soon as they were bought. A strategy decides again after each fill, with the same candles: "+
-			"let it sell only for what happens after the purchase, or use a trailing stop instead of an earlier high", in.instant, r.cycles.finished))
+	if r.instantsAreAFlaw() {
+		add(InstantPositions, r.instants())
 	}
 	return all
+}
+
+func (r *run) instantsAreAFlaw() bool { return r.incidents.instant*instantShare >= r.cycles.finished }
+
+// instants returns a message about the positions that have lasted no time, or "" if they are too few.
+func (r *run) instants() string {
+	if r.incidents.instant < minInstant {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d positions were sold as soon as they were bought. A strategy decides again after each fill, with the same candles: "+
+		"let it sell only for what happens after the purchase, or use a trailing stop instead of an earlier high", r.incidents.instant, r.cycles.finished)
 }
 
 // longCandles returns a message if the trades are made from longer candles than the needed ones, or "".

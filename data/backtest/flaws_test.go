@@ -125,12 +125,20 @@ func TestPositionsThatLastNoTimeAreAFlaw(t *testing.T) {
 	for _, latency := range []time.Duration{0, time.Second} {
 		for want, prices := range map[string][]string{
 			"5 of 5 positions were sold as soon as they were bought": slices.Repeat([]string{"2"}, 6),
-			"": slices.Concat(slices.Repeat([]string{"2"}, 3), slices.Repeat([]string{"1.99"}, 80)), // a few
+			"": slices.Concat(slices.Repeat([]string{"2"}, 2), slices.Repeat([]string{"1.99"}, 4)), // chance
 		} {
 			c := configOf(t, once, everyMinute)
 			c.Latency = latency
 			checkFlaw(t, mustRun(t, c, backtest.Memory(minuteTrades(t, prices...))).Flaws, backtest.InstantPositions, want)
 		}
+	}
+}
+
+func TestSomePositionsThatLastNoTimeAreAWarning(t *testing.T) {
+	prices := slices.Concat(slices.Repeat([]string{"2"}, 3), slices.Repeat([]string{"1.99"}, 80))
+	got := mustRun(t, configOf(t, once, everyMinute), backtest.Memory(minuteTrades(t, prices...)))
+	if len(got.Flaws) > 0 || !strings.HasPrefix(got.Warning, "3 of 42 positions were sold as soon as") {
+		t.Errorf("flaws %q and the warning %q, want only the warning", got.Flaws, got.Warning)
 	}
 }
 

@@ -46,7 +46,8 @@ type Result struct {
 	Refused int `json:"refused"` // orders that could not be placed
 	// Why the latest of these orders could not be placed.
 	LastRefusal string `json:"last_refusal,omitempty"`
-	// Why trading would refuse the settings at the first price, why there are no orders, or that the budget is lost.
+	// Why trading would refuse the settings at the first price, why there are no orders, that the budget is lost, or that
+	// some positions have lasted no time.
 	Warning string `json:"warning,omitempty"`
 	// Cost of the holdings as a fraction of the budget, averaged over time.
 	Exposure decimal.Decimal `json:"exposure"`
@@ -161,6 +162,9 @@ func (r *run) result() Result {
 	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, amountOf(&r.ledger.fees)
 	out.Profit = r.ledger.profit(last.Price)
 	out.Warning = cmp.Or(out.Warning, r.lostBudget(out.Profit))
+	if !r.instantsAreAFlaw() {
+		out.Warning = cmp.Or(out.Warning, r.instants())
+	}
 	out.MaxDrawdown, out.MaxDrawdownShare = r.ledger.maxDrawdown()
 	if span := decimal.NewFromInt(int64(out.To - out.From)); span.Sign() > 0 {
 		out.Exposure = amountOf(&r.ledger.exposure).DivRound(span.Mul(budget), sharePlaces)
