@@ -3,7 +3,10 @@ package node_test
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+
+	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/node"
@@ -45,4 +48,26 @@ func TestPaperOrdersFillAfterARestart(t *testing.T) {
 	if reports := m.engine.Counts().Reports; reports != 0 {
 		t.Errorf("%d reports of orders at the exchange, want none", reports)
 	}
+}
+
+func TestPaperOrdersHaveTheSlippageOfTheNode(t *testing.T) {
+	t.Parallel()
+	m := newExchange(t)
+	n := startNode(t, func(c *node.Config) {
+		socket := strings.Replace(m.url, "http", "ws", 1)
+		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper", m.url, socket, socket+"/ws-api/v3"
+		c.Slippage = decimal.New(5, -4)
+	})
+	n.mustChange(t, "XRPUSDT", allParts())
+	var placing sync.WaitGroup // it waits for a trade
+	defer placing.Wait()
+	placing.Go(func() {
+		if _, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Quantity: decimal.New(100, 0)}); err != nil {
+			t.Error(err)
+		}
+	})
+	m.tradeUntil(t, n, "0.5", "a purchase for 50.025", func(api.SymbolStatus) bool {
+		orders, _ := n.Orders(t.Context(), "XRPUSDT", false, 10)
+		return slices.ContainsFunc(orders, func(o exchange.Order) bool { return o.QuoteQuantity.String() == "50.025" })
+	})
 }
