@@ -44,11 +44,13 @@ func TestOnlyTheFirstStartBeginsToStore(t *testing.T) {
 	if s := start(); s.Collecting.Any() {
 		t.Errorf("after the second start: %+v", s)
 	}
-	for _, trading := range []string{`{"status":"off"}`, `{"budget":"-1"}`} {
+	for _, trading := range []string{`{"status":"off"}`, `{"budget":"-1"}`, `{"params":{"nope":"1"}}`, `{"params":{"chunks":"0"}}`, `{"strategy":"nope"}`} {
 		request.Trading = json.RawMessage(trading)
-		_, err := n.Client.Start(t.Context(), request)
-		if refused, ok := errors.AsType[*api.StatusError](err); !ok || refused.Status != http.StatusBadRequest {
-			t.Errorf("%s: error %v, want status 400", trading, err)
+		for _, request.DryRun = range []bool{true, false} {
+			_, err := n.Client.Start(t.Context(), request)
+			if refused, ok := errors.AsType[*api.StatusError](err); !ok || refused.Status != http.StatusBadRequest {
+				t.Errorf("%s, dry run %t: error %v, want status 400", trading, request.DryRun, err)
+			}
 		}
 	}
 }

@@ -17,8 +17,7 @@ type StartRequest struct {
 	// Whether to begin to build candles and to store trades, orders and candles. By default a symbol does if it has no
 	// strategy and stores nothing yet. false turns nothing off.
 	Store *bool `json:"store,omitempty"`
-	// Change nothing, and return the books that would be started. It does not check their parameters, the market or the
-	// account.
+	// Change nothing, and return the books that would be started. What a start would refuse is refused.
 	DryRun bool `json:"dry_run,omitempty"`
 }
 

@@ -29,6 +29,13 @@ type Node interface {
 	ChangeSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)
 }
 
+// Checker is a Node that can check a change without making it. Only with such a node does a dry run find all that a start
+// would refuse. app.Settings implements it.
+type Checker interface {
+	// CheckSymbols returns the failures of ChangeSymbols, and no settings.
+	CheckSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)
+}
+
 // ErrInvalid is returned when a request is invalid for all symbols.
 var ErrInvalid = errors.New("invalid request")
 
@@ -58,8 +65,14 @@ func Symbols(ctx context.Context, node Node, r api.StartRequest) (api.StartedSym
 	}
 	var started map[string]api.Settings
 	if r.DryRun {
+		if checker, ok := node.(Checker); ok {
+			_, err = apply(ctx, checker.CheckSymbols, plans, trading, result.Failed)
+		}
 		started = preview(plans, trading, result.Failed)
-	} else if started, err = apply(ctx, node, plans, trading, result.Failed); err != nil && len(started) == 0 {
+	} else {
+		started, err = apply(ctx, node.ChangeSymbols, plans, trading, result.Failed)
+	}
+	if err != nil && len(started) == 0 {
 		return api.StartedSymbols{}, err
 	}
 	for _, p := range plans {
@@ -158,6 +171,7 @@ func preview(plans []plan, trading json.RawMessage, failed map[string]string) ma
 			book = s.Books[i]
 		}
 		switch after, err := book.Merge(trading); {
+		case failed[s.Symbol] != "":
 		case book.Basket:
 			failed[s.Symbol] = fmt.Sprintf("%s: the book %s belongs to a basket: choose another --book", s.Symbol, p.book)
 		case err != nil:
@@ -170,12 +184,15 @@ func preview(plans []plan, trading json.RawMessage, failed map[string]string) ma
 	return started
 }
 
+// changer is Node.ChangeSymbols or Checker.CheckSymbols.
+type changer func(context.Context, api.SymbolsChange) (api.ChangedSymbols, error)
+
 // apply starts the symbols, those with the same plan in one change, and returns their new settings by symbol. It adds
 // the other symbols to failed, and returns the error of the first change that has failed as a whole.
-func apply(ctx context.Context, node Node, plans []plan, trading json.RawMessage, failed map[string]string) (_ map[string]api.Settings, first error) {
+func apply(ctx context.Context, send changer, plans []plan, trading json.RawMessage, failed map[string]string) (_ map[string]api.Settings, first error) {
 	started := make(map[string]api.Settings)
 	for _, change := range changesOf(plans, trading) {
-		changed, err := node.ChangeSymbols(ctx, change)
+		changed, err := send(ctx, change)
 		if err != nil {
 			first = cmp.Or(first, err)
 			for _, symbol := range change.Symbols {

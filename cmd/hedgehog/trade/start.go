@@ -36,7 +36,7 @@ func startCommand() *cli.Command {
 			settings.Strategies(),
 		Flags: command.ClientFlags(append(bookFlags(),
 			&cli.BoolFlag{Name: "no-store", Usage: "do not begin to store trades, orders and candles", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "dry-run", Usage: "only show what would be started, without checking the strategy, its parameters or the account", DisableDefaultText: true})...),
+			&cli.BoolFlag{Name: "dry-run", Usage: "check the settings and show what would be started, but change nothing", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
 			trading, err := settings.Change(c)
 			if err != nil {
@@ -60,6 +60,9 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 	started, err := node.Start(c.Context, request)
 	if refused, ok := errors.AsType[*api.StatusError](err); ok && refused.Status == http.StatusNotFound {
 		started, err = start.Symbols(c.Context, node, request) // the node is of release 520b5db or earlier
+		if request.DryRun {
+			fmt.Fprintln(c.App.ErrWriter, "note: the node is of an earlier release, so this dry run checks neither the parameters nor the account")
+		}
 	}
 	if err != nil {
 		return err
