@@ -181,3 +181,14 @@ func TestCheckHasThePlacesOfFindings(t *testing.T) {
 		}
 	}
 }
+
+func TestAPreviewBeginsWithTheCandlesBeforeIt(t *testing.T) {
+	s, candles := withCandles(t)
+	start := candles[990].StartTime
+	request := s.task(t, fromCandles, func(r *load.Request) { r.From = start },
+		withScript("timeframe = \"15m\"\nwarmup = 500\ndef decide(m):\n    return None if m.held else buy(spend = m.budget)"))
+	c := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request))
+	if open := c.Result.Open; len(open) != 1 || open[0].Since != start || c.Candles.From != start {
+		t.Errorf("open positions %+v and candles from %d, want both from %d", open, c.Candles.From, start)
+	}
+}

@@ -97,9 +97,8 @@ func (b *bench) search(ctx context.Context) error {
 	return b.measure(ctx, ours, theirs)
 }
 
-// compareTrials checks the CSV of a search. A few crossings differ, since the averages begin with other candles. Profits
-// differ a little, since vectorbt does not round orders to the exchange's step, and so do drawdowns, since
-// it sees only closing prices.
+// compareTrials checks the CSV of a search. A few crossings differ, since the averages begin with other candles. Drawdowns
+// differ a little, since vectorbt sees only closing prices.
 func compareTrials(text []byte, want []result) error {
 	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
 	if err != nil {

@@ -3,7 +3,8 @@ figures that the table of a search shows: cycles, profit and maximum drawdown.
 
 Usage: vectorbt_run.py CANDLES.csv FEE SPLIT FAST,... SLOW,...
 
-SPLIT is the number of candles in sample. The others are a second backtest, as in a search of Hedgehog.
+SPLIT is the number of candles in sample. The others are a second backtest, whose averages begin with the earlier
+candles, as in a search of Hedgehog.
 """
 
 import itertools
@@ -19,8 +20,8 @@ WARM_UP = 5  # periods of the slow average
 ROUNDING = 1e-9  # a smaller relative difference between the averages is no crossing
 
 
-def backtest(close: pd.Series, pairs: list[tuple[int, int]], fee: float) -> vbt.Portfolio:
-    """Returns a portfolio with a column for each pair of periods."""
+def backtest(close: pd.Series, first: int, pairs: list[tuple[int, int]], fee: float) -> vbt.Portfolio:
+    """Returns a portfolio with a column for each pair of periods. It trades from the close with the index first on."""
     periods = sorted({period for pair in pairs for period in pair})
     averages = vbt.MA.run(close, periods, ewm=True).ma.to_numpy()  # each of them once
     fast = averages[:, [periods.index(pair[0]) for pair in pairs]]
@@ -30,6 +31,7 @@ def backtest(close: pd.Series, pairs: list[tuple[int, int]], fee: float) -> vbt.
     entries = rises & ~np.roll(rises, 1, axis=0) & ready
     exits = ~rises
     entries[-1] = exits[-1] = False  # Hedgehog decides when the next candle begins
+    close, entries, exits = close[first:].reset_index(drop=True), entries[first:], exits[first:]
     return vbt.Portfolio.from_signals(close, entries, exits, init_cash=BUDGET, size=BUDGET, size_type="value", fees=fee)
 
 
@@ -38,10 +40,10 @@ def main() -> None:
     close = pd.read_csv(path, header=None, usecols=[4])[4]
     pairs = list(itertools.product(map(int, fast.split(",")), map(int, slow.split(","))))
     results = []
-    for sample, part in (("in", close[: int(split)]), ("out", close[int(split) :])):
-        if part.empty:
+    for sample, begin, end in (("in", 0, int(split)), ("out", int(split), len(close))):
+        if begin == end:
             continue
-        portfolio = backtest(part.reset_index(drop=True), pairs, float(fee))
+        portfolio = backtest(close[:end], max(begin - 1, 0), pairs, float(fee))
         figures = portfolio.trades.closed.count(), portfolio.total_profit(), portfolio.max_drawdown()
         orders = portfolio.order_records["idx"].tolist() if len(pairs) == 1 else []
         for pair, cycles, profit, drawdown in zip(pairs, *map(np.atleast_1d, figures)):
