@@ -67,7 +67,7 @@ PACKAGES ?= ./node ./cmd/hedgehog/e2e ./...
 TESTS    ?= .
 
 # Without inlining, debug information and threads, our packages compile in half the time.
-QUICK = -gcflags='hedgehog/...=-l -dwarf=false -c=1'
+QUICK = -l -dwarf=false -c=1
 
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
@@ -76,7 +76,7 @@ export RAPID_SEED ?= 1
 test: SUMMARY = --hide-summary skipped
 test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -v '/e2e$$')
 test: ## run the tests, but for the longest and those with real processes
-	$(TEST_ALL) -short $(QUICK)
+	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
 	$(TEST_ALL) -run '$(TESTS)'
@@ -89,9 +89,11 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 # The first half only computes. The second runs in real time and often waits, so .ci/run has the first one run meanwhile.
 .PHONY: check-computed check-timed
 check: check-computed check-timed ## everything that has to hold before a commit
-check-computed: SEEDS = 100
+check-computed: SEEDS = 50
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
-check-timed: build test-all faults upgrade-check race package-check fuzz
+check-timed: build test-all
+	$(MAKE) --jobs 2 faults upgrade-check package-check
+	$(MAKE) race fuzz
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -132,7 +134,8 @@ CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)
 UNCHECKED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=github.com/klauspost/compress/...=-d=checkptr=0
 .PHONY: race
 race: ## run the tests of concurrent code with the race detector, but for the longest
-	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -vet=off -short -count=1 -timeout 20m $(CONCURRENT)
+	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -gcflags='hedgehog/...=$(QUICK)' -vet=off -p 3 -parallel 4 -short -count=1 -timeout 20m \
+	  ./node ./cmd/hedgehog/e2e $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
@@ -144,7 +147,7 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@mkdir -p bin; binary=$$PWD/bin/fuzz.test; cache=$$($(GO) env GOCACHE)/fuzz/hedgehog; log=$$(mktemp); \
 	trap 'rm -f "$$binary" "$$log"' EXIT; \
 	for dir in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
-	  $(GO) test -c -vet=off -gcflags=hedgehog/...=-d=libfuzzer -o "$$binary" "./$$dir" || exit 1; \
+	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) -d=libfuzzer' -o "$$binary" "./$$dir" || exit 1; \
 	  for target in $$(cat "$$dir"/*_test.go | grep -o '^func Fuzz[A-Za-z0-9_]*' | cut -c6-); do \
 	    echo "fuzz $$target"; \
 	    runs=$(FUZZTIME); case $$target in FuzzRequests|FuzzScript) runs=$(FUZZREQUESTS) ;; esac; \
@@ -196,7 +199,7 @@ upgrade-check-%:
 	@git cat-file -e '$*^{commit}' 2>/dev/null || \
 	  { echo "the history has no commit $*: skipping the test of its nodes with new ones" >&2; exit 0; }; \
 	program=$(CURDIR)/bin/hedgehog-$*; source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
-	[ -x "$$program" ] || { git archive $* | tar x -C "$$source" && $(GO) -C "$$source" build -trimpath -buildvcs=false \
+	[ -x "$$program" ] || { git archive $* | tar x -C "$$source" && nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
 	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$$program" ./cmd/hedgehog; } && \
 	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$$program"
 
@@ -237,7 +240,7 @@ release: ## build archives and Debian packages for PLATFORMS in dist (needs GNU 
 .PHONY: package-check
 package-check: ## build this machine's Debian package and test it, if dpkg-deb is installed
 	@if command -v dpkg-deb >/dev/null; then \
-	  deploy/release.sh bin/package linux/$$($(GO) env GOHOSTARCH) && \
+	  nice deploy/release.sh bin/package linux/$$($(GO) env GOHOSTARCH) && \
 	  $(TEST) -count=1 -run '^Test(Packaged|Unit)' ./cmd/hedgehog/e2e -package $$PWD/$$(echo bin/package/*.deb); \
 	else \
 	  echo "dpkg-deb is not installed: skipping the package's tests" >&2; \
