@@ -9,6 +9,10 @@ import (
 	"hedgehog/exchange"
 )
 
+// BuyPercent is the percentage of an order limit that is available to buy orders. The rest is reserved for sell orders,
+// which can limit a loss.
+const BuyPercent = 50
+
 // Queue has the requests that wait for rate limits. They pass by rank, and then in the order of their arrival. One that
 // has to wait holds up only those of its kind. It is safe for concurrent use, and the zero value is empty.
 type Queue struct {

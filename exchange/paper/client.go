@@ -7,11 +7,13 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/sim"
 )
 
@@ -43,6 +45,9 @@ type Client struct {
 	log    *slog.Logger
 	engine *sim.Engine
 	orders *sim.Client // of engine
+
+	buys   link.Queue   // buy orders that wait for the order limit
+	passed atomic.Int64 // those that have left the queue, and that the engine may not have counted yet
 
 	mu    sync.Mutex
 	books map[string]*book // by symbol

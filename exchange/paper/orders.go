@@ -11,6 +11,11 @@ import (
 
 // PlaceOrder implements exchange.Exchange. It never returns ErrUnknownOutcome.
 func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
+	done, err := c.awaitLimit(ctx, o, 1)
+	if err != nil {
+		return exchange.OrderUpdate{}, err
+	}
+	defer done()
 	b, release, err := c.hold(ctx, o.Symbol)
 	if err != nil {
 		return exchange.OrderUpdate{}, err
@@ -27,6 +32,11 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 
 // PlaceOCO implements exchange.Exchange. It never returns ErrUnknownOutcome.
 func (c *Client) PlaceOCO(ctx context.Context, o exchange.OCORequest) (above, below exchange.OrderUpdate, err error) {
+	done, err := c.awaitLimit(ctx, o.Above, 2)
+	if err != nil {
+		return above, below, err
+	}
+	defer done()
 	above, err = held(ctx, c, o.Above.Symbol, func() (above exchange.OrderUpdate, err error) {
 		above, below, err = c.orders.PlaceOCO(ctx, o)
 		return above, err

@@ -433,3 +433,34 @@ func (s updates) OrderUpdate(_ context.Context, u *exchange.OrderUpdate) error {
 	s.got <- u
 	return nil
 }
+
+func TestBuyOrdersLeaveHalfOfTheOrderLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMarket(t)
+		m.trade(t, "0.5", "1")
+		c, began := mustOpen(t, paper.DefaultConfig(), m), time.Now()
+		var buys sync.WaitGroup
+		for i := range 70 {
+			buys.Go(func() {
+				if _, err := c.PlaceOrder(t.Context(), limit(fmt.Sprint("buy", i), exchange.Buy, "0.4")); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		synctest.Wait()
+		if open, err := c.OpenOrders(t.Context(), ""); err != nil || len(open) != 50 {
+			t.Errorf("%d buy orders, %v; want 50", len(open), err)
+		}
+		hasty := limit("hasty", exchange.Buy, "0.4")
+		hasty.Deadline = exchange.MicrosOf(began.Add(time.Second))
+		if _, err := c.PlaceOrder(t.Context(), hasty); !errors.Is(err, exchange.ErrRateLimited) {
+			t.Errorf("a buy order that cannot wait: %v", err)
+		}
+		for i := range 50 {
+			mustPlace(t, c, limit(fmt.Sprint("sell", i), exchange.Sell, "0.6"))
+		}
+		if buys.Wait(); time.Since(began) != 10*time.Second {
+			t.Errorf("the other buy orders were placed after %s, want the next interval", time.Since(began))
+		}
+	})
+}

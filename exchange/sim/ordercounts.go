@@ -1,6 +1,11 @@
 package sim
 
-import "hedgehog/exchange"
+import (
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+)
 
 // tenSeconds and a day are the intervals of the ORDERS limits. They start at multiples of their length, a day at
 // midnight UTC.
@@ -58,4 +63,24 @@ func (c orderCounts) exceeded(limits []exchange.RateLimit, n int, now exchange.M
 		}
 	}
 	return exchange.RateLimit{}, false
+}
+
+// OrderDelay returns how long n more orders of an account have to wait at least, so that its orders use no more than a
+// percentage of each order limit.
+func (e *Engine) OrderDelay(account string, n, percent int) time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	limits := slices.Clone(e.cfg.Info.RateLimits)
+	for i := range limits {
+		limits[i].Limit = (limits[i].Limit*percent + 99) / 100
+	}
+	now, interval := e.micros(), tenSeconds
+	limit, exceeded := e.state.account(account).counts.exceeded(limits, n, now)
+	if !exceeded {
+		return 0
+	}
+	if limit.Interval == "DAY" {
+		interval = exchange.Day
+	}
+	return time.Duration(interval-now%interval) * time.Microsecond
 }
