@@ -31,3 +31,15 @@ var userinfo = regexp.MustCompile(`(?s)^([A-Za-z][A-Za-z0-9+.-]*://)?.*@`)
 
 // RedactURL returns a URL, which may be invalid, without the user and the password.
 func RedactURL(url string) string { return userinfo.ReplaceAllString(url, "$1") }
+
+var (
+	// word matches a quoted text or a word.
+	word = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|[^\s"]+`)
+	// password matches a word up to the user and the password of an address: with a scheme, and else without one.
+	password = regexp.MustCompile(`^([^@]*?://)[^:/@]*:.*@|^("?)[^\s:/@]*:[^\s/].*@`)
+)
+
+// RedactPasswords returns a text, such as that of an error, without the users and passwords of the URLs in it.
+func RedactPasswords(text string) string {
+	return word.ReplaceAllStringFunc(text, func(w string) string { return password.ReplaceAllString(w, "$1$2") })
+}

@@ -1,6 +1,7 @@
 package exchange_test
 
 import (
+	"cmp"
 	"testing"
 
 	"hedgehog/exchange"
@@ -17,6 +18,20 @@ func TestPasswordsInURLsAreHidden(t *testing.T) {
 	} {
 		if got := exchange.RedactURL(url); got != want {
 			t.Errorf("%q is shown as %q, want %q", url, got, want)
+		}
+	}
+}
+
+func TestPasswordsInTextsAreHidden(t *testing.T) {
+	for text, want := range map[string]string{
+		`exchange http://ada:pass@host:1: refused`:        `exchange http://host:1: refused`,
+		`--a "wss://ada:p@ s/\"w@host" or (ws://:/p@b)`:   `--a "wss://host" or (ws://b)`,
+		`join ada:pass@host:1, "ada:p w@host"`:            `join host:1, "host"`,
+		`want discord://TOKEN@ID at http://host:1/`:       "",
+		`strategy "mine@2": mine@2:3:5: write to ada@a.b`: "",
+	} {
+		if got := exchange.RedactPasswords(text); got != cmp.Or(want, text) {
+			t.Errorf("%s is shown as %s", text, got)
 		}
 	}
 }

@@ -106,6 +106,9 @@ func Find(nameOrURL string) (Entry, error) {
 		}
 	}
 	u, err := url.Parse(nameOrURL)
+	if err == nil && u.User != nil {
+		return Entry{}, fmt.Errorf("exchange %q: want a URL without user and password", exchange.RedactURL(nameOrURL))
+	}
 	if err == nil && u.Host != "" && u.Scheme == okxScheme {
 		u.Scheme = "http"
 		return atOKX(Entry{Name: "okx-url", Simulated: true, Config: okx.At(u.String())}), nil

@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 )
 
@@ -33,10 +34,11 @@ type problem struct {
 
 // in returns the problem with its place in the file.
 func (p problem) in(path string) string {
+	text := exchange.RedactPasswords(p.text)
 	if p.line == 0 {
-		return path + ": " + p.text
+		return path + ": " + text
 	}
-	return fmt.Sprintf("%s:%d: %s", path, p.line, p.text)
+	return fmt.Sprintf("%s:%d: %s", path, p.line, text)
 }
 
 // read returns the settings of a configuration file and everything that is wrong with them. The error

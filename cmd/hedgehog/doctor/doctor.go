@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	nodecommand "hedgehog/cmd/hedgehog/node"
+	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
 )
@@ -123,7 +124,7 @@ func (e *examination) examine(ctx context.Context) {
 func (e *examination) begin(what string) { e.current.Store(&what) }
 
 func (e *examination) add(status, check, format string, args ...any) {
-	text := strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", "; ")
+	text := strings.ReplaceAll(exchange.RedactPasswords(fmt.Sprintf(format, args...)), "\n", "; ")
 	e.results = append(e.results, result{Check: check, Status: status, Text: text})
 }
 

@@ -2,6 +2,10 @@ package program_test
 
 import (
 	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -26,6 +30,39 @@ func TestTextOfOthersCannotControlTheTerminal(t *testing.T) {
 		program.Run(t.Context(), &out, &out, append(test.args, "--node", node.URL))
 		if !strings.Contains(out.String(), test.want) || strings.ContainsAny(out.String(), "\x1b\a\r\x7f\u009b") {
 			t.Errorf("hedgehog %q prints %q, want %q", test.args, out.String(), test.want)
+		}
+	}
+}
+
+func TestErrorsDoNotRepeatPasswords(t *testing.T) {
+	node := commandtest.NewCluster(t)
+	address := strings.Replace(node.URL, "://", "://ada:SECRET@", 1)
+	run := func(args ...string) int {
+		var out bytes.Buffer
+		code := program.Run(t.Context(), &out, &out, args)
+		if strings.Contains(out.String(), "SECRET") {
+			t.Errorf("hedgehog %q prints %q", args, out.String())
+		}
+		return code
+	}
+	for _, args := range [][]string{
+		{"exchange", "check-key", "--exchange", address},
+		{"exchange", "check-key", "--exchange", "okx+" + address},
+		{"status", "--node", "x" + address},
+		{"status", "--node", node.URL, address},
+	} {
+		if run(args...) == program.ExitOK {
+			t.Errorf("hedgehog %q has succeeded", args)
+		}
+	}
+	// A check of a file has the errors of a node with these settings.
+	path := filepath.Join(t.TempDir(), "hedgehog.yaml")
+	for _, flag := range program.NewApp(io.Discard, io.Discard).Command("node").Flags {
+		for _, value := range []string{address, "ada:SECRET@127.0.0.1"} {
+			if err := os.WriteFile(path, fmt.Appendf(nil, "%s: %q\n", flag.Names()[0], value), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			run("config", "check", path)
 		}
 	}
 }

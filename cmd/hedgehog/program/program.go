@@ -33,6 +33,7 @@ import (
 	"hedgehog/cmd/hedgehog/token"
 	"hedgehog/cmd/hedgehog/top"
 	"hedgehog/cmd/hedgehog/trade"
+	domain "hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/worker"
 	"hedgehog/strategy/script"
@@ -73,7 +74,7 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
-	for line := range strings.Lines(err.Error()) {
+	for line := range strings.Lines(domain.RedactPasswords(err.Error())) {
 		fmt.Fprintf(stderr, "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
 	}
 	var usage *command.UsageError
