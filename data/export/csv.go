@@ -1,12 +1,12 @@
 package export
 
 import (
-	"encoding/csv"
 	"fmt"
 	"io"
 	"strconv"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // csvTime is RFC 3339 with microseconds. All times have the same length, so they sort as
@@ -15,12 +15,12 @@ const csvTime = "2006-01-02T15:04:05.000000Z"
 
 type csvEncoder struct {
 	columns []column
-	out     *csv.Writer
+	out     *human.CSVWriter
 	record  []string
 }
 
 func newCSV(w io.Writer, t Table) (*csvEncoder, error) {
-	e := &csvEncoder{columns: t.columns, out: csv.NewWriter(w), record: make([]string, len(t.columns))}
+	e := &csvEncoder{columns: t.columns, out: human.NewCSVWriter(w), record: make([]string, len(t.columns))}
 	for i, c := range t.columns {
 		e.record[i] = c.name
 	}
@@ -34,10 +34,7 @@ func (e *csvEncoder) write(row []cell) error {
 	return e.out.Write(e.record)
 }
 
-func (e *csvEncoder) close() error {
-	e.out.Flush()
-	return e.out.Error()
-}
+func (e *csvEncoder) close() error { return e.out.Flush() }
 
 func csvText(c column, v cell) string {
 	if c.optional && v.n == 0 {

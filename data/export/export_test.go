@@ -13,6 +13,7 @@ import (
 	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -348,5 +349,29 @@ func BenchmarkTrades(b *testing.B) {
 			}
 			b.ReportMetric(float64(rows)/b.Elapsed().Seconds(), "rows/s")
 		})
+	}
+}
+
+func TestTextInCSVCannotBecomeAFormula(t *testing.T) {
+	for text, want := range map[string]string{
+		"=1+1": "'=1+1", "+A1": "'+A1", "-A1": "'-A1", "@SUM(A1)": "'@SUM(A1)", "\t=1": "'\t=1", "-1-1": "'-1-1", "'a": "''a", "a=1": "a=1",
+	} {
+		fill := exchange.Fill{Symbol: "A", Commission: amount("-0.5"), CommissionAsset: text}
+		if row := mustReadCSV(t, mustWrite(t, export.Fills(rowsOf(fill)), export.CSV))[1]; row[6] != "-0.5" || row[7] != want {
+			t.Errorf("%q is written as %q after the number %q, want %q", text, row[7], row[6], want)
+		}
+	}
+}
+
+func TestSymbolThatLooksLikeAFormulaIsImportedUnchanged(t *testing.T) {
+	want := trade(1)
+	want.Symbol = "-A1"
+	content := mustWrite(t, export.Trades(rowsOf(want)), export.CSV)
+	r, err := dump.NewReader(t.Context(), bytes.NewReader(content), int64(len(content)), "trades.csv", dump.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := r.NextEvent(); errors.Join(err, r.Close()) != nil || got.Symbol != want.Symbol || got.Trade() != want.Trade() {
+		t.Errorf("%s is read as %+v, %v", content, got, err)
 	}
 }

@@ -1,7 +1,6 @@
 package backtest
 
 import (
-	"encoding/csv"
 	"fmt"
 	"io"
 	"slices"
@@ -176,7 +175,7 @@ func percent(share decimal.Decimal) string { return share.Shift(2).StringFixed(2
 
 // writeTrialsCSV writes all trials, ordered by window and rank, with a header.
 func writeTrialsCSV(w io.Writer, r optimize.Report) error {
-	out := csv.NewWriter(w)
+	out := human.NewCSVWriter(w)
 	names := optimize.Names(&r.Base)
 	head := append([]string{"window", "rank"}, names...)
 	head = append(head, "score")

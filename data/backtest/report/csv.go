@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/csv"
 	"io"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 )
 
 // csvTime is the time format: RFC 3339 with microseconds.
@@ -123,7 +123,7 @@ func writeRecords(w io.Writer, records [][]field) error {
 			lines[1+i] = append(lines[1+i], f.value)
 		}
 	}
-	return csv.NewWriter(w).WriteAll(lines)
+	return human.NewCSVWriter(w).WriteAll(lines)
 }
 
 func optional(d *decimal.Decimal) string {

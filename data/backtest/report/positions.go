@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"encoding/csv"
 	"io"
 	"slices"
 	"strconv"
@@ -86,7 +85,7 @@ func Months(months []backtest.Month, quote string) Table {
 
 // PositionsCSV writes a header and a record for each closed position of the results, in the order in which they were closed.
 func PositionsCSV(w io.Writer, results []backtest.Result) error {
-	out := csv.NewWriter(w) // Error returns the errors of Write
+	out := human.NewCSVWriter(w) // Flush returns the errors of Write
 	_ = out.Write([]string{
 		"symbol", "strategy", "entry_time", "entry_price", "exit_time", "exit_price", "reason", "duration_seconds", "quantity", "cost", "profit", "profit_share",
 	})
@@ -96,8 +95,7 @@ func PositionsCSV(w io.Writer, results []backtest.Result) error {
 			string(p.Reason), decimal.New(int64(p.Duration), -6).String(), p.Quantity.String(), p.Cost.String(), p.Profit.String(), p.ProfitShare.String(),
 		})
 	}
-	out.Flush()
-	return out.Error()
+	return out.Flush()
 }
 
 // clockIn formats a time with the name of its zone.
