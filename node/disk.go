@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -30,6 +31,22 @@ func DiskSpace(dir string) (free, total int64, err error) {
 	}
 	return int64(s.Bavail) * int64(s.Bsize), int64(s.Blocks) * int64(s.Bsize), nil
 }
+
+// roomForImports returns how many bytes imports and downloads may still write, which can be negative. They leave twice the
+// space at which collecting stops, so that they cost neither collected trades nor trading.
+func (n *Node) roomForImports() int64 {
+	if n.env.DiskSpace == nil {
+		return math.MaxInt64
+	}
+	free, total, err := n.env.DiskSpace(n.config.DataDir)
+	if err != nil {
+		return math.MaxInt64 // diskWatch logs it
+	}
+	return free - 2*neededSpace(total)
+}
+
+// neededSpace returns the free bytes below which collecting stops on a file system of a size.
+func neededSpace(total int64) int64 { return min(minFree, total/minFreeShare) }
 
 // diskWatch stops collecting trades and candles while the disk is nearly full, so that there is room for
 // what trading needs. Before that it deletes old trades, unless the node keeps all: the database then has
@@ -110,7 +127,7 @@ func (d *diskWatch) enough(ctx context.Context, paused bool) (free int64, enough
 	if err != nil {
 		return 0, false, err
 	}
-	need := min(minFree, total/minFreeShare)
+	need := neededSpace(total)
 	if paused {
 		need += need / 4
 	}

@@ -4,7 +4,11 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -101,6 +105,25 @@ func TestNodeStopsCollectingBeforeTheDiskIsFull(t *testing.T) {
 		t.Errorf("the issue is still there: %s", text)
 	}
 	waitFor(t, "the candles to start", running("aggregate", "collect", "history", "orders", "stream", "trade naive"))
+}
+
+func TestUploadLeavesAReserveOnTheDisk(t *testing.T) {
+	t.Parallel()
+	var free atomic.Int64
+	free.Store(2<<30 + 3<<20)
+	n := startNodeIn(t, withDisk(&free), func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+	file, err := os.Create(filepath.Join(t.TempDir(), "AUSDT.csv"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = file.Close() }()
+	if err := file.Truncate(4 << 20); err != nil {
+		t.Fatal(err)
+	}
+	_, err = n.ImportFile(t.Context(), api.FileQuery{Name: "AUSDT.csv"}, file)
+	if !hasStatus(err, http.StatusConflict) || !strings.Contains(err.Error(), "the file has 4 MB") || !strings.Contains(err.Error(), "3 MB to spare") {
+		t.Errorf("error %v, want a refusal with both sizes", err)
+	}
 }
 
 func TestOldTradesAreDeletedBeforeCollectingStops(t *testing.T) {

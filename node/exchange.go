@@ -76,10 +76,10 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 }
 
 // importsConfig returns the sources of past trades and candles. An exchange at another URL has no archive.
-func (n *Node) importsConfig(disk *diskWatch) imports.Config {
+func (n *Node) importsConfig() imports.Config {
 	c := imports.Config{
 		DataDir: n.config.DataDir, UserAgent: n.exchange.Config.UserAgent, MaxFile: imports.MaxFile,
-		Unlimited: n.exchange.Name == registry.Sim, DiskProblem: disk.Problem, Now: n.env.Now,
+		Unlimited: n.exchange.Name == registry.Sim, Room: n.roomForImports, Now: n.env.Now,
 	}
 	if n.config.RESTURL == "" {
 		c.Archive = map[string]string{"binance": history.Archive, "okx": history.ArchiveOfOKX}[n.exchange.Archive]

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/node/imports"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 )
@@ -20,13 +21,14 @@ const (
 )
 
 // retention deletes collected trades that are older than keep, compared with the symbol's latest trade. So a
-// symbol that is no longer collected keeps its last ones, and a wrong clock deletes nothing. Imported history
-// is kept.
+// symbol that is no longer collected keeps its last ones, and a wrong clock deletes nothing. Trades from
+// imported files are kept.
 type retention struct {
-	keep time.Duration
-	db   *storage.DB
-	now  func() time.Time
-	log  *slog.Logger
+	keep    time.Duration
+	db      *storage.DB
+	imports *imports.Runner
+	now     func() time.Time
+	log     *slog.Logger
 }
 
 // Run deletes old trades now and once an hour, until ctx ends.
@@ -46,6 +48,11 @@ func (r retention) Run(ctx context.Context) error {
 }
 
 func (r retention) prune(ctx context.Context) error {
+	resume, err := r.imports.Pause(ctx) // an import records its trades after it has stored them
+	if err != nil {
+		return err
+	}
+	defer resume()
 	symbols, err := r.db.Market.HistorySymbols(ctx)
 	if err != nil {
 		return err
@@ -58,16 +65,12 @@ func (r retention) prune(ctx context.Context) error {
 }
 
 func (r retention) pruneSymbol(ctx context.Context, symbol string) error {
-	imported, err := r.db.Market.HasImported(ctx, symbol, 0)
-	if err != nil || imported {
-		return err
-	}
 	_, last, err := r.db.Market.TradePeriod(ctx, symbol)
 	if err != nil {
 		return err
 	}
 	before := min(last, exchange.MicrosOf(r.now())) - exchange.Micros(r.keep.Microseconds())
-	pruned, err := r.db.Market.Prune(ctx, symbol, market.PruneOptions{Before: before})
+	pruned, err := r.db.Market.Prune(ctx, symbol, market.PruneOptions{Before: before, KeepImported: true})
 	for _, p := range pruned {
 		r.log.Info("old trades deleted", "symbol", symbol, "kind", p.Kind, "rows", p.Rows, "before", before.Time())
 	}

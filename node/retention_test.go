@@ -32,7 +32,7 @@ func TestTradesAreDeletedAfterTheRetentionPeriod(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := db.Market.PutImported(t.Context(), market.ImportedDump{Name: "ETHUSDT.zip", Symbol: "ETHUSDT", Kind: market.KindTrades}); err != nil {
+	if err := db.Market.PutImported(t.Context(), market.ImportedDump{Name: "ETHUSDT.zip", Symbol: "ETHUSDT", Kind: market.KindTrades, FirstID: 1, EndID: 2}); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {
@@ -55,9 +55,10 @@ func TestTradesAreDeletedAfterTheRetentionPeriod(t *testing.T) {
 			return ids, slices.Equal(ids, []int64{3, 4})
 		})
 	}
-	if ids := stored("ETHUSDT"); len(ids) != 4 {
-		t.Errorf("only the trades %v of a symbol with imported history are left, want all", ids)
-	}
+	waitFor(t, "only the imported one of the old trades to stay", func() ([]int64, bool) {
+		ids := stored("ETHUSDT")
+		return ids, slices.Equal(ids, []int64{1, 3, 4})
+	})
 }
 
 func TestRetentionMustCoverTheLongestCandle(t *testing.T) {

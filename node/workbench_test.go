@@ -113,3 +113,52 @@ func TestABusyNodeNamesAnotherUntilItsClientsLeave(t *testing.T) {
 	leave()
 	awaitFree(3) // a place is freed when its process has been reaped
 }
+
+func TestScriptsOfRequestsTakePlacesInThePool(t *testing.T) {
+	t.Parallel()
+	const source = "timeframe = \"1m\"\nzeros = [0] * 1000000\nwhile param(\"endless\", %d, 0, 1): 1 in zeros\ndef decide(m): pass"
+	n := startNode(t, func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+	if _, err := n.AddScript(t.Context(), api.NewScript{Name: "mine", Source: fmt.Sprintf(source, 0)}); err != nil {
+		t.Fatal(err)
+	}
+	awaitFree := func(want int) {
+		t.Helper()
+		waitFor(t, fmt.Sprint(want, " free places"), func() ([]api.Capacity, bool) {
+			all, err := n.Capacity(t.Context())
+			return all, err == nil && all[0].Free["script"] == want
+		})
+	}
+	ctx, leave := context.WithCancel(t.Context())
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer leave()
+	endless := fmt.Sprintf(source, 1)
+	clients.Go(func() { _, _ = n.StartBacktest(ctx, api.BacktestRequest{Symbol: "XRPUSDT", Source: endless}) })
+	clients.Go(func() { _, _ = n.AddScript(ctx, api.NewScript{Name: "other", Source: endless}) })
+	clients.Go(func() {
+		_, _ = n.Change(ctx, "XRPUSDT", allPartsWith(`"strategy":"mine","budget":"100","params":{"endless":"1"}`))
+	})
+	awaitFree(0)
+	leave()
+	awaitFree(3)
+}
+
+func TestHistoryUnderAnotherNameCanBeTested(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+	request := api.BacktestRequest{Symbol: "XRPBUSDT"}
+	if _, err := n.Preview(t.Context(), request); !hasStatus(err, http.StatusNotFound) {
+		t.Errorf("without history: %v, want 404", err)
+	}
+	var trades strings.Builder
+	for i := range 100 {
+		fmt.Fprintf(&trades, "%d,0.5%d,100,50,%d,true,true\n", i+1, i%90+10, 1702444800000+i*1000)
+	}
+	if f, err := n.ImportFile(t.Context(), api.FileQuery{Name: "XRPUSDT-trades.csv", Symbol: request.Symbol}, strings.NewReader(trades.String())); err != nil || f.Written != 100 {
+		t.Fatalf("imported %+v, %v", f, err)
+	}
+	c, err := n.Preview(t.Context(), request)
+	if err != nil || c.Result.Trades != 100 || !strings.Contains(strings.Join(c.Notes, " "), "assumed") {
+		t.Errorf("%d trades with the notes %q, %v; want 100 and assumed rules", c.Result.Trades, c.Notes, err)
+	}
+}

@@ -11,6 +11,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"hedgehog/data/dump/table"
 )
 
 // MaxChecksumSize is the maximum size of a checksum file in bytes.
@@ -31,11 +33,37 @@ func Verify(ctx context.Context, path string) (sum [sha256.Size]byte, err error)
 
 // Check is like Verify but does not read the file at path if it has no checksum file.
 func Check(ctx context.Context, path string) error {
-	if _, err := os.Stat(path + ".CHECKSUM"); errors.Is(err, fs.ErrNotExist) {
+	if !hasChecksumFile(path) {
 		return nil
 	}
 	_, err := Verify(ctx, path)
 	return err
+}
+
+func hasChecksumFile(path string) bool {
+	_, err := os.Stat(path + ".CHECKSUM")
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// VerifyPacking returns an error if the file at path is a damaged gzip or zip. A Reader notices that only after the
+// last row, and the rows before it can be wrong. A file with a checksum file is left to Verify, which is faster.
+func VerifyPacking(ctx context.Context, path string) error {
+	if hasChecksumFile(path) {
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }()
+	stat, err := f.Stat()
+	if err == nil {
+		err = table.VerifyPacking(ctx, f, stat.Size(), path)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
 }
 
 func verify(ctx context.Context, path string) (sum [sha256.Size]byte, err error) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
 	"golang.org/x/text/encoding/unicode"
 
 	"hedgehog/data/dump"
@@ -154,6 +157,24 @@ func TestParquetPageThatClaimsGigabytesIsRefused(t *testing.T) {
 		if runtime.ReadMemStats(&after); err == nil || after.TotalAlloc-before.TotalAlloc > 100<<20 {
 			t.Errorf("damaged at %d: %v after allocating %d bytes", at, err, after.TotalAlloc-before.TotalAlloc)
 		}
+	}
+}
+
+// claimingCodec writes pages that claim to unpack to 200 MB.
+type claimingCodec struct{ compress.Codec }
+
+func (claimingCodec) Encode(dst, _ []byte) ([]byte, error) {
+	return binary.AppendUvarint(dst[:0], 200<<20), nil
+}
+
+func TestParquetPagesThatClaimGigabytesTogetherAreRefused(t *testing.T) {
+	var file bytes.Buffer
+	rows := make([]struct{ Time, Open, High, Low, Close, Volume int64 }, 1)
+	if err := parquet.Write(&file, rows, parquet.Compression(claimingCodec{&parquet.Snappy})); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := newReader(t, "BTCUSDT-1h.parquet", file.String(), dump.Options{}); err == nil || !strings.Contains(err.Error(), "need 1200 MB") {
+		t.Errorf("error %v, want one with the size", err)
 	}
 }
 

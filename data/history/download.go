@@ -128,14 +128,13 @@ type Sink interface {
 	// Imported reports whether the dump with this name and SHA-256 was imported completely.
 	Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error)
 	// Import imports the dump at path with Importer.Run. The dump's checksum file is beside
-	// it.
+	// it. A *StoreError or ErrContradiction ends the download.
 	Import(ctx context.Context, path string) error
 }
 
 // StoreSink is the Sink that imports into a store.
 type StoreSink struct {
 	ImportStore
-	Batch int      // see ImportConfig
 	Notes []string // about the rows that were left out
 }
 
@@ -143,7 +142,6 @@ type StoreSink struct {
 func (s *StoreSink) Import(ctx context.Context, path string) error {
 	config := DefaultImport(path)
 	config.AllowUnusable = true
-	config.Batch = s.Batch
 	importer, err := NewImporter(config, s.ImportStore)
 	if err != nil {
 		return err
@@ -340,7 +338,7 @@ func (d *Downloader) importFile(ctx context.Context, f archiveFile) error {
 	path := d.path(f)
 	err := d.sink.Import(ctx, path)
 	if err != nil {
-		if _, failed := errors.AsType[*storeError](err); failed || errors.Is(err, ErrContradiction) || ctx.Err() != nil {
+		if _, failed := errors.AsType[*StoreError](err); failed || errors.Is(err, ErrContradiction) || ctx.Err() != nil {
 			return fmt.Errorf("downloaded %s: %w", f.name, err)
 		}
 		d.state.addRejected(f, err)

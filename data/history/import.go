@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -32,16 +33,18 @@ type ImportStore interface {
 	// Imported reports whether the dump with this name and SHA-256 was imported completely.
 	// It must be safe to call while Put methods run.
 	Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error)
-	// PutImported records that a dump was imported completely.
+	// PutImported records a dump. If that is recorded already, it extends its ids.
 	PutImported(ctx context.Context, d ImportedDump) error
 }
 
-// ImportedDump is a dump that was imported completely.
+// ImportedDump is a dump that was imported completely, or trades of one that are stored.
 type ImportedDump struct {
 	dump.Name
 	File      string            // name of the file without its directory
 	Sum       [sha256.Size]byte // of the file
 	FirstTime exchange.Micros   // time of the first row; 0: the dump has none
+	// The stored trades have ids in [FirstID, EndID). If there are any, File is not the name of a file.
+	FirstID, EndID int64
 }
 
 // ImportConfig configures an Importer. Start from DefaultImport.
@@ -57,10 +60,17 @@ type ImportConfig struct {
 	Batch int
 	// AllowUnusable accepts a file whose rows are all left out, as the exchange's archive has for some days.
 	AllowUnusable bool
+	// Now is the current time. Rows of the future are an error of their file.
+	Now time.Time
 }
 
+// clockTolerance is how far the exchange's clock can be ahead of ImportConfig.Now.
+const clockTolerance = time.Minute
+
 // DefaultImport returns a configuration that imports the files.
-func DefaultImport(files ...string) ImportConfig { return ImportConfig{Files: files, Jobs: 2} }
+func DefaultImport(files ...string) ImportConfig {
+	return ImportConfig{Files: files, Jobs: 2, Now: time.Now()}
+}
 
 // Validate returns an error that names the first invalid field.
 func (c ImportConfig) Validate() error {
@@ -142,7 +152,7 @@ func (m *Importer) Run(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			if storeFailed := (*storeError)(nil); errors.As(err, &storeFailed) {
+			if storeFailed := (*StoreError)(nil); errors.As(err, &storeFailed) {
 				return err
 			}
 			if err != nil {
@@ -160,6 +170,7 @@ func (m *Importer) Run(ctx context.Context) error {
 func (m *Importer) files() (files []*importFile, bytes int64) {
 	for _, path := range m.cfg.Files {
 		f := &importFile{path: path, opts: m.cfg.Options, batch: cmp.Or(m.cfg.Batch, rowsPerChunk), allowUnusable: m.cfg.AllowUnusable, named: dump.NameOf(path), stopped: make(chan struct{}), chunks: make(chan chunk, 1)}
+		f.latest = exchange.MicrosOf(m.cfg.Now.Add(clockTolerance))
 		if stat, err := os.Stat(path); err == nil {
 			f.size = stat.Size()
 		}
@@ -206,11 +217,14 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 		result.Empty += c.empty
 		for _, p := range c.parts {
 			if _, known := first[p.name]; !known {
-				first[p.name] = p.firstTime()
+				first[p.name] = p.time(0)
 				addContent(result, p.name)
 			}
 			read := p.rows()
 			n, err := p.store(ctx, m.store)
+			if err == nil {
+				err = f.recordIDs(ctx, m.store, p)
+			}
 			if err != nil {
 				return f.wrapStoreError(err)
 			}

@@ -92,14 +92,15 @@ func (c *chunk) part(name dump.Name) *part {
 
 func (p *part) rows() int64 { return int64(len(p.trades) + len(p.agg) + len(p.candles)) }
 
-func (p *part) firstTime() exchange.Micros {
+// time returns the time of the row with an index.
+func (p *part) time(i int) exchange.Micros {
 	switch p.name.Kind {
 	case dump.AggTrades:
-		return p.agg[0].Time
+		return p.agg[i].Time
 	case dump.Klines:
-		return p.candles[0].StartTime
+		return p.candles[i].StartTime
 	default:
-		return p.trades[0].Time
+		return p.trades[i].Time
 	}
 }
 

@@ -16,15 +16,17 @@ import (
 )
 
 // importFile is a file that is being imported. One goroutine reads the file, sends its rows
-// to chunks and closes chunks. The fields after chunks must not be read before that.
+// to chunks and closes chunks. The fields after chunks must not be read before that, except for sum after
+// the first chunk.
 type importFile struct {
 	path          string
 	opts          dump.Options
 	named         dump.Name // what the file's name says
 	size          int64
-	batch         int           // rows in a chunk
-	allowUnusable bool          // see ImportConfig
-	stopped       chan struct{} // closed when no more chunks are received
+	latest        exchange.Micros // rows after it are in the future
+	batch         int             // rows in a chunk
+	allowUnusable bool            // see ImportConfig
+	stopped       chan struct{}   // closed when no more chunks are received
 	chunks        chan chunk
 
 	sum     [sha256.Size]byte
@@ -46,13 +48,13 @@ func (f *importFile) stop() {
 	}
 }
 
-// storeError is a failure of the store that does not depend on the file.
-type storeError struct{ err error }
+// StoreError is a failure of the store that does not depend on the file.
+type StoreError struct{ Err error }
 
-func (e *storeError) Error() string { return e.err.Error() }
-func (e *storeError) Unwrap() error { return e.err }
+func (e *StoreError) Error() string { return e.Err.Error() }
+func (e *StoreError) Unwrap() error { return e.Err }
 
-// wrapStoreError adds the file's path to an error of the store. It returns a *storeError
+// wrapStoreError adds the file's path to an error of the store. It returns a *StoreError
 // unless the file is the cause.
 func (f *importFile) wrapStoreError(err error) error {
 	if err == nil {
@@ -62,7 +64,7 @@ func (f *importFile) wrapStoreError(err error) error {
 	if errors.Is(err, ErrContradiction) {
 		return named
 	}
-	return &storeError{named}
+	return &StoreError{named}
 }
 
 // read reads the file and sends its rows to f.chunks.
@@ -77,14 +79,55 @@ func (f *importFile) read(ctx context.Context, store ImportStore) {
 			return
 		}
 	}
+	if f.err = dump.VerifyPacking(ctx, f.path); f.err != nil {
+		return
+	}
 	r, err := dump.Open(ctx, f.path, f.opts)
 	if err != nil {
 		f.err = err
 		return
 	}
 	f.name, f.zone = r.Name(), r.Zone()
-	f.err = errors.Join(f.send(ctx, r), r.Close())
+	if f.err = f.checkZone(ctx); f.err == nil {
+		f.err = f.send(ctx, r)
+	}
+	f.err = errors.Join(f.err, r.Close())
 	f.leftOut, f.rounded = r.LeftOut(), r.Rounded()
+}
+
+// checkZone reads a file whose times have no zone, and returns an error if one is in the future. The zone is wrong then,
+// and so are the times of the rows before it.
+func (f *importFile) checkZone(ctx context.Context) (err error) {
+	if f.zone == nil {
+		return nil
+	}
+	r, err := dump.Open(ctx, f.path, f.opts)
+	if err != nil {
+		return err
+	}
+	for end := error(nil); end == nil && err == nil; { // send reports other errors, after the rows before them
+		var c chunk
+		c, end = readChunk(r, f.batch)
+		err = f.checkTimes(c)
+	}
+	return errors.Join(err, r.Close())
+}
+
+// checkTimes returns an error if a row is in the future. A node would build no candles of the symbol until that time.
+func (f *importFile) checkTimes(c chunk) error {
+	for _, p := range c.parts {
+		for i := range int(p.rows()) {
+			if at := p.time(i); at > f.latest {
+				row := "trade"
+				if p.name.Kind == dump.Klines {
+					row = "candle"
+				}
+				return fmt.Errorf("import %s: the %s of %s is in the future: the times are probably those of another zone, so check --timezone",
+					f.path, row, at.Time().Format("2006-01-02 15:04 MST"))
+			}
+		}
+	}
+	return nil
 }
 
 // withContent returns the name under which a file is recorded if its own does not say what it has.
@@ -103,6 +146,9 @@ func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 	}
 	for found, empty := false, false; ; {
 		c, err := readChunk(r, f.batch)
+		if err := f.checkTimes(c); err != nil {
+			return err
+		}
 		found, empty = found || len(c.parts) > 0, empty || c.empty > 0
 		select {
 		case f.chunks <- c:
@@ -129,6 +175,20 @@ func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 			return fmt.Errorf("%s: nothing is stored: %s", f.path, strings.Join(left.Notes(), ", "))
 		}
 	}
+}
+
+// recordIDs records that the trades of a part, which is stored, are imported ones, even if the rest of the file never is.
+func (f *importFile) recordIDs(ctx context.Context, store ImportStore, p *part) error {
+	d := ImportedDump{Name: p.name, File: withContent(filepath.Base(f.path), p.name), Sum: f.sum, FirstTime: p.time(0)}
+	switch {
+	case len(p.trades) > 0:
+		d.FirstID, d.EndID = p.trades[0].ID, p.trades[len(p.trades)-1].ID+1
+	case len(p.agg) > 0:
+		d.FirstID, d.EndID = p.agg[0].ID, p.agg[len(p.agg)-1].ID+1
+	default:
+		return nil
+	}
+	return store.PutImported(ctx, d)
 }
 
 // record records that the file was imported completely. first has the first time of each series in it.

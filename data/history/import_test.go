@@ -3,6 +3,7 @@ package history_test
 import (
 	"archive/zip"
 	"bytes"
+	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -31,6 +33,7 @@ type archiveStore struct {
 	agg      []exchange.AggTrade
 	candles  []exchange.Candle
 	imported []history.ImportedDump
+	ids      []int64 // limits of the recorded trades, which are not in imported
 	order    []int64 // first id of every PutTrades
 
 	before func(puts int) error // called before each PutTrades; may be nil
@@ -92,7 +95,11 @@ func (s *archiveStore) Imported(_ context.Context, name string, sum [sha256.Size
 func (s *archiveStore) PutImported(_ context.Context, d history.ImportedDump) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.imported = append(s.imported, d)
+	if d.EndID > 0 {
+		s.ids = append(s.ids, d.FirstID, d.EndID)
+	} else {
+		s.imported = append(s.imported, d)
+	}
 	return nil
 }
 
@@ -493,6 +500,65 @@ func TestFuturesAreNotStoredAsTheSpotMarket(t *testing.T) {
 		}
 		if got != c.want || c.want == "" && (err == nil || !strings.Contains(err.Error(), "prices of futures")) {
 			t.Errorf("%s as %q: stored %q with the error %v, want %q", c.file, c.symbol, got, err, c.want)
+		}
+	}
+}
+
+func TestStoredTradesOfAnInvalidFileAreRecorded(t *testing.T) {
+	store := newArchiveStore()
+	_, err := importInto(t, t.Context(), store, mustFile(t, t.TempDir(), "XRPETH-trades-1.csv", append(dumpOf(5, 10_000), "x\n1,2,3\n"...)))
+	if want := []int64{5, 8197, 8197, 10_001}; err == nil || !slices.Equal(store.ids, want) {
+		t.Errorf("recorded the ids %v, %v; want %v and an error", store.ids, err, want)
+	}
+}
+
+func TestNothingOfADamagedPackedFileIsStored(t *testing.T) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	if _, err := w.Write(dumpOf(1, 10_000)); err != nil || w.Close() != nil {
+		t.Fatal(err)
+	}
+	gz, zipped := packed.Bytes(), mustZipOf(t, dumpOf(1, 10_000))
+	flipped := func(content []byte, at int) []byte {
+		content = slices.Clone(content)
+		content[at] ^= 1
+		return content
+	}
+	for name, content := range map[string][]byte{
+		"checksum.csv.gz": flipped(gz, len(gz)-8), "middle.csv.gz": flipped(gz, len(gz)/2), "cut.csv.gz": gz[:len(gz)-100],
+		"middle.zip": flipped(zipped, len(zipped)/2),
+	} {
+		store := newArchiveStore()
+		_, err := importInto(t, t.Context(), store, mustFile(t, t.TempDir(), "XRPETH-trades-"+name, content))
+		if err == nil || !strings.Contains(err.Error(), "it is damaged") || len(store.order) > 0 {
+			t.Errorf("%s: %v after %d transactions, want none", name, err, len(store.order))
+		}
+	}
+}
+
+func TestRowsOfTheFutureAreRefused(t *testing.T) {
+	now := time.Date(2026, time.March, 10, 12, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		header, row, layout string
+		stored              int // transactions
+	}{
+		"trades without a zone":  {"id,price,quantity,time,buyer_is_maker", "%d,1,1,%s,true", time.DateTime, 0},
+		"candles without a zone": {"volume,time,open,high,low,close", "%d,%s,1,1,1,1", time.DateTime, 0},
+		"trades with a zone":     {"id,price,quantity,time,buyer_is_maker", "%d,1,1,%s,true", time.RFC3339, 2},
+	} {
+		text := c.header + "\n"
+		for i := range 6 {
+			text += fmt.Sprintf(c.row+"\n", i+1, now.Add(time.Duration(i-3)*time.Hour).Format(c.layout))
+		}
+		config, store := history.DefaultImport(mustFile(t, t.TempDir(), "XRPETH.csv", []byte(text))), newArchiveStore()
+		config.Now, config.Batch = now, 2
+		importer, err := history.NewImporter(config, store)
+		if err == nil {
+			err = importer.Run(t.Context())
+		}
+		if err == nil || !strings.Contains(err.Error(), "of 2026-03-10 13:00 UTC is in the future") || !strings.Contains(err.Error(), "--timezone") ||
+			len(store.order)+len(store.candles) != c.stored {
+			t.Errorf("%s: %v after %d transactions, want %d", name, err, len(store.order)+len(store.candles), c.stored)
 		}
 	}
 }

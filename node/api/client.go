@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"maps"
 	"net/http"
 	"net/url"
@@ -335,6 +336,12 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	}
 	if body != nil {
 		request.Header.Set("Content-Type", kind)
+	}
+	if file, ok := body.(fs.File); ok { // the node refuses a file that does not fit before it is sent
+		if stat, err := file.Stat(); err == nil && stat.Mode().IsRegular() {
+			request.ContentLength = stat.Size()
+			request.Header.Set("Expect", "100-continue")
+		}
 	}
 	maps.Copy(request.Header, c.credentials())
 	response, err := c.http.Do(request)

@@ -111,7 +111,7 @@ func (c *Client) CancelDownload(ctx context.Context, symbol string) error {
 }
 
 // ImportFile sends a file to the node, and returns when the node has imported it. An invalid file is no error of the
-// call, but one in the result.
+// call, but one in the result. If content is an open file, nothing must have been read from it.
 func (c *Client) ImportFile(ctx context.Context, q FileQuery, content io.Reader) (f ImportedFile, err error) {
 	query, err := url.ParseQuery(EncodeQuery(q))
 	if err != nil {

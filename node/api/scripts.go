@@ -35,8 +35,8 @@ type Example struct {
 // Capacity is a node's free computing capacity: GET /capacity.
 type Capacity struct {
 	Node string `json:"node"`
-	// How many more processes can start, by their kind, such as "check", "preview" and "backtest". All are 0 if the node
-	// is short of memory.
+	// How many more processes can start, by their kind, such as "check", "preview", "backtest" and "import". All but
+	// "script" are 0 if the node is short of memory.
 	Free map[string]int `json:"free"`
 }
 

@@ -19,7 +19,6 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
-	"hedgehog/strategy/script"
 )
 
 // Baskets lists, starts and stops baskets.
@@ -142,7 +141,7 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 	if b.Name() == manual.Name || b.Settings.Strategy == manual.Name {
 		return fmt.Errorf("%w: %s is for orders by hand: choose another name and strategy", ErrSettings, manual.Name)
 	}
-	definition, closeStrategy, err := script.Find(ctx, bs.db, b.Settings.Strategy, nil)
+	definition, closeStrategy, err := findStrategy(ctx, bs.settings.workers, bs.db, b.Settings.Strategy)
 	if err == nil {
 		defer closeStrategy()
 		_, err = definition.Complete(b.Settings.Params)

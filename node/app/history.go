@@ -51,7 +51,7 @@ func (rs *Research) CancelDownload(ctx context.Context, symbol string) error {
 	return rs.imports.Cancel(ctx, symbol)
 }
 
-// ImportFile imports a file of trades or candles.
-func (rs *Research) ImportFile(ctx context.Context, query api.FileQuery, content io.Reader) (api.ImportedFile, error) {
-	return rs.imports.Import(ctx, query, content)
+// ImportFile imports a file of trades or candles. size is its length in bytes, or -1 if that is not known.
+func (rs *Research) ImportFile(ctx context.Context, query api.FileQuery, content io.Reader, size int64) (api.ImportedFile, error) {
+	return rs.imports.Import(ctx, query, content, size)
 }

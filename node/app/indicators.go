@@ -11,7 +11,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
-	"hedgehog/strategy/script"
 )
 
 // indicatorsTimeout is the time for the indicators of all books of a symbol.
@@ -52,7 +51,7 @@ func (mk *Market) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.
 
 // indicatorsOf returns the indicators of a book. Minutes is 0 if its strategy uses no candles.
 func (mk *Market) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book strategy.Settings) (found api.BookIndicators, err error) {
-	d, closeStrategy, err := script.Find(ctx, mk.db.Replicated, book.Strategy, nil)
+	d, closeStrategy, err := findStrategy(ctx, mk.workers, mk.db.Replicated, book.Strategy)
 	if err != nil {
 		return found, err
 	}

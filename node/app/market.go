@@ -12,6 +12,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/node/symbols"
+	"hedgehog/node/worker"
 	"hedgehog/storage"
 )
 
@@ -20,6 +21,7 @@ import (
 type Market struct {
 	db      *storage.DB
 	member  *member.Member
+	workers *worker.Pool
 	symbols *symbols.Registry
 	log     *slog.Logger
 

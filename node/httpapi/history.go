@@ -32,7 +32,7 @@ func (srv *Server) postFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	connection := http.NewResponseController(w)
 	_ = connection.SetWriteDeadline(time.Time{}) // without deadlines there are no limits either
-	imported, err := srv.app.Research.ImportFile(r.Context(), q, steadyBody{r.Body, connection})
+	imported, err := srv.app.Research.ImportFile(r.Context(), q, steadyBody{r.Body, connection}, r.ContentLength)
 	_ = connection.SetWriteDeadline(time.Now().Add(stallTimeout))
 	return answer(w, imported, err)
 }

@@ -40,7 +40,7 @@ var errCanceled = errors.New("canceled")
 // download is a download that runs or has ended.
 type download struct {
 	request api.DownloadRequest
-	store   pacedStore
+	store   *pacedStore
 	cancel  context.CancelFunc
 	wanted  context.Context // ends with cancel
 	ended   chan struct{}   // closed when the state is final
@@ -85,7 +85,7 @@ func (r *Runner) Start(request api.DownloadRequest) (api.Download, error) {
 		return api.Download{}, fmt.Errorf("%w: this node is downloading %s: wait, or cancel that", ErrBusy, strings.Join(running, " and "))
 	}
 	d := &download{request: request, ended: make(chan struct{}), state: api.Download{DownloadRequest: request, State: api.DownloadRunning}}
-	d.store.DB = r.db
+	d.store = r.newStore()
 	d.wanted, d.cancel = context.WithCancel(context.Background())
 	r.downloads[request.Symbol] = d
 	state := d.get()
@@ -107,7 +107,7 @@ func (r *Runner) validate(request api.DownloadRequest) error {
 	if _, err := r.symbols.Rules(request.Symbol); err != nil {
 		return err
 	}
-	return r.checkDisk()
+	return r.checkDisk(0)
 }
 
 // Download returns the latest download of a symbol.
@@ -230,7 +230,7 @@ func (r *Runner) fetchTrades(ctx context.Context, d *download) (notes []string, 
 	config := history.DefaultFill(d.request.Symbol)
 	config.From, config.To, config.BeyondStored = d.request.FromUS, d.request.ToUS, true
 	config.RequestInterval = r.interval(tradeInterval)
-	filler, err := history.NewFiller(config, r.exchange, &d.store)
+	filler, err := history.NewFiller(config, r.exchange, d.store)
 	if err != nil {
 		return nil, err
 	}
@@ -258,8 +258,8 @@ func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string,
 	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
 	config.BaseURL, config.OKX, config.UserAgent, config.Now = r.config.Archive, r.config.OKX, r.config.UserAgent, r.config.Now
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
-	sink := &history.StoreSink{ImportStore: &d.store, Batch: batch}
-	downloader, err := history.NewDownloader(config, sink, r.exchange, &d.store)
+	sink := &archiveSink{pacedStore: d.store}
+	downloader, err := history.NewDownloader(config, sink, r.exchange, d.store)
 	if err != nil {
 		return nil, err
 	}
@@ -271,15 +271,36 @@ func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string,
 		}
 	})
 	err = downloader.Run(ctx)
-	if errors.Is(context.Cause(ctx), ErrBusy) {
+	if errors.Is(errors.Join(err, context.Cause(ctx)), ErrBusy) {
 		_ = os.RemoveAll(config.Dir) // the room is needed more than partial files
 	}
 	if missing, ok := errors.AsType[*history.IncompleteError](err); ok {
-		notes = append(sink.Notes, strings.Split(missing.Error(), "\n")...)
+		notes = append(sink.notes, strings.Split(missing.Error(), "\n")...)
 		if len(missing.Damaged)+len(missing.Rejected) > 0 {
 			return notes, errors.New("some files of the archive are damaged; the others are stored")
 		}
 		return notes, nil
 	}
-	return sink.Notes, err
+	return sink.notes, err
+}
+
+// archiveSink is the history.Sink that imports files in workers.
+type archiveSink struct {
+	*pacedStore
+	notes []string // about the rows that were left out
+}
+
+func (s *archiveSink) Import(ctx context.Context, path string) error {
+	result, err := s.runner.importFile(ctx, downloadJob, fileTask{Path: path, Archive: true}, s.pacedStore)
+	for _, note := range result.LeftOut.Notes() {
+		s.notes = append(s.notes, filepath.Base(path)+": "+note)
+	}
+	switch {
+	case err != nil:
+		return &history.StoreError{Err: err}
+	case result.Error != "":
+		return errors.New(result.Error)
+	default:
+		return nil
+	}
 }

@@ -25,9 +25,15 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/node/imports"
+	"hedgehog/node/worker"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 )
+
+func TestMain(m *testing.M) {
+	worker.Main(worker.Normal)
+	os.Exit(m.Run())
+}
 
 var now = time.Date(2026, time.March, 10, 0, 7, 0, 0, time.UTC)
 
@@ -39,9 +45,14 @@ type generatedMarket struct {
 	blocked atomic.Bool // requests for candles never end
 	// failing returns the error for a request for candles before a time. It may be nil.
 	failing func(before exchange.Micros) error
+	// asked is called with each call of Rules, such as before a batch of uploaded trades is stored. It may be nil.
+	asked func()
 }
 
 func (m *generatedMarket) Rules(symbol string) (exchange.Symbol, error) {
+	if m.asked != nil {
+		m.asked()
+	}
 	_, err := m.GeneratedMarket.TradesFrom(context.Background(), symbol, 0, 1)
 	return exchange.Symbol{}, err
 }
@@ -70,10 +81,11 @@ func (m *generatedMarket) CandlesBefore(ctx context.Context, symbol string, minu
 
 type fixture struct {
 	*imports.Runner
-	db       *storage.DB
-	market   *generatedMarket
-	dir      string
-	diskFull atomic.Bool
+	db     *storage.DB
+	market *generatedMarket
+	dir    string
+	pool   *worker.Pool
+	room   atomic.Int64 // on the disk
 }
 
 func start(t *testing.T, archive string) *fixture {
@@ -88,14 +100,10 @@ func start(t *testing.T, archive string) *fixture {
 	if f.db, err = storage.Open(t.Context(), filepath.Join(f.dir, "hedgehog.db")); err != nil {
 		t.Fatal(err)
 	}
-	disk := func() string {
-		if f.diskFull.Load() {
-			return "the disk is full"
-		}
-		return ""
-	}
-	config := imports.Config{DataDir: f.dir, Archive: archive, Unlimited: true, MaxFile: 1 << 20, DiskProblem: disk, Now: clock}
-	f.Runner = imports.New(config, f.db.Market, f.market, f.market, slog.New(slog.DiscardHandler))
+	f.room.Store(1 << 40)
+	f.pool = worker.NewPool(filepath.Join(f.dir, "hedgehog.db"))
+	config := imports.Config{DataDir: f.dir, Archive: archive, Unlimited: true, MaxFile: 1 << 20, Room: f.room.Load, Now: clock}
+	f.Runner = imports.New(config, f.db.Market, f.pool, f.market, f.market, slog.New(slog.DiscardHandler))
 	ended := make(chan error)
 	go func() { ended <- f.Run(t.Context()) }()
 	t.Cleanup(func() {
@@ -255,9 +263,9 @@ func TestDownloadsAreLimitedAndEnd(t *testing.T) {
 	if d, _ := f.Download("XRPUSDT"); err != nil || d.State != api.DownloadCanceled {
 		t.Errorf("after cancel: %+v, %v", d, err)
 	}
-	f.diskFull.Store(true)
-	refused("ETHUSDT", "the disk is full")
-	if d := f.ended("BTCUSDT"); d.State != api.DownloadFailed || !strings.Contains(d.Error, "the disk is full") {
+	f.room.Store(0)
+	refused("ETHUSDT", "is nearly full")
+	if d := f.ended("BTCUSDT"); d.State != api.DownloadFailed || !strings.Contains(d.Error, "is nearly full") {
 		t.Errorf("with a full disk: %+v", d)
 	}
 }
@@ -299,14 +307,14 @@ func TestImportOfFiles(t *testing.T) {
 		{api.FileQuery{Name: "btc_usdt.csv", Timezone: "Europe/Berlin"}, hours, "BTCUSDT 1h candles|2|times read as Europe/Berlin (--timezone)|"},
 		{api.FileQuery{Name: "a.csv", Symbol: "eth/usdt"}, hours + "2026-01-01 03:00,2,3,2,x,5\n", "ETHUSDT 1h candles|2|times read as UTC (--timezone), incomplete, see the error|a.csv"},
 		{api.FileQuery{Name: "a.csv"}, hours, "-|0|incomplete, see the error|a.csv: "},
-		{api.FileQuery{Name: "XRPUSDT.csv"}, strings.ReplaceAll(hours, "2026", "2027"), "XRPUSDT 1h candles|0|incomplete, see the error|import XRPUSDT.csv: the candle of 2027-01-01 01:00 UTC is in the future"},
+		{api.FileQuery{Name: "XRPUSDT.csv"}, strings.ReplaceAll(hours, "2026", "2027"), "-|0|times read as UTC (--timezone), incomplete, see the error|import XRPUSDT.csv: the candle of 2027-01-01 01:00 UTC is in the future"},
 		{api.FileQuery{Name: "XRPUSDT-trades.csv"}, csv(changed), "XRPUSDT trades|0|incomplete, see the error|import XRPUSDT-trades.csv: the trades of XRPUSDT are not those"},
 		{api.FileQuery{Name: "XRPUSDT-trades.csv"}, csv(ahead), "XRPUSDT trades|0|incomplete, see the error|import XRPUSDT-trades.csv: the trades of XRPUSDT are not those"},
 		{api.FileQuery{Name: "XRPUSDT-trades.csv", Symbol: "OTHERUSDT"}, csv(ahead), "OTHERUSDT trades|1||"},
 		{api.FileQuery{Name: "XRPUSDT-trades.csv"}, csv(own...), "XRPUSDT trades|3||"},
 		{api.FileQuery{Name: "XRPUSDT-trades.csv"}, csv(own...), "-|0|already imported|"},
 	} {
-		r, err := f.Import(t.Context(), tt.query, strings.NewReader(tt.content))
+		r, err := f.Import(t.Context(), tt.query, strings.NewReader(tt.content), -1)
 		got := fmt.Sprintf("%s|%d|%s|%s", r.Content, r.Written, r.Note, r.Error)
 		if err != nil || !strings.HasPrefix(got, tt.want) || strings.HasSuffix(tt.want, "|") && r.Error != "" || strings.Contains(got, f.dir) {
 			t.Errorf("%+v: %s, %v\nwant %s", tt.query, got, err, tt.want)
@@ -322,7 +330,7 @@ func TestInvalidUploadsAreRefusedAndLeaveNoFile(t *testing.T) {
 	f := start(t, "")
 	refused := func(q api.FileQuery, content io.Reader, want string) {
 		t.Helper()
-		if _, err := f.Import(t.Context(), q, content); !errors.Is(err, imports.ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if _, err := f.Import(t.Context(), q, content, -1); !errors.Is(err, imports.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", q, err, want)
 		}
 	}
@@ -344,7 +352,7 @@ func TestUploadLeftByACrashIsRemovedBeforeRun(t *testing.T) {
 	if err := os.Mkdir(left, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	imports.New(imports.Config{DataDir: dir}, nil, nil, nil, nil)
+	imports.New(imports.Config{DataDir: dir}, nil, nil, nil, nil, nil)
 	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the directory for uploads: %v, want none", err)
 	}

@@ -12,11 +12,14 @@ import (
 const batch = 2000
 
 // pacedStore is a Store that pauses after each transaction for as long as it took, so that the node's other writers
-// have the database for at least half of the time.
+// have the database for at least half of the time. It stores nothing while the disk is nearly full.
 type pacedStore struct {
 	Store
+	runner  *Runner
 	written atomic.Int64 // new rows
 }
+
+func (r *Runner) newStore() *pacedStore { return &pacedStore{Store: Store{r.db}, runner: r} }
 
 func (s *pacedStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
 	return s.put(ctx, func() (int64, error) { return s.Store.PutTrades(ctx, symbol, trades) })
@@ -31,6 +34,9 @@ func (s *pacedStore) PutCandles(ctx context.Context, candles []exchange.Candle) 
 }
 
 func (s *pacedStore) put(ctx context.Context, write func() (int64, error)) (int64, error) {
+	if err := s.runner.checkDisk(0); err != nil {
+		return 0, err
+	}
 	began := time.Now()
 	n, err := write()
 	s.written.Add(n)

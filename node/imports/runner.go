@@ -10,7 +10,10 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"hedgehog/exchange"
+	"hedgehog/node/worker"
 	"hedgehog/storage/market"
 )
 
@@ -20,6 +23,9 @@ var (
 	// ErrBusy is returned for requests that the node has no room for at the moment.
 	ErrBusy = errors.New("not possible now")
 )
+
+// diskInterval is the time between two looks at the disk while others write to it, such as a download or a worker.
+const diskInterval = 100 * time.Millisecond
 
 // Config configures a Runner.
 type Config struct {
@@ -32,9 +38,9 @@ type Config struct {
 	Unlimited bool
 	// MaxFile is the size of the largest file that Import takes, in bytes.
 	MaxFile int64
-	// DiskProblem describes the problem while the disk is nearly full, and otherwise returns "".
-	DiskProblem func() string
-	Now         func() time.Time
+	// Room returns the number of bytes that may still be written to DataDir. It is called often.
+	Room func() int64
+	Now  func() time.Time
 }
 
 // Exchange has past trades and candles; see exchange.Exchange.
@@ -53,20 +59,25 @@ type Symbols interface {
 type Runner struct {
 	config   Config
 	db       *market.DB
+	workers  *worker.Pool
 	exchange Exchange
 	symbols  Symbols
 	log      *slog.Logger
 
-	started   chan *download // for Run
-	importing sync.Mutex     // held while a file is imported
+	started   chan *download      // for Run
+	importing sync.Mutex          // held while a file is uploaded and imported
+	reading   *semaphore.Weighted // each worker holds 1 of maxWorkers
 
 	mu        sync.Mutex
 	downloads map[string]*download // the latest of each symbol
 }
 
 // New returns a Runner, and removes an upload that a crash has left. Downloads begin when Run is called.
-func New(c Config, db *market.DB, x Exchange, symbols Symbols, log *slog.Logger) *Runner {
-	r := &Runner{config: c, db: db, exchange: x, symbols: symbols, log: log, started: make(chan *download, maxDownloads), downloads: make(map[string]*download)}
+func New(c Config, db *market.DB, workers *worker.Pool, x Exchange, symbols Symbols, log *slog.Logger) *Runner {
+	r := &Runner{
+		config: c, db: db, workers: workers, exchange: x, symbols: symbols, log: log,
+		started: make(chan *download, maxDownloads), reading: semaphore.NewWeighted(maxWorkers), downloads: make(map[string]*download),
+	}
 	_ = os.RemoveAll(r.uploadDir()) // Import tries again
 	return r
 }
@@ -85,16 +96,28 @@ func (r *Runner) Run(ctx context.Context) error {
 	}
 }
 
+// Pause waits until no file is being stored, and holds up the next ones until resume is called.
+func (r *Runner) Pause(ctx context.Context) (resume func(), err error) {
+	if r.reading.Acquire(ctx, maxWorkers) != nil {
+		return nil, context.Cause(ctx)
+	}
+	return func() { r.reading.Release(maxWorkers) }, nil
+}
+
 func (r *Runner) uploadDir() string { return filepath.Join(r.config.DataDir, "upload") }
 
 func (r *Runner) now() exchange.Micros { return exchange.MicrosOf(r.config.Now()) }
 
-// checkDisk returns ErrBusy while the disk is nearly full.
-func (r *Runner) checkDisk() error {
-	if problem := r.config.DiskProblem(); problem != "" {
-		return fmt.Errorf("%w: %s", ErrBusy, problem)
+// checkDisk returns ErrBusy unless the disk has room for more than a number of bytes.
+func (r *Runner) checkDisk(size int64) error {
+	switch room := r.config.Room(); {
+	case room <= 0:
+		return fmt.Errorf("%w: the disk of %s is nearly full, and the rest is reserved for trading: make room on it", ErrBusy, r.config.DataDir)
+	case room <= size:
+		return fmt.Errorf("%w: the file has %d MB, and the disk of %s has %d MB to spare: make room on it, or compress the file", ErrBusy, size>>20, r.config.DataDir, room>>20)
+	default:
+		return nil
 	}
-	return nil
 }
 
 // whileDiskHasRoom calls do with a context for requests of low priority, which ends when the disk is nearly full.
@@ -104,8 +127,8 @@ func (r *Runner) whileDiskHasRoom(ctx context.Context, do func(context.Context) 
 	defer watching.Wait()
 	defer cancel(nil)
 	watching.Go(func() {
-		for exchange.Sleep(ctx, time.Second) == nil {
-			if err := r.checkDisk(); err != nil {
+		for exchange.Sleep(ctx, diskInterval) == nil {
+			if err := r.checkDisk(0); err != nil {
 				cancel(err)
 			}
 		}

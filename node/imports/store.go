@@ -26,10 +26,10 @@ func (s Store) PutAggTrades(ctx context.Context, symbol string, trades []exchang
 	return n, contradiction(err)
 }
 
-// PutImported records that a dump was imported.
+// PutImported records a dump.
 func (s Store) PutImported(ctx context.Context, d history.ImportedDump) error {
 	return s.DB.PutImported(ctx, market.ImportedDump{Name: d.File, Sum: d.Sum, Symbol: d.Symbol,
-		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime})
+		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime, FirstID: d.FirstID, EndID: d.EndID})
 }
 
 // storedKind returns the database's name of a kind of dump.

@@ -9,12 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"hedgehog/data/dump"
-	"hedgehog/data/history"
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
@@ -25,57 +24,61 @@ const (
 	MaxFile = 1 << 30
 	// maxName is the length of the longest name of a file, in bytes.
 	maxName = 200
-	// clockTolerance is how far the exchange's clock can be ahead of the node's.
-	clockTolerance = exchange.Micros(time.Minute / time.Microsecond)
 )
 
-// Import imports a file as "hedgehog data import" does, and blocks until that is done. If the file is invalid, the
-// result has the error. It returns ErrBusy while another file is imported.
-func (r *Runner) Import(ctx context.Context, q api.FileQuery, content io.Reader) (api.ImportedFile, error) {
-	options, err := fileOptions(q)
-	if err != nil {
+// Import imports a file as "hedgehog data import" does, and blocks until that is done or ctx ends. size is the length of
+// content in bytes, or -1 if that is not known. If the file is invalid, the result has the error. Import returns ErrBusy
+// while another file is imported, and if the disk has no room.
+func (r *Runner) Import(ctx context.Context, q api.FileQuery, content io.Reader, size int64) (api.ImportedFile, error) {
+	if err := checkName(q.Name); err != nil {
 		return api.ImportedFile{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	if err := r.checkDisk(); err != nil {
-		return api.ImportedFile{}, err
+	if _, err := fileOptions(q); err != nil {
+		return api.ImportedFile{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	if !r.importing.TryLock() {
 		return api.ImportedFile{}, fmt.Errorf("%w: this node is importing another file: wait for that", ErrBusy)
 	}
 	defer r.importing.Unlock()
+	if err := cmp.Or(r.checkSize(size), r.checkDisk(size)); err != nil {
+		return api.ImportedFile{}, err
+	}
 	defer os.RemoveAll(r.uploadDir())
 
 	path := filepath.Join(r.uploadDir(), q.Name)
-	config := history.DefaultImport(path)
-	config.Options, config.Batch = options, batch
-	store := &checkedStore{runner: r, newest: make(map[string]int64)}
-	store.DB = r.db
-	importer, err := history.NewImporter(config, store)
-	if err != nil {
-		return api.ImportedFile{}, err
-	}
-	err = r.whileDiskHasRoom(ctx, func(ctx context.Context) error {
+	var result imported.FileResult
+	err := r.whileDiskHasRoom(ctx, func(ctx context.Context) (err error) {
 		if err := r.receive(ctx, path, content); err != nil {
 			return err
 		}
-		return importer.Run(ctx)
+		result, err = r.importFile(ctx, importJob, fileTask{Path: path, Query: q}, &checkedStore{r.newStore(), make(map[string]int64)})
+		return err
 	})
-	results := importer.Results()
-	if len(results) == 0 {
+	if err != nil && result.Error == "" {
 		return api.ImportedFile{}, err
 	}
-	result := results[0]
 	result.File, result.Error = q.Name, strings.ReplaceAll(result.Error, path, q.Name)
 	r.log.Info("file imported", "file", q.Name, "rows", result.Written, "error", result.Error)
 	return api.ImportedFile{FileResult: result, Content: result.Content(), Note: result.Note()}, nil
 }
 
-// fileOptions validates the description of a file.
-func fileOptions(q api.FileQuery) (dump.Options, error) {
-	if !filepath.IsLocal(q.Name) || q.Name == "." || strings.ContainsAny(q.Name, `/\`) || len(q.Name) > maxName ||
-		!utf8.ValidString(q.Name) || strings.ContainsFunc(q.Name, unicode.IsControl) {
-		return dump.Options{}, fmt.Errorf("name %.50q: want the name of a file without its directory, of up to %d bytes", q.Name, maxName)
+func checkName(name string) error {
+	if !filepath.IsLocal(name) || name == "." || strings.ContainsAny(name, `/\`) || len(name) > maxName ||
+		!utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
+		return fmt.Errorf("name %.50q: want the name of a file without its directory, of up to %d bytes", name, maxName)
 	}
+	return nil
+}
+
+func (r *Runner) checkSize(size int64) error {
+	if size > r.config.MaxFile {
+		return fmt.Errorf("%w: the file is larger than %d MB: compress or divide it", ErrInvalid, r.config.MaxFile>>20)
+	}
+	return nil
+}
+
+// fileOptions returns the options for reading a file, or an error if its description is invalid.
+func fileOptions(q api.FileQuery) (dump.Options, error) {
 	zone, err := human.ParseZone(cmp.Or(q.Timezone, "UTC"))
 	if err != nil {
 		return dump.Options{}, fmt.Errorf("--timezone %.50q: %w", q.Timezone, err)
@@ -96,8 +99,9 @@ func (r *Runner) receive(ctx context.Context, path string, content io.Reader) (e
 	buffer := make([]byte, 256<<10)
 	for size := int64(0); ctx.Err() == nil; {
 		n, readErr := content.Read(buffer)
-		if size += int64(n); size > r.config.MaxFile {
-			return fmt.Errorf("%w: the file is larger than %d MB: compress or divide it", ErrInvalid, r.config.MaxFile>>20)
+		size += int64(n)
+		if err := cmp.Or(r.checkSize(size), r.checkDisk(0)); err != nil {
+			return err
 		}
 		if _, err := file.Write(buffer[:n]); err != nil || readErr == io.EOF {
 			return err
@@ -109,21 +113,10 @@ func (r *Runner) receive(ctx context.Context, path string, content io.Reader) (e
 	return context.Cause(ctx)
 }
 
-// checkedStore refuses rows that would stop a symbol of the node. Its streamer continues after the last stored trade,
-// and its aggregator after the last stored candle.
+// checkedStore refuses trades that would stop a symbol of the node. Its streamer continues after the last stored trade.
 type checkedStore struct {
-	pacedStore
-	runner *Runner
+	*pacedStore
 	newest map[string]int64 // id of the exchange's newest trade, by symbol
-}
-
-func (s *checkedStore) PutCandles(ctx context.Context, candles []exchange.Candle) (int64, error) {
-	for _, c := range candles {
-		if c.StartTime > s.runner.now()+clockTolerance {
-			return 0, fmt.Errorf("the candle of %s is in the future: check --timezone", c.StartTime.Time().Format("2006-01-02 15:04 MST"))
-		}
-	}
-	return s.pacedStore.PutCandles(ctx, candles)
 }
 
 func (s *checkedStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {

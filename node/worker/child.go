@@ -1,11 +1,11 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"encoding/gob"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"sync"
@@ -27,6 +27,8 @@ const maxError = 20_000
 const (
 	// Lowest leaves a worker only the time that nothing else needs.
 	Lowest = 19
+	// prompt is that of Limits.Prompt: a third of the time that the node gets.
+	prompt = 5
 	// Normal is for tests, whose workers would starve on a busy machine.
 	Normal = 0
 )
@@ -37,8 +39,7 @@ func Main(priority int) {
 	if os.Getenv(asWorker) == "" {
 		return
 	}
-	lowerPriority(priority)
-	if err := serve(); err != nil {
+	if err := serve(priority); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -55,22 +56,25 @@ func lowerPriority(priority int) {
 }
 
 // serve reads the request, runs its job and writes the messages.
-func serve() error {
+func serve(priority int) error {
 	var r request
-	if err := gob.NewDecoder(os.Stdin).Decode(&r); err != nil {
+	in := gob.NewDecoder(os.Stdin)
+	if err := in.Decode(&r); err != nil {
 		return err
 	}
-	if err := child.Confine(r.Memory); err != nil {
-		return err
-	}
-	go func() { // ends with the process
-		_, _ = io.Copy(io.Discard, os.Stdin)
-		os.Exit(1) // the node has died
-	}()
 	job, known := jobs[r.Job]
 	if !known {
 		return fmt.Errorf("unknown job %q", r.Job)
 	}
+	if job.Prompt {
+		priority = min(priority, prompt)
+	}
+	lowerPriority(priority)
+	if err := child.Confine(r.Memory); err != nil {
+		return err
+	}
+	answers := make(chan []byte)
+	go receive(in, answers)       // ends with the process
 	runtime.GOMAXPROCS(job.Cores) // 0 changes nothing
 	ctx := context.Background()
 	db, err := storage.OpenReadOnly(ctx, r.Database)
@@ -90,9 +94,10 @@ func serve() error {
 			limit *= time.Duration(runtime.GOMAXPROCS(0))
 		}
 		awaitProcessorTime(limit)
-		_ = send(message{Error: fmt.Sprintf("the %s took longer than %s of processor time: look for a slow loop in the script, or ask for less", r.Job, human.Duration(limit))})
+		advice := cmp.Or(job.Advice, "look for a slow loop in the script, or ask for less")
+		_ = send(message{Error: fmt.Sprintf("the %s took longer than %s of processor time: %s", r.Job, human.Duration(limit), advice)})
 	}()
-	result, err := job.run(ctx, Env[any]{DB: db, Memory: r.Memory, Report: func(progress any) {
+	result, err := job.run(ctx, Env[any]{DB: db, Memory: r.Memory, Ask: asker(send, answers), Report: func(progress any) {
 		if text, err := json.Marshal(progress); err == nil {
 			_ = send(message{Progress: text}) // the last message has the same error
 		}
@@ -101,6 +106,34 @@ func serve() error {
 		return send(message{Error: fmt.Sprintf("%.*s", maxError, err)})
 	}
 	return send(message{Result: result})
+}
+
+// receive passes on the node's answers, and ends the process when the node has died.
+func receive(in *gob.Decoder, answers chan<- []byte) {
+	for {
+		var answer []byte
+		if in.Decode(&answer) != nil {
+			os.Exit(1)
+		}
+		answers <- answer
+	}
+}
+
+// asker returns the function for Env.Ask.
+func asker(send func(message) error, answers <-chan []byte) func(question, answer any) error {
+	var mu sync.Mutex // held from a question to its answer
+	return func(question, answer any) error {
+		encoded, err := encode(question)
+		if err != nil {
+			return err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		if err := send(message{Question: encoded}); err != nil {
+			return err
+		}
+		return decode(<-answers, answer)
+	}
 }
 
 // awaitProcessorTime returns when the process has used that much more processor time.

@@ -19,6 +19,10 @@ type Limits struct {
 	// Time is the maximum processor time of a worker; if it uses all cores, that of each. On a busy machine it can take up
 	// to 60 times as long.
 	Time time.Duration
+	// Advice says what to do about a job that exceeds Time. The default is for scripts.
+	Advice string
+	// Prompt gives its workers a share of a busy processor, though a smaller one than the node has.
+	Prompt bool
 }
 
 // Env is what a job has in its process.
@@ -29,6 +33,9 @@ type Env[Progress any] struct {
 	Memory uint64
 	// Report sends the progress to the node. It is safe for concurrent use. Call it a few times a second at most.
 	Report func(Progress)
+	// Ask sends a question to the node, and waits until it has stored the reply in what answer points to; see Serve. Both
+	// travel in the format of package gob. It is safe for concurrent use.
+	Ask func(question, answer any) error
 }
 
 // Job is a kind of work. Its request, progress and result travel as JSON. A result of type []byte travels as it is.
@@ -51,7 +58,7 @@ func Define[In, Progress, Out any](name string, limits Limits, run func(context.
 		if err := json.Unmarshal(request, &in); err != nil {
 			return nil, err
 		}
-		out, err := run(ctx, Env[Progress]{env.DB, env.Memory, func(p Progress) { env.Report(p) }}, in)
+		out, err := run(ctx, Env[Progress]{env.DB, env.Memory, func(p Progress) { env.Report(p) }, env.Ask}, in)
 		if raw, isRaw := any(out).([]byte); isRaw || err != nil {
 			return raw, err
 		}
@@ -104,6 +111,18 @@ func (w *Worker[Progress, Out]) Wait(progress func(Progress)) (out Out, err erro
 	}
 	err = json.Unmarshal(result, &out)
 	return out, err
+}
+
+// Serve is Wait for a job that calls Env.Ask. It calls answer with one question after the other.
+func Serve[Question, Answer, Progress, Out any](w *Worker[Progress, Out], answer func(Question) Answer) (Out, error) {
+	w.process.answer = func(encoded []byte) ([]byte, error) {
+		var q Question
+		if err := decode(encoded, &q); err != nil {
+			return nil, err
+		}
+		return encode(answer(q))
+	}
+	return w.Wait(nil)
 }
 
 // Failure is the error of a job, or the limit that its worker has exceeded. The request is the reason, not the node.

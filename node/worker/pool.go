@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -14,18 +15,23 @@ const (
 	// slotTime is how long a job waits for the end of another one. A page cancels a preview and asks for the next one at
 	// the same time.
 	slotTime = time.Second
+	// maxScripts is the number of places of ReserveScript, and scriptTime how long it waits for one. Most are held for
+	// milliseconds.
+	maxScripts = 3
+	scriptTime = 10 * time.Second
 )
 
-// Pool starts the workers of a node. Its methods are safe for concurrent use.
+// Pool starts the workers of a node, and limits all processes that requests start. Its methods are safe for concurrent use.
 type Pool struct {
 	database  string
 	slots     map[string]chan struct{} // by job, with a value for each worker
+	scripts   chan struct{}            // with a value for each ReserveScript
 	available func() uint64            // availableMemory, except in tests
 }
 
 // NewPool returns a pool whose workers read the database at a path.
 func NewPool(database string) *Pool {
-	p := &Pool{database: database, slots: make(map[string]chan struct{}), available: availableMemory}
+	p := &Pool{database: database, slots: make(map[string]chan struct{}), scripts: make(chan struct{}, maxScripts), available: availableMemory}
 	for name, job := range jobs {
 		p.slots[name] = make(chan struct{}, job.Parallel)
 	}
@@ -40,10 +46,14 @@ type BusyError struct {
 
 // Error returns the reason for the lack of capacity.
 func (e *BusyError) Error() string {
-	return fmt.Sprintf("this node has no capacity for a %s: %s", e.Job, e.Reason)
+	article := "a"
+	if strings.IndexAny(e.Job, "aeiou") == 0 {
+		article = "an"
+	}
+	return fmt.Sprintf("this node has no capacity for %s %s: %s", article, e.Job, e.Reason)
 }
 
-// Free returns how many more workers could start, by the name of the job.
+// Free returns how many more workers could start, by the name of the job, and as "script" the places of ReserveScript.
 func (p *Pool) Free() map[string]int {
 	free, enough := make(map[string]int), p.spareMemory() >= minMemory
 	for name, slots := range p.slots {
@@ -51,23 +61,39 @@ func (p *Pool) Free() map[string]int {
 			free[name] = 0
 		}
 	}
+	free["script"] = cap(p.scripts) - len(p.scripts)
 	return free
 }
 
 // spareMemory returns the number of bytes that a worker may use.
 func (p *Pool) spareMemory() uint64 { return max(p.available(), reserve) - reserve }
 
-// start starts a worker if there is capacity.
-func (p *Pool) start(ctx context.Context, name, subject string, in []byte) (*process, error) {
-	job, slots := jobs[name], p.slots[name]
+// ReserveScript takes a place for the process of a script.Host that a request needs, or returns a *BusyError. The caller
+// calls release after it has closed the Host. Such a process is no worker: it has the node's priority and needs no memory
+// to spare, since users wait for it to change how they trade.
+func (p *Pool) ReserveScript(ctx context.Context) (release func(), err error) {
+	return take(ctx, "script", p.scripts, scriptTime)
+}
+
+// take waits for a place in slots.
+func take(ctx context.Context, name string, slots chan struct{}, wait time.Duration) (release func(), err error) {
 	select {
 	case slots <- struct{}{}:
-	case <-time.After(slotTime):
-		return nil, &BusyError{name, fmt.Sprintf("it runs %d already", job.Parallel)}
+		return func() { <-slots }, nil
+	case <-time.After(wait):
+		return nil, &BusyError{name, fmt.Sprintf("it runs %d already", cap(slots))}
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	release := func() { <-slots }
+}
+
+// start starts a worker if there is capacity.
+func (p *Pool) start(ctx context.Context, name, subject string, in []byte) (*process, error) {
+	job := jobs[name]
+	release, err := take(ctx, name, p.slots[name], slotTime)
+	if err != nil {
+		return nil, err
+	}
 	spare := p.spareMemory()
 	if spare < minMemory {
 		release()

@@ -1,9 +1,12 @@
 package worker
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/gob"
 	"fmt"
+	"os"
 	"time"
 
 	"hedgehog/exchange/human"
@@ -21,10 +24,21 @@ type request struct {
 	In            []byte
 }
 
-// message is what a worker writes to its standard output: any number with progress, and then one without.
+// message is what a worker writes to its standard output: any number with progress or a question, and then one without.
+// The answer to a question follows the request in its standard input.
 type message struct {
-	Progress, Result []byte
-	Error            string
+	Progress, Question, Result []byte
+	Error                      string
+}
+
+func encode(value any) ([]byte, error) {
+	var encoded bytes.Buffer
+	err := gob.NewEncoder(&encoded).Encode(value)
+	return encoded.Bytes(), err
+}
+
+func decode(encoded []byte, value any) error {
+	return gob.NewDecoder(bytes.NewReader(encoded)).Decode(value)
 }
 
 // process is a worker as the node sees it.
@@ -33,14 +47,20 @@ type process struct {
 	request request
 	child   *child.Process // its input stays open: the end of that tells the worker that the node has died
 	release func()         // frees its place and its timer
+
+	answer func(question []byte) ([]byte, error) // nil unless the job asks
 }
 
 func startProcess(ctx context.Context, r request, subject string, limit time.Duration, release func()) (*process, error) {
 	limit *= maxSlowdown
 	late := &Failure{fmt.Sprintf("the %s took longer than %s because the machine is busy: try again later, or on another node", r.Job, human.Duration(limit))}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, late)
+	env := []string{asWorker + "=1"}
+	if zone, set := os.LookupEnv("TZ"); set { // the time zone "local" is that of the node
+		env = append(env, "TZ="+zone)
+	}
 	started, err := child.Start(ctx, child.Config{
-		Title: r.Job + " " + subject, Env: []string{asWorker + "=1"}, Memory: r.Memory,
+		Title: r.Job + " " + subject, Env: env, Memory: r.Memory,
 		OwnGroup: true, // see lowerPriority
 	})
 	if err != nil {
@@ -77,9 +97,21 @@ func (p *process) talk(progress func([]byte)) (message, error) {
 	}
 	for {
 		var m message
-		if err := p.child.Receive(&m); err != nil || m.Progress == nil {
+		switch err := p.child.Receive(&m); {
+		case err != nil:
 			return m, err
+		case m.Progress != nil:
+			progress(m.Progress)
+		case m.Question != nil:
+			answer, err := p.answer(m.Question)
+			if err == nil {
+				err = p.child.Send(answer)
+			}
+			if err != nil {
+				return m, err
+			}
+		default:
+			return m, nil
 		}
-		progress(m.Progress)
 	}
 }

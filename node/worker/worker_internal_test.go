@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 	"testing/fstest"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/storage"
@@ -55,6 +56,10 @@ func runTest(_ context.Context, env Env[int], what string) (values []int, err er
 		for {
 			kept = append(kept, make([]byte, 64<<20))
 		}
+	case "flood":
+		values = make([]int, 9<<20)
+	case "ask":
+		err = env.Ask(7, &values)
 	case "fail":
 		err = errors.New("as asked")
 	case "panic":
@@ -101,6 +106,7 @@ func TestFailuresSayWhyAndLeaveNoProcess(t *testing.T) {
 	}{
 		{"fail", "as asked", true},
 		{"allocate", "the test was stopped: it used more than 256 MB of memory", true},
+		{"flood", "the test was stopped: its result has more than 16 MB", true},
 		{"panic", "has ended without a result (exit status 2) panic: as asked", false},
 	} {
 		pid := 0
@@ -161,6 +167,37 @@ func TestAJobIsRefusedWhileOthersOfItsKindRunUntilOneIsCanceled(t *testing.T) {
 		t.Errorf("after the cancellation: %v, free %v", err, pool.Free())
 	}
 	checkGone(t, pid)
+}
+
+func TestTheNodeAnswersAWorker(t *testing.T) {
+	w, err := testJob.Start(t.Context(), newPool(t), "", "ask")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Serve(w, func(n int) []int { return []int{n, 2 * n} }); err != nil || !slices.Equal(got, []int{7, 14}) {
+		t.Errorf("result %v, %v; want the answer", got, err)
+	}
+}
+
+func TestScriptsWaitForOneOfThreePlaces(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pool := NewPool("")
+		var release func()
+		var err error
+		for range maxScripts {
+			if release, err = pool.ReserveScript(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.AfterFunc(scriptTime/2, release)
+		if _, err := pool.ReserveScript(t.Context()); err != nil {
+			t.Errorf("a place that becomes free: %v", err)
+		}
+		_, err = pool.ReserveScript(t.Context())
+		if _, busy := errors.AsType[*BusyError](err); !busy {
+			t.Errorf("without a free place: %v", err)
+		}
+	})
 }
 
 func TestAWorkerEndsWhenTheNodeDies(t *testing.T) {

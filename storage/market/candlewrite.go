@@ -121,7 +121,7 @@ func (s series) putCandles(ctx context.Context, tx sqlite.Tx, candles []exchange
 func (b candleBlock) merge(ctx context.Context, tx sqlite.Tx, given []exchange.UnitCandle) (changed int, err error) {
 	stored, err := b.decode(nil)
 	if err != nil {
-		if err := b.deleteImportRecords(ctx, tx, exchange.Micros(b.last+1)); err != nil {
+		if err := b.deleteImportRecords(ctx, tx, exchange.Micros(b.last+1), b.last+1); err != nil {
 			return 0, err
 		}
 		return len(given), b.replace(ctx, tx, given)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
 	"hedgehog/storage/storagetest"
 )
 
@@ -283,4 +285,70 @@ func TestPruneDeletesImportRecords(t *testing.T) {
 	check(dump, false)
 	check(later, true)
 	check(other, true)
+}
+
+func storedIDs(tb testing.TB, db *storage.DB, symbol string) (ids []int64) {
+	for trade, err := range db.Market.Trades(tb.Context(), symbol, market.TradeRange{}) {
+		if err != nil {
+			tb.Fatal(err)
+		}
+		ids = append(ids, trade.ID)
+	}
+	return ids
+}
+
+func TestPruneCanKeepExactlyTheImportedTrades(t *testing.T) {
+	db := storagetest.New(t)
+	mustPutTrades(t, db, "A", trades(1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 16))
+	for _, d := range []market.ImportedDump{
+		{Name: "a", FirstID: 3, EndID: 4}, {Name: "a", FirstID: 4, EndID: 6}, {Name: "a"}, // the parts of a file, and its end
+		{Name: "within a", FirstID: 4, EndID: 5}, {Name: "b", FirstID: 9, EndID: 13},
+	} {
+		d.Symbol, d.Kind = "A", market.KindTrades
+		if err := db.Market.PutImported(t.Context(), d); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, tt := range []struct {
+		options market.PruneOptions
+		want    []int64
+	}{
+		{market.PruneOptions{Before: trade(14).Time, KeepImported: true}, []int64{3, 4, 5, 9, 12, 14, 15, 16}},
+		{market.PruneOptions{Before: trade(4).Time}, []int64{4, 5, 9, 12, 14, 15, 16}},
+		{market.PruneOptions{Before: trade(99).Time, KeepImported: true}, []int64{4, 5, 9, 12, 16}}, // the rest of a file stays
+	} {
+		mustPrune(t, db, "A", tt.options)
+		if got := storedIDs(t, db, "A"); !slices.Equal(got, tt.want) {
+			t.Errorf("after %+v: %v, want %v", tt.options, got, tt.want)
+		}
+	}
+}
+
+func TestTradesBesideImportsOfSchema11AreKept(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "hedgehog.db")
+	ctx := t.Context()
+	f, err := sqlite.Open(ctx, path, func(f *sqlite.File) error {
+		if err := f.MigrateTo(ctx, 11); err != nil {
+			return err
+		}
+		return f.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+			_, err := tx.Exec(ctx, "INSERT INTO imported_dumps VALUES (zeroblob(32), 'A.zip', 'A', 'trades', 0, 1)")
+			if err == nil {
+				_, err = tx.Exec(ctx, "INSERT INTO trades VALUES ('A', 'trades', 3, 1, 1, 3, x'00')")
+			}
+			return err
+		})
+	})
+	if err != nil || f.Close() != nil {
+		t.Fatal(err)
+	}
+	db := storagetest.Open(t, path)
+	mustPutTrades(t, db, "A", trades(4, 5, 6))
+	mustPrune(t, db, "A", market.PruneOptions{Before: trade(99).Time, KeepImported: true})
+	if got, err := db.Market.TradeStats(t.Context(), "A"); err != nil || got != (market.TradeStats{Count: 4, FirstID: 1, LastID: 6, Missing: 2}) {
+		t.Errorf("stored %+v, %v; want the earlier trades and the latest one", got, err)
+	}
+	if imported, err := db.Market.Imported(t.Context(), "A.zip", [sha256.Size]byte{}); err != nil || !imported {
+		t.Errorf("the file is not known as imported (%v)", err)
+	}
 }

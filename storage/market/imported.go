@@ -18,7 +18,7 @@ const (
 	KindCandles   = "candles"
 )
 
-// ImportedDump is a dump file that was imported completely.
+// ImportedDump is a dump file that was imported completely, or trades of one that are stored.
 type ImportedDump struct {
 	Name      string            // of the file, without its directory
 	Sum       [sha256.Size]byte // of the file
@@ -26,13 +26,16 @@ type ImportedDump struct {
 	Kind      string // KindTrades, KindAggTrades or KindCandles
 	Minutes   int    // length of the candles, else 0
 	FirstTime exchange.Micros
+	// The trades with ids in [FirstID, EndID) are imported ones; see PruneOptions.KeepImported.
+	FirstID, EndID int64
 }
 
-// PutImported records that a dump was imported completely.
+// PutImported records a dump. If it has ids and is recorded already, it extends the recorded ids to these.
 func (db *DB) PutImported(ctx context.Context, d ImportedDump) error {
 	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
-		_, err := tx.Exec(ctx, `INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time) VALUES (?, ?, ?, ?, ?, ?)
-			ON CONFLICT DO NOTHING`, d.Sum[:], d.Name, d.Symbol, d.Kind, d.Minutes, int64(d.FirstTime))
+		_, err := tx.Exec(ctx, `INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time, first_id, end_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?)
+			ON CONFLICT DO UPDATE SET first_id = iif(end_id = 0, excluded.first_id, min(first_id, excluded.first_id)), end_id = max(end_id, excluded.end_id)
+			WHERE excluded.end_id > 0`, d.Sum[:], d.Name, d.Symbol, d.Kind, d.Minutes, int64(d.FirstTime), d.FirstID, d.EndID)
 		return err
 	})
 	if err != nil {
@@ -67,11 +70,33 @@ func (db *DB) Imported(ctx context.Context, name string, sum [sha256.Size]byte) 
 }
 
 // deleteImportRecords deletes the records of dumps with data older than before, so that
-// they can be imported again.
-func (s series) deleteImportRecords(ctx context.Context, tx sqlite.Tx, before exchange.Micros) error {
-	_, err := tx.Exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ? AND kind = ? AND minutes = ? AND first_time < ?",
-		s.symbol, s.kind, s.minutes, int64(before))
+// they can be imported again. Records of ids from end on stay, since those trades do.
+func (s series) deleteImportRecords(ctx context.Context, tx sqlite.Tx, before exchange.Micros, end int64) error {
+	_, err := tx.Exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ? AND kind = ? AND minutes = ? AND first_time < ? AND end_id <= ?",
+		s.symbol, s.kind, s.minutes, int64(before), end)
 	return err
+}
+
+// keys are the keys in [from, end).
+type keys struct{ from, end int64 }
+
+// notImported returns the parts of k that are not the ids of imported trades, in order.
+func (s series) notImported(ctx context.Context, q sqlite.Querier, k keys) (parts []keys, err error) {
+	err = q.Each(ctx, func(row sqlite.Scanner) error {
+		var imported keys
+		if err := row.Scan(&imported.from, &imported.end); err != nil {
+			return err
+		}
+		if k.from < imported.from {
+			parts = append(parts, keys{k.from, imported.from})
+		}
+		k.from = max(k.from, imported.end)
+		return nil
+	}, "SELECT first_id, end_id FROM imported_dumps WHERE symbol = ? AND kind = ? AND end_id > 0 AND first_id < ? ORDER BY first_id", s.symbol, s.kind, k.end)
+	if k.from < k.end {
+		parts = append(parts, k)
+	}
+	return parts, err
 }
 
 // HasImported reports whether the database has imported candles of symbol with a length in minutes, or for 0 trades or

@@ -18,6 +18,8 @@ type PruneOptions struct {
 	Candles bool             // delete candles too, not only trades and aggregate trades
 	DryRun  bool             // count rows but delete nothing
 	Deleted func(rows int64) // called after each transaction; may be nil
+	// KeepImported keeps the trades of imported files. It cannot be combined with Candles or DryRun.
+	KeepImported bool
 }
 
 // Pruned is the number of rows of one kind of history that Prune has deleted, or would
@@ -66,12 +68,19 @@ func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, erro
 		p.Rows, err = s.countBefore(ctx, db.file, end)
 		return p, err
 	}
-	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return s.deleteImportRecords(ctx, tx, o.Before) })
-	for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; {
-		if n, err = db.deleteBefore(ctx, s, end); err == nil && n > 0 {
-			p.Rows += n
-			if o.Deleted != nil {
-				o.Deleted(n)
+	old := []keys{{all.first, end}}
+	if o.KeepImported {
+		old, err = s.notImported(ctx, db.file, old[0])
+	} else {
+		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return s.deleteImportRecords(ctx, tx, o.Before, end) })
+	}
+	for _, k := range old {
+		for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; {
+			if n, err = db.deleteFirst(ctx, s, k); err == nil && n > 0 {
+				p.Rows += n
+				if o.Deleted != nil {
+					o.Deleted(n)
+				}
 			}
 		}
 	}
@@ -93,16 +102,16 @@ func (s series) countBefore(ctx context.Context, q sqlite.Querier, end int64) (n
 	return n + int64(countBefore(candles, end)), err
 }
 
-// deleteBefore deletes the first rows with keys below end, about rowsPerPrune at a
+// deleteFirst deletes the first rows with keys in k, about rowsPerPrune at a
 // time, and returns their number.
-func (db *DB) deleteBefore(ctx context.Context, s series, end int64) (n int64, err error) {
+func (db *DB) deleteFirst(ctx context.Context, s series, k keys) (n int64, err error) {
 	deleteFirst := s.deleteFirstTrades
 	if s.kind == KindCandles {
 		deleteFirst = s.deleteFirstCandles
 	}
 	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		for n < rowsPerPrune {
-			deleted, err := deleteFirst(ctx, tx, end)
+			deleted, err := deleteFirst(ctx, tx, k)
 			if err != nil || deleted == 0 {
 				return err
 			}
@@ -116,28 +125,33 @@ func (db *DB) deleteBefore(ctx context.Context, s series, end int64) (n int64, e
 	return n, nil
 }
 
-// deleteFirstTrades deletes the trades with ids below end in the first block, and returns their
+// deleteFirstTrades deletes the trades with ids in k from the first block that has some, and returns their
 // number. A damaged block stays until all its trades are to be deleted.
-func (s series) deleteFirstTrades(ctx context.Context, tx sqlite.Tx, end int64) (n int64, err error) {
-	b, err := s.blockFrom(ctx, tx, 0)
-	if err != nil || b.row == 0 || b.first >= end {
+func (s series) deleteFirstTrades(ctx context.Context, tx sqlite.Tx, k keys) (n int64, err error) {
+	b, err := s.blockFrom(ctx, tx, k.from)
+	if err != nil || b.row == 0 || max(b.first, k.from) >= k.end {
 		return 0, err
 	}
-	if b.last < end {
-		return b.last - b.first + 1, b.delete(ctx, tx)
+	from, end := max(k.from, b.first), min(k.end, b.last+1)
+	if from == b.first && end > b.last {
+		return end - from, b.delete(ctx, tx)
 	}
 	t, err := b.decodeList()
 	if err != nil {
-		return 0, nil
+		return s.deleteFirstTrades(ctx, tx, keys{end, k.end})
 	}
 	if err := b.delete(ctx, tx); err != nil {
 		return 0, err
 	}
-	return end - b.first, s.insert(ctx, tx, block{}, t.slice(int(end-b.first), len(t.trades)))
+	if err := s.insert(ctx, tx, block{}, t.slice(0, int(from-b.first))); err != nil {
+		return 0, err
+	}
+	return end - from, s.insert(ctx, tx, block{}, t.slice(int(end-b.first), len(t.trades)))
 }
 
-// deleteFirstCandles is deleteFirstTrades for the candles that start before end.
-func (s series) deleteFirstCandles(ctx context.Context, tx sqlite.Tx, end int64) (n int64, err error) {
+// deleteFirstCandles is deleteFirstTrades for the candles that start before k.end. There must be none before k.from.
+func (s series) deleteFirstCandles(ctx context.Context, tx sqlite.Tx, k keys) (n int64, err error) {
+	end := k.end
 	b, err := s.candleBlockFrom(ctx, tx, 0)
 	if err != nil || b.row == 0 || b.first >= end {
 		return 0, err

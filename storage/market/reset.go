@@ -17,7 +17,7 @@ func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, er
 	s := tradeSeries(symbol)
 	err = db.deleteOpenOrders(ctx, symbol)
 	for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; trades += n {
-		n, err = db.deleteBefore(ctx, s, math.MaxInt64)
+		n, err = db.deleteFirst(ctx, s, keys{0, math.MaxInt64})
 	}
 	if err != nil {
 		return trades, fmt.Errorf("delete trades of %s after a reset: %w", symbol, err)

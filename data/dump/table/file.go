@@ -27,6 +27,7 @@ type File struct {
 	content *io.SectionReader
 	rows    Rows
 	unpack  func() (*stream, error) // nil for feather and Parquet
+	packed  bool                    // it is a gzip or a zip
 	text    textFormat
 }
 

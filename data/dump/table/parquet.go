@@ -31,10 +31,8 @@ func (f *File) readParquet(yield func(Row) bool) error {
 	}
 	line, more := 0, true
 	for i, group := range file.RowGroups() {
-		for _, column := range file.Metadata().RowGroups[i].Columns {
-			if err := decoding("Parquet", func() error { return checkParquetPages(f.content, &column.MetaData) }); err != nil {
-				return err
-			}
+		if err := decoding("Parquet", func() error { return checkParquetGroup(f.content, &file.Metadata().RowGroups[i]) }); err != nil {
+			return err
 		}
 		err := eachParquetRow(group, func(row parquet.Row) bool {
 			clear(cells)

@@ -14,9 +14,28 @@ import (
 // maxPageValues is the maximum number of values in a page of a Parquet file. Writers stop at about a million.
 const maxPageValues = maxBuffer / 16
 
-// checkParquetPages returns an error if a page of a column claims to be larger than maxBuffer. The library
-// allocates whatever a page asks for, and running out of memory ends the program.
-func checkParquetPages(content *io.SectionReader, column *format.ColumnMetaData) error {
+// maxPages is the maximum size in bytes of the pages that a reader holds at the same time: one of each column.
+const maxPages = 4 * maxBuffer
+
+// checkParquetGroup returns an error if the pages of a row group claim to be too large. The library allocates whatever a
+// page asks for, and running out of memory ends the program.
+func checkParquetGroup(content *io.SectionReader, group *format.RowGroup) error {
+	var sum uint64
+	for i := range group.Columns {
+		largest, err := checkParquetPages(content, &group.Columns[i].MetaData)
+		if err != nil {
+			return err
+		}
+		sum += largest
+	}
+	if sum > maxPages {
+		return fmt.Errorf("its columns need %d MB of memory, want at most %d MB: save it with only those of trades or candles", sum>>20, maxPages>>20)
+	}
+	return nil
+}
+
+// checkParquetPages returns the size of the largest page of a column, or an error if that is larger than maxBuffer.
+func checkParquetPages(content *io.SectionReader, column *format.ColumnMetaData) (largest uint64, err error) {
 	start := column.DataPageOffset
 	if column.DictionaryPageOffset != 0 {
 		start = column.DictionaryPageOffset
@@ -25,15 +44,15 @@ func checkParquetPages(content *io.SectionReader, column *format.ColumnMetaData)
 	decoder := thrift.NewDecoder(new(thrift.CompactProtocol).NewReader(pages))
 	for {
 		if _, err := pages.Peek(1); err == io.EOF {
-			return nil
+			return largest, nil
 		}
 		var page format.PageHeader
 		if err := decoder.Decode(&page); err != nil {
-			return err
+			return 0, err
 		}
 		v2 := &page.DataPageHeaderV2.V
 		if _, err := pages.Discard(int(v2.RepetitionLevelsByteLength) + int(v2.DefinitionLevelsByteLength)); err != nil {
-			return err
+			return 0, err
 		}
 		size := int(page.CompressedPageSize) - int(v2.RepetitionLevelsByteLength) - int(v2.DefinitionLevelsByteLength)
 		data, _ := pages.Peek(max(min(size, zstd.HeaderMaxSize), 0)) // Discard reports what is wrong
@@ -43,10 +62,11 @@ func checkParquetPages(content *io.SectionReader, column *format.ColumnMetaData)
 		}
 		values := max(page.DataPageHeader.V.NumValues, v2.NumValues, page.DictionaryPageHeader.V.NumValues)
 		if unpacked > maxBuffer || size > maxBuffer || values > maxPageValues {
-			return fmt.Errorf("a page has %d values in %d bytes, want at most %d in %d", values, unpacked, maxPageValues, maxBuffer)
+			return 0, fmt.Errorf("a page has %d values in %d bytes, want at most %d in %d", values, unpacked, maxPageValues, maxBuffer)
 		}
+		largest = max(largest, unpacked)
 		if _, err := pages.Discard(size); err != nil {
-			return fmt.Errorf("a page does not fit into its column: %w", err)
+			return 0, fmt.Errorf("a page does not fit into its column: %w", err)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -57,7 +58,24 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// findPacking sets f.unpack for a file that begins with magic.
+// VerifyPacking unpacks a gzip or a zip to its end, where its checksum is compared. It does not read other files. The
+// arguments are those of Open.
+func VerifyPacking(ctx context.Context, content io.ReaderAt, size int64, name string) error {
+	f, err := Open(ctx, content, size, name)
+	if err != nil || !f.packed {
+		return err
+	}
+	s, err := f.unpack()
+	if err == nil {
+		_, err = io.Copy(io.Discard, s)
+	}
+	if err == nil || errors.Is(err, ErrTooLarge) || ctx.Err() != nil {
+		return err
+	}
+	return fmt.Errorf("it is damaged (%w), so nothing of it is used: get the file again", err)
+}
+
+// findPacking sets f.unpack and f.packed for a file that begins with magic.
 func (f *File) findPacking(magic []byte) error {
 	size := f.content.Size()
 	limit := min(maxUnpacked, max(alwaysUnpacked, maxRatio*size))
@@ -86,7 +104,9 @@ func (f *File) findPacking(magic []byte) error {
 		}
 	default:
 		f.unpack = func() (*stream, error) { return whole(), nil }
+		return nil
 	}
+	f.packed = true
 	return nil
 }
 

@@ -12,7 +12,7 @@ const outOfMemory = "out of memory"
 // Exit describes the end of a process.
 type Exit struct {
 	State *os.ProcessState
-	// Exceeded is a clause that names the limit of Confine that the process has exceeded, or empty.
+	// Exceeded is a clause that names the limit that the process has exceeded, or empty.
 	Exceeded string
 	// FirstLine is the first line of its standard error stream.
 	FirstLine string

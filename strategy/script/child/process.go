@@ -3,10 +3,14 @@ package child
 import (
 	"context"
 	"encoding/gob"
+	"fmt"
 	"io"
 	"os/exec"
 	"syscall"
 )
+
+// maxValue is the maximum size in bytes of a value that a process sends. Its parent holds it in memory.
+const maxValue = 16 << 20
 
 // Config describes a process.
 type Config struct {
@@ -27,6 +31,8 @@ type Process struct {
 	stdin  io.Closer
 	in     *gob.Encoder
 	out    *gob.Decoder
+	left   io.LimitedReader // what out may read of the current value
+	flood  bool             // a value was larger than maxValue
 	stderr head
 }
 
@@ -52,15 +58,24 @@ func Start(ctx context.Context, c Config) (*Process, error) {
 	if err := p.cmd.Start(); err != nil {
 		return nil, err
 	}
-	p.stdin, p.in, p.out = in, gob.NewEncoder(in), gob.NewDecoder(out)
+	p.left.R = out
+	p.stdin, p.in, p.out = in, gob.NewEncoder(in), gob.NewDecoder(&p.left)
 	return p, nil
 }
 
 // Send writes a value to the standard input of the process, in the format of package gob.
 func (p *Process) Send(value any) error { return p.in.Encode(value) }
 
-// Receive reads the next value from its standard output.
-func (p *Process) Receive(value any) error { return p.out.Decode(value) }
+// Receive reads the next value from its standard output. It kills a process whose value is too large.
+func (p *Process) Receive(value any) error {
+	p.left.N = maxValue
+	err := p.out.Decode(value)
+	if err != nil && p.left.N == 0 {
+		p.flood = true
+		p.Kill()
+	}
+	return err
+}
 
 // CloseInput closes its standard input, as the kernel does when the parent dies.
 func (p *Process) CloseInput() { _ = p.stdin.Close() }
@@ -71,7 +86,11 @@ func (p *Process) Kill() { _ = p.cmd.Process.Kill() }
 // Wait blocks until the process has ended. It can be called again.
 func (p *Process) Wait() Exit {
 	_ = p.cmd.Wait() // the state has the failure
-	return exitOf(p.cmd.ProcessState, string(p.stderr), p.memory)
+	exit := exitOf(p.cmd.ProcessState, string(p.stderr), p.memory)
+	if p.flood {
+		exit.Exceeded = fmt.Sprintf("its result has more than %d MB", maxValue>>20)
+	}
+	return exit
 }
 
 // head is a writer that keeps the first 4 KB.
