@@ -134,6 +134,7 @@ func (c *Checker) Evidence() func(symbol string) audit.Evidence {
 		return audit.Evidence{
 			Now: now, Checked: report.Fresh(now), Failed: failed, Findings: findings[symbol],
 			Unpriced: slices.Contains(report.Unpriced, symbol), Watch: watch, Earlier: owner.earlier,
+			Assigned: exchange.MicrosOf(assignments[symbol].Since),
 		}
 	}
 }

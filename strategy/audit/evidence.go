@@ -32,9 +32,14 @@ type Evidence struct {
 	Unpriced bool
 	// Watch is that of the symbol's owner.
 	Watch
+	// Assigned is when the symbol got its owner, by the leader's clock.
+	Assigned exchange.Micros
 	// Earlier reports whether the owner has a release that gives no evidence. That it lives stands in for its traders' answers.
 	Earlier bool
 }
+
+// newOwner reports whether the answers of the owner's traders may still be on their way to this node.
+func (e *Evidence) newOwner() bool { return max(e.Now-e.Assigned, e.Assigned-e.Now) < answerFor }
 
 // Against returns the lasting finding about a position, or nil. The cause of an exit that has failed comes before the exit.
 func (e *Evidence) Against(p *strategy.Position) *Finding {
@@ -65,7 +70,7 @@ func (e *Evidence) Confirm(p *strategy.Position, claimed strategy.Protection) st
 		return claimed
 	case e.Unpriced:
 		unprotected.Reason = "no trades arrive, and the price cannot be read"
-	case claimed.State != strategy.ProtectedByExchange && !e.Earlier && e.Now-e.Answered[p.Book] >= answerFor:
+	case claimed.State != strategy.ProtectedByExchange && !e.Earlier && !e.newOwner() && e.Now-e.Answered[p.Book] >= answerFor:
 		unprotected.Reason = "no trader watches the price"
 	default:
 		return claimed
