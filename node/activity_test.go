@@ -51,6 +51,22 @@ func TestEveryNodeHasTheFillsAndFeesOfAClosedPosition(t *testing.T) {
 	}
 }
 
+func TestStatusTellsUntilWhenAStrategyPauses(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, newExchange(t), "n1")
+	n := c.any()
+	n.mustChange(t, "XRPUSDT", allPartsWith(`"pause":"1h","params":{"chunks":"1"}`))
+	c.buy()
+	p := c.positions(false)[0]
+	if _, err := n.ClosePosition(t.Context(), api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "the pause", func() (api.Status, bool) {
+		s, err := n.Status(t.Context())
+		return s, err == nil && s.Symbols[0].PausedUntil() >= p.Start+exchange.Hour
+	})
+}
+
 func TestEveryNodeReportsTheSameTakeover(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, newActiveExchange(t, "XRPUSDT"))

@@ -53,7 +53,7 @@ func TestBacktestOnStoredTrades(t *testing.T) {
 	}
 	d.request(t, http.MethodPost, "/api/v1/backtests", `{"symbol":"XRPUSDT","settings":{"budget":"50"}}`)
 	page, err := n.BacktestReport(t.Context(), b.ID)
-	if err != nil || !strings.Contains(string(page), "those of book naive, changed by the request") {
+	if err != nil || !strings.Contains(string(page), "those of strategy naive, changed by the request") {
 		t.Errorf("report %.200s, %v; want it to name the changed settings", page, err)
 	}
 	all, err := n.Backtests(t.Context())

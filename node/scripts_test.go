@@ -39,19 +39,6 @@ func (r *testNode) mustAddScript(t *testing.T, s api.NewScript) api.Strategy {
 	return added
 }
 
-func TestNameOfAScriptIsConvertedOnRequest(t *testing.T) {
-	t.Parallel()
-	n := startNode(t, func(*node.Config) {})
-	s := scriptOf(" My  Supertrend", "pass")
-	if _, err := n.AddScript(t.Context(), s); statusOf(t, err) != 400 {
-		t.Errorf("without the request: %v, want status 400", err)
-	}
-	s.ConvertName = true
-	if added := n.mustAddScript(t, s); added.Name != "my-supertrend@1" {
-		t.Errorf("name %q, want my-supertrend@1", added.Name)
-	}
-}
-
 func TestScriptTradesInItsVersionUntilItIsChanged(t *testing.T) {
 	t.Parallel()
 	m := newExchangeWithCandles(t)
@@ -73,7 +60,7 @@ func TestScriptTradesInItsVersionUntilItIsChanged(t *testing.T) {
 	if err != nil || s.Books[0].Strategy != "mine@1" {
 		t.Errorf("strategy of %+v, %v; want mine@1", s.Books, err)
 	}
-	if err := n.RemoveScript(t.Context(), "mine"); err == nil || !strings.Contains(err.Error(), "book mine of XRPUSDT uses strategy mine@1") {
+	if err := n.RemoveScript(t.Context(), "mine"); err == nil || !strings.Contains(err.Error(), "mine of XRPUSDT uses strategy mine@1") {
 		t.Errorf("removed a strategy that trades: %v", err)
 	}
 	// A new version continues with the open positions.

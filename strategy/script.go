@@ -32,11 +32,6 @@ func (s *Script) ID() string {
 	return s.Name + "@" + strconv.Itoa(s.Version)
 }
 
-// ScriptName returns the name of a script that a user calls title: "my-cross" for "My Cross". It need not be valid.
-func ScriptName(title string) string {
-	return strings.Join(strings.Fields(strings.ToLower(title)), "-")
-}
-
 // strategyID matches Settings.Strategy: the name of a strategy, and the version of a script.
 var strategyID = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}(@[1-9][0-9]{0,5})?$`)
 

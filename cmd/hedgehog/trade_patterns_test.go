@@ -42,8 +42,8 @@ func TestPatternWithoutAMatchChangesNothing(t *testing.T) {
 	node := nodeWithUSDT(t)
 	for args, want := range map[string]string{
 		"trade start XRPUSDT *EUR":     `no symbol of the exchange matches "*EUR"`,
-		"trade stop *":                 `no symbol with a book matches "*"`,
-		"trade shutdown * --book grid": `no symbol with the book grid matches "*"`,
+		"trade stop *":                 `no symbol with a strategy matches "*"`,
+		"trade shutdown * --book grid": `no symbol with the strategy grid matches "*"`,
 	} {
 		programtest.CheckFailure(t, programtest.Run(t.Context(), strings.Fields(args)...), program.ExitFailure, want)
 	}
@@ -81,7 +81,7 @@ func TestStartLeavesTheBooksOfBasketsAlone(t *testing.T) {
 	node.Settings["BTCUSDT"] = api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{member}}
 	node.Settings["XRPUSDT"] = api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{member, strategy.DefaultSettings("grid")}}
 	r := programtest.Run(t.Context(), "trade", "start", "*USDT", "--dry-run")
-	if !strings.HasPrefix(r.Stdout, "XRPUSDT: grid trading") || !strings.Contains(r.Stderr, "BTCUSDT: the book trend belongs to a basket") {
+	if !strings.HasPrefix(r.Stdout, "XRPUSDT: grid trading") || !strings.Contains(r.Stderr, "BTCUSDT: the strategy trend belongs to a basket") {
 		t.Errorf("says %q, errors %q", r.Stdout, r.Stderr)
 	}
 }

@@ -110,7 +110,7 @@ func TestStartWithoutABook(t *testing.T) {
 	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	r := programtest.Run(t.Context(), "trade", "settings", "XRPETH", "--budget", "10")
 	programtest.CheckFailure(t, r, program.ExitFailure,
-		"XRPETH has several books: choose one with --book: grid trading, budget 500, levels 7; naive trading, budget 1000")
+		"XRPETH has several strategies: choose one with --book: grid trading, budget 500, levels 7; naive trading, budget 1000")
 }
 
 func TestStartWorksWithANodeOfAnEarlierRelease(t *testing.T) {

@@ -141,7 +141,7 @@ func (w *watcher) takeSummary(now time.Time, o api.Overview) []string {
 func (s Summary) feesSince(a api.AssetOverview) string {
 	before, known := s.Fees[a.Asset]
 	if !known && len(a.Fees) > 0 {
-		return " less fees"
+		return " before fees"
 	}
 	since := make(map[string]decimal.Decimal)
 	for asset, paid := range a.Fees {

@@ -272,9 +272,9 @@ func TestDailySummaryNamesFeesInOtherAssets(t *testing.T) {
 		w.check(head + "Daily summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 2 BNB")
 		pay(5)
 		time.Sleep(24 * time.Hour)
-		w.check(head + "Daily summary\nUSDT: 0 less fees of 3 BNB since the last summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 5 BNB")
+		w.check(head + "Daily summary\nUSDT: 0 before fees of 3 BNB since the last summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 5 BNB")
 	})
-	if got := (Summary{}).feesSince(api.AssetOverview{Asset: "USDT", Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, 0)}}); got != " less fees" {
+	if got := (Summary{}).feesSince(api.AssetOverview{Asset: "USDT", Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, 0)}}); got != " before fees" {
 		t.Errorf("since the summary of an earlier release: %q, want no amount", got)
 	}
 }

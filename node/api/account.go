@@ -107,6 +107,35 @@ type EquityPoint struct {
 	Unrealized decimal.Decimal `json:"unrealized"`
 }
 
+// NoNode is the reason why a position is unprotected between the failure of its node and the takeover.
+const NoNode = "no node"
+
+// TradingEvent is a halt of trading, its end, or a change of a strategy's status: GET /trading/events.
+type TradingEvent struct {
+	// For a strategy, it is when this node learned of the change.
+	TimeUS exchange.Micros  `json:"time_us"`
+	Kind   TradingEventKind `json:"kind"`
+	// symbol and book name the strategy.
+	Symbol string `json:"symbol,omitempty"`
+	Book   string `json:"book,omitempty"`
+	// level, by and reason are those of a halt.
+	Level  strategy.HaltLevel `json:"level,omitempty"`
+	By     string             `json:"by,omitempty"`
+	Reason string             `json:"reason,omitempty"`
+}
+
+// TradingEventKind says what has happened in a TradingEvent.
+type TradingEventKind string
+
+// The kinds of a TradingEvent.
+const (
+	TradingHalted     TradingEventKind = "halted"
+	TradingResumed    TradingEventKind = "resumed"
+	StrategyStarted   TradingEventKind = "started"
+	StrategyFinishing TradingEventKind = "finishing"
+	StrategyStopped   TradingEventKind = "stopped"
+)
+
 // Balance is what the account has of an asset: GET /balances.
 type Balance struct {
 	Asset  string          `json:"asset"`
@@ -155,7 +184,7 @@ func ParsePosition(id string) (r PositionRequest, err error) {
 		r.Number, err = strconv.ParseInt(parts[2], 10, 64)
 	}
 	if err != nil || !exchange.ValidSymbolName(r.Symbol) || r.Book == "" {
-		return PositionRequest{}, fmt.Errorf("position %.80q: want its symbol, book and number, such as XRPUSDT/grid/3", id)
+		return PositionRequest{}, fmt.Errorf("position %.80q: want its symbol, strategy and number, such as XRPUSDT/grid/3", id)
 	}
 	return r, nil
 }

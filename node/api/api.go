@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
 )
 
 // Access decides who may use the API of a node.
@@ -78,6 +79,8 @@ type SymbolStatus struct {
 	TradingError string `json:"trading_error,omitempty"`
 	// A sentence for each strategy that waits for candles, with its book and the time at which it begins.
 	Waiting []string `json:"waiting,omitempty"`
+	// The strategies that open no position after an exit, by book, with the end of that pause.
+	PausedUntilUS map[string]exchange.Micros `json:"paused_until_us,omitempty"`
 	// The latest lines that scripts have printed on the node, oldest first.
 	Log []LogLine `json:"log,omitempty"`
 	// The exchange's status of the symbol: TRADING, HALT, BREAK, CANCEL_ONLY or another one. Missing if the exchange
@@ -93,6 +96,20 @@ type SymbolStatus struct {
 	StepSize decimal.Decimal `json:"step_size,omitzero"`
 	// How the owner got the symbol from another node. Missing if it did not, or has been restarted since.
 	Takeover *Takeover `json:"takeover,omitempty"`
+}
+
+// PausedUntil returns when the first of the symbol's running strategies ends its pause, or 0 unless all of them pause.
+func (s *SymbolStatus) PausedUntil() exchange.Micros {
+	var ends []exchange.Micros
+	for _, b := range s.Books {
+		if b.Status == strategy.On && b.Strategy != manual.Name {
+			ends = append(ends, s.PausedUntilUS[b.Book])
+		}
+	}
+	if len(ends) == 0 {
+		return 0
+	}
+	return slices.Min(ends)
 }
 
 // Takeover is the move of a symbol from another node to its owner.
@@ -213,8 +230,6 @@ type StrategyBook struct {
 type NewScript struct {
 	Name   string `json:"name"` // name in lower case, without a version
 	Source string `json:"source"`
-	// Convert the name as that of a file is converted: "My Cross" becomes my-cross.
-	ConvertName bool `json:"convert_name,omitempty"`
 }
 
 // Message is one line of GET /watch: either an event with its topic, or the number of

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"hedgehog/exchange"
@@ -30,6 +31,20 @@ func (s ClusterStatus) Voters() (alive, all int) {
 		}
 	}
 	return alive, all
+}
+
+// WithoutStaleLeader returns the status with no leader if there is no quorum. Raft remembers the last one for a moment.
+func (s ClusterStatus) WithoutStaleLeader() ClusterStatus {
+	if s.Quorum {
+		return s
+	}
+	s.Leader, s.Nodes = "", slices.Clone(s.Nodes)
+	for i, n := range s.Nodes {
+		if n.Role == RoleLeader {
+			s.Nodes[i].Role = RoleVoter
+		}
+	}
+	return s
 }
 
 // NodeState is the state of a node as gossip sees it.

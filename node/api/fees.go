@@ -32,10 +32,10 @@ func FormatFees(fees map[string]decimal.Decimal) string {
 	return strings.Join(texts, " and ")
 }
 
-// LessFees returns what follows a profit that does not include these commissions: " less fees of 0.05 BNB", or "".
+// LessFees returns what follows a profit that does not include these commissions: " before fees of 0.05 BNB", or "".
 func LessFees(fees map[string]decimal.Decimal) string {
 	if text := FormatFees(fees); text != "" {
-		return " less fees of " + text
+		return " before fees of " + text
 	}
 	return ""
 }

@@ -62,7 +62,7 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 	coins, ok := found.Of(r.Symbol)
 	switch {
 	case !ok:
-		return api.Claim{}, &requestError{ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a book: 'hedgehog status' shows the symbols that have some", r.Symbol)}
+		return api.Claim{}, &requestError{ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a strategy: 'hedgehog status' shows the symbols that have some", r.Symbol)}
 	case found.Generation != generation || found.Final == 0:
 		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", replicated.ErrConflict)
 	case cs.unclaimed == nil:

@@ -59,7 +59,7 @@ func (cs *Claims) EnforceHalt(ctx context.Context) error {
 		if err == nil {
 			done = restored.Coins
 		} else if ctx.Err() == nil {
-			cs.log.Warn("buy orders without a book not cancelled, trying again", "error", err)
+			cs.log.Warn("buy orders without a strategy not cancelled, trying again", "error", err)
 		}
 	}
 }

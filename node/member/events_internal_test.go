@@ -2,9 +2,12 @@ package member
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 func TestEventsSince(t *testing.T) {
@@ -32,5 +35,41 @@ func TestEventsSince(t *testing.T) {
 	}
 	if events, _ := h.since(0); len(events) != MaxEvents {
 		t.Errorf("%d events since 0, want all that are kept", len(events))
+	}
+}
+
+func TestTradingEventsAreTheChangesOfTheState(t *testing.T) {
+	var m Member
+	update := func(halt strategy.HaltLevel, symbol, name string, status strategy.Status) {
+		books := []strategy.Settings{{Book: name, Strategy: name, Status: status}}
+		m.trading.update(replicated.ClusterState{
+			Halt: replicated.Halt{Level: halt, Time: 1}, Settings: []replicated.Settings{{Symbol: symbol, Books: books}},
+		}, 2)
+	}
+	update(strategy.HaltBuying, "A", "grid", strategy.On) // what the node finds at its start
+	update(strategy.NotHalted, "B", "manual", strategy.On)
+	update(strategy.NotHalted, "A", "grid", strategy.On)
+	update(strategy.NotHalted, "A", "grid", strategy.Shutdown)
+	update(strategy.NotHalted, "A", "grid", strategy.Stopping)
+	update(strategy.NotHalted, "A", "grid", strategy.Off)
+	update(strategy.NotHalted, "C", "dca", strategy.Off)
+	update(strategy.HaltSell, "C", "dca", strategy.On)
+	m.trading.forgetState()
+	update(strategy.NotHalted, "D", "dca", strategy.On)
+	want := []api.TradingEvent{
+		{TimeUS: 1, Kind: api.TradingResumed},
+		{TimeUS: 2, Kind: api.StrategyFinishing, Symbol: "A", Book: "grid"},
+		{TimeUS: 2, Kind: api.StrategyStopped, Symbol: "A", Book: "grid"},
+		{TimeUS: 1, Kind: api.TradingHalted, Level: strategy.HaltSell},
+		{TimeUS: 2, Kind: api.StrategyStarted, Symbol: "C", Book: "dca"},
+	}
+	if got := m.TradingEvents(100); !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	for i := range MaxEvents {
+		update(strategy.NotHalted, fmt.Sprint(i), "grid", strategy.On)
+	}
+	if got := m.TradingEvents(2 * MaxEvents); len(got) != MaxEvents || got[0].Symbol != "0" {
+		t.Errorf("%d events from %+v on, want the latest %d", len(got), got[0], MaxEvents)
 	}
 }

@@ -45,6 +45,7 @@ type Member struct {
 	generation atomic.Int64
 	version    atomic.Int64 // see Version
 	events     history
+	trading    tradingHistory
 	changed    Broadcast
 
 	// outdated is set after a change that could not be read; the next one then reads everything.

@@ -112,6 +112,7 @@ func (r replica) Restore(from io.Reader) error {
 	if err := r.StateMachine.Restore(from); err != nil {
 		return err
 	}
+	r.member.trading.forgetState()
 	return r.member.loadState(context.Background(), r.member.State())
 }
 
@@ -140,6 +141,7 @@ func (m *Member) loadState(ctx context.Context, before *cluster.State, symbols .
 	m.version.Store(int64(stored.Version))
 	m.outdated = false
 	m.events.owners(before, changed, m.micros())
+	m.trading.update(stored, m.micros())
 	m.changed.Notify()
 	m.controller.Wake()
 	m.agent.Wake()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/metrics"
 	"hedgehog/node/trading"
@@ -60,6 +61,12 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)
+		}
+		if book.PausedUntil > exchange.MicrosOf(r.config.Now()) {
+			if s.PausedUntilUS == nil {
+				s.PausedUntilUS = make(map[string]exchange.Micros)
+			}
+			s.PausedUntilUS[book.Book] = book.PausedUntil
 		}
 	}
 	return s

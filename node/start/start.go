@@ -132,7 +132,7 @@ func planOf(s api.Settings, r api.StartRequest, strategyID string) (plan, error)
 	books := slices.DeleteFunc(slices.Clone(s.Books), func(b strategy.Settings) bool { return b.Strategy == manual.Name })
 	names := BookNames(books, r.Book, strategyID)
 	if len(names) > 1 {
-		return plan{}, fmt.Errorf("%s has several books: choose one with --book: %s", s.Symbol, strings.Join(names, ", "))
+		return plan{}, fmt.Errorf("%s has several strategies: choose one with --book: %s", s.Symbol, strings.Join(names, ", "))
 	}
 	// A symbol keeps what it stores if it has had a strategy before, or if the user has chosen that.
 	store := !slices.ContainsFunc(books, isOwn) && !s.Collecting.Any()
@@ -173,7 +173,7 @@ func preview(plans []plan, trading json.RawMessage, failed map[string]string) ma
 		switch after, err := book.Merge(trading); {
 		case failed[s.Symbol] != "":
 		case book.Basket:
-			failed[s.Symbol] = fmt.Sprintf("%s: the book %s belongs to a basket: choose another --book", s.Symbol, p.book)
+			failed[s.Symbol] = fmt.Sprintf("%s: the strategy %s belongs to a basket: choose another --book", s.Symbol, p.book)
 		case err != nil:
 			failed[s.Symbol] = fmt.Sprintf("%s: %v", s.Symbol, err)
 		default:

@@ -85,7 +85,7 @@ func TestFailedSymbolsDoNotStopTheOthers(t *testing.T) {
 	if err != nil || len(started.Settings) != 2 || started.Settings[0].Symbol != "STORED" || started.Books["NEW"] != "naive" || !slices.Equal(started.Storing, []string{"NEW"}) {
 		t.Errorf("started %+v, error %v", started, err)
 	}
-	want := map[string]string{"GRID": "not ready", "NOPE": "unknown symbol: NOPE", "SEVERAL": "SEVERAL has several books: choose one with --book: dca, grid"}
+	want := map[string]string{"GRID": "not ready", "NOPE": "unknown symbol: NOPE", "SEVERAL": "SEVERAL has several strategies: choose one with --book: dca, grid"}
 	if !maps.Equal(started.Failed, want) {
 		t.Errorf("failed %q, want %q", started.Failed, want)
 	}

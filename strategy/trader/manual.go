@@ -14,8 +14,8 @@ import (
 var ErrNoPrice = errors.New("no trade of the symbol has arrived yet: try again when it is streaming")
 
 var (
-	errNoPosition = errors.New("the book has no such open position")
-	errNoOrder    = errors.New("the book has no such open order")
+	errNoPosition = errors.New("the strategy has no such open position")
+	errNoOrder    = errors.New("the strategy has no such open order")
 )
 
 // Requested is an order that follows from a Request. Its position does not have it before the resting exits
@@ -31,15 +31,15 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	b.in.Time = now
 	switch {
 	case !b.definition.Requests:
-		return nil, fmt.Errorf("book %s has the strategy %s, which places no orders by hand", b.settings.Book, b.definition.Name)
+		return nil, fmt.Errorf("%s has the strategy %s, which places no orders by hand", b.settings.Book, b.definition.Name)
 	case b.price == 0:
 		return nil, ErrNoPrice
 	case r.Side == exchange.Buy && b.conditions.Halt != strategy.NotHalted:
 		return nil, errors.New("trading is halted: resume it with " + risk.Resume)
 	case r.Side == exchange.Buy && !b.mayBuy():
-		return nil, fmt.Errorf("book %s is being stopped: try again in a moment", b.settings.Book)
+		return nil, fmt.Errorf("strategy %s is being stopped: try again in a moment", b.settings.Book)
 	case b.strategy == nil:
-		return nil, fmt.Errorf("book %s is not traded: %s", b.settings.Book, b.problem)
+		return nil, fmt.Errorf("strategy %s is not traded: %s", b.settings.Book, b.problem)
 	}
 	b.problem, b.refusal = "", ""
 	b.pauses.forgetAll()

@@ -11,22 +11,22 @@ import (
 	"hedgehog/node/api"
 )
 
-const lostCoins = "A restored cluster does not know what a book has bought that was started after the backup. hedgehog status\n" +
+const lostCoins = "A restored cluster does not know what a strategy has bought that was started after the backup. hedgehog status\n" +
 	"reports such coins as \"coins differ\". "
 
 func adoptCommand() *cli.Command {
-	return claimCommand("adopt", "make a position of coins that a restore has left without a book",
-		"This command moves them to the symbol's book \"manual\", at their cost,\n"+
-			"and cancels the open orders of the lost book, also its stop-losses. The exits of \"manual\" apply at once.\n"+
+	return claimCommand("adopt", "make a position of coins that a restore has left without a strategy",
+		"This command moves them to the symbol's strategy \"manual\", at their cost,\n"+
+			"and cancels the open orders of the lost strategy, also its stop-losses. The exits of \"manual\" apply at once.\n"+
 			"Example:\n\n"+
 			"  hedgehog position adopt XRPUSDT\n"+
 			"  hedgehog trade settings XRPUSDT --book manual --stop-loss 5%", (*api.Client).AdoptCoins)
 }
 
 func releaseCommand() *cli.Command {
-	return claimCommand("release", "keep coins that a restore has left without a book as your own",
+	return claimCommand("release", "keep coins that a restore has left without a strategy as your own",
 		"After this command, Hedgehog neither reports nor sells them. It\n"+
-			"cancels the open orders of the lost book, also its stop-losses. Example:\n\n"+
+			"cancels the open orders of the lost strategy, also its stop-losses. Example:\n\n"+
 			"  hedgehog position release XRPUSDT", (*api.Client).ReleaseCoins)
 }
 

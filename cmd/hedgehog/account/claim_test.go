@@ -51,7 +51,7 @@ func TestHaltReportsWhatARestoreHasLeft(t *testing.T) {
 		{"halt", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "buy orders cancelled: 11\n", ""},
 		{"halt", api.Unclaimed{Symbols: []api.UnclaimedSymbol{stuck}}, "lost-order", "may still be filled: no lease; run this command again"},
 		{"halt", api.Unclaimed{Searching: true}, "buy orders cancelled: 0\n", "again in a minute"},
-		{"halt --sell --yes", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "LTCUSDT: 5 LTC are left without a book\n", "to sell them: hedgehog position adopt LTCUSDT"},
+		{"halt --sell --yes", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "LTCUSDT: 5 LTC are left without a strategy\n", "to sell them: hedgehog position adopt LTCUSDT"},
 	} {
 		sellingNode(t).Answers["POST /api/v1/halt/unclaimed"] = tt.left
 		r := programtest.Run(t.Context(), strings.Fields(tt.args)...)

@@ -22,7 +22,7 @@ const maxOpenOrders = 10_000
 func BuyCommand() *cli.Command {
 	return orderCommand(exchange.Buy, "buy by hand",
 		"It buys at the market price, or at a limit price with --price. The position belongs to the symbol's\n"+
-			"book \"manual\", which no strategy trades. The risk limits apply. Examples:\n\n"+
+			"strategy \"manual\", which never buys by itself. The risk limits apply. Examples:\n\n"+
 			"  hedgehog buy XRPUSDT --spend 100\n"+
 			"  hedgehog buy XRPUSDT --quantity 50 --price 0.48",
 		&cli.StringFlag{Name: "spend", Usage: "buy for `AMOUNT` of the quote asset"},

@@ -84,7 +84,7 @@ func withRemainders(all []sale, before, after []api.Profit) []sale {
 		case s.Left.LessThan(minSale):
 			s.Dust, s.Left, s.Remainder = s.Left, decimal.Zero, decimal.Zero
 		default:
-			s.Reason = "each book has too little for an order: sell them together at the exchange"
+			s.Reason = "each strategy has too little for an order: sell them together at the exchange"
 		}
 		if !s.isEmpty() && (i < hadPositions || s.Sold.Sign() > 0 || s.Left.Sign() > 0) {
 			result = append(result, s)

@@ -63,7 +63,7 @@ func TestHaltReportsRemainders(t *testing.T) {
 		{"not sold", []api.Position{ended("0")}, books("1000"), books("1000"),
 			"XRPETH: nothing was sold; 1000 XRP are left in remainders of ended positions\n", "XRPETH: 1000 XRP are not sold: no sale has succeeded in time"},
 		{"enough only together", nil, books("6", "7"), books("6", "7"),
-			"XRPETH: nothing was sold; 13 XRP are left in remainders of ended positions\n", "each book has too little for an order"},
+			"XRPETH: nothing was sold; 13 XRP are left in remainders of ended positions\n", "each strategy has too little for an order"},
 		{"earlier release", nil, former, former,
 			"XRPETH: nothing was sold; 60 XRP are left in remainders of ended positions\n", "does not know whether that is enough"},
 	} {

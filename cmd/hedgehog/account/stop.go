@@ -108,7 +108,7 @@ func haltUnclaimed(ctx context.Context, node *api.Client) (api.Unclaimed, error)
 	if refused, ok := errors.AsType[*api.StatusError](err); err == nil || ok && refused.Status == http.StatusNotFound {
 		return u, nil
 	}
-	return u, fmt.Errorf("trading is halted, but it is not known whether a restore has left buy orders without a book: %w; to look: hedgehog status", err)
+	return u, fmt.Errorf("trading is halted, but it is not known whether a restore has left buy orders without a strategy: %w; to look: hedgehog status", err)
 }
 
 // addUnclaimed adds what a restore has left without a book. It returns an error for all that the halt has not reached.
@@ -127,7 +127,7 @@ func (h *halted) addUnclaimed(u api.Unclaimed, level strategy.HaltLevel) error {
 			errs = append(errs, fmt.Errorf("%s: buy orders from before the restore may still be filled: %s; run this command again, or cancel them at the exchange", s.Symbol, s.Error))
 		}
 		if level == strategy.HaltSell && s.Quantity.Sign() > 0 {
-			errs = append(errs, fmt.Errorf("%s: %s %s are not sold: a restore has left them without a book; to sell them: hedgehog position adopt %[1]s; "+
+			errs = append(errs, fmt.Errorf("%s: %s %s are not sold: a restore has left them without a strategy; to sell them: hedgehog position adopt %[1]s; "+
 				"to keep them: hedgehog position release %[1]s", s.Symbol, s.Quantity, s.BaseAsset))
 		}
 	}
@@ -167,7 +167,7 @@ func (h *halted) write(w io.Writer, zone *time.Location) {
 	}
 	for _, s := range h.Unclaimed.Symbols {
 		if s.Quantity.Sign() > 0 {
-			fmt.Fprintf(w, "%s: %s %s are left without a book\n", s.Symbol, s.Quantity, s.BaseAsset)
+			fmt.Fprintf(w, "%s: %s %s are left without a strategy\n", s.Symbol, s.Quantity, s.BaseAsset)
 		}
 	}
 	if len(h.Open) == 0 {

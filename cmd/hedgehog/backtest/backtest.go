@@ -26,7 +26,7 @@ func Command() *cli.Command {
 		ArgsUsage: "[SYMBOL…]",
 		Description: "It runs the trader and the simulated exchange on stored trades, or on dumps of the exchange\n" +
 			"(--file). The same trades and settings always give the same result. It starts with the settings of\n" +
-			"the symbol's book in the database, or with the defaults. With --file, settings and rules come from\n" +
+			"the symbol's strategy in the database, or with the defaults. With --file, settings and rules come from\n" +
 			"the database only if --data-dir is set. Examples:\n\n" +
 			"  hedgehog backtest XRPETH --from 2019-10-11 --to 2019-10-13 --html report.html\n" +
 			"  hedgehog backtest XRPETH --strategy grid --set levels=20 --budget 10 --stop-loss 5%\n" +

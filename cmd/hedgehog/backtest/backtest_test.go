@@ -343,7 +343,7 @@ func TestBacktestUsesSettingsRulesAndFeesOfTheDatabase(t *testing.T) {
 	commandtest.MustClose(t, db)
 	for _, source := range [][]string{nil, {"--file", commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", trades)}} {
 		text := programtest.MustRun(t, append([]string{"backtest", "XRPETH", "--data-dir", dir, "--set", "profit_target=0.004"}, source...)...)
-		for _, part := range []string{"Settings: book naive in the database, changed by flags.", "Rules of XRPETH: the database; tick 0.00000001, step 10.", "budget             20 ETH", "chunks             3 ", "0.2 % of each fill"} {
+		for _, part := range []string{"Settings: strategy naive in the database, changed by flags.", "Rules of XRPETH: the database; tick 0.00000001, step 10.", "budget             20 ETH", "chunks             3 ", "0.2 % of each fill"} {
 			if !strings.Contains(text, part) {
 				t.Errorf("%q is not in\n%s", part, text)
 			}
@@ -393,7 +393,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --stop-loss 5 --file " + dump, program.ExitUsage, `--stop-loss "5": want a percentage such as 5%; see`},
 		{"XRPETH --strategy gird --file " + dump, program.ExitUsage, `strategy "gird": want one of dca, grid, naive, reversion, trend; see`},
 		{"XRPETH --strategy trend --set fast=30 --file " + dump, program.ExitUsage, "fast 30, slow 26: want fast to be less than slow; see"},
-		{"XRPETH --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such book; see`},
+		{"XRPETH --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such strategy; see`},
 		{"XRPETH --budget 1e9 --file " + dump, program.ExitUsage, `--budget "1e9": want a decimal number such as 0.001`},
 		{"XRPETH --commission 1 --file " + dump, program.ExitUsage, "commission 1: want a share from 0 up to below 1"},
 		{"XRPETH --commission all --file " + dump, program.ExitUsage, `--commission "all": want a percentage`},
@@ -408,7 +408,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH LTCETH --file " + dump, program.ExitUsage, "--file: there is no file of LTCETH"},
 		{"XRPETH LTCETH --symbol XRPETH --file " + dump, program.ExitUsage, "--symbol is for the files of one symbol"},
 		{"XRPETH --wallet 0 --file " + dump, program.ExitUsage, "--wallet 0: want an amount above 0"},
-		{"XRPETH --wallet 5 --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such book; see`},
+		{"XRPETH --wallet 5 --book other --data-dir " + dir, program.ExitUsage, `--book "other": XRPETH has no such strategy; see`},
 		{"XRPETH --wallet 5 --compare-live --file " + dump, program.ExitUsage, "--compare-live needs the database of the node, not --file"},
 		{"XRPETH --wallet 5 --data-dir " + holeDir, program.ExitFailure, "backtest XRPETH: trades 501 to 510 of XRPETH are missing (10): fetch them with hedgehog data fill XRPETH"},
 		{"XRPETH LTCETH --data-dir " + dir, program.ExitFailure, "there are no trades of LTCETH in the database of " + dir + ": fetch them with hedgehog data download LTCETH"},

@@ -13,7 +13,7 @@ import (
 )
 
 func compareFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of each book, and name the first decision that differs", DisableDefaultText: true}
+	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of each strategy, and name the first decision that differs", DisableDefaultText: true}
 }
 
 // comparison is the result for one of several books.
@@ -26,7 +26,7 @@ type comparison struct {
 // compareLive repeats the live trading of each book as a backtest, and prints the first decision that differs.
 func compareLive(c *cli.Context, r *load.Request, b *load.Backtest) error {
 	if c.IsSet("wallet") {
-		fmt.Fprintln(c.App.ErrWriter, "warning: --wallet has no effect, since --compare-live repeats each book on its own, with enough money")
+		fmt.Fprintln(c.App.ErrWriter, "warning: --wallet has no effect, since --compare-live repeats each strategy on its own, with enough money")
 	}
 	for _, name := range []string{"positions", "orders", "fills", "html", "svg", "csv"} {
 		if c.IsSet(name) {
@@ -49,7 +49,7 @@ func compareLive(c *cli.Context, r *load.Request, b *load.Backtest) error {
 	}
 	return command.Print(c, all, func(w io.Writer) {
 		for _, one := range all {
-			fmt.Fprintf(w, "%s, book %s: ", one.Symbol, one.Book)
+			fmt.Fprintf(w, "%s, strategy %s: ", one.Symbol, one.Book)
 			writeComparison(w, one.Result, command.Zone(c))
 		}
 	})

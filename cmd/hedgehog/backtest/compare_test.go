@@ -94,7 +94,7 @@ func TestCompareLiveOfSeveralBooksAndWithFlagsThatHaveNoEffect(t *testing.T) {
 		t.Errorf("%+v, want two warnings and\n%s", r, one)
 	}
 	args = append(args, "--book", "trend", "--strategy", "trend,naive")
-	if text := programtest.MustRun(t, args...); !strings.HasPrefix(text, "XRPETH, book trend: "+one+"XRPETH, book trend: ") || !strings.Contains(text, "differs") {
+	if text := programtest.MustRun(t, args...); !strings.HasPrefix(text, "XRPETH, strategy trend: "+one+"XRPETH, strategy trend: ") || !strings.Contains(text, "differs") {
 		t.Errorf("printed\n%s\nwant a difference only for the second strategy", text)
 	}
 	var all []struct {
@@ -118,7 +118,7 @@ func TestCompareLive(t *testing.T) {
 		t.Errorf("with other settings it printed\n%s\nwant a difference", text)
 	}
 	r := programtest.Run(t.Context(), append(args, "--from", "2024-01-01")...)
-	programtest.CheckFailure(t, r, program.ExitFailure, "there is nothing to compare: no position of the book trend of XRPETH has started in this period while no other was open")
+	programtest.CheckFailure(t, r, program.ExitFailure, "there is nothing to compare: no position of the strategy trend of XRPETH has started in this period while no other was open")
 	r = programtest.Run(t.Context(), "backtest", "XRPETH", "--data-dir", traded(t, false), "--compare-live")
 	programtest.CheckFailureContains(t, r, program.ExitFailure, "which are not stored: get them with hedgehog data download XRPETH --kind klines --minutes 1 --from 2019-10-1")
 }

@@ -112,7 +112,7 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 func settingsSource(p *load.Part) string {
 	source := "the defaults"
 	if p.FromBook {
-		source = "book " + p.Settings.Book + " in the database"
+		source = "strategy " + p.Settings.Book + " in the database"
 	}
 	if p.Changed {
 		source += ", changed by flags"

@@ -28,7 +28,7 @@ func tradeFlags() []cli.Flag {
 // setupFlags returns the flags that select settings, rules and costs.
 func setupFlags() []cli.Flag {
 	return append(settings.Flags(),
-		&cli.StringFlag{Name: "book", Usage: "start with the settings of the book `NAME` in the database"},
+		&cli.StringFlag{Name: "book", Usage: "start with the settings of the strategy `NAME` in the database"},
 		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill", DefaultText: "the symbol's in the database, otherwise 0.1%", Action: command.WarnOfHighFee},
 		&cli.StringFlag{Name: "slippage", Usage: "fill market orders and triggered stops worse by a `SHARE` of the price, such as 0.05%", DefaultText: "0"},
 		&cli.BoolFlag{Name: "partial-fills", Usage: "let all orders together get no more than the quantity of a trade", DisableDefaultText: true},
@@ -164,7 +164,7 @@ func basketOf(c *cli.Context) (_ *load.Basket, err error) {
 	case c.IsSet("file"):
 		return nil, command.UsageErrorf(c, "--file is for given symbols: a basket chooses from all symbols in the database, so store the files with hedgehog data import")
 	case c.Bool("compare-live"):
-		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their books, not the choice of a basket's members")
+		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their strategies, not the choice of a basket's members")
 	}
 	return b, nil
 }

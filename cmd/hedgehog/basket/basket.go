@@ -113,7 +113,7 @@ func startFlags() []cli.Flag {
 		&cli.IntFlag{Name: "hold", Usage: "have a position or a buy order in at most `N` symbols at a time", Value: basket.DefaultHold},
 		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", Value: rule.Quote},
 		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
-		&cli.StringFlag{Name: "book", Usage: "call the basket and its books `NAME`; the argument is then the strategy"},
+		&cli.StringFlag{Name: "book", Usage: "call the basket `NAME`; the argument is then the strategy"},
 	}, settings.Flags()...)
 	for _, f := range flags {
 		if f, ok := f.(*cli.StringFlag); ok && f.Name == "budget" {

@@ -81,14 +81,14 @@ func nodesCommand() *cli.Command {
 			"  hedgehog cluster nodes --watch",
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
 			status, err := node.Cluster(c.Context)
-			return status.Nodes, func(w io.Writer) { writeNodes(w, status.Nodes, command.Zone(c)) }, err
+			return status.Nodes, func(w io.Writer) { writeNodes(w, status.WithoutStaleLeader().Nodes, command.Zone(c)) }, err
 		},
 	})
 }
 
 // writeCluster writes a summary of the cluster and a table of its nodes.
 func writeCluster(w io.Writer, now snapshot) {
-	s := now.Status
+	s := now.Status.WithoutStaleLeader()
 	alive := 0
 	for _, n := range s.Nodes {
 		if n.State == api.StateAlive {
@@ -96,7 +96,7 @@ func writeCluster(w io.Writer, now snapshot) {
 		}
 	}
 	command.Row(w, "nodes", fmt.Sprintf("%d of %d alive, as seen by %s", alive, len(s.Nodes), s.Node))
-	if s.Leader == "" || !s.Quorum { // Raft remembers a leader for a moment after it is lost
+	if s.Leader == "" {
 		command.Row(w, "leader", fmt.Sprintf("none (term %d)", s.Term))
 	} else {
 		command.Row(w, "leader", fmt.Sprintf("%s (term %d)", s.Leader, s.Term))

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -31,12 +32,18 @@ func FormatState(status strategy.Status) string {
 }
 
 // FormatHolding describes a strategy that trades, as the page does: "holding 3" with the number of its positions
-// that hold something, or "waiting".
-func FormatHolding(positions int) string {
-	if positions == 0 {
+// that hold something, or else "paused until 15:04 UTC" after an exit, or "waiting". pausedUntil is 0 without a pause.
+func FormatHolding(positions int, pausedUntil exchange.Micros, zone *time.Location) string {
+	switch {
+	case positions > 0:
+		return fmt.Sprintf("holding %d", positions)
+	case pausedUntil == 0:
 		return "waiting"
+	case time.Until(pausedUntil.Time()) > 12*time.Hour:
+		return "paused until " + FormatMinute(pausedUntil, zone)
+	default:
+		return "paused until " + pausedUntil.Time().In(zone).Format("15:04 MST")
 	}
-	return fmt.Sprintf("holding %d", positions)
 }
 
 // FormatBooks describes the books of a symbol.

@@ -61,7 +61,7 @@ var scriptFile = regexp.MustCompile(`(?s)^(.*?)(?: ?\(\d+\))?(\.star)?(?: ?\(\d+
 // is false if the name lacks ".star".
 func ScriptName(path string) (name string, isScript bool) {
 	m := scriptFile.FindStringSubmatch(strings.ToLower(filepath.Base(path)))
-	return strategy.ScriptName(m[1]), m[2] != ""
+	return strings.Join(strings.Fields(m[1]), "-"), m[2] != ""
 }
 
 // ReadScript returns the script in a file, with the name that ScriptName returns.

@@ -52,10 +52,10 @@ func TestOutput(t *testing.T) {
 	node.Answers["/api/v1/orders?limit=5&open=true&symbol="] = []exchange.Order{}
 	price, unrealized := decimal.RequireFromString("0.0014"), decimal.RequireFromString("-0.01781")
 	node.Answers["/api/v1/profit?symbol="] = []api.Profit{
-		{Symbol: "ADAETH", Book: "naive", BaseAsset: "ADA", QuoteAsset: "ETH", OpenPositions: 1, Held: decimal.RequireFromString("10"), Invested: decimal.RequireFromString("0.01")},
+		{Symbol: "ADAETH", Book: "naive", BaseAsset: "ADA", QuoteAsset: "ETH", OpenPositions: 2, Holding: 1, Held: decimal.RequireFromString("10"), Invested: decimal.RequireFromString("0.01")},
 		{Symbol: "BTCUSDT", Book: "grid", BaseAsset: "BTC", QuoteAsset: "USDT", Cycles: 2, Profit: decimal.RequireFromString("4.5"), Realized: decimal.RequireFromString("4.5"), ProfitDay: decimal.RequireFromString("0.5"), ProfitWeek: decimal.RequireFromString("4.5"), Unrealized: new(decimal.Decimal)},
 		{Symbol: "XRPETH", Book: "naive", BaseAsset: "XRP", QuoteAsset: "ETH", Cycles: 12, Counted: 12, Won: 7, Profit: decimal.RequireFromString("0.0123"), Realized: decimal.RequireFromString("0.0123"), ProfitDay: decimal.RequireFromString("0"), ProfitWeek: decimal.RequireFromString("0.00116355"),
-			OpenPositions: 2, Held: decimal.RequireFromString("1415"), Invested: decimal.RequireFromString("1.99898465"), LastPrice: &price, Unrealized: &unrealized},
+			OpenPositions: 3, Holding: 2, Held: decimal.RequireFromString("1415"), Invested: decimal.RequireFromString("1.99898465"), LastPrice: &price, Unrealized: &unrealized},
 		{Symbol: "XRPUSDT", Book: "trend", BaseAsset: "XRP", QuoteAsset: "USDT", Cycles: 1, Profit: decimal.RequireFromString("-0.25"), Realized: decimal.RequireFromString("-0.25"), Unrealized: new(decimal.Decimal)},
 	}
 	paid := func(symbol, quote, bnb, value string) api.Profit {

@@ -81,7 +81,7 @@ func StatusCommand() *cli.Command {
 					command.Row(w, "basket", command.FormatBasket(b))
 				}
 				writeNode(w, status)
-				writeSymbols(w, status.Symbols, open, !slices.ContainsFunc(overview.Issues, api.Issue.NoQuorum))
+				writeSymbols(w, status.Symbols, open, !slices.ContainsFunc(overview.Issues, api.Issue.NoQuorum), command.Zone(c))
 				writeErrors(w, status.Symbols, command.Zone(c))
 			})
 		},
@@ -160,7 +160,7 @@ func writeNode(w io.Writer, s api.Status) {
 }
 
 // writeSymbols writes a table of the symbols. open are their positions.
-func writeSymbols(w io.Writer, symbols []api.SymbolStatus, open []*api.Position, quorum bool) {
+func writeSymbols(w io.Writer, symbols []api.SymbolStatus, open []*api.Position, quorum bool, zone *time.Location) {
 	if len(symbols) == 0 {
 		command.Row(w, "symbols", "none active; to trade one: hedgehog trade start SYMBOL")
 		return
@@ -169,12 +169,22 @@ func writeSymbols(w io.Writer, symbols []api.SymbolStatus, open []*api.Position,
 	command.Row(w, "SYMBOL", "RUNNING", "LAST PRICE", "TRADES", "BACKFILLED", "MISSING", "POSITIONS", "STRATEGIES", "TICK", "STEP")
 	for _, symbol := range symbols {
 		command.Row(w, symbol.Symbol, running(symbol.Parts), known(symbol.LastPrice), symbol.TradesPublished, symbol.TradesBackfilled,
-			symbol.TradesMissing, symbol.OpenPositions, states(symbol.Settings, open, quorum), symbol.TickSize, symbol.StepSize)
+			symbol.TradesMissing, holding(open, symbol.Symbol, ""), states(&symbol, open, quorum, zone), symbol.TickSize, symbol.StepSize)
 	}
 }
 
+// holding returns the number of a book's positions that hold something. An empty book stands for all of the symbol.
+func holding(open []*api.Position, symbol, book string) (n int) {
+	for _, p := range open {
+		if p.Symbol == symbol && (book == "" || p.Book == book) && p.Held.Sign() > 0 {
+			n++
+		}
+	}
+	return n
+}
+
 // states lists the strategies of a symbol that are not stopped, each with what it does.
-func states(s api.Settings, open []*api.Position, quorum bool) string {
+func states(s *api.SymbolStatus, open []*api.Position, quorum bool, zone *time.Location) string {
 	var texts []string
 	for _, b := range s.Books {
 		state := command.FormatState(b.Status)
@@ -184,13 +194,7 @@ func states(s api.Settings, open []*api.Position, quorum bool) string {
 		case !quorum:
 			state = "without quorum"
 		case b.Status == strategy.On:
-			holding := 0
-			for _, p := range open {
-				if p.Symbol == s.Symbol && p.Book == b.Book && p.Held.Sign() > 0 {
-					holding++
-				}
-			}
-			state = command.FormatHolding(holding)
+			state = command.FormatHolding(holding(open, s.Symbol, b.Book), s.PausedUntilUS[b.Book], zone)
 		}
 		texts = append(texts, b.Book+" "+state)
 	}

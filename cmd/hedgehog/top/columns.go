@@ -48,7 +48,12 @@ var symbolColumns = []column{
 		}
 		return fmt.Sprintf("%.1f", *r.TradesPerSecond)
 	}},
-	{title: "POS", width: 3, right: true, from: 60, symbol: func(r Row) string { return fmt.Sprint(r.OpenPositions) }},
+	{title: "POS", width: 3, right: true, from: 60, symbol: func(r Row) string {
+		if r.holding == nil {
+			return "-"
+		}
+		return fmt.Sprint(*r.holding)
+	}},
 	{title: "PROFIT", width: 10, right: true, from: 70, symbol: func(r Row) string { return moneyOrNone(r.wholeProfit()) }},
 	{title: "24 H", width: 12, right: true, from: 96, symbol: func(r Row) string { return moneyOrNone(r.ProfitDay) }},
 	{title: "STOP-LOSS", width: 11, from: 110, symbol: func(r Row) string {
@@ -118,9 +123,9 @@ func orNone(text string) string {
 	return clean(text)
 }
 
-// leaderOf describes the leader. Without a quorum there is none, although Raft remembers the last one for a moment.
+// leaderOf describes the leader.
 func leaderOf(c *api.ClusterStatus) string {
-	if c.Leader == "" || !c.Quorum {
+	if c.Leader == "" {
 		return fmt.Sprintf("none (term %d)", c.Term)
 	}
 	return fmt.Sprintf("%s (term %d)", clean(c.Leader), c.Term)

@@ -17,6 +17,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/top/toptest"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -505,7 +506,46 @@ func TestProfitNamesFeesInOtherAssets(t *testing.T) {
 	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
 		{Asset: "USDT", Realized: decimal.New(8, 0), Day: decimal.New(-22, 0), Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
 	}}}
-	if got, want := s.earned(), "8.00 USDT less fees of 0.05 BNB (today -22.00)"; got != want {
+	if got, want := s.earned(), "8.00 USDT before fees of 0.05 BNB (today -22.00)"; got != want {
 		t.Errorf("profit %q, want %q", got, want)
+	}
+}
+
+func TestNoNodeLeadsWithoutAQuorum(t *testing.T) {
+	s, c := newState(nowhere, time.UTC), toptest.Cluster()
+	c.Quorum = false
+	s.apply(frame(api.LiveCluster, c, 0))
+	var text strings.Builder
+	s.snapshot().Write(&text, time.UTC)
+	if got := text.String(); strings.Count(got, "leader") != 1 || !strings.Contains(got, "leader\tnone") {
+		t.Errorf("a node is called the leader:\n%s", got)
+	}
+}
+
+func TestTakeoverIsNoProblemOfPositions(t *testing.T) {
+	for _, c := range []struct {
+		reason  string
+		age     exchange.Micros
+		problem bool
+	}{{api.NoNode, 4 * exchange.Second, false}, {api.NoNode, takeoverTime, true}, {"streaming is off", 0, true}} {
+		r := Row{Node: "n1", Assigned: true, Protection: &strategy.Protection{State: strategy.Unprotected, Reason: c.reason, Since: toptest.Noon - c.age}}
+		if got := r.findProblem(toptest.Noon); (got != "") != c.problem {
+			t.Errorf("%+v: problem %q", c, got)
+		}
+	}
+}
+
+func TestSymbolIsPausedIfAllItsStrategiesAre(t *testing.T) {
+	status := &api.SymbolStatus{PausedUntilUS: map[string]exchange.Micros{"grid": toptest.Noon + exchange.Minute}}
+	for _, name := range []string{"grid", "manual", "naive"} {
+		status.Books = append(status.Books, strategy.Settings{Book: name, Strategy: name, Status: strategy.On})
+	}
+	r := Row{State: "trading", status: status, holding: new(0), zone: time.UTC}
+	if got := r.stateText(); got != "waiting" {
+		t.Errorf("while naive may buy: %q", got)
+	}
+	status.PausedUntilUS["naive"] = toptest.Noon + 2*exchange.Minute
+	if got, want := r.stateText(), "paused until 12:01 UTC"; got != want {
+		t.Errorf("state %q, want %q", got, want)
 	}
 }

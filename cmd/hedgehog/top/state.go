@@ -141,6 +141,7 @@ func (s *state) applyFrame(what frameMsg) error {
 	case api.LiveCluster:
 		s.cluster = new(api.ClusterStatus)
 		err = json.Unmarshal(what.frame.Data, s.cluster)
+		*s.cluster = s.cluster.WithoutStaleLeader()
 	case api.LiveSymbols:
 		s.owners, s.ownersKnown = nil, true
 		err = json.Unmarshal(what.frame.Data, &s.owners)
@@ -242,6 +243,7 @@ type Row struct {
 	status   *api.SymbolStatus // nil if nothing is switched on
 	holding  *int              // number of positions that hold something, nil if unknown
 	noQuorum bool
+	zone     *time.Location
 }
 
 // wholeProfit returns the realized and the unrealized profit together, as in the total above the rows.
@@ -253,7 +255,7 @@ func (r Row) stateText() string {
 	case r.noQuorum && r.status != nil && r.status.Traded():
 		return "no quorum"
 	case r.State == "trading" && r.holding != nil:
-		return command.FormatHolding(*r.holding)
+		return command.FormatHolding(*r.holding, r.status.PausedUntil(), r.zone)
 	case r.State == "shutdown", r.State == "off":
 		return command.FormatState(strategy.Status(r.State))
 	default:
@@ -279,7 +281,8 @@ func (s *state) rows() []Row {
 	for _, symbol := range slices.Sorted(maps.Keys(rows)) {
 		row := rows[symbol]
 		row.Protection, row.noQuorum = s.protection[symbol], s.cluster != nil && !s.cluster.Quorum
-		row.Problem = row.findProblem(s.nodeTime, s.zone)
+		row.zone = s.zone
+		row.Problem = row.findProblem(s.nodeTime)
 		s.addFigures(&row)
 		sorted = append(sorted, row)
 	}
@@ -324,10 +327,19 @@ func activity(s *api.SymbolStatus) string {
 	}
 }
 
+// takeoverTime is how long a position may lack a node before that is a problem. A takeover is shorter, but positions are
+// read only every few seconds.
+const takeoverTime = 10 * exchange.Second
+
+// inTakeover reports whether a position is unprotected only because its node has just failed.
+func inTakeover(p *strategy.Protection, now exchange.Micros) bool {
+	return p.Reason == api.NoNode && now-p.Since < takeoverTime
+}
+
 // findProblem returns what is wrong with a symbol at a time, and "" if nothing is.
-func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
+func (r Row) findProblem(now exchange.Micros) string {
 	switch {
-	case r.Protection != nil && r.Protection.State == strategy.Unprotected:
+	case r.Protection != nil && r.Protection.State == strategy.Unprotected && !inTakeover(r.Protection, now):
 		return clean(command.FormatProtection(r.Protection, now))
 	case !r.Assigned && r.State != "off":
 		return "not assigned to a node; press a to assign it"
@@ -336,7 +348,7 @@ func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
 	case r.status == nil:
 		return ""
 	case r.status.Halted != "":
-		return clean(command.FormatHalt(*r.status, zone))
+		return clean(command.FormatHalt(*r.status, r.zone))
 	case r.status.TradingError != "":
 		return clean(r.status.TradingError)
 	case !r.status.Streaming && r.status.Traded():
@@ -350,7 +362,7 @@ func (r Row) findProblem(now exchange.Micros, zone *time.Location) string {
 	return ""
 }
 
-// earned returns the profit by quote asset, unrealized profit included: "8.30 USDT less fees of 0.01 BNB (today 1.50)".
+// earned returns the profit by quote asset, unrealized profit included: "8.30 USDT before fees of 0.01 BNB (today 1.50)".
 func (s *state) earned() string {
 	var texts []string
 	for _, a := range s.overview.Assets {

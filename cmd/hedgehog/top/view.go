@@ -302,7 +302,7 @@ func (m *model) helpView() []string {
 	for _, k := range keyHelp {
 		lines = append(lines, "  "+fit(k[0], 10, false)+"  "+k[1])
 	}
-	lines = append(lines, "", "POS is the number of open positions, PROFIT the realized and unrealized profit",
+	lines = append(lines, "", "POS counts the positions that hold coins. PROFIT is realized and unrealized,",
 		"after fees in the quote asset, 24 H that of closed positions, TRADES/S the",
 		"average of five seconds, STOP-LOSS who acts on it for the position that is",
 		"protected worst. The total also has symbols that are not listed any more.",

@@ -26,9 +26,9 @@ var anySymbol = scope{"of the exchange", func(api.Settings) bool { return true }
 
 // withBook returns the scope of the symbols that have the book of the flag --book, or any book without the flag.
 func withBook(c *cli.Context) scope {
-	book, name := c.String("book"), "with a book"
+	book, name := c.String("book"), "with a strategy"
 	if book != "" {
-		name = "with the book " + book
+		name = "with the strategy " + book
 	}
 	return scope{name, func(s api.Settings) bool { return len(selectBooks(s.Books, book)) > 0 }}
 }

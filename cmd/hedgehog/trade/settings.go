@@ -25,7 +25,7 @@ func settingsCommand() *cli.Command {
 			"  hedgehog trade settings XRPUSDT\n" +
 			"  hedgehog trade settings XRPUSDT --budget 200 --set profit_target=0.003 --stop-loss 10%",
 		Flags: command.ClientFlags(append(bookFlags(),
-			&cli.StringFlag{Name: "exits", Usage: "turn the exits of a stopped book `on` or off", DefaultText: "unchanged"})...),
+			&cli.StringFlag{Name: "exits", Usage: "turn the exits of a stopped strategy `on` or off", DefaultText: "unchanged"})...),
 		Action: func(c *cli.Context) error {
 			symbol, err := command.RequireSymbol(c)
 			if err != nil {
@@ -78,7 +78,7 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 	names := start.BookNames(s.Books, c.String("book"), c.String("strategy"))
 	if len(names) > 1 {
 		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return !slices.Contains(names, b.Book) })
-		return nil, fmt.Errorf("%s has several books: choose one with --book: %s", s.Symbol, command.FormatBooks(books))
+		return nil, fmt.Errorf("%s has several strategies: choose one with --book: %s", s.Symbol, command.FormatBooks(books))
 	}
 	changed, err := node.ChangeAll(c.Context, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
 	printWarnings(c, changed)
@@ -115,7 +115,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		command.Row(w, "pause", b.Pause)
 		command.Row(w, "buy_timeout", b.BuyTimeout)
 		if b.ExitsOff {
-			command.Row(w, "exits", "off", "until the book is started, or turned on with --exits on")
+			command.Row(w, "exits", "off", "until the strategy is started, or turned on with --exits on")
 		}
 	}
 }

@@ -24,7 +24,7 @@ func startCommand() *cli.Command {
 		Usage:     "start trading, also after restarts",
 		ArgsUsage: patternArgs,
 		Description: "It also starts streaming the symbols' trades. Without --strategy and --book it starts the symbol's\n" +
-			"only book, or the strategy " + builtin.Default + " if there is none. The book manual, for orders by hand, does\n" +
+			"only strategy, or " + builtin.Default + " if there is none. The strategy manual, for orders by hand, does\n" +
 			"not count.\n\n" +
 			"With a symbol's first strategy, its trades, orders and candles are stored too, for charts and\n" +
 			"backtests. Later starts leave that as it is; hedgehog collect changes it.\n\n" +
@@ -118,5 +118,5 @@ func printWarnings(c *cli.Context, changed []api.Settings) {
 
 // bookFlags returns the flags that choose a book and change its settings.
 func bookFlags() []cli.Flag {
-	return append([]cli.Flag{bookFlag("change the book `NAME`, or create it")}, settings.Flags()...)
+	return append([]cli.Flag{bookFlag("change the strategy `NAME`, or create it")}, settings.Flags()...)
 }

@@ -125,15 +125,15 @@ func shutdownCommand() *cli.Command {
 
 func removeCommand() *cli.Command {
 	return changeCommand(change{
-		name: "remove", usage: "remove a stopped book; its profit stays in the history", needsBook: true,
+		name: "remove", usage: "remove a stopped strategy; its profit stays in the history", needsBook: true,
 		example: "hedgehog trade remove XRPUSDT --book grid",
-		flags:   []cli.Flag{bookFlag("remove the book `NAME`")},
+		flags:   []cli.Flag{bookFlag("remove the strategy `NAME`")},
 		to: func(c *cli.Context) (api.Change, error) {
 			if c.String("book") == "" {
 				return api.Change{}, command.UsageErrorf(c, "--book is missing")
 			}
 			return api.Change{Book: c.String("book"), RemoveBook: true}, nil
 		},
-		done: always("the book is removed"),
+		done: always("the strategy is removed"),
 	})
 }

@@ -21,9 +21,9 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "trade",
 		Usage: "trade symbols",
-		Description: "A strategy trades a symbol with a budget. Several strategies can trade the same symbol: each has a\n" +
-			"book with its own settings, positions and profit. A book has the name of its strategy unless\n" +
-			"--book gives it another one. To see the strategies: hedgehog strategy list",
+		Description: "A strategy trades a symbol with a budget. Several strategies can trade the same symbol: each has its\n" +
+			"own settings, positions and profit. To trade a symbol twice with the same strategy, give one of them\n" +
+			"another name with --book. To see the strategies: hedgehog strategy list",
 		Subcommands: []*cli.Command{
 			startCommand(),
 			stopCommand(),
@@ -42,7 +42,7 @@ func Command() *cli.Command {
 func bookFlag(usage string) cli.Flag { return &cli.StringFlag{Name: "book", Usage: usage} }
 
 // allBooks is the usage of --book for commands that change all books of a symbol without it.
-const allBooks = "only the book `NAME`"
+const allBooks = "only the strategy `NAME`"
 
 // selectBooks returns the named book, or all without a name.
 func selectBooks(books []strategy.Settings, name string) []strategy.Settings {

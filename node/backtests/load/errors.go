@@ -25,9 +25,9 @@ type BookError struct {
 
 func (e *BookError) Error() string {
 	if e.Book == "" {
-		return e.Symbol + " has several books"
+		return e.Symbol + " has several strategies"
 	}
-	return e.Symbol + " has no such book"
+	return e.Symbol + " has no such strategy"
 }
 
 // ErrNotCandles is the reason of a FileError if the request asks for candles and the file has trades.

@@ -22,7 +22,7 @@ func (s Source) live(ctx context.Context, db *storage.DB, config backtest.Config
 		return nil, nil, err
 	}
 	if len(positions) == 0 {
-		return nil, nil, fmt.Errorf("there is nothing to compare: no position of the book %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
+		return nil, nil, fmt.Errorf("there is nothing to compare: no position of the strategy %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
 	}
 	trades, err := s.tradesSince(ctx, db, config, positions[0].Start, progress)
 	return positions, trades, err

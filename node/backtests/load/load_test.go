@@ -84,8 +84,8 @@ func TestTheChoiceOfSettings(t *testing.T) {
 		{symbols: []string{"AUSDT"}, name: "naive", want: "naive 1000 false;"},
 		{symbols: []string{"AUSDT", "BUSDT"}, name: "dca", want: "dca 1000 false;dca 50 true;"},
 		{symbols: []string{"AUSDT", "BUSDT"}, book: "grid", want: "grid 50 true;grid 50 true;"},
-		{symbols: []string{"AUSDT", "BUSDT"}, want: "BUSDT has several books"},
-		{symbols: []string{"BUSDT", "AUSDT"}, book: "dca", want: "AUSDT has no such book"},
+		{symbols: []string{"AUSDT", "BUSDT"}, want: "BUSDT has several strategies"},
+		{symbols: []string{"BUSDT", "AUSDT"}, book: "dca", want: "AUSDT has no such strategy"},
 	} {
 		r := request(test.symbols...)
 		r.Book, r.Strategies[0].Name = test.book, test.name

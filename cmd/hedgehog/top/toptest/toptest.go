@@ -297,7 +297,7 @@ func Profits() []api.Profit {
 // Positions are two of XRPUSDT, one of which is unprotected since 40 seconds before Noon.
 func Positions() []*api.Position {
 	position := func(number int64, p strategy.Protection) *api.Position {
-		return &api.Position{Position: strategy.Position{Symbol: "XRPUSDT", Book: "grid", Number: number}, Protection: &p}
+		return &api.Position{Position: strategy.Position{Symbol: "XRPUSDT", Book: "grid", Number: number, Held: decimal.New(100, 0)}, Protection: &p}
 	}
 	return []*api.Position{
 		position(1, strategy.Protection{State: strategy.Unprotected, Reason: "no node", Since: Noon - 40_000_000}),
