@@ -108,6 +108,7 @@ export function world() {
       { time_us: us() - 120e6, kind: "member", node: "n3", text: "is alive" },
       { time_us: us() - 130e6, kind: "leader", node: "n1", text: "leads term 4" },
     ],
+    tradingEvents: [{ time_us: us() - 600e6, kind: "finishing", symbol: "ETHUSDT", book: "naive" }],
     profits: [
       profit("BTCUSDT", { profit: "0.1", realized: "0.1", buy_orders: 2, buying: "34.5" }),
       profit("XRPUSDT", { cycles: 12, counted: 12, won: 11, profit: "12345.6789", realized: "12345.6789", profit_day: "0.2", profit_week: "-3.5", budget: "99000", holding: 1, buy_orders: 1, buying: "100.04", held: "100", invested: "43.5", last_price: "0.4321", unrealized: "-0.29" }),
@@ -245,7 +246,7 @@ export async function play(page, w) {
       "/profit": symbol ? w.profits.filter((p) => p.symbol === symbol) : w.profits, "/backtests": w.backtests,
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
       "/history": { symbol, listed: true, stored: w.stored ?? [], download: w.download && { symbol, ...w.download } }, "/scripts/reference": [],
-      "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
+      "/trading/events": w.tradingEvents, "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);
   });

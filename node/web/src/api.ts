@@ -2,7 +2,7 @@
 
 import type {
   Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, Limits, ManualOrder, Order, Overview, Plan,
-  Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent,
+  Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
 } from "./api.gen";
 import { parseJSON } from "./json";
 
@@ -106,6 +106,7 @@ export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fi
 export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", "/positions" + query({ symbol, all }));
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
+export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
 export const positionFills = (limit: number) => call<PositionFill[]>("GET", `/positions/fills${query({ limit })}`).then(data);
 export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>

@@ -1,16 +1,17 @@
 // Answers of the API that stay current while a view shows them.
 
 import { effect, type ReadonlySignal, signal } from "@preact/signals";
-import { notice } from "./store";
+import { notice, takenOver } from "./store";
 
 /**
  * Returns the latest answer to a request, which is null before the first. While something reads the signal, the
- * request is repeated after each pause, in milliseconds, and after each action of the user. It is also repeated when a
- * signal changes that ask reads before it awaits.
+ * request is repeated after each pause, in milliseconds, after each action of the user, and after a takeover. It is also
+ * repeated when a signal changes that ask reads before it awaits.
  */
 export function polled<T>(ask: () => Promise<T>, pause = 5000): ReadonlySignal<T | null> {
   const poll = () => {
     void notice.value; // reports an action
+    void takenOver.value; // positions were unprotected until then
     let current = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const read = async () => {

@@ -12,6 +12,9 @@ import { overview, status } from "./store";
 /** The status of each active symbol. */
 export const statuses = computed(() => new Map(status.value?.symbols.map((s) => [s.symbol, s])));
 
+/** Returns when a strategy ends its pause after an exit, in microseconds, or undefined if it does not pause. */
+export const pauseOf = (symbol: string, book: string) => statuses.value.get(symbol)?.paused_until_us?.[book];
+
 const tickerList = polled(api.tickers);
 
 /** The last 24 hours of each symbol. One request loads all of them. */

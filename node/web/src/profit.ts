@@ -1,7 +1,7 @@
 // The sums of profits. Every figure of a view is added up from the same rows, so that they all have the same prices.
 
-import type { Basket, Profit } from "./api.gen";
-import { add, multiply, sign, subtract, sum } from "./decimal";
+import type { Balance, Basket, Overview, Profit } from "./api.gen";
+import { add, compare, multiply, sign, subtract, sum } from "./decimal";
 
 /** The money of some books, in one asset. */
 export interface Sum extends Record<"realized" | "unrealized" | "budget" | "invested" | "buying", string> {
@@ -53,4 +53,15 @@ export function atPrice(p: Profit, price: string | undefined): Profit {
   return price === undefined || sign(p.held) === 0
     ? p
     : { ...p, last_price: price, unrealized: subtract(multiply(p.held, price), p.invested) };
+}
+
+/** Returns how much of an asset the account and the limits leave for new buy orders, if the balance is known. */
+export function freeToInvest(asset: string, o: Overview | null, balances: Balance[] | null): string | undefined {
+  const [a, limits] = [o?.assets.find((a) => a.asset === asset), o?.account.limits.assets?.[asset]];
+  const free = a?.free ?? balances?.find((b) => b.asset === asset)?.free;
+  if (free === undefined) return undefined;
+  const left = [subtract(free, limits?.reserve ?? "0")];
+  if (limits && sign(limits.budget) > 0) left.push(subtract(limits.budget, a ? add(a.invested, a.buying) : "0"));
+  const least = left.sort(compare)[0]!;
+  return a?.loss_limit || sign(least) < 0 ? "0" : least;
 }

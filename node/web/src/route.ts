@@ -77,3 +77,6 @@ export function titleOf(r: Route): string {
       return r.view[0]!.toUpperCase() + r.view.slice(1);
   }
 }
+
+/** Returns the address of the current view on the page of another node. http is the address of its API. */
+export const pageOf = (http: string) => (http.includes("://") ? http : `${location.protocol}//${http}`) + location.hash;

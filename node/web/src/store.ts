@@ -51,8 +51,8 @@ export function may(needed: Role): boolean {
   return order.indexOf(role.value) >= order.indexOf(needed);
 }
 
-/** Returns the number of symbols that are traded again after a takeover. */
-const measured = (s: Status) => s.symbols.filter((symbol) => symbol.takeover?.pause_ms !== undefined).length;
+/** The number of symbols that are traded again after a takeover. */
+export const takenOver = computed(() => status.value?.symbols.filter((s) => s.takeover?.pause_ms !== undefined).length ?? 0);
 
 function take(f: Frame): void {
   switch (f.kind) {
@@ -63,8 +63,6 @@ function take(f: Frame): void {
       symbols.value = f.data ?? [];
       break;
     case "status":
-      // Positions were unprotected until the takeover, and the overview would go on saying so for some seconds.
-      if (status.value && measured(f.data) !== measured(status.value)) void refresh();
       status.value = f.data;
       missing.value = f.missing ?? [];
       break;

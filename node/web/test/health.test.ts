@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { entriesOf, matches } from "../src/activity/entries";
 import type { ClusterNode, ClusterSymbol, Issue, Overview, PositionFill, SymbolStatus } from "../src/api.gen";
+import { dotOf } from "../src/cluster/facts";
 import { chipsOf } from "../src/overview/chips";
 import { type Known, nodeNote, problemsOf, resilienceOf, type Verdict } from "../src/overview/verdict";
 import { type Moved, recentMoves } from "../src/takeover";
@@ -31,9 +32,20 @@ function known({
   all = nodes("alive", "alive", "alive"),
   ...more
 }): Known {
-  const overview = { account: { halt: { level } }, protection: { unprotected }, issues } as unknown as Overview;
+  const overview = { account: { halt: { level } }, issues } as unknown as Overview;
   const cluster = { node: "n1", leader: "n1", term: 1, quorum, nodes: all };
-  return { overview, cluster, symbols: [], moves: [], missing: [], current: true, ...more };
+  const protections = Array(unprotected).fill({ state: "unprotected", reason: "streaming is off" });
+  return {
+    overview,
+    cluster,
+    protections,
+    now: at / 1000,
+    symbols: [],
+    moves: [],
+    missing: [],
+    current: true,
+    ...more,
+  };
 }
 
 const told = (v: Verdict | undefined) => v && `${v.tone}: ${v.title} | ${v.text}`.replaceAll("\u00a0", " ");
@@ -57,6 +69,40 @@ test("problems are listed with the worst first", () => {
     "warn: Warning",
     "plain: Notice",
   ]);
+});
+
+test("positions without a node are a problem only if the takeover is late", () => {
+  const first = (seconds: number) => {
+    const protections = [{ state: "unprotected", reason: "no node", since_us: at - seconds * 1e6 }];
+    return problemsOf(known({ protections, all: nodes("alive", "failed", "alive") }))[0]?.tone;
+  };
+  expect([first(4), first(10)]).toEqual(["warn", "danger"]);
+});
+
+test("without a quorum, only the node of the page has a green dot", () => {
+  const dots = ({ cluster, missing }: Known) => cluster.nodes.map((n) => dotOf(n, cluster, missing));
+  expect(dots(known({ quorum: false, missing: ["n3"] }))).toEqual(["dot", "dot idle", "dot failed"]);
+  expect(dots(known({}))).toEqual(["dot", "dot", "dot"]);
+});
+
+test("halts, starts and stops are in the activity, and those of a basket share an entry", () => {
+  const entries = entriesOf(
+    [],
+    [],
+    [
+      ...["A", "B", "C", "D"].map((symbol) => ({ time_us: 1, kind: "started" as const, symbol, book: "top" })),
+      { time_us: 1, kind: "started", symbol: "A", book: "grid" },
+      { time_us: 2, kind: "halted", level: "halt", by: "anna", reason: "news" },
+      { time_us: 3, kind: "resumed" },
+    ],
+  );
+  expect(entries).toMatchObject([
+    { lead: "Trading resumed" },
+    { lead: "Trading halted", rest: "by anna: news" },
+    { book: "top", symbols: ["A", "B", "C", "D"], rest: "was started" },
+    { book: "grid", symbols: ["A"] },
+  ]);
+  expect(entries.filter((e) => matches(e, "grid started"))).toHaveLength(1);
 });
 
 test("a takeover shows its longest pause once that is measured", () => {

@@ -1,12 +1,21 @@
 import { expect, test } from "vitest";
-import type { AssetOverview, Basket, Limits, Position, Profit, SymbolStatus } from "../src/api.gen";
+import type {
+  AssetLimits,
+  AssetOverview,
+  Basket,
+  Limits,
+  Overview,
+  Position,
+  Profit,
+  SymbolStatus,
+} from "../src/api.gen";
 import { trim } from "../src/decimal";
 import { share } from "../src/format";
 import { curveOf } from "../src/overview/curve";
 import { usesOf } from "../src/overview/meters";
 import { type BasketRow, rowsOf, search } from "../src/overview/rows";
-import { assetSum, caveats, today, totalOf } from "../src/overview/total";
-import { atPrice, sumOf } from "../src/profit";
+import { assetSum, assetSums, caveats, today, totalOf } from "../src/overview/total";
+import { atPrice, freeToInvest, sumOf } from "../src/profit";
 import { gaugeAt } from "../src/ui/gauge";
 
 const book = (more: Partial<Profit>): Profit => ({
@@ -76,6 +85,47 @@ test("fees in other assets are valued, or named if they have no price", () => {
   });
 });
 
+test("what is free to invest is within the limits", () => {
+  const free = (limits: Partial<AssetLimits>, more = {}) => {
+    const assets = [asset("USDT", { free: "900", invested: "60", buying: "40", ...more })];
+    const account = { limits: { assets: { USDT: { budget: "0", reserve: "0", ...limits } } } };
+    return freeToInvest("USDT", { assets, account } as unknown as Overview, null);
+  };
+  expect([free({}), free({ reserve: "200" }), free({ reserve: "200", budget: "500" }), free({ budget: "80" })]).toEqual(
+    ["900", "700", "400", "0"],
+  );
+  expect(free({}, { loss_limit: "drawdown" })).toBe("0");
+});
+
+test("the budget includes strategies and baskets that have not ordered yet", () => {
+  const on = (name: string, budget: string, more = {}) => ({
+    book: name,
+    strategy: name,
+    status: "on",
+    budget,
+    ...more,
+  });
+  const active = [
+    {
+      symbol: "XRPUSDT",
+      books: [
+        on("naive", "100"),
+        on("trend", "20"),
+        on("manual", "9"),
+        on("dca", "9", { status: "off" }),
+        on("top", "9", { basket: true }),
+      ],
+    },
+    { symbol: "XRPETH", books: [on("grid", "2")] },
+  ] as unknown as SymbolStatus[];
+  const baskets = [{ name: "top", quote: "USDT", status: "on", budget: "3000" }] as Basket[];
+  const overview = { assets: [asset("USDT")] } as Overview;
+  expect(assetSums(overview, [book({})], baskets, active).map((a) => `${a.budget} ${a.asset}`)).toEqual([
+    "3120 USDT",
+    "2 ETH",
+  ]);
+});
+
 test("the total is converted, and names what it lacks", () => {
   const books = [
     book({ realized: "10", fees_paid: "2", fees: { BNB: "0.01" }, fees_value: "5" }),
@@ -86,7 +136,7 @@ test("the total is converted, and names what it lacks", () => {
   const assets = [asset("USDT"), asset("BTC"), asset("TRY")].map((a) => assetSum(a, books, []));
   const t = totalOf(assets, { USDT: "1", BTC: "50000" });
   expect([t.profit, t.feesValue, t.budget, t.feesPaid!].map(trim)).toEqual(["60", "5", "700", "12"]);
-  expect(t).toMatchObject({ without: ["TRY"], free: undefined });
+  expect(t).toMatchObject({ without: ["TRY"] });
   expect(caveats(assets, t, "USDT", trim)).toEqual([
     "Without TRY: the exchange has given no price in USDT.",
     "Before fees of 5 USDT and 1 OKB that were paid in other assets.",
@@ -110,6 +160,7 @@ test("the curve adds up the assets like the total, in even steps, and ends with 
     [13, 205],
     [14, 7],
   ]);
+  expect(curve(0, 14 * 60 + 50).map((p) => Math.floor(p.time / 60))).toEqual([10, 11, 12, 13, 14]);
   expect(curve(12 * 60, 13 * 60).map((p) => p.value)).toEqual([201, 7]);
   expect(curve(0, 365 * 86_400).length).toBeLessThanOrEqual(402);
   expect(curveOf([], {}, 0, 60, 0)).toEqual([]);
@@ -147,6 +198,7 @@ test("the rows have the whole profit, a basket is one row, and the worst protect
   ]);
   expect((rows[0] as BasketRow).members.map((m) => m.symbol)).toEqual(["AUSDT", "FORMERUSDT"]);
   expect(rows[2]?.protection?.state).toBe("none");
+  expect(rows[2]?.sum.holding).toBe(3);
   expect(search(rows, "a/usdt").map((r) => r.key)).toEqual(["AUSDT top", "AUSDT grid"]);
   expect(search(rows, " grid A ").map((r) => r.key)).toEqual(["AUSDT grid"]);
 });

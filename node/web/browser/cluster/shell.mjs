@@ -11,11 +11,15 @@ export const steps = [
     async () => {
       await page.getByRole("button", { name: "Halt trading" }).click();
       const banner = page.locator("[data-banner=halt]");
-      await banner.waitFor();
+      await page.locator("[data-banner=halt]:focus").waitFor();
       check((await answer("/account")).halt.level === "halt", "the node trades");
       await banner.getByRole("button", { name: "Resume" }).click();
       await dialog.getByRole("button", { name: "Resume" }).click();
       await banner.waitFor({ state: "detached" });
+      await page.locator("[aria-label='Halt trading']:focus").waitFor();
+      await go("#/activity");
+      await page.getByRole("button", { name: "Cluster", exact: true }).click();
+      for (const text of ["Trading halted", "Trading resumed"]) await page.getByRole("list").getByText(text).waitFor();
     },
   ],
   [

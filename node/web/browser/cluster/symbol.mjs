@@ -79,6 +79,10 @@ export const steps = [
       await dialog.waitFor({ state: "detached" });
       await until("it to be finishing or stopped", async () => (await naive()).status !== "on");
       await page.getByRole("button", { name: "Start naive" }).waitFor();
+      await go("#/activity");
+      await page.getByRole("searchbox").fill(off);
+      for (const text of ["was started", "is finishing"])
+        await page.getByText(`${off.replace("USDT", "")} naive ${text}`).waitFor();
     },
   ],
   [

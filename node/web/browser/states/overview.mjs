@@ -10,7 +10,7 @@ const heightOf = (page) => page.evaluate(() => document.documentElement.scrollHe
 
 function withoutProblems(w) {
   w.overview.issues = [];
-  w.overview.protection.unprotected = 0;
+  w.positions[1].protection = { state: "exchange" };
 }
 
 /** Submits the open dialog, and returns the request that it has sent. */
@@ -135,7 +135,10 @@ export const steps = [
     "Health shows the worst problem first, and a position without protection and a halt from the beginning",
     () =>
       within(
-        () => {},
+        (w) => {
+          for (const [i, state] of ["none", ...Array(5).fill("exchange")].entries())
+            w.positions.push({ ...w.positions[1], number: 10 + i, protection: { state } });
+        },
         async (page, w) => {
           const health = healthOf(page);
           await health.getByText("1 position unprotected").waitFor();

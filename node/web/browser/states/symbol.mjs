@@ -10,6 +10,60 @@ const tab = (page, name) => page.getByRole("tab", { name }).click();
 export const steps = [
   fits("symbol", at, "Bought at", { chart: true }),
   [
+    "a strategy says until when it pauses after an exit",
+    () =>
+      within(
+        (w) => {
+          w.positions = [];
+          w.profits[1].holding = 0;
+          w.status.symbols[3].paused_until_us = { naive: Date.now() * 1000 };
+        },
+        async (page) => {
+          await page
+            .getByRole("article", { name: "naive" })
+            .getByText(/Paused until .*\d\d:\d\d/)
+            .waitFor();
+          for (const name of ["Overview", "Symbols"]) {
+            await page.getByRole("navigation").getByRole("link", { name }).click();
+            await page
+              .getByRole("table", { name: name === "Overview" ? "Strategies" : name })
+              .getByRole("row", { name: /^XRP.*naive.*Paused until/ })
+              .waitFor();
+          }
+          await page.getByRole("navigation").getByRole("link", { name: "Overview" }).click();
+          await page.setViewportSize(phone);
+          const table = page.getByRole("table", { name: "Strategies" });
+          await table.getByText("naive · paused until").waitFor();
+          check(await table.evaluate((t) => t.offsetWidth <= t.parentElement.clientWidth), "the table is too wide");
+        },
+        { at },
+      ),
+  ],
+  [
+    "a position that fills while the view loads is not replaced by the older response",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await page.locator("[data-connection=live]").waitFor();
+          const asked = new Promise((resolve) => page.route(/\/positions\?.*all=true/, resolve));
+          await page.evaluate((hash) => location.assign(hash), at);
+          const request = await asked;
+          const filled = { ...w.positions[0], bought: "232.1", held: "232.1", cost: "100" };
+          say(w, { kind: "message", topic: "POSITIONS:XRPUSDT", data: filled });
+          say(w, {
+            kind: "message",
+            topic: "TRADE_EVENTS:XRPUSDT",
+            data: { ...w.trades[2], trade_id: 9, price: "0.4399" },
+          });
+          await page.locator("[data-price='0.4399']").waitFor();
+          await request.fallback();
+          await page.getByRole("table", { name: "Open positions" }).getByText("naive #3").waitFor();
+        },
+        { at: "#/activity" },
+      ),
+  ],
+  [
     "a halt of a symbol by the exchange is shown",
     () =>
       within(

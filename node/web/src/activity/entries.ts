@@ -1,14 +1,16 @@
-// What has happened, as one list: the fills of orders and the events of the cluster.
+// What has happened, as one list: the fills of orders, halts, starts and stops, and the events of the cluster.
 
-import type { ClusterEvent, PositionFill } from "../api.gen";
+import type { ClusterEvent, PositionFill, TradingEvent } from "../api.gen";
 
-/** An event of the cluster in the words of the page: "n1 took over" and its symbols. */
+/** An event in the words of the page: "n1 took over" and its symbols. */
 export interface Happening {
-  mark: "move" | "up" | "failed" | "left" | "info";
+  mark: "move" | "up" | "failed" | "left" | "info" | "finishing" | "halt";
   lead: string;
   symbols: string[];
   /** What follows the symbols. */
   rest: string;
+  /** The strategy of the symbols that it has happened to. lead is then empty. */
+  book?: string;
 }
 
 export type Entry = { key: string; time_us: number } & (
@@ -34,16 +36,32 @@ function happening({ kind, node = "", symbol, text }: ClusterEvent): Happening {
   return said("info", kind === "rules" ? "The exchange changed" : node, text);
 }
 
+const changes = {
+  started: ["up", "was started"],
+  finishing: ["finishing", "is finishing"],
+  stopped: ["left", "was stopped"],
+} as const;
+
+function tradingHappening({ kind, symbol = "", book = "", level, by, reason }: TradingEvent): Happening {
+  const who = by ? `by ${by}` : "";
+  if (kind === "resumed") return { mark: "up", lead: "Trading resumed", symbols: [], rest: who };
+  if (kind === "halted") {
+    const lead = level === "sell" ? "Halted to sell everything" : "Trading halted";
+    return { mark: "halt", lead, symbols: [], rest: [who, reason].filter(Boolean).join(": ") };
+  }
+  const [mark, rest] = changes[kind];
+  return { mark, lead: "", symbols: [symbol], book, rest };
+}
+
 /** More symbols than this share one entry if the same happens to them at the same time. */
 const fewSymbols = 3;
 
-function clusterEntries(events: ClusterEvent[]): Entry[] {
+function grouped(happenings: (Happening & { time_us: number })[]): Entry[] {
   const groups = new Map<string, (Entry & Happening)[]>();
-  for (const e of events) {
-    const h = happening(e);
-    const same = `${e.time_us} ${h.lead} ${h.rest}`;
+  for (const h of happenings) {
+    const same = `${h.time_us} ${h.book ?? h.lead} ${h.rest}`;
     const group = groups.get(same) ?? [];
-    group.push({ key: `${same} ${e.symbol}`, time_us: e.time_us, kind: "cluster", ...h });
+    group.push({ key: `${same} ${h.symbols}`, kind: "cluster", ...h });
     groups.set(same, group);
   }
   return [...groups.values()].flatMap((group) =>
@@ -52,18 +70,22 @@ function clusterEntries(events: ClusterEvent[]): Entry[] {
 }
 
 /** Returns fills and events as one list, newest first. */
-export function entriesOf(fills: PositionFill[], events: ClusterEvent[]): Entry[] {
+export function entriesOf(fills: PositionFill[], events: ClusterEvent[], trading: TradingEvent[] = []): Entry[] {
   const orders = fills.map(
     (fill): Entry => ({ key: fill.client_order_id, time_us: fill.time_us, kind: "orders", fill }),
   );
-  return [...orders, ...clusterEntries(events)].sort((a, b) => b.time_us - a.time_us);
+  const others = grouped([
+    ...events.map((e) => ({ ...happening(e), time_us: e.time_us })),
+    ...trading.map((e) => ({ ...tradingHappening(e), time_us: e.time_us })),
+  ]);
+  return [...orders, ...others].sort((a, b) => b.time_us - a.time_us);
 }
 
 /** Reports whether an entry has all the words of a search, in any case. */
 export function matches(e: Entry, search: string): boolean {
   const parts =
     e.kind === "cluster"
-      ? [e.lead, ...e.symbols, e.rest]
+      ? [e.lead, ...e.symbols, e.book, e.rest]
       : [e.fill.side === "BUY" ? "bought" : "sold", e.fill.symbol, e.fill.book, e.fill.exit?.replace("_", "-")];
   const text = parts.join(" ").toLowerCase();
   return search

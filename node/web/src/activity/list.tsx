@@ -4,8 +4,10 @@ import { computed } from "@preact/signals";
 import { Fragment } from "preact";
 import * as api from "../api";
 import type { PositionFill } from "../api.gen";
+import { multiply } from "../decimal";
 import { count, date, day, fixed, minute, moment, quantity } from "../format";
 import { exitNames } from "../orders";
+import { rates } from "../overview/data";
 import { polled } from "../polled";
 import { decimalsOf, shortName } from "../prices";
 import { symbolPath } from "../route";
@@ -14,10 +16,11 @@ import { Gain, Icon, Loading } from "../ui";
 import { type Entry, entriesOf, type Happening } from "./entries";
 
 const fills = polled(() => api.positionFills(200));
+const trading = polled(() => api.tradingEvents(500));
 
-/** The latest fills and events of the cluster, newest first; null until the first are known. */
+/** The latest fills and events, newest first; null until the first are known. */
 export const activity = computed(() =>
-  fills.value || events.value.length > 0 ? entriesOf(fills.value ?? [], events.value) : null,
+  fills.value || events.value.length > 0 ? entriesOf(fills.value ?? [], events.value, trading.value ?? []) : null,
 );
 
 interface ListProps {
@@ -66,9 +69,19 @@ function Filled({ fill: f }: { fill: PositionFill }) {
       {f.profit === undefined ? (
         <span class="dim">{f.book}</span>
       ) : (
-        <Gain amount={f.profit} asset={f.quote_asset ?? ""} unit={f.quote_asset !== currency.value} />
+        <Earned profit={f.profit} asset={f.quote_asset ?? ""} />
       )}
     </>
+  );
+}
+
+/** A profit in the currency of the total, or else in its own asset. */
+function Earned({ profit, asset }: { profit: string; asset: string }) {
+  const rate = asset === currency.value ? "1" : rates.value?.[asset];
+  return rate ? (
+    <Gain amount={multiply(profit, rate)} asset={currency.value} />
+  ) : (
+    <Gain amount={profit} asset={asset} unit />
   );
 }
 
@@ -83,23 +96,40 @@ const marks = {
   up: () => <i class="dot" />,
   failed: () => <i class="dot failed" />,
   left: () => <i class="dot off" />,
+  finishing: () => <i class="dot half" />,
+  halt: () => <Icon name="halt" class="danger" />,
 };
 
-function Happened({ mark, lead, symbols, rest }: Happening) {
+function Happened({ mark, lead, symbols, book, rest }: Happening) {
   const [first] = symbols;
+  const subject =
+    symbols.length > 1
+      ? count(symbols.length, "symbol")
+      : first && (
+          <a class="subject" href={symbolPath(first)}>
+            {shortName(first)}
+          </a>
+        );
   return (
     <>
       {marks[mark]()}
-      <p title={[lead, symbols.join(", "), rest].join(" ").trim()}>
-        <b>{lead}</b>{" "}
-        {symbols.length > 1
-          ? count(symbols.length, "symbol")
-          : first && (
-              <a class="subject" href={symbolPath(first)}>
-                {shortName(first)}
-              </a>
+      <p title={[lead, symbols.join(", "), book, rest].filter(Boolean).join(" ")}>
+        {book ? (
+          <b>
+            {symbols.length > 1 ? (
+              `${book} on ${subject}`
+            ) : (
+              <>
+                {subject} {book}
+              </>
             )}
-        {first && rest && ": "}
+          </b>
+        ) : (
+          <>
+            <b>{lead}</b> {subject}
+            {first && rest && ":"}
+          </>
+        )}{" "}
         {rest}
       </p>
     </>

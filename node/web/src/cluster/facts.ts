@@ -1,10 +1,19 @@
 // What the view Cluster says about the cluster and its nodes.
 
-import type { Book, ClusterStatus, Settings, SymbolStatus } from "../api.gen";
+import type { Book, ClusterNode, ClusterStatus, Settings, SymbolStatus } from "../api.gen";
 
 /** Returns the status of the most active strategy of a symbol. */
 export function tradingOf(s: Settings | undefined): Book["status"] {
   return (["on", "shutdown", "stopping"] as const).find((status) => s?.books.some((b) => b.status === status)) ?? "off";
+}
+
+/** Reports whether a node answers. missing are those that have not answered the node of the page. */
+export const isUp = (n: ClusterNode, missing: string[]) => n.state === "alive" && !missing.includes(n.name);
+
+/** Returns the class of a node's dot. Without a quorum, the others count as alive until gossip has noticed their failure. */
+export function dotOf(n: ClusterNode, c: ClusterStatus, missing: string[]): string {
+  if (!isUp(n, missing)) return "dot failed";
+  return c.quorum || n.name === c.node ? "dot" : "dot idle";
 }
 
 /** Returns the leader, or "" if there is none. A node can remember a leader that has lost its quorum. */

@@ -7,7 +7,7 @@ import { symbolPath } from "../route";
 import { missing, moves, now, status, symbols } from "../store";
 import { Badge, Menu, Nothing, Scroll, Section } from "../ui";
 import { nodeItems } from "./actions";
-import { leaderOf, leaseOf, tradingOf } from "./facts";
+import { dotOf, leaderOf, leaseOf, tradingOf } from "./facts";
 
 const ownedBy = (node: string) => symbols.value?.filter((s) => s.node === node) ?? [];
 
@@ -20,7 +20,7 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
   return (
     <section class={`panel member ${n.state}`} aria-label={`Node ${n.name}`} data-node={n.name}>
       <div class="head">
-        <i class={{ alive: "dot", failed: "dot failed", left: "dot off" }[n.state]} />
+        <i class={n.state === "left" ? "dot off" : dotOf(n, c, missing.value)} />
         <h2>{n.name}</h2>
         <small class={n.state === "failed" ? "danger" : "dim"} data-state={n.state}>
           {alive ? `up ${age(n.uptime_seconds)}` : <Down node={n} />}

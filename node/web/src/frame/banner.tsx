@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import type { Halt } from "../api.gen";
 import { day, span, stamp } from "../format";
 import type { State } from "../live";
+import { pageOf } from "../route";
 import { cluster, connection, live, now, overview, session } from "../store";
 import { Button, Icon, type IconName } from "../ui";
 import { resume, sellEverything } from "./halt";
@@ -29,7 +30,7 @@ function Alarm(p: {
   children: ComponentChildren;
 }) {
   return (
-    <section class="alarm" aria-label="Warning" data-banner={p.id}>
+    <section class="alarm" aria-label="Warning" data-banner={p.id} tabIndex={-1}>
       <Icon name={p.icon} class="danger" />
       <p>
         <b>{p.title}</b> <span class="soft">{p.children}</span>
@@ -76,11 +77,7 @@ function CutOff({ state }: { state: State & { is: "cut" } }) {
   const buttons = (
     <>
       {others.map((n) => (
-        <a
-          key={n.name}
-          class="button quiet"
-          href={(n.http.includes("://") ? n.http : `${location.protocol}//${n.http}`) + location.hash}
-        >
+        <a key={n.name} class="button quiet" href={pageOf(n.http)}>
           Use {n.name}
         </a>
       ))}

@@ -10,6 +10,11 @@ async function changeHalt(level: Halt["level"]): Promise<string> {
   const account = await api.halt(level);
   if (overview.value) overview.value = { ...overview.value, account };
   void refresh();
+  // The button that was pressed is gone, and the focus with it.
+  requestAnimationFrame(() => {
+    if (document.activeElement === document.body)
+      document.querySelector<HTMLElement>("[data-banner], .top .halt")?.focus();
+  });
   return level === "" ? "Trading is allowed again" : "Trading is halted";
 }
 
@@ -18,7 +23,7 @@ export function HaltButton() {
   if (!may("trade") || overview.value?.account.halt.level !== "") return null;
   const halt = () => changeHalt("halt").then(say, (e: Error) => say(`Trading may not be halted: ${e.message}`, true));
   return (
-    <Button kind="danger" icon="halt" label="Halt trading" onClick={halt}>
+    <Button kind="danger" class="halt" icon="halt" label="Halt trading" onClick={halt}>
       Halt
     </Button>
   );

@@ -1,8 +1,9 @@
 // The top bar: the views, whose money, the nodes, Halt and the preferences. On a phone the views are at the bottom.
 
+import { dotOf, isUp } from "../cluster/facts";
 import { count } from "../format";
 import type { Route } from "../route";
-import { cluster, connection, overview, route } from "../store";
+import { cluster, connection, missing, overview, route } from "../store";
 import { Icon, type IconName } from "../ui";
 import { HaltButton } from "./halt";
 import { MoneyBadge } from "./money";
@@ -69,7 +70,7 @@ function Nodes() {
   if (!c) return null;
   const known = connection.value.is === "live";
   const nodes = c.nodes.filter((n) => n.state !== "left");
-  const alive = nodes.filter((n) => n.state === "alive").length;
+  const alive = nodes.filter((n) => isUp(n, missing.value)).length;
   const [tone, text] = !known
     ? ["dim", "Offline"]
     : !c.quorum
@@ -81,7 +82,7 @@ function Nodes() {
     <a class="button quiet" href="#/cluster" data-nodes>
       <span class="dots">
         {nodes.map((n) => (
-          <i key={n.name} class={!known ? "dot idle" : n.state === "alive" ? "dot" : "dot failed"} />
+          <i key={n.name} class={known ? dotOf(n, c, missing.value) : "dot idle"} />
         ))}
       </span>
       <span class={tone}>{text}</span>

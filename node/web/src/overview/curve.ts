@@ -27,7 +27,8 @@ export function curveOf(
   const latest = new Map<string, number>();
   const points: Point[] = [];
   let next = 0;
-  for (let time = Math.ceil(from / step) * step; time < now; time += step) {
+  // The current minute is left to the last point, or the axis would have its label twice.
+  for (let time = Math.ceil(from / step) * step; time + 60 <= now; time += step) {
     for (; next < recorded.length && recorded[next]!.time_us / 1e6 <= time; next++) {
       const p = recorded[next]!;
       latest.set(p.asset, (Number(p.realized) + Number(p.unrealized)) * Number(rates[p.asset] ?? 0));

@@ -5,8 +5,8 @@ import * as api from "../api";
 import type { EquityPoint } from "../api.gen";
 import { polled } from "../polled";
 import { mainAsset, profits } from "../prices";
-import { currency, overview } from "../store";
-import { assetSum } from "./total";
+import { currency, overview, status } from "../store";
+import { assetSums } from "./total";
 
 export const baskets = polled(api.baskets);
 
@@ -16,14 +16,14 @@ export const positions = polled(api.openPositions);
 /** The money in each quote asset, the main one first; null until it is known. */
 export const assets = computed(() => {
   const [o, all, shared] = [overview.value, profits.value, baskets.value];
-  if (!o || !all || !shared) return null;
+  if (!o || !all || !shared || !status.value) return null;
   const main = (asset: string) => Number(asset === mainAsset.value);
-  return o.assets.map((a) => assetSum(a, all, shared)).sort((a, b) => main(b.asset) - main(a.asset));
+  return assetSums(o, all, shared, status.value.symbols).sort((a, b) => main(b.asset) - main(a.asset));
 });
 
 /** The assets that need a rate, as one text, which changes only with them. */
 const foreign = computed(() =>
-  (overview.value?.assets ?? [])
+  (assets.value ?? [])
     .map((a) => a.asset)
     .filter((a) => a !== currency.value)
     .sort()

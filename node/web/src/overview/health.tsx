@@ -2,21 +2,26 @@
 
 import { computed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import type { Overview } from "../api.gen";
+import type { Protection } from "../api.gen";
+import { isUp } from "../cluster/facts";
+import { holds } from "../orders";
 import { symbolPath } from "../route";
-import { cluster, connection, missing, moves, outdated, overview, symbols } from "../store";
+import { cluster, connection, missing, moves, now, outdated, overview, symbols } from "../store";
 import { DialogForm, Icon, Loading, Notice, openDialog, refusal } from "../ui";
+import { positions } from "./data";
 import { testFailover } from "./drill";
 import { Meters } from "./limits";
 import { Nodes } from "./nodes";
 import { showWithoutStop } from "./positions";
-import { isUp, type Known, membersOf, problemsOf, resilienceOf, type Verdict } from "./verdict";
+import { type Known, membersOf, problemsOf, resilienceOf, type Verdict } from "./verdict";
 
 const known = computed((): Known | null => {
   if (!overview.value || !cluster.value) return null;
   return {
     overview: overview.value,
     cluster: cluster.value,
+    protections: (positions.value ?? []).filter(holds).flatMap((p) => p.protection ?? []),
+    now: now.value,
     symbols: symbols.value ?? [],
     moves: [...moves.value.values()],
     missing: missing.value,
@@ -68,7 +73,7 @@ export function Health() {
             </div>
             {membersOf(k.cluster).length > 1 && <Nodes known={k} />}
           </div>
-          <StopLosses counts={k.overview.protection} />
+          <StopLosses protections={k.protections} />
           <Meters limits={k.overview.account.limits} />
         </>
       ) : (
@@ -121,11 +126,11 @@ function AddNodes() {
   );
 }
 
-function StopLosses({ counts }: { counts: Overview["protection"] }) {
-  const all = Object.values(counts).reduce((a, b) => a + b, 0);
-  const [none, unprotected] = [counts.none ?? 0, counts.unprotected ?? 0];
+function StopLosses({ protections }: { protections: Protection[] }) {
+  const count = (state: Protection["state"]) => protections.filter((p) => p.state === state).length;
+  const [all, none, unprotected] = [protections.length, count("none"), count("unprotected")];
   if (all === 0) return null;
-  const details = `${counts.exchange ?? 0} at the exchange, ${counts.node ?? 0} watched by a node, ${counts.closing ?? 0} being sold`;
+  const details = `${count("exchange")} at the exchange, ${count("node")} watched by a node, ${count("closing")} being sold`;
   return (
     <div class="strip" data-protection>
       <span class="sign" title={details}>

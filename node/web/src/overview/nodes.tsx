@@ -3,12 +3,13 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { ClusterNode } from "../api.gen";
+import { dotOf, isUp } from "../cluster/facts";
 import { shortName } from "../prices";
 import { symbolPath } from "../route";
 import { moves } from "../store";
 import { moveText } from "../takeover";
 import { type Chip, chipsOf } from "./chips";
-import { isUp, type Known, membersOf, nodeNote } from "./verdict";
+import { type Known, membersOf, nodeNote } from "./verdict";
 
 export function Nodes({ known }: { known: Known }) {
   const cards = useRef<HTMLDivElement>(null);
@@ -28,7 +29,7 @@ function Card({ node: n, known: k }: { node: ClusterNode; known: Known }) {
   return (
     <div class={up ? "node" : "node failed"} data-node={n.name}>
       <div class="row">
-        <i class={up ? "dot" : "dot failed"} />
+        <i class={dotOf(n, k.cluster, k.missing)} />
         <b title={n.name}>{n.name}</b>
         <small class={up ? "end dim" : "end danger"}>{nodeNote(n, k)}</small>
       </div>
@@ -47,11 +48,11 @@ function Card({ node: n, known: k }: { node: ClusterNode; known: Known }) {
 }
 
 function SymbolChip({ symbol, look }: Chip) {
-  const move = moves.value.get(symbol);
+  const [name, move] = [shortName(symbol), moves.value.get(symbol)];
   const title = look !== "" && move ? moveText(symbol, move) : look === "gone" ? `${symbol} is not traded` : symbol;
   return (
     <a class={`chip ${look}`} href={symbolPath(symbol)} title={title} data-symbol={symbol}>
-      <span>{shortName(symbol)}</span>
+      <span class={name.length > 4 ? "long" : undefined}>{name}</span>
     </a>
   );
 }

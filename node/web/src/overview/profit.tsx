@@ -7,8 +7,9 @@ import { onPhone, useChart } from "../chart";
 import { sign } from "../decimal";
 import { date, money, rough } from "../format";
 import { polled } from "../polled";
+import { freeToInvest } from "../profit";
 import { addProfit, profitFormat } from "../profitchart";
-import { currency, now } from "../store";
+import { currency, now, overview } from "../store";
 import { Change, Choice, Gain, Loading, Money, Nothing } from "../ui";
 import { showBalances } from "./balances";
 import { curveOf, type Point } from "./curve";
@@ -35,7 +36,16 @@ export function ProfitPanel() {
           <h2>Profit</h2>
           {recorded?.[0] && <span class="count">since {date(recorded[0].time_us)}</span>}
         </div>
-        {total ? <Summary total={total} day={day} asset={asset} traded={all.length > 0} /> : <Loading />}
+        {total ? (
+          <Summary
+            total={total}
+            day={day}
+            asset={asset}
+            spent={(all.find((a) => a.asset === asset) ?? all[0])?.asset ?? asset}
+          />
+        ) : (
+          <Loading />
+        )}
       </div>
       <div class="stack">
         <div class="head wide">
@@ -66,15 +76,16 @@ function Summary({
   total: t,
   day,
   asset,
-  traded,
+  spent,
 }: {
   total: Total;
   day: string | undefined;
   asset: string;
-  traded: boolean;
+  /** The asset whose free money is shown. Others are not added, since strategies cannot spend one for another. */
+  spent: string;
 }) {
-  const known = (amount: string | undefined) =>
-    amount === undefined ? <Nothing /> : <Money amount={amount} asset={asset} />;
+  const known = (amount: string | undefined, of = asset) =>
+    amount === undefined ? <Nothing /> : <Money amount={amount} asset={of} unit={of !== asset} />;
   return (
     <>
       <p class="total" data-profit>
@@ -105,7 +116,7 @@ function Summary({
             Free to invest
           </button>
         </dt>
-        <dd class="wide">{known(traded ? t.free : balances.value?.find((b) => b.asset === asset)?.free)}</dd>
+        <dd class="wide">{known(freeToInvest(spent, overview.value, balances.value), spent)}</dd>
       </dl>
     </>
   );

@@ -41,7 +41,10 @@ const keyOf = (of: { symbol: string; book: string }) => `${of.symbol} ${of.book}
 /** Returns the baskets, and then the other strategies: those that are not stopped first, the largest budget first. */
 export function rowsOf(active: SymbolStatus[], profits: Profit[], baskets: Basket[], open: Position[]): Row[] {
   const protections = new Map<string, Protection | undefined>();
+  // The profits also have this count, but from another moment than the table of positions.
+  const holding = new Map<string, number>();
   for (const p of open.filter((p) => sign(p.held) > 0)) {
+    holding.set(keyOf(p), (holding.get(keyOf(p)) ?? 0) + 1);
     protections.set(keyOf(p), worst([protections.get(keyOf(p)), p.protection]));
   }
   const profitOf = new Map(profits.map((p) => [keyOf(p), p]));
@@ -49,7 +52,7 @@ export function rowsOf(active: SymbolStatus[], profits: Profit[], baskets: Baske
   const addRow = (symbol: string, name: string, book?: Book) => {
     const key = keyOf({ symbol, book: name });
     const p = profitOf.get(key);
-    const sum = sumOf(p ? [p] : []);
+    const sum = { ...sumOf(p ? [p] : []), holding: holding.get(key) ?? 0 };
     rows.set(key, { key, symbol, name, book, quote: p?.quote_asset ?? "", sum, protection: protections.get(key) });
   };
   for (const s of active) for (const b of s.books) addRow(s.symbol, b.book, b);
@@ -65,7 +68,7 @@ export function rowsOf(active: SymbolStatus[], profits: Profit[], baskets: Baske
       if (!rows.has(keyOf({ symbol, book: basket.name }))) addRow(symbol, basket.name);
     const members = [...keys].flatMap((key) => rows.get(key) ?? []);
     for (const key of keys) rows.delete(key);
-    const sum = { ...sumOf(own), budget: basket.budget };
+    const sum = { ...sumOf(own), budget: basket.budget, holding: members.reduce((n, m) => n + m.sum.holding, 0) };
     const protection = worst(members.map((m) => m.protection));
     return { key: basket.name, name: basket.name, quote: basket.quote, basket, members, sum, protection };
   });

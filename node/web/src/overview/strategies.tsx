@@ -5,7 +5,7 @@ import type { BasketMember } from "../api.gen";
 import { changeBasket, stopBasket } from "../basketsettings";
 import { multiply, sign } from "../decimal";
 import { price, rough, share } from "../format";
-import { decimalsOf, priceOf, profits, statuses, tickers } from "../prices";
+import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../prices";
 import { strategyItems } from "../start/actions";
 import { startStrategy } from "../start/open";
 import { currency, moves, status } from "../store";
@@ -40,8 +40,8 @@ type Line = Row & { within?: BasketRow };
 export function Strategies() {
   const [sought, setSought] = useState<string | null>(null);
   const [unfolded, setUnfolded] = useState<string[]>([]);
-  const loaded = status.value && profits.value && baskets.value;
-  const rows = loaded ? rowsOf(status.value!.symbols, profits.value!, baskets.value!, positions.value ?? []) : null;
+  const loaded = status.value && profits.value && baskets.value && positions.value;
+  const rows = loaded ? rowsOf(status.value!.symbols, profits.value!, baskets.value!, positions.value!) : null;
   const unfold = (r: Row): Line[] =>
     "basket" in r && unfolded.includes(r.key) ? [r, ...r.members.map((m) => ({ ...m, within: r }))] : [r];
   const toggle = (key: string) =>
@@ -118,6 +118,12 @@ function statusOf(r: Row) {
     : (r.book?.status ?? "off");
 }
 
+const standingOf = (r: Row) => ({
+  status: statusOf(r),
+  holding: r.sum.holding,
+  pausedUntil: "symbol" in r ? pauseOf(r.symbol, r.name) : undefined,
+});
+
 const memberOf = (r: Line): BasketMember | undefined =>
   r.within?.basket.members.find((m) => "symbol" in r && m.symbol === r.symbol);
 
@@ -160,7 +166,7 @@ function columns(unfolded: string[], toggle: (key: string) => void): Column<Line
       head: "State",
       wide: true,
       cell: (r) => <RowState row={r} />,
-      sort: by((r) => stateName(statusOf(r), r.sum.holding)),
+      sort: by((r) => stateName(standingOf(r))),
     },
     {
       head: "Protection",
@@ -215,7 +221,7 @@ function Name({ row: r, open, toggle }: { row: Row; open: boolean; toggle: (key:
         </span>
       )}
       <small class="narrow dim name">
-        {r.name} · {stateName(statusOf(r), r.sum.holding).toLowerCase()}
+        {r.name} · {stateName(standingOf(r)).replace(/^./, (first) => first.toLowerCase())}
       </small>
     </>
   );
@@ -257,7 +263,7 @@ function RowState({ row: r }: { row: Line }) {
           {memberStates[member.state]}
         </span>
       ) : (
-        <State status={statusOf(r)} holding={r.sum.holding} />
+        <State {...standingOf(r)} />
       )}
       {problem && (
         <span class="sign warn" role="img" aria-label={problem} title={problem}>
@@ -268,14 +274,16 @@ function RowState({ row: r }: { row: Line }) {
   );
 }
 
+/** What is invested, in the currency of the total, or else in its own asset. */
 function Invested({ row: r }: { row: Row }) {
+  const rate = rates.value?.[r.quote];
   const part = (amount: string) => Number(amount) / Number(budgetOf(r));
   return (
-    <span class="row" title={`of ${rough(budgetOf(r), r.quote)} ${r.quote}`}>
+    <span class="row" title={`${rough(r.sum.invested, r.quote)} of ${rough(budgetOf(r), r.quote)} ${r.quote}`}>
       {sign(r.sum.invested) > 0 ? (
         <span class="num">
-          {rough(r.sum.invested, r.quote)}
-          {r.quote !== currency.value && <small class="dim"> {r.quote}</small>}
+          {rate ? rough(multiply(r.sum.invested, rate), currency.value) : rough(r.sum.invested, r.quote)}
+          {!rate && r.quote !== currency.value && <small class="dim"> {r.quote}</small>}
         </span>
       ) : (
         <Nothing />

@@ -1,8 +1,9 @@
 // The money in all quote assets as one sum.
 
-import type { AssetOverview, Basket, EquityPoint, Profit } from "../api.gen";
+import type { AssetOverview, Basket, EquityPoint, Overview, Profit, SymbolStatus } from "../api.gen";
 import { add, multiply, sign, subtract, sum } from "../decimal";
-import { type Sum, sumOf } from "../profit";
+import { assetsOf } from "../format";
+import { belongsTo, type Sum, sumOf } from "../profit";
 
 /** The money in a quote asset. */
 export interface AssetSum extends Sum {
@@ -11,7 +12,6 @@ export interface AssetSum extends Sum {
   day: string;
   /** How far the profit is below its highest. */
   drawdown: string;
-  free: string | undefined;
   /** The commissions that the profit includes; undefined while the node adds them up. */
   feesPaid: string | undefined;
 }
@@ -27,14 +27,33 @@ export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[])
     asset: a.asset,
     day: add(a.day, since),
     drawdown: sign(drawdown) > 0 ? drawdown : "0",
-    free: a.free,
     feesPaid: own.every((p) => p.fees_paid !== undefined) ? sum(own.map((p) => p.fees_paid!)) : undefined,
   };
 }
 
+/** Returns the money in each quote asset. The budgets include those of running strategies that have not ordered yet. */
+export function assetSums(o: Overview, profits: Profit[], baskets: Basket[], active: SymbolStatus[]): AssetSum[] {
+  const traded = new Set(profits.map((p) => `${p.symbol} ${p.book}`));
+  const quotes = new Map(profits.map((p) => [p.symbol, p.quote_asset]));
+  const unused = [
+    ...baskets.filter((b) => b.status === "on" && !profits.some((p) => belongsTo(b, p))),
+    ...active.flatMap(({ symbol, books }) =>
+      books
+        .filter((b) => b.status === "on" && !b.basket && b.strategy !== "manual" && !traded.has(`${symbol} ${b.book}`))
+        .map((b) => ({ quote: assetsOf(symbol, quotes.get(symbol))[1], budget: b.budget })),
+    ),
+  ].filter((b) => b.quote !== "");
+  const untouched = { realized: "0", unrealized: "0", day: "0", drawdown: "0" };
+  return [...new Set([...o.assets.map((a) => a.asset), ...unused.map((b) => b.quote)])].map((asset) => {
+    const a = o.assets.find((a) => a.asset === asset) ?? ({ asset, ...untouched } as AssetOverview);
+    const s = assetSum(a, profits, baskets);
+    return { ...s, budget: sum([s.budget, ...unused.filter((b) => b.quote === asset).map((b) => b.budget)]) };
+  });
+}
+
 /** The money in all assets, in one currency. */
 export interface Total
-  extends Pick<AssetSum, "profit" | "realized" | "unrealized" | "budget" | "feesValue" | "free" | "feesPaid"> {
+  extends Pick<AssetSum, "profit" | "realized" | "unrealized" | "budget" | "feesValue" | "feesPaid"> {
   /** The assets without a rate, which are left out. */
   without: string[];
 }
@@ -51,7 +70,6 @@ export function totalOf(assets: AssetSum[], rates: Record<string, string>): Tota
     unrealized: all((a) => a.unrealized),
     budget: all((a) => a.budget),
     feesValue: all((a) => a.feesValue),
-    free: known((a) => a.free),
     feesPaid: known((a) => a.feesPaid && add(a.feesPaid, a.feesValue)),
     without: assets.filter((a) => !rates[a.asset]).map((a) => a.asset),
   };

@@ -1,6 +1,7 @@
 // The answer to "Is anything wrong?".
 
-import type { ClusterNode, ClusterStatus, ClusterSymbol, Issue, Overview } from "../api.gen";
+import type { ClusterNode, ClusterStatus, ClusterSymbol, Issue, Overview, Protection } from "../api.gen";
+import { isUp, leaderOf } from "../cluster/facts";
 import { count, minute, span } from "../format";
 import { type Moved, pauseText } from "../takeover";
 
@@ -19,14 +20,15 @@ export interface Known {
   cluster: ClusterStatus;
   symbols: ClusterSymbol[];
   moves: Moved[];
+  /** The protection of each position that holds something. */
+  protections: Protection[];
+  /** In milliseconds. */
+  now: number;
   /** The nodes that do not answer. */
   missing: string[];
   /** Whether the node of the page still answers. */
   current: boolean;
 }
-
-/** Reports whether a node answers. */
-export const isUp = (n: ClusterNode, missing: string[]) => n.state === "alive" && !missing.includes(n.name);
 
 /** Returns the nodes of the cluster, without those that have left it for good. */
 export const membersOf = (c: ClusterStatus) => c.nodes.filter((n) => n.state !== "left" || n.role !== "none");
@@ -95,12 +97,18 @@ function ofIssue({ severity, kind, text, symbol }: Issue): Verdict {
 /** The kinds of issues that the page describes itself, from what it knows sooner. */
 const ownKinds = ["halted", "no leader", "node down"];
 
+/** How long a position may lack a node before that is a problem, in milliseconds. A takeover is shorter. */
+const takeoverTime = 10_000;
+
+const inTakeover = (p: Protection, now: number) =>
+  p.reason === "no node" && now - (p.since_us ?? 0) / 1000 < takeoverTime;
+
 /** Returns the current problems, the worst first. */
 export function problemsOf(k: Known): Verdict[] {
-  const { account, protection } = k.overview;
+  const { account } = k.overview;
   const issues = k.overview.issues.filter((i) => !ownKinds.includes(i.kind));
   const reported = (severity: Issue["severity"]) => issues.filter((i) => i.severity === severity).map(ofIssue);
-  const unprotected = protection.unprotected ?? 0;
+  const unprotected = k.protections.filter((p) => p.state === "unprotected" && !inTakeover(p, k.now)).length;
   const all: Verdict[] = [];
   if (!k.current)
     all.push({
@@ -161,5 +169,5 @@ export function nodeNote(n: ClusterNode, { cluster, missing }: Known): string {
   if (!isUp(n, missing)) return n.state === "failed" && cluster.quorum ? "failed" : "silent";
   if (!cluster.quorum && cluster.nodes.filter((other) => isUp(other, missing)).length === 1) return "alone";
   if (n.draining) return "draining";
-  return n.name === cluster.leader ? "leader" : `up ${span(n.uptime_seconds).split(" ")[0]}`;
+  return n.name === leaderOf(cluster) ? "leader" : `up ${span(n.uptime_seconds).split(" ")[0]}`;
 }

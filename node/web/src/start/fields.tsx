@@ -155,7 +155,7 @@ export function BookFields(p: BookProps) {
   );
   const free = p.free === undefined ? "" : ` ${rough(p.free, quote)} ${quote} are free.`;
   const [focused, setFocused] = useState("");
-  const explained = strategy.params.find((f) => f.name === focused) ?? strategy.params[0];
+  const explained = strategy.params.find((f) => f.name === focused);
   const [unfolded, setUnfolded] = useState(false);
   const faulty = rare.some((f) => wantOf(f, draft.common[f.name]!) || p.rejected?.name === f.name);
   return (
@@ -175,9 +175,9 @@ export function BookFields(p: BookProps) {
               </div>
             ))}
           </div>
-          {strategy.params.some((f) => f.help) && (
+          {explained && (
             <small class="explained dim" aria-live="polite">
-              {explained?.help && `${labelOf(explained)}: ${sentence(explained.help)}`}
+              {explained.help && `${labelOf(explained)}: ${sentence(explained.help)}`}
             </small>
           )}
         </>

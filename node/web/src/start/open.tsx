@@ -7,6 +7,7 @@ import { changesOf, type Draft, draftOf, faultsOf, type Rejection, rejectionOf, 
 import { price } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { assets, decimalsOf } from "../prices";
+import { freeToInvest } from "../profit";
 import { overview, status } from "../store";
 import { useDay } from "../symbol/day";
 import { SymbolPicker } from "../symbol/picker";
@@ -175,7 +176,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         unsaved={Boolean(trial?.unsaved)}
         beside={<SymbolField symbol={symbol} choose={book ? undefined : setSettings} />}
         quote={quote}
-        free={balances?.find((b) => b.asset === quote)?.free}
+        free={freeToInvest(quote, overview.value, balances)}
         rejected={rejected}
         name={naming}
         nameMatters={Boolean(taken)}

@@ -57,6 +57,8 @@ export class Feed {
   private newTrades: TradeEvent[] = [];
   private tradesTimer: ReturnType<typeof setTimeout> | undefined;
   private requests = 0;
+  /** The positions of which events have arrived since the latest request began. */
+  private readonly heard = new Set<string>();
   private loadTimer: ReturnType<typeof setTimeout> | undefined;
   private positionTimer: ReturnType<typeof setTimeout> | null = null;
 
@@ -115,6 +117,7 @@ export class Feed {
 
   private async load(): Promise<void> {
     const request = ++this.requests;
+    this.heard.clear();
     try {
       const [orders, fills, positions] = await Promise.all([
         api.orders(this.symbol, maxOrders),
@@ -130,9 +133,11 @@ export class Feed {
       for (const p of inOrder(positions.data).slice(0, maxOrders))
         for (const o of p.orders) if (o.order_id !== 0) note(known, o);
       this.orders.value = known;
-      // An event that arrived during the request can be newer than the response. The position is then
-      // outdated until its next event.
-      this.positions.value = new Map(positions.data.map((p) => [positionKey(p), p]));
+      // An event that arrived during the request can be newer than the response. If it is older, another one follows.
+      const loaded = new Map(positions.data.map((p) => [positionKey(p), p]));
+      for (const [key, p] of this.positions.value)
+        if (this.heard.has(key)) loaded.set(key, withExits(p, loaded.get(key)));
+      this.positions.value = loaded;
       this.addFills(fills.data);
       this.missing.value = [...new Set([...orders.missing, ...fills.missing, ...positions.missing])];
       this.error.value = "";
@@ -243,6 +248,7 @@ export class Feed {
   }
 
   private onPosition(p: Position): void {
+    this.heard.add(positionKey(p));
     const before = this.positions.value.get(positionKey(p));
     this.positions.value = new Map(this.positions.value).set(positionKey(p), withExits(p, before));
     this.positionTimer ??= setTimeout(() => {

@@ -6,7 +6,7 @@ import { changeBasket } from "../basketsettings";
 import { sign } from "../decimal";
 import { fixed, gain, rough, sentence, share } from "../format";
 import { holds } from "../orders";
-import { assets, statuses } from "../prices";
+import { assets, pauseOf, statuses } from "../prices";
 import { sumOf } from "../profit";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
@@ -76,7 +76,7 @@ function Card({ symbol, book: b, strategy, profit: p, held }: CardProps) {
       <div class="row">
         <h3 title={b.book}>{b.book}</h3>
         <small>
-          <State status={b.status} holding={held.length} />
+          <State status={b.status} holding={held.length} pausedUntil={pauseOf(symbol, b.book)} />
         </small>
         {b.basket && <Badge>Basket</Badge>}
         {total && (

@@ -40,6 +40,13 @@ export function problemOf({ status }: Row): string | undefined {
   return status?.halted || status?.trading_error;
 }
 
+/** Returns when the first of a symbol's running strategies ends its pause, if all of them pause. */
+export function pausedUntil({ status }: Row): number | undefined {
+  const running = status?.books.filter((b) => b.status === "on" && b.strategy !== "manual") ?? [];
+  const ends = running.map((b) => status?.paused_until_us?.[b.book] ?? 0);
+  return ends.length > 0 && !ends.includes(0) ? Math.min(...ends) : undefined;
+}
+
 /** Returns the rows that pass a filter and a search. The search finds BTCUSDT also as "btc/usdt", and strategies. */
 export function select(rows: Row[], filter: Filter, search: string): Row[] {
   const sought = search.trim().toUpperCase();

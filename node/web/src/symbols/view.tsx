@@ -30,7 +30,7 @@ import {
   stateName,
   Table,
 } from "../ui";
-import { type Filter, filters, problemOf, type Row, rowsOf, select, storedOf } from "./rows";
+import { type Filter, filters, pausedUntil, problemOf, type Row, rowsOf, select, storedOf } from "./rows";
 
 /** The settings of all symbols, which only the filter "All" and the search need. */
 const known = polled(api.settings, 30_000);
@@ -76,12 +76,13 @@ export function SymbolsView() {
 
 const dayOf = (r: Row) => tickers.value.get(r.symbol)?.day;
 const changeOf = (r: Row) => <Change fraction={dayOf(r) && Number(dayOf(r)?.change)} />;
+const standingOf = (r: Row) => ({
+  status: tradingOf(r.settings),
+  holding: r.sum?.holding ?? 0,
+  pausedUntil: pausedUntil(r),
+});
 const stateOf = (r: Row) =>
-  r.settings.books.length === 0
-    ? r.settings.streaming
-      ? "Streaming"
-      : ""
-    : stateName(tradingOf(r.settings), r.sum?.holding ?? 0);
+  r.settings.books.length === 0 ? (r.settings.streaming ? "Streaming" : "") : stateName(standingOf(r));
 const strategiesOf = (r: Row) => r.settings.books.map((b) => b.book).join(", ");
 
 function priceCell({ symbol }: Row) {
@@ -97,7 +98,7 @@ function stateCell(r: Row) {
         {r.status?.halted ? "Halted" : "Problem"}
       </span>
     );
-  if (r.settings.books.length > 0) return <State status={tradingOf(r.settings)} holding={r.sum?.holding ?? 0} />;
+  if (r.settings.books.length > 0) return <State {...standingOf(r)} />;
   return stateOf(r) ? <span class="dim">{stateOf(r)}</span> : <Nothing />;
 }
 

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import type { Book, Protection } from "../api.gen";
-import { assetsOf, change, gain, money, nothing } from "../format";
+import { assetsOf, change, gain, money, nothing, stamp } from "../format";
 import { symbolPath } from "../route";
 import { Icon } from "./icon";
 
@@ -73,22 +73,32 @@ export function Side({ side }: { side: "BUY" | "SELL" }) {
   );
 }
 
-/** Returns the word for the state of a strategy that holds a number of positions. */
-export function stateName(status: Book["status"], holding: number): string {
+interface Standing {
+  status: Book["status"];
+  /** The number of positions that hold something. */
+  holding: number;
+  /** The end of the pause after an exit, in microseconds. */
+  pausedUntil: number | undefined;
+}
+
+/** Returns the words for the state of a strategy. */
+export function stateName({ status, holding, pausedUntil }: Standing): string {
+  const idle = pausedUntil ? `Paused until ${stamp(pausedUntil, Date.now())}` : "Waiting";
   return {
-    on: holding > 0 ? `Holding ${holding}` : "Waiting",
+    on: holding > 0 ? `Holding ${holding}` : idle,
     shutdown: "Finishing",
     stopping: "Stopping",
     off: "Stopped",
   }[status];
 }
 
-export function State({ status, holding }: { status: Book["status"]; holding: number }) {
+export function State(standing: Standing) {
+  const { status, holding } = standing;
   const dot = { on: holding > 0 ? "" : "idle", shutdown: "half", stopping: "half", off: "off" }[status];
   return (
     <span class={dot === "idle" || dot === "off" ? "sign dim" : "sign"}>
       <i class={`dot ${dot}`} />
-      {stateName(status, holding)}
+      {stateName(standing)}
     </span>
   );
 }

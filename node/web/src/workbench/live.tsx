@@ -4,7 +4,8 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import * as api from "../api";
 import { sentence } from "../format";
-import { symbolPath } from "../route";
+import { pauseOf } from "../prices";
+import { pageOf, symbolPath } from "../route";
 import { cluster, may, session, symbols } from "../store";
 import { Empty, Gain, Icon, Loading, Menu, State, SymbolName } from "../ui";
 import { booksOf, type PlacedBook } from "./catalog";
@@ -70,7 +71,7 @@ function SoFar({ book: { symbol, book, status } }: { book: PlacedBook }) {
   if (!p) return null;
   return (
     <>
-      <State status={status} holding={p.holding} />
+      <State status={status} holding={p.holding} pausedUntil={pauseOf(symbol, book)} />
       <span>
         <span class="dim">Since its start:</span> {p.cycles} closed, <Gain amount={p.realized} asset={p.quote_asset} />{" "}
         realized
@@ -162,8 +163,8 @@ function Elsewhere({ symbol }: { symbol: string }) {
       <span>
         {owner} trades {symbol} and stores its trades, so its page has the complete comparison.
       </span>
-      {address?.startsWith("http") && (
-        <a class="link end" href={`${address}/${location.hash}`}>
+      {address && (
+        <a class="link end" href={pageOf(address)}>
           Open it on {owner}
         </a>
       )}
