@@ -89,7 +89,7 @@ func TestBasketSaysWhatIsMissing(t *testing.T) {
 		{"--top 2 --strategy grid,trend", program.ExitUsage, "a basket has one strategy"},
 		{"--top 2 --book grid", program.ExitUsage, "--book is for given symbols: all members of a basket have the same settings"},
 		{"--top 2 --file a.csv", program.ExitUsage, "--file is for given symbols: a basket chooses from all symbols in the database"},
-		{"--top 2 --compare-live", program.ExitUsage, "--compare-live is for given symbols: it repeats their books"},
+		{"--top 2 --compare-live", program.ExitUsage, "--compare-live is for given symbols: it repeats their strategies"},
 	} {
 		r := programtest.Run(t.Context(), append([]string{"backtest", "--data-dir", dir}, strings.Fields(tt.args)...)...)
 		programtest.CheckFailureContains(t, r, tt.code, tt.want)
