@@ -226,6 +226,7 @@ export const steps = [
       within(
         (w) => {
           Object.assign(w, { symbols: [], profits: [], positions: [], positionFills: [], equity: [], events: [] });
+          w.tradingEvents = [];
           Object.assign(w.overview, { assets: [], issues: [], protection: {} });
           w.cluster.nodes.length = 1;
           w.status.symbols = [];
