@@ -27,6 +27,10 @@ const fillBound = 45 * time.Second
 // hasBasket reports whether the run has a basket. Other properties depend on whether the seed is even.
 func (w *world) hasBasket() bool { return *withBaskets || w.seed%3 == 0 }
 
+// losesPlaces reports whether the lowered limit of the run is only the number of the basket's places. With a lower budget too,
+// each book would replace its orders by itself.
+func (w *world) losesPlaces() bool { return w.hasBasket() && w.hasFault(loweredLimit) && w.seed%2 == 1 }
+
 // basketSettings returns the settings of the basket's books. Their positions end soon, so that places change hands.
 func (w *world) basketSettings() strategy.Settings {
 	s := strategy.DefaultSettings(basketName)
@@ -42,7 +46,10 @@ func (w *world) basketSettings() strategy.Settings {
 		s.Strategy, s.StopLoss, s.MaxAge = "dca", decimal.New(2, -3), 0
 		params = map[string]string{"safety_orders": "1", "deviation": "0.001", "profit_target": "0.001"}
 	}
-	if w.hasFault(loweredLimit) { // its buy orders have to outlast the dips
+	switch { // its buy orders have to outlast the dips
+	case w.losesPlaces():
+		s.Strategy, params = "naive", map[string]string{"profit_target": "0.01", "buy_down_interval": "0.02", "chunks": "1"}
+	case w.hasFault(loweredLimit):
 		s.Strategy, params = "dca", map[string]string{"safety_orders": "2", "deviation": "0.01", "profit_target": "0.01"}
 	}
 	s.Params = make(strategy.Params)
@@ -72,6 +79,10 @@ func (w *world) fillBasket() {
 	if w.hasFault(loweredLimit) {
 		hold = len(w.symbols) - 1
 	}
+	share := int64(placeBudget)
+	if w.losesPlaces() { // the last place gets all of it
+		share /= int64(hold)
+	}
 	var all []api.Basket
 	undone := false
 	for began := w.now(); w.now()-began < fillBound; time.Sleep(w.randomDuration("operator looks at the basket", 200*time.Millisecond, 300*time.Millisecond)) {
@@ -85,7 +96,7 @@ func (w *world) fillBasket() {
 		switch {
 		case err != nil, len(all) > 0 && all[0].Choosing:
 		case len(all) == 0 || all[0].Hold != hold || members(all[0]) < eligible: // also after a request that took effect late
-			err := w.callAPI(context.Background(), first, http.MethodPost, "/baskets/"+basketName+"/start", w.basketStart(len(w.symbols), hold, placeBudget), nil)
+			err := w.callAPI(context.Background(), first, http.MethodPost, "/baskets/"+basketName+"/start", w.basketStart(len(w.symbols), hold, share), nil)
 			w.logf("operator: starts the basket with %d places: %s", hold, outcome(err))
 		case all[0].Full:
 			w.logf("the basket is full after %v", w.now()-began)

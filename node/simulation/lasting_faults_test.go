@@ -214,7 +214,10 @@ func (e *lastingRun) lowerLimit() error {
 	method, path, body := http.MethodPut, "/limits", any(&limits)
 	var most usage
 	switch kind := w.randomInt("lowered limit", 3); {
-	case w.hasBasket(): // to one place: with another budget for each book, strategies would replace their orders anyway
+	case w.losesPlaces():
+		scopes, most.positions = []scope{{book: basketName}}, 1
+		method, path, body = http.MethodPost, "/baskets/"+basketName+"/start", w.basketStart(len(w.symbols), 1, placeBudget)
+	case w.hasBasket():
 		scopes, most.cost = []scope{{book: basketName}}, decimal.NewFromInt(placeBudget)
 		method, path, body = http.MethodPost, "/baskets/"+basketName+"/start", api.BasketChange{Hold: new(1), Trading: bookChange("", map[string]any{"budget": most.cost}).Trading}
 	case kind == 0:
