@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"net/http/httptrace"
 	"syscall"
+	"time"
 
 	"hedgehog/node/member"
 )
@@ -85,18 +86,29 @@ func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve fu
 	}
 	answers := make(chan *http.Response, 1)
 	w.deliver(inc.name, to, what, inc, func() {
-		// A client that gives up closes the connection, which cancels the request at
-		// the server.
 		serving, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		defer cancel()
-		defer context.AfterFunc(ctx, cancel)()
-		if ctx.Err() != nil {
-			cancel()
-		}
 		request := r.Clone(serving)
 		request.RequestURI, request.RemoteAddr = r.URL.RequestURI(), w.addressOf(inc.name).String()
 		request.Body = io.NopCloser(bytes.NewReader(body))
-		answer := serve(request)
+		w.mu.Lock()
+		intercept := w.interceptors[requests{inc.name, kindOf(r, body)}]
+		w.mu.Unlock()
+		var answer *http.Response
+		if intercept != nil {
+			intercept(func() {
+				time.Sleep(w.randomDuration(what+" goes on", 0, time.Millisecond)) // those that were held get an order
+				answer = serve(request)
+			})
+		} else {
+			// A client that gives up closes the connection, which cancels the request at
+			// the server.
+			defer context.AfterFunc(ctx, cancel)()
+			if ctx.Err() != nil {
+				cancel()
+			}
+			answer = serve(request)
+		}
 		if answer == nil && !w.runs(to) && w.randomInt(what+" silence", 2) == 0 {
 			return
 		}

@@ -28,6 +28,9 @@ type client struct {
 // startUsers starts clients, an administrator, a risk manager and the user of the basket. They use the cluster until ctx
 // is canceled. The returned function waits for their last calls.
 func (w *world) startUsers(ctx context.Context) (wait func()) {
+	if *aimed { // they would halt the orders that the fault waits for
+		return func() {}
+	}
 	var users sync.WaitGroup
 	for i := range 5 {
 		c := &client{w: w, name: fmt.Sprintf("client %d", i+1), random: rand.New(rand.NewPCG(w.seed, uint64(100+i)))}

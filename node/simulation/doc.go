@@ -26,8 +26,8 @@
 // To find them:
 //
 //  1. Look up the violated rule in package checkertest (node/checkertest/rule.go), or in
-//     protection_test.go and evidence_test.go. Here it is one-trader: only the owner of a symbol
-//     may send orders.
+//     protection_test.go, evidence_test.go and recorder_test.go. Here it is one-trader: only the
+//     owner of a symbol may send orders.
 //  2. Go to the time of the first violation, and search backwards for the symbol and the
 //     client order id.
 //  3. Look for the faults before it, such as nodes that are killed, paused or disconnected.
@@ -47,6 +47,9 @@
 //
 // Every third seed has a basket with more members than places, which a user stops and changes; with -baskets, every
 // seed has one.
+//
+// With -aimed, a run has no users, and repeats one of the faults in aimed_faults_test.go. These hold back single kinds of
+// requests, such as renewals or orders, until the moment at which they do the most harm.
 //
 // # Faults that last
 //

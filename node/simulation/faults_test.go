@@ -48,7 +48,7 @@ func (f *faultInjector) run(d time.Duration) {
 	end := f.w.now() + d
 	faults := f.faults()
 	f.w.recorder.disturbUntil("", end) // heal adds the rest
-	for f.w.now() < end {
+	for f.w.now() < end && !f.w.endsEarly() {
 		faults[f.random.IntN(len(faults))]()
 		f.w.faults++
 		time.Sleep(f.randomDuration(50*time.Millisecond, 1500*time.Millisecond))
@@ -100,6 +100,9 @@ func (f *faultInjector) mayStopNode() bool {
 
 // faults returns the possible faults. Each is chosen as often as it is listed.
 func (f *faultInjector) faults() []func() {
+	if *aimed {
+		return []func(){f.aimedFault()}
+	}
 	list := []func(){
 		f.crash, f.crash, f.stopAtOrder, f.stopAtOrder, f.stopAtOrder, f.moveSymbol, f.isolateLeader, f.isolateLeader, f.slowTakeover, f.pause, f.pause, f.restart,
 		f.isolateNode, f.isolateNode, f.isolateNode, f.cutPair, f.cutFromExchange, f.cutFromExchange,

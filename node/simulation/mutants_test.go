@@ -24,16 +24,27 @@ const mutantSeeds = 500
 
 var chosenMutants = flag.String("mutants", "", "test the mutants whose names match this regular expression; empty for none")
 
+// seedRun is a run of the simulation: the flag that chooses its kind, and its seed.
+type seedRun struct {
+	mode string
+	seed int
+}
+
 // foundMutant describes how a mutant was detected.
 type foundMutant struct {
+	seedRun
 	mutant, rule string
-	seed         int
 	took         time.Duration
 }
 
 func TestEveryMutantIsFound(t *testing.T) {
 	mutants := maps.Clone(mutants)
 	maps.Copy(mutants, lastingMutants)
+	for name := range firstRuns {
+		if mutants[name] == nil {
+			t.Errorf("firstRuns has %q, which is no mutant", name)
+		}
+	}
 	if *chosenMutants == "" {
 		mutanttest.Check(t, mutants)
 		t.Skip("takes minutes; run it with -mutants .")
@@ -44,6 +55,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 		t.Fatalf("-mutants %q matches no mutant", *chosenMutants)
 	}
 	binary := mutanttest.Build(t, "node/simulation", mutants)
+	t.Setenv("GODEBUG", "asyncpreemptoff=1") // like startWorker, so that a seed is the same run each time
 	var (
 		mu  sync.Mutex
 		all []foundMutant
@@ -53,6 +65,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				f := findMutant(t, binary, name)
+				t.Logf("found by seed %d with %s", f.seed, f.mode)
 				mu.Lock()
 				defer mu.Unlock()
 				all = append(all, f)
@@ -60,36 +73,46 @@ func TestEveryMutantIsFound(t *testing.T) {
 		}
 	})
 	t.Log("\n" + foundTable(all))
-	if t.Failed() {
-		return
+	// What has found a mutant must pass without it.
+	t.Run("without", func(t *testing.T) {
+		checked := make(map[seedRun]bool)
+		for _, f := range all {
+			if checked[f.seedRun] {
+				continue
+			}
+			checked[f.seedRun] = true
+			t.Run(fmt.Sprint(f.mode, " ", f.seed), func(t *testing.T) {
+				t.Parallel()
+				if output, err := runMutant(t.Context(), binary, "", f.seedRun, f.seed); err != nil {
+					t.Errorf("%v\n%s", err, ending(output))
+				}
+			})
+		}
+	})
+}
+
+// findMutant runs seeds with the mutant enabled until one of them fails: that of firstRuns, and then all of its kind.
+func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant {
+	began, mode := time.Now(), "-busy"
+	if lastingMutants[name] != nil {
+		mode = "-lasting"
 	}
-	// The same seeds must pass without a mutant.
-	last := make(map[string]int)
-	for _, f := range all {
-		last[modeOf(f.mutant)] = max(last[modeOf(f.mutant)], f.seed)
-	}
-	for mode, seeds := range last {
-		if output, err := runMutant(t.Context(), binary, "", mode, seeds); err != nil {
-			t.Errorf("seeds 1 to %d with %s and without a mutant:  %v\n%s", seeds, mode, err, ending(output))
+	var (
+		output []byte
+		err    error
+	)
+	if first, ok := firstRuns[name]; ok {
+		mode = first.mode
+		if output, err = runMutant(t.Context(), binary, name, first, first.seed); err == nil {
+			t.Logf("seed %d does not find it any more; update firstRuns", first.seed)
 		}
 	}
-}
-
-// modeOf returns the flag for the runs that are to find a mutant.
-func modeOf(mutant string) string {
-	if lastingMutants[mutant] != nil {
-		return "-lasting"
+	if err == nil {
+		output, err = runMutant(t.Context(), binary, name, seedRun{mode, 1}, mutantSeeds)
 	}
-	return "-busy"
-}
-
-// findMutant runs seeds with the mutant enabled until one of them fails.
-func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant {
-	began := time.Now()
-	output, err := runMutant(t.Context(), binary, name, modeOf(name), mutantSeeds)
 	switch exit := (*exec.ExitError)(nil); {
 	case err == nil:
-		t.Fatalf("not detected in %d seeds", mutantSeeds)
+		t.Fatalf("not detected in %d seeds with %s", mutantSeeds, mode)
 	case !errors.As(err, &exit):
 		t.Fatalf("run the simulation: %v", err)
 	}
@@ -101,13 +124,13 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 	if err != nil {
 		t.Fatal(err)
 	}
-	return foundMutant{mutant: name, rule: string(violation[2]), seed: seed, took: time.Since(began)}
+	return foundMutant{seedRun: seedRun{mode, seed}, mutant: name, rule: string(violation[2]), took: time.Since(began)}
 }
 
-// runMutant runs the given number of seeds one after the other, until one fails.
-func runMutant(ctx context.Context, binary mutanttest.Binary, mutant, mode string, seeds int) ([]byte, error) {
-	return binary.Run(ctx, mutant, "-test.run", "^TestSeeds$", "-test.timeout", "20m",
-		"-seeds", strconv.Itoa(seeds), "-worker", "1/1", "-first", mode, "-baskets="+strconv.FormatBool(*withBaskets))
+// runMutant runs the seeds from that of first to last, one after the other, until one fails.
+func runMutant(ctx context.Context, binary mutanttest.Binary, mutant string, first seedRun, last int) ([]byte, error) {
+	return binary.Run(ctx, mutant, "-test.run", "^TestSeeds$", "-test.timeout", "1h",
+		"-seeds", strconv.Itoa(last), "-worker", fmt.Sprint(first.seed, "/1"), "-first", first.mode, "-baskets="+strconv.FormatBool(*withBaskets))
 }
 
 func ending(output []byte) []byte { return output[max(0, len(output)-4000):] }
@@ -116,10 +139,55 @@ func foundTable(all []foundMutant) string {
 	slices.SortFunc(all, func(a, b foundMutant) int { return strings.Compare(a.mutant, b.mutant) })
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "mutant\tseed\trule\tseconds")
+	fmt.Fprintln(w, "mutant\tflag\tseed\trule\tseconds")
 	for _, f := range all {
-		fmt.Fprintf(w, "%s\t%d\t%s\t%.1f\n", f.mutant, f.seed, f.rule, f.took.Seconds())
+		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%.1f\n", f.mutant, f.mode, f.seed, f.rule, f.took.Seconds())
 	}
 	_ = w.Flush() // a strings.Builder takes everything
 	return text.String()
+}
+
+// firstRuns has the run that is tried first for a mutant, unless that is seed 1 with -busy or -lasting. It saves time, and
+// names the mutants that need -aimed. A change of the nodes or of the simulation can make a seed another run.
+var firstRuns = map[string]seedRun{
+	"lease counted from the answer":                         {"-aimed", 1},
+	"receive window not checked":                            {"-aimed", 1},
+	"late request sent again unguarded":                     {"-aimed", 2},
+	"step of a former owner accepted":                       {"-aimed", 3},
+	"no wait after an election":                             {"-aimed", 4},
+	"renewal answered without verifying":                    {"-aimed", 5},
+	"restarted trader does not supersede its earlier steps": {"-aimed", 6},
+	"stopped trader leaves its cancellation behind":         {"-aimed", 7},
+	"latest news believed, whatever they say":               {"-aimed", 9},
+	"first trades stored before the cluster knows":          {"-aimed", 10},
+	"watermark of what was not stored yet":                  {"-aimed", 10},
+	"end of a shutdown turns off what was turned on":        {"-aimed", 11},
+	"first answer about past orders believed":               {"-busy", 2},
+	"halt ignored by the log":                               {"-busy", 2},
+	"leader does not note what it grants":                   {"-busy", 2},
+	"new life goes on under the old one's epoch":            {"-busy", 2},
+	"orders of the former owner not stored":                 {"-busy", 2},
+	"symbol taken as soon as it is revoked":                 {"-busy", 2},
+	"traders are not told that their book is stopped":       {"-busy", 2},
+	"basket has any budget":                                 {"-busy", 3},
+	"basket has any number of places":                       {"-busy", 3},
+	"stop-loss that is set later is not placed":             {"-busy", 3},
+	"batch dropped when its write fails":                    {"-busy", 4},
+	"watermark ignored":                                     {"-busy", 6},
+	"watermark of what a power cut takes away":              {"-busy", 6},
+	"release told before the trader stopped":                {"-busy", 9},
+	"revoked symbol still covered":                          {"-busy", 9},
+	"stopped part not waited for":                           {"-busy", 9},
+	"stopped trader leaves its request behind":              {"-busy", 9},
+	"order sent again after a time-out":                     {"-busy", 10},
+	"receive window ends after the deadline":                {"-busy", 14},
+	"lasting: order updates are trusted":                    {"-lasting", 4},
+	"lasting: every finding is a problem":                   {"-lasting", 5},
+	"lasting: exits wait for trades":                        {"-lasting", 5},
+	"lasting: sale above the maximum is not divided":        {"-lasting", 6},
+	"lasting: rejected sale is not halved":                  {"-lasting", 7},
+	"lasting: locked coins are not reported":                {"-lasting", 8},
+	"lasting: lowered basket leaves buy orders":             {"-lasting", 9},
+	"lasting: evidence never expires":                       {"-lasting", 10},
+	"lasting: lowered limit leaves buy orders":              {"-lasting", 22},
 }

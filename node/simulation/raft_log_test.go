@@ -134,7 +134,7 @@ func (n *raftNode) watchQuorum() {
 	since, term := time.Now(), n.term
 	n.noQuorumSince = since
 	n.after(n.config.Timing.LeaderLease+n.heartbeat("quorum"), func() {
-		if n.leads && n.term == term && n.noQuorumSince.Equal(since) {
+		if n.leads && n.term == term && n.noQuorumSince.Equal(since) && n.group.stalled != n.name() {
 			n.stepDown()
 		}
 	}, nil)

@@ -25,6 +25,7 @@ type raftGroup struct {
 	names   []string // of the members, sorted
 	members map[string]*raftMember
 	history []raftEntry // committed entries
+	stalled string      // see stall
 }
 
 // raftMember is the persistent state of a member.

@@ -45,6 +45,7 @@ type world struct {
 
 	mu           sync.Mutex // guards the following fields, and fields of machines and incarnations
 	links        map[link]linkConditions
+	interceptors map[requests]interceptor
 	heldMessages []*message
 	off          map[string]int // by symbol: whether its trading may be off
 	lines        []line
