@@ -15,6 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
+	"github.com/apache/arrow-go/v18/arrow/memory"
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
 	"golang.org/x/text/encoding/unicode"
@@ -174,6 +178,27 @@ func TestParquetPagesThatClaimGigabytesTogetherAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := newReader(t, "BTCUSDT-1h.parquet", file.String(), dump.Options{}); err == nil || !strings.Contains(err.Error(), "need 1200 MB") {
+		t.Errorf("error %v, want one with the size", err)
+	}
+}
+
+func TestFeatherColumnsThatClaimGigabytesTogetherAreRefused(t *testing.T) {
+	var fields []arrow.Field
+	var columns []arrow.Array
+	for _, name := range []string{"time", "open", "high", "low", "close", "volume"} {
+		b := array.NewInt64Builder(memory.DefaultAllocator)
+		b.AppendValues(make([]int64, 1000), nil)
+		fields, columns = append(fields, arrow.Field{Name: name, Type: arrow.PrimitiveTypes.Int64}), append(columns, b.NewArray())
+	}
+	var file bytes.Buffer
+	schema := arrow.NewSchema(fields, nil)
+	w, err := ipc.NewFileWriter(&file, ipc.WithSchema(schema), ipc.WithLZ4())
+	if err != nil || w.Write(array.NewRecordBatch(schema, columns, 1000)) != nil || w.Close() != nil {
+		t.Fatal("cannot write the file", err)
+	}
+	size := func(n uint64) string { return string(binary.LittleEndian.AppendUint64(nil, n)) }
+	claiming := strings.ReplaceAll(file.String(), size(8000), size(200<<20))
+	if _, err := newReader(t, "BTCUSDT-1h.feather", claiming, dump.Options{}); err == nil || !strings.Contains(err.Error(), "need 1200 MB") {
 		t.Errorf("error %v, want one with the size", err)
 	}
 }

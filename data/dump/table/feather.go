@@ -19,6 +19,16 @@ import (
 // each unpacked column in it. pandas writes batches of 65,536 rows.
 const maxBuffer = 256 << 20
 
+// maxHeld is the maximum size in bytes of what a reader holds of all columns: an unpacked batch, or a page of each.
+const maxHeld = 4 * maxBuffer
+
+func checkHeld(size uint64) error {
+	if size > maxHeld {
+		return fmt.Errorf("its columns need %d MB of memory, want at most %d MB: save it with only those of trades or candles", size>>20, maxHeld>>20)
+	}
+	return nil
+}
+
 // maxFooter is the maximum size in bytes of the footer of a feather file, which has 24 bytes for each batch.
 const maxFooter = 4 << 20
 
@@ -92,32 +102,72 @@ func checkFeatherSchema(content *io.SectionReader) error {
 		return errors.New("its end is missing or damaged")
 	}
 	data = data[end-int(binary.LittleEndian.Uint32(data[end:])) : end]
-	tableAt := func(offset flatbuffers.UOffsetT) *flatbuffers.Table {
-		return &flatbuffers.Table{Bytes: data, Pos: offset + flatbuffers.GetUOffsetT(data[offset:])}
-	}
-	member := func(t *flatbuffers.Table, n int) flatbuffers.UOffsetT {
-		return flatbuffers.UOffsetT(t.Offset(flatbuffers.VOffsetT(4 + 2*n)))
-	}
-	length := func(t *flatbuffers.Table, n int) int {
-		if member(t, n) == 0 {
-			return 0
-		}
-		return t.VectorLen(member(t, n))
-	}
 	// The numbers of members in File.fbs and Schema.fbs.
 	const footerSchema, schemaFields, schemaMetadata, fieldType, fieldChildren, fieldMetadata = 1, 1, 2, 2, 5, 6
-	footer := tableAt(0)
-	schema := tableAt(footer.Pos + member(footer, footerSchema))
+	footer := tableAt(data, 0)
+	schema := tableAt(data, footer.Pos+member(footer, footerSchema))
 	if max(length(schema, schemaFields), length(schema, schemaMetadata)) > maxColumns {
 		return fmt.Errorf("it has more than %d columns", maxColumns)
 	}
 	for i := range length(schema, schemaFields) {
-		field := tableAt(schema.Vector(member(schema, schemaFields)) + flatbuffers.UOffsetT(4*i))
+		field := tableAt(data, schema.Vector(member(schema, schemaFields))+flatbuffers.UOffsetT(4*i))
 		if !slices.Contains(flatTypes, field.GetByteSlot(4+2*fieldType, 0)) || length(field, fieldChildren) > 0 || length(field, fieldMetadata) > maxColumns {
 			return fmt.Errorf("column %d has a type that is not supported: save the table without it, or as Parquet", i+1)
 		}
 	}
+	const footerBatches, blockSize = 3, 24 // a block has the offset and the size of a batch's metadata, which its body follows
+	for i := range length(footer, footerBatches) {
+		block := data[int(footer.Vector(member(footer, footerBatches)))+i*blockSize:]
+		if err := checkFeatherBatch(content, flatbuffers.GetInt64(block), int64(flatbuffers.GetUint32(block[8:]))); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// checkFeatherBatch returns an error or panics if a batch claims to unpack to more than maxHeld.
+func checkFeatherBatch(content *io.SectionReader, offset, size int64) error {
+	data := make([]byte, min(size, maxFooter))
+	if _, err := content.ReadAt(data, offset); err != nil {
+		return err
+	}
+	data = bytes.TrimPrefix(data, []byte("\xff\xff\xff\xff"))[4:] // after a marker and the size
+	// The numbers of members in Message.fbs, and the size of a buffer's offset and length.
+	const messageHeader, batchBuffers, batchCompression, bufferSize = 2, 2, 3, 16
+	message := tableAt(data, 0)
+	batch := tableAt(data, message.Pos+member(message, messageHeader))
+	if member(batch, batchCompression) == 0 {
+		return nil
+	}
+	var sum uint64
+	for i := range length(batch, batchBuffers) {
+		buffer, unpacked := data[int(batch.Vector(member(batch, batchBuffers)))+i*bufferSize:], make([]byte, 8)
+		if flatbuffers.GetInt64(buffer[8:]) > 0 { // it begins with its unpacked size, or -1
+			if _, err := content.ReadAt(unpacked, offset+size+flatbuffers.GetInt64(buffer)); err != nil {
+				return err
+			}
+		}
+		sum += uint64(min(max(flatbuffers.GetInt64(unpacked), 0), maxBuffer)) // boundedAllocator refuses more
+	}
+	return checkHeld(sum)
+}
+
+// tableAt returns the table of a flatbuffer whose position is stored at offset.
+func tableAt(data []byte, offset flatbuffers.UOffsetT) *flatbuffers.Table {
+	return &flatbuffers.Table{Bytes: data, Pos: offset + flatbuffers.GetUOffsetT(data[offset:])}
+}
+
+// member returns the offset of a table's member, or 0 if it has none.
+func member(t *flatbuffers.Table, n int) flatbuffers.UOffsetT {
+	return flatbuffers.UOffsetT(t.Offset(flatbuffers.VOffsetT(4 + 2*n)))
+}
+
+// length returns the length of a member that is a vector.
+func length(t *flatbuffers.Table, n int) int {
+	if member(t, n) == 0 {
+		return 0
+	}
+	return t.VectorLen(member(t, n))
 }
 
 // arrowCell returns a value as text. It is empty for types that no table of market data needs.

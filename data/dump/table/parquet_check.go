@@ -14,9 +14,6 @@ import (
 // maxPageValues is the maximum number of values in a page of a Parquet file. Writers stop at about a million.
 const maxPageValues = maxBuffer / 16
 
-// maxPages is the maximum size in bytes of the pages that a reader holds at the same time: one of each column.
-const maxPages = 4 * maxBuffer
-
 // checkParquetGroup returns an error if the pages of a row group claim to be too large. The library allocates whatever a
 // page asks for, and running out of memory ends the program.
 func checkParquetGroup(content *io.SectionReader, group *format.RowGroup) error {
@@ -28,10 +25,7 @@ func checkParquetGroup(content *io.SectionReader, group *format.RowGroup) error 
 		}
 		sum += largest
 	}
-	if sum > maxPages {
-		return fmt.Errorf("its columns need %d MB of memory, want at most %d MB: save it with only those of trades or candles", sum>>20, maxPages>>20)
-	}
-	return nil
+	return checkHeld(sum)
 }
 
 // checkParquetPages returns the size of the largest page of a column, or an error if that is larger than maxBuffer.
