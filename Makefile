@@ -207,6 +207,11 @@ bench: ## measure; BENCH=regexp chooses
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 	$(GO) -C $(NATS) test -mod=mod -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
+# AGED=directory keeps the generated data directories (1.5 GB), and uses them again.
+.PHONY: bench-age
+bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB
+	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
+
 # Installs vectorbt in bin/peers with micromamba, unless PYTHON names an interpreter that has it.
 PYTHON ?= bin/peers/bin/python
 .PHONY: bench-peers

@@ -85,11 +85,11 @@ func endedOrders(ctx context.Context, db *storage.DB, symbol string, unsettled [
 	if len(ended) == 0 {
 		return nil, nil
 	}
-	positions, err := db.Replicated.Positions(ctx, symbol, false)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range positions {
+	// The last one is the oldest. The hour is for the clocks of nodes.
+	for p, err := range db.Replicated.SelectPositions(ctx, symbol, "", ended[len(ended)-1].Time-exchange.Hour) {
+		if err != nil {
+			return nil, err
+		}
 		for _, o := range p.Orders {
 			i := slices.IndexFunc(ended, func(e exchange.OrderUpdate) bool { return e.ClientID == o.ClientID })
 			if i >= 0 && o.Status.Done() {

@@ -19,6 +19,7 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/releasedtest"
+	"hedgehog/storage/storagetest"
 )
 
 // withoutCopies are the releases that were recorded without a backup and a snapshot of their last state.
@@ -88,11 +89,7 @@ func describeReplicated(t *testing.T, dir string) string {
 	}
 	defer db.Close()
 	replicated, _, _ := strings.Cut(describeStored(t, db), "\norders: ")
-	positions, err := db.Replicated.Positions(t.Context(), "", false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := json.Marshal(positions)
+	text, err := json.Marshal(storagetest.Positions(t, db, ""))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -234,7 +234,7 @@ type positionKey struct {
 
 func openPositions(t *testing.T, db *storage.DB) map[positionKey]*strategy.Position {
 	t.Helper()
-	all, err := db.Replicated.Positions(t.Context(), "", true)
+	all, err := db.Replicated.OpenPositions(t.Context(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

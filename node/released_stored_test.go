@@ -65,7 +65,7 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	for _, e := range earnings {
 		fmt.Fprintf(&text, "profit %s %s: %s in %d positions, %d open\n", e.Symbol, e.Book, e.Profit, e.Finished, e.Open)
 	}
-	open, err := db.Replicated.Positions(t.Context(), "", true)
+	open, err := db.Replicated.OpenPositions(t.Context(), "")
 	check(err)
 	var ids []string
 	for _, p := range open {

@@ -166,7 +166,7 @@ func (r *Restoration) describe(ctx context.Context, db *storage.DB) error {
 				r.Trading++
 			}
 		}
-		open, err := db.Replicated.Positions(ctx, s.Symbol, true)
+		open, err := db.Replicated.OpenPositions(ctx, s.Symbol)
 		if err != nil {
 			return err
 		}

@@ -6,6 +6,8 @@ package storage
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/shopspring/decimal"
 
@@ -33,7 +35,14 @@ func Open(ctx context.Context, path string) (*DB, error) {
 // OpenWithProgress is Open. If it has to convert a database, which can take minutes, it calls progress
 // regularly with the fraction that is done.
 func OpenWithProgress(ctx context.Context, path string, progress func(done float64)) (*DB, error) {
-	return partsOf(sqlite.Open(ctx, path, func(f *sqlite.File) error { return convert.Run(ctx, f, progress) }))
+	db, err := partsOf(sqlite.Open(ctx, path, func(f *sqlite.File) error { return convert.Run(ctx, f, progress) }))
+	if err != nil {
+		return nil, err
+	}
+	if err := db.Replicated.CompleteSums(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("open database %s: %w", path, err), db.Close())
+	}
+	return db, nil
 }
 
 // OpenReadOnly opens an existing database for queries only, as sqlite.OpenReadOnly does.

@@ -272,7 +272,7 @@ func TestTradeOutput(t *testing.T) {
 	ended.Protection, stopped.Protection.State = nil, strategy.ProtectedByExchange
 	full, buying := held("grid", 3), &api.Position{Position: strategy.Position{Symbol: "XRPETH", Book: "naive", Number: 3, Start: commandtest.Noon}}
 	full.Protection.Reason, buying.Protection = "all 5 stops are in use", &strategy.Protection{State: strategy.NoStopLoss}
-	node.Answers["/api/v1/positions?all=true&symbol=XRPETH"] = []*api.Position{ended, stopped, full, held("naive", 2), buying}
+	node.Answers["/api/v1/positions?all=true&limit=10000&symbol=XRPETH"] = []*api.Position{ended, stopped, full, held("naive", 2), buying}
 	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{}
 	settings := node.Settings["XRPETH"]
 	active := settings

@@ -163,15 +163,26 @@ func (c *Client) RemoveScript(ctx context.Context, name string) error {
 // Orders returns the stored orders of a symbol, or of all symbols if it is empty, newest
 // first.
 func (c *Client) Orders(ctx context.Context, symbol string, openOnly bool, limit int) ([]exchange.Order, error) {
+	return c.OrdersPage(ctx, symbol, openOnly, limit, Page{})
+}
+
+// OrdersPage is Orders for a page.
+func (c *Client) OrdersPage(ctx context.Context, symbol string, openOnly bool, limit int, page Page) ([]exchange.Order, error) {
 	query := url.Values{"symbol": {symbol}, "open": {strconv.FormatBool(openOnly)}, "limit": {strconv.Itoa(limit)}}
-	return get[[]exchange.Order](ctx, c, "/orders", query)
+	return get[[]exchange.Order](ctx, c, "/orders", page.addTo(query))
 }
 
 // Positions returns the open positions of a symbol, or of all traded symbols if it is
-// empty. If all is set, they include positions that have ended.
+// empty. If all is set, they include the positions that have ended last.
 func (c *Client) Positions(ctx context.Context, symbol string, all bool) ([]*Position, error) {
 	query := url.Values{"symbol": {symbol}, "all": {strconv.FormatBool(all)}}
 	return get[[]*Position](ctx, c, "/positions", query)
+}
+
+// PositionsPage returns up to limit positions that have ended, and on the first page the open ones, sorted by start time.
+func (c *Client) PositionsPage(ctx context.Context, symbol string, limit int, page Page) ([]*Position, error) {
+	query := url.Values{"symbol": {symbol}, "all": {"true"}, "limit": {strconv.Itoa(limit)}}
+	return get[[]*Position](ctx, c, "/positions", page.addTo(query))
 }
 
 // Position returns a position, also if it has ended, or nil if the node does not know it.
@@ -195,20 +206,35 @@ func (c *Client) Buying(ctx context.Context) ([]*Position, error) {
 
 // Candles returns the latest stored candles of the given length in minutes, oldest first.
 func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
+	return c.CandlesPage(ctx, symbol, minutes, limit, Page{})
+}
+
+// CandlesPage is Candles for a page.
+func (c *Client) CandlesPage(ctx context.Context, symbol string, minutes, limit int, page Page) ([]exchange.Candle, error) {
 	query := url.Values{"symbol": {symbol}, "minutes": {strconv.Itoa(minutes)}, "limit": {strconv.Itoa(limit)}}
-	return get[[]exchange.Candle](ctx, c, "/candles", query)
+	return get[[]exchange.Candle](ctx, c, "/candles", page.addTo(query))
 }
 
 // Trades returns the latest stored trades of a symbol, oldest first.
 func (c *Client) Trades(ctx context.Context, symbol string, limit int) ([]exchange.TradeEvent, error) {
+	return c.TradesPage(ctx, symbol, limit, Page{})
+}
+
+// TradesPage is Trades for a page.
+func (c *Client) TradesPage(ctx context.Context, symbol string, limit int, page Page) ([]exchange.TradeEvent, error) {
 	query := url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}
-	return get[[]exchange.TradeEvent](ctx, c, "/trades", query)
+	return get[[]exchange.TradeEvent](ctx, c, "/trades", page.addTo(query))
 }
 
 // Fills returns the latest stored fills of the account's orders, newest first.
 func (c *Client) Fills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error) {
+	return c.FillsPage(ctx, symbol, limit, Page{})
+}
+
+// FillsPage is Fills for a page.
+func (c *Client) FillsPage(ctx context.Context, symbol string, limit int, page Page) ([]exchange.Fill, error) {
 	query := url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}
-	return get[[]exchange.Fill](ctx, c, "/fills", query)
+	return get[[]exchange.Fill](ctx, c, "/fills", page.addTo(query))
 }
 
 // Watch calls visit with each Message of a topic, encoded as JSON. It blocks until ctx is

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -117,13 +116,14 @@ func (cs *Claims) claimHere(ctx context.Context, coins replicated.UnclaimedCoins
 
 // adopt opens the position of a claim for coins that were bought at a time, unless an earlier attempt has done so.
 func (cs *Claims) adopt(ctx context.Context, claim *api.Claim, bought exchange.Micros) error {
-	stored, err := cs.db.Positions(ctx, claim.Symbol, false)
-	if err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(stored, func(p *strategy.Position) bool { return p.Book == manual.Name && trader.IsAdopted(p, bought) }); i >= 0 {
-		*claim = api.Claim{Symbol: claim.Symbol, BaseAsset: claim.BaseAsset, QuoteAsset: claim.QuoteAsset, Quantity: stored[i].Bought, Cost: stored[i].Cost, Position: stored[i]}
-		return nil
+	for p, err := range cs.db.SelectPositions(ctx, claim.Symbol, manual.Name, 0) {
+		if err != nil {
+			return err
+		}
+		if trader.IsAdopted(p, bought) {
+			*claim = api.Claim{Symbol: claim.Symbol, BaseAsset: claim.BaseAsset, QuoteAsset: claim.QuoteAsset, Quantity: p.Bought, Cost: p.Cost, Position: p}
+			return nil
+		}
 	}
 	if claim.Quantity.IsZero() {
 		return nil

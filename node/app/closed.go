@@ -7,12 +7,35 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
+// closedRows is the default of api.PositionsQuery.Limit for closed positions.
+const closedRows = 100
+
+// withEnded returns a page of the positions that have ended, and on the first one the open ones too, sorted by start time.
+func (ps *Positions) withEnded(ctx context.Context, q api.PositionsQuery, open []*strategy.Position) ([]*strategy.Position, error) {
+	if q.Page != (api.Page{}) {
+		open = nil
+	}
+	limit := max(1, min(cmp.Or(q.Limit, api.MaxRows), api.MaxRows-len(open)))
+	all, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{Symbol: q.Symbol, Until: q.UntilUS, Skip: q.Skip, Limit: limit})
+	all = append(all, open...)
+	slices.SortStableFunc(all, func(a, b *strategy.Position) int {
+		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Book, b.Book), cmp.Compare(a.Number, b.Number))
+	})
+	// One that has ended meanwhile is there twice, first as it is now.
+	return slices.CompactFunc(all, func(a, b *strategy.Position) bool {
+		return a.Symbol == b.Symbol && a.Book == b.Book && a.Number == b.Number
+	}), err
+}
+
 // closedPositions returns the latest positions that have bought something and ended.
 func (ps *Positions) closedPositions(ctx context.Context, q api.PositionsQuery) ([]*api.Position, error) {
-	stored, err := ps.db.LatestFinished(ctx, q.Symbol, q.Book, q.Limit)
+	stored, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{
+		Symbol: q.Symbol, Book: q.Book, FinishedOnly: true, Until: q.UntilUS, Skip: q.Skip, Limit: cmp.Or(q.Limit, closedRows),
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -34,11 +57,16 @@ func (ps *Positions) Fills(ctx context.Context, q api.PositionFillsQuery) ([]api
 		return nil, err
 	}
 	// The open ones are read first, so that one which ends meanwhile is not missed.
-	open, err := ps.db.Positions(ctx, q.Symbol, true)
+	open, err := ps.db.OpenPositions(ctx, q.Symbol)
 	if err != nil {
 		return nil, err
 	}
-	closed, err := ps.db.LatestFinished(ctx, q.Symbol, q.Book, q.Limit)
+	closed, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{Symbol: q.Symbol, Book: q.Book, FinishedOnly: true, Until: q.UntilUS, Limit: q.Skip + q.Limit})
+	if err == nil && q.UntilUS != 0 {
+		var later []*strategy.Position
+		later, err = ps.db.FinishedAfter(ctx, q.Symbol, q.Book, q.UntilUS)
+		closed = append(closed, later...)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +85,7 @@ func (ps *Positions) Fills(ctx context.Context, q api.PositionFillsQuery) ([]api
 	slices.SortFunc(fills, func(a, b api.PositionFill) int {
 		return cmp.Or(cmp.Compare(b.TimeUS, a.TimeUS), cmp.Compare(b.ClientID, a.ClientID))
 	})
-	return fills[:min(q.Limit, len(fills))], nil
+	return newestFirst(fills, q.Page, q.Limit, func(f api.PositionFill) exchange.Micros { return f.TimeUS }), nil
 }
 
 // fillsOf returns what each order of a position has executed.

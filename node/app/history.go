@@ -19,7 +19,7 @@ func (rs *Research) History(ctx context.Context, query api.HistoryQuery) (api.Hi
 	if d, found := rs.imports.Download(query.Symbol); found { // first, so that the periods have all of one that has ended
 		h.Download = &d
 	}
-	ranges, err := rs.db.Market.Ranges(ctx, query.Symbol)
+	ranges, err := rs.db.Market.Extents(ctx, query.Symbol)
 	for _, r := range ranges {
 		h.Stored = append(h.Stored, api.StoredHistory{
 			Kind: r.Kind, Minutes: r.Minutes, Count: r.Count, Missing: r.Missing,

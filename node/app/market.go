@@ -3,7 +3,9 @@ package app
 import (
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
+	"net/http"
 	"slices"
 
 	"golang.org/x/sync/semaphore"
@@ -36,18 +38,15 @@ func (mk *Market) Orders(ctx context.Context, query api.OrdersQuery) ([]exchange
 	if err != nil {
 		return nil, nil, err
 	}
-	type key struct {
-		symbol string
-		id     int64
-	}
-	latest := make(map[key]exchange.Order)
-	for _, orders := range answers {
-		for _, o := range orders {
-			k := key{o.Symbol, o.ID}
-			if known, ok := latest[k]; !ok || o.Supersedes(known) {
-				latest[k] = o
-			}
+	latest := make(latestOrders)
+	latest.add(answers)
+	if query.Open && len(answers) > 1 {
+		answers, silent, err := mk.endedOrders(ctx, latest, missing)
+		if err != nil {
+			return nil, nil, err
 		}
+		latest.add(answers)
+		missing = silent
 	}
 	merged := []exchange.Order{}
 	for _, o := range latest {
@@ -58,7 +57,56 @@ func (mk *Market) Orders(ctx context.Context, query api.OrdersQuery) ([]exchange
 	slices.SortFunc(merged, func(a, b exchange.Order) int {
 		return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(b.ID, a.ID), cmp.Compare(a.Symbol, b.Symbol))
 	})
-	return merged[:min(query.Limit, len(merged))], missing, nil
+	return newestFirst(merged, query.Page, query.Limit, func(o exchange.Order) exchange.Micros { return o.Time }), missing, nil
+}
+
+// EndedOrdersPath is the path at which other nodes call LocalEnded.
+const EndedOrdersPath = "/orders/ended"
+
+// OrderKey identifies a stored order.
+type OrderKey struct {
+	Symbol string `json:"symbol"`
+	ID     int64  `json:"order_id"`
+}
+
+// latestOrders has the latest known state of orders.
+type latestOrders map[OrderKey]exchange.Order
+
+func (l latestOrders) add(answers [][]exchange.Order) {
+	for _, orders := range answers {
+		for _, o := range orders {
+			k := OrderKey{o.Symbol, o.ID}
+			if known, ok := l[k]; !ok || o.Supersedes(known) {
+				l[k] = o
+			}
+		}
+	}
+}
+
+// endedOrders asks the nodes which of the open orders have ended: a symbol's former owner has not seen that. It does not wait
+// again for the silent nodes.
+func (mk *Market) endedOrders(ctx context.Context, orders latestOrders, silent []string) (answers [][]exchange.Order, missing []string, err error) {
+	var open []OrderKey
+	for k, o := range orders {
+		if !o.Status.Done() {
+			open = append(open, k)
+		}
+	}
+	mine, err := mk.LocalEnded(ctx, open)
+	if err != nil || len(open) == 0 {
+		return nil, silent, err
+	}
+	answers, missing = askPeers(ctx, mk.member, mk.log, queryTimeout, EndedOrdersPath, func(ctx context.Context, node string) (ended []exchange.Order, err error) {
+		if slices.Contains(silent, node) {
+			return nil, errors.New("no answer to the query before")
+		}
+		err = mk.member.Post(ctx, node, EndedOrdersPath, open, &ended)
+		if refused, ok := errors.AsType[*member.CallError](err); ok && refused.Status == http.StatusNotFound {
+			return nil, nil // release 0.4 has sent its newest orders instead
+		}
+		return ended, err
+	})
+	return append(answers, mine), missing, nil
 }
 
 // Fills merges the fills of all nodes: each has stored those of the symbols it traded.
@@ -67,8 +115,7 @@ func (mk *Market) Fills(ctx context.Context, query api.RowsQuery) ([]exchange.Fi
 	if err != nil {
 		return nil, nil, err
 	}
-	merged := mergeFills(answers)
-	return merged[:min(query.Limit, len(merged))], missing, nil
+	return newestFirst(mergeFills(answers), query.Page, query.Limit, func(f exchange.Fill) exchange.Micros { return f.Time }), missing, nil
 }
 
 // mergeFills returns the fills of all nodes, newest first.
@@ -98,7 +145,8 @@ func (mk *Market) Trades(ctx context.Context, query api.RowsQuery) ([]exchange.T
 	if err != nil {
 		return nil, nil, err
 	}
-	return mergeNewest(answers, query.Limit, func(t exchange.TradeEvent) int64 { return t.ID }), missing, nil
+	trades := mergeRows(answers, func(t exchange.TradeEvent) int64 { return t.ID })
+	return oldestFirst(trades, query.Page, query.Limit, func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime }), missing, nil
 }
 
 // Candles returns the newest candles that any node has stored, oldest first.
@@ -107,20 +155,19 @@ func (mk *Market) Candles(ctx context.Context, query api.CandlesQuery) ([]exchan
 	if err != nil {
 		return nil, nil, err
 	}
-	return mergeCandles(answers, query.Limit), missing, nil
+	return oldestFirst(mergeCandles(answers), query.Page, query.Limit, func(c exchange.Candle) exchange.Micros { return c.StartTime }), missing, nil
 }
 
-// mergeCandles returns the newest candles of all nodes, oldest first. If nodes have different candles for
+// mergeCandles returns the candles of all nodes, oldest first. If nodes have different candles for
 // the same time, the one with the most trades is complete.
-func mergeCandles(answers [][]exchange.Candle, limit int) []exchange.Candle {
+func mergeCandles(answers [][]exchange.Candle) []exchange.Candle {
 	candles := slices.Concat(answers...)
 	slices.SortStableFunc(candles, func(a, b exchange.Candle) int { return cmp.Compare(b.Trades, a.Trades) })
-	return mergeNewest([][]exchange.Candle{candles}, limit, func(c exchange.Candle) int64 { return int64(c.StartTime) })
+	return mergeRows([][]exchange.Candle{candles}, func(c exchange.Candle) int64 { return int64(c.StartTime) })
 }
 
-// mergeNewest merges rows without duplicate keys, and returns the limit rows with the highest keys
-// in ascending order.
-func mergeNewest[T any](answers [][]T, limit int, key func(T) int64) []T {
+// mergeRows merges rows without duplicate keys, in ascending order of these.
+func mergeRows[T any](answers [][]T, key func(T) int64) []T {
 	merged := []T{}
 	seen := make(map[int64]bool)
 	for _, rows := range answers {
@@ -132,5 +179,19 @@ func mergeNewest[T any](answers [][]T, limit int, key func(T) int64) []T {
 		}
 	}
 	slices.SortFunc(merged, func(a, b T) int { return cmp.Compare(key(a), key(b)) })
-	return merged[max(0, len(merged)-limit):]
+	return merged
+}
+
+// newestFirst returns a page of rows that are sorted with the newest first.
+func newestFirst[T any](rows []T, page api.Page, limit int, timeOf func(T) exchange.Micros) []T {
+	rows = slices.DeleteFunc(rows, func(row T) bool { return !page.Has(timeOf(row)) })
+	return rows[min(page.Skip, len(rows)):min(page.Skip+limit, len(rows))]
+}
+
+// oldestFirst is newestFirst for the opposite order.
+func oldestFirst[T any](rows []T, page api.Page, limit int, timeOf func(T) exchange.Micros) []T {
+	slices.Reverse(rows)
+	rows = newestFirst(rows, page, limit, timeOf)
+	slices.Reverse(rows)
+	return rows
 }

@@ -24,7 +24,7 @@ func TestIncompleteCandleOfOneNodeDoesNotHideTheCompleteOne(t *testing.T) {
 	incomplete := []exchange.Candle{{StartTime: 1, Trades: 2}, {StartTime: 2, Trades: 9}}
 	complete := []exchange.Candle{{StartTime: 1, Trades: 7}, {StartTime: 2, Trades: 3}}
 	for _, answers := range [][][]exchange.Candle{{incomplete, complete}, {complete, incomplete}} {
-		got := mergeCandles(answers, 10)
+		got := mergeCandles(answers)
 		if len(got) != 2 || got[0].Trades != 7 || got[1].Trades != 9 {
 			t.Errorf("merged candles %+v, want those with 7 and 9 trades", got)
 		}

@@ -66,10 +66,12 @@ func (l *lostCoins) isLost(ctx context.Context, ref exchange.OrderRef) bool {
 	if foreign != nil || err != nil || !restored.covers(ref.Symbol, id) {
 		return false
 	}
-	open, err := l.db.Positions(ctx, ref.Symbol, false)
-	return err == nil && !slices.ContainsFunc(open, func(p *strategy.Position) bool {
-		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == ref.ClientID })
-	})
+	for p, err := range l.db.SelectPositions(ctx, ref.Symbol, "", 0) {
+		if err != nil || slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == ref.ClientID }) {
+			return false
+		}
+	}
+	return true
 }
 
 // warnings returns a warning if a strategy trades a symbol with unclaimed coins.

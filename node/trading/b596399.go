@@ -11,12 +11,11 @@ import (
 // ended, or to one from before the first that is stored. A book takes over the others: that release has sent orders
 // before it stored them.
 func (bs *Books) endedB596399(ctx context.Context, b *trader.Book, symbol string) (func(clientID string) bool, error) {
-	positions, err := bs.node.DB.Replicated.Positions(ctx, symbol, false)
-	if err != nil {
-		return nil, err
-	}
 	ended, first := make(map[int64]bool), int64(math.MaxInt64)
-	for _, p := range positions {
+	for p, err := range bs.node.DB.Replicated.SelectPositions(ctx, symbol, b.Settings().Book, 0) {
+		if err != nil {
+			return nil, err
+		}
 		if len(p.Orders) == 0 || !trader.IsB596399(p.Orders[0].ClientID, b.Settings().Book) {
 			continue
 		}

@@ -109,21 +109,23 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 	if err != nil {
 		return nil, nil, err
 	}
-	positions, err := s.db.Replicated.Positions(ctx, symbol, false)
-	if err != nil {
-		return nil, nil, err
+	lost, runs := make(map[string]bool), make(map[string]bool) // by order, and by book
+	for i := range orders {
+		lost[orders[i].ClientID] = true
 	}
-	known, runs := make(map[string]bool), make(map[string]bool) // by order, and by book
 	for _, b := range settings.Books {
 		runs[b.Book] = b.Status != strategy.Off
 	}
-	for _, p := range positions {
+	for p, err := range s.db.Replicated.SelectPositions(ctx, symbol, "", 0) {
+		if err != nil {
+			return nil, nil, err
+		}
 		runs[p.Book] = runs[p.Book] || p.End == 0
 		for i := range p.Orders {
-			known[p.Orders[i].ClientID] = true
+			delete(lost, p.Orders[i].ClientID)
 		}
 	}
-	orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return known[o.ClientID] })
+	orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return !lost[o.ClientID] })
 	cluster, generation := s.cluster.Cluster()
 	var stopped []replicated.BookRevision
 	for _, state := range states {

@@ -1,8 +1,10 @@
 package market
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
@@ -67,24 +69,21 @@ func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (int64, error
 // OrderFilter selects stored orders. Zero fields select all.
 type OrderFilter struct {
 	Symbol   string
-	OpenOnly bool // only orders that can still be filled
-	Limit    int  // maximum number of orders; 0: no limit
+	OpenOnly bool            // only orders that can still be filled
+	Until    exchange.Micros // maximum time of acceptance
+	Limit    int             // maximum number of orders; 0: no limit
 }
 
 // Orders returns the selected orders in their latest known state, newest first.
 func (db *DB) Orders(ctx context.Context, f OrderFilter) ([]exchange.Order, error) {
-	where, args := " WHERE true", []any{}
+	where, args := " WHERE order_time <= ?", []any{cmp.Or(int64(f.Until), math.MaxInt64)}
+	if f.OpenOnly { // SQLite does not know that this index is so much smaller than the others
+		where = " INDEXED BY orders_open" + where + " AND status IN ('NEW', 'PENDING_NEW', 'PARTIALLY_FILLED')"
+	}
 	if f.Symbol != "" {
 		where, args = where+" AND symbol = ?", append(args, f.Symbol)
 	}
-	if f.OpenOnly {
-		where += " AND status IN ('NEW', 'PENDING_NEW', 'PARTIALLY_FILLED')"
-	}
-	limit := -1 // no limit
-	if f.Limit > 0 {
-		limit = f.Limit
-	}
-	orders, err := QueryOrders(ctx, db.file, where+" ORDER BY order_time DESC, order_id DESC LIMIT ?", append(args, limit)...)
+	orders, err := QueryOrders(ctx, db.file, where+" ORDER BY order_time DESC, order_id DESC, symbol LIMIT ?", append(args, cmp.Or(f.Limit, -1))...)
 	if err != nil {
 		return nil, fmt.Errorf("read orders: %w", err)
 	}
@@ -128,9 +127,10 @@ func QueryFills(ctx context.Context, q sqlite.Querier, symbol string, orderID in
 	return fills, nil
 }
 
-// LatestFills returns the latest fills of symbol, newest first and at most limit.
-func (db *DB) LatestFills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error) {
-	fills, err := sqlite.Collect(ctx, db.file, scanFill, selectFills+" WHERE symbol = ? ORDER BY fill_time DESC, order_id DESC, trade_id DESC LIMIT ?", symbol, limit)
+// LatestFills returns the latest fills of symbol up to a time, newest first and at most limit. until is 0 for no end.
+func (db *DB) LatestFills(ctx context.Context, symbol string, until exchange.Micros, limit int) ([]exchange.Fill, error) {
+	fills, err := sqlite.Collect(ctx, db.file, scanFill, selectFills+" WHERE symbol = ? AND fill_time <= ? ORDER BY fill_time DESC, order_id DESC, trade_id DESC LIMIT ?",
+		symbol, cmp.Or(int64(until), math.MaxInt64), limit)
 	if err != nil {
 		return nil, fmt.Errorf("read fills of %s: %w", symbol, err)
 	}

@@ -55,6 +55,36 @@ func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 	return all, nil
 }
 
+// Extents is like Ranges, but does not look for the holes, and so reads only the ends of the history.
+func (db *DB) Extents(ctx context.Context, symbol string) (all []Range, err error) {
+	err = db.file.View(ctx, func(q sqlite.Querier) error {
+		for _, s := range allSeries(symbol) {
+			r := Range{Symbol: s.symbol, Kind: s.kind, Minutes: s.minutes}
+			err := q.Row(ctx, "SELECT count FROM history_counts WHERE symbol = ? AND kind = ? AND minutes = ? AND count > 0", s.symbol, s.kind, s.minutes).Scan(&r.Count)
+			if sqlite.IsNoRows(err) {
+				continue
+			}
+			if err != nil {
+				return err
+			}
+			p, _, err := s.extent(ctx, q)
+			if err != nil {
+				return err
+			}
+			r.FirstTime, r.LastTime, r.Missing = p.firstTime, p.lastTime, (p.last-p.first)/s.step+1-r.Count
+			if s.kind != KindCandles {
+				r.FirstID, r.LastID = p.first, p.last
+			}
+			all = append(all, r)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read extents of %s: %w", symbol, err)
+	}
+	return all, nil
+}
+
 // TradePeriod returns the times of the first and the last stored trade of symbol. If there are
 // no trades, it returns those of the aggregate trades, or 0 and 0 if there are none either.
 func (db *DB) TradePeriod(ctx context.Context, symbol string) (first, last exchange.Micros, err error) {

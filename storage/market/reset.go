@@ -26,11 +26,11 @@ func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, er
 }
 
 func (db *DB) deleteOpenOrders(ctx context.Context, symbol string) error {
-	const open = "symbol = ? AND status IN ('NEW', 'PENDING_NEW', 'PARTIALLY_FILLED')"
+	const open = "orders INDEXED BY orders_open WHERE symbol = ? AND status IN ('NEW', 'PENDING_NEW', 'PARTIALLY_FILLED')"
 	return db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
-		_, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id IN (SELECT order_id FROM orders WHERE "+open+")", symbol, symbol)
+		_, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id IN (SELECT order_id FROM "+open+")", symbol, symbol)
 		if err == nil {
-			_, err = tx.Exec(ctx, "DELETE FROM orders WHERE "+open, symbol)
+			_, err = tx.Exec(ctx, "DELETE FROM "+open, symbol)
 		}
 		return err
 	})

@@ -78,7 +78,7 @@ func (db *DB) SelectAggTrades(ctx context.Context, s sqlite.Selection) iter.Seq2
 func (db *DB) SelectCandles(ctx context.Context, s sqlite.Selection, minutes int) iter.Seq2[exchange.Candle, error] {
 	return func(yield func(exchange.Candle, error) bool) {
 		all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (s series, err error) { return s, row.Scan(&s.symbol, &s.minutes) },
-			"SELECT DISTINCT symbol, minutes FROM candle_blocks WHERE ?1 IN ('', symbol) AND ?2 IN (0, minutes) ORDER BY symbol, minutes", s.Symbol, minutes)
+			"SELECT symbol, minutes FROM history_counts WHERE minutes > 0 AND ?1 IN ('', symbol) AND ?2 IN (0, minutes) ORDER BY symbol, minutes", s.Symbol, minutes)
 		if err != nil {
 			err = fmt.Errorf("read candles: %w", sqlite.Classify(err))
 		}

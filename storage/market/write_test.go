@@ -199,7 +199,7 @@ func TestLatestFills(t *testing.T) {
 		update(1, exchange.Filled, "8", at(1, 11, 30), at(1, 9, 10)), update(2, exchange.Filled, "4", at(2, 10, 20)),
 	}})
 	for limit, want := range map[int][]int64{2: {11, 10}, 10: {11, 10, 9}} {
-		fills, err := db.Market.LatestFills(t.Context(), "A", limit)
+		fills, err := db.Market.LatestFills(t.Context(), "A", 0, limit)
 		var got []int64
 		for _, f := range fills {
 			got = append(got, f.TradeID)
@@ -208,7 +208,7 @@ func TestLatestFills(t *testing.T) {
 			t.Errorf("trades %v, %v, want %v", got, err, want)
 		}
 	}
-	if fills, err := db.Market.LatestFills(t.Context(), "B", 10); err != nil || len(fills) > 0 {
+	if fills, err := db.Market.LatestFills(t.Context(), "B", 0, 10); err != nil || len(fills) > 0 {
 		t.Errorf("fills %v, %v of a symbol that has none", fills, err)
 	}
 }

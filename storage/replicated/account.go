@@ -138,7 +138,8 @@ func resetTrading(ctx context.Context, tx sqlite.Tx) error {
 	}
 	for _, statement := range []string{
 		"UPDATE book_states SET deleted_count = 0, deleted_profit = '0'",
-		"DELETE FROM positions", "DELETE FROM commissions", "DELETE FROM symbol_risks", "DELETE FROM asset_risks", "DELETE FROM equity",
+		"DELETE FROM positions", "DELETE FROM position_sums",
+		"DELETE FROM commissions", "DELETE FROM symbol_risks", "DELETE FROM asset_risks", "DELETE FROM equity",
 		"DELETE FROM documents WHERE name IN ('" + haltDocument + "', '" + reconciledDocument + "', '" + untradedDocument + "')",
 	} {
 		if _, err := tx.Exec(ctx, statement); err != nil {

@@ -181,7 +181,7 @@ func TestFirstOrdersInTheLogGetThePlaces(t *testing.T) {
 	wantFull(l.wantBuy("B", ""), true, true) // its order waits, and takes the place
 	wantFull(l.wantBuy("C", risk.BasketFull), false, true)
 	l.end("C")
-	if left := mustPositions(t, l.DB); len(left) != 2 {
+	if left := storagetest.Positions(t, l.DB, ""); len(left) != 2 {
 		t.Errorf("positions %s, want none for the order without a place", storagetest.JSON(t, left))
 	}
 	l.wantBuy("A", risk.BasketBudget)

@@ -17,7 +17,7 @@ func (db *DB) Book(ctx context.Context, symbol, book string) (s strategy.BookSta
 		if s, err = scanBookState(q.Row(ctx, selectBookState, symbol, book)); err != nil {
 			return err
 		}
-		positions, err = sqlite.Collect(ctx, q, scanPosition, selectPositions+" WHERE symbol = ? AND book = ? AND settled = 0 ORDER BY number", symbol, book)
+		positions, err = sqlite.Collect(ctx, q, scanPosition, selectUnsettled+" AND symbol = ? AND book = ? ORDER BY number", symbol, book)
 		return err
 	})
 	if err != nil && !sqlite.IsNoRows(err) {
@@ -33,7 +33,7 @@ func (db *DB) OpenBooks(ctx context.Context) (states []strategy.BookState, posit
 		states, err = sqlite.Collect(ctx, q, scanBookState, `SELECT state FROM book_states WHERE state ->> 'remainder' <> '0'
 			OR (symbol, book) IN (SELECT symbol, book FROM positions WHERE settled = 0) ORDER BY symbol, book`)
 		if err == nil {
-			positions, err = sqlite.Collect(ctx, q, scanPosition, selectPositions+" WHERE settled = 0 ORDER BY symbol, book, number")
+			positions, err = sqlite.Collect(ctx, q, scanPosition, selectUnsettled+" ORDER BY symbol, book, number")
 		}
 		return err
 	})

@@ -185,7 +185,7 @@ func TestFormerOwnerIsFenced(t *testing.T) {
 			if w.Err != nil || w.Applied != count {
 				t.Errorf("watermarks %+v, want %d", w, count)
 			}
-			if stored := mustPositions(t, db); len(stored) != count {
+			if stored := storagetest.Positions(t, db, ""); len(stored) != count {
 				t.Errorf("positions %s, want %d", storagetest.JSON(t, stored), count)
 			}
 			if got := storagetest.State(t, db).Watermarks; !maps.Equal(got, want) {

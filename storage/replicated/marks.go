@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/shopspring/decimal"
@@ -201,14 +202,41 @@ type EquityPoint struct {
 	Realized, Unrealized decimal.Decimal
 }
 
-// Equity returns the profit over time since a time, sorted by time and asset.
-func (db *DB) Equity(ctx context.Context, since exchange.Micros) ([]EquityPoint, error) {
-	points, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (p EquityPoint, err error) {
-		err = row.Scan(&p.Asset, &p.Time, &p.Realized, &p.Unrealized)
-		return p, err
-	}, "SELECT asset, sample_time, realized, unrealized FROM equity WHERE sample_time >= ? ORDER BY sample_time, asset", int64(since))
+// EquityFilter selects points of the profit over time. Zero fields select all.
+type EquityFilter struct {
+	Since, Until exchange.Micros // minimum and maximum time
+	// Sparse selects fewer points the older they are: see sparseStep. The first and the last one are among them.
+	Sparse bool
+	Limit  int // maximum number of points of each asset, the latest
+}
+
+// sparseStep is the time between two sparse points, by their age in minutes. Five years have about 1,300.
+const sparseStep = `60000000 * CASE WHEN age < 240 THEN 1 WHEN age < 1440 THEN 5 WHEN age < 7 * 1440 THEN 60
+	WHEN age < 30 * 1440 THEN 180 WHEN age < 365 * 1440 THEN 1440 ELSE 7 * 1440 END`
+
+// Equity returns the selected points of the profit over time, sorted by time and asset.
+func (db *DB) Equity(ctx context.Context, f EquityFilter) (points []EquityPoint, err error) {
+	const columns, period = "SELECT asset, sample_time, realized, unrealized FROM equity WHERE asset = ?1", " AND sample_time BETWEEN ?2 AND ?3"
+	query := columns + period
+	if f.Sparse { // goes back in time, to the latest point at or before each multiple of the step
+		query = `WITH RECURSIVE back(at, age) AS (
+			SELECT max(sample_time), 0 FROM equity WHERE asset = ?1` + period + `
+			UNION ALL SELECT sample_time, age + (at - sample_time) / 60000000 FROM back CROSS JOIN equity WHERE asset = ?1 AND sample_time = (
+				SELECT max(sample_time) FROM equity WHERE asset = ?1 AND sample_time BETWEEN ?2 AND at - 1 - (at - 1) % (` + sparseStep + `))
+		) ` + columns + " AND sample_time IN (SELECT at FROM back UNION ALL SELECT min(sample_time) FROM equity WHERE asset = ?1" + period + ")"
+	}
+	assets, err := sqlite.Collect(ctx, db.file, sqlite.ScanText, "SELECT asset FROM asset_risks")
+	for i := 0; err == nil && i < len(assets); i++ {
+		err = db.file.Each(ctx, func(row sqlite.Scanner) error {
+			var p EquityPoint
+			err := row.Scan(&p.Asset, &p.Time, &p.Realized, &p.Unrealized)
+			points = append(points, p)
+			return err
+		}, query+" ORDER BY sample_time DESC LIMIT ?4", assets[i], int64(f.Since), cmp.Or(int64(f.Until), math.MaxInt64), cmp.Or(f.Limit, -1))
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read profit over time: %w", err)
 	}
+	slices.SortFunc(points, func(a, b EquityPoint) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Asset, b.Asset)) })
 	return points, nil
 }

@@ -1,11 +1,12 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
-	"database/sql/driver"
 	"encoding/json"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 
 	"github.com/shopspring/decimal"
@@ -18,8 +19,8 @@ import (
 
 // Old positions of a book are deleted when they have ended and their orders cannot change any more.
 const (
-	// keepPositions is the number of latest positions that are kept of a book.
-	keepPositions = 10_000
+	// KeepPositions is the number of latest positions that are kept of a book.
+	KeepPositions = 10_000
 	// keepUnfinished is the number of latest positions among which those are kept that have bought nothing.
 	// There can be many: each order that a limit refuses leaves one.
 	keepUnfinished = 1000
@@ -27,7 +28,20 @@ const (
 	deleteEvery = 100
 )
 
-const selectPositions = "SELECT position FROM positions"
+const (
+	selectPositions = "SELECT position FROM positions"
+	// selectUnsettled names its index, since SQLite does not know that it is so much smaller than the others.
+	selectUnsettled = selectPositions + " INDEXED BY positions_unsettled WHERE settled = 0"
+	byStart         = " ORDER BY start_time, symbol, book, number"
+)
+
+// fromEnded returns the clauses FROM and WHERE for a query by end time. ?1 is the symbol, or empty for all.
+func fromEnded(symbol string) string {
+	if symbol == "" {
+		return " FROM positions INDEXED BY positions_by_end WHERE ?1 = ''"
+	}
+	return " FROM positions INDEXED BY positions_by_symbol WHERE symbol = ?1"
+}
 
 func scanPosition(row sqlite.Scanner) (*strategy.Position, error) {
 	var text []byte
@@ -50,19 +64,9 @@ func (db *DB) Position(ctx context.Context, symbol, book string, number int64) (
 	return p, true, nil
 }
 
-// Positions returns the positions of symbol, or of all symbols if symbol is empty, sorted by
-// start time. If openOnly is set, it returns only open positions. Of the ended positions of a
-// book, only the latest are stored.
-func (db *DB) Positions(ctx context.Context, symbol string, openOnly bool) ([]*strategy.Position, error) {
-	return readPositions(ctx, db.file, symbol, openOnly)
-}
-
-func readPositions(ctx context.Context, q sqlite.Querier, symbol string, openOnly bool) ([]*strategy.Position, error) {
-	query := selectPositions + " WHERE (?1 = '' OR symbol = ?1)"
-	if openOnly {
-		query += " AND settled = 0 AND end_time = 0"
-	}
-	positions, err := sqlite.Collect(ctx, q, scanPosition, query+" ORDER BY start_time, symbol, book, number", symbol)
+// OpenPositions returns the open positions of symbol, or of all symbols if symbol is empty, sorted by start time.
+func (db *DB) OpenPositions(ctx context.Context, symbol string) ([]*strategy.Position, error) {
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectUnsettled+" AND ?1 IN ('', symbol) AND end_time = 0"+byStart, symbol)
 	if err != nil {
 		return nil, fmt.Errorf("read positions of %s: %w", symbol, err)
 	}
@@ -71,149 +75,66 @@ func readPositions(ctx context.Context, q sqlite.Querier, symbol string, openOnl
 
 // UnsettledPositions returns the open positions, and the ended ones with an order that can still change.
 func (db *DB) UnsettledPositions(ctx context.Context) ([]*strategy.Position, error) {
-	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectPositions+" WHERE settled = 0 ORDER BY start_time, symbol, book, number")
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectUnsettled+byStart)
 	if err != nil {
 		return nil, fmt.Errorf("read unsettled positions: %w", err)
 	}
 	return positions, nil
 }
 
-// LatestFinished returns up to limit finished positions (see Earnings), those that have ended last first. An empty
-// symbol or book selects all.
-func (db *DB) LatestFinished(ctx context.Context, symbol, book string, limit int) ([]*strategy.Position, error) {
-	// The only index with the end time is sorted by book, so the latest of each book are found first.
-	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectPositions+` WHERE rowid IN (
-		SELECT p.rowid FROM book_states b, positions p WHERE ?1 IN ('', b.symbol) AND ?2 IN ('', b.book) AND p.rowid IN (
-			SELECT rowid FROM positions WHERE symbol = b.symbol AND book = b.book AND end_time > 0 AND finished = 1 ORDER BY end_time DESC LIMIT ?3)
-		ORDER BY p.end_time DESC, p.symbol, p.book, p.number DESC LIMIT ?3)
-		ORDER BY end_time DESC, symbol, book, number DESC`, symbol, book, limit)
+// EndedFilter selects positions that have ended. Zero fields but Limit select all.
+type EndedFilter struct {
+	Symbol, Book string
+	FinishedOnly bool            // only those that had bought something
+	Until        exchange.Micros // maximum end time
+	Skip         int             // number of the first positions to leave out
+	Limit        int
+}
+
+// EndedPositions returns the selected positions, those that have ended last first. Of those of a book, only the latest are stored.
+func (db *DB) EndedPositions(ctx context.Context, f EndedFilter) ([]*strategy.Position, error) {
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition, "SELECT position"+fromEnded(f.Symbol)+`
+		AND ?2 IN ('', book) AND finished >= ?3 AND end_time BETWEEN 1 AND ?4 ORDER BY end_time DESC, symbol, book, number DESC LIMIT ?5 OFFSET ?6`,
+		f.Symbol, f.Book, f.FinishedOnly, cmp.Or(int64(f.Until), math.MaxInt64), f.Limit, f.Skip)
 	if err != nil {
-		return nil, fmt.Errorf("read the latest positions of %s: %w", symbol, err)
+		return nil, fmt.Errorf("read the latest positions of %s: %w", f.Symbol, err)
 	}
 	return positions, nil
 }
 
-// PositionsFrom returns up to limit positions of a book, sorted by number: those with the given numbers, which must be
-// below from, and those from that number on.
-func (db *DB) PositionsFrom(ctx context.Context, symbol, book string, numbers []int64, from int64, limit int) ([]*strategy.Position, error) {
-	list, err := json.Marshal(append([]int64{}, numbers...))
+// FinishedAfter returns the finished positions (see Earnings) that were open at a time. An empty symbol or book selects all.
+func (db *DB) FinishedAfter(ctx context.Context, symbol, book string, at exchange.Micros) ([]*strategy.Position, error) {
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition,
+		"SELECT position"+fromEnded(symbol)+" AND ?2 IN ('', book) AND finished = 1 AND start_time <= ?3 AND end_time > ?3", symbol, book, int64(at))
 	if err != nil {
-		return nil, err
-	}
-	positions, err := sqlite.Collect(ctx, db.file, scanPosition, selectPositions+` WHERE symbol = ?1 AND book = ?2 AND number IN (
-		SELECT value FROM json_each(?3)
-		UNION ALL SELECT * FROM (SELECT number FROM positions WHERE symbol = ?1 AND book = ?2 AND number >= ?4 ORDER BY number LIMIT ?5))
-		ORDER BY number LIMIT ?5`, symbol, book, string(list), from, limit)
-	if err != nil {
-		return nil, fmt.Errorf("read positions of book %s of %s: %w", book, symbol, err)
+		return nil, fmt.Errorf("read earlier positions of %s: %w", symbol, err)
 	}
 	return positions, nil
 }
 
-// Earnings is the profit of one book's finished positions: those that have ended and had bought
-// something.
-type Earnings struct {
-	Symbol   string
-	Book     string
-	Open     int // number of open positions
-	Finished int
-	Deleted  int               // number of the finished positions that are not stored any more
-	Won      int               // number of the stored finished positions with a profit
-	Profit   decimal.Decimal   // total, in the quote asset
-	ProfitOf []decimal.Decimal // of the positions that ended at or after each of the given times
-}
-
-// Earnings returns the profit of each book of symbol, or of all symbols if symbol is empty,
-// sorted by symbol and book. Each element has the total profit and the profit since each of
-// the given times. The latter is only complete if a book has had fewer than 10,000 positions
-// since then, because older ones are deleted.
-func (db *DB) Earnings(ctx context.Context, symbol string, since ...exchange.Micros) ([]Earnings, error) {
-	return readEarnings(ctx, db.file, symbol, since)
-}
-
-func readEarnings(ctx context.Context, q sqlite.Querier, symbol string, since []exchange.Micros) ([]Earnings, error) {
-	var all []Earnings
-	add := func(row []driver.Value) error {
-		name, book, end, finished := row[0].(string), row[1].(string), exchange.Micros(row[2].(int64)), int(row[3].(int64))
-		if len(all) == 0 || all[len(all)-1].Symbol != name || all[len(all)-1].Book != book {
-			all = append(all, Earnings{Symbol: name, Book: book, ProfitOf: make([]decimal.Decimal, len(since))})
-		}
-		e := &all[len(all)-1]
-		if end == 0 {
-			e.Open++
-		}
-		if finished == 0 {
-			return nil
-		}
-		profit, err := decimal.NewFromString(row[4].(string))
-		if err != nil {
-			return fmt.Errorf("profit of a position of %s: %w", name, err)
-		}
-		e.Finished += finished
-		if row[5].(int64) == 1 {
-			e.Deleted = finished
-		} else if profit.Sign() > 0 {
-			e.Won++
-		}
-		e.Profit = e.Profit.Add(profit)
-		for i, from := range since {
-			if end >= from {
-				e.ProfitOf[i] = e.ProfitOf[i].Add(profit)
-			}
-		}
-		return nil
-	}
-	err := q.EachRaw(ctx, add, `SELECT symbol, book, end_time, finished, profit, 0 FROM positions WHERE ?1 IN ('', symbol)
-		UNION ALL SELECT symbol, book, 1, deleted_count, deleted_profit, 1 FROM book_states WHERE ?1 IN ('', symbol) AND deleted_count > 0
-		ORDER BY symbol, book`, symbol)
-	if err != nil {
-		return nil, fmt.Errorf("read profit of %s: %w", symbol, sqlite.Classify(err))
-	}
-	return all, nil
-}
-
-// Statement holds the earnings, totals and open positions of a book.
-type Statement struct {
-	Earnings
-	Totals    strategy.Totals
-	Positions []*strategy.Position // the open ones
-}
-
-// Statements is like Earnings, but adds the totals and the open positions. It reads all of them at the same moment,
-// so that they agree while orders fill.
-func (db *DB) Statements(ctx context.Context, symbol string, since ...exchange.Micros) (all []Statement, err error) {
-	err = db.file.View(ctx, func(q sqlite.Querier) error {
-		earned, err := readEarnings(ctx, q, symbol, since)
-		if err != nil {
-			return err
-		}
-		positions, err := readPositions(ctx, q, symbol, true)
-		if err != nil {
-			return err
-		}
-		type key struct{ symbol, book string }
-		open := make(map[key][]*strategy.Position)
-		for _, p := range positions {
-			k := key{p.Symbol, p.Book}
-			open[k] = append(open[k], p)
-		}
-		for _, e := range earned {
-			state, err := scanBookState(q.Row(ctx, selectBookState, e.Symbol, e.Book))
-			if err != nil && !sqlite.IsNoRows(err) {
-				return fmt.Errorf("read the money of book %s of %s: %w", e.Book, e.Symbol, err)
-			}
-			all = append(all, Statement{Earnings: e, Totals: state.Totals, Positions: open[key{e.Symbol, e.Book}]})
-		}
-		return nil
-	})
-	return all, err
+// SelectPositions returns an iterator over the positions that are open or have ended since a time, in no certain order. An empty
+// symbol or book selects all. It holds a connection until the loop ends.
+func (db *DB) SelectPositions(ctx context.Context, symbol, book string, since exchange.Micros) iter.Seq2[*strategy.Position, error] {
+	selected := "SELECT position" + fromEnded(symbol) + " AND ?2 IN ('', book)"
+	return sqlite.Stream(ctx, db.file, "positions", scanPosition,
+		selected+" AND end_time = 0 UNION ALL "+selected+" AND end_time >= ?3", symbol, book, int64(max(since, 1)))
 }
 
 // PutPosition stores a new position or replaces a stored one. It deletes one that has ended because its basket had no
 // place for it.
 func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew bool) error {
+	const key = " WHERE symbol = ? AND book = ? AND number = ?"
+	if !isNew {
+		before, err := sqlite.Collect(ctx, tx, scanPosition, selectPositions+key+" AND settled = 1", p.Symbol, p.Book, p.Number)
+		if err == nil {
+			err = changeSums(ctx, tx, p.Symbol, p.Book, -1, before...)
+		}
+		if err != nil {
+			return err
+		}
+	}
 	if p.End != 0 && len(p.Orders) > 0 && !slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return !trader.LostPlace(&o) }) {
-		_, err := tx.Exec(ctx, "DELETE FROM positions WHERE symbol = ? AND book = ? AND number = ?", p.Symbol, p.Book, p.Number)
+		_, err := tx.Exec(ctx, "DELETE FROM positions"+key, p.Symbol, p.Book, p.Number)
 		return err
 	}
 	text, err := json.Marshal(p)
@@ -223,20 +144,23 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 	if len(text) > maxPosition {
 		return invalid("size", len(text), fmt.Sprint("at most ", maxPosition, " bytes"))
 	}
-	ended := p.End != 0
-	args := []any{int64(p.Start), int64(p.End), ended && p.Bought.Sign() > 0, Settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number}
+	statement := "UPDATE positions SET start_time = ?, end_time = ?, finished = ?, settled = ?, profit = ?, position = ?" + key
 	if isNew {
-		_, err := tx.Exec(ctx, `INSERT INTO positions (start_time, end_time, finished, settled, profit, position, symbol, book, number)
-			VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`, args...)
+		statement = "INSERT INTO positions (start_time, end_time, finished, settled, profit, position, symbol, book, number) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+	}
+	n, err := tx.Exec(ctx, statement, int64(p.Start), int64(p.End), isFinished(p), Settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number)
+	switch {
+	case err != nil:
 		return err
+	case n == 0:
+		return fmt.Errorf("%w: it is not stored, and its number is not a new one", ErrConflict)
+	case Settled(p):
+		return changeSums(ctx, tx, p.Symbol, p.Book, 1, p)
 	}
-	n, err := tx.Exec(ctx, `UPDATE positions SET start_time = ?, end_time = ?, finished = ?, settled = ?, profit = ?, position = ?
-		WHERE symbol = ? AND book = ? AND number = ?`, args...)
-	if err == nil && n == 0 {
-		err = fmt.Errorf("%w: it is not stored, and its number is not a new one", ErrConflict)
-	}
-	return err
+	return nil
 }
+
+func isFinished(p *strategy.Position) bool { return p.End != 0 && p.Bought.Sign() > 0 }
 
 // Settled reports whether the position has ended and its orders cannot change any more.
 func Settled(p *strategy.Position) bool {
@@ -251,38 +175,52 @@ func Settled(p *strategy.Position) bool {
 // DeleteOldPositions deletes the positions of the book that are not kept. It adds the finished ones to the
 // totals that Earnings includes. Before the step, the next position had the number next.
 func DeleteOldPositions(ctx context.Context, tx sqlite.Tx, s strategy.BookState, next int64) error {
-	if _, err := tx.Exec(ctx, "DELETE FROM positions WHERE symbol = ? AND book = ? AND number >= ? AND number < ? AND settled = 1 AND finished = 0",
-		s.Symbol, s.Book, next-deleteEvery-keepUnfinished, s.NextNumber-keepUnfinished); err != nil {
+	if _, err := deleteSettled(ctx, tx, s, "number >= ? AND number < ? AND finished = 0", next-deleteEvery-keepUnfinished, s.NextNumber-keepUnfinished); err != nil {
 		return err
 	}
 	var first int64 // number of the first position that is kept
-	err := tx.Row(ctx, "SELECT number FROM positions WHERE symbol = ? AND book = ? ORDER BY number DESC LIMIT 1 OFFSET ?", s.Symbol, s.Book, keepPositions-1).Scan(&first)
+	err := tx.Row(ctx, "SELECT number FROM positions WHERE symbol = ? AND book = ? ORDER BY number DESC LIMIT 1 OFFSET ?", s.Symbol, s.Book, KeepPositions-1).Scan(&first)
 	if sqlite.IsNoRows(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	const old = " FROM positions WHERE symbol = ? AND book = ? AND number < ? AND settled = 1"
-	var count int64
-	var profit decimal.Decimal
-	if err := tx.Row(ctx, "SELECT deleted_count, deleted_profit FROM book_states WHERE symbol = ? AND book = ?", s.Symbol, s.Book).Scan(&count, &profit); err != nil {
-		return err
-	}
-	err = tx.Each(ctx, func(row sqlite.Scanner) error {
-		var one decimal.Decimal
-		err := row.Scan(&one)
-		count, profit = count+1, profit.Add(one)
-		return err
-	}, "SELECT profit"+old+" AND finished = 1", s.Symbol, s.Book, first)
+	deleted, err := deleteSettled(ctx, tx, s, "number < ?", first)
 	if err != nil {
 		return err
 	}
-	if _, err := tx.Exec(ctx, "DELETE"+old, s.Symbol, s.Book, first); err != nil {
+	var profit decimal.Decimal
+	if err := tx.Row(ctx, "SELECT deleted_profit FROM book_states WHERE symbol = ? AND book = ?", s.Symbol, s.Book).Scan(&profit); err != nil {
 		return err
 	}
-	_, err = tx.Exec(ctx, "UPDATE book_states SET deleted_count = ?, deleted_profit = ? WHERE symbol = ? AND book = ?", count, sqlite.AmountText(profit), s.Symbol, s.Book)
+	_, err = tx.Exec(ctx, "UPDATE book_states SET deleted_count = deleted_count + ?, deleted_profit = ? WHERE symbol = ? AND book = ?",
+		deleted.finished, sqlite.AmountText(profit.Add(deleted.profit)), s.Symbol, s.Book)
 	return err
+}
+
+// deleteSettled deletes the settled positions of a book that meet a condition, and returns their sums.
+func deleteSettled(ctx context.Context, tx sqlite.Tx, b strategy.BookState, condition string, args ...any) (deleted sums, err error) {
+	left, err := storedSums(ctx, tx, b.Symbol, b.Book)
+	if err != nil {
+		return sums{}, err
+	}
+	from, args := " FROM positions WHERE symbol = ? AND book = ? AND settled = 1 AND "+condition, append([]any{b.Symbol, b.Book}, args...)
+	err = tx.Each(ctx, func(row sqlite.Scanner) error {
+		p, err := scanPosition(row)
+		if err == nil {
+			deleted.add(p, 1)
+			left.add(p, -1)
+		}
+		return err
+	}, "SELECT position"+from, args...)
+	if err != nil || deleted.count == 0 {
+		return sums{}, err
+	}
+	if _, err := tx.Exec(ctx, "DELETE"+from, args...); err != nil {
+		return sums{}, err
+	}
+	return deleted, left.put(ctx, tx, b.Symbol, b.Book)
 }
 
 // SelectFinishedPositions returns an iterator over the selected finished positions (see

@@ -1,6 +1,7 @@
 package replicated_test
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 	"testing"
@@ -61,7 +62,10 @@ func TestPositionsAreSortedByStart(t *testing.T) {
 		{"B", true, []place{{"B", "naive", 4}}},
 		{"C", false, nil},
 	} {
-		all, err := db.Replicated.Positions(t.Context(), tt.symbol, tt.openOnly)
+		all, err := db.Replicated.OpenPositions(t.Context(), tt.symbol)
+		if !tt.openOnly {
+			all = storagetest.Positions(t, db, tt.symbol)
+		}
 		var got []place
 		for _, p := range all {
 			got = append(got, placeOf(p))
@@ -103,16 +107,65 @@ func TestLatestFinishedPositionsOfAllBooks(t *testing.T) {
 		{"", "naive", 2, []place{{"B", "naive", 1}, {"B", "naive", 2}}},
 		{"A", "", 10, nil},
 	} {
-		if got, err := db.Replicated.LatestFinished(t.Context(), tt.symbol, tt.book, tt.limit); err != nil || !slices.Equal(placesOf(got), tt.want) {
+		if got, err := db.Replicated.EndedPositions(t.Context(), replicated.EndedFilter{Symbol: tt.symbol, Book: tt.book, FinishedOnly: true, Limit: tt.limit}); err != nil || !slices.Equal(placesOf(got), tt.want) {
 			t.Errorf("%+v: %v, %v", tt, placesOf(got), err)
 		}
 	}
 }
 
-func TestPositionsFromANumberOn(t *testing.T) {
-	got, err := traded(t).Replicated.PositionsFrom(t.Context(), "B", "naive", []int64{0}, 2, 3)
-	if want := []place{{"B", "naive", 0}, {"B", "naive", 2}, {"B", "naive", 3}}; err != nil || !slices.Equal(placesOf(got), want) {
-		t.Errorf("positions %v, %v; want %v", placesOf(got), err, want)
+func TestEndedPositionsHavePages(t *testing.T) {
+	db := traded(t)
+	for filter, want := range map[replicated.EndedFilter][]place{
+		{Limit: 1}:                          {{"B", "naive", 3}},
+		{Until: 300, Skip: 1, Limit: 2}:     {{"B", "naive", 1}, {"B", "dca", 0}},
+		{Symbol: "B", Until: 249, Limit: 9}: {{"B", "naive", 2}, {"B", "naive", 0}},
+	} {
+		if got, err := db.Replicated.EndedPositions(t.Context(), filter); err != nil || !slices.Equal(placesOf(got), want) {
+			t.Errorf("%+v: %v, %v; want %v", filter, placesOf(got), err, want)
+		}
+	}
+}
+
+// checkSums compares the earnings of the only book with its stored positions.
+func checkSums(tb testing.TB, db *storage.DB) {
+	tb.Helper()
+	var finished, won int
+	var commission decimal.Decimal
+	for _, p := range storagetest.Positions(tb, db, "") {
+		commission = commission.Add(p.Commission())
+		if p.End != 0 && p.Bought.Sign() > 0 {
+			finished, won = finished+1, won+max(0, p.Profit().Sign())
+		}
+	}
+	all, err := db.Replicated.Earnings(tb.Context(), "")
+	if err != nil || len(all) != 1 || all[0].Finished-all[0].Deleted != finished || all[0].Won != won || !all[0].Commission.Equal(commission) {
+		tb.Fatalf("earnings %+v, %v; want %d stored positions, %d won, and commissions of %s", all, err, finished, won, commission)
+	}
+}
+
+func TestSumsFollowPositionsThatChangeAfterTheyHaveSettled(t *testing.T) {
+	db := owned(t)
+	for i, tt := range []struct {
+		position *strategy.Position
+		profit   string
+	}{
+		{ended(0, 50, "2", strategy.Missing), "2"},
+		{ended(0, 50, "3", strategy.Closed), "3"},
+		{ended(0, 50, "-1", strategy.Closed), "-1"},
+		{position(0), "0"},
+		{ended(0, 60, "5", strategy.Closed), "5"},
+	} {
+		mustStep(t, db, step(int64(i+1), 1, tt.position))
+		restored := storagetest.New(t)
+		if err := restored.Replicated.RestoreState(t.Context(), bytes.NewReader(storagetest.Snapshot(t, db))); err != nil {
+			t.Fatal(err)
+		}
+		for _, db := range []*storage.DB{db, restored} {
+			checkSums(t, db)
+			if all, _ := db.Replicated.Earnings(t.Context(), ""); all[0].Profit.String() != tt.profit {
+				t.Errorf("step %d: profit %s, want %s", i+1, all[0].Profit, tt.profit)
+			}
+		}
 	}
 }
 
@@ -121,6 +174,9 @@ func TestEarningsSinceATime(t *testing.T) {
 	all, err := db.Replicated.Earnings(t.Context(), "", 200, 301)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for i := range all {
+		all[i].Commission = decimal.Zero // see checkSums
 	}
 	want := []replicated.Earnings{
 		{Symbol: "A", Book: "grid", Open: 1, ProfitOf: amounts("0", "0")},

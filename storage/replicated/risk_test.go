@@ -114,7 +114,7 @@ func TestAccountOfTheCluster(t *testing.T) {
 		t.Fatal(r.Err)
 	}
 	s := mustSafety(t, db)
-	if s.Account.Exchange != "paper" || s.Account.RealMoneyAllowed || len(s.Assets) != 0 || len(mustPositions(t, db)) != 0 {
+	if s.Account.Exchange != "paper" || s.Account.RealMoneyAllowed || len(s.Assets) != 0 || len(storagetest.Positions(t, db, "")) != 0 {
 		t.Errorf("after the move to another account: %+v", s)
 	}
 	if settings, err := db.Replicated.Settings(t.Context(), "A"); err != nil || settings.Books[0].Status != strategy.Off {
@@ -169,7 +169,7 @@ func TestEquityIsSampledOnceAMinute(t *testing.T) {
 			t.Fatal(r.Err)
 		}
 	}
-	points, err := db.Replicated.Equity(t.Context(), start)
+	points, err := db.Replicated.Equity(t.Context(), replicated.EquityFilter{Since: start})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -272,7 +272,7 @@ func replaceBooks(ctx context.Context, tx sqlite.Tx, symbol string, before, afte
 			continue
 		}
 		var open int
-		if err := tx.Row(ctx, "SELECT count(*) FROM positions WHERE symbol = ? AND book = ? AND end_time = 0", symbol, old.Book).Scan(&open); err != nil {
+		if err := tx.Row(ctx, "SELECT count(*) FROM positions WHERE symbol = ? AND end_time = 0 AND book = ?", symbol, old.Book).Scan(&open); err != nil {
 			return err
 		}
 		if open > 0 && old.Basket {

@@ -141,6 +141,11 @@ func restore(ctx context.Context, tx sqlite.Tx, r io.Reader) error {
 			return err
 		}
 	}
+	if err := completeSums(ctx, tx); errors.Is(err, ErrInvalid) {
+		return fmt.Errorf("%w: %w", ErrCorruptSnapshot, err)
+	} else if err != nil {
+		return err
+	}
 	_, err = tx.Exec(ctx, "UPDATE replicated SET applied_index = ?, applied_term = ?, generation = ?", head.Index, head.Term, head.Generation)
 	return err
 }

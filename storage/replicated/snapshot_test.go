@@ -66,7 +66,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	if again := storagetest.Snapshot(t, to); !bytes.Equal(again, snapshot) {
 		t.Errorf("a snapshot of the restored state is\n%s\nnot\n%s", again, snapshot)
 	}
-	if storagetest.JSON(t, mustAllSettings(t, from)) != storagetest.JSON(t, mustAllSettings(t, to)) || storagetest.JSON(t, mustPositions(t, from)) != storagetest.JSON(t, mustPositions(t, to)) {
+	if storagetest.JSON(t, mustAllSettings(t, from)) != storagetest.JSON(t, mustAllSettings(t, to)) || storagetest.JSON(t, storagetest.Positions(t, from, "")) != storagetest.JSON(t, storagetest.Positions(t, to, "")) {
 		t.Error("settings or positions differ")
 	}
 	if stats, err := to.Market.TradeStats(t.Context(), "A"); err != nil || stats.Count != 2 {

@@ -63,15 +63,6 @@ func mustBook(tb testing.TB, db *storage.DB) (strategy.BookState, []*strategy.Po
 	return s, positions
 }
 
-func mustPositions(tb testing.TB, db *storage.DB) []*strategy.Position {
-	tb.Helper()
-	all, err := db.Replicated.Positions(tb.Context(), "", false)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return all
-}
-
 // owned returns a database in which node n1 owns symbol A in epoch 1.
 func owned(tb testing.TB) *storage.DB {
 	tb.Helper()
@@ -192,7 +183,7 @@ func TestOldPositionsAreDeletedAndStillCounted(t *testing.T) {
 	}
 	check := func(what string, count int, first ...int64) {
 		t.Helper()
-		all := mustPositions(t, db)
+		all := storagetest.Positions(t, db, "")
 		var numbers []int64
 		for _, p := range all[:min(len(first), len(all))] {
 			numbers = append(numbers, p.Number)
@@ -215,6 +206,7 @@ func TestOldPositionsAreDeletedAndStillCounted(t *testing.T) {
 	if err != nil || len(all) != 1 || all[0].Open != 1 || all[0].Finished != 5+10_094 || all[0].Profit.String() != "6.75" || all[0].ProfitOf[0].String() != "0" {
 		t.Errorf("earnings %+v, %v; want 10099 finished positions with 6.75, nothing of it since 65 any more", all, err)
 	}
+	checkSums(t, db)
 	if r := storagetest.Apply(t, db, replicated.Command{Step: new(step(revision+1, next, position(1)))}); !errors.Is(r.Err, replicated.ErrConflict) {
 		t.Errorf("a step that changes a deleted position: %+v, want ErrConflict", r)
 	}

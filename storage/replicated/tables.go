@@ -81,5 +81,8 @@ func deleteState(ctx context.Context, tx sqlite.Tx) error {
 			return err
 		}
 	}
+	if _, err := tx.Exec(ctx, "DELETE FROM position_sums"); err != nil {
+		return err
+	}
 	return setMark(ctx, tx, 0)
 }

@@ -1,6 +1,10 @@
 package sqlite
 
-import "testing"
+import (
+	"testing"
+
+	"modernc.org/sqlite"
+)
 
 // Prepared returns the numbers of prepared statements for writing and for reading.
 func (f *File) Prepared(t *testing.T) (writer, reader int) {
@@ -14,4 +18,24 @@ func (f *File) Prepared(t *testing.T) (writer, reader int) {
 		return len(c.prepared)
 	}
 	return prepared(f.writer), prepared(f.reader)
+}
+
+// PagesRead returns how often the queries have needed a page of the database since the last call. None may be running.
+func (f *File) PagesRead(t *testing.T) (pages int) {
+	t.Helper()
+	for range len(f.reader.idle) {
+		c := <-f.reader.idle
+		for _, counter := range []sqlite.DBStatusOp{sqlite.DBStatusCacheHit, sqlite.DBStatusCacheMiss} {
+			err := c.conn.Raw(func(conn any) error {
+				n, _, err := conn.(sqlite.DBStatus).Status(counter, true)
+				pages += n
+				return err
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		f.reader.release(c)
+	}
+	return pages
 }

@@ -2,14 +2,17 @@ package storagetest
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // Apply applies the command as the next entry and returns its result.
@@ -70,4 +73,14 @@ func Snapshot(tb testing.TB, db *storage.DB) []byte {
 		tb.Fatal(err)
 	}
 	return b.Bytes()
+}
+
+// Positions returns all stored positions of a symbol, or of all symbols if it is empty, sorted by start time.
+func Positions(tb testing.TB, db *storage.DB, symbol string) []*strategy.Position {
+	tb.Helper()
+	all := Select(tb, db.Replicated.SelectPositions(tb.Context(), symbol, "", 0), func(p *strategy.Position) *strategy.Position { return p })
+	slices.SortFunc(all, func(a, b *strategy.Position) int {
+		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Book, b.Book), cmp.Compare(a.Number, b.Number))
+	})
+	return all
 }

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -14,9 +15,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
-
-// maxOpenOrders is how many open orders are searched for the one to cancel.
-const maxOpenOrders = 10_000
 
 // BuyCommand returns "hedgehog buy".
 func BuyCommand() *cli.Command {
@@ -185,15 +183,11 @@ func OrderCommand() *cli.Command {
 				if err != nil {
 					return err
 				}
-				open, err := node.Orders(c.Context, "", true, maxOpenOrders)
+				symbol, err := symbolOfOrder(c.Context, node, id)
 				if err != nil {
 					return err
 				}
-				i := slices.IndexFunc(open, func(o exchange.Order) bool { return o.ClientID == id })
-				if i < 0 {
-					return fmt.Errorf("no open order has the client order id %q; to list them: hedgehog orders --open", id)
-				}
-				order, err := node.CancelOrder(c.Context, api.CancelRequest{Symbol: open[i].Symbol, ClientID: id})
+				order, err := node.CancelOrder(c.Context, api.CancelRequest{Symbol: symbol, ClientID: id})
 				if err != nil {
 					return err
 				}
@@ -206,5 +200,22 @@ func OrderCommand() *cli.Command {
 				})
 			},
 		}},
+	}
+}
+
+// symbolOfOrder returns the symbol of an open order.
+func symbolOfOrder(ctx context.Context, node *api.Client, id string) (string, error) {
+	for page := (api.Page{}); ; {
+		open, err := node.OrdersPage(ctx, "", true, api.MaxRows, page)
+		if err != nil {
+			return "", err
+		}
+		if i := slices.IndexFunc(open, func(o exchange.Order) bool { return o.ClientID == id }); i >= 0 {
+			return open[i].Symbol, nil
+		}
+		if len(open) < api.MaxRows || !page.Has(open[0].Time) { // release 0.4 has only one page
+			return "", fmt.Errorf("no open order has the client order id %q; to list them: hedgehog orders --open", id)
+		}
+		page = api.NextPage(page, open, func(o exchange.Order) exchange.Micros { return o.Time })
 	}
 }

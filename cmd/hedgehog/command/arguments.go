@@ -53,7 +53,7 @@ func symbolExists(c *cli.Context, name string) bool {
 		if _, err := db.Replicated.Settings(c.Context, name); err == nil {
 			return true
 		}
-		stored, _ := db.Market.Ranges(c.Context, name)
+		stored, _ := db.Market.Extents(c.Context, name)
 		return len(stored) > 0
 	}
 	node, err := Client(c)

@@ -12,9 +12,6 @@ import (
 	"hedgehog/node/api"
 )
 
-// maxRows is the largest value of --limit.
-const maxRows = 10_000
-
 // ClientFlags returns a command's own flags, followed by those that Client and Print
 // read.
 func ClientFlags(own ...cli.Flag) []cli.Flag {
@@ -39,8 +36,8 @@ func LimitFlag(rows int) cli.Flag {
 // Limit returns the value of the flag of LimitFlag.
 func Limit(c *cli.Context) (int, error) {
 	limit := c.Int("limit")
-	if limit < 1 || limit > maxRows {
-		return 0, UsageErrorf(c, "--limit %d: want 1 to %d", limit, maxRows)
+	if limit < 1 || limit > api.MaxRows {
+		return 0, UsageErrorf(c, "--limit %d: want 1 to %d", limit, api.MaxRows)
 	}
 	return limit, nil
 }

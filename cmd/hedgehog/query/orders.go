@@ -19,11 +19,12 @@ func OrdersCommand() *cli.Command {
 		ArgsUsage: "[SYMBOL]",
 		Description: "The newest stored orders of a symbol, or of all symbols, newest first. Example:\n\n" +
 			"  hedgehog orders XRPUSDT --open",
-		Flags: command.ClientFlags(&cli.BoolFlag{Name: "open", Usage: "only orders that can still fill", DisableDefaultText: true}, command.LimitFlag(50)),
+		Flags: command.ClientFlags(command.PageFlags(50, &cli.BoolFlag{Name: "open", Usage: "only orders that can still fill", DisableDefaultText: true})...),
 		Action: rows[exchange.Order]{
 			symbol: command.OptionalSymbol,
-			read: func(c *cli.Context, node *api.Client, symbol string, limit int) ([]exchange.Order, error) {
-				return node.Orders(c.Context, symbol, c.Bool("open"), limit)
+			time:   func(o exchange.Order) exchange.Micros { return o.Time },
+			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Order, error) {
+				return node.OrdersPage(c.Context, symbol, c.Bool("open"), limit, page)
 			},
 			none: func(string) string {
 				return "no orders found; to start trading: hedgehog trade start SYMBOL"
@@ -43,11 +44,12 @@ func FillsCommand() *cli.Command {
 		Usage:       "show the fills of a symbol's orders",
 		ArgsUsage:   "SYMBOL",
 		Description: "The newest stored fills, newest first, with their commissions. Example:\n\n  hedgehog fills XRPUSDT --limit 5",
-		Flags:       command.ClientFlags(command.LimitFlag(50)),
+		Flags:       command.ClientFlags(command.PageFlags(50)...),
 		Action: rows[exchange.Fill]{
 			symbol: command.RequireSymbol,
-			read: func(c *cli.Context, node *api.Client, symbol string, limit int) ([]exchange.Fill, error) {
-				return node.Fills(c.Context, symbol, limit)
+			time:   func(f exchange.Fill) exchange.Micros { return f.Time },
+			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Fill, error) {
+				return node.FillsPage(c.Context, symbol, limit, page)
 			},
 			none: func(symbol string) string {
 				return fmt.Sprintf("no fills found; to see open orders: hedgehog orders %s --open", symbol)

@@ -49,6 +49,7 @@ func TestOutput(t *testing.T) {
 	stopLimit := commandtest.NewOrder(11, exchange.Sell, exchange.New, "0.0012", "1413", "0")
 	stopLimit.Type, stopLimit.StopPrice = exchange.StopLossLimit, stop.StopPrice
 	node.Answers["/api/v1/orders?limit=50&open=false&symbol=XRPETH"] = []exchange.Order{stopLimit, stop, market, sell, buy}
+	node.Answers["/api/v1/orders?limit=2&open=false&skip=3&symbol=&until_us=1900000000000001"] = []exchange.Order{sell, buy}
 	node.Answers["/api/v1/orders?limit=5&open=true&symbol="] = []exchange.Order{}
 	price, unrealized := decimal.RequireFromString("0.0014"), decimal.RequireFromString("-0.01781")
 	node.Answers["/api/v1/profit?symbol="] = []api.Profit{
@@ -110,6 +111,7 @@ func TestOutput(t *testing.T) {
 		{golden: "status_no_quorum", args: "status", status: busy, overview: alone},
 		{golden: "status_waiting", args: "status", status: waiting},
 		{golden: "orders", args: "orders xrpeth"},
+		{golden: "orders_page", args: "orders --limit 2 --until 2030-03-17T17:46:40.000001Z --skip 3"},
 		{golden: "orders_none", args: "orders --open --limit 5"},
 		{golden: "fills", args: "fills XRPETH"},
 		{golden: "fills_none", args: "fills XRPETH --limit 1"},

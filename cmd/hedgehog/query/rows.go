@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 )
 
@@ -15,7 +16,11 @@ import (
 type rows[T any] struct {
 	// symbol reads the arguments.
 	symbol func(*cli.Context) (string, error)
-	read   func(c *cli.Context, node *api.Client, symbol string, limit int) ([]T, error)
+	read   func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]T, error)
+	// time returns the time by which the rows are sorted.
+	time func(T) exchange.Micros
+	// endless rows are nearly always more than the limit, so the first page does not point that out.
+	endless bool
 	// none returns the text for no rows.
 	none   func(symbol string) string
 	header []any
@@ -27,7 +32,7 @@ func (r rows[T]) print(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	limit, err := command.Limit(c)
+	page, limit, err := command.Page(c)
 	if err != nil {
 		return err
 	}
@@ -35,19 +40,27 @@ func (r rows[T]) print(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	found, err := r.read(c, node, symbol, limit)
+	found, err := r.read(c, node, symbol, limit, page)
 	if err != nil {
 		return err
 	}
 	return command.Print(c, found, func(w io.Writer) {
-		if len(found) == 0 {
+		first := page == api.Page{}
+		switch {
+		case len(found) == 0 && first:
 			fmt.Fprintln(w, r.none(symbol))
+			return
+		case len(found) == 0:
+			fmt.Fprintln(w, "there are no older ones")
 			return
 		}
 		command.Row(w, r.header...)
 		zone := command.Zone(c)
 		for _, row := range found {
 			command.Row(w, r.cells(row, zone)...)
+		}
+		if len(found) == limit && !(first && r.endless) {
+			command.WriteNextPage(w, api.NextPage(page, found, r.time))
 		}
 	})
 }

@@ -19,11 +19,13 @@ func TradesCommand() *cli.Command {
 		Usage:       "show the latest trades of a symbol on the exchange",
 		ArgsUsage:   "SYMBOL",
 		Description: "The newest stored trades, oldest first. Example:\n\n  hedgehog trades XRPUSDT --limit 5",
-		Flags:       command.ClientFlags(command.LimitFlag(20)),
+		Flags:       command.ClientFlags(command.PageFlags(20)...),
 		Action: rows[exchange.TradeEvent]{
-			symbol: command.RequireSymbol,
-			read: func(c *cli.Context, node *api.Client, symbol string, limit int) ([]exchange.TradeEvent, error) {
-				return node.Trades(c.Context, symbol, limit)
+			symbol:  command.RequireSymbol,
+			time:    func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime },
+			endless: true,
+			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.TradeEvent, error) {
+				return node.TradesPage(c.Context, symbol, limit, page)
 			},
 			none: func(symbol string) string {
 				return fmt.Sprintf("no trades stored; to store them: hedgehog stream start %s && hedgehog collect start %[1]s", symbol)
@@ -43,18 +45,19 @@ func CandlesCommand() *cli.Command {
 		Usage:       "show the candles of a symbol",
 		ArgsUsage:   "SYMBOL",
 		Description: "The newest stored candles, oldest first. Example:\n\n  hedgehog candles XRPUSDT --minutes 15",
-		Flags: command.ClientFlags(
+		Flags: command.ClientFlags(command.PageFlags(20,
 			&cli.IntFlag{Name: "minutes", Usage: "candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
-			command.LimitFlag(20),
-		),
+		)...),
 		Action: rows[exchange.Candle]{
-			symbol: command.RequireSymbol,
-			read: func(c *cli.Context, node *api.Client, symbol string, limit int) ([]exchange.Candle, error) {
+			symbol:  command.RequireSymbol,
+			time:    func(k exchange.Candle) exchange.Micros { return k.StartTime },
+			endless: true,
+			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Candle, error) {
 				minutes := c.Int("minutes")
 				if !slices.Contains(exchange.CandleMinutes[:], minutes) {
 					return nil, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440", minutes)
 				}
-				return node.Candles(c.Context, symbol, minutes, limit)
+				return node.CandlesPage(c.Context, symbol, minutes, limit, page)
 			},
 			none: func(symbol string) string {
 				return fmt.Sprintf("no candle of this length has closed and been stored; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)

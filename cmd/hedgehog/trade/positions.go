@@ -3,6 +3,7 @@ package trade
 import (
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -19,30 +20,53 @@ func positionsCommand() *cli.Command {
 		Usage:     "show positions",
 		ArgsUsage: "[SYMBOL]",
 		Description: "The open positions of a symbol, or of all. STOP-LOSS says who sells a position when the price falls: an\n" +
-			"order at the exchange, or a node that watches the price. To sell one: hedgehog position close. Example:\n\n" +
+			"order at the exchange, or a node that watches the price. To sell one: hedgehog position close.\n" +
+			"--limit, --until and --skip choose among the closed positions of --all, by the time of their end. Example:\n\n" +
 			"  hedgehog trade positions XRPUSDT --all",
-		Flags: command.ClientFlags(&cli.BoolFlag{Name: "all", Usage: "closed positions too", DisableDefaultText: true}),
+		Flags: command.ClientFlags(command.PageFlags(api.MaxRows, &cli.BoolFlag{Name: "all", Usage: "closed positions too", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
 			symbol, err := command.OptionalSymbol(c)
 			if err != nil {
 				return err
 			}
+			page, limit, err := command.Page(c)
+			if err != nil {
+				return err
+			}
+			if !c.Bool("all") && (c.IsSet("limit") || page != api.Page{}) {
+				return command.UsageErrorf(c, "--limit, --until and --skip are for closed positions: add --all")
+			}
 			node, err := command.Client(c)
 			if err != nil {
 				return err
 			}
-			positions, err := node.Positions(c.Context, symbol, c.Bool("all"))
+			var positions []*api.Position
+			if c.Bool("all") {
+				positions, err = node.PositionsPage(c.Context, symbol, limit, page)
+			} else {
+				positions, err = node.Positions(c.Context, symbol, false)
+			}
 			if err != nil {
 				return err
 			}
-			return command.Print(c, positions, func(w io.Writer) {
-				if len(positions) == 0 {
-					fmt.Fprintln(w, "there are no positions; to start trading: hedgehog trade start SYMBOL")
-					return
-				}
-				writePositions(w, positions, command.Zone(c))
-			})
+			return command.Print(c, positions, func(w io.Writer) { writePage(w, positions, page, limit, command.Zone(c)) })
 		},
+	}
+}
+
+// writePage writes positions, and how to get older ones if there may be some.
+func writePage(w io.Writer, positions []*api.Position, page api.Page, limit int, zone *time.Location) {
+	switch {
+	case len(positions) > 0:
+		writePositions(w, positions, zone)
+	case page == api.Page{}:
+		fmt.Fprintln(w, "there are no positions; to start trading: hedgehog trade start SYMBOL")
+	default:
+		fmt.Fprintln(w, "there are no older ones")
+	}
+	ended := slices.DeleteFunc(slices.Clone(positions), func(p *api.Position) bool { return p.End == 0 })
+	if len(ended) > 0 && (len(ended) == limit || len(positions) >= api.MaxRows) {
+		command.WriteNextPage(w, api.NextPage(page, ended, func(p *api.Position) exchange.Micros { return p.End }))
 	}
 }
 

@@ -31,15 +31,22 @@ func (s Source) live(ctx context.Context, db *storage.DB, config backtest.Config
 // positions returns the positions of a book in the period. It leaves out those before the first
 // position that started while no other was open.
 func (s Source) positions(ctx context.Context, db *storage.DB, book string) ([]*strategy.Position, error) {
-	all, err := db.Replicated.Positions(ctx, s.Symbol, false)
-	if err != nil {
-		return nil, err
+	var all []*strategy.Position
+	for p, err := range db.Replicated.SelectPositions(ctx, s.Symbol, book, s.From) {
+		if err != nil {
+			return nil, err
+		}
+		if s.To == 0 || p.Start < s.To {
+			all = append(all, p)
+		}
 	}
-	all = slices.DeleteFunc(all, func(p *strategy.Position) bool { return p.Book != book })
+	slices.SortFunc(all, func(a, b *strategy.Position) int {
+		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Number, b.Number))
+	})
 	for i, first := range all {
 		open := slices.ContainsFunc(all[:i], func(p *strategy.Position) bool { return p.End == 0 || p.End > first.Start })
 		if !open && first.Start >= s.From {
-			return slices.DeleteFunc(all[i:], func(p *strategy.Position) bool { return s.To != 0 && p.Start >= s.To }), nil
+			return all[i:], nil
 		}
 	}
 	return nil, nil

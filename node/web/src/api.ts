@@ -74,7 +74,7 @@ export const logout = () => call<Session | undefined>("DELETE", ownSession()).th
 export const liveURL = () => new URL(base + "/live", location.href).href.replace(/^http/, "ws");
 
 export const overview = () => call<Overview>("GET", "/overview").then(data);
-export const equity = (since: number) => call<EquityPoint[]>("GET", "/equity" + query({ since_us: since })).then(data);
+export const equity = (since: number) => call<EquityPoint[]>("GET", "/equity" + query({ since_us: since, sparse: true })).then(data);
 export const balances = () => call<Balance[]>("GET", "/balances").then(data);
 export const halt = (level: Halt["level"]) => call<Account>("POST", "/halt", { level }).then(data);
 export const setLimits = (l: Limits) => call<Account>("PUT", "/limits", l).then(data);
@@ -103,7 +103,8 @@ export const stopBasket = (name: string) => call<Basket>("POST", `/baskets/${enc
 
 export const orders = (symbol: string, limit: number) => call<Order[]>("GET", "/orders" + query({ symbol, limit }));
 export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fills" + query({ symbol, limit }));
-export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", "/positions" + query({ symbol, all }));
+/** With all, it includes the 200 that have ended last. */
+export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
 export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);

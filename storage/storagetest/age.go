@@ -1,0 +1,163 @@
+package storagetest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+)
+
+// What five years leave in a database.
+const (
+	AgedTime   = 5 * 365 * exchange.Day
+	AgedOrders = 2_000_000 // each with one fill
+)
+
+// Age adds five years of trading before a time to the books of a database: AgedOrders, the closed positions that are
+// kept, the profit over time of each quote asset, and candles of the first symbol. Of all but the profit it adds only
+// the latest 1/divisor. No node may run on the database.
+func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
+	tb.Helper()
+	ctx := tb.Context()
+	books, err := db.Replicated.BookStates(ctx, "")
+	if err != nil || len(books) == 0 {
+		tb.Fatalf("%d books to age, %v", len(books), err)
+	}
+	update := func(do func(sqlite.Tx) error) {
+		tb.Helper()
+		if err := db.File.Update(ctx, sqlite.SyncNormal, do); err != nil {
+			tb.Fatal(err)
+		}
+	}
+	// A position has two orders, and the books take turns.
+	a := ager{now: now, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
+	orders := make(map[string]int) // by symbol
+	for i, b := range books {
+		update(func(tx sqlite.Tx) error { return a.positions(ctx, tx, b, i, replicated.KeepPositions/divisor) })
+		orders[b.Symbol] += AgedOrders / divisor / len(books)
+	}
+	for i, b := range books {
+		if i == 0 || b.Symbol != books[i-1].Symbol {
+			update(func(tx sqlite.Tx) error {
+				return a.orders(ctx, tx, b.Symbol, orders[b.Symbol], AgedTime/exchange.Micros(divisor))
+			})
+		}
+	}
+	update(func(tx sqlite.Tx) error { return a.equity(ctx, tx) })
+	for _, minutes := range exchange.CandleMinutes {
+		update(func(tx sqlite.Tx) error {
+			return a.candles(ctx, tx, books[0].Symbol, minutes, AgedTime/exchange.Micros(divisor))
+		})
+	}
+	if err := db.Replicated.CompleteSums(ctx); err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// ager writes the rows of Age. It leaves the loops to SQLite, which is several times as fast as a call for each row.
+type ager struct {
+	now   exchange.Micros
+	books int
+	pause exchange.Micros // between two positions of a book
+}
+
+// numbers begins a statement in which the table n has the numbers i from 1 to ?1.
+const numbers = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?1) "
+
+// positions adds closed positions to a book, and counts earlier ones as deleted.
+func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState, turn, count int) error {
+	// SQLite replaces these numbers. No time or number of a position contains them.
+	const number, start, end = 9111111111111111111, 9111111111111111112, 9111111111111111113
+	p := strategy.Position{
+		Symbol: b.Symbol, Book: b.Book, Number: number, Start: start, Since: start, End: end, High: dec("101.5"),
+		Bought: dec("0.2"), Sold: dec("0.2"), Cost: dec("20.02"), Income: dec("20.17980"),
+	}
+	order := func(side exchange.Side, price string, at exchange.Micros) strategy.Order {
+		return strategy.Order{Attempt: 1, State: strategy.Closed, SendBy: at, Order: exchange.Order{
+			Symbol: b.Symbol, ID: number, ClientID: fmt.Sprintf("hh-aged%02d-%d-%s", turn, int64(number), side), ListID: exchange.NoList,
+			Side: side, Type: exchange.Limit, Status: exchange.Filled, Price: dec(price), OriginalQuantity: p.Bought,
+			ExecutedQuantity: p.Bought, QuoteQuantity: dec(price).Mul(p.Bought), Time: at, UpdateTime: at,
+		}}
+	}
+	p.Orders = []strategy.Order{order(exchange.Buy, "100", start), order(exchange.Sell, "101", end)}
+	text, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	deleted := max(0, AgedOrders/2/a.books-replicated.KeepPositions)
+	first := b.NextNumber + int64(deleted)
+	_, err = tx.Exec(ctx, numbers+`INSERT INTO positions SELECT ?2, ?3, number, ended - ?6 / 2, ended, 1, 1, ?7,
+		replace(replace(replace(?8, ?9, number), ?10, ended - ?6 / 2), ?11, ended) FROM (SELECT ?4 + i AS number, ?5 - (?1 - i) * ?6 AS ended FROM n)`,
+		count, b.Symbol, b.Book, first-1, int64(a.now-a.pause*exchange.Micros(turn)/exchange.Micros(a.books)), int64(a.pause), p.Profit().String(),
+		string(text), int64(number), int64(start), int64(end))
+	if err != nil {
+		return err
+	}
+	b.NextNumber = first + int64(count)
+	if err := replicated.PutBookState(ctx, tx, b); err != nil {
+		return err
+	}
+	_, err = tx.Exec(ctx, "UPDATE book_states SET deleted_count = ?, deleted_profit = ? WHERE symbol = ? AND book = ?",
+		deleted, p.Profit().Mul(decimal.NewFromInt(int64(deleted))).String(), b.Symbol, b.Book)
+	if err == nil { // CompleteSums adds them up again
+		_, err = tx.Exec(ctx, "DELETE FROM position_sums WHERE symbol = ? AND book = ?", b.Symbol, b.Book)
+	}
+	return err
+}
+
+// orders adds filled orders of a symbol, spread over a period.
+func (a ager) orders(ctx context.Context, tx sqlite.Tx, symbol string, count int, period exchange.Micros) error {
+	const side, at = "iif(i % 2, 'BUY', 'SELL')", "?3 - (?1 - i) * ?4"
+	for _, insert := range []string{
+		"orders SELECT ?2, i, format('hh-aged-%08d', i), -1, " + side + ", 'LIMIT', 'FILLED', '100', '0', '0.2', '0.2', '20', " + at + ", " + at,
+		"fills SELECT ?2, i, i, " + side + ", '100', '0.2', '0.02', 'USDT', 1, " + at,
+	} {
+		if _, err := tx.Exec(ctx, numbers+"INSERT INTO "+insert+" FROM n", count, symbol, int64(a.now), int64(period)/int64(count)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// equity adds the profit of every hour, and of every minute for two days.
+func (a ager) equity(ctx context.Context, tx sqlite.Tx) error {
+	for step, period := range map[exchange.Micros]exchange.Micros{exchange.Hour: AgedTime, exchange.Minute: 2 * exchange.Day} {
+		_, err := tx.Exec(ctx, numbers+`INSERT OR IGNORE INTO equity SELECT asset, ?2 - i * ?3, format('%d.25', -i * ?3 / 3600000000), '-1.5' FROM asset_risks, n`,
+			int64(period/step), int64(a.now-a.now%step), int64(step))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// candles adds the candles of a period. Every thousandth is missing, as when nothing was traded.
+func (a ager) candles(ctx context.Context, tx sqlite.Tx, symbol string, minutes int, period exchange.Micros) error {
+	prices := []decimal.Decimal{dec("100"), dec("100.25"), dec("100.5"), dec("101"), dec("100.75"), dec("99.5"), dec("99.75")}
+	high, low, length := dec("102"), dec("99"), exchange.Minutes(minutes)
+	var batch []*exchange.Candle
+	for at, i := exchange.CandleStart(a.now-period, minutes), 1; at+length <= a.now; at, i = at+length, i+1 {
+		if i%1000 != 0 {
+			batch = append(batch, &exchange.Candle{Symbol: symbol, Minutes: minutes, StartTime: at,
+				Open: prices[(i-1)%len(prices)], High: high, Low: low, Close: prices[i%len(prices)], Volume: prices[i%5], Trades: int64(4 + i%50)})
+		}
+		if len(batch) == market.MaxCandleBlock || at+2*length > a.now {
+			if _, err := market.WriteCandles(ctx, tx, batch); err != nil {
+				return err
+			}
+			batch = batch[:0]
+		}
+	}
+	return nil
+}
+
+func dec(text string) decimal.Decimal { return decimal.RequireFromString(text) }
