@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -45,21 +47,12 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 		update(func(tx sqlite.Tx) error { return a.positions(ctx, tx, b, i, replicated.KeepPositions/divisor) })
 		orders[b.Symbol] += AgedOrders / divisor / len(books)
 	}
-	for i, b := range books {
-		if i == 0 || b.Symbol != books[i-1].Symbol {
-			update(func(tx sqlite.Tx) error {
-				return a.orders(ctx, tx, b.Symbol, orders[b.Symbol], AgedTime/exchange.Micros(divisor))
-			})
-		}
-	}
+	update(func(tx sqlite.Tx) error { return a.orders(ctx, tx, orders, AgedTime/exchange.Micros(divisor)) })
 	update(func(tx sqlite.Tx) error { return a.equity(ctx, tx) })
 	for _, minutes := range exchange.CandleMinutes {
 		update(func(tx sqlite.Tx) error {
 			return a.candles(ctx, tx, books[0].Symbol, minutes, AgedTime/exchange.Micros(divisor))
 		})
-	}
-	if err := db.Replicated.CompleteSums(ctx); err != nil {
-		tb.Fatal(err)
 	}
 }
 
@@ -108,24 +101,52 @@ func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState,
 	}
 	_, err = tx.Exec(ctx, "UPDATE book_states SET deleted_count = ?, deleted_profit = ? WHERE symbol = ? AND book = ?",
 		deleted, p.Profit().Mul(decimal.NewFromInt(int64(deleted))).String(), b.Symbol, b.Book)
-	if err == nil { // CompleteSums adds them up again
-		_, err = tx.Exec(ctx, "DELETE FROM position_sums WHERE symbol = ? AND book = ?", b.Symbol, b.Book)
+	if err != nil {
+		return err
 	}
+	var profit, commission decimal.Decimal
+	err = tx.Row(ctx, "SELECT profit, commission FROM position_sums WHERE symbol = ? AND book = ?", b.Symbol, b.Book).Scan(&profit, &commission)
+	if err != nil && !sqlite.IsNoRows(err) {
+		return err
+	}
+	n := decimal.NewFromInt(int64(count))
+	_, err = tx.Exec(ctx, `INSERT INTO position_sums VALUES (?1, ?2, ?3, ?3, ?3, ?4, ?5)
+		ON CONFLICT DO UPDATE SET count = count + ?3, finished = finished + ?3, won = won + ?3, profit = ?4, commission = ?5`,
+		b.Symbol, b.Book, count, profit.Add(p.Profit().Mul(n)).String(), commission.Add(p.Commission().Mul(n)).String())
 	return err
 }
 
-// orders adds filled orders of a symbol, spread over a period.
-func (a ager) orders(ctx context.Context, tx sqlite.Tx, symbol string, count int, period exchange.Micros) error {
-	const side, at = "iif(i % 2, 'BUY', 'SELL')", "?3 - (?1 - i) * ?4"
-	for _, insert := range []string{
-		"orders SELECT ?2, i, format('hh-aged-%08d', i), -1, " + side + ", 'LIMIT', 'FILLED', '100', '0', '0.2', '0.2', '20', " + at + ", " + at,
-		"fills SELECT ?2, i, i, " + side + ", '100', '0.2', '0.02', 'USDT', 1, " + at,
-	} {
-		if _, err := tx.Exec(ctx, numbers+"INSERT INTO "+insert+" FROM n", count, symbol, int64(a.now), int64(period)/int64(count)); err != nil {
-			return err
+// orders adds a number of filled orders for each symbol, spread over a period. It takes half the time without the checks of the
+// tables, and with their indexes made afterwards.
+func (a ager) orders(ctx context.Context, tx sqlite.Tx, counts map[string]int, period exchange.Micros) error {
+	before, after := []string{"PRAGMA ignore_check_constraints = ON"}, []string{"PRAGMA ignore_check_constraints = OFF"}
+	err := tx.Each(ctx, func(row sqlite.Scanner) error {
+		var name, create string
+		err := row.Scan(&name, &create)
+		before, after = append(before, "DROP INDEX "+name), append(after, create)
+		return err
+	}, "SELECT name, sql FROM sqlite_schema WHERE type = 'index' AND tbl_name IN ('orders', 'fills')")
+	exec := func(statement string, args ...any) {
+		if err == nil {
+			_, err = tx.Exec(ctx, statement, args...)
 		}
 	}
-	return nil
+	for _, statement := range before {
+		exec(statement)
+	}
+	const side, at = "iif(i % 2, 'BUY', 'SELL')", "?3 - (?1 - i) * ?4"
+	for _, symbol := range slices.Sorted(maps.Keys(counts)) {
+		for _, insert := range []string{
+			"orders SELECT ?2, i, 'hh-aged-' || (10000000 + i), -1, " + side + ", 'LIMIT', 'FILLED', '100', '0', '0.2', '0.2', '20', " + at + ", " + at,
+			"fills SELECT ?2, i, i, " + side + ", '100', '0.2', '0.02', 'USDT', 1, " + at,
+		} {
+			exec(numbers+"INSERT INTO "+insert+" FROM n", counts[symbol], symbol, int64(a.now), int64(period)/int64(counts[symbol]))
+		}
+	}
+	for _, statement := range after {
+		exec(statement)
+	}
+	return err
 }
 
 // equity adds the profit of every hour, and of every minute for two days.
