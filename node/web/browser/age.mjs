@@ -19,7 +19,10 @@ const runs = 3;
 /** A view is complete when it has requested nothing new for so many milliseconds. */
 const quiet = 1000;
 
-/** Returns the milliseconds from the opening of a view to the end of its last request. Those that it repeats do not count. */
+/**
+ * Returns the milliseconds from the opening of a view to the end of its last request. Those that it repeats do not
+ * count. Nor does a preview: that is a backtest of the stored history, which a new directory does not have.
+ */
 async function load(browser, url, view) {
   const { page, context } = await open(browser, { url });
   const seen = new Set();
@@ -28,7 +31,7 @@ async function load(browser, url, view) {
   let ended = began;
   page.on("request", (r) => {
     const address = r.url().replace(/since_us=\d+/, "");
-    if (!seen.has(address)) pending.add(r);
+    if (!seen.has(address) && !address.endsWith("/previews")) pending.add(r);
     seen.add(address);
   });
   for (const event of ["requestfinished", "requestfailed"])
