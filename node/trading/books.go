@@ -33,6 +33,7 @@ type Books struct {
 type view struct {
 	traders  sync.Map // *Trader by book
 	tradedIn sync.Map // epoch of the latest trader by book
+	answered sync.Map // Answered of the latest trader that has ended, by book
 	log      scriptLog
 	// recovering is the number of books that wait because the cluster was recovered.
 	recovering atomic.Int32
@@ -157,6 +158,19 @@ func (bs *Books) view(symbol string) *view {
 		bs.views[symbol] = v
 	}
 	return v
+}
+
+// add lists the trader of a book until remove is called. The last answer of the trader before it stays evidence for as long
+// as any answer, since a new trader needs seconds for its first.
+func (v *view) add(book string, t *Trader) (remove func()) {
+	if at, ok := v.answered.Load(book); ok {
+		t.answered.Store(at.(int64))
+	}
+	v.traders.Store(book, t)
+	return func() {
+		v.answered.Store(book, t.answered.Load())
+		v.traders.Delete(book)
+	}
 }
 
 // running returns the running traders, sorted by book.

@@ -113,9 +113,7 @@ func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		StopTimeout:    bs.node.RecvWindow + clockMargin,
 	}, bookHost{bs, config.Market, decided}, meteredClient{bs.node.Client, bs.node}, stepLog{bs.node, symbol, epoch}, sub, bs.node.Log)
 	bs.node.Log.Info("trader started", "symbol", symbol, "book", book, "positions", len(config.Positions))
-	v := bs.view(symbol)
-	v.traders.Store(book, t)
-	defer v.traders.Delete(book)
+	defer bs.view(symbol).add(book, t)()
 	return t.Run(ctx)
 }
 
