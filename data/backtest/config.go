@@ -17,6 +17,8 @@ import (
 type Config struct {
 	// Symbol is the traded symbol, with the exchange's rules for orders.
 	Symbol exchange.Symbol
+	// AssumedRules describes these rules for the result, if they are not the exchange's.
+	AssumedRules string
 	// Definition and Settings select the strategy. The Status of the settings has no effect.
 	Definition *strategy.Definition
 	Settings   strategy.Settings
@@ -43,7 +45,7 @@ type Config struct {
 	// NoCurve leaves out the Curve of the result, which has thousands of decimals, and the gaps between
 	// candles. A search for settings does not need them.
 	NoCurve bool
-	// Resample adds Resampled to a result with enough positions. That takes some milliseconds.
+	// Resample adds Resampled to a result with enough positions. That takes some milliseconds, and needs the curve.
 	Resample bool
 	// KeepPositions is how many closed positions the result lists: the latest ones.
 	KeepPositions int

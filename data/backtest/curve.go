@@ -67,7 +67,7 @@ func (c *curve) finished(initial *big.Int) []Point {
 	for i := range c.points {
 		p := &c.points[i]
 		p.holding.valueAt(p.Close, &equity)
-		p.Equity = amountOf(&equity)
+		p.Equity, p.Drawdown = amountOf(&equity), decimal.Decimal{}
 		if equity.Cmp(&peak) >= 0 {
 			peak.Set(&equity)
 		} else if peak.Sign() > 0 {

@@ -17,9 +17,6 @@ type cycles struct {
 	exits         []Exit          // sorted by reason
 	months        []Month         // sorted
 
-	resample bool
-	profits  []float64 // of each, with resample
-
 	keep   int              // how many positions to list
 	latest []ClosedPosition // up to twice as many
 }
@@ -41,9 +38,6 @@ func (c *cycles) count(changed []*strategy.Position) {
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
 		c.addMonth(Month{Month: p.End.Time().Format("2006-01"), Cycles: 1, Profit: profit})
 		c.list(p)
-		if c.resample {
-			c.profits = append(c.profits, profit.InexactFloat64())
-		}
 	}
 }
 
@@ -88,7 +82,6 @@ func (c *cycles) addMonth(m Month) {
 func (c *cycles) add(other *cycles) {
 	c.finished += other.finished
 	c.won += other.won
-	c.profits = append(c.profits, other.profits...)
 	c.earned, c.lost = c.earned.Add(other.earned), c.lost.Add(other.lost)
 	for _, e := range other.exits {
 		c.addExit(e)

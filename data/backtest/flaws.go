@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -23,7 +24,7 @@ type FlawKind string
 
 // The kinds of flaws, in the order in which a result lists them.
 const (
-	LongCandles      FlawKind = "long_candles"      // the strategy's candles are invented from longer ones
+	LongCandles      FlawKind = "long_candles"      // the strategy needs prices within the candles
 	PriceJump        FlawKind = "price_jump"        // the symbol has probably become another coin
 	StrategyError    FlawKind = "strategy_error"    // decisions have failed
 	RefusedSale      FlawKind = "refused_sale"      // the symbol's rules have refused a sell order
@@ -61,19 +62,28 @@ type incidents struct {
 	instant           int    // number of positions
 }
 
-// noteJump notes a jump between two trades that follow each other. Within a candle, or without a pause, it is a crash.
+// jumps reports whether one price is at least minJump times the other.
+func jumps(a, b exchange.Units) bool { return max(a, b)/minJump >= min(a, b) && min(a, b) > 0 }
+
+// noteJump notes a jump after a pause. t is the trade that the feed has given after before. Without a pause, it is a crash.
 func (r *run) noteJump(before, t *exchange.Trade) {
-	low, high := min(before.Price, t.Price), max(before.Price, t.Price)
-	if high/minJump < low || low == 0 || r.incidents.jump != "" {
-		return
-	}
 	paused := t.Time-before.Time >= minPause
 	if minutes := r.config.CandleMinutes; minutes > 0 {
-		paused = exchange.CandleStart(t.Time, minutes) > before.Time
+		start := exchange.CandleStart(t.Time, minutes)
+		paused = start > before.Time
+		// The first candle of a new coin can open at the price of the old one.
+		switch closed := &r.feed.closed; {
+		case paused || r.feed.parts > 0:
+		case r.first.Time >= start: // what was before is unknown, but no crash goes up
+			before, paused = &r.first, t.Price > r.first.Price
+		case closed.Time < start-exchange.Minutes(minutes):
+			before, paused = closed, true
+		}
 	}
-	if paused {
+	if paused && r.incidents.jump == "" && jumps(before.Price, t.Price) {
+		factor := float64(max(before.Price, t.Price)) / float64(min(before.Price, t.Price))
 		r.incidents.jump = fmt.Sprintf("the price jumps by a factor of %.0f at %s, from %s to %s, as when a coin is swapped for a new one with the same name: "+
-			"test the periods before and after that on their own", math.Round(float64(high)/float64(low)), minute(t.Time), before.Price, t.Price)
+			"test the periods before and after that on their own", math.Round(factor), minute(t.Time), before.Price, t.Price)
 	}
 }
 
@@ -118,7 +128,7 @@ func (r *run) flaws() (all []Flaw) {
 			all = append(all, Flaw{kind, message})
 		}
 	}
-	add(LongCandles, r.config.longCandles(r.book.Candles().Shortest()))
+	add(LongCandles, cmp.Or(r.config.longCandles(r.book.Candles().Shortest()), r.config.shortTimes()))
 	add(PriceJump, in.jump)
 	if in.failed > 0 {
 		add(StrategyError, fmt.Sprintf("%s failed, first at %s", human.Count(in.failed, "decision"), in.firstFailure))
@@ -152,6 +162,30 @@ func (c *Config) longCandles(needed int) string {
 	}
 	return fmt.Sprintf("the strategy needs candles of %s, but there are only candles of %s, so its candles are invented: get shorter candles or trades, or %s",
 		human.Count(needed, "minute"), human.Count(c.CandleMinutes, "minute"), change)
+}
+
+// shortTimes returns a message if a time of the settings ends within a single candle, or "".
+func (c *Config) shortTimes() string {
+	for _, s := range []struct {
+		name string
+		time strategy.Duration
+	}{{"max age", c.Settings.MaxAge}, {"buy timeout", c.Settings.BuyTimeout}} {
+		if s.time > 0 && s.time.Micros() < exchange.Minutes(c.CandleMinutes) {
+			return fmt.Sprintf("the %s is %s, but there are only candles of %s, so the price at that time is invented: get shorter candles or trades, or set a longer %[1]s",
+				s.name, s.time, human.Count(c.CandleMinutes, "minute"))
+		}
+	}
+	return ""
+}
+
+// unevenAge returns a message if the max age ends within a later candle, or "".
+func (c *Config) unevenAge() string {
+	age, length := c.Settings.MaxAge.Micros(), exchange.Minutes(c.CandleMinutes)
+	if length == 0 || age < length || age%length == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the max age of %s ends within a candle of %s, where the price is estimated: choose a whole number of candles",
+		c.Settings.MaxAge, human.Count(c.CandleMinutes, "minute"))
 }
 
 // maxNamed is the number of further results that a flaw of a portfolio names.

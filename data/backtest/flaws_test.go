@@ -154,3 +154,93 @@ func TestBasketNamesTheMembersWithAFlaw(t *testing.T) {
 		t.Errorf("flaws %q, and of the second member %q", p.Flaws, p.Results[1].Flaws)
 	}
 }
+
+// hourly returns the trades of 40 hourly candles at a price of 100, and of 40 at another after a pause. The first of these opens
+// at open.
+func hourly(pause int, open, after exchange.Units) []exchange.Trade {
+	var candles []exchange.UnitCandle
+	for i := range 80 {
+		hour, first, last := i, exchange.Units(100e8), exchange.Units(100e8)
+		if i >= 40 {
+			hour, first, last = i+pause, after, after
+		}
+		if i == 40 {
+			first = open
+		}
+		candles = append(candles, exchange.UnitCandle{StartTime: 19_700*exchange.Day + exchange.Micros(hour)*exchange.Hour,
+			Open: first, Low: min(first, last), High: max(first, last), Close: last, Volume: 1e12})
+	}
+	return backtest.AppendCandles(nil, 1, 60, candles)
+}
+
+func TestJumpWasMissedIfTheCandleOpenedAtTheOldPrice(t *testing.T) {
+	for _, tt := range []struct {
+		name, want string
+		trades     []exchange.Trade
+	}{
+		{"up", "factor of 100", hourly(3, 100e8, 10_000e8)},
+		{"down", "factor of 100", hourly(1, 100e8, 1e8)},
+		{"in the first candle", "factor of 100", hourly(3, 100e8, 10_000e8)[160:]},
+		{"a crash", "", hourly(0, 100e8, 1e8)},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			for _, c := range []backtest.Config{configOf(t, idle), config(t, "XRPUSDT", "1000")} {
+				c.CandleMinutes, c.Symbol.Filters.MaxPrice = 60, d("100000")
+				for _, size := range []int{3, 1000} {
+					task := backtest.NewPeriod(slices.Collect(slices.Chunk(tt.trades, size)), nil, 0).Task(c)
+					flaws := slices.DeleteFunc(mustRun(t, task.Config, task.Trades).Flaws, func(f backtest.Flaw) bool { return f.Kind != backtest.PriceJump })
+					checkFlaw(t, flaws, backtest.PriceJump, tt.want)
+				}
+			}
+		})
+	}
+}
+
+func TestHistoryBeforeAJumpFedTheIndicators(t *testing.T) {
+	for _, tt := range []struct {
+		open  exchange.Units
+		start int // candle
+	}{{10_000e8, 40}, {10_000e8, 41}, {10_000e8, 60}, {100e8, 41}, {100e8, 60}} {
+		all := hourly(2, tt.open, 10_000e8)
+		history := func(until int) backtest.History {
+			return func(int, exchange.Micros, exchange.Micros) backtest.Trades { return backtest.Memory(all[:4*until]) }
+		}
+		var lows []float64
+		c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
+			if lows == nil {
+				lows = slices.Clone(in.Candles[0].Low)
+			}
+			return strategy.Plan{}, nil
+		}, strategy.Series{Minutes: 240, Count: 2})
+		c.CandleMinutes, c.History = 60, history(tt.start)
+		mustRun(t, c, backtest.Memory(all[4*tt.start:]))
+		alone := lows
+		lows = nil
+		candles := backtest.NewCandles(history(10), slices.Collect(slices.Chunk(all[40:], 20)))
+		task := backtest.NewPeriod([][]exchange.Trade{all[4*tt.start:]}, candles, 0).Task(c)
+		mustRun(t, task.Config, task.Trades)
+		if len(alone) < 2 || slices.Min(alone) != 10_000 || !slices.Equal(lows, alone) {
+			t.Errorf("%+v: the first decision has the lows %v, and %v in a search", tt, alone, lows)
+		}
+	}
+}
+
+func TestTimesWithinACandleWentWithoutAWord(t *testing.T) {
+	const hour = strategy.Day / 24
+	for _, tt := range []struct {
+		age, timeout  strategy.Duration
+		flaw, warning string
+	}{
+		{age: hour / 2, flaw: "the max age is 30m"},
+		{timeout: hour / 2, flaw: "the buy timeout is 30m"},
+		{age: 3 * hour / 2, warning: "ends within a candle"},
+		{age: hour, timeout: hour},
+	} {
+		c := configOf(t, idle)
+		c.CandleMinutes, c.Settings.MaxAge, c.Settings.BuyTimeout = 60, tt.age, tt.timeout
+		got := mustRun(t, c, backtest.Memory(hourly(0, 100e8, 100e8)))
+		if checkFlaw(t, got.Flaws, backtest.LongCandles, tt.flaw); !strings.Contains(got.Warning, tt.warning) || tt.warning == "" && got.Warning != "" {
+			t.Errorf("warning %q, want %q", got.Warning, tt.warning)
+		}
+	}
+}

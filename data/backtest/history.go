@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"fmt"
+	"sort"
 	"sync"
 
 	"hedgehog/exchange"
@@ -13,20 +14,44 @@ import (
 // of the given length, so they may be estimated from candles, and their ids do not matter.
 type History func(minutes int, from, to exchange.Micros) Trades
 
-// before returns the candles that a node would get from the exchange if it started at the given time. h may be nil.
-func (h History) before(start exchange.Micros, minutes int) (trader.CandleBuilder, error) {
+// before returns the candles that a node would get from the exchange if it started with the first trade. Those before a
+// jump of the price are left out, since they are probably of another coin. h may be nil.
+func (h History) before(first exchange.Trade, minutes int) (trader.CandleBuilder, error) {
 	b := trader.NewCandleBuilder(minutes)
 	if h == nil {
 		return b, nil
 	}
-	from := exchange.CandleStart(start, minutes) - exchange.Minutes(strategy.MaxCandles*minutes)
-	for trades, err := range h(minutes, max(from, 0), start) {
+	from := exchange.CandleStart(first.Time, minutes) - exchange.Minutes(strategy.MaxCandles*minutes)
+	var price exchange.Units
+	for trades, err := range h(minutes, max(from, 0), first.Time) {
 		if err != nil {
-			return b, fmt.Errorf("read the history before %s: %w", stamp(start), err)
+			return b, fmt.Errorf("read the history before %s: %w", stamp(first.Time), err)
+		}
+		if len(trades) == 0 {
+			continue
+		}
+		if i := lastJump(price, trades); i >= 0 {
+			b, trades = trader.NewCandleBuilder(minutes), trades[i:]
 		}
 		b.Add(trades)
+		price = trades[len(trades)-1].Price
+	}
+	if jumps(price, first.Price) {
+		b = trader.NewCandleBuilder(minutes)
 	}
 	return b, nil
+}
+
+// lastJump returns the index of the last trade whose price has jumped, or -1. before is the price before the trades, or 0.
+func lastJump(before exchange.Units, trades []exchange.Trade) int {
+	last := -1
+	for i := range trades {
+		if jumps(before, trades[i].Price) {
+			last = i
+		}
+		before = trades[i].Price
+	}
+	return last
 }
 
 // warmUp gives the book the candles of its symbol from before the first trade.
@@ -40,7 +65,7 @@ func (r *run) warmUp() error {
 			continue
 		}
 		loaded[s.Minutes] = true
-		b, err := r.config.History.before(r.now, s.Minutes)
+		b, err := r.config.History.before(r.first, s.Minutes)
 		if err != nil {
 			return err
 		}
@@ -58,6 +83,7 @@ type Candles struct {
 	mu    sync.Mutex
 	built map[int]builtCandles // by length in minutes
 	err   error                // of the history
+	later map[int64]*Candles   // those from a jump on, by the id of its trade
 }
 
 type builtCandles struct {
@@ -67,7 +93,7 @@ type builtCandles struct {
 
 // NewCandles returns the candles of the trades, which must not change. No batch may be empty. history may be nil.
 func NewCandles(history History, batches [][]exchange.Trade) *Candles {
-	return &Candles{history: history, batches: batches, built: make(map[int]builtCandles)}
+	return &Candles{history: history, batches: batches, built: make(map[int]builtCandles), later: make(map[int64]*Candles)}
 }
 
 // History returns the candles of a length that depend on the history, and none if there is no history.
@@ -79,6 +105,29 @@ func (c *Candles) History(minutes int) (strategy.Candles, error) {
 	return all.Between(first, min(first+exchange.Minutes(minutes), all.Time), minutes), c.failure()
 }
 
+// since returns the candles for a backtest that begins with one of the trades: c, or those from the last jump until then.
+func (c *Candles) since(first exchange.Trade) *Candles {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := sort.Search(len(c.batches), func(i int) bool { return c.batches[i][0].ID > first.ID }) - 1
+	for i := n; i >= 0; i-- {
+		batch, before := c.batches[i], exchange.Units(0)
+		if i > 0 {
+			before = c.batches[i-1][len(c.batches[i-1])-1].Price
+		}
+		at := lastJump(before, batch[:sort.Search(len(batch), func(j int) bool { return batch[j].ID > first.ID })])
+		if at < 0 {
+			continue
+		}
+		id := batch[at].ID
+		if c.later[id] == nil {
+			c.later[id] = NewCandles(nil, append([][]exchange.Trade{batch[at:]}, c.batches[i+1:]...))
+		}
+		return c.later[id]
+	}
+	return c
+}
+
 // all returns the closed candles of a length. If the history cannot be read, they lack it, and failure says why.
 func (c *Candles) all(minutes int) builtCandles {
 	c.mu.Lock()
@@ -86,7 +135,7 @@ func (c *Candles) all(minutes int) builtCandles {
 	if all, ok := c.built[minutes]; ok {
 		return all
 	}
-	b, err := c.history.before(c.batches[0][0].Time, minutes)
+	b, err := c.history.before(c.batches[0][0], minutes)
 	if err != nil {
 		c.err = err
 	}

@@ -180,12 +180,20 @@ func (l *ledger) profit(price exchange.Units) decimal.Decimal {
 // equity returns the equity at the price, in the quote asset, for statistics.
 func (l *ledger) equity(price exchange.Units) float64 {
 	l.valueAt(price, &l.value)
+	return scaledFloat(&l.value, valuePlaces)
+}
+
+// scaledFloat returns about n / 10^places. Unlike the exact conversions, it does not allocate.
+func scaledFloat(n *big.Int, places int) float64 {
 	value := 0.0
-	for _, word := range slices.Backward(l.value.Bits()) { // unlike Float64, without allocating
+	for _, word := range slices.Backward(n.Bits()) {
 		value = math.Ldexp(value, bits.UintSize) + float64(word)
 	}
-	return float64(l.value.Sign()) * value / math.Pow10(valuePlaces)
+	return float64(n.Sign()) * value / math.Pow10(places)
 }
+
+// floatOf returns about d, for statistics.
+func floatOf(d decimal.Decimal) float64 { return scaledFloat(d.Coefficient(), -int(d.Exponent())) }
 
 // valueAt sets value to the value of the holding at the price.
 func (h *holding) valueAt(price exchange.Units, value *big.Int) {

@@ -31,6 +31,7 @@ func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Peri
 	if candles == nil {
 		candles = NewCandles(nil, batches)
 	}
+	candles = candles.since(batches[0][0])
 	load := func(minutes int) strategy.Candles {
 		all, last := candles.all(minutes), batches[len(batches)-1]
 		return all.Between(batches[0][0].Time, last[len(last)-1].Time, minutes)

@@ -157,7 +157,6 @@ func (w *wallet) result() Portfolio {
 	p := Portfolio{Asset: w.asset, Wallet: w.amount}
 	var all cycles
 	var budgets, taken decimal.Decimal
-	var open []OpenPosition
 	var step exchange.Micros
 	for _, r := range w.runs {
 		all.add(&r.cycles)
@@ -169,25 +168,35 @@ func (w *wallet) result() Portfolio {
 	}
 	p.Performance = all.performance()
 	for i, r := range w.runs {
-		for r.curve.step < step { // so that the points of all curves begin at the same times
-			r.curve.halve()
-		}
 		one := r.result()
+		if r.curve.step < step { // so that the points of all curves begin at the same times
+			for r.curve.step < step {
+				r.curve.halve()
+			}
+			one.Curve = r.curve.finished(&r.ledger.budget)
+		}
 		if p.Results = append(p.Results, one); i == 0 {
 			p.From = one.From
 		}
 		p.From, p.To = min(p.From, one.From), max(p.To, one.To)
 		p.Orders += one.Orders
 		p.Fills += one.Fills
-		taken, open = taken.Add(*one.TakerVolume), append(open, one.Open...)
+		taken = taken.Add(*one.TakerVolume)
 		p.Profit, p.Fees, p.BuyAndHold = p.Profit.Add(one.Profit), p.Fees.Add(one.Fees), p.BuyAndHold.Add(one.BuyAndHold)
 	}
 	p.BuyAndHoldShare = p.BuyAndHold.DivRound(budgets, sharePlaces)
 	p.BuyAndHold = p.BuyAndHoldShare.Mul(p.Wallet)
 	p.addCurve()
 	p.complete(p.Wallet, p.To-p.From, w.days(p.Wallet))
-	p.breakEven(taken, p.Results[0].Slippage)
-	p.resample(all.profits, open, p.Wallet)
+	p.breakEven(taken, w.runs...)
+	if w.runs[0].config.Resample {
+		missed := 0.0
+		for i := range p.Results {
+			r := &p.Results[i]
+			missed = max(missed, r.missedDrawdown()*min(floatOf(r.Settings.Budget)/floatOf(p.Wallet), 1))
+		}
+		p.resample(p.Curve, p.Wallet, missed)
+	}
 	p.Flaws = flawsOf(p.Results)
 	return p
 }

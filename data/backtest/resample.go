@@ -7,12 +7,11 @@ import (
 	"github.com/shopspring/decimal"
 )
 
-// Resampled says how much a result depends on single positions. Each of 1000 runs draws as many positions as the backtest
-// has, at random and with replacement, and adds their profits to the budget. Open positions count at the last price.
+// Resampled says how much a result depends on single parts of its period. Each of 1000 runs joins 30 pieces of the equity
+// curve, drawn at random and with replacement.
 type Resampled struct {
-	ProfitShare Range `json:"profit_share"` // as a fraction of the budget
-	// As a fraction of the peak before it. It lacks the falls while a position is open.
-	MaxDrawdownShare Range `json:"max_drawdown_share"`
+	ProfitShare      Range `json:"profit_share"`       // as a fraction of the budget
+	MaxDrawdownShare Range `json:"max_drawdown_share"` // as a fraction of the peak before it
 }
 
 // Range is where a figure lies in 90 % of the runs. It is lower in 5 %, and higher in 5 %.
@@ -25,44 +24,51 @@ const (
 	// minResampled is the number of closed positions from which a result is resampled.
 	minResampled = 30
 	resampleRuns = 1000
-	// maxDraws limits the work of a run. More positions are drawn in groups of consecutive ones.
-	maxDraws = 1000
+	// pieces is the number of pieces in a run. With minResampled positions, one is about as long as a position, so that a
+	// fall mostly stays together with its recovery.
+	pieces = minResampled
 )
 
-// resample sets Resampled if there are enough cycles. profits are those of the cycles, and initial is the equity
-// at the start.
-func (p *Performance) resample(profits []float64, open []OpenPosition, initial decimal.Decimal) {
-	if len(profits) < minResampled {
+// resample sets Resampled if there are enough cycles, by a circular block bootstrap of the changes of the equity. initial
+// is the equity at the start. missed is added to each drawdown.
+func (p *Performance) resample(curve []Point, initial decimal.Decimal, missed float64) {
+	if p.Cycles < minResampled || len(curve) == 0 {
 		return
 	}
-	profits = slices.Clip(profits)
-	for _, o := range open {
-		profits = append(profits, o.Profit.InexactFloat64())
+	n, start := len(curve), floatOf(initial)
+	changes, before := make([]float64, n), start
+	for i := range curve {
+		equity := floatOf(curve[i].Equity)
+		changes[i], before = equity-before, equity
 	}
-	var groups []float64
-	for group := range slices.Chunk(profits, (len(profits)+maxDraws-1)/maxDraws) {
-		sum := 0.0
-		for _, profit := range group {
-			sum += profit
-		}
-		groups = append(groups, sum)
-	}
-	start := initial.InexactFloat64()
-	most := max(1, -p.ProfitShare.InexactFloat64()) // loss; only a larger account can lose more than the budget
+	changes = append(changes, changes...) // a piece goes on at the beginning
+	length := (n + pieces - 1) / pieces
+	most := max(1, -floatOf(p.ProfitShare), floatOf(p.MaxDrawdownShare)) // loss; only a larger account can lose more than the budget
 	random := rand.New(rand.NewPCG(1, 1))
 	shares, drawdowns := make([]float64, resampleRuns), make([]float64, resampleRuns)
 	for i := range resampleRuns {
 		equity, peak, lowest := start, start, 1.0
-		for range groups {
-			if equity += groups[random.IntN(len(groups))]; equity > peak {
-				peak = equity
-			} else if equity < lowest*peak {
-				lowest = equity / peak
+		for left := n; left > 0; left -= length {
+			for _, change := range changes[random.IntN(n):][:min(length, left)] {
+				if equity += change; equity > peak {
+					peak = equity
+				} else if equity < lowest*peak {
+					lowest = equity / peak
+				}
 			}
 		}
-		shares[i], drawdowns[i] = max(equity/start-1, -most), min(1-lowest, most)
+		shares[i], drawdowns[i] = max(equity/start-1, -most), min(1-lowest+missed, most)
 	}
 	p.Resampled = &Resampled{ProfitShare: rangeOf(shares), MaxDrawdownShare: rangeOf(drawdowns)}
+}
+
+// missedDrawdown returns by how much MaxDrawdownShare is larger than the points of the curve show.
+func (r *Result) missedDrawdown() float64 {
+	seen := 0.0
+	for i := range r.Curve {
+		seen = max(seen, floatOf(r.Curve[i].Drawdown))
+	}
+	return max(floatOf(r.MaxDrawdownShare)-seen, 0)
 }
 
 // rangeOf returns the range of the values, which it sorts.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"hedgehog/data/backtest"
+	"hedgehog/strategy"
 )
 
 // alternating returns a backtest that closes n positions at random prices, and ends with one that has lost a fifth.
@@ -24,7 +25,7 @@ func alternating(t *testing.T, n int) (backtest.Config, backtest.Trades) {
 	return c, backtest.Memory(trades)
 }
 
-// The separate computation has other random numbers, more runs, and no groups.
+// The separate computation has other random numbers and more runs.
 func TestResampledRangesAreThoseOfAPlainBootstrap(t *testing.T) {
 	for _, n := range []int{30, 1500} {
 		c, trades := alternating(t, n)
@@ -32,17 +33,21 @@ func TestResampledRangesAreThoseOfAPlainBootstrap(t *testing.T) {
 		if got.Cycles != n || len(got.Open) != 1 || got.Resampled == nil {
 			t.Fatalf("%d closed and %d open positions, resampled %v", got.Cycles, len(got.Open), got.Resampled)
 		}
-		profits := []float64{got.Open[0].Profit.InexactFloat64()}
-		for _, p := range got.Positions {
-			profits = append(profits, p.Profit.InexactFloat64())
+		changes, before := []float64{}, 1000.0
+		for _, p := range got.Curve {
+			changes, before = append(changes, p.Equity.InexactFloat64()-before), p.Equity.InexactFloat64()
 		}
+		length := int(math.Ceil(float64(len(changes)) / 30))
 		const runs = 4000
 		random := rand.New(rand.NewPCG(5, 6))
 		var shares, drawdowns []float64
 		for range runs {
 			equity, peak, drawdown := 1000.0, 1000.0, 0.0
-			for range profits {
-				equity += profits[random.IntN(len(profits))]
+			for i, at := 0, 0; i < len(changes); i, at = i+1, at+1 {
+				if i%length == 0 {
+					at = random.IntN(len(changes))
+				}
+				equity += changes[at%len(changes)]
 				peak = max(peak, equity)
 				drawdown = max(drawdown, (peak-equity)/peak)
 			}
@@ -73,5 +78,26 @@ func TestResamplingIsRepeatableAndNeedsThirtyPositions(t *testing.T) {
 	c, trades = alternating(t, 29)
 	if got := mustRun(t, c, trades).Resampled; got != nil {
 		t.Errorf("29 positions are resampled: %v", got)
+	}
+}
+
+// Every position wins in the end.
+func TestResamplingLackedTheFallsOfOpenPositions(t *testing.T) {
+	var prices []string
+	for i := range 40 {
+		prices = append(prices, "1", "1", fmt.Sprintf("0.%d", 99-i%20), "1.01", "1.01")
+	}
+	c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
+		last := lastClose(in)
+		return strategy.SignalPlan(in, d("1000"), last == 1 && in.Price.Equal(d("1")), last > 1), nil
+	}, everyMinute)
+	c.Resample = true
+	got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...)))
+	if got.Won != got.Cycles || got.Resampled == nil {
+		t.Fatalf("%d of %d positions won, resampled %v", got.Won, got.Cycles, got.Resampled)
+	}
+	profit, drawdown := got.Resampled.ProfitShare, got.Resampled.MaxDrawdownShare
+	if profit.Low.GreaterThan(got.ProfitShare) || profit.High.LessThan(got.ProfitShare) || drawdown.Low.LessThan(d("0.1")) || drawdown.High.LessThan(got.MaxDrawdownShare) {
+		t.Errorf("profit %s and drawdown %s, resampled %v", got.ProfitShare, got.MaxDrawdownShare, got.Resampled)
 	}
 }

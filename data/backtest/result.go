@@ -20,6 +20,8 @@ type Result struct {
 	Flaws []Flaw `json:"flaws,omitempty"`
 
 	Symbol string `json:"symbol"`
+	// The rules for orders that were assumed. Missing if the exchange's own were known.
+	AssumedRules string `json:"assumed_rules,omitempty"`
 	// Definition is the strategy, and Settings have a value for each of its parameters.
 	Definition *strategy.Definition `json:"-"`
 	Settings   strategy.Settings    `json:"settings"`
@@ -83,7 +85,7 @@ type Performance struct {
 	Fees decimal.Decimal `json:"fees"`
 	// Value of the fills of market orders and triggered stops. Missing in results of releases that did not compute it.
 	TakerVolume *decimal.Decimal `json:"taker_volume,omitempty"`
-	// The slippage at which the profit would be gone, estimated for the same orders. Missing without such fills, and if
+	// The slippage at which the profit would be gone, estimated for the same decisions. Missing without such fills, and if
 	// there is no profit even without slippage.
 	BreakEvenSlippage *decimal.Decimal `json:"break_even_slippage,omitempty"`
 	// Amount of the drawdown with the largest share.
@@ -143,7 +145,7 @@ func (r *run) result() Result {
 	r.ledger.advance(last.Time, r.book.Remainder())
 	out := Result{
 		Symbol: r.config.Symbol.Name, Definition: r.config.Definition, Settings: r.config.Settings, Commission: r.config.Commission,
-		Slippage: r.config.Slippage, Flaws: r.flaws(),
+		Slippage: r.config.Slippage, Flaws: r.flaws(), AssumedRules: r.config.AssumedRules,
 		Trades: r.feed.trades, Missing: r.feed.missing, From: r.first.Time, To: last.Time,
 		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(), Coverage: r.coverage(),
 		Performance: r.cycles.performance(), Positions: r.cycles.positions(),
@@ -165,6 +167,7 @@ func (r *run) result() Result {
 	if !r.instantsAreAFlaw() {
 		out.Warning = cmp.Or(out.Warning, r.instants())
 	}
+	out.Warning = cmp.Or(out.Warning, r.config.unevenAge())
 	out.MaxDrawdown, out.MaxDrawdownShare = r.ledger.maxDrawdown()
 	if span := decimal.NewFromInt(int64(out.To - out.From)); span.Sign() > 0 {
 		out.Exposure = amountOf(&r.ledger.exposure).DivRound(span.Mul(budget), sharePlaces)
@@ -172,8 +175,10 @@ func (r *run) result() Result {
 	}
 	r.days.advance(r.days.end, r.ledger.equity(last.Price))
 	out.complete(budget, out.To-out.From, r.days.equity)
-	out.breakEven(amountOf(&r.ledger.taken), r.config.Slippage)
-	out.resample(r.cycles.profits, out.Open, budget)
+	out.breakEven(amountOf(&r.ledger.taken), r)
+	if r.config.Resample {
+		out.resample(out.Curve, budget, out.missedDrawdown())
+	}
 	afterFee := decimal.New(1, 0).Sub(r.config.Commission)
 	out.BuyAndHoldShare = out.LastPrice.Mul(afterFee).DivRound(out.FirstPrice, valuePlaces).Sub(decimal.New(1, 0)).Round(sharePlaces)
 	out.BuyAndHold = out.LastPrice.Mul(afterFee).Mul(budget).DivRound(out.FirstPrice, sharePlaces).Sub(budget)
@@ -185,16 +190,6 @@ func (r *run) result() Result {
 func (p *Performance) complete(initial decimal.Decimal, span exchange.Micros, days []float64) {
 	p.ProfitShare = p.Profit.DivRound(initial, sharePlaces)
 	p.Annual = annual(span, p.ProfitShare.InexactFloat64()+1, p.MaxDrawdownShare.InexactFloat64(), days)
-}
-
-// breakEven sets TakerVolume, and BreakEvenSlippage for a profit that was made with the given slippage.
-func (p *Performance) breakEven(takerVolume, slippage decimal.Decimal) {
-	if p.TakerVolume = &takerVolume; takerVolume.IsZero() {
-		return
-	}
-	if gone := slippage.Add(p.Profit.DivRound(takerVolume, sharePlaces)); gone.Sign() > 0 {
-		p.BreakEvenSlippage = &gone
-	}
 }
 
 // open returns the positions that hold something, valued at the price.

@@ -45,6 +45,7 @@ type run struct {
 	days   days
 	log    orderLog
 	cycles cycles
+	stakes stakes
 
 	incidents incidents
 
@@ -98,11 +99,11 @@ func newRun(config Config, trades Trades) (*run, error) {
 	r := &run{
 		config:       config,
 		ledger:       newLedger(config.Symbol, config.Settings.Budget),
-		feed:         feed{symbol: config.Symbol.Name, holes: config.AllowHoles, pull: pull},
+		feed:         feed{symbol: config.Symbol.Name, holes: config.AllowHoles, pull: pull, minutes: config.CandleMinutes},
 		path:         path{minutes: config.CandleMinutes, tick: 1},
 		stop:         stop,
 		log:          orderLog{emit: config.Order},
-		cycles:       cycles{keep: config.KeepPositions, resample: config.Resample},
+		cycles:       cycles{keep: config.KeepPositions},
 		nextProgress: progressEvery,
 	}
 	if tick, ok := exchange.UnitsOf(config.Symbol.Filters.TickSize); ok && tick > 0 {
@@ -387,6 +388,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 		}
 		r.cycles.count(changed)
 		r.countInstant(changed)
+		r.noteStakes(changed)
 		r.config.observePositions(r.now, changed)
 		r.book.Committed(r.now)
 	case trader.Send:

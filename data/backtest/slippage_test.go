@@ -59,3 +59,27 @@ func TestProfitIsGoneAtTheBreakEvenSlippage(t *testing.T) {
 		t.Errorf("%d fills of limit orders lose their profit at %v", got.Fills, got.BreakEvenSlippage)
 	}
 }
+
+// Slippage makes the early losses larger, so less is left for the gains.
+func TestBreakEvenSlippageIgnoredThatLossesReduceOrders(t *testing.T) {
+	var prices []string
+	for _, sold := range slices.Concat(slices.Repeat([]string{"0.99"}, 30), slices.Repeat([]string{"1.1"}, 12)) {
+		prices = append(prices, "1", "1", sold, sold)
+	}
+	c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
+		last := lastClose(in)
+		return strategy.SignalPlan(in, d("1000"), last == 1 && in.Price.Equal(d("1")), last != 1), nil
+	}, everyMinute)
+	trades := backtest.Memory(minuteTrades(t, prices...))
+	for _, applied := range []string{"0", "0.02"} {
+		c.Slippage = d(applied)
+		first := mustRun(t, c, trades)
+		if first.BreakEvenSlippage == nil || first.Reduced == 0 {
+			t.Fatalf("with %s: gone at %v, %d reduced orders", applied, first.BreakEvenSlippage, first.Reduced)
+		}
+		c.Slippage = *first.BreakEvenSlippage
+		if got := mustRun(t, c, trades); got.Profit.Abs().GreaterThan(d("20")) {
+			t.Errorf("with %s: at a slippage of %s, %s are left of %s", applied, c.Slippage, got.Profit, first.Profit)
+		}
+	}
+}

@@ -47,6 +47,9 @@ type feed struct {
 	missing int64          // number of missing ids between them
 	gaps    gaps           // the times of those
 
+	minutes int            // length of the candles from which the trades were made; 0: real trades
+	closed  exchange.Trade // last trade before the candle of last
+
 	// A trade from a candle can be split into parts. Each moves the ids of all later trades by one.
 	current exchange.Trade   // latest trade or part, with the id that the exchange and the trader see
 	parts   int              // number of parts that were taken of the next trade
@@ -122,11 +125,29 @@ func (f *feed) take(n int) ([]exchange.Trade, error) {
 	if err := f.check(taken[0]); err != nil {
 		return nil, err
 	}
+	if f.minutes > 0 {
+		f.noteClose(taken)
+	}
 	f.at += n
 	f.last, f.current = taken[n-1], taken[n-1]
 	f.current.ID += f.moved
 	f.trades += int64(n)
 	return taken, nil
+}
+
+// noteClose updates closed for the trades that follow last.
+func (f *feed) noteClose(taken []exchange.Trade) {
+	start := exchange.CandleStart(taken[len(taken)-1].Time, f.minutes)
+	if f.last.Time >= start {
+		return
+	}
+	f.closed = f.last
+	for i := len(taken) - 1; i >= 0; i-- {
+		if taken[i].Time < start {
+			f.closed = taken[i]
+			return
+		}
+	}
 }
 
 // check returns an error if t cannot follow the latest trade. It counts missing trades.

@@ -9,13 +9,13 @@ import (
 )
 
 // coldVersion is the definition's version in release 520b5db. Each part of a window began without candles, and guessed rules
-// had the tick and the step of the first trades.
+// had the tick and the step of the first trades. Windows could divide a candle.
 const coldVersion = 4
 
 // Continues reports whether a study with the definition d repeats one of release 520b5db. If so, it changes the markets of
-// d so that new trials are computed as the stored ones were.
+// d so that new trials are computed as the stored ones were. They need the windows of old.
 func (d *Definition) Continues(old Definition, markets []Market) bool {
-	if old.Version != coldVersion || len(old.Others) != len(d.Others) {
+	if old.Version != coldVersion || len(old.Others) != len(d.Others) || !slices.Equal(aligned(old.Windows, markets), d.Windows) {
 		return false
 	}
 	then := append([]MarketDefinition{old.MarketDefinition}, old.Others...)
@@ -28,6 +28,7 @@ func (d *Definition) Continues(old Definition, markets []Market) bool {
 	}
 	same := *d
 	same.Version, same.MarketDefinition, same.Others = coldVersion, now[0], slices.Clip(now[1:])
+	same.Windows = old.Windows
 	a, errA := same.JSON()
 	b, errB := old.JSON()
 	if errA != nil || errB != nil || a != b {

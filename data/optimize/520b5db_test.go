@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"hedgehog/data/optimize"
+	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 )
 
@@ -36,5 +37,36 @@ func TestAStudyOfVersion4GoesOnAsItBegan(t *testing.T) {
 		if got := now.Continues(old, all); got != test.want || (all[0].Candles == nil) != got || got && !all[0].Symbol.Filters.MaxPrice.Equal(old.Rules.Filters.MaxPrice) {
 			t.Errorf("%s: continues is %t, market %+v", name, got, all[0])
 		}
+	}
+}
+
+func TestWindowsDividedCandles(t *testing.T) {
+	c := config(t)
+	all := markets(c, waves(t, 1000))
+	divided, err := optimize.Windows(all, 3, d("0.7"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	all[0].CandleMinutes = 1
+	windows, err := optimize.Windows(all, 3, d("0.7"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, w := range windows {
+		moved := w.Split - divided[i].Split
+		if w.Split%exchange.Minute != 0 || max(moved, -moved) > exchange.Minute/2 || i > 0 && (w.From%exchange.Minute != 0 || w.From != windows[i-1].To) {
+			t.Errorf("window %d is %+v, and %+v without candles", i, w, divided[i])
+		}
+	}
+	now, err := optimize.Define(t.Context(), c, all, windows)
+	if err != nil {
+		t.Fatal(err)
+	}
+	old := now
+	if old.Version, old.Windows = 4, divided[:2]; now.Continues(old, all) {
+		t.Error("a study with other windows goes on")
+	}
+	if old.Windows = divided; !now.Continues(old, all) {
+		t.Error("a study of version 4 that divides candles does not go on")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/shopspring/decimal"
 
@@ -22,8 +23,8 @@ type Window struct {
 var ErrTooFewTrades = errors.New("too few trades for these windows")
 
 // Windows divides the period in which all markets have trades into the given number of windows of equal length. split is
-// the in-sample part of each window as a fraction of its length. Windows returns ErrTooFewTrades if a market has no
-// trades in a part of a window.
+// the in-sample part of each window as a fraction of its length. No candle is divided. Windows returns
+// ErrTooFewTrades if a market has no trades in a part of a window.
 func Windows(markets []Market, windows int, split decimal.Decimal) ([]Window, error) {
 	begin, end := exchange.Micros(0), exchange.Micros(math.MaxInt64)
 	for _, m := range markets {
@@ -43,7 +44,10 @@ func Windows(markets []Market, windows int, split decimal.Decimal) ([]Window, er
 	}
 	all := make([]Window, windows)
 	for i := range all {
-		w := Window{From: at(i, decimal.Zero), Split: at(i, split), To: at(i+1, decimal.Zero)}
+		all[i] = Window{From: at(i, decimal.Zero), Split: at(i, split), To: at(i+1, decimal.Zero)}
+	}
+	all = aligned(all, markets)
+	for i, w := range all {
 		for _, m := range markets {
 			switch {
 			case m.Trades.Between(w.From, w.Split) == nil:
@@ -52,7 +56,30 @@ func Windows(markets []Market, windows int, split decimal.Decimal) ([]Window, er
 				return nil, fmt.Errorf("%w: window %d of %d has none in its second part (%s)", ErrTooFewTrades, i+1, windows, m.Symbol.Name)
 			}
 		}
-		all[i] = w
 	}
 	return all, nil
+}
+
+// aligned returns consecutive windows with the times between their parts moved to the nearest start of a candle, if trades of
+// the markets are made from candles.
+func aligned(windows []Window, markets []Market) []Window {
+	minutes := 0
+	for _, m := range markets {
+		minutes = max(minutes, m.CandleMinutes)
+	}
+	if minutes == 0 {
+		return windows
+	}
+	nearest := func(t exchange.Micros) exchange.Micros {
+		return exchange.CandleStart(t+exchange.Minutes(minutes)/2, minutes)
+	}
+	windows = slices.Clone(windows)
+	for i := range windows {
+		w := &windows[i]
+		if w.Split = nearest(w.Split); i > 0 {
+			w.From = nearest(w.From)
+			windows[i-1].To = w.From
+		}
+	}
+	return windows
 }

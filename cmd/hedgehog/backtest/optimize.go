@@ -215,7 +215,7 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 	if err != nil {
 		return nil, err
 	}
-	study, err := optimize.New(s.config, markets, windows, store)
+	study, err := optimize.New(s.config, markets, definition.Windows, store)
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ type Figure struct {
 
 // Figures returns the figures of a result. symbol is the symbol of the backtest. Times are shown in zone.
 func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []Figure {
-	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, human.Percent(r.Commission)+" of each fill")...)
+	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, "the budget spent at the first price", human.Percent(r.Commission)+" of each fill")...)
 	figures = append(figures, certainty(&r.Performance, r.Slippage)...)
 	figures = append(figures,
 		Figure{"exposure", "", percent(r.Exposure), "of the budget was spent, on average over time"},
@@ -55,8 +55,12 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 		gaps = append(gaps, coverage(r.Coverage, " in "+r.Symbol, zone)...)
 		bothHit, reduced = bothHit+r.BothHit, reduced+r.Reduced
 	}
+	held := "the wallet spent at the first prices"
+	if p.Basket != nil {
+		held = "the wallet spent on the first day's members"
+	}
 	return slices.Concat(slices.Compact(gaps), basket(p.Basket), []Figure{{"wallet", p.Wallet.String() + " " + p.Asset, "", "initial"}},
-		money(&p.Performance, p.Wallet, p.Asset, "of all fills"), certainty(&p.Performance, p.Results[0].Slippage), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
+		money(&p.Performance, p.Wallet, p.Asset, held, "of all fills"), certainty(&p.Performance, p.Results[0].Slippage), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
 }
 
 // basket returns the figures of a basket, if there is one.
@@ -107,11 +111,12 @@ func assumptions(bothHit, reduced int) []Figure {
 // in formats an amount of an asset.
 func in(asset string, d decimal.Decimal) string { return human.Money(d) + " " + asset }
 
-// money returns the figures that are amounts of money, also in percent.
-func money(p *backtest.Performance, initial decimal.Decimal, quote, fees string) []Figure {
+// money returns the figures that are amounts of money, also in percent. held and fees are the notes of buy and hold and
+// of the fees.
+func money(p *backtest.Performance, initial decimal.Decimal, quote, held, fees string) []Figure {
 	return []Figure{
 		{"profit", in(quote, p.Profit), percent(p.ProfitShare), "after fees; open positions at the last price"},
-		{"buy and hold", in(quote, p.BuyAndHold), percent(p.BuyAndHoldShare), "the budget spent at the first price"},
+		{"buy and hold", in(quote, p.BuyAndHold), percent(p.BuyAndHoldShare), held},
 		{"realized", in(quote, p.Realized), percent(p.Realized.DivRound(initial, 8)), "by closed positions"},
 		{"fees", in(quote, p.Fees), percent(p.Fees.DivRound(initial, 8)), fees},
 		{"max drawdown", in(quote, p.MaxDrawdown), percent(p.MaxDrawdownShare), "from the highest equity"},

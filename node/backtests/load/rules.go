@@ -116,11 +116,18 @@ func (s Source) assets(ctx context.Context, db *storage.DB) (base, quote string,
 // DescribeRules returns the rules of the market for the reader of a result. known says where they are from, unless they are
 // guessed.
 func (m *Market) DescribeRules(known string) string {
-	s := &m.Symbol
 	if m.RulesFrom == Guessed {
-		return fmt.Sprintf("assumed; %s for %s, %s", s.BaseAsset, s.QuoteAsset, AssumedRules)
+		return "assumed; " + m.assumedRules()
 	}
-	return fmt.Sprintf("%s; tick %s, step %s", known, s.Filters.TickSize, s.Filters.StepSize)
+	return fmt.Sprintf("%s; tick %s, step %s", known, m.Symbol.Filters.TickSize, m.Symbol.Filters.StepSize)
+}
+
+// assumedRules describes the rules of the market if they are guessed, and is empty otherwise.
+func (m *Market) assumedRules() string {
+	if m.RulesFrom != Guessed {
+		return ""
+	}
+	return fmt.Sprintf("%s for %s, %s", m.Symbol.BaseAsset, m.Symbol.QuoteAsset, AssumedRules)
 }
 
 // AssumedRules describes all guessed rules.

@@ -116,7 +116,7 @@ func (s *Setup) config(p *Part, d *strategy.Definition) (c backtest.Config, err 
 		Symbol: p.Symbol, Definition: d, Settings: p.Settings, Commission: p.Commission,
 		CandleMinutes: p.Source.Minutes, From: p.From, To: p.To,
 		AllowHoles: s.AllowHoles, PartialFills: s.PartialFills, Latency: s.Latency,
-		Slippage: s.Slippage, Resample: true,
+		Slippage: s.Slippage, Resample: true, AssumedRules: p.assumedRules(),
 	}
 	if err := c.Validate(); err != nil {
 		return c, err

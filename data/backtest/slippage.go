@@ -1,0 +1,101 @@
+package backtest
+
+import (
+	"github.com/shopspring/decimal"
+
+	"hedgehog/strategy"
+)
+
+// Slippage costs more than its share of the fills: an account that has less than the budget buys less, and so earns less
+// from the positions that follow. The profit at another slippage is therefore estimated position by position.
+
+// stake is what a position has put at risk, and what has come of it, in the quote asset.
+type stake struct {
+	cost, profit float64
+	taken        float64 // value of the fills as taker since the position before it was closed
+	cut          float64 // by which buy orders were reduced in that time
+}
+
+// stakes has the stakes of the closed positions of a run.
+type stakes struct {
+	closed        []stake
+	profit, taken float64 // their sums
+	cut           float64 // since the last of them
+}
+
+// noteStakes adds the positions that have ended and sold something.
+func (r *run) noteStakes(changed []*strategy.Position) {
+	if r.wallet != nil || r.config.LargeAccount { // other money pays for the losses
+		return
+	}
+	s := &r.stakes
+	for _, p := range changed {
+		if p.End == 0 || p.Sold.IsZero() {
+			continue
+		}
+		profit, taken := floatOf(p.Profit()), scaledFloat(&r.ledger.taken, valuePlaces)
+		s.closed = append(s.closed, stake{cost: floatOf(p.Cost), profit: profit, taken: taken - s.taken, cut: s.cut})
+		s.profit, s.taken, s.cut = s.profit+profit, taken, 0
+	}
+}
+
+// profitWith returns a function that estimates the profit of the finished run if its slippage were larger by more.
+func (r *run) profitWith() func(more float64) float64 {
+	s, budget := &r.stakes, floatOf(r.config.Settings.Budget)
+	rest := stake{
+		profit: r.ledger.equity(r.feed.last.Price) - budget - s.profit,
+		taken:  scaledFloat(&r.ledger.taken, valuePlaces) - s.taken, cut: s.cut,
+	}
+	if len(s.closed) > 0 {
+		rest.cost = scaledFloat(&r.ledger.cost, valuePlaces)
+	}
+	all := append(s.closed, rest)
+	return func(more float64) (profit float64) {
+		had := budget // in the run itself
+		for _, s := range all {
+			size := 1.0
+			if s.cost > 0 && had > 0 { // a position that has bought several times can cost more than the account has had
+				paid, has := min(s.cost, had), max(budget+profit, 0)
+				size = min(paid+min(s.cut, max(has-had, 0)), has) / paid
+			}
+			profit, had = profit+size*(s.profit-more*s.taken), had+s.profit
+		}
+		return profit
+	}
+}
+
+// breakEven sets TakerVolume and BreakEvenSlippage for finished runs, which have the same slippage.
+func (p *Performance) breakEven(takerVolume decimal.Decimal, runs ...*run) {
+	if p.TakerVolume = &takerVolume; takerVolume.IsZero() {
+		return
+	}
+	profits := make([]func(float64) float64, len(runs))
+	for i, r := range runs {
+		profits[i] = r.profitWith()
+	}
+	applied := floatOf(runs[0].config.Slippage)
+	earns := func(slippage float64) bool {
+		sum := 0.0
+		for _, profit := range profits {
+			sum += profit(slippage - applied)
+		}
+		return sum > 0
+	}
+	low, high := 0.0, applied
+	if p.Profit.Sign() > 0 { // twice what it would be with orders of the same size
+		low, high = applied, applied+2*floatOf(p.Profit)/floatOf(takerVolume)
+	}
+	if !earns(low) {
+		return
+	}
+	for range 32 {
+		if middle := (low + high) / 2; earns(middle) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	if gone := decimal.NewFromFloat(high).Round(sharePlaces); gone.Sign() > 0 {
+		p.BreakEvenSlippage = &gone
+	}
+}
