@@ -129,11 +129,17 @@ var mutants = mutanttest.Mutants{
 		open`,
 		`	if restarted && !MUTANT {
 		open`}},
-	"new owner does not ask for the open orders": {{"node/trading/trader.go",
-		`	t.reconcile.Store(true)
+	// It asks at its start, and again if the check finds a difference.
+	"new owner does not ask for the open orders": {
+		{"node/trading/trader.go",
+			`	t.reconcile.Store(true)
 	t.loadCandles()`,
-		`	t.reconcile.Store(!MUTANT)
-	t.loadCandles()`}},
+			`	t.reconcile.Store(!MUTANT)
+	t.loadCandles()`},
+		{"node/trading/evidence.go", `				t.Reconcile()`, `				if !MUTANT {
+					t.Reconcile()
+				}`},
+	},
 	"traders are not told that their book is stopped": {{"node/trading/settings.go",
 		`range sortedBooks(changed.settings) {
 `,

@@ -166,6 +166,7 @@ var firstRuns = map[string]seedRun{
 	"halt ignored by the log":                               {"-busy", 2},
 	"leader does not note what it grants":                   {"-busy", 2},
 	"new life goes on under the old one's epoch":            {"-busy", 2},
+	"new owner does not ask for the open orders":            {"-busy", 2},
 	"orders of the former owner not stored":                 {"-busy", 2},
 	"symbol taken as soon as it is revoked":                 {"-busy", 2},
 	"traders are not told that their book is stopped":       {"-busy", 2},
