@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 )
 
@@ -50,12 +52,12 @@ var headerNames = [roles][]string{
 	colFirstID:  {"firsttradeid", "firstid", "f"},
 	colLastID:   {"lasttradeid", "lastid", "l"},
 	colTime: {"unix", "unixtimestamp", "unixtime", "opentime", "timeopen", "opentimestamp", "klineopentime", "starttime", "tradetime", "transacttime",
-		"timestamp", "timestampms", "ts", "datetime", "start", "date", "time", "gmttime", "t", unnamedIndex},
+		"timestamp", "timestampms", "ts", "datetime", "start", "date", "time", "gmttime", "datum", "t", unnamedIndex},
 	colMaker:    {"isbuyermaker", "buyerismaker", "buyermaker", "wasthebuyerthemaker", "m", "takerside", "side"},
-	colOpen:     {"open", "openprice", "o"},
-	colHigh:     {"high", "highprice", "h"},
-	colLow:      {"low", "lowprice", "l"},
-	colClose:    {"close", "closeprice", "c", "closelast", "last", "price"},
+	colOpen:     {"open", "openprice", "o", "eröffn"},
+	colHigh:     {"high", "highprice", "h", "hoch"},
+	colLow:      {"low", "lowprice", "l", "tief"},
+	colClose:    {"close", "closeprice", "c", "closelast", "last", "price", "zuletzt"},
 	colVolume:   {"volume", "basevolume", "baseassetvolume", "volumefrom", "vol", "v", "realvolume", "tickvolume", "tickvol"},
 	colEnd:      {"closetime", "timeclose", "closetimestamp", "klineclosetime", "endtime", "end"},
 	colTrades:   {"trades", "numberoftrades", "numtrades", "tradecount", "count", "n"},
@@ -102,10 +104,13 @@ var archiveLayouts = [...]layout{
 // oldOKX reports whether the file is an older one from OKX's archive. These have no column of symbols, and are not sorted.
 func (l *layout) oldOKX() bool { return l.okx && !l.has(colSymbol) }
 
-// Candles without a header that are not from the archive: those of Kraken, and of MetaTrader 4.
+// Candles without a header that are not from the archive: those that begin with the usual six columns, those of Kraken's
+// archive and API, and those of MetaTrader 4.
 var (
-	countedCandles = layoutOf(Klines, strings.Split("time,open,high,low,close,volume,trades", ","))
-	clockedCandles = layoutOf(Klines, strings.Split("date,timeofday,open,high,low,close,volume", ","))
+	plainCandles    = layoutOf(Klines, strings.Split("time,open,high,low,close,volume", ","))
+	countedCandles  = layoutOf(Klines, strings.Split("time,open,high,low,close,volume,trades", ","))
+	averagedCandles = layoutOf(Klines, strings.Split("time,open,high,low,close,vwap,volume,trades", ","))
+	clockedCandles  = layoutOf(Klines, strings.Split("date,timeofday,open,high,low,close,volume", ","))
 )
 
 // The first columns of the files in OKX's archive, of its older ones, and of Hedgehog's exports.
@@ -262,10 +267,14 @@ func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 	switch {
 	case len(cells) == len(oldOKXHeader) && named.okxSymbol != "" && isSide(cells[1]):
 		l = layoutOf(Trades, oldOKXHeader)
-	case isCountedCandle(cells):
-		l = countedCandles
 	case len(cells) == clockedCandles.width && isClock(cells[1]):
 		l = clockedCandles
+	case hasTurnover(cells), len(cells) == 7 && metaTraderDate.MatchString(cells[0]):
+		l = plainCandles
+	case isCountedCandle(cells):
+		l = countedCandles
+	case isAveragedCandle(cells):
+		l = averagedCandles
 	case flagAt(5, Trades):
 		l = archiveLayouts[Trades]
 	case flagAt(6, AggTrades):
@@ -273,8 +282,7 @@ func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 	case len(cells) == 11 || len(cells) == 12:
 		l = archiveLayouts[Klines]
 	case len(cells) == 6:
-		l = archiveLayouts[Klines]
-		l.at[colEnd], l.at[colTrades] = -1, -1
+		l = plainCandles
 	default:
 		return l, false
 	}
@@ -282,16 +290,51 @@ func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 	return l, true
 }
 
+// metaTraderDate matches the time in a chart that MetaTrader 5 has saved. Its sixth column is the number of ticks.
+var metaTraderDate = regexp.MustCompile(`^\d{4}\.\d\d\.\d\d`)
+
+// isTimestamp reports whether a cell is a time in the unit, or in a finer one.
+func isTimestamp(text string, unit exchange.Micros) bool {
+	n, ok := parseWhole(text, '.')
+	return ok && n >= int64(firstTime/unit)
+}
+
+// inSeconds reports whether a cell is a time in seconds, as Kraken has them.
+func inSeconds(text string) bool {
+	return isTimestamp(text, exchange.Second) && !isTimestamp(text, exchange.Second/1000)
+}
+
 // isCountedCandle reports whether a row has the form of countedCandles. Two others have as many cells: a trade, whose fifth
 // is a time, and a candle of Yahoo, which repeats the close.
 func isCountedCandle(cells []string) bool {
-	atLeast := func(text string, least int64) bool {
-		n, ok := parseWhole(text, '.')
-		return ok && n >= least
+	if len(cells) != countedCandles.width {
+		return false
 	}
-	const firstSecond = int64(firstTime / exchange.Second)
-	return len(cells) == countedCandles.width && atLeast(cells[0], firstSecond) && !atLeast(cells[4], firstSecond) &&
-		cells[5] != cells[4] && atLeast(cells[6], 0)
+	_, counted := parseWhole(cells[6], '.')
+	return counted && inSeconds(cells[0]) && !isTimestamp(cells[4], exchange.Second) && cells[5] != cells[4]
+}
+
+// isAveragedCandle reports whether a row has the form of averagedCandles.
+func isAveragedCandle(cells []string) bool {
+	return len(cells) == averagedCandles.width && inSeconds(cells[0]) && isValueOf(cells, "1", cells[5])
+}
+
+// hasTurnover reports whether a row is a candle of Bybit's or OKX's API: the value of the volume follows it.
+func hasTurnover(cells []string) bool {
+	return (len(cells) == 7 || len(cells) == 9) && isTimestamp(cells[0], exchange.Second/1000) && isValueOf(cells, cells[5], cells[6])
+}
+
+// isValueOf reports whether the quantity has the value at a price from the low to the high of a candle.
+func isValueOf(candle []string, quantity, value string) bool {
+	var numbers [4]decimal.Decimal
+	for i, text := range [...]string{candle[3], candle[2], quantity, value} {
+		var ok bool
+		if numbers[i], ok = parseNumber(text, '.'); !ok {
+			return false
+		}
+	}
+	low, high, q, v := numbers[0], numbers[1], numbers[2], numbers[3]
+	return v.GreaterThanOrEqual(low.Mul(q)) && v.LessThanOrEqual(high.Mul(q))
 }
 
 // isClock reports whether a cell begins as a time of day does.

@@ -96,8 +96,17 @@ var candleForms = map[string]string{
 		"2024-01-13 23:00:00+00:00,40200.5,40300,39900,40000,1100.5\n2024-01-14 00:00:00+00:00,40250,40350,40100,40200.5,0.3\n",
 	"yfinance, rearranged": "Volume,Open,Low,High,Close,Price,Remark\n,,,,,Date,x\n" +
 		"1100.5,40000,39900,40300,40200.5,1705186800,x\n0.3,40200.5,40100,40350,40250,1705190400,x\n",
-	"Kraken":       "1705186800,40000,40300,39900,40200.5,1100.5,4\n1705190400,40200.5,40350,40100,40250,0.3,1\n",
-	"MetaTrader 4": "2024.01.13,23:00,40000,40300,39900,40200.5,1100.5\n2024.01.14,00:00,40200.5,40350,40100,40250,0.3\n",
+	"Kraken": "1705186800,40000,40300,39900,40200.5,1100.5,4\n1705190400,40200.5,40350,40100,40250,0.3,1\n",
+	"Kraken's API": `{"error":[],"result":{"XBTUSDT":[[1705186800,"40000","40300","39900","40200.5","40100","1100.5",4],` +
+		`[1705190400,"40200.5","40350","40100","40250","40222.1","0.3",1]],"last":1705186800}}`,
+	"Bybit's API": `{"retCode":0,"result":{"list":[["1705190400000","40200.5","40350","40100","40250","0.3","12066"],` +
+		`["1705186800000","40000","40300","39900","40200.5","1100.5","44130050.5"]]}}`,
+	"OKX's API": `{"code":"0","data":[["1705190400000","40200.5","40350","40100","40250","0.3","12066","12066","1"],` +
+		`["1705186800000","40000","40300","39900","40200.5","1100.5","44130050.5","44130050.5","1"]]}`,
+	"German Investing.com": "Datum;Zuletzt;Eröffn.;Hoch;Tief;Vol.\n" +
+		"14.01.2024 00:00;40.250;40.200,5;40.350;40.100;0,3\n13.01.2024 23:00;40.200,5;40.000;40.300;39.900;1,1005K\n",
+	"a chart of MetaTrader 5": "2024.01.13 23:00,40000,40300,39900,40200.5,1100.5,0\n2024.01.14 00:00,40200.5,40350,40100,40250,0.3,0\n",
+	"MetaTrader 4":            "2024.01.13,23:00,40000,40300,39900,40200.5,1100.5\n2024.01.14,00:00,40200.5,40350,40100,40250,0.3\n",
 	"MetaTrader 5 with a volume": "<DATE>\t<TIME>\t<OPEN>\t<HIGH>\t<LOW>\t<CLOSE>\t<TICKVOL>\t<VOL>\n" +
 		"2024.01.13\t23:00:00\t40000\t40300\t39900\t40200.5\t7\t1100.5\n2024.01.14\t00:00:00\t40200.5\t40350\t40100\t40250\t8\t0.3\n",
 	"pandas without names": ",0,1,2,3,4,5\n0,1705186800000,40000,40300,39900,40200.5,1100.5\n1,1705190400000,40200.5,40350,40100,40250,0.3\n",
@@ -321,6 +330,8 @@ func TestFilesThatCannotBeReadSayWhy(t *testing.T) {
 		"sort the rows by id":                  goodLine + "9" + goodLine[1:] + "10" + goodLine[1:] + "8" + goodLine[1:],
 		"with other prices: remove one":        ohlcv("1705186800", "1705186800") + "1705190400,2,3,1,2,1\n",
 		"at most 8 decimal places":             plainCandles + "2024-01-14 01:00:00,0.0000123456789012345,3,1,2,1\n",
+		"multiply all prices":                  plainCandles + "2024-01-14 01:00:00,9.851851430400001e-06,3,1,2,1\n",
+		"each day in a file of its own":        goodLine + "1,0.1,1,0.1,1570852011620,True,True\n" + "2,0.1,1,0.1,1570852011620,True,True\n" + "3,0.1,1,0.1,1570852011620,True,True\n",
 		"there is no header":                   "1705186800,2,3,1,2.5,2.5,700\n1705190400,2,3,1,2,2,800\n", // Yahoo's, with the adjusted close
 		"save the sheet as CSV":                "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1",
 		"a row is longer":                      strings.Repeat("x", 2<<20),
@@ -378,6 +389,15 @@ func TestPricesAreRoundedByLessThanAMillionth(t *testing.T) {
 			if got := describe(r); !strings.Contains(got, want) || r.Rounded() != c.rounded {
 				t.Errorf("%s in %s: read %s with %d rounded rows, want %+v", price, line, got, r.Rounded(), c)
 			}
+		}
+	}
+}
+
+func TestCandlesWithoutVolumeHaveTradesIfTheirPriceMoves(t *testing.T) {
+	r := mustRead(t, "XRPETH-1m.csv", "1570752000,2,3,1,2,0\n1570752060,2,2,2,2,0\n", dump.Options{})
+	for _, want := range []string{"0.00000001 1", "0 0"} {
+		if c, err := r.NextCandle(); err != nil || fmt.Sprint(c.Volume, " ", c.Trades) != want {
+			t.Errorf("%+v, %v; want the volume and trades %s", c, err, want)
 		}
 	}
 }

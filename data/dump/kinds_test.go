@@ -285,6 +285,10 @@ func TestReadingAnotherKindIsAnError(t *testing.T) {
 func TestNameOf(t *testing.T) {
 	for path, want := range map[string]string{
 		"XRPETH-trades-2019-10-11.csv":        "XRPETH trades",
+		"BTCUSD60.csv":                        "BTCUSD trades",
+		"BTCUSDH1.csv":                        "BTCUSD trades",
+		"XRPETH1.csv":                         "XRPETH trades",
+		"BTCUSDDaily.csv":                     "BTCUSD trades",
 		"XRPETH-mine.csv":                     "XRPETH trades",
 		"ABCXYZ-mine.csv":                     "ABCXYZ trades",
 		"ABCXYZ-trades-usd.csv":               "ABCXYZ trades",

@@ -81,6 +81,8 @@ var (
 	futuresSymbol = regexp.MustCompile(`.(PERP|SWAP|FUT|\.P$|\d{6}$)`)
 	// okxName matches a name such as BTC-USDT-trades-2023-05-01.zip.
 	okxName = regexp.MustCompile(`^([A-Z0-9]{1,20}-[A-Z0-9]{1,10})-trades-\d{4}-`)
+	// metaTraderName matches a name such as BTCUSD60.csv or BTCUSDH1.csv.
+	metaTraderName = regexp.MustCompile(`^([A-Z]{5,}?)(?:[MH]?\d{1,4}|D1|DAILY)\b`)
 	// symbolAndInterval matches a name such as BTCUSDT1H.
 	symbolAndInterval = regexp.MustCompile(`([A-Z]{5})(\d+[MHD])\b`)
 )
@@ -120,6 +122,10 @@ func parseFileName(path string) (n fileName) {
 		n.symbol = words[0] + words[1] // in capitals, with a quote asset that is not common
 	} else if n.symbol == "" && archived {
 		n.symbol = first
+	}
+	if match := metaTraderName.FindStringSubmatch(strings.ToUpper(base)); match != nil && n.symbol == "" {
+		// The H of BTCETH1 is no unit.
+		n.symbol = cmp.Or(findSymbol(match[1:]), findSymbol([]string{strings.TrimRight(match[0], "0123456789")}))
 	}
 	if !exchange.ValidSymbolName(n.symbol) {
 		n.symbol = ""

@@ -138,8 +138,8 @@ func (r *Reader) NextAggTrade() (t exchange.AggTrade, err error) {
 	return next(r, AggTrades, row.asTrade)
 }
 
-// NextCandle is like NextEvent for files of candles. A candle without volume has no trades. One whose
-// number of trades is not in the file has 1.
+// NextCandle is like NextEvent for files of candles. A candle has no trades if it has no volume and only one
+// price. One whose number of trades is not in the file has 1.
 func (r *Reader) NextCandle() (exchange.Candle, error) {
 	if r.held.Minutes == 0 && r.heldErr == nil {
 		r.held, r.heldErr = next(r, Klines, row.asCandle)

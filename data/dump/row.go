@@ -231,6 +231,8 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 		w.leaveOut(&w.leftOut.Repeated)
 	case t.ID == w.order.next-1:
 		w.leaveOut(&w.leftOut.ReusedID)
+	case t.ID <= 1 && t.Time > w.order.lastTime:
+		w.fail(colID, "the previous one is %d: if the ids begin anew each day, keep each day in a file of its own", w.order.next-1)
 	default:
 		w.fail(colID, "the previous one is %d: sort the rows by id", w.order.next-1)
 	}
@@ -256,7 +258,7 @@ func (w row) asCandle() (c exchange.Candle, err error) {
 		w.leaveOut(&w.leftOut.NoPrices)
 	}
 	c.Open, c.High, c.Low, c.Close = w.price(colOpen), w.price(colHigh), w.price(colLow), w.price(colClose)
-	c.Volume, c.Trades = w.volume()
+	c.Volume, c.Trades = w.volume(!c.High.Equal(c.Low))
 	length := exchange.Minutes(c.Minutes)
 	id, end := int64(c.StartTime/length), w.end(c.StartTime)
 	switch {
@@ -302,8 +304,9 @@ func nearlyEqual(a, b *exchange.Candle) bool {
 	return true
 }
 
-// volume returns the volume of a candle and its number of trades. That is 1 if the file does not have it.
-func (w *row) volume() (volume decimal.Decimal, trades int64) {
+// volume returns the volume of a candle and its number of trades. That is 1 if the file does not have it. A candle
+// whose price has moved had trades, even if the file has no volume for it, as often at Yahoo. It gets the smallest volume.
+func (w *row) volume(moved bool) (volume decimal.Decimal, trades int64) {
 	text, power := cutMagnitude(w.text(colVolume))
 	volume, ok := parseNumber(text, w.sign)
 	if !ok {
@@ -318,7 +321,11 @@ func (w *row) volume() (volume decimal.Decimal, trades int64) {
 	if !isBlank(w.text(colTrades)) {
 		trades = w.whole(colTrades)
 	}
-	if volume.IsZero() {
+	switch {
+	case !volume.IsZero():
+	case moved:
+		volume = exchange.Units(1).Decimal()
+	default:
 		return volume, 0
 	}
 	return volume, max(trades, 1)

@@ -225,6 +225,10 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 			if err == nil {
 				err = f.recordIDs(ctx, m.store, p)
 			}
+			if errors.Is(err, ErrContradiction) && len(p.trades) > 0 && p.trades[0].ID <= 1 {
+				return fmt.Errorf("import %s: %w: its ids begin at %d, as those of stored trades do. Files whose ids begin anew, such as Bybit's daily ones, "+
+					"cannot be stored together: give them to hedgehog backtest or optimize with --file", f.path, ErrContradiction, p.trades[0].ID)
+			}
 			if err != nil {
 				return f.wrapStoreError(err)
 			}

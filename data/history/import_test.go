@@ -458,7 +458,7 @@ func TestDumpsOfTwoDaysAreImported(t *testing.T) {
 
 func TestImportThatStoresNothingFails(t *testing.T) {
 	for want, text := range map[string]string{
-		"its candles have a volume of 0":     "1570752000,2,3,1,2,0\n1570752060,2,3,1,2,0\n",
+		"its candles have a volume of 0":     "1570752000,2,2,2,2,0\n1570752060,2,2,2,2,0\n",
 		"nothing is stored: candles without": "time,open,high,low,close,volume\n1570752000,,,,,0\n1570752060,,,,,0\n",
 	} {
 		store, path := newArchiveStore(), mustFile(t, t.TempDir(), "XRPETH-1m-2019-10-11.csv", []byte(text))
@@ -469,6 +469,15 @@ func TestImportThatStoresNothingFails(t *testing.T) {
 		if err := (&history.StoreSink{ImportStore: store}).Import(t.Context(), path); err != nil {
 			t.Errorf("download: %v", err)
 		}
+	}
+}
+
+func TestImportOfIDsThatBeginAnewSaysWhatToDo(t *testing.T) {
+	dir := t.TempDir()
+	first := mustFile(t, dir, "XRPETH_2019-10-11.csv", []byte("1,2,3,6,1570752011620,True,True\n"))
+	second := mustFile(t, dir, "XRPETH_2019-10-12.csv", []byte("1,3,3,9,1570852011620,True,True\n"))
+	if _, err := importInto(t, t.Context(), newArchiveStore(), first, second); !errors.Is(err, history.ErrContradiction) || !strings.Contains(err.Error(), "--file") {
+		t.Errorf("error %v, want a contradiction that names --file", err)
 	}
 }
 

@@ -8,7 +8,8 @@ import (
 	"hedgehog/exchange"
 )
 
-var errPlaces = fmt.Errorf("prices can have at most %d decimal places, and rounding would change this one by a millionth or more", exchange.UnitPlaces)
+var errPlaces = fmt.Errorf("prices can have at most %d decimal places, and rounding would change this one by a millionth or more: "+
+	"multiply all prices in the file by 1,000,000 and divide the volumes by it, which leaves profits as they are", exchange.UnitPlaces)
 
 // RoundPrice rounds a price above 0 to the places that exchange.Units have. It returns an error if that changes it by a
 // millionth or more.
