@@ -17,7 +17,8 @@ import (
 type Config struct {
 	// Symbol is the traded symbol, with the exchange's rules for orders.
 	Symbol exchange.Symbol
-	// AssumedRules describes these rules for the result, if they are not the exchange's.
+	// AssumedRules describes these rules for the result, if they are not the exchange's. Fees then add up to their rate
+	// however small they are, and the result warns if the tick or the step matters.
 	AssumedRules string
 	// Definition and Settings select the strategy. The Status of the settings has no effect.
 	Definition *strategy.Definition

@@ -19,8 +19,8 @@ const valuePlaces = 2 * exchange.UnitPlaces
 // highest equity, the maximum drawdown and the exposure over time.
 //
 // Amounts are integers of any size, in units of 10^-16 of the quote asset and 10^-8 of the base asset. Only
-// costs are rounded. Calculations reuse the fields a, b, value and remainder, because every trade may need
-// them.
+// costs, and values at prices with slippage, are rounded. Calculations reuse the fields a, b, value and remainder,
+// because every trade may need them.
 type ledger struct {
 	base   string // asset
 	budget big.Int
@@ -75,22 +75,21 @@ func amountOf(n *big.Int) decimal.Decimal { return decimal.NewFromBigInt(n, -val
 // before and after it.
 func (l *ledger) apply(f exchange.Fill, remainder decimal.Decimal) {
 	l.advance(f.Time, remainder)
-	price, quantity, commission := &l.a, &l.b, &l.remainder
-	setScaled(price, f.Price, exchange.UnitPlaces)
+	quantity, commission := &l.b, &l.remainder
 	setScaled(quantity, f.Quantity, exchange.UnitPlaces)
 	next := new(holding)
 	if f.CommissionAsset == l.base {
 		setScaled(commission, f.Commission, exchange.UnitPlaces)
 		next.units.Sub(&l.units, commission)
 		next.cash.Set(&l.cash)
-		l.fees.Add(&l.fees, commission.Mul(commission, price))
+		l.fees.Add(&l.fees, l.setValue(commission, f.Price))
 	} else {
 		setScaled(commission, f.Commission, valuePlaces)
 		next.units.Set(&l.units)
 		next.cash.Sub(&l.cash, commission)
 		l.fees.Add(&l.fees, commission)
 	}
-	l.value.Mul(price, quantity)
+	l.setValue(quantity, f.Price)
 	if !f.Maker {
 		l.taken.Add(&l.taken, &l.value)
 	}
@@ -111,6 +110,16 @@ func (l *ledger) apply(f exchange.Fill, remainder decimal.Decimal) {
 	}
 	l.holding = next
 	l.low, l.high = 1, 0
+}
+
+// setValue sets value to what units of the base asset cost at the price, and returns it. It uses a. A price with slippage
+// can have more places than Units.
+func (l *ledger) setValue(units *big.Int, price decimal.Decimal) *big.Int {
+	if u, ok := exchange.UnitsOf(price); ok {
+		return l.value.Mul(units, l.a.SetInt64(int64(u)))
+	}
+	setScaled(&l.value, price.Mul(decimal.NewFromBigInt(units, -exchange.UnitPlaces)), valuePlaces)
+	return &l.value
 }
 
 // advance adds the time until now to inMarket and exposure. remainder is what ended positions have left.

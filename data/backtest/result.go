@@ -3,6 +3,7 @@ package backtest
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/shopspring/decimal"
 
@@ -168,6 +169,9 @@ func (r *run) result() Result {
 		out.Warning = cmp.Or(out.Warning, r.instants())
 	}
 	out.Warning = cmp.Or(out.Warning, r.config.unevenAge())
+	if r.config.AssumedRules != "" {
+		out.Warning = strings.Trim(out.Warning+"; "+r.precision.warning(&out), "; ")
+	}
 	out.MaxDrawdown, out.MaxDrawdownShare = r.ledger.maxDrawdown()
 	if span := decimal.NewFromInt(int64(out.To - out.From)); span.Sign() > 0 {
 		out.Exposure = amountOf(&r.ledger.exposure).DivRound(span.Mul(budget), sharePlaces)

@@ -48,6 +48,7 @@ type run struct {
 	stakes stakes
 
 	incidents incidents
+	precision precision
 
 	now     exchange.Micros // current time of the exchange and the trader
 	first   exchange.Trade
@@ -134,7 +135,7 @@ func (r *run) start() error {
 	market.PartialFills, market.ShareTrades = r.config.PartialFills, r.config.PartialFills
 	market.KeepTrades, market.KeepOrders, market.KeepFills = historySize, historySize, historySize
 	market.Balances = map[string]decimal.Decimal{r.config.Symbol.QuoteAsset: unlimited} // pay limits spending
-	market.ForgetImmediate = true
+	market.ForgetImmediate, market.CarryCommission = true, r.config.AssumedRules != ""
 	market.Now = r.clock
 	var err error
 	if r.engine, err = sim.New(market); err != nil {
@@ -459,6 +460,9 @@ func (r *run) record(update *exchange.OrderUpdate) {
 	r.log.record(update.Order)
 	for _, f := range update.Fills {
 		r.ledger.apply(f, r.book.Remainder())
+		if r.config.AssumedRules != "" {
+			r.precision.add(&update.Order, &f)
+		}
 		if r.config.Fill != nil && r.hookErr == nil {
 			r.hookErr = r.config.Fill(f)
 		}

@@ -4,7 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/data/backtest"
+	"hedgehog/exchange"
 	"hedgehog/strategy"
 )
 
@@ -81,5 +84,21 @@ func TestBreakEvenSlippageIgnoredThatLossesReduceOrders(t *testing.T) {
 		if got := mustRun(t, c, trades); got.Profit.Abs().GreaterThan(d("20")) {
 			t.Errorf("with %s: at a slippage of %s, %s are left of %s", applied, c.Slippage, got.Profit, first.Profit)
 		}
+	}
+}
+
+func TestSlippageIsNotRoundedToATick(t *testing.T) {
+	var profits []decimal.Decimal
+	for _, prices := range [][]string{{"100", "200", "150"}, {"0.000001", "0.000002", "0.0000015"}} {
+		c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), &holding)
+		c.Symbol.Filters = exchange.Filters{TickSize: d("0.00000001"), StepSize: d("0.00000001"), MinNotional: d("1")}
+		c.Settings.TrailingStop, c.Slippage = d("0.05"), d("0.0005")
+		got := mustRun(t, c, backtest.Memory(tradesOf(t, prices...)))
+		if profits = append(profits, got.Profit); got.Cycles != 1 || got.Profit.Sub(got.Realized).Abs().GreaterThan(d("0.0001")) {
+			t.Errorf("at %s: %d cycles realize %s of %s", prices[0], got.Cycles, got.Realized, got.Profit)
+		}
+	}
+	if profits[0].Sub(profits[1]).Abs().GreaterThan(d("0.0001")) {
+		t.Errorf("profits of %v at high and low prices", profits)
 	}
 }

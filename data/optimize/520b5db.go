@@ -35,7 +35,7 @@ func (d *Definition) Continues(old Definition, markets []Market) bool {
 		return false
 	}
 	for i := range markets {
-		markets[i].Symbol, markets[i].Candles = then[i].Rules, nil
+		markets[i].Symbol, markets[i].Candles, markets[i].Guessed = then[i].Rules, nil, false
 	}
 	return true
 }

@@ -23,14 +23,17 @@ type Market struct {
 // MarketOf returns the market of a backtest, with all its trades.
 func MarketOf(c backtest.Config, trades *Trades) Market {
 	return Market{
-		Symbol: c.Symbol, Commission: c.Commission, CandleMinutes: c.CandleMinutes,
+		Symbol: c.Symbol, Commission: c.Commission, CandleMinutes: c.CandleMinutes, Guessed: c.AssumedRules != "",
 		Trades: trades, Candles: backtest.NewCandles(c.History, trades.blocks),
 	}
 }
 
 // backtest returns c for the market.
 func (m *Market) backtest(c backtest.Config) backtest.Config {
-	c.Symbol, c.Commission, c.CandleMinutes = m.Symbol, m.Commission, m.CandleMinutes
+	c.Symbol, c.Commission, c.CandleMinutes, c.AssumedRules = m.Symbol, m.Commission, m.CandleMinutes, ""
+	if m.Guessed {
+		c.AssumedRules = "those of " + m.Symbol.Name // trials keep no description
+	}
 	return c
 }
 

@@ -18,6 +18,9 @@ type Config struct {
 	// Commission is the fee of every fill as a fraction of the amount received: 0.001
 	// is 0.1 %.
 	Commission decimal.Decimal
+	// CarryCommission adds what rounding takes from a commission to the next one of that symbol and side, so that they add
+	// up to the rate. It is for a single account without a DataDir.
+	CarryCommission bool
 	// Slippage is the fraction by which market orders and triggered stops without a limit fill
 	// worse than the latest trade.
 	Slippage decimal.Decimal

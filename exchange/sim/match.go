@@ -172,10 +172,10 @@ func (s *state) take(o Order, available liquidity, now exchange.Micros) []change
 	return changes
 }
 
-// filled returns the change of an order by a fill. The commission is truncated to eight
-// decimal places.
+// filled returns the change of an order by a fill.
 func (s *state) filled(o Order, tradeID int64, price, quantity decimal.Decimal, maker bool, now exchange.Micros) change {
-	asset, amount := received(s.markets[o.Symbol].rules, o.Side, price, quantity)
+	m := s.markets[o.Symbol]
+	asset, amount := received(m.rules, o.Side, price, quantity)
 	fill := exchange.Fill{
 		Symbol:          o.Symbol,
 		OrderID:         o.ID,
@@ -183,12 +183,28 @@ func (s *state) filled(o Order, tradeID int64, price, quantity decimal.Decimal, 
 		Side:            o.Side,
 		Price:           price,
 		Quantity:        quantity,
-		Commission:      amount.Mul(s.cfg.Commission).Truncate(8),
+		Commission:      s.commission(m, o.Side, amount),
 		CommissionAsset: asset,
 		Maker:           maker,
 		Time:            now,
 	}
 	return change{Execution: ExecutionTrade, Order: withFill(o, fill), Fill: &fill}
+}
+
+// commission returns the commission for a received amount, truncated to eight decimal places.
+func (s *state) commission(m *market, side exchange.Side, amount decimal.Decimal) decimal.Decimal {
+	exact := amount.Mul(s.cfg.Commission)
+	if !s.cfg.CarryCommission {
+		return exact.Truncate(exchange.UnitPlaces)
+	}
+	owed := &m.owedQuote
+	if side == exchange.Buy {
+		owed = &m.owedBase
+	}
+	exact = exchange.Plus(exact, *owed)
+	paid := exact.Truncate(exchange.UnitPlaces)
+	*owed = exact.Sub(paid)
+	return paid
 }
 
 // withFill returns the order after the fill.

@@ -20,16 +20,17 @@ func CheckSlippage(slippage decimal.Decimal) error {
 }
 
 // Slipped returns the price that a market order gets after a trade at the given price: worse by the fraction slippage.
-// It is rounded to eight places against the order, not to the tick, since it stands for the average of several fills.
+// It stands for the average of several fills, so it has up to 16 places. At the lowest prices, one tick would be far more
+// than the slippage.
 func Slipped(side exchange.Side, price, slippage decimal.Decimal) decimal.Decimal {
 	if slippage.IsZero() || price.IsZero() {
 		return price
 	}
-	worse := price.Mul(slippage).RoundCeil(exchange.UnitPlaces)
+	worse := price.Mul(slippage).RoundCeil(2 * exchange.UnitPlaces)
 	if side == exchange.Buy {
 		return price.Add(worse)
 	}
-	return decimal.Max(price.Sub(worse), exchange.Units(1).Decimal())
+	return price.Sub(worse)
 }
 
 // takerPrice returns the price of an order that takes a trade at the given price. One with a limit has no slippage.

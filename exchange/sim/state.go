@@ -34,6 +34,9 @@ type market struct {
 	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom.
 	taken     decimal.Decimal
 	takenFrom int64
+
+	// With Config.CarryCommission, rounding has left this of the commissions so far.
+	owedBase, owedQuote decimal.Decimal
 }
 
 func newMarket(rules exchange.Symbol, listed bool, keep int) *market {

@@ -195,7 +195,9 @@ func TestTheResultMatchesPackageBacktestAndSurvivesARestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := backtest.Run(t.Context(), backtest.DefaultConfig(request.Setup.Parts[0].Symbol, &naive.Definition), backtest.Memory(trades))
+	config := backtest.DefaultConfig(request.Setup.Parts[0].Symbol, &naive.Definition)
+	config.AssumedRules = load.AssumedRules
+	want, err := backtest.Run(t.Context(), config, backtest.Memory(trades))
 	if err != nil {
 		t.Fatal(err)
 	}

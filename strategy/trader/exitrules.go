@@ -111,7 +111,7 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 	}
 	if e.TrailingStop.Sign() > 0 {
 		q.downTo(e.TrailingStopPrice(p.High))
-		if high, ok := exchange.UnitsOf(p.High); ok {
+		if high, ok := exchange.UnitsOf(p.High.RoundFloor(exchange.UnitPlaces)); ok { // that of a fill can have more places
 			q.highest = min(q.highest, high)
 		}
 	}

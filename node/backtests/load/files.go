@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sort"
 	"sync/atomic"
+	"time"
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/dump"
@@ -24,8 +25,8 @@ type File struct {
 	Zone string
 
 	name    dump.Name
-	first   int64        // id of the first trade, or start of the first candle; -1: there is none
-	rounded *atomic.Bool // shared by the copies of the File
+	first   exchange.Trade // has only the time for a candle; the time is 0 if there is no row
+	rounded *atomic.Bool   // shared by the copies of the File
 }
 
 // Rounded reports whether prices have been rounded in the rows that were read so far.
@@ -46,7 +47,7 @@ func (s *Source) chooseFiles(ctx context.Context, r *Request) error {
 		switch {
 		case err != nil:
 			return err
-		case head.first < 0:
+		case head.first.Time == 0:
 			continue
 		case len(s.Files) > 0 && head.name != s.Files[0].name:
 			return &FileError{path, fmt.Errorf("it has %s, but the file before has %s: use files of one kind", head.name, s.Files[0].name)}
@@ -58,8 +59,10 @@ func (s *Source) chooseFiles(ctx context.Context, r *Request) error {
 	if len(s.Files) == 0 {
 		return fmt.Errorf("%w of %s in the files", backtest.ErrNoTrades, s.Symbol)
 	}
-	slices.SortStableFunc(s.Files, func(a, b File) int { return cmp.Compare(a.first, b.first) })
-	s.Minutes, s.options = s.Files[0].name.Minutes, r.FileOptions
+	slices.SortStableFunc(s.Files, func(a, b File) int {
+		return cmp.Or(cmp.Compare(a.first.Time.Millis(), b.first.Time.Millis()), cmp.Compare(a.first.ID, b.first.ID))
+	})
+	s.Minutes, s.options, s.allowHoles = s.Files[0].name.Minutes, r.FileOptions, r.AllowHoles
 	s.options.Symbol, s.options.Minutes = s.Symbol, s.Minutes
 	return nil
 }
@@ -87,18 +90,16 @@ func readHead(ctx context.Context, path, symbol string, options dump.Options) (h
 	case dump.Klines:
 		var k exchange.Candle
 		k, err = r.NextCandle()
-		head.first, head.name.Minutes = int64(k.StartTime), k.Minutes
+		head.first.Time, head.name.Minutes = k.StartTime, k.Minutes
 	case dump.AggTrades:
 		var t exchange.AggTrade
 		t, err = r.NextAggTrade()
-		head.first = t.ID
+		head.first = t.Trade
 	default:
-		var t exchange.Trade
-		t, err = r.NextTrade()
-		head.first = t.ID
+		head.first, err = r.NextTrade()
 	}
 	if errors.Is(err, io.EOF) {
-		head.first, err = -1, nil
+		err = nil
 	}
 	return head, err
 }
@@ -143,16 +144,25 @@ func (s Source) fileTrades(ctx context.Context, progress func(done float64)) bac
 		return s.fileCandles(ctx, from, to, progress)
 	}
 	return func(yield func([]exchange.Trade, error) bool) {
-		last := int64(-1)
-		err := s.eachFile(ctx, progress, func(r *dump.Reader, report func()) (more bool, err error) {
+		var j joint
+		err := s.eachFile(ctx, progress, func(f File, r *dump.Reader, report func()) (more bool, err error) {
+			if f.first.Time >= to {
+				return false, nil
+			}
+			if missing := j.begin(f); missing && !s.allowHoles && j.last.Time >= from {
+				return false, fmt.Errorf("%s begins on %s, but the file before ends on %s: add the days between them, or give --allow-holes",
+					f.Path, f.first.Time.Time().Format(time.DateOnly), j.last.Time.Time().Format(time.DateOnly))
+			}
 			for trades, err := range r.Batches() {
 				if err != nil {
 					return false, err
 				}
 				report()
 				over := trades[len(trades)-1].Time >= to
-				if wanted := clip(trades, last, from, to); len(wanted) > 0 {
-					last = wanted[len(wanted)-1].ID
+				if trades, err = j.add(trades); err != nil {
+					return false, fmt.Errorf("%s: %w", f.Path, err)
+				}
+				if wanted := clip(trades, from, to); len(wanted) > 0 {
 					over = !yield(wanted, nil) || over
 				}
 				if over {
@@ -180,7 +190,7 @@ func (s Source) fileCandles(ctx context.Context, from, to exchange.Micros, progr
 				stopped, batch = !yield(batch, nil), batch[:0]
 			}
 		}
-		err := s.eachFile(ctx, progress, func(r *dump.Reader, report func()) (more bool, err error) {
+		err := s.eachFile(ctx, progress, func(_ File, r *dump.Reader, report func()) (more bool, err error) {
 			for !stopped {
 				k, err := r.NextCandle()
 				report()
@@ -208,7 +218,7 @@ func (s Source) fileCandles(ctx context.Context, from, to exchange.Micros, progr
 }
 
 // eachFile calls read with each file until it returns false or an error. report calls progress.
-func (s Source) eachFile(ctx context.Context, progress func(done float64), read func(r *dump.Reader, report func()) (more bool, err error)) error {
+func (s Source) eachFile(ctx context.Context, progress func(done float64), read func(f File, r *dump.Reader, report func()) (more bool, err error)) error {
 	var done, all float64
 	for _, f := range s.Files {
 		all += fileSize(f.Path)
@@ -219,7 +229,7 @@ func (s Source) eachFile(ctx context.Context, progress func(done float64), read 
 			return err
 		}
 		size := fileSize(f.Path)
-		more, err := read(r, func() { progress((done + r.Progress()*size) / all) })
+		more, err := read(f, r, func() { progress((done + r.Progress()*size) / all) })
 		if r.Rounded() > 0 {
 			f.rounded.Store(true)
 		}
@@ -241,13 +251,10 @@ func fileSize(path string) float64 {
 	return float64(max(stat.Size(), 1))
 }
 
-// clip returns the trades with ids after the given one and times in [from, to).
-func clip(trades []exchange.Trade, after int64, from, to exchange.Micros) []exchange.Trade {
-	if t := trades[0]; t.ID <= after || t.Time < from {
-		trades = trades[sort.Search(len(trades), func(i int) bool { return trades[i].ID > after && trades[i].Time >= from }):]
+// clip returns the trades with times in [from, to).
+func clip(trades []exchange.Trade, from, to exchange.Micros) []exchange.Trade {
+	index := func(at exchange.Micros) int {
+		return sort.Search(len(trades), func(i int) bool { return trades[i].Time >= at })
 	}
-	if n := len(trades); n > 0 && trades[n-1].Time >= to {
-		trades = trades[:sort.Search(n, func(i int) bool { return trades[i].Time >= to })]
-	}
-	return trades
+	return trades[index(from):index(max(from, to))]
 }

@@ -22,6 +22,7 @@ func (s Source) history(ctx context.Context, db *storage.DB) backtest.History {
 			if s.Minutes > minutes { // shorter candles would be invented
 				return backtest.Memory(nil)
 			}
+			before.allowHoles = true
 			return before.fileTrades(ctx, func(float64) {})
 		}
 		return func(yield func([]exchange.Trade, error) bool) {

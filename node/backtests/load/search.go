@@ -34,7 +34,7 @@ func (b *Backtest) Vary(texts []string) (base backtest.Config, varied []optimize
 func (b *Backtest) Markets(ctx context.Context, memory int64, read func(trades, size int64)) ([]optimize.Market, error) {
 	var markets []optimize.Market
 	var count, size int64 // of the markets so far
-	for i, t := range b.Tasks {
+	for _, t := range b.Tasks {
 		trades := optimize.NewTrades(memory - size)
 		for batch, err := range t.Trades {
 			if err == nil {
@@ -52,9 +52,7 @@ func (b *Backtest) Markets(ctx context.Context, memory int64, read func(trades, 
 			return nil, &NoTradesError{Symbol: t.Config.Symbol.Name, Candles: t.Config.CandleMinutes > 0}
 		}
 		count, size = count+trades.Count(), size+trades.Size()
-		m := optimize.MarketOf(t.Config, trades)
-		m.Guessed = b.Parts[i].RulesFrom == Guessed
-		markets = append(markets, m)
+		markets = append(markets, optimize.MarketOf(t.Config, trades))
 	}
 	return markets, nil
 }

@@ -24,8 +24,9 @@ type Source struct {
 	Missing *NoTradesError
 
 	// Files are in the order of their trades. Without files, the database is read.
-	Files   []File
-	options dump.Options
+	Files      []File
+	options    dump.Options
+	allowHoles bool // days can be missing between files
 }
 
 // Trades returns the trades. db may be nil for files. Before each batch it calls progress with the fraction that has been
@@ -50,7 +51,7 @@ func (s Source) Trades(ctx context.Context, db *storage.DB, progress func(done f
 // notInFiles returns the error for a period of which the files have no trades. It reads them all.
 func (s Source) notInFiles(ctx context.Context) error {
 	missing := &NoTradesError{Symbol: s.Symbol}
-	s.From, s.To = 0, 0
+	s.From, s.To, s.allowHoles = 0, 0, true
 	for trades, err := range s.fileTrades(ctx, func(float64) {}) {
 		if err = cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err

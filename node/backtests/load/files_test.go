@@ -1,0 +1,88 @@
+package load_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+func TestFilesLoseOnlyRepeatedTrades(t *testing.T) {
+	// day returns a file with the trades of a day that have the ids from first to last, one a minute.
+	day := func(n, first, last int) string {
+		var trades []exchange.Trade
+		for id := first; id <= last; id++ {
+			at := epoch + exchange.Micros(n)*exchange.Day + exchange.Minutes(id)
+			trades = append(trades, exchange.Trade{ID: int64(id), Time: at, Price: 1e8, Quantity: 1e8})
+		}
+		return mustWrite(t, trades, 0)
+	}
+	other := mustWrite(t, []exchange.Trade{
+		{ID: 1, Time: epoch + 2*exchange.Minute, Price: 1e8, Quantity: 1e8}, {ID: 2, Time: epoch + exchange.Hour, Price: 1e8, Quantity: 1e8},
+	}, 0)
+	for name, c := range map[string]struct {
+		files []string
+		holes bool
+		want  string // ids, and the error
+	}{
+		"ids begin anew":       {[]string{day(2, 1, 1), day(0, 1, 2), day(1, 1, 3)}, false, "[1 2 3 4 5 6] <nil>"},
+		"and files overlap":    {[]string{day(0, 1, 3), day(1, 1, 2), day(0, 2, 2), day(1, 2, 3), day(1, 1, 2)}, false, "[1 2 3 4 5 6] <nil>"},
+		"ids continue":         {[]string{day(1, 4, 5), day(0, 1, 2)}, false, "[1 2 4 5] <nil>"},
+		"a day is missing":     {[]string{day(0, 1, 2), day(2, 1, 2)}, false, "add the days between them"},
+		"and holes are passed": {[]string{day(0, 1, 2), day(2, 1, 2)}, true, "[1 2 4 5] <nil>"},
+		"other trades":         {[]string{day(0, 1, 3), other}, false, "its trade 2 is not in that"},
+	} {
+		r := since(0, withoutCandles[0], c.files...)
+		r.AllowHoles = c.holes
+		var ids []int64
+		var failed error
+		for trades, err := range mustStart(t, nil, r).Tasks[0].Trades {
+			for _, trade := range trades {
+				ids = append(ids, trade.ID)
+			}
+			failed = err
+		}
+		if got := fmt.Sprint(ids, " ", failed); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// scaled returns a file of trades at prices of about cent × 5000.
+func scaled(t *testing.T, cent exchange.Units) string {
+	t.Helper()
+	trades := walk(7, 400)
+	for i := range trades {
+		trades[i].Price = trades[i].Price / 1e6 * cent
+	}
+	return mustWrite(t, trades, 0)
+}
+
+func TestSmallFeesAddUpToTheirRate(t *testing.T) {
+	b := mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), scaled(t, 1e11)))
+	var bought, fees decimal.Decimal
+	b.Tasks[0].Config.Fill = func(f exchange.Fill) error {
+		if f.Side == exchange.Buy {
+			bought, fees = bought.Add(f.Quantity), fees.Add(f.Commission)
+		}
+		return nil
+	}
+	mustRun(t, b)
+	if want := bought.Mul(exchange.DefaultFee).Truncate(exchange.UnitPlaces); want.IsZero() || !fees.Equal(want) {
+		t.Errorf("fees of %s for %s, want %s", fees, bought, want)
+	}
+}
+
+func TestResultWarnsIfTheAssumedTickOrStepMatters(t *testing.T) {
+	for cent, want := range map[exchange.Units][]string{1: {"tick"}, 1e6: nil, 1e11: {"step"}} {
+		r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), scaled(t, cent))))
+		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool { return !strings.Contains(r.Warning, "8 decimal places, so the assumed "+rule) })
+		if !slices.Equal(got, want) {
+			t.Errorf("at a price of %s: warning %q, want one of %v", r.FirstPrice, r.Warning, want)
+		}
+	}
+}
