@@ -74,7 +74,7 @@ export const logout = () => call<Session | undefined>("DELETE", ownSession()).th
 export const liveURL = () => new URL(base + "/live", location.href).href.replace(/^http/, "ws");
 
 export const overview = () => call<Overview>("GET", "/overview").then(data);
-export const equity = (since: number) => call<EquityPoint[]>("GET", "/equity" + query({ since_us: since, sparse: true })).then(data);
+export const equity = (since: number) => call<EquityPoint[]>("GET", `/equity${query({ since_us: since, sparse: true })}`).then(data);
 export const balances = () => call<Balance[]>("GET", "/balances").then(data);
 export const halt = (level: Halt["level"]) => call<Account>("POST", "/halt", { level }).then(data);
 export const setLimits = (l: Limits) => call<Account>("PUT", "/limits", l).then(data);

@@ -60,7 +60,10 @@ export const steps = [
       const { node } = taken.find((s) => s.symbol === symbol);
       check((await moved.evaluate((e) => e.closest("[data-node]").dataset.node)) === node, `it is not on ${node}`);
       await page.getByRole("button", { name: "Cluster", exact: true }).click();
-      await activity.getByText(`${node} took over ${short(symbol)}`).first().waitFor();
+      await activity
+        .getByText(`${node} took over ${short(symbol)}`)
+        .first()
+        .waitFor();
       await activity.getByText("n2 failed").first().waitFor();
       await sound(page, "a takeover");
     },
