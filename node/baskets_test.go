@@ -87,7 +87,7 @@ func TestBasketThatCouldNotTradeIsRefused(t *testing.T) {
 		{"trend", `{"budget":"10"}`, "USDT", "divided by --hold 5"},
 		{"trend", `{"budget":"1000000000"}`, "USDT", "the account has only"},
 		{"trend", `{"budget":"1000"}`, "NOPE", "no symbol with this quote asset"},
-		{"naive", `{"budget":"1000"}`, "USDT", "XRPUSDT has a strategy naive already"},
+		{"naive", `{"budget":"1000"}`, "USDT", "XRPUSDT has a book naive already"},
 	} {
 		// A busy node does not wait for the price and the balance, and accepts the basket.
 		waitFor(t, tt.want, func() (error, bool) {

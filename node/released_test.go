@@ -19,7 +19,7 @@ var record = flag.String("record", "", "record the answers of this release in te
 
 // corrections are deliberate changes of answers, such as that of a wrong result. Each replaces a text in the
 // answers of one release to the calls that begin with call.
-var corrections = append([]correction{
+var corrections = []struct{ release, call, was, is, reason string }{
 	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 5:", "the command version is now 5"},
 	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
 		`the buy prices of open positions, in multiples of rebuy_interval"`, "naive has a new parameter"},
@@ -33,21 +33,6 @@ var corrections = append([]correction{
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
 	{"520b5db", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
 	{"520b5db", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 5:", "the command version is now 5"},
-}, rewordings()...)
-
-type correction struct{ release, call, was, is, reason string }
-
-// rewordings returns the corrections of the errors that called a strategy a book.
-func rewordings() (all []correction) {
-	for _, release := range []string{"8bdc121", "95bd857", "520b5db"} {
-		for was, is := range map[string]string{
-			"book mine of BTCUSDT uses": "mine of BTCUSDT uses", "remove the book or": "remove it or", "has no book ": "has no strategy ",
-			"trader of the book": "trader of the strategy", "the book has no such": "the strategy has no such",
-		} {
-			all = append(all, correction{release, "", was, is, "users read strategy, not book"})
-		}
-	}
-	return all
 }
 
 // variable has what differs between runs in the text of an answer, or what nobody relies on, and its replacement.

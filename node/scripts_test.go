@@ -60,7 +60,7 @@ func TestScriptTradesInItsVersionUntilItIsChanged(t *testing.T) {
 	if err != nil || s.Books[0].Strategy != "mine@1" {
 		t.Errorf("strategy of %+v, %v; want mine@1", s.Books, err)
 	}
-	if err := n.RemoveScript(t.Context(), "mine"); err == nil || !strings.Contains(err.Error(), "mine of XRPUSDT uses strategy mine@1") {
+	if err := n.RemoveScript(t.Context(), "mine"); err == nil || !strings.Contains(err.Error(), "book mine of XRPUSDT uses strategy mine@1") {
 		t.Errorf("removed a strategy that trades: %v", err)
 	}
 	// A new version continues with the open positions.

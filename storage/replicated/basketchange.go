@@ -121,7 +121,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error 
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
 		switch {
 		case !books[symbol].Basket:
-			return fmt.Errorf("%w: %s has a strategy %s already: remove it, or give the basket another name and --strategy %s", ErrConflict, symbol, b.Name(), b.Settings.Strategy)
+			return fmt.Errorf("%w: %s has a book %s already: remove it, or give the basket another name and --strategy %s", ErrConflict, symbol, b.Name(), b.Settings.Strategy)
 		case b.Quote != before.Quote:
 			return fmt.Errorf("%w: basket %s trades in %s: stop it and wait until it is off, or start one with another name", ErrConflict, b.Name(), before.Quote)
 		case slices.Contains(b.Members, symbol):

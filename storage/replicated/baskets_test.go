@@ -325,7 +325,7 @@ func TestNameBelongsToABasketOrToBooks(t *testing.T) {
 	l.refuses(trading("B", `{"status":"on"}`), "belong to a basket")
 	l.finish("A")
 	l.must(trading("B", `{"status":"on"}`))
-	l.refuses(l.start(replicated.BasketChange{}), "B has a strategy grid already")
+	l.refuses(l.start(replicated.BasketChange{}), "B has a book grid already")
 	l.refuses(l.start(replicated.BasketChange{Stop: true}), "there is no basket grid")
 }
 

@@ -81,7 +81,7 @@ func removeScript(ctx context.Context, tx sqlite.Tx, name string, version int) e
 		var symbol, book string
 		err := tx.Row(ctx, "SELECT symbol, book FROM books WHERE settings ->> 'strategy' = ? ORDER BY symbol, book LIMIT 1", s.ID()).Scan(&symbol, &book)
 		if err == nil {
-			return fmt.Errorf("%w: %s of %s uses strategy %s: remove it or change its strategy first", ErrConflict, book, symbol, s.ID())
+			return fmt.Errorf("%w: book %s of %s uses strategy %s: remove the book or change its strategy first", ErrConflict, book, symbol, s.ID())
 		}
 		if !sqlite.IsNoRows(err) {
 			return err

@@ -234,9 +234,9 @@ func (c *SettingsChange) changeBooks(s *Settings) error {
 	if c.Book != "" && !exists {
 		switch {
 		case c.RemoveBook:
-			return fmt.Errorf("%w: %s has no strategy %s: check the spelling", ErrConflict, s.Symbol, c.Book)
+			return fmt.Errorf("%w: %s has no book %s: check the spelling", ErrConflict, s.Symbol, c.Book)
 		case len(books) >= maxBooks:
-			return fmt.Errorf("%w: %s has %d strategies already, the most that it may have: remove one that is off", ErrConflict, s.Symbol, len(books))
+			return fmt.Errorf("%w: %s has %d books already, the most that it may have: remove one that is off", ErrConflict, s.Symbol, len(books))
 		}
 		books = slices.Insert(books, at, strategy.DefaultSettings(c.Book))
 	}
@@ -245,11 +245,11 @@ func (c *SettingsChange) changeBooks(s *Settings) error {
 			continue
 		}
 		if c.ExpectStatus != "" && b.Status != c.ExpectStatus {
-			return fmt.Errorf("%w: strategy %s of %s is %s, not %s", ErrConflict, b.Book, s.Symbol, b.Status, c.ExpectStatus)
+			return fmt.Errorf("%w: book %s of %s is %s, not %s", ErrConflict, b.Book, s.Symbol, b.Status, c.ExpectStatus)
 		}
 		if c.RemoveBook {
 			if b.Status != strategy.Off {
-				return fmt.Errorf("%w: strategy %s of %s is %s: shut it down first", ErrConflict, b.Book, s.Symbol, b.Status)
+				return fmt.Errorf("%w: book %s of %s is %s: shut it down first", ErrConflict, b.Book, s.Symbol, b.Status)
 			}
 			books = slices.Delete(books, i, i+1)
 			break
@@ -279,7 +279,7 @@ func replaceBooks(ctx context.Context, tx sqlite.Tx, symbol string, before, afte
 			return fmt.Errorf("%w: %s has open positions of strategy %s: stop the basket and wait until it is off, or start one with another name", ErrConflict, symbol, old.Strategy)
 		}
 		if open > 0 {
-			return fmt.Errorf("%w: %s of %s has %d open positions of strategy %s: shut it down first, or choose another name with --book",
+			return fmt.Errorf("%w: book %s of %s has %d open positions of strategy %s: shut it down first, or create another book",
 				ErrConflict, old.Book, symbol, open, old.Strategy)
 		}
 		if err := clearMemory(ctx, tx, symbol, old.Book); err != nil {

@@ -14,8 +14,8 @@ import (
 var ErrNoPrice = errors.New("no trade of the symbol has arrived yet: try again when it is streaming")
 
 var (
-	errNoPosition = errors.New("the strategy has no such open position")
-	errNoOrder    = errors.New("the strategy has no such open order")
+	errNoPosition = errors.New("the book has no such open position")
+	errNoOrder    = errors.New("the book has no such open order")
 )
 
 // Requested is an order that follows from a Request. Its position does not have it before the resting exits
