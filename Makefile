@@ -74,8 +74,9 @@ export RAPID_SEED ?= 1
 
 .PHONY: test-all
 test: SUMMARY = --hide-summary skipped
-test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -v '/e2e$$')
-test: ## run the tests, but for the longest and those with real processes
+test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -vE '/(e2e|simulation|checkertest)$$')
+test: export GOGC ?= 400
+test: ## run the tests, but for the longest, the simulation and those with real processes
 	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
