@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"regexp"
+	"strings"
 )
 
 // Secret is a key that must not appear in output. Formatting, logging and marshalling it
@@ -37,9 +38,17 @@ var (
 	word = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|[^\s"]+`)
 	// password matches a word up to the user and the password of an address: with a scheme, and else without one.
 	password = regexp.MustCompile(`^([^@]*?://)[^:/@]*:.*@|^("?)[^\s:/@]*:[^\s/].*@`)
+	// givenPassword matches an argument or NAME=VALUE up to the user and the password of an address, which are its submatches.
+	givenPassword = regexp.MustCompile(`(?s)^[^@]*?://([^:/@]*:.*@)|^(?:[\w-]+=)?([^\s:/@]*:[^\s/].*@)`)
 )
 
 // RedactPasswords returns a text, such as that of an error, without the users and passwords of the URLs in it.
-func RedactPasswords(text string) string {
+// given are the arguments and variables that it may quote. Only they show where a password with a space or a quote ends.
+func RedactPasswords(text string, given ...string) string {
+	for _, value := range given {
+		if m := givenPassword.FindStringSubmatch(value); m != nil {
+			text = strings.ReplaceAll(text, m[1]+m[2], "")
+		}
+	}
 	return word.ReplaceAllStringFunc(text, func(w string) string { return password.ReplaceAllString(w, "$1$2") })
 }

@@ -35,3 +35,16 @@ func TestPasswordsInTextsAreHidden(t *testing.T) {
 		}
 	}
 }
+
+func TestGivenPasswordsAreHiddenWhateverTheyContain(t *testing.T) {
+	for _, password := range []string{`se cret`, `se"cret`, `s/e @"c\\`} {
+		for _, scheme := range []string{"http://", ""} {
+			address := scheme + "ada:" + password + "@host"
+			for _, given := range []string{address, "--token-file=" + address, "A_FILE=" + address} {
+				if got := exchange.RedactPasswords("open "+address+": no file", "mine@2", given); got != "open "+scheme+"host: no file" {
+					t.Errorf("%s is shown as %s", given, got)
+				}
+			}
+		}
+	}
+}

@@ -22,3 +22,6 @@ func (t Trade) Event(symbol string) TradeEvent {
 func (t *TradeEvent) Trade() Trade {
 	return Trade{ID: t.ID, Time: t.TradeTime, Price: t.Price, Quantity: t.Quantity, BuyerIsMaker: t.BuyerIsMaker}
 }
+
+// IDRun is the trade ids in [First, End).
+type IDRun struct{ First, End int64 }

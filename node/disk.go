@@ -32,13 +32,13 @@ func DiskSpace(dir string) (free, total int64, err error) {
 	return int64(s.Bavail) * int64(s.Bsize), int64(s.Blocks) * int64(s.Bsize), nil
 }
 
-// roomForImports returns how many bytes imports and downloads may still write, which can be negative. They leave twice the
-// space at which collecting stops, so that they cost neither collected trades nor trading.
-func (n *Node) roomForImports() int64 {
-	if n.env.DiskSpace == nil {
+// RoomForImports returns how many bytes imports and downloads may still write to a directory, which can be negative. They
+// leave twice the space at which collecting stops, so that they cost neither collected trades nor trading.
+func (e Environment) RoomForImports(dir string) int64 {
+	if e.DiskSpace == nil {
 		return math.MaxInt64
 	}
-	free, total, err := n.env.DiskSpace(n.config.DataDir)
+	free, total, err := e.DiskSpace(dir)
 	if err != nil {
 		return math.MaxInt64 // diskWatch logs it
 	}

@@ -79,7 +79,8 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 func (n *Node) importsConfig() imports.Config {
 	c := imports.Config{
 		DataDir: n.config.DataDir, UserAgent: n.exchange.Config.UserAgent, MaxFile: imports.MaxFile,
-		Unlimited: n.exchange.Name == registry.Sim, Room: n.roomForImports, Now: n.env.Now,
+		Unlimited: n.exchange.Name == registry.Sim, Now: n.env.Now,
+		Room: func() int64 { return n.env.RoomForImports(n.config.DataDir) },
 	}
 	if n.config.RESTURL == "" {
 		c.Archive = map[string]string{"binance": history.Archive, "okx": history.ArchiveOfOKX}[n.exchange.Archive]

@@ -21,8 +21,8 @@ const (
 )
 
 // retention deletes collected trades that are older than keep, compared with the symbol's latest trade. So a
-// symbol that is no longer collected keeps its last ones, and a wrong clock deletes nothing. Trades from
-// imported files are kept.
+// symbol that is no longer collected keeps its last ones, and a wrong clock deletes nothing. Imported and
+// downloaded trades are kept.
 type retention struct {
 	keep    time.Duration
 	db      *storage.DB

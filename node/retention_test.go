@@ -32,7 +32,7 @@ func TestTradesAreDeletedAfterTheRetentionPeriod(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := db.Market.PutImported(t.Context(), market.ImportedDump{Name: "ETHUSDT.zip", Symbol: "ETHUSDT", Kind: market.KindTrades, FirstID: 1, EndID: 2}); err != nil {
+	if err := db.Market.PutImported(t.Context(), market.ImportedDump{Name: "ETHUSDT.zip", Symbol: "ETHUSDT", Kind: market.KindTrades, IDs: []exchange.IDRun{{First: 1, End: 2}}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := db.Close(); err != nil {

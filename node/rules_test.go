@@ -140,7 +140,7 @@ func TestTradingStopsWhileTheExchangeHaltsASymbol(t *testing.T) {
 	}
 	// The trader learns of a change before it is an event of the cluster.
 	texts := waitFor(t, "both events of the cluster", func() (texts []string, ok bool) {
-		events, err := n.ClusterEvents(t.Context(), 100)
+		events, err := n.ClusterEvents(t.Context(), 100, api.Page{})
 		for _, e := range events {
 			if e.Kind == "rules" && e.Symbol == "XRPUSDT" {
 				texts = append(texts, e.Text)

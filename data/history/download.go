@@ -180,7 +180,7 @@ func NewDownloader(cfg DownloadConfig, sink Sink, trades exchange.TradeHistory, 
 	d.archive = newArchive(cfg, d.state.setWaiting)
 	if cfg.Kind == dump.Trades {
 		fill := DefaultFill(cfg.Symbol)
-		fill.To, fill.BeyondStored = cfg.To, true
+		fill.To, fill.BeyondStored, fill.Keep = cfg.To, true, true
 		var err error
 		if d.recent, err = NewFiller(fill, trades, store); err != nil {
 			return nil, fmt.Errorf("download: %w", err)

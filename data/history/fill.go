@@ -72,6 +72,8 @@ type TradeStore interface {
 	// PutTrades stores trades that are not stored yet and returns their number. It returns
 	// an error if a stored trade differs.
 	PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error)
+	// KeepTrades exempts the trades with these ids from the deletion of old ones.
+	KeepTrades(ctx context.Context, symbol string, ids exchange.IDRun) error
 }
 
 // FillConfig configures a Filler. Start from DefaultFill.
@@ -82,6 +84,8 @@ type FillConfig struct {
 	// BeyondStored also requests trades before the first and after the last stored one, up
 	// to the exchange's latest. It requires From.
 	BeyondStored bool
+	// Keep exempts the trades of the period from the deletion of old ones, also those that are stored already.
+	Keep bool
 	// DryRun only finds the gaps.
 	DryRun bool
 	// RequestInterval is the minimum time between two requests. Each has a weight of 25.
@@ -160,6 +164,9 @@ func (f *Filler) Run(ctx context.Context) error {
 	f.unavailable = UnavailableError{Symbol: f.cfg.Symbol}
 	f.update(func(p *FillProgress) { *p = FillProgress{} })
 	first, last, err := f.bounds(ctx)
+	if err == nil && f.cfg.Keep && first <= last {
+		err = f.store.KeepTrades(ctx, f.cfg.Symbol, exchange.IDRun{First: first, End: last + 1})
+	}
 	if err != nil {
 		return fmt.Errorf("fill %s: %w", f.cfg.Symbol, err)
 	}

@@ -73,11 +73,17 @@ func (m *market) pageCount() int {
 type memoryStore struct {
 	mu     sync.Mutex
 	trades map[int64]exchange.Trade
+	kept   []exchange.IDRun
 	puts   int
 	put    func(puts int) // called after each PutTrades
 }
 
 func newMemoryStore() *memoryStore { return &memoryStore{trades: make(map[int64]exchange.Trade)} }
+
+func (s *memoryStore) KeepTrades(_ context.Context, _ string, ids exchange.IDRun) error {
+	s.kept = append(s.kept, ids)
+	return nil
+}
 
 // keep stores the trades of m with the given ids.
 func (s *memoryStore) keep(t testing.TB, m *market, ids ...history.Gap) {

@@ -33,7 +33,7 @@ type ImportStore interface {
 	// Imported reports whether the dump with this name and SHA-256 was imported completely.
 	// It must be safe to call while Put methods run.
 	Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error)
-	// PutImported records a dump. If that is recorded already, it extends its ids.
+	// PutImported records a dump. If that is recorded already, it adds the ids.
 	PutImported(ctx context.Context, d ImportedDump) error
 }
 
@@ -43,8 +43,8 @@ type ImportedDump struct {
 	File      string            // name of the file without its directory
 	Sum       [sha256.Size]byte // of the file
 	FirstTime exchange.Micros   // time of the first row; 0: the dump has none
-	// The stored trades have ids in [FirstID, EndID). If there are any, File is not the name of a file.
-	FirstID, EndID int64
+	// IDs are those of the stored trades, in order. If there are any, File is not the name of a file.
+	IDs []exchange.IDRun
 }
 
 // ImportConfig configures an Importer. Start from DefaultImport.
@@ -58,6 +58,8 @@ type ImportConfig struct {
 	Jobs int
 	// Batch is the largest number of rows in a transaction; 0: the number that is fastest.
 	Batch int
+	// MaxSymbols is the number of symbols after which a file fails; 0: as many as package dump reads.
+	MaxSymbols int
 	// AllowUnusable accepts a file whose rows are all left out, as the exchange's archive has for some days.
 	AllowUnusable bool
 	// Now is the current time. Rows of the future are an error of their file.
@@ -212,11 +214,14 @@ func (m *Importer) processFile(ctx context.Context, f *importFile, bytes int64) 
 // storeFile stores the rows of a file and then records the file as imported. It calls
 // stored after each transaction, with m.mu held.
 func (m *Importer) storeFile(ctx context.Context, f *importFile, result *imported.FileResult, stored func(rows int64, share float64)) error {
-	first := make(map[dump.Name]exchange.Micros)
+	first, symbols := make(map[dump.Name]exchange.Micros), make(map[string]bool)
 	for c := range f.chunks {
 		result.Empty += c.empty
 		for _, p := range c.parts {
 			if _, known := first[p.name]; !known {
+				if symbols[p.name.Symbol] = true; m.cfg.MaxSymbols > 0 && len(symbols) > m.cfg.MaxSymbols {
+					return fmt.Errorf("%s: the file has more than %d symbols: divide it, or choose one with --symbol", f.path, m.cfg.MaxSymbols)
+				}
 				first[p.name] = p.time(0)
 				addContent(result, p.name)
 			}

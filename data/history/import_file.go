@@ -122,8 +122,11 @@ func (f *importFile) checkTimes(c chunk) error {
 				if p.name.Kind == dump.Klines {
 					row = "candle"
 				}
-				return fmt.Errorf("import %s: the %s of %s is in the future: the times are probably those of another zone, so check --timezone",
-					f.path, row, at.Time().Format("2006-01-02 15:04 MST"))
+				advice := "check the file's times and the clock of this machine"
+				if f.zone != nil {
+					advice = "the times are probably those of another zone, so check --timezone"
+				}
+				return fmt.Errorf("import %s: the %s of %s is in the future: %s", f.path, row, at.Time().Format("2006-01-02 15:04 MST"), advice)
 			}
 		}
 	}
@@ -180,12 +183,20 @@ func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 // recordIDs records that the trades of a part, which is stored, are imported ones, even if the rest of the file never is.
 func (f *importFile) recordIDs(ctx context.Context, store ImportStore, p *part) error {
 	d := ImportedDump{Name: p.name, File: withContent(filepath.Base(f.path), p.name), Sum: f.sum, FirstTime: p.time(0)}
-	switch {
-	case len(p.trades) > 0:
-		d.FirstID, d.EndID = p.trades[0].ID, p.trades[len(p.trades)-1].ID+1
-	case len(p.agg) > 0:
-		d.FirstID, d.EndID = p.agg[0].ID, p.agg[len(p.agg)-1].ID+1
-	default:
+	add := func(id int64) {
+		if last := len(d.IDs) - 1; last >= 0 && d.IDs[last].End == id {
+			d.IDs[last].End++
+		} else {
+			d.IDs = append(d.IDs, exchange.IDRun{First: id, End: id + 1})
+		}
+	}
+	for i := range p.trades {
+		add(p.trades[i].ID)
+	}
+	for i := range p.agg {
+		add(p.agg[i].ID)
+	}
+	if d.IDs == nil {
 		return nil
 	}
 	return store.PutImported(ctx, d)

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -95,9 +96,10 @@ func (s *archiveStore) Imported(_ context.Context, name string, sum [sha256.Size
 func (s *archiveStore) PutImported(_ context.Context, d history.ImportedDump) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if d.EndID > 0 {
-		s.ids = append(s.ids, d.FirstID, d.EndID)
-	} else {
+	for _, run := range d.IDs {
+		s.ids = append(s.ids, run.First, run.End)
+	}
+	if d.IDs == nil {
 		s.imported = append(s.imported, d)
 	}
 	return nil
@@ -200,7 +202,7 @@ func TestImportOfEveryKind(t *testing.T) {
 	}
 	for i, d := range store.imported {
 		d.Sum = [sha256.Size]byte{}
-		if d != want[i] {
+		if !reflect.DeepEqual(d, want[i]) {
 			t.Errorf("recorded %+v, want %+v", d, want[i])
 		}
 	}

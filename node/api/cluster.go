@@ -187,8 +187,8 @@ func (c *Client) ClusterSymbols(ctx context.Context, all bool) ([]ClusterSymbol,
 }
 
 // ClusterEvents returns the latest events that the node has seen, oldest first.
-func (c *Client) ClusterEvents(ctx context.Context, limit int) ([]ClusterEvent, error) {
-	return get[[]ClusterEvent](ctx, c, "/cluster/events", url.Values{"limit": {strconv.Itoa(limit)}})
+func (c *Client) ClusterEvents(ctx context.Context, limit int, page Page) ([]ClusterEvent, error) {
+	return get[[]ClusterEvent](ctx, c, "/cluster/events", page.addTo(url.Values{"limit": {strconv.Itoa(limit)}}))
 }
 
 // Assign assigns symbols to nodes, or unassigns them.

@@ -36,13 +36,10 @@ func (mk *Market) ExchangeCandles(ctx context.Context, q api.ExchangeCandlesQuer
 
 // checkCandles returns an error if there cannot be candles of a symbol with that length.
 func checkCandles(ctx context.Context, listed *symbols.Registry, symbol string, minutes int) error {
-	if err := checkSymbol(ctx, listed, symbol); err != nil {
-		return err
-	}
 	if !slices.Contains(exchange.CandleMinutes[:], minutes) {
 		return invalid("minutes %d: want one of %v", minutes, exchange.CandleMinutes)
 	}
-	return nil
+	return checkSymbol(ctx, listed, symbol)
 }
 
 // candleSource is the part of exchange.Exchange that has candles.

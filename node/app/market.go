@@ -146,7 +146,7 @@ func (mk *Market) Trades(ctx context.Context, query api.RowsQuery) ([]exchange.T
 		return nil, nil, err
 	}
 	trades := mergeRows(answers, func(t exchange.TradeEvent) int64 { return t.ID })
-	return oldestFirst(trades, query.Page, query.Limit, func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime }), missing, nil
+	return oldestFirst(trades, query.Page, query.Limit, func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime }), missing, mk.checkFound(ctx, query.Symbol, len(trades))
 }
 
 // Candles returns the newest candles that any node has stored, oldest first.
@@ -155,7 +155,8 @@ func (mk *Market) Candles(ctx context.Context, query api.CandlesQuery) ([]exchan
 	if err != nil {
 		return nil, nil, err
 	}
-	return oldestFirst(mergeCandles(answers), query.Page, query.Limit, func(c exchange.Candle) exchange.Micros { return c.StartTime }), missing, nil
+	candles := mergeCandles(answers)
+	return oldestFirst(candles, query.Page, query.Limit, func(c exchange.Candle) exchange.Micros { return c.StartTime }), missing, mk.checkFound(ctx, query.Symbol, len(candles))
 }
 
 // mergeCandles returns the candles of all nodes, oldest first. If nodes have different candles for

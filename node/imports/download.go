@@ -228,7 +228,7 @@ func (r *Runner) candlesBefore(ctx context.Context, d *download, before exchange
 // fetchTrades gets trades from the exchange's API.
 func (r *Runner) fetchTrades(ctx context.Context, d *download) (notes []string, err error) {
 	config := history.DefaultFill(d.request.Symbol)
-	config.From, config.To, config.BeyondStored = d.request.FromUS, d.request.ToUS, true
+	config.From, config.To, config.BeyondStored, config.Keep = d.request.FromUS, d.request.ToUS, true, true
 	config.RequestInterval = r.interval(tradeInterval)
 	filler, err := history.NewFiller(config, r.exchange, d.store)
 	if err != nil {

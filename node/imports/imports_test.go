@@ -203,6 +203,12 @@ func TestDownloadOfTradesJoinsCollectedOnes(t *testing.T) {
 	if d.State != api.DownloadDone || r.Missing != 0 || r.LastID != collected[99].ID || r.FirstTime < d.FromUS || r.FirstTime > d.FromUS+1e6 {
 		t.Errorf("download %+v, stored %+v", d, r)
 	}
+	if pruned, err := f.db.Market.Prune(t.Context(), "XRPUSDT", market.PruneOptions{Before: ago(0), KeepImported: true}); err != nil || pruned != nil {
+		t.Errorf("downloaded trades are deleted as old ones: %+v, %v", pruned, err)
+	}
+	if imported, err := f.db.Market.HasImported(t.Context(), "XRPUSDT", 0); imported || err != nil {
+		t.Errorf("trades of the node's exchange count as those of a file (%v)", err)
+	}
 }
 
 // csv returns trades in the format of the archive.

@@ -30,6 +30,8 @@ var (
 const (
 	// maxWorkers is the number of workers of both jobs.
 	maxWorkers = 1 + maxDownloads
+	// maxSymbols is the number of symbols in a file. Each takes transactions of its own.
+	maxSymbols = 1000
 	// maxError is the length at which the error of a file is cut, in characters.
 	maxError = 2000
 )
@@ -117,7 +119,7 @@ func runImport(ctx context.Context, env worker.Env[struct{}], t fileTask) (resul
 		return result, err
 	}
 	config := history.DefaultImport(t.Path)
-	config.Batch, config.Now, config.AllowUnusable = batch, t.Now, t.Archive
+	config.Batch, config.MaxSymbols, config.Now, config.AllowUnusable = batch, maxSymbols, t.Now, t.Archive
 	if config.Options, err = fileOptions(t.Query); err != nil {
 		return result, err
 	}

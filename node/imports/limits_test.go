@@ -16,6 +16,7 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/imports"
 	"hedgehog/storage/market"
@@ -97,6 +98,34 @@ func TestCanceledImportEndsItsWorkerAndKeepsItsTrades(t *testing.T) {
 	_, err := f.db.Market.Prune(t.Context(), "OTHERUSDT", market.PruneOptions{Before: ago(0), KeepImported: true})
 	if stored := f.stored(t, "OTHERUSDT").Count; err != nil || stored != 4000 {
 		t.Errorf("%d trades are kept, %v; want two batches", stored, err)
+	}
+}
+
+func TestTradesInAGapOfAFileAreNotKept(t *testing.T) {
+	t.Parallel()
+	f := start(t, "")
+	if r, err := f.Import(t.Context(), tradesFile, strings.NewReader("1,1,1,1,1700000000001,true,true\n4,1,1,1,1700000000004,true,true\n"), -1); err != nil || r.Written != 2 {
+		t.Fatalf("result %+v, %v", r, err)
+	}
+	collected := []exchange.Trade{{ID: 2, Price: 1, Quantity: 1, Time: 1700000000002000}, {ID: 3, Price: 1, Quantity: 1, Time: 1700000000003000}}
+	if _, err := f.db.Market.PutTrades(t.Context(), "OTHERUSDT", collected); err != nil {
+		t.Fatal(err)
+	}
+	_, err := f.db.Market.Prune(t.Context(), "OTHERUSDT", market.PruneOptions{Before: ago(0), KeepImported: true})
+	if r := f.stored(t, "OTHERUSDT"); err != nil || r.Count != 2 || r.FirstID != 1 {
+		t.Errorf("stored %+v, %v; want the trades of the file", r, err)
+	}
+}
+
+func TestSymbolsOfAnUploadAreLimited(t *testing.T) {
+	t.Parallel()
+	text := bytes.NewBufferString("symbol,time,open,high,low,close,volume\n")
+	for i := range 1001 {
+		fmt.Fprintf(text, "S%dUSDT,1700000040000,1,2,1,1,1\n", i)
+	}
+	r, err := start(t, "").Import(t.Context(), api.FileQuery{Name: "many.csv", Interval: "1m"}, text, -1)
+	if err != nil || r.Written != 1000 || !strings.Contains(r.Error, "more than 1000 symbols") {
+		t.Errorf("%d rows, %q, %v", r.Written, r.Error, err)
 	}
 }
 

@@ -12,14 +12,16 @@ import (
 const batch = 2000
 
 // pacedStore is a Store that pauses after each transaction for as long as it took, so that the node's other writers
-// have the database for at least half of the time. It stores nothing while the disk is nearly full.
+// have the database for at least half of the time.
 type pacedStore struct {
 	Store
 	runner  *Runner
 	written atomic.Int64 // new rows
 }
 
-func (r *Runner) newStore() *pacedStore { return &pacedStore{Store: Store{r.db}, runner: r} }
+func (r *Runner) newStore() *pacedStore {
+	return &pacedStore{Store: Store{r.db, r.config.Room}, runner: r}
+}
 
 func (s *pacedStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
 	return s.put(ctx, func() (int64, error) { return s.Store.PutTrades(ctx, symbol, trades) })
@@ -33,10 +35,16 @@ func (s *pacedStore) PutCandles(ctx context.Context, candles []exchange.Candle) 
 	return s.put(ctx, func() (int64, error) { return s.Store.PutCandles(ctx, candles) })
 }
 
-func (s *pacedStore) put(ctx context.Context, write func() (int64, error)) (int64, error) {
-	if err := s.runner.checkDisk(0); err != nil {
-		return 0, err
+// KeepTrades waits for the end of a Pause, since a deletion that has begun does not know the ids.
+func (s *pacedStore) KeepTrades(ctx context.Context, symbol string, ids exchange.IDRun) error {
+	if s.runner.reading.Acquire(ctx, 1) != nil {
+		return context.Cause(ctx)
 	}
+	defer s.runner.reading.Release(1)
+	return s.Store.KeepTrades(ctx, symbol, ids)
+}
+
+func (s *pacedStore) put(ctx context.Context, write func() (int64, error)) (int64, error) {
 	began := time.Now()
 	n, err := write()
 	s.written.Add(n)

@@ -12,24 +12,50 @@ import (
 )
 
 // Store implements history.ImportStore and history.TradeStore with the database.
-type Store struct{ *market.DB }
+type Store struct {
+	*market.DB
+	// Room is Config.Room. Without room, no rows are stored. Nil: there is always room.
+	Room func() int64
+}
+
+// checkRoom returns ErrBusy if the disk has only its reserve left.
+func (s Store) checkRoom() error {
+	if s.Room != nil && s.Room() <= 0 {
+		return fmt.Errorf("%w: the disk of the data directory is nearly full, and the rest is reserved for trading: make room on it", ErrBusy)
+	}
+	return nil
+}
 
 // PutTrades stores trades and returns how many are new.
 func (s Store) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {
+	if err := s.checkRoom(); err != nil {
+		return 0, err
+	}
 	n, err := s.DB.PutTrades(ctx, symbol, trades)
 	return n, contradiction(err)
 }
 
 // PutAggTrades stores aggregate trades and returns how many are new.
 func (s Store) PutAggTrades(ctx context.Context, symbol string, trades []exchange.AggTrade) (int64, error) {
+	if err := s.checkRoom(); err != nil {
+		return 0, err
+	}
 	n, err := s.DB.PutAggTrades(ctx, symbol, trades)
 	return n, contradiction(err)
+}
+
+// PutCandles stores candles and returns how many are new.
+func (s Store) PutCandles(ctx context.Context, candles []exchange.Candle) (int64, error) {
+	if err := s.checkRoom(); err != nil {
+		return 0, err
+	}
+	return s.DB.PutCandles(ctx, candles)
 }
 
 // PutImported records a dump.
 func (s Store) PutImported(ctx context.Context, d history.ImportedDump) error {
 	return s.DB.PutImported(ctx, market.ImportedDump{Name: d.File, Sum: d.Sum, Symbol: d.Symbol,
-		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime, FirstID: d.FirstID, EndID: d.EndID})
+		Kind: storedKind(d.Kind), Minutes: d.Minutes, FirstTime: d.FirstTime, IDs: d.IDs})
 }
 
 // storedKind returns the database's name of a kind of dump.

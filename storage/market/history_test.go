@@ -298,11 +298,12 @@ func storedIDs(tb testing.TB, db *storage.DB, symbol string) (ids []int64) {
 }
 
 func TestPruneCanKeepExactlyTheImportedTrades(t *testing.T) {
+	ids := func(first, end int64) []exchange.IDRun { return []exchange.IDRun{{First: first, End: end}} }
 	db := storagetest.New(t)
 	mustPutTrades(t, db, "A", trades(1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 16))
 	for _, d := range []market.ImportedDump{
-		{Name: "a", FirstID: 3, EndID: 4}, {Name: "a", FirstID: 4, EndID: 6}, {Name: "a"}, // the parts of a file, and its end
-		{Name: "within a", FirstID: 4, EndID: 5}, {Name: "b", FirstID: 9, EndID: 13},
+		{Name: "a", IDs: ids(3, 4)}, {Name: "a", IDs: ids(4, 6)}, {Name: "a"}, // the parts of a file, and its end
+		{Name: "within a", IDs: ids(4, 5)}, {Name: "b", IDs: ids(9, 13)},
 	} {
 		d.Symbol, d.Kind = "A", market.KindTrades
 		if err := db.Market.PutImported(t.Context(), d); err != nil {
@@ -320,6 +321,41 @@ func TestPruneCanKeepExactlyTheImportedTrades(t *testing.T) {
 		mustPrune(t, db, "A", tt.options)
 		if got := storedIDs(t, db, "A"); !slices.Equal(got, tt.want) {
 			t.Errorf("after %+v: %v, want %v", tt.options, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyTheClosestOfTooManyKeptRunsAreJoined(t *testing.T) {
+	db := storagetest.New(t)
+	mustPutTrades(t, db, "A", trades(1, 2, 3, 4, 5, 6, 7, 8, 9))
+	d := market.ImportedDump{Name: "a", Symbol: "A", Kind: market.KindTrades, IDs: []exchange.IDRun{{First: 1, End: 2}, {First: 3, End: 4}, {First: 7, End: 8}}}
+	for i := range int64(998) {
+		d.IDs = append(d.IDs, exchange.IDRun{First: 100 + 10*i, End: 101 + 10*i})
+	}
+	if err := db.Market.PutImported(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	mustPrune(t, db, "A", market.PruneOptions{Before: trade(99).Time, KeepImported: true})
+	if got, want := storedIDs(t, db, "A"), []int64{1, 2, 3, 7, 9}; !slices.Equal(got, want) {
+		t.Errorf("kept %v, want %v", got, want)
+	}
+}
+
+func TestKeptIDsEndWithTheirTrades(t *testing.T) {
+	db := storagetest.New(t)
+	for name, remove := range map[string]func(){
+		"pruned": func() { mustPrune(t, db, "A", market.PruneOptions{Before: trade(99).Time}) },
+		"reset":  func() { _, _ = db.Market.DeleteTrades(t.Context(), "A") },
+	} {
+		mustPutTrades(t, db, "A", trades(1, 2, 3))
+		if err := db.Market.KeepTrades(t.Context(), "A", exchange.IDRun{First: 1, End: 3}); err != nil {
+			t.Fatal(err)
+		}
+		remove()
+		mustPutTrades(t, db, "A", trades(1, 2, 3))
+		mustPrune(t, db, "A", market.PruneOptions{Before: trade(99).Time, KeepImported: true})
+		if got := storedIDs(t, db, "A"); len(got) != 1 {
+			t.Errorf("%s: %v are kept, want only the latest", name, got)
 		}
 	}
 }

@@ -26,16 +26,21 @@ type ImportedDump struct {
 	Kind      string // KindTrades, KindAggTrades or KindCandles
 	Minutes   int    // length of the candles, else 0
 	FirstTime exchange.Micros
-	// The trades with ids in [FirstID, EndID) are imported ones; see PruneOptions.KeepImported.
-	FirstID, EndID int64
+	IDs       []exchange.IDRun // of the stored trades, in order; see PruneOptions.KeepImported
 }
 
-// PutImported records a dump. If it has ids and is recorded already, it extends the recorded ids to these.
+// PutImported records a dump. If it is recorded already, it adds the ids.
 func (db *DB) PutImported(ctx context.Context, d ImportedDump) error {
 	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
-		_, err := tx.Exec(ctx, `INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time, first_id, end_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?)
-			ON CONFLICT DO UPDATE SET first_id = iif(end_id = 0, excluded.first_id, min(first_id, excluded.first_id)), end_id = max(end_id, excluded.end_id)
-			WHERE excluded.end_id > 0`, d.Sum[:], d.Name, d.Symbol, d.Kind, d.Minutes, int64(d.FirstTime), d.FirstID, d.EndID)
+		var end int64
+		if len(d.IDs) > 0 {
+			end = d.IDs[len(d.IDs)-1].End
+			if err := (series{symbol: d.Symbol, kind: d.Kind}).keep(ctx, tx, d.IDs); err != nil {
+				return err
+			}
+		}
+		_, err := tx.Exec(ctx, `INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time, end_id) VALUES (?, ?, ?, ?, ?, ?, ?)
+			ON CONFLICT DO UPDATE SET end_id = max(end_id, excluded.end_id)`, d.Sum[:], d.Name, d.Symbol, d.Kind, d.Minutes, int64(d.FirstTime), end)
 		return err
 	})
 	if err != nil {
@@ -74,29 +79,10 @@ func (db *DB) Imported(ctx context.Context, name string, sum [sha256.Size]byte) 
 func (s series) deleteImportRecords(ctx context.Context, tx sqlite.Tx, before exchange.Micros, end int64) error {
 	_, err := tx.Exec(ctx, "DELETE FROM imported_dumps WHERE symbol = ? AND kind = ? AND minutes = ? AND first_time < ? AND end_id <= ?",
 		s.symbol, s.kind, s.minutes, int64(before), end)
-	return err
-}
-
-// keys are the keys in [from, end).
-type keys struct{ from, end int64 }
-
-// notImported returns the parts of k that are not the ids of imported trades, in order.
-func (s series) notImported(ctx context.Context, q sqlite.Querier, k keys) (parts []keys, err error) {
-	err = q.Each(ctx, func(row sqlite.Scanner) error {
-		var imported keys
-		if err := row.Scan(&imported.from, &imported.end); err != nil {
-			return err
-		}
-		if k.from < imported.from {
-			parts = append(parts, keys{k.from, imported.from})
-		}
-		k.from = max(k.from, imported.end)
-		return nil
-	}, "SELECT first_id, end_id FROM imported_dumps WHERE symbol = ? AND kind = ? AND end_id > 0 AND first_id < ? ORDER BY first_id", s.symbol, s.kind, k.end)
-	if k.from < k.end {
-		parts = append(parts, k)
+	if err != nil {
+		return err
 	}
-	return parts, err
+	return s.forgetKept(ctx, tx, end)
 }
 
 // HasImported reports whether the database has imported candles of symbol with a length in minutes, or for 0 trades or

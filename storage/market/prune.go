@@ -18,7 +18,7 @@ type PruneOptions struct {
 	Candles bool             // delete candles too, not only trades and aggregate trades
 	DryRun  bool             // count rows but delete nothing
 	Deleted func(rows int64) // called after each transaction; may be nil
-	// KeepImported keeps the trades of imported files. It cannot be combined with Candles or DryRun.
+	// KeepImported keeps the trades of imported files and of KeepTrades. It cannot be combined with Candles or DryRun.
 	KeepImported bool
 }
 
@@ -70,7 +70,7 @@ func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, erro
 	}
 	old := []keys{{all.first, end}}
 	if o.KeepImported {
-		old, err = s.notImported(ctx, db.file, old[0])
+		old, err = s.notKept(ctx, db.file, old[0])
 	} else {
 		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return s.deleteImportRecords(ctx, tx, o.Before, end) })
 	}

@@ -15,7 +15,9 @@ import (
 // number of deleted trades.
 func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, err error) {
 	s := tradeSeries(symbol)
-	err = db.deleteOpenOrders(ctx, symbol)
+	if err = db.deleteOpenOrders(ctx, symbol); err == nil {
+		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return s.forgetKept(ctx, tx, math.MaxInt64) })
+	}
 	for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; trades += n {
 		n, err = db.deleteFirst(ctx, s, keys{0, math.MaxInt64})
 	}

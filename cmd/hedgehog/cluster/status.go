@@ -55,7 +55,7 @@ func watchCommand() *cli.Command {
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
 			now, err := readSnapshot(c.Context, node, false)
 			if err == nil {
-				now.Events, err = node.ClusterEvents(c.Context, watchEvents)
+				now.Events, err = node.ClusterEvents(c.Context, watchEvents, api.Page{})
 			}
 			return now, func(w io.Writer) {
 				writeCluster(w, now)

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 )
 
@@ -62,14 +63,22 @@ func eventsCommand() *cli.Command {
 		description: "The latest events that the node knows of, oldest first: changes of leader, members, owners,\n" +
 			"quorum and the exchange's rules, and commands of users. Example:\n\n" +
 			"  hedgehog cluster events --limit 100",
-		flags: []cli.Flag{command.LimitFlag(30)},
+		flags: command.PageFlags(30),
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
-			limit, err := command.Limit(c)
+			page, limit, err := command.Page(c)
 			if err != nil {
 				return nil, nil, err
 			}
-			events, err := node.ClusterEvents(c.Context, limit)
-			return events, func(w io.Writer) { writeEvents(w, events, command.Zone(c)) }, err
+			events, err := node.ClusterEvents(c.Context, limit, page)
+			return events, func(w io.Writer) {
+				if len(events) == 0 && page != (api.Page{}) {
+					fmt.Fprintln(w, "there are no older ones")
+					return
+				}
+				if writeEvents(w, events, command.Zone(c)); len(events) == limit {
+					command.WriteNextPage(w, api.NextPage(page, events, func(e api.ClusterEvent) exchange.Micros { return e.TimeUS }))
+				}
+			}, err
 		},
 	})
 }

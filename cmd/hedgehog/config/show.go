@@ -97,6 +97,8 @@ func current(c *cli.Context, s setting, saved member.Saved) (inForce, bool) {
 		v.Value = ""
 	case s.name == "node" || strings.Contains(v.Value, "://"):
 		v.Value = exchange.RedactURL(v.Value)
+	default:
+		v.Value = exchange.RedactPasswords(v.Value, v.Value)
 	}
 	return v, set
 }

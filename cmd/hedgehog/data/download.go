@@ -16,7 +16,6 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
-	"hedgehog/node/imports"
 )
 
 func downloadCommand() *cli.Command {
@@ -60,7 +59,7 @@ func downloadCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			store := imports.Store{DB: db.Market}
+			store := storeWithReserve(c, db)
 			sink := &history.StoreSink{ImportStore: store}
 			defer func() {
 				for _, note := range sink.Notes {

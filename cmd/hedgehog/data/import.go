@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -13,8 +15,8 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
-	"hedgehog/node/imports"
 )
 
 func importCommand() *cli.Command {
@@ -46,6 +48,9 @@ func importCommand() *cli.Command {
 			case config.Validate() != nil:
 				return command.UsageErrorf(c, "--jobs %d: want 1 to 64", config.Jobs)
 			}
+			if i := slices.IndexFunc(config.Files, isAddress); i >= 0 {
+				return command.UsageErrorf(c, "%s is an address: download the file first", exchange.RedactURL(config.Files[i]))
+			}
 			if config.Options, err = command.TableOptions(c); err != nil {
 				return err
 			}
@@ -57,7 +62,7 @@ func importCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			importer, err := history.NewImporter(config, imports.Store{DB: db.Market})
+			importer, err := history.NewImporter(config, storeWithReserve(c, db))
 			if err != nil {
 				return err
 			}
@@ -69,6 +74,12 @@ func importCommand() *cli.Command {
 // isChecksum reports whether the file is the checksum of a dump. Shell patterns for dumps
 // often match these too.
 func isChecksum(path string) bool { return filepath.Ext(path) == ".CHECKSUM" }
+
+// isAddress reports whether an argument is no file, but a URL or an address with a password.
+func isAddress(path string) bool {
+	_, err := os.Stat(path)
+	return err != nil && (strings.Contains(path, "://") || exchange.RedactPasswords(path, path) != path)
+}
 
 func importDumps(c *cli.Context, importer *history.Importer) error {
 	began := time.Now()

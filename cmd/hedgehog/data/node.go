@@ -17,7 +17,9 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
 	"hedgehog/exchange/human"
+	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/node/imports"
 	"hedgehog/storage"
 	"hedgehog/storage/sqlite"
 )
@@ -35,6 +37,12 @@ func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
 		err = fmt.Errorf("%w; a running node stores history itself: add its address, such as --node %s", err, api.DefaultNode)
 	}
 	return db, err
+}
+
+// storeWithReserve returns a store that leaves the same reserve on the disk as a node.
+func storeWithReserve(c *cli.Context, db *storage.DB) imports.Store {
+	machine := node.Environment{DiskSpace: node.DiskSpace}
+	return imports.Store{DB: db.Market, Room: func() int64 { return machine.RoomForImports(c.String("data-dir")) }}
 }
 
 // downloadAtNode starts a download on the node and waits for it to finish. Ctrl-C cancels the download.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -124,7 +125,7 @@ func (e *examination) examine(ctx context.Context) {
 func (e *examination) begin(what string) { e.current.Store(&what) }
 
 func (e *examination) add(status, check, format string, args ...any) {
-	text := strings.ReplaceAll(exchange.RedactPasswords(fmt.Sprintf(format, args...)), "\n", "; ")
+	text := strings.ReplaceAll(exchange.RedactPasswords(fmt.Sprintf(format, args...), append(os.Environ(), os.Args...)...), "\n", "; ")
 	e.results = append(e.results, result{Check: check, Status: status, Text: text})
 }
 

@@ -174,7 +174,7 @@ func (n *agedNode) fillEvents() {
 		if err == nil {
 			request.Unassign = !request.Unassign
 		}
-		events, _ := n.client.ClusterEvents(n.t.Context(), nodemember.MaxEvents)
+		events, _ := n.client.ClusterEvents(n.t.Context(), nodemember.MaxEvents, api.Page{})
 		return len(events) == nodemember.MaxEvents
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/node/api"
 )
 
 // This file reads the events and the logs of the nodes.
@@ -19,7 +20,7 @@ var eventEpoch = regexp.MustCompile(`\(epoch (\d+)\)$`)
 func (c *cluster) collectOwnership() {
 	c.t.Helper()
 	for _, m := range c.running() {
-		events, err := m.client.ClusterEvents(c.t.Context(), 1000)
+		events, err := m.client.ClusterEvents(c.t.Context(), 1000, api.Page{})
 		if err != nil && m.failing {
 			continue
 		}

@@ -63,7 +63,7 @@ func Main() {
 // It blocks until the command has ended; canceling ctx stops it.
 func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	stdout, stderr = command.Output{Raw: stdout}, command.Output{Raw: stderr}
-	app := NewApp(stdout, stderr)
+	app, given := NewApp(stdout, stderr), append(os.Environ(), args...)
 	args, err := plainValues(app, arrange(app, translateB596399(args, stderr)))
 	if err == nil {
 		err = app.RunContext(ctx, append([]string{app.Name}, args...))
@@ -74,7 +74,7 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
-	for line := range strings.Lines(domain.RedactPasswords(err.Error())) {
+	for line := range strings.Lines(domain.RedactPasswords(err.Error(), given...)) {
 		fmt.Fprintf(stderr, "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
 	}
 	var usage *command.UsageError

@@ -19,8 +19,6 @@ type rows[T any] struct {
 	read   func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]T, error)
 	// time returns the time by which the rows are sorted.
 	time func(T) exchange.Micros
-	// endless rows are nearly always more than the limit, so the first page does not point that out.
-	endless bool
 	// none returns the text for no rows.
 	none   func(symbol string) string
 	header []any
@@ -59,7 +57,7 @@ func (r rows[T]) print(c *cli.Context) error {
 		for _, row := range found {
 			command.Row(w, r.cells(row, zone)...)
 		}
-		if len(found) == limit && !(first && r.endless) {
+		if len(found) == limit {
 			command.WriteNextPage(w, api.NextPage(page, found, r.time))
 		}
 	})

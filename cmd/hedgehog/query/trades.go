@@ -21,9 +21,8 @@ func TradesCommand() *cli.Command {
 		Description: "The newest stored trades, oldest first. Example:\n\n  hedgehog trades XRPUSDT --limit 5",
 		Flags:       command.ClientFlags(command.PageFlags(20)...),
 		Action: rows[exchange.TradeEvent]{
-			symbol:  command.RequireSymbol,
-			time:    func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime },
-			endless: true,
+			symbol: command.RequireSymbol,
+			time:   func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime },
 			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.TradeEvent, error) {
 				return node.TradesPage(c.Context, symbol, limit, page)
 			},
@@ -49,9 +48,8 @@ func CandlesCommand() *cli.Command {
 			&cli.IntFlag{Name: "minutes", Usage: "candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
 		)...),
 		Action: rows[exchange.Candle]{
-			symbol:  command.RequireSymbol,
-			time:    func(k exchange.Candle) exchange.Micros { return k.StartTime },
-			endless: true,
+			symbol: command.RequireSymbol,
+			time:   func(k exchange.Candle) exchange.Micros { return k.StartTime },
 			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Candle, error) {
 				minutes := c.Int("minutes")
 				if !slices.Contains(exchange.CandleMinutes[:], minutes) {

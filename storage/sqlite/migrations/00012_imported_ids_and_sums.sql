@@ -2,18 +2,27 @@
 
 -- +goose Up
 
--- A node deletes old trades that it has collected, and keeps imported ones. So the rows of imported_dumps now have the
--- ids of a file's trades. A row with ids is written while the file is stored, and its name is not that of a file.
-ALTER TABLE imported_dumps ADD COLUMN first_id INTEGER NOT NULL DEFAULT 0;
+-- A node deletes old trades that it has collected, and keeps those that a user has imported or downloaded. These are their
+-- ids. The runs of a symbol and kind neither overlap nor touch.
+CREATE TABLE kept_ids (
+    symbol   TEXT    NOT NULL,
+    kind     TEXT    NOT NULL,
+    first_id INTEGER NOT NULL,
+    end_id   INTEGER NOT NULL CHECK (end_id > first_id), -- after the last id
+    PRIMARY KEY (symbol, kind, first_id)
+) STRICT, WITHOUT ROWID;
+
+-- A row with ids is written while a file is stored, and its name is not that of a file.
 ALTER TABLE imported_dumps ADD COLUMN end_id INTEGER NOT NULL DEFAULT 0; -- after the last id; 0: the row has no ids
 
-CREATE INDEX imported_dumps_by_series ON imported_dumps (symbol, kind, first_id, end_id);
+CREATE INDEX imported_dumps_by_series ON imported_dumps (symbol, kind);
 
 -- The ids of earlier imports are not known, so all stored trades of their symbols stay.
 INSERT INTO imported_dumps (sha256, name, symbol, kind, minutes, first_time, end_id)
 SELECT zeroblob(32), 'earlier imports: ' || symbol || ' ' || kind, symbol, kind, 0, min(first_time),
     coalesce((SELECT max(last_id) + 1 FROM trades WHERE symbol = d.symbol AND kind = d.kind), 0)
 FROM imported_dumps AS d WHERE kind <> 'candles' GROUP BY symbol, kind;
+INSERT INTO kept_ids SELECT symbol, kind, 0, end_id FROM imported_dumps WHERE end_id > 0;
 
 CREATE INDEX orders_by_symbol ON orders (symbol, order_time, order_id);
 
