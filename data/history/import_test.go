@@ -567,7 +567,7 @@ func TestRowsOfTheFutureAreRefused(t *testing.T) {
 		if err == nil {
 			err = importer.Run(t.Context())
 		}
-		if err == nil || !strings.Contains(err.Error(), "of 2026-03-10 13:00 UTC is in the future") || !strings.Contains(err.Error(), "--timezone") ||
+		if err == nil || !strings.Contains(err.Error(), "of 2026-03-10 13:00 UTC is in the future") || strings.Contains(err.Error(), "--timezone") != (c.layout == time.DateTime) ||
 			len(store.order)+len(store.candles) != c.stored {
 			t.Errorf("%s: %v after %d transactions, want %d", name, err, len(store.order)+len(store.candles), c.stored)
 		}
