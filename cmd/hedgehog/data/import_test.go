@@ -195,7 +195,7 @@ exit $code`
 	var stderr bytes.Buffer
 	run.Stderr = &stderr
 	err = run.Run()
-	if code := run.ProcessState.ExitCode(); code != program.ExitFailure || !strings.Contains(stderr.String(), "the disk is full: make room") || !strings.Contains(stderr.String(), dump) {
+	if code := run.ProcessState.ExitCode(); code != program.ExitFailure || !strings.Contains(stderr.String(), "is nearly full, and the rest is reserved") || !strings.Contains(stderr.String(), dump) {
 		t.Fatalf("exit code %d, %v, errors %q; want %d, a full disk and the dump", code, err, stderr.String(), program.ExitFailure)
 	}
 	db := commandtest.MustOpenDatabase(t, dir)
