@@ -113,11 +113,14 @@ func (l *limiter) delay(e endpoint, symbol string, percent int) time.Duration {
 	return delay
 }
 
-// usedUp reports whether a request to an endpoint would have to wait.
-func (l *limiter) usedUp(e endpoint) bool {
+// left returns how many requests to an endpoint would not have to wait.
+func (l *limiter) left(e endpoint) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.delay(e, "", 100) > 0
+	if l.delay(e, "", 100) > 0 {
+		return 0
+	}
+	return l.shareOf(e) - len(l.window(e, "").sent)
 }
 
 // pause holds requests back for an interval, after the exchange has rejected one for its limit.

@@ -2,6 +2,7 @@ package okx
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/exchange"
@@ -21,8 +22,11 @@ func (c *Client) algoByID(ctx context.Context, id int64) (algo, error) {
 	case ended, exchange.LowPriority(ctx):
 	case exchange.Regular(ctx): // it waits for its own share of the limit, so traders must not wait for it
 		_, err = c.listAlgos(ctx, "", wire.StateEffective, span{limit: maxTriggered, from: id})
-	case c.limits.usedUp(getAlgo):
-		err = c.readTriggered(ctx, id)
+	default:
+		defer c.triggered.callers.Add(-1)
+		if int(c.triggered.callers.Add(1)) > c.limits.left(getAlgo) {
+			err = c.readTriggered(ctx, id)
+		}
 	}
 	if a, ended := c.endedAlgo(id); ended {
 		return a, nil
@@ -37,6 +41,8 @@ func (c *Client) algoByID(ctx context.Context, id int64) (algo, error) {
 type triggeredList struct {
 	turn  turn // guards asked
 	asked time.Time
+	// callers is the number of traders in algoByID. The limit does not count those that are only about to send a query.
+	callers atomic.Int32
 }
 
 // readTriggered reads the triggered algo orders for endedAlgo, unless a concurrent caller does so meanwhile.
