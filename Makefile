@@ -80,7 +80,7 @@ test: ## run the tests, but for the longest, the simulation and those with real 
 	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
-	$(TEST_ALL) -run '$(TESTS)'
+	$(TEST_ALL) -timeout 20m -run '$(TESTS)'
 	$(GO) -C $(GOBINANCE) test -mod=mod ./...
 
 .PHONY: record-release
