@@ -92,8 +92,8 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 check: check-computed check-timed ## everything that has to hold before a commit
 check-computed: SEEDS = 50
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
-check-timed: build test-all
-	$(MAKE) --jobs 2 faults upgrade-check package-check
+check-timed: build test-all faults
+	$(MAKE) --jobs 2 upgrade-check package-check
 	$(MAKE) race fuzz
 
 format:
