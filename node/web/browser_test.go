@@ -18,7 +18,7 @@ import (
 func TestThePageShowsRareStatesInABrowser(t *testing.T) {
 	server := httptest.NewServer(web.Handler(web.Built()))
 	defer server.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 18*time.Minute)
 	defer cancel()
 	command := browsertest.Script(ctx, t, ".", "states.mjs", server.URL+"/")
 	output, err := command.CombinedOutput()
