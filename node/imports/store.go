@@ -83,11 +83,22 @@ func (s Store) Around(ctx context.Context, symbol string, at exchange.Micros) (b
 	if before, _, err = s.LastTradeBefore(ctx, symbol, at); err != nil {
 		return 0, 0, err
 	}
-	err = s.TradeRuns(ctx, symbol, before+1, func(first, _ int64, _ bool) error {
-		after = first
-		return errStop
-	})
-	return before, after, ignoreStop(err)
+	for {
+		after = 0
+		err = ignoreStop(s.TradeRuns(ctx, symbol, before+1, func(first, _ int64, _ bool) error {
+			after = first
+			return errStop
+		}))
+		if err != nil || after == 0 {
+			return before, 0, err
+		}
+		// The collector may have stored that trade just now, with a time before at.
+		again, _, err := s.LastTradeBefore(ctx, symbol, at)
+		if err != nil || again == before {
+			return before, after, err
+		}
+		before = again
+	}
 }
 
 // errStop stops reading early.
