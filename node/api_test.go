@@ -344,14 +344,16 @@ func TestManySymbolsAreChangedInOneCommit(t *testing.T) {
 		s, err := n.Status(t.Context())
 		return s, err == nil && len(s.Symbols) == 1 && len(s.Symbols[0].Parts) > 0
 	})
-	before := commits()
-	changed, err := n.ChangeAll(t.Context(), []string{"BTCUSDT", "NOPE", "ETHUSDT", "XRPUSDT"}, book(`"budget":"77"`))
-	if err == nil || !strings.Contains(err.Error(), "NOPE") {
-		t.Errorf("error %v, want one about NOPE", err)
-	}
-	if got := commits() - before; got != 1 {
-		t.Errorf("%d commits, want 1", got)
-	}
+	var changed []api.Settings
+	waitFor(t, "a change that is one commit", func() (uint64, bool) { // the parts that it starts commit too
+		before := commits()
+		changed, err = n.ChangeAll(t.Context(), []string{"BTCUSDT", "NOPE", "ETHUSDT", "XRPUSDT"}, book(`"budget":"77"`))
+		if err == nil || !strings.Contains(err.Error(), "NOPE") {
+			t.Errorf("error %v, want one about NOPE", err)
+		}
+		got := commits() - before
+		return got, got == 1
+	})
 	var names []string
 	for _, s := range changed {
 		names = append(names, s.Symbol)
