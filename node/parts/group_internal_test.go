@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
+	"hedgehog/node/api"
 )
 
 // fakeParts is a partMaker whose parts only record their starts and ends.
@@ -235,6 +237,11 @@ func TestPanickingPartIsRestartedWithoutAffectingOthers(t *testing.T) {
 			mustApply(t, g, s, all("A"))
 			s.await("start trade naive", 10*time.Second)
 			s.await("start trade naive", 10*time.Second)
+			// The supervisor reports a failure only after it has started the part again.
+			reported := func(p api.PartStatus) bool { return p.LastError != "" }
+			for end := time.Now().Add(10 * time.Second); !slices.ContainsFunc(g.status(), reported) && time.Now().Before(end); {
+				runtime.Gosched()
+			}
 			for _, p := range g.status() {
 				failed := p.Restarts == 1 && p.LastError != ""
 				if failed != (p.Name == "trade naive") {

@@ -57,7 +57,7 @@ func runTest(_ context.Context, env Env[int], what string) (values []int, err er
 			kept = append(kept, make([]byte, 64<<20))
 		}
 	case "flood":
-		values = make([]int, 9<<20)
+		values = slices.Repeat([]int{1 << 30}, 2<<20) // few long numbers, since the race detector multiplies the memory
 	case "ask":
 		err = env.Ask(7, &values)
 	case "fail":
