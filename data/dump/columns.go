@@ -299,7 +299,7 @@ func isTimestamp(text string, unit exchange.Micros) bool {
 	return ok && n >= int64(firstTime/unit)
 }
 
-// inSeconds reports whether a cell is a time in seconds, as Kraken has them.
+// inSeconds reports whether a cell is a Unix time in seconds, the format of Kraken's files.
 func inSeconds(text string) bool {
 	return isTimestamp(text, exchange.Second) && !isTimestamp(text, exchange.Second/1000)
 }

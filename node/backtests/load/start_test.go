@@ -42,7 +42,7 @@ func walk(seed uint64, minutes int) (trades []exchange.Trade) {
 	return trades
 }
 
-// candlesOf returns the candles of trades as an exchange has them: one without trades has the previous close.
+// candlesOf builds candles from trades. Like an exchange, it repeats the previous close in a candle without trades.
 func candlesOf(trades []exchange.Trade, minutes int) (all []exchange.Candle) {
 	for _, t := range trades {
 		price, start := t.Price.Decimal(), exchange.CandleStart(t.Time, minutes)
