@@ -31,7 +31,7 @@ func (p *Past) Series(minutes int) *PastSeries {
 	defer p.mu.Unlock()
 	s := p.series[minutes]
 	if s == nil {
-		s = &PastSeries{past: p, all: p.load(minutes), length: (Series{Minutes: minutes}).length(), columns: make(map[Function]*pastColumn)}
+		s = &PastSeries{past: p, all: p.load(minutes), minutes: minutes, length: exchange.Minutes(minutes), columns: make(map[any]*PastColumn)}
 		s.first = int(s.all.Time/s.length) - len(s.all.Close)
 		p.series[minutes] = s
 	}
@@ -40,17 +40,18 @@ func (p *Past) Series(minutes int) *PastSeries {
 
 // PastSeries has the candles of one length.
 type PastSeries struct {
-	past   *Past
-	length exchange.Micros
-	all    Candles
-	first  int // number of the first candle since 1970
+	past    *Past
+	minutes int
+	length  exchange.Micros
+	all     Candles
+	first   int // number of the first candle since 1970
 
 	mu      sync.Mutex
-	columns map[Function]*pastColumn
+	columns map[any]*PastColumn
 }
 
-// pastColumn has the results of a function, by block. Blocks are computed when they are needed.
-type pastColumn []atomic.Pointer[[]float64]
+// PastColumn has the results of a function, by block. Blocks are computed when they are needed.
+type PastColumn []atomic.Pointer[[]float64]
 
 // Closed returns the number of candles that have closed until a time.
 func (s *PastSeries) Closed(until exchange.Micros) int { return int(until/s.length) - s.first }
@@ -95,32 +96,44 @@ func (c *Candles) slice(from, to int) Candles {
 	return Candles{Open: c.Open[from:to], High: c.High[from:to], Low: c.Low[from:to], Close: c.Close[from:to], Volume: c.Volume[from:to]}
 }
 
-// column returns the place for the results of a function.
-func (s *PastSeries) column(f Function) *pastColumn {
+// Past returns the candles of the search that c is from, or nil.
+func (c *Candles) Past() *PastSeries { return c.past }
+
+// End returns when the last candle closes.
+func (s *PastSeries) End() exchange.Micros { return s.all.Time }
+
+// Block returns the candles that a strategy sees at the end of the block with the candle that closes at a time.
+func (s *PastSeries) Block(closed exchange.Micros) Candles {
+	wanted := Series{Minutes: s.minutes}
+	return s.Until(min(wanted.BlockEnd(closed), s.End()), wanted)
+}
+
+// Column returns the place for the results of a function, which a comparable key identifies, or nil if there is no room.
+func (s *PastSeries) Column(key any) *PastColumn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := s.columns[f]
-	if c == nil {
-		made := make(pastColumn, (s.first+len(s.all.Close))/blockLength-s.first/blockLength+1)
+	c := s.columns[key]
+	if blocks := (s.first+len(s.all.Close))/BlockLength - s.first/BlockLength + 1; c == nil && s.past.reserve(blocks) {
+		made := make(PastColumn, blocks)
 		c = &made
-		s.columns[f] = c
+		s.columns[key] = c
 	}
 	return c
 }
 
-// results returns the results of a function for the candles of a block, and for the one before as it is seen
-// from the block. If the block begins before the period, the first result is for the first candle.
-func (s *PastSeries) results(c *pastColumn, f Function, block int) []float64 {
-	place := &(*c)[block-s.first/blockLength]
+// Shared returns the results of a column for the block with the candle that closes at a time. It computes them unless
+// another backtest has.
+func (s *PastSeries) Shared(c *PastColumn, closed exchange.Micros, compute func() []float64) []float64 {
+	place := &(*c)[(int(closed/s.length)-1)/BlockLength-s.first/BlockLength]
 	if known := place.Load(); known != nil {
 		return *known
 	}
-	begin := max(block*blockLength-s.first, 0)
-	end := min((block+1)*blockLength-s.first, len(s.all.Close))
-	from := max((block+1)*blockLength-MaxCandles-s.first, 0)
-	values := append([]float64(nil), f.Compute(s.all.Close[from:end])[max(begin-1, 0)-from:]...)
-	if s.past.memory.Add(int64(-8*len(values))) >= 0 {
+	values := compute()
+	if s.past.reserve(len(values)) {
 		place.Store(&values)
 	}
 	return values
 }
+
+// reserve reports whether there is room for n more numbers.
+func (p *Past) reserve(n int) bool { return p.memory.Add(int64(-8*n)) >= 0 }

@@ -56,11 +56,11 @@ type Series struct {
 // the current one.
 const MaxCandles = 999
 
-// blockLength is the number of successive candles after which indicators begin with the same candle.
-const blockLength = 100
+// BlockLength is the number of successive candles after which indicators begin with the same candle.
+const BlockLength = 100
 
 // FullWindow is the largest Series.Count for which Window does not depend on Count.
-const FullWindow = MaxCandles + 1 - blockLength
+const FullWindow = MaxCandles + 1 - BlockLength
 
 // Window returns the number of candles that indicators are computed from when the latest one has closed at a
 // time: Count or, if there are as many, FullWindow and those of the current block. An average depends a little
@@ -71,7 +71,13 @@ func (s Series) Window(closed exchange.Micros) int {
 		return s.Count
 	}
 	latest := int(closed/s.length()) - 1 // its number since 1970
-	return max(s.Count, FullWindow+latest%blockLength)
+	return max(s.Count, FullWindow+latest%BlockLength)
+}
+
+// BlockEnd returns when the last candle closes of the block with the candle that closes at a time.
+func (s Series) BlockEnd(closed exchange.Micros) exchange.Micros {
+	latest := int(closed/s.length()) - 1
+	return closed + exchange.Micros(BlockLength-1-latest%BlockLength)*s.length()
 }
 
 // length returns the length of a candle.

@@ -3,6 +3,7 @@ package backtest_test
 import (
 	"testing"
 
+	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
 	"hedgehog/data/backtest"
@@ -29,7 +30,7 @@ type byTheHour struct{}
 
 func (byTheHour) Decide(in *strategy.Input) (strategy.Plan, error) {
 	hour := in.Time.Time().Hour()
-	return strategy.SignalPlan(in, d("1000"), hour == 0, hour == 12), nil
+	return signalPlan(in, d("1000"), hour == 0, hour == 12), nil
 }
 
 // halving returns a backtest in which the price halves between each purchase and its sale, on each of 39 days.
@@ -68,7 +69,7 @@ type allIn struct{}
 
 func (allIn) Decide(in *strategy.Input) (strategy.Plan, error) {
 	noon := in.Time.Time().Hour() == 12
-	return strategy.SignalPlan(in, d("1000"), !noon, noon), nil
+	return signalPlan(in, d("1000"), !noon, noon), nil
 }
 
 func TestLostBudgetWasTriedTwiceAMinute(t *testing.T) {
@@ -143,5 +144,23 @@ func TestPurchaseTooSmallToSellWasRepeatedWithoutEnd(t *testing.T) {
 type tooLittle struct{}
 
 func (tooLittle) Decide(in *strategy.Input) (strategy.Plan, error) {
-	return strategy.SignalPlan(in, d("5"), in.Time.Time().Hour() == 0, false), nil
+	return signalPlan(in, d("5"), in.Time.Time().Hour() == 0, false), nil
+}
+
+// signalPlan buys for an amount or sells everything. It does not buy in a candle at whose start something was held.
+func signalPlan(in *strategy.Input, spend decimal.Decimal, buy, sell bool) strategy.Plan {
+	held, _ := in.Memory.(exchange.Micros)
+	closed, p := in.Candles[0].Time, in.Position(0)
+	plan := strategy.Plan{Memory: in.Memory}
+	switch {
+	case p.Last(exchange.Buy, 0).Live():
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Keep: true}}
+	case p != nil && p.Held.Sign() > 0:
+		if plan.Memory = closed; sell {
+			plan.Orders = []strategy.TargetOrder{{Side: exchange.Sell}}
+		}
+	case buy && closed > held:
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Spend: spend}}
+	}
+	return plan
 }

@@ -20,7 +20,7 @@
 // with the number of trades.
 //
 // The backtests of a search share a Period. Its index lets them skip trades without looking at them, and its
-// indicators let a strategy.Signals say at which candle it acts next, so that they skip candles too.
+// indicators let a series.Rules say at which candle it acts next, so that they skip candles too.
 //
 // # Fill model
 //

@@ -8,7 +8,7 @@ import (
 )
 
 // Period has trades in memory for the backtests of a search. These have the same results as on their own, but share the
-// candles, the indicators of built-in strategies, and an index of the prices. It is safe for concurrent use.
+// candles, the indicators of series, and an index of the prices. It is safe for concurrent use.
 type Period struct {
 	batches [][]exchange.Trade
 	spans   [][]span // by batch

@@ -8,12 +8,11 @@ package reversion
 import (
 	"fmt"
 
-	"github.com/markcheno/go-talib"
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/ta"
+	"hedgehog/strategy/series"
 )
 
 // Definition defines the strategy.
@@ -40,23 +39,20 @@ var Definition = strategy.Definition{
 // warmUp is the number of periods after which earlier candles no longer matter to the RSI.
 const warmUp = 10
 
-// rsi is the relative strength index of a number of candles.
-type rsi int
-
-// Compute implements strategy.Function.
-func (n rsi) Compute(prices []float64) []float64 { return talib.Rsi(ta.Enlarge(prices)[0], int(n)) }
-
 func newReversion(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 	buyBelow, sellAbove := p["buy_below"].InexactFloat64(), p["sell_above"].InexactFloat64()
 	if buyBelow >= sellAbove {
 		return nil, fmt.Errorf("buy_below %s, sell_above %s: want buy_below to be less than sell_above", p["buy_below"], p["sell_above"])
 	}
-	return &strategy.Signals{
-		Budget: m.Budget, Minutes: p.Int("minutes"), Functions: []strategy.Function{rsi(p.Int("period"))},
-		Indicators: []strategy.Indicator{{Name: "RSI"}},
-		Rule: func(latest, previous strategy.Values) (buy, sell bool) {
-			// talib returns 0 if the price has not changed.
-			return latest.First > 0 && latest.First < buyBelow && previous.First >= buyBelow, latest.First > sellAbove
-		},
-	}, m.CheckBudget(decimal.New(1, 0))
+	b := series.NewBuilder(strategy.Series{Minutes: p.Int("minutes")})
+	rsi := b.Call("rsi", series.Numbers{float64(p.Int("period"))}, b.Column(0, series.Close))[0]
+	b.Plot("RSI", rsi)
+	moved := b.Apply(series.Greater, rsi, b.Number(0)) // the RSI is 0 if the price has not changed
+	b.Entry = b.Apply(series.And, moved, b.Begins(b.Apply(series.Less, rsi, b.Number(buyBelow))))
+	b.Exit = b.Apply(series.Greater, rsi, b.Number(sellAbove))
+	g, _, err := b.Finish()
+	if err != nil {
+		return nil, err
+	}
+	return series.NewRules(g, m.Budget), m.CheckBudget(decimal.New(1, 0))
 }

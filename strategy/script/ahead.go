@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy/series"
 )
 
 // An indicator begins with the same candle for 100 decisions (strategy.Series.Window), and a request of a backtest has the
@@ -12,9 +13,9 @@ import (
 
 // origin says which numbers the window of a column has: a column of a series, or a result of a call with such columns.
 type origin struct {
-	series *series // nil: other numbers
-	call   *call   // nil: the candles themselves
-	index  int     // of the column or the result
+	series *candles // nil: other numbers
+	call   *call    // nil: the candles themselves
+	index  int      // of the column or the result
 }
 
 // call is a call of an indicator with its results, which can go beyond the latest candle.
@@ -27,19 +28,17 @@ type call struct {
 // callKey is equal for calls whose results begin with the same numbers.
 type callKey struct {
 	indicator *indicator
-	numbers   [maxPeriods]float64
-	arguments [maxColumns]origin
+	numbers   series.Numbers
+	arguments [series.MaxColumns]origin
 	first     int // number of the first candle since 1970
 }
 
-const (
-	maxColumns = 4  // number of a function's parameters that are columns
-	maxCalls   = 64 // number of latest calls that an instance keeps
-)
+// maxCalls is the number of latest calls that an instance keeps.
+const maxCalls = 64
 
 // ahead returns a call with results for the window of the columns, or nil if the indicator has to be computed for this
 // decision alone.
-func (i *instance) ahead(f *indicator, columns []*column, numbers [maxPeriods]float64, lookback int) *call {
+func (i *instance) ahead(f *indicator, columns []*column, numbers series.Numbers, lookback int) *call {
 	s, length := columns[0].origin.series, len(columns[0].window)
 	if s == nil {
 		return nil

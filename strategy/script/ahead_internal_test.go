@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"hedgehog/strategy"
+	"hedgehog/strategy/series"
 )
 
 // A backtest sends the candles of many decisions at once, and a node those of one. The last candles of a block and the
@@ -27,9 +28,9 @@ func TestLaterCandlesChangeNoIndicator(t *testing.T) {
 		}
 	}
 	calls := []string{"ta.sma(ta.rsi(m.close), 5)", "ta.correl(ta.ema(m.close), m.volume)", "ta.ema(m.close[5:])"}
-	for name, f := range functions {
+	for name, f := range series.Functions() {
 		var arguments []string
-		for _, param := range strings.Fields(f.params) {
+		for _, param := range strings.Fields(f.Signature) {
 			if !strings.Contains(param, "=") {
 				arguments = append(arguments, "m."+strings.NewReplacer("periods", "volume", "real1", "open", "real0", "close", "real", "close").Replace(param))
 			}

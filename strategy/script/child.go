@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/child"
+	"hedgehog/strategy/series"
 )
 
 // asChild is the environment variable that makes a program run as a child.
@@ -59,6 +60,7 @@ type response struct {
 	Summary string // with Load: these fields
 	Params  []strategy.Param
 	Series  []strategy.Series
+	Rules   *series.Graph // nil: the script has decide
 
 	Error string
 	Fault bool
@@ -121,6 +123,10 @@ func (c *interpreter) respond(r *request) *response {
 		for _, s := range i.series {
 			a.Series = append(a.Series, s.Series)
 		}
+		if i.decide == nil {
+			a.Rules = i.graph
+			return a
+		}
 		c.instances[r.Instance] = i
 		delete(c.instances, r.Instance-maxInstances)
 		return a
@@ -159,7 +165,7 @@ func (i *instance) decideAll(r *request) *response {
 		for _, s := range i.series {
 			var u update
 			if u, in = nextUpdate(in); u.replaces {
-				s.kept, i.calls = [columns][]float64{}, nil
+				s.kept, i.calls, i.values = [columns][]float64{}, nil, nil
 			}
 			s.time = u.time
 			s.add(u.candles)

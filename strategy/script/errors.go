@@ -32,9 +32,17 @@ var advice = [...]struct{ phrase, text string }{
 	{"called recursively", "use a loop instead"},
 	{"undefined: sum", "use ta.sum, or a loop"},
 	{"out of range", "raise warmup, or the count of candles(…), if the candles do not reach back far enough"},
+	{"numbers <", compareLatest},
+	{"numbers >", compareLatest},
+	{"< numbers", compareLatest},
+	{"> numbers", compareLatest},
+	{"= numbers", compareLatest},
 	{"division by zero", "test the divisor first"},
 	{"cannot encode", "it can have numbers, strings, True, False, None, lists and dictionaries"},
 }
+
+// compareLatest is the advice for a comparison of columns.
+const compareLatest = "there is a number for each candle, so compare the latest: a[-1] > b[-1]"
 
 // explain returns err with its position in the script and what to change.
 func (p *program) explain(err error) error {

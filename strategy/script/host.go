@@ -26,11 +26,13 @@ const (
 // Host runs a script in a child process, which starts when it is needed, or in this process. Its methods
 // are safe for concurrent use.
 type Host struct {
-	ctx    context.Context // ends the child, also during a decision
-	script strategy.Script
-	print  func(text string)
-	limit  time.Duration // maxTime, except in tests
-	local  bool          // run the script in this process
+	ctx     context.Context // ends the child, also during a decision
+	script  strategy.Script
+	print   func(text string)
+	limit   time.Duration // maxTime, except in tests
+	local   bool          // run the script in this process
+	program *program      // of a local script, once it is compiled
+	rules   bool          // see HasRules
 
 	mu      sync.Mutex
 	child   runner // nil: not running
@@ -68,6 +70,10 @@ func (h *Host) inspect() error {
 		return err
 	}
 	h.script.Summary, h.script.Params = r.Summary, r.Params
+	h.rules = r.Rules != nil
+	if l, ok := h.child.(*local); ok {
+		h.program = l.program
+	}
 	return h.script.Validate()
 }
 
@@ -89,7 +95,7 @@ func (h *Host) own() *Host {
 	if !h.local {
 		return h
 	}
-	return &Host{ctx: h.ctx, script: h.script, print: h.print, local: true}
+	return &Host{ctx: h.ctx, script: h.script, print: h.print, local: true, program: h.program}
 }
 
 // Local returns the definition of a script that runs in this process, with the same limit of steps but
@@ -116,6 +122,9 @@ func OpenLocal(ctx context.Context, s strategy.Script, print func(text string)) 
 
 // Script returns the script, with its Summary and Params.
 func (h *Host) Script() strategy.Script { return h.script }
+
+// HasRules reports whether a script that Open has inspected has entry and exit in place of decide.
+func (h *Host) HasRules() bool { return h.rules }
 
 // Close ends the child and waits for its end.
 func (h *Host) Close() {
@@ -198,9 +207,12 @@ func (h *Host) call(r *request) (*response, error) {
 	case h.closed:
 		return nil, errGone
 	case h.child == nil && h.local:
-		h.child = &local{newInterpreter(h.ctx)}
+		l := &local{newInterpreter(h.ctx)}
+		h.child = l
 		h.started++
-		r.Name, r.Source = h.script.Name, h.script.Source
+		if l.program = h.program; l.program == nil {
+			r.Name, r.Source = h.script.Name, h.script.Source
+		}
 	case h.child == nil:
 		p, err := startProcess(h.ctx, h.script.ID(), h.limit)
 		if err != nil {

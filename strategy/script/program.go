@@ -1,21 +1,25 @@
 package script
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/shopspring/decimal"
 	"go.starlark.net/lib/json"
 	starmath "go.starlark.net/lib/math"
+	"go.starlark.net/resolve"
 	"go.starlark.net/starlark"
 	"go.starlark.net/syntax"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/series"
 )
 
 const (
@@ -32,23 +36,27 @@ var options = &syntax.FileOptions{Set: true, While: true, TopLevelControl: true,
 // predeclared are the names that scripts have besides those of Starlark.
 var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell"}
 
-// program is a compiled script.
+// program is a compiled script. It is safe for concurrent use.
 type program struct {
-	file     string
-	source   string
-	compiled *starlark.Program
-	summary  string
-	ta       indicators
+	file    string
+	source  string
+	summary string
+	// plain is the script as it is written, or nil if it has the names of series or no decide. A script that works without
+	// series stays as it is, whatever the names of its variables.
+	plain     *starlark.Program
+	rewritten func() (*starlark.Program, error) // for series
 }
 
 // compile compiles a script. Errors have the position in the file and say what to change.
 func compile(name, source string) (*program, error) {
-	p := &program{file: name + ".star", source: source, ta: newIndicators()}
-	tree, compiled, err := starlark.SourceProgramOptions(options, p.file, source, func(name string) bool { return slices.Contains(predeclared, name) })
-	if err != nil {
+	p := &program{file: name + ".star", source: source}
+	p.rewritten = sync.OnceValues(p.rewrite)
+	tree, plain, err := starlark.SourceProgramOptions(options, p.file, source, func(name string) bool { return slices.Contains(predeclared, name) })
+	if err == nil && slices.ContainsFunc(tree.Module.(*resolve.Module).Globals, func(b *resolve.Binding) bool { return b.First.Name == "decide" }) {
+		p.plain = plain
+	} else if _, err := p.rewritten(); err != nil {
 		return nil, p.explain(err)
 	}
-	p.compiled = compiled
 	if len(tree.Stmts) > 0 {
 		if s, ok := tree.Stmts[0].(*syntax.ExprStmt); ok {
 			if text, ok := s.X.(*syntax.Literal); ok && text.Token == syntax.STRING {
@@ -64,15 +72,21 @@ type instance struct {
 	program *program
 	given   map[string]float64
 	params  []strategy.Param
-	series  []*series // the first is that of timeframe and warmup
-	ready   bool      // the top level of the script has run
-	decide  starlark.Callable
+	series  []*candles        // the first is that of timeframe and warmup
+	ready   bool              // the top level of the script has run
+	decide  starlark.Callable // nil: it has entry and exit
 	thread  *starlark.Thread
 	log     []string
 	orders  []order // of the latest decision
 	noted   []strategy.Indicator
 	later   []float64 // the inputs of the request after the present one
 	calls   []*call   // the latest calls of indicators, oldest first
+
+	readCandles bool              // the top level has read a column of candles(…)
+	builder     *builder          // nil: the script is plain
+	graph       *series.Graph     // of the builder
+	values      *series.Evaluator // of the graph for decide; nil: not needed yet
+	plotted     map[string]bool   // whether what decide plots are prices, by name
 }
 
 // instanceKey is the name of the thread's local value that has its instance.
@@ -80,38 +94,86 @@ const instanceKey = "instance"
 
 // load runs the top level of the script. Parameters that are not given have their defaults.
 func (p *program) load(ctx context.Context, given map[string]float64) (*instance, error) {
-	i := &instance{program: p, given: given, series: []*series{{}}}
+	if p.plain != nil {
+		i := &instance{program: p, given: given}
+		// Without series, the columns of candles(…) are empty at the top level.
+		if err := i.load(ctx, p.plain); err == nil || !i.readCandles || errors.Is(err, strategy.ErrFault) {
+			return i, err
+		}
+	}
+	i := &instance{program: p, given: given}
+	rewritten, err := p.rewritten()
+	if err != nil {
+		return i, p.explain(err)
+	}
+	i.builder, i.plotted = newBuilder(i), make(map[string]bool)
+	return i, i.load(ctx, rewritten)
+}
+
+func (i *instance) load(ctx context.Context, compiled *starlark.Program) error {
+	p := i.program
+	i.series = []*candles{{owner: i}}
 	i.thread = &starlark.Thread{Name: p.file, Print: i.print, OnMaxSteps: func(t *starlark.Thread) { t.Cancel(tooManySteps) }}
 	i.thread.SetLocal(instanceKey, i)
 	i.thread.SetMaxExecutionSteps(maxSteps)
 	defer i.interruptAfter(ctx)()
-	globals, err := p.compiled.Init(i.thread, starlark.StringDict{
-		"ta": p.ta, "math": starmath.Module,
+	names := starlark.StringDict{
+		"ta": taModule(), "math": starmath.Module,
 		"param":   starlark.NewBuiltin("param", i.param),
 		"candles": starlark.NewBuiltin("candles", i.candles),
 		"buy":     starlark.NewBuiltin("buy", newOrder),
 		"sell":    starlark.NewBuiltin("sell", newOrder),
-	})
-	if err != nil {
-		return i, p.explain(err)
+	}
+	if i.builder != nil {
+		i.builder.declare(names)
+	}
+	globals, err := compiled.Init(i.thread, names)
+	if err = i.builder.misused(err); err != nil {
+		return p.explain(err)
 	}
 	globals.Freeze()
+	if err := i.finish(globals); err != nil {
+		return fmt.Errorf("%s: %w", p.file, err)
+	}
 	i.ready = true
-	var ok bool
-	if i.decide, ok = globals["decide"].(starlark.Callable); !ok {
-		return i, fmt.Errorf("%s: it has no function decide: add def decide(m):, which returns buy(…), sell() or None", p.file)
+	return nil
+}
+
+// finish reads what the top level has set.
+func (i *instance) finish(globals starlark.StringDict) (err error) {
+	i.decide, _ = globals["decide"].(starlark.Callable)
+	if i.decide == nil && (i.builder == nil || globals["entry"] == nil) {
+		return errors.New("it has no function decide and no entry: add a line such as entry = close > ta.sma(close, 50), " +
+			"or def decide(m):, which returns buy(…), sell() or None")
 	}
 	main := i.series[0]
 	if main.Minutes, err = minutes(globals["timeframe"]); err != nil {
-		return i, fmt.Errorf("%s: timeframe %w", p.file, err)
+		return fmt.Errorf("timeframe %w", err)
 	}
-	main.Count = defaultWarmup
-	if warmup, given := globals["warmup"]; given {
-		if main.Count, err = starlark.AsInt32(warmup); err != nil || main.Count < 1 || main.Count > strategy.MaxCandles {
-			return i, fmt.Errorf("%s: warmup %.50s: want the number of candles that decide needs, 1 to %d", p.file, warmup.String(), strategy.MaxCandles)
+	needed := make([]int, len(i.series))
+	if i.builder != nil {
+		if i.graph, needed, err = i.builder.finish(globals); err != nil {
+			return err
 		}
 	}
-	return i, nil
+	least, most := max(needed[0], 1), strategy.MaxCandles
+	if i.decide == nil {
+		most = strategy.FullWindow // with more, the window would begin with another candle at each decision
+	}
+	if warmup, given := globals["warmup"]; given {
+		if main.Count, err = starlark.AsInt32(warmup); err != nil || main.Count < least || main.Count > strategy.MaxCandles {
+			return fmt.Errorf("warmup %.50s: want the number of candles that the script needs, %d to %d", warmup.String(), least, strategy.MaxCandles)
+		}
+	}
+	for at, s := range i.series {
+		if s.Count = cmp.Or(s.Count, max(defaultWarmup, needed[at])); s.Count < needed[at] {
+			return fmt.Errorf("%s: count %d, but its series need %d: raise it, or leave it out", s, s.Count, needed[at])
+		}
+		if s.Symbol == "" {
+			s.Count = min(s.Count, most)
+		}
+	}
+	return nil
 }
 
 // interruptAfter interrupts the script when ctx ends, until stop is called.
@@ -179,11 +241,12 @@ func (i *instance) param(_ *starlark.Thread, b *starlark.Builtin, args starlark.
 	return starlark.Float(value), nil
 }
 
-// candles implements candles(timeframe, count, symbol="").
+// candles implements candles(timeframe, count=200, symbol="").
 func (i *instance) candles(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	var timeframe starlark.Value
-	s := new(series)
-	err := starlark.UnpackArgs(b.Name(), args, kwargs, "timeframe", &timeframe, "count", &s.Count, "symbol?", &s.Symbol)
+	const unset = math.MinInt
+	s := &candles{owner: i, index: len(i.series), Series: strategy.Series{Count: unset}}
+	err := starlark.UnpackArgs(b.Name(), args, kwargs, "timeframe", &timeframe, "count?", &s.Count, "symbol?", &s.Symbol)
 	if err != nil {
 		return nil, fmt.Errorf(`%w: want candles("1h", 200), or candles("1h", 200, symbol = "BTCUSDT")`, err)
 	}
@@ -192,7 +255,7 @@ func (i *instance) candles(_ *starlark.Thread, b *starlark.Builtin, args starlar
 		return nil, errors.New("candles: call it at the top of the script, not in decide")
 	case len(i.series) > maxSeries:
 		return nil, fmt.Errorf("candles: a script can have %d series", maxSeries)
-	case s.Count < 1 || s.Count > strategy.MaxCandles:
+	case s.Count < 1 && s.Count != unset || s.Count > strategy.MaxCandles:
 		return nil, fmt.Errorf("candles: count %d: want 1 to %d", s.Count, strategy.MaxCandles)
 	case s.Symbol != "" && !exchange.ValidSymbolName(s.Symbol):
 		return nil, fmt.Errorf("candles: symbol %.50q: want a name such as BTCUSDT", s.Symbol)
@@ -200,7 +263,10 @@ func (i *instance) candles(_ *starlark.Thread, b *starlark.Builtin, args starlar
 	if s.Minutes, err = minutes(timeframe); err != nil {
 		return nil, fmt.Errorf("candles: timeframe %w", err)
 	}
-	i.series = append(i.series, s)
+	s.Count = max(s.Count, 0) // finish sets one that is missing
+	if i.series = append(i.series, s); i.builder != nil {
+		i.builder.Series = append(i.builder.Series, s.Series)
+	}
 	return s, nil
 }
 
@@ -231,15 +297,12 @@ func (i *instance) print(_ *starlark.Thread, text string) {
 	}
 }
 
-// maxNoted is the maximum number of indicators that a decision has for charts.
-const maxNoted = 10
-
 // note notes the latest results of an indicator for charts.
 func (i *instance) note(name string, from source, results [][]float64) {
 	if from.symbol != "" {
 		name += " of " + from.symbol
 	}
-	if len(i.noted) == maxNoted || slices.ContainsFunc(i.noted, func(other strategy.Indicator) bool { return other.Name == name }) {
+	if len(i.noted) >= series.MaxLines || slices.ContainsFunc(i.noted, func(other strategy.Indicator) bool { return other.Name == name }) {
 		return
 	}
 	values := make([]float64, len(results))
@@ -263,7 +326,8 @@ type answer struct {
 // run decides. memory is that of the previous answer.
 func (i *instance) run(m *market, memory []byte) (a answer) {
 	i.log, i.noted = nil, make([]strategy.Indicator, 0, len(i.noted))
-	err := i.call(m, memory, &a)
+	i.noteLines()
+	err := i.builder.misused(i.call(m, memory, &a))
 	a.Log, a.Indicators = i.log, i.noted
 	if err != nil {
 		err = i.program.explain(err)

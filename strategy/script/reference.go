@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"hedgehog/strategy/series"
 )
 
 // Help describes a name that scripts can use.
@@ -21,9 +23,9 @@ func Reference() []Help {
 		name, _, _ := strings.Cut(entry.signature, "(")
 		all = append(all, Help{name, entry.signature, entry.text})
 	}
-	for _, name := range slices.Sorted(maps.Keys(functions)) {
-		f := functions[name]
-		all = append(all, Help{"ta." + name, "ta." + name + "(" + strings.ReplaceAll(f.params, " ", ", ") + ")", f.help})
+	for _, name := range slices.Sorted(maps.Keys(series.Functions())) {
+		f := series.Functions()[name]
+		all = append(all, Help{"ta." + name, "ta." + name + "(" + strings.ReplaceAll(f.Signature, " ", ", ") + ")", f.Help})
 	}
 	return all
 }
@@ -34,11 +36,29 @@ var reference = []struct{ signature, text string }{
 	{"timeframe", `The length of a candle, which you set at the top: "1m", "5m", "15m", "1h", "4h" or "1d".`},
 	{"warmup", "The number of closed candles that decide needs, 1 to 999, and 200 unless you set it at the top."},
 	{`param(name, default, low, high, help="")`, "Declares a parameter at the top and returns its value, a whole number if default, low and high are."},
-	{`candles(timeframe, count, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},
+	{`candles(timeframe, count=200, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},
 	{"buy(spend=None, quantity=None, price=None, lot=0, leg=0)", "An order to buy for an amount or a quantity, at a limit price or at the market price."},
 	{"sell(quantity=None, price=None, lot=0, leg=0)", "An order to sell a quantity or everything, at a limit price or at the market price."},
 	{"ta", "The indicators of TA-Lib, which return a number for each candle, the latest last."},
 	{"math", "Mathematical functions of single numbers."},
+
+	{"entry", "The condition on which the strategy buys, which you set at the top in place of decide."},
+	{"exit", "The condition on which the strategy sells everything, or False."},
+	{"entry_price", "The series with the limit price of an entry, which is at the market price unless you set it."},
+	{"exit_price", "The series with the limit price of an exit, which is at the market price unless you set it."},
+	{"open", "The series of the opening prices."},
+	{"high", "The series of the highest prices."},
+	{"low", "The series of the lowest prices."},
+	{"close", "The series of the closing prices, so close.shift(1) is that of the candle before."},
+	{"volume", "The series of the traded quantities."},
+	{"hour", "The series of the hours at which the candles close, 0 to 23 (UTC)."},
+	{"weekday", "The series of the days on which the candles close, 0 for Monday to 6 for Sunday (UTC)."},
+	{"crossed_above(a, b)", "The condition that a is above b, and was not at the candle before."},
+	{"crossed_below(a, b)", "The condition that a is below b, and was not at the candle before."},
+	{"where(condition, a, b)", "The series that is a where the condition holds, and b elsewhere."},
+	{"bars_since(condition)", "The number of candles since the condition last held, 0 while it holds."},
+	{"value_when(condition, x)", "The value that x had when the condition last held."},
+	{"plot(series, name)", "Draws a series or a condition in the charts."},
 
 	{"m.open", "The opening prices of the closed candles, oldest first."},
 	{"m.high", "The highest prices of the closed candles, oldest first."},

@@ -12,6 +12,14 @@ import (
 
 func TestEveryNameHasHelp(t *testing.T) {
 	names := append(slices.Clone(predeclared), "decide", "timeframe", "warmup")
+	for _, r := range results {
+		names = append(names, r.name)
+	}
+	for name := range seriesNames() {
+		if _, err := options.ParseExpr("", name, 0); err == nil { // it is no operator
+			names = append(names, name)
+		}
+	}
 	for prefix, value := range map[string]starlark.HasAttrs{"m.": new(market), "ta.": newIndicators(), "math.": starmath.Module} {
 		for _, name := range value.AttrNames() {
 			names = append(names, prefix+name)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/markcheno/go-talib"
 	"go.starlark.net/starlark"
+
+	"hedgehog/strategy/series"
 )
 
 // ohlcv has the columns of candles by the names of the parameters that take them.
@@ -57,7 +59,7 @@ func (m ohlcv) times(price, volume float64) ohlcv {
 func (m ohlcv) call(tb testing.TB, module indicators, name string, numbers ...float64) (results [][]float64) {
 	tb.Helper()
 	var args starlark.Tuple
-	for _, param := range strings.Fields(functions[name].params) {
+	for _, param := range strings.Fields(series.Functions()[name].Signature) {
 		if !strings.Contains(param, "=") {
 			args = append(args, &column{values: m[param]})
 		}
@@ -102,7 +104,7 @@ func checkScaled(tb testing.TB, title string, got, want [][]float64, factor floa
 var powers = map[[2]float64]string{
 	{0, 0}: "adx adxr aroon aroonosc beta bop cci cmo correl div dx ht_dcperiod ht_dcphase ht_sine ht_trendmode maxindex mfi minindex minmaxindex " +
 		"minus_di natr plus_di ppo roc rocp rocr rocr100 rsi stoch stochf stochrsi trix ultosc willr",
-	{1, 0}: strings.Join(priceFunctions, " ") +
+	{1, 0}: strings.Join(namesOf(func(f *series.Function) bool { return f.Price }), " ") +
 		" add apo atr ht_phasor linearreg_slope macd macdext macdfix minus_dm mom plus_dm sarext stddev sub sum trange",
 	{2, 0}:   "mult var",
 	{0.5, 0}: "sqrt",
@@ -173,7 +175,7 @@ func (m ohlcv) standingStill(first, end int) ohlcv {
 
 func TestSmallPricesThatStandStill(t *testing.T) {
 	module, m := newIndicators(), randomCandles(1).standingStill(100, 160)
-	for _, name := range oscillators {
+	for _, name := range namesOf(func(f *series.Function) bool { return f.Oscillator }) {
 		if name != "stochrsi" { // it magnifies the rounding errors of an RSI that stands still
 			checkScaled(t, name, m.times(1e-8, 1).call(t, module, name, 4), m.times(100, 1).call(t, module, name, 4), 1)
 		}
@@ -252,4 +254,14 @@ func TestStartOfSarextCanBeAnyPrice(t *testing.T) {
 			t.Errorf("it begins with %v, want %v", got[:2], start)
 		}
 	}
+}
+
+// namesOf returns the names of the functions that have a property.
+func namesOf(has func(*series.Function) bool) (names []string) {
+	for name, f := range series.Functions() {
+		if has(f) {
+			names = append(names, name)
+		}
+	}
+	return names
 }

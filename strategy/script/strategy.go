@@ -7,12 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strconv"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/series"
 )
 
 // Definition returns the definition of the script's strategy. The script must have its Params; see
@@ -30,8 +30,12 @@ func (h *Host) Definition() *strategy.Definition {
 		},
 		New: func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 			s := &scripted{host: h.own(), symbol: m.Symbol.Name, budget: m.Budget.InexactFloat64(), params: floats(p)}
-			if err := s.load(); err != nil {
+			r, err := s.load()
+			if err != nil {
 				return nil, err
+			}
+			if r.Rules != nil {
+				return &rules{Rules: series.NewRules(r.Rules, m.Budget)}, m.CheckBudget(decimal.New(1, 0))
 			}
 			return s, m.CheckBudget(decimal.New(1, 0))
 		},
@@ -89,13 +93,13 @@ func (a *upcomingAnswer) fits(in *strategy.Input) bool {
 }
 
 // load creates the instance.
-func (s *scripted) load() error {
+func (s *scripted) load() (*response, error) {
 	r, id, err := s.host.load(s.params)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	s.id, s.series, s.sent, s.upcoming = id, r.Series, nil, nil
-	return nil
+	return r, nil
 }
 
 // SetUpcoming implements strategy.Batcher.
@@ -144,7 +148,7 @@ func (s *scripted) answer(in *strategy.Input) (*answer, error) {
 	if len(s.upcoming) == 0 {
 		err := s.ask(in, lots, memory)
 		if errors.Is(err, errGone) {
-			if err = s.load(); err == nil {
+			if _, err = s.load(); err == nil {
 				err = s.ask(in, lots, memory)
 			}
 		}
@@ -257,8 +261,5 @@ func targets(orders []order, positions []*strategy.Position) []strategy.TargetOr
 	return all
 }
 
-// amount returns a finite number of a script as a decimal. The trader rounds it to the exchange's rules.
-func amount(f float64) decimal.Decimal {
-	d, _ := decimal.NewFromString(strconv.FormatFloat(f, 'f', -1, 64)) // unlike NewFromFloat never with an exponent above 0
-	return d.Truncate(2 * exchange.UnitPlaces)
-}
+// amount returns a finite number of a script as a decimal.
+func amount(f float64) decimal.Decimal { return series.Amount(f) }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"go.starlark.net/starlark"
+
+	"hedgehog/strategy/series"
 )
 
 // All functions of ta compute as many values as there are candles, or say how many they need.
@@ -24,7 +26,7 @@ func TestFunctionsOfTA(t *testing.T) {
 		}
 		for _, name := range ta.AttrNames() {
 			var args starlark.Tuple
-			for _, param := range strings.Fields(functions[name].params) {
+			for _, param := range strings.Fields(series.Functions()[name].Signature) {
 				if c := arguments[param]; c != nil {
 					args = append(args, c)
 				}

@@ -99,7 +99,8 @@ func twins(tb testing.TB) map[string]*strategy.Definition {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return map[string]*strategy.Definition{"child": host(tb, "cross", source).Definition(), "local": local}
+	return map[string]*strategy.Definition{"child": host(tb, "cross", source).Definition(), "local": local,
+		"series": host(tb, "cross", read(tb, "testdata/trend_series.star")).Definition()}
 }
 
 func at(orders []exchange.Order, i int) exchange.Order {

@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
+	"hedgehog/strategy/series"
 )
 
 // opaque has the methods that the values of this package have in common.
@@ -25,9 +26,10 @@ type column struct {
 	values []float64
 	// window has earlier numbers before the values, for indicators, which need more than a script has asked for.
 	// Nil: there are none.
-	window []float64
-	origin origin // of the window
-	source source
+	window   []float64
+	origin   origin // of the window
+	source   source
+	computed bool // by an operator, so that it can have gaps
 }
 
 // source says what the numbers of a column are, for charts.
@@ -53,13 +55,13 @@ func (c *column) String() string {
 // Slice implements starlark.Sliceable.
 func (c *column) Slice(start, end, step int) starlark.Value {
 	if step == 1 {
-		return &column{values: c.values[start:end], source: c.source}
+		return &column{values: c.values[start:end], source: c.source, computed: c.computed}
 	}
 	var values []float64
 	for i := start; step > 0 && i < end || step < 0 && i > end; i += step {
 		values = append(values, c.values[i])
 	}
-	return &column{values: values, source: c.source}
+	return &column{values: values, source: c.source, computed: c.computed}
 }
 
 type columnIterator struct{ values []float64 }
@@ -86,44 +88,53 @@ const (
 
 var columnNames = []string{"open", "high", "low", "close", "volume"}
 
-// series has the latest closed candles of a strategy.Series. It is the result of candles(…).
-type series struct {
+// candles has the latest closed candles of a strategy.Series. It is the result of candles(…).
+type candles struct {
 	opaque
+	owner *instance
+	index int // among the series of its owner
 	strategy.Series
 	kept [columns][]float64 // a few more than are needed
 	time exchange.Micros    // when the latest candle closed
 }
 
-func (s *series) String() string {
+func (s *candles) String() string {
 	return fmt.Sprintf("candles of %s", human.Count(s.Minutes, "minute"))
 }
-func (s *series) Type() string        { return "candles" }
-func (s *series) AttrNames() []string { return columnNames }
+func (s *candles) Type() string        { return "candles" }
+func (s *candles) AttrNames() []string { return columnNames }
 
 // Attr implements starlark.HasAttrs.
-func (s *series) Attr(name string) (starlark.Value, error) {
+func (s *candles) Attr(name string) (starlark.Value, error) {
 	for i, n := range columnNames {
 		if n == name {
-			kept := s.kept[i]
-			window := kept[max(len(kept)-s.Window(s.time), 0):]
+			if !s.owner.ready {
+				if s.owner.readCandles = true; s.owner.builder != nil {
+					return s.owner.builder.value(s.owner.builder.Column(s.index, series.Columns[i]))
+				}
+			}
+			window := s.window(i)
 			return &column{values: latest(window, s.Count), window: window, origin: origin{series: s, index: i}, source: source{i != volume, s.Symbol}}, nil
 		}
 	}
 	return nil, nil
 }
 
+// window returns the values of a column that indicators are computed from.
+func (s *candles) window(column int) []float64 { return latest(s.kept[column], s.Window(s.time)) }
+
 // latest returns the last n values, or all if there are fewer.
 func latest(values []float64, n int) []float64 { return values[max(len(values)-n, 0):] }
 
 // add adds candles: a value for each column of the first one, then of the next.
-func (s *series) add(candles []float64) {
+func (s *candles) add(numbers []float64) {
 	for i := range s.kept {
 		kept := s.kept[i]
-		if len(kept)+len(candles)/columns > 2*strategy.MaxCandles {
+		if len(kept)+len(numbers)/columns > 2*strategy.MaxCandles {
 			kept = kept[:copy(kept, latest(kept, strategy.MaxCandles))]
 		}
-		for at := i; at < len(candles); at += columns {
-			kept = append(kept, candles[at])
+		for at := i; at < len(numbers); at += columns {
+			kept = append(kept, numbers[at])
 		}
 		s.kept[i] = kept
 	}
@@ -139,7 +150,7 @@ type lot struct {
 // market is the argument m of decide.
 type market struct {
 	opaque
-	*series
+	series        *candles
 	symbol        string
 	price, budget float64
 	readPrice     bool // the script has asked for the price, or for the lots, which have it too

@@ -9,11 +9,11 @@ package trend
 import (
 	"fmt"
 
-	"github.com/markcheno/go-talib"
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/series"
 )
 
 // Definition defines the strategy.
@@ -38,28 +38,25 @@ var Definition = strategy.Definition{
 // warmUp is the number of periods after which earlier candles no longer matter to an average.
 const warmUp = 5
 
-// average is an exponential moving average of a number of candles.
-type average int
-
-// Compute implements strategy.Function.
-func (n average) Compute(prices []float64) []float64 { return talib.Ema(prices, int(n)) }
-
 func newTrend(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 	fast, slow := p.Int("fast"), p.Int("slow")
 	if fast >= slow {
 		return nil, fmt.Errorf("fast %d, slow %d: want fast to be less than slow", fast, slow)
 	}
-	return &strategy.Signals{
-		Budget: m.Budget, Minutes: p.Int("minutes"), Functions: []strategy.Function{average(fast), average(slow)},
-		Indicators: []strategy.Indicator{{Name: "fast average", Price: true}, {Name: "slow average", Price: true}},
-		Rule: func(latest, previous strategy.Values) (buy, sell bool) {
-			return rises(latest) && !rises(previous), !rises(latest)
-		},
-	}, m.CheckBudget(decimal.New(1, 0))
+	b := series.NewBuilder(strategy.Series{Minutes: p.Int("minutes")})
+	average := func(name string, period int) series.Ref {
+		ema := b.Call("ema", series.Numbers{float64(period)}, b.Column(0, series.Close))[0]
+		b.Plot(name, ema)
+		return ema
+	}
+	rises := b.Apply(series.Greater, average("fast average", fast), b.Apply(series.Multiply, average("slow average", slow), b.Number(1+rounding)))
+	b.Entry, b.Exit = b.Begins(rises), b.Apply(series.Not, rises)
+	g, _, err := b.Finish()
+	if err != nil {
+		return nil, err
+	}
+	return series.NewRules(g, m.Budget), m.CheckBudget(decimal.New(1, 0))
 }
-
-// rises reports whether the fast average is above the slow one.
-func rises(averages strategy.Values) bool { return averages.First > averages.Last*(1+rounding) }
 
 // rounding is the relative difference between two averages that can be a rounding error.
 const rounding = 1e-9

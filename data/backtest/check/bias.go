@@ -46,6 +46,9 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 	if later > 0 {
 		warn(".time", "it looks ahead, or depends on the date: with the same prices 52 weeks later, %d of %d decisions are different", later, Candles)
 	}
+	if h.HasRules() { // series are computed from the whole window, whatever the warm-up
+		return warnings, nil
+	}
 	series := d.Series(params)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)

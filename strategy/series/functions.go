@@ -1,4 +1,4 @@
-package script
+package series
 
 import (
 	"strings"
@@ -8,7 +8,7 @@ import (
 	"hedgehog/strategy/ta"
 )
 
-// functions has the functions of ta: those of TA-Lib, with the names and defaults of its parameters.
+// functions has the functions of ta, for series and for decide: those of TA-Lib, with the names and defaults of its parameters.
 var functions = map[string]struct {
 	f            any
 	params, help string

@@ -1,0 +1,296 @@
+package script
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+	"go.starlark.net/starlark"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/series"
+)
+
+// loadSource runs the top level of a script with candles of a minute.
+func loadSource(t *testing.T, source string) *response {
+	t.Helper()
+	return newInterpreter(t.Context()).respond(&request{Name: "x", Source: "timeframe = 1\n" + source, Load: true})
+}
+
+// pastStart is the number since 1970 of the first candle of randomPast: that of Saturday, 1971-11-27 11:00.
+const pastStart = 1_001_460
+
+// randomPast returns candles for some minutes, of which some are flat, and the longer candles that they make.
+func randomPast(minutes int) *strategy.Past {
+	return strategy.NewPast(func(length int) strategy.Candles {
+		r, price, all := rand.New(rand.NewPCG(1, 1)), 100.0, strategy.Candles{}
+		for n := range minutes - minutes%length {
+			open, width := price, 1.0
+			if n < 3 || n%50 == 0 {
+				width = 0
+			}
+			price *= 1 + 0.01*r.NormFloat64()*width
+			if n%length == 0 {
+				all.Open, all.High, all.Low = append(all.Open, open), append(all.High, open), append(all.Low, open)
+				all.Close, all.Volume = append(all.Close, 0), append(all.Volume, 0)
+			}
+			at := n / length
+			all.High[at], all.Low[at] = max(all.High[at], price+r.Float64()*width), min(all.Low[at], price-r.Float64()*width)
+			all.Close[at], all.Volume[at], all.Time = price, all.Volume[at]+10*r.Float64()*width, exchange.Minutes(pastStart+n+1)
+		}
+		return all
+	}, 1<<30)
+}
+
+// inputsAt returns the input after some minutes of a past as a search has it, and as a node does.
+func inputsAt(past *strategy.Past, g *series.Graph, minutes int) (search, live *strategy.Input) {
+	search, live = new(strategy.Input), new(strategy.Input)
+	for _, s := range g.Series {
+		c := past.Series(s.Minutes).Until(exchange.CandleStart(exchange.Minutes(pastStart+minutes), s.Minutes), strategy.Series{Minutes: s.Minutes})
+		search.Candles = append(search.Candles, c)
+		live.Candles = append(live.Candles, strategy.Candles{Open: c.Open, High: c.High, Low: c.Low, Close: c.Close, Volume: c.Volume, Time: c.Time})
+	}
+	return search, live
+}
+
+// checkBlocks compares the values of a graph's lines after some minutes: those of a node, which has the closed candles and computes
+// all of their values, and those of a backtest, which has the rest of each block and computes only the latest.
+func checkBlocks(t *testing.T, past *strategy.Past, g *series.Graph, minutes []int) {
+	t.Helper()
+	whole := *g
+	whole.Entry = 0
+	node, backtest := series.NewEvaluator(&whole), series.NewEvaluator(g)
+	for _, n := range minutes {
+		_, in := inputsAt(past, g, n)
+		for at := range in.Candles {
+			c := &in.Candles[at]
+			if node.Load(at, c); len(c.Close) == 0 {
+				backtest.Load(at, c)
+			} else if !backtest.Covers(at, c) {
+				block := past.Series(g.Series[at].Minutes).Block(c.Time)
+				backtest.Load(at, &block)
+			}
+		}
+		now := in.Candles[0].Time
+		same := func(a, b float64) bool {
+			return math.Float64bits(a) == math.Float64bits(b) || math.IsNaN(a) && math.IsNaN(b)
+		}
+		for at, want := range node.Lines(now) {
+			if got := backtest.Lines(now)[at]; !slices.EqualFunc(got.Values, want.Values, same) {
+				t.Fatalf("%s after %d minutes: %v in a node, %v in a backtest", want.Name, n, want.Values, got.Values)
+			}
+		}
+	}
+}
+
+var formulas = []string{
+	"ta.sma(ta.rsi(close), 5)", "ta.correl(ta.ema(close), volume)", "ta.ema((close - low) / (high - low))", "ta.max(high, 20).shift(1)",
+	"(ta.ema(close).shift(3) - close.shift(200)).shift(7)", "ta.sum(where(crossed_above(close, ta.ema(close, 5)), 1, 0), 40)",
+	"max(abs(-close), 100, open)", "where(not close > open or volume == 0, high, low)", "bars_since(close > ta.max(high, 30).shift())",
+	"value_when(hour in [12, 20], close).shift(2) + weekday", "ta.ema(ta.ln(volume))",
+	"ta.ema(long.close).shift(1) - close", "ta.ema(close - ta.rsi(long.close)).shift(9)", "(close > ta.sma(long.low, 3)).shift(40)",
+}
+
+const plotted = "long = candles(5)\nentry = False\nexit = False\nplot(%s, 'line')"
+
+func TestLaterCandlesChangeNoSeries(t *testing.T) {
+	all := slices.Clone(formulas)
+	for name, f := range series.Functions() {
+		if !f.Positions {
+			columns := strings.NewReplacer("periods", "volume", "real1", "open", "real0", "close", "real", "close").Replace(strings.Join(f.Params[:f.Columns], ", "))
+			all = append(all, fmt.Sprintf("ta.%s(%s)", name, columns))
+		}
+	}
+	var minutes []int
+	for n := range 100 { // while indicators begin
+		minutes = append(minutes, n+1)
+	}
+	minutes = append(minutes, 939, 940, 941, 1039, 1040, 1041, 1042, 1090, 5039, 5040, 5041, 5044, 5045, 5046, 5100) // around the ends of blocks
+	past := randomPast(5200)
+	for _, formula := range all {
+		t.Run(formula, func(t *testing.T) {
+			r := loadSource(t, fmt.Sprintf(plotted, formula))
+			if r.Error != "" {
+				t.Fatal(r.Error)
+			}
+			checkBlocks(t, past, r.Rules, minutes)
+		})
+	}
+}
+
+func TestValuesOfSeries(t *testing.T) {
+	nan := math.NaN()
+	closes := []float64{4, 2, 2, 6, 1, 3, 8}
+	past := strategy.NewPast(func(minutes int) strategy.Candles {
+		if minutes == 5 {
+			return strategy.Candles{Open: closes[:1], High: closes[3:4], Low: closes[4:5], Close: closes[4:5], Volume: closes[:1], Time: exchange.Minutes(pastStart + 5)}
+		}
+		return strategy.Candles{Open: closes, High: closes, Low: closes, Close: closes, Volume: closes, Time: exchange.Minutes(pastStart + len(closes))}
+	}, 0)
+	for formula, want := range map[string][]float64{
+		"10 - close * 2":                      {2, 6, 6, -2, 8, 4, -6},
+		"6 / (close - 2)":                     {3, nan, nan, 1.5, -6, 6, 1},
+		"ta.sum(6 / (close - 2), 2)":          {nan, 6, 6, 4.5, -4.5, 0, 7},
+		"close.shift(2)":                      {nan, nan, 4, 2, 2, 6, 1},
+		"min(close, 3) + abs(-close)":         {7, 4, 4, 9, 2, 6, 11},
+		"not close <= close.shift()":          {nan, 0, 0, 1, 0, 1, 1},
+		"close > 3 or close.shift(2) != 2":    {1, nan, 1, 1, 0, 1, 1},
+		"(close >= 4) & (close.shift(2) < 4)": {nan, 0, 0, 1, 0, 0, 1},
+		"crossed_above(close, 2)":             {nan, 0, 0, 1, 0, 1, 0},
+		"crossed_below(close, 3)":             {0, 1, 0, 0, 1, 0, 0},
+		"close not in (2, 3)":                 {1, 0, 0, 1, 1, 0, 1},
+		"bars_since(close == 2)":              {nan, 0, 0, 1, 2, 3, 4},
+		"value_when(close < 3, close * 2)":    {nan, 4, 4, 4, 2, 2, 2},
+		"hour * 10 + weekday":                 {115, 115, 115, 115, 115, 115, 115},
+		"long.high + close":                   {nan, nan, nan, nan, 7, 9, 14},
+	} {
+		r := loadSource(t, fmt.Sprintf(plotted, formula))
+		if r.Error != "" {
+			t.Fatalf("%s: %s", formula, r.Error)
+		}
+		var got []float64
+		for n := range closes {
+			_, in := inputsAt(past, r.Rules, n+1)
+			plan, _ := series.NewRules(r.Rules, decimal.Zero).Decide(in)
+			got = append(got, plan.Indicators[0].Values[0])
+		}
+		if fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("%s = %v, want %v", formula, got, want)
+		}
+	}
+}
+
+func TestWarmupIsWhatSeriesNeed(t *testing.T) {
+	for source, want := range map[string]string{
+		"entry = close > ta.sma(close, 50)":                                       "[{ 1 200}]",
+		"entry = crossed_above(close, ta.sma(ta.sma(close, 300), 100))":           "[{ 1 400}]",
+		"entry = close > open\nplot(ta.sma(close, 500), 'a')":                     "[{ 1 200}]",
+		"entry = close > open\nwarmup = 999":                                      "[{ 1 900}]",
+		"b = candles(5, symbol = 'BTCUSDT')\nentry = b.low > ta.sma(b.high, 300)": "[{ 1 200} {BTCUSDT 5 300}]",
+		"b = candles(5)\nentry = ta.sma(close - b.low.shift(250), 11) > 0":        "[{ 1 200} { 5 253}]",
+		"b = candles(5)\na = ta.sma(b.close, 300)\ndef decide(m): pass":           "[{ 1 200} { 5 300}]",
+	} {
+		if r := loadSource(t, source+"\nexit = False"); fmt.Sprint(r.Series) != want {
+			t.Errorf("%s:\n%v %s, want %s", source, r.Series, r.Error, want)
+		}
+	}
+}
+
+func TestLinesOfSeries(t *testing.T) {
+	for source, want := range map[string]string{
+		"a = ta.bbands((high + low) / 2, 20), ta.rsi(close), ta.sma(volume, 5), ta.sma(close, 5)":              "bbands 20 2 2 0 true 3, rsi 14 false 1, sma 5 false 1, sma 5 (2) true 1, ",
+		"plot(close - 2 * ta.atr(high, low, close), 'stop')\nplot(high - low, 'range')\nplot(close > 1, 'up')": "stop true 1, range false 1, up false 1, ",
+	} {
+		r, got := loadSource(t, source+"\nentry = True\nexit = False"), ""
+		for _, l := range r.Rules.Lines {
+			got += fmt.Sprintf("%s %t %d, ", l.Name, l.Price, len(l.Nodes))
+		}
+		if got != want {
+			t.Errorf("%s:\n%q, want %q", source, got, want)
+		}
+	}
+}
+
+func TestMistakesWithSeries(t *testing.T) {
+	for source, want := range map[string]string{
+		"entry = close > close.shift(-1)":                                 "x.star:3:28: shift -1: want 0 to 899 earlier candles",
+		"entry = close[-1] > 1":                                           "x.star:3:14: outside of decide, a series has no list of values",
+		"if close > open:\n  entry = True":                                "x.star:3:10: a series has a value for each candle, so if cannot test it",
+		"entry = all([close > open, close > 1])":                          "if cannot test it",
+		"entry = crossed_above(close, open) & ta.rsi(close) < 70":         "bind tighter",
+		"entry = close":                                                   "x.star: entry: got series: want a condition",
+		"entry = close > ta.sma(ta.sma(close, 500), 500)":                 "needs 999 candles",
+		"entry = close > ta.sma(close, 50)\nwarmup = 20":                  "50 to 999",
+		"entry = ta.atr(close, 14) > 1":                                   "ta.atr: low: got int: want a series; the arguments are high low close timeperiod=14",
+		"entry = ta.maxindex(close) > 1":                                  "only for decide",
+		"entry = max(close) > 1":                                          "ta.max(close, 20)",
+		"entry = ta.sma(candles(5, 20).close, 30) > 1":                    "count 20, but its series need 30",
+		"timeframe = 5\nentry = candles(1).close > close":                 "make the shortest candles the timeframe",
+		"x = close\nfor i in range(999):\n  x = x + x":                    "too many series",
+		"x = [ta.sma(close, n) for n in range(1, 99)]":                    "too many indicators",
+		"entry = (None and 1 // 0 or 1 < 2) and close > max(1, 2)":        "",
+		"def up(x):\n  return x > x.shift()\nentry = not up(close)":       "",
+		"entry = True\nentry_price = None\nx = 1 if close != None else 2": "",
+	} {
+		if got := loadSource(t, "exit = False\n"+source).Error; !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s:\n%q, want %q", source, got, want)
+		}
+	}
+	if got := loadSource(t, "entry = close > open").Error; !strings.Contains(got, "it has no exit") {
+		t.Errorf("error %q without exit", got)
+	}
+}
+
+// Whatever graph a script builds, later candles change no value, and a search makes the orders that a node does.
+func FuzzGraph(f *testing.F) {
+	for _, formula := range formulas {
+		f.Add(formula, uint16(1041))
+	}
+	past := randomPast(1500)
+	f.Fuzz(func(t *testing.T, formula string, minutes uint16) {
+		if strings.Contains(formula, "candles") || strings.Contains(formula, "timeframe") || greedy(formula) {
+			return
+		}
+		r := loadSource(t, fmt.Sprintf("long = candles(5)\nx = %s\nplot(x, 'x')\nentry = x if type(x) == 'condition' else x > close\nexit = False", formula))
+		if r.Rules == nil {
+			return
+		}
+		n := 5 + int(minutes)%1400
+		checkBlocks(t, past, r.Rules, []int{n, n + 1, n + 60})
+		search, live := inputsAt(past, r.Rules, n)
+		a, _ := series.NewRules(r.Rules, decimal.New(1, 0)).Decide(search)
+		b, _ := series.NewRules(r.Rules, decimal.New(1, 0)).Decide(live)
+		if len(a.Orders) != len(b.Orders) {
+			t.Fatalf("orders %v in a search, %v in a node", a.Orders, b.Orders)
+		}
+	})
+}
+
+// greedy reports whether code may use up the memory of the test, which unlike a child has no limit.
+func greedy(code string) bool {
+	return len(code) > 300 || strings.Contains(code, "range") || strings.Contains(code, "while") ||
+		strings.Contains(code, "*") && strings.ContainsAny(code, `['",`) && strings.Count(code, "*")+len(code)-len(strings.Map(noDigit, code)) > 7
+}
+
+func noDigit(r rune) rune {
+	if r >= '0' && r <= '9' {
+		return -1
+	}
+	return r
+}
+
+// Without series, a rewritten script prints the same, and fails with the same error.
+func FuzzRewrite(f *testing.F) {
+	for _, code := range []string{
+		"1 < 2 and 3", "0 and 1 // 0", "[] or None or 'a'", "not 1 in [1] or 2 not in {2: 3}", "1 < 'a'", "(print(1) or 0) and print(2) or print(3)",
+		"[x for x in [1, 0, 2] if x and not x == 2]", "(lambda a = 1 >= 2: a or 5)()", "1 if not [] != [] else 2", "dict(a = 1 <= 1.0)", "max([1, 2]) > abs(-1)", "1 in 2",
+	} {
+		f.Add(code)
+	}
+	f.Fuzz(func(t *testing.T, code string) {
+		p, err := compile("x", "timeframe = 1\ndef decide(m): pass\nprint("+code+")")
+		if err != nil || p.plain == nil || greedy(code) || strings.Contains(code, "candles") {
+			return
+		}
+		rewritten, err := p.rewritten()
+		if err != nil {
+			t.Fatal(err)
+		}
+		outcome := func(i *instance, compiled *starlark.Program) string {
+			if err := i.load(t.Context(), compiled); err != nil {
+				return fmt.Sprint(i.log, Findings(err)[0].Message)
+			}
+			return fmt.Sprint(i.log)
+		}
+		with := &instance{program: p}
+		with.builder = newBuilder(with)
+		if want, got := outcome(&instance{program: p}, p.plain), outcome(with, rewritten); got != want {
+			t.Errorf("%s, and rewritten %s", want, got)
+		}
+	})
+}

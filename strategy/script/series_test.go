@@ -1,0 +1,162 @@
+package script_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/strategytest"
+)
+
+func local(t *testing.T, source string) *strategy.Definition {
+	t.Helper()
+	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+// walk returns three trades a minute at random prices.
+func walk(minutes int) []exchange.Trade {
+	r, price := rand.New(rand.NewPCG(2, 2)), 140_000.0
+	trades := make([]exchange.Trade, 3*minutes)
+	for i := range trades {
+		price *= 1 + 0.002*r.NormFloat64()
+		trades[i] = exchange.Trade{ID: int64(i + 1), Time: exchange.Minutes(28_000_037) + exchange.Micros(i)*20*exchange.Second,
+			Price: exchange.Units(math.Round(price)), Quantity: 1e14}
+	}
+	return trades
+}
+
+// Each script gives the same orders in a backtest, in a search, and with the decide that it is short for.
+func TestSeriesAndDecideGiveTheSameOrders(t *testing.T) {
+	const market = `
+def decide(m):
+    if m.held:
+        return sell() if exit[-1] else None
+    if entry[-1] and not exit[-1]:
+        return buy(spend = m.budget)`
+	const bands = "upper, middle, lower = ta.bbands(close, 20)\nentry = close < lower and ta.rsi(close) < 45\nexit = close > middle\n"
+	trades := walk(1300)
+	period := backtest.NewPeriod([][]exchange.Trade{trades}, nil, 1<<20)
+	for name, tt := range map[string]struct{ series, decide string }{
+		"bands": {bands, market},
+		"columns": {"mid = ta.ema((high + low) / 2, 9)\nentry = crossed_above(close, mid)\nexit = close < mid\nwarmup = 50\n", `
+def decide(m):
+    gap = m.close - ta.ema((m.high + m.low) / 2, 9)
+    if m.held:
+        return sell() if (-gap)[-1] > 0 else None
+    if gap[-1] > 0 and (close - mid)[-2] <= 0:
+        return buy(spend = m.budget)`},
+		"longer candles": {"long = candles(5, 30)\nentry = ta.ema(long.close, 5) > ta.sma(long.close, 9) and close < open and hour != 3\n" +
+			"exit = ta.rsi(long.close, 3) < 40 or bars_since(close < open) > 2\n", market},
+		"limit prices": {"entry = ta.rsi(close) < 60\nexit = True\nentry_price = ta.min(low, 9)\nexit_price = ta.max(high, 5) * 1.001\n", `
+def decide(m):
+    if m.held:
+        m.memory["held"] = m.time
+        return sell(price = exit_price[-1])
+    if entry[-1] and m.time > m.memory.get("held", 0):
+        return buy(spend = m.budget, price = entry_price[-1])`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ordersOf := func(source string, search bool) (orders []string) {
+				c := backtestOf(t, local(t, "timeframe = 1\n"+source))
+				c.Settings.Params, c.Settings.StopLoss, c.Settings.Pause = nil, strategytest.D("0.01"), 0
+				c.Order = func(o exchange.Order) error {
+					orders = append(orders, fmt.Sprint(o.Time, o.Side, o.Type, o.Status, o.Price, o.QuoteQuantity))
+					return nil
+				}
+				task := backtest.Task{Config: c, Trades: backtest.Memory(trades)}
+				if search {
+					task = period.Task(c)
+				}
+				if _, err := backtest.Run(t.Context(), task.Config, task.Trades); err != nil {
+					t.Fatal(err)
+				}
+				return orders
+			}
+			want := ordersOf(tt.series+tt.decide, false)
+			for _, search := range []bool{false, true} {
+				if got := ordersOf(tt.series, search); len(want) < 20 || !slices.Equal(got, want) {
+					t.Errorf("search %t: %d orders, and %d with decide:\n%.600s\n%.600s", search, len(got), len(want), strings.Join(got, "\n"), strings.Join(want, "\n"))
+				}
+			}
+		})
+	}
+}
+
+func TestVariablesMayHaveTheNamesOfSeries(t *testing.T) {
+	d := local(t, `
+timeframe, warmup = 1, 40
+entry, exit, stop, close = 0.515, "never", 0.02, 3
+other = candles(5, 10)
+unknown = len(other.close)
+def where(x): return x
+def decide(m):
+    high = m.high[-close:]
+    if high[-1] > where(entry) and m.close != m.close:
+        return buy(spend = 100 * stop + unknown)`)
+	in := input(40, 1000*minute)
+	in.Candles = append(in.Candles, in.Candles[0])
+	if got := strategytest.Format(strategytest.Decide(t, strategytest.New(t, d, strategytest.Market("0.52")), in)); got != "0.0 buy market for 2" {
+		t.Errorf("plan %q", got)
+	}
+}
+
+func TestMistakesWithSeriesInDecide(t *testing.T) {
+	for body, want := range map[string]string{
+		"if ta.ema(m.close, 9) > ta.ema(m.close, 21): pass": "compare the latest: a[-1] > b[-1]",
+		"if 30 <= ta.rsi(m.close): pass":                    "compare the latest",
+		"if close > 1: pass":                                "x.star:4:14: >: in decide, use the latest values, as in a[-1] > b[-1]",
+		"if crossed_above(m.close, m.open): pass":           "make the series at the top of the script",
+		"if close: pass":                                    "if cannot test it: test the latest",
+		"return m.close[1:] - m.close":                      "39 and 40 numbers: want the same length",
+	} {
+		if _, err := decide(t, body, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %q", body, err, want)
+		}
+	}
+}
+
+func TestDecideHasPlots(t *testing.T) {
+	d := local(t, "timeframe, warmup = 1, 40\nplot(close.shift(), 'before')\ndef decide(m):\n  plot(m.close * 100, 'cents')\n  plot(0.5, 'level')")
+	plan := strategytest.Decide(t, strategytest.New(t, d, strategytest.Market("0.52")), input(40, 1000*minute))
+	if got, want := fmt.Sprint(plan.Indicators), "[{before true [0.51]} {cents false [52]} {level true [0.5]}]"; got != want {
+		t.Errorf("indicators %s, want %s", got, want)
+	}
+}
+
+// After a failover the memory is JSON, which another version of the script may get.
+func TestMemoryOfSeriesOutlastsAFailover(t *testing.T) {
+	planOf := func(source string, in strategy.Input) strategy.Plan {
+		return strategytest.Decide(t, strategytest.New(t, local(t, "timeframe, warmup = 1, 40\n"+source), strategytest.Market("0.52")), in)
+	}
+	const always = "entry, exit = True, False"
+	in := input(40, 1000*minute)
+	in.Positions = []*strategy.Position{strategytest.Position(0, strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.5", "2000", "2000"))}
+	stored, err := json.Marshal(planOf(always, in).Memory)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		source string
+		at     exchange.Micros
+		orders int
+	}{{always, 1000, 0}, {always, 1001, 1}, {"def decide(m): return buy(spend = m.memory.get('spend', 10))", 1000, 1}} {
+		in := input(40, tt.at*minute)
+		in.Memory = json.RawMessage(stored)
+		if plan := planOf(tt.source, in); len(plan.Orders) != tt.orders {
+			t.Errorf("%s at minute %d: orders %v, want %d", tt.source, tt.at, plan.Orders, tt.orders)
+		}
+	}
+}

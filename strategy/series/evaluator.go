@@ -1,0 +1,285 @@
+package series
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"math"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// Evaluator computes the nodes of a graph when they are needed, and keeps their values until their candles change.
+type Evaluator struct {
+	graph   *Graph
+	sources []source // by Series
+	nodes   []state
+	lines   []strategy.Indicator
+}
+
+// source has the candles of a Series. They can go beyond the present, to the end of its block.
+type source struct {
+	strategy.Candles
+	length exchange.Micros      // of a candle
+	past   *strategy.PastSeries // that they are a block of, or nil
+	space  [5][]float64
+}
+
+type state struct {
+	earlier int    // number of values before those of a block that are needed
+	sources uint32 // has a bit for each Series that it depends on
+	known   bool
+	values  []float64 // for the latest candles of its source
+	space   []float64
+	shared  *strategy.PastColumn // of a call in a search
+}
+
+// whole is state.earlier of a node that is needed for the whole window.
+const whole = strategy.MaxCandles
+
+// NewEvaluator returns an evaluator without candles. If the graph has an Entry, only the latest values of its nodes can be read.
+// That saves nine tenths of the work.
+func NewEvaluator(g *Graph) *Evaluator {
+	e := &Evaluator{graph: g, sources: make([]source, len(g.Series)), nodes: make([]state, len(g.Nodes))}
+	for at, s := range g.Series {
+		e.sources[at].length = exchange.Minutes(s.Minutes)
+	}
+	for at := len(g.Nodes) - 1; at > 0; at-- {
+		n, s := &g.Nodes[at], &e.nodes[at]
+		switch {
+		case g.Entry == 0 || n.Op == BarsSince || n.Op == ValueWhen:
+			s.earlier = whole
+		case n.Op == call: // few different numbers, so that trials can share results
+			rounded := 4
+			for rounded < s.earlier {
+				rounded *= 4
+			}
+			s.earlier = min(rounded, whole)
+		}
+		earlier := min(s.earlier+n.Lookback, whole)
+		if n.Op == call {
+			earlier = whole
+		}
+		for _, arg := range n.args() {
+			e.nodes[arg].earlier = max(e.nodes[arg].earlier, earlier)
+		}
+	}
+	for at := range g.Nodes {
+		if n := &g.Nodes[at]; n.Op != constant {
+			e.nodes[at].sources = 1 << n.Source
+			for _, arg := range n.args() {
+				e.nodes[at].sources |= e.nodes[arg].sources
+			}
+		}
+	}
+	return e
+}
+
+// Covers reports whether the candles that the evaluator has for a Series begin with the same one as c, and include its latest.
+func (e *Evaluator) Covers(series int, c *strategy.Candles) bool {
+	s := &e.sources[series]
+	later := len(s.Close) - len(c.Close)
+	return later >= 0 && later < strategy.BlockLength && s.Time == c.Time+exchange.Micros(later)*s.length
+}
+
+// Load copies the candles of a Series. They begin as strategy.Series.Window says, and can go on to the end of the block.
+func (e *Evaluator) Load(series int, c *strategy.Candles) {
+	to := &e.sources[series].space
+	for at, column := range [...][]float64{c.Open, c.High, c.Low, c.Close, c.Volume} {
+		to[at] = append(to[at][:0], column...)
+	}
+	e.set(series, strategy.Candles{Open: to[0], High: to[1], Low: to[2], Close: to[3], Volume: to[4], Time: c.Time}, nil)
+}
+
+// loadBlock takes the block of a search with the candle that has closed at a time.
+func (e *Evaluator) loadBlock(series int, past *strategy.PastSeries, closed exchange.Micros) {
+	if e.sources[series].past != past {
+		e.share(series, past)
+	}
+	e.set(series, past.Block(closed), past)
+}
+
+func (e *Evaluator) set(series int, c strategy.Candles, past *strategy.PastSeries) {
+	e.sources[series].Candles, e.sources[series].past = c, past
+	for at := range e.nodes {
+		if s := &e.nodes[at]; s.sources&(1<<series) != 0 {
+			s.known = false
+		}
+	}
+}
+
+// share finds the places for the results of the calls that depend only on one Series. Equal calls of other graphs have the
+// same places.
+func (e *Evaluator) share(series int, past *strategy.PastSeries) {
+	type key struct {
+		call    [sha256.Size]byte
+		earlier int
+	}
+	sums := make([][sha256.Size]byte, len(e.nodes))
+	var text []byte
+	for at := range e.nodes {
+		n, s := &e.graph.Nodes[at], &e.nodes[at]
+		text = append(append(text[:0], n.Op...), n.Function...)
+		for _, number := range n.Numbers {
+			text = binary.LittleEndian.AppendUint64(text, math.Float64bits(number))
+		}
+		for _, arg := range n.args() {
+			text = append(text, sums[arg][:]...)
+		}
+		if sums[at] = sha256.Sum256(text); n.Op == call && s.sources == 1<<series {
+			s.shared = past.Column(key{sums[at], s.earlier})
+		}
+	}
+}
+
+// Until returns the values of a node up to the latest of its candles that has closed at a time. They are valid until the
+// next Load.
+func (e *Evaluator) Until(node Ref, now exchange.Micros) []float64 {
+	s := &e.sources[e.graph.Nodes[node].Source]
+	values := e.latest(node, e.length(node))
+	return values[:max(len(values)-s.after(now), 0)]
+}
+
+// At returns the last of the values of Until.
+func (e *Evaluator) At(node Ref, now exchange.Micros) float64 {
+	if values := e.Until(node, now); len(values) > 0 {
+		return values[len(values)-1]
+	}
+	return undefined
+}
+
+// Lines returns the values of the graph's lines at a time. They are valid until the next call.
+func (e *Evaluator) Lines(now exchange.Micros) []strategy.Indicator {
+	for at, l := range e.graph.Lines {
+		if at == len(e.lines) {
+			e.lines = append(e.lines, strategy.Indicator{Name: l.Name, Price: l.Price, Values: make([]float64, len(l.Nodes))})
+		}
+		for i, node := range l.Nodes {
+			e.lines[at].Values[i] = e.At(node, now)
+		}
+	}
+	return e.lines
+}
+
+// after returns the number of candles that close after a time.
+func (s *source) after(now exchange.Micros) int {
+	if now >= s.Time {
+		return 0
+	}
+	return int((s.Time - now + s.length - 1) / s.length)
+}
+
+// length returns the number of values of a node.
+func (e *Evaluator) length(node Ref) int {
+	return min(len(e.sources[e.graph.Nodes[node].Source].Close), strategy.BlockLength+e.nodes[node].earlier)
+}
+
+// latest returns the last n values of a node, or all if it has fewer.
+func (e *Evaluator) latest(node Ref, n int) []float64 {
+	s := &e.nodes[node]
+	if of := &e.graph.Nodes[node]; of.Op != constant {
+		e.compute(node)
+	} else if len(s.values) < n {
+		s.values = slices.Repeat(of.Numbers[:1], n)
+	}
+	return s.values[max(len(s.values)-n, 0):]
+}
+
+// compute computes the values of a node unless they are known.
+func (e *Evaluator) compute(node Ref) {
+	n, s := &e.graph.Nodes[node], &e.nodes[node]
+	if s.known {
+		return
+	}
+	s.known = true
+	c, length := &e.sources[n.Source], e.length(node)
+	switch n.Op {
+	case Open, High, Low, Close, Volume:
+		s.values = [...][]float64{c.Open, c.High, c.Low, c.Close, c.Volume}[slices.Index(Columns, n.Op)]
+	case call:
+		if c.past == nil || s.shared == nil {
+			s.values = e.call(n, length)
+		} else {
+			s.values = c.past.Shared(s.shared, c.Time, func() []float64 { return e.call(n, length) })
+		}
+	case result:
+		e.compute(n.Args[0])
+		each := e.length(n.Args[0])
+		s.values = e.nodes[n.Args[0]].values[int(n.Numbers[0])*each:][:each]
+	default:
+		s.space = slices.Grow(s.space[:0], length)[:length]
+		s.values = s.space
+		e.fill(s.values, n, c)
+	}
+}
+
+// fill computes the latest values of a node for the candles c.
+func (e *Evaluator) fill(to []float64, n *Node, c *source) {
+	first := c.Time - exchange.Micros(len(to)-1)*c.length // when the candle of to[0] closed
+	switch n.Op {
+	case Hour:
+		for i := range to {
+			to[i] = float64((first + exchange.Micros(i)*c.length).Time().UTC().Hour())
+		}
+	case Weekday:
+		for i := range to {
+			to[i] = float64(((first + exchange.Micros(i)*c.length).Time().UTC().Weekday() + 6) % 7)
+		}
+	case shift:
+		x := e.latest(n.Args[0], min(len(to)+n.Lookback, len(c.Close)))
+		rightAlign(to, x[:max(len(x)-n.Lookback, 0)])
+	case align:
+		x, longer := e.latest(n.Args[0], e.length(n.Args[0])), &e.sources[e.graph.Nodes[n.Args[0]].Source]
+		for i := range to {
+			to[i] = undefined
+			if at := len(x) - 1 - longer.after(first+exchange.Micros(i)*c.length); at >= 0 {
+				to[i] = x[at]
+			}
+		}
+	default:
+		var args [3][]float64
+		for at, arg := range n.args() {
+			args[at] = e.latest(arg, len(to))
+		}
+		n.Op.Apply(to, args[0], args[1], args[2])
+	}
+}
+
+// call returns the latest values of each result of a function. It begins where all arguments are defined.
+func (e *Evaluator) call(n *Node, length int) []float64 {
+	f, window := Functions()[n.Function], len(e.sources[n.Source].Close)
+	real, first := make([][]float64, f.Columns), 0
+	for at, arg := range n.args() {
+		if real[at] = e.latest(arg, window); !slices.Contains(Columns, e.graph.Nodes[arg].Op) {
+			var begins int
+			real[at], begins = WithoutGaps(real[at])
+			first = max(first, begins)
+		}
+	}
+	var results [][]float64
+	if window-first > n.Lookback {
+		for at := range real {
+			real[at] = real[at][first:]
+		}
+		results, _ = f.Compute(real, n.Numbers) // without results, nothing is defined
+	}
+	all := make([]float64, length*f.Results)
+	for r := range f.Results {
+		var defined []float64
+		if results != nil {
+			defined = results[r][n.Lookback:]
+		}
+		rightAlign(all[r*length:][:length], defined)
+	}
+	return all
+}
+
+// rightAlign copies the last values to the end of to. Those before them are undefined.
+func rightAlign(to, values []float64) {
+	missing := max(len(to)-len(values), 0)
+	for i := range missing {
+		to[i] = undefined
+	}
+	copy(to[missing:], values[max(len(values)-len(to), 0):])
+}

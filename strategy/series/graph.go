@@ -1,0 +1,304 @@
+package series
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+)
+
+// Graph says how to compute series, and which of them are the rules of a strategy.
+type Graph struct {
+	Series []strategy.Series // the candles; decisions are made for those of the first
+	Nodes  []Node            // each after its arguments; the first stands for none
+	Lines  []Line
+	Results
+}
+
+// Results are the nodes that Rules trades by.
+type Results struct {
+	Entry, Exit           Ref // conditions
+	EntryPrice, ExitPrice Ref // of limit orders; none: the market price
+}
+
+// refs returns all results, also those that are none.
+func (r *Results) refs() []*Ref { return []*Ref{&r.Entry, &r.Exit, &r.EntryPrice, &r.ExitPrice} }
+
+// Ref is the index of a node in its graph. 0 is none.
+type Ref int
+
+// Node is a step of a graph.
+type Node struct {
+	Op        Op
+	Function  string // of a call
+	Args      [MaxColumns]Ref
+	Numbers   Numbers
+	Source    int  // index of the Series for whose candles it has values
+	Condition bool // its values are 1, 0 or NaN
+	Lookback  int  // number of earlier values of its arguments that it needs
+	// Level is about how many times the price its values are, or 0 if they are no prices. Charts need it.
+	Level float64
+}
+
+// Price reports whether the values of n are prices of the traded symbol.
+func (n *Node) Price() bool { return n.Level > 0.5 && n.Level < 1.5 }
+
+// args returns the arguments that n has.
+func (n *Node) args() []Ref {
+	if end := slices.Index(n.Args[:], 0); end >= 0 {
+		return n.Args[:end]
+	}
+	return n.Args[:]
+}
+
+// Line is what a chart shows under one name.
+type Line struct {
+	Name  string
+	Price bool
+	Nodes []Ref
+}
+
+// Limits of a graph. They bound the time that a candle takes.
+const (
+	maxNodes = 500
+	maxCalls = 50
+	// MaxLines is the maximum number of indicators that a decision has for charts.
+	MaxLines = 10
+)
+
+// Builder builds a Graph. After its first error, its methods return none. Callers check that arguments are conditions
+// where Op.Signature wants them.
+type Builder struct {
+	Graph
+	calls []Line // of all functions
+	err   error
+}
+
+// NewBuilder returns a builder of a graph without nodes. Its first Series can be set until Finish.
+func NewBuilder(first strategy.Series) *Builder {
+	return &Builder{Graph: Graph{Series: []strategy.Series{first}, Nodes: make([]Node, 1, 32)}}
+}
+
+// Err returns the first error.
+func (b *Builder) Err() error { return b.err }
+
+func (b *Builder) fail(format string, args ...any) Ref {
+	b.err = cmp.Or(b.err, fmt.Errorf(format, args...))
+	return 0
+}
+
+// add adds a node unless the graph has it.
+func (b *Builder) add(n Node) Ref {
+	if b.err != nil {
+		return 0
+	}
+	at := slices.Index(b.Nodes, n)
+	if at < 0 {
+		if len(b.Nodes) > maxNodes {
+			return b.fail("too many series: want at most %d", maxNodes)
+		}
+		at, b.Nodes = len(b.Nodes), append(b.Nodes, n)
+	}
+	return Ref(at)
+}
+
+// Column returns one of Columns, Hour or Weekday for the candles of a Series.
+func (b *Builder) Column(source int, column Op) Ref {
+	n := Node{Op: column, Source: source}
+	if slices.Contains(Columns[:4], column) && b.Series[source].Symbol == "" {
+		n.Level = 1
+	}
+	return b.add(n)
+}
+
+// Number returns a constant.
+func (b *Builder) Number(v float64) Ref { return b.add(Node{Op: constant, Numbers: Numbers{v}}) }
+
+// Bool returns a condition that always or never holds.
+func (b *Builder) Bool(holds bool) Ref {
+	return b.add(Node{Op: constant, Numbers: Numbers{known(holds, !holds)}, Condition: true})
+}
+
+// Apply returns the result of an operator.
+func (b *Builder) Apply(op Op, args ...Ref) Ref {
+	n := b.combine(op, args)
+	n.Condition = op.Signature()[len(args)] == 'c'
+	x, y, z := &b.Nodes[n.Args[0]], &b.Nodes[n.Args[1]], &b.Nodes[n.Args[2]]
+	switch {
+	case op == Add:
+		n.Level = x.Level + y.Level
+	case op == Subtract:
+		n.Level = x.Level - y.Level
+	case op == Multiply:
+		n.Level = x.Level*y.factor() + y.Level*x.factor()
+	case op == Divide && y.Level == 0 && y.factor() != 0:
+		n.Level = x.Level / y.factor()
+	case op != Divide && !n.Condition:
+		n.Level = max(x.Level, y.Level, z.Level)
+	}
+	if math.IsNaN(n.Level) { // the node would differ from itself
+		n.Level = 0
+	}
+	return b.add(n)
+}
+
+// factor returns by about how much a multiplication with n changes a Level.
+func (n *Node) factor() float64 {
+	if n.Op == constant {
+		return n.Numbers[0]
+	}
+	return 1
+}
+
+// combine returns a node with arguments. If they are from different candles, it has values for the first Series.
+func (b *Builder) combine(op Op, args []Ref) Node {
+	n, seen := Node{Op: op}, false
+	for _, arg := range args {
+		if of := &b.Nodes[arg]; of.Op != constant {
+			if seen && of.Source != n.Source {
+				n.Source = 0
+				break
+			}
+			n.Source, seen = of.Source, true
+		}
+	}
+	for at, arg := range args {
+		if n.Args[at] = arg; n.Source == 0 {
+			n.Args[at] = b.align(arg)
+		}
+	}
+	return n
+}
+
+// align returns x for the candles of the first Series.
+func (b *Builder) align(x Ref) Ref {
+	of := &b.Nodes[x]
+	if of.Source == 0 {
+		return x
+	}
+	return b.add(Node{Op: align, Args: [MaxColumns]Ref{x}, Condition: of.Condition, Level: of.Level})
+}
+
+// Shift returns x as it was some of its candles earlier.
+func (b *Builder) Shift(x Ref, candles int) Ref {
+	if candles < 0 || candles >= strategy.FullWindow {
+		return b.fail("shift %d: want 0 to %d earlier candles; later ones are not known", candles, strategy.FullWindow-1)
+	}
+	n := b.combine(shift, []Ref{x})
+	n.Numbers[0], n.Lookback, n.Condition, n.Level = float64(candles), candles, b.Nodes[x].Condition, b.Nodes[x].Level
+	return b.add(n)
+}
+
+// Begins returns whether a condition holds, and did not at the candle before.
+func (b *Builder) Begins(condition Ref) Ref {
+	return b.Apply(And, condition, b.Apply(Not, b.Shift(condition, 1)))
+}
+
+// Call returns the results of one of Functions, whose numbers have passed Function.Check.
+func (b *Builder) Call(name string, numbers Numbers, columns ...Ref) []Ref {
+	f := Functions()[name]
+	if f.Positions {
+		b.fail("ta.%s is only for decide: use bars_since(condition)", name)
+	}
+	n, v := b.combine(call, columns), f.Variant(numbers)
+	n.Function, n.Numbers, n.Lookback = name, numbers, v.Lookback
+	if f.Price {
+		n.Level = b.Nodes[columns[0]].Level
+	}
+	before := len(b.Nodes)
+	all, results := b.add(n), make([]Ref, f.Results)
+	for r := range results {
+		results[r] = b.add(Node{Op: result, Args: [MaxColumns]Ref{all}, Numbers: Numbers{float64(r)}, Source: n.Source, Level: n.Level})
+	}
+	if int(all) >= before {
+		if len(b.calls) == maxCalls {
+			b.fail("too many indicators: want at most %d", maxCalls)
+		}
+		if s := b.Series[n.Source]; n.Source != 0 {
+			v.Title += " of " + cmp.Or(s.Symbol, human.Count(s.Minutes, "minute"))
+		}
+		b.calls = append(b.calls, b.line(v.Title, results))
+	}
+	return results
+}
+
+func (b *Builder) line(name string, nodes []Ref) Line {
+	return Line{Name: name, Price: b.Nodes[nodes[0]].Price(), Nodes: nodes}
+}
+
+// Plot shows series in charts. A graph without any shows its indicators.
+func (b *Builder) Plot(name string, nodes ...Ref) {
+	switch {
+	case len(b.Lines) == MaxLines:
+		b.fail("plot: a chart can have %d plots", MaxLines)
+	case slices.ContainsFunc(b.Lines, func(l Line) bool { return l.Name == name }):
+		b.fail("plot: another plot has the name %q", name)
+	default:
+		b.Lines = append(b.Lines, b.line(name, nodes))
+	}
+}
+
+// Finish returns the graph, and for each Series the number of candles that its results need, or all its nodes if it has no
+// Entry.
+func (b *Builder) Finish() (_ *Graph, needed []int, _ error) {
+	for _, r := range b.refs() {
+		*r = b.align(*r)
+	}
+	if b.Lines == nil {
+		for _, l := range b.calls {
+			for n, title := 2, l.Name; slices.ContainsFunc(b.Lines, func(other Line) bool { return other.Name == l.Name }); n++ {
+				l.Name = fmt.Sprintf("%s (%d)", title, n)
+			}
+			if len(b.Lines) < MaxLines {
+				b.Lines = append(b.Lines, l)
+			}
+		}
+	}
+	values := make([]int, len(b.Nodes)) // how many of each node are needed
+	for _, r := range b.refs() {
+		values[*r] = 1
+	}
+	needed = make([]int, len(b.Series))
+	for at := len(b.Nodes) - 1; at > 0; at-- {
+		n := &b.Nodes[at]
+		if b.Entry == 0 {
+			values[at] = max(values[at], 1)
+		}
+		if values[at] == 0 || n.Op == constant {
+			continue
+		}
+		count := values[at] + n.Lookback
+		if needed[n.Source] = max(needed[n.Source], count); count > strategy.FullWindow {
+			b.fail("a series needs %d candles: want at most %d, so shorten its periods", count, strategy.FullWindow)
+		}
+		if n.Op == align {
+			count = 1 + b.longer(n.Args[0], count-1)
+		}
+		for _, arg := range n.args() {
+			values[arg] = max(values[arg], count)
+		}
+	}
+	b.checkLengths()
+	return &b.Graph, needed, b.err
+}
+
+// longer returns how many candles of a node go back as far as a number of those of the first Series.
+func (g *Graph) longer(of Ref, candles int) int {
+	minutes := g.Series[g.Nodes[of].Source].Minutes
+	return (candles*g.Series[0].Minutes + minutes - 1) / minutes
+}
+
+// checkLengths makes sure that all candles close when one of the first Series does, so that the results stay the same until
+// the next.
+func (b *Builder) checkLengths() {
+	first := b.Series[0].Minutes
+	for source, s := range b.Series {
+		if s.Minutes%first != 0 && slices.ContainsFunc(b.Nodes, func(n Node) bool { return n.Source == source }) {
+			b.fail("candles of %s with a timeframe of %s: want a multiple of the timeframe, so make the shortest candles the timeframe",
+				human.Count(s.Minutes, "minute"), human.Count(first, "minute"))
+		}
+	}
+}

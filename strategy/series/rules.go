@@ -1,0 +1,161 @@
+package series
+
+import (
+	"strconv"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// Rules is a strategy that trades by the Results of a graph. It has at most one position, with lot 0. It implements
+// strategy.Batcher.
+//
+// Its memory is an exchange.Micros: when the latest candle closed while something was held. Entry counts only at a later
+// candle. Otherwise the strategy would buy again right after an exit such as a stop-loss.
+type Rules struct {
+	Results
+	values   *Evaluator
+	budget   decimal.Decimal
+	upcoming func(n int) []strategy.Input // nil: the future is not known
+	skipping bool                         // something is held, and a search skips the candles that would set the memory
+}
+
+// NewRules returns the strategy of a graph that has an Entry and an Exit.
+func NewRules(g *Graph, budget decimal.Decimal) *Rules {
+	return &Rules{Results: g.Results, values: NewEvaluator(g), budget: budget}
+}
+
+// SetUpcoming implements strategy.Batcher.
+func (r *Rules) SetUpcoming(next func(n int) []strategy.Input) { r.upcoming = next }
+
+// Decide implements strategy.Strategy.
+func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
+	r.load(in)
+	now, p := in.Candles[0].Time, in.Position(0)
+	holds := p != nil && p.Held.Sign() > 0
+	buy := p.Last(exchange.Buy, 0)
+	buying := buy.Live() && (r.EntryPrice == 0 || buy.Type == exchange.Market)
+
+	plan := strategy.Plan{Memory: in.Memory}
+	held, _ := in.Memory.(exchange.Micros)
+	if held != now && (holds && !buying || r.skipping && in.Event.Kind != strategy.CandleClosed) {
+		plan.Memory, held = now, now
+	}
+	switch {
+	case buying:
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Keep: true}}
+	case holds && r.sells(now):
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Sell, Price: r.amount(r.ExitPrice, now)}}
+	case !holds && now > held && r.buys(now):
+		plan.Orders = []strategy.TargetOrder{r.purchase(now)}
+	}
+
+	r.skipping = false
+	if in.Candles[0].Past() == nil {
+		plan.Indicators = r.values.Lines(now)
+	} else if len(plan.Orders) == 0 {
+		plan.Wake.Candle, r.skipping = r.nextSignal(now, holds), holds
+	}
+	return plan, nil
+}
+
+// purchase returns the order for an entry.
+func (r *Rules) purchase(now exchange.Micros) strategy.TargetOrder {
+	return strategy.TargetOrder{Side: exchange.Buy, Spend: r.budget, Price: r.amount(r.EntryPrice, now)}
+}
+
+// buys reports whether Entry holds, and all that its order needs is defined. It does not count if the position would be sold
+// at once.
+func (r *Rules) buys(now exchange.Micros) bool {
+	return r.values.At(r.Entry, now) == 1 && (r.ExitPrice != 0 || !r.sells(now)) && r.usable(r.EntryPrice, now)
+}
+
+func (r *Rules) sells(now exchange.Micros) bool {
+	return r.values.At(r.Exit, now) == 1 && r.usable(r.ExitPrice, now)
+}
+
+// usable reports whether a result is none, or a number that an order can have.
+func (r *Rules) usable(result Ref, now exchange.Micros) bool {
+	if result == 0 {
+		return true
+	}
+	v := r.values.At(result, now)
+	return v >= 1e-12 && v <= 1e15
+}
+
+// amount returns the value of a result that is usable, or 0 for none.
+func (r *Rules) amount(result Ref, now exchange.Micros) decimal.Decimal {
+	if result == 0 {
+		return decimal.Decimal{}
+	}
+	return Amount(r.values.At(result, now))
+}
+
+// Amount returns a finite number as a decimal. The trader rounds it to the exchange's rules.
+func Amount(f float64) decimal.Decimal {
+	d, _ := decimal.NewFromString(strconv.FormatFloat(f, 'f', -1, 64)) // unlike NewFromFloat never with an exponent above 0
+	return d.Truncate(2 * exchange.UnitPlaces)
+}
+
+// load gives the evaluator the candles of an input, and those of their blocks that are known to follow.
+func (r *Rules) load(in *strategy.Input) {
+	var later []strategy.Input
+	for at := range in.Candles {
+		c, s := &in.Candles[at], r.values.graph.Series[at]
+		switch {
+		case c.Past() == nil && r.upcoming == nil: // a node can load the same candles again, with other prices
+			r.values.Load(at, c)
+		case r.values.Covers(at, c):
+		case c.Past() != nil:
+			r.values.loadBlock(at, c.Past(), c.Time)
+		default:
+			if later == nil {
+				first, now := r.values.graph.Series[0], in.Candles[0].Time
+				later = r.upcoming(int((first.BlockEnd(now) - now) / exchange.Minutes(first.Minutes)))
+			}
+			for i, end := 0, s.BlockEnd(c.Time); i < len(later) && later[i].Candles[at].Time <= end; i++ {
+				c = &later[i].Candles[at]
+			}
+			r.values.Load(at, c)
+		}
+	}
+}
+
+// nextSignal returns when the next candle of a search closes that sells what is held, or else buys, or for which that is
+// not known yet.
+func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
+	signal, length := r.Entry, r.values.sources[0].length
+	if holds {
+		signal = r.Exit
+	}
+	for next := now + length; ; {
+		last := r.reach(next)
+		if last < next {
+			return next
+		}
+		values := r.values.Until(signal, last)
+		for _, v := range values[len(values)-1-int((last-next)/length):] {
+			if v == 1 && (holds || r.buys(next)) {
+				return next
+			}
+			next += length
+		}
+	}
+}
+
+// reach loads the blocks of a search for the candle that closes at a time. It returns when the last candle closes for which
+// all candles are there, which is earlier if the period ends or the candles of another symbol are needed.
+func (r *Rules) reach(closed exchange.Micros) exchange.Micros {
+	sources := r.values.sources
+	last := closed + strategy.BlockLength*sources[0].length
+	for at := range sources {
+		s := &sources[at]
+		if next := s.Time + s.length; closed >= next && s.past != nil && next <= s.past.End() {
+			r.values.loadBlock(at, s.past, next)
+		}
+		last = min(last, s.Time+s.length-sources[0].length)
+	}
+	return last
+}
