@@ -16,7 +16,7 @@ import (
 // owner of a symbol finds its orders in the replicated log.
 func (n *Node) openPaper(market paper.Market, config exchange.Config, db *storage.DB, m *member.Member) (exchange.Client, error) {
 	c := paper.DefaultConfig()
-	c.Now, c.Wallet = config.Now, n.config.Wallet
+	c.Now, c.Wallet, c.Slippage = config.Now, n.config.Wallet, n.config.Slippage
 	c.Lease = func(symbol string) (epoch uint64, ok bool) {
 		_, epoch, ok = m.Guard().Until(symbol)
 		// Once the node has applied the assignment, it has all steps of earlier epochs.
@@ -85,11 +85,11 @@ func endedOrders(ctx context.Context, db *storage.DB, symbol string, unsettled [
 	if len(ended) == 0 {
 		return nil, nil
 	}
-	positions, err := db.Replicated.Positions(ctx, symbol, false)
-	if err != nil {
-		return nil, err
-	}
-	for _, p := range positions {
+	// The last one is the oldest. The hour is for the clocks of nodes.
+	for p, err := range db.Replicated.SelectPositions(ctx, symbol, "", ended[len(ended)-1].Time-exchange.Hour) {
+		if err != nil {
+			return nil, err
+		}
 		for _, o := range p.Orders {
 			i := slices.IndexFunc(ended, func(e exchange.OrderUpdate) bool { return e.ClientID == o.ClientID })
 			if i >= 0 && o.Status.Done() {

@@ -110,7 +110,7 @@ func TestStartWithoutABook(t *testing.T) {
 	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	r := programtest.Run(t.Context(), "trade", "settings", "XRPETH", "--budget", "10")
 	programtest.CheckFailure(t, r, program.ExitFailure,
-		"XRPETH has several books: choose one with --book: grid trading, budget 500, levels 7; naive trading, budget 1000")
+		"XRPETH has several strategies: choose one with --book: grid trading, budget 500, levels 7; naive trading, budget 1000")
 }
 
 func TestStartWorksWithANodeOfAnEarlierRelease(t *testing.T) {
@@ -272,7 +272,7 @@ func TestTradeOutput(t *testing.T) {
 	ended.Protection, stopped.Protection.State = nil, strategy.ProtectedByExchange
 	full, buying := held("grid", 3), &api.Position{Position: strategy.Position{Symbol: "XRPETH", Book: "naive", Number: 3, Start: commandtest.Noon}}
 	full.Protection.Reason, buying.Protection = "all 5 stops are in use", &strategy.Protection{State: strategy.NoStopLoss}
-	node.Answers["/api/v1/positions?all=true&symbol=XRPETH"] = []*api.Position{ended, stopped, full, held("naive", 2), buying}
+	node.Answers["/api/v1/positions?all=true&limit=10000&symbol=XRPETH"] = []*api.Position{ended, stopped, full, held("naive", 2), buying}
 	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{}
 	settings := node.Settings["XRPETH"]
 	active := settings

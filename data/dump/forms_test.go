@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
+	"github.com/apache/arrow-go/v18/arrow/memory"
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
 	"golang.org/x/text/encoding/unicode"
 
 	"hedgehog/data/dump"
@@ -154,6 +161,45 @@ func TestParquetPageThatClaimsGigabytesIsRefused(t *testing.T) {
 		if runtime.ReadMemStats(&after); err == nil || after.TotalAlloc-before.TotalAlloc > 100<<20 {
 			t.Errorf("damaged at %d: %v after allocating %d bytes", at, err, after.TotalAlloc-before.TotalAlloc)
 		}
+	}
+}
+
+// claimingCodec writes pages that claim to unpack to 200 MB.
+type claimingCodec struct{ compress.Codec }
+
+func (claimingCodec) Encode(dst, _ []byte) ([]byte, error) {
+	return binary.AppendUvarint(dst[:0], 200<<20), nil
+}
+
+func TestParquetPagesThatClaimGigabytesTogetherAreRefused(t *testing.T) {
+	var file bytes.Buffer
+	rows := make([]struct{ Time, Open, High, Low, Close, Volume int64 }, 1)
+	if err := parquet.Write(&file, rows, parquet.Compression(claimingCodec{&parquet.Snappy})); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := newReader(t, "BTCUSDT-1h.parquet", file.String(), dump.Options{}); err == nil || !strings.Contains(err.Error(), "need 1200 MB") {
+		t.Errorf("error %v, want one with the size", err)
+	}
+}
+
+func TestFeatherColumnsThatClaimGigabytesTogetherAreRefused(t *testing.T) {
+	var fields []arrow.Field
+	var columns []arrow.Array
+	for _, name := range []string{"time", "open", "high", "low", "close", "volume"} {
+		b := array.NewInt64Builder(memory.DefaultAllocator)
+		b.AppendValues(make([]int64, 1000), nil)
+		fields, columns = append(fields, arrow.Field{Name: name, Type: arrow.PrimitiveTypes.Int64}), append(columns, b.NewArray())
+	}
+	var file bytes.Buffer
+	schema := arrow.NewSchema(fields, nil)
+	w, err := ipc.NewFileWriter(&file, ipc.WithSchema(schema), ipc.WithLZ4())
+	if err != nil || w.Write(array.NewRecordBatch(schema, columns, 1000)) != nil || w.Close() != nil {
+		t.Fatal("cannot write the file", err)
+	}
+	size := func(n uint64) string { return string(binary.LittleEndian.AppendUint64(nil, n)) }
+	claiming := strings.ReplaceAll(file.String(), size(8000), size(200<<20))
+	if _, err := newReader(t, "BTCUSDT-1h.feather", claiming, dump.Options{}); err == nil || !strings.Contains(err.Error(), "need 1200 MB") {
+		t.Errorf("error %v, want one with the size", err)
 	}
 }
 

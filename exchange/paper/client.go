@@ -7,11 +7,13 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/sim"
 )
 
@@ -44,6 +46,9 @@ type Client struct {
 	engine *sim.Engine
 	orders *sim.Client // of engine
 
+	buys   link.Queue   // buy orders that wait for the order limit
+	passed atomic.Int64 // those that have left the queue, and that the engine may not have counted yet
+
 	mu    sync.Mutex
 	books map[string]*book // by symbol
 }
@@ -64,7 +69,7 @@ func New(c Config, m Market, log *slog.Logger) (*Client, error) {
 	}
 	client := &Client{Market: m, config: c, log: log, books: make(map[string]*book)}
 	config := sim.DefaultConfig(exchange.ExchangeInfo{})
-	config.Commission = c.Commission
+	config.Commission, config.Slippage = c.Commission, c.Slippage
 	config.AnyBalance, config.OrderIDsFromTime, config.LateTrades = true, true, true
 	config.KeepTrades = 1 // the market has them
 	config.Now = client.now

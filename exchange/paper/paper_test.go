@@ -369,6 +369,23 @@ func TestMarketOrdersGetTheLatestPriceAfterAnInterruption(t *testing.T) {
 	})
 }
 
+func TestMarketOrdersAndStopsHaveSlippage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, config, symbol := newMarket(t), paper.DefaultConfig(), exchangetest.Symbol().Name
+		config.Slippage = decimal.New(5, -4)
+		c := mustOpen(t, config, m)
+		s := start(t, m, c)
+		s.trade(t, "0.5", "1")
+		buy := mustPlace(t, c, exchange.OrderRequest{Symbol: symbol, Side: exchange.Buy, Type: exchange.Market, Quantity: decimal.New(100, 0)})
+		mustPlace(t, c, exchange.OrderRequest{Symbol: symbol, ClientID: "stop", Side: exchange.Sell, Type: exchange.StopLoss, Quantity: decimal.New(100, 0), StopPrice: decimal.New(45, -2)})
+		s.trade(t, "0.4", "1")
+		stop, err := c.Order(t.Context(), exchange.OrderRef{Symbol: symbol, ClientID: "stop"})
+		if err != nil || buy.QuoteQuantity.String() != "50.025" || stop.QuoteQuantity.String() != "39.98" {
+			t.Errorf("bought for %s and sold for %s, %v; want 50.025 and 39.98", buy.QuoteQuantity, stop.QuoteQuantity, err)
+		}
+	})
+}
+
 func TestNodeWithoutTheLeaseFillsNothing(t *testing.T) {
 	m, l := newMarket(t), new(cluster)
 	l.move("node")
@@ -415,4 +432,35 @@ func (s updates) Connected(context.Context) error {
 func (s updates) OrderUpdate(_ context.Context, u *exchange.OrderUpdate) error {
 	s.got <- u
 	return nil
+}
+
+func TestBuyOrdersLeaveHalfOfTheOrderLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMarket(t)
+		m.trade(t, "0.5", "1")
+		c, began := mustOpen(t, paper.DefaultConfig(), m), time.Now()
+		var buys sync.WaitGroup
+		for i := range 70 {
+			buys.Go(func() {
+				if _, err := c.PlaceOrder(t.Context(), limit(fmt.Sprint("buy", i), exchange.Buy, "0.4")); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		synctest.Wait()
+		if open, err := c.OpenOrders(t.Context(), ""); err != nil || len(open) != 50 {
+			t.Errorf("%d buy orders, %v; want 50", len(open), err)
+		}
+		hasty := limit("hasty", exchange.Buy, "0.4")
+		hasty.Deadline = exchange.MicrosOf(began.Add(time.Second))
+		if _, err := c.PlaceOrder(t.Context(), hasty); !errors.Is(err, exchange.ErrRateLimited) {
+			t.Errorf("a buy order that cannot wait: %v", err)
+		}
+		for i := range 50 {
+			mustPlace(t, c, limit(fmt.Sprint("sell", i), exchange.Sell, "0.6"))
+		}
+		if buys.Wait(); time.Since(began) != 10*time.Second {
+			t.Errorf("the other buy orders were placed after %s, want the next interval", time.Since(began))
+		}
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -62,7 +61,7 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 	coins, ok := found.Of(r.Symbol)
 	switch {
 	case !ok:
-		return api.Claim{}, &requestError{ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a book: 'hedgehog status' shows the symbols that have some", r.Symbol)}
+		return api.Claim{}, &requestError{ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a strategy: 'hedgehog status' shows the symbols that have some", r.Symbol)}
 	case found.Generation != generation || found.Final == 0:
 		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", replicated.ErrConflict)
 	case cs.unclaimed == nil:
@@ -117,13 +116,14 @@ func (cs *Claims) claimHere(ctx context.Context, coins replicated.UnclaimedCoins
 
 // adopt opens the position of a claim for coins that were bought at a time, unless an earlier attempt has done so.
 func (cs *Claims) adopt(ctx context.Context, claim *api.Claim, bought exchange.Micros) error {
-	stored, err := cs.db.Positions(ctx, claim.Symbol, false)
-	if err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(stored, func(p *strategy.Position) bool { return p.Book == manual.Name && trader.IsAdopted(p, bought) }); i >= 0 {
-		*claim = api.Claim{Symbol: claim.Symbol, BaseAsset: claim.BaseAsset, QuoteAsset: claim.QuoteAsset, Quantity: stored[i].Bought, Cost: stored[i].Cost, Position: stored[i]}
-		return nil
+	for p, err := range cs.db.SelectPositions(ctx, claim.Symbol, manual.Name, 0) {
+		if err != nil {
+			return err
+		}
+		if trader.IsAdopted(p, bought) {
+			*claim = api.Claim{Symbol: claim.Symbol, BaseAsset: claim.BaseAsset, QuoteAsset: claim.QuoteAsset, Quantity: p.Bought, Cost: p.Cost, Position: p}
+			return nil
+		}
 	}
 	if claim.Quantity.IsZero() {
 		return nil

@@ -129,6 +129,17 @@ func TestAPreviewHasTheFindingsOfItsCandles(t *testing.T) {
 	}
 }
 
+func TestKeptBacktestHasItsFlawsAndSlippage(t *testing.T) {
+	s, _ := withCandles(t)
+	slippage := decimal.New(5, -4)
+	request := s.task(t, fromCandles, func(r *load.Request) { r.Slippage = slippage }, withScript(head+"return 1 // 0"))
+	r, _, _ := start(t, s)
+	b := await(t, r, mustAdd(t, r, request).ID)
+	if b.Summary == nil || len(b.Summary.Flaws) != 2 || !reflect.DeepEqual(b.Summary.Flaws, b.Result.Flaws) || !b.Slippage.Equal(slippage) || !b.Result.Slippage.Equal(slippage) {
+		t.Errorf("%+v with the result %+v, want two flaws and the slippage", b.Backtest, b.Result)
+	}
+}
+
 func TestScriptsThatExceedALimitAreStopped(t *testing.T) {
 	s := newStore(t, 200)
 	for body, want := range map[string]string{
@@ -168,5 +179,16 @@ func TestCheckHasThePlacesOfFindings(t *testing.T) {
 		if err != nil || !slices.EqualFunc(got, strings.Split(want, "|"), strings.HasPrefix) {
 			t.Errorf("%s:\n%q, %v\nwant %q", source, got, err, want)
 		}
+	}
+}
+
+func TestAPreviewBeginsWithTheCandlesBeforeIt(t *testing.T) {
+	s, candles := withCandles(t)
+	start := candles[990].StartTime
+	request := s.task(t, fromCandles, func(r *load.Request) { r.From = start },
+		withScript("timeframe = \"15m\"\nwarmup = 500\ndef decide(m):\n    return None if m.held else buy(spend = m.budget)"))
+	c := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request))
+	if open := c.Result.Open; len(open) != 1 || open[0].Since != start || c.Candles.From != start {
+		t.Errorf("open positions %+v and candles from %d, want both from %d", open, c.Candles.From, start)
 	}
 }
