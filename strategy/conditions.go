@@ -1,5 +1,7 @@
 package strategy
 
+import "fmt"
+
 // Conditions are what the state of the cluster means for a book. Unlike its Settings, they are not chosen by a user and
 // not stored with the book. The zero value restricts nothing.
 type Conditions struct {
@@ -10,4 +12,23 @@ type Conditions struct {
 	// MixedVersions reports whether nodes of a release without exits in stopped books may be members. They must be able
 	// to read the book's steps.
 	MixedVersions bool
+	// PlainScripts reports whether nodes of a release may be members whose scripts have neither series nor exits of their
+	// own. They could not take over a book that uses these.
+	PlainScripts bool
+}
+
+// Allow returns an error if not all nodes can run a script that needs something; see Definition.Needs.
+func (c Conditions) Allow(needs string) error {
+	if !c.PlainScripts || needs == "" {
+		return nil
+	}
+	return fmt.Errorf("the script uses %s, which release 0.4 does not have: upgrade all nodes first, with 'hedgehog cluster upgrade'", needs)
+}
+
+// AllowStrategy is Allow for all that a strategy needs.
+func (c Conditions) AllowStrategy(d *Definition) error {
+	if !c.PlainScripts || d.Needs == nil { // Needs runs the script
+		return nil
+	}
+	return c.Allow(d.Needs())
 }

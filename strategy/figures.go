@@ -89,9 +89,8 @@ func (p *Position) Bracket(s *Settings, c Conditions, rules *exchange.Symbol) (s
 	if !s.ExitsApply(c) || rules.Filters.TickSize.IsZero() {
 		return stop, target
 	}
-	average := p.AveragePrice()
-	if s.TakeProfit.Sign() > 0 {
-		lower(rules.LimitPrice(exchange.Sell, average.Add(average.Mul(s.TakeProfit))))
+	if p.HasTakeProfit(&s.Exits) {
+		lower(rules.LimitPrice(exchange.Sell, p.TakeProfit(&s.Exits)))
 	}
-	return decimal.Max(stop, rules.FloorPrice(s.HighestStop(average, p.High))), target
+	return decimal.Max(stop, rules.FloorPrice(p.HighestStop(&s.Exits))), target
 }

@@ -29,3 +29,23 @@ func TestProtectionOfPositionsWithoutAStopOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnStopCountsAsProtection(t *testing.T) {
+	number := decimal.RequireFromString
+	s := strategy.Settings{Status: strategy.On}
+	rules := exchange.Symbol{Filters: exchange.Filters{TickSize: number("0.01"), StepSize: number("0.001"), MinNotional: number("5")}}
+	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), Stop: number("90"), Target: number("120")}
+	want := func(unwatched string, state strategy.ProtectionState) {
+		t.Helper()
+		if got := p.Protection(&s, strategy.Conditions{}, &rules, p.Held, 0, unwatched); got.State != state {
+			t.Errorf("%+v, want %s", got, state)
+		}
+	}
+	want("", strategy.ProtectedByNode)
+	want("no node", strategy.Unprotected)
+	if stop, target := p.Bracket(&s, strategy.Conditions{}, &rules); stop.String() != "90" || target.String() != "120" {
+		t.Errorf("stop %s and target %s, want 90 and 120", stop, target)
+	}
+	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: p.Stop}}}
+	want("no node", strategy.ProtectedByExchange)
+}

@@ -26,6 +26,9 @@ type Definition struct {
 	New func(m Market, p Params) (Strategy, error)
 	// DecodeMemory decodes Plan.Memory from JSON after a failover. Nil: the strategy has none.
 	DecodeMemory func([]byte) (any, error)
+	// Needs names something that a script uses and release 0.4 does not have, such as "series", or returns "". See
+	// Conditions.Allow. Nil: nothing.
+	Needs func() string
 	// Requests reports whether the strategy places the orders that users ask for.
 	Requests bool
 }
@@ -160,6 +163,8 @@ type Input struct {
 	Candles []Candles
 	// Positions are the open positions, sorted by lot.
 	Positions []*Position
+	// Cash is Totals.Cash of the book, and Remainder its BookState.Remainder.
+	Cash, Remainder decimal.Decimal
 	// Memory is Plan.Memory of the previous call, nil before the first.
 	Memory any
 }
@@ -192,6 +197,8 @@ type Candles struct {
 // orders of a position that has no order in the plan are cancelled; its sell orders are kept.
 type Plan struct {
 	Orders []TargetOrder
+	// Stops raise the stop-losses of positions. One that is not higher changes nothing.
+	Stops []Stop
 	// Memory is what the strategy has to remember and cannot tell from its positions. It is
 	// stored as JSON with each order, and given back with the next Input, also after a
 	// failover. Return a new value instead of changing the previous one.
@@ -200,6 +207,12 @@ type Plan struct {
 	// Indicators are what the strategy has decided from, for the charts of a backtest. The trader
 	// ignores them. They are valid until the next decision.
 	Indicators []Indicator
+}
+
+// Stop is a price for Position.Stop of a lot.
+type Stop struct {
+	Lot   int
+	Price decimal.Decimal
 }
 
 // Indicator has the latest results of an indicator.
@@ -225,6 +238,9 @@ type TargetOrder struct {
 	// order spends Spend, and a sell order sells all that the position holds.
 	Quantity decimal.Decimal
 	Spend    decimal.Decimal // in the quote asset
+	// Stop and Target become those of the position when a buy order is placed, except that its stop is never lowered.
+	// The order is refused unless its price is between them. 0: none.
+	Stop, Target decimal.Decimal
 	// Keep leaves the order of this lot, leg and side as it is, whatever its price and quantity.
 	Keep bool
 }
@@ -243,4 +259,6 @@ type Wake struct {
 	// Candle is when the next candle closes that can change the plan, if the past of a search has told; 0: any
 	// candle can. The orders that exist and the positions can change it before.
 	Candle exchange.Micros
+	// High asks for Position.High, which is otherwise kept only for a trailing stop. A new one causes no call.
+	High bool
 }

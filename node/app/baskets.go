@@ -149,6 +149,9 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrSettings, err)
 	}
+	if err := allowStrategy(bs.member, definition); err != nil {
+		return err
+	}
 	var listed []exchange.Symbol
 	if err := bs.symbols.Await(ctx, func() (err error) { listed, err = bs.symbols.All(); return err }); err != nil {
 		return err

@@ -22,11 +22,16 @@ const (
 	// EvidenceVersion is the first version after release 520b5db. From it on, a day begins at the last price known before
 	// it, marks say which quote assets books hold, and baskets count remainders.
 	EvidenceVersion = 5
+	// ScriptsVersion is the version from which positions have stops and targets of their own, and scripts have series.
+	ScriptsVersion = 6
 )
 
 // MixedVersions reports whether a cluster with a version may have members of a release before ProtectionVersion. Exits then
 // do not apply to stopped books, and steps have only what these nodes know.
 func MixedVersions(version int) bool { return version < ProtectionVersion }
+
+// PlainScripts reports whether a cluster with a version may have members of a release before ScriptsVersion.
+func PlainScripts(version int) bool { return version < ScriptsVersion }
 
 // UpgradeChange raises the cluster's version, once all members know it. From then on, commands have the effects of
 // that version, and nodes of earlier releases cannot join any more. A new cluster begins with version 1.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -221,6 +223,12 @@ func validPosition(p *strategy.Position) error {
 		if err := validOrder(o); err != nil {
 			return fmt.Errorf("order %.40q: %w", o.ClientID, err)
 		}
+	}
+	if err := validAmounts(amount{"own_stop", p.Stop}, amount{"own_target", p.Target}); err != nil {
+		return err
+	}
+	if p.Stop.IsNegative() || p.Target.IsNegative() {
+		return invalid("own_stop or own_target", decimal.Min(p.Stop, p.Target), "a price")
 	}
 	return cmp.Or(validText("exit", string(p.Exit)), validNumber("start_time", int64(p.Start), 0), validNumber("held_since", int64(p.Since), 0),
 		validNumber("end_time", int64(p.End), 0), validAmounts(amount{"bought", p.Bought}, amount{"cost", p.Cost}, amount{"sold", p.Sold},

@@ -1,6 +1,7 @@
 package replicated_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"reflect"
@@ -209,5 +210,31 @@ func TestOldPositionsAreDeletedAndStillCounted(t *testing.T) {
 	checkSums(t, db)
 	if r := storagetest.Apply(t, db, replicated.Command{Step: new(step(revision+1, next, position(1)))}); !errors.Is(r.Err, replicated.ErrConflict) {
 		t.Errorf("a step that changes a deleted position: %+v, want ErrConflict", r)
+	}
+}
+
+// Nodes of earlier releases refuse fields that they do not know, and have to apply all other steps.
+func TestOnlyStepsWithOwnExitsHaveVersion6(t *testing.T) {
+	p := position(0)
+	s := step(2, 1, p)
+	c := replicated.Command{Step: &s}
+	if data, err := c.Encode(); err != nil || c.Version() != 1 || bytes.Contains(data, []byte("own_")) {
+		t.Errorf("step of version %d: %s, %v; want version 1 without new fields", c.Version(), data, err)
+	}
+	p.Stop, p.Target = dec("1.25"), dec("2")
+	data, err := c.Encode()
+	if err != nil || c.Version() != replicated.ScriptsVersion {
+		t.Fatalf("version %d, %v; want 6", c.Version(), err)
+	}
+	decoded, err := replicated.DecodeCommand(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := decoded.Step.Positions[0]; !got.Stop.Equal(p.Stop) || !got.Target.Equal(p.Target) {
+		t.Errorf("stop %s and target %s, want 1.25 and 2", got.Stop, got.Target)
+	}
+	p.Stop = dec("-1")
+	if _, err := c.Encode(); !errors.Is(err, replicated.ErrInvalid) {
+		t.Errorf("a negative stop: %v, want ErrInvalid", err)
 	}
 }

@@ -20,7 +20,7 @@ func checkCoins(r *Reading) (found []Finding) {
 		missing := held[asset].Sub(r.Account.Total(asset))
 		f := Finding{
 			Kind: Coins, Key: fmt.Sprint("coins ", m.Rules.Name, " ", b.Settings.Book), Symbol: m.Rules.Name, Book: b.Settings.Book, Number: AllPositions,
-			Harmless: !b.Settings.HasExits(), Asset: asset,
+			Harmless: !b.hasExits(), Asset: asset,
 		}
 		switch {
 		case m.Rules.FloorQuantity(missing).Sign() > 0:

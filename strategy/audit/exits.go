@@ -17,11 +17,11 @@ func checkExits(r *Reading) (found []Finding) {
 		delisted := m.Rules.Status == exchange.StatusDelisted
 		due, cost := decimal.Zero, decimal.Zero
 		for _, p := range b.Positions {
-			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.AveragePrice(), p.High)) {
+			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.HighestStop(&b.Settings.Exits))) {
 				numbers, due, cost = append(numbers, p.Number), due.Add(p.Held), cost.Add(p.Invested())
 			}
 		}
-		if average := b.State.RemainderPrice(); average.Sign() > 0 && !delisted && m.mustSell(b, average, average) {
+		if b.State.RemainderPrice().Sign() > 0 && !delisted && m.mustSell(b, b.State.RemainderStop(&b.Settings.Exits)) {
 			numbers, due, cost = append(numbers, NoPosition), due.Add(b.State.Remainder), cost.Add(b.State.RemainderCost)
 		}
 		price := m.Price
@@ -46,16 +46,15 @@ func checkExits(r *Reading) (found []Finding) {
 	return found
 }
 
-// mustSell reports whether a halt or a stop of the book sells coins with the average price, whose highest price was high.
+// mustSell reports whether a halt or a stop of the book sells coins whose highest stop is stop; 0: they have none.
 // Stops count as they rest at the exchange, rounded down. A delisted symbol has no price above any stop.
-func (m *Market) mustSell(b *Book, average, high decimal.Decimal) bool {
-	s := &b.Settings
+func (m *Market) mustSell(b *Book, stop decimal.Decimal) bool {
 	switch {
 	case b.Conditions.Halt == strategy.HaltSell:
 		return true
-	case !s.HasStop() || !s.ExitsApply(b.Conditions):
+	case stop.IsZero() || !b.Settings.ExitsApply(b.Conditions):
 		return false
 	default:
-		return m.Rules.Status == exchange.StatusDelisted || m.Price.Sign() > 0 && !m.Price.GreaterThan(m.Rules.FloorPrice(s.HighestStop(average, high)))
+		return m.Rules.Status == exchange.StatusDelisted || m.Price.Sign() > 0 && !m.Price.GreaterThan(m.Rules.FloorPrice(stop))
 	}
 }

@@ -47,6 +47,7 @@ type request struct {
 	Symbol string
 	Budget float64
 	Lots   []lot
+	Funds  funds
 	Memory []byte
 	// Inputs are what decisions depend on besides the positions. The child decides for one after the
 	// other. Each is the price and, for each series, the time at which the latest candle closed, 1 if the
@@ -61,6 +62,8 @@ type response struct {
 	Params  []strategy.Param
 	Series  []strategy.Series
 	Rules   *series.Graph // nil: the script has decide
+	Needs   string        // see strategy.Definition.Needs
+	Fields  bool          // the script uses the laterFields of m
 
 	Error string
 	Fault bool
@@ -115,10 +118,13 @@ func (c *interpreter) respond(r *request) *response {
 	}
 	if r.Load {
 		i, err := c.program.load(c.ctx, r.Params)
-		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log}
+		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log, Needs: c.program.needs, Fields: c.program.fields}
 		if err != nil {
 			a.Error, a.Fault = err.Error(), errors.Is(err, strategy.ErrFault)
 			return a
+		}
+		if i.builder != nil {
+			a.Needs = "series"
 		}
 		for _, s := range i.series {
 			a.Series = append(a.Series, s.Series)
@@ -171,10 +177,10 @@ func (i *instance) decideAll(r *request) *response {
 			s.add(u.candles)
 		}
 		i.later = in
-		a := i.run(&market{series: i.series[0], symbol: r.Symbol, price: price, budget: r.Budget, lots: r.Lots}, memory)
+		a := i.run(&market{series: i.series[0], symbol: r.Symbol, price: price, budget: r.Budget, lots: r.Lots, funds: r.Funds, later: i.program.fields}, memory)
 		memory = a.Memory
 		out.Answers = append(out.Answers, a)
-		steady := len(a.Orders) == 0 || slices.Equal(a.Orders, i.orders)
+		steady := !slices.ContainsFunc(a.Orders, order.trades) || slices.Equal(a.Orders, i.orders)
 		if i.orders = a.Orders; !steady || a.Error != "" || time.Since(began) > maxBatchTime {
 			break
 		}

@@ -41,6 +41,8 @@ type program struct {
 	file    string
 	source  string
 	summary string
+	needs   string // see needsOf
+	fields  bool   // m has the laterFields
 	// plain is the script as it is written, or nil if it has the names of series or no decide. A script that works without
 	// series stays as it is, whatever the names of its variables.
 	plain     *starlark.Program
@@ -57,6 +59,7 @@ func compile(name, source string) (*program, error) {
 	} else if _, err := p.rewritten(); err != nil {
 		return nil, p.explain(err)
 	}
+	p.needs, p.fields = needsOf(tree)
 	if len(tree.Stmts) > 0 {
 		if s, ok := tree.Stmts[0].(*syntax.ExprStmt); ok {
 			if text, ok := s.X.(*syntax.Literal); ok && text.Token == syntax.STRING {

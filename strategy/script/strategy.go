@@ -39,6 +39,13 @@ func (h *Host) Definition() *strategy.Definition {
 			}
 			return s, m.CheckBudget(decimal.New(1, 0))
 		},
+		Needs: func() string {
+			r, _, err := h.own().load(nil)
+			if err != nil {
+				return "" // New has the error
+			}
+			return r.Needs
+		},
 		DecodeMemory: func(b []byte) (any, error) { return json.RawMessage(b), nil },
 	}
 }
@@ -64,6 +71,7 @@ type scripted struct {
 
 	id     instanceID
 	series []strategy.Series
+	fields bool              // the script uses the laterFields of m
 	sent   []exchange.Micros // times of the latest input that the child has; nil: it has none
 
 	// These are of the latest request. The next one uses their space.
@@ -74,6 +82,7 @@ type scripted struct {
 	// lots and the memory is the latest one.
 	upcoming []upcomingAnswer
 	lots     []lot
+	funds    funds
 	memory   []byte
 	// latest is the answer of the latest decision, if it can be repeated on the same condition: it has not changed
 	// the memory. The trader asks again and again while an order is refused, which must not void the upcoming ones.
@@ -98,7 +107,7 @@ func (s *scripted) load() (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.id, s.series, s.sent, s.upcoming = id, r.Series, nil, nil
+	s.id, s.series, s.fields, s.sent, s.upcoming = id, r.Series, r.Fields, nil, nil
 	return r, nil
 }
 
@@ -126,7 +135,7 @@ func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {
 		// as the exchange responds.
 		orders = slices.DeleteFunc(slices.Clone(orders), func(o order) bool { return o.Side == exchange.Buy && o.Price == 0 })
 	}
-	plan := strategy.Plan{Orders: targets(orders, in.Positions), Indicators: a.Indicators}
+	plan := strategy.Plan{Orders: targets(orders, in.Positions), Stops: stops(orders), Wake: strategy.Wake{High: s.fields}, Indicators: a.Indicators}
 	if a.Memory != nil {
 		plan.Memory = json.RawMessage(a.Memory)
 	}
@@ -137,7 +146,14 @@ func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {
 func (s *scripted) answer(in *strategy.Input) (*answer, error) {
 	memory, _ := in.Memory.(json.RawMessage)
 	lots := lotsOf(in.Positions)
-	same := slices.Equal(lots, s.lots) && bytes.Equal(memory, s.memory)
+	var money funds
+	if s.fields {
+		money = funds{Cash: in.Cash.InexactFloat64(), Remainder: in.Remainder.InexactFloat64()}
+		for i, p := range in.Positions {
+			lots[i].Opened, lots[i].Peak = p.Since, peak(p, &in.Candles[0], s.series[0].Minutes)
+		}
+	}
+	same := slices.Equal(lots, s.lots) && money == s.funds && bytes.Equal(memory, s.memory)
 	if same && s.latest != nil && s.latest.fits(in) {
 		return &s.latest.answer, nil
 	}
@@ -146,10 +162,10 @@ func (s *scripted) answer(in *strategy.Input) (*answer, error) {
 		s.sent, s.upcoming = nil, nil // the child has later candles
 	}
 	if len(s.upcoming) == 0 {
-		err := s.ask(in, lots, memory)
+		err := s.ask(in, lots, money, memory)
 		if errors.Is(err, errGone) {
 			if _, err = s.load(); err == nil {
-				err = s.ask(in, lots, memory)
+				err = s.ask(in, lots, money, memory)
 			}
 		}
 		if err != nil {
@@ -165,7 +181,7 @@ func (s *scripted) answer(in *strategy.Input) (*answer, error) {
 }
 
 // ask has the child decide for in, and for what is known to follow.
-func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
+func (s *scripted) ask(in *strategy.Input, lots []lot, money funds, memory []byte) error {
 	if len(in.Candles) != len(s.series) {
 		return errors.New("the candles are not those of the script")
 	}
@@ -180,7 +196,7 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 		}
 	}
 	s.inputs, s.asked = inputs, expected
-	answers, err := s.host.decide(s.id, &request{Symbol: s.symbol, Budget: s.budget, Lots: lots, Memory: memory, Inputs: inputs})
+	answers, err := s.host.decide(s.id, &request{Symbol: s.symbol, Budget: s.budget, Lots: lots, Funds: money, Memory: memory, Inputs: inputs})
 	if err != nil {
 		return err
 	}
@@ -188,7 +204,7 @@ func (s *scripted) ask(in *strategy.Input, lots []lot, memory []byte) error {
 		expected[i].answer = a
 	}
 	s.upcoming = expected[:len(answers)]
-	s.sent, s.lots = expected[len(answers)-1].times, lots
+	s.sent, s.lots, s.funds = expected[len(answers)-1].times, lots, money
 	// The more decisions have changed nothing, the more are worth a guess. A wrong one costs all candles again, so there
 	// is none until a candle has passed without a retry.
 	if s.upcomingCount = min(16+2*len(answers), maxUpcoming); retry {
@@ -242,12 +258,40 @@ func lotsOf(positions []*strategy.Position) []lot {
 	return lots
 }
 
+// peak returns the highest price since the position's first fill. The candles have those that no trader has seen.
+func peak(p *strategy.Position, c *strategy.Candles, minutes int) float64 {
+	price := p.High.InexactFloat64()
+	if p.Since == 0 {
+		return price
+	}
+	for _, high := range latest(c.High, int(max(c.Time-p.Since, 0)/exchange.Minutes(minutes))) {
+		price = max(price, high)
+	}
+	return price
+}
+
+// stops returns the stops that sell orders raise.
+func stops(orders []order) (all []strategy.Stop) {
+	for _, o := range orders {
+		if o.Side == exchange.Sell && o.Stop > 0 {
+			all = append(all, strategy.Stop{Lot: o.Lot, Price: amount(o.Stop)})
+		}
+	}
+	return all
+}
+
 // targets returns the orders of a plan. Market orders that are about to fill are kept.
 func targets(orders []order, positions []*strategy.Position) []strategy.TargetOrder {
 	var all []strategy.TargetOrder
 	for _, o := range orders {
-		all = append(all, strategy.TargetOrder{Side: o.Side, Lot: o.Lot, Leg: o.Leg,
-			Price: amount(o.Price), Quantity: amount(o.Quantity), Spend: amount(o.Spend)})
+		if !o.trades() {
+			continue
+		}
+		t := strategy.TargetOrder{Side: o.Side, Lot: o.Lot, Leg: o.Leg, Price: amount(o.Price), Quantity: amount(o.Quantity), Spend: amount(o.Spend)}
+		if o.Side == exchange.Buy && (o.Stop > 0 || o.Target > 0) {
+			t.Stop, t.Target = amount(o.Stop), amount(o.Target)
+		}
+		all = append(all, t)
 	}
 	for _, p := range positions {
 		for i := range p.Orders {

@@ -3,6 +3,8 @@ package script
 import (
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 
 	"go.starlark.net/starlark"
@@ -145,7 +147,13 @@ type lot struct {
 	Lot         int
 	Held, Price float64 // quantity and average price
 	Buying      bool    // a buy order is open
+	// These are set only for scripts that use laterFields.
+	Opened exchange.Micros // time of the first fill
+	Peak   float64         // highest price since then
 }
+
+// funds are what a book has besides its budget and its positions; see strategy.Input.
+type funds struct{ Cash, Remainder float64 }
 
 // market is the argument m of decide.
 type market struct {
@@ -155,6 +163,8 @@ type market struct {
 	price, budget float64
 	readPrice     bool // the script has asked for the price, or for the lots, which have it too
 	lots          []lot
+	funds         funds
+	later         bool           // it has the laterFields
 	memory        starlark.Value // nil until the script uses it, which most never do
 }
 
@@ -162,10 +172,17 @@ var marketNames = append([]string{"symbol", "price", "budget", "held", "entry", 
 
 func (m *market) String() string        { return "market " + m.symbol }
 func (m *market) Type() string          { return "market" }
-func (m *market) AttrNames() []string   { return marketNames }
 func (m *market) Freeze()               {}
 func (m *market) Truth() starlark.Bool  { return true }
 func (m *market) Hash() (uint32, error) { return m.opaque.Hash() }
+
+// AttrNames implements starlark.HasAttrs.
+func (m *market) AttrNames() []string {
+	if m.later {
+		return slices.Concat(marketNames, laterFields)
+	}
+	return marketNames
+}
 
 // Attr implements starlark.HasAttrs.
 func (m *market) Attr(name string) (starlark.Value, error) {
@@ -188,7 +205,7 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 		m.readPrice = true
 		lots := starlark.NewDict(len(m.lots))
 		for _, l := range m.lots {
-			_ = lots.SetKey(starlark.MakeInt(l.Lot), &market{series: m.series, symbol: m.symbol, price: m.price, lots: []lot{l}, memory: starlark.None})
+			_ = lots.SetKey(starlark.MakeInt(l.Lot), &market{series: m.series, symbol: m.symbol, price: m.price, lots: []lot{l}, memory: starlark.None, later: m.later})
 		}
 		return lots, nil
 	case "held", "entry", "buying":
@@ -207,8 +224,35 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 		default:
 			return starlark.Float(held), nil
 		}
+	case "opened", "peak", "equity":
+		return m.laterField(name), nil
 	default:
 		return m.series.Attr(name)
+	}
+}
+
+// laterField returns one of laterFields, or nil if m does not have it.
+func (m *market) laterField(name string) starlark.Value {
+	var held, peak float64
+	opened := exchange.Micros(math.MaxInt64)
+	for _, l := range m.lots {
+		if l.Held > 0 {
+			held, peak, opened = held+l.Held, max(peak, l.Peak), min(opened, l.Opened)
+		}
+	}
+	switch {
+	case !m.later, name == "equity" && m.budget == 0: // a lot has no budget
+		return nil
+	case name == "equity":
+		held += m.funds.Remainder
+		m.readPrice = m.readPrice || held != 0
+		return starlark.Float(m.budget + m.funds.Cash + float64(held*m.price)) // rounded, so that no processor fuses the operations
+	case held == 0:
+		return starlark.None
+	case name == "peak":
+		return starlark.Float(peak)
+	default:
+		return starlark.MakeInt64(int64(opened / exchange.Second))
 	}
 }
 
@@ -226,7 +270,11 @@ type order struct {
 	Side                   exchange.Side
 	Lot, Leg               int
 	Price, Quantity, Spend float64
+	Stop, Target           float64
 }
+
+// trades reports whether o is more than sell(stop = …), which only raises a stop.
+func (o order) trades() bool { return o.Side == exchange.Buy || o.Stop == 0 || o.Price > 0 }
 
 // orderValue is the result of buy(…) and sell(…).
 type orderValue struct {
@@ -237,11 +285,11 @@ type orderValue struct {
 func (o *orderValue) String() string { return strings.ToLower(string(o.Side)) + "(…)" }
 func (o *orderValue) Type() string   { return "order" }
 
-// newOrder implements buy(spend, quantity, price, lot, leg) and sell(quantity, price, lot, leg).
+// newOrder implements buy(spend, quantity, price, lot, leg, stop, target) and sell(quantity, price, lot, leg, stop).
 func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	o := &orderValue{order: order{Side: exchange.Side(strings.ToUpper(b.Name()))}}
-	var spend, quantity, price starlark.Value
-	pairs := []any{"quantity?", &quantity, "price?", &price, "lot?", &o.Lot, "leg?", &o.Leg}
+	var spend, quantity, price, stop, target starlark.Value
+	pairs := []any{"quantity?", &quantity, "price?", &price, "lot?", &o.Lot, "leg?", &o.Leg, "stop?", &stop, "target?", &target}
 	if o.Side == exchange.Buy {
 		pairs = append([]any{"spend?", &spend}, pairs...)
 	}
@@ -252,7 +300,7 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 		name string
 		from starlark.Value
 		to   *float64
-	}{{"spend", spend, &o.Spend}, {"quantity", quantity, &o.Quantity}, {"price", price, &o.Price}} {
+	}{{"spend", spend, &o.Spend}, {"quantity", quantity, &o.Quantity}, {"price", price, &o.Price}, {"stop", stop, &o.Stop}, {"target", target, &o.Target}} {
 		if v.from == nil || v.from == starlark.None {
 			continue
 		}
@@ -268,6 +316,14 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 	switch {
 	case o.Side == exchange.Buy && (o.Spend == 0) == (o.Quantity == 0):
 		return nil, errors.New("buy: want either spend, such as buy(spend = m.budget), or quantity")
+	case o.Side == exchange.Sell && target != nil:
+		return nil, errors.New("sell: it has no target: write sell(price = …), or give the target to buy")
+	case o.Side == exchange.Sell && stop == starlark.None && o.Price == 0: // it would sell everything at once
+		return nil, errors.New("sell: stop is None: want a price; to change nothing, return None")
+	case !o.trades() && o.Quantity > 0:
+		return nil, errors.New("sell: a stop sells the whole position: leave out quantity")
+	case o.Stop > 0 && o.Stop < smallestPrice, o.Target > 0 && o.Target < smallestPrice:
+		return nil, fmt.Errorf("%s: want a stop and a target of at least %g", b.Name(), smallestPrice)
 	case o.Leg < 0 || o.Leg > strategy.MaxLeg:
 		return nil, fmt.Errorf("%s: leg %d: want 0 to %d", b.Name(), o.Leg, strategy.MaxLeg)
 	case o.Lot < 0 || o.Lot > maxLot:
@@ -277,8 +333,9 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 }
 
 const (
-	maxLot    = 999
-	maxOrders = 200 // of a decision
+	smallestPrice = 1e-8
+	maxLot        = 999
+	maxOrders     = 200 // of a decision
 )
 
 // ordersOf returns the orders that decide has returned.

@@ -17,20 +17,19 @@ type exitRules struct {
 	symbol *exchange.Symbol
 	price  decimal.Decimal // the latest one
 	now    exchange.Micros
+	high   bool // the strategy has asked for Position.High
 }
-
-var one = decimal.New(1, 0)
 
 // due returns the exit that applies to a position now, or "".
 func (e exitRules) due(p *position) strategy.ExitReason {
 	switch {
 	case e.halt == strategy.HaltSell:
 		return strategy.ExitHalt
-	case e.StopLoss.Sign() > 0 && !p.Covered(e.symbol, e.price) && !e.price.GreaterThan(e.StopLossPrice(p.AveragePrice())):
+	case p.HasStopLoss(e.Exits) && !e.price.GreaterThan(p.StopLoss(e.Exits)) && !e.exchangeStops(p):
 		return strategy.ExitStopLoss
 	case e.TrailingStop.Sign() > 0 && !e.price.GreaterThan(e.TrailingStopPrice(p.High)):
 		return strategy.ExitTrailingStop
-	case e.TakeProfit.Sign() > 0 && !p.Last(exchange.Sell, strategy.ProfitLeg).Live() && !e.price.LessThan(e.profitPrice(p)):
+	case p.HasTakeProfit(e.Exits) && !p.Last(exchange.Sell, strategy.ProfitLeg).Live() && !e.price.LessThan(p.TakeProfit(e.Exits)):
 		return strategy.ExitTakeProfit
 	case e.MaxAge > 0 && e.now >= p.Since+e.MaxAge.Micros():
 		return strategy.ExitMaxAge
@@ -39,14 +38,19 @@ func (e exitRules) due(p *position) strategy.ExitReason {
 	}
 }
 
-// stopPrice returns the price of a position's resting stop-loss.
-func (e exitRules) stopPrice(p *position) decimal.Decimal {
-	return e.symbol.FloorPrice(e.StopLossPrice(p.AveragePrice()))
+// exchangeStops reports whether orders at the exchange sell the position at its stop-loss.
+func (e exitRules) exchangeStops(p *position) bool {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; e.lags(p, o) && e.price.GreaterThan(o.StopPrice) {
+			return false
+		}
+	}
+	return p.Covered(e.symbol, e.price)
 }
 
-// profitPrice returns the price of a position's take-profit.
-func (e exitRules) profitPrice(p *position) decimal.Decimal {
-	return p.AveragePrice().Mul(one.Add(e.TakeProfit))
+// stopPrice returns the price of a position's resting stop-loss.
+func (e exitRules) stopPrice(p *position) decimal.Decimal {
+	return e.symbol.FloorPrice(p.StopLoss(e.Exits))
 }
 
 // stopOrder returns the stop-loss for a quantity of a position.
@@ -54,21 +58,17 @@ func (e exitRules) stopOrder(p *position, quantity decimal.Decimal) exchange.Ord
 	return exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: quantity, StopPrice: e.stopPrice(p)}
 }
 
-// remainderStop returns the price at which the remainder is sold. Its highest price is not known, so its average stands in.
-func (e exitRules) remainderStop(state *strategy.BookState) decimal.Decimal {
-	average := state.RemainderPrice()
-	return e.HighestStop(average, average)
-}
-
-// trackHigh updates the highest price of a position for the trailing stop. It reports whether the log is to get it, which
-// it does whenever the stop has moved by a tenth of its distance.
+// trackHigh updates the highest price of a position, if anything needs it. It reports whether the log is to get it, which
+// it does whenever the trailing stop has moved by a tenth of its distance.
 func (e exitRules) trackHigh(p *position) (store bool) {
-	if e.TrailingStop.IsZero() || !e.price.GreaterThan(p.High) {
+	if !e.tracksHigh() || !e.price.GreaterThan(p.High) {
 		return false
 	}
 	p.High = e.price
-	return p.High.GreaterThan(p.storedHigh.Add(p.storedHigh.Mul(e.TrailingStop).Shift(-1)))
+	return e.TrailingStop.Sign() > 0 && p.High.GreaterThan(p.storedHigh.Add(p.storedHigh.Mul(e.TrailingStop).Shift(-1)))
 }
+
+func (e exitRules) tracksHigh() bool { return e.high || e.TrailingStop.Sign() > 0 }
 
 // partialTimeout is how long a partly filled buy order may have no further fill while the price is above it, unless
 // Exits.BuyTimeout is shorter.
@@ -106,17 +106,16 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 			q.until = min(q.until, e.partialUntil(o))
 		}
 	}
-	if e.StopLoss.Sign() > 0 {
-		q.downTo(e.StopLossPrice(p.AveragePrice()))
+	if p.HasStop(e.Exits) {
+		q.downTo(p.HighestStop(e.Exits))
 	}
-	if e.TrailingStop.Sign() > 0 {
-		q.downTo(e.TrailingStopPrice(p.High))
+	if e.tracksHigh() {
 		if high, ok := exchange.UnitsOf(p.High); ok {
 			q.highest = min(q.highest, high)
 		}
 	}
-	if e.TakeProfit.Sign() > 0 {
-		q.upTo(e.profitPrice(p))
+	if p.HasTakeProfit(e.Exits) {
+		q.upTo(p.TakeProfit(e.Exits))
 	}
 	if e.MaxAge > 0 {
 		q.until = min(q.until, p.Since+e.MaxAge.Micros())
@@ -125,14 +124,18 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 
 // narrowToStops narrows q to the trades at which Book.protect changes nothing.
 func (e exitRules) narrowToStops(q *skipRange, p *position) {
-	if e.StopLoss.IsZero() {
+	if !p.HasStopLoss(e.Exits) {
 		return
 	}
 	if p.buying() && e.now < p.filled+fillPause {
 		q.until = min(q.until, p.filled+fillPause)
 	}
 	for i := range p.Orders {
-		if o := &p.Orders[i]; o.Side == exchange.Sell && o.Live() && o.Type.HasPrice() && !p.order(o.Pair).Live() && !o.Price.GreaterThan(e.price) {
+		o := &p.Orders[i]
+		if e.now < o.SendBy+movePause && e.lags(p, o) {
+			q.until = min(q.until, o.SendBy+movePause)
+		}
+		if o.Side == exchange.Sell && o.Live() && o.Type.HasPrice() && !p.order(o.Pair).Live() && !o.Price.GreaterThan(e.price) {
 			q.below(o.Price) // then it can have a stop-loss again
 		}
 	}
@@ -142,22 +145,22 @@ func (e exitRules) narrowToStops(q *skipRange, p *position) {
 // lacks an exit at the exchange that it could get at another price, because it is worth too little now, for example.
 func (e exitRules) needsCandles(p *position) bool {
 	stop := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Type.HasStopPrice() && o.Live() })
-	return p.Exit != "" || e.StopLoss.Sign() > 0 && !stop || e.TakeProfit.Sign() > 0 && !p.selling()
+	return p.Exit != "" || p.HasStopLoss(e.Exits) && !stop || p.HasTakeProfit(e.Exits) && !p.selling()
 }
 
 // hitsBoth reports whether prices from low to high reach a stop and a target of a position, and returns its highest stop.
-// Unlike in Exits.HighestStop, the stop-loss is rounded as it rests at the exchange.
+// Unlike in Position.HighestStop, the stop-loss is rounded as it rests at the exchange.
 func (e exitRules) hitsBoth(p *position, low, high decimal.Decimal) (stop decimal.Decimal, ok bool) {
 	if p.Held.Sign() <= 0 || p.Exit != "" {
 		return decimal.Zero, false
 	}
-	if e.StopLoss.Sign() > 0 {
+	if p.HasStopLoss(e.Exits) {
 		stop = e.stopPrice(p)
 	}
 	if e.TrailingStop.Sign() > 0 {
 		stop = decimal.Max(stop, e.TrailingStopPrice(p.High))
 	}
-	reached := e.TakeProfit.Sign() > 0 && !high.LessThan(e.profitPrice(p))
+	reached := p.HasTakeProfit(e.Exits) && !high.LessThan(p.TakeProfit(e.Exits))
 	for i := range p.Orders {
 		o := &p.Orders[i]
 		reached = reached || o.Side == exchange.Sell && o.Live() && o.Type.HasPrice() && high.GreaterThan(o.Price)

@@ -10,7 +10,10 @@ import (
 	"hedgehog/strategy"
 )
 
-var parseDecimal = decimal.RequireFromString
+var (
+	parseDecimal = decimal.RequireFromString
+	one          = decimal.New(1, 0)
+)
 
 // heldAt100 returns a position that was bought at 100, and whose highest price was 110.
 func heldAt100() *position {

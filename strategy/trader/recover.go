@@ -68,7 +68,11 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 		p.changed, b.changed = true, true
 		found = append(found, p)
 	}
+	own := len(found) > 0 && !b.conditions.PlainScripts && b.definition.Needs != nil && b.definition.Needs() != ""
 	for _, p := range found {
+		if own {
+			b.recoverOwnExits(p)
+		}
 		if slices.Contains(b.positions.open, p) {
 			b.endIfDone(p)
 		}

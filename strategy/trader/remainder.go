@@ -49,7 +49,7 @@ func (b *Book) watchesRemainder() bool {
 func (b *Book) sellRemainder() {
 	s, exit := &b.settings, strategy.ExitHalt
 	if b.conditions.Halt != strategy.HaltSell {
-		if !b.watchesRemainder() || b.in.Price.GreaterThan(b.exits().remainderStop(&b.state)) {
+		if !b.watchesRemainder() || b.in.Price.GreaterThan(b.state.RemainderStop(&b.settings.Exits)) {
 			return
 		}
 		if exit = strategy.ExitStopLoss; s.StopLoss.IsZero() {
@@ -79,6 +79,6 @@ func (b *Book) narrowToRemainder(q *skipRange) {
 	case b.conditions.Halt == strategy.HaltSell && b.state.Remainder.Sign() > 0:
 		q.low, q.high = 1, 0 // a higher price can make it enough
 	case b.watchesRemainder():
-		q.downTo(b.exits().remainderStop(&b.state))
+		q.downTo(b.state.RemainderStop(&b.settings.Exits))
 	}
 }

@@ -128,7 +128,7 @@ func (r *Recorder) stop(p *strategy.Position) float64 {
 	if p.Held.Sign() <= 0 {
 		return 0
 	}
-	return r.exits.HighestStop(p.AveragePrice(), p.High).Round(exchange.UnitPlaces).InexactFloat64()
+	return p.HighestStop(&r.exits).Round(exchange.UnitPlaces).InexactFloat64()
 }
 
 // addStop notes the stop if it has moved. If there are too many, the latest replaces the one before.

@@ -138,15 +138,20 @@ func compare(ctx context.Context, a, b *strategy.Definition, params strategy.Par
 			different++
 		}
 		memoryOfA, memoryOfB = planOfA.Memory, planOfB.Memory
-		positions = filled(positions, planOfA.Orders, priceOf(now, seriesOfA[0].Minutes))
+		positions = filled(positions, planOfA.Orders, now, priceOf(now, seriesOfA[0].Minutes))
 	}
 	return different, nil
 }
 
 // inputAt returns the input of a decision at a time, with a position in time that is later.
 func inputAt(now, later exchange.Micros, all []strategy.Series, positions []*strategy.Position, memory any) *strategy.Input {
-	in := &strategy.Input{Event: strategy.Event{Kind: strategy.CandleClosed}, Time: now + later, Positions: positions, Memory: memory,
+	in := &strategy.Input{Event: strategy.Event{Kind: strategy.CandleClosed}, Time: now + later, Memory: memory,
 		Price: decimal.NewFromFloat(priceOf(now, all[0].Minutes))}
+	for _, p := range positions {
+		p = p.Clone()
+		p.Since += later
+		in.Positions = append(in.Positions, p)
+	}
 	for _, s := range all {
 		end := exchange.CandleStart(now, s.Minutes)
 		c := strategy.Candles{Time: end + later}
@@ -176,15 +181,16 @@ func samePlan(a, b []strategy.TargetOrder) bool {
 	}
 	for i := range a {
 		a, b := &a[i], &b[i]
-		if a.Side != b.Side || a.Lot != b.Lot || a.Leg != b.Leg || !near(a.Price, b.Price) || !near(a.Quantity, b.Quantity) || !near(a.Spend, b.Spend) {
+		if a.Side != b.Side || a.Lot != b.Lot || a.Leg != b.Leg || !near(a.Price, b.Price) || !near(a.Quantity, b.Quantity) || !near(a.Spend, b.Spend) ||
+			!near(a.Stop, b.Stop) || !near(a.Target, b.Target) {
 			return false
 		}
 	}
 	return true
 }
 
-// filled returns the positions after all orders have filled at a price.
-func filled(positions []*strategy.Position, orders []strategy.TargetOrder, price float64) []*strategy.Position {
+// filled returns the positions after all orders have filled at a time and a price.
+func filled(positions []*strategy.Position, orders []strategy.TargetOrder, now exchange.Micros, price float64) []*strategy.Position {
 	held := make(map[int]*strategy.Position)
 	for _, p := range positions {
 		held[p.Lot] = p
@@ -193,7 +199,8 @@ func filled(positions []*strategy.Position, orders []strategy.TargetOrder, price
 		if o.Side == exchange.Sell {
 			delete(held, o.Lot)
 		} else if held[o.Lot] == nil {
-			held[o.Lot] = &strategy.Position{Lot: o.Lot, Held: decimal.New(1, 0), Bought: decimal.New(1, 0), Cost: decimal.NewFromFloat(price)}
+			cost := decimal.NewFromFloat(price)
+			held[o.Lot] = &strategy.Position{Lot: o.Lot, Held: decimal.New(1, 0), Bought: decimal.New(1, 0), Cost: cost, Since: now, High: cost}
 		}
 	}
 	var all []*strategy.Position

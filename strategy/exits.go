@@ -1,0 +1,68 @@
+package strategy
+
+import (
+	"github.com/shopspring/decimal"
+)
+
+// A position has the exits of its book, and those that its strategy has given it. Of two stops the higher one applies, and
+// of two targets the lower one. The trader, the check and all that users see take the prices from the methods below.
+
+// HasStopLoss reports whether the position has a stop that can rest at the exchange.
+func (p *Position) HasStopLoss(e *Exits) bool { return e.StopLoss.Sign() > 0 || p.Stop.Sign() > 0 }
+
+// StopLoss returns the price of the stop that can rest at the exchange, or 0 if there is none.
+func (p *Position) StopLoss(e *Exits) decimal.Decimal {
+	switch {
+	case e.StopLoss.IsZero():
+		return p.Stop
+	case p.Stop.IsZero():
+		return e.StopLossPrice(p.AveragePrice())
+	default:
+		return decimal.Max(p.Stop, e.StopLossPrice(p.AveragePrice()))
+	}
+}
+
+// HasStop reports whether the position has a stop-loss or a trailing stop.
+func (p *Position) HasStop(e *Exits) bool { return e.HasStop() || p.Stop.Sign() > 0 }
+
+// HighestStop returns the price at which the first of its stops sells the position, or 0 if it has none.
+func (p *Position) HighestStop(e *Exits) decimal.Decimal {
+	if e.TrailingStop.IsZero() {
+		return p.StopLoss(e)
+	}
+	return decimal.Max(p.StopLoss(e), e.TrailingStopPrice(p.High))
+}
+
+// HasTakeProfit reports whether the position has a take-profit.
+func (p *Position) HasTakeProfit(e *Exits) bool {
+	return e.TakeProfit.Sign() > 0 || p.Target.Sign() > 0
+}
+
+// TakeProfit returns the price of the position's take-profit, or 0 if there is none.
+func (p *Position) TakeProfit(e *Exits) decimal.Decimal {
+	if e.TakeProfit.IsZero() {
+		return p.Target
+	}
+	price := p.AveragePrice().Mul(e.TakeProfit.Add(whole))
+	if p.Target.IsZero() {
+		return price
+	}
+	return decimal.Min(price, p.Target)
+}
+
+var whole = decimal.New(1, 0)
+
+// HasOwnExits reports whether its strategy has given the position a stop or a target.
+func (p *Position) HasOwnExits() bool { return p.Stop.Sign() > 0 || p.Target.Sign() > 0 }
+
+// HasExits reports whether any exit can sell the position.
+func (p *Position) HasExits(e *Exits) bool {
+	return p.HasStop(e) || p.HasTakeProfit(e) || e.MaxAge > 0
+}
+
+// RemainderStop returns the price at which a stop sells the remainder, or 0 if there is none. Its highest price is not
+// known, so its average stands in.
+func (s *BookState) RemainderStop(e *Exits) decimal.Decimal {
+	average := s.RemainderPrice()
+	return (&Position{Bought: whole, Cost: average, High: average}).HighestStop(e)
+}

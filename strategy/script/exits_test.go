@@ -1,0 +1,106 @@
+package script_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/strategytest"
+)
+
+// tradeBy backtests a script without fees on a trade every 20 seconds, with a budget of 100. It returns the orders and the
+// printed lines.
+func tradeBy(t *testing.T, source, prices string) (orders, printed []string) {
+	t.Helper()
+	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nwarmup = 1\n" + source},
+		func(text string) { printed = append(printed, text) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	symbol, err := sim.SymbolFor("XRPUSDT")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := backtest.DefaultConfig(symbol, d)
+	c.Settings.Budget, c.Commission = strategytest.D("100"), strategytest.D("0")
+	c.Order = func(o exchange.Order) error {
+		orders = append(orders, fmt.Sprint(o.Side, " ", o.Status, " ", o.Price, "/", o.StopPrice))
+		return nil
+	}
+	var trades []exchange.Trade
+	for i, p := range strings.Fields(prices) {
+		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: 1000*minute + exchange.Micros(i)*minute/3, Price: exchange.MustParseUnits(p), Quantity: 1e12})
+	}
+	if r := run(t, c, trades); r.Refused > 0 {
+		t.Errorf("refused: %s", r.LastRefusal)
+	}
+	return orders, slices.Compact(printed)
+}
+
+func TestDecideSetsAndRaisesAStop(t *testing.T) {
+	got, _ := tradeBy(t, `
+def decide(m):
+    if not m.held:
+        return buy(spend = m.budget, stop = m.price - 0.2, target = 2)
+    return sell(stop = m.close[-1] - 0.25)
+`, "1 1 1  1 1 1  1.2 1.2 1.2  1.1 1.1 1.1  1.1 0.9 0.9")
+	want := []string{"BUY FILLED 0/0", "SELL CANCELED 0/0.8", "SELL CANCELED 2/0", "SELL EXPIRED 2/0", "SELL FILLED 0/0.95"}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Errorf("orders %q, want %q", got, want)
+	}
+}
+
+// The high of the candle before the purchase is no peak, and that between two decisions is one.
+func TestDecideKnowsOpenedPeakAndEquity(t *testing.T) {
+	_, got := tradeBy(t, `
+def decide(m):
+    if not m.buying:
+        print(m.opened, m.peak, m.equity, [l.peak for l in m.lots.values()])
+    return buy(spend = m.budget)
+`, "1 3 1  1 1.5 1.25  1 1 0.75  2 1 1  1")
+	want := []string{"None None 100.0 []", "60060 1.0 100.0 [1.0]", "60060 1.5 125.0 [1.5]", "60060 1.5 75.0 [1.5]", "60060 2.0 100.0 [2.0]"}
+	if !slices.Equal(got, want) {
+		t.Errorf("printed %q, want %q", got, want)
+	}
+}
+
+func TestErrorsOfOwnExits(t *testing.T) {
+	for body, want := range map[string]string{
+		"return buy(spend = 10, stop = -1)":     "buy: stop: -1: want more than 0",
+		"return buy(spend = 10, stop = 1e-30)":  "want a stop and a target of at least 1e-08",
+		"return sell(stop = None)":              "sell: stop is None",
+		"return sell(stop = 0.4, quantity = 5)": "a stop sells the whole position",
+		"return sell(target = 1)":               "write sell(price = …)",
+	} {
+		if _, err := decide(t, body, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %s", body, err, want)
+		}
+	}
+}
+
+func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
+	const top = "timeframe = \"1m\"\n"
+	for source, want := range map[string]string{
+		read(t, "testdata/stop_of_a_purchase.star"):                          "buy(stop = …)",
+		read(t, "testdata/moved_stop.star"):                                  "sell(stop = …)",
+		top + "def decide(m):\n while True: return buy(1, target = 2)":       "buy(target = …)",
+		top + "def decide(m): print(m.peak)":                                 "m.peak",
+		top + "stop = 1\ndef decide(m): return buy(spend = stop)":            "",
+		top + "def sell(stop): pass\ndef decide(m): return sell(stop = 0.5)": "",
+	} {
+		d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := d.Needs(); got != want {
+			t.Errorf("%s\nneeds %q, want %q", source, got, want)
+		}
+	}
+}
