@@ -173,6 +173,7 @@ func TestScriptsThatRelease520b5dbCannotRunWaitForTheUpgrade(t *testing.T) {
 	n.mustAddScript(t, scriptOf("plain", "return buy(spend = 20)"))
 	for needs, s := range map[string]api.NewScript{
 		"buy(stop = …)": scriptOf("own", "return buy(spend = 20, stop = 0.1)"),
+		"series":        {Name: "short", Source: "timeframe = \"1m\"\nentry = close > open\nexit = not entry"},
 	} {
 		_, err := n.AddScript(t.Context(), s)
 		if statusOf(t, err) != 409 || !strings.Contains(err.Error(), "the script uses "+needs+", which release 0.4 does not have") {

@@ -1,6 +1,8 @@
 package strategy
 
 import (
+	"fmt"
+
 	"github.com/shopspring/decimal"
 )
 
@@ -58,6 +60,21 @@ func (p *Position) HasOwnExits() bool { return p.Stop.Sign() > 0 || p.Target.Sig
 // HasExits reports whether any exit can sell the position.
 func (p *Position) HasExits(e *Exits) bool {
 	return p.HasStop(e) || p.HasTakeProfit(e) || e.MaxAge > 0
+}
+
+// CheckExits returns an error if the stop or the target of a buy order would sell it at once, given the latest price.
+func (t *TargetOrder) CheckExits(price decimal.Decimal) error {
+	if t.Price.Sign() > 0 {
+		price = decimal.Min(price, t.Price)
+	}
+	switch {
+	case !t.Stop.IsZero() && !t.Stop.LessThan(price):
+		return fmt.Errorf("stop %s: want a price below that of the purchase, %s", t.Stop, price)
+	case !t.Target.IsZero() && !t.Target.GreaterThan(price):
+		return fmt.Errorf("target %s: want a price above that of the purchase, %s", t.Target, price)
+	default:
+		return nil
+	}
 }
 
 // RemainderStop returns the price at which a stop sells the remainder, or 0 if there is none. Its highest price is not

@@ -211,6 +211,10 @@ var results = []struct {
 		func(r *series.Results) *series.Ref { return &r.Exit }},
 	{"entry_price", false, "", func(r *series.Results) *series.Ref { return &r.EntryPrice }},
 	{"exit_price", false, "", func(r *series.Results) *series.Ref { return &r.ExitPrice }},
+	{"stop", false, "", func(r *series.Results) *series.Ref { return &r.Stop }},
+	{"target", false, "", func(r *series.Results) *series.Ref { return &r.Target }},
+	{"trail", false, "", func(r *series.Results) *series.Ref { return &r.Trail }},
+	{"size", false, "", func(r *series.Results) *series.Ref { return &r.Size }},
 }
 
 // finish is series.Builder.Finish with the results that the script has set.
@@ -222,12 +226,33 @@ func (b *builder) finish(globals starlark.StringDict) (_ *series.Graph, needed [
 		case v == nil && r.missing != "": // with a misspelt exit, it would never sell
 			return nil, nil, errors.New(r.missing)
 		case v != nil && (r.condition || v != starlark.None):
-			if *r.node(&b.Results), err = b.operand(v, r.condition); err != nil {
+			if *r.node(&b.Results), err = b.operand(v, r.condition); err == nil {
+				err = checkConstant(r.name, v)
+			}
+			if err != nil {
 				return nil, nil, fmt.Errorf("%s: %w", r.name, err)
 			}
 		}
 	}
 	return b.Finish()
+}
+
+// checkConstant returns an error if a result is a number that is surely meant otherwise: a fraction for a price, or an amount
+// for a share.
+func checkConstant(result string, v starlark.Value) error {
+	f, constant := starlark.AsFloat(v)
+	switch {
+	case !constant:
+		return nil
+	case result == "stop" || result == "trail":
+		return fmt.Errorf("got %v: want a series of prices, such as %s = close * 0.95", v, result)
+	case result == "target":
+		return fmt.Errorf("got %v: want a series of prices, such as target = close * 1.05", v)
+	case result == "size" && (f <= 0 || f > 1):
+		return fmt.Errorf("got %v: want a share of the budget above 0 and up to 1, such as size = 0.5", v)
+	default:
+		return nil
+	}
 }
 
 // noteMisuse notes an error at the present position of the script.

@@ -71,6 +71,46 @@ def decide(m):
 	}
 }
 
+func TestSeriesHaveExitsAndASize(t *testing.T) {
+	const prices = "1 1 1  1 1 1  1.2 1.2 1.2  1.1 1.1 1.1  1.3 1.3 1.3  1.3 0.7 0.7"
+	for results, want := range map[string][]string{
+		"stop = close - 0.2":                        {"BUY FILLED 0/0", "SELL FILLED 0/0.8"},
+		"target = close + 0.25":                     {"BUY FILLED 0/0", "SELL FILLED 1.25/0"},
+		"trail = close - 0.25":                      {"BUY FILLED 0/0", "SELL CANCELED 0/0.75", "SELL CANCELED 0/0.95", "SELL FILLED 0/1.05"},
+		"trail = close - 0.25\nstop = close * 0.96": {"BUY FILLED 0/0", "SELL CANCELED 0/0.96", "SELL FILLED 0/1.05"},
+		"stop = close":                              nil,
+		"trail = close + 1":                         nil,
+		"target = close":                            nil,
+		"stop = close / (close - close)":            nil,
+		"size = close - close":                      nil,
+	} {
+		if got, _ := tradeBy(t, "entry = close == 1\nexit = False\n"+results, prices); !slices.Equal(got, want) {
+			t.Errorf("%s: orders %q, want %q", results, got, want)
+		}
+	}
+	for size, want := range map[string]string{"0.25": "25", "close * 3": "100"} {
+		in := input(40, 1000*minute)
+		d := local(t, "timeframe = \"1m\"\nwarmup = 40\nentry = True\nexit = False\nsize = "+size)
+		market := strategytest.Market("0.52")
+		market.Budget = strategytest.D("100")
+		plan, err := strategytest.New(t, d, market).Decide(&in)
+		if err != nil || len(plan.Orders) != 1 || plan.Orders[0].Spend.String() != want {
+			t.Errorf("size = %s: %+v, %v; want to spend %s", size, plan.Orders, err, want)
+		}
+	}
+}
+
+func TestConstantsThatAreMeantOtherwise(t *testing.T) {
+	for line, want := range map[string]string{
+		"stop = 0.05": "stop = close * 0.95", "trail = -0.02": "trail = close * 0.95", "target = 2": "target = close * 1.05", "size = 50": "size = 0.5",
+	} {
+		_, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nentry = True\nexit = False\n" + line}, nil)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want one with %s", line, err, want)
+		}
+	}
+}
+
 func TestErrorsOfOwnExits(t *testing.T) {
 	for body, want := range map[string]string{
 		"return buy(spend = 10, stop = -1)":     "buy: stop: -1: want more than 0",
@@ -92,6 +132,7 @@ func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
 		read(t, "testdata/moved_stop.star"):                                  "sell(stop = …)",
 		top + "def decide(m):\n while True: return buy(1, target = 2)":       "buy(target = …)",
 		top + "def decide(m): print(m.peak)":                                 "m.peak",
+		top + "entry = close > open\nexit = False":                           "series",
 		top + "stop = 1\ndef decide(m): return buy(spend = stop)":            "",
 		top + "def sell(stop): pass\ndef decide(m): return sell(stop = 0.5)": "",
 	} {

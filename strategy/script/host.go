@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -40,6 +41,8 @@ type Host struct {
 	last    int    // latest instance
 	fault   error  // why the script must not run again
 	closed  bool
+	graph   *response          // the latest one of a process with Rules
+	graphOf map[string]float64 // its parameters
 }
 
 // NewHost returns a Host for a script. print is called with each line that the script prints; it may be
@@ -141,6 +144,9 @@ func (h *Host) Close() {
 func (h *Host) load(params map[string]float64) (*response, instanceID, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.graph != nil && !h.closed && h.ctx.Err() == nil && maps.Equal(params, h.graphOf) {
+		return h.graph, instanceID{}, nil
+	}
 	h.last++
 	r, err := h.call(&request{Instance: h.last, Load: true, Params: params})
 	if err != nil {
@@ -148,6 +154,10 @@ func (h *Host) load(params map[string]float64) (*response, instanceID, error) {
 	}
 	for _, text := range r.Log {
 		h.print(text)
+	}
+	if r.Rules != nil && !h.local { // it trades without the process
+		h.child.end()
+		h.child, h.graph, h.graphOf = nil, r, params
 	}
 	return r, instanceID{h.started, h.last}, h.failure(r.Error, r.Fault)
 }

@@ -60,6 +60,12 @@ def decide(m):
         return buy(spend = m.budget)`},
 		"longer candles": {"long = candles(5, 30)\nentry = ta.ema(long.close, 5) > ta.sma(long.close, 9) and close < open and hour != 3\n" +
 			"exit = ta.rsi(long.close, 3) < 40 or bars_since(close < open) > 2\n", market},
+		"own exits": {"entry = ta.rsi(close) < 45\nexit = ta.rsi(close) > 70\nstop = close * 0.996\ntarget = close * 1.01\ntrail = ta.min(low, 9) * 0.998\nsize = 0.5\n", `
+def decide(m):
+    if m.held:
+        return sell() if exit[-1] else sell(stop = trail[-1])
+    if entry[-1] and not exit[-1]:
+        return buy(spend = m.budget * size, stop = max(stop[-1], trail[-1]), target = target[-1])`},
 		"limit prices": {"entry = ta.rsi(close) < 60\nexit = True\nentry_price = ta.min(low, 9)\nexit_price = ta.max(high, 5) * 1.001\n", `
 def decide(m):
     if m.held:
@@ -73,7 +79,7 @@ def decide(m):
 				c := backtestOf(t, local(t, "timeframe = 1\n"+source))
 				c.Settings.Params, c.Settings.StopLoss, c.Settings.Pause = nil, strategytest.D("0.01"), 0
 				c.Order = func(o exchange.Order) error {
-					orders = append(orders, fmt.Sprint(o.Time, o.Side, o.Type, o.Status, o.Price, o.QuoteQuantity))
+					orders = append(orders, fmt.Sprint(o.Time, o.Side, o.Type, o.Status, o.Price, o.StopPrice, o.QuoteQuantity))
 					return nil
 				}
 				task := backtest.Task{Config: c, Trades: backtest.Memory(trades)}

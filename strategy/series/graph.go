@@ -22,10 +22,15 @@ type Graph struct {
 type Results struct {
 	Entry, Exit           Ref // conditions
 	EntryPrice, ExitPrice Ref // of limit orders; none: the market price
+	Stop, Target          Ref // prices of the position's own exits, which are read at the entry
+	Trail                 Ref // price of a stop that is read at each candle, and only rises
+	Size                  Ref // share of the budget that an entry spends; none: all
 }
 
 // refs returns all results, also those that are none.
-func (r *Results) refs() []*Ref { return []*Ref{&r.Entry, &r.Exit, &r.EntryPrice, &r.ExitPrice} }
+func (r *Results) refs() []*Ref {
+	return []*Ref{&r.Entry, &r.Exit, &r.EntryPrice, &r.ExitPrice, &r.Stop, &r.Target, &r.Trail, &r.Size}
+}
 
 // Ref is the index of a node in its graph. 0 is none.
 type Ref int

@@ -18,6 +18,7 @@ type Rules struct {
 	Results
 	values   *Evaluator
 	budget   decimal.Decimal
+	trailed  float64                      // the stop of what is held, after the latest decision
 	upcoming func(n int) []strategy.Input // nil: the future is not known
 	skipping bool                         // something is held, and a search skips the candles that would set the memory
 }
@@ -49,7 +50,10 @@ func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 	case holds && r.sells(now):
 		plan.Orders = []strategy.TargetOrder{{Side: exchange.Sell, Price: r.amount(r.ExitPrice, now)}}
 	case !holds && now > held && r.buys(now):
-		plan.Orders = []strategy.TargetOrder{r.purchase(now)}
+		plan.Orders = r.purchase(now, in.Price)
+	}
+	if holds && r.Trail != 0 {
+		plan.Stops = r.raise(now, p)
 	}
 
 	r.skipping = false
@@ -61,15 +65,41 @@ func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 	return plan, nil
 }
 
-// purchase returns the order for an entry.
-func (r *Rules) purchase(now exchange.Micros) strategy.TargetOrder {
-	return strategy.TargetOrder{Side: exchange.Buy, Spend: r.budget, Price: r.amount(r.EntryPrice, now)}
+// purchase returns the order for an entry at the latest price, or none if a stop or the target would sell it at once.
+func (r *Rules) purchase(now exchange.Micros, price decimal.Decimal) []strategy.TargetOrder {
+	t := strategy.TargetOrder{Side: exchange.Buy, Spend: r.budget, Price: r.amount(r.EntryPrice, now),
+		Stop: r.amount(r.Stop, now), Target: r.amount(r.Target, now)}
+	if r.Trail != 0 {
+		t.Stop = decimal.Max(t.Stop, r.amount(r.Trail, now))
+	}
+	if r.Size != 0 && r.values.At(r.Size, now) < 1 {
+		t.Spend = r.budget.Mul(r.amount(r.Size, now)).Truncate(2 * exchange.UnitPlaces)
+	}
+	if t.CheckExits(price) != nil {
+		return nil
+	}
+	return []strategy.TargetOrder{t}
+}
+
+// raise returns the stop of a position if Trail is above it.
+func (r *Rules) raise(now exchange.Micros, p *strategy.Position) []strategy.Stop {
+	if r.trailed = p.Stop.InexactFloat64(); !r.trails(now) {
+		return nil
+	}
+	r.trailed = r.values.At(r.Trail, now)
+	return []strategy.Stop{{Price: Amount(r.trailed)}}
+}
+
+// trails reports whether Trail raises the stop of what is held.
+func (r *Rules) trails(now exchange.Micros) bool {
+	return r.Trail != 0 && r.values.At(r.Trail, now) > r.trailed && r.usable(r.Trail, now)
 }
 
 // buys reports whether Entry holds, and all that its order needs is defined. It does not count if the position would be sold
 // at once.
 func (r *Rules) buys(now exchange.Micros) bool {
-	return r.values.At(r.Entry, now) == 1 && (r.ExitPrice != 0 || !r.sells(now)) && r.usable(r.EntryPrice, now)
+	return r.values.At(r.Entry, now) == 1 && (r.ExitPrice != 0 || !r.sells(now)) && r.usable(r.EntryPrice, now) &&
+		r.usable(r.Stop, now) && r.usable(r.Target, now) && r.usable(r.Trail, now) && r.usable(r.Size, now)
 }
 
 func (r *Rules) sells(now exchange.Micros) bool {
@@ -123,7 +153,7 @@ func (r *Rules) load(in *strategy.Input) {
 	}
 }
 
-// nextSignal returns when the next candle of a search closes that sells what is held, or else buys, or for which that is
+// nextSignal returns when the next candle of a search closes that sells what is held or raises its stop, or else buys, or for which that is
 // not known yet.
 func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
 	signal, length := r.Entry, r.values.sources[0].length
@@ -137,7 +167,7 @@ func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
 		}
 		values := r.values.Until(signal, last)
 		for _, v := range values[len(values)-1-int((last-next)/length):] {
-			if v == 1 && (holds || r.buys(next)) {
+			if v == 1 && (holds || r.buys(next)) || holds && r.trails(next) {
 				return next
 			}
 			next += length

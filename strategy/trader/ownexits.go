@@ -16,27 +16,17 @@ import (
 const ownExits = "a stop or a target of its own"
 
 // checkOwnExits returns an error if a buy order cannot have its stop and its target. It must not be placed without them.
-func (b *Book) checkOwnExits(t *strategy.TargetOrder, limit decimal.Decimal) error {
+func (b *Book) checkOwnExits(t *strategy.TargetOrder) error {
 	if t.Stop.IsZero() && t.Target.IsZero() {
 		return nil
 	}
 	if err := b.conditions.Allow(ownExits); err != nil {
 		return err
 	}
-	price := b.in.Price
-	if limit.Sign() > 0 {
-		price = decimal.Min(price, limit)
+	if symbol := &b.market.Symbol; !t.Stop.IsZero() && symbol.FloorPrice(t.Stop).Sign() <= 0 {
+		return fmt.Errorf("stop %s is below the tick size %s", t.Stop, symbol.Filters.TickSize)
 	}
-	switch stop := b.market.Symbol.FloorPrice(t.Stop); {
-	case !t.Stop.IsZero() && stop.Sign() <= 0:
-		return fmt.Errorf("stop %s is below the tick size %s", t.Stop, b.market.Symbol.Filters.TickSize)
-	case !stop.LessThan(price):
-		return fmt.Errorf("stop %s: want a price below that of the purchase, %s", stop, price)
-	case !t.Target.IsZero() && !t.Target.GreaterThan(price):
-		return fmt.Errorf("target %s: want a price above that of the purchase, %s", t.Target, price)
-	default:
-		return nil
-	}
+	return t.CheckExits(b.in.Price)
 }
 
 // setOwnExits gives a position the stop and the target of a buy order that was just planned. They are in the same step.
