@@ -138,7 +138,7 @@ func (r *run) instants() string {
 		return ""
 	}
 	return fmt.Sprintf("%d of %d positions were sold as soon as they were bought. A strategy decides again after each fill, with the same candles: "+
-		"let it sell only for what happens after the purchase, or use a trailing stop instead of an earlier high", r.incidents.instant, r.cycles.finished)
+		"let it sell only for what happens after the purchase, or use a trailing stop instead of an earlier high; a script has m.peak for that", r.incidents.instant, r.cycles.finished)
 }
 
 // longCandles returns a message if the trades are made from longer candles than the needed ones, or "".

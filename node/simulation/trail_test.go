@@ -36,7 +36,7 @@ func TestTrailStaysAtTheExchangeThroughAFailover(t *testing.T) {
 	dir := t.TempDir()
 	power := storagetest.NewDisk(t, dir)
 	synctest.Test(t, func(t *testing.T) {
-		m := &trailMarket{stopMarket: newStopMarket(t, dir, power, 1)}
+		m := &trailMarket{stopMarket: newStopMarketOf(t, 35, dir, power, 1)}
 		defer m.end()
 		if len(m.names) != 3 {
 			t.Fatalf("%d nodes, want 3", len(m.names))

@@ -77,7 +77,12 @@ type stopMarket struct {
 }
 
 func newStopMarket(t *testing.T, dir string, power *storagetest.Disk, symbols int) *stopMarket {
-	w, err := newWorld(t, 1, dir, power, timelineWriter())
+	return newStopMarketOf(t, 1, dir, power, symbols)
+}
+
+// newStopMarketOf is newStopMarket with a seed, which chooses the number of nodes.
+func newStopMarketOf(t *testing.T, seed uint64, dir string, power *storagetest.Disk, symbols int) *stopMarket {
+	w, err := newWorld(t, seed, dir, power, timelineWriter())
 	if err != nil {
 		t.Fatal(err)
 	}
