@@ -131,8 +131,12 @@ func (c Candle) Next() Candle {
 var CandleMinutes = [...]int{1, 5, 15, 60, 240, 1440}
 
 // CandleStart returns the start of the candle that contains t: t rounded down to a
-// multiple of the candle's length, counted from the Unix epoch.
+// multiple of the candle's length, counted from the Unix epoch, or from a Monday for a week.
 func CandleStart(t Micros, minutes int) Micros {
+	if minutes == WeekMinutes {
+		day := CandleStart(t, 1440)
+		return day - Minutes(1440*int((day.Time().UTC().Weekday()+6)%7))
+	}
 	length := Minutes(minutes)
 	start := t - t%length
 	if t < 0 && start != t {

@@ -42,6 +42,8 @@ var corrections = append([]correction{
 	{"520b5db", "", "or a quantity, at a limit price or at the market price", "or a quantity, at a limit price or at the market price, with the prices of a stop-loss and a take-profit", "new arguments"},
 	{"520b5db", "", "or everything, at a limit price or at the market price", "or everything, at a limit price or at the market price; with only a stop, it raises the stop-loss instead", "a new argument"},
 	{"520b5db", "", "held, entry and buying", "held, entry, opened, peak and buying", "new fields"},
+	{"95bd857", "", `\"1m\", \"5m\", \"15m\", \"1h\", \"4h\" or \"1d\"`, timeframes, "there are more lengths"},
+	{"520b5db", "", `\"1m\", \"5m\", \"15m\", \"1h\", \"4h\" or \"1d\"`, timeframes, "there are more lengths"},
 	{"95bd857", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"520b5db", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
@@ -63,6 +65,8 @@ func rewordings() (all []correction) {
 	}
 	return all
 }
+
+const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`
 
 // variable has what differs between runs in the text of an answer, or what nobody relies on, and its replacement.
 var variable = []struct{ pattern, replacement string }{

@@ -78,7 +78,9 @@ const (
 // that close until last. The history has up to MaxCandles, begins with a trade, and has no long gap.
 func (c *Candles) Between(first, last exchange.Micros, minutes int) Candles {
 	length := exchange.Minutes(minutes)
-	index := func(t exchange.Micros) int { return len(c.Close) - int(c.Time/length-t/length) }
+	index := func(t exchange.Micros) int {
+		return len(c.Close) - int((c.Time-exchange.CandleStart(t, minutes))/length)
+	}
 	start, longest := index(first), max(maxGapCandles, int(maxGap/length))
 	from := start
 	for i := start - 1; i >= max(start-MaxCandles, 0) && from-i-1 <= longest; i-- {

@@ -50,7 +50,7 @@ type Market struct {
 type Series struct {
 	// Symbol is another symbol, whose candles serve as a signal. Empty: the one that is traded.
 	Symbol  string
-	Minutes int // length of a candle: one of exchange.CandleMinutes
+	Minutes int // length of a candle: one of Timeframes
 	// Count is the number of closed candles that the strategy needs before it can decide, at most MaxCandles.
 	Count int
 }
@@ -104,6 +104,14 @@ type Batcher interface {
 	// next returns up to n inputs that will follow the present one as long as no order changes
 	// anything. They are valid until the next call of Decide.
 	SetUpcoming(next func(n int) []Input)
+}
+
+// Skipper is a Batcher that sets Wake.Candle, so that a backtest does not ask it at each candle.
+type Skipper interface {
+	Batcher
+	// SetSkipped is called before the first Decide if charts need all indicators. Decide then calls report for each candle
+	// since the previous decision, except in a search.
+	SetSkipped(report func(closed exchange.Micros, all []Indicator))
 }
 
 // ErrInterrupted is wrapped by the errors of strategies that could not decide for a reason outside of them:
@@ -256,7 +264,7 @@ type Wake struct {
 	Below, Above decimal.Decimal
 	// At is a time by the exchange's clock; 0: none.
 	At exchange.Micros
-	// Candle is when the next candle closes that can change the plan, if the past of a search has told; 0: any
+	// Candle is when the next candle closes that can change the plan, if the future is known; 0: any
 	// candle can. The orders that exist and the positions can change it before.
 	Candle exchange.Micros
 	// High asks for Position.High, which is otherwise kept only for a trailing stop. A new one causes no call.

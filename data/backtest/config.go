@@ -64,10 +64,13 @@ type Config struct {
 	Order func(exchange.Order) error
 	// Fill, if set, is called for each fill when it happens. An error ends the run.
 	Fill func(exchange.Fill) error
-	// Indicators, if set, is called with the indicators of each decision that has any.
+	// Indicators, if set, is called with the indicators of each decision that has any, and of the candles between decisions.
 	Indicators func(at exchange.Micros, all []strategy.Indicator)
 	// Decided, if set, is called after each decision with its input, and with its indicators or its error. It must not keep them.
 	Decided func(in *strategy.Input, indicators []strategy.Indicator, err error)
+	// Skipped, if set, is called like Indicators, but only for the candles for which the strategy has needed no decision. closed is
+	// when the candle closed.
+	Skipped func(closed exchange.Micros, all []strategy.Indicator)
 	// Position, if set, is called when a position has changed, before its new orders are sent. It must not keep it.
 	Position func(now exchange.Micros, p *strategy.Position)
 	// Progress, if set, is called about once in a million trades, with the number of trades so far and the
@@ -94,6 +97,16 @@ func (c Config) Series() []strategy.Series {
 		return nil
 	}
 	return c.Definition.Series(c.Settings.Params)
+}
+
+// OtherCandles calls Candles, also for a length that is made from shorter candles.
+func (c Config) OtherCandles(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
+	base := exchange.BaseMinutes(s.Minutes)
+	if base == s.Minutes {
+		return c.Candles(ctx, s, before)
+	}
+	shorter, err := c.Candles(ctx, strategy.Series{Symbol: s.Symbol, Minutes: base, Count: s.Count * s.Minutes / base}, exchange.CandleStart(before, s.Minutes))
+	return exchange.MergeCandles(shorter, s.Minutes, s.Count), err
 }
 
 // Timeframe returns the length in minutes of the candles of the first series, or 0 if there is none.

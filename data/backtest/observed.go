@@ -5,10 +5,10 @@ import (
 	"hedgehog/strategy"
 )
 
-// observed returns the definition of the strategy. If Indicators or Decided is set, the definition's
+// observed returns the definition of the strategy. If Indicators, Decided or Skipped is set, the definition's
 // strategies call them.
 func (c *Config) observed() *strategy.Definition {
-	if c.Indicators == nil && c.Decided == nil {
+	if c.Indicators == nil && c.Decided == nil && c.Skipped == nil {
 		return c.Definition
 	}
 	d := *c.Definition
@@ -17,9 +17,21 @@ func (c *Config) observed() *strategy.Definition {
 		if err != nil {
 			return nil, err
 		}
+		if skipper, ok := s.(strategy.Skipper); ok && (c.Indicators != nil || c.Skipped != nil) {
+			skipper.SetSkipped(c.skipped)
+		}
 		return observed{s, c.Indicators, c.Decided}, nil
 	}
 	return &d
+}
+
+// skipped passes on the indicators of a candle without a decision.
+func (c *Config) skipped(closed exchange.Micros, all []strategy.Indicator) {
+	for _, hook := range [...]func(exchange.Micros, []strategy.Indicator){c.Indicators, c.Skipped} {
+		if hook != nil && len(all) > 0 {
+			hook(closed, all)
+		}
+	}
 }
 
 // observed is a strategy that reports its decisions. It implements strategy.Batcher.

@@ -347,7 +347,7 @@ func (r *run) loadCandles(ctx context.Context) error {
 		if r.config.Candles == nil {
 			return fmt.Errorf("the strategy needs candles of %s, which are not available here", s.Symbol)
 		}
-		candles, err := r.config.Candles(ctx, s, r.now)
+		candles, err := r.config.OtherCandles(ctx, s, r.now)
 		if err != nil {
 			return err
 		}

@@ -93,14 +93,14 @@ func (c Config) candleLengths() (lengths []int) {
 	all := []strategy.Settings{base}
 	for _, p := range c.Parameters {
 		for i := range p.Values {
-			if i < len(exchange.CandleMinutes) || i == len(p.Values)-1 { // the values between these select no other length
+			if i < len(strategy.Timeframes) || i == len(p.Values)-1 { // the values between these select no other length
 				all = append(all, space{p}.settings(base, i))
 			}
 		}
 	}
 	for _, b.Settings = range all {
 		for _, s := range b.Series() {
-			if s.Symbol == "" && slices.Contains(exchange.CandleMinutes[:], s.Minutes) {
+			if s.Symbol == "" && slices.Contains(strategy.Timeframes, s.Minutes) {
 				lengths = append(lengths, s.Minutes)
 			}
 		}
@@ -148,7 +148,7 @@ func digestCandles(ctx context.Context, config backtest.Config, first, last exch
 		needed = true
 		page := exchange.Minutes(s.Minutes) * strategy.MaxCandles
 		for at := first; ; at = min(at+page, last) {
-			candles, err := config.Candles(ctx, s, at)
+			candles, err := config.OtherCandles(ctx, s, at)
 			if err != nil {
 				return "", err
 			}

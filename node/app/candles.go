@@ -45,16 +45,10 @@ func checkCandles(ctx context.Context, listed *symbols.Registry, symbol string, 
 	return nil
 }
 
-// candleSource is the part of exchange.Exchange that has candles.
-type candleSource interface {
-	Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error)
-	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
-}
-
 // candleCache requests candles from the exchange for users. Trading needs the request limit more, so it sends one
 // request at a time, a few in a second, with low priority.
 type candleCache struct {
-	source candleSource
+	source exchange.CandleSource
 	now    func() time.Time
 	pace   *rate.Limiter
 
@@ -68,7 +62,7 @@ type candleAnswer struct {
 	at      time.Time
 }
 
-func newCandleCache(source candleSource, now func() time.Time) *candleCache {
+func newCandleCache(source exchange.CandleSource, now func() time.Time) *candleCache {
 	return &candleCache{
 		source: source, now: now, pace: rate.NewLimiter(4, 20),
 		turn: semaphore.NewWeighted(1), answers: make(map[api.ExchangeCandlesQuery]candleAnswer),
@@ -89,7 +83,7 @@ func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([
 	maps.DeleteFunc(c.answers, func(_ api.ExchangeCandlesQuery, a candleAnswer) bool { return c.now().Sub(a.at) >= candlesAge })
 	a, known := c.answers[q]
 	if !known {
-		if a.candles, a.err = c.request(ctx, q); a.err != nil {
+		if a.candles, a.err = exchange.LatestCandles(ctx, pacedSource{c.source, c.pace}, q.Symbol, q.Minutes, q.Limit); a.err != nil {
 			a.err = failed(a.err)
 		}
 		if a.at = c.now(); caller.Err() == nil && len(c.answers) < maxCandleAnswers {
@@ -99,39 +93,22 @@ func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([
 	return a.candles, a.err
 }
 
-// request requests the latest candles, and earlier ones until there are enough.
-func (c *candleCache) request(ctx context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
-	if err := c.pace.Wait(ctx); err != nil {
-		return nil, err
-	}
-	found, err := c.source.Candles(ctx, q.Symbol, q.Minutes, min(q.Limit, candlePage))
-	for more := len(found) == candlePage; err == nil && more && len(found) < q.Limit; {
-		var earlier []exchange.Candle
-		if err = c.pace.Wait(ctx); err == nil {
-			earlier, err = c.source.CandlesBefore(ctx, q.Symbol, q.Minutes, found[0].StartTime)
-		}
-		found, more = slices.Concat(earlier, found), len(earlier) > 0
-	}
-	if err != nil {
-		return nil, err
-	}
-	return withoutGaps(found, q.Limit), nil
+// pacedSource waits for a limiter before each request.
+type pacedSource struct {
+	source exchange.CandleSource
+	pace   *rate.Limiter
 }
 
-// withoutGaps returns the last limit candles, including those without trades that the exchange has left out.
-func withoutGaps(found []exchange.Candle, limit int) []exchange.Candle {
-	candles := []exchange.Candle{} // newest first
-	for _, candle := range slices.Backward(found) {
-		empty := candle.Next()
-		length := empty.StartTime - candle.StartTime
-		for n := len(candles); n > 0 && n < limit && candles[n-1].StartTime-length > candle.StartTime; n++ {
-			empty.StartTime = candles[n-1].StartTime - length
-			candles = append(candles, empty)
-		}
-		if len(candles) < limit {
-			candles = append(candles, candle)
-		}
+func (p pacedSource) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
+	if err := p.pace.Wait(ctx); err != nil {
+		return nil, err
 	}
-	slices.Reverse(candles)
-	return candles
+	return p.source.Candles(ctx, symbol, minutes, limit)
+}
+
+func (p pacedSource) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
+	if err := p.pace.Wait(ctx); err != nil {
+		return nil, err
+	}
+	return p.source.CandlesBefore(ctx, symbol, minutes, before)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -25,7 +26,7 @@ func (t *Trader) loadCandles() {
 			count = s.Count
 		}
 		t.call(func(ctx context.Context) func() {
-			candles, err := t.exchange.Candles(ctx, cmp.Or(s.Symbol, symbol), s.Minutes, count+1)
+			candles, err := exchange.LatestCandles(ctx, t.exchange, cmp.Or(s.Symbol, symbol), s.Minutes, count+1)
 			if err != nil {
 				return t.retryLater(ctx, err, "candles not read, trying again", func() {
 					delete(t.loading, s)

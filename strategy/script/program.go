@@ -184,23 +184,20 @@ func (i *instance) interruptAfter(ctx context.Context) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { i.thread.Cancel("interrupted") })
 }
 
-// timeframes are the lengths of candles by their names.
-var timeframes = map[string]int{"1m": 1, "5m": 5, "15m": 15, "1h": 60, "4h": 240, "1d": 1440}
+// timeframeNames lists strategy.Timeframes.
+const timeframeNames = `"1m", "3m", "5m", "15m", "30m", "1h", "2h", "4h", "6h", "12h", "1d" or "1w"`
 
 // minutes returns the length of a candle.
 func minutes(v starlark.Value) (int, error) {
-	if name, ok := starlark.AsString(v); ok && timeframes[name] != 0 {
-		return timeframes[name], nil
-	}
-	if n, ok := v.(starlark.Int); ok {
-		if n, err := starlark.AsInt32(n); err == nil && slices.Contains(exchange.CandleMinutes[:], n) {
-			return n, nil
+	for _, length := range strategy.Timeframes {
+		if n, ok := v.(starlark.Int); ok && n.Float() == starlark.Float(length) || v == starlark.String(strategy.TimeframeName(length)) {
+			return length, nil
 		}
 	}
 	if v == nil {
 		return 0, errors.New(`is missing: add a line such as timeframe = "15m"`)
 	}
-	return 0, fmt.Errorf(`%.50s: want "1m", "5m", "15m", "1h", "4h" or "1d"`, v.String())
+	return 0, fmt.Errorf(`%.50s: want %s`, v.String(), timeframeNames)
 }
 
 // param implements param(name, default, low, high, help="").

@@ -33,7 +33,7 @@ func Reference() []Help {
 // reference has the help for all but the functions of ta, which have it in their own table.
 var reference = []struct{ signature, text string }{
 	{"decide(m)", "Your function that returns the orders that should exist, called whenever a candle has closed or an order is done."},
-	{"timeframe", `The length of a candle, which you set at the top: "1m", "5m", "15m", "1h", "4h" or "1d".`},
+	{"timeframe", `The length of a candle, which you set at the top: ` + timeframeNames + "."},
 	{"warmup", "The number of closed candles that decide needs, 1 to 999, and 200 unless you set it at the top."},
 	{`param(name, default, low, high, help="")`, "Declares a parameter at the top and returns its value, a whole number if default, low and high are."},
 	{`candles(timeframe, count=200, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},

@@ -24,7 +24,7 @@ func TestErrors(t *testing.T) {
 		{"empty file", "", `x.star: it has no function decide and no entry: add a line`},
 		{"no decide", "timeframe = \"15m\"", `x.star: it has no function decide and no entry: add a line`},
 		{"no timeframe", "def decide(m): pass", `x.star: timeframe is missing: add a line such as timeframe = "15m"`},
-		{"timeframe", "timeframe = \"3m\"\ndef decide(m): pass", `x.star: timeframe "3m": want "1m", "5m"`},
+		{"timeframe", "timeframe = \"7m\"\ndef decide(m): pass", `x.star: timeframe "7m": want "1m", "3m", "5m"`},
 		{"warmup", "timeframe = \"1m\"\nwarmup = 5000\ndef decide(m): pass", `x.star: warmup 5000: want the number of candles that the script needs, 1 to 999`},
 		{"parameter without range", "p = param(\"fast\", 9)", `x.star:1:10: param: missing argument for low: want param("fast", 9, low = 2, high = 50)`},
 		{"default out of range", "p = param(\"fast\", 9, 10, 20)", `x.star:1:10: parameter fast: fast 9: want 10 to 20`},

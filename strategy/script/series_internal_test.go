@@ -183,8 +183,8 @@ func TestWarmupIsWhatSeriesNeed(t *testing.T) {
 
 func TestLinesOfSeries(t *testing.T) {
 	for source, want := range map[string]string{
-		"a = ta.bbands((high + low) / 2, 20), ta.rsi(close), ta.sma(volume, 5), ta.sma(close, 5)":              "bbands 20 2 2 0 true 3, rsi 14 false 1, sma 5 false 1, sma 5 (2) true 1, ",
-		"plot(close - 2 * ta.atr(high, low, close), 'stop')\nplot(high - low, 'range')\nplot(close > 1, 'up')": "stop true 1, range false 1, up false 1, ",
+		"a = ta.bbands((high + low) / 2, 20), ta.rsi(close), ta.sma(volume, 5), ta.sma(close, 5), ta.sma(low, 5)": "bbands 20 2 2 0 true 3, rsi 14 false 1, sma 5 of volume false 1, sma 5 true 1, sma 5 (2) true 1, ",
+		"plot(close - 2 * ta.atr(high, low, close), 'stop')\nplot(high - low, 'range')\nplot(close > 1, 'up')":    "stop true 1, range false 1, up false 1, ",
 	} {
 		r, got := loadSource(t, source+"\nentry = True\nexit = False"), ""
 		for _, l := range r.Rules.Lines {

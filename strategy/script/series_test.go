@@ -1,14 +1,18 @@
 package script_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/shopspring/decimal"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -163,6 +167,59 @@ func TestMemoryOfSeriesOutlastsAFailover(t *testing.T) {
 		in.Memory = json.RawMessage(stored)
 		if plan := planOf(tt.source, in); len(plan.Orders) != tt.orders {
 			t.Errorf("%s at minute %d: orders %v, want %d", tt.source, tt.at, plan.Orders, tt.orders)
+		}
+	}
+}
+
+// A backtest asks only at signals, and has the lines of the candles between them all the same.
+func TestSkippedCandlesHaveTheirLines(t *testing.T) {
+	const source = "timeframe, warmup = '3m', 30\nentry = ta.rsi(close) < 30\nexit = close > ta.ema(close)\n"
+	linesOf := func(source string) (lines map[exchange.Micros]string, decisions int) {
+		lines = make(map[exchange.Micros]string)
+		c := backtestOf(t, local(t, source))
+		c.Settings.Params = nil
+		c.Skipped = func(closed exchange.Micros, all []strategy.Indicator) { lines[closed] = fmt.Sprint(all) }
+		c.Decided = func(in *strategy.Input, all []strategy.Indicator, _ error) {
+			decisions++
+			lines[in.Candles[0].Time] = fmt.Sprint(all)
+		}
+		run(t, c, walk(1500))
+		return lines, decisions
+	}
+	want, _ := linesOf(source + "def decide(m): pass")
+	if got, decisions := linesOf(source); len(want) < 400 || !maps.Equal(got, want) || decisions > len(want)/4 {
+		t.Errorf("%d decisions and lines for %d candles, want few and the same %d as with decide", decisions, len(got), len(want))
+	}
+}
+
+func TestWeeksCountFromTheirClose(t *testing.T) {
+	const monday = exchange.Micros(1_704_067_200_000_000)
+	var trades []exchange.Trade
+	for day := range 40 {
+		trades = append(trades, exchange.Trade{ID: int64(day + 1), Time: monday + exchange.Minutes(1440*day+1), Price: exchange.Units(100_000 + 1000*day), Quantity: 1e14})
+	}
+	c := backtestOf(t, local(t, `
+timeframe, warmup = "1d", 1
+own, other = candles("1w", 2), candles("1w", 2, symbol = "BTCUSDT")
+entry = own.high > 0.001195 and own.low.shift() < 0.001075 and other.volume == 7 and other.open.shift() == 7
+exit = weekday == 3`))
+	c.Settings.Params = nil
+	c.Candles = func(_ context.Context, s strategy.Series, before exchange.Micros) (days []exchange.Candle, _ error) {
+		for at := before - exchange.Minutes(s.Count*s.Minutes); at < before; at += exchange.Minutes(s.Minutes) {
+			price := decimal.New(int64((at-monday)/exchange.Minutes(1440)), 0)
+			days = append(days, exchange.Candle{Minutes: s.Minutes, StartTime: at, Open: price, High: price, Low: price, Close: price, Volume: decimal.New(1, 0)})
+		}
+		return days, nil
+	}
+	var days []exchange.Micros
+	c.Order = func(o exchange.Order) error {
+		days = append(days, (o.Time-monday)/exchange.Minutes(1440))
+		return nil
+	}
+	for _, task := range []backtest.Task{{Config: c, Trades: backtest.Memory(trades)}, backtest.NewPeriod([][]exchange.Trade{trades}, nil, 1<<20).Task(c)} {
+		days = nil
+		if _, err := backtest.Run(t.Context(), task.Config, task.Trades); err != nil || fmt.Sprint(days) != "[21 24 25 31]" {
+			t.Errorf("orders on the days %v, %v; want purchases only in the fourth week, and sales on Thursdays", days, err)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -222,12 +221,23 @@ func (b *Builder) Call(name string, numbers Numbers, columns ...Ref) []Ref {
 		if len(b.calls) == maxCalls {
 			b.fail("too many indicators: want at most %d", maxCalls)
 		}
-		if s := b.Series[n.Source]; n.Source != 0 {
-			v.Title += " of " + cmp.Or(s.Symbol, human.Count(s.Minutes, "minute"))
-		}
-		b.calls = append(b.calls, b.line(v.Title, results))
+		b.calls = append(b.calls, b.line(v.Title+b.origin(&n), results))
 	}
 	return results
+}
+
+// origin returns what the title of a call says about its first argument.
+func (b *Builder) origin(n *Node) string {
+	switch s, of := b.Series[n.Source], &b.Nodes[n.Args[0]]; {
+	case n.Source != 0:
+		return " of " + cmp.Or(s.Symbol, strategy.TimeframeName(s.Minutes))
+	case of.Op == Volume:
+		return " of volume"
+	case of.Op == result:
+		return " of " + b.Nodes[of.Args[0]].Function
+	default:
+		return ""
+	}
 }
 
 func (b *Builder) line(name string, nodes []Ref) Line {
@@ -303,7 +313,7 @@ func (b *Builder) checkLengths() {
 	for source, s := range b.Series {
 		if s.Minutes%first != 0 && slices.ContainsFunc(b.Nodes, func(n Node) bool { return n.Source == source }) {
 			b.fail("candles of %s with a timeframe of %s: want a multiple of the timeframe, so make the shortest candles the timeframe",
-				human.Count(s.Minutes, "minute"), human.Count(first, "minute"))
+				strategy.TimeframeName(s.Minutes), strategy.TimeframeName(first))
 		}
 	}
 }

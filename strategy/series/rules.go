@@ -10,7 +10,7 @@ import (
 )
 
 // Rules is a strategy that trades by the Results of a graph. It has at most one position, with lot 0. It implements
-// strategy.Batcher.
+// strategy.Skipper.
 //
 // Its memory is an exchange.Micros: when the latest candle closed while something was held. Entry counts only at a later
 // candle. Otherwise the strategy would buy again right after an exit such as a stop-loss.
@@ -20,7 +20,10 @@ type Rules struct {
 	budget   decimal.Decimal
 	trailed  float64                      // the stop of what is held, after the latest decision
 	upcoming func(n int) []strategy.Input // nil: the future is not known
-	skipping bool                         // something is held, and a search skips the candles that would set the memory
+	skipping bool                         // something is held, and a backtest skips the candles that would set the memory
+
+	report  func(closed exchange.Micros, all []strategy.Indicator) // see SetSkipped; may be nil
+	decided exchange.Micros                                        // when the candle of the previous decision closed
 }
 
 // NewRules returns the strategy of a graph that has an Entry and an Exit.
@@ -31,10 +34,18 @@ func NewRules(g *Graph, budget decimal.Decimal) *Rules {
 // SetUpcoming implements strategy.Batcher.
 func (r *Rules) SetUpcoming(next func(n int) []strategy.Input) { r.upcoming = next }
 
+// SetSkipped implements strategy.Skipper.
+func (r *Rules) SetSkipped(report func(closed exchange.Micros, all []strategy.Indicator)) {
+	r.report = report
+}
+
 // Decide implements strategy.Strategy.
 func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
+	now, p, search := in.Candles[0].Time, in.Position(0), in.Candles[0].Past() != nil
+	if r.report != nil && !search {
+		r.reportSkipped(now)
+	}
 	r.load(in)
-	now, p := in.Candles[0].Time, in.Position(0)
 	holds := p != nil && p.Held.Sign() > 0
 	buy := p.Last(exchange.Buy, 0)
 	buying := buy.Live() && (r.EntryPrice == 0 || buy.Type == exchange.Market)
@@ -56,11 +67,15 @@ func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 		plan.Stops = r.raise(now, p)
 	}
 
-	r.skipping = false
-	if in.Candles[0].Past() == nil {
+	if !search {
 		plan.Indicators = r.values.Lines(now)
-	} else if len(plan.Orders) == 0 {
+	}
+	r.skipping = false
+	if len(plan.Orders) == 0 && (search || r.upcoming != nil) {
 		plan.Wake.Candle, r.skipping = r.nextSignal(now, holds), holds
+		if last := r.values.sources[0].Time; r.report != nil && !search && last > now {
+			plan.Wake.Candle = min(plan.Wake.Candle, last) // the backtest may end with it
+		}
 	}
 	return plan, nil
 }
@@ -93,6 +108,15 @@ func (r *Rules) raise(now exchange.Micros, p *strategy.Position) []strategy.Stop
 // trails reports whether Trail raises the stop of what is held.
 func (r *Rules) trails(now exchange.Micros) bool {
 	return r.Trail != 0 && r.values.At(r.Trail, now) > r.trailed && r.usable(r.Trail, now)
+}
+
+// reportSkipped reports the lines of the candles between the previous decision and the one that closes at a time.
+func (r *Rules) reportSkipped(now exchange.Micros) {
+	s := &r.values.sources[0]
+	for closed := r.decided + s.length; r.decided != 0 && closed < now && closed <= s.Time; closed += s.length {
+		r.report(closed, r.values.Lines(closed))
+	}
+	r.decided = now
 }
 
 // buys reports whether Entry holds, and all that its order needs is defined. It does not count if the position would be sold
@@ -153,7 +177,7 @@ func (r *Rules) load(in *strategy.Input) {
 	}
 }
 
-// nextSignal returns when the next candle of a search closes that sells what is held or raises its stop, or else buys, or for which that is
+// nextSignal returns when the next candle closes that sells what is held or raises its stop, or else buys, or for which that is
 // not known yet.
 func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
 	signal, length := r.Entry, r.values.sources[0].length
@@ -176,7 +200,7 @@ func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
 }
 
 // reach loads the blocks of a search for the candle that closes at a time. It returns when the last candle closes for which
-// all candles are there, which is earlier if the period ends or the candles of another symbol are needed.
+// all candles are there, which is earlier if that candle is not known.
 func (r *Rules) reach(closed exchange.Micros) exchange.Micros {
 	sources := r.values.sources
 	last := closed + strategy.BlockLength*sources[0].length

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/backtests/load"
 )
@@ -129,7 +130,7 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 	}
 	needed, guessed, coarse := b.Basket.Minutes, 0, 0
 	for _, s := range b.Tasks[0].Config.Series() {
-		needed = min(needed, s.Minutes)
+		needed = min(needed, exchange.BaseMinutes(s.Minutes))
 	}
 	for i := range b.Parts {
 		if b.Parts[i].RulesFrom == load.Guessed {

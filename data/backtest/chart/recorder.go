@@ -12,7 +12,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// Recorder records the chart of one backtest. Its methods Decided and Position are the hooks of the backtest's Config,
+// Recorder records the chart of one backtest. Its methods Decided, Skipped and Position are the hooks of the backtest's Config,
 // Print is that of a script, and the backtest reads its trades through Watch. Its zero value is ready for Print.
 type Recorder struct {
 	series    series
@@ -73,6 +73,11 @@ func (r *Recorder) Decided(in *strategy.Input, indicators []strategy.Indicator) 
 		d.Candle = Candle{exchange.CandleStart(at, r.timeframe), r.timeframe, c.Open[last], c.High[last], c.Low[last], c.Close[last], c.Volume[last]}
 	}
 	r.series.addIndicators(at, indicators)
+}
+
+// Skipped notes the indicators of a candle without a decision.
+func (r *Recorder) Skipped(closed exchange.Micros, indicators []strategy.Indicator) {
+	r.series.addIndicators(closed-1, indicators)
 }
 
 // decision returns a copy of the latest decision.

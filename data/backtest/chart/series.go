@@ -56,7 +56,7 @@ func (s *series) reach(t *exchange.Trade) int {
 // lengthen merges the candles into those of the next length.
 func (s *series) lengthen() {
 	from, length := s.From, s.length()
-	if next := slices.IndexFunc(exchange.CandleMinutes[:], func(m int) bool { return m > s.Minutes }); next >= 0 {
+	if next := slices.IndexFunc(exchange.CandleMinutes[:], func(m int) bool { return m > s.Minutes && m%s.Minutes == 0 }); next >= 0 {
 		s.Minutes = exchange.CandleMinutes[next]
 	} else {
 		s.Minutes *= 2

@@ -19,7 +19,7 @@ func (s Source) history(ctx context.Context, db *storage.DB) backtest.History {
 		before := s
 		before.From, before.To = from, to
 		if len(s.Files) > 0 {
-			if s.Minutes > minutes { // shorter candles would be invented
+			if s.Minutes > 0 && minutes%s.Minutes != 0 { // the candles would be invented
 				return backtest.Memory(nil)
 			}
 			return before.fileTrades(ctx, func(float64) {})
@@ -50,11 +50,11 @@ var errStopped = errors.New("stopped")
 // since they take longest to read.
 func (s Source) historySources(ctx context.Context, db *storage.DB, minutes int) (stored []Source, _ error) {
 	var all []Source
-	if s.Minutes > 0 && s.Minutes <= minutes {
+	if s.Minutes > 0 && minutes%s.Minutes == 0 {
 		all = append(all, Source{Minutes: s.Minutes})
 	}
 	for _, length := range slices.Backward(exchange.CandleMinutes[:]) {
-		if length <= minutes && length != s.Minutes {
+		if minutes%length == 0 && length != s.Minutes {
 			all = append(all, Source{Minutes: length})
 		}
 	}

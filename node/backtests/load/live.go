@@ -60,7 +60,8 @@ func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest
 	for _, series := range config.Series() {
 		if series.Symbol == "" {
 			s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-exchange.Minutes(series.Count*series.Minutes))
-			shortest = min(cmp.Or(shortest, series.Minutes), series.Minutes)
+			base := exchange.BaseMinutes(series.Minutes)
+			shortest = min(cmp.Or(shortest, base), base)
 		}
 	}
 	first := exchange.Trade{Time: start}
