@@ -141,9 +141,9 @@ func (r *run) instants() string {
 		"let it sell only for what happens after the purchase, or use a trailing stop instead of an earlier high; a script has m.peak for that", r.incidents.instant, r.cycles.finished)
 }
 
-// longCandles returns a message if the trades are made from longer candles than the needed ones, or "".
+// longCandles returns a message if the trades are made from candles that do not divide the needed ones, or "".
 func (c *Config) longCandles(needed int) string {
-	if needed == 0 || needed >= c.CandleMinutes {
+	if c.CandleMinutes == 0 || needed%c.CandleMinutes == 0 {
 		return ""
 	}
 	change := "change the timeframe in the script"

@@ -3,6 +3,7 @@ package trading_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -530,6 +531,34 @@ func TestStrategyThatWaitsForCandlesSaysUntilWhen(t *testing.T) {
 		f.trade("0.5")
 		if got := f.trader.Status().Waiting; got != "" || !decided {
 			t.Errorf("at the announced time: decided %t, waiting %q", decided, got)
+		}
+		if err := f.stop(); !errors.Is(err, errStop) {
+			t.Errorf("run: %v", err)
+		}
+	})
+}
+
+func TestCandlesThatTheExchangeLacksAreMadeFromShorterOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var seen string
+		f := start(t, func(f *fixture) {
+			f.definition = &strategy.Definition{
+				Series: func(strategy.Params) []strategy.Series { return []strategy.Series{{Minutes: 3, Count: 2}} },
+				New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
+					return watching(func(in *strategy.Input) { seen = fmt.Sprint(in.Candles[0].High, in.Candles[0].Close) }), nil
+				},
+			}
+		})
+		f.trade("0.5")
+		for _, price := range []string{"0.9", "0.6", "0.7", "0.8", "0.4"} {
+			time.Sleep(time.Minute)
+			f.miss(price)
+		}
+		time.Sleep(time.Minute)
+		f.trade("0.5")
+		f.trade("0.5")
+		if want := "[0.9 0.8] [0.6 0.4]"; seen != want {
+			t.Errorf("highs and closes %s, want %s", seen, want)
 		}
 		if err := f.stop(); !errors.Is(err, errStop) {
 			t.Errorf("run: %v", err)

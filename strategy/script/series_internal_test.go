@@ -2,6 +2,7 @@ package script
 
 import (
 	"fmt"
+	"hash/crc32"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -226,22 +227,58 @@ func TestMistakesWithSeries(t *testing.T) {
 	}
 }
 
+// expand returns a random expression of a grammar, whose rules are single capital letters. Each byte chooses an alternative. When
+// they are used up, it takes the first.
+func expand(grammar map[rune][]string, text string, choices *[]byte) string {
+	var all strings.Builder
+	for _, r := range text {
+		alternatives, choice := grammar[r], 0
+		if alternatives == nil {
+			all.WriteRune(r)
+			continue
+		}
+		if len(*choices) > 0 {
+			choice, *choices = int((*choices)[0]), (*choices)[1:]
+		}
+		all.WriteString(expand(grammar, alternatives[choice%len(alternatives)], choices))
+	}
+	return all.String()
+}
+
+func addChoices(f *testing.F, n int) {
+	r := rand.NewChaCha8([32]byte{})
+	for range n {
+		choices := make([]byte, 30)
+		_, _ = r.Read(choices)
+		f.Add(choices)
+	}
+}
+
 // Whatever graph a script builds, later candles change no value, and a search makes the orders that a node does.
 func FuzzGraph(f *testing.F) {
-	for _, formula := range formulas {
-		f.Add(formula, uint16(1041))
+	grammar := map[rune][]string{
+		'S': {"close", "high", "volume", "hour", "long.close", "long.volume", "(S + S)", "(S - N)", "(S * S)", "(N / S)", "(S / S)", "abs(S)", "min(S, S)",
+			"S.shift(P)", "where(C, S, N)", "bars_since(C)", "value_when(C, S)", "ta.ema(S, P)", "ta.sma(S, P)", "ta.rsi(S, P)", "ta.ln(S)",
+			"ta.bbands(S, P)[2]", "ta.atr(S, S, S, P)", "ta.correl(S, S, P)", "ta.sar(S, S)", "ta.macd(S, P, P, P)[1]", "ta.kama(S, P)"},
+		'C': {"(close > open)", "(S > S)", "(S <= N)", "(S == S)", "(C and C)", "(C or C)", "(not C)", "C.shift(P)", "crossed_below(S, S)"},
+		'N': {"0", "1", "100.5", "1e15", "S"},
+		'P': {"2", "1", "3", "5", "17", "99", "101", "300"},
 	}
-	past := randomPast(1500)
-	f.Fuzz(func(t *testing.T, formula string, minutes uint16) {
-		if strings.Contains(formula, "candles") || strings.Contains(formula, "timeframe") || greedy(formula) {
+	addChoices(f, 20)
+	past := randomPast(5200)
+	f.Fuzz(func(t *testing.T, choices []byte) {
+		choices = choices[:min(len(choices), 200)]
+		n := 5 + int(crc32.ChecksumIEEE(choices)%5000)
+		source := expand(grammar, "long = candles(5)\nx = S\nplot(x, 'x')\nentry = x > S or C\nplot(entry, 'entry')\nexit = C", &choices)
+		r := loadSource(t, source)
+		if r.Error != "" {
+			if !strings.Contains(r.Error, "want at most") {
+				t.Fatalf("%s\n%s", source, r.Error)
+			}
 			return
 		}
-		r := loadSource(t, fmt.Sprintf("long = candles(5)\nx = %s\nplot(x, 'x')\nentry = x if type(x) == 'condition' else x > close\nexit = False", formula))
-		if r.Rules == nil {
-			return
-		}
-		n := 5 + int(minutes)%1400
-		checkBlocks(t, past, r.Rules, []int{n, n + 1, n + 60})
+		t.Log(source)
+		checkBlocks(t, past, r.Rules, []int{n, n + 1, n + 5, n + 60, n + 101})
 		search, live := inputsAt(past, r.Rules, n)
 		a, _ := series.NewRules(r.Rules, decimal.New(1, 0)).Decide(search)
 		b, _ := series.NewRules(r.Rules, decimal.New(1, 0)).Decide(live)
@@ -251,46 +288,34 @@ func FuzzGraph(f *testing.F) {
 	})
 }
 
-// greedy reports whether code may use up the memory of the test, which unlike a child has no limit.
-func greedy(code string) bool {
-	return len(code) > 300 || strings.Contains(code, "range") || strings.Contains(code, "while") ||
-		strings.Contains(code, "*") && strings.ContainsAny(code, `['",`) && strings.Count(code, "*")+len(code)-len(strings.Map(noDigit, code)) > 7
-}
-
-func noDigit(r rune) rune {
-	if r >= '0' && r <= '9' {
-		return -1
-	}
-	return r
-}
-
 // Without series, a rewritten script prints the same, and fails with the same error.
 func FuzzRewrite(f *testing.F) {
-	for _, code := range []string{
-		"1 < 2 and 3", "0 and 1 // 0", "[] or None or 'a'", "not 1 in [1] or 2 not in {2: 3}", "1 < 'a'", "(print(1) or 0) and print(2) or print(3)",
-		"[x for x in [1, 0, 2] if x and not x == 2]", "(lambda a = 1 >= 2: a or 5)()", "1 if not [] != [] else 2", "dict(a = 1 <= 1.0)", "max([1, 2]) > abs(-1)", "1 in 2",
-	} {
-		f.Add(code)
+	grammar := map[rune][]string{
+		'X': {"1", "0", "2.5", "()", "'a'", "print(X)", "(X and X)", "(X or X)", "(X and X or X)", "(not X)", "(X O X)", "(X O X)", "(X in L)", "(not X not in L)",
+			"(X if X else X)", "(lambda a = X: a or X)()", "dict(a = X)", "max(X, X)", "abs(X)", "(X and 1 // 0)", "L"},
+		'L': {"[1]", "[X, X]", "{X: X}", "[x or X for x in L if X]", "X"},
+		'O': {"==", "!=", "<", "<=", ">", ">="},
 	}
-	f.Fuzz(func(t *testing.T, code string) {
-		p, err := compile("x", "timeframe = 1\ndef decide(m): pass\nprint("+code+")")
-		if err != nil || p.plain == nil || greedy(code) || strings.Contains(code, "candles") {
-			return
+	addChoices(f, 100)
+	f.Fuzz(func(t *testing.T, choices []byte) {
+		choices = choices[:min(len(choices), 200)]
+		source := expand(grammar, "timeframe = 1\ndef decide(m): pass\nprint(X)\nif X: print(X)", &choices)
+		p, err := compile("x", source)
+		if err != nil {
+			t.Fatalf("%s\n%v", source, err)
 		}
 		rewritten, err := p.rewritten()
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("%s\n%v", source, err)
 		}
 		outcome := func(i *instance, compiled *starlark.Program) string {
-			if err := i.load(t.Context(), compiled); err != nil {
-				return fmt.Sprint(i.log, Findings(err)[0].Message)
-			}
-			return fmt.Sprint(i.log)
+			err := i.load(t.Context(), compiled)
+			return fmt.Sprint(i.log, err)
 		}
 		with := &instance{program: p}
 		with.builder = newBuilder(with)
 		if want, got := outcome(&instance{program: p}, p.plain), outcome(with, rewritten); got != want {
-			t.Errorf("%s, and rewritten %s", want, got)
+			t.Errorf("%s\n%s, and rewritten\n%s", source, want, got)
 		}
 	})
 }
