@@ -1,6 +1,10 @@
 package strategy
 
-import "fmt"
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+)
 
 // Conditions are what the state of the cluster means for a book. Unlike its Settings, they are not chosen by a user and
 // not stored with the book. The zero value restricts nothing.
@@ -25,10 +29,17 @@ func (c Conditions) Allow(needs string) error {
 	return fmt.Errorf("the script uses %s, which release 0.4 does not have: upgrade all nodes first, with 'hedgehog cluster upgrade'", needs)
 }
 
-// AllowStrategy is Allow for all that a strategy needs.
-func (c Conditions) AllowStrategy(d *Definition) error {
+// AllowStrategy is Allow for all that a strategy needs with some parameters, and the defaults of the others.
+func (c Conditions) AllowStrategy(d *Definition, given Params) error {
 	if !c.PlainScripts || d.Needs == nil { // Needs runs the script
 		return nil
+	}
+	if params, err := d.Complete(given); err == nil && d.Series != nil { // the caller reports invalid ones
+		for _, s := range d.Series(params) {
+			if exchange.BaseMinutes(s.Minutes) != s.Minutes {
+				return c.Allow("candles of " + TimeframeName(s.Minutes))
+			}
+		}
 	}
 	return c.Allow(d.Needs())
 }

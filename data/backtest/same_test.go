@@ -107,6 +107,7 @@ func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 		c.Latency = rapid.SampledFrom([]time.Duration{0, 0, 40 * time.Second}).Draw(rt, "latency")
 		c.Slippage = fraction("slippage")
 		c.CandleMinutes = rapid.IntRange(0, 1).Draw(rt, "candles")
+		size := rapid.SampledFrom([]int{1500, 1500, 1500, 1}).Draw(rt, "batch") // with single trades, no candle is skipped
 		var results [2][]byte
 		keep := func(at int, r backtest.Result, err error) (backtest.Result, error) {
 			results[at], _ = json.Marshal([]any{r, r.Curve})
@@ -114,7 +115,7 @@ func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 		}
 		alone := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
 			r, err := backtest.Run(t.Context(), c, func(yield func([]exchange.Trade, error) bool) {
-				for batch := range slices.Chunk(trades, 1500) {
+				for batch := range slices.Chunk(trades, size) {
 					if !yield(batch, nil) {
 						return
 					}

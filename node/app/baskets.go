@@ -149,7 +149,7 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrSettings, err)
 	}
-	if err := allowStrategy(bs.member, definition); err != nil {
+	if err := allowStrategy(bs.member, definition, b.Settings.Params); err != nil {
 		return err
 	}
 	var listed []exchange.Symbol

@@ -223,3 +223,14 @@ exit = weekday == 3`))
 		}
 	}
 }
+
+func TestRelease520b5dbLacksSomeTimeframes(t *testing.T) {
+	d := local(t, "timeframe = param('minutes', 15, 1, 1440)\ndef decide(m): pass")
+	mixed := strategy.Conditions{PlainScripts: true}
+	if err := mixed.AllowStrategy(d, nil); err != nil {
+		t.Error(err)
+	}
+	if err := mixed.AllowStrategy(d, strategy.Params{"minutes": strategytest.D("30")}); err == nil || !strings.Contains(err.Error(), "candles of 30m") {
+		t.Errorf("error %v, want one that names the length", err)
+	}
+}
