@@ -118,7 +118,7 @@ func TestRefusedSaleIsAFlaw(t *testing.T) {
 // once buys at the close of each candle, and sells at once if the candle has closed at 2, or else with the next one.
 func once(in *strategy.Input) (strategy.Plan, error) {
 	closed := in.Event.Kind == strategy.CandleClosed
-	return strategy.SignalPlan(in, d("100"), closed && len(in.Positions) == 0, len(in.Positions) > 0 && (closed || lastClose(in) == 2)), nil
+	return signalPlan(in, d("100"), closed && len(in.Positions) == 0, len(in.Positions) > 0 && (closed || lastClose(in) == 2)), nil
 }
 
 func TestPositionsThatLastNoTimeAreAFlaw(t *testing.T) {

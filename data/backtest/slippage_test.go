@@ -40,7 +40,7 @@ func TestProfitIsGoneAtTheBreakEvenSlippage(t *testing.T) {
 	}
 	c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
 		last := lastClose(in)
-		return strategy.SignalPlan(in, d("500"), last == 1 && in.Price.Equal(d("1")), last != 1), nil
+		return signalPlan(in, d("500"), last == 1 && in.Price.Equal(d("1")), last != 1), nil
 	}, everyMinute)
 	run := func() outcome { return mustRun(t, c, backtest.Memory(minuteTrades(t, prices...))) }
 	without := run()
