@@ -245,6 +245,9 @@ func expand(grammar map[rune][]string, text string, choices *[]byte) string {
 	return all.String()
 }
 
+// tooDeep is the error of the parser for an expression with too many levels.
+const tooDeep = "excessive nesting"
+
 func addChoices(f *testing.F, n int) {
 	r := rand.NewChaCha8([32]byte{})
 	for range n {
@@ -272,7 +275,7 @@ func FuzzGraph(f *testing.F) {
 		source := expand(grammar, "long = candles(5)\nx = S\nplot(x, 'x')\nentry = x > S or C\nplot(entry, 'entry')\nexit = C", &choices)
 		r := loadSource(t, source)
 		if r.Error != "" {
-			if !strings.Contains(r.Error, "want at most") {
+			if !strings.Contains(r.Error, "want at most") && !strings.Contains(r.Error, tooDeep) {
 				t.Fatalf("%s\n%s", source, r.Error)
 			}
 			return
@@ -301,6 +304,9 @@ func FuzzRewrite(f *testing.F) {
 		choices = choices[:min(len(choices), 200)]
 		source := expand(grammar, "timeframe = 1\ndef decide(m): pass\nprint(X)\nif X: print(X)", &choices)
 		p, err := compile("x", source)
+		if err != nil && strings.Contains(err.Error(), tooDeep) {
+			return
+		}
 		if err != nil {
 			t.Fatalf("%s\n%v", source, err)
 		}
