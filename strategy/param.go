@@ -56,6 +56,9 @@ type Param struct {
 	// The optimizer searches between the two.
 	Low  decimal.Decimal `json:"low"`
 	High decimal.Decimal `json:"high"`
+	// The names of the values from 0 on, if it is a choice, such as false and true. A change of settings can have them in
+	// place of the numbers.
+	Choices []string `json:"choices,omitempty"`
 }
 
 // Check returns an error that names the parameter if v is not a valid value.
@@ -64,6 +67,8 @@ func (p Param) Check(v decimal.Decimal) error {
 		return err
 	}
 	switch {
+	case len(p.Choices) > 0 && !IsChoice(p.Text(v)):
+		return fmt.Errorf("%s %s: want %s", p.Name, v, p.Range())
 	case v.LessThan(p.Low) || v.GreaterThan(p.High):
 		return fmt.Errorf("%s %s: want %s to %s", p.Name, v, p.Low, p.High)
 	case p.Unit == Count && !v.IsInteger():

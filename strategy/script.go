@@ -68,7 +68,11 @@ func (s *Script) Validate() error {
 		if len(p.Help) > maxSummary {
 			return fmt.Errorf("help of %s has %d bytes: want at most %d", p.Name, len(p.Help), maxSummary)
 		}
-		if err := cmp.Or(exchange.CheckAmount("low", p.Low), exchange.CheckAmount("high", p.High), p.Check(p.Default)); err != nil {
+		err := cmp.Or(exchange.CheckAmount("low", p.Low), exchange.CheckAmount("high", p.High))
+		if err == nil {
+			err = cmp.Or(p.validateChoices(), p.Check(p.Default))
+		}
+		if err != nil {
 			return fmt.Errorf("parameter %s: %w", p.Name, err)
 		}
 	}

@@ -26,6 +26,8 @@ type Definition struct {
 	Version  int    `json:"version"`
 	Strategy string `json:"strategy"`
 	Source   string `json:"source,omitempty"` // digest of the script, if the strategy is one
+	// Choices has the names of the values of the parameters that are choices.
+	Choices map[string][]string `json:"choices,omitempty"`
 	MarketDefinition
 	Others       []MarketDefinition `json:"others,omitempty"` // the markets after the first
 	PartialFills bool               `json:"partial_fills"`
@@ -67,7 +69,8 @@ func Define(ctx context.Context, study Config, markets []Market, windows []Windo
 		return Definition{}, err
 	}
 	return Definition{
-		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest, MarketDefinition: all[0], Others: all[1:],
+		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest, Choices: config.Definition.Choices(),
+		MarketDefinition: all[0], Others: all[1:],
 		PartialFills: config.PartialFills, LargeAccount: config.LargeAccount, Latency: config.Latency, Candles: candles, Windows: windows,
 		Slippage: config.Slippage,
 	}, nil

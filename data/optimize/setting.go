@@ -157,6 +157,8 @@ func compareSettings(a, b *strategy.Settings) int {
 // parseValue parses the value of a setting. Durations are converted to nanoseconds.
 func parseValue(p strategy.Param, text string) (v decimal.Decimal, err error) {
 	switch {
+	case len(p.Choices) > 0 && strategy.IsChoice(text):
+		return p.Choose(text)
 	case p.Unit == durationUnit:
 		var d time.Duration
 		d, err = human.ParseDuration(text)

@@ -77,6 +77,9 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, err
 	}
+	if c.Trading, err = bs.settings.numberChoices(ctx, c.Trading, before.Settings); err != nil {
+		return api.Basket{}, err
+	}
 	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
 	after, err := change.Merge(before.Basket)
 	if err != nil {

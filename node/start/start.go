@@ -165,6 +165,7 @@ func isOwn(b strategy.Settings) bool { return !b.Basket }
 // failed.
 func preview(plans []plan, trading json.RawMessage, failed map[string]string) map[string]api.Settings {
 	started := make(map[string]api.Settings)
+	trading, _ = strategy.CutChosen(trading)
 	for _, p := range plans {
 		s, book := p.present, strategy.DefaultSettings(p.book)
 		if i := slices.IndexFunc(s.Books, func(b strategy.Settings) bool { return b.Book == p.book }); i >= 0 {

@@ -35,6 +35,9 @@ func TestLaterCandlesChangeNoIndicator(t *testing.T) {
 				arguments = append(arguments, "m."+strings.NewReplacer("periods", "volume", "real1", "open", "real0", "close", "real", "close").Replace(param))
 			}
 		}
+		if name == "vwap" { // a day of these candles is too long
+			arguments = append(arguments, "ta.floor(m.close)")
+		}
 		calls = append(calls, fmt.Sprintf("ta.%s(%s)", name, strings.Join(arguments, ", ")))
 	}
 	for _, call := range calls {

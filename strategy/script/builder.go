@@ -122,6 +122,8 @@ func (b *builder) operand(v starlark.Value, condition bool) (series.Ref, error) 
 func (b *builder) operands(name string, op series.Op, args []starlark.Value) (_ []series.Ref, err error) {
 	kinds := op.Signature()
 	switch {
+	case b.owner.ready && kinds == "nnc" && name == string(op):
+		return nil, fmt.Errorf("%s %s %s not implemented", args[0].Type(), op, args[1].Type()) // as for lists
 	case b.owner.ready:
 		return nil, fmt.Errorf("%s: in decide, use the latest values, as in a[-1] > b[-1], or make the series at the top of the script", name)
 	case len(args) != len(kinds)-1:

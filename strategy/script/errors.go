@@ -3,6 +3,7 @@ package script
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"go.starlark.net/resolve"
@@ -10,6 +11,7 @@ import (
 	"go.starlark.net/syntax"
 
 	"hedgehog/strategy"
+	"hedgehog/strategy/script/habit"
 )
 
 // tooManySteps is the reason why a decision is cancelled.
@@ -18,31 +20,28 @@ const tooManySteps = "it runs too long: a decision can have 20 million steps, so
 // maxErrors is the maximum number of errors that are reported at once. The same error is reported only at its first place.
 const maxErrors = 10
 
-// advice says how to fix errors whose text contains a phrase.
+// advice says how to fix errors whose text contains a phrase. A newline stands for the end of the text.
 var advice = [...]struct{ phrase, text string }{
 	{"got import", "there is no import; ta has the indicators, math has the mathematical functions"},
-	{"got class", "there are no classes: use functions, and keep values in m.memory"},
+	{"got from", "there is no import; ta has the indicators, math has the mathematical functions"},
+	{"got class", "there are no classes: set entry and exit at the top of the file; hedgehog strategy new writes an example"},
+	{"undefined: request", `other candles are declared at the top, as in daily = candles("1d"), and have daily.close`},
+	{"undefined: nz", "an undefined value gives no signal, so leave nz out"},
+	{"undefined: m\n", "m is the argument of decide; at the top of the file, write close for m.close"},
 	{"got try", "there are no exceptions: test a value before you use it"},
 	{"got with", "there are no files"},
 	{"got is", "use == or != instead of is"},
 	{"load not implemented", "a script is a single file; ta has the indicators, math has the mathematical functions"},
-	{"unknown directive", "write f-strings as \"%s\" % value"},
 	{"frozen", "values at the top of the script cannot change later: keep what changes in m.memory"},
 	{"referenced before assignment", "a function cannot change a global variable: keep what changes in m.memory"},
 	{"called recursively", "use a loop instead"},
-	{"undefined: sum", "use ta.sum, or a loop"},
 	{"out of range", "raise warmup, or the count of candles(…), if the candles do not reach back far enough"},
-	{"numbers <", compareLatest},
-	{"numbers >", compareLatest},
-	{"< numbers", compareLatest},
-	{"> numbers", compareLatest},
-	{"= numbers", compareLatest},
 	{"division by zero", "test the divisor first"},
 	{"cannot encode", "it can have numbers, strings, True, False, None, lists and dictionaries"},
 }
 
-// compareLatest is the advice for a comparison of columns.
-const compareLatest = "there is a number for each candle, so compare the latest: a[-1] > b[-1]"
+// comparedLists matches the error for a comparison of lists.
+var comparedLists = regexp.MustCompile(`(numbers|series) [<>=!]=? \w+ not impl|[<>=] (numbers|series) not impl`)
 
 // explain returns err with its position in the script and what to change.
 func (p *program) explain(err error) error {
@@ -55,7 +54,7 @@ func (p *program) explain(err error) error {
 		seen := make(map[string]bool)
 		for _, e := range list {
 			if !seen[e.Msg] && len(all) < maxErrors {
-				seen[e.Msg], all = true, append(all, advise(fmt.Errorf("%s: %.*s", e.Pos, maxLine, e.Msg)))
+				seen[e.Msg], all = true, append(all, p.teach(e.Pos, e.Msg))
 			}
 		}
 		return errors.Join(all...)
@@ -65,30 +64,60 @@ func (p *program) explain(err error) error {
 			pos.Line--
 			pos.Col = int32(len(strings.Split(p.source, "\n")[pos.Line-1])) + 1
 		}
-		return advise(fmt.Errorf("%s: %s", pos, syntactic.Msg))
+		return p.teach(pos, syntactic.Msg)
 	case errors.As(err, &failed):
-		text := fmt.Sprintf("%s: %.*s", p.file, maxLine, failed.Msg)
+		pos := syntax.MakePosition(&p.file, 0, 0)
 		for i := range failed.CallStack {
-			if pos := failed.CallStack.At(i).Pos; pos.Filename() == p.file {
-				text = fmt.Sprintf("%s: %.*s", pos, maxLine, failed.Msg)
+			if at := failed.CallStack.At(i).Pos; at.Filename() == p.file {
+				pos = at
 				break
 			}
 		}
-		if _, looped := strings.CutPrefix(failed.Msg, "Starlark computation cancelled: "); looped {
-			return fmt.Errorf("%s: %w", strings.Replace(text, "Starlark computation cancelled: ", "", 1), strategy.ErrFault)
+		if reason, looped := strings.CutPrefix(failed.Msg, "Starlark computation cancelled: "); looped {
+			return fmt.Errorf("%s: %s: %w", pos, reason, strategy.ErrFault)
 		}
-		return advise(errors.New(text))
+		return p.teach(pos, failed.Msg)
 	default:
 		return advise(err)
 	}
 }
 
+// teach returns the error at a position, with the line as it has to be written if a habit has caused it.
+func (p *program) teach(pos syntax.Position, message string) error {
+	err := fmt.Errorf("%s: %.*s", pos, maxLine, message)
+	lines := strings.Split(p.source, "\n")
+	if pos.Line < 1 || int(pos.Line) > len(lines) {
+		return advise(err)
+	}
+	line := lines[pos.Line-1]
+	indented := strings.TrimLeft(line, " \t") != line
+	e := habit.Error{Message: message, Line: line, Column: int(pos.Col), Decide: indented && strings.Contains(p.source, "def decide(")}
+	known := p.lesson.Load()
+	if known == nil || known.Error != e {
+		known = &lesson{e, habit.Advice(e)}
+		p.lesson.Store(known)
+	}
+	if known.advice == "" {
+		return advise(err)
+	}
+	return fmt.Errorf("%w; %s", err, known.advice)
+}
+
+// lesson is the advice for an error. A backtest can have the same error at each candle.
+type lesson struct {
+	habit.Error
+	advice string
+}
+
 // advise adds to an error how to fix it.
 func advise(err error) error {
 	for _, a := range advice {
-		if strings.Contains(err.Error(), a.phrase) {
+		if strings.Contains(err.Error()+"\n", a.phrase) {
 			return fmt.Errorf("%w; %s", err, a.text)
 		}
+	}
+	if comparedLists.MatchString(err.Error()) {
+		return fmt.Errorf("%w; there is a number for each candle, so compare the latest: a[-1] > b[-1]", err)
 	}
 	return err
 }

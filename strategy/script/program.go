@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
-	"github.com/shopspring/decimal"
 	"go.starlark.net/lib/json"
 	starmath "go.starlark.net/lib/math"
 	"go.starlark.net/resolve"
@@ -34,7 +34,7 @@ const (
 var options = &syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true}
 
 // predeclared are the names that scripts have besides those of Starlark.
-var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell"}
+var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell", "round", "sum"}
 
 // program is a compiled script. It is safe for concurrent use.
 type program struct {
@@ -47,6 +47,7 @@ type program struct {
 	// series stays as it is, whatever the names of its variables.
 	plain     *starlark.Program
 	rewritten func() (*starlark.Program, error) // for series
+	lesson    atomic.Pointer[lesson]            // for the latest error
 }
 
 // compile compiles a script. Errors have the position in the file and say what to change.
@@ -126,6 +127,8 @@ func (i *instance) load(ctx context.Context, compiled *starlark.Program) error {
 		"candles": starlark.NewBuiltin("candles", i.candles),
 		"buy":     starlark.NewBuiltin("buy", newOrder),
 		"sell":    starlark.NewBuiltin("sell", newOrder),
+		"round":   starlark.NewBuiltin("round", round),
+		"sum":     starlark.NewBuiltin("sum", sum),
 	}
 	if i.builder != nil {
 		i.builder.declare(names)
@@ -198,47 +201,6 @@ func minutes(v starlark.Value) (int, error) {
 		return 0, errors.New(`is missing: add a line such as timeframe = "15m"`)
 	}
 	return 0, fmt.Errorf(`%.50s: want %s`, v.String(), timeframeNames)
-}
-
-// param implements param(name, default, low, high, help="").
-func (i *instance) param(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
-	var p strategy.Param
-	var standard, low, high starlark.Value
-	if err := starlark.UnpackArgs(b.Name(), args, kwargs, "name", &p.Name, "default", &standard, "low", &low, "high", &high, "help?", &p.Help); err != nil {
-		return nil, fmt.Errorf(`%w: want param("fast", 9, low = 2, high = 50)`, err)
-	}
-	if i.ready {
-		return nil, errors.New("param: call it at the top of the script, not in decide")
-	}
-	p.Unit = strategy.Count
-	for _, v := range []struct {
-		from starlark.Value
-		to   *decimal.Decimal
-	}{{standard, &p.Default}, {low, &p.Low}, {high, &p.High}} {
-		if _, whole := v.from.(starlark.Int); !whole {
-			p.Unit = strategy.Number
-		}
-		f, err := number(v.from)
-		if err != nil {
-			return nil, fmt.Errorf("param %s: %w", p.Name, err)
-		}
-		*v.to = amount(f)
-	}
-	if slices.ContainsFunc(i.params, func(other strategy.Param) bool { return other.Name == p.Name }) {
-		return nil, fmt.Errorf("param %s: another parameter has the same name", p.Name)
-	}
-	if err := (&strategy.Script{Name: "any", Params: []strategy.Param{p}}).Validate(); err != nil {
-		return nil, err
-	}
-	i.params = append(i.params, p)
-	value, given := i.given[p.Name]
-	if !given {
-		return standard, nil
-	}
-	if p.Unit == strategy.Count {
-		return starlark.MakeInt(int(value)), nil
-	}
-	return starlark.Float(value), nil
 }
 
 // candles implements candles(timeframe, count=200, symbol="").

@@ -25,7 +25,7 @@ func randomCandles(seed uint64) ohlcv {
 		price *= 1 + 0.004*r.NormFloat64() + 0.004*math.Sin(float64(i)/3)
 		for name, v := range map[string]float64{
 			"open": open, "high": max(open, price) * (1 + 0.003*r.Float64()), "low": min(open, price) * (1 - 0.003*r.Float64()),
-			"close": price, "real": price, "real0": price, "real1": open, "volume": 0.1 + r.Float64(), "periods": float64(2 + i%29),
+			"close": price, "real": price, "real0": price, "real1": open, "volume": 0.1 + r.Float64(), "periods": float64(2 + i%29), "session": float64(i / 48),
 		} {
 			m[name] = append(m[name], v)
 		}
@@ -44,7 +44,7 @@ func (m ohlcv) with(f func(name string, values []float64) []float64) ohlcv {
 
 func (m ohlcv) times(price, volume float64) ohlcv {
 	return m.with(func(name string, values []float64) []float64 {
-		factor, other := map[string]float64{"volume": volume, "periods": 1}[name]
+		factor, other := map[string]float64{"volume": volume, "periods": 1, "session": 1}[name]
 		if !other {
 			factor = price
 		}
@@ -59,10 +59,9 @@ func (m ohlcv) times(price, volume float64) ohlcv {
 func (m ohlcv) call(tb testing.TB, module indicators, name string, numbers ...float64) (results [][]float64) {
 	tb.Helper()
 	var args starlark.Tuple
-	for _, param := range strings.Fields(series.Functions()[name].Signature) {
-		if !strings.Contains(param, "=") {
-			args = append(args, &column{values: m[param]})
-		}
+	f := series.Functions()[name]
+	for _, param := range f.Params[:f.Columns] {
+		args = append(args, &column{values: m[param]})
 	}
 	for _, n := range numbers {
 		args = append(args, starlark.Float(n))
@@ -103,7 +102,7 @@ func checkScaled(tb testing.TB, title string, got, want [][]float64, factor floa
 // powers has the functions by the powers of the factors of prices and volumes with which their results grow.
 var powers = map[[2]float64]string{
 	{0, 0}: "adx adxr aroon aroonosc beta bop cci cmo correl div dx ht_dcperiod ht_dcphase ht_sine ht_trendmode maxindex mfi minindex minmaxindex " +
-		"minus_di natr plus_di ppo roc rocp rocr rocr100 rsi stoch stochf stochrsi trix ultosc willr",
+		"minus_di natr plus_di ppo roc rocp rocr rocr100 rsi stoch stochf stochrsi stochrsi_tv trix ultosc willr",
 	{1, 0}: strings.Join(namesOf(func(f *series.Function) bool { return f.Price }), " ") +
 		" add apo atr ht_phasor linearreg_slope macd macdext macdfix minus_dm mom plus_dm sarext stddev sub sum trange",
 	{2, 0}:   "mult var",
@@ -164,7 +163,7 @@ func TestEveryIndicatorScalesWithPricesAndVolumes(t *testing.T) {
 // standingStill returns m with the candles from first to before end at the close of the one before them, without volume.
 func (m ohlcv) standingStill(first, end int) ohlcv {
 	return m.with(func(name string, values []float64) []float64 {
-		for i := first; i < end && name != "periods"; i++ {
+		for i := first; i < end && name != "periods" && name != "session"; i++ {
 			if values[i] = m["close"][max(first-1, 0)]; name == "volume" {
 				values[i] = 0
 			}
@@ -176,7 +175,7 @@ func (m ohlcv) standingStill(first, end int) ohlcv {
 func TestSmallPricesThatStandStill(t *testing.T) {
 	module, m := newIndicators(), randomCandles(1).standingStill(100, 160)
 	for _, name := range namesOf(func(f *series.Function) bool { return f.Oscillator }) {
-		if name != "stochrsi" { // it magnifies the rounding errors of an RSI that stands still
+		if !strings.HasPrefix(name, "stochrsi") { // it magnifies the rounding errors of an RSI that stands still
 			checkScaled(t, name, m.times(1e-8, 1).call(t, module, name, 4), m.times(100, 1).call(t, module, name, 4), 1)
 		}
 	}
@@ -203,7 +202,7 @@ func TestNoIndicatorIsConstantOrMisplaced(t *testing.T) {
 				earlier := m.with(func(_ string, values []float64) []float64 { return values[:end] })
 				checkScaled(t, name+" without later candles", earlier.call(t, module, name), all, 1)
 				for name, values := range earlier {
-					if name != "periods" {
+					if name != "periods" && name != "session" {
 						values[end-1] *= []float64{0.5, 2}[end%2] + map[string]float64{"high": 0.1, "real1": 0.1}[name]
 					}
 				}

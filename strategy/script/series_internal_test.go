@@ -94,7 +94,7 @@ var formulas = []string{
 	"(ta.ema(close).shift(3) - close.shift(200)).shift(7)", "ta.sum(where(crossed_above(close, ta.ema(close, 5)), 1, 0), 40)",
 	"max(abs(-close), 100, open)", "where(not close > open or volume == 0, high, low)", "bars_since(close > ta.max(high, 30).shift())",
 	"value_when(hour in [12, 20], close).shift(2) + weekday", "ta.ema(ta.ln(volume))",
-	"ta.ema(long.close).shift(1) - close", "ta.ema(close - ta.rsi(long.close)).shift(9)", "(close > ta.sma(long.low, 3)).shift(40)",
+	"ta.vwap(long.high, long.low, long.close, long.volume)", "ta.ema(long.close).shift(1) - close", "ta.ema(close - ta.rsi(long.close)).shift(9)", "(close > ta.sma(long.low, 3)).shift(40)",
 }
 
 const plotted = "long = candles(5)\nentry = False\nexit = False\nplot(%s, 'line')"
@@ -103,7 +103,7 @@ func TestLaterCandlesChangeNoSeries(t *testing.T) {
 	all := slices.Clone(formulas)
 	for name, f := range series.Functions() {
 		if !f.Positions {
-			columns := strings.NewReplacer("periods", "volume", "real1", "open", "real0", "close", "real", "close").Replace(strings.Join(f.Params[:f.Columns], ", "))
+			columns := strings.NewReplacer("session", "hour", "periods", "volume", "real1", "open", "real0", "close", "real", "close").Replace(strings.Join(f.Params[:f.Columns], ", "))
 			all = append(all, fmt.Sprintf("ta.%s(%s)", name, columns))
 		}
 	}

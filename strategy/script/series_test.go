@@ -125,9 +125,9 @@ def decide(m):
 
 func TestMistakesWithSeriesInDecide(t *testing.T) {
 	for body, want := range map[string]string{
-		"if ta.ema(m.close, 9) > ta.ema(m.close, 21): pass": "compare the latest: a[-1] > b[-1]",
-		"if 30 <= ta.rsi(m.close): pass":                    "compare the latest",
-		"if close > 1: pass":                                "x.star:4:14: >: in decide, use the latest values, as in a[-1] > b[-1]",
+		"if ta.ema(m.close, 9) > ta.ema(m.close, 21): pass": "write: if ta.ema(m.close, 9)[-1] > ta.ema(m.close, 21)[-1]: pass",
+		"if 30 <= ta.rsi(m.close): pass":                    "write: if 30 <= ta.rsi(m.close)[-1]: pass",
+		"if close > 1: pass":                                "write: if close[-1] > 1: pass",
 		"if crossed_above(m.close, m.open): pass":           "make the series at the top of the script",
 		"if close: pass":                                    "if cannot test it: test the latest",
 		"return m.close[1:] - m.close":                      "39 and 40 numbers: want the same length",

@@ -10,6 +10,7 @@ import (
 
 	"go.starlark.net/starlark"
 
+	"hedgehog/exchange"
 	"hedgehog/strategy/series"
 )
 
@@ -66,6 +67,11 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 	numbers, err := i.numbers(given[:])
 	if err != nil {
 		return nil, err
+	}
+	if last := i.Columns - 1; i.Params[last] == "session" && (given[last] == nil || given[last] == starlark.None) {
+		if given[last], err = days(given[last-1]); err != nil {
+			return nil, err
+		}
 	}
 	if b := builderOf(given[:i.Columns]...); b != nil {
 		return b.indicator(i, given[:i.Columns], numbers)
@@ -133,6 +139,33 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		return tuple[0], nil
 	}
 	return tuple, nil
+}
+
+// days returns a number for each candle of a column that changes with the first candle of each day.
+func days(volume starlark.Value) (starlark.Value, error) {
+	var s *candles
+	switch v := volume.(type) {
+	case *formula:
+		if !v.builder.owner.ready {
+			return v.builder.value(v.builder.Day(v.node))
+		}
+		s = v.builder.owner.series[v.builder.Nodes[v.node].Source]
+	case *column:
+		s = v.origin.series
+	}
+	switch {
+	case s == nil:
+		return nil, errors.New("ta.vwap: want high, low, close and the volume of all candles, which tells their days")
+	case s.Minutes == 1:
+		return nil, series.ErrLongDay
+	}
+	window := make([]float64, len(s.window(closing)))
+	for at := range window {
+		if window[at] = float64((s.time - exchange.Minutes((len(window)-at)*s.Minutes)) / exchange.Day); at == 0 {
+			window[at] = math.NaN() // as in a graph
+		}
+	}
+	return &column{values: latest(window, s.Count), window: window}, nil
 }
 
 // results computes the function. It is not defined before the first number of an argument, such as the result of

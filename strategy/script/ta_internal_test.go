@@ -16,7 +16,7 @@ func TestFunctionsOfTA(t *testing.T) {
 	ta := newIndicators()
 	for _, length := range []int{0, 1, 2, 10, 50, 600} {
 		arguments := make(map[string]*column)
-		for at, name := range []string{"real", "real0", "real1", "open", "high", "low", "close", "volume", "periods"} {
+		for at, name := range []string{"real", "real0", "real1", "open", "high", "low", "close", "volume", "periods", "session"} {
 			c := new(column)
 			for i := range length {
 				v := 100 + 10*math.Sin(float64(i)/5+float64(at)/10)
@@ -26,7 +26,7 @@ func TestFunctionsOfTA(t *testing.T) {
 		}
 		for _, name := range ta.AttrNames() {
 			var args starlark.Tuple
-			for _, param := range strings.Fields(series.Functions()[name].Signature) {
+			for _, param := range series.Functions()[name].Params {
 				if c := arguments[param]; c != nil {
 					args = append(args, c)
 				}
@@ -45,7 +45,7 @@ func TestFunctionsOfTA(t *testing.T) {
 			for _, r := range results {
 				values := r.(*column).values
 				undefined := slices.Contains([]string{"acos", "asin"}, name)
-				if len(values) != length || math.IsNaN(values[length-1]) && !undefined {
+				if len(values) != length || math.IsNaN(values[length-1]) && !undefined && (name != "vwap" || length > 1) {
 					t.Errorf("%s of %d: %d values, %v", name, length, len(values), r)
 				}
 			}

@@ -8,7 +8,8 @@ import (
 	"hedgehog/strategy/ta"
 )
 
-// functions has the functions of ta, for series and for decide: those of TA-Lib, with the names and defaults of its parameters.
+// functions has the functions of ta, for series and for decide: those of TA-Lib, with the names and defaults of its parameters,
+// and a few more.
 var functions = map[string]struct {
 	f            any
 	params, help string
@@ -37,17 +38,22 @@ var functions = map[string]struct {
 	"cosh":                {talib.Cosh, "real", "The hyperbolic cosine of each value."},
 	"dema":                {talib.Dema, "real timeperiod=30", "Double exponential moving average, which lags less than ema."},
 	"div":                 {talib.Div, "real0 real1", "The quotients of two series."},
+	"donchian":            {ta.Donchian, "high low timeperiod=20", "Donchian channel: returns upper, middle and lower, the highest high and the lowest low with those of the latest candle."},
 	"dx":                  {talib.Dx, "high low close timeperiod=14", "Directional movement index: the strength of a trend before adx smooths it."},
 	"ema":                 {talib.Ema, "real timeperiod=30", "Exponential moving average, in which recent values count more."},
 	"exp":                 {talib.Exp, "real", "The number e to the power of each value."},
 	"floor":               {talib.Floor, "real", "Each value rounded down."},
+	"heikinashi":          {ta.HeikinAshi, "open high low close", "Heikin-Ashi: returns open, high, low and close of smoothed candles."},
+	"hma":                 {ta.HMA, "real timeperiod=9", "Hull's moving average, which is smooth and hardly lags."},
 	"ht_dcperiod":         {talib.HtDcPeriod, "real", "The length of the dominant cycle in candles, by the Hilbert transform."},
 	"ht_dcphase":          {ta.HtDcPhase, "real", "The phase of the dominant cycle in degrees, by the Hilbert transform."},
 	"ht_phasor":           {talib.HtPhasor, "real", "Returns the in-phase and the quadrature component of the Hilbert transform."},
 	"ht_sine":             {talib.HtSine, "real", "Returns the sine and the lead sine of the dominant cycle's phase."},
 	"ht_trendline":        {talib.HtTrendline, "real", "The price without its dominant cycle, by the Hilbert transform."},
 	"ht_trendmode":        {talib.HtTrendMode, "real", "1 while the price follows a trend, and 0 while it moves in a cycle."},
+	"ichimoku":            {ta.Ichimoku, "high low conversionperiod=9 baseperiod=26 spanperiod=52 displacement=26", "Returns conversion line, base line, span a and span b, the spans as a chart draws them at each candle."},
 	"kama":                {talib.Kama, "real timeperiod=30", "Kaufman's adaptive moving average, which follows a trend quickly and noise slowly."},
+	"keltner":             {ta.Keltner, "high low close timeperiod=20 multiplier=2 atrperiod=10", "Keltner channel: returns upper, middle and lower, an ema plus and minus average true ranges."},
 	"linearreg":           {talib.LinearReg, "real timeperiod=14", "The end of the straight line that fits the period best."},
 	"linearreg_angle":     {talib.LinearRegAngle, "real timeperiod=14", "The angle of the straight line that fits the period best, in degrees."},
 	"linearreg_intercept": {talib.LinearRegIntercept, "real timeperiod=14", "The start of the straight line that fits the period best."},
@@ -94,8 +100,10 @@ var functions = map[string]struct {
 	"stoch":               {talib.Stoch, "high low close fastk_period=5 slowk_period=3 slowk_matype=0 slowd_period=3 slowd_matype=0", "Stochastic oscillator: returns slow k and d, the place of the close in the recent range from 0 to 100."},
 	"stochf":              {talib.StochF, "high low close fastk_period=5 fastd_period=3 fastd_matype=0", "Fast stochastic oscillator: returns k without smoothing, and its average d."},
 	"stochrsi":            {talib.StochRsi, "real timeperiod=14 fastk_period=5 fastd_period=3 fastd_matype=0", "The fast stochastic oscillator of the rsi: returns k and d."},
+	"stochrsi_tv":         {ta.StochRSI, "real timeperiod=14 stochperiod=14 kperiod=3 dperiod=3", "The stochastic rsi as TradingView defines it: returns the smoothed k and its average d, from 0 to 100."},
 	"sub":                 {talib.Sub, "real0 real1", "The differences of two series."},
 	"sum":                 {talib.Sum, "real timeperiod=30", "The sum of the period."},
+	"supertrend":          {ta.Supertrend, "high low close timeperiod=10 multiplier=3", "A line that trails the price by average true ranges: the trend is up while the close is above it."},
 	"t3":                  {talib.T3, "real timeperiod=5 vfactor=0.7", "Tillson's moving average, which is smooth and lags little."},
 	"tan":                 {talib.Tan, "real", "The tangent of each value."},
 	"tanh":                {talib.Tanh, "real", "The hyperbolic tangent of each value."},
@@ -107,14 +115,15 @@ var functions = map[string]struct {
 	"typprice":            {talib.TypPrice, "high low close", "The mean of high, low and close."},
 	"ultosc":              {talib.UltOsc, "high low close timeperiod1=7 timeperiod2=14 timeperiod3=28", "Ultimate oscillator: the buying pressure over three periods, from 0 to 100."},
 	"var":                 {talib.Var, "real timeperiod=5", "The variance of the period."},
+	"vwap":                {ta.VWAP, "high low close volume session=None", "The average price of the day (UTC) by volume, or that since the series session last changed."},
 	"wclprice":            {talib.WclPrice, "high low close", "The mean of high, low and twice the close."},
 	"willr":               {talib.WillR, "high low close timeperiod=14", "Williams %R: the place of the close in the recent range, from -100 to 0."},
 	"wma":                 {talib.Wma, "real timeperiod=30", "Weighted moving average, whose weights rise evenly to the latest value."},
 }
 
 // oscillators are the functions whose arguments need ta.Enlarge.
-var oscillators = strings.Fields("adx adxr cmo dx minus_di plus_di rsi stochrsi")
+var oscillators = strings.Fields("adx adxr cmo dx minus_di plus_di rsi stochrsi stochrsi_tv")
 
 // priceFunctions are the functions whose results are prices if their arguments are.
 var priceFunctions = strings.Fields("avgprice bbands dema ema ht_trendline kama linearreg linearreg_intercept ma mama mavp max medprice midpoint midprice min minmax " +
-	"sar sma t3 tema trima tsf typprice wclprice wma")
+	"sar sma t3 tema trima tsf typprice wclprice wma donchian heikinashi hma ichimoku keltner supertrend vwap")

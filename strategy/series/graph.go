@@ -78,6 +78,7 @@ const (
 type Builder struct {
 	Graph
 	calls []Line // of all functions
+	daily []int  // the Series whose days have to fit into the window
 	err   error
 }
 
@@ -117,6 +118,16 @@ func (b *Builder) Column(source int, column Op) Ref {
 	}
 	return b.add(n)
 }
+
+// Day returns a number that changes with the first candle of each day: the weekday on which the candles of x open.
+func (b *Builder) Day(x Ref) Ref {
+	source := b.Nodes[x].Source
+	b.daily = append(b.daily, source)
+	return b.Shift(b.Column(source, Weekday), 1)
+}
+
+// ErrLongDay is returned for an indicator of the day with candles of a minute.
+var ErrLongDay = fmt.Errorf(`ta.vwap: a day has more than %d candles of a minute: give it those of candles("5m")`, strategy.FullWindow)
 
 // Number returns a constant.
 func (b *Builder) Number(v float64) Ref { return b.add(Node{Op: constant, Numbers: Numbers{v}}) }
@@ -297,6 +308,9 @@ func (b *Builder) Finish() (_ *Graph, needed []int, _ error) {
 		}
 	}
 	b.checkLengths()
+	if slices.ContainsFunc(b.daily, func(source int) bool { return b.Series[source].Minutes == 1 }) {
+		b.fail("%w", ErrLongDay)
+	}
 	return &b.Graph, needed, b.err
 }
 

@@ -1,4 +1,4 @@
-// Package ta corrects those functions of go-talib that are wrong for some prices or volumes.
+// Package ta has the indicators that go-talib lacks, and corrects those that are wrong for some prices or volumes.
 //
 // The library takes any number below a fixed limit for 0, although the variance of a cheap coin is far below it. Where the
 // library is right, the functions here return the same bits, so that orders do not change. Like those of the library, they

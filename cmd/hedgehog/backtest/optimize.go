@@ -232,7 +232,7 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 		return nil, err
 	}
 	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
-	return &outcome{Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Report: report}, nil
+	return &outcome{Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Choices: definition.Choices, Report: report}, nil
 }
 
 // progressLine returns the progress of a study.
@@ -244,7 +244,7 @@ func progressLine(s search, p optimize.Progress, began time.Time) string {
 	if p.Best != nil {
 		var values []string
 		for _, parameter := range s.config.Parameters {
-			values = append(values, parameter.Name+" "+optimize.Format(&p.Best.Settings, parameter.Name))
+			values = append(values, parameter.Name+" "+choices(s.config.Backtest.Definition.Choices()).format(&p.Best.Settings, parameter.Name, optimize.Format))
 		}
 		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, "-"), strings.Join(values, ", "))
 	}

@@ -27,6 +27,8 @@ type outcome struct {
 	Trades int64  `json:"trades"`
 	Kept   int    `json:"kept"`   // trials from earlier runs
 	Source string `json:"source"` // of the settings that were varied
+	// Choices has the names of the values of the parameters that are choices.
+	Choices choices `json:"choices,omitempty"`
 	optimize.Report
 	generated bool // the prices are generated
 }
@@ -40,7 +42,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 		if o.generated {
 			fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 		}
-		return writeTrialsCSV(c.App.Writer, o.Report)
+		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices)
 	}
 	if o.generated {
 		o.Warnings = slices.Insert(o.Warnings, 0, load.GeneratedNote)
@@ -57,7 +59,7 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 			trials += len(window.Trials)
 		}
 		fmt.Fprintf(w, "study %s: %s on %s of %s, %d of them from earlier runs\n", o.Study, human.Count(trials, "trial"), human.Count(o.Trades, "trade"), o.Symbol, o.Kept)
-		fmt.Fprintf(w, "present settings, from %s: %s\n", o.Source, settingsText(&o.Base))
+		fmt.Fprintf(w, "present settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
 		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 			fmt.Fprintf(w, "score: %s\n", o.Objective)
 		}
@@ -72,11 +74,22 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 	}
 }
 
+// choices is the result of strategy.Definition.Choices.
+type choices map[string][]string
+
+// format returns the name of the choice that a setting has, or else what other makes of it.
+func (c choices) format(s *strategy.Settings, name string, other func(*strategy.Settings, string) string) string {
+	if c[name] == nil {
+		return other(s, name)
+	}
+	return strategy.Param{Choices: c[name]}.Text(s.Params[name])
+}
+
 // settingsText lists the settings that can be varied.
-func settingsText(s *strategy.Settings) string {
+func settingsText(s *strategy.Settings, named choices) string {
 	text := "strategy " + s.Strategy
 	for _, name := range optimize.Names(s) {
-		text += ", " + name + " " + optimize.Format(s, name)
+		text += ", " + name + " " + named.format(s, name, optimize.Format)
 	}
 	return text
 }
@@ -103,7 +116,7 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 		}
 		cells := []any{i + 1}
 		for _, name := range varied {
-			cells = append(cells, optimize.Format(&t.Settings, name))
+			cells = append(cells, o.Choices.format(&t.Settings, name, optimize.Format))
 		}
 		cells = append(cells, scoreText(o.Objective, t, "-"), percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
 			percent(t.Out.ProfitShare), t.Out.Cycles, percent(t.Out.MaxDrawdownShare))
@@ -174,7 +187,7 @@ func (o *outcome) writeSum(w io.Writer) {
 func percent(share decimal.Decimal) string { return share.Shift(2).StringFixed(2) + " %" }
 
 // writeTrialsCSV writes all trials, ordered by window and rank, with a header.
-func writeTrialsCSV(w io.Writer, r optimize.Report) error {
+func writeTrialsCSV(w io.Writer, r optimize.Report, named choices) error {
 	out := human.NewCSVWriter(w)
 	names := optimize.Names(&r.Base)
 	head := append([]string{"window", "rank"}, names...)
@@ -188,7 +201,7 @@ func writeTrialsCSV(w io.Writer, r optimize.Report) error {
 			t := &window.Trials[rank]
 			line := []string{strconv.Itoa(n + 1), strconv.Itoa(rank + 1)}
 			for _, name := range names {
-				line = append(line, optimize.Text(&t.Settings, name))
+				line = append(line, named.format(&t.Settings, name, optimize.Text))
 			}
 			line = append(line, textOr(r.Objective.Score(&t.In), ""))
 			for _, f := range figuresOf(t) {

@@ -3,6 +3,7 @@ package settings
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/shopspring/decimal"
@@ -71,7 +72,9 @@ func ChangeFor(c *cli.Context, name string) (json.RawMessage, error) {
 			return nil, command.UsageErrorf(c, "--set %.50q: want NAME=VALUE, such as profit_target=0.001", text)
 		}
 		params[name] = nil // the default
-		if value != "default" {
+		if strategy.IsChoice(value) && mayBeChoice(c, name) {
+			params[name] = value
+		} else if value != "default" {
 			number, err := parseNumber(value)
 			if err != nil {
 				return nil, command.UsageErrorf(c, "--set %s=%v", name, err)
@@ -86,6 +89,15 @@ func ChangeFor(c *cli.Context, name string) (json.RawMessage, error) {
 		return nil, nil
 	}
 	return json.Marshal(change)
+}
+
+// mayBeChoice reports whether a parameter can have names as values. Only those of scripts can. Without --strategy, one that a
+// built-in strategy has counts as that.
+func mayBeChoice(c *cli.Context, param string) bool {
+	return !slices.ContainsFunc(builtin.Definitions(), func(d *strategy.Definition) bool {
+		return d.Name == c.String("strategy") ||
+			!c.IsSet("strategy") && slices.ContainsFunc(d.Params, func(p strategy.Param) bool { return p.Name == param })
+	})
 }
 
 // parseName refuses the file of a script. Commands that run one give its name instead.

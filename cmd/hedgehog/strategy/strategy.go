@@ -193,7 +193,7 @@ func writeParams(w io.Writer, params []strategy.Param) {
 	}
 	command.Row(w, "  PARAMETER", "DEFAULT", "RANGE", "MEANING")
 	for _, p := range params {
-		command.Row(w, "  "+p.Name, p.Unit.Format(p.StartValue()), p.Unit.Format(p.Low)+" to "+p.Unit.Format(p.High), p.Help)
+		command.Row(w, "  "+p.Name, p.Format(p.StartValue()), p.Range(), p.Help)
 	}
 }
 

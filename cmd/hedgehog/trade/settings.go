@@ -106,7 +106,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 			if !given {
 				value = p.Default
 			}
-			command.Row(w, p.Name, value, p.Help)
+			command.Row(w, p.Name, p.Text(value), p.Help)
 		}
 		command.Row(w, "stop_loss", b.StopLoss)
 		command.Row(w, "trailing_stop", b.TrailingStop)

@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script/habit"
 	"hedgehog/strategy/script/output"
 )
 
@@ -66,6 +67,9 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 		return nil, err
 	}
 	if different > Candles/100 {
+		if found := habit.OldestCandles(s.Source); found != nil { // no warm-up is long enough for these
+			return append(warnings, found...), nil
+		}
 		warn("warmup", "it depends on the length of its warm-up: with warmup = %d instead of %d, %d of %d decisions are different; raise warmup until this warning disappears",
 			longer, warmup, different, Candles)
 	}

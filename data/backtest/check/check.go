@@ -51,6 +51,7 @@ func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
 		return r, err
 	}
 	r.Warnings, err = biases(ctx, s, open)
+	r.Warnings = append(script.Warnings(s), r.Warnings...)
 	return r, err
 }
 

@@ -205,7 +205,7 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		{"budget", s.Budget.String() + " " + symbol.QuoteAsset, "", "for all positions together"},
 	}
 	for _, p := range r.Definition.Params {
-		f := Figure{Name: words(p.Name), Value: s.Params[p.Name].String(), Note: p.Help}
+		f := Figure{Name: words(p.Name), Value: p.Text(s.Params[p.Name]), Note: p.Help}
 		if p.Unit == strategy.Fraction {
 			f.Share = human.Percent(s.Params[p.Name])
 		}

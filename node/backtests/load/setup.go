@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -28,13 +29,14 @@ type Part struct {
 	Market
 	Settings strategy.Settings
 	Script   *strategy.Script // named by the settings; nil for a built-in strategy
+	Chosen   strategy.Chosen  // parameters that Settings lacks, since only the script knows their numbers
 	FromBook bool             // the settings are those of a book, not the defaults
 	Changed  bool             // the request has changed them
 }
 
 // repeats reports whether two parts have the same strategy and settings.
 func (p *Part) repeats(other Part) bool {
-	return reflect.DeepEqual(p.Settings, other.Settings) && reflect.DeepEqual(p.Script, other.Script)
+	return reflect.DeepEqual(p.Settings, other.Settings) && reflect.DeepEqual(p.Script, other.Script) && maps.Equal(p.Chosen, other.Chosen)
 }
 
 // Market is a symbol with its rules, its fee and its trades.
@@ -117,6 +119,16 @@ func (s *Setup) config(p *Part, d *strategy.Definition) (c backtest.Config, err 
 		CandleMinutes: p.Source.Minutes, From: p.From, To: p.To,
 		AllowHoles: s.AllowHoles, PartialFills: s.PartialFills, Latency: s.Latency,
 		Slippage: s.Slippage, Resample: true,
+	}
+	if p.Chosen != nil {
+		if c.Settings.Params, err = p.Chosen.Values(d.Params); err != nil {
+			return c, err
+		}
+		for name, v := range p.Settings.Params {
+			if p.Chosen[name] == "" {
+				c.Settings.Params[name] = v
+			}
+		}
 	}
 	if err := c.Validate(); err != nil {
 		return c, err

@@ -3,6 +3,7 @@
 import { type Book, exitFields, type Param, type Strategy } from "./api.gen";
 import { compare, group, isDecimal, multiply, trim } from "./decimal";
 import { lengthName, percent } from "./format";
+import { lengths } from "./series";
 
 /** A field of the form: a parameter of the strategy, or a setting that all strategies have. */
 export interface Field {
@@ -13,6 +14,7 @@ export interface Field {
   initial?: string;
   low?: string;
   high?: string;
+  choices?: string[];
 }
 
 export const budget: Field = {
@@ -65,7 +67,13 @@ export function numberOf(text: string, fraction = false): string | null {
 export function shown(f: Field, text: string): string {
   const n = numberOf(text, true);
   if (n === null) return text;
+  if (f.choices) return f.choices[Number(n)] ?? text;
   return f.unit === "fraction" ? percent(n) : f.unit === "minutes" ? lengthName(Number(n)) : text;
+}
+
+/** Returns the values of a field that is chosen from a list, or null for other fields. */
+export function optionsOf(f: Field): string[] | null {
+  return f.choices?.map((_, at) => String(at)) ?? (f.unit === "minutes" ? lengths.map(String) : null);
 }
 
 /** Returns the name of a field in a form. Parameters, which have a range, keep the lower case of their script. */

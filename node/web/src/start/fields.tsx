@@ -13,13 +13,14 @@ import {
   inputOf,
   labelOf,
   optional,
+  optionsOf,
   type Rejection,
   rangeOf,
+  shown,
   textOf,
   wantOf,
 } from "../draft";
-import { lengthName, rough, sentence } from "../format";
-import { lengths } from "../series";
+import { rough, sentence } from "../format";
 import { DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
 import "./start.css";
 
@@ -73,12 +74,13 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected }: F
     help: help ?? sentence(f.help),
     error: want ? `Enter ${want}.` : rejected && sentence(rejected),
   };
-  if (f.unit === "minutes") {
+  const options = optionsOf(f);
+  if (options) {
     return (
       <Select {...common} value={text} set={set}>
-        {lengths.map((l) => (
-          <option key={l} value={l}>
-            {lengthName(l)}
+        {options.map((value) => (
+          <option key={value} value={value}>
+            {shown(f, value)}
           </option>
         ))}
       </Select>
@@ -171,7 +173,7 @@ export function BookFields(p: BookProps) {
           <div class="settings short">
             {strategy.params.map((f) => (
               <div key={f.name} title={sentence(f.help)} onFocusIn={() => setFocused(f.name)}>
-                {input("params", f, { help: f.unit === "price" || f.unit === "minutes" ? "" : rangeOf(f) })}
+                {input("params", f, { help: f.unit === "price" || optionsOf(f) ? "" : rangeOf(f) })}
               </div>
             ))}
           </div>

@@ -130,7 +130,7 @@ function features(names: () => ScriptHelp[]): Extension {
       ...searchKeymap,
       ...historyKeymap,
     ]),
-    placeholder('Begin with timeframe = "15m" and def decide(m):'),
+    placeholder('Begin with timeframe = "15m", entry = … and exit = …'),
     EditorView.lineWrapping,
     EditorView.contentAttributes.of({
       "aria-label": "Script",

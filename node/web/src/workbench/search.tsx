@@ -227,8 +227,8 @@ function RangeRow({
         {settingName(f.name)}
       </Check>
       {on &&
-        (f.unit === "minutes" ? (
-          <span class="dim">all lengths</span>
+        (f.unit === "minutes" || f.choices ? (
+          <span class="dim">{f.choices ? "all choices" : "all lengths"}</span>
         ) : (
           <>
             {input("low", "from")}

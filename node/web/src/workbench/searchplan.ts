@@ -1,8 +1,7 @@
 // What a search varies, as the user edits it, and its trials as a table of two settings.
 
 import { compare, round, trim } from "../decimal";
-import { faultOf, numberOf, type Field } from "../draft";
-import { lengths } from "../series";
+import { faultOf, numberOf, optionsOf, type Field } from "../draft";
 import type { SearchTrial } from "../api.gen";
 
 /** The values to try of a setting, as the texts of its fields. */
@@ -34,7 +33,8 @@ export function defaultRange(f: Field, present: string): Range {
 
 /** Returns the values of a range, or what is wrong with it. */
 export function valuesOf(f: Field, r: Range): string[] | string {
-  if (f.unit === "minutes") return lengths.map(String).filter((m) => faultOf(f, m) === "");
+  const options = optionsOf(f);
+  if (options) return options.filter((value) => faultOf(f, value) === "");
   const fault = faultOf(f, r.low) || faultOf(f, r.high);
   if (fault) return fault;
   const [low, high, steps] = [numberOf(r.low, true)!, numberOf(r.high, true)!, Number(r.steps)];

@@ -3,9 +3,8 @@
 import { useId } from "preact/hooks";
 import type { Param } from "../api.gen";
 import { compare } from "../decimal";
-import { budget, exits, numberOf, shown } from "../draft";
-import { assetsOf, lengthName, rough } from "../format";
-import { lengths } from "../series";
+import { budget, exits, numberOf, optionsOf, shown } from "../draft";
+import { assetsOf, rough } from "../format";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Icon, Popover, Section } from "../ui";
@@ -108,15 +107,16 @@ function Slider({ param: p, text, set }: { param: Param; text: string; set: (tex
     </label>
   );
   const disabled = !may("trade");
-  if (p.unit === "minutes") {
+  const options = optionsOf(p);
+  if (options) {
     return (
       <>
         {label}
         <span class="input small last">
           <select id={id} value={text} disabled={disabled} onChange={(e) => set(e.currentTarget.value)}>
-            {lengths.map((l) => (
-              <option key={l} value={l}>
-                {lengthName(l)}
+            {options.map((value) => (
+              <option key={value} value={value}>
+                {shown(p, value)}
               </option>
             ))}
           </select>

@@ -1,0 +1,208 @@
+package script_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/habit"
+	"hedgehog/strategy/strategytest"
+)
+
+// firstDecision loads a script and decides once. It returns what the script has printed.
+func firstDecision(t *testing.T, source string, params strategy.Params) (printed string, err error) {
+	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, func(text string) { printed = text })
+	if err != nil {
+		return "", err
+	}
+	s, err := d.Instance(strategy.Settings{Params: params, Budget: decimal.New(1000, 0)}, strategytest.Market("0.52"))
+	if err == nil {
+		in := input(200, 6000*minute)
+		_, err = s.Decide(&in)
+	}
+	return printed, err
+}
+
+// checkHabits checks that following the errors of each line leads to a line that works. A script has the line in place of %s.
+func checkHabits(t *testing.T, script string, lines [][2]string) {
+	for _, tt := range lines {
+		line := tt[0]
+		_, err := firstDecision(t, fmt.Sprintf(script, line), nil)
+		for range 3 {
+			if err == nil {
+				break
+			}
+			message, _, _ := strings.Cut(err.Error(), "\n")
+			_, fixed, found := strings.Cut(message, "; write: ")
+			if !found {
+				break
+			}
+			line = fixed
+			_, err = firstDecision(t, fmt.Sprintf(script, line), nil)
+		}
+		if err != nil || line != tt[1] {
+			t.Errorf("%s\n becomes %s\n    want %s\n%v", tt[0], line, tt[1], err)
+		}
+	}
+}
+
+func TestErrorsShowTheLineForSeries(t *testing.T) {
+	checkHabits(t, "timeframe = \"1h\"\nentry, exit, n, up = False, False, 9, close > open\n%s\n", [][2]string{
+		{`entry = 30 < ta.rsi(close) < 70  # calm`, `entry = 30 < ta.rsi(close) and ta.rsi(close) < 70`},
+		{`x = (high - low) ** 2`, `x = ((high - low) * (high - low))`},
+		{`x = math.sqrt(close)`, `x = ta.sqrt(close)`},
+		{`x = high if up else low`, `x = where(up, high, low)`},
+		{`entry = close[-1] > close[-2]`, `entry = close > close.shift(1)`},
+
+		{`df["x"] = df["close"].rolling(20).mean()`, `x = ta.sma(close, 20)`},
+		{`x = 2 * (high - low).rolling(window=n).std()`, `x = 2 * ta.stddev((high - low), n)`},
+		{`x = close.ewm(span=9, adjust=False).mean()`, `x = ta.ema(close, 9)`},
+		{`x = close.pct_change() + close.diff(3).abs()`, `x = ta.rocp(close, 1) + abs(ta.mom(close, 3))`},
+		{`x = np.where(up, np.maximum(open, close), 0)`, `x = where(up, max(open, close), 0)`},
+		{`entry = close.between(1, 2)`, `entry = (close >= 1 and close <= 2)`},
+		{`entry = close > open & volume > 0`, `entry = close > open and volume > 0`},
+		{`entry = up & ta.rsi(close) < 70`, `entry = up and ta.rsi(close) < 70`},
+		{`x = ta.rsi(close, length=7)`, `x = ta.rsi(close, timeperiod = 7)`},
+
+		{`dataframe["atr"] = ta.ATR(dataframe, timeperiod=self.n.value)`, `atr = ta.atr(high, low, close, timeperiod=n)`},
+		{`dataframe.loc[(dataframe["close"] > 1) & up, "enter_long"] = 1`, `entry = (close > 1) & up`},
+		{`entry = qtpylib.crossed_above(close, talib.EMA(close))`, `entry = crossed_above(close, ta.EMA(close))`},
+		{`fast = IntParameter(2, 50, default=9, space="buy")`, `fast = param("fast", 9, low = 2, high = 50)`},
+		{`kind = CategoricalParameter(["sma", "ema"], default="ema")`, `kind = param("kind", "ema", choices = ["sma", "ema"])`},
+		{`use = BooleanParameter(default=True)`, `use = param("use", True)`},
+
+		{`//@version=5`, `#@version=5`},
+		{`strategy("Two averages", overlay=true)`, `"""Two averages"""`},
+		{`entry = close[0] > close[1]`, `entry = close > close.shift(1)`},
+		{`entry = close > high[n]`, `entry = close > high.shift(n)`},
+		{`entry = ta.crossover(close, ta.highest(20)) && !up`, `entry = crossed_above(close, ta.max(high, 20)) and not up`},
+		{`var float x = up ? high : low`, `x = where(up, high, low)`},
+		{`n := 5`, `n = 5`},
+		{`exit = false`, `exit = False`},
+		{`x = hl2 - 3 * ta.atr(14)`, `x = ta.medprice(high, low) - 3 * ta.atr(high, low, close, 14)`},
+		{`x = ta.valuewhen(up, ta.change(close), 0) + ta.tr`, `x = value_when(up, ta.mom(close, 1)) + ta.trange(high, low, close)`},
+		{`x = sma(close, 9) - ta.vwap(hlc3)`, `x = ta.sma(close, 9) - ta.vwap(high, low, close, volume)`},
+		{`[line, direction] = ta.supertrend(3, 10)`, `line = ta.supertrend(high, low, close, 10, 3)`},
+		{`rsiLength = input.int(14, "Length", minval=1)`, `rsiLength = param("rsilength", 14, low = 1, high = 28)`},
+		{`strategy.entry("Long", strategy.long, when = up)`, `entry = up`},
+		{`plot(close, color=color.red, title="a && b")`, `plot(close, "a && b")`},
+		{`plot(close)`, `plot(close, "close")`},
+	})
+}
+
+func TestErrorsShowTheLineForDecide(t *testing.T) {
+	checkHabits(t, "timeframe = \"1h\"\nup = close > open\ndef decide(m):\n    %s\n", [][2]string{
+		{`if close > ta.sma(close, 9) * 1.01: pass`, `if close[-1] > (ta.sma(close, 9) * 1.01)[-1]: pass`},
+		{`if up and not m.held: pass`, `if up[-1] and not m.held: pass`},
+		{`x = ta.crossover(close, 30)`, `x = (close[-1] > 30 and close[-2] <= 30)`},
+	})
+	checkHabits(t, "timeframe = \"1h\"\ndef decide(m):\n    %s\n", [][2]string{
+		{`print(f"price {m.price}")`, `print("price %s" % m.price)`},
+		{`print(f"{m.price:.2f}, {m.held / 2} or 5%")`, `print("%s, %s or 5%%" % (round(m.price, 2), (m.held / 2)))`},
+		{`print("%.2f" % m.price)`, `print("%s" % round(m.price, 2))`},
+		{`print("%s at %8.3f" % (m.symbol, m.price))`, `print("%s at %s" % (m.symbol, round(m.price, 3)))`},
+		{`print("{:.1%}".format(m.price))`, `print("%s%%" % round(100 * (m.price), 1))`},
+		{`print(max(h - l for h, l in zip(m.high, m.low)))`, `print(max([h - l for h, l in zip(m.high, m.low)]))`},
+		{`if 30 < ta.rsi(m.close)[-1] < 70: pass`, `if 30 < ta.rsi(m.close)[-1] and ta.rsi(m.close)[-1] < 70: pass`},
+		{`y = round(sum(m.volume[-20:]) / 20, 2) ** 2`, `y = math.pow(round(sum(m.volume[-20:]) / 20, 2), 2)`},
+		{`if ta.ema(m.close, 9) > ta.ema(m.close, 21) and not m.held: pass`, `if ta.ema(m.close, 9)[-1] > ta.ema(m.close, 21)[-1] and not m.held: pass`},
+		{`x = 30 >= ta.rsi(m.close)`, `x = 30 >= ta.rsi(m.close)[-1]`},
+		{`x = m.entry is not None`, `x = m.entry != None`},
+		{`x = m.entry is None`, `x = m.entry == None`},
+		{`x = m.close.iloc[-1] - m.close.shift(1)`, `x = m.close[-1] - m.close[-2]`},
+		{`x = m.close[-20:].mean()`, `x = (sum(m.close[-20:]) / len(m.close[-20:]))`},
+		{`x = ta.atr(m.close, 14)`, `x = ta.atr(m.high, m.low, m.close, 14)`},
+		{`x = m.held ? 1 : 2`, `x = 1 if m.held else 2`},
+	})
+}
+
+func TestWarnings(t *testing.T) {
+	const decide, series = "\ndef decide(m):\n    return buy(spend = m.entry, stop = 1)", "\nentry = close > open\nexit = False"
+	for source, want := range map[string]string{
+		"stoploss = -0.01" + decide: "1: stoploss has no effect: start the strategy with --stop-loss 1%, or set it in the script; " +
+			"write: return buy(spend = m.budget, stop = m.price * 0.99)",
+		`minimal_roi = {"0": 0.01}` + series:       "1: minimal_roi has no effect: start the strategy with --take-profit 1%, or set it in the script; write: target = close * 1.01",
+		"trailing_stop = low.shift(2)" + series:    "1: trailing_stop has no effect; write: trail = low.shift(2)",
+		"startup_candle_count = 30" + series:       "1: startup_candle_count has no effect; write: warmup = 30",
+		"exit_prize = high" + series:               "1: exit_prize has no effect: nothing reads it, so use it or remove it",
+		"entry = close > open" + decide:            "1: entry has no effect: in a script with decide, only the orders that it returns count",
+		"stoploss = 0.1\nprint(stoploss)" + decide: "",
+		"a, b, c = ta.bbands(close)" + series:      "",
+		"def decide(m):\n    if m.held:\n        peak = max(m.memory.get(\"peak\", 0), m.high[-1])": "3: decide also runs right after a purchase, " +
+			"when m.high[-1] is from before it, so a stop from this peak can sell at once; write: peak = m.peak",
+	} {
+		got := ""
+		for _, w := range script.Warnings(strategy.Script{Name: "x", Source: source}) {
+			got += fmt.Sprintf("%d: %s", w.Line, w.Message)
+		}
+		if got != want {
+			t.Errorf("%s:\n got %s\nwant %s", source, got, want)
+		}
+	}
+}
+
+func FuzzHabits(f *testing.F) {
+	for _, line := range []string{`x = f"{a:.2f} {" ** 2`, `a = input(,)`, `é > "%.2f" % (`, "plot()", `x = ta.highest() # "`} {
+		f.Add(line, "numbers > numbers; plot: unknown conversion", 3, true)
+	}
+	f.Fuzz(func(t *testing.T, line, message string, column int, decide bool) {
+		if advice := habit.Advice(habit.Error{Message: message, Line: line, Column: column, Decide: decide}); len(advice) > 1000 {
+			t.Errorf("advice of %d bytes", len(advice))
+		}
+		script.Warnings(strategy.Script{Name: "x", Source: line})
+		habit.OldestCandles(line)
+	})
+}
+
+func TestRoundAndSumAreThoseOfPython(t *testing.T) {
+	got, err := firstDecision(t, "timeframe = 1\ndef decide(m): print(round(2.5), round(-3.5), round(2.675, 2), round(0.125, 2), round(1250, -2), "+
+		"round(7, 1), round(7.0, 0), sum([]), sum([1, True, False]), sum(m.close[-2:]))", nil)
+	if want := "2 -4 2.67 0.12 1200 7 7.0 0 2 1.03"; got != want || err != nil {
+		t.Errorf("%s, %v; want %s", got, err, want)
+	}
+}
+
+func TestParametersWithChoices(t *testing.T) {
+	const source = "timeframe = 1\nx = param('use', True), param('kind', 'ema', choices = ['sma', 'ema', '4h'])\ndef decide(m): print(x)"
+	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for params, want := range map[string]string{
+		`{}`:                            `(True, "ema")`,
+		`{"use": false, "kind": "4h"}`:  `(False, "4h")`,
+		`{"use": "False", "kind": "0"}`: `(False, "sma")`,
+		`{"use": "true", "kind": null}`: `(True, "ema")`,
+		`{"kind": "wma"}`:               `kind "wma": want sma or ema or 4h`,
+		`{"kind": 3}`:                   `kind 3: want sma or ema or 4h`,
+		`{"other": "ema"}`:              `the strategy has no parameter "other"`,
+	} {
+		rest, chosen := strategy.CutChosen([]byte(`{"params": ` + params + `}`))
+		change, err := chosen.AddTo(rest, d.Params)
+		settings, got := strategy.DefaultSettings("x"), ""
+		if err == nil {
+			settings, err = settings.Merge(change)
+		}
+		if err == nil {
+			got, err = firstDecision(t, source, settings.Params)
+		}
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%s: %s, want %s", params, got, want)
+		}
+	}
+	for call, want := range map[string]string{
+		`"ema"`: "want its default among texts", `"a", choices = ["b"]`: "want its default among texts", `1, choices = [1, 2]`: "a number has low and high",
+		`"a", choices = ["a", "A"]`: `choice "A"`, `"a", choices = ["a", "1e3"]`: `choice "1e3"`, `True, 0, 1`: "no low and high",
+	} {
+		if _, err := firstDecision(t, `param("p", `+call+`)`, nil); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %s", call, err, want)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package script
+
+import (
+	"slices"
+	"strings"
+
+	"go.starlark.net/syntax"
+
+	"hedgehog/strategy"
+	"hedgehog/strategy/script/habit"
+	"hedgehog/strategy/script/output"
+)
+
+// Warnings returns what the text of a script without errors says, but probably does not mean. It does not run the script.
+func Warnings(s strategy.Script) []output.Finding {
+	tree, err := options.Parse(s.Name, s.Source, 0)
+	if err != nil {
+		return nil
+	}
+	return append(unusedNames(tree, strings.Split(s.Source, "\n")), habit.OwnPeaks(s.Source)...)
+}
+
+// unusedNames returns warnings about the names that the top level sets, and that stand nowhere else.
+func unusedNames(tree *syntax.File, lines []string) (warnings []output.Finding) {
+	decide := slices.ContainsFunc(tree.Stmts, func(s syntax.Stmt) bool { d, ok := s.(*syntax.DefStmt); return ok && d.Name.Name == "decide" })
+	uses := map[string]int{"timeframe": 1, "warmup": 1, "decide": 1, "_": 1}
+	for _, r := range results {
+		if !decide {
+			uses[r.name]++
+		}
+	}
+	syntax.Walk(tree, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.Ident:
+			uses[n.Name]++
+		case *syntax.DotExpr: // its name is no variable
+			uses[n.Name.Name]--
+		case *syntax.BinaryExpr:
+			if name, ok := n.X.(*syntax.Ident); ok && n.Op == syntax.EQ { // nor is that of an argument
+				uses[name.Name]--
+			}
+		}
+		return true
+	})
+	for _, s := range tree.Stmts {
+		set, ok := s.(*syntax.AssignStmt)
+		if !ok {
+			continue
+		}
+		name, ok := set.LHS.(*syntax.Ident)
+		if !ok || uses[name.Name] > 1 || len(warnings) == habit.MaxWarnings {
+			continue
+		}
+		value := "…"
+		if from, to := set.RHS.Span(); from.Line == to.Line && int(to.Line) <= len(lines) {
+			if line := []rune(lines[to.Line-1]); from.Col <= to.Col && int(to.Col) <= len(line)+1 && len(line) <= maxLine {
+				value = string(line[from.Col-1 : to.Col-1])
+			}
+		}
+		warnings = append(warnings, output.Finding{Line: int(name.NamePos.Line), Column: int(name.NamePos.Col), Severity: output.Warning,
+			Message: habit.Unused(name.Name, value, decide)})
+	}
+	return warnings
+}
