@@ -44,6 +44,10 @@ var corrections = append([]correction{
 	{"520b5db", "", "held, entry and buying", "held, entry, opened, peak and buying", "new fields"},
 	{"95bd857", "", `\"1m\", \"5m\", \"15m\", \"1h\", \"4h\" or \"1d\"`, timeframes, "there are more lengths"},
 	{"520b5db", "", `\"1m\", \"5m\", \"15m\", \"1h\", \"4h\" or \"1d\"`, timeframes, "there are more lengths"},
+	{"95bd857", "", `high, help=\"\")`, `high, help=\"\", choices=None)`, "a parameter can be a choice"},
+	{"95bd857", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
+	{"520b5db", "", `high, help=\"\")`, `high, help=\"\", choices=None)`, "a parameter can be a choice"},
+	{"520b5db", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
 	{"95bd857", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"520b5db", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
@@ -186,6 +190,11 @@ func (c *call) differences(released *call) []string {
 	} {
 		if part.is != part.was {
 			found = append(found, fmt.Sprintf("%s: %s, was %s", part.name, part.is, part.was))
+		}
+	}
+	if examples, ok := released.answer.content.([]any); ok && strings.HasSuffix(c.String(), "/scripts/examples") {
+		for _, example := range byName(examples) {
+			delete(example.(map[string]any), "source") // examples keep their names and summaries, but teach what is new
 		}
 	}
 	return append(found, contentDifferences("answer", c.answer.content, released.answer.content)...)

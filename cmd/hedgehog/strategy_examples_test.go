@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -20,7 +19,7 @@ import (
 
 const documentation, directory = "../../docs/strategies/", "../../strategy/script/examples/"
 
-// The examples have no errors, and open and close positions on two days.
+// The examples of release 0.4 have no errors, and trade on two days as they did with decide.
 func TestStrategyExamples(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
@@ -66,9 +65,6 @@ func TestStrategyExamples(t *testing.T) {
 				t.Errorf("%s, want %s", got, tt.want)
 			}
 		})
-	}
-	if files, _ := filepath.Glob(directory + "*.star"); len(files) != 5 {
-		t.Errorf("%d scripts in %s, want the 4 that are tested and that of strategy new", len(files), directory)
 	}
 }
 

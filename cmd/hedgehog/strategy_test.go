@@ -58,9 +58,13 @@ func TestCheckFindsBiases(t *testing.T) {
 	const head = "timeframe = \"1h\"\nwarmup = 30\ndef decide(m):\n    "
 	for _, tt := range []struct{ source, want string }{
 		{"return buy(spend = 10) if m.time > 1704200000 and m.time < 1704800000 else sell()",
-			"warning: it looks ahead, or depends on the date: with the same prices 52 weeks later, 167 of 500 decisions are different\n"},
+			"warning: line 4: it looks ahead, or depends on the date: with the same prices 52 weeks later, 167 of 500 decisions are different\n"},
 		{"return buy(spend = 10) if ta.ema(m.close[:], 28)[-1] < m.price else sell()",
-			"warning: it depends on the length of its warm-up: with warmup = 60 instead of 30, 47 of 500 decisions are different; raise warmup until this warning disappears\n"},
+			"warning: line 2: it depends on the length of its warm-up: with warmup = 60 instead of 30, 47 of 500 decisions are different; raise warmup until this warning disappears\n"},
+		{"return buy(spend = 10) if m.close[0] > m.close[1] else sell()",
+			"warning: line 4: [0] is the oldest candle here, and [-1] the latest; write: return buy(spend = 10) if m.close[-1] > m.close[-2] else sell()\n"},
+		{"pass\nstoploss = -0.01", "warning: line 5: stoploss has no effect: start the strategy with --stop-loss 1%, or set it in the script; " +
+			"write: return buy(spend = m.budget, stop = m.price * 0.99)\n"},
 		{"return buy(spend = 10) if ta.ema(m.close, 28)[-1] < m.price else sell()", ""},
 		{"return buy(spend = 10) if ta.sma(m.close, 28)[-1] < m.price else sell()", ""},
 		{"m.memory[\"since\"] = m.memory.get(\"since\", m.time)\n    return buy(spend = 10) if m.time > m.memory[\"since\"] + 86400 else None", ""},
@@ -115,7 +119,7 @@ func TestDocumentedScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
 	}
-	for page, want := range map[string]int{"scripts.md": 2, "freqtrade.md": 2} {
+	for _, page := range []string{"scripts.md", "freqtrade.md"} {
 		text, err := os.ReadFile(documentation + page)
 		if err != nil {
 			t.Fatal(err)
@@ -126,14 +130,17 @@ func TestDocumentedScripts(t *testing.T) {
 			if page == "scripts.md" && i == 0 && source != examples.First {
 				t.Errorf("the first script is\n%s\nwant\n%s", source, examples.First)
 			}
+			if !strings.Contains(source, "timeframe") { // a part of a script
+				source = examples.First + source
+			}
 			path := t.TempDir() + "/documented.star"
 			if err := os.WriteFile(path, []byte(source), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			programtest.MustRun(t, "strategy", "check", path)
 		}
-		if len(blocks) != want {
-			t.Errorf("%s has %d scripts, want %d", page, len(blocks), want)
+		if len(blocks) < 2 {
+			t.Errorf("%s has %d scripts, want at least 2", page, len(blocks))
 		}
 	}
 }

@@ -67,7 +67,7 @@ func mustUnpack(t *testing.T) func([]byte, error) api.BacktestChart {
 
 func TestTheChartExplainsEachTrade(t *testing.T) {
 	s, candles := withCandles(t)
-	request := s.task(t, fromCandles, withScript(strings.Replace(examples.First, "    if f[-1] > s", "    print(m.time)\n    if f[-1] > s", 1)))
+	request := s.task(t, fromCandles, withScript(examples.First+"def decide(m):\n    print(m.time)\n    return sell() if exit[-1] else None if m.held else buy(spend = m.budget)"))
 	request.Name, request.Setup.Parts[0].Settings.StopLoss = "first try", decimal.New(2, -2)
 	c := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request))
 	if c.Candles.From != candles[0].StartTime || c.Candles.Minutes != 15 || len(c.Candles.Close) != len(candles) || c.Candles.High[7] != candles[7].High.InexactFloat64() {

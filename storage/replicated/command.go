@@ -141,7 +141,8 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.HasOwnExits() }):
+	case c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.HasOwnExits() }),
+		c.Script != nil && strategy.HasChoices(c.Script.Params):
 		return ScriptsVersion
 	case c.Marks != nil && len(c.Marks.Held) > 0, c.Unclaimed != nil:
 		return EvidenceVersion

@@ -126,6 +126,9 @@ func (c *interpreter) respond(r *request) *response {
 		if i.builder != nil {
 			a.Needs = "series"
 		}
+		if strategy.HasChoices(i.params) {
+			a.Needs = "a parameter that is a choice"
+		}
 		for _, s := range i.series {
 			a.Series = append(a.Series, s.Series)
 		}

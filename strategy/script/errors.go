@@ -36,6 +36,7 @@ var advice = [...]struct{ phrase, text string }{
 	{"referenced before assignment", "a function cannot change a global variable: keep what changes in m.memory"},
 	{"called recursively", "use a loop instead"},
 	{"out of range", "raise warmup, or the count of candles(…), if the candles do not reach back far enough"},
+	{"no list of values", "write close for the latest candle, and close.shift(1) for the one before"},
 	{"division by zero", "test the divisor first"},
 	{"cannot encode", "it can have numbers, strings, True, False, None, lists and dictionaries"},
 }

@@ -140,6 +140,10 @@ func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
 		top + "other = candles(5, count = 9), candles(5, 9)\ndef decide(m): pass":                                     "",
 		top + "stop = 1\ndef decide(m): return buy(spend = stop)":                                                     "",
 		top + "def sell(stop): pass\ndef decide(m): return sell(stop = 0.5)":                                          "",
+		top + "def decide(m): print(round(m.price))":                                                                  "round",
+		top + "def decide(m): ta.HMA(m.close)":                                                                        "ta.hma",
+		top + "x = param('x', True)\ndef decide(m): pass":                                                             "a parameter that is a choice",
+		top + "def sum(x): pass\ndef decide(m): sum(ta.sum(m.close))":                                                 "",
 	} {
 		d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
 		if err != nil {

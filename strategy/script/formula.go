@@ -52,7 +52,7 @@ func (f *formula) Truth() starlark.Bool {
 func (f *formula) column() *column {
 	i, n := f.builder.owner, &f.builder.Nodes[f.node]
 	if !i.ready {
-		f.builder.noteMisuse("outside of decide, a series has no list of values: write close for the latest candle, and close.shift(1) for the one before")
+		f.builder.noteMisuse("outside of decide, a series has no list of values")
 		return new(column)
 	}
 	s := i.series[n.Source]

@@ -2,6 +2,7 @@ package script
 
 import (
 	"slices"
+	"strings"
 
 	"go.starlark.net/resolve"
 	"go.starlark.net/syntax"
@@ -11,6 +12,9 @@ import (
 // have them.
 var laterFields = []string{"opened", "peak", "equity"}
 
+// laterFunctions are the functions that release 0.4 does not have.
+var laterFunctions = strings.Fields("round sum ta.donchian ta.heikinashi ta.hma ta.ichimoku ta.keltner ta.stochrsi_tv ta.supertrend ta.vwap")
+
 // needsOf returns something that a resolved script uses and release 0.4 does not have, or "": see
 // strategy.Definition.Needs. fields reports whether the script names one of laterFields.
 func needsOf(tree *syntax.File) (needs string, fields bool) {
@@ -19,7 +23,14 @@ func needsOf(tree *syntax.File) (needs string, fields bool) {
 	}
 	syntax.Walk(tree, func(n syntax.Node) bool {
 		switch n := n.(type) {
+		case *syntax.Ident:
+			if b, ok := n.Binding.(*resolve.Binding); ok && b.Scope == resolve.Predeclared && slices.Contains(laterFunctions, n.Name) {
+				needs = n.Name
+			}
 		case *syntax.DotExpr:
+			if name := "ta." + strings.ToLower(n.Name.Name); slices.Contains(laterFunctions, name) {
+				needs = name
+			}
 			if slices.Contains(laterFields, n.Name.Name) {
 				needs, fields = "m."+n.Name.Name, true
 			}

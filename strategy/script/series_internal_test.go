@@ -325,3 +325,22 @@ func FuzzRewrite(f *testing.F) {
 		}
 	})
 }
+
+func TestVWAPBeginsAtMidnight(t *testing.T) {
+	const source = "timeframe = 5\nv = ta.vwap(high, low, close, volume)\ndef decide(m):\n" +
+		"  print([x for x in v if str(x) != 'nan'], v[-1] == ta.vwap(m.high, m.low, m.close, m.volume)[-1], v[-1] == ta.vwap(high, low, close, volume)[-1])"
+	c := newInterpreter(t.Context())
+	if r := c.respond(&request{Name: "x", Source: source, Load: true}); r.Error != "" {
+		t.Fatal(r.Error)
+	}
+	in := []float64{1, float64(700*exchange.Day + 15*exchange.Minute), 1, 6}
+	for _, candle := range [][2]float64{{9, 1}, {9, 1}, {9, 1}, {2, 0}, {4, 1}, {8, 3}} { // the last three open from midnight on
+		in = append(in, candle[0], candle[0], candle[0], candle[0], candle[1])
+	}
+	if a := c.respond(&request{Inputs: in}).Answers[0]; fmt.Sprint(a.Log) != "[[2.0, 4.0, 7.0] True True]" {
+		t.Errorf("%v %s", a.Log, a.Error)
+	}
+	if got := loadSource(t, "exit = False\nentry = close > ta.vwap(high, low, close, volume)").Error; !strings.Contains(got, "candles of a minute") {
+		t.Errorf("error %q for candles of a minute", got)
+	}
+}

@@ -19,8 +19,9 @@ func checkCommand() *cli.Command {
 		Name: "check", Usage: "find the errors in a strategy of your own", ArgsUsage: "FILE",
 		Description: "It names the position of each error and says how to fix it. If there is none, it runs the strategy on\n" +
 			"500 candles that rise and fall, and shows the first 20 different lines that the strategy prints. It warns about\n" +
-			"decisions that depend on the date or on the length of the warm-up, which make a backtest look too good. The\n" +
-			"prices are made up: to learn what the strategy earns, use hedgehog backtest. Example:\n\n" +
+			"names that have no effect, and about decisions that depend on the date or on the length of the warm-up, which make\n" +
+			"a backtest look too good. The prices are made up: to learn what the strategy earns, use hedgehog backtest.\n" +
+			"Example:\n\n" +
 			"  hedgehog strategy check cross.star",
 		Flags: []cli.Flag{command.JSONFlag()},
 		Action: func(c *cli.Context) error {
@@ -43,9 +44,7 @@ func checkCommand() *cli.Command {
 					fmt.Fprintf(w, ", and %d were refused: %s", result.Refused, result.LastRefusal)
 				}
 				fmt.Fprintf(w, ".\n")
-				for _, warning := range warnings {
-					fmt.Fprintf(w, "warning: %s\n", warning)
-				}
+				writeWarnings(w, r.Warnings)
 				writeParams(w, r.Script.Params)
 			})
 		},
@@ -56,6 +55,15 @@ func checkCommand() *cli.Command {
 type checkResult struct {
 	backtest.Result
 	Warnings []string `json:"warnings"`
+}
+
+func writeWarnings(w io.Writer, warnings []output.Finding) {
+	for _, warning := range warnings {
+		if warning.Line > 0 {
+			warning.Message = fmt.Sprintf("line %d: %s", warning.Line, warning.Message)
+		}
+		fmt.Fprintf(w, "warning: %s\n", warning.Message)
+	}
 }
 
 // writeLog writes what the strategy has printed.

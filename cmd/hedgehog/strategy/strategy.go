@@ -13,6 +13,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/examples"
 )
 
@@ -36,7 +37,7 @@ func newCommand() *cli.Command {
 	return &cli.Command{
 		Name: "new", Usage: "write an example to a new file", ArgsUsage: "NAME",
 		Description: "It writes NAME.star in the current directory: a complete strategy to begin with. That is the example of\n" +
-			"this name, or else the first of them: " + exampleNames() + ". Examples:\n\n" +
+			"this name, or else the first of them:\n" + exampleNames() + ".\nExamples:\n\n" +
 			"  hedgehog strategy new breakout\n" +
 			"  hedgehog strategy new mine",
 		Action: func(c *cli.Context) error {
@@ -121,6 +122,7 @@ func addCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			writeWarnings(c.App.ErrWriter, script.Warnings(s))
 			return command.Print(c, added, func(w io.Writer) {
 				fmt.Fprintf(w, "%s added; to trade with it: hedgehog trade start SYMBOL --strategy %s\n", added.Name, s.Name)
 			})

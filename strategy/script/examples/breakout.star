@@ -5,9 +5,6 @@ rise = param("rise", 20, low = 5, high = 200, help = "candles whose highest pric
 fall = param("fall", 10, low = 2, high = 100, help = "candles whose lowest price the latest one must fall below to sell")
 warmup = max(rise, fall) + 1
 
-def decide(m):
-    # [-rise - 1:-1] leaves out the latest candle: it is the one that is compared.
-    if m.close[-1] > max(m.high[-rise - 1:-1]) and not m.held:
-        return buy(spend = m.budget)
-    if m.close[-1] < min(m.low[-fall - 1:-1]):
-        return sell()
+# shift(1) leaves out the latest candle: it is the one that is compared.
+entry = close > ta.max(high, rise).shift(1)
+exit = close < ta.min(low, fall).shift(1)

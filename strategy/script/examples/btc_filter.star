@@ -6,12 +6,6 @@ slow = param("slow", 21, low = 5, high = 200, help = "period of the slow average
 warmup = 4 * slow
 btc = candles("4h", 50, symbol = "BTCUSDT")
 
-def decide(m):
-    # When Bitcoin falls, most other coins do too, so nothing is held then.
-    if btc.close[-1] < ta.sma(btc.close, 50)[-1]:
-        return sell()
-    f, s = ta.ema(m.close, fast), ta.ema(m.close, slow)
-    if f[-1] < s[-1]:
-        return sell()
-    if not m.held:
-        return buy(spend = m.budget)
+# When Bitcoin falls, most other coins do too, so nothing is held then.
+entry = btc.close >= ta.sma(btc.close, 50) and ta.ema(close, fast) >= ta.ema(close, slow)
+exit = not entry

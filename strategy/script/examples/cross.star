@@ -1,16 +1,13 @@
 """Buys when a fast average of the price is above a slow one, and sells when it is below"""
 
-timeframe = "15m"  # length of a candle: 1m, 5m, 15m, 1h, 4h or 1d
+timeframe = "15m"  # length of a candle, such as 1m, 15m, 1h, 4h or 1d
 
 fast = param("fast", 9, low = 2, high = 50, help = "period of the fast average")
 slow = param("slow", 21, low = 5, high = 200, help = "period of the slow average")
-warmup = 4 * slow  # number of closed candles that decide needs
+warmup = 4 * slow  # number of closed candles before the first decision
 
-# decide is called whenever a candle has closed or an order is done. It returns the orders that should
-# exist now.
-def decide(m):
-    f, s = ta.ema(m.close, fast), ta.ema(m.close, slow)
-    if f[-1] > s[-1] and not m.held:
-        return buy(spend = m.budget)
-    if f[-1] < s[-1]:
-        return sell()
+# close is a series, with a value for each candle. So is all that is computed from it.
+f, s = ta.ema(close, fast), ta.ema(close, slow)
+
+entry = f > s  # buys for the budget when a candle has closed, unless something is held
+exit = f < s  # sells everything

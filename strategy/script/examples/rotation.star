@@ -4,16 +4,12 @@ timeframe = "1h"
 period = param("period", 24, low = 2, high = 500, help = "candles over which the rise is measured")
 warmup = period + 1
 
-# The candles of every symbol that takes part. Trade each of them with this strategy.
-symbols = ["BTCUSDT", "ETHUSDT", "SOLUSDT", "XRPUSDT"]
-others = {symbol: candles(timeframe, warmup, symbol = symbol) for symbol in symbols}
+symbols = ["BTCUSDT", "ETHUSDT", "SOLUSDT", "XRPUSDT"]  # trade each of them with this strategy
+rises = {symbol: ta.roc(candles(timeframe, warmup, symbol = symbol).close, period) for symbol in symbols}
+own = ta.roc(close, period)
 
-def rise(c):
-    return c.close[-1] / c.close[-period - 1]
-
-def decide(m):
-    best = max([rise(c) for symbol, c in others.items() if symbol != m.symbol])
-    if rise(m) < 1 or rise(m) < best:
+def decide(m):  # in place of entry and exit, since only m knows the symbol
+    if own[-1] < max([0] + [rise[-1] for symbol, rise in rises.items() if symbol != m.symbol]):
         return sell()
     if not m.held:
         return buy(spend = m.budget)
