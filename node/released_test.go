@@ -20,20 +20,42 @@ var record = flag.String("record", "", "record the answers of this release in te
 // corrections are deliberate changes of answers, such as that of a wrong result. Each replaces a text in the
 // answers of one release to the calls that begin with call.
 var corrections = []struct{ release, call, was, is, reason string }{
-	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 5:", "the command version is now 5"},
+	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 6:", "the command version is now 6"},
 	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
 		`the buy prices of open positions, in multiples of rebuy_interval"`, "naive has a new parameter"},
 	{"8bdc121", "", "request body too large", "request body too large: want at most 65536 bytes", "the error includes the size limit"},
 	{"8bdc121", "admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "this endpoint has a higher limit"},
 	{"8bdc121", "trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "the limit is higher because the request can contain a script"},
 	{"8bdc121", "admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "an authenticated caller could impersonate another user"},
-	{"95bd857", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 5:", "the command version is now 5"},
+	{"95bd857", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 6:", "the command version is now 6"},
+	{"95bd857", "", "decide: add def decide(m):", "decide and no entry: add a line such as entry = close > ta.sma(close, 50), or def decide(m):", "scripts can have series"},
+	{"95bd857", "", "candles(timeframe, count, ", "candles(timeframe, count=200, ", "the count has a default"},
+	{"520b5db", "", "decide: add def decide(m):", "decide and no entry: add a line such as entry = close > ta.sma(close, 50), or def decide(m):", "scripts can have series"},
+	{"520b5db", "", "candles(timeframe, count, ", "candles(timeframe, count=200, ", "the count has a default"},
+	{"95bd857", "", "buy(spend=None, quantity=None, price=None, lot=0, leg=0", "buy(spend=None, quantity=None, price=None, lot=0, leg=0, stop=None, target=None", "new arguments"},
+	{"95bd857", "", "sell(quantity=None, price=None, lot=0, leg=0", "sell(quantity=None, price=None, lot=0, leg=0, stop=None", "a new argument"},
+	{"95bd857", "", "or a quantity, at a limit price or at the market price", "or a quantity, at a limit price or at the market price, with the prices of a stop-loss and a take-profit", "new arguments"},
+	{"95bd857", "", "or everything, at a limit price or at the market price", "or everything, at a limit price or at the market price; with only a stop, it raises the stop-loss instead", "a new argument"},
+	{"95bd857", "", "held, entry and buying", "held, entry, opened, peak and buying", "new fields"},
+	{"520b5db", "", "buy(spend=None, quantity=None, price=None, lot=0, leg=0", "buy(spend=None, quantity=None, price=None, lot=0, leg=0, stop=None, target=None", "new arguments"},
+	{"520b5db", "", "sell(quantity=None, price=None, lot=0, leg=0", "sell(quantity=None, price=None, lot=0, leg=0, stop=None", "a new argument"},
+	{"520b5db", "", "or a quantity, at a limit price or at the market price", "or a quantity, at a limit price or at the market price, with the prices of a stop-loss and a take-profit", "new arguments"},
+	{"520b5db", "", "or everything, at a limit price or at the market price", "or everything, at a limit price or at the market price; with only a stop, it raises the stop-loss instead", "a new argument"},
+	{"520b5db", "", "held, entry and buying", "held, entry, opened, peak and buying", "new fields"},
+	{"95bd857", "", `\"1m\", \"5m\", \"15m\", \"1h\", \"4h\" or \"1d\"`, timeframes, "there are more lengths"},
+	{"520b5db", "", `\"1m\", \"5m\", \"15m\", \"1h\", \"4h\" or \"1d\"`, timeframes, "there are more lengths"},
+	{"95bd857", "", `high, help=\"\")`, `high, help=\"\", choices=None)`, "a parameter can be a choice"},
+	{"95bd857", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
+	{"520b5db", "", `high, help=\"\")`, `high, help=\"\", choices=None)`, "a parameter can be a choice"},
+	{"520b5db", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
 	{"95bd857", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"520b5db", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
 	{"520b5db", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
-	{"520b5db", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 5:", "the command version is now 5"},
+	{"520b5db", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 6:", "the command version is now 6"},
 }
+
+const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`
 
 // variable has what differs between runs in the text of an answer, or what nobody relies on, and its replacement.
 var variable = []struct{ pattern, replacement string }{
@@ -153,6 +175,11 @@ func (c *call) differences(released *call) []string {
 	} {
 		if part.is != part.was {
 			found = append(found, fmt.Sprintf("%s: %s, was %s", part.name, part.is, part.was))
+		}
+	}
+	if examples, ok := released.answer.content.([]any); ok && strings.HasSuffix(c.String(), "/scripts/examples") {
+		for _, example := range byName(examples) {
+			delete(example.(map[string]any), "source") // examples keep their names and summaries, but teach what is new
 		}
 	}
 	return append(found, contentDifferences("answer", c.answer.content, released.answer.content)...)

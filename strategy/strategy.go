@@ -26,6 +26,9 @@ type Definition struct {
 	New func(m Market, p Params) (Strategy, error)
 	// DecodeMemory decodes Plan.Memory from JSON after a failover. Nil: the strategy has none.
 	DecodeMemory func([]byte) (any, error)
+	// Needs names something that a script uses and release 0.4 does not have, such as "series", or returns "". See
+	// Conditions.Allow. Nil: nothing.
+	Needs func() string
 	// Requests reports whether the strategy places the orders that users ask for.
 	Requests bool
 }
@@ -47,7 +50,7 @@ type Market struct {
 type Series struct {
 	// Symbol is another symbol, whose candles serve as a signal. Empty: the one that is traded.
 	Symbol  string
-	Minutes int // length of a candle: one of exchange.CandleMinutes
+	Minutes int // length of a candle: one of Timeframes
 	// Count is the number of closed candles that the strategy needs before it can decide, at most MaxCandles.
 	Count int
 }
@@ -56,11 +59,11 @@ type Series struct {
 // the current one.
 const MaxCandles = 999
 
-// blockLength is the number of successive candles after which indicators begin with the same candle.
-const blockLength = 100
+// BlockLength is the number of successive candles after which indicators begin with the same candle.
+const BlockLength = 100
 
 // FullWindow is the largest Series.Count for which Window does not depend on Count.
-const FullWindow = MaxCandles + 1 - blockLength
+const FullWindow = MaxCandles + 1 - BlockLength
 
 // Window returns the number of candles that indicators are computed from when the latest one has closed at a
 // time: Count or, if there are as many, FullWindow and those of the current block. An average depends a little
@@ -71,7 +74,13 @@ func (s Series) Window(closed exchange.Micros) int {
 		return s.Count
 	}
 	latest := int(closed/s.length()) - 1 // its number since 1970
-	return max(s.Count, FullWindow+latest%blockLength)
+	return max(s.Count, FullWindow+latest%BlockLength)
+}
+
+// BlockEnd returns when the last candle closes of the block with the candle that closes at a time.
+func (s Series) BlockEnd(closed exchange.Micros) exchange.Micros {
+	latest := int(closed/s.length()) - 1
+	return closed + exchange.Micros(BlockLength-1-latest%BlockLength)*s.length()
 }
 
 // length returns the length of a candle.
@@ -95,6 +104,14 @@ type Batcher interface {
 	// next returns up to n inputs that will follow the present one as long as no order changes
 	// anything. They are valid until the next call of Decide.
 	SetUpcoming(next func(n int) []Input)
+}
+
+// Skipper is a Batcher that sets Wake.Candle, so that a backtest does not ask it at each candle.
+type Skipper interface {
+	Batcher
+	// SetSkipped is called before the first Decide if charts need all indicators. Decide then calls report for each candle
+	// since the previous decision, except in a search.
+	SetSkipped(report func(closed exchange.Micros, all []Indicator))
 }
 
 // ErrInterrupted is wrapped by the errors of strategies that could not decide for a reason outside of them:
@@ -154,6 +171,8 @@ type Input struct {
 	Candles []Candles
 	// Positions are the open positions, sorted by lot.
 	Positions []*Position
+	// Cash is Totals.Cash of the book, and Remainder its BookState.Remainder.
+	Cash, Remainder decimal.Decimal
 	// Memory is Plan.Memory of the previous call, nil before the first.
 	Memory any
 }
@@ -186,6 +205,8 @@ type Candles struct {
 // orders of a position that has no order in the plan are cancelled; its sell orders are kept.
 type Plan struct {
 	Orders []TargetOrder
+	// Stops raise the stop-losses of positions. One that is not higher changes nothing.
+	Stops []Stop
 	// Memory is what the strategy has to remember and cannot tell from its positions. It is
 	// stored as JSON with each order, and given back with the next Input, also after a
 	// failover. Return a new value instead of changing the previous one.
@@ -194,6 +215,12 @@ type Plan struct {
 	// Indicators are what the strategy has decided from, for the charts of a backtest. The trader
 	// ignores them. They are valid until the next decision.
 	Indicators []Indicator
+}
+
+// Stop is a price for Position.Stop of a lot.
+type Stop struct {
+	Lot   int
+	Price decimal.Decimal
 }
 
 // Indicator has the latest results of an indicator.
@@ -219,6 +246,9 @@ type TargetOrder struct {
 	// order spends Spend, and a sell order sells all that the position holds.
 	Quantity decimal.Decimal
 	Spend    decimal.Decimal // in the quote asset
+	// Stop and Target become those of the position when a buy order is placed, except that its stop is never lowered.
+	// The order is refused unless its price is between them. 0: none.
+	Stop, Target decimal.Decimal
 	// Keep leaves the order of this lot, leg and side as it is, whatever its price and quantity.
 	Keep bool
 }
@@ -234,7 +264,9 @@ type Wake struct {
 	Below, Above decimal.Decimal
 	// At is a time by the exchange's clock; 0: none.
 	At exchange.Micros
-	// Candle is when the next candle closes that can change the plan, if the past of a search has told; 0: any
+	// Candle is when the next candle closes that can change the plan, if the future is known; 0: any
 	// candle can. The orders that exist and the positions can change it before.
 	Candle exchange.Micros
+	// High asks for Position.High, which is otherwise kept only for a trailing stop. A new one causes no call.
+	High bool
 }

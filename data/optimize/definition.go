@@ -26,6 +26,8 @@ type Definition struct {
 	Version  int    `json:"version"`
 	Strategy string `json:"strategy"`
 	Source   string `json:"source,omitempty"` // digest of the script, if the strategy is one
+	// Choices has the names of the values of the parameters that are choices.
+	Choices map[string][]string `json:"choices,omitempty"`
 	MarketDefinition
 	Others       []MarketDefinition `json:"others,omitempty"` // the markets after the first
 	PartialFills bool               `json:"partial_fills"`
@@ -67,7 +69,8 @@ func Define(ctx context.Context, study Config, markets []Market, windows []Windo
 		return Definition{}, err
 	}
 	return Definition{
-		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest, MarketDefinition: all[0], Others: all[1:],
+		Version: definitionVersion, Strategy: config.Definition.Name, Source: config.Definition.Digest, Choices: config.Definition.Choices(),
+		MarketDefinition: all[0], Others: all[1:],
 		PartialFills: config.PartialFills, LargeAccount: config.LargeAccount, Latency: config.Latency, Candles: candles, Windows: windows,
 		Slippage: config.Slippage,
 	}, nil
@@ -93,14 +96,14 @@ func (c Config) candleLengths() (lengths []int) {
 	all := []strategy.Settings{base}
 	for _, p := range c.Parameters {
 		for i := range p.Values {
-			if i < len(exchange.CandleMinutes) || i == len(p.Values)-1 { // the values between these select no other length
+			if i < len(strategy.Timeframes) || i == len(p.Values)-1 { // the values between these select no other length
 				all = append(all, space{p}.settings(base, i))
 			}
 		}
 	}
 	for _, b.Settings = range all {
 		for _, s := range b.Series() {
-			if s.Symbol == "" && slices.Contains(exchange.CandleMinutes[:], s.Minutes) {
+			if s.Symbol == "" && slices.Contains(strategy.Timeframes, s.Minutes) {
 				lengths = append(lengths, s.Minutes)
 			}
 		}
@@ -148,7 +151,7 @@ func digestCandles(ctx context.Context, config backtest.Config, first, last exch
 		needed = true
 		page := exchange.Minutes(s.Minutes) * strategy.MaxCandles
 		for at := first; ; at = min(at+page, last) {
-			candles, err := config.Candles(ctx, s, at)
+			candles, err := config.OtherCandles(ctx, s, at)
 			if err != nil {
 				return "", err
 			}

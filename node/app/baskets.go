@@ -77,6 +77,9 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, err
 	}
+	if c.Trading, err = bs.settings.numberChoices(ctx, c.Trading, before.Settings); err != nil {
+		return api.Basket{}, err
+	}
 	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
 	after, err := change.Merge(before.Basket)
 	if err != nil {
@@ -148,6 +151,9 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrSettings, err)
+	}
+	if err := allowStrategy(bs.member, definition, b.Settings.Params); err != nil {
+		return err
 	}
 	var listed []exchange.Symbol
 	if err := bs.symbols.Await(ctx, func() (err error) { listed, err = bs.symbols.All(); return err }); err != nil {

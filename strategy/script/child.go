@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/child"
+	"hedgehog/strategy/series"
 )
 
 // asChild is the environment variable that makes a program run as a child.
@@ -46,6 +47,7 @@ type request struct {
 	Symbol string
 	Budget float64
 	Lots   []lot
+	Funds  funds
 	Memory []byte
 	// Inputs are what decisions depend on besides the positions. The child decides for one after the
 	// other. Each is the price and, for each series, the time at which the latest candle closed, 1 if the
@@ -59,6 +61,9 @@ type response struct {
 	Summary string // with Load: these fields
 	Params  []strategy.Param
 	Series  []strategy.Series
+	Rules   *series.Graph // nil: the script has decide
+	Needs   string        // see strategy.Definition.Needs
+	Fields  bool          // the script uses the laterFields of m
 
 	Error string
 	Fault bool
@@ -113,13 +118,23 @@ func (c *interpreter) respond(r *request) *response {
 	}
 	if r.Load {
 		i, err := c.program.load(c.ctx, r.Params)
-		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log}
+		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log, Needs: c.program.needs, Fields: c.program.fields}
 		if err != nil {
 			a.Error, a.Fault = err.Error(), errors.Is(err, strategy.ErrFault)
 			return a
 		}
+		if i.builder != nil {
+			a.Needs = "series"
+		}
+		if strategy.HasChoices(i.params) {
+			a.Needs = "a parameter that is a choice"
+		}
 		for _, s := range i.series {
 			a.Series = append(a.Series, s.Series)
+		}
+		if i.decide == nil {
+			a.Rules = i.graph
+			return a
 		}
 		c.instances[r.Instance] = i
 		delete(c.instances, r.Instance-maxInstances)
@@ -159,16 +174,16 @@ func (i *instance) decideAll(r *request) *response {
 		for _, s := range i.series {
 			var u update
 			if u, in = nextUpdate(in); u.replaces {
-				s.kept, i.calls = [columns][]float64{}, nil
+				s.kept, i.calls, i.values = [columns][]float64{}, nil, nil
 			}
 			s.time = u.time
 			s.add(u.candles)
 		}
 		i.later = in
-		a := i.run(&market{series: i.series[0], symbol: r.Symbol, price: price, budget: r.Budget, lots: r.Lots}, memory)
+		a := i.run(&market{series: i.series[0], symbol: r.Symbol, price: price, budget: r.Budget, lots: r.Lots, funds: r.Funds, later: i.program.fields}, memory)
 		memory = a.Memory
 		out.Answers = append(out.Answers, a)
-		steady := len(a.Orders) == 0 || slices.Equal(a.Orders, i.orders)
+		steady := !slices.ContainsFunc(a.Orders, order.trades) || slices.Equal(a.Orders, i.orders)
 		if i.orders = a.Orders; !steady || a.Error != "" || time.Since(began) > maxBatchTime {
 			break
 		}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"hedgehog/strategy/series"
 )
 
 // Help describes a name that scripts can use.
@@ -21,9 +23,9 @@ func Reference() []Help {
 		name, _, _ := strings.Cut(entry.signature, "(")
 		all = append(all, Help{name, entry.signature, entry.text})
 	}
-	for _, name := range slices.Sorted(maps.Keys(functions)) {
-		f := functions[name]
-		all = append(all, Help{"ta." + name, "ta." + name + "(" + strings.ReplaceAll(f.params, " ", ", ") + ")", f.help})
+	for _, name := range slices.Sorted(maps.Keys(series.Functions())) {
+		f := series.Functions()[name]
+		all = append(all, Help{"ta." + name, "ta." + name + "(" + strings.ReplaceAll(f.Signature, " ", ", ") + ")", f.Help})
 	}
 	return all
 }
@@ -31,14 +33,36 @@ func Reference() []Help {
 // reference has the help for all but the functions of ta, which have it in their own table.
 var reference = []struct{ signature, text string }{
 	{"decide(m)", "Your function that returns the orders that should exist, called whenever a candle has closed or an order is done."},
-	{"timeframe", `The length of a candle, which you set at the top: "1m", "5m", "15m", "1h", "4h" or "1d".`},
+	{"timeframe", `The length of a candle, which you set at the top: ` + timeframeNames + "."},
 	{"warmup", "The number of closed candles that decide needs, 1 to 999, and 200 unless you set it at the top."},
-	{`param(name, default, low, high, help="")`, "Declares a parameter at the top and returns its value, a whole number if default, low and high are."},
-	{`candles(timeframe, count, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},
-	{"buy(spend=None, quantity=None, price=None, lot=0, leg=0)", "An order to buy for an amount or a quantity, at a limit price or at the market price."},
-	{"sell(quantity=None, price=None, lot=0, leg=0)", "An order to sell a quantity or everything, at a limit price or at the market price."},
+	{`param(name, default, low, high, help="", choices=None)`, "Declares a parameter at the top and returns its value: a number from low to high, one of the texts in choices, or True or False."},
+	{`candles(timeframe, count=200, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},
+	{"buy(spend=None, quantity=None, price=None, lot=0, leg=0, stop=None, target=None)", "An order to buy for an amount or a quantity, at a limit price or at the market price, with the prices of a stop-loss and a take-profit."},
+	{"sell(quantity=None, price=None, lot=0, leg=0, stop=None)", "An order to sell a quantity or everything, at a limit price or at the market price; with only a stop, it raises the stop-loss instead."},
 	{"ta", "The indicators of TA-Lib, which return a number for each candle, the latest last."},
 	{"math", "Mathematical functions of single numbers."},
+
+	{"entry", "The condition on which the strategy buys, which you set at the top in place of decide."},
+	{"exit", "The condition on which the strategy sells everything, or False."},
+	{"entry_price", "The series with the limit price of an entry, which is at the market price unless you set it."},
+	{"exit_price", "The series with the limit price of an exit, which is at the market price unless you set it."},
+	{"stop", "The series with the price of the stop-loss, which is read at the entry and rests at the exchange."},
+	{"target", "The series with the price of the take-profit, which is read at the entry and rests at the exchange."},
+	{"trail", "The series that the stop-loss follows upwards from the entry on."},
+	{"size", "The share of the budget that an entry spends, up to 1."},
+	{"open", "The series of the opening prices."},
+	{"high", "The series of the highest prices."},
+	{"low", "The series of the lowest prices."},
+	{"close", "The series of the closing prices, so close.shift(1) is that of the candle before."},
+	{"volume", "The series of the traded quantities."},
+	{"hour", "The series of the hours at which the candles close, 0 to 23 (UTC)."},
+	{"weekday", "The series of the days on which the candles close, 0 for Monday to 6 for Sunday (UTC)."},
+	{"crossed_above(a, b)", "The condition that a is above b, and was not at the candle before."},
+	{"crossed_below(a, b)", "The condition that a is below b, and was not at the candle before."},
+	{"where(condition, a, b)", "The series that is a where the condition holds, and b elsewhere."},
+	{"bars_since(condition)", "The number of candles since the condition last held, 0 while it holds."},
+	{"value_when(condition, x)", "The value that x had when the condition last held."},
+	{"plot(series, name)", "Draws a series or a condition in the charts."},
 
 	{"m.open", "The opening prices of the closed candles, oldest first."},
 	{"m.high", "The highest prices of the closed candles, oldest first."},
@@ -48,12 +72,15 @@ var reference = []struct{ signature, text string }{
 	{"m.price", "The latest price."},
 	{"m.held", "The quantity that the strategy holds, 0 if nothing."},
 	{"m.entry", "The average price of what the strategy holds, or None."},
+	{"m.opened", "When the strategy bought what it holds, in seconds since 1970 (UTC), or None."},
+	{"m.peak", "The highest price since the strategy bought what it holds, or None."},
+	{"m.equity", "The budget plus all profits and losses so far, with what the strategy holds at the latest price."},
 	{"m.buying", "Whether a buy order is open."},
 	{"m.budget", "The most that all positions together may cost."},
 	{"m.time", "When the latest candle closed, in seconds since 1970 (UTC)."},
 	{"m.symbol", `The name of the symbol, such as "XRPUSDT".`},
 	{"m.memory", "A dictionary that is there again at the next call."},
-	{"m.lots", "The open positions by the number of their lot, each with held, entry and buying."},
+	{"m.lots", "The open positions by the number of their lot, each with held, entry, opened, peak and buying."},
 
 	{"print(*values)", "Writes a line to the log."},
 	{"fail(message)", "Ends the decision with an error."},
@@ -61,6 +88,8 @@ var reference = []struct{ signature, text string }{
 	{"min(*values)", "The smallest of the values, or of a list."},
 	{"max(*values)", "The largest of the values, or of a list."},
 	{"abs(x)", "The number without its sign."},
+	{"round(number, ndigits=None)", "The nearest whole number, or the nearest with that many decimal places."},
+	{"sum(list)", "The sum of the elements."},
 	{"int(x)", "The number without its fraction."},
 	{"float(x)", "The value as a number with a fraction."},
 	{"str(x)", "The value as text."},

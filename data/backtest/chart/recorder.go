@@ -12,7 +12,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// Recorder records the chart of one backtest. Its methods Decided and Position are the hooks of the backtest's Config,
+// Recorder records the chart of one backtest. Its methods Decided, Skipped and Position are the hooks of the backtest's Config,
 // Print is that of a script, and the backtest reads its trades through Watch. Its zero value is ready for Print.
 type Recorder struct {
 	series    series
@@ -75,6 +75,11 @@ func (r *Recorder) Decided(in *strategy.Input, indicators []strategy.Indicator) 
 	r.series.addIndicators(at, indicators)
 }
 
+// Skipped notes the indicators of a candle without a decision.
+func (r *Recorder) Skipped(closed exchange.Micros, indicators []strategy.Indicator) {
+	r.series.addIndicators(closed-1, indicators)
+}
+
 // decision returns a copy of the latest decision.
 func (r *Recorder) decision() *Decision {
 	d := r.latest
@@ -128,7 +133,7 @@ func (r *Recorder) stop(p *strategy.Position) float64 {
 	if p.Held.Sign() <= 0 {
 		return 0
 	}
-	return r.exits.HighestStop(p.AveragePrice(), p.High).Round(exchange.UnitPlaces).InexactFloat64()
+	return p.HighestStop(&r.exits).Round(exchange.UnitPlaces).InexactFloat64()
 }
 
 // addStop notes the stop if it has moved. If there are too many, the latest replaces the one before.

@@ -1,0 +1,156 @@
+package script_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/strategytest"
+)
+
+// tradeBy backtests a script without fees on a trade every 20 seconds, with a budget of 100. It returns the orders and the
+// printed lines.
+func tradeBy(t *testing.T, source, prices string) (orders, printed []string) {
+	t.Helper()
+	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nwarmup = 1\n" + source},
+		func(text string) { printed = append(printed, text) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	symbol, err := sim.SymbolFor("XRPUSDT")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := backtest.DefaultConfig(symbol, d)
+	c.Settings.Budget, c.Commission = strategytest.D("100"), strategytest.D("0")
+	c.Order = func(o exchange.Order) error {
+		orders = append(orders, fmt.Sprint(o.Side, " ", o.Status, " ", o.Price, "/", o.StopPrice))
+		return nil
+	}
+	var trades []exchange.Trade
+	for i, p := range strings.Fields(prices) {
+		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: 1000*minute + exchange.Micros(i)*minute/3, Price: exchange.MustParseUnits(p), Quantity: 1e12})
+	}
+	if r := run(t, c, trades); r.Refused > 0 {
+		t.Errorf("refused: %s", r.LastRefusal)
+	}
+	return orders, slices.Compact(printed)
+}
+
+func TestDecideSetsAndRaisesAStop(t *testing.T) {
+	got, _ := tradeBy(t, `
+def decide(m):
+    if not m.held:
+        return buy(spend = m.budget, stop = m.price - 0.2, target = 2)
+    return sell(stop = m.close[-1] - 0.25)
+`, "1 1 1  1 1 1  1.2 1.2 1.2  1.1 1.1 1.1  1.1 0.9 0.9")
+	want := []string{"BUY FILLED 0/0", "SELL CANCELED 0/0.8", "SELL CANCELED 2/0", "SELL EXPIRED 2/0", "SELL FILLED 0/0.95"}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Errorf("orders %q, want %q", got, want)
+	}
+}
+
+// The high of the candle before the purchase is no peak, and that between two decisions is one.
+func TestDecideKnowsOpenedPeakAndEquity(t *testing.T) {
+	_, got := tradeBy(t, `
+def decide(m):
+    if not m.buying:
+        print(m.opened, m.peak, m.equity, [l.peak for l in m.lots.values()])
+    return buy(spend = m.budget)
+`, "1 3 1  1 1.5 1.25  1 1 0.75  2 1 1  1")
+	want := []string{"None None 100.0 []", "60060 1.0 100.0 [1.0]", "60060 1.5 125.0 [1.5]", "60060 1.5 75.0 [1.5]", "60060 2.0 100.0 [2.0]"}
+	if !slices.Equal(got, want) {
+		t.Errorf("printed %q, want %q", got, want)
+	}
+}
+
+func TestSeriesHaveExitsAndASize(t *testing.T) {
+	const prices = "1 1 1  1 1 1  1.2 1.2 1.2  1.1 1.1 1.1  1.3 1.3 1.3  1.3 0.7 0.7"
+	for results, want := range map[string][]string{
+		"stop = close - 0.2":                        {"BUY FILLED 0/0", "SELL FILLED 0/0.8"},
+		"target = close + 0.25":                     {"BUY FILLED 0/0", "SELL FILLED 1.25/0"},
+		"trail = close - 0.25":                      {"BUY FILLED 0/0", "SELL CANCELED 0/0.75", "SELL CANCELED 0/0.95", "SELL FILLED 0/1.05"},
+		"trail = close - 0.25\nstop = close * 0.96": {"BUY FILLED 0/0", "SELL CANCELED 0/0.96", "SELL FILLED 0/1.05"},
+		"stop = close":                              nil,
+		"trail = close + 1":                         nil,
+		"target = close":                            nil,
+		"stop = close / (close - close)":            nil,
+		"size = close - close":                      nil,
+	} {
+		if got, _ := tradeBy(t, "entry = close == 1\nexit = False\n"+results, prices); !slices.Equal(got, want) {
+			t.Errorf("%s: orders %q, want %q", results, got, want)
+		}
+	}
+	for size, want := range map[string]string{"0.25": "25", "close * 3": "100"} {
+		in := input(40, 1000*minute)
+		d := local(t, "timeframe = \"1m\"\nwarmup = 40\nentry = True\nexit = False\nsize = "+size)
+		market := strategytest.Market("0.52")
+		market.Budget = strategytest.D("100")
+		plan, err := strategytest.New(t, d, market).Decide(&in)
+		if err != nil || len(plan.Orders) != 1 || plan.Orders[0].Spend.String() != want {
+			t.Errorf("size = %s: %+v, %v; want to spend %s", size, plan.Orders, err, want)
+		}
+	}
+}
+
+func TestConstantsThatAreMeantOtherwise(t *testing.T) {
+	for line, want := range map[string]string{
+		"stop = 0.05": "stop = close * 0.95", "trail = -0.02": "trail = close * 0.95", "target = 2": "target = close * 1.05", "size = 50": "size = 0.5",
+	} {
+		_, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nentry = True\nexit = False\n" + line}, nil)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want one with %s", line, err, want)
+		}
+	}
+}
+
+func TestErrorsOfOwnExits(t *testing.T) {
+	for body, want := range map[string]string{
+		"return buy(spend = 10, stop = -1)":     "buy: stop: -1: want more than 0",
+		"return buy(spend = 10, stop = 1e-30)":  "want a stop and a target of at least 1e-08",
+		"return sell(stop = None)":              "sell: stop is None",
+		"return sell(stop = 0.4, quantity = 5)": "a stop sells the whole position",
+		"return sell(target = 1)":               "write sell(price = …)",
+	} {
+		if _, err := decide(t, body, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: error %v, want %s", body, err, want)
+		}
+	}
+}
+
+func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
+	const top = "timeframe = \"1m\"\n"
+	for source, want := range map[string]string{
+		read(t, "testdata/stop_of_a_purchase.star"):                                                                   "buy(stop = …)",
+		read(t, "testdata/moved_stop.star"):                                                                           "sell(stop = …)",
+		top + "def decide(m):\n while True: return buy(1, target = 2)":                                                "buy(target = …)",
+		top + "def decide(m): print(m.peak)":                                                                          "m.peak",
+		top + "entry = close > open\nexit = False":                                                                    "series",
+		top + "def decide(m): print((m.high + m.low) / 2)":                                                            "arithmetic on lists such as m.close",
+		top + "def decide(m):\n u, _, l = ta.bbands(m.close)\n print(u - l)":                                          "arithmetic on lists such as m.close",
+		top + "def decide(m):\n f = ta.ema(m.close)\n f = f[-1]\n a, b = m.low[-2:]\n print(-f * m.close[-1], a + b)": "",
+		top + "other = candles(5, symbol = 'BTCUSDT')\ndef decide(m): pass":                                           "candles(…) without a count",
+		top + "other = candles(5, count = 9), candles(5, 9)\ndef decide(m): pass":                                     "",
+		top + "stop = 1\ndef decide(m): return buy(spend = stop)":                                                     "",
+		top + "def sell(stop): pass\ndef decide(m): return sell(stop = 0.5)":                                          "",
+		top + "def decide(m): print(round(m.price))":                                                                  "round",
+		top + "def decide(m): ta.HMA(m.close)":                                                                        "ta.hma",
+		top + "x = param('x', True)\ndef decide(m): pass":                                                             "a parameter that is a choice",
+		top + "def sum(x): pass\ndef decide(m): sum(ta.sum(m.close))":                                                 "",
+	} {
+		d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := d.Needs(); got != want {
+			t.Errorf("%s\nneeds %q, want %q", source, got, want)
+		}
+	}
+}
