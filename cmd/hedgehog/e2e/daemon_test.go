@@ -234,7 +234,7 @@ func launchExchange(t testing.TB, args ...string) exchangeProcess {
 	return exchangeProcess{d, d.await("simulated exchange listening")["url"].(string)}
 }
 
-// newestTrade returns the id of the exchange's latest trade.
+// newestTrade returns the id of the exchange's latest trade, or 0 before the first.
 func (m exchangeProcess) newestTrade() int64 {
 	m.t.Helper()
 	response, err := http.Get(m.url + "/api/v3/trades?limit=1&symbol=" + symbol)
@@ -243,8 +243,11 @@ func (m exchangeProcess) newestTrade() int64 {
 	}
 	defer response.Body.Close()
 	var trades []struct{ ID int64 }
-	if err := json.NewDecoder(response.Body).Decode(&trades); err != nil || len(trades) != 1 {
+	if err := json.NewDecoder(response.Body).Decode(&trades); err != nil || len(trades) > 1 {
 		m.t.Fatalf("the exchange has the trades %v, %v", trades, err)
+	}
+	if len(trades) == 0 {
+		return 0
 	}
 	return trades[0].ID
 }
