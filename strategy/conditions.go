@@ -19,6 +19,8 @@ type Conditions struct {
 	// PlainScripts reports whether nodes of a release may be members whose scripts have neither series nor exits of their
 	// own. They could not take over a book that uses these.
 	PlainScripts bool
+	// NoRenewal reports whether nodes of a release may be members that cannot read renewed positions.
+	NoRenewal bool
 }
 
 // Allow returns an error if not all nodes can run a script that needs something; see Definition.Needs.

@@ -16,6 +16,8 @@ func (p *Position) Commission() decimal.Decimal {
 	sold, received := p.booked(exchange.Sell)
 	var paid decimal.Decimal
 	switch inBase := p.Bought.Sub(p.Sold).Sub(p.Held); {
+	case p.Renewed && !inBase.IsZero(): // with those of the coins that it has taken over
+		paid = inBase.Mul(p.AveragePrice()).Round(exchange.UnitPlaces)
 	case bought.IsZero():
 	case !inBase.IsZero():
 		paid = inBase.Mul(spent).DivRound(bought, exchange.UnitPlaces)

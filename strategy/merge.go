@@ -31,6 +31,7 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 		Settings
 		Params map[string]*decimal.Decimal `json:"params"` // takes precedence over Settings.Params
 		Basket json.RawMessage             `json:"basket"` // and this over Settings.Basket
+		Task   json.RawMessage             `json:"task"`
 	}{Settings: s}
 	d := json.NewDecoder(bytes.NewReader(change))
 	d.DisallowUnknownFields()
@@ -45,6 +46,9 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	}
 	if merged.Basket != nil {
 		return Settings{}, errors.New("basket: only a basket sets it")
+	}
+	if merged.Task != nil {
+		return Settings{}, errors.New("task: only a basket sets it")
 	}
 	after := merged.Settings
 	if after.Status == On {

@@ -29,7 +29,9 @@ type BookState struct {
 	RemainderCost decimal.Decimal `json:"remainder_cost"`
 	// PausedUntil is when positions can be opened again after an exit.
 	PausedUntil exchange.Micros `json:"paused_until,omitempty"`
-	Totals      Totals          `json:"totals"`
+	// Progress is Plan.Progress.
+	Progress Progress `json:"progress,omitzero"`
+	Totals   Totals   `json:"totals"`
 }
 
 // RemainderPrice returns the average price of the remainder, or 0 if there is none.

@@ -31,6 +31,10 @@ type Definition struct {
 	Needs func() string
 	// Requests reports whether the strategy places the orders that users ask for.
 	Requests bool
+	// Tasks reports whether the strategy carries out Input.Task. Its basket decides how much it spends.
+	Tasks bool
+	// Renews reports whether its positions can be renewed; see Plan.Renew and TargetOrder.FirstLeg.
+	Renews bool
 }
 
 // Market is what a strategy trades in.
@@ -175,6 +179,10 @@ type Input struct {
 	Cash, Remainder decimal.Decimal
 	// Memory is Plan.Memory of the previous call, nil before the first.
 	Memory any
+	// Task is Settings.Task, and Progress that of the latest plan. Unlike Memory, it outlasts the removal of the book. Only
+	// strategies with Definition.Tasks get them.
+	Task     Task
+	Progress Progress
 }
 
 // Position returns the open position of a lot, or nil if there is none.
@@ -212,6 +220,11 @@ type Plan struct {
 	// failover. Return a new value instead of changing the previous one.
 	Memory any
 	Wake   Wake
+	// Progress is the answer to Input.Task.
+	Progress Progress
+	// Renew ends the position of lot 0 without an order, and moves what it holds to a new one, with the book's remainder if that is
+	// enough to be sold. Decide is then called again. It needs Definition.Tasks.
+	Renew bool
 	// Indicators are what the strategy has decided from, for the charts of a backtest. The trader
 	// ignores them. They are valid until the next decision.
 	Indicators []Indicator
@@ -237,8 +250,11 @@ type TargetOrder struct {
 	// position opens one.
 	Lot int
 	// Leg identifies the order among those of the position with the same side, 0 to MaxLeg.
-	Leg  int
-	Side exchange.Side
+	Leg int
+	// FirstLeg is the multiple of 100 from which Leg counts, for a buy order. If it is above that of the position, the position is
+	// renewed; if it is below, the order counts as done.
+	FirstLeg int
+	Side     exchange.Side
 	// Price is the limit price in the quote asset; 0 for a market order. The trader rounds it to
 	// the tick: down for a buy order, up for a sell order.
 	Price decimal.Decimal

@@ -31,6 +31,9 @@ func Closed(p *strategy.Position) ClosedPosition {
 		EntryTime: p.Since, EntryPrice: fillPrice(p, exchange.Buy), ExitTime: p.End, ExitPrice: fillPrice(p, exchange.Sell),
 		Reason: cmp.Or(p.Exit, ByStrategy), Duration: p.End - p.Since, Quantity: p.Sold, Cost: p.Cost, Profit: p.Profit(),
 	}
+	if p.Renewed { // its orders have bought only a part
+		c.EntryPrice = p.AveragePrice().Round(exchange.UnitPlaces)
+	}
 	if c.Cost.Sign() > 0 {
 		c.ProfitShare = c.Profit.DivRound(c.Cost, sharePlaces)
 	}

@@ -47,6 +47,7 @@ func (h *Host) Definition() *strategy.Definition {
 			return r.Needs
 		},
 		DecodeMemory: func(b []byte) (any, error) { return json.RawMessage(b), nil },
+		Renews:       true,
 	}
 }
 
@@ -288,6 +289,9 @@ func targets(orders []order, positions []*strategy.Position) []strategy.TargetOr
 			continue
 		}
 		t := strategy.TargetOrder{Side: o.Side, Lot: o.Lot, Leg: o.Leg, Price: amount(o.Price), Quantity: amount(o.Quantity), Spend: amount(o.Spend)}
+		if t.Leg %= strategy.MaxLeg + 1; t.Leg != o.Leg {
+			t.FirstLeg = o.Leg - t.Leg
+		}
 		if o.Side == exchange.Buy && (o.Stop > 0 || o.Target > 0) {
 			t.Stop, t.Target = amount(o.Stop), amount(o.Target)
 		}
@@ -297,7 +301,9 @@ func targets(orders []order, positions []*strategy.Position) []strategy.TargetOr
 		for i := range p.Orders {
 			o := &p.Orders[i]
 			if o.Side == exchange.Buy && o.Type == exchange.Market && o.Live() &&
-				!slices.ContainsFunc(all, func(t strategy.TargetOrder) bool { return t.Lot == p.Lot && t.Side == o.Side && t.Leg == o.Leg }) {
+				!slices.ContainsFunc(all, func(t strategy.TargetOrder) bool {
+					return t.Lot == p.Lot && t.Side == o.Side && t.Leg == o.Leg && t.FirstLeg == p.FirstLeg
+				}) {
 				all = append(all, strategy.TargetOrder{Side: o.Side, Lot: p.Lot, Leg: o.Leg, Keep: true})
 			}
 		}

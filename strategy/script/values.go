@@ -324,7 +324,9 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 		return nil, errors.New("sell: a stop sells the whole position: leave out quantity")
 	case o.Stop > 0 && o.Stop < smallestPrice, o.Target > 0 && o.Target < smallestPrice:
 		return nil, fmt.Errorf("%s: want a stop and a target of at least %g", b.Name(), smallestPrice)
-	case o.Leg < 0 || o.Leg > strategy.MaxLeg:
+	case o.Side == exchange.Buy && (o.Leg < 0 || o.Leg > maxBuyLeg):
+		return nil, fmt.Errorf("buy: leg %d: want 0 to %d", o.Leg, maxBuyLeg)
+	case o.Side == exchange.Sell && (o.Leg < 0 || o.Leg > strategy.MaxLeg):
 		return nil, fmt.Errorf("%s: leg %d: want 0 to %d", b.Name(), o.Leg, strategy.MaxLeg)
 	case o.Lot < 0 || o.Lot > maxLot:
 		return nil, fmt.Errorf("%s: lot %d: want 0 to %d", b.Name(), o.Lot, maxLot)
@@ -335,7 +337,8 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 const (
 	smallestPrice = 1e-8
 	maxLot        = 999
-	maxOrders     = 200 // of a decision
+	maxBuyLeg     = 999_999_999 // enough for the minutes since 1970
+	maxOrders     = 200         // of a decision
 )
 
 // ordersOf returns the orders that decide has returned.

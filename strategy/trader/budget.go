@@ -36,7 +36,7 @@ var dust = decimal.New(5, -3)
 // the way, which strategies do not count, it makes the order smaller instead. freed is what an order can spend that r
 // would replace.
 func (b *Book) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) error {
-	if r.Side == exchange.Sell || b.definition.Requests { // a user decides how much to spend
+	if r.Side == exchange.Sell || b.definition.Requests || b.definition.Tasks { // a user or the basket decides how much to spend
 		return nil
 	}
 	budget, used, cost := b.settings.Budget, exchange.Minus(b.usedBudget(), freed), orderCost(r, b.in.Price)
@@ -98,7 +98,7 @@ func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decima
 // losses, purchases and open orders have left of the budget. Otherwise a budget as large as the account would be refused
 // after the first cycle. After losses of half the budget, the user has added money, so that they say nothing.
 func (b *Book) affordable(amount decimal.Decimal) decimal.Decimal {
-	if !b.capped {
+	if !b.capped || b.definition.Tasks {
 		return amount
 	}
 	left, invested := b.settings.Budget.Add(b.state.Totals.Cash), decimal.Zero
@@ -124,7 +124,7 @@ func (b *Book) revokeBuys() {
 		return
 	}
 	used := b.usedBudget()
-	if b.definition.Requests || !used.GreaterThan(b.settings.Budget) {
+	if b.definition.Requests || b.definition.Tasks || !used.GreaterThan(b.settings.Budget) {
 		return
 	}
 	excess := used.Sub(b.settings.Budget).Sub(b.settings.Budget.Mul(strategy.BudgetSlack))

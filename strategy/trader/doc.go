@@ -33,6 +33,8 @@
 // Positions that an exit closes and that are too small alone are sold together: one takes over the
 // remainder, to which the others go. The remainder counts towards the budget, and has a stop of its own.
 //
+// A position that goes on for years is renewed: a new one takes its coins without an order; see renew.go.
+//
 // # Parts of a Book
 //
 // Book connects these types, none of which knows it:

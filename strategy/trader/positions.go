@@ -145,7 +145,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 				taken = exchange.Minus(taken, o.QuoteQuantity)
 			}
 		}
-		if taken.Sign() > 0 {
+		if taken.Sign() > 0 && !p.Renewed {
 			total = total.Add(taken)
 		}
 	}

@@ -52,9 +52,11 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 			continue // it has ended
 		}
 		if p == nil {
-			p = &position{Position: strategy.Position{Symbol: u.Symbol, Book: b.settings.Book, Number: id.Number, Lot: id.Lot, Start: u.Time}}
+			if p = b.recoverRenewal(id, &u, recent); p == nil {
+				p = &position{Position: strategy.Position{Symbol: u.Symbol, Book: b.settings.Book, Number: id.Number, Lot: id.Lot, Start: u.Time}}
+				b.positions.insert(p)
+			}
 			b.state.NextNumber = max(b.state.NextNumber, id.Number+1)
-			b.positions.insert(p)
 		}
 		o := strategy.Order{Order: u.Order, Leg: id.Leg, Attempt: id.Attempt, State: strategy.Open, SendBy: u.Time, Fills: slices.Clone(u.Fills)}
 		for i := range u.Fills {
@@ -74,6 +76,9 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 			b.recoverOwnExits(p)
 		}
 		if slices.Contains(b.positions.open, p) {
+			if b.definition.Tasks { // its basket must not buy again after an exit
+				p.Exit = cmp.Or(p.Exit, exitOf(p))
+			}
 			b.endIfDone(p)
 		}
 	}

@@ -146,6 +146,8 @@ func FormatStage(p *strategy.Position) string {
 	switch held := p.Held.Sign() > 0; {
 	case p.End != 0 && p.Exit != "":
 		return "closed by " + exit
+	case p.End != 0 && p.Bought.IsZero() && (p.Renewed || slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Done() })):
+		return "renewed"
 	case p.End != 0 && p.Bought.IsZero():
 		return "cancelled"
 	case p.End != 0:

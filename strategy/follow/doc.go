@@ -1,0 +1,28 @@
+// Package follow makes a basket hold weights: shares of its value that a user or signals have set.
+//
+// State turns weights into tasks, one market order each. It has no I/O and no clock: the replicated log runs it for
+// signals, steps and prices, and a backtest runs the same code. The strategy of Definition carries out the task of its
+// book. The basket's start, drift, calendar and exits are signals that it sends itself, so it has one history.
+//
+// # Use
+//
+// With applies settings, and Start has them take effect. Then pass on what happens with Receive, Mark, Tick, Step and
+// SetStatus. After each of these, call Advance, give each book its Member.Task, and store what TakeChanged returns.
+//
+// # Stages
+//
+// A signal sends each member that it concerns through these stages, and has its fate when all are idle again:
+//
+//	settling  its book ends the task of an earlier signal
+//	due       it waits for recent prices
+//	selling   its book sells the excess, or
+//	wanting   it waits for the sales of the others, and then
+//	buying    its book spends a part of the cash that is really there
+//
+// # Invariants
+//
+// Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only
+// after it has reported the previous task done; to end one early, it gets a task without an order. The log refuses a
+// purchase unless it is for the present task and within the cash set aside, and the exits of a step apply before that
+// check. So cash is never negative, except after a withdrawal or an order that was accepted after it was given up.
+package follow

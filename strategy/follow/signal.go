@@ -1,0 +1,226 @@
+package follow
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+const (
+	// maxAhead is how far a sender's clock may be ahead.
+	maxAhead = exchange.Minute
+	// nodeClocks is how far the times at which nodes receive signals can be off.
+	nodeClocks = exchange.Second
+)
+
+// Fate is what has become of a signal.
+type Fate string
+
+// The fates. All but Accepted are final.
+const (
+	Accepted   Fate = "accepted"   // its orders are being placed
+	Done       Fate = "done"       // it was carried out; the reason names what was left out
+	Superseded Fate = "superseded" // a later signal, an exit or a stop came before it was done
+	Expired    Fate = "expired"    // its purchases have waited for buy_timeout, or the cluster was restored
+	Unchanged  Fate = "unchanged"  // the symbol had that weight
+	Outdated   Fate = "outdated"   // a signal with a later time, or an exit, had come before
+	Refused    Fate = "refused"    // see the reason
+)
+
+// The sources of the signals that a basket sends itself. That of an exit is its strategy.ExitReason.
+const (
+	FromStart    = "start"
+	FromDrift    = "drift"
+	FromCalendar = "calendar"
+)
+
+// Signal sets weights.
+type Signal struct {
+	// Chosen by the sender, or else computed from time and weights. Those of the basket's own signals begin with #.
+	ID string `json:"request_id"`
+	// Who has sent it; or start, drift, calendar or the name of an exit, if it is the basket's own.
+	Source string `json:"source"`
+	// When the sender decided, or else when it was received.
+	Time exchange.Micros `json:"time_us"`
+	// Fractions of the basket's value, by symbol.
+	Weights map[string]decimal.Decimal `json:"weights"`
+	// Whether the other symbols get 0, and all are traded. Otherwise the others are left alone.
+	Whole bool `json:"whole,omitempty"`
+}
+
+// Record is a signal with its fate: GET /baskets/NAME/signals.
+type Record struct {
+	// It rises by one with each signal of the basket.
+	Number int64 `json:"number"`
+	Signal
+	Received exchange.Micros `json:"received_us"`
+	Fate     Fate            `json:"fate"`
+	// Why it has that fate, or what was left out.
+	Reason string `json:"reason,omitempty"`
+	// What was bought (above 0) and sold for it, in the base asset and after commissions, by symbol.
+	Traded map[string]decimal.Decimal `json:"traded,omitempty"`
+}
+
+// Own reports whether the basket has sent the signal itself.
+func (r *Record) Own() bool { return strings.HasPrefix(r.ID, "#") }
+
+// note adds to the reason, unless it has that already.
+func (r *Record) note(format string, args ...any) {
+	switch text := fmt.Sprintf(format, args...); {
+	case r.Reason == "":
+		r.Reason = text
+	case !slices.Contains(strings.Split(r.Reason, "; "), text):
+		r.Reason += "; " + text
+	}
+}
+
+// Receive takes a signal that is no duplicate. Its time is 0 if the sender has named none.
+func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record {
+	timed := signal.Time != 0
+	r := s.newRecord(signal, now)
+	weights := make(map[string]decimal.Decimal)
+	if signal.Whole {
+		for _, symbol := range s.Symbols() {
+			weights[symbol] = decimal.Zero
+		}
+	}
+	maps.Copy(weights, signal.Weights)
+	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
+		switch m := s.Members[symbol]; {
+		case m == nil || m.Leaving():
+			r.Fate, r.Reason = Refused, fmt.Sprintf("%s is not among the basket's symbols: add it with --symbols", symbol)
+			return r
+		case timed && r.Time < m.Time, !timed && now < min(m.Time, m.Received)-nodeClocks:
+			r.note("%s was set later, at %s", symbol, m.Time.Time().UTC().Format(time.RFC3339))
+			delete(weights, symbol)
+		}
+	}
+	if fate, reason := s.judge(r, weights); fate == Refused {
+		r.Fate, r.Reason = fate, reason
+	} else if r.Fate = fate; fate != Outdated {
+		for symbol, w := range weights {
+			s.Members[symbol].set(w, r.Time, now)
+		}
+	}
+	if r.Fate == Accepted {
+		s.begin(r, slices.Sorted(maps.Keys(weights)), books)
+	}
+	return r
+}
+
+// judge returns the first fate of a signal, given its weights that are not outdated, and the reason for a refusal.
+func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, string) {
+	raises, changes, total := false, false, sum(weights)
+	for symbol, m := range s.Members {
+		w, named := weights[symbol]
+		if !named {
+			total = total.Add(m.Weight)
+			continue
+		}
+		raises = raises || w.GreaterThan(m.Weight) || m.Behind && w.Sign() > 0
+		changes = changes || !w.Equal(m.Weight) || m.Behind
+	}
+	switch age := r.Received - r.Time; {
+	case len(weights) == 0:
+		return Outdated, ""
+	case -age > maxAhead:
+		return Refused, "its time is more than a minute ahead: set the sender's clock, and name the time zone"
+	case total.GreaterThan(one):
+		return Refused, fmt.Sprintf("the weights would add up to %s %%: want at most 100 %%", total.Shift(2))
+	case raises && s.Stopped:
+		return Refused, "the basket is stopped and buys nothing: start it with 'hedgehog basket start'"
+	case raises && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
+		return Refused, fmt.Sprintf("it raises a weight and is older than --max-delay %s", s.MaxDelay)
+	case !changes && !r.Whole:
+		return Unchanged, ""
+	default:
+		return Accepted, ""
+	}
+}
+
+// newRecord gives a signal its number.
+func (s *State) newRecord(signal Signal, now exchange.Micros) *Record {
+	s.Signals++
+	r := &Record{Signal: signal, Number: s.Signals, Received: now, Fate: Accepted}
+	r.ID, r.Time = cmp.Or(r.ID, fmt.Sprint("#", r.Number)), cmp.Or(r.Time, now)
+	if r.Weights == nil {
+		r.Weights = make(map[string]decimal.Decimal)
+	}
+	s.changed = append(s.changed, r)
+	return r
+}
+
+// own sends the basket a signal that brings members to the weights that they have. It leaves the times of these as they
+// are, so it outdates no sender's signal.
+func (s *State) own(source string, symbols []string, now exchange.Micros, books Books) {
+	r := s.newRecord(Signal{Source: source, Whole: len(symbols) == len(s.Members)}, now)
+	for _, symbol := range symbols {
+		r.Weights[symbol] = s.Members[symbol].Weight
+	}
+	s.begin(r, symbols, books)
+}
+
+// Step takes a step of a member's book before the limits do, with the books as they were before it. An exit becomes a
+// signal with the weight 0. Step returns the lowest cash to which the step's orders may bring the book, or nil if it
+// may not buy.
+func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) {
+	m := s.Members[step.Symbol]
+	if m == nil {
+		return nil
+	}
+	s.Mark(step.Symbol, step.Price, step.PriceTime)
+	for _, p := range step.Positions {
+		if p.Exit != "" && p.Number >= m.Exited {
+			m.Exited = p.Number + 1
+			m.set(decimal.Zero, max(step.Time, m.Time+1), step.Time)
+			s.own(string(p.Exit), []string{step.Symbol}, step.Time, books)
+		}
+	}
+	if !step.Progress.Done {
+		s.expire(step.Symbol, step.Time, books)
+	}
+	if m.Stage != buying || step.Progress.Task != m.Task.Number {
+		return nil
+	}
+	return new(m.Task.Cash)
+}
+
+// idlePause is how long the drift is ignored after it has led to no order.
+const idlePause = exchange.Hour
+
+// Tick begins what the calendar or the drift asks for. Call it after new prices.
+func (s *State) Tick(now exchange.Micros, books Books) {
+	switch {
+	case s.Stopped:
+	case s.Due != 0 && now >= s.Due:
+		for ; now >= s.Due; s.Due = s.next(s.Due) { // also those that have passed while no node ran
+			s.Added = s.Added.Add(s.Add)
+		}
+		s.own(FromCalendar, s.all(), now, books)
+	case s.Drift.Sign() > 0 && len(s.Open) == 0 && now >= s.Quiet && s.hasDrifted(now, books):
+		s.own(FromDrift, s.all(), now, books)
+	}
+}
+
+// hasDrifted reports whether a share is known to be too far from its weight.
+func (s *State) hasDrifted(now exchange.Micros, books Books) bool {
+	if s.isRecovering() || !s.isPriced(now, books) {
+		return false
+	}
+	_, value := s.Value(books)
+	most := s.Drift.Mul(value).Abs()
+	for symbol, m := range s.Members {
+		if !m.isOff() && m.excess(books[symbol].Totals.Held, value).Abs().GreaterThan(most) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,235 @@
+package follow
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// State is a basket with weights. With makes one. It is stored as JSON.
+type State struct {
+	Rule
+	// Funded is the Budget of the latest Start, Added the sum of Rule.Add so far, and Earlier the cash that books with
+	// the basket's name had before its first start.
+	Funded  decimal.Decimal `json:"funded"`
+	Added   decimal.Decimal `json:"added"`
+	Earlier decimal.Decimal `json:"earlier"`
+	// Members has the basket's symbols, and those that are leaving.
+	Members map[string]*Member `json:"members"`
+	// Signals and Tasks are the numbers of the latest ones.
+	Signals int64 `json:"signals"`
+	Tasks   int64 `json:"tasks"`
+	// Open has the accepted signals, oldest first.
+	Open    []Work          `json:"open,omitempty"`
+	Due     exchange.Micros `json:"due,omitempty"`   // next time of Rule.Every
+	Quiet   exchange.Micros `json:"quiet,omitempty"` // until then the drift is ignored
+	Stopped bool            `json:"stopped,omitempty"`
+
+	changed []*Record
+}
+
+// Work is an accepted signal.
+type Work struct {
+	Record *Record `json:"record"`
+	// Outcome is the fate that it gets when no member works for it any more. Empty: Done.
+	Outcome Fate `json:"outcome,omitempty"`
+}
+
+// Member is a symbol of the basket.
+type Member struct {
+	// Listed and Weighted report whether Change.Symbols and Change.Weights name it.
+	Listed   bool `json:"listed,omitempty"`
+	Weighted bool `json:"weighted,omitempty"`
+	// Status is that of its book.
+	Status strategy.Status `json:"status"`
+
+	Weight decimal.Decimal `json:"weight"`
+	// Time and Received are those of the signal that has set the weight.
+	Time     exchange.Micros `json:"time"`
+	Received exchange.Micros `json:"received"`
+	// Behind reports whether it was kept from reaching its weight. A signal with the same weight is then carried out.
+	Behind bool `json:"behind,omitempty"`
+	// Exited is the number of the latest position that an exit has closed, plus one.
+	Exited int64 `json:"exited,omitempty"`
+
+	Price  decimal.Decimal `json:"price"`
+	Priced exchange.Micros `json:"priced"`
+
+	// Signal is the number of the signal that it works for, and Since when that came.
+	Signal int64           `json:"signal,omitempty"`
+	Since  exchange.Micros `json:"since,omitempty"`
+	Stage  stage           `json:"stage,omitempty"`
+	Task   strategy.Task   `json:"task"`
+	// For is the number of the signal for which its book has traded since it held Held. While it is settling, that is an
+	// earlier one than Signal.
+	For  int64           `json:"for,omitempty"`
+	Held decimal.Decimal `json:"held"`
+	// Recovering reports whether its book may lack orders, because the cluster was restored.
+	Recovering bool `json:"recovering,omitempty"`
+}
+
+// Books has the states of the basket's books by symbol, with those of former members. Only their totals, their progress
+// and NextNumber are read.
+type Books map[string]strategy.BookState
+
+// Leaving reports whether the symbol was dropped from the basket. It is a member until it is sold.
+func (m *Member) Leaving() bool { return !m.Listed && !m.Weighted }
+
+// isOff reports whether its book carries out no tasks.
+func (m *Member) isOff() bool { return m.Status == strategy.Off || m.Status == strategy.Stopping }
+
+func (m *Member) set(weight decimal.Decimal, at, received exchange.Micros) {
+	m.Weight, m.Time, m.Received = weight, max(m.Time, at), max(m.Received, received)
+}
+
+// excess returns how much more a quantity is worth than the member's weight of a value.
+func (m *Member) excess(held, value decimal.Decimal) decimal.Decimal {
+	return held.Mul(m.Price).Sub(m.Weight.Mul(decimal.Max(decimal.Zero, value)))
+}
+
+// clone returns a copy that shares nothing that changes, or a new state if s is nil.
+func (s *State) clone() *State {
+	if s == nil {
+		return &State{Rule: Rule{MaxDelay: DefaultMaxDelay}, Members: make(map[string]*Member)}
+	}
+	c := *s
+	c.Members, c.Open, c.changed = maps.Clone(s.Members), slices.Clone(s.Open), nil
+	for symbol, m := range c.Members {
+		c.Members[symbol] = new(*m)
+	}
+	for i, w := range c.Open {
+		c.Open[i].Record = new(*w.Record)
+		c.Open[i].Record.Traded = maps.Clone(w.Record.Traded)
+	}
+	return &c
+}
+
+// Symbols returns the symbols that signals may name, sorted.
+func (s *State) Symbols() []string {
+	return slices.DeleteFunc(s.all(), func(symbol string) bool { return s.Members[symbol].Leaving() })
+}
+
+// all returns the members, sorted.
+func (s *State) all() []string { return slices.Sorted(maps.Keys(s.Members)) }
+
+// Places returns the number of symbols that can be long at once.
+func (s *State) Places() int { return cmp.Or(s.Hold, len(s.Symbols())) }
+
+// Long returns the weight that "long" stands for.
+func (s *State) Long() decimal.Decimal {
+	weight, _ := one.QuoRem(decimal.NewFromInt(int64(s.Places())), exchange.UnitPlaces)
+	return weight
+}
+
+// Value returns the basket's cash, and its sum with what the members hold.
+func (s *State) Value(books Books) (cash, value decimal.Decimal) {
+	cash = s.Funded.Add(s.Added).Sub(s.Earlier)
+	for symbol, b := range books {
+		cash = cash.Add(b.Totals.Cash)
+		if m := s.Members[symbol]; m != nil {
+			value = value.Add(b.Totals.Held.Mul(m.Price))
+		}
+	}
+	return cash, cash.Add(value)
+}
+
+// TakeChanged returns the records that are new or have their fate since the previous call. One can be there twice.
+func (s *State) TakeChanged() []*Record {
+	changed := s.changed
+	s.changed = nil
+	return changed
+}
+
+// Start has the settings take effect, and ends a Stop. weights are those of the Change. With new weights or another
+// budget, all members are rebalanced; otherwise only those that were dropped, or that a stop has interrupted.
+func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, books Books) {
+	first := s.Funded.IsZero()
+	if first {
+		s.Earlier, _ = s.Value(books)
+	}
+	all := weights != nil || !first && !s.Funded.Equal(s.Budget)
+	s.Funded, s.Due, s.Quiet, s.Stopped = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false
+	var symbols []string
+	for _, symbol := range s.all() {
+		m, b := s.Members[symbol], books[symbol]
+		if b.Totals.Positions == 0 {
+			m.Exited = b.NextNumber
+		}
+		dropped := m.Leaving() && m.Weight.Sign() > 0
+		if weights != nil || dropped {
+			m.set(weights[symbol], now, now)
+		}
+		if all || dropped || m.Behind && m.Status != strategy.On {
+			symbols = append(symbols, symbol)
+		}
+		if !m.Leaving() {
+			m.Status = strategy.On
+		}
+	}
+	if len(symbols) > 0 {
+		s.own(FromStart, symbols, now, books)
+	}
+}
+
+// Stop ends the calendar and the drift, and has signals refused that raise a weight. The caller shuts the books down; see
+// SetStatus.
+func (s *State) Stop() { s.Stopped, s.Due = true, 0 }
+
+// SetStatus takes the status of a member's book. One that is shut down only sells, and one that is off or stopping does
+// nothing. What a signal has still wanted of it is given up.
+func (s *State) SetStatus(symbol string, status strategy.Status, books Books) {
+	m := s.Members[symbol]
+	m.Status = status
+	if status != strategy.On && (m.Stage == wanting || m.Stage == buying && !m.isFinished(books[symbol])) {
+		s.giveUp(symbol, Superseded, symbol+" was stopped", books)
+	}
+}
+
+// Mark takes a price.
+func (s *State) Mark(symbol string, price decimal.Decimal, at exchange.Micros) {
+	if m := s.Members[symbol]; m != nil && price.Sign() > 0 && at >= m.Priced {
+		m.Price, m.Priced = price, at
+	}
+}
+
+// Recover is called when the cluster continues from old state. The open signals may have been carried out or superseded
+// since, so they end. Nothing is traded until all books have found the orders that the state lacks.
+func (s *State) Recover(books Books) {
+	s.endAll("the cluster was restored", books)
+	for _, m := range s.Members {
+		m.Recovering, m.Behind = true, true // later signals are lost, so that the weight says little
+	}
+}
+
+// Reset is called when the cluster has moved to another account, with the books that it has there. The basket has only its
+// budget again, and forgets the weights that signals have given to the symbols of Change.Symbols.
+func (s *State) Reset(books Books) {
+	s.endAll("the cluster has moved to another account", books)
+	s.Added, s.Earlier = decimal.Zero, decimal.Zero
+	for _, m := range s.Members {
+		if !m.Weighted {
+			m.Weight = decimal.Zero
+		}
+		m.Behind = m.Weight.Sign() > 0
+	}
+}
+
+// endAll lets the open signals expire, and ends all tasks.
+func (s *State) endAll(reason string, books Books) {
+	for _, w := range s.Open {
+		w.Record.Fate = Expired
+		w.Record.note("%s", reason)
+		s.changed = append(s.changed, w.Record)
+	}
+	s.Open = nil
+	for _, symbol := range s.all() {
+		m := s.Members[symbol]
+		m.Signal, m.For = 0, 0
+		s.assign(m, ending, strategy.Task{}, books[symbol])
+	}
+}

@@ -1,0 +1,124 @@
+package follow
+
+import (
+	"slices"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// Name is the name of the strategy.
+const Name = "follow"
+
+// Definition defines the strategy of the books of a basket with weights.
+var Definition = strategy.Definition{
+	Name:    Name,
+	Summary: "Holds the weights of a basket, which you or signals set",
+	New:     func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) { return &follower{m.Symbol}, nil },
+	Tasks:   true,
+	Renews:  true,
+}
+
+// Is reports whether a book has this strategy. Only a basket with weights can give it one, and the book of a user's script
+// with the same name has a version in its strategy.
+func Is(book *strategy.Settings) bool { return book.Basket && book.Strategy == Name }
+
+// renewAfter is the number of purchases after which a position is renewed.
+const renewAfter = 50
+
+var (
+	// margin is how many times the exchange's minimum an order must be, unless it sells all. The exchange checks it at its
+	// average price, and a purchase must still be enough to be sold after a fall of 20 %.
+	margin = decimal.New(125, -2)
+	// largestPart is how much of the exchange's limit for market orders a purchase uses: the price can fall meanwhile.
+	largestPart = decimal.New(9, -1)
+)
+
+type follower struct{ symbol exchange.Symbol }
+
+// Decide implements strategy.Strategy.
+func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
+	p, plan := in.Position(0), strategy.Plan{Progress: in.Progress}
+	if o := liveOrder(p); o != nil { // its outcome comes first
+		plan.Orders = []strategy.TargetOrder{{Side: o.Side, Leg: o.Leg, Keep: true}}
+		return plan, nil
+	}
+	if p != nil && p.Exit != "" || in.Task.Number < in.Progress.Task { // settings can arrive late
+		return plan, nil
+	}
+	if in.Task.Number > in.Progress.Task {
+		plan.Progress = strategy.Progress{Task: in.Task.Number}
+	}
+	if plan.Renew = f.isWorn(p, in); plan.Renew || plan.Progress.Done || in.Task.Number == 0 {
+		return plan, nil
+	}
+	switch o, ok := f.order(p, in); {
+	case !ok:
+		plan.Progress.Done = true
+	case o.Side == exchange.Buy && stopIsReached(p, in.Price): // the news of its fill is on the way
+		plan.Wake.EveryTrade = true
+	default:
+		plan.Orders = []strategy.TargetOrder{o}
+	}
+	return plan, nil
+}
+
+// order returns the order for what is left of the task, unless that is too little for the exchange.
+func (f *follower) order(p *strategy.Position, in *strategy.Input) (_ strategy.TargetOrder, ok bool) {
+	task := &in.Task
+	o := strategy.TargetOrder{Side: task.Side, Leg: freeLeg(p, task.Side)}
+	switch {
+	case task.Side == exchange.Buy:
+		o.Spend = in.Cash.Sub(task.Cash)
+		if most := f.symbol.MarketLimit(in.Price); most.Sign() > 0 {
+			o.Spend = decimal.Min(o.Spend, most.Mul(in.Price).Mul(largestPart))
+		}
+		return o, f.isEnough(o.Spend.Div(in.Price), in.Price)
+	case task.Side != exchange.Sell || p == nil:
+		return o, false
+	case task.Held.IsZero():
+		return o, f.symbol.Sellable(p.Held.Add(in.Remainder), in.Price)
+	default:
+		o.Quantity = decimal.Min(p.Held, p.Held.Add(in.Remainder).Sub(task.Held))
+		return o, f.isEnough(o.Quantity, in.Price)
+	}
+}
+
+func (f *follower) isEnough(quantity, price decimal.Decimal) bool {
+	return quantity.Sign() > 0 && f.symbol.Sellable(quantity, price.Div(margin))
+}
+
+// isWorn reports whether the position is to be renewed: it has sold a part, has many orders, or a late order has left
+// coins outside of it.
+func (f *follower) isWorn(p *strategy.Position, in *strategy.Input) bool {
+	return f.isEnough(in.Remainder, in.Price) || p != nil && p.Held.Sign() > 0 && (p.Sold.Sign() > 0 || freeLeg(p, exchange.Buy) >= renewAfter)
+}
+
+// liveOrder returns the order of a task that is open or may be, or nil.
+func liveOrder(p *strategy.Position) *strategy.Order {
+	for i := 0; p != nil && i < len(p.Orders); i++ {
+		if o := &p.Orders[i]; o.Live() && o.Leg <= strategy.MaxLeg {
+			return o
+		}
+	}
+	return nil
+}
+
+// freeLeg returns the leg after those that have executed something.
+func freeLeg(p *strategy.Position, side exchange.Side) (leg int) {
+	for i := 0; p != nil && i < len(p.Orders); i++ {
+		if o := &p.Orders[i]; o.Side == side && o.Leg <= strategy.MaxLeg && o.ExecutedQuantity.Sign() > 0 {
+			leg = max(leg, o.Leg+1)
+		}
+	}
+	return leg
+}
+
+// stopIsReached reports whether the price has reached a stop-loss that rests at the exchange.
+func stopIsReached(p *strategy.Position, price decimal.Decimal) bool {
+	return p != nil && slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
+		return o.Live() && o.Type.HasStopPrice() && !price.GreaterThan(o.StopPrice)
+	})
+}
