@@ -32,6 +32,8 @@ type BookState struct {
 	// Progress is Plan.Progress.
 	Progress Progress `json:"progress,omitzero"`
 	Totals   Totals   `json:"totals"`
+	// Receipts are those of the latest requests with an id, oldest first. A slice is never changed.
+	Receipts []Receipt `json:"receipts,omitempty"`
 }
 
 // RemainderPrice returns the average price of the remainder, or 0 if there is none.

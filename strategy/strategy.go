@@ -159,6 +159,7 @@ type Event struct {
 
 // Request is an order that a user has asked for.
 type Request struct {
+	ID       string // identifies a repetition; "": none is recognized
 	Side     exchange.Side
 	Price    decimal.Decimal // limit price; 0 for a market order
 	Quantity decimal.Decimal // in the base asset; 0: Spend, or all that the book holds

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -164,7 +165,13 @@ type ManualOrder struct {
 	Quantity decimal.Decimal `json:"quantity" value:"number"`
 	Spend    decimal.Decimal `json:"spend" value:"number"` // amount of the quote asset that a buy order spends
 	Price    decimal.Decimal `json:"price" value:"number"` // limit price; 0 for a market order
+	// Makes it safe to send the order again, to any node: a repetition places nothing and gets the outcome of the first
+	// request. 1 to 64 letters, digits or ._:/+-. The latest 50 of a symbol are remembered.
+	RequestID string `json:"request_id,omitempty"`
 }
+
+// NoRequestIDs is the reason why an order with a request_id is refused during an upgrade.
+const NoRequestIDs = "request_id works when all nodes are upgraded: run 'hedgehog cluster upgrade', or leave it out"
 
 // PositionRequest selects a position: POST /positions/close.
 type PositionRequest struct {
@@ -244,6 +251,13 @@ func (c *Client) Reconcile(ctx context.Context) ([]Difference, error) {
 // PlaceOrder places an order by hand and returns the position that it belongs to.
 func (c *Client) PlaceOrder(ctx context.Context, o ManualOrder) (Position, error) {
 	return post[Position](ctx, c, "/orders", o)
+}
+
+// LacksRequestIDs reports whether PlaceOrder has placed nothing because the node, or another in its cluster, is of a
+// release without request ids.
+func LacksRequestIDs(err error) bool {
+	refusal, ok := errors.AsType[*StatusError](err)
+	return ok && (strings.HasSuffix(refusal.Message, NoRequestIDs) || strings.HasSuffix(refusal.Message, `unknown field "request_id"`))
 }
 
 // CancelOrder cancels an order.

@@ -18,6 +18,9 @@ const (
 	closePath  = "/api/v1/positions/close"
 )
 
+// errNoOwner is followed by the symbol.
+var errNoOwner = fmt.Errorf("%w: no node runs", replicated.ErrConflict)
+
 // manualTimeout is how long a request of a user may take: the symbol's trader may have to start first.
 const manualTimeout = 15 * time.Second
 
@@ -28,7 +31,7 @@ func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path s
 	defer cancel()
 	switch owner := awaitOwner(ctx, m, symbol); {
 	case owner == "":
-		return answer, fmt.Errorf("%w: no node runs %s: look at 'hedgehog cluster status'", replicated.ErrConflict, symbol)
+		return answer, fmt.Errorf("%w %s: look at 'hedgehog cluster status'", errNoOwner, symbol)
 	case owner == m.Name():
 		answer, err = do(ctx)
 		if errors.Is(err, context.DeadlineExceeded) {

@@ -24,6 +24,8 @@ const (
 	EvidenceVersion = 5
 	// ScriptsVersion is the version from which positions have stops and targets of their own, and scripts have series.
 	ScriptsVersion = 6
+	// SignalsVersion is the version from which orders by hand have receipts, and baskets can have weights.
+	SignalsVersion = 7
 )
 
 // MixedVersions reports whether a cluster with a version may have members of a release before ProtectionVersion. Exits then

@@ -1,6 +1,7 @@
 package replicated_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -60,7 +61,7 @@ func TestSnapshotHasTheVersionOfTheCluster(t *testing.T) {
 		t.Errorf("snapshot before the upgrade: %.200s", s)
 	}
 	storagetest.Apply(t, db, upgrade())
-	if s := string(storagetest.Snapshot(t, db)); !strings.Contains(s, `"version":5,`) {
+	if s := string(storagetest.Snapshot(t, db)); !strings.Contains(s, fmt.Sprintf(`"version":%d,`, replicated.CommandVersion)) {
 		t.Errorf("snapshot after the upgrade: %.200s", s)
 	}
 }

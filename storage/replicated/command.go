@@ -17,7 +17,7 @@ const (
 	// it with every change of their fields or their effect, and return it from Command.Version
 	// for the commands that have changed: nodes that apply a command differently would no longer
 	// have the same state.
-	CommandVersion = ScriptsVersion
+	CommandVersion = SignalsVersion
 	// maxCommand is the maximum size of an encoded command in bytes. Assigning 3,000
 	// symbols takes a tenth of it.
 	maxCommand = 4 << 20
@@ -141,6 +141,8 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Step != nil && len(c.Step.Receipts) > 0:
+		return SignalsVersion
 	case c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.HasOwnExits() }),
 		c.Script != nil && strategy.HasChoices(c.Script.Params):
 		return ScriptsVersion

@@ -22,6 +22,7 @@ const (
 	maxPosition  = 1 << 20  // maximum size of a position in bytes
 	maxPositions = 1000     // maximum number of positions that a step changes
 	maxRefusal   = 1000     // maximum size of the reason for a refused order in bytes
+	maxTerms     = 1000     // maximum size of the terms of a receipt in bytes
 )
 
 // StepChange is the next step of a book, taken by the symbol's owner. Result.Revision is the
@@ -45,7 +46,7 @@ func (c *StepChange) validate() error {
 	}
 	if c.Open {
 		if c.Revision != 0 || c.Generation != 0 || c.NextNumber != 0 || len(c.Memory) > 0 || c.PausedUntil != 0 ||
-			!c.Remainder.IsZero() || !c.RemainderCost.IsZero() || len(c.Positions) > 0 || len(c.Orders) > 0 {
+			!c.Remainder.IsZero() || !c.RemainderCost.IsZero() || len(c.Positions) > 0 || len(c.Orders) > 0 || len(c.Receipts) > 0 {
 			return invalid("open", c.Open, "only a node, symbol, book and epoch beside it")
 		}
 		return nil
@@ -60,7 +61,7 @@ func (c *StepChange) validate() error {
 		validNumber("generation", c.Generation, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
 	if err == nil {
-		err = validTotals(&c.Totals)
+		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts))
 	}
 	if err == nil {
 		err = cmp.Or(validNumber("time", int64(c.Time), int64(min(1, len(c.Orders)))), validNumber("price_time", int64(c.PriceTime), 0), validAmounts(amount{"price", c.Price}))
@@ -207,6 +208,21 @@ func validTotals(t *strategy.Totals) error {
 	}
 	return cmp.Or(validNumber("positions", int64(t.Positions), 0), validAmounts(amount{"cash", t.Cash}, amount{"held", t.Held},
 		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}))
+}
+
+func validReceipts(receipts []strategy.Receipt) error {
+	if len(receipts) > strategy.MaxReceipts {
+		return invalid("number of receipts", len(receipts), fmt.Sprint("at most ", strategy.MaxReceipts))
+	}
+	for _, r := range receipts {
+		if len(r.Terms) > maxTerms || !utf8.ValidString(r.Terms) || !exchange.ValidClientID(r.Order) {
+			return invalid("receipt", fmt.Sprintf("%.70q", r.ID), fmt.Sprint("a client order id, and terms of at most ", maxTerms, " bytes of UTF-8"))
+		}
+		if err := cmp.Or(asInvalid(strategy.CheckRequestID(r.ID)), validNumber("position of a receipt", r.Position, 0)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func validPosition(p *strategy.Position) error {

@@ -238,3 +238,19 @@ func TestOnlyStepsWithOwnExitsHaveVersion6(t *testing.T) {
 		t.Errorf("a negative stop: %v, want ErrInvalid", err)
 	}
 }
+
+func TestOnlyStepsWithReceiptsHaveVersion7(t *testing.T) {
+	s := step(2, 1, position(0))
+	c := replicated.Command{Step: &s}
+	if data, err := c.Encode(); err != nil || bytes.Contains(data, []byte("receipts")) {
+		t.Errorf("step without receipts: %s, %v", data, err)
+	}
+	s.Receipts = []strategy.Receipt{{ID: "a1", Terms: "BUY 0 0 5", Order: "hh-1"}}
+	if _, err := c.Encode(); err != nil || c.Version() != replicated.SignalsVersion {
+		t.Errorf("version %d, %v; want 7", c.Version(), err)
+	}
+	s.Receipts[0].ID = "a 1"
+	if _, err := c.Encode(); !errors.Is(err, replicated.ErrInvalid) {
+		t.Errorf("an id with a space: %v, want ErrInvalid", err)
+	}
+}

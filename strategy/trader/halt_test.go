@@ -1,6 +1,8 @@
 package trader_test
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -153,6 +155,41 @@ func TestManualOrders(t *testing.T) {
 	}
 	if got := d.drain(); !strings.Contains(got, "cancel 0-0-s0-1") {
 		t.Errorf("actions to close a position: %q, want its order cancelled first", got)
+	}
+}
+
+func TestRepeatedRequestPlacesNothing(t *testing.T) {
+	d := driveDefinition(t, &manual.Definition, strategy.BookState{})
+	d.trade(1, "1")
+	r := strategy.Request{ID: "a", Side: exchange.Buy, Spend: amount("100"), Price: amount("0.9")}
+	for range 2 {
+		if orders, err := d.Request(d.now, r); err != nil || len(orders) != 1 || !strings.HasSuffix(orders[0].ClientID, "-0-0-b0-1") {
+			t.Fatalf("orders %+v, %v", orders, err)
+		}
+	}
+	d.want("commit", "send 0-0-b0-1")
+	step, err := d.Step()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	d = driveDefinition(t, &manual.Definition, strategy.BookState{NextNumber: 1, Receipts: step.Receipts}) // the next owner
+	d.trade(1, "1")
+	if _, err := d.Request(d.now, r); !errors.Is(err, trader.ErrEnded) {
+		t.Errorf("repetition after the position has ended: %v", err)
+	}
+	r.Spend = amount("101")
+	if _, err := d.Request(d.now, r); err == nil || !strings.Contains(err.Error(), "another order") {
+		t.Errorf("other terms: %v", err)
+	}
+	for i := range strategy.MaxReceipts {
+		r.ID = fmt.Sprint(i)
+		if _, err := d.Request(d.now, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if step, _ = d.Step(); len(step.Receipts) != strategy.MaxReceipts || step.Receipts[0].ID != "0" {
+		t.Errorf("receipts %+v, want the latest %d", step.Receipts, strategy.MaxReceipts)
 	}
 }
 

@@ -13,6 +13,9 @@ import (
 // ErrNoPrice is returned for requests before the first trade.
 var ErrNoPrice = errors.New("no trade of the symbol has arrived yet: try again when it is streaming")
 
+// ErrEnded is returned for the repetition of a request whose position has ended. The log has the outcome, or is about to.
+var ErrEnded = errors.New("the position of the request has ended")
+
 var (
 	errNoPosition = errors.New("the book has no such open position")
 	errNoOrder    = errors.New("the book has no such open order")
@@ -27,13 +30,23 @@ type Requested struct {
 
 // Request passes an order that a user asks for to the strategy. It returns the orders that follow, or why
 // none can be placed. The cluster's limits can still refuse them; see Refusal after Committed.
+//
+// For a repetition of a request with an id, it changes nothing and returns the last order of the first one, or ErrEnded.
 func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, error) {
 	b.in.Time = now
+	receipt, err := b.state.Receipt(&r)
 	switch {
+	case err != nil:
+		return nil, err
 	case !b.definition.Requests:
 		return nil, fmt.Errorf("%s has the strategy %s, which places no orders by hand", b.settings.Book, b.definition.Name)
 	case b.price == 0:
 		return nil, ErrNoPrice
+	case receipt != nil:
+		if p := b.positions.withNumber(receipt.Position); p != nil && p.End == 0 {
+			return []Requested{{&p.Position, receipt.Order}}, nil
+		}
+		return nil, ErrEnded
 	case r.Side == exchange.Buy && b.conditions.Halt != strategy.NotHalted:
 		return nil, errors.New("trading is halted: resume it with " + risk.Resume)
 	case r.Side == exchange.Buy && !b.mayBuy():
@@ -49,12 +62,22 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	before := b.targets
 	b.decide(strategy.Event{Kind: strategy.Requested, Request: &r})
 	orders := b.requested(before)
+	if r.ID != "" && len(orders) > 0 {
+		b.addReceipt(&r, orders[len(orders)-1])
+	}
 	b.finish(now)
 	if b.undecided != nil {
 		b.problem = "" // the user is told
 		return nil, b.undecided
 	}
 	return orders, nil
+}
+
+// addReceipt records the order of a request, and forgets the oldest receipt if there are too many.
+func (b *Book) addReceipt(r *strategy.Request, o Requested) {
+	kept := b.state.Receipts[max(0, len(b.state.Receipts)+1-strategy.MaxReceipts):]
+	b.state.Receipts = append(slices.Clone(kept), strategy.Receipt{ID: r.ID, Terms: r.Terms(), Position: o.Position.Number, Order: o.ClientID})
+	b.changed = true
 }
 
 // gather moves what positions hold that is too little to be sold alone to the largest one, so that a user can

@@ -6,6 +6,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -206,6 +207,28 @@ func TestLimitsOfAssetsThatBuyNothingAreRefused(t *testing.T) {
 	checkChanges(t, node)
 }
 
+// newID matches the request ids that commands make up.
+var newID = regexp.MustCompile(`[A-Z2-7]{26}`)
+
+func TestOrderWithUnknownOutcomeNamesItsID(t *testing.T) {
+	node := newNode(t)
+	node.Refusal = "the outcome is unknown"
+	result := programtest.Run(t.Context(), "buy", "XRPETH", "--spend", "2")
+	programtest.CheckFailureContains(t, result, program.ExitFailure, "with --request-id "+newID.FindString(node.Changes[0])+",")
+}
+
+func TestOrderDuringAnUpgradeIsSentWithoutAnIDUnlessTheUserGaveOne(t *testing.T) {
+	for _, refusal := range []string{api.NoRequestIDs, `body: json: unknown field "request_id"`} {
+		node := newNode(t)
+		node.Refusal = refusal
+		programtest.Run(t.Context(), "buy", "XRPETH", "--spend", "2")
+		programtest.Run(t.Context(), "buy", "XRPETH", "--spend", "2", "--request-id", "a1")
+		if c := node.Changes; len(c) != 3 || strings.Contains(c[1], "request_id") || !strings.Contains(c[2], `"a1"`) {
+			t.Errorf("%s: requests %q, want one with a new id, one without, and one with a1", refusal, c)
+		}
+	}
+}
+
 func TestManualOrders(t *testing.T) {
 	node := newNode(t)
 	buy := commandtest.NewOrder(7, exchange.Buy, exchange.New, "0.0014", "1413", "0")
@@ -216,15 +239,18 @@ func TestManualOrders(t *testing.T) {
 	node.Answers["/api/v1/orders?limit=10000&open=true&symbol="] = []exchange.Order{commandtest.NewOrder(8, exchange.Sell, exchange.New, "1", "1", "0"), buy}
 	node.Answers["POST /api/v1/orders/cancel"] = canceled
 	for _, test := range []struct{ args, request, says string }{
-		{"buy xrpeth --spend 2", `orders {"symbol":"XRPETH","side":"BUY","quantity":"0","spend":"2","price":"0"}`, says},
-		{"buy XRPETH --quantity 1413 --price 0.0014", `orders {"symbol":"XRPETH","side":"BUY","quantity":"1413","spend":"0","price":"0.0014"}`, says},
-		{"sell XRPETH --price 0.002", `orders {"symbol":"XRPETH","side":"SELL","quantity":"0","spend":"0","price":"0.002"}`, says},
+		{"buy xrpeth --spend 2", `orders {"symbol":"XRPETH","side":"BUY","quantity":"0","spend":"2","price":"0","request_id":"NEW"}`, says},
+		{"buy XRPETH --quantity 1413 --price 0.0014", `orders {"symbol":"XRPETH","side":"BUY","quantity":"1413","spend":"0","price":"0.0014","request_id":"NEW"}`, says},
+		{"sell XRPETH --price 0.002 --request-id a1", `orders {"symbol":"XRPETH","side":"SELL","quantity":"0","spend":"0","price":"0.002","request_id":"a1"}`, says},
 		{"order cancel " + buy.ClientID, `orders/cancel {"symbol":"XRPETH","client_order_id":"` + buy.ClientID + `"}`,
 			"XRPETH " + buy.ClientID + ": canceled, filled 0 of 1413\n"},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			if says := programtest.MustRun(t, strings.Fields(test.args)...); says != test.says {
 				t.Errorf("says %q, want %q", says, test.says)
+			}
+			for i, change := range node.Changes {
+				node.Changes[i] = newID.ReplaceAllString(change, "NEW")
 			}
 			checkChanges(t, node, "POST /api/v1/"+test.request)
 		})

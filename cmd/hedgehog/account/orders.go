@@ -1,9 +1,13 @@
 package account
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -43,7 +47,8 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 		Usage:       usage,
 		ArgsUsage:   "SYMBOL",
 		Description: description,
-		Flags:       command.ClientFlags(append(flags, &cli.StringFlag{Name: "price", Usage: "place a limit order at `PRICE`", DefaultText: "market price"})...),
+		Flags: command.ClientFlags(append(flags, &cli.StringFlag{Name: "price", Usage: "place a limit order at `PRICE`", DefaultText: "market price"},
+			&cli.StringFlag{Name: "request-id", Usage: "place nothing if an order with `ID` was placed before, and show its outcome", DefaultText: "a new one"})...),
 		Action: func(c *cli.Context) error {
 			symbol, err := command.RequireSymbol(c)
 			if err != nil {
@@ -52,7 +57,7 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 			if side == exchange.Buy && c.IsSet("spend") == c.IsSet("quantity") {
 				return command.UsageErrorf(c, "want --spend or --quantity")
 			}
-			order := api.ManualOrder{Symbol: symbol, Side: side}
+			order := api.ManualOrder{Symbol: symbol, Side: side, RequestID: c.String("request-id")}
 			for flag, field := range map[string]*decimal.Decimal{"spend": &order.Spend, "quantity": &order.Quantity, "price": &order.Price} {
 				if !c.IsSet(flag) {
 					continue
@@ -71,13 +76,27 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 			if side == exchange.Sell && order.Price.IsZero() {
 				return sellNow(c, node, order)
 			}
-			position, err := node.PlaceOrder(c.Context, order)
+			position, err := place(c, node, order)
 			if err != nil {
 				return err
 			}
 			return printPosition(c, &position.Position)
 		},
 	}
+}
+
+// place places an order. It gives it an id unless the user has, so that the command can be repeated if the outcome is unknown.
+func place(c *cli.Context, node *api.Client, order api.ManualOrder) (api.Position, error) {
+	withID := order
+	withID.RequestID = cmp.Or(order.RequestID, rand.Text())
+	p, err := node.PlaceOrder(c.Context, withID)
+	if order.RequestID == "" && api.LacksRequestIDs(err) {
+		return node.PlaceOrder(c.Context, order)
+	}
+	if refusal, answered := errors.AsType[*api.StatusError](err); err != nil && c.Context.Err() == nil && (!answered || refusal.Status == http.StatusServiceUnavailable) {
+		err = fmt.Errorf("%w; with --request-id %s, the same command does not order twice", err, withID.RequestID)
+	}
+	return p, err
 }
 
 // sellNow sells at the market price, and waits until that is done.
@@ -87,7 +106,7 @@ func sellNow(c *cli.Context, node *api.Client, order api.ManualOrder) error {
 		return err
 	}
 	look := "hedgehog trade positions " + order.Symbol + " --all"
-	placed, err := node.PlaceOrder(c.Context, order)
+	placed, err := place(c, node, order)
 	if err != nil {
 		return orInterrupted(c, err, look)
 	}

@@ -78,7 +78,20 @@ export const equity = (since: number) => call<EquityPoint[]>("GET", `/equity${qu
 export const balances = () => call<Balance[]>("GET", "/balances").then(data);
 export const halt = (level: Halt["level"]) => call<Account>("POST", "/halt", { level }).then(data);
 export const setLimits = (l: Limits) => call<Account>("PUT", "/limits", l).then(data);
-export const placeOrder = (o: ManualOrder) => call<Position>("POST", "/orders", o).then(data);
+
+/** Returns a random id for a request. crypto.randomUUID would need HTTPS. */
+export const newRequestID = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36)).join("-");
+
+/** Places an order with an id; during an upgrade, when not all nodes know ids, without it. */
+export async function placeOrder(o: ManualOrder, id: string): Promise<Position> {
+  try {
+    return data(await call<Position>("POST", "/orders", { ...o, request_id: id }));
+  } catch (error) {
+    if (!(error instanceof Refusal && error.message.includes("request_id works when"))) throw error;
+    return data(await call<Position>("POST", "/orders", o));
+  }
+}
+
 export const cancelOrder = (symbol: string, id: string) => call<Order>("POST", "/orders/cancel", { symbol, client_order_id: id }).then(data);
 export const closePosition = ({ symbol, book, number }: Position) => call<Position>("POST", "/positions/close", { symbol, book, number }).then(data);
 

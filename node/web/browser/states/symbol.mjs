@@ -112,8 +112,8 @@ export const steps = [
           await order.click();
           await dialog.waitFor({ state: "detached" });
           check(
-            sent() ===
-              '["POST","/orders",{"symbol":"XRPUSDT","side":"BUY","quantity":"0","spend":"100","price":"0.42"}]',
+            sent().replace(/"request_id":"[a-z0-9-]+"/, '"request_id":"ID"') ===
+              '["POST","/orders",{"symbol":"XRPUSDT","side":"BUY","quantity":"0","spend":"100","price":"0.42","request_id":"ID"}]',
             `sent ${sent()}`,
           );
           await page.getByRole("button", { name: "Close position naive 2" }).click();

@@ -22,6 +22,7 @@ const faultOf = (text: string) => (text === "" || sign(numberOf(text) ?? "0") > 
 function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
   const [amount, setAmount] = useState("");
   const [price, setPrice] = useState("");
+  const [requestID, setRequestID] = useState(api.newRequestID);
   const [base, quote] = assets(symbol);
   const { tick_size: tick, step_size: step } = statuses.value.get(symbol) ?? {};
   const buys = side === "BUY";
@@ -37,12 +38,17 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
       kind={buys ? "primary" : "danger"}
       ready={ready}
       run={async () => {
-        const p = await api.placeOrder({
+        const order = {
           symbol,
           side,
           quantity: buys ? "0" : amount || "0",
           spend: buys ? amount : "0",
           price: price || "0",
+        };
+        const p = await api.placeOrder(order, requestID).catch((error: unknown) => {
+          // While the outcome is unknown the id stays, so that another click does not order twice.
+          if (error instanceof api.Refusal && error.status >= 400 && error.status < 500) setRequestID(api.newRequestID());
+          throw error;
         });
         return `Ordered: position ${p.book} #${p.number} of ${symbol}`;
       }}
