@@ -1,0 +1,275 @@
+package api
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+)
+
+const (
+	// MaxSignal is the maximum size of a signal's message in bytes.
+	MaxSignal = 16 << 10
+	// MaxSignalFile is the maximum size of a file of past signals in bytes.
+	MaxSignalFile = 32 << 20
+	// maxSignalName is the maximum length of the name of an asset or a symbol in a signal, in bytes.
+	maxSignalName = 64
+)
+
+// Signal says what a basket is to hold: POST /baskets/NAME/signals. It has either weights, or a symbol with a weight
+// or a position. It needs a request_id or a time. Unknown fields are ignored.
+type Signal struct {
+	// Chosen by the sender: 1 to 64 letters, digits or ._:/+-. A signal with a known id changes nothing. By default it follows
+	// from the time and the weights.
+	RequestID string `json:"request_id,omitempty"`
+	// When the sender decided. By default when the node received the signal.
+	Time time.Time `json:"time,omitzero"`
+	// Fractions of the basket's value, by asset or symbol. Symbols that are missing are sold.
+	Weights map[string]decimal.Decimal `json:"weights,omitzero" value:"fraction"`
+	// The only asset or symbol that is traded.
+	Symbol string `json:"symbol,omitempty"`
+	// Fraction of the basket's value for the symbol.
+	Weight *decimal.Decimal `json:"weight,omitempty" value:"fraction"`
+	// In place of a weight. long is the weight 1/hold; flat and short are 0.
+	Position string `json:"position,omitempty"`
+}
+
+// Long is the only Position of a Signal that ReadSignal returns. The others become the weight 0.
+const Long = "long"
+
+// message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
+// belong to a simulated account, and their "id" is the same in every alert, so neither is here.
+type message struct {
+	RequestID      scalar            `json:"request_id"`
+	Time           scalar            `json:"time"`
+	Timestamp      scalar            `json:"timestamp"`
+	Weights        map[string]scalar `json:"weights"`
+	Weight         scalar            `json:"weight"`
+	Symbol         scalar            `json:"symbol"`
+	Ticker         scalar            `json:"ticker"`
+	Instrument     scalar            `json:"instrument"`
+	TVInstrument   scalar            `json:"tv_instrument"`
+	Position       scalar            `json:"position"`
+	MarketPosition scalar            `json:"marketPosition"`
+	Sentiment      scalar            `json:"sentiment"`
+	Action         scalar            `json:"action"`
+	Strategy       struct {
+		Position scalar `json:"market_position"`
+	} `json:"strategy_info"`
+}
+
+// scalar is the text of a JSON value without quotes: templates have numbers with and without them. null is empty.
+type scalar string
+
+func (s *scalar) UnmarshalJSON(data []byte) error {
+	var text string
+	if json.Unmarshal(data, &text) != nil {
+		text = string(data)
+	}
+	*s = scalar(strings.TrimSpace(text))
+	return nil
+}
+
+// ReadSignal reads a Signal, or the JSON message of a charting service that has the position after its order. The result has
+// weights from 0 to 1 with at most eight decimal places. Its names are not checked.
+func ReadSignal(body []byte) (Signal, error) {
+	if len(body) > MaxSignal {
+		return Signal{}, fmt.Errorf("the message is too long: want at most %d bytes", MaxSignal)
+	}
+	var m message
+	if err := json.Unmarshal(human.DecodeText(body), &m); err != nil {
+		const example = `want JSON such as {"time": "2026-03-01T12:00:00Z", "weights": {"BTC": 0.5}}`
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+			return Signal{}, fmt.Errorf("%s is no object: %s", cmp.Or(wrong.Field, "the message"), example)
+		}
+		return Signal{}, fmt.Errorf("%w: %s", err, example)
+	}
+	return m.signal()
+}
+
+func (m *message) signal() (s Signal, err error) {
+	s = Signal{RequestID: string(m.RequestID), Symbol: string(cmp.Or(m.Symbol, m.Ticker, m.Instrument, m.TVInstrument))}
+	if err := strategy.CheckRequestID(s.RequestID); err != nil && s.RequestID != "" {
+		return Signal{}, err
+	}
+	if at := cmp.Or(m.Time, m.Timestamp); at != "" {
+		if s.Time, err = readTime(string(at)); err != nil {
+			return Signal{}, fmt.Errorf("time %.40q: %w", at, err)
+		}
+	} else if s.RequestID == "" {
+		return Signal{}, errors.New(`a signal needs a "request_id" or a "time", so that a repetition is recognized`)
+	}
+	ofAction := map[string]scalar{"enter_long": Long, "exit_long": "flat"}[strings.ToLower(string(m.Action))]
+	position := cmp.Or(m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position, ofAction)
+	switch {
+	case m.Weights != nil && s.Symbol+string(m.Weight+position) != "":
+		err = errors.New(`want either "weights" or a "symbol", not both`)
+	case m.Weights != nil:
+		s.Weights, err = readWeights(m.Weights)
+	case s.Symbol == "":
+		err = errors.New(`want "weights", or a "symbol" with a "weight" or a "position"`)
+	case len(s.Symbol) > maxSignalName:
+		err = fmt.Errorf("symbol %.40q: want the name of an asset or a symbol", s.Symbol)
+	case m.Weight != "" && position != "":
+		err = errors.New(`want either a "weight" or a "position", not both`)
+	case m.Weight != "":
+		s.Weight = new(decimal.Decimal)
+		*s.Weight, err = readWeight(s.Symbol, string(m.Weight))
+	default:
+		err = s.setPosition(string(position))
+	}
+	if err != nil {
+		return Signal{}, err
+	}
+	return s, nil
+}
+
+func (s *Signal) setPosition(position string) error {
+	switch strings.ToLower(position) {
+	case Long, "bullish":
+		s.Position = Long
+	case "flat", "short", "bearish":
+		s.Weight = new(decimal.Zero)
+	case "":
+		return errors.New(`want a "weight", or the "position" long or flat: buy and sell do not say what to hold`)
+	default:
+		return fmt.Errorf("position %.40q: want long, flat or short", position)
+	}
+	return nil
+}
+
+// readTime reads a time as people write it, by default in UTC, or as seconds or milliseconds since 1970.
+func readTime(text string) (time.Time, error) {
+	t, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		t, err = human.ParseTime(text, time.UTC)
+	}
+	if n, notNumber := strconv.ParseFloat(text, 64); notNumber == nil && n >= 1e9 && n < 1e13 {
+		if n < 1e10 {
+			n *= 1000
+		}
+		t, err = time.UnixMilli(int64(math.Round(n))), nil
+	}
+	if year := t.UTC().Year(); err == nil && (year < 2000 || year > 2200) {
+		err = errors.New("want a time from 2000 to 2200, such as 2026-03-01T12:00:00Z")
+	}
+	return t.UTC(), err
+}
+
+func readWeights(texts map[string]scalar) (weights map[string]decimal.Decimal, err error) {
+	weights = make(map[string]decimal.Decimal, len(texts))
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		if name == "" || len(name) > maxSignalName {
+			return nil, fmt.Errorf("weight of %.40q: want the name of an asset or a symbol", name)
+		}
+		if weights[name], err = readWeight(name, string(texts[name])); err != nil {
+			return nil, err
+		}
+	}
+	return weights, nil
+}
+
+// readWeight reads a fraction or a percentage. It cuts off the errors of floats, so that weights which add up to 1 do not
+// exceed it.
+func readWeight(name, text string) (decimal.Decimal, error) {
+	w, err := human.ParseFraction(text)
+	if f, notNumber := strconv.ParseFloat(text, 64); err != nil && notNumber == nil && math.Abs(f) < 2 { // such as 1e-17
+		w, err = decimal.NewFromFloat(f), nil
+	}
+	if w = w.Truncate(exchange.UnitPlaces); err != nil || w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) {
+		return w, fmt.Errorf("weight %.40q of %.40q: want 0 to 1, or 0%% to 100%%", text, name)
+	}
+	return w, nil
+}
+
+// ReadSignals reads a file of past signals, each with a time, and returns them in its order. It has a message for
+// ReadSignal in each line, or is CSV with the header time,BTC,ETH and a row of weights for each signal. An empty cell is 0.
+func ReadSignals(file []byte) (all []Signal, err error) {
+	if len(file) > MaxSignalFile {
+		return nil, fmt.Errorf("the file is too long: want at most %d MB", MaxSignalFile>>20)
+	}
+	file = human.DecodeText(file)
+	if bytes.HasPrefix(bytes.TrimSpace(file), []byte("{")) {
+		all, err = readSignalLines(file)
+	} else {
+		all, err = readSignalTable(file)
+	}
+	if err == nil && len(all) == 0 {
+		err = errors.New("the file has no signals: want a JSON message in each line, or CSV with the header time,BTC,ETH")
+	}
+	return all, err
+}
+
+func readSignalLines(file []byte) (all []Signal, err error) {
+	n := 0
+	for line := range bytes.Lines(file) {
+		if n++; len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		s, err := ReadSignal(line)
+		if err == nil && s.Time.IsZero() {
+			err = errors.New(`a past signal needs a "time"`)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", n, err)
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+func readSignalTable(file []byte) (all []Signal, err error) {
+	rows := csv.NewReader(bytes.NewReader(file))
+	var names []string
+	for {
+		row, err := rows.Read()
+		if errors.Is(err, io.EOF) {
+			return all, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		for i := range row {
+			row[i] = strings.TrimSpace(row[i])
+		}
+		line, _ := rows.FieldPos(0)
+		if names == nil {
+			names = row[1:]
+			// pandas gives the column of an index no name.
+			isTime := slices.Contains([]string{"", "time", "timestamp", "date", "datetime"}, strings.ToLower(row[0]))
+			if !isTime || len(names) == 0 || len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
+				return nil, fmt.Errorf("line %d: want a header such as time,BTC,ETH with each name once, or a JSON message", line)
+			}
+			continue
+		}
+		if row[0] == "" {
+			return nil, fmt.Errorf("line %d: a past signal needs a time", line)
+		}
+		m := message{Time: scalar(row[0]), Weights: make(map[string]scalar)}
+		for i, cell := range row[1:] {
+			if cell != "" {
+				m.Weights[names[i]] = scalar(cell)
+			}
+		}
+		s, err := m.signal()
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", line, err)
+		}
+		all = append(all, s)
+	}
+}

@@ -1,0 +1,130 @@
+package api_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/node/api"
+)
+
+const noon = `"time":"2026-03-01T12:00:00Z"`
+
+// signalMessages has messages, and the signal that each is as JSON, or a part of its error.
+var signalMessages = []struct{ name, message, want string }{
+	{"weights", `{"request_id":"2026-03-01","weights":{"BTC":0.5,"SOL":"30%"}}`, `{"request_id":"2026-03-01","weights":{"BTC":"0.5","SOL":"0.3"}}`},
+	{"all flat", `{"request_id":7,"weights":{}}`, `{"request_id":"7","weights":{}}`},
+	{"floats", `{` + noon + `,"weights":{"A":0.30000000000000004,"B":-1.3e-17,"C":1e-05}}`, `{` + noon + `,"weights":{"A":"0.3","B":"0","C":"0.00001"}}`},
+	{"one weight", `{"time":"2026-03-01 13:00+01:00","symbol":"BTC","weight":0.25}`, `{` + noon + `,"symbol":"BTC","weight":"0.25"}`},
+	{"seconds", `{"time":1772366400.0,"symbol":"BTC","position":"LONG"}`, `{` + noon + `,"symbol":"BTC","position":"long"}`},
+	{"milliseconds", `{"timestamp":"1772366400000","symbol":"BTC","position":"short"}`, `{` + noon + `,"symbol":"BTC","weight":"0"}`},
+	{"byte order mark", "\ufeff{" + noon + `,"symbol":"BTC","position":"flat","weights":null}`, `{` + noon + `,"symbol":"BTC","weight":"0"}`},
+	{"position in an object", `{"secret":"x","timestamp":"2026-03-01T12:00:00Z","tv_instrument":"BTCUSDT","action":"buy",
+		"strategy_info":{"market_position":"long","market_position_size":"2"},"order":{"amount":"2"}}`, `{` + noon + `,"symbol":"BTCUSDT","position":"long"}`},
+	{"id and amount are ignored", `{"id":"Long","action":"sell","instrument":"BTCUSDT","marketPosition":"flat","amount":"1","timestamp":"2026-03-01T12:00:00Z"}`,
+		`{` + noon + `,"symbol":"BTCUSDT","weight":"0"}`},
+	{"enter_long", `{"action":"ENTER_LONG","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","position":"long"}`},
+	{"exit_long", `{"action":"exit_long","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","weight":"0"}`},
+	{"sentiment", `{"ticker":"BTCUSD","action":"buy","sentiment":"bullish","quantity":3,` + noon + `}`, `{` + noon + `,"symbol":"BTCUSD","position":"long"}`},
+
+	{"bare buy", `{"ticker":"BTC","action":"buy",` + noon + `}`, "buy and sell do not say what to hold"},
+	{"no identity", `{"id":"Long","weights":{"BTC":1}}`, `needs a "request_id" or a "time"`},
+	{"bad id", `{"request_id":"a b","weights":{}}`, `request_id "a b"`},
+	{"placeholder in time", `{"time":"{{timenow}}","weights":{}}`, `time "{{timenow}}"`},
+	{"placeholder in position", `{` + noon + `,"symbol":"BTC","position":"{{strategy.market_position}}"}`, "want long, flat or short"},
+	{"year 1", `{"time":"0001-01-01T00:00:00Z","weights":{}}`, "want a time from 2000"},
+	{"percent without its sign", `{` + noon + `,"weights":{"BTC":50}}`, `weight "50" of "BTC": want 0 to 1`},
+	{"negative", `{` + noon + `,"symbol":"BTC","weight":-0.5}`, "want 0 to 1"},
+	{"huge exponent", `{` + noon + `,"weights":{"BTC":1e999999999}}`, "want 0 to 1"},
+	{"not a number", `{` + noon + `,"weights":{"BTC":"NaN"}}`, "want 0 to 1"},
+	{"null as a weight", `{` + noon + `,"weights":{"BTC":null}}`, "want 0 to 1"},
+	{"weights and symbol", `{` + noon + `,"weights":{},"symbol":"BTC"}`, "not both"},
+	{"weight and position", `{` + noon + `,"symbol":"BTC","weight":1,"position":"flat"}`, "not both"},
+	{"misspelled weights", `{` + noon + `,"wieghts":{"BTC":1}}`, `want "weights"`},
+	{"list", `{` + noon + `,"weights":[1]}`, "weights is no object"},
+	{"text", `SYMBOL=BTCUSDT;SIGNAL=BUY`, "want JSON"},
+	{"two messages", `{"request_id":"a","weights":{}}{}`, "want JSON"},
+	{"too long", `{"request_id":"a","weights":{}}` + strings.Repeat(" ", api.MaxSignal), "at most 16384 bytes"},
+}
+
+// checkRead compares what was read, as JSON, with want. If want is no JSON, it is a part of the error.
+func checkRead(t *testing.T, read any, err error, want string) {
+	t.Helper()
+	got, _ := json.Marshal(read)
+	if json.Valid([]byte(want)) && (err != nil || string(got) != want) || !json.Valid([]byte(want)) && (err == nil || !strings.Contains(err.Error(), want)) {
+		t.Errorf("got %s, %v\nwant %s", got, err, want)
+	}
+}
+
+func TestReadSignal(t *testing.T) {
+	for _, tt := range signalMessages {
+		t.Run(tt.name, func(t *testing.T) {
+			s, err := api.ReadSignal([]byte(tt.message))
+			checkRead(t, s, err, tt.want)
+		})
+	}
+}
+
+var signalFiles = []struct{ name, file, want string }{
+	{"lines", "\n{" + noon + `,"weights":{"BTC":1}}` + "\r\n\n{" + noon + `,"symbol":"BTC","position":"flat"}`,
+		`[{` + noon + `,"weights":{"BTC":"1"}},{` + noon + `,"symbol":"BTC","weight":"0"}]`},
+	{"table", "\ufefftime, BTC,ETH\r\n2026-03-01T12:00:00Z,60%, 0.4\r\n\r\n2026-03-02,,\r\n",
+		`[{` + noon + `,"weights":{"BTC":"0.6","ETH":"0.4"}},{"time":"2026-03-02T00:00:00Z","weights":{}}]`},
+	{"table of pandas", ",BTC\n2026-03-01 12:00:00+00:00,0.3333333333333333\n", `[{` + noon + `,"weights":{"BTC":"0.33333333"}}]`},
+	{"line without a time", "{" + noon + `,"weights":{}}` + "\n" + `{"request_id":"a","weights":{}}`, `line 2: a past signal needs a "time"`},
+	{"row without a time", "time,BTC\n,1\n", "line 2: a past signal needs a time"},
+	{"bad cell", "time,BTC\n\n2026-03-01,x\n", `line 3: weight "x" of "BTC"`},
+	{"short row", "time,BTC,ETH\n2026-03-01,1\n", "line 2"},
+	{"no header", "2026-03-01,1\n", "line 1: want a header"},
+	{"column twice", "time,BTC,BTC\n2026-03-01,1,0\n", "each name once"},
+	{"empty", "", "no signals"},
+}
+
+func TestReadSignals(t *testing.T) {
+	for _, tt := range signalFiles {
+		t.Run(tt.name, func(t *testing.T) {
+			all, err := api.ReadSignals([]byte(tt.file))
+			checkRead(t, all, err, tt.want)
+		})
+	}
+}
+
+// What is read is complete and within the limits, and is read again as the same.
+func FuzzReadSignal(f *testing.F) {
+	for _, tt := range signalMessages {
+		f.Add([]byte(tt.message))
+	}
+	for _, tt := range signalFiles {
+		f.Add([]byte(tt.file))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		all, _ := api.ReadSignals(data)
+		if s, err := api.ReadSignal(data); err == nil {
+			all = append(all, s)
+		} else if len(err.Error()) > 1000 {
+			t.Errorf("an error of %d bytes", len(err.Error()))
+		}
+		for _, s := range all {
+			forms := 0
+			for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long} {
+				if is {
+					forms++
+				}
+			}
+			if forms != 1 || (s.Symbol == "") != (s.Weights != nil) || s.RequestID == "" && s.Time.IsZero() {
+				t.Fatalf("incomplete signal %+v", s)
+			}
+			for _, w := range s.Weights {
+				if w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) || w.Exponent() < -8 {
+					t.Fatalf("weight %s", w)
+				}
+			}
+			if text, _ := json.Marshal(s); len(text) <= api.MaxSignal && !strings.Contains(string(text), `\ufffd`) {
+				again, err := api.ReadSignal(text)
+				checkRead(t, again, err, string(text))
+			}
+		}
+	})
+}
