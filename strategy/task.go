@@ -14,9 +14,9 @@ type Task struct {
 	// Missing if the task only ends the one before it.
 	Side exchange.Side `json:"side,omitempty"`
 	// A purchase spends until the book's cash has fallen to this amount. That cash is all its sales minus all its purchases.
-	Cash decimal.Decimal `json:"cash,omitzero"`
+	Cash decimal.Decimal `json:"cash,omitzero" value:"number"`
 	// A sale goes on until the book holds this quantity of the base asset.
-	Held decimal.Decimal `json:"held,omitzero"`
+	Held decimal.Decimal `json:"held,omitzero" value:"number"`
 }
 
 // Progress is the answer of a book to its latest Task. It is in the same step as the task's order.

@@ -12,6 +12,7 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 func trendBasket() api.Basket {
@@ -87,4 +88,67 @@ func TestStatusShowsBaskets(t *testing.T) {
 	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend trading, 2 of 2 places") {
 		t.Errorf("status: %s", said)
 	}
+}
+
+func TestBasketWithWeights(t *testing.T) {
+	d := func(text string) *decimal.Decimal { return new(decimal.RequireFromString(text)) }
+	book := strategy.DefaultSettings("core")
+	book.StopLoss = *d("0.1")
+	node := commandtest.NewNode(t)
+	node.Answers["POST /api/v1/baskets/{name}/start"] = api.Basket{
+		Name: "core", Status: api.BasketOn, Quote: "USDT", Budget: *d("5000"), Book: book, Profit: *d("71.5"), Cash: d("3.2"), Value: d("5111.5"),
+		Added: *d("40"), Drift: *d("0.05"), Every: "month", Add: *d("20"), NextRebalanceUS: 1_767_225_600_000_000,
+		Members: []api.BasketMember{
+			{BasketCandidate: api.BasketCandidate{Symbol: "BTCUSDT"}, State: api.MemberOpen, Profit: *d("80"), Weight: d("0.6"), Share: d("0.6112"), Held: d("0.0312")},
+			{BasketCandidate: api.BasketCandidate{Symbol: "ETHUSDT"}, State: api.MemberOpen, Profit: *d("-8.5"), Weight: d("0.4"), Share: d("0.3882"), Held: d("0.71")},
+		},
+	}
+	start := []string{"basket", "start", "core", "--node", node.URL}
+	flags := strings.Fields("--weights BTC=60%,ETH=0.4 --symbols SOL --drift 5% --every Month --add 20 --max-delay 1m")
+	commandtest.CheckGolden(t, "basket/weights", programtest.MustRun(t, slices.Concat(start, flags)...))
+	programtest.MustRun(t, append(start, "--symbols", "")...)
+	want := []string{
+		`POST /api/v1/baskets/core/start {"weights":{"BTC":"0.6","ETH":"0.4"},"symbols":["SOL"],"drift":"0.05","every":"month","add":"20","max_delay":"1m"}`,
+		`POST /api/v1/baskets/core/start {"symbols":[]}`,
+	}
+	if !slices.Equal(node.Changes, want) {
+		t.Errorf("it sends %q, want %q", node.Changes, want)
+	}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), append(start, "--weights", "BTC=60")...), program.ExitUsage, "such as BTC=60%")
+}
+
+func TestSignalSendsWeights(t *testing.T) {
+	for args, want := range map[string]string{
+		"BTC=50% SOL=0.3": `"weights":{"BTC":"0.5","SOL":"0.3"}`,
+		"BTC=50%,SOL=0%":  `"weights":{"BTC":"0.5","SOL":"0"}`,
+		"BTC Long":        `"symbol":"BTC","position":"long"`,
+		"BTC 25%":         `"symbol":"BTC","weight":"0.25"`,
+		"flat":            `"weights":{}`,
+		"BTC buy":         "",
+		"BTC":             "",
+		"BTC=1 BTC=0":     "",
+		",":               "",
+	} {
+		node := commandtest.NewNode(t)
+		node.Answers["POST /api/v1/baskets/{name}/signals"] = api.SignalAnswer{Record: follow.Record{Number: 3, Signal: follow.Signal{Whole: true}, Fate: follow.Accepted}}
+		r := programtest.Run(t.Context(), append([]string{"signal", "model", "--node", node.URL, "--request-id", "a"}, strings.Fields(args)...)...)
+		if want == "" && (r.Code != program.ExitUsage || len(node.Changes) > 0) || want != "" && (!strings.HasPrefix(r.Stdout, "signal 3 (flat) is accepted") ||
+			!slices.Equal(node.Changes, []string{`POST /api/v1/baskets/model/signals {"request_id":"a",` + want + "}"})) {
+			t.Errorf("%s sends %q and ends with %+v, want %s", args, node.Changes, r, want)
+		}
+	}
+}
+
+func TestSignalListsFates(t *testing.T) {
+	of := func(symbol, amount string) map[string]decimal.Decimal {
+		return map[string]decimal.Decimal{symbol: decimal.RequireFromString(amount)}
+	}
+	const at = 1_767_225_600_000_000
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/baskets/{name}/signals"] = []follow.Record{
+		{Number: 3, Received: at, Fate: follow.Outdated, Reason: "BTCUSDT was set later", Signal: follow.Signal{Source: "token bot", Weights: of("BTCUSDT", "0.5")}},
+		{Number: 2, Received: at, Fate: follow.Done, Traded: of("BTCUSDT", "-0.01"), Signal: follow.Signal{Source: "stop_loss", Weights: of("BTCUSDT", "0")}},
+		{Number: 1, Received: at, Fate: follow.Done, Traded: of("BTCUSDT", "0.01"), Signal: follow.Signal{Source: "start", Weights: of("BTCUSDT", "0.5"), Whole: true}},
+	}
+	commandtest.CheckGolden(t, "basket/signals", programtest.MustRun(t, "signal", "model", "--node", node.URL))
 }

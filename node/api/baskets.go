@@ -21,7 +21,8 @@ const (
 	BasketOff      BasketStatus = "off"      // it has no position and no order
 )
 
-// Basket is a strategy that trades the most active symbols with one budget: GET /baskets. Amounts are in its quote asset.
+// Basket is a strategy that trades the most active symbols with one budget, or holds weights of named ones: GET /baskets.
+// Amounts are in its quote asset.
 type Basket struct {
 	// Name of the basket and of its books.
 	Name   string       `json:"name"`
@@ -54,6 +55,25 @@ type Basket struct {
 	Members []BasketMember `json:"members"`
 	// All other symbols of the quote asset: by rank, and then those that are left out.
 	Others []BasketCandidate `json:"others"`
+
+	// What the basket can spend: budget and added, plus sales, minus purchases. Only a basket with weights has this field and
+	// those that follow.
+	Cash *decimal.Decimal `json:"cash,omitempty"`
+	// Its cash and what it holds, at prices of some seconds ago. Weights are fractions of it.
+	Value *decimal.Decimal `json:"value,omitempty"`
+	// The sum of add so far.
+	Added decimal.Decimal `json:"added,omitzero"`
+	// It rebalances when a share is further from its weight than this fraction of the value.
+	Drift decimal.Decimal `json:"drift,omitzero"`
+	// It rebalances every day, week, month or quarter, and puts in add then.
+	Every string          `json:"every,omitempty"`
+	Add   decimal.Decimal `json:"add,omitzero"`
+	// When every is due next.
+	NextRebalanceUS exchange.Micros `json:"next_rebalance_us,omitempty"`
+	// Age above which a signal that raises a weight is refused. 0s: none.
+	MaxDelay *strategy.Duration `json:"max_delay,omitempty"`
+	// Whether a secret can send it signals.
+	HasSecret bool `json:"has_secret,omitempty"`
 }
 
 // BasketCandidate is a symbol at the latest choice of a basket.
@@ -76,6 +96,7 @@ const (
 	MemberReady    MemberState = "ready"    // it buys when the strategy wants to
 	MemberWaiting  MemberState = "waiting"  // it waits for a place
 	MemberLeaving  MemberState = "leaving"  // it is no member any more, and keeps its place until its positions have ended
+	MemberStopped  MemberState = "stopped"  // a basket with weights does not buy it until it is started again
 	MemberFailed   MemberState = "failed"   // its strategy has failed, and it is off until the basket is started again
 	MemberDelisted MemberState = "delisted" // it takes no place, but what it holds counts against the budget
 )
@@ -87,6 +108,12 @@ type BasketMember struct {
 	Positions int             `json:"positions"` // number of open positions
 	Used      decimal.Decimal `json:"used"`      // part of the budget
 	Profit    decimal.Decimal `json:"profit"`    // realized and unrealized
+	// The fraction of the basket's value that the symbol should have. Only in a basket with weights, like share and held.
+	Weight *decimal.Decimal `json:"weight,omitempty"`
+	// The fraction that it has.
+	Share *decimal.Decimal `json:"share,omitempty"`
+	// Quantity of the base asset.
+	Held *decimal.Decimal `json:"held,omitempty"`
 }
 
 // BasketChange starts a basket, or changes one: POST /baskets/NAME/start. Omitted fields stay unchanged, or have their
@@ -96,7 +123,8 @@ type BasketChange struct {
 	Quote *string `json:"quote,omitempty"`
 	// Number of members; by default 20.
 	Top *int `json:"top,omitempty"`
-	// Number of symbols that may have a position or a buy order; by default 5.
+	// Number of symbols that may have a position or a buy order; by default 5. In a basket with weights, the position long is the
+	// weight 1/hold, and the default is the number of its symbols.
 	Hold *int `json:"hold,omitempty"`
 	// Base assets and symbols that are never members. The list replaces the present one.
 	Without *[]string `json:"without,omitempty"`
@@ -105,6 +133,20 @@ type BasketChange struct {
 	// The fields of a Book that change, such as {"budget":"1000"}. The budget is that of the whole basket, and a new one
 	// needs it. The strategy is by default that with the basket's name.
 	Trading json.RawMessage `json:"trading,omitempty" value:"book"`
+	// Fractions of the basket's value to hold, by asset or symbol, such as {"BTC":"0.6","ETH":"0.4"}. The rest is cash. With weights
+	// or symbols, a new basket has no strategy, and trades only the symbols that these two name.
+	Weights map[string]decimal.Decimal `json:"weights,omitzero" value:"fraction"`
+	// Further assets or symbols that signals may name. The list replaces the present one. A symbol that is in neither this nor weights
+	// any more is sold.
+	Symbols []string `json:"symbols,omitzero" value:"symbol"`
+	// Rebalance when a share is further from its weight than this fraction of the value; 0 for never, the default.
+	Drift *decimal.Decimal `json:"drift,omitempty" value:"fraction"`
+	// Rebalance every day, week, month or quarter, at midnight UTC; or never, the default.
+	Every *string `json:"every,omitempty"`
+	// Amount that is put in at these times.
+	Add *decimal.Decimal `json:"add,omitempty" value:"number"`
+	// Refuse a signal that raises a weight and is older than this; by default 5m, and 0 for no limit.
+	MaxDelay *strategy.Duration `json:"max_delay,omitempty" value:"duration"`
 }
 
 // Baskets returns all baskets, sorted by name.

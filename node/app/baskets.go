@@ -81,15 +81,26 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		return api.Basket{}, err
 	}
 	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
+	if c.HasWeights() || before.Follow != nil {
+		if change.Weights, err = bs.resolveWeights(ctx, &before.Basket, &c); err != nil {
+			return api.Basket{}, err
+		}
+	}
 	after, err := change.Merge(before.Basket)
 	if err != nil {
 		return api.Basket{}, fmt.Errorf("%w: %w", ErrSettings, err)
 	}
-	if !exists {
-		var given struct{ Budget *decimal.Decimal }
-		if json.Unmarshal(c.Trading, &given) != nil || given.Budget == nil {
-			return api.Basket{}, fmt.Errorf("%w: the new basket %s needs a budget: choose one with --budget", ErrSettings, name)
+	var given struct{ Budget *decimal.Decimal }
+	if !exists && (json.Unmarshal(c.Trading, &given) != nil || given.Budget == nil) {
+		return api.Basket{}, fmt.Errorf("%w: the new basket %s needs a budget: choose one with --budget", ErrSettings, name)
+	}
+	if after.Follow != nil {
+		if err := bs.checkWeights(ctx, &before.Basket, &after); err != nil {
+			return api.Basket{}, err
 		}
+		return bs.changeBasket(ctx, change)
+	}
+	if !exists {
 		if change.Trading, err = bs.settings.complete(before.Settings, c.Trading); err != nil {
 			return api.Basket{}, err
 		}

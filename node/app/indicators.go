@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/manual"
 )
 
@@ -34,7 +35,7 @@ func (mk *Market) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.
 	defer cancel()
 	all := []api.BookIndicators{}
 	for _, book := range settings.Books {
-		if book.Strategy == manual.Name {
+		if book.Strategy == manual.Name || follow.Is(&book) {
 			continue
 		}
 		found, err := mk.indicatorsOf(ctx, q, book)

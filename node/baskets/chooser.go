@@ -133,13 +133,14 @@ func (c *Chooser) choose(ctx context.Context, b *replicated.BasketState, now exc
 			choice.Delisted = append(choice.Delisted, symbol)
 		}
 	}
-	if b.On() {
+	ranks := b.On() && b.Follow == nil
+	if ranks {
 		if choice.Ranking, err = c.rank(ctx, b, listed, now); err != nil {
 			return err
 		}
 	}
 	_, err = c.cluster.Propose(ctx, replicated.Command{Choice: &choice})
-	if err == nil && b.On() {
+	if err == nil && ranks {
 		c.log.Info("members of a basket chosen", "basket", b.Name(), "members", basket.In(choice.Ranking), "symbols", len(choice.Ranking))
 	}
 	return err

@@ -35,6 +35,9 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 		if known := prices[symbol]; known != nil {
 			s.Price = known.Price
 		}
+		if b.Follow != nil && b.Follow.Members[symbol] != nil { // as for its value
+			s.Price = b.Follow.Members[symbol].Price
+		}
 		return s
 	}
 	for symbol, t := range b.Totals {
@@ -62,6 +65,9 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 	if b.On() {
 		d.Status, d.Choosing, d.NextChoiceUS = api.BasketOn, b.Chosen == 0, b.Due()
 	}
+	if b.Follow != nil {
+		describeWeights(&d, b)
+	}
 	return d
 }
 
@@ -85,11 +91,13 @@ func state(b *replicated.BasketState, symbol string) api.MemberState {
 		return api.MemberDelisted
 	case b.Books[symbol].Reason != "":
 		return api.MemberFailed
+	case b.Follow != nil && !slices.Contains(b.Members, symbol) && slices.Contains(b.Follow.Symbols(), symbol):
+		return api.MemberStopped
 	case !slices.Contains(b.Members, symbol):
 		return api.MemberLeaving
 	case b.Totals[symbol].Positions > 0:
 		return api.MemberOpen
-	case b.Usage.Full():
+	case b.Follow == nil && b.Usage.Full():
 		return api.MemberWaiting
 	default:
 		return api.MemberReady
@@ -111,7 +119,7 @@ func Issues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue)
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: IssueKind, Symbol: symbol, Since: since, Text: fmt.Sprintf(format, args...)})
 	}
 	switch late := now.Time().Sub(b.Due().Time()); {
-	case !b.On():
+	case !b.On(), b.Follow != nil:
 	case late >= lateChoice, b.Chosen == 0 && late >= lateFirstChoice:
 		add("", b.Due(), "The members of basket %s cannot be chosen, so they stay as they are: the leader's log says why.", b.Name())
 	case b.Chosen != 0 && len(b.Members) == 0:

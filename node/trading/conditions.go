@@ -15,6 +15,7 @@ type clusterConditions struct {
 	halt          strategy.HaltLevel
 	mixedVersions bool
 	plainScripts  bool
+	noRenewal     bool
 	lost          map[string]bool // symbols whose quote asset has reached a limit of losses
 	full          []string        // names of the baskets that may open no other symbol
 }
@@ -26,11 +27,13 @@ func (c *clusterConditions) of(symbol string, s *strategy.Settings) strategy.Con
 	if halt == strategy.NotHalted && c.lost[symbol] && s.Strategy != manual.Name {
 		halt = strategy.HaltBuying
 	}
-	return strategy.Conditions{Halt: halt, BasketFull: slices.Contains(c.full, s.Book), MixedVersions: c.mixedVersions, PlainScripts: c.plainScripts}
+	return strategy.Conditions{Halt: halt, BasketFull: slices.Contains(c.full, s.Book),
+		MixedVersions: c.mixedVersions, PlainScripts: c.plainScripts, NoRenewal: c.noRenewal}
 }
 
 func (c *clusterConditions) equal(o *clusterConditions) bool {
-	return c.halt == o.halt && c.mixedVersions == o.mixedVersions && c.plainScripts == o.plainScripts && maps.Equal(c.lost, o.lost) && slices.Equal(c.full, o.full)
+	return c.halt == o.halt && c.mixedVersions == o.mixedVersions && c.plainScripts == o.plainScripts && c.noRenewal == o.noRenewal &&
+		maps.Equal(c.lost, o.lost) && slices.Equal(c.full, o.full)
 }
 
 // setConditions takes the cluster's conditions, and has those of books published that differ from before. The caller

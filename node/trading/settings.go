@@ -47,7 +47,7 @@ func (f *SettingsFeed) StateChanged(stored replicated.ClusterState) {
 	}
 	next := f.conditions
 	next.halt, next.mixedVersions, next.full = stored.Halt.Level, replicated.MixedVersions(stored.Version), stored.FullBaskets
-	next.plainScripts = replicated.PlainScripts(stored.Version)
+	next.plainScripts, next.noRenewal = replicated.PlainScripts(stored.Version), replicated.NoRenewal(stored.Version)
 	f.setConditions(next)
 	f.mu.Unlock()
 	signal(f.notify)

@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/trader"
 )
@@ -178,6 +179,10 @@ func (bs *Books) bookConfig(ctx context.Context, symbol, book string, epoch uint
 	c.State.Epoch, c.SendTimeout = int64(epoch), exchange.Micros(bs.node.SendTimeout.Microseconds())
 	cluster, generation := bs.node.Member.Cluster()
 	c.Prefix = trader.Prefix(cluster, generation, symbol, book)
+	if follow.Is(&c.Settings) {
+		c.Definition = &follow.Definition
+		return c, func() {}, nil
+	}
 	c.Definition, closeStrategy, err = script.Find(ctx, bs.node.DB.Replicated, c.Settings.Strategy, bs.logOf(symbol, book))
 	return c, closeStrategy, err
 }

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 const accountDocument = "account"
@@ -145,6 +146,9 @@ func resetTrading(ctx context.Context, tx sqlite.Tx) error {
 		if _, err := tx.Exec(ctx, statement); err != nil {
 			return err
 		}
+	}
+	if _, err := followAll(ctx, tx, 0, (*follow.State).Reset); err != nil {
+		return err
 	}
 	return stopBaskets(ctx, tx)
 }

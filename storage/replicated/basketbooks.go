@@ -74,6 +74,9 @@ func (b *Basket) putBook(ctx context.Context, tx sqlite.Tx, symbol string, statu
 	}
 	book := b.Book()
 	book.Status = status
+	if b.Follow != nil && b.Follow.Members[symbol] != nil {
+		book.Task = b.Follow.Members[symbol].Task
+	}
 	return replaceBooks(ctx, tx, symbol, s.Books, append(b.otherBooks(s), book))
 }
 
@@ -188,23 +191,26 @@ func takeName(ctx context.Context, tx sqlite.Tx, name string) error {
 	if b.On() || len(books) > 0 {
 		return belongsToBasket(name)
 	}
-	_, err = deleteDocument(ctx, tx, basketDocument+name)
-	return err
+	if _, err := deleteDocument(ctx, tx, basketDocument+name); err != nil {
+		return err
+	}
+	return deleteSignals(ctx, tx, name)
 }
 
 // tellBaskets brings the baskets in line with the new settings of a symbol. What a user has switched on stays on when
-// they leave. A symbol that a user has stopped is left out from then on, and a book that has ended is removed.
-func (c *SettingsChange) tellBaskets(ctx context.Context, tx sqlite.Tx, s Settings) error {
+// they leave. A symbol that a user has stopped is left out from then on, and a book that has ended is removed. It
+// returns the symbols whose books have got a task.
+func (c *SettingsChange) tellBaskets(ctx context.Context, tx sqlite.Tx, s Settings) (tasked []string, err error) {
 	status, reason := c.stop()
 	wanted := c.switchesOn() && status == ""
 	if wanted || c.Streaming != nil {
 		if _, err := deleteDocument(ctx, tx, streamedDocument+s.Symbol); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if wanted {
 		if _, err := deleteDocument(ctx, tx, enabledDocument+s.Symbol); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	for _, book := range s.Books {
@@ -219,17 +225,22 @@ func (c *SettingsChange) tellBaskets(ctx context.Context, tx sqlite.Tx, s Settin
 		case reason == "":
 			err = b.leaveOut(ctx, tx, s.Symbol)
 		}
+		if err == nil && b.Follow != nil {
+			var symbols []string
+			symbols, err = b.follow(ctx, tx, 0, nil)
+			tasked = append(tasked, symbols...)
+		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return tasked, nil
 }
 
 // leaveOut keeps a symbol from being a member. No other joins before the next choice: a user who stops symbols
 // does not expect others to be bought.
 func (b *Basket) leaveOut(ctx context.Context, tx sqlite.Tx, symbol string) error {
-	if !slices.Contains(b.Without, symbol) {
+	if !slices.Contains(b.Without, symbol) && b.Follow == nil { // that one trades it again after its next start
 		b.Without = append(b.Without, symbol)
 	}
 	b.Members = slices.DeleteFunc(b.Members, func(member string) bool { return member == symbol })

@@ -15,6 +15,7 @@ import (
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
+	"hedgehog/strategy/follow"
 )
 
 // maxBaskets is the maximum number of baskets.
@@ -34,10 +35,16 @@ type BasketChange struct {
 	Hold    *int      `json:"hold,omitempty"`
 	// Trading changes Basket.Settings as described at strategy.Settings.Merge.
 	Trading json.RawMessage `json:"trading,omitempty"`
+	// Weights makes a new basket one with weights, or changes one that has them.
+	Weights *follow.Change `json:"weights,omitempty"`
 }
 
 // Merge returns a basket as it is after the start, or an error that names the invalid values.
 func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
+	before := b
+	if c.Weights != nil && b.Follow == nil {
+		b.Settings.Strategy, b.Settings.Pause = follow.Name, 0
+	}
 	put(&b.Quote, c.Quote)
 	put(&b.Top, c.Top)
 	put(&b.Without, c.Without)
@@ -45,6 +52,11 @@ func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
 	put(&b.Hold, c.Hold)
 	if b.Settings, err = b.Settings.Merge(c.Trading); err != nil {
 		return Basket{}, err
+	}
+	if c.Weights != nil || b.Follow != nil {
+		if err := c.mergeWeights(&b, &before); err != nil {
+			return Basket{}, err
+		}
 	}
 	b.Settings.Status, b.Settings.Reason, b.Settings.ExitsOff = strategy.On, "", false
 	b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
@@ -55,7 +67,12 @@ func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
 }
 
 func (c *BasketChange) validate() error {
-	_, err := c.Merge(NewBasket(c.Name)) // unchanged settings are valid already, so the defaults can stand for them
+	others := *c
+	others.Weights = nil
+	_, err := others.Merge(NewBasket(c.Name)) // unchanged settings are valid already, so the defaults can stand for them
+	if err == nil && c.Weights != nil {
+		err = c.Weights.Validate()
+	}
 	return cmp.Or(asInvalid(err), validNumber("time", int64(c.Time), 1))
 }
 
@@ -89,6 +106,9 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if err := next.start(ctx, tx, &b); err != nil {
 		return Result{}, err
 	}
+	if next.Follow != nil {
+		return Result{Applied: 1}, next.startWeights(ctx, tx, c)
+	}
 	return Result{Applied: 1}, next.resizeStored(ctx, tx)
 }
 
@@ -108,11 +128,13 @@ func admitBasket(ctx context.Context, tx sqlite.Tx) error {
 
 // start stores the basket, and gives its settings to the books that it had before.
 func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error {
-	latest := []strategy.Settings{b.Settings}
-	if err := chooseVersions(ctx, tx, latest); err != nil {
-		return err
+	if b.Follow == nil { // a user's script can have the name of that strategy
+		latest := []strategy.Settings{b.Settings}
+		if err := chooseVersions(ctx, tx, latest); err != nil {
+			return err
+		}
+		b.Settings = latest[0]
 	}
-	b.Settings = latest[0]
 	b.Revision++
 	books, err := b.books(ctx, tx)
 	if err != nil {
@@ -146,7 +168,12 @@ func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) er
 	if _, err := deleteDocument(ctx, tx, rankingDocument+b.Name()); err != nil {
 		return err
 	}
-	return b.setMembers(ctx, tx, nil, now)
+	err := b.setMembers(ctx, tx, nil, now)
+	if err == nil && b.Follow != nil {
+		b.Follow.Stop()
+		_, err = b.follow(ctx, tx, now, nil)
+	}
+	return err
 }
 
 // stopBaskets stops all baskets.
@@ -197,6 +224,12 @@ func (c *BasketChoice) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 		return Result{}, fmt.Errorf("%w: basket %s has changed meanwhile", ErrConflict, c.Name)
 	}
 	b.Chosen, b.Delisted = b.Day(c.Time), c.Delisted
+	if b.Follow != nil {
+		if err = b.removeEnded(ctx, tx, c.Time); err == nil {
+			_, err = b.follow(ctx, tx, c.Time, nil)
+		}
+		return Result{Applied: 1}, err
+	}
 	var members []string
 	if b.On() {
 		if members = basket.In(c.Ranking); len(members) > b.Top {

@@ -13,6 +13,7 @@ import (
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/risk"
 )
 
@@ -25,7 +26,7 @@ const (
 // basketVersion is the first version of commands with baskets.
 const basketVersion = 4
 
-// Basket is a strategy that trades the most active symbols with one budget. Each member has a book with its name.
+// Basket is a strategy that trades the most active symbols with one budget, or holds weights of named ones. Each member has a book with its name.
 type Basket struct {
 	basket.Rule
 	// Hold is the number of symbols that may have a position or a buy order.
@@ -44,6 +45,10 @@ type Basket struct {
 	Deducted decimal.Decimal `json:"deducted,omitzero"`
 	// FormerHold is risk.Basket.FormerHold.
 	FormerHold int `json:"former_hold,omitempty"`
+	// Follow is set if the basket has weights. It then has no places, and a choice only finds what is delisted.
+	Follow *follow.State `json:"follow,omitempty"`
+	// SecretHash is the SHA-256 of the secret that may send it signals, in hexadecimal. Empty: there is none.
+	SecretHash string `json:"secret_hash,omitempty"`
 }
 
 // NewBasket returns a basket with the default settings that is off.
@@ -107,7 +112,7 @@ func (b *Basket) usage(ctx context.Context, q sqlite.Querier, except string) (ri
 // keepShares sets FormerHold if a start has left fewer places than are taken.
 func (b *Basket) keepShares(ctx context.Context, q sqlite.Querier, before *Basket) error {
 	version, err := clusterVersion(ctx, q)
-	if err != nil || version < EvidenceVersion {
+	if err != nil || version < EvidenceVersion || b.Follow != nil {
 		return err
 	}
 	usage, err := b.usage(ctx, q, "")
@@ -120,7 +125,7 @@ func (b *Basket) keepShares(ctx context.Context, q sqlite.Querier, before *Baske
 
 // resize gives the books other shares if usage needs it, and returns their symbols; see risk.Basket.Resize.
 func (b *Basket) resize(ctx context.Context, tx sqlite.Tx, usage risk.Basket) (symbols []string, err error) {
-	if !usage.Resize() || usage.Share().Sign() <= 0 {
+	if b.Follow != nil || !usage.Resize() || usage.Share().Sign() <= 0 {
 		return nil, nil
 	}
 	b.Deducted, b.FormerHold = usage.Deducted, usage.FormerHold
@@ -201,7 +206,7 @@ func fullBaskets(ctx context.Context, q sqlite.Querier) (full []string, err erro
 		if err != nil {
 			return nil, err
 		}
-		if usage.Full() {
+		if b.Follow == nil && usage.Full() {
 			full = append(full, b.Name())
 		}
 	}
@@ -244,6 +249,12 @@ func (db *DB) Baskets(ctx context.Context) (all []BasketState, err error) {
 		return nil, fmt.Errorf("read baskets: %w", err)
 	}
 	return all, nil
+}
+
+// Basket returns a basket without its books; ok is false if there is none with that name.
+func (db *DB) Basket(ctx context.Context, name string) (b Basket, ok bool, err error) {
+	b, ok, err = document[Basket](ctx, db.file, basketDocument+name)
+	return b, ok, sqlite.Classify(err)
 }
 
 // Ranking returns the latest choice of a basket, or none if it is not on.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy/follow"
 )
 
 // ClusterState is the replicated state after the command at Index, without positions.
@@ -109,6 +110,9 @@ func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState
 func (db *DB) StartGeneration(ctx context.Context, least int64) error {
 	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
 		_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)
+		if err == nil {
+			_, err = followAll(ctx, tx, 0, (*follow.State).Recover)
+		}
 		return err
 	})
 	if err != nil {

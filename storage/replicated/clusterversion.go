@@ -35,6 +35,9 @@ func MixedVersions(version int) bool { return version < ProtectionVersion }
 // PlainScripts reports whether a cluster with a version may have members of a release before ScriptsVersion.
 func PlainScripts(version int) bool { return version < ScriptsVersion }
 
+// NoRenewal reports whether a cluster with a version may have members that cannot read renewed positions.
+func NoRenewal(version int) bool { return version < SignalsVersion }
+
 // UpgradeChange raises the cluster's version, once all members know it. From then on, commands have the effects of
 // that version, and nodes of earlier releases cannot join any more. A new cluster begins with version 1.
 type UpgradeChange struct {

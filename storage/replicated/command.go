@@ -58,6 +58,8 @@ type Command struct {
 	Upgrade    *UpgradeChange    `json:"upgrade,omitempty"`
 	Basket     *BasketChange     `json:"basket,omitempty"`
 	Choice     *BasketChoice     `json:"choice,omitempty"`
+	Signal     *SignalChange     `json:"signal,omitempty"`
+	Secret     *SecretChange     `json:"secret,omitempty"`
 	AlertState json.RawMessage   `json:"alerts,omitempty"` // replaces what alerts have to remember; see alertStateChange
 }
 
@@ -87,6 +89,8 @@ func (c Command) changes() (set []change) {
 		{c.Upgrade != nil, c.Upgrade},
 		{c.Basket != nil, c.Basket},
 		{c.Choice != nil, c.Choice},
+		{c.Signal != nil, c.Signal},
+		{c.Secret != nil, c.Secret},
 		{len(c.AlertState) > 0, alertStateChange(c.AlertState)},
 	} {
 		if field.isSet {
@@ -141,7 +145,8 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Step != nil && len(c.Step.Receipts) > 0:
+	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
+		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:
 		return SignalsVersion
 	case c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.HasOwnExits() }),
 		c.Script != nil && strategy.HasChoices(c.Script.Params):

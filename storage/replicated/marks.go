@@ -124,7 +124,8 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			}
 		}
 	}
-	return Result{Applied: len(changed)}, nil
+	tasked, err := followAll(ctx, tx, m.Time, m.tellWeights)
+	return Result{Applied: len(changed), Scope: Scope{Symbols: tasked}}, err
 }
 
 // untradedDocument has the readings of the assets that books hold and that no book has had as its quote asset yet. The sums

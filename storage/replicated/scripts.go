@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 // maxVersions is the maximum number of versions of a script.
@@ -100,6 +101,9 @@ func unknownScript(name string, version int) error {
 // returns ErrConflict if a book has a version that does not exist.
 func chooseVersions(ctx context.Context, tx sqlite.Tx, books []strategy.Settings) error {
 	for i := range books {
+		if follow.Is(&books[i]) {
+			continue
+		}
 		name, version := strategy.SplitID(books[i].Strategy)
 		s, err := scanScript(tx.Row(ctx, selectScripts+" WHERE name = ?1 AND ?2 IN (0, version) ORDER BY version DESC LIMIT 1", name, version))
 		switch {

@@ -131,6 +131,7 @@ func (c *SettingsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error
 	if err != nil {
 		return Result{}, err
 	}
+	var scope Scope
 	for i := range list {
 		s := &list[i]
 		before := slices.Clone(s.Books)
@@ -158,11 +159,13 @@ func (c *SettingsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error
 				return Result{}, err
 			}
 		}
-		if err := c.tellBaskets(ctx, tx, *s); err != nil {
+		tasked, err := c.tellBaskets(ctx, tx, *s)
+		if err != nil {
 			return Result{}, err
 		}
+		scope.Symbols = append(scope.Symbols, tasked...)
 	}
-	return Result{Applied: len(list), Settings: list}, nil
+	return Result{Applied: len(list), Settings: list, Scope: scope}, nil
 }
 
 // completeResult adds the settings as the change left them, apart from settings that it did not

@@ -69,7 +69,7 @@ func readLedger(ctx context.Context, q sqlite.Querier, assets map[string]*risk.A
 			return nil, err
 		}
 		for key, b := range l.Books {
-			if key.Name == basket.Name() {
+			if key.Name == basket.Name() && basket.Follow == nil {
 				b.Basket, b.Delisted = &usage, slices.Contains(basket.Delisted, key.Symbol)
 			}
 		}

@@ -58,7 +58,7 @@ func (c *StepChange) validate() error {
 		return invalid("number of positions", len(c.Positions), fmt.Sprint("at most ", maxPositions))
 	}
 	err = cmp.Or(validNumber("revision", c.Revision, 1), validNumber("next_number", c.NextNumber, 0), validNumber("paused_until", int64(c.PausedUntil), 0),
-		validNumber("generation", c.Generation, 0),
+		validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
 	if err == nil {
 		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts))
@@ -83,6 +83,13 @@ func (c *StepChange) validate() error {
 		}
 	}
 	return nil
+}
+
+// hasTasksOrRenewals reports whether the step has fields of SignalsVersion for these.
+func (c *StepChange) hasTasksOrRenewals() bool {
+	return c.Progress != strategy.Progress{} || slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
+		return p != nil && (p.Renewed || p.FirstLeg != 0 || len(p.SoldLegs) > 0)
+	})
 }
 
 func (c *StepChange) scope() Scope { return Scope{} }
@@ -110,10 +117,15 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		return Result{}, fmt.Errorf("%w: the next position of book %s of %s has number %d, not %d", ErrConflict, c.Book, c.Symbol, stored.NextNumber, c.NextNumber)
 	}
 	r := Result{Applied: 1, Revision: next.Revision}
-	if !c.Open {
-		if err := c.applyLimits(ctx, tx, &stored, &next.Totals, &r); err != nil {
-			return Result{}, fmt.Errorf("limits of %s: %w", c.Symbol, err)
-		}
+	if c.Open {
+		return r, PutBookState(ctx, tx, next)
+	}
+	b, floor, err := c.tellBasket(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := c.applyLimits(ctx, tx, b, floor, &stored, &next.Totals, &r); err != nil {
+		return Result{}, fmt.Errorf("limits of %s: %w", c.Symbol, err)
 	}
 	if err := PutBookState(ctx, tx, next); err != nil {
 		return Result{}, fmt.Errorf("book %s of %s: %w", c.Book, c.Symbol, err)
@@ -128,13 +140,33 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			return Result{}, fmt.Errorf("delete old positions of book %s of %s: %w", c.Book, c.Symbol, err)
 		}
 	}
-	return r, nil
+	if b != nil && b.Follow != nil {
+		r.Scope.Symbols, err = b.follow(ctx, tx, c.Time, nil)
+	}
+	return r, err
+}
+
+// tellBasket returns the basket of the step's book, or nil. One with weights learns of the step's exits, and says what it may
+// spend; see follow.State.Step.
+func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, floor *decimal.Decimal, err error) {
+	b, exists, err := document[Basket](ctx, tx, basketDocument+c.Book)
+	if err != nil || !exists {
+		return nil, nil, err
+	}
+	if b.Follow != nil {
+		books, err := b.states(ctx, tx)
+		if err != nil {
+			return nil, nil, err
+		}
+		floor = b.Follow.Step(&c.Step, books)
+	}
+	return &b, floor, nil
 }
 
 // applyLimits adds the step's changes to the money of its symbol and asset, and refuses the orders that
 // exceed a limit. It sets the reasons in r, and the scope if the book's basket has become full, has room again or has
 // smaller shares.
-func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, stored *strategy.BookState, totals *strategy.Totals, r *Result) error {
+func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, floor *decimal.Decimal, stored *strategy.BookState, totals *strategy.Totals, r *Result) error {
 	if len(c.Orders) == 0 && totals.Equal(&stored.Totals) {
 		return nil
 	}
@@ -150,8 +182,9 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, stored *stra
 	if err != nil {
 		return err
 	}
-	b, inBasket, err := document[Basket](ctx, tx, basketDocument+c.Book)
-	if inBasket {
+	rules.Tasks, rules.Floor = b != nil && b.Follow != nil, floor
+	hasPlaces := b != nil && b.Follow == nil
+	if hasPlaces {
 		rules.Basket = new(risk.Basket)
 		*rules.Basket, err = b.usage(ctx, tx, c.Symbol)
 	}
@@ -162,7 +195,7 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, stored *stra
 		return err
 	}
 	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
-	if inBasket {
+	if hasPlaces {
 		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, !rules.Version4), b.count(*rules.Basket, c.Symbol, totals, !rules.Version4)
 		if r.Scope.Symbols, err = b.resize(ctx, tx, after); err != nil {
 			return err
@@ -242,6 +275,9 @@ func validPosition(p *strategy.Position) error {
 	}
 	if err := validAmounts(amount{"own_stop", p.Stop}, amount{"own_target", p.Target}); err != nil {
 		return err
+	}
+	if len(p.SoldLegs) > strategy.MaxLeg+1 || p.FirstLeg < 0 {
+		return invalid("first_leg", p.FirstLeg, "0 or more, and no sold leg twice")
 	}
 	if p.Stop.IsNegative() || p.Target.IsNegative() {
 		return invalid("own_stop or own_target", decimal.Min(p.Stop, p.Target), "a price")

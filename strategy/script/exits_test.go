@@ -154,3 +154,32 @@ func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestScriptBuysInMoreThan100Legs(t *testing.T) {
+	for _, leg := range []string{`m.memory["n"]`, "m.time // 60"} {
+		c := backtestOf(t, local(t, `
+timeframe, warmup = "1m", 1
+def decide(m):
+    if m.memory.get("t") != m.time:
+        m.memory["t"] = m.time
+        m.memory["n"] = m.memory.get("n", -1) + 1
+    return buy(spend = 0.02, leg = `+leg+")"))
+		c.Settings.Params, c.Settings.StopLoss = nil, strategytest.D("0.5")
+		trades := make([]exchange.Trade, 251)
+		for i := range trades {
+			trades[i] = exchange.Trade{ID: int64(i + 1), Time: exchange.Micros(28_000_050+i) * minute, Price: 100_000, Quantity: 1e12}
+		}
+		purchases, mostOrders := 0, 0
+		var last strategy.Position
+		c.Fill = func(exchange.Fill) error { purchases++; return nil }
+		c.Position = func(_ exchange.Micros, p *strategy.Position) {
+			if mostOrders = max(mostOrders, len(p.Orders)); p.End == 0 {
+				last = *p.Clone()
+			}
+		}
+		run(t, c, trades)
+		if purchases != 250 || mostOrders > 101 || !last.Cost.Equal(strategytest.D("5")) || last.Since > trades[1].Time || !last.Last(exchange.Sell, strategy.StopLeg).Live() {
+			t.Errorf("leg %s: %d purchases, up to %d orders in a position; the last one has cost %s since %d", leg, purchases, mostOrders, last.Cost, last.Since)
+		}
+	}
+}

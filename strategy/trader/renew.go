@@ -32,9 +32,10 @@ func (b *Book) renew(p *position) *position {
 
 // carryOver ends a position, and opens one with a number for what it holds.
 func (b *Book) carryOver(p *position, number int64, start exchange.Micros) *position {
-	cost, bought := p.Invested(), p.Bought
-	if p.Sold.Sign() > 0 {
-		bought = bought.Mul(p.Held).DivRound(p.Held.Add(p.Sold), 2*exchange.UnitPlaces)
+	cost, bought := p.Cost, p.Bought
+	if p.Sold.Sign() > 0 { // with more places than Invested, so that the average price stays
+		all := p.Held.Add(p.Sold)
+		cost, bought = cost.Mul(p.Held).DivRound(all, 2*exchange.UnitPlaces), bought.Mul(p.Held).DivRound(all, 2*exchange.UnitPlaces)
 	}
 	next := &position{changed: true, round: b.round, storedHigh: p.High, filled: p.filled, short: p.short, part: p.part, Position: strategy.Position{
 		Symbol: p.Symbol, Book: p.Book, Number: number, Lot: p.Lot, Start: start, Orders: []strategy.Order{},

@@ -1,4 +1,4 @@
-// Package basket has the commands that start, stop and show baskets.
+// Package basket has the commands that start, stop and show baskets, and send them signals.
 package basket
 
 import (
@@ -24,14 +24,15 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:      "basket",
-		Usage:     "trade the most active symbols with one strategy and one budget",
+		Usage:     "trade several symbols with one budget: the most active ones, or by weights",
 		ArgsUsage: "[NAME]",
 		Description: "It shows the baskets: their members, the places and the budget in use, who waits for a place, and why\n" +
-			"other symbols are not in. With a name, it lists all of these. Examples:\n\n" +
+			"other symbols are not in. With a name, it lists all of these. A basket with weights has these beside the\n" +
+			"shares that its symbols have. Examples:\n\n" +
 			"  hedgehog basket\n" +
 			"  hedgehog basket trend",
 		Flags:       command.ClientFlags(),
-		Subcommands: []*cli.Command{startCommand(), stopCommand()},
+		Subcommands: []*cli.Command{startCommand(), stopCommand(), secretCommand()},
 		Action:      show,
 	}
 }
@@ -75,10 +76,16 @@ func startCommand() *cli.Command {
 		Description: "The members are the symbols with the highest volume of the last 7 days, without stable coins, leveraged\n" +
 			"tokens and new symbols. They are chosen now and after each midnight UTC. At most --hold of them have a\n" +
 			"position or a buy order at a time, and each may cost --budget divided by --hold.\n\n" +
-			"The strategy is the one called NAME, unless --strategy names another. A basket that exists keeps the\n" +
-			"settings that are not given. Examples:\n\n" +
+			"The strategy is the one called NAME, unless --strategy names another.\n\n" +
+			"With --weights or --symbols, the basket has no strategy. It holds shares of its value in the symbols that\n" +
+			"these name, as --weights and 'hedgehog signal' set them. Its budget is the money put in: raise it to\n" +
+			"deposit, and lower it to withdraw. A symbol that is dropped from both lists is sold.\n\n" +
+			"A basket that exists keeps the settings that are not given. Examples:\n\n" +
 			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
-			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n\n" +
+			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
+			"  hedgehog basket start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
+			"  hedgehog basket start save --budget 20 --weights BTC=100% --every day --add 20\n" +
+			"  hedgehog basket start model --budget 3000 --symbols BTC,ETH,SOL --stop-loss 10%\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(startFlags()...),
 		Action: func(c *cli.Context) error {
@@ -101,6 +108,9 @@ func startCommand() *cli.Command {
 			return command.Print(c, b, func(w io.Writer) {
 				writeBasket(w, b, command.Zone(c))
 				writeOthers(w, b, false)
+				if b.Cash != nil {
+					fmt.Fprintf(w, "\nto see what it trades: hedgehog signal %s\n", b.Name)
+				}
 			})
 		},
 	}
@@ -108,13 +118,13 @@ func startCommand() *cli.Command {
 
 func startFlags() []cli.Flag {
 	rule := basket.DefaultRule()
-	flags := append([]cli.Flag{
+	flags := slices.Concat([]cli.Flag{
 		&cli.IntFlag{Name: "top", Usage: fmt.Sprintf("trade the `N` most active symbols, at most %d", basket.MaxTop), Value: rule.Top},
-		&cli.IntFlag{Name: "hold", Usage: "have a position or a buy order in at most `N` symbols at a time", Value: basket.DefaultHold},
+		&cli.IntFlag{Name: "hold", Usage: "have a position or a buy order in at most `N` symbols at a time; with --symbols, long is 100% divided by N, by default their number", Value: basket.DefaultHold},
 		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", Value: rule.Quote},
 		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
 		&cli.StringFlag{Name: "book", Usage: "call the basket `NAME`; the argument is then the strategy"},
-	}, settings.Flags()...)
+	}, WeightFlags(), []cli.Flag{maxDelayFlag()}, settings.Flags())
 	for _, f := range flags {
 		if f, ok := f.(*cli.StringFlag); ok && f.Name == "budget" {
 			f.Usage = "spend at most `AMOUNT` of the quote asset on all symbols together; a new basket needs it"
@@ -138,6 +148,9 @@ func requestedStart(c *cli.Context) (name string, change api.BasketChange, err e
 		if name = book; c.IsSet("book") {
 			name = c.String("book")
 		}
+	}
+	if err := RequestedWeights(c, &change); err != nil {
+		return "", change, err
 	}
 	if c.IsSet("top") {
 		change.Top = new(c.Int("top"))
@@ -182,6 +195,9 @@ const choiceTimeout = 2 * time.Minute
 
 // awaitChoice waits until the members of a basket are chosen, and updates it.
 func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
+	if b.Cash != nil { // its members are named
+		return nil
+	}
 	defer command.ShowProgress(c, func() string { return "reading the daily candles of all symbols" })()
 	pending := errors.New("its members are not chosen yet: the leader goes on trying, and its log says why")
 	err := command.Poll(c.Context, choiceTimeout, func(ctx context.Context) error {
@@ -208,7 +224,8 @@ func stopCommand() *cli.Command {
 		Usage:     "buy nothing more; positions end as usual",
 		ArgsUsage: "NAME",
 		Description: "Open buy orders are cancelled. The strategy and the exits go on selling, and the basket is off when its\n" +
-			"last position has ended. To sell one at once: hedgehog position close. Example:\n\n" +
+			"last position has ended. To sell one at once: hedgehog position close.\n\n" +
+			"A basket with weights keeps its coins, and takes only signals that lower a weight. Example:\n\n" +
 			"  hedgehog basket stop trend",
 		Flags: command.ClientFlags(),
 		Action: func(c *cli.Context) error {
@@ -225,9 +242,12 @@ func stopCommand() *cli.Command {
 				return err
 			}
 			return command.Print(c, b, func(w io.Writer) {
-				if b.Status == api.BasketOff {
+				switch {
+				case b.Status == api.BasketOff:
 					fmt.Fprintf(w, "%s is off\n", b.Name)
-				} else {
+				case b.Cash != nil:
+					fmt.Fprintf(w, "%s buys nothing more and keeps its coins; to sell them: hedgehog signal %[1]s flat\n", b.Name)
+				default:
 					fmt.Fprintf(w, "%s buys nothing more, and is off when its last position has ended; to follow it: hedgehog basket\n", b.Name)
 				}
 			})

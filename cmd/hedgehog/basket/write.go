@@ -13,6 +13,10 @@ import (
 
 // writeBasket writes the settings of a basket, what it uses, and its members.
 func writeBasket(w io.Writer, b api.Basket, zone *time.Location) {
+	if b.Cash != nil {
+		writeWeights(w, b, zone)
+		return
+	}
 	command.Row(w, "basket", command.FormatBasket(b))
 	rule := fmt.Sprintf("the top %d in %s", b.Top, b.Quote)
 	if len(b.Without) > 0 {

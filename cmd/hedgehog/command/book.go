@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/follow"
 )
 
 // FormatState returns the word for the status of a strategy whose positions are not known.
@@ -61,6 +62,9 @@ func FormatBooks(books []strategy.Settings) string {
 // FormatBook formats the status and settings of a book, without those that have their defaults:
 // "grid trading, budget 500, levels 20, stop_loss 5 %".
 func FormatBook(b strategy.Settings) string {
+	if follow.Is(&b) {
+		return strings.Join(append([]string{b.Book + " " + FormatState(b.Status), "in a basket with weights"}, FormatExits(b)...), ", ")
+	}
 	if b.Basket {
 		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, FormatState(b.Status), FormatSettings(b))
 	}
@@ -71,6 +75,10 @@ func FormatBook(b strategy.Settings) string {
 // profit 2.10".
 func FormatBasket(b api.Basket) string {
 	state := map[api.BasketStatus]strategy.Status{api.BasketOn: strategy.On, api.BasketStopping: strategy.Shutdown, api.BasketOff: strategy.Off}[b.Status]
+	if b.Cash != nil && b.Value != nil {
+		return fmt.Sprintf("%s %s, worth %s %s of which %s are cash, profit %s%s", b.Name, FormatState(state),
+			human.Money(*b.Value), b.Quote, human.Money(*b.Cash), human.Money(b.Profit), api.LessFees(b.Fees))
+	}
 	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "place"),
 		human.Money(b.Used), b.Budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
 }
@@ -84,6 +92,11 @@ func FormatSettings(b strategy.Settings) string {
 	for _, name := range slices.Sorted(maps.Keys(b.Params)) {
 		texts = append(texts, name+" "+builtin.Unit(b.Strategy, name).Format(b.Params[name]))
 	}
+	return strings.Join(append(texts, FormatExits(b)...), ", ")
+}
+
+// FormatExits formats the exits that a book has, and why it was stopped.
+func FormatExits(b strategy.Settings) (texts []string) {
 	for _, e := range []struct{ name, value string }{
 		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"take_profit", human.Percent(b.TakeProfit)},
 		{"max_age", b.MaxAge.String()}, {"buy_timeout", b.BuyTimeout.String()},
@@ -98,7 +111,7 @@ func FormatSettings(b strategy.Settings) string {
 	if b.Reason != "" {
 		texts = append(texts, b.Reason)
 	}
-	return strings.Join(texts, ", ")
+	return texts
 }
 
 // StatusChange returns a change of the status of a book, or of all books of a symbol without a name. It

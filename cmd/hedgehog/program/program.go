@@ -113,6 +113,7 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 			trade.CollectCommand(),
 			trade.Command(),
 			basket.Command(),
+			basket.SignalCommand(),
 			account.HaltCommand(),
 			account.ResumeCommand(),
 			account.LimitsCommand(),

@@ -1,0 +1,191 @@
+package basket
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/shopspring/decimal"
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/strategy/follow"
+)
+
+// SignalCommand returns "hedgehog signal".
+func SignalCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "signal",
+		Usage:     "tell a basket with weights what to hold, or list its signals",
+		ArgsUsage: "NAME [WEIGHTS]",
+		Description: "Weights are shares of the basket's value. With a list of them, the other symbols are sold and the rest is\n" +
+			"cash. With one asset and long, flat or a share, only that is traded; long is 100% divided by --hold of the\n" +
+			"basket. The command ends when the cluster has stored the signal, before its orders are placed. Without\n" +
+			"weights, it lists the latest signals with what has become of them. Examples:\n\n" +
+			"  hedgehog signal model BTC=50% SOL=30%\n" +
+			"  hedgehog signal model BTC long\n" +
+			"  hedgehog signal model BTC 25% --request-id 2026-03-01\n" +
+			"  hedgehog signal model flat\n" +
+			"  hedgehog signal model",
+		Flags: command.ClientFlags(
+			&cli.StringFlag{Name: "request-id", Usage: "change nothing if a signal with `ID` was sent before, and show that", DefaultText: "a new one"},
+			&cli.IntFlag{Name: "limit", Usage: "list at most `N` signals", Value: 20},
+		),
+		Action: func(c *cli.Context) error {
+			if c.Args().First() == "" {
+				return command.UsageErrorf(c, "want the name of a basket, such as model")
+			}
+			if c.NArg() == 1 {
+				return listSignals(c)
+			}
+			return sendSignal(c)
+		},
+	}
+}
+
+func listSignals(c *cli.Context) error {
+	if c.IsSet("request-id") {
+		return command.UsageErrorf(c, "--request-id needs a signal, such as BTC=50%%")
+	}
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	all, err := node.Signals(c.Context, c.Args().First(), c.Int("limit"))
+	if err != nil {
+		return err
+	}
+	return command.Print(c, all, func(w io.Writer) {
+		if len(all) == 0 {
+			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s BTC=50%%\n", c.Args().First())
+			return
+		}
+		command.Row(w, "NUMBER", "RECEIVED", "FROM", "WEIGHTS", "TRADED", "FATE")
+		for _, r := range all {
+			command.Row(w, r.Number, r.Received.Time().In(command.Zone(c)).Format(time.DateTime), r.Source, formatWeights(r), cmp.Or(formatTraded(r), "-"), formatFate(r))
+		}
+	})
+}
+
+func sendSignal(c *cli.Context) error {
+	s, err := parseSignal(c.Args().Tail())
+	if err != nil {
+		return command.UsageErrorf(c, "%v", err)
+	}
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	name := c.Args().First()
+	s.RequestID = cmp.Or(c.String("request-id"), rand.Text())
+	a, err := node.Signal(c.Context, name, s)
+	if refusal, answered := errors.AsType[*api.StatusError](err); err != nil && (!answered || refusal.Status == http.StatusServiceUnavailable) {
+		return fmt.Errorf("%w; with --request-id %s, the same command is not carried out twice", err, s.RequestID)
+	}
+	if err != nil {
+		return err
+	}
+	if a.Fate == follow.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), decimal.Decimal.IsPositive) {
+		defer command.WarnIfNothingIsBought(c, node)
+	}
+	return command.Print(c, a, func(w io.Writer) {
+		text := fmt.Sprintf("signal %d (%s) is %s", a.Number, formatWeights(a.Record), formatFate(a.Record))
+		if a.Duplicate {
+			text = "sent before: " + text
+		}
+		if a.Fate == follow.Accepted {
+			text += "; to follow it: hedgehog signal " + name
+		}
+		fmt.Fprintln(w, text)
+	})
+}
+
+// parseSignal parses the arguments after the name of the basket.
+func parseSignal(args []string) (s api.Signal, err error) {
+	switch {
+	case len(args) == 1 && human.Keyword(args[0]) == "flat":
+		s.Weights = map[string]decimal.Decimal{}
+	case len(args) == 2 && !strings.Contains(args[0]+args[1], "="):
+		s.Symbol = args[0]
+		if weight, ok := parseWeight(args[1]); ok {
+			s.Weight = &weight
+		} else if s.Position = human.Keyword(args[1]); s.Position != api.Long && s.Position != "flat" {
+			err = fmt.Errorf("%.50q: want long, flat, or 0%% to 100%%", args[1])
+		}
+	default:
+		texts := slices.DeleteFunc(human.SplitList(strings.Join(args, ",")), func(text string) bool { return text == "" })
+		if len(texts) == 0 { // an empty variable of a script must not sell everything
+			return s, errors.New("want weights such as BTC=50%, or flat")
+		}
+		s.Weights, err = parseWeights(texts)
+	}
+	return s, err
+}
+
+// formatWeights formats the weights of a signal: "BTCUSDT 50 %, SOLUSDT 30 %".
+func formatWeights(r follow.Record) string {
+	var texts []string
+	for _, symbol := range slices.Sorted(maps.Keys(r.Weights)) {
+		texts = append(texts, symbol+" "+human.Percent(r.Weights[symbol]))
+	}
+	if !r.Whole {
+		return "only " + strings.Join(texts, ", ")
+	}
+	return cmp.Or(strings.Join(texts, ", "), "flat")
+}
+
+// formatTraded formats what was traded for a signal: "BTCUSDT +0.01, SOLUSDT -3".
+func formatTraded(r follow.Record) string {
+	var texts []string
+	for _, symbol := range slices.Sorted(maps.Keys(r.Traded)) {
+		sign := ""
+		if r.Traded[symbol].IsPositive() {
+			sign = "+"
+		}
+		texts = append(texts, fmt.Sprint(symbol, " ", sign, r.Traded[symbol]))
+	}
+	return strings.Join(texts, ", ")
+}
+
+func formatFate(r follow.Record) string {
+	if r.Reason == "" {
+		return string(r.Fate)
+	}
+	return fmt.Sprintf("%s: %s", r.Fate, r.Reason)
+}
+
+func secretCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "secret",
+		Usage:     "replace the secret that can only send signals to a basket, and print it",
+		ArgsUsage: "NAME",
+		Description: "The secret is for programs and alerts that should have no token. It is printed only this once, and the\n" +
+			"former one stops working. Example:\n\n" +
+			"  hedgehog basket secret model",
+		Flags: command.ClientFlags(),
+		Action: func(c *cli.Context) error {
+			name, err := requireName(c)
+			if err != nil {
+				return err
+			}
+			node, err := command.Client(c)
+			if err != nil {
+				return err
+			}
+			s, err := node.NewSecret(c.Context, name)
+			if err != nil {
+				return err
+			}
+			return command.Print(c, s, func(w io.Writer) { fmt.Fprintln(w, s.Secret) })
+		},
+	}
+}

@@ -1,0 +1,137 @@
+package api
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy/follow"
+)
+
+// SignalAnswer is a signal that the cluster has stored.
+type SignalAnswer struct {
+	follow.Record
+	Duplicate bool `json:"duplicate"` // whether it had been stored before
+}
+
+// SignalsQuery selects signals: GET /baskets/NAME/signals.
+type SignalsQuery struct {
+	// Maximum number of signals.
+	Limit int `query:"limit" default:"100" minimum:"1" maximum:"1000"`
+}
+
+// SignalSecret can send signals to one basket, and nothing else: POST /baskets/NAME/secret.
+type SignalSecret struct {
+	// Only this answer has it: the cluster stores its hash.
+	Secret string `json:"secret"`
+}
+
+// Signal sends a basket a signal. After an error, send the same again, to any node.
+func (c *Client) Signal(ctx context.Context, basket string, s Signal) (SignalAnswer, error) {
+	return post[SignalAnswer](ctx, c, "/baskets/"+url.PathEscape(basket)+"/signals", s)
+}
+
+// Signals returns at most limit of the latest signals of a basket, newest first.
+func (c *Client) Signals(ctx context.Context, basket string, limit int) ([]follow.Record, error) {
+	return get[[]follow.Record](ctx, c, "/baskets/"+url.PathEscape(basket)+"/signals", url.Values{"limit": {strconv.Itoa(limit)}})
+}
+
+// NewSecret replaces the secret of a basket.
+func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, error) {
+	return post[SignalSecret](ctx, c, "/baskets/"+url.PathEscape(basket)+"/secret", nil)
+}
+
+// Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
+func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err error) {
+	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil}
+	if !s.Time.IsZero() {
+		r.Time = exchange.MicrosOf(s.Time)
+	}
+	switch {
+	case s.Weight != nil:
+		s.Weights = map[string]decimal.Decimal{s.Symbol: *s.Weight}
+	case !r.Whole:
+		s.Weights = map[string]decimal.Decimal{s.Symbol: long}
+	}
+	if r.Weights, err = names.BySymbol(s.Weights); r.ID == "" {
+		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %t %v", int64(r.Time), r.Whole, r.Weights)))
+	}
+	return r, err
+}
+
+// Names finds the symbols of a quote asset.
+type Names struct {
+	Quote string
+	// Exists reports whether the exchange has a symbol of exactly that name.
+	Exists func(symbol string) bool
+}
+
+// Symbol returns the symbol for a name such as BTC, btcusdt, BTC/USDT, BTC-USDT or BINANCE:BTCUSDT. If none exists, it returns
+// what that would be called.
+func (n Names) Symbol(name string) (string, error) {
+	plain, err := human.ParseSymbol(name[strings.LastIndex(name, ":")+1:])
+	if err != nil {
+		return "", fmt.Errorf("%.50q: want an asset such as BTC, or a symbol such as BTC%s", name, n.Quote)
+	}
+	base := strings.TrimSuffix(plain, n.Quote)
+	for _, symbol := range []string{plain + n.Quote, plain + "-" + n.Quote, base + n.Quote, base + "-" + n.Quote} {
+		if n.Exists(symbol) {
+			return symbol, nil
+		}
+	}
+	if other, err := human.FindSymbol(plain, n.Exists); err == nil && n.Exists(other) { // of another quote asset
+		return other, nil
+	}
+	return base + n.Quote, nil
+}
+
+// BySymbol returns weights by the symbols of their names, or nil for nil.
+func (n Names) BySymbol(weights map[string]decimal.Decimal) (map[string]decimal.Decimal, error) {
+	if weights == nil {
+		return nil, nil
+	}
+	if len(weights) > follow.MaxSymbols {
+		return nil, fmt.Errorf("%d weights: want at most %d", len(weights), follow.MaxSymbols)
+	}
+	all := make(map[string]decimal.Decimal)
+	for _, name := range slices.Sorted(maps.Keys(weights)) {
+		symbol, err := n.Symbol(name)
+		if err != nil {
+			return nil, err
+		}
+		if _, twice := all[symbol]; twice {
+			return nil, fmt.Errorf("%s has two weights: name it once", symbol)
+		}
+		all[symbol] = weights[name]
+	}
+	return all, follow.CheckWeights(all)
+}
+
+// HasWeights reports whether the change has a field that only a basket with weights has.
+func (c *BasketChange) HasWeights() bool {
+	return c.Weights != nil || c.Symbols != nil || c.Drift != nil || c.Every != nil || c.Add != nil || c.MaxDelay != nil
+}
+
+// Resolve returns these fields, with symbols in place of names.
+func (c *BasketChange) Resolve(names Names) (r follow.Change, err error) {
+	r = follow.Change{Symbols: slices.Clone(c.Symbols), Drift: c.Drift, Every: c.Every, Add: c.Add, MaxDelay: c.MaxDelay}
+	if len(c.Symbols) > follow.MaxSymbols {
+		return r, fmt.Errorf("%d symbols: want at most %d", len(c.Symbols), follow.MaxSymbols)
+	}
+	for i, name := range c.Symbols {
+		if r.Symbols[i], err = names.Symbol(name); err != nil {
+			return r, err
+		}
+	}
+	r.Weights, err = names.BySymbol(c.Weights)
+	return r, err
+}

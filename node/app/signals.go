@@ -1,0 +1,172 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/node/access"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/manual"
+)
+
+const (
+	// signalTimeout is how long a signal waits for a leader. Charting services give up after three seconds.
+	signalTimeout = 2500 * time.Millisecond
+	// appliedPause is the pause between two looks at what this node has applied.
+	appliedPause = 2 * time.Millisecond
+)
+
+// errSignalUnknown is returned if a signal could not be committed in time.
+var errSignalUnknown = &requestError{member.ErrNotReady, "the cluster has no leader, so the signal may not be stored: send the same again, to any node"}
+
+// Signal stores a result of api.ReadSignal in the replicated log. It does not wait for the exchange. For a signal that is
+// refused, it returns replicated.ErrConflict.
+func (bs *Baskets) Signal(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
+	return bs.signal(ctx, name, callerName(ctx, bs.member.Name()), s)
+}
+
+// signal is Signal with the name of the sender.
+func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal) (a api.SignalAnswer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, signalTimeout)
+	defer cancel()
+	defer func() {
+		if err != nil && ctx.Err() != nil {
+			err = errSignalUnknown
+		}
+	}()
+	c := replicated.SignalChange{Basket: name, Received: bs.exchangeTime()}
+	b, err := bs.withWeights(ctx, name)
+	if err != nil { // this node may be behind, and senders do not repeat after a 404
+		if _, err := bs.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: 1}}); err != nil { // it changes nothing
+			return a, err
+		}
+		if b, err = bs.withWeights(ctx, name); err != nil {
+			return a, err
+		}
+	}
+	if c.Signal, err = s.Resolve(bs.names(ctx, &b, b.Quote), b.Follow.Long()); err != nil {
+		return a, invalid("%v", err)
+	}
+	c.Source = source
+	result, err := bs.commit(ctx, replicated.Command{Signal: &c})
+	if err != nil {
+		return a, err
+	}
+	a.Duplicate = result.Applied == 0
+	if a.Record, _, err = bs.db.Signal(ctx, name, c.ID); err != nil {
+		return a, err
+	}
+	if !a.Duplicate {
+		bs.log.Info("signal received", "basket", name, "number", a.Number, "request_id", c.ID, "fate", a.Fate, "by", source)
+	}
+	if a.Fate == follow.Refused {
+		return a, &requestError{replicated.ErrConflict, fmt.Sprintf("signal %d is refused: %s", a.Number, a.Reason)}
+	}
+	return a, nil
+}
+
+// commit returns when a command is committed and this node has applied it.
+func (bs *Baskets) commit(ctx context.Context, c replicated.Command) (replicated.Result, error) {
+	result, err := bs.member.Propose(ctx, c)
+	for err == nil {
+		var applied uint64
+		if applied, _, err = bs.db.Applied(ctx); err != nil || applied >= result.Index {
+			break
+		}
+		err = exchange.Sleep(ctx, appliedPause)
+	}
+	return result, err
+}
+
+// withWeights returns a basket, or ErrNotFound unless it has weights.
+func (bs *Baskets) withWeights(ctx context.Context, name string) (replicated.Basket, error) {
+	b, _, err := bs.db.Basket(ctx, name)
+	if err == nil && b.Follow == nil {
+		err = &requestError{ErrNotFound, fmt.Sprintf("there is no basket %.50q with weights: start one with 'hedgehog basket start' and --symbols or --weights", name)}
+	}
+	return b, err
+}
+
+// names returns what finds the symbols for a basket.
+func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string) api.Names {
+	return api.Names{Quote: quote, Exists: func(symbol string) bool {
+		if b.Follow != nil && b.Follow.Members[symbol] != nil {
+			return true
+		}
+		_, err := bs.db.Settings(ctx, symbol)
+		return err == nil
+	}}
+}
+
+// Signals returns the latest signals of a basket, newest first. It needs no other node.
+func (bs *Baskets) Signals(ctx context.Context, name string, q api.SignalsQuery) ([]follow.Record, error) {
+	if _, err := bs.withWeights(ctx, name); err != nil {
+		return nil, err
+	}
+	all, err := bs.db.Signals(ctx, name, q.Limit)
+	return append([]follow.Record{}, all...), err
+}
+
+// NewSecret replaces the secret that can send signals to a basket.
+func (bs *Baskets) NewSecret(ctx context.Context, name string) (api.SignalSecret, error) {
+	if _, err := bs.withWeights(ctx, name); err != nil {
+		return api.SignalSecret{}, err
+	}
+	secret := access.NewToken()
+	if _, err := bs.member.Change(ctx, replicated.Command{Secret: &replicated.SecretChange{Basket: name, Hash: access.HashOf(secret)}}); err != nil {
+		return api.SignalSecret{}, err
+	}
+	bs.log.Info("secret of a basket replaced", "basket", name, "by", callerName(ctx, bs.member.Name()))
+	return api.SignalSecret{Secret: secret.Text()}, nil
+}
+
+// resolveWeights returns the fields of a change that only a basket with weights has, with symbols in place of names.
+func (bs *Baskets) resolveWeights(ctx context.Context, before *replicated.Basket, c *api.BasketChange) (*follow.Change, error) {
+	// After that, all symbols have settings.
+	if err := bs.symbols.Await(ctx, func() error { _, err := bs.symbols.All(); return err }); err != nil && before.Follow == nil {
+		return nil, err
+	}
+	quote := before.Quote
+	if c.Quote != nil {
+		quote = *c.Quote
+	}
+	change, err := c.Resolve(bs.names(ctx, before, quote))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrSettings, err)
+	}
+	return &change, nil
+}
+
+// checkWeights returns an error if a basket with weights could not trade its new symbols, or lacks the money for a new budget.
+func (bs *Baskets) checkWeights(ctx context.Context, before, after *replicated.Basket) error {
+	switch {
+	case !bs.mayTrade && before.Follow == nil:
+		return errNoAccount
+	case after.Name() == manual.Name:
+		return fmt.Errorf("%w: %s is for orders by hand: choose another name", ErrSettings, manual.Name)
+	}
+	for _, symbol := range after.Members {
+		if before.Follow != nil && before.Follow.Members[symbol] != nil {
+			continue
+		}
+		rules, err := bs.symbols.Rules(symbol)
+		if err != nil {
+			return fmt.Errorf("%w: the exchange has no symbol %s: check the spelling, and --quote", ErrSettings, symbol)
+		}
+		if rules.QuoteAsset != after.Quote {
+			return fmt.Errorf("%w: %s is traded in %s, and the basket in %s: choose another symbol, or --quote %[3]s", ErrSettings, symbol, rules.QuoteAsset, after.Quote)
+		}
+		if account, err := bs.books.Account.Recent(ctx); err == nil && !rules.OpenTo(account) {
+			return fmt.Errorf("%w: the exchange does not let this account trade %s: choose another symbol", ErrSettings, symbol)
+		}
+	}
+	if before.Follow != nil && !after.Settings.Budget.GreaterThan(before.Settings.Budget) {
+		return nil
+	}
+	return bs.settings.checkMoney(ctx, after.Settings.Budget, after.Quote)
+}

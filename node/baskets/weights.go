@@ -1,0 +1,43 @@
+package baskets
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+)
+
+// sharePlaces is the number of decimal places of a member's share.
+const sharePlaces = 4
+
+// describeWeights completes the description of a basket with weights.
+func describeWeights(d *api.Basket, b *replicated.BasketState) {
+	s, books := b.Follow, make(follow.Books)
+	for symbol, t := range b.Totals {
+		books[symbol] = strategy.BookState{Totals: t}
+	}
+	cash, value := s.Value(books)
+	d.Top, d.Full, d.Choosing, d.NextChoiceUS = len(s.Symbols()), false, false, 0
+	d.Cash, d.Value, d.Added, d.HasSecret = &cash, &value, s.Added, b.SecretHash != ""
+	d.Drift, d.Every, d.Add, d.MaxDelay, d.NextRebalanceUS = s.Drift, s.Every, s.Add, &s.MaxDelay, s.Due
+	for _, symbol := range s.Symbols() {
+		if _, has := b.Books[symbol]; !has {
+			d.Members = append(d.Members, api.BasketMember{BasketCandidate: api.BasketCandidate{Symbol: symbol}, State: state(b, symbol)})
+		}
+	}
+	slices.SortFunc(d.Members, func(x, y api.BasketMember) int { return strings.Compare(x.Symbol, y.Symbol) })
+	for i := range d.Members {
+		m := &d.Members[i]
+		own, held, share := cmp.Or(s.Members[m.Symbol], new(follow.Member)), b.Totals[m.Symbol].Held, decimal.Zero
+		if value.Sign() > 0 {
+			share = held.Mul(own.Price).DivRound(value, sharePlaces)
+		}
+		m.Weight, m.Share, m.Held = &own.Weight, &share, &held
+	}
+}

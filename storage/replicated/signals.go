@@ -1,0 +1,142 @@
+package replicated
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+)
+
+// KeepSignals is the number of latest signals that are kept of a basket, at least.
+const KeepSignals = 1000
+
+// signalDocuments returns the prefix that the documents of a basket's signals have before their ids.
+func signalDocuments(basket string) string { return "signal:" + basket + ":" }
+
+// SignalChange sends a basket a signal. Result.Revision is the signal's number, and Result.Applied is 0 if the basket has had
+// one with that id. The change fails with ErrConflict if that had other weights, or if there is no such basket with weights.
+type SignalChange struct {
+	Basket   string          `json:"basket"`
+	Received exchange.Micros `json:"received"` // by the exchange's clock
+	// Signal has the time 0 if its sender has named none.
+	follow.Signal
+}
+
+func (c *SignalChange) validate() error {
+	if len(c.Weights) == 0 && !c.Whole {
+		return invalid("weights", c.Weights, "that of a symbol")
+	}
+	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(follow.CheckWeights(c.Weights)),
+		validText("source", c.Source), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
+}
+
+func (c *SignalChange) scope() Scope { return Scope{} }
+
+func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err error) {
+	b, err := basketWithWeights(ctx, tx, c.Basket)
+	if err != nil {
+		return Result{}, err
+	}
+	first, repeated, err := document[follow.Record](ctx, tx, signalDocuments(c.Basket)+c.ID)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case repeated && (first.Whole != c.Whole || !maps.EqualFunc(first.Weights, c.Weights, decimal.Decimal.Equal)):
+		return Result{}, fmt.Errorf("%w: signal %s had other weights: give each signal its own request_id", ErrConflict, c.ID)
+	case repeated:
+		return Result{Revision: first.Number}, nil
+	}
+	r.Applied = 1
+	r.Scope.Symbols, err = b.follow(ctx, tx, c.Received, func(books follow.Books) {
+		r.Revision = b.Follow.Receive(c.Signal, c.Received, books).Number
+	})
+	return r, err
+}
+
+// basketWithWeights returns a basket, or ErrConflict unless it has weights.
+func basketWithWeights(ctx context.Context, q sqlite.Querier, name string) (Basket, error) {
+	b, _, err := document[Basket](ctx, q, basketDocument+name)
+	if err == nil && b.Follow == nil {
+		err = fmt.Errorf("%w: there is no basket %s with weights", ErrConflict, name)
+	}
+	return b, err
+}
+
+// putSignals stores signals of a basket, and deletes old ones now and then.
+func putSignals(ctx context.Context, tx sqlite.Tx, basket string, records []*follow.Record) error {
+	for _, r := range records {
+		err := putDocument(ctx, tx, signalDocuments(basket)+r.ID, r)
+		if err == nil && r.Number%deleteEvery == 0 {
+			_, err = tx.Exec(ctx, "DELETE FROM documents WHERE name GLOB ? AND document ->> 'number' <= ? AND document ->> 'fate' <> ?",
+				signalDocuments(basket)+"*", r.Number-KeepSignals, string(follow.Accepted))
+		}
+		if err != nil {
+			return fmt.Errorf("signal %d: %w", r.Number, err)
+		}
+	}
+	return nil
+}
+
+// deleteSignals deletes all signals of a basket.
+func deleteSignals(ctx context.Context, tx sqlite.Tx, basket string) error {
+	_, err := tx.Exec(ctx, "DELETE FROM documents WHERE name GLOB ?", signalDocuments(basket)+"*")
+	return err
+}
+
+// Signal returns the signal of a basket with an id; ok is false if it is not stored.
+func (db *DB) Signal(ctx context.Context, basket, id string) (r follow.Record, ok bool, err error) {
+	r, ok, err = document[follow.Record](ctx, db.file, signalDocuments(basket)+id)
+	return r, ok, sqlite.Classify(err)
+}
+
+// Signals returns at most limit of the latest signals of a basket, newest first.
+func (db *DB) Signals(ctx context.Context, basket string, limit int) ([]follow.Record, error) {
+	prefix := signalDocuments(basket)
+	all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (r follow.Record, err error) {
+		var text []byte
+		if err = row.Scan(&text); err == nil {
+			err = json.Unmarshal(text, &r)
+		}
+		return r, err
+	}, "SELECT document FROM documents WHERE name BETWEEN ? AND ? ORDER BY document ->> 'number' DESC LIMIT ?", prefix, prefix+"~", limit)
+	if err != nil {
+		return nil, fmt.Errorf("read the signals of basket %s: %w", basket, err)
+	}
+	return all, nil
+}
+
+// SecretChange replaces the secret that may send signals to a basket. It fails with ErrConflict if there is no such basket
+// with weights.
+type SecretChange struct {
+	Basket string `json:"basket"`
+	Hash   string `json:"hash"` // see Basket.SecretHash
+}
+
+var secretHash = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+func (c *SecretChange) validate() error {
+	if !secretHash.MatchString(c.Hash) {
+		return invalid("hash of length", len(c.Hash), "64 hexadecimal digits")
+	}
+	return validBook(c.Basket, strategy.Off)
+}
+
+func (c *SecretChange) scope() Scope { return Scope{} }
+
+func (c *SecretChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	b, err := basketWithWeights(ctx, tx, c.Basket)
+	if err != nil {
+		return Result{}, err
+	}
+	b.SecretHash = c.Hash
+	return Result{Applied: 1}, b.put(ctx, tx)
+}

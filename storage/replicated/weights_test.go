@@ -1,0 +1,255 @@
+package replicated_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/risk"
+)
+
+// newWeightsLog returns a log in which the basket grid has a budget of 30, and takes signals for A and B.
+func newWeightsLog(t *testing.T) *basketLog {
+	l := &basketLog{DB: seeded(t, "A", "B", "C"), t: t, now: 20_000 * oneDay}
+	for _, symbol := range []string{"A", "B", "C"} {
+		l.must(replicated.Command{Assign: []replicated.Assignment{{Symbol: symbol, Node: "n1", Epoch: 1}}})
+	}
+	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"A", "B"}}, Trading: []byte(`{"budget":"30"}`)}))
+	return l
+}
+
+func (l *basketLog) signal(id, symbol, weight string) replicated.Command {
+	l.now += second
+	return replicated.Command{Signal: &replicated.SignalChange{Basket: "grid", Received: l.now,
+		Signal: follow.Signal{ID: id, Source: "test", Weights: map[string]decimal.Decimal{symbol: dec(weight)}}}}
+}
+
+// wantTaskBuy has a book place an order for 15 for its task, and compares the kind of the refusal.
+func (l *basketLog) wantTaskBuy(symbol, refusal string) {
+	l.t.Helper()
+	l.step(symbol, func(s *strategy.Step, _ []*strategy.Position) {
+		s.Progress = strategy.Progress{Task: l.basket().Books[symbol].Task.Number}
+	})
+	l.wantBuy(symbol, refusal)
+}
+
+// fill has a book report its task done, with 10 coins for 15.
+func (l *basketLog) fill(symbol string) {
+	l.t.Helper()
+	l.step(symbol, func(s *strategy.Step, open []*strategy.Position) {
+		open[0].Orders[0].State, open[0].Held = strategy.Closed, dec("10")
+		s.Positions, s.Progress.Done = open, true
+		s.Totals = strategy.Totals{Asset: "USDT", Positions: 1, Cash: dec("-15"), Held: dec("10"), Invested: dec("15")}
+	})
+}
+
+// wantFates compares the fates of the stored signals, oldest first.
+func (l *basketLog) wantFates(want string) {
+	l.t.Helper()
+	all, err := l.Replicated.Signals(l.t.Context(), "grid", 100)
+	var got []string
+	for _, r := range slices.Backward(all) {
+		got = append(got, string(r.Fate))
+	}
+	if strings.Join(got, " ") != want || err != nil {
+		l.t.Errorf("signals %+v, %v; want %s", all, err, want)
+	}
+}
+
+func TestSignalBecomesATaskOnce(t *testing.T) {
+	l := newWeightsLog(t)
+	l.wantBooks("A on, B on")
+	if r := l.must(l.signal("a", "A", "0.5")); r.Applied != 1 || r.Revision != 1 || !slices.Equal(r.Scope.Symbols, []string{"A"}) {
+		t.Errorf("result %+v, want signal 1 with the scope A", r)
+	}
+	book := l.basket().Books["A"]
+	if !follow.Is(&book) || book.Pause != 0 || book.Task.Side != "BUY" || !book.Task.Cash.Equal(dec("-15")) {
+		t.Errorf("book %+v, want a task to buy for 15", book)
+	}
+	l.wantTaskBuy("A", "")
+	l.wantFates("accepted")
+	l.fill("A")
+	l.must(l.signal("b", "A", "0.5"))
+	if r := l.must(l.signal("a", "A", "0.50")); r.Applied != 0 || r.Revision != 1 {
+		t.Errorf("result %+v of a repetition", r)
+	}
+	l.refuses(l.signal("a", "A", "0.4"), "had other weights")
+	l.wantFates("done unchanged")
+}
+
+func TestPurchaseNeedsItsTaskAndItsCash(t *testing.T) {
+	l := newWeightsLog(t)
+	l.wantTaskBuy("B", risk.BasketFull)
+	l.must(l.signal("a", "A", "0.4"))
+	l.wantTaskBuy("A", risk.BasketBudget)
+	if state, err := l.Replicated.ClusterState(t.Context()); err != nil || len(state.FullBaskets) > 0 {
+		t.Errorf("full baskets %q, %v", state.FullBaskets, err)
+	}
+}
+
+func TestMarksBeginTheCalendar(t *testing.T) {
+	l := newWeightsLog(t)
+	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Weights: map[string]decimal.Decimal{"A": dec("0.5")}, Every: new("day"), Add: new(dec("10"))}}))
+	l.wantTaskBuy("A", "")
+	l.fill("A")
+	r := l.must(replicated.Command{Marks: &replicated.MarksChange{Node: "n1", Time: l.now + oneDay, Prices: map[string]decimal.Decimal{"A": dec("1")}}})
+	if task := l.basket().Books["A"].Task; !task.Cash.Equal(dec("-22.5")) || !slices.Equal(r.Scope.Symbols, []string{"A"}) {
+		t.Errorf("task %+v and scope %+v, want a purchase for 7.5", task, r.Scope)
+	}
+}
+
+func TestSymbolsThatCannotTradeHoldNoSignalUp(t *testing.T) {
+	for name, end := range map[string]func(*basketLog) replicated.Command{
+		"stopped":        func(*basketLog) replicated.Command { return trading("A", `{"status":"stopping"}`) },
+		"basket stopped": func(l *basketLog) replicated.Command { return l.start(replicated.BasketChange{Stop: true}) },
+		"delisted": func(l *basketLog) replicated.Command {
+			c := l.choice()
+			c.Choice.Delisted = []string{"A"}
+			return c
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newWeightsLog(t)
+			l.must(l.signal("a", "A", "0.5"))
+			l.must(end(l))
+			l.wantFates("superseded")
+			l.wantTaskBuy("A", risk.BasketFull)
+			if b := l.basket(); len(b.Without) > 0 || len(b.Books) != 2 {
+				t.Errorf("basket %+v", b)
+			}
+		})
+	}
+}
+
+func TestDroppedSymbolGetsATaskToSell(t *testing.T) {
+	l := newWeightsLog(t)
+	l.must(l.signal("a", "A", "0.5"))
+	l.wantTaskBuy("A", "")
+	l.fill("A")
+	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"B", "C"}}}))
+	l.wantBooks("A shutdown, B on, C on")
+	if task := l.basket().Books["A"].Task; task.Side != "SELL" || !task.Held.IsZero() {
+		t.Errorf("task %+v, want to sell all", task)
+	}
+	l.end("A")
+	l.finish("A")
+	l.wantBooks("B on, C on")
+	l.wantFates("done done")
+}
+
+func TestRecoveryAndANewAccountEndSignals(t *testing.T) {
+	l := newWeightsLog(t)
+	l.must(replicated.Command{Account: &replicated.AccountChange{Account: replicated.Account{Exchange: "x", ID: "1", Money: strategy.Simulated}}})
+	l.must(l.signal("a", "A", "0.5"))
+	l.wantTaskBuy("A", "")
+	l.fill("A")
+	l.must(l.signal("b", "B", "0.5"))
+	if err := l.Replicated.StartGeneration(t.Context(), 5); err != nil {
+		t.Fatal(err)
+	}
+	l.wantFates("done expired")
+	l.wantTaskBuy("B", risk.BasketFull)
+
+	l.must(l.signal("c", "B", "0.4"))
+	l.must(replicated.Command{Account: &replicated.AccountChange{Account: replicated.Account{Exchange: "x", ID: "2", Money: strategy.Simulated}, Replace: true}})
+	l.must(l.start(replicated.BasketChange{}))
+	l.wantFates("done expired expired")
+	l.must(l.signal("d", "A", "1"))
+	l.step("A", func(s *strategy.Step, _ []*strategy.Position) {
+		s.Progress = strategy.Progress{Task: l.basket().Books["A"].Task.Number, Done: true}
+	})
+	if task := l.basket().Books["A"].Task; !task.Cash.Equal(dec("-30")) {
+		t.Errorf("task %+v, want a purchase for the whole budget", task)
+	}
+}
+
+func TestOnlyTheLatestSignalsAreKept(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes over a second")
+	}
+	l := newWeightsLog(t)
+	l.must(l.signal("open", "A", "0.5"))
+	for i := range replicated.KeepSignals + 99 {
+		l.must(l.signal(fmt.Sprint(i), "B", "0"))
+	}
+	all, err := l.Replicated.Signals(t.Context(), "grid", 2*replicated.KeepSignals)
+	if err != nil || len(all) != replicated.KeepSignals+1 || all[len(all)-1].ID != "open" {
+		t.Errorf("%d signals, %v; want the latest and the open one", len(all), err)
+	}
+}
+
+func TestKindOfABasketCannotChange(t *testing.T) {
+	top, weights := newBasketLog(t, "A"), newWeightsLog(t)
+	for want, tt := range map[string]struct {
+		*basketLog
+		replicated.BasketChange
+	}{
+		"most active symbols": {top, replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"A"}}}},
+		"leave out --top":     {weights, replicated.BasketChange{Top: new(3)}},
+		"has no strategy":     {weights, replicated.BasketChange{Trading: []byte(`{"strategy":"dca"}`)}},
+		"trades in USDT":      {weights, replicated.BasketChange{Quote: new("BTC")}},
+	} {
+		if err := storagetest.Apply(t, tt.DB, tt.start(tt.BasketChange)).Err; !errors.Is(err, replicated.ErrInvalid) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	top.refuses(top.signal("a", "A", "1"), "no basket grid with weights")
+}
+
+func TestScriptDoesNotHideTheStrategyOfWeights(t *testing.T) {
+	l := newWeightsLog(t)
+	l.must(replicated.Command{Script: &replicated.ScriptChange{Script: strategy.Script{Name: follow.Name, Source: "def decide(m): pass", Added: l.now}}})
+	l.must(l.start(replicated.BasketChange{Hold: new(1)}))
+	l.must(trading("A", `{"status":"shutdown"}`))
+	if book := l.basket().Books["A"]; !follow.Is(&book) {
+		t.Errorf("book %+v", book)
+	}
+}
+
+func TestSecretIsReplaced(t *testing.T) {
+	l := newWeightsLog(t)
+	for _, hash := range []string{strings.Repeat("a", 64), strings.Repeat("b", 64)} {
+		l.must(replicated.Command{Secret: &replicated.SecretChange{Basket: "grid", Hash: hash}})
+		l.must(l.start(replicated.BasketChange{}))
+		if b, _, err := l.Replicated.Basket(t.Context(), "grid"); err != nil || b.SecretHash != hash {
+			t.Errorf("hash %q, %v; want %s", b.SecretHash, err, hash)
+		}
+	}
+}
+
+// Nodes of version 6 refuse fields that they do not know.
+func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
+	l := newBasketLog(t, "A")
+	plain, progress, renewed := step(2, 1, position(0)), step(2, 1), step(2, 1, position(0))
+	progress.Progress.Task, renewed.Positions[0].Renewed = 1, true
+	for _, c := range []replicated.Command{{Step: &plain}, l.start(replicated.BasketChange{Hold: new(1)})} {
+		data, err := c.Encode()
+		for _, field := range []string{"progress", "task", "renewed", "first_leg", "sold_legs", "weights"} {
+			if err != nil || c.Version() > replicated.ScriptsVersion || bytes.Contains(data, []byte(field)) {
+				t.Errorf("%s, %v: want a command of the former version", data, err)
+			}
+		}
+	}
+	if s := storagetest.Snapshot(t, l.DB); bytes.Contains(s, []byte("follow")) || bytes.Contains(s, []byte("task")) {
+		t.Errorf("the snapshot of a basket without weights has new fields: %s", s)
+	}
+	for _, c := range []replicated.Command{
+		{Step: &progress}, {Step: &renewed}, l.signal("a", "A", "1"), {Secret: new(replicated.SecretChange)}, l.start(replicated.BasketChange{Weights: new(follow.Change)}),
+	} {
+		if c.Version() != replicated.SignalsVersion {
+			t.Errorf("%+v has version %d, want 7", c, c.Version())
+		}
+	}
+	if state, err := newWeightsLog(t).Replicated.ClusterState(t.Context()); err != nil || state.Version != replicated.SignalsVersion {
+		t.Errorf("the cluster has version %d, %v; want 7, so that no older node joins", state.Version, err)
+	}
+}
