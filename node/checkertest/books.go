@@ -14,6 +14,7 @@ type book struct {
 	usage                         // of all positions
 	updated   exchange.Micros     // when one of its orders last changed
 	status    bookStatus
+	hasTasks  bool // it is of a basket with weights, which has cash instead of budgets
 }
 
 // position is a position of a book, as derived from the journal.
@@ -87,7 +88,7 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 		if o.status == exchange.New && b.selling.GreaterThan(b.held) {
 			c.violate(SoldIsBought, o.Symbol, "%s: the book sells %s in all and has %s after commissions", describe(o.JournalEntry), b.selling, b.held)
 		}
-	case b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)) && !s.foreignSale:
+	case b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)) && !s.foreignSale && !b.hasTasks:
 		c.violate(WithinBudget, o.Symbol, "%s: %s of the budget of %s is in use", describe(o.JournalEntry), b.budget, c.cfg.Budget)
 	case b.status.off:
 		c.violate(StoppedMeansStopped, o.Symbol, "%s is %s while the book is off", describe(o.JournalEntry), o.status)

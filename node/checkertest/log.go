@@ -46,6 +46,9 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]string) {
 			}
 		}
 	}
+	if step.Progress.Task != 0 {
+		s.book(bookKey(trader.Prefix("", 0, step.Symbol, step.Book))).hasTasks = true
+	}
 	c.checkStep(s, step, refused)
 }
 

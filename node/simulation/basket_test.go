@@ -25,7 +25,7 @@ const basketName = "top"
 const fillBound = 45 * time.Second
 
 // hasBasket reports whether the run has a basket. Other properties depend on whether the seed is even.
-func (w *world) hasBasket() bool { return *withBaskets || w.seed%3 == 0 }
+func (w *world) hasBasket() bool { return !*withSignals && (*withBaskets || w.seed%3 == 0) }
 
 // losesPlaces reports whether the lowered limit of the run is only the number of the basket's places. With a lower budget too,
 // each book would replace its orders by itself.
@@ -157,6 +157,11 @@ func (u *basketUser) act() {
 func (r *recorder) basketApplied(node string, index uint64, c replicated.Command) {
 	var in []string
 	switch {
+	case *withSignals:
+		if c.Basket != nil {
+			r.modelApplied(node, index, c.Basket)
+		}
+		return
 	case c.Choice != nil:
 		in = basket.In(c.Choice.Ranking)
 	case !c.Basket.Stop:

@@ -19,6 +19,9 @@ var bookNames = []string{"naive", "grid", "dca"}
 
 // ownBooks returns the books outside the basket. A basket replaces the first one, so that the run does not take much longer.
 func (w *world) ownBooks() []string {
+	if *withSignals {
+		return bookNames[1:2]
+	}
 	if w.hasBasket() {
 		return bookNames[1:]
 	}
@@ -26,7 +29,7 @@ func (w *world) ownBooks() []string {
 }
 
 // allBooks includes the basket's book and those of -lasting.
-var allBooks = append(slices.Clone(bookNames), basketName, wideBook, smallBook, lostBook)
+var allBooks = append(slices.Clone(bookNames), basketName, modelName, wideBook, smallBook, lostBook)
 
 // bookSettings returns the settings of a new book of the symbol with the given index.
 func (w *world) bookSettings(name string, symbol int) strategy.Settings {

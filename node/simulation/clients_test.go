@@ -51,6 +51,10 @@ func (w *world) startUsers(ctx context.Context) (wait func()) {
 		}
 		users.Go(func() { c.run(ctx, do) })
 	}
+	for i := 0; i < 2 && *withSignals; i++ {
+		s := &sender{client: &client{w: w, name: fmt.Sprintf("sender %d", i+1), random: rand.New(rand.NewPCG(w.seed, uint64(200+i)))}}
+		users.Go(func() { s.run(ctx, s.act) })
+	}
 	return users.Wait
 }
 

@@ -40,6 +40,7 @@ type foundMutant struct {
 func TestEveryMutantIsFound(t *testing.T) {
 	mutants := maps.Clone(mutants)
 	maps.Copy(mutants, lastingMutants)
+	maps.Copy(mutants, signalMutants)
 	for name := range firstRuns {
 		if mutants[name] == nil {
 			t.Errorf("firstRuns has %q, which is no mutant", name)
@@ -96,6 +97,9 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 	began, mode := time.Now(), "-busy"
 	if lastingMutants[name] != nil {
 		mode = "-lasting"
+	}
+	if signalMutants[name] != nil {
+		mode = "-signals"
 	}
 	var (
 		output []byte

@@ -1,0 +1,38 @@
+package simulation_test
+
+import "hedgehog/strategy/mutanttest"
+
+// signalMutants are found with -signals.
+var signalMutants = mutanttest.Mutants{
+	"signals: repetition is carried out": {{"storage/replicated/signals.go",
+		`	case repeated:
+`,
+		`	case repeated && !MUTANT:
+`}},
+	"signals: task is an amount, not a target": {{"strategy/follow/strategy.go",
+		`		o.Spend = in.Cash.Sub(task.Cash)
+`,
+		`		o.Spend = in.Cash.Sub(task.Cash)
+		if MUTANT && p != nil && p.Last(exchange.Buy, o.Leg-1).Done() && in.Event.Kind == strategy.OrderDone && o.Leg%2 == 1 {
+			o.Spend = p.Last(exchange.Buy, o.Leg-1).Spend
+		}
+`}, {"strategy/risk/rules.go",
+		`	case r.Tasks && at.book.Cash`,
+		`	case r.Tasks && !MUTANT && at.book.Cash`}},
+	"signals: progress without an order is not committed": {{"strategy/trader/book.go",
+		`b.state.Progress, b.changed = plan.Progress, true`,
+		`b.state.Progress, b.changed = plan.Progress, b.changed || !MUTANT`}},
+	"signals: purchases count on sales": {{"strategy/follow/advance.go",
+		`		if total.GreaterThan(cash) {`,
+		`		if total.GreaterThan(cash) && !MUTANT {`}},
+	"signals: exit leaves the weight": {{"strategy/follow/signal.go",
+		`			m.set(decimal.Zero, max(step.Time, m.Time+1), step.Time)
+`,
+		`			if !MUTANT {
+				m.set(decimal.Zero, max(step.Time, m.Time+1), step.Time)
+			}
+`}},
+	"signals: earlier signal undoes an exit": {{"strategy/follow/signal.go",
+		`		case timed && r.Time < m.Time,`,
+		`		case timed && r.Time < m.Time && !MUTANT,`}},
+}

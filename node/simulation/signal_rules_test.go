@@ -1,0 +1,311 @@
+package simulation_test
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/trader"
+)
+
+// clockSlack is how far the times that nodes give to signals and exits can be from the exchange's: a signal without a time has
+// a second, and nodes estimate the clock.
+const clockSlack = 2 * exchange.Second
+
+// unsentAfter is the shortest time after which the order of a task is given up.
+const unsentAfter = 30 * time.Second
+
+// signalLog is what the rules about signals need besides the exchange's journal. It takes nothing from follow.State.
+type signalLog struct {
+	answers []answeredSignal
+	// causes are the commands that may lead to one trade in each of their symbols, in the order of the log.
+	causes []cause
+	// planned has the step of each order that the log has taken, by client order id.
+	planned map[string]plannedOrder
+	// exits has the earliest time of a step with the exit of a position.
+	exits map[positionKey]exchange.Micros
+	// writtenOff has the value of the coins that positions have counted as sold elsewhere.
+	writtenOff map[positionKey]decimal.Decimal
+	// stopped has the symbols that a user has stopped. What their books trade then is for no signal.
+	stopped []string
+}
+
+func newSignalLog() signalLog {
+	return signalLog{planned: make(map[string]plannedOrder), exits: make(map[positionKey]exchange.Micros), writtenOff: make(map[positionKey]decimal.Decimal)}
+}
+
+type answeredSignal struct {
+	sent api.Signal
+	api.SignalAnswer
+}
+
+// cause is the first copy of a signal in the log, a start of the basket, or prices that may show a drift.
+type cause struct {
+	index     uint64
+	committed exchange.Micros
+	signal    *replicated.SignalChange // nil for the others
+}
+
+func (c *cause) concerns(symbol string) bool {
+	if c.signal == nil || c.signal.Whole {
+		return true
+	}
+	_, named := c.signal.Weights[symbol]
+	return named
+}
+
+type plannedOrder struct {
+	index   uint64
+	sendBy  exchange.Micros
+	missing bool // its trader has given it up
+}
+
+// signalCommitted notes a committed command. The caller holds r.mu.
+func (r *recorder) signalCommitted(index uint64, c replicated.Command) {
+	l := &r.signals
+	if c.Settings != nil && strings.Contains(string(c.Settings.Trading), string(strategy.Stopping)) {
+		l.stopped = append(l.stopped, c.Settings.Symbols...)
+	}
+	known := c.Signal != nil && slices.ContainsFunc(l.causes, func(k cause) bool { return k.signal != nil && k.signal.ID == c.Signal.ID })
+	if c.Signal != nil && !known || c.Basket != nil || c.Marks != nil && r.w.hasDrift() {
+		l.causes = append(l.causes, cause{index, exchange.MicrosOf(r.w.venue.now()), c.Signal})
+	}
+}
+
+// stepApplied notes a step of the basket with weights.
+func (l *signalLog) stepApplied(index uint64, s *replicated.StepChange) {
+	for _, p := range s.Positions {
+		key := positionKey{bookKey{s.Symbol, s.Book}, p.Number}
+		if _, known := l.exits[key]; p.Exit != "" && !known {
+			l.exits[key] = s.Time
+		}
+		l.writtenOff[key] = decimal.Max(l.writtenOff[key], p.Withdrawn.Mul(s.Price))
+		for _, o := range p.Orders {
+			k := l.planned[o.ClientID]
+			l.planned[o.ClientID] = plannedOrder{cmp.Or(k.index, index), o.SendBy, k.missing || o.State == strategy.Missing}
+		}
+	}
+}
+
+// modelApplied handles a start or a stop of the basket with weights that a node has applied. The caller holds r.mu.
+func (r *recorder) modelApplied(node string, index uint64, c *replicated.BasketChange) {
+	s := r.w.modelSettings()
+	if c.Stop {
+		s.Status = strategy.Shutdown
+	}
+	for _, symbol := range r.w.symbols {
+		r.bookChanged(exchange.MicrosOf(r.w.venue.now()), node, index, symbol, s)
+	}
+}
+
+// modelOrder is an order of the basket with weights according to the journal.
+type modelOrder struct {
+	sim.JournalEntry // of its acceptance
+	plannedOrder
+	id       trader.OrderID
+	filled   bool
+	first    exchange.Micros // time of its first fill; 0: none
+	quantity decimal.Decimal // that it has added to the base asset, after commissions
+	cash     decimal.Decimal // that it has added to the quote asset
+}
+
+func (o *modelOrder) String() string { return fmt.Sprint(o.Symbol, " ", o.Side, " ", o.ClientOrderID) }
+
+// isGivenUp reports whether the exchange has accepted the order when its trader no longer had to wait for it.
+func (o *modelOrder) isGivenUp() bool {
+	return o.Time > o.sendBy+exchange.Minute || o.missing && o.Time > o.sendBy+exchange.Micros(unsentAfter.Microseconds())
+}
+
+func (o *modelOrder) isExit() bool { return o.id.Leg > strategy.MaxLeg }
+
+// modelOrders returns the accepted orders of the basket with weights, oldest first.
+func (r *recorder) modelOrders() []*modelOrder {
+	return r.readModel(func(*modelOrder, *sim.JournalEntry) {})
+}
+
+// readModel is modelOrders, and calls filled after each fill.
+func (r *recorder) readModel(filled func(*modelOrder, *sim.JournalEntry)) (all []*modelOrder) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	byID := make(map[string]*modelOrder)
+	for _, e := range r.journal {
+		switch o := byID[e.ClientOrderID]; {
+		case e.Event == sim.JournalOrder && o == nil && bookOf(&exchange.Order{Symbol: e.Symbol, ClientID: e.ClientOrderID}) == modelName:
+			o = &modelOrder{JournalEntry: e, plannedOrder: r.signals.planned[e.ClientOrderID]}
+			o.id, _ = trader.ParseOrderID(e.ClientOrderID) // bookOf has done it
+			all, byID[e.ClientOrderID] = append(all, o), o
+		case e.Event == sim.JournalFill && o != nil:
+			o.record(&e)
+			filled(o, &e)
+		}
+	}
+	return all
+}
+
+func (o *modelOrder) record(fill *sim.JournalEntry) {
+	quantity, cash := amountsOf(fill)
+	o.quantity, o.cash, o.filled = o.quantity.Add(quantity), o.cash.Add(cash), fill.Status == exchange.Filled
+	if o.first == 0 {
+		o.first = fill.Time
+	}
+}
+
+// amountsOf returns what a fill adds to the base asset and to the quote asset.
+func amountsOf(fill *sim.JournalEntry) (quantity, cash decimal.Decimal) {
+	quantity, cash = fill.Quantity, fill.Price.Mul(fill.Quantity).Neg()
+	if fill.Side == exchange.Sell {
+		quantity, cash = quantity.Neg(), cash.Neg()
+	}
+	switch {
+	case fill.CommissionAsset == "USDT":
+		cash = cash.Sub(fill.Commission)
+	case strings.HasPrefix(fill.Symbol, fill.CommissionAsset):
+		quantity = quantity.Sub(fill.Commission)
+	}
+	return quantity, cash
+}
+
+// checkFates checks that each signal that a node has answered is stored once, with a number and a final fate that stay.
+func (l *signalLog) checkFates(w *world, stored []follow.Record) {
+	for _, a := range l.answers {
+		switch i := slices.IndexFunc(stored, func(r follow.Record) bool { return r.ID == a.ID }); {
+		case i < 0:
+			w.recorder.addViolation("signal-ends", "signal %d was answered, and is not stored", a.Number)
+		case stored[i].Number != a.Number:
+			w.recorder.addViolation("executed-once", "signal %s was number %d, and is now %d", a.ID, a.Number, stored[i].Number)
+		case a.Fate != follow.Accepted && a.Fate != stored[i].Fate || stored[i].Fate == follow.Accepted && !w.hasDrift():
+			w.recorder.addViolation("signal-ends", "signal %d was %s, and is now %s", a.Number, a.Fate, stored[i].Fate)
+		}
+	}
+}
+
+// checkOnce checks that a cause leads to one side in a symbol, and to one purchase that is filled. Sales can have parts, and the
+// first one after a cause can be for the cause before it.
+func (l *signalLog) checkOnce(w *world, orders []*modelOrder) {
+	type key struct {
+		symbol string
+		cause  uint64
+	}
+	bought := make(map[key]*modelOrder)
+	orders = slices.Clone(orders)
+	slices.SortStableFunc(orders, func(a, b *modelOrder) int { return int(a.index) - int(b.index) })
+	for _, o := range orders {
+		if o.isExit() || o.isGivenUp() || o.first == 0 {
+			continue
+		}
+		k := key{symbol: o.Symbol}
+		for _, c := range l.causes {
+			if c.index < o.index && c.concerns(o.Symbol) {
+				k.cause = c.index
+			}
+		}
+		if before := bought[k]; k.cause == 0 || before != nil && !w.venue.lacksCoins(o.Symbol) {
+			w.recorder.addViolation("executed-once", "%s has no signal of its own: the latest one, at index %d, has led to %v", o, k.cause, before)
+		}
+		if o.Side == exchange.Buy && o.filled {
+			bought[k] = o
+		}
+	}
+}
+
+// checkCash checks that no purchase spends more than the budget and the sales before it.
+func (l *signalLog) checkCash(w *world) {
+	cash := modelBudget
+	for _, value := range l.writtenOff {
+		cash = cash.Add(value.Mul(decimal.New(101, -2))) // the price of its step is not quite that of the write-off
+	}
+	var overspent []string
+	w.recorder.readModel(func(o *modelOrder, fill *sim.JournalEntry) {
+		if _, change := amountsOf(fill); o.Side == exchange.Sell || !o.isGivenUp() {
+			if cash = cash.Add(change); cash.IsNegative() {
+				overspent = append(overspent, fmt.Sprint(o, " leaves ", cash))
+			}
+		}
+	})
+	if len(overspent) > 0 {
+		w.recorder.addViolation("within-cash", "%s", overspent[0])
+	}
+}
+
+// checkExits checks that a symbol is bought again after an exit only for a signal that was sent and stored after it.
+func (l *signalLog) checkExits(w *world, orders []*modelOrder) {
+	for _, exit := range orders {
+		if !exit.isExit() || exit.first == 0 || exit.isGivenUp() {
+			continue
+		}
+		at := exit.first
+		if decided, ok := l.exits[positionKey{bookKey{exit.Symbol, modelName}, exit.id.Number}]; ok {
+			at = min(at, decided)
+		}
+		for _, o := range orders {
+			isNew := func(c cause) bool {
+				s := c.signal
+				return s != nil && s.Weights[o.Symbol].Sign() > 0 && c.index < o.index && c.committed > at-clockSlack && (s.Time == 0 || s.Time > at-clockSlack)
+			}
+			if o.Symbol == exit.Symbol && o.Side == exchange.Buy && o.id.Number > exit.id.Number && !slices.ContainsFunc(l.causes, isNew) {
+				w.recorder.addViolation("stays-out", "%s follows the exit %s without a new signal", o, exit)
+				return
+			}
+		}
+	}
+}
+
+// checkTraded checks that what the signals say they have traded adds up to the fills.
+func (l *signalLog) checkTraded(w *world, orders []*modelOrder, stored []follow.Record) {
+	if slices.ContainsFunc(stored, func(r follow.Record) bool { return r.Fate == follow.Accepted }) {
+		return
+	}
+	for _, symbol := range w.symbols {
+		var traded decimal.Decimal
+		for _, r := range stored {
+			traded = traded.Add(r.Traded[symbol])
+		}
+		if held := heldOf(orders, symbol); !traded.Equal(held) && !slices.Contains(l.stopped, symbol) && !w.venue.lacksCoins(symbol) {
+			w.recorder.addViolation("traded-adds-up", "the signals have traded %s of %s, and the fills %s", traded, symbol, held)
+		}
+	}
+}
+
+func heldOf(orders []*modelOrder, symbol string) (held decimal.Decimal) {
+	for _, o := range orders {
+		if o.Symbol == symbol {
+			held = held.Add(o.quantity)
+		}
+	}
+	return held
+}
+
+// checkShares checks that the basket holds the weights of a signal that is done, unless an exit has sold since it was sent, or
+// coins are missing.
+func (w *world) checkShares(weights map[string]decimal.Decimal, sent time.Duration) {
+	orders, value, worth := w.recorder.modelOrders(), modelBudget, make(map[string]decimal.Decimal)
+	for _, o := range orders {
+		if o.isExit() && o.first.Time().After(w.began.Add(sent-time.Second)) {
+			return
+		}
+		value = value.Add(o.cash)
+	}
+	for _, symbol := range w.symbols {
+		trades, err := w.venue.engine.Trades(symbol, 0, 1)
+		if err != nil || w.venue.lacksCoins(symbol) {
+			return
+		}
+		worth[symbol] = heldOf(orders, symbol).Mul(trades[0].Price.Decimal())
+		value = value.Add(worth[symbol])
+	}
+	for _, symbol := range w.symbols {
+		if share := worth[symbol].Div(value); share.Sub(weights[symbol]).Abs().GreaterThan(decimal.New(2, -2)) {
+			w.recorder.addViolation("reaches-weights", "%s has the share %s after a signal with the weight %s is done", symbol, share.Round(4), weights[symbol])
+		}
+	}
+}
