@@ -42,7 +42,7 @@ type Signal struct {
 	// Fractions of the basket's value, by asset or symbol. Symbols that are missing are sold.
 	Weights map[string]decimal.Decimal `json:"weights,omitzero" value:"fraction"`
 	// The only asset or symbol that is traded.
-	Symbol string `json:"symbol,omitempty"`
+	Symbol string `json:"symbol,omitempty" value:"symbol"`
 	// Fraction of the basket's value for the symbol.
 	Weight *decimal.Decimal `json:"weight,omitempty" value:"fraction"`
 	// In place of a weight. long is the weight 1/hold; flat and short are 0.
