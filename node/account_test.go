@@ -306,33 +306,38 @@ func TestOrderWhoseAnswerIsLostIsNotReportedAsFailed(t *testing.T) {
 	if !hasStatus(err, http.StatusServiceUnavailable) || !strings.Contains(err.Error(), "outcome is unknown") {
 		t.Errorf("order whose answer is lost: %v, want 503 with an unknown outcome", err)
 	}
-
-	// With an id, the order can be sent until there is an answer.
 	order := api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(50, 0), RequestID: "a1"}
-	owner := c.nodes[c.owners()["XRPUSDT"]]
 	if _, err = other.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusServiceUnavailable) || !strings.Contains(err.Error(), "send the same request again") {
 		t.Errorf("order with an id whose answer is lost: %v, want 503", err)
 	}
-	repeat := func(when string) {
+}
+
+func TestOrderWithARequestIDIsPlacedOnce(t *testing.T) {
+	t.Parallel()
+	m := newActiveExchange(t, "XRPUSDT")
+	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+	order := api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(50, 0), RequestID: "a1"}
+	buy := func(when string) {
 		t.Helper()
-		if p, err := owner.PlaceOrder(t.Context(), order); err != nil || p.Number != 1 {
-			t.Fatalf("repetition %s: position %d, %v; want 1", when, p.Number, err)
+		if p, err := n.PlaceOrder(t.Context(), order); err != nil || p.Number != 0 {
+			t.Fatalf("%s: position %d, %v; want 0", when, p.Number, err)
 		}
 	}
-	repeat("at once")
+	buy("the first time")
+	buy("again at once")
 	sale := api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Sell, RequestID: "a2"}
 	for range 2 {
-		if _, err := owner.PlaceOrder(t.Context(), sale); err != nil {
+		if _, err := n.PlaceOrder(t.Context(), sale); err != nil {
 			t.Fatal(err)
 		}
 	}
-	repeat("after the sale")
+	buy("after the sale")
 	order.Spend = decimal.New(51, 0)
-	if _, err := owner.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusConflict) || !strings.Contains(err.Error(), "another order") {
+	if _, err := n.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusConflict) || !strings.Contains(err.Error(), "another order") {
 		t.Errorf("another order with the same id: %v, want 409", err)
 	}
 	order.RequestID = "a 1"
-	if _, err := owner.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusBadRequest) {
+	if _, err := n.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusBadRequest) {
 		t.Errorf("an id with a space: %v, want 400", err)
 	}
 }
