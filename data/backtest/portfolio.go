@@ -34,6 +34,8 @@ type Portfolio struct {
 	Performance
 	Results []Result `json:"results"`          // in the order of the tasks
 	Basket  *Basket  `json:"basket,omitempty"` // only from RunBasket
+	// Followed is only there from RunWeights.
+	Followed *Followed `json:"followed,omitempty"`
 
 	// Curve has only times, equity and drawdown. It has at most 2048 points for each result.
 	Curve []Point `json:"-"`

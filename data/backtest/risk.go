@@ -87,10 +87,13 @@ func (r *run) commit() ([]*strategy.Position, error) {
 	if r.member != nil {
 		l.rules.Basket = r.member.places.used(r)
 	}
+	if f := r.follower; f != nil {
+		l.rules.Tasks, l.rules.Floor = true, f.state.Step(&step, f.books)
+	}
 	refused := l.rules.Apply(&step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
 	r.book.Refused(refused)
 	for _, reason := range refused {
-		if risk.Kind(reason) == risk.BasketFull {
+		if risk.Kind(reason) == risk.BasketFull && r.member != nil {
 			r.member.wake = 0
 			r.book.SetConditions(r.now, strategy.Conditions{BasketFull: true})
 		}
@@ -98,6 +101,10 @@ func (r *run) commit() ([]*strategy.Position, error) {
 	l.state = step.BookState
 	if r.member != nil && step.Totals.Positions == 0 {
 		r.member.places.deduct()
+	}
+	if f := r.follower; f != nil {
+		f.books[step.Symbol] = step.BookState
+		f.advance(r.now)
 	}
 	return step.Positions, nil
 }

@@ -40,6 +40,9 @@ type run struct {
 	wallet *wallet     // nil: the account has the budget
 	limits *riskLimits // nil: none
 	member *member     // nil: it is in no basket
+	// follower is nil unless it is in a basket with weights.
+	follower *follower
+
 	ledger *ledger
 	curve  curve
 	days   days

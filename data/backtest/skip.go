@@ -38,6 +38,9 @@ func (r *run) updateSkipRange() error {
 	if r.member != nil {
 		until = min(until, r.member.due())
 	}
+	if r.follower != nil {
+		until = min(until, r.follower.due())
+	}
 	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: max(low, traderLow), traderHigh: min(high, traderHigh), until: until}
 	r.skip.narrow(r.ledger, r.feed.current.Price)
 	return nil

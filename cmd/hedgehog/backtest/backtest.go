@@ -33,6 +33,8 @@ func Command() *cli.Command {
 			"  hedgehog backtest XRPETH --strategy cross.star --set fast=5\n" +
 			"  hedgehog backtest BTCUSDT ETHUSDT --strategy grid,trend --budget 500 --wallet 1000\n" +
 			"  hedgehog backtest --strategy trend --budget 1000 --top 20 --hold 5 --from 2025-01-01\n" +
+			"  hedgehog backtest --budget 5000 --weights BTC=60%,ETH=40% --drift 5% --candles\n" +
+			"  hedgehog backtest --budget 3000 --symbols BTC,ETH,SOL --signals past.csv --candles\n" +
 			"  hedgehog backtest XRPETH --compare-live\n" +
 			"  hedgehog backtest XRPETH --file XRPETH-trades-2019-10-11.zip --budget 10 --orders orders.csv\n\n" +
 			"With several symbols, or several strategies separated by commas, each symbol is traded with each\n" +
@@ -40,6 +42,8 @@ func Command() *cli.Command {
 			"With --top or --hold instead of symbols, it tests a basket: each day it chooses the most active\n" +
 			"symbols, which share --budget. That needs the daily candles of all symbols (hedgehog data download\n" +
 			"--quote USDT). Members are traded on their stored trades, or else on their shortest candles.\n\n" +
+			"With --weights or --symbols, it tests a basket with weights, as hedgehog basket start runs it.\n" +
+			"With candles, that decides at a close and trades at the next open.\n\n" +
 			"A strategy buys with what its losses have left of the budget. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
 			"What makes a result meaningless stands before it: candles that are too long for the strategy,\n" +
@@ -51,7 +55,7 @@ func Command() *cli.Command {
 			"With several symbols or strategies, or a basket, each line ends with symbol,strategy.\n" +
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),
-		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), []cli.Flag{
+		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), weightFlags(), []cli.Flag{
 			candlesFlag(),
 			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "each has its budget"},
 			&cli.StringFlag{Name: "positions", Usage: "write every closed position to `FILE`, as CSV"},
@@ -81,6 +85,11 @@ func runBacktest(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeDatabase(db)) }()
+	if hasWeights(c) {
+		if err := addWeights(c, db, &r); err != nil {
+			return err
+		}
+	}
 	var read command.Fraction
 	b, err := start(c, db, &r, 0, load.Hooks{Progress: read.Set, Print: func(symbol, text string) {
 		if !r.Single() {

@@ -106,6 +106,9 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 	if b.Basket != nil {
 		add(basketNotes(r, b, results)...)
 	}
+	if b.Weights != nil {
+		add(weightsNotes(results)...)
+	}
 	return b.WithOrigin(notes)
 }
 

@@ -65,7 +65,7 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 	}
 	if len(r.Files) > 0 {
 		if len(symbols) > 1 && c.IsSet("symbol") {
-			return r, command.UsageErrorf(c, "--symbol is for the files of one symbol: with several, begin the name of each file with its symbol, as in BTCUSDT-1h.csv")
+			return r, errSymbolOfSeveral(c)
 		}
 		if r.FileOptions, err = command.TableOptions(c); err != nil {
 			return r, err
@@ -98,6 +98,10 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 	return r, nil
 }
 
+func errSymbolOfSeveral(c *cli.Context) error {
+	return command.UsageErrorf(c, "--symbol is for the files of one symbol: with several, begin the name of each file with its symbol, as in BTCUSDT-1h.csv")
+}
+
 // strategyOf returns the strategy with a name or in a file, with the settings in the flags.
 func strategyOf(c *cli.Context, name string) (chosen load.Strategy, err error) {
 	chosen.Name = name
@@ -112,8 +116,14 @@ func strategyOf(c *cli.Context, name string) (chosen load.Strategy, err error) {
 	return chosen, err
 }
 
-// backtestRequestOf returns the request of the command backtest.
+// backtestRequestOf returns the request of the command backtest. That of a basket with weights still needs addWeights.
 func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
+	if hasWeights(c) {
+		if err := checkWeightFlags(c); err != nil {
+			return r, err
+		}
+		return requestOf(c, nil, []string{""})
+	}
 	var symbols []string
 	b, err := basketOf(c)
 	if b == nil && err == nil {

@@ -59,7 +59,11 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 	if p.Basket != nil {
 		held = "the wallet spent on the first day's members"
 	}
-	return slices.Concat(slices.Compact(gaps), basket(p.Basket), []Figure{{"wallet", p.Wallet.String() + " " + p.Asset, "", "initial"}},
+	wallet := []Figure{{"wallet", p.Wallet.String() + " " + p.Asset, "", "initial"}}
+	if p.Followed != nil {
+		wallet, held = followed(p)
+	}
+	return slices.Concat(slices.Compact(gaps), basket(p.Basket), wallet,
 		money(&p.Performance, p.Wallet, p.Asset, held, "of all fills"), certainty(&p.Performance, p.Results[0].Slippage), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
 }
 

@@ -16,6 +16,9 @@ import (
 
 // PortfolioTable returns a row for each backtest of a portfolio, followed by a row for the whole portfolio.
 func PortfolioTable(p backtest.Portfolio) Table {
+	if p.Followed != nil {
+		return weightsTable(p)
+	}
 	var rows [][]string
 	refused := 0
 	for i := range p.Results {
@@ -125,13 +128,17 @@ func walletChart(p backtest.Portfolio) chart {
 		values = append(values, point.Equity.InexactFloat64())
 	}
 	f := frameOf(p.From, p.To, values...)
+	wallet := "wallet at first"
+	if p.Followed != nil {
+		wallet = "money put in"
+	}
 	var equity []spot
 	for i, point := range p.Curve {
 		equity = append(equity, spot{f.x(max(point.Time, p.From)), f.y(values[i+1])})
 	}
 	start := []spot{{0, f.y(values[0])}, {side, f.y(values[0])}}
 	return chart{Title: "Equity", Unit: p.Asset, Values: f.valueLabels(""), Times: f.timeLabels(), Series: []series{
-		{"line budget", "wallet at first", line(start, false)},
+		{"line budget", wallet, line(start, false)},
 		{"line equity", "all together", line(equity, false)},
 	}}
 }

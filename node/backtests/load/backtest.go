@@ -11,6 +11,7 @@ import (
 	"hedgehog/storage"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/script"
 )
 
@@ -77,6 +78,8 @@ func (s *Setup) Start(ctx context.Context, db *storage.DB, hooks Hooks) (*Backte
 func (s *Setup) localConfig(ctx context.Context, p *Part, print func(symbol, text string)) (c backtest.Config, err error) {
 	var d *strategy.Definition
 	switch {
+	case s.Weights != nil:
+		d = &follow.Definition
 	case p.Script == nil:
 		d, err = builtin.Find(p.Settings.Strategy)
 	case print == nil:
@@ -120,6 +123,9 @@ func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Conf
 
 // Run runs all tasks together. The result of a single task is that of backtest.Run.
 func (b *Backtest) Run(ctx context.Context) (backtest.Portfolio, error) {
+	if b.Weights != nil {
+		return backtest.RunWeights(ctx, *b.Weights, b.Tasks)
+	}
 	if b.Basket != nil {
 		return backtest.RunBasket(ctx, *b.Basket, b.Wallet, b.Tasks)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest"
 	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/strategy/basket"
@@ -19,6 +20,8 @@ type Request struct {
 	Strategies []Strategy
 	// Basket chooses the symbols of each day. It needs a database, the start of the period, and exactly one strategy.
 	Basket *Basket
+	// Weights makes the Symbols a basket with weights. Its only strategy has no name.
+	Weights *backtest.Weights
 
 	// Book names the book whose settings all strategies start with. If there is a database, each symbol must have it.
 	Book string
@@ -70,7 +73,7 @@ type Basket struct {
 	Hold int // number of symbols that may have a position or a buy order
 }
 
-// Single reports whether the request has one symbol with one strategy, and no wallet.
+// Single reports whether the request has one symbol with one strategy, and neither a wallet nor weights.
 func (r *Request) Single() bool {
-	return len(r.Symbols) == 1 && len(r.Strategies) == 1 && r.Wallet.IsZero()
+	return len(r.Symbols) == 1 && len(r.Strategies) == 1 && r.Wallet.IsZero() && r.Weights == nil
 }

@@ -9,11 +9,20 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/follow"
 )
 
 // part returns the part in which a strategy trades a market.
 func (r *Request) part(ctx context.Context, db *storage.DB, m Market, chosen Strategy) (p Part, err error) {
 	p = Part{Market: m, Changed: len(chosen.Change) > 0}
+	if r.Weights != nil {
+		p.Settings = strategy.DefaultSettings(follow.Name)
+		p.Settings.Pause = 0 // as in a new basket
+		if p.Settings, err = p.Settings.Merge(chosen.Change); err != nil {
+			return p, &InvalidError{err}
+		}
+		return p, nil
+	}
 	if p.Settings, p.FromBook, err = r.settings(ctx, db, m.Source.Symbol, chosen.Name); err != nil {
 		return p, err
 	}

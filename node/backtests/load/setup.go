@@ -18,8 +18,9 @@ import (
 // Setup has all that was chosen for a request. If it reads no files, it can be sent as JSON.
 type Setup struct {
 	Options
-	Parts  []Part           // at least one; by symbol, and then by strategy
-	Basket *backtest.Basket // nil if the symbols were given
+	Parts   []Part            // at least one; by symbol, and then by strategy
+	Basket  *backtest.Basket  // nil if the symbols were given
+	Weights *backtest.Weights // nil unless they are a basket with weights
 	// Generated says that the prices are generated, as far as that is known.
 	Generated bool
 }
@@ -52,7 +53,7 @@ type Market struct {
 // Open makes the choices for a request. db may be nil if the request has files. Open runs no script, and does not check the
 // parameters of strategies: Setup.Validate and Setup.Start do. A period without trades is no error yet; see Source.Missing.
 func Open(ctx context.Context, db *storage.DB, r Request) (Setup, error) {
-	s := Setup{Options: r.Options}
+	s := Setup{Options: r.Options, Weights: r.Weights}
 	var markets []Market
 	var err error
 	if r.Basket != nil {

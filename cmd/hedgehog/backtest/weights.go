@@ -1,0 +1,131 @@
+package backtest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/basket"
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/node/backtests/load"
+	"hedgehog/storage"
+	places "hedgehog/strategy/basket"
+	"hedgehog/strategy/follow"
+)
+
+// weightFlags returns the flags of which any makes the backtest that of a basket with weights.
+func weightFlags() []cli.Flag {
+	return append(basket.WeightFlags(),
+		&cli.StringFlag{Name: "signals", Usage: "send the basket the signals in `FILE`: JSON lines with a time, or CSV with the header time,BTC,ETH"})
+}
+
+func hasWeights(c *cli.Context) bool {
+	return slices.ContainsFunc(weightFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) })
+}
+
+// checkWeightFlags returns an error if flags are missing for a basket with weights, or do not fit one.
+func checkWeightFlags(c *cli.Context) error {
+	for _, name := range []string{"strategy", "set", "book", "top", "without", "wallet", "compare-live"} {
+		if c.IsSet(name) {
+			return command.UsageErrorf(c, "--%s is not for a basket with weights, which has only --budget, its weights and its exits", name)
+		}
+	}
+	switch {
+	case c.NArg() > 0 || !c.IsSet("weights") && !c.IsSet("symbols"):
+		return command.UsageErrorf(c, "name the symbols of a basket with weights only with --weights BTC=60%%,ETH=40%% or --symbols BTC,ETH")
+	case !c.IsSet("weights") && !c.IsSet("signals"):
+		return command.UsageErrorf(c, "nothing would be bought: give --weights, or past signals with --signals FILE")
+	default:
+		return nil
+	}
+}
+
+// addWeights completes the request of a basket with weights. db may be nil.
+func addWeights(c *cli.Context, db *storage.DB, r *load.Request) (err error) {
+	var stored []string
+	if db != nil && len(r.Files) == 0 {
+		if stored, err = db.Market.HistorySymbols(c.Context); err != nil {
+			return err
+		}
+	}
+	names := api.Names{Quote: strings.ToUpper(c.String("quote")), Exists: func(symbol string) bool {
+		return slices.Contains(stored, symbol) || r.Rules != nil && slices.ContainsFunc(r.Rules.Symbols, func(s exchange.Symbol) bool { return s.Name == symbol })
+	}}
+	var change api.BasketChange
+	if err := basket.RequestedWeights(c, &change); err != nil {
+		return err
+	}
+	b := new(backtest.Weights)
+	if b.Change, err = change.Resolve(names); err != nil {
+		return command.UsageErrorf(c, "%v", err)
+	}
+	state, err := (*follow.State)(nil).With(b.Change)
+	if err != nil {
+		return command.UsageErrorf(c, "%v", err)
+	}
+	if c.IsSet("hold") {
+		if err := places.ValidateHold(c.Int("hold")); err != nil {
+			return command.UsageErrorf(c, "--%v", err)
+		}
+		b.Hold, state.Hold = c.Int("hold"), c.Int("hold")
+	}
+	if r.Weights, r.Symbols = b, state.Symbols(); len(r.Symbols) > 1 && c.IsSet("symbol") {
+		return errSymbolOfSeveral(c)
+	}
+	if c.IsSet("signals") {
+		if b.Signals, err = readSignals(c.String("signals"), names.Quote, state); err != nil {
+			return fmt.Errorf("--signals %s: %w", c.String("signals"), err)
+		}
+	}
+	return nil
+}
+
+// readSignals reads a file of past signals for a basket. A symbol that the basket lacks is an error: live trading would
+// refuse every signal that names it.
+func readSignals(path, quote string, state *follow.State) ([]follow.Signal, error) {
+	text, err := human.ReadText(path, api.MaxSignalFile)
+	if err != nil {
+		return nil, err
+	}
+	sent, err := api.ReadSignals(text)
+	if err != nil {
+		return nil, err
+	}
+	names := api.Names{Quote: quote, Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
+	all, long := make([]follow.Signal, len(sent)), state.Long()
+	for i, s := range sent {
+		all[i], err = s.Resolve(names, long)
+		for symbol := range all[i].Weights {
+			if !names.Exists(symbol) {
+				err = cmp.Or(err, fmt.Errorf("%s is not among the basket's symbols: add it with --symbols", symbol))
+			}
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the signal of %s: %w", formatISO(exchange.MicrosOf(s.Time)), err)
+		}
+		all[i].Source = "file"
+	}
+	return all, nil
+}
+
+// weightsNotes names the symbols of a basket with weights that lack a day or more of its period.
+func weightsNotes(results []backtest.Result) (notes []string) {
+	from, to := results[0].From, results[0].To
+	for i := range results {
+		from, to = min(from, results[i].From), max(to, results[i].To)
+	}
+	for i := range results {
+		if r := &results[i]; r.From-from > exchange.Day || to-r.To > exchange.Day {
+			notes = append(notes, fmt.Sprintf("%s has prices only from %s to %s. Before that its part stays cash and the drift waits; after that it is not traded.",
+				r.Symbol, formatISO(r.From), formatISO(r.To)))
+		}
+	}
+	return notes
+}

@@ -1,0 +1,76 @@
+package backtest
+
+import (
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
+
+// deposit is money that is put into a portfolio after its start.
+type deposit struct {
+	time   exchange.Micros
+	amount decimal.Decimal
+}
+
+// growth chains the returns of a portfolio between its deposits, so that these count neither as a gain nor against a loss.
+type growth struct {
+	deposits []deposit       // that are still to come
+	added    decimal.Decimal // sum of the others
+	equity   float64         // with them
+	factor   float64         // what 1 at the start has become
+}
+
+// until takes the equity without deposits at the end of a period. Its deposits count as made at its start.
+func (g *growth) until(end exchange.Micros, equity float64) {
+	for ; len(g.deposits) > 0 && g.deposits[0].time < end; g.deposits = g.deposits[1:] {
+		g.added, g.equity = g.added.Add(g.deposits[0].amount), g.equity+floatOf(g.deposits[0].amount)
+	}
+	before := g.equity
+	if g.equity = equity + floatOf(g.added); before > 0 {
+		g.factor *= g.equity / before
+	}
+}
+
+// addDeposits corrects a result that was computed without deposits. Profits become fractions of all the money that was put
+// in. The drawdown and the annual figures are weighted by time. days is that of wallet.days.
+func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
+	initial := p.Wallet
+	g := growth{deposits: deposits, equity: floatOf(initial), factor: 1}
+	peak, peakEquity := 1.0, initial // the latter without deposits
+	p.MaxDrawdown, p.MaxDrawdownShare = decimal.Zero, decimal.Zero
+	for i := range p.Curve {
+		point, end := &p.Curve[i], p.To+1
+		if i+1 < len(p.Curve) {
+			end = p.Curve[i+1].Time
+		}
+		if g.until(end, floatOf(point.Equity)); g.factor >= peak {
+			peak, peakEquity = g.factor, point.Equity
+		}
+		point.Drawdown = decimal.NewFromFloat(1 - g.factor/peak).Round(sharePlaces)
+		if point.Drawdown.GreaterThan(p.MaxDrawdownShare) {
+			p.MaxDrawdown, p.MaxDrawdownShare = decimal.Max(decimal.Zero, peakEquity.Sub(point.Equity)), point.Drawdown
+		}
+		point.Equity = point.Equity.Add(g.added)
+	}
+	added := g.added
+	p.Wallet = initial.Add(added)
+	p.ProfitShare = p.Profit.DivRound(p.Wallet, sharePlaces)
+
+	g = growth{deposits: deposits, equity: floatOf(initial), factor: 1}
+	factors, first := []float64{1}, p.From-p.From%exchange.Day
+	for i, equity := range days[1:] {
+		g.until(first+exchange.Micros(i+1)*exchange.Day, equity)
+		factors = append(factors, g.factor)
+	}
+	p.Annual = annual(p.To-p.From, g.factor, floatOf(p.MaxDrawdownShare), factors)
+
+	for i := range p.Results {
+		r := &p.Results[i]
+		r.Settings.Budget, r.Annual = p.Wallet, Annual{}
+		r.ProfitShare, r.MaxDrawdownShare = r.Profit.DivRound(p.Wallet, sharePlaces), r.MaxDrawdown.DivRound(p.Wallet, sharePlaces)
+		r.BuyAndHold, r.Exposure = r.BuyAndHoldShare.Mul(p.Wallet), r.Exposure.Mul(initial).DivRound(p.Wallet, sharePlaces)
+		for n := range r.Curve {
+			r.Curve[n].Equity = r.Curve[n].Equity.Add(added)
+		}
+	}
+}
