@@ -42,7 +42,9 @@ type Config struct {
 	RESTURL, StreamURL, APIURL string
 	// HTTP is the address of the API, HOST:PORT. Callers on other machines need a token.
 	HTTP string
-	// HTTPCert and HTTPKey are PEM files with the API's certificate chain and its private key.
+	// SignalHTTP is an address that takes only signals with the secret of a basket, HOST:PORT. Empty: none.
+	SignalHTTP string
+	// HTTPCert and HTTPKey are PEM files with the certificate chain of both addresses and its private key.
 	// Both empty: no TLS.
 	HTTPCert, HTTPKey string
 	// RevokeTokens revokes all access tokens of the cluster after the start, for operators who
@@ -147,6 +149,9 @@ func (c Config) Validate() error {
 	}
 	if _, _, err := net.SplitHostPort(c.HTTP); err != nil {
 		errs = append(errs, fmt.Errorf("http address %q: want HOST:PORT such as 127.0.0.1:8080", c.HTTP))
+	}
+	if _, _, err := net.SplitHostPort(c.SignalHTTP); err != nil && c.SignalHTTP != "" {
+		errs = append(errs, fmt.Errorf("signal-http address %q: want HOST:PORT such as :8443", c.SignalHTTP))
 	}
 	if (c.HTTPCert == "") != (c.HTTPKey == "") {
 		errs = append(errs, errors.New("HTTP certificate and HTTP key: want both or none"))

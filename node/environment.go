@@ -22,7 +22,7 @@ import (
 // one. The deterministic simulation and tests replace parts of it.
 type Environment struct {
 	member.Environment
-	// ListenAPI opens the address of the API.
+	// ListenAPI opens the address of the API, and that for signals.
 	ListenAPI func(ctx context.Context, address string) (net.Listener, error)
 	// Exchange may change the configuration of the exchange client.
 	Exchange func(*exchange.Config)

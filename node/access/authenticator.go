@@ -194,7 +194,7 @@ func (a *Authenticator) sessionLocked(id string, s session) (Caller, bool) {
 func (a *Authenticator) Authenticate(r *http.Request) Caller {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if secret, ok := bearerToken(r); ok {
+	if secret, ok := BearerToken(r); ok {
 		hash := HashOf(secret)
 		if t, ok := a.tokenLocked(hash); ok {
 			return Caller{Kind: WithToken, Role: t.Role, Name: t.Name, Expires: t.Expires, token: hash}
@@ -216,8 +216,8 @@ func (a *Authenticator) Authenticate(r *http.Request) Caller {
 	return Caller{Kind: Unauthenticated}
 }
 
-// bearerToken returns the token in the Authorization header.
-func bearerToken(r *http.Request) (Secret, bool) {
+// BearerToken returns the token in the Authorization header.
+func BearerToken(r *http.Request) (Secret, bool) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	return Secret(strings.TrimSpace(token)), strings.EqualFold(scheme, "Bearer")
 }

@@ -9,7 +9,15 @@ import (
 // have been too many from its address. It never returns an error for a valid token, so that
 // callers that share an address cannot lock each other out.
 func (a *Authenticator) LimitFailures(r *http.Request, c Caller) error {
-	if c.invalidToken && !a.failures.allow(r.RemoteAddr) {
+	if !c.invalidToken {
+		return nil
+	}
+	return a.CountFailure(r)
+}
+
+// CountFailure counts a request with wrong credentials. It returns ErrTooManyTries if its address has sent too many.
+func (a *Authenticator) CountFailure(r *http.Request) error {
+	if !a.failures.allow(r.RemoteAddr) {
 		return ErrTooManyTries
 	}
 	return nil

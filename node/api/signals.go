@@ -33,6 +33,10 @@ type SignalsQuery struct {
 type SignalSecret struct {
 	// Only this answer has it: the cluster stores its hash.
 	Secret string `json:"secret"`
+	// The port at which this node takes signals with it. Missing if the node has none.
+	Port int `json:"port,omitempty"`
+	// Whether that needs https.
+	TLS bool `json:"tls,omitempty"`
 }
 
 // Signal sends a basket a signal. After an error, send the same again, to any node.

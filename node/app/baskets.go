@@ -212,6 +212,32 @@ func (bs *Baskets) issues(ctx context.Context) ([]api.Issue, error) {
 	return issues, err
 }
 
+// signalIssues returns the problems of the baskets' signals. A signal that waits names the one of others that causes it.
+func (bs *Baskets) signalIssues(ctx context.Context, others []api.Issue) (issues []api.Issue, err error) {
+	all, err := bs.db.Baskets(ctx)
+	if err != nil {
+		return nil, err
+	}
+	why := func(symbol string) string {
+		for _, i := range others {
+			if i.Symbol == symbol || i.Kind == issueHalted || i.Kind == issueLimit || i.Kind == issueRealMoney {
+				return i.Text
+			}
+		}
+		return ""
+	}
+	for i := range all {
+		if b := &all[i]; b.Follow != nil {
+			latest, err := bs.db.Signals(ctx, b.Name(), baskets.RecentSignals)
+			if err != nil {
+				return nil, err
+			}
+			issues = append(issues, baskets.SignalIssues(b.Name(), b.Follow, latest, bs.exchangeTime(), why)...)
+		}
+	}
+	return issues, nil
+}
+
 // exchangeTime returns the estimated time of the exchange's clock.
 func (bs *Baskets) exchangeTime() exchange.Micros {
 	return exchange.MicrosOf(bs.client.Clock().Exchange(bs.now()))

@@ -69,6 +69,11 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),
 			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore)...)),
 	}
+	ofSignals, err := ov.baskets.signalIssues(ctx, o.Issues)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	o.Issues = sortIssues(append(o.Issues, ofSignals...))
 	exposed := buyingUnprotected(open, markets)
 	for name, a := range safety.Assets {
 		asset := assetOverview(name, a)

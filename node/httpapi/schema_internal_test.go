@@ -13,6 +13,7 @@ import (
 	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/output"
 )
@@ -55,6 +56,7 @@ var names = map[reflect.Type]string{
 	reflect.TypeFor[exchange.Source]():   "Source",
 	reflect.TypeFor[strategy.Settings](): "Book",
 	reflect.TypeFor[strategy.Order]():    "PositionOrder",
+	reflect.TypeFor[follow.Record]():     "SignalRecord",
 
 	reflect.TypeFor[chart.Candles]():    "ChartCandles",
 	reflect.TypeFor[chart.Candle]():     "ChartCandle",

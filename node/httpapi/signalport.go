@@ -1,0 +1,114 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"hedgehog/cluster/connlimit"
+	"hedgehog/node/access"
+	"hedgehog/node/api"
+)
+
+const (
+	// signalsPath begins the paths of the port for signals. What follows it can be a secret.
+	signalsPath = "/signals/"
+	// signalsPerMinute is how many requests with its secret a basket may get at one node, also at once.
+	signalsPerMinute = 60
+)
+
+// No error of the port repeats a part of the address, which can have the secret at any place.
+var (
+	errNoSignalPath = &requestError{status: http.StatusNotFound, reason: "this port serves only POST /signals/NAME/SECRET, or POST /signals/NAME with the secret as a bearer token"}
+	errNoSignalPort = &requestError{status: http.StatusNotFound, reason: "this is the port of the API: send signals with a secret to that of --signal-http"}
+	errWrongSecret  = &requestError{status: http.StatusUnauthorized, reason: "there is no basket with this name and secret: 'hedgehog basket secret NAME' makes a new secret"}
+	errSignalRate   = &requestError{status: http.StatusTooManyRequests, reason: fmt.Sprintf("too many signals for this basket: want at most %d a minute", signalsPerMinute)}
+)
+
+// RunSignals serves nothing but signals with the secret of a basket on the listener, until ctx ends.
+func (srv *Server) RunSignals(ctx context.Context, listener net.Listener) error {
+	if !srv.config.TLS && !access.IsLoopbackHost(listener.Addr().String()) {
+		srv.log.Warn("other machines can send signals without TLS, so secrets can be read on the network (use --http-cert and --http-key)", "signal_http", listener.Addr().String())
+	}
+	return Serve(ctx, listener, withHeaders(&signalPort{srv: srv}), connlimit.Context, slog.NewLogLogger(srv.log.Handler(), slog.LevelWarn))
+}
+
+// newSecret replaces the secret of a basket, and says where this node takes it.
+func (srv *Server) newSecret(ctx context.Context, name string) (api.SignalSecret, error) {
+	s, err := srv.app.Baskets.NewSecret(ctx, name)
+	s.Port, s.TLS = srv.config.SignalPort, srv.config.TLS
+	return s, err
+}
+
+// signalPort is the handler of the port for signals. It has no http.ServeMux, whose redirects repeat the address.
+type signalPort struct {
+	srv *Server
+
+	mu    sync.Mutex
+	rates map[string]*rate.Limiter // by basket; guarded by mu
+}
+
+func (p *signalPort) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	path := r.URL.Path
+	r.URL.Path = signalsPath // errors are logged with it
+	err := p.post(w, r, path)
+	if err != nil && r.Context().Err() != nil {
+		err = errStopped
+	}
+	if err != nil {
+		p.srv.writeError(w, r, err)
+	}
+}
+
+func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) error {
+	rest, ok := strings.CutPrefix(strings.TrimSuffix(path, "/"), signalsPath)
+	if !ok || r.Method != http.MethodPost {
+		return errNoSignalPath
+	}
+	name, inPath, _ := strings.Cut(rest, "/")
+	secret := access.Secret(inPath)
+	if bearer, ok := access.BearerToken(r); ok && secret == "" {
+		secret = bearer
+	}
+	if valid, err := p.srv.app.Baskets.HasSecret(r.Context(), name, secret); err != nil {
+		return err
+	} else if !valid {
+		p.srv.badLogins.Do(func() { p.srv.log.Warn("signal with a wrong name or secret", "remote", r.RemoteAddr) })
+		if err := p.srv.auth.CountFailure(r); err != nil {
+			return err
+		}
+		return errWrongSecret
+	}
+	if !p.allow(name) {
+		w.Header().Set("Retry-After", "1")
+		return errSignalRate
+	}
+	defer connlimit.Busy(r.Context())()
+	s, err := readSignal(r)
+	if err != nil {
+		return err
+	}
+	a, err := p.srv.app.Baskets.SignalWithSecret(r.Context(), name, s)
+	return answer(w, a, err)
+}
+
+// allow counts a request with the secret of a basket, and reports whether it is within the limit. Others do not count, so
+// that strangers cannot use the limit up.
+func (p *signalPort) allow(basket string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.rates == nil {
+		p.rates = make(map[string]*rate.Limiter)
+	}
+	if p.rates[basket] == nil {
+		p.rates[basket] = rate.NewLimiter(rate.Every(time.Minute/signalsPerMinute), signalsPerMinute)
+	}
+	return p.rates[basket].Allow()
+}
