@@ -3,6 +3,7 @@
 import type {
   Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
+  SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest,
 } from "./api.gen";
 import { parseJSON } from "./json";
 
@@ -113,6 +114,12 @@ export const download = (r: DownloadRequest) => call<Download>("POST", "/history
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
 export const startBasket = (name: string, what: BasketChange) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what).then(data);
 export const stopBasket = (name: string) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`).then(data);
+export const signals = (name: string) =>
+  call<SignalRecord[]>("GET", `/baskets/${encodeURIComponent(name)}/signals`).then(data);
+export const newSecret = (name: string) =>
+  call<SignalSecret>("POST", `/baskets/${encodeURIComponent(name)}/secret`).then(data);
+export const previewWeights = (r: WeightsPreviewRequest, signal: AbortSignal) =>
+  call<WeightsPreview>("POST", "/previews/weights", r, signal).then(data);
 
 export const orders = (symbol: string, limit: number) => call<Order[]>("GET", "/orders" + query({ symbol, limit }));
 export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fills" + query({ symbol, limit }));

@@ -5,6 +5,8 @@ import * as api from "./api";
 import type { Basket, BasketChange, Strategy } from "./api.gen";
 import { changesOf, type Draft, draftOf, faultsOf, settingsOf } from "./draft";
 import { MoneyBadge } from "./frame/money";
+import { hasWeights } from "./portfolio/draft";
+import { PortfolioForm } from "./portfolio/form";
 import { BookFields, Loaded } from "./start/fields";
 import { withMoney } from "./start/plan";
 import { overview } from "./store";
@@ -14,16 +16,26 @@ import { confirm, DialogForm, Input, Notice, openDialog } from "./ui";
 export function changeBasket(name?: string): void {
   openDialog(() => (
     <Loaded title="Basket" load={api.baskets}>
-      {(all, strategies) => <BasketForm all={all} strategies={strategies} basket={all.find((b) => b.name === name)} />}
+      {(all, strategies) => {
+        const basket = all.find((b) => b.name === name);
+        return basket && hasWeights(basket) ? (
+          <PortfolioForm all={all} basket={basket} />
+        ) : (
+          <BasketForm all={all} strategies={strategies} basket={basket} />
+        );
+      }}
     </Loaded>
   ));
 }
 
 /** Asks for confirmation, and then lets a basket finish. */
-export function stopBasket(name: string): void {
+export function stopBasket(b: Basket): void {
+  const { name } = b;
   confirm({
     title: `Finish basket ${name}?`,
-    text: "It buys no more and sells what it holds as planned. It stops when its last position is closed.",
+    text: hasWeights(b)
+      ? "It buys no more and keeps what it holds. Exits, and signals that lower a weight, still sell."
+      : "It buys no more and sells what it holds as planned. It stops when its last position is closed.",
     action: "Finish",
     run: async () => {
       await api.stopBasket(name);

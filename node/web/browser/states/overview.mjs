@@ -13,6 +13,35 @@ function withoutProblems(w) {
   w.positions[1].protection = { state: "exchange" };
 }
 
+/** Adds the basket core, which has weights. */
+function addPortfolio(w) {
+  addBasket(w);
+  const [b, now, day] = [w.baskets[0], Date.now() * 1000, 86_400_000_000];
+  const members = [{ ...b.members[0], weight: "0.6", share: "0.612", held: "4.25" }];
+  w.baskets.push({ ...b, name: "core", cash: "392.9", value: "1012.5", drift: "0.05", has_secret: true, members });
+  const signal = { source: "secret", received_us: now, weights: { SOLUSDT: "0.6" } };
+  w.signals = [
+    { ...signal, number: 2, fate: "refused", reason: "the weights would add up to 120 %" },
+    { ...signal, number: 1, fate: "done", traded: { SOLUSDT: "4.25" } },
+  ];
+  const preview = {
+    from_us: now - 300 * day,
+    to_us: now,
+    put_in: "1000",
+    profit: "125",
+    profit_share: "0.125",
+    buy_and_hold_share: "0.1",
+    max_drawdown_share: "0.2",
+    orders: 14,
+    curve: Array.from({ length: 300 }, (_, i) => ({ time_us: (20_000 + i) * day, value: 1000 + ((i * i) % 126) })),
+    notes: [],
+  };
+  w.changes = (_, path, body) => {
+    if (path === "/previews/weights") return [200, body.weights.SOL ? { missing: "SOLUSDT" } : preview];
+    return [200, path.endsWith("/secret") ? { secret: "hh_new", port: 8443, tls: true } : {}];
+  };
+}
+
 /** Submits the open dialog, and returns the request that it has sent. */
 async function submit(page, w, name) {
   await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
@@ -358,6 +387,39 @@ export const steps = [
         await dialog.getByLabel(/^Without/).fill("WBTC, paxg");
         const change = JSON.stringify(await submit(page, w, "Save"));
         check(change === '["POST","/baskets/trend/start",{"without":["WBTC","PAXG"],"trading":{}}]', change);
+      }),
+  ],
+  [
+    "a portfolio is started beside its backtest, and shows its weights, its signals and the address for alerts",
+    () =>
+      within(addPortfolio, async (page, w) => {
+        const dialog = page.getByRole("dialog");
+        await page.getByRole("button", { name: "Start a portfolio" }).click();
+        await dialog.getByText("+12.5%").waitFor();
+        await dialog.getByLabel(/^Weights/).fill("BTC=60%, ETH=50%");
+        await dialog.getByText("Enter at most 100% in all.").waitFor();
+        await dialog.getByLabel(/^Weights/).fill("btc=70%, sol=30%");
+        await dialog.getByText("No history of SOLUSDT yet").waitFor();
+        await dialog.getByLabel(/^Weights/).fill("btc=70%");
+        await dialog.getByText("+12.5%").waitFor();
+        await sound(page, "a new portfolio");
+        await submit(page, w, "Start with play money");
+        const [, , body] = w.changed.find(([, path]) => path === "/baskets/portfolio/start");
+        check(Number(body.weights.BTC) === 0.7 && body.trading.budget === "1000", JSON.stringify(body));
+
+        await page.getByRole("button", { name: "Weights and signals" }).click();
+        await dialog.getByRole("row", { name: /SOL.*60\.0%.*61\.2%/ }).waitFor();
+        await dialog.getByText("The weights would add up to 120 %").waitFor();
+        await dialog.getByRole("button", { name: "New address for alerts" }).click();
+        await dialog.getByRole("button", { name: "Replace the secret" }).click();
+        const address = await dialog.getByRole("textbox", { name: "Address for the alert" }).inputValue();
+        check(/^https:.*:8443\/signals\/core\/hh_new$/.test(address), address);
+        await sound(page, "the weights of a portfolio");
+        await dialog.getByRole("button", { name: "Settings…" }).click();
+        await dialog.getByLabel(/^Budget/).fill("2000");
+        await submit(page, w, "Save");
+        const change = JSON.stringify(w.changed.find(([, path]) => path === "/baskets/core/start")[2]);
+        check(change === '{"trading":{"budget":"2000"}}', change);
       }),
   ],
 ];

@@ -4,6 +4,8 @@ import { useState } from "preact/hooks";
 import type { Basket, BasketCandidate, BasketMember } from "../api.gen";
 import { changeBasket, stopBasket } from "../basketsettings";
 import { compact, count, money, stamp } from "../format";
+import { hasWeights } from "../portfolio/draft";
+import { Portfolio } from "../portfolio/view";
 import { now } from "../store";
 import { Button, type Column, DialogForm, Nothing, openDialog, Search, SymbolName, Table } from "../ui";
 import { baskets } from "./data";
@@ -13,6 +15,7 @@ export const memberStates: Record<BasketMember["state"], string> = {
   ready: "Ready",
   waiting: "Needs a place",
   leaving: "Leaving",
+  stopped: "Stopped",
   failed: "Failed",
   delisted: "Delisted",
 };
@@ -22,20 +25,27 @@ export function showMembers(name: string): void {
     const b = baskets.value?.find((other) => other.name === name);
     return (
       <DialogForm title={`Basket ${name}`} note={b && <Buttons basket={b} />}>
-        {b ? <Members basket={b} /> : <p class="dim">The basket does not exist any more.</p>}
+        {!b ? (
+          <p class="dim">The basket does not exist any more.</p>
+        ) : hasWeights(b) ? (
+          <Portfolio basket={b} states={memberStates} />
+        ) : (
+          <Members basket={b} />
+        )}
       </DialogForm>
     );
   });
 }
 
-function Buttons({ basket: { name, status } }: { basket: Basket }) {
+function Buttons({ basket }: { basket: Basket }) {
+  const { name, status } = basket;
   return (
     <>
       <Button large need="trade" onClick={() => changeBasket(name)}>
         {status === "on" ? "Settings…" : "Start…"}
       </Button>
       {status === "on" && (
-        <Button large need="trade" onClick={() => stopBasket(name)}>
+        <Button large need="trade" onClick={() => stopBasket(basket)}>
           Finish…
         </Button>
       )}

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import { ActivityList, activity } from "../activity/list";
 import { changeBasket } from "../basketsettings";
+import { startPortfolio } from "../portfolio/form";
 import { Button, Choice, Section } from "../ui";
 import { showBalances } from "./balances";
 import { Health } from "./health";
@@ -26,6 +27,9 @@ export function OverviewView() {
         <LatestActivity />
       </div>
       <div class="row narrow extras">
+        <Button kind="quiet" need="trade" onClick={startPortfolio}>
+          Start a portfolio
+        </Button>
         <Button kind="quiet" need="trade" onClick={() => changeBasket()}>
           Start a basket
         </Button>

@@ -3,8 +3,10 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { BasketMember } from "../api.gen";
 import { changeBasket, stopBasket } from "../basketsettings";
-import { multiply, sign } from "../decimal";
+import { add, multiply, sign } from "../decimal";
 import { price, rough, share } from "../format";
+import { hasWeights } from "../portfolio/draft";
+import { startPortfolio } from "../portfolio/form";
 import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../prices";
 import { strategyItems } from "../start/actions";
 import { startStrategy } from "../start/open";
@@ -57,6 +59,9 @@ export function Strategies() {
   const tools = (
     <>
       {!none && <Filter text={sought} set={setSought} />}
+      <Button kind="quiet" class="wide" need="trade" onClick={startPortfolio}>
+        Start a portfolio
+      </Button>
       <Button kind="quiet" class="wide" need="trade" onClick={() => changeBasket()}>
         Start a basket
       </Button>
@@ -109,7 +114,8 @@ function changeOf(r: Row): number | undefined {
   return day && last ? Number(last) / Number(day.open) - 1 : undefined;
 }
 
-const budgetOf = (r: Row) => ("basket" in r ? r.basket.budget : (r.book?.budget ?? r.sum.budget));
+const budgetOf = (r: Row) =>
+  "basket" in r ? add(r.basket.budget, r.basket.added ?? "0") : (r.book?.budget ?? r.sum.budget);
 
 /** Returns the status of a row as that of a book. A basket that is stopping sells as planned. */
 function statusOf(r: Row) {
@@ -206,7 +212,8 @@ function Name({ row: r, open, toggle }: { row: Row; open: boolean; toggle: (key:
       {"basket" in r ? (
         <button type="button" class="sign fold" aria-expanded={open} onClick={() => toggle(r.key)}>
           <Icon name={open ? "down" : "right"} class="dim" />
-          <b>Top {r.basket.top}</b> <span class="unseen">basket {r.name}</span>
+          <b>{hasWeights(r.basket) ? "Portfolio" : `Top ${r.basket.top}`}</b>{" "}
+          <span class="unseen">basket {r.name}</span>
         </button>
       ) : (
         <SymbolName symbol={r.symbol} quote={r.quote} link />
@@ -236,8 +243,8 @@ function Day({ row: r }: { row: Row }) {
   if ("basket" in r) {
     return (
       <button type="button" class="link" onClick={() => showMembers(r.name)}>
-        {r.basket.open} of {r.basket.hold}
-        <span class="wide"> places taken</span>
+        {hasWeights(r.basket) ? "Weights" : `${r.basket.open} of ${r.basket.hold}`}
+        <span class="wide">{hasWeights(r.basket) ? " and signals" : " places taken"}</span>
       </button>
     );
   }
@@ -327,9 +334,11 @@ function Actions({ row: r }: { row: Row }) {
       label={`Actions of basket ${r.name}`}
       class={small}
       items={[
-        { name: "Members", help: "Who is in, and why others are not", run: () => showMembers(r.name) },
+        hasWeights(r.basket)
+          ? { name: "Weights", help: "Shares, signals, and the address for alerts", run: () => showMembers(r.name) }
+          : { name: "Members", help: "Who is in, and why others are not", run: () => showMembers(r.name) },
         { name: on ? "Settings…" : "Start…", need: "trade", run: () => changeBasket(r.name) },
-        on && { name: "Finish", help: "Buy no more, sell as planned", need: "trade", run: () => stopBasket(r.name) },
+        on && { name: "Finish", help: "Buy no more, sell as planned", need: "trade", run: () => stopBasket(r.basket) },
       ]}
     />
   );

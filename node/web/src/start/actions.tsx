@@ -45,7 +45,8 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
   if (b.basket) {
     return [
       { name: "Basket settings…", need: "trade", run: () => changeBasket(b.book) },
-      b.status === "on" && { name: "Leave out…", need: "trade", run: () => leaveOut(symbol, b.book) },
+      b.status === "on" &&
+        b.strategy !== "follow" && { name: "Leave out…", need: "trade", run: () => leaveOut(symbol, b.book) },
     ];
   }
   return [

@@ -86,7 +86,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
   );
 }
 
-function periodName(from: number, to: number): string {
+export function periodName(from: number, to: number): string {
   const recent = Date.now() * 1000 - to < dayUS;
   return recent ? `last ${count(Math.max(1, Math.round((to - from) / dayUS)), "day")}` : `${date(from)} – ${date(to)}`;
 }
@@ -140,13 +140,15 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
 }
 
 /** Offers to download the candles that a backtest needs, and shows the progress. */
-function NoHistory({
+export function NoHistory({
   history: { symbol, listed, download },
   minutes,
+  days = testDays,
   changed,
 }: {
   history: History;
   minutes: number;
+  days?: number;
   changed: () => void;
 }) {
   const [refused, setRefused] = useState("");
@@ -161,7 +163,7 @@ function NoHistory({
   const start = () => {
     setRefused("");
     api
-      .download({ symbol, minutes, from_us: Date.now() * 1000 - testDays * dayUS })
+      .download({ symbol, minutes, from_us: Date.now() * 1000 - days * dayUS })
       .then(changed, (e: Error) => setRefused(e.message));
   };
   const error = refused || download?.error;
@@ -172,7 +174,7 @@ function NoHistory({
       </small>
       {listed && (
         <Button need="trade" onClick={start}>
-          Download {testDays} days
+          Download {days} days
         </Button>
       )}
       {error && (
@@ -206,7 +208,7 @@ function Loss({ draft, quote, commission }: { draft: Draft; quote: string; commi
   );
 }
 
-function WhoseMoney() {
+export function WhoseMoney() {
   switch (overview.value?.account.money) {
     case "real":
       return (

@@ -1,0 +1,157 @@
+// The dialog that starts or changes a portfolio, with its backtest beside it.
+
+import { CrosshairMode, LineSeries, type UTCTimestamp } from "lightweight-charts";
+import { useState } from "preact/hooks";
+import * as api from "../api";
+import type { Basket, WeightsPreview } from "../api.gen";
+import { plain, token, useChart } from "../chart";
+import { change, dayUS, fixed, rough, sentence } from "../format";
+import { MoneyBadge } from "../frame/money";
+import { Loaded } from "../start/fields";
+import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
+import { withMoney } from "../start/plan";
+import { overview } from "../store";
+import { Change, DialogForm, Input, Loading, Notice, openDialog, Select } from "../ui";
+import { useLoaded } from "../workbench/load";
+import { changeOf, type Draft, draftOf, faultsOf } from "./draft";
+
+/** Opens the form for a new portfolio. */
+export function startPortfolio(): void {
+  openDialog(() => (
+    <Loaded title="Portfolio" load={api.baskets}>
+      {(all) => <PortfolioForm all={all} basket={undefined} />}
+    </Loaded>
+  ));
+}
+
+export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket | undefined }) {
+  const [name, setName] = useState(basket?.name ?? "portfolio");
+  const [draft, setDraft] = useState(draftOf(basket));
+  const faults = faultsOf(draft);
+  const valid = Object.keys(faults).length === 0;
+  const taken = !basket && all.some((b) => b.name === name);
+  const nameFault = name === "" ? "Enter a name." : taken ? `There is a basket ${name} already.` : "";
+  const field = (key: keyof Draft) => ({
+    value: draft[key],
+    error: faults[key],
+    set: (text: string) => setDraft({ ...draft, [key]: text }),
+  });
+  const on = basket?.status === "on";
+  const quote = draft.quote.trim().toUpperCase();
+  return (
+    <DialogForm
+      title={on ? `Settings of portfolio ${name}` : basket ? `Start portfolio ${name}` : "Start a portfolio"}
+      action={on ? "Save" : withMoney("Start", overview.value?.account.money ?? "")}
+      ready={valid && !nameFault}
+      outlook={<Outlook draft={draft} valid={valid} quote={quote} />}
+      note={<MoneyBadge />}
+      run={async () => {
+        await api.startBasket(name, changeOf(draft, basket && draftOf(basket)));
+        return on ? `Portfolio ${name} is saved` : `Portfolio ${name} has started`;
+      }}
+    >
+      {!basket && <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />}
+      <Input label="Budget" help="The money that you put in." unit={quote} decimal {...field("budget")} />
+      <Input
+        label="Weights"
+        help={basket ? "A change rebalances at once." : "Shares of the value. The rest is cash."}
+        {...field("weights")}
+      />
+      <Input label="Symbols" help="Others that signals may name, such as SOL, XRP." {...field("symbols")} />
+      <Input label="Drift" help="Rebalance when a share is this far off." unit="%" decimal {...field("drift")} />
+      <Select label="Calendar" help="Rebalance at midnight UTC." {...field("every")}>
+        {["never", "day", "week", "month", "quarter"].map((period) => (
+          <option key={period} value={period}>
+            {period === "never" ? "Never" : `Every ${period}`}
+          </option>
+        ))}
+      </Select>
+      <Input label="Add" help="Put in this much at these times." unit={quote} decimal {...field("add")} />
+      <Input label="Stop-loss" help="Sells a symbol, and sets its weight to 0." unit="%" decimal {...field("stop")} />
+      {!basket && <Input label="Quote asset" help="Of the budget and the cash." {...field("quote")} />}
+    </DialogForm>
+  );
+}
+
+/** The number of days that the backtest covers, if the node has them. */
+const testDays = 365;
+
+function Outlook({ draft, valid, quote }: { draft: Draft; valid: boolean; quote: string }) {
+  const request = valid && draft.weights.trim() !== "" ? changeOf(draft) : null;
+  const test = useLoaded(
+    request && JSON.stringify(request),
+    (signal) => api.previewWeights({ ...request, from_us: Date.now() * 1000 - testDays * dayUS }, signal),
+    { pause: 300, again: (p) => (p?.missing ? 2000 : 0) },
+  );
+  const result = test.error || draft.weights.trim() === "" ? null : test.data;
+  return (
+    <>
+      <h3>
+        With these settings{" "}
+        <span class="count">{result && !result.missing && periodName(result.from_us, result.to_us)}</span>
+      </h3>
+      {result?.missing ? (
+        <Download key={result.missing} symbol={result.missing} />
+      ) : result ? (
+        <Backtest result={result} quote={quote} old={test.busy || !valid} />
+      ) : test.error ? (
+        <Notice title="No backtest">{sentence(test.error)}</Notice>
+      ) : request ? (
+        <Loading />
+      ) : (
+        <Notice title="No backtest">It needs weights. To test past signals, use hedgehog backtest --signals.</Notice>
+      )}
+      <div class="risk">
+        <WhoseMoney />
+      </div>
+    </>
+  );
+}
+
+function Download({ symbol }: { symbol: string }) {
+  const history = useLoaded(symbol, () => api.history(symbol), {
+    again: (h) => (h?.download?.state === "running" ? 500 : 0),
+  });
+  if (!history.data) return <Loading />;
+  return <NoHistory history={history.data} minutes={60} days={testDays} changed={history.reload} />;
+}
+
+function Backtest({ result: r, quote, old }: { result: WeightsPreview; quote: string; old: boolean }) {
+  const place = useChart((c) => {
+    c.applyOptions({
+      rightPriceScale: { visible: false },
+      timeScale: { visible: false, minBarSpacing: 0.01 },
+      grid: { horzLines: { visible: false } },
+      crosshair: { mode: CrosshairMode.Hidden },
+      handleScroll: false,
+      handleScale: false,
+    });
+    const values = r.curve.map((p) => ({ time: (p.time_us / 1e6) as UTCTimestamp, value: p.value }));
+    c.addSeries(LineSeries, { ...plain, color: token(Number(r.profit) < 0 ? "down" : "up") }).setData(values);
+    c.timeScale().fitContent();
+  }, r);
+  return (
+    <div class="backtest" aria-busy={old}>
+      <div class="chart">
+        <div ref={place} data-chart role="img" aria-label="The value of the portfolio over time" />
+      </div>
+      <dl class="pairs">
+        <dt>Put in</dt>
+        <dd>
+          {rough(r.put_in, quote)} {quote}
+        </dd>
+        <dt>Profit after fees</dt>
+        <dd>
+          <Change fraction={Number(r.profit_share)} decimals={1} />
+        </dd>
+        <dt>Buy and hold</dt>
+        <dd>{change(Number(r.buy_and_hold_share), 1)}</dd>
+        <dt>Max drawdown</dt>
+        <dd>{fixed(100 * Number(r.max_drawdown_share), 1)}%</dd>
+        <dt>Orders</dt>
+        <dd>{fixed(r.orders, 0)}</dd>
+      </dl>
+      <small class="dim">{r.notes.join(" ") || "A backtest. The past does not promise a profit."}</small>
+    </div>
+  );
+}
