@@ -1,0 +1,186 @@
+package main_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program"
+	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/data/backtest"
+	"hedgehog/node/api"
+)
+
+var (
+	commandLine = regexp.MustCompile(`(?m)^    hedgehog ([^#\n]+)`)
+	messageLine = regexp.MustCompile(`(?m)^    (\{".+\})$`)
+	pythonBlock = regexp.MustCompile("(?s)```python\n(.+?)```")
+)
+
+// commandsIn returns the arguments of the commands in a page of the manual that have one of the names.
+func commandsIn(page string, names ...string) (all [][]string) {
+	for _, line := range commandLine.FindAllStringSubmatch(page, -1) {
+		if args := strings.Fields(line[1]); slices.Contains(names, args[0]) {
+			all = append(all, args)
+		}
+	}
+	return all
+}
+
+// python runs the nth program of a page, and returns what it prints.
+func python(t *testing.T, page string, n int, env ...string) string {
+	t.Helper()
+	if _, err := exec.LookPath("python3"); err != nil {
+		t.Skip("python3 is not installed")
+	}
+	cmd := exec.CommandContext(t.Context(), "python3", "-c", pythonBlock.FindAllStringSubmatch(page, -1)[n][1])
+	cmd.Env = slices.Concat(os.Environ(), env, []string{"no_proxy=*"})
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return string(out)
+}
+
+// inDirectoryWithCandles changes to a new directory with 120 daily candles of three symbols, which rise and fall in turn.
+func inDirectoryWithCandles(t *testing.T) (files []string) {
+	t.Chdir(t.TempDir())
+	for i, asset := range []string{"BTC", "ETH", "SOL"} {
+		price := func(day int) float64 {
+			return math.Round(1000/float64(i+1)*(1+0.3*math.Sin(float64(day)/15+2*float64(i)))*100) / 100
+		}
+		text := "date,open,high,low,close,volume\n"
+		for day := range 120 {
+			open, end := price(day), price(day+1)
+			text += fmt.Sprintf("%s,%g,%g,%g,%g,1000\n", time.Date(2025, 1, 1+day, 0, 0, 0, 0, time.UTC).Format(time.DateOnly), open, max(open, end), min(open, end), end)
+		}
+		if files = append(files, asset+"USDT.csv"); os.WriteFile(files[i], []byte(text), 0o600) != nil {
+			t.Fatal("write the candles")
+		}
+	}
+	return files
+}
+
+func TestBacktestsOfTheManualOnWeights(t *testing.T) {
+	commands := commandsIn(read(t, "docs/weights.md"), "backtest")
+	var text string
+	t.Run("run", func(t *testing.T) {
+		files := inDirectoryWithCandles(t)
+		t.Setenv("HEDGEHOG_DATA_DIR", "data")
+		programtest.MustRun(t, append([]string{"data", "import"}, files...)...)
+		for _, args := range commands {
+			text += programtest.Run(t.Context(), args...).Stdout
+		}
+	})
+	commandtest.CheckGolden(t, "basket/backtests", text)
+}
+
+func TestRotationOfTheManual(t *testing.T) {
+	page := read(t, "docs/signals.md")
+	inDirectoryWithCandles(t)
+	python(t, page, 1)
+	r := programtest.Run(t.Context(), append(commandsIn(page, "backtest")[0], "--json")...)
+	var p backtest.Portfolio
+	if err := json.Unmarshal([]byte(r.Stdout), &p); err != nil {
+		t.Fatalf("%v: %s", err, r.Stderr)
+	}
+	if len(p.Followed.Signals) != 13 || len(p.Flaws) > 0 || slices.ContainsFunc(p.Results, func(r backtest.Result) bool { return r.Orders == 0 }) {
+		t.Errorf("%d signals, want 13 that trade each symbol: %s", len(p.Followed.Signals), r.Stdout)
+	}
+}
+
+func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
+	inDirectoryWithCandles(t)
+	if err := os.WriteFile("past.csv", []byte("time,BTC,XRP\n2025-02-01,0.5,0.5\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for flags, want := range map[string]string{
+		"--drift 5%":                        "--weights BTC=60%,ETH=40% or --symbols",
+		"--symbols BTC":                     "nothing would be bought",
+		"--weights BTC=60% --strategy grid": "--strategy is not for a basket with weights",
+		"--weights BTC=60%,ETH=50%":         "add up to 110 %",
+		"--weights BTC=60% --add 5":         "--every day",
+		"--weights BTC=60% --hold 0":        "--hold",
+	} {
+		programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields("backtest --file BTCUSDT.csv "+flags)...), program.ExitUsage, want)
+	}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields("backtest --file BTCUSDT.csv --symbols BTC --signals past.csv")...),
+		program.ExitFailure, "the signal of 2025-02-01T00:00:00Z: XRPUSDT is not among the basket's symbols")
+}
+
+func TestMessagesOfTheManualAreSignals(t *testing.T) {
+	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat")
+	messages := messageLine.FindAllStringSubmatch(read(t, "docs/signals.md"), -1)
+	for _, m := range messages {
+		if _, err := api.ReadSignal([]byte(filled.Replace(m[1]))); err != nil {
+			t.Errorf("%s: %v", m[1], err)
+		}
+	}
+	if len(messages) < 4 {
+		t.Errorf("%d messages found", len(messages))
+	}
+}
+
+func TestCommandsAndProgramOfTheManualOnSignals(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs a node and Python")
+	}
+	page, weights := read(t, "docs/signals.md"), read(t, "docs/weights.md")
+	programtest.MustRun(t, append([]string{"data", "import", "--data-dir", "data"}, inDirectoryWithCandles(t)[:2]...)...)
+	started := programtest.Start(t, "node", "--data-dir", "data", "--http", "127.0.0.1:0", "--signal-http", "127.0.0.1:0",
+		"--sim-symbols", "BTCUSDT,ETHUSDT,SOLUSDT", "--wallet", "USDT=100000").Await("node started")
+	t.Setenv("HEDGEHOG_NODE", started["http"].(string))
+	programtest.MustRun(t, "status", "--wait", "60s")
+	checkPreviewOfWeights(t, started["http"].(string))
+	secret := ""
+	for _, args := range commandsIn(weights+page, "basket", "signal") {
+		r := programtest.Run(t.Context(), args...)
+		if t.Logf("hedgehog %s\n%s%s", strings.Join(args, " "), r.Stdout, r.Stderr); r.Code != 0 {
+			t.Fatalf("exit code %d", r.Code)
+		}
+		secret = strings.TrimSpace(r.Stdout) // of the last one
+	}
+
+	dead := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer dead.Close()
+	page = strings.Replace(page, "time.gmtime()", "time.gmtime(0)", 1) // midnight may come between two runs
+	env := []string{"SIGNAL_NODES=" + dead.URL + " " + started["signal_http"].(string), "SIGNAL_SECRET=" + secret}
+	first, again := strings.Fields(python(t, page, 0, env...)), strings.Fields(python(t, page, 0, env...))
+	if first[1] != "accepted" && first[1] != "done" || first[2] != "False" || again[0] != first[0] || again[2] != "True" {
+		t.Errorf("the program prints %q and then %q, want an accepted signal and its duplicate", first, again)
+	}
+}
+
+// checkPreviewOfWeights checks the backtest that the page shows, on a node with candles of BTC and ETH.
+func checkPreviewOfWeights(t *testing.T, node string) {
+	t.Helper()
+	preview := func(weights string) (p api.WeightsPreview) {
+		answer, err := http.Post(node+"/api/v1/previews/weights", "application/json",
+			strings.NewReader(`{"weights":`+weights+`,"drift":"5%","trading":{"budget":"5000"}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		if text, _ := io.ReadAll(answer.Body); answer.StatusCode != http.StatusOK || json.Unmarshal(text, &p) != nil {
+			t.Fatalf("preview of %s: %s", weights, text)
+		}
+		return p
+	}
+	if p := preview(`{"BTC":"60%","ETH":"40%"}`); p.Orders < 4 || len(p.Curve) < 100 || p.PutIn.String() != "5000" {
+		t.Errorf("preview %+v", p)
+	}
+	if p := preview(`{"BTC":"60%","SOL":"40%"}`); p.Missing != "SOLUSDT" {
+		t.Errorf("preview without candles of SOL: %+v", p)
+	}
+}
