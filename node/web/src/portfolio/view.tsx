@@ -27,8 +27,7 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
       .join(", ");
   const fate = (r: SignalRecord) => (
     <>
-      <span class={tones[r.fate]}>{r.fate}</span>{" "}
-      {list(r.traded ?? {}, (q) => (sign(q) > 0 ? "+" : "") + quantity(q))}{" "}
+      <span class={tones[r.fate]}>{r.fate}</span> {list(r.traded ?? {}, (q) => (sign(q) > 0 ? "+" : "") + quantity(q))}{" "}
       <span class="dim">{r.reason && sentence(r.reason)}</span>
     </>
   );

@@ -47,7 +47,8 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
         };
         const p = await api.placeOrder(order, requestID).catch((error: unknown) => {
           // While the outcome is unknown the id stays, so that another click does not order twice.
-          if (error instanceof api.Refusal && error.status >= 400 && error.status < 500) setRequestID(api.newRequestID());
+          if (error instanceof api.Refusal && error.status >= 400 && error.status < 500)
+            setRequestID(api.newRequestID());
           throw error;
         });
         return `Ordered: position ${p.book} #${p.number} of ${symbol}`;
