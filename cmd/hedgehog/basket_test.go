@@ -145,7 +145,7 @@ func TestSignalListsFates(t *testing.T) {
 	}
 	const at = 1_767_225_600_000_000
 	node := commandtest.NewNode(t)
-	node.Answers["/api/v1/baskets/{name}/signals"] = []follow.Record{
+	node.Answers["/api/v1/baskets/model/signals?limit=20"] = []follow.Record{
 		{Number: 3, Received: at, Fate: follow.Outdated, Reason: "BTCUSDT was set later", Signal: follow.Signal{Source: "token bot", Weights: of("BTCUSDT", "0.5")}},
 		{Number: 2, Received: at, Fate: follow.Done, Traded: of("BTCUSDT", "-0.01"), Signal: follow.Signal{Source: "stop_loss", Weights: of("BTCUSDT", "0")}},
 		{Number: 1, Received: at, Fate: follow.Done, Traded: of("BTCUSDT", "0.01"), Signal: follow.Signal{Source: "start", Weights: of("BTCUSDT", "0.5"), Whole: true}},
