@@ -60,7 +60,7 @@ func TestSnapshotHasTheVersionOfTheCluster(t *testing.T) {
 		t.Errorf("snapshot before the upgrade: %.200s", s)
 	}
 	storagetest.Apply(t, db, upgrade())
-	if s := string(storagetest.Snapshot(t, db)); !strings.Contains(s, `"version":5,`) {
+	if s := string(storagetest.Snapshot(t, db)); !strings.Contains(s, `"version":6,`) {
 		t.Errorf("snapshot after the upgrade: %.200s", s)
 	}
 }

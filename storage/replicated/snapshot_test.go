@@ -101,7 +101,7 @@ func TestCorruptSnapshotChangesNothing(t *testing.T) {
 		"one endless line":        {strings.Repeat("x", 5<<20), replicated.ErrCorruptSnapshot},
 		"another format":          {signed(strings.Replace(head, "state", "stare", 1)), replicated.ErrCorruptSnapshot},
 		"no version":              {signed(strings.Replace(head, `"version":1,`, "", 1)), replicated.ErrCorruptSnapshot},
-		"a newer version":         {signed(strings.Replace(head, `"version":1`, `"version":6`, 1)), replicated.ErrNewerPeer},
+		"a newer version":         {signed(strings.Replace(head, `"version":1`, `"version":7`, 1)), replicated.ErrNewerPeer},
 		"no generation":           {signed(strings.Replace(head, `,"generation":1`, "", 1)), replicated.ErrCorruptSnapshot},
 		"an index out of range":   {signed(strings.Replace(head, `9`, "18446744073709551615", 1)), replicated.ErrCorruptSnapshot},
 		"an unknown table":        {signed(head, `["trade_events","A",1]`+"\n"), replicated.ErrCorruptSnapshot},

@@ -45,7 +45,8 @@ func TestChangeHasOnlyGivenSettings(t *testing.T) {
 			if got == "" {
 				return
 			}
-			if _, err := strategy.DefaultSettings("naive").Merge([]byte(got)); err != nil {
+			numbers, _ := strategy.CutChosen([]byte(got)) // a node replaces the names of choices first
+			if _, err := strategy.DefaultSettings("naive").Merge(numbers); err != nil {
 				t.Errorf("merge: %v", err)
 			}
 		})
