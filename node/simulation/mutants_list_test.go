@@ -111,8 +111,12 @@ var mutants = mutanttest.Mutants{
 		`refused, err := t.log.Commit(ctx, step)`,
 		`commit := t.log.Commit
 		if MUTANT {
-			commit = func(ctx context.Context, s strategy.Step) (map[string]string, error) {
-				t.calls.Go(func() { _, _ = t.log.Commit(context.WithoutCancel(ctx), s) })
+			commit = func(_ context.Context, s strategy.Step) (map[string]string, error) {
+				t.calls.Go(func() {
+					ctx, cancel := withGracePeriod(t.ctx, commitTimeout)
+					defer cancel()
+					_, _ = t.log.Commit(ctx, s)
+				})
 				return nil, nil
 			}
 		}

@@ -341,7 +341,11 @@ func (w *world) runningMachines() []*machine {
 	return up
 }
 
-// end kills all nodes, stops the exchange, and waits for all goroutines.
+// stopBound is how long the goroutines of a node may go on after it was killed.
+const stopBound = 5 * time.Minute
+
+// end kills all nodes, stops the exchange, and waits for all goroutines. The wait is bounded, because a goroutine that
+// retries forever would keep the virtual time running, and the run would never report its violations.
 func (w *world) end() {
 	for _, name := range slices.Sorted(maps.Keys(w.machines)) {
 		w.machines[name].resume()
@@ -352,8 +356,17 @@ func (w *world) end() {
 	w.over = true
 	w.mu.Unlock()
 	w.venue.close()
-	w.running.Wait()
-	for _, name := range w.names {
-		w.machines[name].stopping.Wait()
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		w.running.Wait()
+		for _, name := range w.names {
+			w.machines[name].stopping.Wait()
+		}
+	}()
+	select {
+	case <-stopped:
+	case <-time.After(stopBound): // synctest then panics because of the goroutines that are left
+		w.recorder.addViolation("stops", "goroutines are still running %v after all nodes were killed", stopBound)
 	}
 }
