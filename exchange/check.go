@@ -3,7 +3,7 @@ package exchange
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // CheckOrder checks o against the symbol's filters and returns a *FilterError for the

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // Client is an Exchange that is reached over the network, and what a node needs to run it. It

@@ -3,7 +3,7 @@ package exchange
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // DefaultFee is the commission rate if that of an account is not known: 0.1 %, the standard rate of Binance.

@@ -4,9 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 func rates(maker, taker, buyer, seller string) exchange.CommissionRates {

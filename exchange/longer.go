@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // WeekMinutes is the length of a week, whose candle begins on Monday.

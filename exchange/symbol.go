@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // ExchangeInfo lists the exchange's symbols and rate limits.
@@ -217,33 +217,11 @@ func floorTo(d, unit decimal.Decimal) decimal.Decimal {
 	if unit.Sign() <= 0 {
 		return d
 	}
-	if floored, ok := floorInt64(d, unit); ok {
-		return floored
-	}
 	remainder := d.Mod(unit)
 	if remainder.IsNegative() {
 		remainder = remainder.Add(unit)
 	}
 	return d.Sub(remainder).Truncate(max(0, -unit.Exponent()))
-}
-
-// floorInt64 is floorTo in integer arithmetic, which allocates much less. It requires a
-// positive unit; ok is false if d is negative or a number does not fit.
-func floorInt64(d, unit decimal.Decimal) (floored decimal.Decimal, ok bool) {
-	exponent, places := min(d.Exponent(), unit.Exponent()), max(0, -unit.Exponent())
-	value, ok := scaledInt(d, exponent)
-	step, fits := scaledInt(unit, exponent)
-	if !ok || !fits || value < 0 {
-		return d, false
-	}
-	if value%step == 0 && d.Exponent() == exponent && exponent >= -places {
-		return d, true
-	}
-	value -= value % step
-	for ; exponent < -places; exponent++ {
-		value /= 10 // drops only zeros, as value is a multiple of unit
-	}
-	return decimal.New(value, exponent), true
 }
 
 // MarketState is the state of a market and an account that CheckOrder depends on.
@@ -262,16 +240,7 @@ type MarketState struct {
 
 // multipleOf reports whether d is a multiple of unit. It is always true if unit is 0.
 func multipleOf(d, unit decimal.Decimal) bool {
-	if unit.Sign() <= 0 {
-		return true
-	}
-	exponent := min(d.Exponent(), unit.Exponent())
-	if value, ok := scaledInt(d, exponent); ok {
-		if step, ok := scaledInt(unit, exponent); ok {
-			return value%step == 0
-		}
-	}
-	return d.Mod(unit).IsZero()
+	return unit.Sign() <= 0 || d.Mod(unit).IsZero()
 }
 
 // maxSymbolName is the exchange's limit in characters. The longest name and a date fit

@@ -1,6 +1,6 @@
 package exchange
 
-import "github.com/shopspring/decimal"
+import "hedgehog/exchange/decimal"
 
 // UnitCandle is a Candle in Units, without its symbol and length. Years of candles are stored and
 // read in this form, because decimals take many times as long.

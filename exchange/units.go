@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // UnitPlaces is the number of decimal places of Units, the same as the exchange uses for
@@ -21,29 +21,12 @@ type Units int64
 // UnitsOf converts d to units. ok is false if d has more than UnitPlaces decimal places
 // or is out of range, which ends at about 92 billion.
 func UnitsOf(d decimal.Decimal) (u Units, ok bool) {
-	if n, ok := scaledInt(d, -UnitPlaces); ok {
-		return Units(n), true
-	}
-	shifted := d.Shift(UnitPlaces)
-	if !shifted.IsInteger() {
-		return 0, false
-	}
-	n := shifted.BigInt()
-	return Units(n.Int64()), n.IsInt64()
+	n, ok := d.Scaled(UnitPlaces)
+	return Units(n), ok
 }
 
 // maxInt64Digits is the number of decimal digits that always fit into an int64.
 const maxInt64Digits = 18
-
-// scaledInt returns d as a multiple of 10^exponent, without allocating. ok is false if d
-// is not a multiple or if the result could have more than maxInt64Digits digits.
-func scaledInt(d decimal.Decimal, exponent int32) (n int64, ok bool) {
-	digits := d.NumDigits()
-	if digits > maxInt64Digits {
-		return 0, false
-	}
-	return shift(d.CoefficientInt64(), digits, int64(d.Exponent())-int64(exponent))
-}
 
 // shift returns n × 10^places, where n has the given number of digits. ok is false if the
 // result is not an integer or could have more than maxInt64Digits digits.

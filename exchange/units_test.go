@@ -4,10 +4,10 @@ import (
 	"math"
 	"testing"
 
-	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 func TestParseUnits(t *testing.T) {

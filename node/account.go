@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/storage"

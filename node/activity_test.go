@@ -4,9 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
 )

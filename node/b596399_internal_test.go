@@ -4,8 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/registry"
 	"hedgehog/storage"
 	"hedgehog/storage/releasedtest"

@@ -14,10 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"

@@ -9,10 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
@@ -269,7 +268,7 @@ func TestRestoredClusterWaitsWhileTheFormerOneTrades(t *testing.T) {
 	positions := 1
 	price := decimal.New(6, -1)
 	higher := func() string { // than every sell order
-		price = price.Mul(decimal.New(101, -2)).RoundUp(4)
+		price = price.Mul(decimal.New(101, -2)).RoundCeil(4)
 		return price.String()
 	}
 	waitFor(t, "the restored cluster to notice the former one", func() ([]api.PartStatus, bool) {

@@ -6,10 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"

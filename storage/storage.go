@@ -9,8 +9,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/convert"
 	"hedgehog/storage/market"
 	"hedgehog/storage/replicated"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // maxChoices is the maximum length of Param.Choices.

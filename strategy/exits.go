@@ -3,7 +3,7 @@ package strategy
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // A position has the exits of its book, and those that its strategy has given it. Of two stops the higher one applies, and

@@ -1,9 +1,8 @@
 package strategy
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Commission returns the commissions that the position's profit includes, in the quote asset. Those in the base asset

@@ -2,13 +2,14 @@ package strategy
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // maxChange is the maximum size of a change of settings in bytes.
@@ -50,7 +51,7 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	if after.Status == On {
 		after.Reason = ""
 	}
-	if after.Status == On || after.Exits != s.Exits { // also if the change names an exit with its present value
+	if after.Status == On || after.Exits != s.Exits || namesPriceExit(change) {
 		after.ExitsOff = false
 	}
 	after.Params = make(Params)
@@ -65,4 +66,14 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 		}
 	}
 	return after, after.Validate()
+}
+
+// namesPriceExit reports whether a valid change has a stop-loss, a trailing stop or a take-profit, which may be the present one.
+func namesPriceExit(change json.RawMessage) bool {
+	var named struct {
+		StopLoss     *decimal.Decimal `json:"stop_loss"`
+		TrailingStop *decimal.Decimal `json:"trailing_stop"`
+		TakeProfit   *decimal.Decimal `json:"take_profit"`
+	}
+	return json.Unmarshal(change, &named) == nil && cmp.Or(named.StopLoss, named.TrailingStop, named.TakeProfit) != nil
 }

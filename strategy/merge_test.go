@@ -5,8 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -80,6 +79,19 @@ func TestMergeRefusesInvalidChanges(t *testing.T) {
 	} {
 		if got, err := grid().Merge(json.RawMessage(change)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.50s: %+v, %v; want an error with %q", change, got, err, want)
+		}
+	}
+}
+
+func TestNamingAnExitWithItsPresentValueTurnsExitsOn(t *testing.T) {
+	s := strategy.DefaultSettings("trend")
+	s.StopLoss, s.ExitsOff = decimal.New(1, -1), true
+	for change, want := range map[string]bool{
+		`{"stop_loss":"0.1"}`: false, `{"trailing_stop":"0"}`: false, `{"take_profit":0}`: false, `{"max_age":"1h"}`: false,
+		`{"stop_loss":null}`: true, `{"budget":"10"}`: true,
+	} {
+		if got, err := s.Merge([]byte(change)); err != nil || got.ExitsOff != want {
+			t.Errorf("%s: exits off: %v, %v, want %v", change, got.ExitsOff, err, want)
 		}
 	}
 }

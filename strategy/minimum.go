@@ -3,7 +3,7 @@ package strategy
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 var one = decimal.New(1, 0)

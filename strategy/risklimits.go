@@ -6,9 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Limits are limits on the risk of all books together. They refuse only orders that open or enlarge a position. 0

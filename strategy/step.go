@@ -4,9 +4,8 @@ import (
 	"encoding/json"
 	"maps"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // BookState is the state of a book besides its positions.

@@ -3,9 +3,8 @@ package strategy
 import (
 	"errors"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Definition describes a strategy and creates instances of it.

@@ -27,7 +27,7 @@ var mayImport = map[string][]string{
 // are not among them: others open them with the registry, and only tests import them.
 var fromExchange = []string{
 	"exchange/registry", "exchange/keycheck", "exchange/verify", "exchange/sim", "exchange/paper", "exchange/binance/wire", "exchange/human",
-	"exchange/link", "exchange/exchangetest",
+	"exchange/decimal", "exchange/link", "exchange/exchangetest",
 }
 
 func TestPackagesImportInOneDirectionOnly(t *testing.T) {
@@ -58,7 +58,8 @@ func TestPackagesImportInOneDirectionOnly(t *testing.T) {
 		for _, i := range p.Imports {
 			target, own := strings.CutPrefix(i, "hedgehog/")
 			client := part != "exchange" && strings.HasPrefix(target, "exchange/") && !allows(fromExchange, target)
-			if own && (client || !allows(allowed, target)) {
+			library := i == "github.com/shopspring/decimal" && path != "exchange/decimal" // which has the project's type
+			if library || own && (client || !allows(allowed, target)) {
 				t.Errorf("%s imports %s", p.ImportPath, i)
 			}
 		}

@@ -6,11 +6,10 @@ import (
 	"os"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"

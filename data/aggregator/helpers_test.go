@@ -9,11 +9,10 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/aggregator"
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
 	"hedgehog/storage/market"

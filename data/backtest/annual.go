@@ -3,9 +3,8 @@ package backtest
 import (
 	"math"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 const (

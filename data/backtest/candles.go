@@ -4,10 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/imported"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // AppendCandle appends four trades that stand for the trades of a candle: at its open, low, high and close

@@ -1,9 +1,8 @@
 package backtest
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Coverage says for how much of its period a backtest had trades or candles.

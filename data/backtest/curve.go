@@ -3,9 +3,8 @@ package backtest
 import (
 	"math/big"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Point is an interval of a run, for charts.

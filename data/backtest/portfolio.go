@@ -8,9 +8,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Task is one of the backtests of a portfolio.

@@ -3,9 +3,8 @@ package backtest
 import (
 	"cmp"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

@@ -3,9 +3,8 @@ package backtest
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // Resampled says how much a result depends on single parts of its period. Each of 1000 runs joins 30 pieces of the equity

@@ -4,9 +4,8 @@ import (
 	"maps"
 	"math"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 )

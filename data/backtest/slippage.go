@@ -1,8 +1,7 @@
 package backtest
 
 import (
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
 	"hedgehog/data/dump"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // plainTrade parses a line with a trade using the standard library.

@@ -5,9 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // clean removes what surrounds the values of a row, and the empty cells at its end.

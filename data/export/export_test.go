@@ -10,12 +10,12 @@ import (
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
 	"hedgehog/data/dump"
 	"hedgehog/data/export"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

@@ -13,10 +13,10 @@ import (
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/format"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // noon is 2019-10-11 12:00:00 UTC.

@@ -5,9 +5,9 @@ import (
 	"io"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"io"
 	"iter"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // columnKind is the type of a column. It determines which field of a cell is used.

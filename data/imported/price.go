@@ -3,9 +3,8 @@ package imported
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 var errPlaces = fmt.Errorf("prices can have at most %d decimal places, and rounding would change this one by a millionth or more: "+

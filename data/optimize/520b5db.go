@@ -3,9 +3,8 @@ package optimize
 import (
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // coldVersion is the definition's version in release 520b5db. Each part of a window began without candles, and guessed rules

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"runtime"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
+	"hedgehog/exchange/decimal"
 )
 
 // Method determines which combinations of settings are tried.

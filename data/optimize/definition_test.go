@@ -4,10 +4,9 @@ import (
 	"context"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 )

@@ -3,10 +3,9 @@ package optimize
 import (
 	"context"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Market is a symbol of a study with its trades. Its fields replace those of Config.Backtest.

@@ -11,9 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Objective is what a search maximizes: the name of a figure, or an expression of figures and numbers such as

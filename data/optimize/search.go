@@ -3,7 +3,7 @@ package optimize
 import (
 	"math/rand/v2"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // observation is the score of a combination that has been tried.

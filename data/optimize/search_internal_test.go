@@ -3,8 +3,7 @@ package optimize
 import (
 	"testing"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy/naive"
 )
 

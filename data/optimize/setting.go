@@ -6,8 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"

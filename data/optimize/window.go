@@ -6,9 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Window is a walk-forward window. Settings are ranked by their results in sample, from From

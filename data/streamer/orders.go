@@ -7,10 +7,9 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // OrderExchange is the part of the exchange that Orders uses.

@@ -3,9 +3,8 @@ package binance
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // microsOf converts the timestamp in the named field. It returns an error for a negative

@@ -8,10 +8,9 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 // LowestSale implements exchange.Client. Few symbols have a rule for the price range.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"github.com/buger/jsonparser"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // errSubscriptionEnded is returned when the exchange has ended the subscription to the

@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // errSymbolName is returned for an order or a fill whose symbol has an invalid name.

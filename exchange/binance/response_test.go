@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
+	"hedgehog/exchange/decimal"
 )
 
 // The examples of the exchange's documentation with other values.

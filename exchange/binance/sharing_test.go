@@ -11,10 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
+	"hedgehog/exchange/decimal"
 )
 
 // distant is the transport of a client far from the exchange. It counts the orders, and the

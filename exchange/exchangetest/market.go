@@ -4,9 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 func returnsRules(ctx context.Context, t *testing.T, f Fixture) {

@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/link"
 	"hedgehog/exchange/okx/wire"
 )

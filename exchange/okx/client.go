@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"golang.org/x/time/rate"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/link"
 	"hedgehog/exchange/okx/wire"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // OKX limits the value of market orders in US dollars, and Hedgehog needs the limit in the quote asset.

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Config configures a Client. Start from DefaultConfig.

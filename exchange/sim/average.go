@@ -7,9 +7,8 @@ import (
 	"math/bits"
 	"sort"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // average computes the volume-weighted average price of the trades within window of the

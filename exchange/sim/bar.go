@@ -1,9 +1,8 @@
 package sim
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // bar summarizes consecutive trades. It has exact sums and no pointers, since there are thousands for

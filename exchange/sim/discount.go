@@ -1,9 +1,8 @@
 package sim
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // bnb is the asset in which accounts can pay commissions, at a discount.

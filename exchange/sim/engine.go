@@ -8,10 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 // Engine is the matching engine of a simulated exchange. It is safe for concurrent use.

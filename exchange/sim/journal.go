@@ -9,10 +9,9 @@ import (
 	"io"
 	"os"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 // JournalEntry is one line of the journal. The journal records all orders with their fills,

@@ -3,9 +3,8 @@ package sim
 import (
 	"math"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // change is a new state of an order with the fill that led to it, if any.

@@ -3,7 +3,7 @@ package sim
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // SetMarketMaximum gives a symbol a maximum value of market orders that its rules do not show, in the quote asset; 0 removes

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // NoFillRange returns the range of prices, from low to high inclusive, at which a trade of the

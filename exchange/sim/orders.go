@@ -4,10 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 // PlaceRequest is a request to place an order.

@@ -3,9 +3,8 @@ package sim
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // CheckSlippage returns an error unless the fraction is from 0 to 10 %.

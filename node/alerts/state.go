@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // State is what the next leader has to know. As JSON it has at most 16 KB.

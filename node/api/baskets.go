@@ -5,9 +5,8 @@ import (
 	"encoding/json"
 	"net/url"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // AddFees returns the sum of commissions by asset, or nil if there are none. It changes neither argument.

@@ -5,10 +5,9 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest/chart"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Queries of what a node requests from the exchange.

@@ -5,9 +5,8 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

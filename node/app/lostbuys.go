@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"golang.org/x/sync/errgroup"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"

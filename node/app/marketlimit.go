@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )

@@ -4,9 +4,9 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/shopspring/decimal"
 	"golang.org/x/sync/errgroup"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/backtests"
 	"hedgehog/node/imports"
 	"hedgehog/node/member"

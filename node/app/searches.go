@@ -3,10 +3,9 @@ package app
 import (
 	"context"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests"
 )

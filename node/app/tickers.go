@@ -7,10 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"golang.org/x/time/rate"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"

@@ -4,9 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 )
 

@@ -10,9 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/optimize"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"

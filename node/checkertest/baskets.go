@@ -1,9 +1,8 @@
 package checkertest
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy/trader"
 )
 

@@ -3,9 +3,8 @@ package checkertest
 import (
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // book is the state of a book according to the journal and the replicated log.

@@ -3,10 +3,9 @@ package checkertest
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy/trader"
 )

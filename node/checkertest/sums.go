@@ -5,8 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy/risk"
 )
 

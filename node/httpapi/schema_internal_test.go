@@ -7,11 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest/chart"
 	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/output"

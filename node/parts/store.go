@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 )

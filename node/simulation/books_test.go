@@ -5,8 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )

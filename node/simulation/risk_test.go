@@ -4,8 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )

@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cluster/lease"
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/metrics"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"

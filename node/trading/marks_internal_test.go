@@ -5,10 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cluster"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"

@@ -1,5 +1,5 @@
 package market_test
 
-import "github.com/shopspring/decimal"
+import "hedgehog/exchange/decimal"
 
 func amount(s string) decimal.Decimal { return decimal.RequireFromString(s) }

@@ -3,9 +3,8 @@ package market_test
 import (
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/market"
 	"hedgehog/storage/storagetest"
 )

@@ -3,8 +3,7 @@ package replicated_test
 import (
 	"testing"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
 	"hedgehog/strategy"

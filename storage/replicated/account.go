@@ -6,8 +6,7 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )

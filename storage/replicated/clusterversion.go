@@ -6,8 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 )
 

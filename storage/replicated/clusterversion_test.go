@@ -4,8 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
 	"hedgehog/strategy"

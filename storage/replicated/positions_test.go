@@ -6,9 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"

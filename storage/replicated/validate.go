@@ -7,9 +7,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

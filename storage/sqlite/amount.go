@@ -1,9 +1,8 @@
 package sqlite
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // AmountText returns the stored form of an amount, which is that of decimal.String. It has

@@ -3,8 +3,9 @@ package sqlite
 import (
 	"testing"
 
-	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
+
+	"hedgehog/exchange/decimal"
 )
 
 func TestAmountTextEqualsDecimalString(t *testing.T) {

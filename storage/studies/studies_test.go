@@ -5,9 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/sqlite"
 	"hedgehog/storage/storagetest"

@@ -3,9 +3,8 @@ package audit
 import (
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // checkCoins finds the books whose coins the account lacks, or other orders need. It does not use free balances, because

@@ -3,9 +3,8 @@ package risk_test
 import (
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 )

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/shopspring/decimal"
 	"go.starlark.net/starlark"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 

@@ -3,7 +3,7 @@ package account
 import (
 	"testing"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 func TestWhatIsLeftIsAFailure(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/markcheno/go-talib"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/backtests/load"

@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/report"
 	"hedgehog/data/optimize"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/backtests/load"
 	"hedgehog/strategy"

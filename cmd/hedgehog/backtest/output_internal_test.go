@@ -7,10 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/data/backtest"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/backtests/load"
 	"hedgehog/strategy/naive"

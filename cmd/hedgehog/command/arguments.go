@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 )

@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/data"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/market"
 )
 

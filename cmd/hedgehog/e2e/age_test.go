@@ -19,11 +19,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"go.yaml.in/yaml/v4"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/backup"

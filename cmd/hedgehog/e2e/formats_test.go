@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
 	_ "modernc.org/sqlite"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/checkertest"
 )
 

@@ -12,9 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"

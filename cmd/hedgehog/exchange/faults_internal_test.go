@@ -16,9 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/okx/wire"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"

@@ -6,9 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // side is the width and the height of a chart in SVG units. The page stretches the chart to its own size.

@@ -1,9 +1,8 @@
 package report
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // maxMarks is the maximum number of marks in a chart: several for each pixel column.

@@ -7,10 +7,9 @@ import (
 	"html/template"
 	"io"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // maxPictureOrders is the maximum number of orders in a picture. More would overlap.

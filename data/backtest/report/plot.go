@@ -5,10 +5,9 @@ import (
 	"io"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 const (

@@ -14,12 +14,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
 	"pgregory.net/rapid"
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // maxColumns is the maximum number of columns of a feather file, and of keys that are taken from a JSON object.

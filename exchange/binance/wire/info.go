@@ -8,9 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // infoJSON is the exchange info document. In this type and those below, fields of type

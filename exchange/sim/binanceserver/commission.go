@@ -1,9 +1,8 @@
 package binanceserver
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 type commissionJSON struct {

@@ -1,9 +1,8 @@
 package binanceserver
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // places is the number of decimal places of amounts in answers.

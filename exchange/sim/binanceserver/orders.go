@@ -5,10 +5,9 @@ import (
 	"crypto/rand"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 )
 

@@ -6,9 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 func TestFilesLoseOnlyRepeatedTrades(t *testing.T) {

@@ -8,10 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"

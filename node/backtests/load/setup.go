@@ -7,10 +7,9 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 )

@@ -14,9 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // MustDecode parses JSON.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/adshao/go-binance/v2"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 )

@@ -6,7 +6,6 @@ replace hedgehog => ../../../..
 
 require (
 	github.com/adshao/go-binance/v2 v2.8.7
-	github.com/shopspring/decimal v1.6.0
 	hedgehog v0.0.0
 )
 
@@ -27,6 +26,7 @@ require (
 	github.com/parquet-go/jsonlite v1.5.7 // indirect
 	github.com/parquet-go/parquet-go v0.33.0 // indirect
 	github.com/pierrec/lz4/v4 v4.2.0 // indirect
+	github.com/shopspring/decimal v1.6.0 // indirect
 	github.com/twpayne/go-geom v1.6.1 // indirect
 	github.com/zeebo/xxh3 v1.1.0 // indirect
 	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f // indirect
