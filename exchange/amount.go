@@ -69,23 +69,3 @@ func CheckAmount(field string, d decimal.Decimal) error {
 	}
 	return fmt.Errorf("%s %se%d: %w", field, digits, d.Exponent(), ErrAmount)
 }
-
-// Plus returns a + b. Unlike a.Add(b), it does not allocate if one of them is 0, which is common on the path of an order.
-func Plus(a, b decimal.Decimal) decimal.Decimal {
-	switch {
-	case b.IsZero():
-		return a
-	case a.IsZero():
-		return b
-	default:
-		return a.Add(b)
-	}
-}
-
-// Minus returns a - b. Unlike a.Sub(b), it does not allocate if b is 0.
-func Minus(a, b decimal.Decimal) decimal.Decimal {
-	if b.IsZero() {
-		return a
-	}
-	return a.Sub(b)
-}

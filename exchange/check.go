@@ -8,7 +8,7 @@ import (
 
 // CheckOrder checks o against the symbol's filters and returns a *FilterError for the
 // first one that it violates.
-func (s Symbol) CheckOrder(o OrderRequest, m MarketState) error {
+func (s *Symbol) CheckOrder(o OrderRequest, m MarketState) error {
 	if o.Type.HasStopPrice() {
 		if err := s.checkPrice("stop price", o.StopPrice); err != nil {
 			return err
@@ -19,19 +19,19 @@ func (s Symbol) CheckOrder(o OrderRequest, m MarketState) error {
 			return err
 		}
 	}
-	if err := s.checkQuantity(o); err != nil {
+	if err := s.checkQuantity(&o); err != nil {
 		return err
 	}
-	if err := s.checkNotional(o, m.AveragePrice); err != nil {
+	if err := s.checkNotional(&o, m.AveragePrice); err != nil {
 		return err
 	}
-	if err := s.checkMarketNotional(o, m.AveragePrice); err != nil {
+	if err := s.checkMarketNotional(&o, m.AveragePrice); err != nil {
 		return err
 	}
-	if err := s.checkPercentPrice(o, m.AveragePrice); err != nil {
+	if err := s.checkPercentPrice(&o, m.AveragePrice); err != nil {
 		return err
 	}
-	return s.checkAccount(o, m)
+	return s.checkAccount(&o, m)
 }
 
 func (s *Symbol) broken(filter, format string, args ...any) error {
@@ -54,7 +54,7 @@ func (s *Symbol) checkPrice(name string, price decimal.Decimal) error {
 	}
 }
 
-func (s *Symbol) checkQuantity(o OrderRequest) error {
+func (s *Symbol) checkQuantity(o *OrderRequest) error {
 	if o.QuoteAmount.Sign() > 0 {
 		return nil // the exchange computes a valid quantity
 	}
@@ -81,7 +81,7 @@ func (s *Symbol) checkLot(filter string, quantity, minimum, maximum, step decima
 	}
 }
 
-func (s *Symbol) checkNotional(o OrderRequest, average decimal.Decimal) error {
+func (s *Symbol) checkNotional(o *OrderRequest, average decimal.Decimal) error {
 	f := &s.Filters
 	notional := o.QuoteAmount
 	switch {
@@ -106,7 +106,7 @@ func (s *Symbol) checkNotional(o OrderRequest, average decimal.Decimal) error {
 const MarketNotionalFilter = "MARKET_NOTIONAL"
 
 // checkMarketNotional values a stop at its stop price, which is about that of its execution.
-func (s *Symbol) checkMarketNotional(o OrderRequest, price decimal.Decimal) error {
+func (s *Symbol) checkMarketNotional(o *OrderRequest, price decimal.Decimal) error {
 	maximum := s.Filters.MarketMaxNotional
 	if maximum.Sign() <= 0 || o.Type.HasPrice() {
 		return nil
@@ -124,7 +124,7 @@ func (s *Symbol) checkMarketNotional(o OrderRequest, price decimal.Decimal) erro
 	return nil
 }
 
-func (s *Symbol) checkPercentPrice(o OrderRequest, average decimal.Decimal) error {
+func (s *Symbol) checkPercentPrice(o *OrderRequest, average decimal.Decimal) error {
 	if !o.Type.HasPrice() || average.Sign() <= 0 {
 		return nil
 	}
@@ -143,7 +143,7 @@ func (s *Symbol) checkPercentPrice(o OrderRequest, average decimal.Decimal) erro
 }
 
 // checkAccount checks the filters that depend on the account.
-func (s *Symbol) checkAccount(o OrderRequest, m MarketState) error {
+func (s *Symbol) checkAccount(o *OrderRequest, m MarketState) error {
 	f := &s.Filters
 	if f.MaxNumOrders > 0 && m.OpenOrders >= f.MaxNumOrders {
 		return s.broken("MAX_NUM_ORDERS", "%d orders are open, the maximum is %d", m.OpenOrders, f.MaxNumOrders)

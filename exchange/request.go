@@ -66,7 +66,7 @@ type OrderRequest struct {
 
 // Validate returns an error that names the first field that is invalid, whatever the
 // symbol's filters are, or that orders of the type do not have.
-func (r OrderRequest) Validate() error {
+func (r *OrderRequest) Validate() error {
 	_, sideErr := ParseSide(string(r.Side))
 	_, typeErr := ParseOrderType(string(r.Type))
 	switch {

@@ -86,7 +86,7 @@ const (
 
 // Halted returns the reason why the exchange accepts no new orders of the symbol, such as
 // "trading halted by the exchange", or an empty string if it accepts them.
-func (s Symbol) Halted() string {
+func (s *Symbol) Halted() string {
 	switch s.Status {
 	case StatusTrading:
 		return ""
@@ -149,13 +149,13 @@ type Filters struct {
 }
 
 // FloorPrice rounds price down to a multiple of the tick size.
-func (s Symbol) FloorPrice(price decimal.Decimal) decimal.Decimal {
+func (s *Symbol) FloorPrice(price decimal.Decimal) decimal.Decimal {
 	return floorTo(price, s.Filters.TickSize)
 }
 
 // LimitPrice rounds the price of a limit order to a multiple of the tick size, in the trader's favor: down to buy,
 // up to sell.
-func (s Symbol) LimitPrice(side Side, price decimal.Decimal) decimal.Decimal {
+func (s *Symbol) LimitPrice(side Side, price decimal.Decimal) decimal.Decimal {
 	rounded := s.FloorPrice(price)
 	if side == Sell && rounded.LessThan(price) {
 		rounded = rounded.Add(s.Filters.TickSize)
@@ -165,18 +165,21 @@ func (s Symbol) LimitPrice(side Side, price decimal.Decimal) decimal.Decimal {
 
 // Affordable returns the quantity that an amount of the quote asset buys at the price, rounded down to a multiple of
 // the step size.
-func (s Symbol) Affordable(amount, price decimal.Decimal) decimal.Decimal {
+func (s *Symbol) Affordable(amount, price decimal.Decimal) decimal.Decimal {
 	quantity, _ := amount.QuoRem(price, 2*UnitPlaces) // a rounded quotient could be a step too high
 	return s.FloorQuantity(quantity)
 }
 
 // FloorQuantity rounds quantity down to a multiple of the step size.
-func (s Symbol) FloorQuantity(quantity decimal.Decimal) decimal.Decimal {
+func (s *Symbol) FloorQuantity(quantity decimal.Decimal) decimal.Decimal {
 	return floorTo(quantity, s.Filters.StepSize)
 }
 
 // Sellable reports whether the exchange accepts a sell order for the quantity at the price.
 func (s *Symbol) Sellable(quantity, price decimal.Decimal) bool {
+	if quantity.Sign() <= 0 {
+		return false
+	}
 	quantity = s.FloorQuantity(quantity)
 	return quantity.Sign() > 0 && !quantity.LessThan(s.Filters.MinQuantity) && !quantity.Mul(price).LessThan(s.Filters.MinNotional)
 }
@@ -259,7 +262,7 @@ func ValidSymbolName(s string) bool {
 	}
 	for _, r := range s {
 		switch {
-		case r == '-', r == '_', r == '.':
+		case r >= 'A' && r <= 'Z', r == '-', r == '_', r == '.':
 		case unicode.IsLetter(r) && unicode.ToUpper(r) == r, unicode.IsDigit(r), unicode.IsMark(r):
 		default:
 			return false

@@ -72,7 +72,7 @@ func amountOf(n *big.Int) decimal.Decimal { return decimal.NewFromBigInt(n, -val
 
 // apply adds a fill. remainder is the book's before it. The caller must call record with the price of the trade
 // before and after it.
-func (l *ledger) apply(f exchange.Fill, remainder decimal.Decimal) {
+func (l *ledger) apply(f *exchange.Fill, remainder decimal.Decimal) {
 	l.advance(f.Time, remainder)
 	quantity, commission := &l.b, &l.remainder
 	setScaled(quantity, f.Quantity, exchange.UnitPlaces)

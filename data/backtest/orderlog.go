@@ -12,7 +12,7 @@ type orderLog struct {
 	waiting []exchange.Order
 }
 
-func (l *orderLog) record(o exchange.Order) {
+func (l *orderLog) record(o *exchange.Order) {
 	if o.ID > l.lastID { // a stop order is reported as new again when it is triggered
 		l.placed, l.lastID = l.placed+1, o.ID
 	}
@@ -24,11 +24,11 @@ func (l *orderLog) record(o exchange.Order) {
 	}
 	for i := len(l.waiting) - 1; i >= 0; i-- {
 		if l.waiting[i].ID == o.ID {
-			l.waiting[i] = o
+			l.waiting[i] = *o
 			return
 		}
 	}
-	l.waiting = append(l.waiting, o)
+	l.waiting = append(l.waiting, *o)
 }
 
 // flush emits orders up to the first that is still open, or all of them.

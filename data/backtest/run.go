@@ -53,9 +53,9 @@ type run struct {
 	first   exchange.Trade
 	client  *sim.Client
 	one     [1]exchange.Trade
-	queue   []event         // events that the trader has not seen yet
-	unseen  int             // number of trades among them
-	actions []trader.Action // being performed
+	queue   []event                 // events that the trader has not seen yet
+	unseen  int                     // number of trades among them
+	placed  [2]exchange.OrderUpdate // the response to a Send action
 	skip    skipRange
 	lowest  exchange.Units // price of the trades that are being skipped
 	hookErr error          // of Config.Fill; report cannot return it
@@ -360,13 +360,13 @@ func (r *run) loadCandles(ctx context.Context) error {
 // perform performs the trader's actions until there are no more.
 func (r *run) perform(ctx context.Context) error {
 	for {
-		r.actions = append(r.actions[:0], r.book.Actions()...)
-		if len(r.actions) == 0 {
+		actions := r.book.Actions()
+		if len(actions) == 0 {
 			return nil
 		}
 		due := r.now + exchange.Micros(r.config.Latency.Microseconds()) // orders are sent at the same time
-		for _, a := range r.actions {
-			if err := r.performOne(ctx, a, due); err != nil {
+		for i := range actions {
+			if err := r.performOne(ctx, &actions[i], due); err != nil {
 				return err
 			}
 		}
@@ -374,7 +374,7 @@ func (r *run) perform(ctx context.Context) error {
 }
 
 // performOne performs an action. Orders and cancellations arrive at the time due.
-func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micros) error {
+func (r *run) performOne(ctx context.Context, a *trader.Action, due exchange.Micros) error {
 	if r.config.Latency > 0 && (a.Kind == trader.Send || a.Kind == trader.Cancel) {
 		if err := r.wait(ctx, due); err != nil {
 			return err
@@ -396,7 +396,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 		var updates []exchange.OrderUpdate
 		err := r.pay(&a.Order)
 		if err == nil {
-			updates, err = trader.Place(ctx, r.client, a)
+			updates, err = trader.Place(ctx, r.client, a, r.placed[:0])
 		}
 		if err != nil {
 			r.book.SendFailed(r.now, a.Order.ClientID, err)
@@ -404,7 +404,7 @@ func (r *run) performOne(ctx context.Context, a trader.Action, due exchange.Micr
 		}
 		for i := range updates {
 			if updates[i].Status.Done() { // there is no report
-				r.record(&updates[i])
+				r.record(&updates[i].Order, updates[i].Fills)
 			}
 			r.book.Update(r.now, &updates[i])
 		}
@@ -447,23 +447,23 @@ func (r *run) countRefusals() {
 
 // report handles a report of the engine about an order. It is called with the engine locked.
 func (r *run) report(report *sim.Report) {
-	update := report.Update.OrderUpdate()
 	if report.Execution != sim.ExecutionNew { // the trader learns of new orders when it places them
-		r.queue = append(r.queue, event{update: update})
+		r.queue = append(r.queue, event{update: report.Update.OrderUpdate()})
 	}
-	r.record(update)
+	r.record(&report.Update.Order.Order, report.Update.Fills)
 }
 
 // record records the new state of an order and its fills, before the trader learns of them.
-func (r *run) record(update *exchange.OrderUpdate) {
-	r.log.record(update.Order)
-	for _, f := range update.Fills {
+func (r *run) record(o *exchange.Order, fills []exchange.Fill) {
+	r.log.record(o)
+	for i := range fills {
+		f := &fills[i]
 		r.ledger.apply(f, r.book.Remainder())
 		if r.config.AssumedRules != "" {
-			r.precision.add(&update.Order, &f)
+			r.precision.add(o, f)
 		}
 		if r.config.Fill != nil && r.hookErr == nil {
-			r.hookErr = r.config.Fill(f)
+			r.hookErr = r.config.Fill(*f)
 		}
 	}
 }

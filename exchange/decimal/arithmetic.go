@@ -2,22 +2,31 @@ package decimal
 
 // Add returns d + e, with the lower of their exponents.
 func (d Decimal) Add(e Decimal) Decimal {
-	if a, b, ok := align(d, e); ok {
-		if sum := a.add(b); sum.fits() {
-			return Decimal{n: sum, exp: min(d.exp, e.exp)}
-		}
+	a, b, ok := d.n, e.n, aligned(d, e)
+	if !ok {
+		a, b, ok = align(d, e)
+	}
+	if sum := a.add(b); ok && sum.fits() {
+		return Decimal{n: sum, exp: min(d.exp, e.exp)}
 	}
 	return fromLibrary(d.library().Add(e.library()))
 }
 
 // Sub returns d - e, with the lower of their exponents.
 func (d Decimal) Sub(e Decimal) Decimal {
-	if a, b, ok := align(d, e); ok {
-		if difference := a.sub(b); difference.fits() {
-			return Decimal{n: difference, exp: min(d.exp, e.exp)}
-		}
+	a, b, ok := d.n, e.n, aligned(d, e)
+	if !ok {
+		a, b, ok = align(d, e)
+	}
+	if difference := a.sub(b); ok && difference.fits() {
+		return Decimal{n: difference, exp: min(d.exp, e.exp)}
 	}
 	return fromLibrary(d.library().Sub(e.library()))
+}
+
+// aligned reports whether align would change nothing. Unlike that, it is inlined.
+func aligned(d, e Decimal) bool {
+	return d.big == nil && e.big == nil && (d.exp == e.exp || d.IsZero() && d.exp > e.exp || e.IsZero() && e.exp > d.exp)
 }
 
 // align returns the coefficients of d and e for the lower of their exponents. ok is false if one does not fit.
@@ -25,8 +34,6 @@ func align(d, e Decimal) (a, b int128, ok bool) {
 	switch places := int64(d.exp) - int64(e.exp); {
 	case d.big != nil || e.big != nil:
 		return a, b, false
-	case places == 0:
-		return d.n, e.n, true
 	case places > 0:
 		a, ok = d.n.scale(places)
 		return a, e.n, ok

@@ -129,7 +129,7 @@ func (d Decimal) InexactFloat64() float64 {
 func (d Decimal) Sign() int { return d.n.sign() }
 
 // IsZero reports whether d is 0.
-func (d Decimal) IsZero() bool { return d.n == int128{} }
+func (d Decimal) IsZero() bool { return d.n.high|d.n.low == 0 }
 
 // IsPositive reports whether d is above 0.
 func (d Decimal) IsPositive() bool { return d.n.sign() > 0 }
@@ -139,6 +139,9 @@ func (d Decimal) IsNegative() bool { return d.n.negative() }
 
 // Cmp returns -1 if d is less than e, 0 if they are equal, and 1 if d is greater.
 func (d Decimal) Cmp(e Decimal) int {
+	if aligned(d, e) {
+		return d.n.sub(e.n).sign()
+	}
 	if d.IsZero() || e.IsZero() {
 		return d.Sign() - e.Sign()
 	}

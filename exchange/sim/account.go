@@ -85,12 +85,12 @@ func (a *account) settle(rules *exchange.Symbol, f *exchange.Fill) {
 	if b.Free = b.Free.Add(got); f.CommissionAsset != to {
 		b = a.balance(f.CommissionAsset)
 	}
-	b.Free = exchange.Minus(b.Free, f.Commission)
+	b.Free = b.Free.Sub(f.Commission)
 }
 
 // received returns the amount that a fill brings before commission: base asset for a buy,
 // quote asset for a sell.
-func received(rules exchange.Symbol, side exchange.Side, price, quantity decimal.Decimal) (asset string, amount decimal.Decimal) {
+func received(rules *exchange.Symbol, side exchange.Side, price, quantity decimal.Decimal) (asset string, amount decimal.Decimal) {
 	if side == exchange.Buy {
 		return rules.BaseAsset, quantity
 	}

@@ -28,7 +28,9 @@ func (s *state) convertB596399(r *record) error {
 			if o == nil {
 				return fmt.Errorf("trade record: %s order %d is not known", f.Symbol, f.OrderID)
 			}
-			r.Changes = append(r.Changes, change{Execution: ExecutionTrade, Order: withFill(o.Order, *f), Fill: f})
+			filled := change{Execution: ExecutionTrade, Order: o.Order, Fill: f}
+			filled.Order.add(f)
+			r.Changes = append(r.Changes, filled)
 		}
 		r.Fills = nil
 	}

@@ -72,12 +72,12 @@ func (e *Engine) cancel(r CancelRequest, orders []*order) ([]Order, error) {
 	if len(orders) == 0 {
 		return nil, refusal(wire.CodeCancelRejected, wire.MessageUnknownOrder)
 	}
-	var changes []change
+	changes := e.state.changes[:0]
 	for _, o := range orders {
 		if !o.Status.Done() {
-			final := o.Order
+			changes = append(changes, change{Execution: ExecutionCanceled, Order: o.Order})
+			final := &changes[len(changes)-1].Order
 			final.Status, final.UpdateTime = exchange.Canceled, now
-			changes = append(changes, change{Execution: ExecutionCanceled, Order: final})
 		}
 	}
 	cancelID := r.ClientID

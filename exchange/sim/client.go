@@ -51,7 +51,7 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 		return exchange.OrderUpdate{}, context.Cause(ctx)
 	}
 	update, err := c.engine.Place(PlaceRequest{Account: c.account, Order: o, UserAgent: c.userAgent})
-	return *update.OrderUpdate(), orderError(o.Symbol, err)
+	return exchange.OrderUpdate{Order: update.Order.Order, Fills: update.Fills}, orderError(o.Symbol, err)
 }
 
 // PlaceOCO implements exchange.Exchange. It never returns ErrUnknownOutcome.

@@ -56,7 +56,7 @@ func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.D
 	paid, locked := make(map[int64]decimal.Decimal), make(map[int64]decimal.Decimal) // by order
 	for _, c := range changes {
 		o := &c.Order
-		if lockedAsset(e.state.markets[o.Symbol].rules, o.Side) != bnb {
+		if lockedAsset(&e.state.markets[o.Symbol].rules, o.Side) != bnb {
 			continue
 		}
 		locked[o.ID] = o.locked()
@@ -80,7 +80,7 @@ func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.D
 // accountOf returns the account of an order, which is ofNew if the order is not stored yet.
 func (e *Engine) accountOf(id int64, ofNew string) string {
 	if o := e.state.orders[id]; o != nil {
-		return o.account
+		return o.account.name
 	}
 	return ofNew
 }

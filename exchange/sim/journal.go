@@ -104,7 +104,7 @@ func (s *state) journalEntries(r *record) []JournalEntry {
 		c := &r.Changes[i]
 		account, userAgent, event := r.Account, r.UserAgent, journalEvents[c.Execution]
 		if o := s.orders[c.Order.ID]; o != nil {
-			account = o.account
+			account = o.account.name
 			if r.Kind == kindTrade {
 				userAgent = o.userAgent
 			}
@@ -168,7 +168,7 @@ func (e *Engine) journalReject(r PlaceRequest, rejected *wire.Error) {
 	if !reasonable(r.Order.Price, r.Order.StopPrice, r.Order.Quantity) {
 		r.Order.Price, r.Order.StopPrice, r.Order.Quantity = decimal.Zero, decimal.Zero, decimal.Zero
 	}
-	o := newOrder(r.Order, 0, e.micros())
+	o := newOrder(&r.Order, 0, e.micros())
 	o.Status = exchange.Rejected
 	entry := orderEntry(JournalReject, r.Account, r.UserAgent, o.Order, o.Time)
 	entry.Code, entry.Tag = rejected.Code, r.Terms.Tag

@@ -43,24 +43,23 @@ func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
 	if s.cfg.LateTrades {
 		until = t.TradeTime
 	}
-	var changes []change
+	changes := s.changes[:0]
 	for _, match := range m.book.matches(available.price, available.quantity, until) {
 		o := match.order
 		changes = expireOther(changes, o, now)
-		changes = append(changes, s.filled(o.Order, available.tradeID, o.Price, match.quantity, true, now))
+		changes = s.fill(changes, m, &o.Order, available.tradeID, o.Price, match.quantity, true, now)
 	}
 	if len(m.book.stops) > 0 {
 		s.use(&available, changes)
-		changes = append(changes, s.trigger(m, available, until, now)...)
+		changes = s.trigger(changes, m, available, until, now)
 	}
 	return changes
 }
 
-// trigger returns the changes of the orders accepted until a time whose stop price a trade reaches. Those with a
+// trigger appends the changes of the orders accepted until a time whose stop price a trade reaches. Those with a
 // limit price can be filled by the next trade. The others take what the trade makes
 // available.
-func (s *state) trigger(m *market, available liquidity, until, now exchange.Micros) []change {
-	var changes []change
+func (s *state) trigger(changes []change, m *market, available liquidity, until, now exchange.Micros) []change {
 	spent := make(map[holding]decimal.Decimal) // of the free balances
 	for _, o := range m.book.stops {
 		if !o.triggeredBy(available.price) || o.Time > until {
@@ -96,9 +95,9 @@ func (s *state) trigger(m *market, available liquidity, until, now exchange.Micr
 				continue
 			}
 		}
-		taken := s.take(working, available, now)
-		s.use(&available, taken)
-		changes = append(changes, taken...)
+		before := len(changes)
+		changes = s.take(changes, m, &working, available, now)
+		s.use(&available, changes[before:])
 	}
 	return changes
 }
@@ -112,9 +111,9 @@ func (s *state) spend(spent map[holding]decimal.Decimal, m *market, o *order, am
 	if s.cfg.AnyBalance {
 		return true
 	}
-	h := holding{o.account, lockedAsset(m.rules, o.Side)}
+	h := holding{o.account.name, lockedAsset(&m.rules, o.Side)}
 	total := spent[h].Add(amount)
-	if total.GreaterThan(s.account(h.account).balance(h.asset).Free) {
+	if total.GreaterThan(o.account.balance(h.asset).Free) {
 		return false
 	}
 	spent[h] = total
@@ -138,25 +137,23 @@ func (m *market) takenOf(tradeID int64) decimal.Decimal {
 	return m.taken
 }
 
-// latest returns what the last trade of a symbol makes available.
-func (s *state) latest(symbol string) liquidity {
-	m := s.markets[symbol]
-	last := m.average.last
+// latest returns what the last trade of a market makes available.
+func (s *state) latest(m *market) liquidity {
+	last := &m.average.last
 	return s.liquidity(m, last.ID, last.Price, last.Quantity)
 }
 
-// take returns the changes of an order that takes what is available. The rest of the order
+// take appends the changes of an order that takes what is available. The rest of the order
 // expires.
-func (s *state) take(o Order, available liquidity, now exchange.Micros) []change {
+func (s *state) take(changes []change, m *market, o *Order, available liquidity, now exchange.Micros) []change {
 	quantity := o.remaining()
 	if !available.quantity.IsNegative() {
 		quantity = decimal.Min(quantity, available.quantity)
 	}
 	complete := quantity.Equal(o.remaining())
-	var changes []change
 	if o.takes(available.price) && quantity.Sign() > 0 && (complete || o.TimeInForce != FillOrKill) {
-		fill := s.filled(o, available.tradeID, s.takerPrice(&o, available.price), quantity, false, now)
-		changes, o = append(changes, fill), fill.Order
+		changes = s.fill(changes, m, o, available.tradeID, s.takerPrice(o, available.price), quantity, false, now)
+		o = &changes[len(changes)-1].Order
 	}
 	if !o.Status.Done() {
 		reason := NoLiquidity
@@ -166,16 +163,15 @@ func (s *state) take(o Order, available liquidity, now exchange.Micros) []change
 		case FillOrKill:
 			reason = UnfilledFOK
 		}
-		changes = append(changes, expired(o, reason, now))
+		changes = append(changes, expired(*o, reason, now))
 	}
 	return changes
 }
 
-// filled returns the change of an order by a fill.
-func (s *state) filled(o Order, tradeID int64, price, quantity decimal.Decimal, maker bool, now exchange.Micros) change {
-	m := s.markets[o.Symbol]
-	asset, amount := received(m.rules, o.Side, price, quantity)
-	fill := exchange.Fill{
+// fill appends the change of an order by a fill.
+func (s *state) fill(changes []change, m *market, o *Order, tradeID int64, price, quantity decimal.Decimal, maker bool, now exchange.Micros) []change {
+	asset, amount := received(&m.rules, o.Side, price, quantity)
+	fill := &exchange.Fill{
 		Symbol:          o.Symbol,
 		OrderID:         o.ID,
 		TradeID:         tradeID,
@@ -187,7 +183,9 @@ func (s *state) filled(o Order, tradeID int64, price, quantity decimal.Decimal, 
 		Maker:           maker,
 		Time:            now,
 	}
-	return change{Execution: ExecutionTrade, Order: withFill(o, fill), Fill: &fill}
+	changes = append(changes, change{Execution: ExecutionTrade, Order: *o, Fill: fill})
+	changes[len(changes)-1].Order.add(fill)
+	return changes
 }
 
 // commission returns the commission for a received amount, truncated to eight decimal places.
@@ -200,22 +198,21 @@ func (s *state) commission(m *market, side exchange.Side, amount decimal.Decimal
 	if side == exchange.Buy {
 		owed = &m.owedBase
 	}
-	exact = exchange.Plus(exact, *owed)
+	exact = exact.Add(*owed)
 	paid := exact.Truncate(exchange.UnitPlaces)
 	*owed = exact.Sub(paid)
 	return paid
 }
 
-// withFill returns the order after the fill.
-func withFill(o Order, f exchange.Fill) Order {
-	o.ExecutedQuantity = exchange.Plus(o.ExecutedQuantity, f.Quantity)
-	o.QuoteQuantity = exchange.Plus(o.QuoteQuantity, f.Price.Mul(f.Quantity))
+// add adds a fill to the order.
+func (o *Order) add(f *exchange.Fill) {
+	o.ExecutedQuantity = o.ExecutedQuantity.Add(f.Quantity)
+	o.QuoteQuantity = o.QuoteQuantity.Add(f.Price.Mul(f.Quantity))
 	o.UpdateTime = f.Time
 	o.Status = exchange.PartiallyFilled
 	if o.ExecutedQuantity.Equal(o.OriginalQuantity) {
 		o.Status = exchange.Filled
 	}
-	return o
 }
 
 // expireOther appends the end of the other order of o's list, if it is open.

@@ -47,7 +47,7 @@ func (e *Engine) PlaceOCO(r OCORequest) ([2]Order, error) {
 	first.ID = e.nextOrderID(now)
 	second.ID = first.ID + 1
 	changes := []change{{Execution: ExecutionNew, Order: *first}, {Execution: ExecutionNew, Order: *second}}
-	if err := e.place(r.legs()[0], changes, now); err != nil {
+	if err := e.place(&PlaceRequest{Account: r.Account, UserAgent: r.UserAgent}, changes, now); err != nil {
 		return [2]Order{}, err
 	}
 	return orders, nil
@@ -56,7 +56,7 @@ func (e *Engine) PlaceOCO(r OCORequest) ([2]Order, error) {
 // acceptOCO returns the new orders, without ids, or the reason to reject them.
 func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, rejected *wire.Error) {
 	legs := r.legs()
-	m, rejected := e.checkMarket(legs[0], len(legs), now)
+	m, rejected := e.checkMarket(&legs[0], len(legs), now)
 	if rejected != nil {
 		return orders, rejected
 	}
@@ -69,10 +69,10 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 		if rejected := checkPosition(*o, i == 0); rejected != nil {
 			return orders, rejected
 		}
-		if rejected := e.checkOrder(a, m, r.Filters, *o, checked...); rejected != nil {
+		if rejected := e.checkOrder(a, m, r.Filters, o, checked...); rejected != nil {
 			return orders, rejected
 		}
-		orders[i] = newOrder(*o, 0, now)
+		orders[i] = newOrder(o, 0, now)
 		orders[i].Terms = legs[i].Terms
 		checked = append(checked, *o)
 	}
@@ -88,7 +88,7 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 	for i := range orders {
 		orders[i].ListID, orders[i].ListClientID = e.state.orderLists, r.OCO.ClientID
 	}
-	last := e.state.latest(m.rules.Name).price
+	last := e.state.latest(m).price
 	if above, below := activation(&orders[0]), activation(&orders[1]); !above.GreaterThan(below) ||
 		!last.IsZero() && !(above.GreaterThan(last) && last.GreaterThan(below)) {
 		return orders, refusal(wire.CodeOrderRejected, wire.MessageListPrices)
@@ -98,7 +98,7 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 			return orders, rejected
 		}
 	}
-	if cost := decimal.Max(orders[0].locked(), orders[1].locked()); !e.covers(a, lockedAsset(m.rules, orders[0].Side), cost) {
+	if cost := decimal.Max(orders[0].locked(), orders[1].locked()); !e.covers(a, lockedAsset(&m.rules, orders[0].Side), cost) {
 		return orders, refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)
 	}
 	return orders, nil

@@ -70,10 +70,11 @@ func (u *Update) OrderUpdate() *exchange.OrderUpdate {
 	return &exchange.OrderUpdate{Order: u.Order.Order, Fills: u.Fills}
 }
 
-// order is an order with its account.
+// order is an order with its account and its market.
 type order struct {
 	Order
-	account   string
+	account   *account
+	market    *market
 	userAgent string // of the request that placed it
 	other     *order // the other order of its list, if any
 }
@@ -100,7 +101,7 @@ func states(orders []*order) []Order {
 }
 
 func (o *Order) remaining() decimal.Decimal {
-	return exchange.Minus(o.OriginalQuantity, o.ExecutedQuantity)
+	return o.OriginalQuantity.Sub(o.ExecutedQuantity)
 }
 
 // immediate reports whether the order takes what is available once it is executable, and never rests.
@@ -159,7 +160,7 @@ func (o *order) lockedWithOther() decimal.Decimal {
 }
 
 // lockedAsset returns the asset that orders of the side lock.
-func lockedAsset(rules exchange.Symbol, side exchange.Side) string {
+func lockedAsset(rules *exchange.Symbol, side exchange.Side) string {
 	if side == exchange.Buy {
 		return rules.QuoteAsset
 	}

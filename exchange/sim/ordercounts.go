@@ -13,7 +13,7 @@ const tenSeconds = 10 * exchange.Second
 
 // fillCredit returns the number by which the count decreases when an order has its first
 // fill, as in the examples of the exchange's documentation.
-func fillCredit(f exchange.Fill) int {
+func fillCredit(f *exchange.Fill) int {
 	if f.Maker {
 		return 5
 	}
@@ -51,15 +51,16 @@ func (c intervalCount) at(now, length exchange.Micros) intervalCount {
 }
 
 // exceeded returns the first limit that n more orders would exceed, if any.
-func (c orderCounts) exceeded(limits []exchange.RateLimit, n int, now exchange.Micros) (exchange.RateLimit, bool) {
-	for _, l := range limits {
+func (c *orderCounts) exceeded(limits []exchange.RateLimit, n int, now exchange.Micros) (exchange.RateLimit, bool) {
+	for i := range limits {
+		l := &limits[i]
 		if l.Type != "ORDERS" || l.Limit <= 0 {
 			continue
 		}
 		switch {
 		case l.Interval == "SECOND" && l.IntervalNum == 10 && c.TenSeconds.at(now, tenSeconds).Count+n > l.Limit,
 			l.Interval == "DAY" && l.IntervalNum == 1 && c.Day.at(now, exchange.Day).Count+n > l.Limit:
-			return l, true
+			return *l, true
 		}
 	}
 	return exchange.RateLimit{}, false

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"strconv"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
@@ -30,53 +31,57 @@ type PlaceRequest struct {
 func (e *Engine) Place(r PlaceRequest) (Update, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.placeOne(r)
+	return e.placeOne(&r)
 }
 
 // placeOne is Place for callers that hold e.mu.
-func (e *Engine) placeOne(r PlaceRequest) (Update, error) {
+func (e *Engine) placeOne(r *PlaceRequest) (Update, error) {
 	now := e.micros()
-	o, rejected := e.accept(r, now)
+	var o Order
+	m, rejected := e.checkMarket(r, 1, now)
+	if rejected == nil {
+		rejected = e.accept(&o, m, r, now)
+	}
 	if rejected != nil {
-		e.journalReject(r, rejected)
+		e.journalReject(*r, rejected)
 		return Update{}, rejected
 	}
 	if e.cfg.ForgetImmediate && r.Expire == "" && !o.waiting() && o.immediate() {
-		return e.execute(r.Account, &o, now), nil
+		return e.execute(r.Account, m, &o, now), nil
 	}
-	changes := []change{{Execution: ExecutionNew, Order: o}}
+	changes := append(e.state.changes[:0], change{Execution: ExecutionNew, Order: o})
 	switch {
 	case r.Expire == exchange.Expired:
 		changes = append(changes, expired(o, PriceRange, now))
 	case r.Expire == exchange.ExpiredInMatch:
 		changes = append(changes, prevented(o, now))
-	case r.ExpireIfTaking && checkImmediate(&o, e.state.latest(o.Symbol).price) != nil:
+	case r.ExpireIfTaking && checkImmediate(&o, e.state.latest(m).price) != nil:
 		changes = append(changes, expired(o, WouldTake, now))
 	case !o.waiting() && o.immediate():
-		changes = append(changes, e.state.take(o, e.state.latest(o.Symbol), now)...)
+		changes = e.state.take(changes, m, &o, e.state.latest(m), now)
 	}
 	if err := e.place(r, changes, now); err != nil {
 		return Update{}, err
 	}
 	update := Update{Order: changes[len(changes)-1].Order}
-	for _, c := range changes {
-		if c.Fill != nil {
-			update.Fills = append(update.Fills, *c.Fill)
+	for i := range changes {
+		if f := changes[i].Fill; f != nil {
+			update.Fills = append(update.Fills, *f)
 		}
 	}
 	return update, nil
 }
 
 // execute executes an immediate order, and keeps only its effect on the account.
-func (e *Engine) execute(account string, o *Order, now exchange.Micros) Update {
-	changes := e.state.take(*o, e.state.latest(o.Symbol), now)
+func (e *Engine) execute(account string, m *market, o *Order, now exchange.Micros) Update {
+	changes := e.state.take(e.state.changes[:0], m, o, e.state.latest(m), now)
 	e.discount(account, changes)
 	a, update := e.state.account(account), Update{Order: changes[len(changes)-1].Order}
 	e.state.lastOrderID = o.ID
 	a.counts.change(now, 1)
 	if f := changes[0].Fill; f != nil {
-		a.counts.change(now, -fillCredit(*f))
-		e.state.settle(a, f)
+		a.counts.change(now, -fillCredit(f))
+		e.state.settle(a, m, f)
 		update.Fills = []exchange.Fill{*f}
 	}
 	return update
@@ -84,7 +89,7 @@ func (e *Engine) execute(account string, o *Order, now exchange.Micros) Update {
 
 // place commits and reports the changes of new orders. If the first order of its account is
 // among them, the initial balances are committed before.
-func (e *Engine) place(r PlaceRequest, changes []change, now exchange.Micros) error {
+func (e *Engine) place(r *PlaceRequest, changes []change, now exchange.Micros) error {
 	e.discount(r.Account, changes)
 	var err error
 	if a := e.state.account(r.Account); !a.logged {
@@ -101,44 +106,41 @@ func (e *Engine) place(r PlaceRequest, changes []change, now exchange.Micros) er
 	return nil
 }
 
-// accept returns the new order, or the reason to reject it.
-func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error) {
-	m, rejected := e.checkMarket(r, 1, now)
-	if rejected != nil {
-		return Order{}, rejected
-	}
-	if r.Order.ClientID == "" {
-		r.Order.ClientID = e.unusedClientID(r.Account, e.state.lastOrderID+1)
+// accept sets o to the new order, or returns the reason to reject it.
+func (e *Engine) accept(o *Order, m *market, r *PlaceRequest, now exchange.Micros) *wire.Error {
+	request := r.Order
+	if request.ClientID == "" {
+		request.ClientID = e.unusedClientID(r.Account, e.state.lastOrderID+1)
 	}
 	a := e.state.account(r.Account)
-	if rejected := e.checkOrder(a, m, r.Filters, r.Order); rejected != nil {
-		return Order{}, rejected
+	if rejected := e.checkOrder(a, m, r.Filters, &request); rejected != nil {
+		return rejected
 	}
-	o := newOrder(r.Order, e.nextOrderID(now), now)
+	*o = newOrder(&request, e.nextOrderID(now), now)
 	o.Terms = r.Terms
 	last := m.average.last.Price.Decimal()
 	var cost decimal.Decimal
 	if o.Type != exchange.Market {
 		cost = o.locked()
 	} else {
-		price := e.state.takerPrice(&o, last)
-		if rejected := setQuantity(&o, &m.rules, price); rejected != nil {
-			return Order{}, rejected
+		price := e.state.takerPrice(o, last)
+		if rejected := setQuantity(o, &m.rules, price); rejected != nil {
+			return rejected
 		}
 		if m.tooLarge(o.OriginalQuantity, last) {
-			return Order{}, wire.FilterFailure(exchange.MarketNotionalFilter)
+			return wire.FilterFailure(exchange.MarketNotionalFilter)
 		}
 		if cost = o.OriginalQuantity; o.Side == exchange.Buy {
 			cost = o.OriginalQuantity.Mul(price)
 		}
 	}
-	if rejected := checkImmediate(&o, last); rejected != nil && !r.ExpireIfTaking {
-		return Order{}, rejected
+	if rejected := checkImmediate(o, last); rejected != nil && !r.ExpireIfTaking {
+		return rejected
 	}
-	if !e.covers(a, lockedAsset(m.rules, o.Side), cost) {
-		return Order{}, refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)
+	if !e.covers(a, lockedAsset(&m.rules, o.Side), cost) {
+		return refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)
 	}
-	return o, nil
+	return nil
 }
 
 func (e *Engine) nextOrderID(now exchange.Micros) int64 {
@@ -169,7 +171,7 @@ func checkImmediate(o *Order, last decimal.Decimal) *wire.Error {
 }
 
 // newOrder returns the new order for a request.
-func newOrder(r exchange.OrderRequest, id int64, now exchange.Micros) Order {
+func newOrder(r *exchange.OrderRequest, id int64, now exchange.Micros) Order {
 	o := Order{
 		Order: exchange.Order{
 			Symbol:           r.Symbol,
@@ -213,7 +215,7 @@ func setQuantity(o *Order, rules *exchange.Symbol, price decimal.Decimal) *wire.
 
 // checkMarket returns the market for a request for n orders, or the reason to reject it, as
 // far as that does not depend on the orders.
-func (e *Engine) checkMarket(r PlaceRequest, n int, now exchange.Micros) (*market, *wire.Error) {
+func (e *Engine) checkMarket(r *PlaceRequest, n int, now exchange.Micros) (*market, *wire.Error) {
 	m, err := e.market(r.Order.Symbol)
 	switch {
 	case err != nil:
@@ -232,7 +234,7 @@ func (e *Engine) checkMarket(r PlaceRequest, n int, now exchange.Micros) (*marke
 
 // checkOrder checks the fields of an order, the filters and the client id. The earlier orders
 // of the same request count as open.
-func (e *Engine) checkOrder(a *account, m *market, filters *exchange.Filters, o exchange.OrderRequest, earlier ...exchange.OrderRequest) *wire.Error {
+func (e *Engine) checkOrder(a *account, m *market, filters *exchange.Filters, o *exchange.OrderRequest, earlier ...exchange.OrderRequest) *wire.Error {
 	if rejected := checkFields(o); rejected != nil {
 		return rejected
 	}
@@ -243,12 +245,16 @@ func (e *Engine) checkOrder(a *account, m *market, filters *exchange.Filters, o 
 			state.OpenAlgoOrders++
 		}
 	}
-	rules := m.rules
-	if filters != nil {
-		rules.Filters = *filters
-	}
-	if o.Type == exchange.Market {
-		rules.Filters.MarketMaxNotional = decimal.Zero // accept checks it with the last price, not the average
+	rules := &m.rules
+	if filters != nil || rules.Filters.MarketMaxNotional.Sign() > 0 {
+		changed := *rules
+		if filters != nil {
+			changed.Filters = *filters
+		}
+		if o.Type == exchange.Market {
+			changed.Filters.MarketMaxNotional = decimal.Zero // accept checks it with the last price, not the average
+		}
+		rules = &changed
 	}
 	if rejected := checkFilters(rules, o, state); rejected != nil {
 		return rejected
@@ -259,8 +265,8 @@ func (e *Engine) checkOrder(a *account, m *market, filters *exchange.Filters, o 
 	return nil
 }
 
-func checkFilters(rules exchange.Symbol, o exchange.OrderRequest, m exchange.MarketState) *wire.Error {
-	if broken, ok := errors.AsType[*exchange.FilterError](rules.CheckOrder(o, m)); ok {
+func checkFilters(rules *exchange.Symbol, o *exchange.OrderRequest, m exchange.MarketState) *wire.Error {
+	if broken, ok := errors.AsType[*exchange.FilterError](rules.CheckOrder(*o, m)); ok {
 		return wire.FilterFailure(broken.Filter)
 	}
 	return nil
@@ -275,24 +281,31 @@ func (e *Engine) TestOrder(o exchange.OrderRequest) error {
 	if err != nil {
 		return err
 	}
-	if rejected := testOrder(m.rules, o); rejected != nil {
+	if rejected := testOrder(&m.rules, o); rejected != nil {
 		return rejected
 	}
 	return nil
 }
 
-func testOrder(rules exchange.Symbol, o exchange.OrderRequest) *wire.Error {
+func testOrder(rules *exchange.Symbol, o exchange.OrderRequest) *wire.Error {
 	if o.ClientID == "" {
 		o.ClientID = "test" // as Place, which generates one
 	}
-	if rejected := checkFields(o); rejected != nil {
+	if rejected := checkFields(&o); rejected != nil {
 		return rejected
 	}
-	return checkFilters(rules, o, exchange.MarketState{})
+	return checkFilters(rules, &o, exchange.MarketState{})
 }
 
 // checkFields makes the checks that do not depend on the symbol.
-func checkFields(o exchange.OrderRequest) *wire.Error {
+func checkFields(o *exchange.OrderRequest) *wire.Error {
+	var invalid error
+	printable := reasonable(o.Price, o.StopPrice, o.Quantity, o.QuoteAmount)
+	if printable {
+		if invalid = o.Validate(); invalid == nil {
+			return nil
+		}
+	}
 	if _, err := exchange.ParseSide(string(o.Side)); err != nil {
 		return refusal(wire.CodeInvalidSide, "Invalid side.")
 	}
@@ -302,13 +315,10 @@ func checkFields(o exchange.OrderRequest) *wire.Error {
 	if !exchange.ValidClientID(o.ClientID) {
 		return refusal(wire.CodeIllegalChars, `Illegal characters found in parameter 'newClientOrderId'; legal range is '^[\.A-Z\:/a-z0-9_-]{1,36}$'.`)
 	}
-	if !reasonable(o.Price, o.StopPrice, o.Quantity, o.QuoteAmount) {
+	if !printable {
 		return refusal(wire.CodePrecision, "Precision is over the maximum defined for this asset.")
 	}
-	if err := o.Validate(); err != nil {
-		return refusal(wire.CodeInvalidParameter, err.Error())
-	}
-	return nil
+	return refusal(wire.CodeInvalidParameter, invalid.Error())
 }
 
 // reasonable reports whether amounts are small enough to calculate with. Arithmetic with a
@@ -330,8 +340,11 @@ func (e *Engine) marketState(a *account, m *market) exchange.MarketState {
 	if limited {
 		s.BaseHeld = base.Free.Add(base.Locked)
 	}
+	if len(a.open) == 0 {
+		return s // even a loop over an empty map takes time
+	}
 	for _, o := range a.open {
-		if o.Symbol != m.rules.Name {
+		if o.market != m {
 			continue
 		}
 		s.OpenOrders++
@@ -347,7 +360,7 @@ func (e *Engine) marketState(a *account, m *market) exchange.MarketState {
 
 // unusedClientID generates the client id of an order or cancel request without one.
 func (e *Engine) unusedClientID(account string, number int64) string {
-	id := fmt.Sprintf("sim-%d", number)
+	id := "sim-" + strconv.FormatInt(number, 10)
 	for e.state.account(account).open[id] != nil {
 		id += "x"
 	}

@@ -159,7 +159,7 @@ func (e *Engine) OrderCount(account string) (inTenSeconds, inDay int) {
 func (e *Engine) find(account string, ref exchange.OrderRef) *order {
 	if ref.ID != 0 {
 		o := e.state.orders[ref.ID]
-		if o == nil || o.account != account || o.Symbol != ref.Symbol {
+		if o == nil || o.account.name != account || o.Symbol != ref.Symbol {
 			return nil
 		}
 		return o

@@ -27,9 +27,9 @@ type Replacement struct {
 func (e *Engine) Replace(r ReplaceRequest) (Replacement, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	m, rejected := e.checkMarket(r.Place, 1, e.micros())
+	m, rejected := e.checkMarket(&r.Place, 1, e.micros())
 	if rejected == nil {
-		rejected = testOrder(m.rules, r.Place.Order)
+		rejected = testOrder(&m.rules, r.Place.Order)
 	}
 	if rejected != nil && !(r.CancelAnyway && rejected.Code == wire.CodeTooManyOrders) {
 		e.journalReject(r.Place, rejected)
@@ -38,7 +38,7 @@ func (e *Engine) Replace(r ReplaceRequest) (Replacement, error) {
 	var done Replacement
 	done.Cancelled, done.CancelErr = e.cancelOne(r.Cancel)
 	if done.Attempted = done.CancelErr == nil || r.PlaceAnyway; done.Attempted {
-		done.Placed, done.PlaceErr = e.placeOne(r.Place)
+		done.Placed, done.PlaceErr = e.placeOne(&r.Place)
 	}
 	return done, nil
 }

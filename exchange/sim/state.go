@@ -19,6 +19,8 @@ type state struct {
 	lastOrderID     int64
 	lastExecutionID int64
 	orderLists      int64 // number of order lists so far; their ids start at 0
+
+	changes [4]change // space for those of one request or trade; nothing keeps them
 }
 
 // market is the state of one symbol.
@@ -180,29 +182,29 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 
 // applyChange changes an order, or adds it if it is new, and books the balances.
 func (s *state) applyChange(r *record, c *change) {
-	m, o := s.markets[c.Order.Symbol], s.orders[c.Order.ID]
+	o := s.orders[c.Order.ID]
 	var before decimal.Decimal
 	if o == nil {
-		o = s.addOrder(r, c.Order)
+		o = s.addOrder(r, &c.Order)
 		if o.other != nil {
 			before = o.other.locked()
 		}
-		s.account(o.account).counts.change(o.Time, 1)
+		o.account.counts.change(o.Time, 1)
 		s.lastOrderID = o.ID
 		s.orderLists = max(s.orderLists, o.ListID+1)
 	} else {
 		before = o.lockedWithOther()
 		if c.Fill != nil && o.ExecutedQuantity.IsZero() {
-			s.account(o.account).counts.change(c.Fill.Time, -fillCredit(*c.Fill))
+			o.account.counts.change(c.Fill.Time, -fillCredit(c.Fill))
 		}
-		m.book.remove(o)
+		o.market.book.remove(o)
 		o.Order = c.Order
-		m.book.add(o)
+		o.market.book.add(o)
 	}
-	a := s.account(o.account)
-	a.lock(lockedAsset(m.rules, o.Side), o.lockedWithOther().Sub(before))
+	a := o.account
+	a.lock(lockedAsset(&o.market.rules, o.Side), o.lockedWithOther().Sub(before))
 	if c.Fill != nil {
-		s.settle(a, c.Fill)
+		s.settle(a, o.market, c.Fill)
 		a.ledger(o.Symbol).addFill(*c.Fill, s.cfg.KeepFills)
 	}
 	if o.Status.Done() {
@@ -212,8 +214,7 @@ func (s *state) applyChange(r *record, c *change) {
 }
 
 // settle books a fill on the account and on its trade.
-func (s *state) settle(a *account, f *exchange.Fill) {
-	m := s.markets[f.Symbol]
+func (s *state) settle(a *account, m *market, f *exchange.Fill) {
 	if s.cfg.ShareTrades {
 		m.taken, m.takenFrom = m.takenOf(f.TradeID).Add(f.Quantity), f.TradeID
 	}
@@ -230,15 +231,15 @@ func (s *state) restoreOrder(r *record) error {
 	case s.orders[r.Order.ID] != nil:
 		return fmt.Errorf("order %d exists already", r.Order.ID)
 	}
-	s.addOrder(r, *r.Order)
+	s.addOrder(r, r.Order)
 	return nil
 }
 
 // addOrder adds an order to its account and, if it is open, to the book. It joins the orders
 // of a list.
-func (s *state) addOrder(r *record, state Order) *order {
-	o := &order{Order: state, account: r.Account, userAgent: r.UserAgent}
+func (s *state) addOrder(r *record, state *Order) *order {
 	a := s.account(r.Account)
+	o := &order{Order: *state, account: a, market: s.markets[state.Symbol], userAgent: r.UserAgent}
 	if o.ListID != exchange.NoList {
 		// The two orders of a list have consecutive ids.
 		if other := s.orders[o.ID-1]; other != nil && other.ListID == o.ListID {
@@ -246,7 +247,7 @@ func (s *state) addOrder(r *record, state Order) *order {
 		}
 	}
 	if !o.Status.Done() {
-		s.markets[o.Symbol].book.add(o)
+		o.market.book.add(o)
 		a.open[o.ClientID] = o
 	}
 	s.orders[o.ID] = o

@@ -181,7 +181,7 @@ func (s *state) snapshot(write func(record) error) error {
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.orders)) {
 		o := s.orders[id]
-		records = append(records, record{Kind: kindOrder, Account: o.account, Order: &o.Order, UserAgent: o.userAgent})
+		records = append(records, record{Kind: kindOrder, Account: o.account.name, Order: &o.Order, UserAgent: o.userAgent})
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.accounts)) {
 		ledgers := s.accounts[name].ledgers

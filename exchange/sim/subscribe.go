@@ -128,10 +128,11 @@ func (e *Engine) Counts() Counts {
 func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros) {
 	first := e.state.lastExecutionID - int64(len(changes)) + 1
 	e.counts.Reports += int64(len(changes))
-	for i, c := range changes {
+	for i := range changes {
+		c := &changes[i]
 		o := e.state.orders[c.Order.ID]
 		r := &Report{
-			Account:     o.account,
+			Account:     o.account.name,
 			Execution:   c.Execution,
 			ExecutionID: first + int64(i),
 			Time:        now,
@@ -143,17 +144,17 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 		}
 		rest := changes[i+1:]
 		if !slices.ContainsFunc(rest, func(c change) bool { return e.state.orders[c.Order.ID].account == o.account }) {
-			rules := e.state.markets[o.Symbol].rules
+			rules := &o.market.rules
 			assets := []string{rules.BaseAsset, rules.QuoteAsset}
 			if e.payInBNB && !slices.Contains(assets, bnb) {
 				assets = append(assets, bnb)
 			}
-			r.Balances = e.state.account(o.account).balancesOf(assets...)
+			r.Balances = o.account.balancesOf(assets...)
 		}
 		if o.other != nil && !slices.ContainsFunc(rest, func(c change) bool { return c.Order.ListID == o.ListID }) {
 			r.List = listIfChanged(o, c.Execution)
 		}
-		for _, to := range e.reporters[o.account] {
+		for _, to := range e.reporters[o.account.name] {
 			to.fn(r)
 		}
 	}

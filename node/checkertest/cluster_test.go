@@ -271,7 +271,7 @@ func (c *testCluster) performOne(b *trader.Book, a trader.Action) {
 		c.commitStep(step)
 		b.Committed(c.micros())
 	case trader.Send:
-		updates, err := trader.Place(c.tb.Context(), c.client, a)
+		updates, err := trader.Place(c.tb.Context(), c.client, &a, nil)
 		if err != nil {
 			b.SendFailed(c.micros(), a.Order.ClientID, err)
 			return

@@ -26,7 +26,7 @@ func (t *Trader) send(a trader.Action) {
 		defer done()
 		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 		defer cancel()
-		updates, err := trader.Place(join(ctx), t.exchange, a)
+		updates, err := trader.Place(join(ctx), t.exchange, &a, nil)
 		return func() {
 			if err != nil {
 				t.logger.Warn("order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)

@@ -2,6 +2,7 @@ package trader
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -13,9 +14,9 @@ import (
 func (p *position) committed() decimal.Decimal {
 	used := p.Cost
 	for i := range p.Orders {
-		used = exchange.Plus(used, p.Orders[i].Unspent())
+		used = used.Add(p.Orders[i].Unspent())
 	}
-	return decimal.Max(decimal.Zero, exchange.Minus(used, p.Income))
+	return decimal.Max(decimal.Zero, used.Sub(p.Income))
 }
 
 // usedBudget returns the part of the budget that the positions and the remainder use.
@@ -24,7 +25,7 @@ func (b *Book) usedBudget() decimal.Decimal {
 	if b.state.RemainderCost.Sign() <= 0 {
 		return used
 	}
-	return exchange.Plus(used, b.state.RemainderCost)
+	return used.Add(b.state.RemainderCost)
 }
 
 // dust is the part of the budget by which remainders may exceed it. Nearly every position leaves one, and to count each
@@ -38,8 +39,8 @@ func (b *Book) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) error 
 	if r.Side == exchange.Sell || b.definition.Requests { // a user decides how much to spend
 		return nil
 	}
-	budget, used, cost := b.settings.Budget, exchange.Minus(b.usedBudget(), freed), orderCost(r, b.in.Price)
-	total := exchange.Plus(used, cost)
+	budget, used, cost := b.settings.Budget, b.usedBudget().Sub(freed), orderCost(r, b.in.Price)
+	total := used.Add(cost)
 	if !total.GreaterThan(budget) {
 		return nil
 	}
@@ -122,8 +123,11 @@ func (b *Book) revokeBuys() {
 		}
 		return
 	}
+	if b.definition.Requests || !slices.ContainsFunc(b.positions.open, (*position).buying) {
+		return
+	}
 	used := b.usedBudget()
-	if b.definition.Requests || !used.GreaterThan(b.settings.Budget) {
+	if !used.GreaterThan(b.settings.Budget) {
 		return
 	}
 	excess := used.Sub(b.settings.Budget).Sub(b.settings.Budget.Mul(strategy.BudgetSlack))

@@ -1,8 +1,6 @@
 package trader
 
 import (
-	"slices"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -143,7 +141,7 @@ func (e exitRules) narrowToStops(q *skipRange, p *position) {
 // needsCandles reports whether the trader itself may act on a position when any candle closes: it is being closed, or it
 // lacks an exit at the exchange that it could get at another price, because it is worth too little now, for example.
 func (e exitRules) needsCandles(p *position) bool {
-	stop := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Type.HasStopPrice() && o.Live() })
+	stop := p.has(func(o *strategy.Order) bool { return o.Type.HasStopPrice() && o.Live() })
 	return p.Exit != "" || p.HasStopLoss(e.Exits) && !stop || p.HasTakeProfit(e.Exits) && !p.selling()
 }
 

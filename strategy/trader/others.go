@@ -2,6 +2,7 @@ package trader
 
 import (
 	"maps"
+	"strings"
 
 	"hedgehog/exchange"
 )
@@ -50,7 +51,7 @@ func (s *otherStops) forget(asOf exchange.Micros) {
 
 // noteOther takes the state of an order that no position has, and reports whether it has freed a place for a stop.
 func (b *Book) noteOther(o *exchange.Order) (freed bool) {
-	if !o.Type.HasStopPrice() {
+	if !o.Type.HasStopPrice() || strings.HasPrefix(o.ClientID, b.prefix+separator) { // the latter saves the parsing below
 		return false
 	}
 	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, b.prefix) {

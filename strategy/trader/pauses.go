@@ -89,6 +89,9 @@ func (s *pauses) end(of lotSide) {
 
 // expire ends the pauses that are over.
 func (s *pauses) expire(now exchange.Micros) {
+	if len(s.failures) == 0 {
+		return // even a loop over an empty map takes time
+	}
 	for of, f := range s.failures {
 		if f.until != 0 && f.until <= now {
 			s.end(of)
@@ -137,6 +140,9 @@ func (s *pauses) throttled(side exchange.Side) bool {
 // nextEnd returns when the next pause ends, or Never.
 func (s *pauses) nextEnd() exchange.Micros {
 	next := Never
+	if len(s.failures) == 0 {
+		return next
+	}
 	for of, f := range s.failures {
 		if f.until != 0 && !(s.broke && of.side == exchange.Buy) {
 			next = min(next, f.until)

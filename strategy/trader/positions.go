@@ -73,7 +73,7 @@ func (s *positionSet) insert(p *position) {
 
 // remove removes an open position.
 func (s *positionSet) remove(p *position) {
-	s.used, p.used = exchange.Minus(s.used, p.used), decimal.Zero
+	s.used, p.used = s.used.Sub(p.used), decimal.Zero
 	i := slices.Index(s.open, p)
 	s.open = slices.Delete(s.open, i, i+1)
 	s.views = slices.Delete(s.views, i, i+1)
@@ -126,9 +126,9 @@ func (s *positionSet) stops() (n int) {
 func (s *positionSet) committed() decimal.Decimal {
 	for _, p := range s.open {
 		if p.changed || !p.counted {
-			s.used = exchange.Minus(s.used, p.used)
+			s.used = s.used.Sub(p.used)
 			p.used, p.counted = p.committed(), true
-			s.used = exchange.Plus(s.used, p.used)
+			s.used = s.used.Add(p.used)
 		}
 	}
 	return s.used
@@ -141,7 +141,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 		taken := p.Cost
 		for i := range p.Orders {
 			if o := &p.Orders[i]; o.Side == exchange.Buy {
-				taken = exchange.Minus(taken, o.QuoteQuantity)
+				taken = taken.Sub(o.QuoteQuantity)
 			}
 		}
 		if taken.Sign() > 0 {

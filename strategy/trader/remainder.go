@@ -12,7 +12,7 @@ func (b *Book) addRemainder(p *position) {
 		return
 	}
 	cost := p.Invested()
-	b.state.Remainder, b.state.RemainderCost = exchange.Plus(b.state.Remainder, p.Held), exchange.Plus(b.state.RemainderCost, cost)
+	b.state.Remainder, b.state.RemainderCost = b.state.Remainder.Add(p.Held), b.state.RemainderCost.Add(cost)
 	p.Bought, p.Cost, p.Held = p.Bought.Sub(p.Held), p.Cost.Sub(cost), decimal.Zero
 }
 
