@@ -87,7 +87,8 @@ func TestCheckOrderChecksEachFilter(t *testing.T) {
 			if tt.change != nil {
 				tt.change(&o, &m)
 			}
-			err := xrpeth().CheckOrder(o, m)
+			symbol := xrpeth()
+			err := symbol.CheckOrder(o, m)
 			if tt.filter == "" {
 				if err != nil {
 					t.Errorf("rejected: %v", err)
@@ -104,7 +105,7 @@ func TestCheckOrderChecksEachFilter(t *testing.T) {
 
 func TestCheckOrderWithoutFiltersAcceptsAnyOrder(t *testing.T) {
 	o := exchange.OrderRequest{Type: exchange.Limit, Side: exchange.Buy, Price: d("0.123456789"), Quantity: d("0.000000001")}
-	if err := (exchange.Symbol{}).CheckOrder(o, exchange.MarketState{AveragePrice: d("9"), OpenOrders: 9, BaseHeld: d("9")}); err != nil {
+	if err := new(exchange.Symbol).CheckOrder(o, exchange.MarketState{AveragePrice: d("9"), OpenOrders: 9, BaseHeld: d("9")}); err != nil {
 		t.Errorf("rejected: %v", err)
 	}
 }
