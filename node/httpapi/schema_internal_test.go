@@ -88,7 +88,9 @@ func (s *schemas) of(t reflect.Type) schema {
 		i := len(s.named)
 		s.named = append(s.named, field{name: name})
 		described := s.inline(t)
-		described.text = join(s.comments.ofType(t), described.text)
+		if name != "Decimal" { // the comments of its types are for Go
+			described.text = join(s.comments.ofType(t), described.text)
+		}
 		s.named[i].schema = described
 	case known != t && names[known] != names[t]:
 		s.comments.t.Errorf("the schemas of %s and %s have the same name: add one of them to names", known, t)
