@@ -199,10 +199,14 @@ upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and th
 upgrade-check-%:
 	@git cat-file -e '$*^{commit}' 2>/dev/null || \
 	  { echo "the history has no commit $*: skipping the test of its nodes with new ones" >&2; exit 0; }; \
-	program=$(CURDIR)/bin/hedgehog-$*; source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
-	[ -x "$$program" ] || { git archive $* | tar x -C "$$source" && nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
-	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$$program" ./cmd/hedgehog; } && \
-	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$$program"
+	$(MAKE) --silent bin/hedgehog-$* && \
+	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$(CURDIR)/bin/hedgehog-$*"
+
+# The program of a commit.
+bin/hedgehog-%:
+	@source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
+	git archive $* | tar x -C "$$source" && nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
+	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$(CURDIR)/$@" ./cmd/hedgehog
 
 bench: ## measure; BENCH=regexp chooses
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
@@ -213,14 +217,16 @@ bench: ## measure; BENCH=regexp chooses
 bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB
 	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
 
-# Installs vectorbt in bin/peers with micromamba, unless PYTHON names an interpreter that has it.
+# Installs vectorbt in bin/peers with micromamba, unless PYTHON names an interpreter that has it. Release 0.4 is left out
+# if the history does not have it.
 PYTHON ?= bin/peers/bin/python
 .PHONY: bench-peers
-bench-peers: build ## measure a search and a backtest beside vectorbt, RUNS (3) times each
+bench-peers: build ## measure scripts beside vectorbt and release 0.4, RUNS (3) times each
 	@command -v $(PYTHON) >/dev/null || { \
 	  command -v micromamba >/dev/null || { echo "install micromamba, or name a Python that has vectorbt: make bench-peers PYTHON=python3" >&2; exit 1; }; \
 	  micromamba create -y -q -p $(CURDIR)/bin/peers -c conda-forge vectorbt=0.28; }
-	$(GO) run ./data/backtest/peers -program $(BIN) -python $(PYTHON) -runs $(or $(RUNS),3)
+	@! git cat-file -e '520b5db^{commit}' 2>/dev/null || $(MAKE) --silent bin/hedgehog-520b5db
+	$(GO) run ./data/backtest/peers -program $(BIN) -released "$$(command -v bin/hedgehog-520b5db)" -python $(PYTHON) -runs $(or $(RUNS),3)
 
 # Only a missing program is built: a user who may write to PREFIX need not be able to build. RUN is the
 # program for this machine, where BIN is for another one.

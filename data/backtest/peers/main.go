@@ -1,38 +1,37 @@
-// Peers measures Hedgehog beside vectorbt. It runs both as whole processes on the same generated candles, in turns,
-// checks that their trades agree, and prints the ratios of their times. make bench-peers runs it.
+// Peers measures scripts in Hedgehog beside the same rules in vectorbt. It runs both in turns on the same generated candles,
+// checks that their trades agree, and prints the ratios of their processor times. make bench-peers runs it.
 package main
 
 import (
 	"context"
-	_ "embed"
+	"embed"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"syscall"
-	"time"
 )
 
-//go:embed vectorbt_run.py
-var script []byte
+//go:embed vectorbt_run.py *.star
+var scripts embed.FS
 
 // bench has what the tasks need.
 type bench struct {
-	program, python string
-	runs            int
-	dir             string // for data
+	program, released, python string
+	runs                      int
+	dir                       string // for scripts and data
 }
 
 func main() {
 	var b bench
 	flag.StringVar(&b.program, "program", "bin/hedgehog", "the `program` to measure")
+	flag.StringVar(&b.released, "released", "", "the `program` of release 0.4, to compare a single backtest with")
 	flag.StringVar(&b.python, "python", "python3", "a Python `interpreter` that has vectorbt")
-	flag.IntVar(&b.runs, "runs", 3, "`number` of runs of each tool that count")
+	flag.IntVar(&b.runs, "runs", 3, "`number` of runs of each tool")
 	flag.Parse()
 	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -50,23 +49,35 @@ func (b *bench) run() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
-	if err := os.WriteFile(b.script(), script, 0o600); err != nil {
+	if err := os.CopyFS(b.dir, scripts); err != nil {
 		return err
 	}
-	return errors.Join(b.search(ctx), b.backtest(ctx))
+	for _, t := range tasks {
+		fmt.Println(t.title)
+		if err := b.measure(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-func (b *bench) script() string { return filepath.Join(b.dir, "vectorbt_run.py") }
-
-// usage is what a process has used.
+// usage is what a run has used.
 type usage struct {
-	processor, wall float64 // seconds
-	memory          float64 // MiB
+	seconds float64 // of processor time, user and system
+	maxrss  int64   // as getrusage has it
 }
 
-// execute runs a command and returns its output.
+// memory returns the highest memory in MiB.
+func (u usage) memory() float64 {
+	if runtime.GOOS == "darwin" { // which counts bytes
+		return float64(u.maxrss) / (1 << 20)
+	}
+	return float64(u.maxrss) / (1 << 10)
+}
+
+// execute runs a command and returns its output. Its usage includes that of its children.
 func execute(ctx context.Context, command ...string) ([]byte, usage, error) {
-	cmd, began := exec.CommandContext(ctx, command[0], command[1:]...), time.Now()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	out, err := cmd.Output()
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%w\n%s", err, failed.Stderr)
@@ -75,44 +86,32 @@ func execute(ctx context.Context, command ...string) ([]byte, usage, error) {
 		return nil, usage{}, fmt.Errorf("%s: %w", command[0], err)
 	}
 	state := cmd.ProcessState
-	memory := float64(state.SysUsage().(*syscall.Rusage).Maxrss) / 1024
-	if runtime.GOOS == "darwin" { // which counts bytes
-		memory /= 1024
-	}
-	return out, usage{(state.UserTime() + state.SystemTime()).Seconds(), time.Since(began).Seconds(), memory}, nil
+	return out, usage{(state.UserTime() + state.SystemTime()).Seconds(), state.SysUsage().(*syscall.Rusage).Maxrss}, nil
 }
 
-// measure runs both commands in turns, and prints the medians. ours returns the command of a run.
-func (b *bench) measure(ctx context.Context, ours func(run int) []string, theirs []string) error {
-	var all [][2]usage
-	for run := range b.runs {
-		_, own, err := execute(ctx, ours(run+1)...)
-		if err != nil {
-			return err
+// tool has the usage of each run of a tool.
+type tool struct {
+	name string
+	runs []usage
+}
+
+// printTable prints the medians of each tool that has run, and the ratios of the first one's time to that of the others.
+func printTable(tools ...tool) {
+	fmt.Printf("  %-24s %8s %6s  %s\n", "", "seconds", "MiB", "Hedgehog's share of the time")
+	for at, t := range tools {
+		if len(t.runs) == 0 {
+			continue
 		}
-		_, other, err := execute(ctx, theirs...)
-		if err != nil {
-			return err
+		var seconds, memory, ratios []float64
+		for run, u := range t.runs {
+			seconds, memory, ratios = append(seconds, u.seconds), append(memory, u.memory()), append(ratios, tools[0].runs[run].seconds/u.seconds)
 		}
-		all = append(all, [2]usage{own, other})
+		fmt.Printf("  %-24s %8.2f %6.0f", t.name, median(seconds), median(memory))
+		if at > 0 {
+			fmt.Printf("  %.2f (%.2f to %.2f)", median(ratios), slices.Min(ratios), slices.Max(ratios))
+		}
+		fmt.Println()
 	}
-	fmt.Printf("  %-20s %9s %9s %6s\n", "", "Hedgehog", "vectorbt", "ratio")
-	for _, row := range []struct {
-		name string
-		of   func(usage) float64
-	}{
-		{"processor time in s", func(u usage) float64 { return u.processor }},
-		{"wall time in s", func(u usage) float64 { return u.wall }},
-		{"memory in MiB", func(u usage) float64 { return u.memory }},
-	} {
-		var own, other, ratios []float64
-		for _, pair := range all {
-			a, b := row.of(pair[0]), row.of(pair[1])
-			own, other, ratios = append(own, a), append(other, b), append(ratios, a/b)
-		}
-		fmt.Printf("  %-20s %9.1f %9.1f %6.2f\n", row.name, median(own), median(other), median(ratios))
-	}
-	return nil
 }
 
 func median(values []float64) float64 {

@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -23,18 +22,171 @@ const (
 
 var start = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// result is a backtest of vectorbt.
-type result struct {
-	Name     string // both periods, and "in" or "out" of sample
-	Cycles   int
-	Profit   float64
-	Drawdown float64 // as a fraction
-	Orders   []int   // after which candles it has traded; only for a single pair of periods
+// task is a search with 70 % of a year in sample, or a backtest of the whole year if each parameter has one value.
+type task struct {
+	title   string
+	rule    string // the name of a script, and of a rule of vectorbt_run.py
+	minutes int    // length of a candle
+	fee     string
+	params  []param // in the order of the script
+	common  float64 // least share of the positions that both tools have to open at the same candle
 }
 
-// candles writes a year of candles of a random walk, imports them, and returns the file and the flags that use them. A
-// candle opens at the previous close, so both tools trade at the same price.
-func (b *bench) candles(ctx context.Context, minutes int) (path string, flags []string, err error) {
+type param struct {
+	name   string
+	values []string
+}
+
+var tasks = []task{
+	{"a search of 1,000 settings for two averages, on a year of 15-minute candles", "averages", 15, "0.001",
+		[]param{{"fast", steps(5, 1, 25)}, {"slow", steps(30, 3, 40)}}, 0.99},
+	// When a stop has sold, Hedgehog can buy at the end of the same candle. vectorbt has one order for each candle.
+	{"a search of 1,000 settings for Bollinger bands with RSI and a stop, on the same candles", "bands", 15, "0.001",
+		[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)}, {"risk", strings.Fields("1 1.5 2 3 4")}}, 0.5},
+	// A fee would use up the budget within weeks.
+	{"one backtest of two averages, on a year of one-minute candles", "averages", 1, "0",
+		[]param{{"fast", []string{"12"}}, {"slow", []string{"26"}}}, 1},
+}
+
+// steps returns n evenly spaced numbers.
+func steps(first, step float64, n int) (all []string) {
+	for i := range n {
+		all = append(all, fmt.Sprint(first+float64(i)*step))
+	}
+	return all
+}
+
+func (t task) isSearch() bool { return len(t.params[0].values) > 1 }
+
+// measure checks that the tools agree in a task, runs them in turns, and prints their times.
+func (b *bench) measure(ctx context.Context, t task) error {
+	if err := os.WriteFile(b.candles(t), generate(t.minutes), 0o600); err != nil {
+		return err
+	}
+	trial, err := b.vectorbt(ctx, t.sample()) // it compiles what it can keep for later processes
+	if err != nil {
+		return err
+	}
+	ours, err := b.prepare(ctx, t, b.program, t.rule, trial.Orders)
+	if err != nil {
+		return err
+	}
+	var former []string
+	if !t.isSearch() && b.released != "" {
+		if former, err = b.prepare(ctx, t, b.released, t.rule+"_decide", trial.Orders); err != nil {
+			return err
+		}
+	}
+	own, process, warm, released := tool{name: "Hedgehog"}, tool{name: "vectorbt as a process"}, tool{name: "vectorbt warm"}, tool{name: "release 0.4 with decide"}
+	for run := range b.runs {
+		out, used, err := execute(ctx, t.command(ours, run)...)
+		if err != nil {
+			return err
+		}
+		own.runs = append(own.runs, used)
+		if former != nil {
+			if _, used, err = execute(ctx, former...); err != nil {
+				return err
+			}
+			released.runs = append(released.runs, used)
+		}
+		theirs, err := b.vectorbt(ctx, t)
+		if err == nil && run == 0 && t.isSearch() {
+			err = compareTrials(t, out, theirs.Results)
+		}
+		if err != nil {
+			return err
+		}
+		process.runs, warm.runs = append(process.runs, usage{theirs.Process, theirs.Maxrss}), append(warm.runs, usage{theirs.Warm, theirs.Maxrss})
+	}
+	printTable(own, process, warm, released)
+	return nil
+}
+
+// sample returns the task with at most two values of each parameter.
+func (t task) sample() task {
+	t.params = slices.Clone(t.params)
+	for i, p := range t.params {
+		t.params[i].values = p.values[:min(len(p.values), 2)]
+	}
+	return t
+}
+
+// inSample returns the number of candles in sample.
+func (t task) inSample() int {
+	if t.isSearch() {
+		return minutesInYear / t.minutes * 7 / 10
+	}
+	return minutesInYear / t.minutes
+}
+
+// command returns what a run measures. backtest is the result of prepare.
+func (t task) command(backtest []string, run int) []string {
+	if !t.isSearch() {
+		return backtest
+	}
+	search := slices.Concat([]string{backtest[0], "optimize"}, backtest[2:], []string{"--csv", "--name", fmt.Sprint("run", run)})
+	for _, p := range t.params {
+		search = append(search, "--param", p.name+"="+strings.Join(p.values, ","))
+	}
+	return search
+}
+
+// prepare imports the candles of a task with a program, and returns its command for a backtest of the first setting with a
+// script. It checks that the backtest agrees with the orders of vectorbt in sample.
+func (b *bench) prepare(ctx context.Context, t task, program, script string, want []order) ([]string, error) {
+	data, err := os.MkdirTemp(b.dir, "data")
+	if err != nil {
+		return nil, err
+	}
+	if _, _, err := execute(ctx, program, "data", "import", "--data-dir", data, b.candles(t)); err != nil {
+		return nil, err
+	}
+	backtest := []string{program, "backtest", "BTCUSDT", "--data-dir", data, "--candles", "--strategy", filepath.Join(b.dir, script+".star"),
+		"--budget", strconv.Itoa(budget), "--commission", t.fee, "--pause", "0s", "--set", fmt.Sprint("minutes=", t.minutes)}
+	for _, p := range t.params {
+		backtest = append(backtest, "--set", p.name+"="+p.values[0])
+	}
+	fills, end := filepath.Join(data, "fills.csv"), start.Add(time.Duration(t.inSample()*t.minutes)*time.Minute)
+	if _, _, err := execute(ctx, slices.Concat(backtest, []string{"--fills", fills, "--to", end.Format(time.RFC3339)})...); err != nil {
+		return nil, err
+	}
+	got, err := readOrders(fills, t.minutes)
+	if err != nil {
+		return nil, err
+	}
+	return backtest, comparePositions(script+".star", got, want, t.common)
+}
+
+// output is what vectorbt_run.py prints.
+type output struct {
+	Results       []result
+	Orders        []order // of the first setting in sample
+	Process, Warm float64 // seconds of processor time: until the end of the first run, and of the second
+	Maxrss        int64   // of the first run
+}
+
+// vectorbt runs a task twice in one process.
+func (b *bench) vectorbt(ctx context.Context, t task) (o output, err error) {
+	command := []string{b.python, filepath.Join(b.dir, "vectorbt_run.py"), t.rule, b.candles(t), t.fee, strconv.Itoa(t.inSample())}
+	for _, p := range t.params {
+		command = append(command, strings.Join(p.values, ","))
+	}
+	text, _, err := execute(ctx, command...)
+	if err == nil {
+		err = json.Unmarshal(text, &o)
+	}
+	return o, err
+}
+
+// candles returns the path of the candles of a task.
+func (b *bench) candles(t task) string {
+	return filepath.Join(b.dir, fmt.Sprintf("BTCUSDT-%dm-2025.csv", t.minutes))
+}
+
+// generate returns a year of candles of a random walk, as in a dump of Binance. A candle opens at the previous close, so both
+// tools trade at the same price.
+func generate(minutes int) []byte {
 	var text bytes.Buffer
 	r, price, step := rand.New(rand.NewPCG(1, 1)), 40_000.0, 0.0008*math.Sqrt(float64(minutes))
 	for n := 0; n < minutesInYear; n += minutes {
@@ -43,134 +195,5 @@ func (b *bench) candles(ctx context.Context, minutes int) (path string, flags []
 		fmt.Fprintf(&text, "%d,%.2f,%.2f,%.2f,%.2f,100,%d,%.2f,10,50,%.2f,0\n", at, price, high, low, next, at+int64(minutes)*60_000-1, 100*next, 50*next)
 		price = next
 	}
-	path, data := filepath.Join(b.dir, fmt.Sprintf("BTCUSDT-%dm-2025.csv", minutes)), filepath.Join(b.dir, strconv.Itoa(minutes))
-	if err := os.WriteFile(path, text.Bytes(), 0o600); err != nil {
-		return "", nil, err
-	}
-	_, _, err = execute(ctx, b.program, "data", "import", "--data-dir", data, path)
-	return path, []string{"BTCUSDT", "--data-dir", data, "--candles", "--strategy", "trend", "--budget", strconv.Itoa(budget),
-		"--set", fmt.Sprint("minutes=", minutes)}, err
-}
-
-// vectorbt runs its command for the first time, in which it compiles what it can keep for later runs.
-func vectorbt(ctx context.Context, command []string) (results []result, err error) {
-	out, _, err := execute(ctx, command...)
-	if err != nil {
-		return nil, err
-	}
-	return results, json.Unmarshal(out, &results)
-}
-
-// periods returns n numbers, separated by commas.
-func periods(first, step, n int) string {
-	var all []string
-	for i := range n {
-		all = append(all, strconv.Itoa(first+i*step))
-	}
-	return strings.Join(all, ",")
-}
-
-// search measures a search with 70 % of the year in sample.
-func (b *bench) search(ctx context.Context) error {
-	fmt.Println("a search for 1,000 pairs of averages on a year of 15-minute candles")
-	path, flags, err := b.candles(ctx, 15)
-	if err != nil {
-		return err
-	}
-	fast, slow := periods(5, 1, 25), periods(30, 3, 40)
-	ours := func(run int) []string {
-		return slices.Concat([]string{b.program, "optimize"}, flags, []string{"--commission", "0.001", "--set", "fast=5", "--set", "slow=30",
-			"--param", "fast=" + fast, "--param", "slow=" + slow, "--csv", "--name", fmt.Sprint("run", run)})
-	}
-	theirs := []string{b.python, b.script(), path, "0.001", strconv.Itoa(minutesInYear / 15 * 7 / 10), fast, slow}
-	want, err := vectorbt(ctx, theirs)
-	if err != nil {
-		return err
-	}
-	out, _, err := execute(ctx, ours(0)...)
-	if err != nil {
-		return err
-	}
-	if err := compareTrials(out, want); err != nil {
-		return err
-	}
-	return b.measure(ctx, ours, theirs)
-}
-
-// compareTrials checks the CSV of a search. A few crossings differ, since the averages begin with other candles. Drawdowns
-// differ a little, since vectorbt sees only closing prices.
-func compareTrials(text []byte, want []result) error {
-	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
-	if err != nil {
-		return err
-	}
-	got := make(map[string]result)
-	for _, row := range rows[1:] {
-		cell := func(name string) string { return row[slices.Index(rows[0], name)] }
-		for _, sample := range []string{"in", "out"} {
-			cycles, _ := strconv.Atoi(cell(sample + "_cycles")) // a wrong number does not agree
-			profit, _ := strconv.ParseFloat(cell(sample+"_profit"), 64)
-			drawdown, _ := strconv.ParseFloat(cell(sample+"_max_drawdown_share"), 64)
-			got[cell("fast")+" "+cell("slow")+" "+sample] = result{Cycles: cycles, Profit: profit, Drawdown: drawdown}
-		}
-	}
-	same, cycles, worst := 0, 0, 0.0
-	for _, w := range want {
-		g := got[w.Name]
-		difference := math.Abs(g.Profit-w.Profit) / budget
-		if cycles, worst = cycles+g.Cycles, max(worst, difference); g.Cycles == w.Cycles && difference <= 0.001 && math.Abs(g.Drawdown-w.Drawdown) <= 0.01 {
-			same++
-		}
-	}
-	fmt.Printf("  %d cycles; %d of %d backtests agree in cycles, profit and drawdown; profits differ by at most %.2f %% of the budget\n",
-		cycles, same, len(want), 100*worst)
-	if len(got) != len(want) || same < len(want)*95/100 || worst > 0.02 {
-		return fmt.Errorf("the results of %d and %d backtests do not agree", len(got), len(want))
-	}
-	return nil
-}
-
-// backtest measures a single backtest. It has no fee, which would use up the budget within weeks.
-func (b *bench) backtest(ctx context.Context) error {
-	fmt.Println("a backtest of two averages on a year of one-minute candles")
-	path, flags, err := b.candles(ctx, 1)
-	if err != nil {
-		return err
-	}
-	ours := slices.Concat([]string{b.program, "backtest"}, flags, []string{"--commission", "0", "--set", "fast=12", "--set", "slow=26"})
-	theirs := []string{b.python, b.script(), path, "0", strconv.Itoa(minutesInYear), "12", "26"}
-	want, err := vectorbt(ctx, theirs)
-	if err != nil {
-		return err
-	}
-	fills := filepath.Join(b.dir, "fills.csv")
-	if _, _, err := execute(ctx, slices.Concat(ours, []string{"--fills", fills})...); err != nil {
-		return err
-	}
-	if err := compareFills(fills, want[0].Orders); err != nil {
-		return err
-	}
-	return b.measure(ctx, func(int) []string { return ours }, theirs)
-}
-
-// compareFills checks that the fills in a file follow the given one-minute candles.
-func compareFills(path string, want []int) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	var got []int
-	for line := range strings.Lines(string(text)) {
-		first, _, _ := strings.Cut(line, ",")
-		at, err := time.Parse(time.RFC3339, first)
-		if err != nil {
-			return err
-		}
-		got = append(got, int(at.Sub(start).Minutes())-1)
-	}
-	if len(got) == 0 || !slices.Equal(got, want) {
-		return fmt.Errorf("the times of %d and %d orders do not agree", len(got), len(want))
-	}
-	fmt.Printf("  all %d orders are at the same candles\n", len(got))
-	return nil
+	return text.Bytes()
 }

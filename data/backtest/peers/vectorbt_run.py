@@ -1,55 +1,114 @@
-"""Trades crossings of two averages with vectorbt, as Hedgehog's strategy trend does, and prints JSON with the
-figures that the table of a search shows: cycles, profit and maximum drawdown.
+"""Trades the rule of averages.star or bands.star with vectorbt, for each combination of settings.
 
-Usage: vectorbt_run.py CANDLES.csv FEE SPLIT FAST,... SLOW,...
+Usage: vectorbt_run.py averages|bands CANDLES.csv FEE SPLIT VALUE,... ...
 
-SPLIT is the number of candles in sample. The others are a second backtest, whose averages begin with the earlier
-candles, as in a search of Hedgehog.
+There is a list of values for each parameter of the script but minutes. SPLIT is the number of candles in sample. The others
+are a second backtest, whose indicators begin with the earlier candles, as in a search of Hedgehog.
+
+It does all that twice, as in a notebook, and prints JSON: the results, and the processor time of each run.
 """
 
 import itertools
 import json
+import resource
 import sys
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
+import numpy.typing as npt
 import pandas as pd
 import vectorbt as vbt
 
 BUDGET = 1000.0
-WARM_UP = 5  # periods of the slow average
-ROUNDING = 1e-9  # a smaller relative difference between the averages is no crossing
+
+Setting = tuple[float, ...]
 
 
-def backtest(close: pd.Series, first: int, pairs: list[tuple[int, int]], fee: float) -> vbt.Portfolio:
-    """Returns a portfolio with a column for each pair of periods. It trades from the close with the index first on."""
-    periods = sorted({period for pair in pairs for period in pair})
-    averages = vbt.MA.run(close, periods, ewm=True).ma.to_numpy()  # each of them once
-    fast = averages[:, [periods.index(pair[0]) for pair in pairs]]
-    slow = averages[:, [periods.index(pair[1]) for pair in pairs]]
-    rises = fast > slow * (1 + ROUNDING)
-    ready = np.arange(1, len(close) + 1)[:, None] >= np.array([WARM_UP * pair[1] for pair in pairs])
-    entries = rises & ~np.roll(rises, 1, axis=0) & ready
-    exits = ~rises
+@dataclass
+class Signals:
+    """Each array has a row for each candle, and a column for each setting."""
+
+    entries: npt.NDArray[np.bool_]
+    exits: npt.NDArray[np.bool_]
+    stops: npt.NDArray[np.float64] | None = None  # below the close, as a fraction of it
+
+
+def averages(candles: pd.DataFrame, settings: list[Setting]) -> Signals:
+    """Returns the signals of averages.star. It computes each average once."""
+    periods = sorted({int(period) for pair in settings for period in pair})
+    ema = vbt.MA.run(candles.close, periods, ewm=True).ma.to_numpy()
+    fast = ema[:, [periods.index(int(fast)) for fast, _ in settings]]
+    slow = ema[:, [periods.index(int(slow)) for _, slow in settings]]
+    rises = fast > slow * (1 + 1e-9)
+    ready = np.arange(1, len(candles) + 1)[:, None] >= np.array([5 * slow for _, slow in settings])
+    return Signals(rises & ~np.roll(rises, 1, axis=0) & ready, ~rises)
+
+
+def wilder(values: pd.Series) -> npt.NDArray[np.float64]:
+    """Returns the average that the RSI and the ATR use."""
+    return np.asarray(values.ewm(alpha=1 / 14, adjust=False).mean())
+
+
+def bands(candles: pd.DataFrame, settings: list[Setting]) -> Signals:
+    """Returns the signals of bands.star. It computes each indicator and each condition once."""
+    periods, widths, limits, risks = ({setting[at] for setting in settings} for at in range(4))
+    close, change, before = candles.close.to_numpy(), candles.close.diff(), candles.close.shift()
+    rsi = 100 * wilder(change.clip(lower=0)) / wilder(change.abs())
+    atr = wilder(np.maximum(candles.high, before) - np.minimum(candles.low, before))
+    middle = {p: candles.close.rolling(int(p)).mean().to_numpy() for p in periods}
+    deviation = {p: candles.close.rolling(int(p)).std(ddof=0).to_numpy() for p in periods}
+    below = {(p, w): close < middle[p] - w * deviation[p] for p in periods for w in widths}
+    above = {p: close > middle[p] for p in periods}
+    oversold = {limit: rsi < limit for limit in limits}
+    stop = {risk: risk * atr / close for risk in risks}
+    entries = np.array([below[p, w] & oversold[limit] for p, w, limit, _ in settings]).T
+    entries[:199] = False  # a script decides from its 200th candle on
+    return Signals(entries, np.array([above[p] for p, *_ in settings]).T, np.array([stop[risk] for *_, risk in settings]).T)
+
+
+RULES: dict[str, Callable[[pd.DataFrame, list[Setting]], Signals]] = {"averages": averages, "bands": bands}
+
+
+def backtest(candles: pd.DataFrame, signals: Signals, rows: slice, fee: float) -> vbt.Portfolio:
+    """Returns a portfolio with a column for each setting."""
+    c, entries, exits = candles[rows].reset_index(drop=True), signals.entries[rows].copy("K"), signals.exits[rows].copy("K")
     entries[-1] = exits[-1] = False  # Hedgehog decides when the next candle begins
-    close, entries, exits = close[first:].reset_index(drop=True), entries[first:], exits[first:]
-    return vbt.Portfolio.from_signals(close, entries, exits, init_cash=BUDGET, size=BUDGET, size_type="value", fees=fee)
+    stops = {} if signals.stops is None else {"sl_stop": signals.stops[rows], "open": c.open, "high": c.high, "low": c.low}
+    return vbt.Portfolio.from_signals(c.close, entries, exits, init_cash=BUDGET, size=BUDGET, size_type="value", fees=fee, **stops)
+
+
+def run(rule: str, path: str, fee: str, split: str, *values: str) -> dict[str, Any]:
+    """Returns the figures that the table of a search shows, and the orders of the first setting in sample."""
+    candles = pd.read_csv(path, header=None, usecols=[1, 2, 3, 4], names=["open", "high", "low", "close"])
+    names = list(itertools.product(*(text.split(",") for text in values)))
+    signals = RULES[rule](candles, [tuple(map(float, name)) for name in names])
+    results, orders = [], []
+    for sample, begin, end in (("in", 0, int(split)), ("out", int(split), len(candles))):
+        if begin == end:
+            continue
+        rows = slice(max(begin - 1, 0), end)
+        portfolio = backtest(candles, signals, rows, float(fee))
+        figures = portfolio.trades.closed.count(), portfolio.total_profit(), portfolio.max_drawdown()
+        records = portfolio.order_records
+        sales = records[records["side"] == vbt.portfolio.enums.OrderSide.Sell]
+        missed = set(sales["col"][signals.entries[rows][sales["idx"], sales["col"]]].tolist())
+        for column, (cycles, profit, drawdown) in enumerate(zip(*map(np.atleast_1d, figures))):
+            name = " ".join([*names[column], sample])
+            results.append({"name": name, "cycles": int(cycles), "profit": profit, "drawdown": -drawdown, "missed": column in missed})
+        if sample == "in":
+            orders = [{"candle": candle, "price": price} for candle, price in records[records["col"] == 0][["idx", "price"]].tolist()]
+    return {"results": results, "orders": orders}
 
 
 def main() -> None:
-    path, fee, split, fast, slow = sys.argv[1:]
-    close = pd.read_csv(path, header=None, usecols=[4])[4]
-    pairs = list(itertools.product(map(int, fast.split(",")), map(int, slow.split(","))))
-    results = []
-    for sample, begin, end in (("in", 0, int(split)), ("out", int(split), len(close))):
-        if begin == end:
-            continue
-        portfolio = backtest(close[:end], max(begin - 1, 0), pairs, float(fee))
-        figures = portfolio.trades.closed.count(), portfolio.total_profit(), portfolio.max_drawdown()
-        orders = portfolio.order_records["idx"].tolist() if len(pairs) == 1 else []
-        for pair, cycles, profit, drawdown in zip(pairs, *map(np.atleast_1d, figures)):
-            name = f"{pair[0]} {pair[1]} {sample}"
-            results.append({"name": name, "cycles": int(cycles), "profit": profit, "drawdown": -drawdown, "orders": orders})
-    json.dump(results, sys.stdout)
+    output = run(*sys.argv[1:])
+    output["process"], output["maxrss"] = time.process_time(), resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    run(*sys.argv[1:])
+    output["warm"] = time.process_time() - output["process"]
+    json.dump(output, sys.stdout)
 
 
 if __name__ == "__main__":
