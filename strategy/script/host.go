@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,6 +33,7 @@ type Host struct {
 	local   bool          // run the script in this process
 	program *program      // of a local script, once it is compiled
 	rules   bool          // see HasRules
+	graphs  *graphs
 
 	mu      sync.Mutex
 	child   runner // nil: not running
@@ -41,8 +41,6 @@ type Host struct {
 	last    int    // latest instance
 	fault   error  // why the script must not run again
 	closed  bool
-	graph   *response          // the latest one of a process with Rules
-	graphOf map[string]float64 // its parameters
 }
 
 // NewHost returns a Host for a script. print is called with each line that the script prints; it may be
@@ -52,7 +50,7 @@ func NewHost(ctx context.Context, s strategy.Script, print func(text string)) *H
 	if print == nil {
 		print = func(string) {}
 	}
-	return &Host{ctx: ctx, script: s, print: print, limit: maxTime}
+	return &Host{ctx: ctx, script: s, print: print, limit: maxTime, graphs: new(graphs)}
 }
 
 // Open returns a Host for a script without Summary and Params. It runs the top level of the script with
@@ -98,7 +96,7 @@ func (h *Host) own() *Host {
 	if !h.local {
 		return h
 	}
-	return &Host{ctx: h.ctx, script: h.script, print: h.print, local: true, program: h.program}
+	return &Host{ctx: h.ctx, script: h.script, print: h.print, local: true, program: h.program, graphs: h.graphs}
 }
 
 // Local returns the definition of a script that runs in this process, with the same limit of steps but
@@ -144,8 +142,8 @@ func (h *Host) Close() {
 func (h *Host) load(params map[string]float64) (*response, instanceID, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.graph != nil && !h.closed && h.ctx.Err() == nil && maps.Equal(params, h.graphOf) {
-		return h.graph, instanceID{}, nil
+	if r := h.graphs.find(params); r != nil && !h.closed && h.ctx.Err() == nil {
+		return r, instanceID{}, nil
 	}
 	h.last++
 	r, err := h.call(&request{Instance: h.last, Load: true, Params: params})
@@ -155,9 +153,11 @@ func (h *Host) load(params map[string]float64) (*response, instanceID, error) {
 	for _, text := range r.Log {
 		h.print(text)
 	}
-	if r.Rules != nil && !h.local { // it trades without the process
-		h.child.end()
-		h.child, h.graph, h.graphOf = nil, r, params
+	if r.Rules != nil {
+		if h.graphs.add(params, r); !h.local { // it trades without the process
+			h.child.end()
+			h.child = nil
+		}
 	}
 	return r, instanceID{h.started, h.last}, h.failure(r.Error, r.Fault)
 }
