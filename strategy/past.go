@@ -50,8 +50,12 @@ type PastSeries struct {
 	columns map[any]*PastColumn
 }
 
-// PastColumn has the results of a function, by block. Blocks are computed when they are needed.
-type PastColumn []atomic.Pointer[[]float64]
+// PastColumn has the results of a function, block after block. A block is computed when it is first needed.
+type PastColumn struct {
+	values   []float64
+	size     int // of the place of a block in values
+	computed []sync.Once
+}
 
 // Closed returns the number of candles that have closed until a time.
 func (s *PastSeries) Closed(until exchange.Micros) int { return int(until/s.length) - s.first }
@@ -110,30 +114,25 @@ func (s *PastSeries) Block(closed exchange.Micros) Candles {
 	return s.Until(min(wanted.BlockEnd(closed), s.End()), wanted)
 }
 
-// Column returns the place for the results of a function, which a comparable key identifies, or nil if there is no room.
-func (s *PastSeries) Column(key any) *PastColumn {
+// Column returns the place for the results of a function, which a comparable key identifies, or nil if there is no room. A
+// block has up to size results.
+func (s *PastSeries) Column(key any, size int) *PastColumn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.columns[key]
-	if blocks := (s.first+len(s.all.Close))/BlockLength - s.first/BlockLength + 1; c == nil && s.past.reserve(blocks) {
-		made := make(PastColumn, blocks)
-		c = &made
+	if blocks := (s.first+len(s.all.Close))/BlockLength - s.first/BlockLength + 1; c == nil && s.past.reserve(blocks*size) {
+		c = &PastColumn{values: make([]float64, blocks*size), size: size, computed: make([]sync.Once, blocks)}
 		s.columns[key] = c
 	}
 	return c
 }
 
-// Shared returns the results of a column for the block with the candle that closes at a time. It computes them unless
-// another backtest has.
-func (s *PastSeries) Shared(c *PastColumn, closed exchange.Micros, compute func() []float64) []float64 {
-	place := &(*c)[(int(closed/s.length)-1)/BlockLength-s.first/BlockLength]
-	if known := place.Load(); known != nil {
-		return *known
-	}
-	values := compute()
-	if s.past.reserve(len(values)) {
-		place.Store(&values)
-	}
+// Shared returns the n results of a column for the block with the candle that closes at a time. It calls compute to fill them in
+// unless another backtest has.
+func (s *PastSeries) Shared(c *PastColumn, closed exchange.Micros, n int, compute func(to []float64)) []float64 {
+	block := (int(closed/s.length)-1)/BlockLength - s.first/BlockLength
+	values := c.values[block*c.size:][:n:c.size]
+	c.computed[block].Do(func() { compute(values) })
 	return values
 }
 

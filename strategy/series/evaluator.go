@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"sync"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -27,12 +28,13 @@ type source struct {
 }
 
 type state struct {
-	earlier int    // number of values before those of a block that are needed
-	sources uint32 // has a bit for each Series that it depends on
-	known   bool
-	values  []float64 // for the latest candles of its source
-	space   []float64
-	shared  *strategy.PastColumn // of a call in a search
+	earlier  int       // number of values before those of a block that are needed
+	sources  uint32    // has a bit for each Series that it depends on
+	function *Function // of a call
+	known    bool
+	values   []float64 // for the latest candles of its source
+	space    []float64
+	shared   func() *strategy.PastColumn // of a call in a search; it returns nil if there is no room
 }
 
 // whole is state.earlier of a node that is needed for the whole window.
@@ -59,7 +61,7 @@ func NewEvaluator(g *Graph) *Evaluator {
 		}
 		earlier := min(s.earlier+n.Lookback, whole)
 		if n.Op == call {
-			earlier = whole
+			earlier, s.function = whole, Functions()[n.Function]
 		}
 		for _, arg := range n.args() {
 			e.nodes[arg].earlier = max(e.nodes[arg].earlier, earlier)
@@ -128,7 +130,8 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 			text = append(text, sums[arg][:]...)
 		}
 		if sums[at] = sha256.Sum256(text); n.Op == call && s.sources == 1<<series {
-			s.shared = past.Column(key{sums[at], s.earlier})
+			size := s.function.Results * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
+			s.shared = sync.OnceValue(func() *strategy.PastColumn { return past.Column(key{sums[at], s.earlier}, size) }) // none if it is only plotted
 		}
 	}
 }
@@ -198,20 +201,25 @@ func (e *Evaluator) compute(node Ref) {
 	case Open, High, Low, Close, Volume:
 		s.values = [...][]float64{c.Open, c.High, c.Low, c.Close, c.Volume}[slices.Index(Columns, n.Op)]
 	case call:
-		if c.past == nil || s.shared == nil {
-			s.values = e.call(n, length)
+		if all := length * s.function.Results; c.past != nil && s.shared != nil && s.shared() != nil {
+			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.call(to, n, s.function) })
 		} else {
-			s.values = c.past.Shared(s.shared, c.Time, func() []float64 { return e.call(n, length) })
+			e.call(s.own(all), n, s.function)
 		}
 	case result:
 		e.compute(n.Args[0])
 		each := e.length(n.Args[0])
 		s.values = e.nodes[n.Args[0]].values[int(n.Numbers[0])*each:][:each]
 	default:
-		s.space = slices.Grow(s.space[:0], length)[:length]
-		s.values = s.space
-		e.fill(s.values, n, c)
+		e.fill(s.own(length), n, c)
 	}
+}
+
+// own makes n values of its own space those of the node, and returns them.
+func (s *state) own(n int) []float64 {
+	s.space = slices.Grow(s.space[:0], n)[:n]
+	s.values = s.space
+	return s.values
 }
 
 // fill computes the latest values of a node for the candles c.
@@ -246,9 +254,9 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 	}
 }
 
-// call returns the latest values of each result of a function. It begins where all arguments are defined.
-func (e *Evaluator) call(n *Node, length int) []float64 {
-	f, window := Functions()[n.Function], len(e.sources[n.Source].Close)
+// call computes the latest values of each result of a function. It begins where all arguments are defined.
+func (e *Evaluator) call(to []float64, n *Node, f *Function) {
+	length, window := len(to)/f.Results, len(e.sources[n.Source].Close)
 	real, first := make([][]float64, f.Columns), 0
 	for at, arg := range n.args() {
 		if real[at] = e.latest(arg, window); !slices.Contains(Columns, e.graph.Nodes[arg].Op) {
@@ -264,15 +272,13 @@ func (e *Evaluator) call(n *Node, length int) []float64 {
 		}
 		results, _ = f.Compute(real, n.Numbers) // without results, nothing is defined
 	}
-	all := make([]float64, length*f.Results)
 	for r := range f.Results {
 		var defined []float64
 		if results != nil {
 			defined = results[r][n.Lookback:]
 		}
-		rightAlign(all[r*length:][:length], defined)
+		rightAlign(to[r*length:][:length], defined)
 	}
-	return all
 }
 
 // rightAlign copies the last values to the end of to. Those before them are undefined.

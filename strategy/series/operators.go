@@ -94,13 +94,13 @@ func (op Op) Apply(to, x, y, z []float64) {
 	case AtLeast:
 		each(to, x, y, func(x, y float64) float64 { return known(x >= y, x < y) })
 	case Equal:
-		each(to, x, y, func(x, y float64) float64 { return known(x == y, x < y || x > y) })
+		each(to, x, y, func(x, y float64) float64 { return known(x == y, either(x < y, x > y)) })
 	case Unequal:
-		each(to, x, y, func(x, y float64) float64 { return known(x < y || x > y, x == y) })
+		each(to, x, y, func(x, y float64) float64 { return known(either(x < y, x > y), x == y) })
 	case And:
-		each(to, x, y, func(x, y float64) float64 { return known(x+y == 2, x == 0 || y == 0) })
+		each(to, x, y, func(x, y float64) float64 { return known(x+y == 2, either(x == 0, y == 0)) })
 	case Or:
-		each(to, x, y, func(x, y float64) float64 { return known(x == 1 || y == 1, x+y == 0) })
+		each(to, x, y, func(x, y float64) float64 { return known(either(x == 1, y == 1), x+y == 0) })
 	case Not:
 		each(to, x, x, func(x, _ float64) float64 { return 1 - x })
 	case Where:
@@ -135,17 +135,20 @@ func each(to, x, y []float64, f func(x, y float64) float64) {
 	}
 }
 
-// known returns the value of a condition that holds, fails, or neither.
-func known(holds, fails bool) float64 {
-	switch {
-	case fails:
-		return 0
-	case holds:
+// known returns the value of a condition that holds, fails, or neither. It has no branch, since no processor can predict prices.
+func known(holds, fails bool) float64 { return conditions[bit(holds)|bit(fails)<<1] }
+
+var conditions = [4]float64{undefined, 1, 0, 0}
+
+func bit(b bool) int {
+	if b {
 		return 1
-	default:
-		return undefined
 	}
+	return 0
 }
+
+// either is || without a branch.
+func either(a, b bool) bool { return bit(a)|bit(b) != 0 }
 
 func choose(condition, then, otherwise float64) float64 {
 	switch condition {
