@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
@@ -170,18 +171,26 @@ func (b block) decode(buffer []exchange.Trade) (trades []exchange.Trade, rest co
 	trades = trades[:n]
 	r := columnReader{data: columns}
 	time, price, quantity := r.uvarint(), r.uvarint(), r.uvarint()
-	var last uint64
-	for i := range trades {
-		last += r.uvarint()
-		trades[i].ID, trades[i].Time = b.first+int64(i), exchange.Micros(last*time)
+	var space [256]uint64
+	id, last := b.first, uint64(0)
+	for part := range slices.Chunk(trades, len(space)) {
+		for i, v := range r.uvarints(space[:len(part)]) {
+			last += v
+			part[i].ID, part[i].Time = id, exchange.Micros(last*time)
+			id++
+		}
 	}
 	last = 0
-	for i := range trades {
-		last += uint64(unzigzag(r.uvarint()))
-		trades[i].Price = exchange.Units(last * price)
+	for part := range slices.Chunk(trades, len(space)) {
+		for i, v := range r.uvarints(space[:len(part)]) {
+			last += uint64(unzigzag(v))
+			part[i].Price = exchange.Units(last * price)
+		}
 	}
-	for i := range trades {
-		trades[i].Quantity = exchange.Units(r.uvarint() * quantity)
+	for part := range slices.Chunk(trades, len(space)) {
+		for i, v := range r.uvarints(space[:len(part)]) {
+			part[i].Quantity = exchange.Units(v * quantity)
+		}
 	}
 	flags := (n + 7) / 8
 	if r.failed || len(r.data) < flags {
@@ -213,15 +222,15 @@ func (r *columnReader) uvarint() uint64 {
 	return v
 }
 
-// uvarints fills v. It is faster than a call of uvarint for each.
-func (r *columnReader) uvarints(v []uint64) {
+// uvarints fills v and returns it, or nil if it fails. It is faster than a call of uvarint for each.
+func (r *columnReader) uvarints(v []uint64) []uint64 {
 	data, at := r.data, 0
 	for i := range v {
 		var n uint64
 		for shift := uint(0); ; shift += 7 {
 			if at >= len(data) || shift > 63 {
 				r.data, r.failed = nil, true
-				return
+				return nil
 			}
 			b := data[at]
 			at++
@@ -233,6 +242,7 @@ func (r *columnReader) uvarints(v []uint64) {
 		v[i] = n
 	}
 	r.data = r.data[at:]
+	return v
 }
 
 // text reads a length and as many bytes.
