@@ -81,6 +81,7 @@ func runBacktest(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeDatabase(db)) }()
+	defer paceCollector()()
 	var read command.Fraction
 	b, err := start(c, db, &r, 0, load.Hooks{Progress: read.Set, Print: func(symbol, text string) {
 		if !r.Single() {

@@ -148,13 +148,12 @@ func runOptimize(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, studies.Close()) }()
-	var h heap
-	defer h.restore()
-	markets, err := readMarkets(c, s, b, &h, &read)
+	defer paceCollector()()
+	markets, size, err := readMarkets(c, s, b, &read)
 	if err != nil {
 		return withAdvice(c, &r, b.Parts, err)
 	}
-	s.config.Memory = min(s.config.Memory, s.memory-h.kept)
+	s.config.Memory = min(s.config.Memory, s.memory-size)
 	o, err := runStudy(c, s, markets, studies)
 	if err != nil {
 		return withAdvice(c, &r, b.Parts, err)
@@ -165,17 +164,19 @@ func runOptimize(c *cli.Context) (err error) {
 	return o.print(c, s.top)
 }
 
-// readMarkets reads all trades into memory, and shows its progress. read is the fraction of the trades that has been read.
-func readMarkets(c *cli.Context, s search, b *load.Backtest, h *heap, read *command.Fraction) ([]optimize.Market, error) {
+// readMarkets reads all trades into memory, and shows its progress. size is theirs in bytes. read is the fraction of the
+// trades that has been read.
+func readMarkets(c *cli.Context, s search, b *load.Backtest, read *command.Fraction) (markets []optimize.Market, size int64, err error) {
 	var count atomic.Int64
 	began := time.Now()
 	defer command.ShowProgress(c, func() string {
 		return fmt.Sprintf("%s: %d trades read, %s", s.symbol(), count.Load(), command.FormatProgress(began, read.Get()))
 	})()
-	return b.Markets(c.Context, s.memory, func(trades, size int64) {
+	markets, err = b.Markets(c.Context, s.memory, func(trades, bytes int64) {
 		count.Store(trades)
-		h.keep(size)
+		size = bytes
 	})
+	return markets, size, err
 }
 
 // csvFlag returns the flag for output as CSV.

@@ -1,0 +1,56 @@
+package backtest
+
+import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync"
+)
+
+const (
+	// garbage is the number of bytes that pile up between two collections.
+	garbage = 32 << 20
+	// leastHeap is what the collector takes for the size of a smaller heap, in bytes.
+	leastHeap = 4 << 20
+)
+
+// pacer lets about the same amount of garbage pile up, however many trades and indicators are kept. By default it would be as
+// much as is kept: twice the memory for many, and constant collections for few.
+type pacer struct {
+	original int // percent of the collector
+
+	mu      sync.Mutex
+	stopped bool
+}
+
+// paceCollector changes the collector's setting after each collection, until stop is called.
+func paceCollector() (stop func()) {
+	p := &pacer{original: debug.SetGCPercent(100)}
+	p.adjust()
+	return p.stop
+}
+
+func (p *pacer) adjust() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.stopped {
+		return
+	}
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
+	metrics.Read(heap)
+	debug.SetGCPercent(percentFor(heap[0].Value.Uint64(), heap[1].Value.Uint64()))
+	runtime.AddCleanup(new(*pacer), (*pacer).adjust, p) // the next collection frees it
+}
+
+// percentFor returns the collector's setting for a heap with live bytes, of which it has to scan some for pointers. If those are
+// many, a collection takes long, so there is as much garbage.
+func percentFor(live, scanned uint64) int {
+	return int(max(100*max(garbage, min(scanned, live))/max(live, leastHeap), 1))
+}
+
+func (p *pacer) stop() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stopped = true
+	debug.SetGCPercent(p.original)
+}
