@@ -86,7 +86,7 @@ func TestSingleTradesLeadToTheSameOrders(t *testing.T) {
 // A search skips the candles without a signal, and trades by an index.
 func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 	trades := signalTrades(1500)
-	period := backtest.NewPeriod(slices.Collect(slices.Chunk(trades, 1500)), nil, 20_000) // some indicators do not fit
+	period := backtest.NewPeriod(slices.Collect(slices.Chunk(trades, 1500)), nil, 100_000) // some indicators do not fit
 	configs := signalConfigs(t)
 	configs["naive"] = config(t, "XRPUSDT", "1000")
 	rapid.Check(t, func(rt *rapid.T) {

@@ -17,10 +17,25 @@ type Returns struct {
 // periods is the number of periods into which a backtest is divided to compute its returns.
 const periods = 100
 
+// mark is the end of a period, and the latest price before it.
+type mark struct {
+	time  exchange.Micros
+	price exchange.Units
+}
+
+// marksOf returns the marks of a backtest from from to to.
+func marksOf(trades *Trades, from, to exchange.Micros) []mark {
+	marks := make([]mark, periods)
+	for i := range marks {
+		end := from + (to-from)*exchange.Micros(i+1)/periods
+		marks[i] = mark{end, trades.before(end).Price}
+	}
+	return marks
+}
+
 // account tracks the value of an account from its fills. The value starts at 0, so it is the profit.
 type account struct {
-	trades      *Trades
-	from, to    exchange.Micros
+	marks       []mark
 	base        string // base asset
 	cash, units float64
 	value       float64   // at the end of the latest finished period
@@ -48,13 +63,13 @@ func (a *account) fill(f exchange.Fill) error {
 // advance computes the value of the account at the end of each period that has ended by now.
 func (a *account) advance(now exchange.Micros) {
 	for len(a.changes) < periods {
-		end := a.from + (a.to-a.from)*exchange.Micros(len(a.changes)+1)/periods
-		if now < end {
+		end := &a.marks[len(a.changes)]
+		if now < end.time {
 			return
 		}
 		value := a.cash
 		if a.units != 0 {
-			value += a.units * float64(a.trades.before(end).Price) / 1e8
+			value += a.units * float64(end.price) / 1e8
 		}
 		a.changes = append(a.changes, value-a.value)
 		a.value = value
@@ -66,7 +81,7 @@ func returnsOfAll(accounts []account) Returns {
 	changes := make([]float64, periods)
 	for i := range accounts {
 		a := &accounts[i]
-		a.advance(a.to)
+		a.advance(math.MaxInt64)
 		for n, change := range a.changes {
 			changes[n] += change
 		}

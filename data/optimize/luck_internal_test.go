@@ -57,12 +57,12 @@ func TestAccountIsValuedAtTheEndOfEachPeriod(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	a := account{trades: trades, from: 1, to: 101, base: "XRP"}
+	a := account{marks: marksOf(trades, 1, 101), base: "XRP"}
 	fill := exchange.Fill{Side: exchange.Buy, Price: decimal.New(50, 0), Quantity: decimal.New(11, 0), Commission: decimal.New(1, 0), CommissionAsset: "XRP", Time: 51}
 	if err := a.fill(fill); err != nil {
 		t.Fatal(err)
 	}
-	a.advance(a.to)
+	a.advance(101)
 	var sum float64
 	for i, change := range a.changes {
 		sum += change

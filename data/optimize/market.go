@@ -38,16 +38,17 @@ func (m *Market) backtest(c backtest.Config) backtest.Config {
 
 // part is the in-sample or out-of-sample part of a window.
 type part struct {
-	from, to exchange.Micros
-	markets  []Market
-	periods  []*backtest.Period // by market
+	markets []Market
+	periods []*backtest.Period // by market
+	marks   [][]mark           // likewise
 }
 
 // newPart returns the part from from (inclusive) to to (exclusive). Its indicators use about memory bytes.
 func newPart(markets []Market, from, to exchange.Micros, memory int64) *part {
-	p := &part{from: from, to: to, markets: markets}
+	p := &part{markets: markets}
 	for _, m := range markets {
 		p.periods = append(p.periods, backtest.NewPeriod(m.Trades.Between(from, to), m.Candles, memory/int64(len(markets))))
+		p.marks = append(p.marks, marksOf(m.Trades, from, to))
 	}
 	return p
 }
@@ -58,7 +59,7 @@ func (p *part) run(ctx context.Context, config backtest.Config) (Figures, error)
 	config.Resample = false
 	tasks, accounts := make([]backtest.Task, len(p.markets)), make([]account, len(p.markets))
 	for i, m := range p.markets {
-		accounts[i] = account{trades: m.Trades, from: p.from, to: p.to, base: m.Symbol.BaseAsset}
+		accounts[i] = account{marks: p.marks[i], base: m.Symbol.BaseAsset}
 		config.Fill = accounts[i].fill
 		tasks[i] = p.periods[i].Task(m.backtest(config))
 	}

@@ -9,10 +9,7 @@ import (
 )
 
 // rules is the strategy of a script with entry and exit. It needs neither Starlark nor the child.
-type rules struct {
-	*series.Rules
-	in strategy.Input
-}
+type rules struct{ *series.Rules }
 
 // rulesMemory is the memory of series.Rules as a dictionary, since another version of the script can get it as m.memory.
 type rulesMemory struct {
@@ -23,14 +20,13 @@ type rulesMemory struct {
 func (r *rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 	memory, _ := in.Memory.(rulesMemory)
 	if stored, ok := in.Memory.(json.RawMessage); ok {
-		_ = json.Unmarshal(stored, &memory) // that of a version with decide counts as none
+		var decoded rulesMemory
+		_ = json.Unmarshal(stored, &decoded) // that of a version with decide counts as none
+		memory = decoded
 	}
-	r.in = *in
-	r.in.Memory = memory.Held
-	plan, err := r.Rules.Decide(&r.in)
-	held, _ := plan.Memory.(exchange.Micros)
-	if plan.Memory = in.Memory; held != memory.Held {
+	plan, held := r.Plan(in, memory.Held)
+	if held != memory.Held {
 		plan.Memory = rulesMemory{held}
 	}
-	return plan, err
+	return plan, nil
 }

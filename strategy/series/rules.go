@@ -1,6 +1,7 @@
 package series
 
 import (
+	"math"
 	"strconv"
 
 	"hedgehog/exchange"
@@ -40,6 +41,16 @@ func (r *Rules) SetSkipped(report func(closed exchange.Micros, all []strategy.In
 
 // Decide implements strategy.Strategy.
 func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
+	before, _ := in.Memory.(exchange.Micros)
+	plan, held := r.Plan(in, before)
+	if held != before {
+		plan.Memory = held
+	}
+	return plan, nil
+}
+
+// Plan is Decide for a caller that stores the memory in another form. It returns the new memory, and leaves that of in in the plan.
+func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Plan, _ exchange.Micros) {
 	now, p, search := in.Candles[0].Time, in.Position(0), in.Candles[0].Past() != nil
 	if r.report != nil && !search {
 		r.reportSkipped(now)
@@ -49,10 +60,9 @@ func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 	buy := p.Last(exchange.Buy, 0)
 	buying := buy.Live() && (r.EntryPrice == 0 || buy.Type == exchange.Market)
 
-	plan := strategy.Plan{Memory: in.Memory}
-	held, _ := in.Memory.(exchange.Micros)
-	if held != now && (holds && !buying || r.skipping && in.Event.Kind != strategy.CandleClosed) {
-		plan.Memory, held = now, now
+	plan.Memory = in.Memory
+	if holds && !buying || r.skipping && in.Event.Kind != strategy.CandleClosed {
+		held = now
 	}
 	switch {
 	case buying:
@@ -76,7 +86,7 @@ func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 			plan.Wake.Candle = min(plan.Wake.Candle, last) // the backtest may end with it
 		}
 	}
-	return plan, nil
+	return plan, held
 }
 
 // purchase returns the order for an entry at the latest price, or none if a stop or the target would sell it at once.
@@ -148,8 +158,24 @@ func (r *Rules) amount(result Ref, now exchange.Micros) decimal.Decimal {
 
 // Amount returns a finite number as a decimal. The trader rounds it to the exchange's rules.
 func Amount(f float64) decimal.Decimal {
-	d, _ := decimal.NewFromString(strconv.FormatFloat(f, 'f', -1, 64)) // unlike NewFromFloat never with an exponent above 0
-	return d.Truncate(2 * exchange.UnitPlaces)
+	if !(math.Abs(f) < 1e18) {
+		d, _ := decimal.NewFromString(strconv.FormatFloat(f, 'f', -1, 64)) // unlike NewFromFloat never with an exponent above 0
+		return d
+	}
+	var buffer [32]byte
+	text := strconv.AppendFloat(buffer[:0], math.Abs(f), 'f', -1, 64) // with at most 18 digits after its leading zeros
+	digits, exp := int64(0), 0
+	for at, c := range text {
+		if c == '.' {
+			exp = at + 1 - len(text)
+		} else {
+			digits = 10*digits + int64(c-'0')
+		}
+	}
+	if f < 0 {
+		digits = -digits
+	}
+	return decimal.New(digits, int32(exp)).Truncate(2 * exchange.UnitPlaces)
 }
 
 // load gives the evaluator the candles of an input, and those of their blocks that are known to follow.
@@ -179,7 +205,7 @@ func (r *Rules) load(in *strategy.Input) {
 // nextSignal returns when the next candle closes that sells what is held or raises its stop, or else buys, or for which that is
 // not known yet.
 func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
-	signal, length := r.Entry, r.values.sources[0].length
+	signal, length, trailing := r.Entry, r.values.sources[0].length, holds && r.Trail != 0
 	if holds {
 		signal = r.Exit
 	}
@@ -190,7 +216,7 @@ func (r *Rules) nextSignal(now exchange.Micros, holds bool) exchange.Micros {
 		}
 		values := r.values.Until(signal, last)
 		for _, v := range values[len(values)-1-int((last-next)/length):] {
-			if v == 1 && (holds || r.buys(next)) || holds && r.trails(next) {
+			if v == 1 && (holds || r.buys(next)) || trailing && r.trails(next) {
 				return next
 			}
 			next += length
