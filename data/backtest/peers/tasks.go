@@ -1,9 +1,10 @@
 package main
 
 import (
-	"bytes"
+	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -60,7 +61,7 @@ func (t task) isSearch() bool { return len(t.params[0].values) > 1 }
 
 // measure checks that the tools agree in a task, runs them in turns, and prints their times.
 func (b *bench) measure(ctx context.Context, t task) error {
-	if err := os.WriteFile(b.candles(t), generate(t.minutes), 0o600); err != nil {
+	if err := generate(b.candles(t), t.minutes); err != nil {
 		return err
 	}
 	trial, err := b.vectorbt(ctx, t.sample()) // it compiles what it can keep for later processes
@@ -184,16 +185,20 @@ func (b *bench) candles(t task) string {
 	return filepath.Join(b.dir, fmt.Sprintf("BTCUSDT-%dm-2025.csv", t.minutes))
 }
 
-// generate returns a year of candles of a random walk, as in a dump of Binance. A candle opens at the previous close, so both
+// generate writes a year of candles of a random walk, as in a dump of Binance. A candle opens at the previous close, so both
 // tools trade at the same price.
-func generate(minutes int) []byte {
-	var text bytes.Buffer
+func generate(path string, minutes int) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	text := bufio.NewWriter(file) // not all in memory, which would count as that of each child
 	r, price, step := rand.New(rand.NewPCG(1, 1)), 40_000.0, 0.0008*math.Sqrt(float64(minutes))
 	for n := 0; n < minutesInYear; n += minutes {
 		next, at := price*(1+step*r.NormFloat64()), start.UnixMilli()+int64(n)*60_000
 		high, low := max(price, next)*(1+step*r.Float64()/2), min(price, next)*(1-step*r.Float64()/2)
-		fmt.Fprintf(&text, "%d,%.2f,%.2f,%.2f,%.2f,100,%d,%.2f,10,50,%.2f,0\n", at, price, high, low, next, at+int64(minutes)*60_000-1, 100*next, 50*next)
+		_, _ = fmt.Fprintf(text, "%d,%.2f,%.2f,%.2f,%.2f,100,%d,%.2f,10,50,%.2f,0\n", at, price, high, low, next, at+int64(minutes)*60_000-1, 100*next, 50*next)
 		price = next
 	}
-	return text.Bytes()
+	return errors.Join(text.Flush(), file.Close())
 }
