@@ -1,8 +1,6 @@
 package backtest
 
 import (
-	"math/big"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
@@ -16,7 +14,7 @@ type Point struct {
 	// Drawdown is the decline from the highest Equity so far, or the budget, as a fraction of it.
 	Drawdown decimal.Decimal
 
-	holding *holding // at the end, to compute Equity
+	holding holding // at the end, to compute Equity
 }
 
 // maxPoints limits the number of points of a curve. A screen is about as many pixels wide.
@@ -60,17 +58,15 @@ func (c *curve) close(l *ledger) {
 }
 
 // finished computes the equity and the drawdown of the points, given the initial equity, and returns them.
-func (c *curve) finished(initial *big.Int) []Point {
-	var equity, peak, below big.Int
-	peak.Set(initial)
+func (c *curve) finished(initial decimal.Decimal) []Point {
+	peak := initial
 	for i := range c.points {
 		p := &c.points[i]
-		p.holding.valueAt(p.Close, &equity)
-		p.Equity, p.Drawdown = amountOf(&equity), decimal.Decimal{}
-		if equity.Cmp(&peak) >= 0 {
-			peak.Set(&equity)
+		p.Equity, p.Drawdown = p.holding.valueAt(p.Close), decimal.Zero
+		if !p.Equity.LessThan(peak) {
+			peak = p.Equity
 		} else if peak.Sign() > 0 {
-			p.Drawdown = shareOf(below.Sub(&peak, &equity), &peak)
+			p.Drawdown = peak.Sub(p.Equity).DivRound(peak, sharePlaces)
 		}
 	}
 	return c.points

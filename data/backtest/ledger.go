@@ -2,9 +2,6 @@ package backtest
 
 import (
 	"math"
-	"math/big"
-	"math/bits"
-	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -14,120 +11,99 @@ import (
 // a quantity.
 const valuePlaces = 2 * exchange.UnitPlaces
 
+// sharePlaces is the number of decimal places of a fraction.
+const sharePlaces = 8
+
 // ledger tracks the equity of the account in the quote asset, starting with the budget. It records the
 // highest equity, the maximum drawdown and the exposure over time.
 //
-// Amounts are integers of any size, in units of 10^-16 of the quote asset and 10^-8 of the base asset. Only
-// costs, and values at prices with slippage, are rounded. Calculations reuse the fields a, b, value and remainder,
-// because every trade may need them.
+// Amounts of the quote asset have valuePlaces, and those of the base asset exchange.UnitPlaces. Only costs, and values at
+// prices with slippage, are rounded.
 type ledger struct {
 	base   string // asset
-	budget big.Int
-	*holding
-	cost        big.Int // of what is held, at the average price
-	fees        big.Int // those in the base asset are valued at the price of their fill
-	taken       big.Int // value of the fills as taker
-	buys, sells int     // fills
+	budget decimal.Decimal
+	holding
+	cost        decimal.Decimal // of what is held, at the average price
+	fees        decimal.Decimal // those in the base asset are valued at the price of their fill
+	taken       decimal.Decimal // value of the fills as taker
+	buys, sells int             // fills
 
 	since    exchange.Micros // time until which inMarket and exposure are computed
 	inMarket exchange.Micros // time with more than the remainder held
-	exposure big.Int         // cost × µs
+	exposure decimal.Decimal // cost × µs
 
-	peak                   big.Int // highest equity so far
-	drawdown, drawdownPeak big.Int // maximum drawdown, and the peak before it
-	value, a, b            big.Int // scratch
-	remainder              big.Int // of divisions; also scratch
+	peak                   decimal.Decimal // highest equity so far
+	drawdown, drawdownPeak decimal.Decimal // maximum drawdown, and the peak before it
+	bottom                 decimal.Decimal // below this equity, the drawdown is a larger part of the peak than before
 
 	// A trade at a price from low to high changes neither the peak nor the maximum drawdown.
 	low, high exchange.Units
 }
 
-// holding is what the account holds between two fills. Its value at price p is cash + units × p. It is
-// immutable, so that points of the equity curve can share it.
+// holding is what the account holds between two fills.
 type holding struct {
-	cash  big.Int // of the quote asset, starting with the budget
-	units big.Int // of the base asset
+	cash  decimal.Decimal // of the quote asset, starting with the budget
+	units decimal.Decimal // of the base asset
+}
+
+// valueAt returns the value of the holding at the price.
+func (h *holding) valueAt(price exchange.Units) decimal.Decimal {
+	return h.cash.Add(h.units.Mul(price.Decimal()))
 }
 
 func newLedger(symbol exchange.Symbol, budget decimal.Decimal) *ledger {
-	l := &ledger{base: symbol.BaseAsset, holding: new(holding), low: 1}
-	setScaled(&l.budget, budget, valuePlaces)
-	l.cash.Set(&l.budget)
-	l.peak.Set(&l.budget)
-	l.drawdownPeak.SetInt64(1)
-	return l
-}
-
-// setScaled sets n to amount × 10^places.
-func setScaled(n *big.Int, amount decimal.Decimal, places int32) {
-	if u, ok := exchange.UnitsOf(amount); ok && places == exchange.UnitPlaces {
-		n.SetInt64(int64(u))
-	} else {
-		n.Set(amount.Shift(places).BigInt())
+	budget = withPlaces(budget, valuePlaces)
+	return &ledger{
+		base: symbol.BaseAsset, budget: budget, holding: holding{cash: budget},
+		peak: budget, drawdownPeak: decimal.NewFromInt(1), bottom: budget, low: 1,
 	}
 }
 
-// amountOf converts an integer of the ledger to an amount of the quote asset.
-func amountOf(n *big.Int) decimal.Decimal { return decimal.NewFromBigInt(n, -valuePlaces) }
+// withPlaces returns an amount with exactly this many decimal places, rounded towards 0.
+func withPlaces(amount decimal.Decimal, places int32) decimal.Decimal {
+	if amount.Exponent() == -places {
+		return amount
+	}
+	return amount.Truncate(places).Round(places)
+}
 
 // apply adds a fill. remainder is the book's before it. The caller must call record with the price of the trade
 // before and after it.
 func (l *ledger) apply(f *exchange.Fill, remainder decimal.Decimal) {
 	l.advance(f.Time, remainder)
-	quantity, commission := &l.b, &l.remainder
-	setScaled(quantity, f.Quantity, exchange.UnitPlaces)
-	next := new(holding)
 	if f.CommissionAsset == l.base {
-		setScaled(commission, f.Commission, exchange.UnitPlaces)
-		next.units.Sub(&l.units, commission)
-		next.cash.Set(&l.cash)
-		l.fees.Add(&l.fees, l.setValue(commission, f.Price))
+		commission := withPlaces(f.Commission, exchange.UnitPlaces)
+		l.units, l.fees = l.units.Sub(commission), l.fees.Add(withPlaces(commission.Mul(f.Price), valuePlaces))
 	} else {
-		setScaled(commission, f.Commission, valuePlaces)
-		next.units.Set(&l.units)
-		next.cash.Sub(&l.cash, commission)
-		l.fees.Add(&l.fees, commission)
+		commission := withPlaces(f.Commission, valuePlaces)
+		l.cash, l.fees = l.cash.Sub(commission), l.fees.Add(commission)
 	}
-	l.setValue(quantity, f.Price)
+	quantity := withPlaces(f.Quantity, exchange.UnitPlaces)
+	value := withPlaces(quantity.Mul(f.Price), valuePlaces)
 	if !f.Maker {
-		l.taken.Add(&l.taken, &l.value)
+		l.taken = l.taken.Add(value)
 	}
 	if f.Side == exchange.Buy {
 		l.buys++
-		next.cash.Sub(&next.cash, &l.value)
-		next.units.Add(&next.units, quantity)
-		l.cost.Add(&l.cost, &l.value)
+		l.cash, l.units, l.cost = l.cash.Sub(value), l.units.Add(quantity), l.cost.Add(value)
 	} else {
 		l.sells++
-		next.cash.Add(&next.cash, &l.value)
-		if next.units.Sign() > 0 {
-			l.value.Mul(&l.cost, quantity)
-			l.a.QuoRem(&l.value, &next.units, &l.remainder)
-			l.cost.Sub(&l.cost, &l.a)
+		if l.units.Sign() > 0 {
+			sold, _ := l.cost.Mul(quantity).QuoRem(l.units, valuePlaces)
+			l.cost = l.cost.Sub(sold)
 		}
-		next.units.Sub(&next.units, quantity)
+		l.cash, l.units = l.cash.Add(value), l.units.Sub(quantity)
 	}
-	l.holding = next
 	l.low, l.high = 1, 0
-}
-
-// setValue sets value to what units of the base asset cost at the price, and returns it. It uses a. A price with slippage
-// can have more places than Units.
-func (l *ledger) setValue(units *big.Int, price decimal.Decimal) *big.Int {
-	if u, ok := exchange.UnitsOf(price); ok {
-		return l.value.Mul(units, l.a.SetInt64(int64(u)))
-	}
-	setScaled(&l.value, price.Mul(decimal.NewFromBigInt(units, -exchange.UnitPlaces)), valuePlaces)
-	return &l.value
 }
 
 // advance adds the time until now to inMarket and exposure. remainder is what ended positions have left.
 func (l *ledger) advance(now exchange.Micros, remainder decimal.Decimal) {
 	if d := now - l.since; l.since > 0 && l.units.Sign() > 0 {
-		if setScaled(&l.a, remainder, exchange.UnitPlaces); l.units.Cmp(&l.a) > 0 {
+		if l.units.GreaterThan(remainder.Truncate(exchange.UnitPlaces)) {
 			l.inMarket += d
 		}
-		l.exposure.Add(&l.exposure, l.a.Mul(&l.cost, l.b.SetInt64(int64(d))))
+		l.exposure = l.exposure.Add(l.cost.Mul(decimal.NewFromInt(int64(d))))
 	}
 	l.since = now
 }
@@ -138,90 +114,44 @@ func (l *ledger) record(price exchange.Units) {
 	if price >= l.low && price <= l.high {
 		return
 	}
-	l.valueAt(price, &l.value)
-	if l.value.Cmp(&l.peak) > 0 {
-		l.peak.Set(&l.value)
-	} else {
-		// Is (peak − value) / peak larger than drawdown / drawdownPeak?
-		l.a.Sub(&l.peak, &l.value)
-		l.b.Mul(&l.a, &l.drawdownPeak)
-		l.value.Mul(&l.drawdown, &l.peak)
-		if l.b.Cmp(&l.value) > 0 {
-			l.drawdown.Set(&l.a)
-			l.drawdownPeak.Set(&l.peak)
-		}
+	switch equity := l.valueAt(price); {
+	case equity.GreaterThan(l.peak):
+		drawdown, _ := equity.Mul(l.drawdown).QuoRem(l.drawdownPeak, valuePlaces)
+		l.peak, l.bottom = equity, equity.Sub(drawdown)
+	case equity.LessThan(l.bottom):
+		l.drawdown, l.drawdownPeak, l.bottom = l.peak.Sub(equity), l.peak, equity
 	}
 	if l.units.Sign() <= 0 {
 		l.low, l.high = 0, math.MaxInt64
 		return
 	}
-	// The equity has a new peak above the price (peak − cash) / units.
-	l.a.Sub(&l.peak, &l.cash)
-	l.high = l.quotient()
-	// The drawdown has a new maximum below the price
-	// (peak × (drawdownPeak − drawdown) / drawdownPeak − cash) / units.
-	l.a.Sub(&l.drawdownPeak, &l.drawdown)
-	l.b.Mul(&l.a, &l.peak)
-	l.a.QuoRem(&l.b, &l.drawdownPeak, &l.remainder)
-	l.a.Sub(&l.a, &l.cash)
-	l.low = l.quotient() + 1
+	l.low, l.high = l.priceFor(l.bottom)+1, l.priceFor(l.peak)
 }
 
-// quotient returns a / units, rounded down and limited to the range of a price.
-func (l *ledger) quotient() exchange.Units {
-	switch l.b.QuoRem(&l.a, &l.units, &l.remainder); {
-	case l.b.Sign() <= 0:
+// priceFor returns the price at which the account has an equity, rounded down and limited to the range of a price. It
+// must hold something.
+func (l *ledger) priceFor(equity decimal.Decimal) exchange.Units {
+	exact, _ := equity.Sub(l.cash).QuoRem(l.units, exchange.UnitPlaces)
+	switch price, fits := exchange.UnitsOf(exact); {
+	case exact.Sign() <= 0:
 		return 0
-	case !l.b.IsInt64():
+	case !fits:
 		return math.MaxInt64 - 1
 	default:
-		return exchange.Units(l.b.Int64())
+		return min(price, math.MaxInt64-1)
 	}
 }
 
 // profit returns the equity at the price minus the budget, in the quote asset.
-func (l *ledger) profit(price exchange.Units) decimal.Decimal {
-	l.valueAt(price, &l.value)
-	return amountOf(l.value.Sub(&l.value, &l.budget))
-}
+func (l *ledger) profit(price exchange.Units) decimal.Decimal { return l.valueAt(price).Sub(l.budget) }
 
 // equity returns the equity at the price, in the quote asset, for statistics.
-func (l *ledger) equity(price exchange.Units) float64 {
-	l.valueAt(price, &l.value)
-	return scaledFloat(&l.value, valuePlaces)
-}
-
-// scaledFloat returns about n / 10^places. Unlike the exact conversions, it does not allocate.
-func scaledFloat(n *big.Int, places int) float64 {
-	value := 0.0
-	for _, word := range slices.Backward(n.Bits()) {
-		value = math.Ldexp(value, bits.UintSize) + float64(word)
-	}
-	return float64(n.Sign()) * value / math.Pow10(places)
-}
+func (l *ledger) equity(price exchange.Units) float64 { return floatOf(l.valueAt(price)) }
 
 // floatOf returns about d, for statistics.
-func floatOf(d decimal.Decimal) float64 { return scaledFloat(d.Coefficient(), -int(d.Exponent())) }
-
-// valueAt sets value to the value of the holding at the price.
-func (h *holding) valueAt(price exchange.Units, value *big.Int) {
-	value.Mul(&h.units, big.NewInt(int64(price)))
-	value.Add(value, &h.cash)
-}
+func floatOf(d decimal.Decimal) float64 { return d.RoughFloat64() }
 
 // maxDrawdown returns the maximum drawdown, in the quote asset and as a fraction of the peak.
 func (l *ledger) maxDrawdown() (amount, share decimal.Decimal) {
-	return amountOf(&l.drawdown), shareOf(&l.drawdown, &l.drawdownPeak)
+	return l.drawdown, l.drawdown.DivRound(l.drawdownPeak, sharePlaces)
 }
-
-// shareOf returns part / whole, rounded to sharePlaces. whole must be positive, and part not negative.
-func shareOf(part, whole *big.Int) decimal.Decimal {
-	var n big.Int
-	n.Mul(part, n.SetInt64(2*1e8)) // 10^sharePlaces
-	n.Add(&n, whole)
-	var twice big.Int
-	return decimal.NewFromBigInt(n.Quo(&n, twice.Lsh(whole, 1)), -sharePlaces)
-}
-
-// sharePlaces is the number of decimal places of a fraction.
-const sharePlaces = 8

@@ -172,7 +172,7 @@ func (w *wallet) result() Portfolio {
 			for r.curve.step < step {
 				r.curve.halve()
 			}
-			one.Curve = r.curve.finished(&r.ledger.budget)
+			one.Curve = r.curve.finished(r.ledger.budget)
 		}
 		if p.Results = append(p.Results, one); i == 0 {
 			p.From = one.From

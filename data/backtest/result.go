@@ -151,7 +151,7 @@ func (r *run) result() Result {
 		Performance: r.cycles.performance(), Positions: r.cycles.positions(),
 		BothHit: r.path.both, Reduced: r.reduced, Refused: r.refused, LastRefusal: r.lastProblem,
 		Open: r.open(last.Price.Decimal()), Remainder: r.book.Remainder(), RemainderCost: r.book.RemainderCost(),
-		Curve: r.curve.finished(&r.ledger.budget),
+		Curve: r.curve.finished(r.ledger.budget),
 	}
 	market := r.book.Market()
 	market.Price = out.FirstPrice
@@ -161,7 +161,7 @@ func (r *run) result() Result {
 	if missing := r.book.Candles().Missing(); len(missing) > 0 && out.Warning == "" {
 		out.Warning = fmt.Sprintf("the strategy has decided nothing: it needs %s of %s first, more than the trades have", human.Count(missing[0].Count, "candle"), human.Count(missing[0].Minutes, "minute"))
 	}
-	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, amountOf(&r.ledger.fees)
+	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, r.ledger.fees
 	out.Profit = r.ledger.profit(last.Price)
 	out.Warning = cmp.Or(out.Warning, r.lostBudget(out.Profit))
 	if !r.instantsAreAFlaw() {
@@ -173,12 +173,12 @@ func (r *run) result() Result {
 	}
 	out.MaxDrawdown, out.MaxDrawdownShare = r.ledger.maxDrawdown()
 	if span := decimal.NewFromInt(int64(out.To - out.From)); span.Sign() > 0 {
-		out.Exposure = amountOf(&r.ledger.exposure).DivRound(span.Mul(budget), sharePlaces)
+		out.Exposure = r.ledger.exposure.DivRound(span.Mul(budget), sharePlaces)
 		out.TimeInMarket = decimal.NewFromInt(int64(r.ledger.inMarket)).DivRound(span, sharePlaces)
 	}
 	r.days.advance(r.days.end, r.ledger.equity(last.Price))
 	out.complete(budget, out.To-out.From, r.days.equity)
-	out.breakEven(amountOf(&r.ledger.taken), r)
+	out.breakEven(r.ledger.taken, r)
 	if r.config.Resample {
 		out.resample(out.Curve, budget, out.missedDrawdown())
 	}

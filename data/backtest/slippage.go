@@ -32,7 +32,7 @@ func (r *run) noteStakes(changed []*strategy.Position) {
 		if p.End == 0 || p.Sold.IsZero() {
 			continue
 		}
-		profit, taken := floatOf(p.Profit()), scaledFloat(&r.ledger.taken, valuePlaces)
+		profit, taken := floatOf(p.Profit()), floatOf(r.ledger.taken)
 		s.closed = append(s.closed, stake{cost: floatOf(p.Cost), profit: profit, taken: taken - s.taken, cut: s.cut})
 		s.profit, s.taken, s.cut = s.profit+profit, taken, 0
 	}
@@ -43,10 +43,10 @@ func (r *run) profitWith() func(more float64) float64 {
 	s, budget := &r.stakes, floatOf(r.config.Settings.Budget)
 	rest := stake{
 		profit: r.ledger.equity(r.feed.last.Price) - budget - s.profit,
-		taken:  scaledFloat(&r.ledger.taken, valuePlaces) - s.taken, cut: s.cut,
+		taken:  floatOf(r.ledger.taken) - s.taken, cut: s.cut,
 	}
 	if len(s.closed) > 0 {
-		rest.cost = scaledFloat(&r.ledger.cost, valuePlaces)
+		rest.cost = floatOf(r.ledger.cost)
 	}
 	all := append(s.closed, rest)
 	return func(more float64) (profit float64) {

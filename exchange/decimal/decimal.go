@@ -63,7 +63,7 @@ func (d Decimal) Coefficient() *big.Int {
 	if d.big != nil {
 		return new(big.Int).Set(d.big)
 	}
-	return d.n.big(new(big.Int))
+	return d.n.big()
 }
 
 // NumDigits returns the number of digits of the coefficient.
@@ -93,15 +93,7 @@ func (d Decimal) IntPart() int64 {
 }
 
 // BigInt returns d without its fraction.
-func (d Decimal) BigInt() *big.Int { return d.ScaledBig(0, new(big.Int)) }
-
-// ScaledBig sets n to d × 10^places without its fraction, and returns n. The library has no such function.
-func (d Decimal) ScaledBig(places int32, n *big.Int) *big.Int {
-	if whole, _, _, ok := d.cut(places); ok {
-		return whole.big(n)
-	}
-	return n.Set(d.library().Shift(places).BigInt())
-}
+func (d Decimal) BigInt() *big.Int { return d.library().BigInt() }
 
 // Scaled returns d × 10^places. ok is false if that has a fraction or does not fit. The library has no such function.
 func (d Decimal) Scaled(places int32) (n int64, ok bool) {
@@ -123,6 +115,16 @@ func (d Decimal) InexactFloat64() float64 {
 		return float64(n) / math.Pow10(int(-d.exp)) // both are exact, so the quotient is rounded once
 	}
 	return d.library().InexactFloat64()
+}
+
+// RoughFloat64 is like InexactFloat64 and faster, but the last bits may be wrong. The exponent must be from -300 to 300. The
+// library has no such function.
+func (d Decimal) RoughFloat64() float64 {
+	if d.big != nil {
+		return d.InexactFloat64()
+	}
+	n := d.n.abs()
+	return float64(d.Sign()) * (float64(float64(n.high)*(1<<64)) + float64(n.low)) / math.Pow10(int(-d.exp))
 }
 
 // Sign returns -1, 0 or 1.

@@ -55,7 +55,7 @@ func compare(t *testing.T, a, b number, places int32) {
 	}
 	same := func(name string, got decimal.Decimal, want library.Decimal) {
 		// A number has one form, whichever way it was computed.
-		if got.Coefficient().Cmp(want.Coefficient()) != 0 || !reflect.DeepEqual(got, decimal.NewFromBigInt(want.Coefficient(), want.Exponent())) {
+		if got.Exponent() != want.Exponent() || got.Coefficient().Cmp(want.Coefficient()) != 0 || !reflect.DeepEqual(got, decimal.NewFromBigInt(want.Coefficient(), want.Exponent())) {
 			equal(name, got, want)
 		}
 	}
@@ -95,10 +95,13 @@ func compare(t *testing.T, a, b number, places int32) {
 	equal("NumDigits", a.own.NumDigits(), a.want.NumDigits())
 	equal("IntPart", a.own.IntPart(), a.want.IntPart())
 	equal("InexactFloat64", a.own.InexactFloat64(), a.want.InexactFloat64())
+	equal("BigInt", a.own.BigInt().String(), a.want.BigInt().String())
+	if rough, near := a.own.RoughFloat64(), a.want.InexactFloat64(); math.Abs(rough-near) > 1e-15*math.Abs(near) {
+		equal("RoughFloat64", rough, near)
+	}
 	equal("String", a.own.String(), a.want.String())
 
 	shifted := a.want.Shift(places)
-	equal("ScaledBig", a.own.ScaledBig(places, big.NewInt(-7)).String(), shifted.BigInt().String())
 	n, ok := a.own.Scaled(places)
 	if equal("ok of Scaled", ok, shifted.IsInteger() && shifted.BigInt().IsInt64()); ok {
 		equal("Scaled", n, shifted.IntPart())

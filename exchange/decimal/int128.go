@@ -35,15 +35,12 @@ func int128OfBig(n *big.Int) int128 {
 	return int128{binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])}.negIf(n.Sign() < 0)
 }
 
-// big sets n to a, and returns n.
-func (a int128) big(n *big.Int) *big.Int {
-	if small, ok := a.int64(); ok {
-		return n.SetInt64(small)
-	}
+func (a int128) big() *big.Int {
 	var b [16]byte
 	binary.BigEndian.PutUint64(b[:8], a.abs().high)
 	binary.BigEndian.PutUint64(b[8:], a.abs().low)
-	if n.SetBytes(b[:]); a.negative() {
+	n := new(big.Int).SetBytes(b[:])
+	if a.negative() {
 		n.Neg(n)
 	}
 	return n

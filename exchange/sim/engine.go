@@ -286,7 +286,8 @@ func (e *Engine) commit(r *record) error {
 		entries = e.state.journalEntries(r)
 	}
 	if e.log != nil {
-		before, err := e.log.append(r)
+		logged := *r // so that r stays on the stack of an engine without a log
+		before, err := e.log.append(&logged)
 		if err != nil {
 			return err
 		}

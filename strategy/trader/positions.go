@@ -15,6 +15,7 @@ type positionSet struct {
 	views []*strategy.Position // the open ones, as strategies and the book's owner see them
 	ended []*position          // kept until they are committed and all their orders are settled
 	used  decimal.Decimal      // the sum of position.used of the open ones
+	taken []*strategy.Position // what takeChanged has returned last
 }
 
 // all yields the open positions, and then the ended ones.
@@ -99,15 +100,16 @@ func (s *positionSet) anyChanged() bool {
 
 // takeChanged returns the positions that have changed since the previous call, for the log. It then forgets the ended ones
 // that cannot change any more.
-func (s *positionSet) takeChanged() (changed []*strategy.Position) {
+func (s *positionSet) takeChanged() []*strategy.Position {
+	s.taken = s.taken[:0]
 	for p := range s.all {
 		if p.changed {
 			p.changed, p.counted, p.storedHigh = false, false, p.High
-			changed = append(changed, &p.Position)
+			s.taken = append(s.taken, &p.Position)
 		}
 	}
 	s.ended = slices.DeleteFunc(s.ended, (*position).settled)
-	return changed
+	return s.taken
 }
 
 // stops returns the number of live orders with a stop price.
