@@ -8,8 +8,8 @@ import (
 	"hedgehog/exchange"
 )
 
-// rowsPerChunk is the number of rows that are read before they are stored. More are not faster.
-const rowsPerChunk = 8192
+// rowsPerChunk is the number of rows that are read before they are stored. Trades take two transactions for each chunk.
+const rowsPerChunk = 16384
 
 // chunk is a part of a file. All its rows are of one kind.
 type chunk struct {
