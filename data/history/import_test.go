@@ -133,7 +133,9 @@ func mustFile(tb testing.TB, dir, name string, content []byte) string {
 // importInto imports the files.
 func importInto(tb testing.TB, ctx context.Context, store history.ImportStore, files ...string) (*history.Importer, error) {
 	tb.Helper()
-	importer, err := history.NewImporter(history.DefaultImport(files...), store)
+	config := history.DefaultImport(files...)
+	config.Batch = 8192 // tests count transactions
+	importer, err := history.NewImporter(config, store)
 	if err != nil {
 		tb.Fatal(err)
 	}
