@@ -51,6 +51,11 @@ func TestStartWarnsIfAPositionCanExceedTheLimitOfMarketOrders(t *testing.T) {
 					t.Errorf("%s: warnings %q, want %q", step.change, got, step.want)
 				}
 			}
+			n.mustAddScript(t, scriptOf("own", "return sell(stop = 0.1)"))
+			s, err := n.Change(t.Context(), tt.symbol, api.Change{Book: "own", Trading: json.RawMessage(`{"status":"on","budget":"1500"}`)})
+			if err != nil || len(s.Warnings) != 2 || !strings.Contains(s.Warnings[1], "the node watches its stop") {
+				t.Errorf("a script with a stop of its own: warnings %q, %v", s.Warnings, err)
+			}
 		})
 	}
 }

@@ -32,16 +32,21 @@ func TestStopLossBelowThePriceRangeHasAWarning(t *testing.T) {
 	env := node.DefaultEnvironment()
 	env.Exchange = func(c *exchange.Config) { c.Transport = narrowRange{} }
 	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url })
-	for _, c := range []struct{ stop, want string }{
-		{"0.3", "at the moment it sells at 0.4 or more, and the stop-loss would be at 0.35"},
-		{"0.1", ""},
+	n.mustAddScript(t, api.NewScript{Name: "own", Source: "timeframe = 1\nentry, exit = False, False\ntrail = close / 2"})
+	n.mustAddScript(t, api.NewScript{Name: "unused", Source: "timeframe = 1\nentry, exit = False, False\nstoploss = -0.1"})
+	for _, c := range []struct{ book, stop, want string }{
+		{"naive", "0.3", "at the moment it sells at 0.4 or more, and the stop-loss would be at 0.35"},
+		{"naive", "0.1", ""},
+		{"own", "0", "the exchange sells at 0.4 or more, and the price is 0.5. If own sets a lower stop"},
+		{"own", "0.1", ""},
+		{"unused", "0", "unused@1, line 3: stoploss has no effect"},
 	} {
-		s, err := n.Change(t.Context(), "XRPUSDT", api.Change{Book: "naive", Trading: json.RawMessage(`{"status":"on","budget":"100","stop_loss":"` + c.stop + `"}`)})
+		s, err := n.Change(t.Context(), "XRPUSDT", api.Change{Book: c.book, Trading: json.RawMessage(`{"status":"on","budget":"100","stop_loss":"` + c.stop + `"}`)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Join(s.Warnings, "\n"); (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
-			t.Errorf("stop-loss %s: warnings %q, want %q", c.stop, got, c.want)
+			t.Errorf("%s with the stop-loss %s: warnings %q, want %q", c.book, c.stop, got, c.want)
 		}
 	}
 }

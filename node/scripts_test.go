@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"encoding/json"
 	"log/slog"
 	"strings"
 	"testing"
@@ -177,6 +178,20 @@ func TestScriptsThatRelease520b5dbCannotRunWaitForTheUpgrade(t *testing.T) {
 		_, err := n.AddScript(t.Context(), s)
 		if statusOf(t, err) != 409 || !strings.Contains(err.Error(), "the script uses "+needs+", which release 0.4 does not have") {
 			t.Errorf("%s: %v, want status 409 and what it needs", s.Name, err)
+		}
+	}
+}
+
+func TestStartTakesTheNamesOfChoices(t *testing.T) {
+	t.Parallel()
+	m := newExchangeWithCandles(t)
+	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+	n.mustAddScript(t, api.NewScript{Name: "mine", Source: "timeframe = 1\nentry, exit = False, param('kind', 'a', choices = ['a', 'b']) == 'a'"})
+	for _, dryRun := range []bool{true, false} {
+		started, err := n.Start(t.Context(), api.StartRequest{Symbols: []string{"XRPUSDT"}, DryRun: dryRun,
+			Trading: json.RawMessage(`{"strategy":"mine","budget":"100","params":{"kind":"b"}}`)})
+		if err != nil || len(started.Settings) != 1 || started.Settings[0].Books[0].Params.Int("kind") != 1 {
+			t.Errorf("dry run %t: %+v, %v; want the second choice", dryRun, started, err)
 		}
 	}
 }

@@ -141,6 +141,17 @@ func withParams(change json.RawMessage, edit func(params map[string]json.RawMess
 	return change
 }
 
+// Chosen returns the names of the values of the parameters that are choices, or nil if there are none.
+func (d *Definition) Chosen(values Params) (all Chosen) {
+	for name, choices := range d.Choices() {
+		if all == nil {
+			all = make(Chosen)
+		}
+		all[name] = Param{Choices: choices}.Text(values[name])
+	}
+	return all
+}
+
 // Choices returns the Param.Choices by the names of the parameters that have any, or nil if none has.
 func (d *Definition) Choices() (all map[string][]string) {
 	for _, p := range d.Params {

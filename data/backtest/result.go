@@ -25,7 +25,9 @@ type Result struct {
 	// Definition is the strategy, and Settings have a value for each of its parameters.
 	Definition *strategy.Definition `json:"-"`
 	Settings   strategy.Settings    `json:"settings"`
-	Commission decimal.Decimal      `json:"commission"` // commission rate of every fill, as a fraction of 1
+	// The names of the values in settings.params that are choices. Missing if there are none.
+	Chosen     strategy.Chosen `json:"chosen,omitempty"`
+	Commission decimal.Decimal `json:"commission"` // commission rate of every fill, as a fraction of 1
 	// Fraction by which market orders and triggered stops have filled worse than the latest trade. Missing if it is 0.
 	Slippage decimal.Decimal `json:"slippage,omitzero"`
 
@@ -145,7 +147,7 @@ func (r *run) result() Result {
 	r.ledger.advance(last.Time, r.book.Remainder())
 	out := Result{
 		Symbol: r.config.Symbol.Name, Definition: r.config.Definition, Settings: r.config.Settings, Commission: r.config.Commission,
-		Slippage: r.config.Slippage, Flaws: r.flaws(), AssumedRules: r.config.AssumedRules,
+		Slippage: r.config.Slippage, Flaws: r.flaws(), AssumedRules: r.config.AssumedRules, Chosen: r.config.Definition.Chosen(r.config.Settings.Params),
 		Trades: r.feed.trades, Missing: r.feed.missing, From: r.first.Time, To: last.Time,
 		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(), Coverage: r.coverage(),
 		Performance: r.cycles.performance(), Positions: r.cycles.positions(),

@@ -81,6 +81,8 @@ type Backtest struct {
 type BacktestSummary struct {
 	// What makes the figures meaningless, as in the result.
 	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+	// The names of the values of the parameters that are choices, as in the result.
+	Chosen strategy.Chosen `json:"chosen,omitempty"`
 
 	Trades  int64 `json:"trades"`
 	Missing int64 `json:"missing_trades"`

@@ -76,7 +76,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, err
 	}
-	if c.Trading, err = bs.settings.numberChoices(ctx, c.Trading, before.Settings); err != nil {
+	if c.Trading, err = bs.settings.NumberChoices(ctx, c.Trading, before.Settings); err != nil {
 		return api.Basket{}, err
 	}
 	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}

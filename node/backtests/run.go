@@ -74,6 +74,6 @@ func summary(r backtest.Result) *api.BacktestSummary {
 		Trades: r.Trades, Missing: r.Missing, Orders: r.Orders, Cycles: r.Cycles, Won: r.Won,
 		Profit: r.Profit, ProfitPercent: percent(r.ProfitShare), Realized: r.Realized, Fees: r.Fees,
 		MaxDrawdown: r.MaxDrawdown, MaxDrawdownPercent: percent(r.MaxDrawdownShare), BuyAndHoldPercent: percent(r.BuyAndHoldShare),
-		Expectancy: r.Expectancy, Sharpe: r.Sharpe, Coverage: r.Coverage, Flaws: r.Flaws,
+		Expectancy: r.Expectancy, Sharpe: r.Sharpe, Coverage: r.Coverage, Flaws: r.Flaws, Chosen: r.Chosen,
 	}
 }

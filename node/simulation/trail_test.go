@@ -83,7 +83,7 @@ func TestTrailStaysAtTheExchangeThroughAFailover(t *testing.T) {
 		if err != nil || r.Same != 2 || r.Live != nil || r.Backtest != nil || r.OtherFills > 0 {
 			t.Errorf("%d decisions are the same, %d with other fills; then live %+v and in the backtest %+v, %v", r.Same, r.OtherFills, r.Live, r.Backtest, err)
 		}
-		var tested []decimal.Decimal // the comparison looks only at the last stop, and not at its price
+		var tested []decimal.Decimal // the comparison looks only at the last stop
 		config.Order = func(o exchange.Order) error {
 			if o.Type.HasStopPrice() {
 				tested = append(tested, o.StopPrice)

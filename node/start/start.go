@@ -34,6 +34,8 @@ type Node interface {
 type Checker interface {
 	// CheckSymbols returns the failures of ChangeSymbols, and no settings.
 	CheckSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)
+	// NumberChoices returns a change of books with the numbers of choices in place of their names.
+	NumberChoices(ctx context.Context, change json.RawMessage, books ...strategy.Settings) (json.RawMessage, error)
 }
 
 // ErrInvalid is returned when a request is invalid for all symbols.
@@ -65,10 +67,11 @@ func Symbols(ctx context.Context, node Node, r api.StartRequest) (api.StartedSym
 	}
 	var started map[string]api.Settings
 	if r.DryRun {
-		if checker, ok := node.(Checker); ok {
+		checker, ok := node.(Checker)
+		if ok {
 			_, err = apply(ctx, checker.CheckSymbols, plans, trading, result.Failed)
 		}
-		started = preview(plans, trading, result.Failed)
+		started = preview(ctx, checker, plans, trading, result.Failed)
 	} else {
 		started, err = apply(ctx, node.ChangeSymbols, plans, trading, result.Failed)
 	}
@@ -162,16 +165,19 @@ func BookNames(books []strategy.Settings, book, strategyID string) (names []stri
 func isOwn(b strategy.Settings) bool { return !b.Basket }
 
 // preview returns the settings by symbol, each with only the book that would be started. It adds the other symbols to
-// failed.
-func preview(plans []plan, trading json.RawMessage, failed map[string]string) map[string]api.Settings {
+// failed. checker may be nil.
+func preview(ctx context.Context, checker Checker, plans []plan, trading json.RawMessage, failed map[string]string) map[string]api.Settings {
 	started := make(map[string]api.Settings)
-	trading, _ = strategy.CutChosen(trading)
 	for _, p := range plans {
 		s, book := p.present, strategy.DefaultSettings(p.book)
 		if i := slices.IndexFunc(s.Books, func(b strategy.Settings) bool { return b.Book == p.book }); i >= 0 {
 			book = s.Books[i]
 		}
-		switch after, err := book.Merge(trading); {
+		change := trading
+		if checker != nil {
+			change, _ = checker.NumberChoices(ctx, trading, book) // CheckSymbols has reported an error
+		}
+		switch after, err := book.Merge(change); {
 		case failed[s.Symbol] != "":
 		case book.Basket:
 			failed[s.Symbol] = fmt.Sprintf("%s: the strategy %s belongs to a basket: choose another --book", s.Symbol, p.book)

@@ -149,7 +149,7 @@ func (db *DB) ClosedCandles(ctx context.Context, s strategy.Series, before excha
 	for _, c := range slices.Backward(stored) {
 		closed := c.StartTime + length
 		if end-closed > limit {
-			return nil, fmt.Errorf("the strategy needs candles of %s, and the %d-minute candles are stored only up to %s: get the next ones with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
+			return nil, fmt.Errorf("the strategy needs candles of %s, and the %d-minute candles that are stored stop at %s, at their end or at a gap: get the next ones with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
 				s.Symbol, s.Minutes, closed.Time().UTC().Format(time.DateTime), closed.Time().UTC().Format(time.DateOnly))
 		}
 		for end -= length; end > c.StartTime && len(candles) < s.Count; end -= length {

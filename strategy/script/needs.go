@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -24,7 +25,7 @@ func needsOf(tree *syntax.File) (needs string, fields bool) {
 	syntax.Walk(tree, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.Ident:
-			if b, ok := n.Binding.(*resolve.Binding); ok && b.Scope == resolve.Predeclared && slices.Contains(laterFunctions, n.Name) {
+			if slices.Contains(laterFunctions, n.Name) && isPredeclared(n, n.Name) {
 				needs = n.Name
 			}
 		case *syntax.DotExpr:
@@ -35,58 +36,62 @@ func needsOf(tree *syntax.File) (needs string, fields bool) {
 				needs, fields = "m."+n.Name.Name, true
 			}
 		case *syntax.CallExpr:
-			if name := ownExitOf(n); name != "" {
-				needs = name
-			} else if lacksCount(n) {
-				needs = "candles(…) without a count"
-			}
+			needs = cmp.Or(laterCall(n), needs)
 		}
 		return true
 	})
 	return needs, fields
 }
 
-// ownExitOf describes a call of buy or sell with a stop or a target, and returns "" for other calls.
-func ownExitOf(call *syntax.CallExpr) string {
-	f, ok := call.Fn.(*syntax.Ident)
-	if !ok || !isPredeclared(f, "buy") && !isPredeclared(f, "sell") {
-		return ""
-	}
-	for _, arg := range call.Args {
-		if named, ok := arg.(*syntax.BinaryExpr); ok && named.Op == syntax.EQ {
-			if key, ok := named.X.(*syntax.Ident); ok && (key.Name == "stop" || key.Name == "target") {
-				return f.Name + "(" + key.Name + " = …)"
+// laterCall describes a call that release 0.4 does not accept, and returns "" for other calls.
+func laterCall(call *syntax.CallExpr) string {
+	for _, f := range []string{"buy", "sell"} {
+		for _, exit := range []string{"stop", "target"} {
+			if isPredeclared(call.Fn, f) && hasArgument(call, exit) {
+				return f + "(" + exit + " = …)"
 			}
 		}
+	}
+	if isPredeclared(call.Fn, "candles") && lacksCount(call) {
+		return "candles(…) without a count"
 	}
 	return ""
 }
 
+func isName(e syntax.Expr, name string) bool {
+	id, ok := e.(*syntax.Ident)
+	return ok && id.Name == name
+}
+
 // isPredeclared reports whether an expression is a name that the script has not defined itself.
 func isPredeclared(e syntax.Expr, name string) bool {
-	id, ok := e.(*syntax.Ident)
-	if !ok || id.Name != name {
+	if !isName(e, name) {
 		return false
 	}
-	b, ok := id.Binding.(*resolve.Binding)
+	b, ok := e.(*syntax.Ident).Binding.(*resolve.Binding)
 	return ok && b.Scope == resolve.Predeclared
 }
 
-// lacksCount reports whether a call is one of candles without a count.
+// hasArgument reports whether a call has an argument with a name.
+func hasArgument(call *syntax.CallExpr, name string) bool {
+	return slices.ContainsFunc(call.Args, func(arg syntax.Expr) bool {
+		named, ok := arg.(*syntax.BinaryExpr)
+		return ok && named.Op == syntax.EQ && isName(named.X, name)
+	})
+}
+
+// lacksCount reports whether a call of candles has no count.
 func lacksCount(call *syntax.CallExpr) bool {
 	positions := 0
 	for _, arg := range call.Args {
-		if named, ok := arg.(*syntax.BinaryExpr); ok && named.Op == syntax.EQ {
-			if key, ok := named.X.(*syntax.Ident); ok && key.Name == "count" {
-				return false
-			}
-		} else if unpacked, ok := arg.(*syntax.UnaryExpr); ok && (unpacked.Op == syntax.STAR || unpacked.Op == syntax.STARSTAR) {
+		if unpacked, ok := arg.(*syntax.UnaryExpr); ok && (unpacked.Op == syntax.STAR || unpacked.Op == syntax.STARSTAR) {
 			return false
-		} else {
+		}
+		if named, ok := arg.(*syntax.BinaryExpr); !ok || named.Op != syntax.EQ {
 			positions++
 		}
 	}
-	return isPredeclared(call.Fn, "candles") && positions < 2
+	return positions < 2 && !hasArgument(call, "count")
 }
 
 // computesWithColumns reports whether an operand of + - * or / is a column of candles, a result of ta, a slice of these, or a variable

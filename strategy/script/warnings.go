@@ -20,9 +20,32 @@ func Warnings(s strategy.Script) []output.Finding {
 	return append(unusedNames(tree, strings.Split(s.Source, "\n")), habit.OwnPeaks(s.Source)...)
 }
 
+// SetsStops reports whether the text of a script gives positions a stop of their own.
+func SetsStops(s strategy.Script) (found bool) {
+	tree, err := options.Parse(s.Name, s.Source, 0)
+	if err != nil {
+		return false
+	}
+	decide := hasDecide(tree)
+	syntax.Walk(tree, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.AssignStmt:
+			found = found || !decide && (isName(n.LHS, "stop") || isName(n.LHS, "trail"))
+		case *syntax.CallExpr:
+			found = found || (isName(n.Fn, "buy") || isName(n.Fn, "sell")) && hasArgument(n, "stop")
+		}
+		return true
+	})
+	return found
+}
+
+func hasDecide(tree *syntax.File) bool {
+	return slices.ContainsFunc(tree.Stmts, func(s syntax.Stmt) bool { d, ok := s.(*syntax.DefStmt); return ok && d.Name.Name == "decide" })
+}
+
 // unusedNames returns warnings about the names that the top level sets, and that stand nowhere else.
 func unusedNames(tree *syntax.File, lines []string) (warnings []output.Finding) {
-	decide := slices.ContainsFunc(tree.Stmts, func(s syntax.Stmt) bool { d, ok := s.(*syntax.DefStmt); return ok && d.Name.Name == "decide" })
+	decide := hasDecide(tree)
 	uses := map[string]int{"timeframe": 1, "warmup": 1, "decide": 1, "_": 1}
 	for _, r := range results {
 		if !decide {

@@ -73,5 +73,8 @@ func formatDecision(d *compare.Decision, zone *time.Location) string {
 	if !d.Price.IsZero() {
 		price = d.Price.String()
 	}
+	if !d.StopPrice.IsZero() {
+		price += " with a stop at " + d.StopPrice.String()
+	}
 	return fmt.Sprintf("%s %s %s at %s for position %d", command.FormatTime(d.Time, zone), d.Side, d.Quantity, price, d.Position)
 }

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/backtests/load"
+	"hedgehog/strategy/script"
 )
 
 // warnOfUnused warns of files, and flags for files, that have no effect.
@@ -31,6 +32,19 @@ func warnOfUnused(c *cli.Context, r *load.Request, s *load.Setup) {
 			return slices.ContainsFunc(p.Source.Files, func(f load.File) bool { return f.Path == path })
 		}) {
 			fmt.Fprintf(c.App.ErrWriter, "warning: %s has no rows of %s, and is not used\n", path, strings.Join(r.Symbols, " or "))
+		}
+	}
+}
+
+// warnOfScripts prints the warnings about the text of each script.
+func warnOfScripts(w io.Writer, parts []load.Part) {
+	printed := make(map[string]bool) // by source
+	for i := range parts {
+		if s := parts[i].Script; s != nil && !printed[s.Source] {
+			printed[s.Source] = true
+			for _, warning := range script.Warnings(*s) {
+				fmt.Fprintf(w, "warning: %s, %s\n", s.ID(), warning)
+			}
 		}
 	}
 }

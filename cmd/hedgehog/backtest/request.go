@@ -211,6 +211,7 @@ func start(c *cli.Context, db *storage.DB, r *load.Request, memory int64, hooks 
 		return nil, withAdvice(c, r, setup.Parts, err)
 	}
 	warnOfUnused(c, r, &setup)
+	warnOfScripts(c.App.ErrWriter, setup.Parts)
 	inform(c.App.ErrWriter, &setup)
 	return b, nil
 }

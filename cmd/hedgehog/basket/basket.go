@@ -61,7 +61,7 @@ func show(c *cli.Context) error {
 			if i > 0 {
 				fmt.Fprintln(w)
 			}
-			writeBasket(w, b, command.Zone(c))
+			writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
 			writeOthers(w, b, c.Args().Present())
 		}
 	})
@@ -99,7 +99,7 @@ func startCommand() *cli.Command {
 			}
 			defer command.WarnIfNothingIsBought(c, node)
 			return command.Print(c, b, func(w io.Writer) {
-				writeBasket(w, b, command.Zone(c))
+				writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
 				writeOthers(w, b, false)
 			})
 		},

@@ -12,14 +12,14 @@ import (
 )
 
 // writeBasket writes the settings of a basket, what it uses, and its members.
-func writeBasket(w io.Writer, b api.Basket, zone *time.Location) {
+func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Location) {
 	command.Row(w, "basket", command.FormatBasket(b))
 	rule := fmt.Sprintf("the top %d in %s", b.Top, b.Quote)
 	if len(b.Without) > 0 {
 		rule += ", without " + strings.Join(b.Without, ", ")
 	}
 	command.Row(w, "symbols", rule)
-	command.Row(w, "each", command.FormatSettings(b.Book))
+	command.Row(w, "each", command.FormatSettings(b.Book, params))
 	switch {
 	case b.Choosing:
 		command.Row(w, "next choice", "now")

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -46,25 +47,55 @@ func FormatHolding(positions int, pausedUntil exchange.Micros, zone *time.Locati
 	}
 }
 
+// Params returns the parameters of a script by its ID, for the names of their choices. Without it, choices are shown as
+// numbers.
+type Params func(id string) []strategy.Param
+
+// ParamsAt returns the Params of a node's scripts. It asks for each script once, when it is needed.
+func ParamsAt(ctx context.Context, node *api.Client) Params {
+	known := make(map[string][]strategy.Param)
+	return func(id string) []strategy.Param {
+		if _, asked := known[id]; !asked {
+			s, _ := node.Strategy(ctx, id) // numbers are better than no output
+			known[id] = s.Params
+		}
+		return known[id]
+	}
+}
+
+// format formats the value of a parameter of a book.
+func (of Params) format(b *strategy.Settings, name string) string {
+	var params []strategy.Param
+	if d, err := builtin.Find(b.Strategy); err == nil {
+		params = d.Params
+	} else if of != nil {
+		params = of(b.Strategy)
+	}
+	if at := slices.IndexFunc(params, func(p strategy.Param) bool { return p.Name == name }); at >= 0 {
+		return params[at].Format(b.Params[name])
+	}
+	return b.Params[name].String()
+}
+
 // FormatBooks describes the books of a symbol.
-func FormatBooks(books []strategy.Settings) string {
+func FormatBooks(books []strategy.Settings, params Params) string {
 	if len(books) == 0 {
 		return "not traded"
 	}
 	texts := make([]string, len(books))
 	for i, b := range books {
-		texts[i] = FormatBook(b)
+		texts[i] = FormatBook(b, params)
 	}
 	return strings.Join(texts, "; ")
 }
 
 // FormatBook formats the status and settings of a book, without those that have their defaults:
 // "grid trading, budget 500, levels 20, stop_loss 5 %".
-func FormatBook(b strategy.Settings) string {
+func FormatBook(b strategy.Settings, params Params) string {
 	if b.Basket {
-		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, FormatState(b.Status), FormatSettings(b))
+		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, FormatState(b.Status), FormatSettings(b, params))
 	}
-	return fmt.Sprintf("%s %s, %s", b.Book, FormatState(b.Status), FormatSettings(b))
+	return fmt.Sprintf("%s %s, %s", b.Book, FormatState(b.Status), FormatSettings(b, params))
 }
 
 // FormatBasket formats the status of a basket and what it uses: "trend trading, 3 of 5 places, 600.00 of 1000 USDT used,
@@ -76,13 +107,13 @@ func FormatBasket(b api.Basket) string {
 }
 
 // FormatSettings is FormatBook without the name and the status.
-func FormatSettings(b strategy.Settings) string {
+func FormatSettings(b strategy.Settings, params Params) string {
 	texts := []string{"budget " + b.Budget.String()}
 	if b.Strategy != b.Book {
 		texts = slices.Insert(texts, 0, "strategy "+b.Strategy)
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.Params)) {
-		texts = append(texts, name+" "+builtin.Unit(b.Strategy, name).Format(b.Params[name]))
+		texts = append(texts, name+" "+params.format(&b, name))
 	}
 	for _, e := range []struct{ name, value string }{
 		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"take_profit", human.Percent(b.TakeProfit)},

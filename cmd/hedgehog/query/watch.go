@@ -58,9 +58,9 @@ func watch(c *cli.Context, topic bus.Topic) error {
 	if err != nil {
 		return err
 	}
-	left := c.Int("count")
+	left, params := c.Int("count"), command.ParamsAt(c.Context, node)
 	err = node.Watch(c.Context, string(topic), func(line []byte) error {
-		event, err := printMessage(c, topic, line)
+		event, err := printMessage(c, topic, line, params)
 		if err != nil || !event {
 			return err
 		}
@@ -80,7 +80,7 @@ func watch(c *cli.Context, topic bus.Topic) error {
 }
 
 // printMessage prints a line of the stream and reports whether it was an event.
-func printMessage(c *cli.Context, topic bus.Topic, line []byte) (event bool, err error) {
+func printMessage(c *cli.Context, topic bus.Topic, line []byte, params command.Params) (event bool, err error) {
 	var message struct {
 		Event   json.RawMessage `json:"event"`
 		Dropped uint64          `json:"dropped"`
@@ -94,7 +94,7 @@ func printMessage(c *cli.Context, topic bus.Topic, line []byte) (event bool, err
 	case message.Event == nil:
 		text = fmt.Sprintf("(%d events skipped)", message.Dropped)
 	default:
-		if text, err = describe(topic, message.Event, command.Zone(c)); err != nil {
+		if text, err = describe(topic, message.Event, params, command.Zone(c)); err != nil {
 			return false, fmt.Errorf("watch %s: event %s: %w", topic, message.Event, err)
 		}
 	}
@@ -105,7 +105,7 @@ func printMessage(c *cli.Context, topic bus.Topic, line []byte) (event bool, err
 }
 
 // describe formats an event of the topic as a line of text.
-func describe(topic bus.Topic, event []byte, zone *time.Location) (string, error) {
+func describe(topic bus.Topic, event []byte, params command.Params, zone *time.Location) (string, error) {
 	kind, _, _ := strings.Cut(string(topic), ":")
 	switch kind {
 	case bus.KindTradeEvents:
@@ -128,7 +128,7 @@ func describe(topic bus.Topic, event []byte, zone *time.Location) (string, error
 		return fmt.Sprintf("%s %d  %s  holds %s  orders %s", p.Book, p.Number, command.FormatStage(&p), p.Held, command.FormatOrders(&p)), err
 	case bus.KindSettings:
 		s, err := decode[strategy.Settings](event)
-		return command.FormatBook(s), err
+		return command.FormatBook(s, params), err
 	case bus.KindRules:
 		s, err := decode[exchange.Symbol](event)
 		return fmt.Sprintf("%s  tick %s  step %s  minimum value %s %s", cmp.Or(s.Halted(), "trading"),

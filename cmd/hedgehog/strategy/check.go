@@ -59,10 +59,7 @@ type checkResult struct {
 
 func writeWarnings(w io.Writer, warnings []output.Finding) {
 	for _, warning := range warnings {
-		if warning.Line > 0 {
-			warning.Message = fmt.Sprintf("line %d: %s", warning.Line, warning.Message)
-		}
-		fmt.Fprintf(w, "warning: %s\n", warning.Message)
+		fmt.Fprintln(w, "warning:", warning)
 	}
 }
 

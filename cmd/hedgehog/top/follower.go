@@ -37,6 +37,8 @@ type (
 	pricesMsg map[string]decimal.Decimal
 	// profitsMsg has the profits, nil if the request failed.
 	profitsMsg []api.Profit
+	// strategiesMsg has the strategies, for the names of their choices.
+	strategiesMsg []api.Strategy
 	// overviewMsg has the money and the issues of the cluster.
 	overviewMsg api.Overview
 	// positionsMsg has the open positions.
@@ -220,11 +222,16 @@ func (t pricesMsg) add(frame api.LiveFrame) {
 	}
 }
 
-// pollMoney reads the overview, the positions and the profits at an interval until ctx is canceled.
+// pollMoney reads the overview, the positions, the profits and the strategies at an interval until ctx is canceled.
 func (f *follower) pollMoney(ctx context.Context, client *api.Client) {
 	ticker := time.NewTicker(f.timing.profits)
 	defer ticker.Stop()
-	for {
+	for n := 0; ; n++ {
+		if n%10 == 0 { // scripts are rarely added
+			if strategies, err := client.Strategies(ctx); err == nil {
+				f.send(strategiesMsg(strategies))
+			}
+		}
 		overview, err := client.Overview(ctx)
 		if err == nil {
 			f.send(overviewMsg(overview))

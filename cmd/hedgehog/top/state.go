@@ -45,6 +45,7 @@ type state struct {
 	events   []api.ClusterEvent
 	prices   map[string]decimal.Decimal
 	profits  map[string]api.Profit
+	params   map[string][]strategy.Param // by strategy
 	// protection is by symbol that of the position that is protected worst.
 	protection map[string]*strategy.Protection
 	holding    map[string]int     // number of positions that hold something, by symbol; nil if unknown
@@ -98,6 +99,11 @@ func (s *state) apply(what any) {
 			if known := s.protection[p.Symbol]; p.Protection != nil && (known == nil || risk(p.Protection) > risk(known)) {
 				s.protection[p.Symbol] = p.Protection
 			}
+		}
+	case strategiesMsg:
+		s.params = make(map[string][]strategy.Param)
+		for _, one := range what {
+			s.params[one.Name] = one.Params
 		}
 	case profitsMsg:
 		s.profitsAsked = true

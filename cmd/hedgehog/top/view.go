@@ -253,7 +253,7 @@ func (m *model) detail() string {
 	case r.status == nil:
 		return r.Symbol + ": not active; press s to start trading"
 	}
-	text := r.Symbol + ": " + clean(command.FormatBooks(r.status.Books))
+	text := r.Symbol + ": " + clean(command.FormatBooks(r.status.Books, func(id string) []strategy.Param { return m.params[id] }))
 	if r.Protection != nil {
 		text += ", stop-loss: " + clean(command.FormatProtection(r.Protection, m.nodeTime))
 	}

@@ -3,6 +3,7 @@ package trade
 import (
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 )
 
@@ -20,7 +21,7 @@ func AggregateCommand() *cli.Command {
 				example: "hedgehog aggregate stop XRPUSDT", to: on(false), done: always("building candles is off")}),
 			listCommand(listing{of: "building candles", on: func(s api.Settings) bool { return s.Aggregating },
 				start: "hedgehog aggregate start", header: []any{"CANDLES"},
-				cells: func(s api.Settings) []any { return []any{yes(s.Aggregating)} }}),
+				cells: func(s api.Settings, _ command.Params) []any { return []any{yes(s.Aggregating)} }}),
 		},
 	}
 }

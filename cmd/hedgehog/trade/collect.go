@@ -31,7 +31,7 @@ func CollectCommand() *cli.Command {
 				flags:   topics(), to: collecting(false), done: collected}),
 			listCommand(listing{of: "collecting", on: func(s api.Settings) bool { return s.Collecting.Any() },
 				start: "hedgehog collect start", header: []any{"TRADE_EVENTS", "ORDERS", "OHLC"},
-				cells: func(s api.Settings) []any {
+				cells: func(s api.Settings, _ command.Params) []any {
 					return []any{yes(s.Collecting.TradeEvents), yes(s.Collecting.Orders), yes(s.Collecting.OHLC)}
 				}}),
 		},

@@ -26,7 +26,7 @@ type listing struct {
 	on     func(api.Settings) bool
 	start  string // the command that switches it on
 	header []any
-	cells  func(api.Settings) []any
+	cells  func(api.Settings, command.Params) []any
 }
 
 // listCommand returns the command. Symbols in its arguments are listed in any case.
@@ -52,7 +52,7 @@ func listCommand(l listing) *cli.Command {
 			if len(listed) == 0 && err != nil {
 				return err
 			}
-			return errors.Join(command.Print(c, listed, func(w io.Writer) { l.write(w, listed) }), err)
+			return errors.Join(command.Print(c, listed, func(w io.Writer) { l.write(w, listed, command.ParamsAt(c.Context, node)) }), err)
 		},
 	}
 }
@@ -92,13 +92,13 @@ func readEach(ctx context.Context, node *api.Client, symbols []string) ([]api.Se
 	return list, errors.Join(errs...)
 }
 
-func (l listing) write(w io.Writer, listed []api.Settings) {
+func (l listing) write(w io.Writer, listed []api.Settings, params command.Params) {
 	if len(listed) == 0 {
 		fmt.Fprintf(w, "%s is off for all symbols; to start it: %s SYMBOL\n", l.of, l.start)
 		return
 	}
 	command.Row(w, append([]any{"SYMBOL"}, l.header...)...)
 	for _, s := range listed {
-		command.Row(w, append([]any{s.Symbol}, l.cells(s)...)...)
+		command.Row(w, append([]any{s.Symbol}, l.cells(s, params)...)...)
 	}
 }

@@ -78,7 +78,7 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 	names := start.BookNames(s.Books, c.String("book"), c.String("strategy"))
 	if len(names) > 1 {
 		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return !slices.Contains(names, b.Book) })
-		return nil, fmt.Errorf("%s has several strategies: choose one with --book: %s", s.Symbol, command.FormatBooks(books))
+		return nil, fmt.Errorf("%s has several strategies: choose one with --book: %s", s.Symbol, command.FormatBooks(books, command.ParamsAt(c.Context, node)))
 	}
 	changed, err := node.ChangeAll(c.Context, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
 	printWarnings(c, changed)

@@ -73,7 +73,7 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 	}
 	printWarnings(c, started.Settings)
 	err = command.Print(c, started.Settings, func(w io.Writer) {
-		writeStarted(w, started)
+		writeStarted(w, started, command.ParamsAt(c.Context, node))
 		if request.DryRun {
 			fmt.Fprintln(w, "dry run, nothing changed")
 		} else if len(started.Storing) > 0 {
@@ -87,11 +87,11 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 }
 
 // writeStarted writes the books of the symbols and, if there are several symbols, the sum of their budgets.
-func writeStarted(w io.Writer, started api.StartedSymbols) {
+func writeStarted(w io.Writer, started api.StartedSymbols, params command.Params) {
 	var sum decimal.Decimal
 	quotes := make(map[string]bool)
 	for _, s := range started.Settings {
-		fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatBooks(s.Books))
+		fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatBooks(s.Books, params))
 		for _, book := range selectBooks(s.Books, started.Books[s.Symbol]) {
 			sum = sum.Add(book.Budget)
 		}
@@ -107,11 +107,15 @@ func writeStarted(w io.Writer, started api.StartedSymbols) {
 	}
 }
 
-// printWarnings prints what the node has said about a change of books.
+// printWarnings prints what the node has said about a change of books, each thing once.
 func printWarnings(c *cli.Context, changed []api.Settings) {
+	printed := make(map[string]bool)
 	for _, s := range changed {
 		for _, warning := range s.Warnings {
-			fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+			if !printed[warning] {
+				printed[warning] = true
+				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+			}
 		}
 	}
 }

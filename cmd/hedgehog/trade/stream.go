@@ -3,6 +3,7 @@ package trade
 import (
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 )
 
@@ -20,7 +21,7 @@ func StreamCommand() *cli.Command {
 				example: "hedgehog stream stop XRPUSDT", to: on(false), done: always("streaming is off")}),
 			listCommand(listing{of: "streaming", on: func(s api.Settings) bool { return s.Streaming },
 				start: "hedgehog stream start", header: []any{"STREAMING"},
-				cells: func(s api.Settings) []any { return []any{yes(s.Streaming)} }}),
+				cells: func(s api.Settings, _ command.Params) []any { return []any{yes(s.Streaming)} }}),
 		},
 	}
 }

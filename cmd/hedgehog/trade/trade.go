@@ -30,7 +30,7 @@ func Command() *cli.Command {
 			shutdownCommand(),
 			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff,
 				start: "hedgehog trade start", header: []any{"STRATEGIES"},
-				cells: func(s api.Settings) []any { return []any{command.FormatBooks(s.Books)} }}),
+				cells: func(s api.Settings, params command.Params) []any { return []any{command.FormatBooks(s.Books, params)} }}),
 			settingsCommand(),
 			removeCommand(),
 			positionsCommand(),

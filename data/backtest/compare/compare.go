@@ -24,10 +24,14 @@ type Decision struct {
 	Leg      int             `json:"leg"`
 	Price    decimal.Decimal `json:"price"` // 0: market order
 	Quantity decimal.Decimal `json:"quantity"`
+	// The price that triggers a stop order. Missing for other orders.
+	StopPrice decimal.Decimal `json:"stop_price,omitzero"`
 
 	// Filled is what its orders have executed in the base asset, and Value that in the quote asset.
 	Filled decimal.Decimal `json:"-"`
 	Value  decimal.Decimal `json:"-"`
+	// Replaces reports whether the order follows others of the decision, of which a position keeps only those with fills.
+	Replaces bool `json:"-"`
 }
 
 // Result is the result of a comparison.
@@ -71,7 +75,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	repeated := make(decisions)
 	config.Order = func(o exchange.Order) error {
 		id, err := trader.ParseOrderID(o.ClientID)
-		repeated.add(key{id.Number, id.Side, id.Leg}, &o, o.Time)
+		repeated.add(key{id.Number, id.Side, id.Leg}, &o, id.Attempt, o.Time)
 		return err
 	}
 	r, err := backtest.Run(ctx, config, trades)
@@ -82,7 +86,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	for _, p := range positions {
 		result.LiveProfit = result.LiveProfit.Add(profitUntil(p, r.To+fillLag, r.LastPrice))
 	}
-	result.compare(liveDecisions(positions, r.To+fillLag), repeated.sorted())
+	result.compare(liveDecisions(positions, r.To+fillLag), repeated.sorted(), config.Symbol.Filters.TickSize)
 	return result, nil
 }
 
@@ -94,7 +98,7 @@ func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Deci
 			if o.UpdateTime > until {
 				o.ExecutedQuantity, o.QuoteQuantity = decimal.Zero, decimal.Zero
 			}
-			live.add(key{p.Number, o.Side, o.Leg}, &o.Order, cmp.Or(o.Time, o.SendBy))
+			live.add(key{p.Number, o.Side, o.Leg}, &o.Order, o.Attempt, cmp.Or(o.Time, o.SendBy))
 		}
 	}
 	return live.sorted()
@@ -136,9 +140,9 @@ type key struct {
 // decisions has the last attempt of each decision.
 type decisions map[key]Decision
 
-func (d decisions) add(k key, o *exchange.Order, at exchange.Micros) {
+func (d decisions) add(k key, o *exchange.Order, attempt int, at exchange.Micros) {
 	d[k] = Decision{
-		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity,
+		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity, StopPrice: o.StopPrice, Replaces: attempt > 1,
 		Filled: d[k].Filled.Add(o.ExecutedQuantity), Value: d[k].Value.Add(o.QuoteQuantity),
 	}
 }
@@ -160,8 +164,9 @@ func (d decisions) sorted() []Decision {
 	return all
 }
 
-// compare finds the earliest decision that differs.
-func (r *Result) compare(live, repeated []Decision) {
+// compare finds the earliest decision that differs. A stop can follow from the price of the purchase, so stops may differ as
+// much as these prices did, and by a tick.
+func (r *Result) compare(live, repeated []Decision, tick decimal.Decimal) {
 	type pair struct{ live, backtest *Decision }
 	pairs := make(map[key]pair)
 	for i := range live {
@@ -183,17 +188,22 @@ func (r *Result) compare(live, repeated []Decision) {
 	}
 	ordered := make([]pair, 0, len(pairs))
 	for _, p := range pairs {
-		if time(p) < r.To-tolerance { // the other decision may be after the end
+		// Near the end, the other decision may be after it. If an order has moved since then, its earlier prices are lost.
+		if end := r.To - tolerance; time(p) < end && (p.live == nil || !p.live.Replaces || p.live.Time < end) {
 			ordered = append(ordered, p)
 		} else if p.live != nil {
 			r.Later++
 		}
 	}
 	slices.SortFunc(ordered, func(a, b pair) int { return cmp.Compare(time(a), time(b)) })
+	slipped := make(map[int]decimal.Decimal) // the largest difference between the prices of a position's purchases
 	for _, p := range ordered {
-		if p.live == nil || p.backtest == nil || !same(p.live, p.backtest) {
+		if p.live == nil || p.backtest == nil || !same(p.live, p.backtest, slipped[p.live.Position].Add(tick)) {
 			r.Live, r.Backtest = p.live, p.backtest
 			return
+		}
+		if at := p.live.Position; p.live.Side == exchange.Buy && p.live.Filled.Sign() > 0 && p.backtest.Filled.Sign() > 0 {
+			slipped[at] = decimal.Max(slipped[at], p.live.averagePrice().Sub(p.backtest.averagePrice()).Abs())
 		}
 		r.Same++
 		if !sameFills(p.live, p.backtest) {
@@ -205,10 +215,11 @@ func (r *Result) compare(live, repeated []Decision) {
 func keyOf(d *Decision) key { return key{int64(d.Position), d.Side, d.Leg} }
 
 // same reports whether two decisions are the same. The quantities may differ by 1 %: live, the exchange can
-// take the fee in another asset, and the price of a market order can be different.
-func same(a, b *Decision) bool {
+// take the fee in another asset, and the price of a market order can be different. The stop prices may differ by slack.
+func same(a, b *Decision, slack decimal.Decimal) bool {
 	later := max(a.Time, b.Time) - min(a.Time, b.Time)
-	return a.Price.Equal(b.Price) && later <= tolerance && a.Quantity.Sub(b.Quantity).Abs().LessThanOrEqual(a.Quantity.Div(decimal.New(100, 0)))
+	return a.Price.Equal(b.Price) && later <= tolerance && a.StopPrice.Sub(b.StopPrice).Abs().LessThanOrEqual(slack) &&
+		a.Quantity.Sub(b.Quantity).Abs().LessThanOrEqual(a.Quantity.Div(decimal.New(100, 0)))
 }
 
 // sameFills reports whether two decisions were filled with the same quantity, to 1 %, and at the same average price.
@@ -216,8 +227,12 @@ func sameFills(a, b *Decision) bool {
 	if a.Filled.IsZero() || b.Filled.IsZero() {
 		return a.Filled.Equal(b.Filled)
 	}
-	return a.Filled.Sub(b.Filled).Abs().LessThanOrEqual(a.Filled.Shift(-2)) &&
-		a.Value.DivRound(a.Filled, exchange.UnitPlaces).Equal(b.Value.DivRound(b.Filled, exchange.UnitPlaces))
+	return a.Filled.Sub(b.Filled).Abs().LessThanOrEqual(a.Filled.Shift(-2)) && a.averagePrice().Equal(b.averagePrice())
+}
+
+// averagePrice returns the price of the fills of a decision that has any.
+func (d *Decision) averagePrice() decimal.Decimal {
+	return d.Value.DivRound(d.Filled, exchange.UnitPlaces)
 }
 
 // delay returns a strategy that does nothing before the trade that caused the first live order. That is the

@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
+	"hedgehog/strategy/script"
 	"hedgehog/strategy/trend"
 )
 
@@ -117,5 +118,40 @@ func TestCommissionsOfPositionsAreThoseOfTheBacktest(t *testing.T) {
 	}
 	if want := run(t, c, positions, trades).Repeated.Fees; want.IsZero() || paid.Sub(want).Abs().GreaterThan(d("0.000001")) {
 		t.Errorf("commissions %s, want %s", paid, want)
+	}
+}
+
+func trailing(t *testing.T, share string) backtest.Config {
+	t.Helper()
+	source := "timeframe, warmup = 1, 3\nentry, exit = True, False\nsize = 0.5\ntrail = close * " + share
+	definition, err := script.Local(t.Context(), strategy.Script{Name: "trail", Source: source}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return config(t, definition, nil)
+}
+
+func TestStopPricesAreCompared(t *testing.T) {
+	var trades []exchange.Trade
+	for i := range int64(30) {
+		trades = append(trades, exchange.Trade{ID: i + 1, Time: exchange.Minutes(28_000_000) + exchange.Micros(i)*20*exchange.Second,
+			Price: exchange.Units(140_000 + 100*i), Quantity: 1e14})
+	}
+	c := trailing(t, "0.99")
+	positions := booked(t, c, trades)
+	if r := run(t, c, positions, trades); r.Live != nil || r.Backtest != nil || r.Same != 2 {
+		t.Errorf("%d decisions are the same, then live %+v and backtest %+v; want the purchase and the stop", r.Same, r.Live, r.Backtest)
+	}
+	if r := run(t, c, positions, trades[:20]); r.Live != nil || r.Backtest != nil || r.Same != 1 || r.Later != 1 {
+		t.Errorf("%d decisions are the same and %d later, then live %+v and backtest %+v; want no difference for a stop that has moved on", r.Same, r.Later, r.Live, r.Backtest)
+	}
+	lower := trailing(t, "0.989")
+	if r := run(t, lower, positions, trades); r.Live == nil || r.Backtest == nil || !r.Live.StopPrice.GreaterThan(r.Backtest.StopPrice) {
+		t.Errorf("live %+v, backtest %+v; want a lower stop in the backtest", r.Live, r.Backtest)
+	}
+	purchase := positions[0].Last(exchange.Buy, 0)
+	purchase.QuoteQuantity = purchase.QuoteQuantity.Mul(d("1.002"))
+	if r := run(t, lower, positions, trades); r.Live != nil || r.OtherFills != 1 {
+		t.Errorf("live %+v with %d other fills; want no difference that the price of the purchase explains", r.Live, r.OtherFills)
 	}
 }

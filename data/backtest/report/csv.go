@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strconv"
@@ -79,7 +80,7 @@ func record(r *backtest.Result, params []string) []field {
 	for _, name := range params {
 		f := field{name: name}
 		if value, has := r.Settings.Params[name]; has {
-			f.value = value.String()
+			f.value = cmp.Or(r.Chosen[name], value.String())
 		}
 		fields = append(fields, f)
 	}

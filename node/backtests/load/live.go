@@ -56,10 +56,12 @@ func (s Source) positions(ctx context.Context, db *storage.DB, book string) ([]*
 // trades begin early enough to build them. Trades that are not stored are then estimated from stored candles.
 func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest.Config, start exchange.Micros, progress func(float64)) (backtest.Trades, error) {
 	s.From = start - exchange.Minute
-	shortest := 0 // length in minutes of the shortest candles that the strategy needs
+	window := start // the indicators of a node reach back so far
+	shortest := 0   // length in minutes of the shortest candles that the strategy needs
 	for _, series := range config.Series() {
 		if series.Symbol == "" {
 			s.From = min(s.From, exchange.CandleStart(start, series.Minutes)-exchange.Minutes(series.Count*series.Minutes))
+			window = min(window, start-exchange.Minutes((strategy.MaxCandles+1)*series.Minutes))
 			base := exchange.BaseMinutes(series.Minutes)
 			shortest = min(cmp.Or(shortest, base), base)
 		}
@@ -76,8 +78,8 @@ func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest
 		return nil, err
 	}
 	if from := s.From.Time().UTC(); len(candles) == 0 || candles[0].StartTime > s.From {
-		return nil, fmt.Errorf("the strategy needs %d-minute candles from %s on, which are not stored: get them with hedgehog data download %s --kind klines --minutes %[1]d --from %[4]s",
-			shortest, from.Format(time.RFC3339), s.Symbol, from.Format(time.DateOnly))
+		return nil, fmt.Errorf("the strategy needs %d-minute candles from %s on, which are not stored: get them with hedgehog data download %s --kind klines --minutes %[1]d --from %[4]s, with the same --data-dir, or with --node if the node is running",
+			shortest, from.Format(time.RFC3339), s.Symbol, window.Time().UTC().Format(time.DateOnly))
 	}
 	return afterCandles(candles, first, s.storedTrades(ctx, db, progress)), nil
 }

@@ -7,7 +7,7 @@ import { Change, Empty, Gain, Loading, Nothing, Table } from "../ui";
 import { isGenerated } from "./caveats";
 import { ComparedCurves, curveColour } from "./curves";
 import { differences, distinct } from "./differences";
-import { figuresOf, labelOf, Period, periodOf } from "./kept";
+import { figuresOf, labelOf, Period, paramsOf, periodOf } from "./kept";
 import { loadRun } from "./keptview";
 import { useLoaded } from "./load";
 import { part, ratio, whole } from "./words";
@@ -39,7 +39,7 @@ export function Comparison({ ids }: { ids: string[] }) {
     return <section class="panel grow">{error ? failed : <Loading />}</section>;
   }
   const scripts = [...new Set(runs.map((b) => b.source).filter(Boolean))];
-  const settings = differences(runs.map((b) => ({ ...b.settings, slippage: b.slippage ?? "0" }))).map(
+  const settings = differences(runs.map((b) => ({ ...b.settings, params: paramsOf(b), slippage: b.slippage ?? "0" }))).map(
     (different, i) => {
       const { source } = runs[i]!;
       return [...(scripts.length > 1 && source ? [`script ${scripts.indexOf(source) + 1}`] : []), ...different].join(

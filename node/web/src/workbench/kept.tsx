@@ -20,9 +20,12 @@ export const subjectOf = (b: Backtest) => `${b.settings.strategy} on ${b.symbol}
 
 export const labelOf = (b: Backtest) => b.name || subjectOf(b);
 
+/** Returns the parameters of a backtest, with the names of choices in place of their numbers. */
+export const paramsOf = (b: Backtest) => ({ ...b.settings.params, ...b.summary?.chosen });
+
 /** Returns what the label of a backtest does not tell. */
 function detailsOf(b: Backtest): string {
-  const params = Object.entries(b.settings.params ?? {}).map(([name, text]) => settingText(name, text));
+  const params = Object.entries(paramsOf(b)).map(([name, text]) => settingText(name, text));
   return [...(b.name ? [subjectOf(b)] : []), ...params].join(", ");
 }
 

@@ -6,7 +6,7 @@ import type { BacktestChart, BacktestResult } from "../api.gen";
 import { strategyPath } from "../route";
 import { Badge, Button, confirm, Empty, Section } from "../ui";
 import { CaveatLine, Figures } from "./figures";
-import { ended, labelOf, Period, Progress, subjectOf } from "./kept";
+import { ended, labelOf, Period, Progress, paramsOf, subjectOf } from "./kept";
 import { useLoaded } from "./load";
 import { Lists } from "./positions";
 import * as requests from "./requests";
@@ -132,9 +132,10 @@ function Outcome({ run: b }: { run: Run }) {
 }
 
 /** Returns the name and the text of the parameters, the budget, and the exits and the slippage if they are on. */
-function settingsOf({ settings, slippage = "0" }: Run): [string, string][] {
+function settingsOf(b: Run): [string, string][] {
+  const { settings, slippage = "0" } = b;
   const active = Object.entries({ ...commonOf(settings), slippage }).filter(([, text]) => /[1-9]/.test(text));
-  return [...Object.entries(settings.params ?? {}), ...active];
+  return [...Object.entries(paramsOf(b)), ...active];
 }
 
 /** Opens the script, settings and period of a backtest on the bench. It asks before it replaces another draft. */

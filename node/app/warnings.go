@@ -1,0 +1,118 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
+)
+
+// warningTimeout is how long the answer to a change waits for what the exchange says about it.
+const warningTimeout = time.Second
+
+// warnings returns what may not work as expected for each symbol after a change of its books.
+func (st *Settings) warnings(ctx context.Context, symbols []replicated.Settings) [][]string {
+	warnCtx, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), warningTimeout)
+	defer cancel()
+	prices := sync.OnceValues(func() (map[string]decimal.Decimal, error) { return st.client.Prices(warnCtx) })
+	all, scripts := make([][]string, len(symbols)), make(map[string]scriptNotes)
+	for i, s := range symbols {
+		for _, b := range s.Books {
+			if b.Status != strategy.On {
+				continue
+			}
+			if _, known := scripts[b.Strategy]; !known {
+				scripts[b.Strategy] = st.scriptNotes(ctx, b.Strategy)
+			}
+			all[i] = append(all[i], scripts[b.Strategy].warnings...)
+		}
+		all[i] = slices.Concat(all[i], st.marketLimitWarnings(s, scripts, prices), st.lost.warnings(ctx, s))
+		if warnCtx.Err() == nil {
+			all[i] = append(all[i], st.stopWarnings(warnCtx, s, scripts)...)
+		}
+	}
+	return all
+}
+
+// scriptNotes is what the text of a script tells. It is empty for a built-in strategy.
+type scriptNotes struct {
+	warnings []string
+	stops    bool // it sets stops of its own
+}
+
+func (st *Settings) scriptNotes(ctx context.Context, id string) (notes scriptNotes) {
+	s, ok, err := st.db.Replicated.Script(ctx, id)
+	if err != nil || !ok {
+		return notes
+	}
+	for _, warning := range script.Warnings(s) {
+		notes.warnings = append(notes.warnings, fmt.Sprintf("%s, %s", id, warning))
+	}
+	notes.stops = script.SetsStops(s)
+	return notes
+}
+
+// stopWarnings returns a warning for each book of a symbol whose stop the exchange may not execute if the price
+// fell to it at once. It returns none if the exchange does not respond.
+func (st *Settings) stopWarnings(ctx context.Context, s replicated.Settings, scripts map[string]scriptNotes) (warnings []string) {
+	stopped := func(b strategy.Settings) bool {
+		return b.Status == strategy.On && (b.StopLoss.Sign() > 0 || scripts[b.Strategy].stops)
+	}
+	if !slices.ContainsFunc(s.Books, stopped) {
+		return nil
+	}
+	lowest, err := st.client.LowestSale(ctx, s.Symbol)
+	if err != nil || lowest.IsZero() {
+		return nil
+	}
+	market, err := st.books.Market(ctx, s.Symbol)
+	if err != nil || market.Price.IsZero() {
+		return nil
+	}
+	for _, b := range s.Books {
+		switch stop := b.StopLossPrice(market.Price); {
+		case !stopped(b):
+		case b.StopLoss.IsZero():
+			warnings = append(warnings, fmt.Sprintf("%s: at the moment the exchange sells at %s or more, and the price is %s. If %s sets a lower stop and the price falls to it within minutes, the exchange does not sell. A --stop-loss above that price rules this out.",
+				s.Symbol, lowest.Round(exchange.UnitPlaces), market.Price, b.Book))
+		case stop.LessThan(lowest):
+			warnings = append(warnings, fmt.Sprintf("%s: if the price falls to the stop-loss of %s within minutes, the exchange does not sell: at the moment it sells at %s or more, and the stop-loss would be at %s. Choose a smaller --stop-loss.",
+				s.Symbol, b.Book, lowest.Round(exchange.UnitPlaces), market.Symbol.FloorPrice(stop)))
+		}
+	}
+	return warnings
+}
+
+// marketLimitWarnings returns a warning for each book of a symbol whose budget allows a position that is too large for one
+// market order. It calls prices only if the exchange limits the quantity of such orders.
+func (st *Settings) marketLimitWarnings(s replicated.Settings, scripts map[string]scriptNotes, prices func() (map[string]decimal.Decimal, error)) (warnings []string) {
+	rules, err := st.symbols.Rules(s.Symbol)
+	if err != nil || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On }) {
+		return nil
+	}
+	most := rules.Filters.MarketMaxNotional
+	if rules.Filters.MarketMaxQuantity.IsPositive() || rules.Filters.ApplyMaxToMarket {
+		if all, err := prices(); err == nil && all[s.Symbol].IsPositive() {
+			most = rules.MarketLimit(all[s.Symbol]).Mul(all[s.Symbol])
+		}
+	}
+	for _, b := range s.Books {
+		if b.Status != strategy.On || most.IsZero() || !b.Budget.GreaterThan(most) {
+			continue
+		}
+		then := "Larger purchases at the market price are refused, and the node sells a larger position in parts."
+		if b.StopLoss.IsPositive() || scripts[b.Strategy].stops {
+			then = "A larger position has no stop-loss at the exchange: the node watches its stop and sells in parts, so it is not protected while no node runs."
+		}
+		warnings = append(warnings, fmt.Sprintf("%s: the budget of %s, %s %s, is above the exchange's limit for one market order, about %s %s. %s To avoid that, keep positions smaller, such as with a lower --budget.",
+			s.Symbol, b.Book, b.Budget, rules.QuoteAsset, most, rules.QuoteAsset, then))
+	}
+	return warnings
+}
