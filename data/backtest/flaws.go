@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
@@ -60,6 +61,8 @@ type incidents struct {
 	firstFailure      string // its time and error
 	lastFailure       string // as the book's problem has it
 	instant           int    // number of positions
+	stopped           bool   // a position has had a stop of its own
+	farStop           string // a message if that of the first was hardly meant
 }
 
 // jumps reports whether one price is at least minJump times the other.
@@ -116,6 +119,23 @@ func (r *run) countInstant(changed []*strategy.Position) {
 		}
 		if p.Orders[len(p.Orders)-1].Type == exchange.Market {
 			r.incidents.instant++
+		}
+	}
+}
+
+// FarStop is a part of Result.Warning if a strategy's own stop is far below the price.
+const FarStop = "a stop is a price, not a distance, as in close - 2 * atr"
+
+// noteFirstStop notes if the first stop that the strategy sets is below a third of the price. It is probably a distance or a
+// fraction then.
+func (r *run) noteFirstStop(changed []*strategy.Position) {
+	for _, p := range changed {
+		if r.incidents.stopped || p.Stop.IsZero() || p.Bought.IsZero() {
+			continue
+		}
+		r.incidents.stopped = true
+		if price := p.AveragePrice(); p.Stop.LessThan(price.Div(decimal.New(3, 0))) {
+			r.incidents.farStop = fmt.Sprintf("the first position was bought at %.6g with a stop at %s: %s", price.InexactFloat64(), p.Stop, FarStop)
 		}
 	}
 }

@@ -388,6 +388,7 @@ func (r *run) performOne(ctx context.Context, a *trader.Action, due exchange.Mic
 		}
 		r.cycles.count(changed)
 		r.countInstant(changed)
+		r.noteFirstStop(changed)
 		r.noteStakes(changed)
 		r.config.observePositions(r.now, changed)
 		r.book.Committed(r.now)

@@ -110,7 +110,7 @@ func (b *builder) operand(v starlark.Value, condition bool) (series.Ref, error) 
 	case b.Err() != nil || node != 0 && b.Nodes[node].Condition == condition:
 		return node, b.Err()
 	case condition:
-		return 0, fmt.Errorf("got %s: want a condition such as close > open; write and, or for &, |, which bind tighter than >", v.Type())
+		return 0, fmt.Errorf("got %s: want a condition such as close > open", v.Type())
 	case node != 0:
 		return 0, fmt.Errorf("got %s: want a number or a series such as close; where(condition, 1, 0) counts a condition", v.Type())
 	default:
@@ -132,6 +132,9 @@ func (b *builder) operands(name string, op series.Op, args []starlark.Value) (_ 
 	refs := make([]series.Ref, len(args))
 	for at, arg := range args {
 		if refs[at], err = b.operand(arg, kinds[at] == 'c'); err != nil {
+			if (op == series.And || op == series.Or) && b.Err() == nil {
+				err = fmt.Errorf("%w; write and, or for &, |, which bind tighter than >", err)
+			}
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -225,9 +228,9 @@ func (b *builder) finish(globals starlark.StringDict) (_ *series.Graph, needed [
 	for _, r := range results {
 		switch v := globals[r.name]; {
 		case b.owner.decide != nil: // then they are variables like any other
-		case v == nil && r.missing != "": // with a misspelt exit, it would never sell
+		case (v == nil || v == starlark.None) && r.missing != "": // with a misspelt exit, it would never sell
 			return nil, nil, errors.New(r.missing)
-		case v != nil && (r.condition || v != starlark.None):
+		case v != nil && v != starlark.None:
 			if *r.node(&b.Results), err = b.operand(v, r.condition); err == nil {
 				err = checkConstant(r.name, v)
 			}

@@ -20,6 +20,8 @@ const tooManySteps = "it runs too long: a decision can have 20 million steps, so
 // maxErrors is the maximum number of errors that are reported at once. The same error is reported only at its first place.
 const maxErrors = 10
 
+const severalResults = "some indicators have several results: name them, as in k, d = ta.stoch(high, low, close)"
+
 // advice says how to fix errors whose text contains a phrase. A newline stands for the end of the text.
 var advice = [...]struct{ phrase, text string }{
 	{"got import", "there is no import; ta has the indicators, math has the mathematical functions"},
@@ -28,6 +30,11 @@ var advice = [...]struct{ phrase, text string }{
 	{"undefined: request", `other candles are declared at the top, as in daily = candles("1d"), and have daily.close`},
 	{"undefined: nz", "an undefined value gives no signal, so leave nz out"},
 	{"undefined: m\n", "m is the argument of decide; at the top of the file, write close for m.close"},
+	{"undefined: dayofweek", "weekday is the day on which a candle closes, 0 for Monday to 6"},
+	{"got indent", "only a block is indented: put parentheses around an expression of several lines"},
+	{"got tuple: want a number", severalResults},
+	{"has a series: want numbers", severalResults},
+	{"has a numbers: want numbers", severalResults},
 	{"got try", "there are no exceptions: test a value before you use it"},
 	{"got with", "there are no files"},
 	{"got is", "use == or != instead of is"},
@@ -35,14 +42,18 @@ var advice = [...]struct{ phrase, text string }{
 	{"frozen", "values at the top of the script cannot change later: keep what changes in m.memory"},
 	{"referenced before assignment", "a function cannot change a global variable: keep what changes in m.memory"},
 	{"called recursively", "use a loop instead"},
+	{"empty numbers", "if it is a column of candles(…), read it in decide: btc.close[-1]"},
 	{"out of range", "raise warmup, or the count of candles(…), if the candles do not reach back far enough"},
 	{"no list of values", "write close for the latest candle, and close.shift(1) for the one before"},
 	{"division by zero", "test the divisor first"},
 	{"cannot encode", "it can have numbers, strings, True, False, None, lists and dictionaries"},
 }
 
-// comparedLists matches the error for a comparison of lists.
-var comparedLists = regexp.MustCompile(`(numbers|series) [<>=!]=? \w+ not impl|[<>=] (numbers|series) not impl`)
+// The errors for a comparison of lists, and of all results of an indicator.
+var (
+	comparedLists = regexp.MustCompile(`(numbers|series) [<>=!]=? \w+ not impl|[<>=] (numbers|series) not impl`)
+	comparedTuple = regexp.MustCompile(`tuple [<>]=? \w+ not impl|[<>=] tuple not impl`)
+)
 
 // explain returns err with its position in the script and what to change.
 func (p *program) explain(err error) error {
@@ -116,6 +127,9 @@ func advise(err error) error {
 		if strings.Contains(err.Error()+"\n", a.phrase) {
 			return fmt.Errorf("%w; %s", err, a.text)
 		}
+	}
+	if comparedTuple.MatchString(err.Error()) {
+		return fmt.Errorf("%w; %s", err, severalResults)
 	}
 	if comparedLists.MatchString(err.Error()) {
 		return fmt.Errorf("%w; there is a number for each candle, so compare the latest: a[-1] > b[-1]", err)

@@ -15,8 +15,8 @@ import (
 	"hedgehog/strategy/strategytest"
 )
 
-// tradeBy backtests a script without fees on a trade every 20 seconds, with a budget of 100. It returns the orders and the
-// printed lines.
+// tradeBy backtests a script without fees on a trade every 20 seconds, with a budget of 100. It returns the orders, then
+// the last refusal and the warning if there are any, and the printed lines.
 func tradeBy(t *testing.T, source, prices string) (orders, printed []string) {
 	t.Helper()
 	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nwarmup = 1\n" + source},
@@ -38,8 +38,12 @@ func tradeBy(t *testing.T, source, prices string) (orders, printed []string) {
 	for i, p := range strings.Fields(prices) {
 		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: 1000*minute + exchange.Micros(i)*minute/3, Price: exchange.MustParseUnits(p), Quantity: 1e12})
 	}
-	if r := run(t, c, trades); r.Refused > 0 {
-		t.Errorf("refused: %s", r.LastRefusal)
+	r := run(t, c, trades)
+	if r.Refused > 0 {
+		orders = append(orders, r.LastRefusal)
+	}
+	if r.Warning != "" {
+		orders = append(orders, r.Warning)
 	}
 	return orders, slices.Compact(printed)
 }
@@ -78,11 +82,13 @@ func TestSeriesHaveExitsAndASize(t *testing.T) {
 		"target = close + 0.25":                     {"BUY FILLED 0/0", "SELL FILLED 1.25/0"},
 		"trail = close - 0.25":                      {"BUY FILLED 0/0", "SELL CANCELED 0/0.75", "SELL CANCELED 0/0.95", "SELL FILLED 0/1.05"},
 		"trail = close - 0.25\nstop = close * 0.96": {"BUY FILLED 0/0", "SELL CANCELED 0/0.96", "SELL FILLED 0/1.05"},
-		"stop = close":                              nil,
-		"trail = close + 1":                         nil,
-		"target = close":                            nil,
-		"stop = close / (close - close)":            nil,
-		"size = close - close":                      nil,
+		"stop = close + 1":                          {"stop 2: want a price below that of the purchase, 1.2"},
+		"trail = close + 1":                         {"stop 2: want a price below that of the purchase, 1.2"},
+		"target = close / 2":                        {"target 0.5: want a price above that of the purchase, 1.2"},
+		"trail = close / 10": {"BUY FILLED 0/0", "SELL CANCELED 0/0.1", "SELL CANCELED 0/0.12", "SELL NEW 0/0.13",
+			"the first position was bought at 1 with a stop at 0.1: a stop is a price, not a distance, as in close - 2 * atr"},
+		"stop = close / (close - close)": nil,
+		"size = close - close":           nil,
 	} {
 		if got, _ := tradeBy(t, "entry = close == 1\nexit = False\n"+results, prices); !slices.Equal(got, want) {
 			t.Errorf("%s: orders %q, want %q", results, got, want)

@@ -117,10 +117,10 @@ func (f *formula) Attr(name string) (starlark.Value, error) {
 	}), nil
 }
 
-// The operators that need no rewrite.
+// The operators that need no rewrite: those that decide has too, and the others.
 var (
 	arithmetic = map[syntax.Token]series.Op{syntax.PLUS: series.Add, syntax.MINUS: series.Subtract, syntax.STAR: series.Multiply, syntax.SLASH: series.Divide}
-	logic      = map[syntax.Token]series.Op{syntax.AMP: series.And, syntax.PIPE: series.Or}
+	topLevel   = map[syntax.Token]series.Op{syntax.AMP: series.And, syntax.PIPE: series.Or, syntax.PERCENT: series.Remainder}
 )
 
 // Binary implements starlark.HasBinary.
@@ -130,7 +130,7 @@ func (f *formula) Binary(token syntax.Token, other starlark.Value, side starlark
 		return f.column().Binary(token, other, side)
 	}
 	if !ok {
-		if op, ok = logic[token]; !ok {
+		if op, ok = topLevel[token]; !ok {
 			return nil, nil
 		}
 	}
@@ -157,6 +157,9 @@ func (c *column) Binary(token syntax.Token, other starlark.Value, side starlark.
 	op, ok := arithmetic[token]
 	if !ok {
 		return nil, nil
+	}
+	if s := c.origin.series; s != nil && !s.owner.ready { // program.load then runs the script with series
+		return nil, errors.New("there are no candles outside of decide")
 	}
 	x, y := c.widest(), []float64(nil)
 	result := &column{source: c.source, computed: true}

@@ -21,6 +21,9 @@ func firstDecision(t *testing.T, source string, params strategy.Params) (printed
 	s, err := d.Instance(strategy.Settings{Params: params, Budget: decimal.New(1000, 0)}, strategytest.Market("0.52"))
 	if err == nil {
 		in := input(200, 6000*minute)
+		for range d.Series(params)[1:] {
+			in.Candles = append(in.Candles, in.Candles[0])
+		}
 		_, err = s.Decide(&in)
 	}
 	return printed, err
@@ -58,7 +61,7 @@ func TestErrorsShowTheLineForSeries(t *testing.T) {
 		{`entry = close[-1] > close[-2]`, `entry = close > close.shift(1)`},
 
 		{`df["x"] = df["close"].rolling(20).mean()`, `x = ta.sma(close, 20)`},
-		{`x = 2 * (high - low).rolling(window=n).std()`, `x = 2 * ta.stddev((high - low), n)`},
+		{`x = 2 * (high - low).rolling(window=n).std()`, `x = 2 * (ta.stddev((high - low), n) * math.sqrt(n / (n - 1)))`},
 		{`x = close.ewm(span=9, adjust=False).mean()`, `x = ta.ema(close, 9)`},
 		{`x = close.pct_change() + close.diff(3).abs()`, `x = ta.rocp(close, 1) + abs(ta.mom(close, 3))`},
 		{`x = np.where(up, np.maximum(open, close), 0)`, `x = where(up, max(open, close), 0)`},
@@ -72,6 +75,8 @@ func TestErrorsShowTheLineForSeries(t *testing.T) {
 		{`entry = qtpylib.crossed_above(close, talib.EMA(close))`, `entry = crossed_above(close, ta.EMA(close))`},
 		{`fast = IntParameter(2, 50, default=9, space="buy")`, `fast = param("fast", 9, low = 2, high = 50)`},
 		{`kind = CategoricalParameter(["sma", "ema"], default="ema")`, `kind = param("kind", "ema", choices = ["sma", "ema"])`},
+		{`x = ta.rsi(close) < n.value`, `x = ta.rsi(close) < n`},
+		{`x = ta.macd(close)["macdsignal"]`, `x = ta.macd(close)[1]`},
 		{`use = BooleanParameter(default=True)`, `use = param("use", True)`},
 
 		{`//@version=5`, `#@version=5`},
@@ -85,7 +90,24 @@ func TestErrorsShowTheLineForSeries(t *testing.T) {
 		{`x = hl2 - 3 * ta.atr(14)`, `x = ta.medprice(high, low) - 3 * ta.atr(high, low, close, 14)`},
 		{`x = ta.valuewhen(up, ta.change(close), 0) + ta.tr`, `x = value_when(up, ta.mom(close, 1)) + ta.trange(high, low, close)`},
 		{`x = sma(close, 9) - ta.vwap(hlc3)`, `x = ta.sma(close, 9) - ta.vwap(high, low, close, volume)`},
-		{`[line, direction] = ta.supertrend(3, 10)`, `line = ta.supertrend(high, low, close, 10, 3)`},
+		{`[line, direction] = ta.supertrend(3, 10)`, `line = ta.supertrend(high, low, close, 10, 3); direction = where(close > line, -1, 1)`},
+		{`[line, _] = ta.supertrend(3, 10)`, `line = ta.supertrend(high, low, close, 10, 3)`},
+		{`[middle, upper, lower] = ta.bb(close, 20, 2)`, `upper, middle, lower = ta.bbands(close, 20, 2, 2)`},
+		{`[m, u, l] = ta.kc(close, 20, 1.5)`, `u, m, l = ta.keltner(high, low, close, 20, 1.5, 20)`},
+		{`entry = ta.stoch(close, high, low, 14) < 20`, `entry = ta.stochf(high, low, close, 14)[0] < 20`},
+		{`x = ta.cci(close, 20) + ta.mfi(hlc3, n)`, `x = ta.cci(close, close, close, 20) + ta.mfi(high, low, close, volume, n)`},
+		{`x = ta.vwap(close) - ta.vwap`, `x = ta.vwap(close, close, close, volume) - ta.vwap(high, low, close, volume)`},
+		{`x = ta.valuewhen(up, low, 1)`, `x = value_when(up, value_when(up, low).shift(1))`},
+		{`x = ta.rma(close, n) - ta.vwma(close, 9)`, `x = ta.ema(close, 2 * n - 1) - (ta.sum(close * volume, 9) / ta.sum(volume, 9))`},
+		{`x = ta.cross(close, open)`, `x = (crossed_above(close, open) or crossed_below(close, open))`},
+		{`x = ta.rising(close, 3) or ta.falling(low, 2)`, `x = (ta.min(ta.mom(close, 1), 3) > 0) or (ta.max(ta.mom(low, 1), 2) < 0)`},
+		{`x = ta.sar(0.02, 0.02, 0.2)`, `x = ta.sar(high, low, 0.02, 0.2)`},
+		{`x = ta.rsi(7)`, `x = ta.rsi(close, 7)`},
+		{`x = dayofweek != dayofweek.sunday`, `x = weekday != 6`},
+		{`x = close > open // green`, `x = close > open  # green`},
+		{`x = n // 2 // the half of it`, `x = n // 2  # the half of it`},
+		{`x = request.security(syminfo.tickerid, "D", close)`, `x = candles("1d").close`},
+		{`x = request.security("BINANCE:BTCUSDT", "240", ta.sma(close, 50))`, `x = ta.sma(candles("4h", symbol = "BTCUSDT").close, 50)`},
 		{`rsiLength = input.int(14, "Length", minval=1)`, `rsiLength = param("rsilength", 14, low = 1, high = 28)`},
 		{`strategy.entry("Long", strategy.long, when = up)`, `entry = up`},
 		{`plot(close, color=color.red, title="a && b")`, `plot(close, "a && b")`},
@@ -97,6 +119,7 @@ func TestErrorsShowTheLineForDecide(t *testing.T) {
 	checkHabits(t, "timeframe = \"1h\"\nup = close > open\ndef decide(m):\n    %s\n", [][2]string{
 		{`if close > ta.sma(close, 9) * 1.01: pass`, `if close[-1] > (ta.sma(close, 9) * 1.01)[-1]: pass`},
 		{`if up and not m.held: pass`, `if up[-1] and not m.held: pass`},
+		{`if hour in [9, 10]: pass`, `if hour[-1] in [9, 10]: pass`},
 		{`x = ta.crossover(close, 30)`, `x = (close[-1] > 30 and close[-2] <= 30)`},
 	})
 	checkHabits(t, "timeframe = \"1h\"\ndef decide(m):\n    %s\n", [][2]string{
@@ -124,13 +147,24 @@ func TestWarnings(t *testing.T) {
 	for source, want := range map[string]string{
 		"stoploss = -0.01" + decide: "1: stoploss has no effect: start the strategy with --stop-loss 1%, or set it in the script; " +
 			"write: return buy(spend = m.budget, stop = m.price * 0.99)",
-		`minimal_roi = {"0": 0.01}` + series:       "1: minimal_roi has no effect: start the strategy with --take-profit 1%, or set it in the script; write: target = close * 1.01",
-		"trailing_stop = low.shift(2)" + series:    "1: trailing_stop has no effect; write: trail = low.shift(2)",
-		"startup_candle_count = 30" + series:       "1: startup_candle_count has no effect; write: warmup = 30",
-		"exit_prize = high" + series:               "1: exit_prize has no effect: nothing reads it, so use it or remove it",
-		"entry = close > open" + decide:            "1: entry has no effect: in a script with decide, only the orders that it returns count",
-		"stoploss = 0.1\nprint(stoploss)" + decide: "",
-		"a, b, c = ta.bbands(close)" + series:      "",
+		`minimal_roi = {"0": 0.01}` + series:                "1: minimal_roi has no effect: start the strategy with --take-profit 1%, or set it in the script; write: target = close * 1.01",
+		"trailing_stop = low.shift(2)" + series:             "1: trailing_stop has no effect; write: trail = low.shift(2)",
+		"startup_candle_count = 30" + series:                "1: startup_candle_count has no effect; write: warmup = 30",
+		"exit_prize = high" + series:                        "1: exit_prize has no effect: nothing reads it, so use it or remove it",
+		"entry = close > open" + decide:                     "1: entry has no effect: in a script with decide, only the orders that it returns count",
+		"stoploss = 0.1\nprint(stoploss)" + decide:          "",
+		"a, b, c = ta.bbands(close, 20, 2.0)" + series:      "",
+		"stop = close * 0.99" + decide:                      "1: stop has no effect: in a script with decide, only the orders that it returns count; write: return buy(spend = m.budget, stop = stop[-1])",
+		"tp = param('tp', 0.1, 0, 1)" + series:              "1: tp has no effect: if it is a fraction, make a price of it in another line; write: target = close * (1 + abs(tp))",
+		"basis, upper, lower = ta.bbands(close)" + series:   "1: the results are the upper, the middle and the lower line, in this order; write: upper, basis, lower = ta.bbands(close)",
+		"lower, _, upper = ta.donchian(high, low)" + series: "1: the results are the upper, the middle and the lower line, in this order; write: upper, _, lower = ta.donchian(high, low)",
+		"a, b, c = ta.bbands(close, 20, 3)" + series:        "1: the third argument is only for the upper band, and the lower one stays at 2; write: a, b, c = ta.bbands(close, 20, 3, 3)",
+		"print(ta.stoch(close, high, low, 14)[0])" + series: "1: the arguments are high, low and close, in this order, and Pine's ta.stoch is the first result of ta.stochf; " +
+			"write: print(ta.stochf(high, low, close, 14)[0])",
+		"print(ta.vwap(high, low, close, volume, session = weekday))" + series: "1: hour and weekday are those of the close, so the session begins a candle early; " +
+			"write: print(ta.vwap(high, low, close, volume, session = weekday.shift(1)))",
+		"n = param('n', 500, 2, 900)\nprint(ta.ema(close, 300), ta.sma(close, n))\nprint(ta.ema(close, timeperiod = n))" + series: "3: with a period above 300, ta.ema depends on " +
+			`where its 900 to 999 candles begin, so it differs from that of a chart and jumps every 100 candles: use a shorter period with longer candles, such as those of candles("4h")`,
 		"def decide(m):\n    if m.held:\n        peak = max(m.memory.get(\"peak\", 0), m.high[-1])": "3: decide also runs right after a purchase, " +
 			"when m.high[-1] is from before it, so a stop from this peak can sell at once; write: peak = m.peak",
 	} {
@@ -145,7 +179,8 @@ func TestWarnings(t *testing.T) {
 }
 
 func FuzzHabits(f *testing.F) {
-	for _, line := range []string{`x = f"{a:.2f} {" ** 2`, `a = input(,)`, `é > "%.2f" % (`, "plot()", `x = ta.highest() # "`} {
+	for _, line := range []string{`x = f"{a:.2f} {" ** 2`, `a = input(,)`, `é > "%.2f" % (`, "plot()", `x = ta.highest() # "`,
+		`a // request.security("", "D", close) // ta.valuewhen(a, b, 3)`} {
 		f.Add(line, "numbers > numbers; plot: unknown conversion", 3, true)
 	}
 	f.Fuzz(func(t *testing.T, line, message string, column int, decide bool) {

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -119,6 +120,9 @@ func (b *builder) among(x, list starlark.Value) (starlark.Value, error) {
 	elements, ok := list.(starlark.Iterable)
 	if !ok || hasFormula(list) {
 		return nil, fmt.Errorf("in: got %s: want a list such as [9, 10]", list.Type())
+	}
+	if b.owner.ready {
+		return nil, errors.New("in: in decide, test the latest value, as in hour[-1] in [9, 10]")
 	}
 	found, err := b.apply(series.Or, starlark.False, starlark.False)
 	count := 0

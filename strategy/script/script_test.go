@@ -198,7 +198,7 @@ func TestScriptEndsWithItsContext(t *testing.T) {
 }
 
 func TestHugeOutputIsCut(t *testing.T) {
-	h := script.NewHost(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nwarmup = 1\ndef decide(m):\n    for i in range(100000): print(\"x\" * 10000)"}, nil)
+	h := script.NewHost(t.Context(), strategy.Script{Name: "x", Source: "timeframe = \"1m\"\nwarmup = 1\nline = \"x\" * 10000\ndef decide(m):\n    for i in range(100000): print(line)"}, nil)
 	defer h.Close()
 	s := strategytest.New(t, h.Definition(), strategytest.Market("0.52"))
 	in := input(1, minute)

@@ -137,6 +137,8 @@ func TestValuesOfSeries(t *testing.T) {
 		"10 - close * 2":                      {2, 6, 6, -2, 8, 4, -6},
 		"6 / (close - 2)":                     {3, nan, nan, 1.5, -6, 6, 1},
 		"ta.sum(6 / (close - 2), 2)":          {nan, 6, 6, 4.5, -4.5, 0, 7},
+		"(close - 3) % 4":                     {1, 3, 3, 3, 2, 0, 1},
+		"7 % (close - 2)":                     {1, nan, nan, 3, 0, 0, 1},
 		"close.shift(2)":                      {nan, nan, 4, 2, 2, 6, 1},
 		"min(close, 3) + abs(-close)":         {7, 4, 4, 9, 2, 6, 11},
 		"not close <= close.shift()":          {nan, 0, 0, 1, 0, 1, 1},
@@ -208,6 +210,12 @@ func TestMistakesWithSeries(t *testing.T) {
 		"entry = close > ta.sma(ta.sma(close, 500), 500)":                 "needs 999 candles",
 		"entry = close > ta.sma(close, 50)\nwarmup = 20":                  "50 to 999",
 		"entry = ta.atr(close, 14) > 1":                                   "ta.atr: low: got int: want a series; the arguments are high low close timeperiod=14",
+		"entry = close > ta.max(high, 1)":                                 "want 2 or more",
+		"entry = close > ta.bbands(close)":                                "several results",
+		"entry = ta.stoch(high, low, close) < 20":                         "several results",
+		"entry = ta.sma(ta.macd(close), 3) < 20":                          "several results",
+		"entry = close > open\n  and volume > 0":                          "put parentheses around",
+		"entry, exit = True, None":                                        "exit = False if only",
 		"entry = ta.maxindex(close) > 1":                                  "only for decide",
 		"entry = max(close) > 1":                                          "ta.max(close, 20)",
 		"entry = ta.sma(candles(5, 20).close, 30) > 1":                    "count 20, but its series need 30",
@@ -260,7 +268,7 @@ func addChoices(f *testing.F, n int) {
 // Whatever graph a script builds, later candles change no value, and a search makes the orders that a node does.
 func FuzzGraph(f *testing.F) {
 	grammar := map[rune][]string{
-		'S': {"close", "high", "volume", "hour", "long.close", "long.volume", "(S + S)", "(S - N)", "(S * S)", "(N / S)", "(S / S)", "abs(S)", "min(S, S)",
+		'S': {"close", "high", "volume", "hour", "long.close", "long.volume", "(S + S)", "(S - N)", "(S * S)", "(N / S)", "(S / S)", "(S % N)", "abs(S)", "min(S, S)",
 			"S.shift(P)", "where(C, S, N)", "bars_since(C)", "value_when(C, S)", "ta.ema(S, P)", "ta.sma(S, P)", "ta.rsi(S, P)", "ta.ln(S)",
 			"ta.bbands(S, P)[2]", "ta.atr(S, S, S, P)", "ta.correl(S, S, P)", "ta.sar(S, S)", "ta.macd(S, P, P, P)[1]", "ta.kama(S, P)"},
 		'C': {"(close > open)", "(S > S)", "(S <= N)", "(S == S)", "(C and C)", "(C or C)", "(not C)", "C.shift(P)", "crossed_below(S, S)"},
@@ -275,7 +283,7 @@ func FuzzGraph(f *testing.F) {
 		source := expand(grammar, "long = candles(5)\nx = S\nplot(x, 'x')\nentry = x > S or C\nplot(entry, 'entry')\nexit = C", &choices)
 		r := loadSource(t, source)
 		if r.Error != "" {
-			if !strings.Contains(r.Error, "want at most") && !strings.Contains(r.Error, tooDeep) {
+			if !strings.Contains(r.Error, "want at most") && !strings.Contains(r.Error, "want 2 or more") && !strings.Contains(r.Error, tooDeep) {
 				t.Fatalf("%s\n%s", source, r.Error)
 			}
 			return

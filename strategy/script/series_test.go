@@ -17,6 +17,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/examples"
 	"hedgehog/strategy/strategytest"
 )
 
@@ -231,5 +232,39 @@ func TestRelease520b5dbLacksSomeTimeframes(t *testing.T) {
 	}
 	if err := mixed.AllowStrategy(d, strategy.Params{"minutes": strategytest.D("30")}); err == nil || !strings.Contains(err.Error(), "candles of 30m") {
 		t.Errorf("error %v, want one that names the length", err)
+	}
+}
+
+func TestDecideReadsArithmeticOnOtherCandlesAtTheTop(t *testing.T) {
+	got, err := firstDecision(t, "timeframe = 1\nother = candles(1, 9)\ntwice = 2 * other.close\ndef decide(m): print(twice[-1] / m.close[-1])", nil)
+	if got != "2.0" || err != nil {
+		t.Errorf("printed %q, %v; want 2.0", got, err)
+	}
+}
+
+// Each example buys and sells within two weeks of random prices, of which some days are quiet. None holds all the time.
+func TestExamplesTrade(t *testing.T) {
+	const start = exchange.Micros(1_704_067_200_000_000)
+	r, price := rand.New(rand.NewPCG(3, 3)), 140_000.0
+	trades := make([]exchange.Trade, 3*1500)
+	for i := range trades {
+		price *= 1 + 0.002*r.NormFloat64()*(1.2+math.Sin(float64(i)/40))
+		trades[i] = exchange.Trade{ID: int64(i + 1), Time: start + exchange.Minutes(5*i), Price: exchange.Units(math.Round(price)), Quantity: exchange.Units(1e13 * (1 + r.IntN(9)))}
+	}
+	for _, s := range examples.All() {
+		c := backtestOf(t, local(t, s.Source))
+		c.Settings.Params, c.LargeAccount = nil, true
+		c.Candles = func(_ context.Context, s strategy.Series, before exchange.Micros) (all []exchange.Candle, _ error) {
+			for n := s.Count; n > 0; n-- {
+				at := exchange.CandleStart(before, s.Minutes) - exchange.Minutes(n*s.Minutes)
+				price := decimal.New(int64(1000+20*math.Sin(float64(at/exchange.Hour)/20)), 0)
+				all = append(all, exchange.Candle{Minutes: s.Minutes, StartTime: at, Open: price, High: price, Low: price, Close: price, Volume: price})
+			}
+			return all, nil
+		}
+		got := run(t, c, trades)
+		if got.Cycles < 3 || got.Won == 0 || got.Refused > 0 || got.Flaws != nil || got.Warning != "" || got.TimeInMarket.GreaterThan(strategytest.D("0.6")) {
+			t.Errorf("%s: %d positions, %d won, held %s of the time; refused %q, flaws %v, warning %q", s.Name, got.Cycles, got.Won, got.TimeInMarket, got.LastRefusal, got.Flaws, got.Warning)
+		}
 	}
 }

@@ -218,6 +218,9 @@ func (b *Builder) Call(name string, numbers Numbers, columns ...Ref) []Ref {
 	if f.Positions {
 		b.fail("ta.%s is only for decide: use bars_since(condition)", name)
 	}
+	if numbers[0] == 1 && (name == "max" || name == "min" || name == "rsi") { // the library returns zeros
+		b.fail("ta.%s: timeperiod: 1: want 2 or more", name)
+	}
 	n, v := b.combine(call, columns), f.Variant(numbers)
 	n.Function, n.Numbers, n.Lookback = name, numbers, v.Lookback
 	if f.Price {

@@ -28,6 +28,7 @@ const (
 	Subtract  Op = "-"
 	Multiply  Op = "*"
 	Divide    Op = "/"
+	Remainder Op = "%" // with the sign of the divisor, as in Python
 	Min       Op = "min"
 	Max       Op = "max"
 	Abs       Op = "abs"
@@ -54,7 +55,7 @@ const (
 )
 
 var signatures = map[Op]string{
-	Add: "nnn", Subtract: "nnn", Multiply: "nnn", Divide: "nnn", Min: "nnn", Max: "nnn", Abs: "nn",
+	Add: "nnn", Subtract: "nnn", Multiply: "nnn", Divide: "nnn", Remainder: "nnn", Min: "nnn", Max: "nnn", Abs: "nn",
 	Less: "nnc", AtMost: "nnc", Greater: "nnc", AtLeast: "nnc", Equal: "nnc", Unequal: "nnc",
 	And: "ccc", Or: "ccc", Not: "cc", Where: "cnnn", BarsSince: "cn", ValueWhen: "cnn",
 }
@@ -79,6 +80,8 @@ func (op Op) Apply(to, x, y, z []float64) {
 		each(to, x, y, func(x, y float64) float64 { return x * y })
 	case Divide:
 		each(to, x, y, func(x, y float64) float64 { return choose(known(y != 0, false), x/y, 0) })
+	case Remainder:
+		each(to, x, y, func(x, y float64) float64 { return x - float64(y*math.Floor(x/y)) })
 	case Min:
 		each(to, x, y, func(x, y float64) float64 { return min(x, y) })
 	case Max:

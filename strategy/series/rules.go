@@ -70,7 +70,7 @@ func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Pl
 	case holds && r.sells(now):
 		plan.Orders = []strategy.TargetOrder{{Side: exchange.Sell, Price: r.amount(r.ExitPrice, now)}}
 	case !holds && now > held && r.buys(now):
-		plan.Orders = r.purchase(now, in.Price)
+		plan.Orders = r.purchase(now)
 	}
 	if holds && r.Trail != 0 {
 		plan.Stops = r.raise(now, p)
@@ -89,8 +89,8 @@ func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Pl
 	return plan, held
 }
 
-// purchase returns the order for an entry at the latest price, or none if a stop or the target would sell it at once.
-func (r *Rules) purchase(now exchange.Micros, price decimal.Decimal) []strategy.TargetOrder {
+// purchase returns the order for an entry. The trader refuses it if a stop or the target would sell it at once, and says so.
+func (r *Rules) purchase(now exchange.Micros) []strategy.TargetOrder {
 	t := strategy.TargetOrder{Side: exchange.Buy, Spend: r.budget, Price: r.amount(r.EntryPrice, now),
 		Stop: r.amount(r.Stop, now), Target: r.amount(r.Target, now)}
 	if r.Trail != 0 {
@@ -98,9 +98,6 @@ func (r *Rules) purchase(now exchange.Micros, price decimal.Decimal) []strategy.
 	}
 	if r.Size != 0 && r.values.At(r.Size, now) < 1 {
 		t.Spend = r.budget.Mul(r.amount(r.Size, now)).Truncate(2 * exchange.UnitPlaces)
-	}
-	if t.CheckExits(price) != nil {
-		return nil
 	}
 	return []strategy.TargetOrder{t}
 }

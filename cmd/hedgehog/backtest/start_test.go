@@ -107,11 +107,15 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 		"    if not m.held:\n        return buy(spend = m.budget)\n")
 	write("breakout.star", "timeframe = \"1m\"\nwarmup = 21\ndef decide(m):\n    if m.close[-1] < min(m.low[-11:-1]):\n        return sell()\n"+
 		"    if not m.held and m.close[-1] > max(m.high[:-1]):\n        return buy(spend = m.budget)\n")
+	write("names.star", "timeframe, warmup = \"1m\", 30\nentry, exit, stop, close, size = 12, 6, 0.004, -1, 0.5\ndef sum(x): return x[close]\n"+
+		"def decide(m):\n    high, low = sum(ta.max(m.high[:close], entry)), sum(ta.min(m.low[:close], exit))\n"+
+		"    if m.held:\n        return sell() if m.close[close] < max(low, m.entry * (1 - stop)) else None\n"+
+		"    if m.close[close] > high:\n        return buy(spend = m.budget * size)\n")
 
 	var got strings.Builder
 	for _, strategy := range []string{
 		"naive", "grid --set width=0.03", "dca --set deviation=0.004 --set profit_target=0.003", "trend --set minutes=1", "trend --set minutes=5 --stop-loss 0.5%",
-		"reversion --set minutes=1", "average.star", "breakout.star",
+		"reversion --set minutes=1", "average.star", "breakout.star", "names.star",
 	} {
 		for _, file := range files {
 			orders := filepath.Join(dir, "orders.txt")

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -51,6 +52,9 @@ func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
 	}
 	r.Warnings, err = biases(ctx, s, open)
 	r.Warnings = append(script.Warnings(s), r.Warnings...)
+	if strings.Contains(r.Result.Warning, backtest.FarStop) { // the other warnings of a result are about its prices
+		r.Warnings = append(r.Warnings, output.Finding{Severity: output.Warning, Message: "on made-up prices, " + r.Result.Warning})
+	}
 	return r, err
 }
 

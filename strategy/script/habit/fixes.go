@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
+	"hedgehog/strategy"
 	"hedgehog/strategy/series"
 )
 
@@ -38,14 +41,102 @@ func elementary(e *Error, g []string) string {
 }
 
 func rolling(_ *Error, g []string) string {
-	return fmt.Sprintf("ta.%s(%s, %s)", cmp.Or(map[string]string{"mean": "sma", "std": "stddev"}[g[3]], g[3]), g[1], g[2])
+	call := fmt.Sprintf("ta.%s(%s, %s)", cmp.Or(map[string]string{"mean": "sma", "std": "stddev"}[g[3]], g[3]), g[1], g[2])
+	sample := fmt.Sprintf("%s / (%[1]s - 1)", enclosed(g[2])) // pandas divides by one less than the period
+	switch g[3] {
+	case "std":
+		return "(" + call + " * math.sqrt(" + sample + "))"
+	case "var":
+		return "(" + call + " * " + sample + ")"
+	default:
+		return call
+	}
+}
+
+// comment corrects a comment of Pine after code, if the error is in it.
+func comment(e *Error, g []string) string {
+	at := strings.LastIndex(g[0], "//")
+	before, _, _ := strings.Cut(e.Line, g[0])
+	misspelt := strings.Contains(e.Message, "did you mean") && len(strings.Fields(g[0][at:])) == 2 // a divisor
+	if misspelt || e.Column <= utf8.RuneCountInString(before+g[0][:at]) {
+		return g[0]
+	}
+	return strings.TrimRight(g[0][:at], " ") + "  #" + g[0][at+2:]
+}
+
+// resultIndex corrects the name of a result of TA-Lib in a data frame.
+func resultIndex(_ *Error, g []string) string {
+	for at, names := range []string{"macd upperband upper slowk fastk aroondown", "macdsignal middleband mid slowd fastd aroonup", "macdhist lowerband lower"} {
+		if slices.Contains(strings.Fields(names), g[1]) {
+			return fmt.Sprintf("[%d]", at)
+		}
+	}
+	return g[0]
+}
+
+// ofSource corrects the call of an indicator that Pine computes from one series, and TA-Lib from the mean of three. The groups
+// have its name, the series, the other arguments, and what follows the call.
+func ofSource(e *Error, g []string) string {
+	m := ""
+	if e.Decide {
+		m = "m."
+	}
+	args := fmt.Sprintf("%s, %[1]s, %[1]s", g[2])
+	if g[2] == "" || g[2] == "hlc3" {
+		args = fmt.Sprintf("%shigh, %[1]slow, %[1]sclose", m)
+	}
+	if g[1] != "cci" {
+		args += ", " + m + "volume"
+	}
+	return "ta." + g[1] + "(" + args + g[3] + ")" + g[4]
+}
+
+// parabolic corrects Pine's ta.sar(start, increment, maximum). TA-Lib begins with the increment.
+func parabolic(e *Error, g []string) string {
+	if g[1] != g[2] || strings.HasSuffix(g[1], "close") {
+		return g[0]
+	}
+	return either("ta.sar(high, low, $2, $3)", "ta.sar(m.high, m.low, $2, $3)")(e, g)
+}
+
+func weekday(_ *Error, g []string) string {
+	day := slices.Index(strings.Fields("mon tues wednes thurs fri satur sun"), g[2])
+	if day < 0 {
+		return g[0]
+	}
+	return fmt.Sprintf("weekday %s %d", g[1], day)
+}
+
+var column = regexp.MustCompile(`(^|[^.\w])(open|high|low|close|volume)\b`)
+
+// security corrects Pine's request.security(symbol, timeframe, expression) if the expression names its columns.
+func security(e *Error, g []string) string {
+	minutes, err := strconv.Atoi(g[2])
+	if err != nil {
+		minutes = map[string]int{"D": 1440, "1D": 1440, "W": 10080, "1W": 10080}[g[2]]
+	}
+	if e.Decide || !slices.Contains(strategy.Timeframes[:], minutes) || len(column.FindAllString(g[3], 2)) != 1 {
+		return g[0]
+	}
+	call := fmt.Sprintf("candles(%q", strategy.TimeframeName(minutes))
+	if !strings.HasPrefix(g[1], "syminfo") {
+		symbol := strings.Trim(g[1], `"'`)
+		call += fmt.Sprintf(", symbol = %q", symbol[strings.Index(symbol, ":")+1:])
+	}
+	return enclosed(column.ReplaceAllString(g[3], "${1}"+strings.ReplaceAll(call, "$", "$$")+").$2"))
 }
 
 // renamed corrects the call of a function of Pine.
 func renamed(_ *Error, g []string) string {
 	args := split(g[2])
-	if column := map[string]string{"highest": "high", "lowest": "low", "wpr": "high, low, close"}[g[1]]; column != "" && len(args) == 1 {
-		args = []string{column, args[0]}
+	if columns := map[string]string{"highest": "high", "lowest": "low", "wpr": "high, low, close"}[g[1]]; columns != "" && len(args) == 1 {
+		args = []string{columns, args[0]}
+	}
+	if g[1] == "valuewhen" && len(args) == 3 { // an earlier occurrence is what the latest was one candle before this one
+		n, _ := strconv.Atoi(args[2])
+		for ; n > 0 && n < 4; n-- {
+			args[1], args[2] = fmt.Sprintf("value_when(%s, %s).shift(1)", args[0], args[1]), "0"
+		}
 	}
 	if len(args) == 3 && args[2] == "0" { // the occurrence, or the offset
 		args = args[:2]
@@ -153,10 +244,15 @@ func element(list string, index int) string {
 	if _, err := strconv.ParseFloat(list, 64); err == nil {
 		return list
 	}
-	if !plainOperand().MatchString(list) {
-		list = "(" + list + ")"
+	return fmt.Sprintf("%s[%d]", enclosed(list), index)
+}
+
+// enclosed returns code in parentheses if it has operators.
+func enclosed(code string) string {
+	if plainOperand().MatchString(code) {
+		return code
 	}
-	return fmt.Sprintf("%s[%d]", list, index)
+	return "(" + code + ")"
 }
 
 func crossing(e *Error, g []string) string {
@@ -240,10 +336,7 @@ func fillFields(text string, given []string) string {
 			g[1] = given[len(values)]
 		}
 		directive, value := formatted(g[1], g[2])
-		if !plainOperand().MatchString(value) {
-			value = "(" + value + ")"
-		}
-		values = append(values, value)
+		values = append(values, enclosed(value))
 		return directive
 	})
 	return interpolation(text, values)

@@ -57,6 +57,7 @@ var placeholders = strings.NewReplacer(
 	"TERM", `-?`+operand+`(?: *[-+*/] *-?`+operand+`)*`,
 	"ARGUMENTS", `(?:[^()\[\]]|`+bracketed+`)*`,
 	"ARGUMENT", `(?:[^,()\[\]]|`+bracketed+`)+`,
+	"BANDS", `\[?(\w+) *, *(\w+) *, *(\w+)\]?`,
 	"FRAME", `\b(?:dataframe|df|data)`,
 	"TEXT", `(?:"[^"]*"|'[^']*')`,
 )
@@ -71,12 +72,14 @@ type compiled struct {
 	messages, code *regexp.Regexp
 }
 
-var all = sync.OnceValue(func() (all []compiled) {
+var all = sync.OnceValue(func() []compiled { return compile(habits) })
+
+func compile(habits []habit) (all []compiled) {
 	for _, h := range habits {
 		all = append(all, compiled{h, regexp.MustCompile(h.message), regexp.MustCompile(placeholders.Replace(h.pattern))})
 	}
 	return all
-})
+}
 
 // maxLine is the size in bytes of the longest line that is corrected, before and after.
 const maxLine = 300

@@ -2,16 +2,27 @@ package habit
 
 // Reasons that several habits have.
 const (
-	noFrame   = "a script has series in place of a data frame"
-	noMethods = "a series has only the method shift"
-	otherName = "it has another name here"
-	noOrders  = "the names entry, exit, stop and target say when to trade"
+	noFrame      = "a script has series in place of a data frame"
+	noMethods    = "a series has only the method shift"
+	otherName    = "it has another name here"
+	noOrders     = "the names entry, exit, stop and target say when to trade"
+	ownSeries    = "an indicator gets its series as arguments"
+	madeOfOthers = "it is made of other indicators here"
+	oneLine      = "ta.supertrend returns only the line, and the trend is up while the close is above it"
+)
+
+// Pine's stochastic has the close first, and is not smoothed. With the arguments in that order, that of TA-Lib has no error.
+const (
+	pineStochastic = `\bta\.stoch\(((?:m\.)?close), *((?:m\.)?high), *((?:m\.)?low), *(ARGUMENT)\)(?:\[0\])?`
+	stochastic     = "ta.stochf($2, $3, $1, $4)[0]"
+	stochasticWhy  = "the arguments are high, low and close, in this order, and Pine's ta.stoch is the first result of ta.stochf"
 )
 
 // habits are tried in this order, each on the result of those before it.
 var habits = []habit{
 	// Pine's syntax
 	{"", `^(\s*)//`, to("$1#"), "a comment begins with #"},
+	{"undefined: |got \\w+, want", ` +//.*`, comment, "// divides, and a comment begins with #"},
 	{"", `^(\s*)(?:(?:var|varip|float|int|bool) +)+(\w+ *=)`, to("$1$2"), "variables are not declared"},
 	{"", `^(\s*\w+ *):=`, to("$1="), "= also changes a variable"},
 	{"", ` *&& *`, to(" and "), "the operators are and, or and not"},
@@ -41,6 +52,8 @@ var habits = []habit{
 	{"", `\b(?:talib|qtpylib|pta)\.(\w)`, to("ta.$1"), "the indicators are in ta"},
 	{"", `\bta\.(\w+)\((?:dataframe|df) *([,)])`, withColumns, noFrame},
 	{"", `\bself\.(\w+)(?:\.value)?`, to("$1"), "a script is no class"},
+	{`has no \.value `, `\.value\b`, to(""), "param returns the value itself"},
+	{"tuple index: got string", `\[["'](\w+)["']\]`, resultIndex, "the results of an indicator have an order, but no names"},
 	{"", `(\w+) *= *(Int|Decimal|Real|Boolean|Categorical)Parameter\((ARGUMENTS)\)`, freqtradeParameter, "param declares a parameter"},
 	{"", `(OPERAND)\.rolling\((?:window *= *)?(ARGUMENT)\)\.(mean|max|min|sum|std|var)\(\)`, rolling, noMethods},
 	{"", `(OPERAND)\.ewm\(span *= *(ARGUMENT)(?:,ARGUMENTS)?\)\.mean\(\)`, to("ta.ema($1, $2)"), noMethods},
@@ -62,13 +75,27 @@ var habits = []habit{
 	{"", `\bta\.(?:crossover|crossed_above)\(`, to("crossed_above("), otherName},
 	{"", `\bta\.(?:crossunder|crossed_below)\(`, to("crossed_below("), otherName},
 	{"", `\bta\.(highest|lowest|stdev|barssince|valuewhen|linreg|wpr)\((ARGUMENTS)\)`, renamed, otherName},
+	{"", `\bta\.cross\((ARGUMENT), *(ARGUMENT)\)`, to("(crossed_above($1, $2) or crossed_below($1, $2))"), otherName},
+	{"", `\bta\.rma\((ARGUMENT), *(OPERAND)\)`, to("ta.ema($1, 2 * $2 - 1)"), "Wilder's average is an ema with a longer period"},
+	{"", `\bta\.vwma\((OPERAND), *(ARGUMENT)\)`, either("(ta.sum($1 * volume, $2) / ta.sum(volume, $2))", "(ta.sum($1 * m.volume, $2) / ta.sum(m.volume, $2))"), madeOfOthers},
+	{"", `\bta\.rising\((ARGUMENT), *(ARGUMENT)\)`, to("(ta.min(ta.mom($1, 1), $2) > 0)"), madeOfOthers},
+	{"", `\bta\.falling\((ARGUMENT), *(ARGUMENT)\)`, to("(ta.max(ta.mom($1, 1), $2) < 0)"), madeOfOthers},
 	{"", `\bta\.change\((ARGUMENT)\)`, to("ta.mom($1, 1)"), otherName},
 	{"", `\bta\.change\(`, to("ta.mom("), otherName},
-	{"", `\bta\.bb\((ARGUMENT), *(ARGUMENT), *(ARGUMENT)\)`, to("ta.bbands($1, $2, $3, $3)"), "ta.bbands returns upper, middle and lower, in this order"},
+	{"", `BANDS *= *ta\.bb\((ARGUMENT), *(ARGUMENT), *(ARGUMENT)\)`, to("$2, $1, $3 = ta.bbands($4, $5, $6, $6)"), "ta.bbands returns upper, middle and lower, in this order"},
+	{"", `BANDS *= *ta\.kc\(close, *(ARGUMENT), *(ARGUMENT)\)`, to("$2, $1, $3 = ta.keltner(high, low, close, $4, $5, $4)"),
+		"ta.keltner returns upper, middle and lower, in this order, and its range is an atr, which is smoother than that of ta.kc"},
+	{"", pineStochastic, to(stochastic), stochasticWhy},
+	{"", `\bta\.sar\(([\w.]+), *([\w.]+), *([\d.]+)\)`, parabolic, ownSeries},
 	{"", `\bta\.tr\b(?:\(\w*\))?`, to("ta.trange(high, low, close)"), otherName},
-	{"", `\bta\.vwap(?:\(\w*\))?($|[^(\w])`, to("ta.vwap(high, low, close, volume)$1"), "an indicator gets its series as arguments"},
-	{"", `\[?(\w+) *, *\w+\]? *= *ta\.supertrend\(([\w.]+), *([\w.]+)\)`, to("$1 = ta.supertrend(high, low, close, $3, $2)"), "the trend is up while the close is above the line"},
-	{`ta\.\w+: \w+: (got|is a) (int|float)`, `\bta\.(atr|natr|adx|cci|willr|mfi|donchian|keltner)\((?:(?:m\.)?close, *)?([\w.]+\))`, withColumns, "an indicator gets its series as arguments"},
+	{"", `\bta\.(vwap)(?:\(([\w.]*)\))?()($|[^(\w])`, ofSource, ownSeries},
+	{"", `\bta\.(cci|mfi)\(([a-z][\w.]*)(, *[\w.]+)\)()`, ofSource, ownSeries},
+	{"", `\[?(\w+) *, *_\]? *= *ta\.supertrend\(([\w.]+), *([\w.]+)\)`, to("$1 = ta.supertrend(high, low, close, $3, $2)"), oneLine},
+	{"", `\[?(\w+) *, *(\w+)\]? *= *ta\.supertrend\(([\w.]+), *([\w.]+)\)`, to("$1 = ta.supertrend(high, low, close, $4, $3); $2 = where(close > $1, -1, 1)"), oneLine},
+	{`ta\.\w+: \w+: (got|is a) (int|float)`, `\bta\.(atr|natr|adx|cci|willr|mfi|donchian|keltner)\((?:(?:m\.)?close, *)?([\w.]+\))`, withColumns, ownSeries},
+	{`ta\.\w+: real: is a int`, `\bta\.(\w+)\((\d+\))`, withColumns, ownSeries},
+	{"", `\bdayofweek *([=!]=) *dayofweek\.(\w+)day\b`, weekday, "weekday is the day on which a candle closes, 0 for Monday to 6"},
+	{"", `\brequest\.security\((syminfo\.\w+|TEXT), *["'](\w+)["'], *(ARGUMENT)\)`, security, "candles gives those of another length or symbol"},
 	{"undefined: hl2", `\bhl2\b`, to("ta.medprice(high, low)"), otherName},
 	{"undefined: hlc3", `\bhlc3\b`, to("ta.typprice(high, low, close)"), otherName},
 	{"undefined: ohlc4", `\bohlc4\b`, to("ta.avgprice(open, high, low, close)"), otherName},
@@ -88,5 +115,6 @@ var habits = []habit{
 
 	// series in decide
 	{"if cannot test it: test|(and|or|not): in decide", `(\b(?:if|elif|not|and|or) +)([a-z_]\w*)( *:| and | or | else )`, to("$1$2[-1]$3"), "[-1] is the latest"},
+	{"in: in decide", `(\w+)( +(?:not +)?in +[\[(r])`, to("$1[-1]$2"), "[-1] is the latest"},
 	{`crossed_|cross(over|under)`, `\bcrossed_(above|below)\((ARGUMENT), *(ARGUMENT)\)`, crossing, "in decide, compare the latest two values"},
 }
