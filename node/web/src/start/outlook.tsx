@@ -79,7 +79,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
             ))}
           </ul>
         )}
-        <Loss draft={draft} quote={assets(symbol)[1]} commission={Number(chart?.result.commission ?? 0)} />
+        <Loss draft={draft} quote={assets(symbol)[1]} chart={chart} />
         <WhoseMoney />
       </div>
     </>
@@ -184,9 +184,20 @@ function NoHistory({
   );
 }
 
-/** Says what the stop-loss costs. commission is the fraction that a fill pays. */
-function Loss({ draft, quote, commission }: { draft: Draft; quote: string; commission: number }) {
+function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
+  return Number(settings.stop_loss) === 0 && Number(settings.trailing_stop) === 0 && trades.some((t) => t.stops);
+}
+
+/** Says what the stop-loss costs. The chart of the backtest, if there is one, tells the fee and a script's own stops. */
+function Loss({ draft, quote, chart }: { draft: Draft; quote: string; chart: BacktestChart | null }) {
   const [stop, budget] = [stopOf(draft), numberOf(draft.common.budget ?? "")];
+  if (stop === null && chart && setsStops(chart)) {
+    return (
+      <Notice icon="shield" title="The script sets its own stops">
+        They rest at the exchange. A stop-loss in the settings also applies if it is higher.
+      </Notice>
+    );
+  }
   if (stop === null) {
     return (
       <Notice tone="warn" icon="none" title="No stop-loss">
@@ -195,7 +206,7 @@ function Loss({ draft, quote, commission }: { draft: Draft; quote: string; commi
     );
   }
   if (budget === null) return null;
-  const cost = Number(budget) * (Number(stop) + 2 * commission);
+  const cost = Number(budget) * (Number(stop) + 2 * Number(chart?.result.commission ?? 0));
   return (
     <Notice
       icon="shield"

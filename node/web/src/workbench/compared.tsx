@@ -43,5 +43,6 @@ export function Compared({ result: r, live }: { result: Result; live: LiveTradin
 function orderText(o: ComparedOrder | null): string {
   if (!o) return "no such order";
   const price = Number(o.price) === 0 ? "the market price" : priceText(o.price);
-  return `${o.side === "BUY" ? "buy" : "sell"} ${quantity(o.quantity)} at ${price}, ${date(o.time)} ${clock(o.time)}`;
+  const stop = o.stop_price ? ` with a stop at ${priceText(o.stop_price)}` : "";
+  return `${o.side === "BUY" ? "buy" : "sell"} ${quantity(o.quantity)} at ${price}${stop}, ${date(o.time)} ${clock(o.time)}`;
 }

@@ -39,14 +39,14 @@ export function Comparison({ ids }: { ids: string[] }) {
     return <section class="panel grow">{error ? failed : <Loading />}</section>;
   }
   const scripts = [...new Set(runs.map((b) => b.source).filter(Boolean))];
-  const settings = differences(runs.map((b) => ({ ...b.settings, params: paramsOf(b), slippage: b.slippage ?? "0" }))).map(
-    (different, i) => {
-      const { source } = runs[i]!;
-      return [...(scripts.length > 1 && source ? [`script ${scripts.indexOf(source) + 1}`] : []), ...different].join(
-        ", ",
-      );
-    },
-  );
+  const settings = differences(
+    runs.map((b) => ({ ...b.settings, params: paramsOf(b), slippage: b.slippage ?? "0" })),
+  ).map((different, i) => {
+    const { source } = runs[i]!;
+    return [...(scripts.length > 1 && source ? [`script ${scripts.indexOf(source) + 1}`] : []), ...different].join(
+      ", ",
+    );
+  });
   const names = distinct(runs.map(labelOf), settings, runs.map(periodOf));
   const rows = runs.map((b, i) => ({
     b,
