@@ -70,6 +70,12 @@ def decide(m):
         return sell() if exit[-1] else sell(stop = trail[-1])
     if entry[-1] and not exit[-1]:
         return buy(spend = m.budget * size, stop = max(stop[-1], trail[-1]), target = target[-1])`},
+		"refused entries": {"entry = close > open\nexit = bars_since(close > open) > 1\nstop = ta.sma(close, 9)\n", `
+def decide(m):
+    if m.held:
+        return sell() if exit[-1] else None
+    if entry[-1]:
+        return buy(spend = m.budget, stop = stop[-1])`},
 		"limit prices": {"entry = ta.rsi(close) < 60\nexit = True\nentry_price = ta.min(low, 9)\nexit_price = ta.max(high, 5) * 1.001\n", `
 def decide(m):
     if m.held:
