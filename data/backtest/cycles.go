@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
@@ -15,6 +17,11 @@ type cycles struct {
 	earned, lost  decimal.Decimal // by the cycles with a profit and by the others
 	exits         []Exit          // sorted by reason
 	months        []Month         // sorted
+
+	// The latest result of monthOf.
+	year      int
+	month     time.Month
+	monthName string
 
 	keep   int              // how many positions to list
 	latest []ClosedPosition // up to twice as many
@@ -35,9 +42,17 @@ func (c *cycles) count(changed []*strategy.Position) {
 			c.lost = c.lost.Sub(profit)
 		}
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
-		c.addMonth(Month{Month: p.End.Time().Format("2006-01"), Cycles: 1, Profit: profit})
+		c.addMonth(Month{Month: c.monthOf(p.End), Cycles: 1, Profit: profit})
 		c.list(p)
 	}
+}
+
+// monthOf returns the name of the month of a time, which is most often that of the latest cycle.
+func (c *cycles) monthOf(at exchange.Micros) string {
+	if year, month, _ := at.Time().Date(); year != c.year || month != c.month {
+		c.year, c.month, c.monthName = year, month, at.Time().Format("2006-01")
+	}
+	return c.monthName
 }
 
 // list adds a position to the latest ones.

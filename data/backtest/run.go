@@ -296,8 +296,8 @@ func (r *run) recordEquity(price exchange.Units) {
 // event is a trade, the new state of an order, or a change of the book's settings.
 type event struct {
 	trade  exchange.Trade
-	update *exchange.OrderUpdate // nil for the others
-	change func()                // likewise
+	update *sim.Update // nil for the others
+	change func()      // likewise
 }
 
 // deliver passes the queued events to the trader and performs its actions. Then it updates the range of
@@ -310,7 +310,7 @@ func (r *run) deliver(ctx context.Context) error {
 		e := r.queue[i]
 		switch {
 		case e.update != nil:
-			r.book.Update(r.now, e.update)
+			r.book.Update(r.now, &exchange.OrderUpdate{Order: e.update.Order.Order, Fills: e.update.Fills})
 		case e.change != nil:
 			e.change()
 		default:
@@ -449,7 +449,7 @@ func (r *run) countRefusals() {
 // report handles a report of the engine about an order. It is called with the engine locked.
 func (r *run) report(report *sim.Report) {
 	if report.Execution != sim.ExecutionNew { // the trader learns of new orders when it places them
-		r.queue = append(r.queue, event{update: report.Update.OrderUpdate()})
+		r.queue = append(r.queue, event{update: &report.Update})
 	}
 	r.record(&report.Update.Order.Order, report.Update.Fills)
 }
