@@ -23,7 +23,7 @@ type span struct {
 	time      exchange.Micros // of the last trade
 }
 
-const spanLength = 32
+const spanLength = 16
 
 // NewPeriod returns the period of the trades, which must not change. No batch may be empty. They are a part of the trades
 // of candles, which has the history before them, or is nil if there is none. Indicators use up to about memory bytes.

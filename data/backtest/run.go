@@ -55,6 +55,7 @@ type run struct {
 	one     [1]exchange.Trade
 	queue   []event                 // events that the trader has not seen yet
 	unseen  int                     // number of trades among them
+	updates []exchange.OrderUpdate  // the updates among them
 	placed  [2]exchange.OrderUpdate // the response to a Send action
 	skip    skipRange
 	lowest  exchange.Units // price of the trades that are being skipped
@@ -296,8 +297,8 @@ func (r *run) recordEquity(price exchange.Units) {
 // event is a trade, the new state of an order, or a change of the book's settings.
 type event struct {
 	trade  exchange.Trade
-	update *sim.Update // nil for the others
-	change func()      // likewise
+	update *exchange.OrderUpdate // nil for the others
+	change func()                // likewise
 }
 
 // deliver passes the queued events to the trader and performs its actions. Then it updates the range of
@@ -310,7 +311,7 @@ func (r *run) deliver(ctx context.Context) error {
 		e := r.queue[i]
 		switch {
 		case e.update != nil:
-			r.book.Update(r.now, &exchange.OrderUpdate{Order: e.update.Order.Order, Fills: e.update.Fills})
+			r.book.Update(r.now, e.update)
 		case e.change != nil:
 			e.change()
 		default:
@@ -328,7 +329,7 @@ func (r *run) deliver(ctx context.Context) error {
 		}
 		r.countRefusals()
 	}
-	r.queue = r.queue[:0]
+	r.queue, r.updates = r.queue[:0], r.updates[:0]
 	r.ledger.record(r.feed.current.Price) // market orders may have filled
 	if err := r.log.flush(false); err != nil {
 		return err
@@ -447,9 +448,10 @@ func (r *run) countRefusals() {
 }
 
 // report handles a report of the engine about an order. It is called with the engine locked.
-func (r *run) report(report *sim.Report) {
+func (r *run) report(report sim.Report) {
 	if report.Execution != sim.ExecutionNew { // the trader learns of new orders when it places them
-		r.queue = append(r.queue, event{update: &report.Update})
+		r.updates = append(r.updates, exchange.OrderUpdate{Order: report.Update.Order.Order, Fills: report.Update.Fills})
+		r.queue = append(r.queue, event{update: &r.updates[len(r.updates)-1]})
 	}
 	r.record(&report.Update.Order.Order, report.Update.Fills)
 }

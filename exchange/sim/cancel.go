@@ -72,7 +72,7 @@ func (e *Engine) cancel(r CancelRequest, orders []*order) ([]Order, error) {
 	if len(orders) == 0 {
 		return nil, refusal(wire.CodeCancelRejected, wire.MessageUnknownOrder)
 	}
-	changes := e.state.changes[:0]
+	changes := e.state.newChanges()
 	for _, o := range orders {
 		if !o.Status.Done() {
 			changes = append(changes, change{Execution: ExecutionCanceled, Order: o.Order})

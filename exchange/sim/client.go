@@ -206,7 +206,7 @@ func (c *Client) StreamTrades(ctx context.Context, symbol string, sink exchange.
 // StreamOrders implements exchange.Exchange.
 func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) error {
 	connect := func(events *queue[*exchange.OrderUpdate]) (func(), error) {
-		return c.engine.SubscribeReports(c.account, func(r *Report) { events.push(r.Update.OrderUpdate()) }), nil
+		return c.engine.SubscribeReports(c.account, func(r Report) { events.push(r.Update.OrderUpdate()) }), nil
 	}
 	return stream(ctx, connect, sink.Connected, sink.OrderUpdate)
 }

@@ -124,7 +124,7 @@ func TestCancelUnlocksRemainingBalance(t *testing.T) {
 func TestTradeReachesListenersBeforeTheReportsItCauses(t *testing.T) {
 	e := mustOpen(t, testConfig(t))
 	var seen []string
-	cancelReports := e.SubscribeReports(alice, func(r *sim.Report) { seen = append(seen, r.Execution) })
+	cancelReports := e.SubscribeReports(alice, func(r sim.Report) { seen = append(seen, r.Execution) })
 	cancelTrades, err := e.SubscribeTrades(symbol, &recorder{onTrade: func(*exchange.TradeEvent) { seen = append(seen, "trade") }})
 	if err != nil {
 		t.Fatal(err)
@@ -152,8 +152,8 @@ func TestTradeReachesListenersBeforeTheReportsItCauses(t *testing.T) {
 
 func TestReportsTellWhatTheUserDataStreamNeeds(t *testing.T) {
 	e := mustOpen(t, testConfig(t))
-	var reports []*sim.Report
-	defer e.SubscribeReports(alice, func(r *sim.Report) { reports = append(reports, r) })()
+	var reports []sim.Report
+	defer e.SubscribeReports(alice, func(r sim.Report) { reports = append(reports, r) })()
 	mustPlace(t, e, request(alice, "a", exchange.Buy, "0.5", "100"))
 	if _, err := e.Cancel(sim.CancelRequest{Account: alice, Ref: exchange.OrderRef{Symbol: symbol, ClientID: "a"}, ClientID: "end-a"}); err != nil {
 		t.Fatal(err)

@@ -142,7 +142,7 @@ func TestOrderIsRejectedIfJournalCannotBeWritten(t *testing.T) {
 	}
 	e := mustOpen(t, cfg)
 	reports := 0
-	defer e.SubscribeReports(alice, func(*sim.Report) { reports++ })()
+	defer e.SubscribeReports(alice, func(sim.Report) { reports++ })()
 	_, err := e.Place(request(alice, "a", exchange.Buy, "0.5", "20"))
 	wantRefused(t, err, wire.CodeUnknown, "")
 	if !strings.Contains(err.Error(), full) || !errors.Is(err, exchange.ErrUnavailable) {

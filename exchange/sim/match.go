@@ -14,6 +14,12 @@ type change struct {
 	Fill      *exchange.Fill `json:"fill,omitempty"`
 }
 
+// newChanges returns an empty list of changes. It reuses the memory of the previous one and its fills, which nothing may keep.
+func (s *state) newChanges() []change {
+	s.fills = s.fills[:0]
+	return s.changes[:0]
+}
+
 // liquidity is what an order that is executed at once can get.
 type liquidity struct {
 	price    decimal.Decimal // 0: nothing
@@ -43,7 +49,7 @@ func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
 	if s.cfg.LateTrades {
 		until = t.TradeTime
 	}
-	changes := s.changes[:0]
+	changes := s.newChanges()
 	for _, match := range m.book.matches(available.price, available.quantity, until) {
 		o := match.order
 		changes = expireOther(changes, o, now)
@@ -171,7 +177,7 @@ func (s *state) take(changes []change, m *market, o *Order, available liquidity,
 // fill appends the change of an order by a fill.
 func (s *state) fill(changes []change, m *market, o *Order, tradeID int64, price, quantity decimal.Decimal, maker bool, now exchange.Micros) []change {
 	asset, amount := received(&m.rules, o.Side, price, quantity)
-	fill := &exchange.Fill{
+	s.fills = append(s.fills, exchange.Fill{
 		Symbol:          o.Symbol,
 		OrderID:         o.ID,
 		TradeID:         tradeID,
@@ -182,7 +188,8 @@ func (s *state) fill(changes []change, m *market, o *Order, tradeID int64, price
 		CommissionAsset: asset,
 		Maker:           maker,
 		Time:            now,
-	}
+	})
+	fill := &s.fills[len(s.fills)-1]
 	changes = append(changes, change{Execution: ExecutionTrade, Order: *o, Fill: fill})
 	changes[len(changes)-1].Order.add(fill)
 	return changes

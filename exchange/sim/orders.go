@@ -49,7 +49,7 @@ func (e *Engine) placeOne(r *PlaceRequest) (Update, error) {
 	if e.cfg.ForgetImmediate && r.Expire == "" && !o.waiting() && o.immediate() {
 		return e.execute(r.Account, m, &o, now), nil
 	}
-	changes := append(e.state.changes[:0], change{Execution: ExecutionNew, Order: o})
+	changes := append(e.state.newChanges(), change{Execution: ExecutionNew, Order: o})
 	switch {
 	case r.Expire == exchange.Expired:
 		changes = append(changes, expired(o, PriceRange, now))
@@ -74,7 +74,7 @@ func (e *Engine) placeOne(r *PlaceRequest) (Update, error) {
 
 // execute executes an immediate order, and keeps only its effect on the account.
 func (e *Engine) execute(account string, m *market, o *Order, now exchange.Micros) Update {
-	changes := e.state.take(e.state.changes[:0], m, o, e.state.latest(m), now)
+	changes := e.state.take(e.state.newChanges(), m, o, e.state.latest(m), now)
 	e.discount(account, changes)
 	a, update := e.state.account(account), Update{Order: changes[len(changes)-1].Order}
 	e.state.lastOrderID = o.ID

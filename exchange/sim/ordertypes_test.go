@@ -22,7 +22,7 @@ func typed(clientID string, side exchange.Side, kind exchange.OrderType, quantit
 func executions(tb testing.TB, e *sim.Engine) func() []string {
 	tb.Helper()
 	var seen []string
-	tb.Cleanup(e.SubscribeReports(alice, func(r *sim.Report) {
+	tb.Cleanup(e.SubscribeReports(alice, func(r sim.Report) {
 		seen = append(seen, fmt.Sprintf("%s %s %s", r.Update.ClientID, r.Execution, r.Update.Status))
 	}))
 	return func() []string {

@@ -57,7 +57,7 @@ func newModel(t *rapid.T) *model {
 		t.Fatal(err)
 	}
 	for _, account := range accounts {
-		m.engine.SubscribeReports(account, func(r *sim.Report) { m.fills = append(m.fills, r.Update.Fills...) })
+		m.engine.SubscribeReports(account, func(r sim.Report) { m.fills = append(m.fills, r.Update.Fills...) })
 	}
 	return m
 }

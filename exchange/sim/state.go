@@ -20,7 +20,9 @@ type state struct {
 	lastExecutionID int64
 	orderLists      int64 // number of order lists so far; their ids start at 0
 
-	changes [4]change // space for those of one request or trade; nothing keeps them
+	// The changes of the current request or trade and their fills; see newChanges.
+	changes [4]change
+	fills   []exchange.Fill
 }
 
 // market is the state of one symbol.

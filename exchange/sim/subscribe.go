@@ -26,8 +26,8 @@ const (
 	ExecutionPrevented = "TRADE_PREVENTION" // expired by self-trade prevention
 )
 
-// Report describes a change of an order, with all that the user data stream reports. It is
-// shared and must not be changed.
+// Report describes a change of an order, with all that the user data stream reports. Its
+// slices are shared and must not be changed.
 type Report struct {
 	Account string
 	// Execution is the kind of the change. An order with a stop price has a second
@@ -65,7 +65,7 @@ type listeners struct {
 // listener gives each subscription its own identity.
 type listener struct{ TradeListener }
 
-type reporter struct{ fn func(*Report) }
+type reporter struct{ fn func(Report) }
 
 func newListeners() *listeners { return &listeners{present: make(chan struct{})} }
 
@@ -105,7 +105,7 @@ func (e *Engine) SubscribeTrades(symbol string, l TradeListener) (cancel func(),
 // SubscribeReports calls fn for each report of the account's orders from now on, in order,
 // until cancel is called. fn is called with the Engine locked: it must not block or call the
 // Engine. cancel may be called more than once.
-func (e *Engine) SubscribeReports(account string, fn func(*Report)) (cancel func()) {
+func (e *Engine) SubscribeReports(account string, fn func(Report)) (cancel func()) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	added := &reporter{fn}
@@ -131,7 +131,7 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 	for i := range changes {
 		c := &changes[i]
 		o := e.state.orders[c.Order.ID]
-		r := &Report{
+		r := Report{
 			Account:     o.account.name,
 			Execution:   c.Execution,
 			ExecutionID: first + int64(i),

@@ -96,7 +96,7 @@ func newTestCluster(tb testing.TB, seed uint64, partial bool) *testCluster {
 			tb.Fatal(err)
 		}
 	}
-	c.engine.SubscribeReports(account, func(r *sim.Report) { c.reports = append(c.reports, *r.Update.OrderUpdate()) })
+	c.engine.SubscribeReports(account, func(r sim.Report) { c.reports = append(c.reports, *r.Update.OrderUpdate()) })
 	return c
 }
 

@@ -154,7 +154,7 @@ func start(t *testing.T, change func(*fixture)) *fixture {
 	if f.engine, err = sim.New(sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{symbol}))); err != nil {
 		t.Fatal(err)
 	}
-	f.engine.SubscribeReports("a", func(r *sim.Report) {
+	f.engine.SubscribeReports("a", func(r sim.Report) {
 		if f.deaf {
 			return
 		}

@@ -16,8 +16,8 @@ import (
 
 func TestOrderIsAcceptedAfterATimeout(t *testing.T) {
 	f := open(t, options{})
-	reports := make(chan *sim.Report, 2)
-	defer f.engine.SubscribeReports("hedgehog", func(r *sim.Report) { reports <- r })()
+	reports := make(chan sim.Report, 2)
+	defer f.engine.SubscribeReports("hedgehog", func(r sim.Report) { reports <- r })()
 	f.server.ChangeFaults(func(faults *binanceserver.Faults) {
 		faults.AcceptLate = func(clientID string) time.Duration {
 			if !strings.HasPrefix(clientID, "late") {

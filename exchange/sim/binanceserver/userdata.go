@@ -24,13 +24,13 @@ type eventJSON struct {
 
 // report sends the events for r: the order, its list and the changed balances. It is called with the Engine
 // locked.
-func (s *subscription) report(r *sim.Report) {
-	s.send(executionOf(r, s.conn.unit))
+func (s *subscription) report(r sim.Report) {
+	s.send(executionOf(&r, s.conn.unit))
 	if len(r.List) > 0 {
-		s.send(listStatusOf(r, s.conn.unit))
+		s.send(listStatusOf(&r, s.conn.unit))
 	}
 	if len(r.Balances) > 0 {
-		s.send(positionOf(r, s.conn.unit))
+		s.send(positionOf(&r, s.conn.unit))
 	}
 }
 

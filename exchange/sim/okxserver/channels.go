@@ -32,9 +32,9 @@ func (c *session) channel(arg wire.Arg) (start func() (cancel func()), refused *
 		return nil, refusal(wire.CodeNotLoggedIn, "Please log in.")
 	}
 	return func() func() {
-		return engine.SubscribeReports(c.account, func(r *sim.Report) {
+		return engine.SubscribeReports(c.account, func(r sim.Report) {
 			if arg.InstID == "" || r.Update.Symbol == symbol.Name {
-				c.SendLater(func() [][]byte { return c.server.frames(arg, r) })
+				c.SendLater(func() [][]byte { return c.server.frames(arg, &r) })
 			}
 		})
 	}, nil
