@@ -36,20 +36,21 @@ func readChunk(r *dump.Reader, rows int) (c chunk, err error) {
 		}
 	} else {
 		for n := 0; n < rows && err == nil; n++ {
-			err = c.readRow(r)
+			err = c.readRow(r, rows)
 		}
 	}
 	c.share = r.Progress()
 	return c, err
 }
 
-func (c *chunk) readRow(r *dump.Reader) error {
+// readRow adds the next row to a chunk that will have up to size.
+func (c *chunk) readRow(r *dump.Reader, size int) error {
 	switch r.Name().Kind {
 	case dump.AggTrades:
 		t, err := r.NextAggTrade()
 		if err == nil {
 			p := c.part(r.Name())
-			p.agg = appendRow(p.agg, t, len(c.parts))
+			p.agg = appendRow(p.agg, t, len(c.parts), size)
 		}
 		return err
 	case dump.Klines:
@@ -58,23 +59,23 @@ func (c *chunk) readRow(r *dump.Reader) error {
 			c.empty++
 		} else if err == nil {
 			p := c.part(dump.Name{Symbol: k.Symbol, Kind: dump.Klines, Minutes: k.Minutes})
-			p.candles = appendRow(p.candles, k, len(c.parts))
+			p.candles = appendRow(p.candles, k, len(c.parts), size)
 		}
 		return err
 	default:
 		t, err := r.NextTrade()
 		if err == nil {
 			p := c.part(r.Name())
-			p.trades = appendRow(p.trades, t, len(c.parts))
+			p.trades = appendRow(p.trades, t, len(c.parts), size)
 		}
 		return err
 	}
 }
 
 // appendRow appends a row to those of a part. The first part gets room for the whole chunk, since few files have others.
-func appendRow[T any](rows []T, row T, parts int) []T {
+func appendRow[T any](rows []T, row T, parts, size int) []T {
 	if rows == nil && parts == 1 {
-		rows = make([]T, 0, rowsPerChunk)
+		rows = make([]T, 0, size)
 	}
 	return append(rows, row)
 }
