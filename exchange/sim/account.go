@@ -59,7 +59,7 @@ func (a *account) allBalances() []exchange.Balance {
 func (a *account) ledger(symbol string) *ledger {
 	l := a.ledgers[symbol]
 	if l == nil {
-		l = &ledger{byClientID: make(map[string]*order)}
+		l = new(ledger)
 		a.ledgers[symbol] = l
 	}
 	return l
@@ -99,16 +99,14 @@ func received(rules *exchange.Symbol, side exchange.Side, price, quantity decima
 
 // ledger holds the orders and fills of one account for one symbol.
 type ledger struct {
-	orders     []*order // in order of id
-	byClientID map[string]*order
-	fills      []exchange.Fill // in order of time
+	orders []*order        // in order of id
+	fills  []exchange.Fill // in order of time
 }
 
 // add adds a new order. When there are an eighth more than keep orders, add deletes the oldest closed
 // ones until keep are left, and returns them.
 func (l *ledger) add(o *order, keep int) (deleted []*order) {
 	l.orders = append(l.orders, o)
-	l.byClientID[o.ClientID] = o
 	if len(l.orders) <= keep+keep/8 {
 		return nil
 	}
@@ -118,9 +116,6 @@ func (l *ledger) add(o *order, keep int) (deleted []*order) {
 			return false
 		}
 		deleted = append(deleted, o)
-		if l.byClientID[o.ClientID] == o {
-			delete(l.byClientID, o.ClientID)
-		}
 		return true
 	})
 	return deleted

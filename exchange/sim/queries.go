@@ -164,11 +164,18 @@ func (e *Engine) find(account string, ref exchange.OrderRef) *order {
 		}
 		return o
 	}
-	l := e.state.account(account).ledgers[ref.Symbol]
-	if l == nil {
-		return nil
+	a := e.state.account(account)
+	if o := a.open[ref.ClientID]; o != nil && o.Symbol == ref.Symbol {
+		return o
 	}
-	return l.byClientID[ref.ClientID]
+	if l := a.ledgers[ref.Symbol]; l != nil {
+		for _, o := range slices.Backward(l.orders) { // closed orders can have the same client id: the latest counts
+			if o.ClientID == ref.ClientID {
+				return o
+			}
+		}
+	}
+	return nil
 }
 
 func within(t, start, end exchange.Micros) bool {
