@@ -3,6 +3,7 @@ package backtest
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -75,7 +76,7 @@ func (c *cycles) positions() []ClosedPosition {
 }
 
 func (c *cycles) addExit(e Exit) {
-	i, found := slices.BinarySearchFunc(c.exits, e, func(a, b Exit) int { return cmp.Compare(a.Reason, b.Reason) })
+	i, found := sort.Find(len(c.exits), func(i int) int { return strings.Compare(string(e.Reason), string(c.exits[i].Reason)) })
 	if !found {
 		c.exits = slices.Insert(c.exits, i, Exit{Reason: e.Reason})
 	}
@@ -84,7 +85,7 @@ func (c *cycles) addExit(e Exit) {
 }
 
 func (c *cycles) addMonth(m Month) {
-	i, found := slices.BinarySearchFunc(c.months, m, func(a, b Month) int { return strings.Compare(a.Month, b.Month) })
+	i, found := sort.Find(len(c.months), func(i int) int { return strings.Compare(m.Month, c.months[i].Month) })
 	if !found {
 		c.months = slices.Insert(c.months, i, Month{Month: m.Month})
 	}

@@ -28,12 +28,7 @@ func (p *precision) add(o *exchange.Order, f *exchange.Fill) {
 	}
 }
 
-func isCoarse(amount decimal.Decimal) bool {
-	if u, ok := exchange.UnitsOf(amount); ok { // without allocating
-		return u < coarse
-	}
-	return amount.LessThan(coarse.Decimal())
-}
+func isCoarse(amount decimal.Decimal) bool { return amount.LessThan(coarse.Decimal()) }
 
 // warning returns the warning that the assumed tick or step has changed the result, or "".
 func (p *precision) warning(r *Result) string {

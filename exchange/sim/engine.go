@@ -315,7 +315,7 @@ func (e *Engine) micros() exchange.Micros { return exchange.MicrosOf(e.cfg.Now()
 
 // market returns the market of a symbol, or an error if the symbol is not listed.
 func (e *Engine) market(symbol string) (*market, error) {
-	m := e.state.markets[symbol]
+	m := e.state.market(symbol)
 	if m == nil || !m.listed {
 		return nil, refusal(wire.CodeInvalidSymbol, "Invalid symbol.")
 	}

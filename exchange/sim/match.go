@@ -43,7 +43,7 @@ func (s *state) use(l *liquidity, changes []change) {
 
 // match returns the changes that a trade causes. Limit orders fill at their own price.
 func (s *state) match(t *exchange.TradeEvent, now exchange.Micros) []change {
-	m := s.markets[t.Symbol]
+	m := s.market(t.Symbol)
 	available := s.liquidity(m, t.ID, t.Price, t.Quantity)
 	until := exchange.Micros(math.MaxInt64)
 	if s.cfg.LateTrades {

@@ -18,7 +18,7 @@ func (e *Engine) Forget(symbol string) error {
 	if e.log != nil {
 		return fmt.Errorf("forget %s: %w", symbol, errPersistent)
 	}
-	e.state.markets[symbol] = newMarket(m.rules, true, e.cfg.KeepTrades)
+	*m = *newMarket(m.rules, true, e.cfg.KeepTrades)
 	for _, a := range e.state.accounts {
 		l := a.ledgers[symbol]
 		if l == nil {

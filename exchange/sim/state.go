@@ -13,12 +13,16 @@ import (
 type state struct {
 	cfg      Config
 	accounts map[string]*account
-	markets  map[string]*market
-	orders   map[int64]*order // by id, all that are kept
+	markets  map[string]*market // none is replaced or deleted, since there are pointers to them
+	orders   map[int64]*order   // by id, all that are kept
 
 	lastOrderID     int64
 	lastExecutionID int64
 	orderLists      int64 // number of order lists so far; their ids start at 0
+
+	// The latest results of account and market. A backtest has only one of each, and asks several times for each order.
+	lastAccount *account
+	lastMarket  *market
 
 	// The changes of the current request or trade and their fills; see newChanges.
 	changes [4]change
@@ -97,6 +101,9 @@ func newState(cfg Config) *state {
 
 // account returns the named account, which it creates with the initial balances if necessary.
 func (s *state) account(name string) *account {
+	if s.lastAccount != nil && s.lastAccount.name == name {
+		return s.lastAccount
+	}
 	a := s.accounts[name]
 	if a == nil {
 		a = newAccount(name)
@@ -105,7 +112,16 @@ func (s *state) account(name string) *account {
 		}
 		s.accounts[name] = a
 	}
+	s.lastAccount = a
 	return a
+}
+
+// market returns the market of a symbol, or nil.
+func (s *state) market(symbol string) *market {
+	if s.lastMarket == nil || s.lastMarket.rules.Name != symbol {
+		s.lastMarket = s.markets[symbol]
+	}
+	return s.lastMarket
 }
 
 // apply applies a record. It returns an error, and changes nothing, if the record does not match
@@ -153,7 +169,7 @@ func (s *state) applyChanges(r *record) error {
 		return fmt.Errorf("%s record without an order", r.Kind)
 	}
 	for i := range changes {
-		if o := &changes[i].Order; s.markets[o.Symbol] == nil || s.orders[o.ID] == nil && r.Kind != kindPlace {
+		if o := &changes[i].Order; s.market(o.Symbol) == nil || r.Kind != kindPlace && s.orders[o.ID] == nil {
 			return fmt.Errorf("%s record: %s order %d is not known", r.Kind, o.Symbol, o.ID)
 		}
 	}
@@ -172,7 +188,7 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 	if t == nil {
 		return errors.New("trade record without trade")
 	}
-	m := s.markets[t.Symbol]
+	m := s.market(t.Symbol)
 	if m == nil {
 		return fmt.Errorf("trade %d: symbol %q is not known", t.ID, t.Symbol)
 	}
@@ -241,7 +257,7 @@ func (s *state) restoreOrder(r *record) error {
 // of a list.
 func (s *state) addOrder(r *record, state *Order) *order {
 	a := s.account(r.Account)
-	o := &order{Order: *state, account: a, market: s.markets[state.Symbol], userAgent: r.UserAgent}
+	o := &order{Order: *state, account: a, market: s.market(state.Symbol), userAgent: r.UserAgent}
 	if o.ListID != exchange.NoList {
 		// The two orders of a list have consecutive ids.
 		if other := s.orders[o.ID-1]; other != nil && other.ListID == o.ListID {

@@ -21,7 +21,7 @@ var (
 // Requested is an order that follows from a Request. Its position does not have it before the resting exits
 // that hold the same coins are cancelled.
 type Requested struct {
-	Position *strategy.Position // belongs to the goroutine of the Book
+	Position *strategy.Position // belongs to the goroutine of the Book, and stays valid after its end
 	ClientID string
 }
 
@@ -89,7 +89,7 @@ func (b *Book) requested(before []strategy.TargetOrder) []Requested {
 		if last := p.Last(t.Side, t.Leg); last != nil && last.State == strategy.Pending && !last.Canceling { // it is planned already
 			id.Attempt = last.Attempt
 		}
-		orders = append(orders, Requested{&p.Position, id.String()})
+		orders, p.lent = append(orders, Requested{&p.Position, id.String()}), true
 	}
 	return orders
 }

@@ -16,6 +16,19 @@ type positionSet struct {
 	ended []*position          // kept until they are committed and all their orders are settled
 	used  decimal.Decimal      // the sum of position.used of the open ones
 	taken []*strategy.Position // what takeChanged has returned last
+	spare *position            // one that takeChanged has forgotten, for blank
+}
+
+// blank returns a position without fields and orders, which is not in the set.
+func (s *positionSet) blank() *position {
+	p := s.spare
+	if s.spare = nil; p == nil {
+		p = new(position)
+	} else {
+		*p = position{}
+	}
+	p.Orders = p.space[:0]
+	return p
 }
 
 // all yields the open positions, and then the ended ones.
@@ -108,7 +121,13 @@ func (s *positionSet) takeChanged() []*strategy.Position {
 			s.taken = append(s.taken, &p.Position)
 		}
 	}
-	s.ended = slices.DeleteFunc(s.ended, (*position).settled)
+	s.ended = slices.DeleteFunc(s.ended, func(p *position) bool {
+		settled := p.settled()
+		if settled && !p.lent {
+			s.spare = p
+		}
+		return settled
+	})
 	return s.taken
 }
 

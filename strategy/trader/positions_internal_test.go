@@ -58,3 +58,25 @@ func TestEndedPositionIsKeptUntilItsOrdersAreSettled(t *testing.T) {
 		t.Errorf("changed %+v and %d ended, want the position for the last time", changed, len(s.ended))
 	}
 }
+
+func TestOnlyForgottenPositionsAreReused(t *testing.T) {
+	for name, tt := range map[string]struct {
+		state        strategy.OrderState
+		lent, reused bool
+	}{
+		"settled":          {state: strategy.Closed, reused: true},
+		"order can appear": {state: strategy.Missing},
+		"a user waits":     {state: strategy.Closed, lent: true},
+	} {
+		var s positionSet
+		ended := s.blank()
+		ended.End, ended.Held, ended.lent = 1, decimal.New(1, 0), tt.lent
+		ended.Orders = append(ended.Orders, strategy.Order{State: tt.state})
+		s.insert(ended)
+		s.takeChanged()
+		next := s.blank()
+		if (next == ended) != tt.reused || next.End != 0 || !next.Held.IsZero() || len(next.Orders) > 0 || s.blank() == next {
+			t.Errorf("%s: got %+v, reused: %v, want a blank position, reused: %v", name, next.Position, next == ended, tt.reused)
+		}
+	}
+}
