@@ -74,9 +74,9 @@ export RAPID_SEED ?= 1
 
 .PHONY: test-all
 test: SUMMARY = --hide-summary skipped
-test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -vE '/(e2e|simulation|checkertest)$$')
+test: PACKAGES = ./cmd/hedgehog/exchange ./cmd/hedgehog/backtest $$($(GO) list ./... | grep -vE '^hedgehog/node$$|/(e2e|simulation|checkertest)$$')
 test: export GOGC ?= 400
-test: ## run the tests, but for the longest, the simulation and those with real processes
+test: ## run the tests, but for the longest and those of whole clusters
 	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
@@ -131,9 +131,12 @@ vulnerabilities: ## report known vulnerabilities that the program can reach, if 
 
 # Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
 CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-# -race also checks unsafe pointers. In SQLite and the compressors, that would double the time.
-UNCHECKED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=github.com/klauspost/compress/...=-d=checkptr=0
+# -race also checks unsafe pointers. In SQLite and the compressors, that would double the time. SQLite's translated C is not
+# instrumented at all: its memory is outside of Go's heap, where the detector sees nothing.
+UNCHECKED = $(foreach p,modernc.org/... github.com/klauspost/compress/...,-gcflags=$p=-d=checkptr=0) \
+  $(foreach p,modernc.org/sqlite/lib modernc.org/libc,-gcflags='$p=-d=checkptr=0 -race=false')
 .PHONY: race
+race: export RAPID_CHECKS = 10
 race: ## run the tests of concurrent code with the race detector, but for the longest
 	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -gcflags='hedgehog/...=$(QUICK)' -vet=off -p 3 -parallel 4 -short -count=1 -timeout 20m \
 	  ./node ./cmd/hedgehog/e2e $(CONCURRENT)

@@ -19,7 +19,10 @@ func Chromium(tb testing.TB) (path string, flags []string) {
 	if testing.Short() {
 		tb.Skip("starts a browser")
 	}
-	path, err := exec.LookPath("chromium")
+	path, err := exec.LookPath("chromium-headless-shell") // has no windows of its own to draw, which halves the time
+	if err != nil {
+		path, err = exec.LookPath("chromium")
+	}
 	if err != nil {
 		tb.Skip("chromium is not installed")
 	}
