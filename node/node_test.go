@@ -91,9 +91,9 @@ func startNodeIn(t testing.TB, env node.Environment, change func(*node.Config)) 
 func startNodeFor(t testing.TB, token access.Secret, env node.Environment, change func(*node.Config)) *testNode {
 	t.Helper()
 	r := openNode(t, token, env, change)
-	waitFor(t, "the node to know the exchange", func() (api.Status, bool) {
+	waitFor(t, "the node to know the exchange", func() ([]any, bool) {
 		s, err := r.Status(t.Context())
-		return s, err == nil && s.Exchange.Ready
+		return []any{s.Exchange, err}, err == nil && s.Exchange.Ready
 	})
 	return r
 }

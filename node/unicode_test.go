@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ func TestSymbolWithANonASCIIName(t *testing.T) {
 		t.Fatal(err)
 	}
 	symbols := []string{"刺猬币USDT", "BTCUSDT"}
+	info.Symbols = slices.DeleteFunc(info.Symbols, func(s exchange.Symbol) bool { return !slices.Contains(symbols, s.Name) })
 	c := startCluster(t, swingingExchange(t, info, symbols...), "n1", "n2")
 	for _, symbol := range symbols {
 		c.any().mustChange(t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0001","profit_target":"0.001"}`))
