@@ -76,7 +76,7 @@ export RAPID_SEED ?= 1
 test: SUMMARY = --hide-summary skipped
 test: PACKAGES = ./cmd/hedgehog/exchange ./cmd/hedgehog/backtest $$($(GO) list ./... | grep -vE '^hedgehog/node$$|/(e2e|simulation|checkertest)$$')
 test: export GOGC ?= 400
-test: ## run the tests, but for the longest and those of whole clusters
+test: ## run the tests, but for the longest, those of ./node, the simulation and those with real processes
 	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
@@ -94,7 +94,7 @@ check-computed: SEEDS = 50
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
 check-timed: build test-all faults
 	$(MAKE) --jobs 2 upgrade-check package-check
-	$(MAKE) race fuzz
+	$(MAKE) race fuzz GUIDANCE=
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -143,7 +143,9 @@ race: ## run the tests of concurrent code with the race detector, but for the lo
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
-# fuzzer: go test -fuzz would compile all libraries again.
+# fuzzer: go test -fuzz would compile all libraries again. make check runs without guidance, and so shares what make test
+# has compiled.
+GUIDANCE ?= -d=libfuzzer
 FUZZTIME ?= 2000x
 # Of whole requests to a node and of processes, each of which takes as long as a hundred of the others.
 FUZZREQUESTS ?= 300x
@@ -151,7 +153,7 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@mkdir -p bin; binary=$$PWD/bin/fuzz.test; cache=$$($(GO) env GOCACHE)/fuzz/hedgehog; log=$$(mktemp); \
 	trap 'rm -f "$$binary" "$$log"' EXIT; \
 	for dir in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
-	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) -d=libfuzzer' -o "$$binary" "./$$dir" || exit 1; \
+	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) $(GUIDANCE)' -o "$$binary" "./$$dir" || exit 1; \
 	  for target in $$(cat "$$dir"/*_test.go | grep -o '^func Fuzz[A-Za-z0-9_]*' | cut -c6-); do \
 	    echo "fuzz $$target"; \
 	    runs=$(FUZZTIME); case $$target in FuzzRequests|FuzzScript) runs=$(FUZZREQUESTS) ;; esac; \

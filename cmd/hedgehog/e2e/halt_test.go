@@ -4,8 +4,8 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -38,9 +38,10 @@ func TestHaltHoldsEverywhereUntilResume(t *testing.T) {
 		Canceled int              `json:"canceled_orders"`
 		Open     []exchange.Order `json:"open_orders"`
 	}
-	// The command prints progress if the paused node has left an order with an unknown outcome.
+	// The command prints progress if it has to wait for a takeover, or for an order with an unknown outcome.
+	progress := regexp.MustCompile(`(?m)^waiting for .*\n`)
 	o := run(t, "halt", "--reason", "a test", "--json", "--node", c.members[c.leader()].url)
-	if err := json.Unmarshal([]byte(o.stdout), &answer); err != nil || o.code != 0 || strings.ReplaceAll(o.stderr, "waiting for the exchange\n", "") != "" {
+	if err := json.Unmarshal([]byte(o.stdout), &answer); err != nil || o.code != 0 || progress.ReplaceAllString(o.stderr, "") != "" {
 		t.Fatalf("hedgehog halt: exit code %d, errors %q, answer %v", o.code, o.stderr, err)
 	}
 	halted := time.Now()

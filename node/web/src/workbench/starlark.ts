@@ -31,13 +31,13 @@ const keywords: Completion[] = [
 
 /** What the completion of a name inserts if that is more than the name. Tab goes from field to field. */
 const snippets: Record<string, string> = {
-  param: 'param("${name}", ${10}, low = ${2}, high = ${50}, help = "${what it does}")',
-  candles: 'candles("${1h}")',
-  crossed_above: "crossed_above(${a}, ${b})",
-  crossed_below: "crossed_below(${a}, ${b})",
-  where: "where(${condition}, ${a}, ${b})",
-  plot: 'plot(${close}, "${name}")',
-  decide: "decide(m):\n\t${}",
+  param: 'param("#{name}", #{10}, low = #{2}, high = #{50}, help = "#{what it does}")',
+  candles: 'candles("#{1h}")',
+  crossed_above: "crossed_above(#{a}, #{b})",
+  crossed_below: "crossed_below(#{a}, #{b})",
+  where: "where(#{condition}, #{a}, #{b})",
+  plot: 'plot(#{close}, "#{name}")',
+  decide: "decide(m):\n\t#{}",
 };
 
 /** The names of a script with series, which come before others that match as well. */
@@ -77,7 +77,7 @@ export function complete(context: CompletionContext, names: ScriptHelp[]): Compl
     for (const label of variables(state, pos)) options.set(label, { label });
   }
   if (/^(\w+\.)?(open|high|low|close|volume)\.$/.test(owner) && !owner.startsWith("m."))
-    options.set("shift", snippetCompletion("shift(${candles})", { label: "shift" }));
+    options.set("shift", snippetCompletion("shift(#{candles})", { label: "shift" }));
   for (const n of names) {
     if (!n.name.startsWith(owner) || (isSeries && !/^m\.(open|high|low|close|volume)$/.test(n.name))) continue;
     const [label = "", member] = n.name.slice(owner.length).split(".");
