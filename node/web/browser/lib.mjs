@@ -51,7 +51,9 @@ export async function open(browser, { url, size = desktop, look = "light", expec
 export async function faults(page) {
   // The page's Content-Security-Policy blocks injected script elements, but not evaluate.
   await page.evaluate(axe);
-  const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ["violations"] }));
+  // axe is not in frames, so it must not ask them.
+  const options = { resultTypes: ["violations"], iframes: false };
+  const { violations } = await page.evaluate((options) => globalThis.axe.run(document, options), options);
   return violations.map(
     (v) =>
       `${v.impact}: ${v.help}: ${v.nodes
