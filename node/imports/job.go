@@ -87,6 +87,9 @@ func (r *Runner) importFile(ctx context.Context, job worker.Job[fileTask, struct
 		written += o.Written
 		return o
 	})
+	if ctx.Err() != nil { // the worker may have ended by itself, because a write was canceled
+		return imported.FileResult{}, context.Cause(ctx)
+	}
 	if limit, ok := errors.AsType[*worker.Failure](err); ok {
 		return imported.FileResult{
 			Kind: dump.NameOf(t.Path).Kind.String(), Rows: written, Written: written,
