@@ -183,6 +183,7 @@ func FuzzHabits(f *testing.F) {
 		`a // request.security("", "D", close) // ta.valuewhen(a, b, 3)`} {
 		f.Add(line, "numbers > numbers; plot: unknown conversion", 3, true)
 	}
+	f.Add("\xe9 = a", "int > int", 5, false) // not UTF-8
 	f.Fuzz(func(t *testing.T, line, message string, column int, decide bool) {
 		if advice := habit.Advice(habit.Error{Message: message, Line: line, Column: column, Decide: decide}); len(advice) > 1000 {
 			t.Errorf("advice of %d bytes", len(advice))

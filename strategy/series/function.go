@@ -5,6 +5,7 @@ import (
 	"math"
 	"reflect"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"sync"
@@ -79,6 +80,7 @@ func (f *Function) Check(param int, number float64) error {
 // Variant holds the values that depend only on the numbers of a call.
 type Variant struct {
 	Lookback int    // number of values that the function needs before its first result
+	Fails    int    // the most values for which it has no result: Lookback, or more if it fails with so few
 	Title    string // for charts
 }
 
@@ -97,7 +99,8 @@ func (f *Function) Variant(numbers Numbers) Variant {
 	if known {
 		return v
 	}
-	v = Variant{f.measure(numbers), f.Name}
+	v.Title = f.Name
+	v.Lookback, v.Fails = f.measure(numbers)
 	for _, number := range numbers[:len(f.Params)-f.Columns] {
 		v.Title += " " + strconv.FormatFloat(number, 'g', 6, 64)
 	}
@@ -137,9 +140,8 @@ func (f *Function) Compute(real [][]float64, numbers Numbers) (results [][]float
 	return results, nil
 }
 
-// measure returns the number of values that the function needs before its first result. It computes it
-// for a long curve, since the library does not tell.
-func (f *Function) measure(numbers Numbers) int {
+// measure returns Variant.Lookback and Variant.Fails. It computes the function for a long curve, since the library does not tell.
+func (f *Function) measure(numbers Numbers) (first, fails int) {
 	length := 200
 	for _, n := range numbers {
 		length += 8 * int(min(max(n, 0), MaxPeriod)) // numbers that are no periods can have any size
@@ -162,11 +164,21 @@ func (f *Function) measure(numbers Numbers) int {
 	}
 	results, err := f.Compute(real, numbers)
 	if err != nil {
-		return 0 // the call itself will fail
+		return 0, 0 // the call itself will fail
 	}
-	first := 0
 	for _, values := range results {
 		first = max(first, slices.IndexFunc(values, func(v float64) bool { return v != 0 }))
 	}
-	return first
+	works := func(more int) bool {
+		var part [][]float64
+		for _, values := range real {
+			part = append(part, values[:first+1+more])
+		}
+		_, err := f.Compute(part, numbers)
+		return err == nil
+	}
+	if works(0) {
+		return first, first
+	}
+	return first, first + sort.Search(length-first, works) // such as a macd of equal periods, whose results are all 0
 }

@@ -222,7 +222,7 @@ func (b *Builder) Call(name string, numbers Numbers, columns ...Ref) []Ref {
 		b.fail("ta.%s: timeperiod: 1: want 2 or more", name)
 	}
 	n, v := b.combine(call, columns), f.Variant(numbers)
-	n.Function, n.Numbers, n.Lookback = name, numbers, v.Lookback
+	n.Function, n.Numbers, n.Lookback = name, numbers, v.Fails
 	if f.Price {
 		n.Level = b.Nodes[columns[0]].Level
 	}

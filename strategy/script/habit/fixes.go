@@ -279,7 +279,7 @@ func latestValues(e *Error, line string) string {
 		return line
 	}
 	left := string(characters[:e.Column-1])
-	right, found := strings.CutPrefix(line[len(left):], types[2])
+	right, found := strings.CutPrefix(string(characters[e.Column-1:]), types[2])
 	if !found {
 		return line
 	}
