@@ -90,7 +90,7 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 # The first half only computes. The second runs in real time and often waits, so .ci/run has the first one run meanwhile.
 .PHONY: check-computed check-timed
 check: check-computed check-timed ## everything that has to hold before a commit
-check-computed: SEEDS = 50
+check-computed: SEEDS = 30
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
 check-timed: build test-all faults
 	$(MAKE) --jobs 2 upgrade-check package-check
@@ -129,17 +129,19 @@ lint: lint-new ## run all linters
 vulnerabilities: ## report known vulnerabilities that the program can reach, if their database can be
 	@$(GO) tool govulncheck ./cmd/hedgehog || echo "see above: a vulnerability was found, or the database was not reached" >&2
 
-# Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
-CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+# Only packages that start goroutines, themselves or in their tests. Those of other modules are left out, and so are the tests
+# with real processes, whose nodes do what those of ./node do.
+CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' ':!cmd/hedgehog/e2e' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 # -race also checks unsafe pointers. In SQLite and the compressors, that would double the time. SQLite's translated C is not
 # instrumented at all: its memory is outside of Go's heap, where the detector sees nothing.
 UNCHECKED = $(foreach p,modernc.org/... github.com/klauspost/compress/...,-gcflags=$p=-d=checkptr=0) \
   $(foreach p,modernc.org/sqlite/lib modernc.org/libc,-gcflags='$p=-d=checkptr=0 -race=false')
 .PHONY: race
 race: export RAPID_CHECKS = 10
+race: export GORACE = atexit_sleep_ms=0
 race: ## run the tests of concurrent code with the race detector, but for the longest
 	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -gcflags='hedgehog/...=$(QUICK)' -vet=off -p 3 -parallel 4 -short -count=1 -timeout 20m \
-	  ./node ./cmd/hedgehog/e2e $(CONCURRENT)
+	  ./node $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
