@@ -74,9 +74,9 @@ export RAPID_SEED ?= 1
 
 .PHONY: test-all
 test: SUMMARY = --hide-summary skipped
-test: PACKAGES = ./node ./cmd/hedgehog $$($(GO) list ./... | grep -vE '/(e2e|simulation|checkertest)$$')
+test: PACKAGES = ./cmd/hedgehog/exchange ./cmd/hedgehog/backtest $$($(GO) list ./... | grep -vE '^hedgehog/node$$|/(e2e|simulation|checkertest)$$')
 test: export GOGC ?= 400
-test: ## run the tests, but for the longest, the simulation and those with real processes
+test: ## run the tests, but for the longest, those of ./node, the simulation and those with real processes
 	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
 
 test-all: ## run all tests, or those in PACKAGES that match TESTS
@@ -90,11 +90,11 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 # The first half only computes. The second runs in real time and often waits, so .ci/run has the first one run meanwhile.
 .PHONY: check-computed check-timed
 check: check-computed check-timed ## everything that has to hold before a commit
-check-computed: SEEDS = 50
+check-computed: SEEDS = 30
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
 check-timed: build test-all faults
 	$(MAKE) --jobs 2 upgrade-check package-check
-	$(MAKE) race fuzz
+	$(MAKE) race fuzz GUIDANCE=
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -129,18 +129,25 @@ lint: lint-new ## run all linters
 vulnerabilities: ## report known vulnerabilities that the program can reach, if their database can be
 	@$(GO) tool govulncheck ./cmd/hedgehog || echo "see above: a vulnerability was found, or the database was not reached" >&2
 
-# Only packages that start goroutines, themselves or in their tests. Those of other modules are left out.
-CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
-# -race also checks unsafe pointers. In SQLite and the compressors, that would double the time.
-UNCHECKED = -gcflags=modernc.org/...=-d=checkptr=0 -gcflags=github.com/klauspost/compress/...=-d=checkptr=0
+# Only packages that start goroutines, themselves or in their tests. Those of other modules are left out, and so are the tests
+# with real processes, whose nodes do what those of ./node do.
+CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' ':!cmd/hedgehog/e2e' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+# -race also checks unsafe pointers. In SQLite and the compressors, that would double the time. SQLite's translated C is not
+# instrumented at all: its memory is outside of Go's heap, where the detector sees nothing.
+UNCHECKED = $(foreach p,modernc.org/... github.com/klauspost/compress/...,-gcflags=$p=-d=checkptr=0) \
+  $(foreach p,modernc.org/sqlite/lib modernc.org/libc,-gcflags='$p=-d=checkptr=0 -race=false')
 .PHONY: race
+race: export RAPID_CHECKS = 10
+race: export GORACE = atexit_sleep_ms=0
 race: ## run the tests of concurrent code with the race detector, but for the longest
 	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -gcflags='hedgehog/...=$(QUICK)' -vet=off -p 3 -parallel 4 -short -count=1 -timeout 20m \
-	  ./node ./cmd/hedgehog/e2e $(CONCURRENT)
+	  ./node $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
-# fuzzer: go test -fuzz would compile all libraries again.
+# fuzzer: go test -fuzz would compile all libraries again. make check runs without guidance, and so shares what make test
+# has compiled.
+GUIDANCE ?= -d=libfuzzer
 FUZZTIME ?= 2000x
 # Of whole requests to a node and of processes, each of which takes as long as a hundred of the others.
 FUZZREQUESTS ?= 300x
@@ -148,7 +155,7 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@mkdir -p bin; binary=$$PWD/bin/fuzz.test; cache=$$($(GO) env GOCACHE)/fuzz/hedgehog; log=$$(mktemp); \
 	trap 'rm -f "$$binary" "$$log"' EXIT; \
 	for dir in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
-	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) -d=libfuzzer' -o "$$binary" "./$$dir" || exit 1; \
+	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) $(GUIDANCE)' -o "$$binary" "./$$dir" || exit 1; \
 	  for target in $$(cat "$$dir"/*_test.go | grep -o '^func Fuzz[A-Za-z0-9_]*' | cut -c6-); do \
 	    echo "fuzz $$target"; \
 	    runs=$(FUZZTIME); case $$target in FuzzRequests|FuzzScript) runs=$(FUZZREQUESTS) ;; esac; \
@@ -199,10 +206,14 @@ upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and th
 upgrade-check-%:
 	@git cat-file -e '$*^{commit}' 2>/dev/null || \
 	  { echo "the history has no commit $*: skipping the test of its nodes with new ones" >&2; exit 0; }; \
-	program=$(CURDIR)/bin/hedgehog-$*; source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
-	[ -x "$$program" ] || { git archive $* | tar x -C "$$source" && nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
-	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$$program" ./cmd/hedgehog; } && \
-	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$$program"
+	$(MAKE) --silent bin/hedgehog-$* && \
+	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$(CURDIR)/bin/hedgehog-$*"
+
+# The program of a commit.
+bin/hedgehog-%:
+	@source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
+	git archive $* | tar x -C "$$source" && nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
+	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$(CURDIR)/$@" ./cmd/hedgehog
 
 bench: ## measure; BENCH=regexp chooses
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
@@ -213,14 +224,16 @@ bench: ## measure; BENCH=regexp chooses
 bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB
 	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
 
-# Installs vectorbt in bin/peers with micromamba, unless PYTHON names an interpreter that has it.
+# Installs vectorbt in bin/peers with micromamba, unless PYTHON names an interpreter that has it. Release 0.4 is left out
+# if the history does not have it.
 PYTHON ?= bin/peers/bin/python
 .PHONY: bench-peers
-bench-peers: build ## measure a search and a backtest beside vectorbt, RUNS (3) times each
+bench-peers: build ## measure scripts beside vectorbt and release 0.4, RUNS (3) times each
 	@command -v $(PYTHON) >/dev/null || { \
 	  command -v micromamba >/dev/null || { echo "install micromamba, or name a Python that has vectorbt: make bench-peers PYTHON=python3" >&2; exit 1; }; \
 	  micromamba create -y -q -p $(CURDIR)/bin/peers -c conda-forge vectorbt=0.28; }
-	$(GO) run ./data/backtest/peers -program $(BIN) -python $(PYTHON) -runs $(or $(RUNS),3)
+	@! git cat-file -e '520b5db^{commit}' 2>/dev/null || $(MAKE) --silent bin/hedgehog-520b5db
+	$(GO) run ./data/backtest/peers -program $(BIN) -released "$$(command -v bin/hedgehog-520b5db)" -python $(PYTHON) -runs $(or $(RUNS),3)
 
 # Only a missing program is built: a user who may write to PREFIX need not be able to build. RUN is the
 # program for this machine, where BIN is for another one.

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // ExchangeInfo lists the exchange's symbols and rate limits.
@@ -86,7 +86,7 @@ const (
 
 // Halted returns the reason why the exchange accepts no new orders of the symbol, such as
 // "trading halted by the exchange", or an empty string if it accepts them.
-func (s Symbol) Halted() string {
+func (s *Symbol) Halted() string {
 	switch s.Status {
 	case StatusTrading:
 		return ""
@@ -149,13 +149,13 @@ type Filters struct {
 }
 
 // FloorPrice rounds price down to a multiple of the tick size.
-func (s Symbol) FloorPrice(price decimal.Decimal) decimal.Decimal {
+func (s *Symbol) FloorPrice(price decimal.Decimal) decimal.Decimal {
 	return floorTo(price, s.Filters.TickSize)
 }
 
 // LimitPrice rounds the price of a limit order to a multiple of the tick size, in the trader's favor: down to buy,
 // up to sell.
-func (s Symbol) LimitPrice(side Side, price decimal.Decimal) decimal.Decimal {
+func (s *Symbol) LimitPrice(side Side, price decimal.Decimal) decimal.Decimal {
 	rounded := s.FloorPrice(price)
 	if side == Sell && rounded.LessThan(price) {
 		rounded = rounded.Add(s.Filters.TickSize)
@@ -165,18 +165,21 @@ func (s Symbol) LimitPrice(side Side, price decimal.Decimal) decimal.Decimal {
 
 // Affordable returns the quantity that an amount of the quote asset buys at the price, rounded down to a multiple of
 // the step size.
-func (s Symbol) Affordable(amount, price decimal.Decimal) decimal.Decimal {
+func (s *Symbol) Affordable(amount, price decimal.Decimal) decimal.Decimal {
 	quantity, _ := amount.QuoRem(price, 2*UnitPlaces) // a rounded quotient could be a step too high
 	return s.FloorQuantity(quantity)
 }
 
 // FloorQuantity rounds quantity down to a multiple of the step size.
-func (s Symbol) FloorQuantity(quantity decimal.Decimal) decimal.Decimal {
+func (s *Symbol) FloorQuantity(quantity decimal.Decimal) decimal.Decimal {
 	return floorTo(quantity, s.Filters.StepSize)
 }
 
 // Sellable reports whether the exchange accepts a sell order for the quantity at the price.
 func (s *Symbol) Sellable(quantity, price decimal.Decimal) bool {
+	if quantity.Sign() <= 0 {
+		return false
+	}
 	quantity = s.FloorQuantity(quantity)
 	return quantity.Sign() > 0 && !quantity.LessThan(s.Filters.MinQuantity) && !quantity.Mul(price).LessThan(s.Filters.MinNotional)
 }
@@ -217,33 +220,11 @@ func floorTo(d, unit decimal.Decimal) decimal.Decimal {
 	if unit.Sign() <= 0 {
 		return d
 	}
-	if floored, ok := floorInt64(d, unit); ok {
-		return floored
-	}
 	remainder := d.Mod(unit)
 	if remainder.IsNegative() {
 		remainder = remainder.Add(unit)
 	}
 	return d.Sub(remainder).Truncate(max(0, -unit.Exponent()))
-}
-
-// floorInt64 is floorTo in integer arithmetic, which allocates much less. It requires a
-// positive unit; ok is false if d is negative or a number does not fit.
-func floorInt64(d, unit decimal.Decimal) (floored decimal.Decimal, ok bool) {
-	exponent, places := min(d.Exponent(), unit.Exponent()), max(0, -unit.Exponent())
-	value, ok := scaledInt(d, exponent)
-	step, fits := scaledInt(unit, exponent)
-	if !ok || !fits || value < 0 {
-		return d, false
-	}
-	if value%step == 0 && d.Exponent() == exponent && exponent >= -places {
-		return d, true
-	}
-	value -= value % step
-	for ; exponent < -places; exponent++ {
-		value /= 10 // drops only zeros, as value is a multiple of unit
-	}
-	return decimal.New(value, exponent), true
 }
 
 // MarketState is the state of a market and an account that CheckOrder depends on.
@@ -262,16 +243,7 @@ type MarketState struct {
 
 // multipleOf reports whether d is a multiple of unit. It is always true if unit is 0.
 func multipleOf(d, unit decimal.Decimal) bool {
-	if unit.Sign() <= 0 {
-		return true
-	}
-	exponent := min(d.Exponent(), unit.Exponent())
-	if value, ok := scaledInt(d, exponent); ok {
-		if step, ok := scaledInt(unit, exponent); ok {
-			return value%step == 0
-		}
-	}
-	return d.Mod(unit).IsZero()
+	return unit.Sign() <= 0 || d.Mod(unit).IsZero()
 }
 
 // maxSymbolName is the exchange's limit in characters. The longest name and a date fit
@@ -290,7 +262,7 @@ func ValidSymbolName(s string) bool {
 	}
 	for _, r := range s {
 		switch {
-		case r == '-', r == '_', r == '.':
+		case r >= 'A' && r <= 'Z', r == '-', r == '_', r == '.':
 		case unicode.IsLetter(r) && unicode.ToUpper(r) == r, unicode.IsDigit(r), unicode.IsMark(r):
 		default:
 			return false

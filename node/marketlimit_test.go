@@ -7,9 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -51,6 +50,11 @@ func TestStartWarnsIfAPositionCanExceedTheLimitOfMarketOrders(t *testing.T) {
 				if step.want == "" && got != "" || step.want != "" && (!strings.Contains(got, step.want) || !strings.Contains(got, tt.limit)) {
 					t.Errorf("%s: warnings %q, want %q", step.change, got, step.want)
 				}
+			}
+			n.mustAddScript(t, scriptOf("own", "return sell(stop = 0.1)"))
+			s, err := n.Change(t.Context(), tt.symbol, api.Change{Book: "own", Trading: json.RawMessage(`{"status":"on","budget":"1500"}`)})
+			if err != nil || len(s.Warnings) != 2 || !strings.Contains(s.Warnings[1], "the node watches its stop") {
+				t.Errorf("a script with a stop of its own: warnings %q, %v", s.Warnings, err)
 			}
 		})
 	}

@@ -1,9 +1,8 @@
 package strategy
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Task is what a basket with weights asks of one of its books: to buy or sell at the market price until the book's

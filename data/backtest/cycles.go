@@ -3,10 +3,12 @@ package backtest
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
+	"time"
 
-	"github.com/shopspring/decimal"
-
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -16,6 +18,11 @@ type cycles struct {
 	earned, lost  decimal.Decimal // by the cycles with a profit and by the others
 	exits         []Exit          // sorted by reason
 	months        []Month         // sorted
+
+	// The latest result of monthOf.
+	year      int
+	month     time.Month
+	monthName string
 
 	keep   int              // how many positions to list
 	latest []ClosedPosition // up to twice as many
@@ -36,9 +43,17 @@ func (c *cycles) count(changed []*strategy.Position) {
 			c.lost = c.lost.Sub(profit)
 		}
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
-		c.addMonth(Month{Month: p.End.Time().Format("2006-01"), Cycles: 1, Profit: profit})
+		c.addMonth(Month{Month: c.monthOf(p.End), Cycles: 1, Profit: profit})
 		c.list(p)
 	}
+}
+
+// monthOf returns the name of the month of a time, which is most often that of the latest cycle.
+func (c *cycles) monthOf(at exchange.Micros) string {
+	if year, month, _ := at.Time().Date(); year != c.year || month != c.month {
+		c.year, c.month, c.monthName = year, month, at.Time().Format("2006-01")
+	}
+	return c.monthName
 }
 
 // list adds a position to the latest ones.
@@ -61,7 +76,7 @@ func (c *cycles) positions() []ClosedPosition {
 }
 
 func (c *cycles) addExit(e Exit) {
-	i, found := slices.BinarySearchFunc(c.exits, e, func(a, b Exit) int { return cmp.Compare(a.Reason, b.Reason) })
+	i, found := sort.Find(len(c.exits), func(i int) int { return strings.Compare(string(e.Reason), string(c.exits[i].Reason)) })
 	if !found {
 		c.exits = slices.Insert(c.exits, i, Exit{Reason: e.Reason})
 	}
@@ -70,7 +85,7 @@ func (c *cycles) addExit(e Exit) {
 }
 
 func (c *cycles) addMonth(m Month) {
-	i, found := slices.BinarySearchFunc(c.months, m, func(a, b Month) int { return strings.Compare(a.Month, b.Month) })
+	i, found := sort.Find(len(c.months), func(i int) int { return strings.Compare(m.Month, c.months[i].Month) })
 	if !found {
 		c.months = slices.Insert(c.months, i, Month{Month: m.Month})
 	}

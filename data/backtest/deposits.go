@@ -1,9 +1,8 @@
 package backtest
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // deposit is money that is put into a portfolio after its start.

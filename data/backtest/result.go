@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
@@ -26,7 +25,9 @@ type Result struct {
 	// Definition is the strategy, and Settings have a value for each of its parameters.
 	Definition *strategy.Definition `json:"-"`
 	Settings   strategy.Settings    `json:"settings"`
-	Commission decimal.Decimal      `json:"commission"` // commission rate of every fill, as a fraction of 1
+	// The names of the values in settings.params that are choices. Missing if there are none.
+	Chosen     strategy.Chosen `json:"chosen,omitempty"`
+	Commission decimal.Decimal `json:"commission"` // commission rate of every fill, as a fraction of 1
 	// Fraction by which market orders and triggered stops have filled worse than the latest trade. Missing if it is 0.
 	Slippage decimal.Decimal `json:"slippage,omitzero"`
 
@@ -146,13 +147,13 @@ func (r *run) result() Result {
 	r.ledger.advance(last.Time, r.book.Remainder())
 	out := Result{
 		Symbol: r.config.Symbol.Name, Definition: r.config.Definition, Settings: r.config.Settings, Commission: r.config.Commission,
-		Slippage: r.config.Slippage, Flaws: r.flaws(), AssumedRules: r.config.AssumedRules,
+		Slippage: r.config.Slippage, Flaws: r.flaws(), AssumedRules: r.config.AssumedRules, Chosen: r.config.Definition.Chosen(r.config.Settings.Params),
 		Trades: r.feed.trades, Missing: r.feed.missing, From: r.first.Time, To: last.Time,
 		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(), Coverage: r.coverage(),
 		Performance: r.cycles.performance(), Positions: r.cycles.positions(),
 		BothHit: r.path.both, Reduced: r.reduced, Refused: r.refused, LastRefusal: r.lastProblem,
 		Open: r.open(last.Price.Decimal()), Remainder: r.book.Remainder(), RemainderCost: r.book.RemainderCost(),
-		Curve: r.curve.finished(&r.ledger.budget),
+		Curve: r.curve.finished(r.ledger.budget),
 	}
 	market := r.book.Market()
 	market.Price = out.FirstPrice
@@ -162,9 +163,9 @@ func (r *run) result() Result {
 	if missing := r.book.Candles().Missing(); len(missing) > 0 && out.Warning == "" {
 		out.Warning = fmt.Sprintf("the strategy has decided nothing: it needs %s of %s first, more than the trades have", human.Count(missing[0].Count, "candle"), human.Count(missing[0].Minutes, "minute"))
 	}
-	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, amountOf(&r.ledger.fees)
+	out.Orders, out.Fills, out.Fees = r.log.placed, r.ledger.buys+r.ledger.sells, r.ledger.fees
 	out.Profit = r.ledger.profit(last.Price)
-	out.Warning = cmp.Or(out.Warning, r.lostBudget(out.Profit))
+	out.Warning = cmp.Or(out.Warning, r.incidents.farStop, r.lostBudget(out.Profit))
 	if !r.instantsAreAFlaw() {
 		out.Warning = cmp.Or(out.Warning, r.instants())
 	}
@@ -174,12 +175,12 @@ func (r *run) result() Result {
 	}
 	out.MaxDrawdown, out.MaxDrawdownShare = r.ledger.maxDrawdown()
 	if span := decimal.NewFromInt(int64(out.To - out.From)); span.Sign() > 0 {
-		out.Exposure = amountOf(&r.ledger.exposure).DivRound(span.Mul(budget), sharePlaces)
+		out.Exposure = r.ledger.exposure.DivRound(span.Mul(budget), sharePlaces)
 		out.TimeInMarket = decimal.NewFromInt(int64(r.ledger.inMarket)).DivRound(span, sharePlaces)
 	}
 	r.days.advance(r.days.end, r.ledger.equity(last.Price))
 	out.complete(budget, out.To-out.From, r.days.equity)
-	out.breakEven(amountOf(&r.ledger.taken), r)
+	out.breakEven(r.ledger.taken, r)
 	if r.config.Resample {
 		out.resample(out.Curve, budget, out.missedDrawdown())
 	}

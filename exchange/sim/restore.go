@@ -18,7 +18,7 @@ func (e *Engine) Forget(symbol string) error {
 	if e.log != nil {
 		return fmt.Errorf("forget %s: %w", symbol, errPersistent)
 	}
-	e.state.markets[symbol] = newMarket(m.rules, true, e.cfg.KeepTrades)
+	*m = *newMarket(m.rules, true, e.cfg.KeepTrades)
 	for _, a := range e.state.accounts {
 		l := a.ledgers[symbol]
 		if l == nil {
@@ -64,7 +64,7 @@ func (e *Engine) Restore(account string, u exchange.OrderUpdate) error {
 	fills := u.Fills
 	if missing.Sign() > 0 {
 		price := cost.DivRound(missing, exchange.UnitPlaces)
-		made := e.state.filled(o, -1, price, missing, u.Type != exchange.Market, u.UpdateTime)
+		made := e.state.fill(nil, e.state.markets[o.Symbol], &o, -1, price, missing, u.Type != exchange.Market, u.UpdateTime)[0]
 		fills = append(fills[:len(fills):len(fills)], *made.Fill)
 	}
 	ledger := e.state.account(account).ledger(m.rules.Name)

@@ -4,9 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // state is everything that survives a restart. Only apply changes it, so replaying the log
@@ -14,12 +13,20 @@ import (
 type state struct {
 	cfg      Config
 	accounts map[string]*account
-	markets  map[string]*market
-	orders   map[int64]*order // by id, all that are kept
+	markets  map[string]*market // none is replaced or deleted, since there are pointers to them
+	orders   map[int64]*order   // by id, all that are kept
 
 	lastOrderID     int64
 	lastExecutionID int64
 	orderLists      int64 // number of order lists so far; their ids start at 0
+
+	// The latest results of account and market. A backtest has only one of each, and asks several times for each order.
+	lastAccount *account
+	lastMarket  *market
+
+	// The changes of the current request or trade and their fills; see newChanges.
+	changes [4]change
+	fills   []exchange.Fill
 }
 
 // market is the state of one symbol.
@@ -94,6 +101,9 @@ func newState(cfg Config) *state {
 
 // account returns the named account, which it creates with the initial balances if necessary.
 func (s *state) account(name string) *account {
+	if s.lastAccount != nil && s.lastAccount.name == name {
+		return s.lastAccount
+	}
 	a := s.accounts[name]
 	if a == nil {
 		a = newAccount(name)
@@ -102,7 +112,16 @@ func (s *state) account(name string) *account {
 		}
 		s.accounts[name] = a
 	}
+	s.lastAccount = a
 	return a
+}
+
+// market returns the market of a symbol, or nil.
+func (s *state) market(symbol string) *market {
+	if s.lastMarket == nil || s.lastMarket.rules.Name != symbol {
+		s.lastMarket = s.markets[symbol]
+	}
+	return s.lastMarket
 }
 
 // apply applies a record. It returns an error, and changes nothing, if the record does not match
@@ -150,7 +169,7 @@ func (s *state) applyChanges(r *record) error {
 		return fmt.Errorf("%s record without an order", r.Kind)
 	}
 	for i := range changes {
-		if o := &changes[i].Order; s.markets[o.Symbol] == nil || s.orders[o.ID] == nil && r.Kind != kindPlace {
+		if o := &changes[i].Order; s.market(o.Symbol) == nil || r.Kind != kindPlace && s.orders[o.ID] == nil {
 			return fmt.Errorf("%s record: %s order %d is not known", r.Kind, o.Symbol, o.ID)
 		}
 	}
@@ -169,7 +188,7 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 	if t == nil {
 		return errors.New("trade record without trade")
 	}
-	m := s.markets[t.Symbol]
+	m := s.market(t.Symbol)
 	if m == nil {
 		return fmt.Errorf("trade %d: symbol %q is not known", t.ID, t.Symbol)
 	}
@@ -181,29 +200,29 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 
 // applyChange changes an order, or adds it if it is new, and books the balances.
 func (s *state) applyChange(r *record, c *change) {
-	m, o := s.markets[c.Order.Symbol], s.orders[c.Order.ID]
+	o := s.orders[c.Order.ID]
 	var before decimal.Decimal
 	if o == nil {
-		o = s.addOrder(r, c.Order)
+		o = s.addOrder(r, &c.Order)
 		if o.other != nil {
 			before = o.other.locked()
 		}
-		s.account(o.account).counts.change(o.Time, 1)
+		o.account.counts.change(o.Time, 1)
 		s.lastOrderID = o.ID
 		s.orderLists = max(s.orderLists, o.ListID+1)
 	} else {
 		before = o.lockedWithOther()
 		if c.Fill != nil && o.ExecutedQuantity.IsZero() {
-			s.account(o.account).counts.change(c.Fill.Time, -fillCredit(*c.Fill))
+			o.account.counts.change(c.Fill.Time, -fillCredit(c.Fill))
 		}
-		m.book.remove(o)
+		o.market.book.remove(o)
 		o.Order = c.Order
-		m.book.add(o)
+		o.market.book.add(o)
 	}
-	a := s.account(o.account)
-	a.lock(lockedAsset(m.rules, o.Side), o.lockedWithOther().Sub(before))
+	a := o.account
+	a.lock(lockedAsset(&o.market.rules, o.Side), o.lockedWithOther().Sub(before))
 	if c.Fill != nil {
-		s.settle(a, c.Fill)
+		s.settle(a, o.market, c.Fill)
 		a.ledger(o.Symbol).addFill(*c.Fill, s.cfg.KeepFills)
 	}
 	if o.Status.Done() {
@@ -213,8 +232,7 @@ func (s *state) applyChange(r *record, c *change) {
 }
 
 // settle books a fill on the account and on its trade.
-func (s *state) settle(a *account, f *exchange.Fill) {
-	m := s.markets[f.Symbol]
+func (s *state) settle(a *account, m *market, f *exchange.Fill) {
 	if s.cfg.ShareTrades {
 		m.taken, m.takenFrom = m.takenOf(f.TradeID).Add(f.Quantity), f.TradeID
 	}
@@ -231,15 +249,15 @@ func (s *state) restoreOrder(r *record) error {
 	case s.orders[r.Order.ID] != nil:
 		return fmt.Errorf("order %d exists already", r.Order.ID)
 	}
-	s.addOrder(r, *r.Order)
+	s.addOrder(r, r.Order)
 	return nil
 }
 
 // addOrder adds an order to its account and, if it is open, to the book. It joins the orders
 // of a list.
-func (s *state) addOrder(r *record, state Order) *order {
-	o := &order{Order: state, account: r.Account, userAgent: r.UserAgent}
+func (s *state) addOrder(r *record, state *Order) *order {
 	a := s.account(r.Account)
+	o := &order{Order: *state, account: a, market: s.market(state.Symbol), userAgent: r.UserAgent}
 	if o.ListID != exchange.NoList {
 		// The two orders of a list have consecutive ids.
 		if other := s.orders[o.ID-1]; other != nil && other.ListID == o.ListID {
@@ -247,7 +265,7 @@ func (s *state) addOrder(r *record, state Order) *order {
 		}
 	}
 	if !o.Status.Done() {
-		s.markets[o.Symbol].book.add(o)
+		o.market.book.add(o)
 		a.open[o.ClientID] = o
 	}
 	s.orders[o.ID] = o

@@ -8,12 +8,11 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/chart"
 	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/output"
 )
@@ -82,6 +81,8 @@ type Backtest struct {
 type BacktestSummary struct {
 	// What makes the figures meaningless, as in the result.
 	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+	// The names of the values of the parameters that are choices, as in the result.
+	Chosen strategy.Chosen `json:"chosen,omitempty"`
 
 	Trades  int64 `json:"trades"`
 	Missing int64 `json:"missing_trades"`

@@ -15,9 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )

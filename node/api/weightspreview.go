@@ -1,9 +1,8 @@
 package api
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // WeightsPreviewRequest requests a backtest of a new basket with weights: POST /previews/weights. It runs on the node's

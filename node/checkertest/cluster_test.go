@@ -9,9 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/checkertest"
 	"hedgehog/storage"
@@ -97,7 +96,7 @@ func newTestCluster(tb testing.TB, seed uint64, partial bool) *testCluster {
 			tb.Fatal(err)
 		}
 	}
-	c.engine.SubscribeReports(account, func(r *sim.Report) { c.reports = append(c.reports, *r.Update.OrderUpdate()) })
+	c.engine.SubscribeReports(account, func(r sim.Report) { c.reports = append(c.reports, *r.Update.OrderUpdate()) })
 	return c
 }
 
@@ -272,7 +271,7 @@ func (c *testCluster) performOne(b *trader.Book, a trader.Action) {
 		c.commitStep(step)
 		b.Committed(c.micros())
 	case trader.Send:
-		updates, err := trader.Place(c.tb.Context(), c.client, a)
+		updates, err := trader.Place(c.tb.Context(), c.client, &a, nil)
 		if err != nil {
 			b.SendFailed(c.micros(), a.Order.ClientID, err)
 			return

@@ -8,9 +8,8 @@ import (
 	"maps"
 	"regexp"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"

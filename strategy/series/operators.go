@@ -28,6 +28,7 @@ const (
 	Subtract  Op = "-"
 	Multiply  Op = "*"
 	Divide    Op = "/"
+	Remainder Op = "%" // with the sign of the divisor, as in Python
 	Min       Op = "min"
 	Max       Op = "max"
 	Abs       Op = "abs"
@@ -54,7 +55,7 @@ const (
 )
 
 var signatures = map[Op]string{
-	Add: "nnn", Subtract: "nnn", Multiply: "nnn", Divide: "nnn", Min: "nnn", Max: "nnn", Abs: "nn",
+	Add: "nnn", Subtract: "nnn", Multiply: "nnn", Divide: "nnn", Remainder: "nnn", Min: "nnn", Max: "nnn", Abs: "nn",
 	Less: "nnc", AtMost: "nnc", Greater: "nnc", AtLeast: "nnc", Equal: "nnc", Unequal: "nnc",
 	And: "ccc", Or: "ccc", Not: "cc", Where: "cnnn", BarsSince: "cn", ValueWhen: "cnn",
 }
@@ -79,6 +80,8 @@ func (op Op) Apply(to, x, y, z []float64) {
 		each(to, x, y, func(x, y float64) float64 { return x * y })
 	case Divide:
 		each(to, x, y, func(x, y float64) float64 { return choose(known(y != 0, false), x/y, 0) })
+	case Remainder:
+		each(to, x, y, func(x, y float64) float64 { return x - float64(y*math.Floor(x/y)) })
 	case Min:
 		each(to, x, y, func(x, y float64) float64 { return min(x, y) })
 	case Max:
@@ -94,13 +97,13 @@ func (op Op) Apply(to, x, y, z []float64) {
 	case AtLeast:
 		each(to, x, y, func(x, y float64) float64 { return known(x >= y, x < y) })
 	case Equal:
-		each(to, x, y, func(x, y float64) float64 { return known(x == y, x < y || x > y) })
+		each(to, x, y, func(x, y float64) float64 { return known(x == y, either(x < y, x > y)) })
 	case Unequal:
-		each(to, x, y, func(x, y float64) float64 { return known(x < y || x > y, x == y) })
+		each(to, x, y, func(x, y float64) float64 { return known(either(x < y, x > y), x == y) })
 	case And:
-		each(to, x, y, func(x, y float64) float64 { return known(x+y == 2, x == 0 || y == 0) })
+		each(to, x, y, func(x, y float64) float64 { return known(x+y == 2, either(x == 0, y == 0)) })
 	case Or:
-		each(to, x, y, func(x, y float64) float64 { return known(x == 1 || y == 1, x+y == 0) })
+		each(to, x, y, func(x, y float64) float64 { return known(either(x == 1, y == 1), x+y == 0) })
 	case Not:
 		each(to, x, x, func(x, _ float64) float64 { return 1 - x })
 	case Where:
@@ -135,17 +138,20 @@ func each(to, x, y []float64, f func(x, y float64) float64) {
 	}
 }
 
-// known returns the value of a condition that holds, fails, or neither.
-func known(holds, fails bool) float64 {
-	switch {
-	case fails:
-		return 0
-	case holds:
+// known returns the value of a condition that holds, fails, or neither. It has no branch, since no processor can predict prices.
+func known(holds, fails bool) float64 { return conditions[bit(holds)|bit(fails)<<1] }
+
+var conditions = [4]float64{undefined, 1, 0, 0}
+
+func bit(b bool) int {
+	if b {
 		return 1
-	default:
-		return undefined
 	}
+	return 0
 }
+
+// either is || without a branch.
+func either(a, b bool) bool { return bit(a)|bit(b) != 0 }
 
 func choose(condition, then, otherwise float64) float64 {
 	switch condition {

@@ -62,7 +62,7 @@ func show(c *cli.Context) error {
 			if i > 0 {
 				fmt.Fprintln(w)
 			}
-			writeBasket(w, b, command.Zone(c))
+			writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
 			writeOthers(w, b, c.Args().Present())
 		}
 	})
@@ -106,7 +106,7 @@ func startCommand() *cli.Command {
 			}
 			defer command.WarnIfNothingIsBought(c, node)
 			return command.Print(c, b, func(w io.Writer) {
-				writeBasket(w, b, command.Zone(c))
+				writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
 				writeOthers(w, b, false)
 				if b.Cash != nil {
 					fmt.Fprintf(w, "\nto see what it trades: hedgehog signal %s\n", b.Name)

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shopspring/decimal"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy/follow"

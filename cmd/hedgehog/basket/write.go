@@ -12,7 +12,7 @@ import (
 )
 
 // writeBasket writes the settings of a basket, what it uses, and its members.
-func writeBasket(w io.Writer, b api.Basket, zone *time.Location) {
+func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Location) {
 	if b.Cash != nil {
 		writeWeights(w, b, zone)
 		return
@@ -23,7 +23,7 @@ func writeBasket(w io.Writer, b api.Basket, zone *time.Location) {
 		rule += ", without " + strings.Join(b.Without, ", ")
 	}
 	command.Row(w, "symbols", rule)
-	command.Row(w, "each", command.FormatSettings(b.Book))
+	command.Row(w, "each", command.FormatSettings(b.Book, params))
 	switch {
 	case b.Choosing:
 		command.Row(w, "next choice", "now")

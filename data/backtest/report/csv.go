@@ -1,15 +1,15 @@
 package report
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 )
 
@@ -80,7 +80,7 @@ func record(r *backtest.Result, params []string) []field {
 	for _, name := range params {
 		f := field{name: name}
 		if value, has := r.Settings.Params[name]; has {
-			f.value = value.String()
+			f.value = cmp.Or(r.Chosen[name], value.String())
 		}
 		fields = append(fields, f)
 	}
