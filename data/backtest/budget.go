@@ -36,7 +36,7 @@ func (r *run) pay(o *exchange.OrderRequest) error {
 	switch {
 	case cost.LessThanOrEqual(left):
 	case o.QuoteAmount.Sign() > 0 && left.Sign() > 0 && left.GreaterThanOrEqual(symbol.Filters.MinNotional):
-		r.stakes.cut += floatOf(cost.Sub(left))
+		r.stakes.cut += cost.Sub(left).RoughFloat64()
 		o.QuoteAmount = left
 		r.reduced++
 	default:

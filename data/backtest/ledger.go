@@ -146,10 +146,7 @@ func (l *ledger) priceFor(equity decimal.Decimal) exchange.Units {
 func (l *ledger) profit(price exchange.Units) decimal.Decimal { return l.valueAt(price).Sub(l.budget) }
 
 // equity returns the equity at the price, in the quote asset, for statistics.
-func (l *ledger) equity(price exchange.Units) float64 { return floatOf(l.valueAt(price)) }
-
-// floatOf returns about d, for statistics.
-func floatOf(d decimal.Decimal) float64 { return d.RoughFloat64() }
+func (l *ledger) equity(price exchange.Units) float64 { return l.valueAt(price).RoughFloat64() }
 
 // maxDrawdown returns the maximum drawdown, in the quote asset and as a fraction of the peak.
 func (l *ledger) maxDrawdown() (amount, share decimal.Decimal) {

@@ -192,7 +192,7 @@ func (w *wallet) result() Portfolio {
 		missed := 0.0
 		for i := range p.Results {
 			r := &p.Results[i]
-			missed = max(missed, r.missedDrawdown()*min(floatOf(r.Settings.Budget)/floatOf(p.Wallet), 1))
+			missed = max(missed, r.missedDrawdown()*min(r.Settings.Budget.RoughFloat64()/p.Wallet.RoughFloat64(), 1))
 		}
 		p.resample(p.Curve, p.Wallet, missed)
 	}

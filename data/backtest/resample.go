@@ -35,15 +35,15 @@ func (p *Performance) resample(curve []Point, initial decimal.Decimal, missed fl
 	if p.Cycles < minResampled || len(curve) == 0 {
 		return
 	}
-	n, start := len(curve), floatOf(initial)
+	n, start := len(curve), initial.RoughFloat64()
 	changes, before := make([]float64, n), start
 	for i := range curve {
-		equity := floatOf(curve[i].Equity)
+		equity := curve[i].Equity.RoughFloat64()
 		changes[i], before = equity-before, equity
 	}
 	changes = append(changes, changes...) // a piece goes on at the beginning
 	length := (n + pieces - 1) / pieces
-	most := max(1, -floatOf(p.ProfitShare), floatOf(p.MaxDrawdownShare)) // loss; only a larger account can lose more than the budget
+	most := max(1, -p.ProfitShare.RoughFloat64(), p.MaxDrawdownShare.RoughFloat64()) // loss; only a larger account can lose more than the budget
 	random := rand.New(rand.NewPCG(1, 1))
 	shares, drawdowns := make([]float64, resampleRuns), make([]float64, resampleRuns)
 	for i := range resampleRuns {
@@ -66,9 +66,9 @@ func (p *Performance) resample(curve []Point, initial decimal.Decimal, missed fl
 func (r *Result) missedDrawdown() float64 {
 	seen := 0.0
 	for i := range r.Curve {
-		seen = max(seen, floatOf(r.Curve[i].Drawdown))
+		seen = max(seen, r.Curve[i].Drawdown.RoughFloat64())
 	}
-	return max(floatOf(r.MaxDrawdownShare)-seen, 0)
+	return max(r.MaxDrawdownShare.RoughFloat64()-seen, 0)
 }
 
 // rangeOf returns the range of the values, which it sorts.

@@ -32,21 +32,21 @@ func (r *run) noteStakes(changed []*strategy.Position) {
 		if p.End == 0 || p.Sold.IsZero() {
 			continue
 		}
-		profit, taken := floatOf(p.Profit()), floatOf(r.ledger.taken)
-		s.closed = append(s.closed, stake{cost: floatOf(p.Cost), profit: profit, taken: taken - s.taken, cut: s.cut})
+		profit, taken := p.Profit().RoughFloat64(), r.ledger.taken.RoughFloat64()
+		s.closed = append(s.closed, stake{cost: p.Cost.RoughFloat64(), profit: profit, taken: taken - s.taken, cut: s.cut})
 		s.profit, s.taken, s.cut = s.profit+profit, taken, 0
 	}
 }
 
 // profitWith returns a function that estimates the profit of the finished run if its slippage were larger by more.
 func (r *run) profitWith() func(more float64) float64 {
-	s, budget := &r.stakes, floatOf(r.config.Settings.Budget)
+	s, budget := &r.stakes, r.config.Settings.Budget.RoughFloat64()
 	rest := stake{
 		profit: r.ledger.equity(r.feed.last.Price) - budget - s.profit,
-		taken:  floatOf(r.ledger.taken) - s.taken, cut: s.cut,
+		taken:  r.ledger.taken.RoughFloat64() - s.taken, cut: s.cut,
 	}
 	if len(s.closed) > 0 {
-		rest.cost = floatOf(r.ledger.cost)
+		rest.cost = r.ledger.cost.RoughFloat64()
 	}
 	all := append(s.closed, rest)
 	return func(more float64) (profit float64) {
@@ -72,7 +72,7 @@ func (p *Performance) breakEven(takerVolume decimal.Decimal, runs ...*run) {
 	for i, r := range runs {
 		profits[i] = r.profitWith()
 	}
-	applied := floatOf(runs[0].config.Slippage)
+	applied := runs[0].config.Slippage.RoughFloat64()
 	earns := func(slippage float64) bool {
 		sum := 0.0
 		for _, profit := range profits {
@@ -82,7 +82,7 @@ func (p *Performance) breakEven(takerVolume decimal.Decimal, runs ...*run) {
 	}
 	low, high := 0.0, applied
 	if p.Profit.Sign() > 0 { // twice what it would be with orders of the same size
-		low, high = applied, applied+2*floatOf(p.Profit)/floatOf(takerVolume)
+		low, high = applied, applied+2*p.Profit.RoughFloat64()/takerVolume.RoughFloat64()
 	}
 	if !earns(low) {
 		return

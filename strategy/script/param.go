@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/series"
 )
 
 // param implements param(name, default, low, high, help="", choices=None).
@@ -52,7 +53,7 @@ func (i *instance) param(_ *starlark.Thread, b *starlark.Builtin, args starlark.
 	case isSwitch:
 		return starlark.Bool(value != 0), nil
 	case isText:
-		return starlark.String(p.Text(amount(value))), nil
+		return starlark.String(p.Text(series.Amount(value))), nil
 	case p.Unit == strategy.Count:
 		return starlark.MakeInt(int(value)), nil
 	default:
@@ -79,7 +80,7 @@ func setRange(p *strategy.Param, standard, low, high starlark.Value) error {
 		if err != nil {
 			return fmt.Errorf("param %s: %w", p.Name, err)
 		}
-		*v.to = amount(f)
+		*v.to = series.Amount(f)
 	}
 	return nil
 }

@@ -273,7 +273,7 @@ func peak(p *strategy.Position, c *strategy.Candles, minutes int) float64 {
 func stops(orders []order) (all []strategy.Stop) {
 	for _, o := range orders {
 		if o.Side == exchange.Sell && o.Stop > 0 {
-			all = append(all, strategy.Stop{Lot: o.Lot, Price: amount(o.Stop)})
+			all = append(all, strategy.Stop{Lot: o.Lot, Price: series.Amount(o.Stop)})
 		}
 	}
 	return all
@@ -286,9 +286,9 @@ func targets(orders []order, positions []*strategy.Position) []strategy.TargetOr
 		if !o.trades() {
 			continue
 		}
-		t := strategy.TargetOrder{Side: o.Side, Lot: o.Lot, Leg: o.Leg, Price: amount(o.Price), Quantity: amount(o.Quantity), Spend: amount(o.Spend)}
+		t := strategy.TargetOrder{Side: o.Side, Lot: o.Lot, Leg: o.Leg, Price: series.Amount(o.Price), Quantity: series.Amount(o.Quantity), Spend: series.Amount(o.Spend)}
 		if o.Side == exchange.Buy && (o.Stop > 0 || o.Target > 0) {
-			t.Stop, t.Target = amount(o.Stop), amount(o.Target)
+			t.Stop, t.Target = series.Amount(o.Stop), series.Amount(o.Target)
 		}
 		all = append(all, t)
 	}
@@ -303,6 +303,3 @@ func targets(orders []order, positions []*strategy.Position) []strategy.TargetOr
 	}
 	return all
 }
-
-// amount returns a finite number of a script as a decimal.
-func amount(f float64) decimal.Decimal { return series.Amount(f) }
