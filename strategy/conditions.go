@@ -21,7 +21,7 @@ type Conditions struct {
 	PlainScripts bool
 }
 
-// Allow returns an error if not all nodes can run a script that needs something; see Definition.Needs.
+// Allow returns an error if some node lacks the script feature that needs names; see Definition.Needs.
 func (c Conditions) Allow(needs string) error {
 	if !c.PlainScripts || needs == "" {
 		return nil
@@ -29,7 +29,7 @@ func (c Conditions) Allow(needs string) error {
 	return fmt.Errorf("the script uses %s, which release 0.4 does not have: upgrade all nodes first, with 'hedgehog cluster upgrade'", needs)
 }
 
-// AllowStrategy is Allow for all that a strategy needs with some parameters, and the defaults of the others.
+// AllowStrategy calls Allow for each feature that a strategy uses. Parameters that are not given have their defaults.
 func (c Conditions) AllowStrategy(d *Definition, given Params) error {
 	if !c.PlainScripts || d.Needs == nil { // Needs runs the script
 		return nil

@@ -62,7 +62,7 @@ type incidents struct {
 	lastFailure       string // as the book's problem has it
 	instant           int    // number of positions
 	stopped           bool   // a position has had a stop of its own
-	farStop           string // a message if that of the first was hardly meant
+	farStop           string // a warning if the first such stop is far below the price
 }
 
 // jumps reports whether one price is at least minJump times the other.

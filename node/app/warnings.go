@@ -41,7 +41,7 @@ func (st *Settings) warnings(ctx context.Context, symbols []replicated.Settings)
 	return all
 }
 
-// scriptNotes is what the text of a script tells. It is empty for a built-in strategy.
+// scriptNotes holds the facts found in the source of a script. It is empty for a built-in strategy.
 type scriptNotes struct {
 	warnings []string
 	stops    bool // it sets stops of its own

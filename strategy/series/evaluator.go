@@ -215,7 +215,7 @@ func (e *Evaluator) compute(node Ref) {
 	}
 }
 
-// own makes n values of its own space those of the node, and returns them.
+// own sets the node's values to n elements of its buffer, and returns them.
 func (s *state) own(n int) []float64 {
 	s.space = slices.Grow(s.space[:0], n)[:n]
 	s.values = s.space

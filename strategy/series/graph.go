@@ -317,7 +317,7 @@ func (b *Builder) Finish() (_ *Graph, needed []int, _ error) {
 	return &b.Graph, needed, b.err
 }
 
-// longer returns how many candles of a node go back as far as a number of those of the first Series.
+// longer converts a number of candles of the first Series to the number of a node's candles that cover the same time.
 func (g *Graph) longer(of Ref, candles int) int {
 	minutes := g.Series[g.Nodes[of].Source].Minutes
 	return (candles*g.Series[0].Minutes + minutes - 1) / minutes

@@ -49,7 +49,7 @@ func (r *Rules) Decide(in *strategy.Input) (strategy.Plan, error) {
 	return plan, nil
 }
 
-// Plan is Decide for a caller that stores the memory in another form. It returns the new memory, and leaves that of in in the plan.
+// Plan is like Decide, but takes and returns the memory as a time. The plan keeps in.Memory.
 func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Plan, _ exchange.Micros) {
 	now, p, search := in.Candles[0].Time, in.Position(0), in.Candles[0].Past() != nil
 	if r.report != nil && !search {

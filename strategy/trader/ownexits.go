@@ -11,7 +11,7 @@ import (
 // A strategy can give a position a stop and a target of its own with a buy order, and raise the stop later. From then on
 // they are exits like those of the settings.
 
-// ownExits is what a script needs that has them; see strategy.Conditions.Allow.
+// ownExits names this feature in the errors of strategy.Conditions.Allow.
 const ownExits = "a stop or a target of its own"
 
 // checkOwnExits returns an error if a buy order cannot have its stop and its target. It must not be placed without them.

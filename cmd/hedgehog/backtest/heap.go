@@ -10,7 +10,7 @@ import (
 const (
 	// garbage is the number of bytes that pile up between two collections.
 	garbage = 32 << 20
-	// leastHeap is what the collector takes for the size of a smaller heap, in bytes.
+	// leastHeap is the minimum heap size that the collector assumes, in bytes.
 	leastHeap = 4 << 20
 )
 

@@ -169,7 +169,7 @@ func withColumns(e *Error, g []string) string {
 
 var named = regexp.MustCompile(`^(\w+) *= *([^=].*)`)
 
-// arguments returns the arguments of a call by their names. names are those of the first that have none.
+// arguments returns the arguments of a call by their names. Positional arguments get the given names, in order.
 func arguments(list string, names ...string) map[string]string {
 	all := make(map[string]string)
 	for at, arg := range split(list) {
