@@ -17,7 +17,8 @@
 //	flags                     BOOLEAN
 //	names and states          STRING
 //
-// If a column cannot represent a decimal exactly, the export fails with an error that names
-// the row and the value. ToFile writes to a temporary file beside the requested one and
-// renames it when it is complete.
+// If a column cannot represent a decimal exactly, Write fails with an error that names the row
+// and the value. WriteFile then gives such columns 38 digits and, for more than 8 decimal places,
+// a scale of 18 or what the values need. It writes to a temporary file beside the requested one
+// and renames it when it is complete.
 package export

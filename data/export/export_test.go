@@ -246,9 +246,8 @@ func TestValueThatDoesNotFitIsAnError(t *testing.T) {
 		{with("0.000000001", "1"), "export fills, row 2: price 0.000000001 does not fit DECIMAL(18,8)"},
 		{with("10000000000", "1"), "export fills, row 2: price 10000000000 does not fit DECIMAL(18,8)"},
 		{with("1e40", "1"), "export fills, row 2: price 1" + strings.Repeat("0", 40) + " does not fit DECIMAL(18,8)"},
-		{with("1", "0.123456789"), "export fills, row 2: quantity 0.123456789 does not fit DECIMAL(38,8) without a sign"},
-		{with("1", "1e30"), "export fills, row 2: quantity 1" + strings.Repeat("0", 30) + " does not fit DECIMAL(38,8) without a sign"},
-		{with("1", "-1"), "export fills, row 2: quantity -1 does not fit DECIMAL(38,8) without a sign"},
+		{with("1", "0.123456789"), "export fills, row 2: quantity 0.123456789 does not fit DECIMAL(38,8)"},
+		{with("1", "1e30"), "export fills, row 2: quantity 1" + strings.Repeat("0", 30) + " does not fit DECIMAL(38,8)"},
 	} {
 		rows, err := export.Fills(rowsOf(with("1", "1"), test.row)).Write(t.Context(), io.Discard, export.Parquet, nil)
 		if err == nil || err.Error() != test.want || rows != 1 {

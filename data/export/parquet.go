@@ -1,8 +1,13 @@
 package export
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
+	"math/big"
+	"slices"
+	"strings"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/shopspring/decimal"
@@ -18,13 +23,16 @@ const (
 	// stored once per row group. Columns with larger dictionaries are stored without one.
 	dictionaryBytes = 1 << 20
 
-	// places is the scale of all decimals, which is that of the exchange's amounts.
-	places = exchange.UnitPlaces
+	// places is the usual scale of decimals, and widePlaces the least one of a column that needs more.
+	places, widePlaces = exchange.UnitPlaces, 18
 	// amountDigits is the maximum precision of a DECIMAL that is stored as INT64.
 	amountDigits   = 18
 	quantityDigits = 38
 	quantityBytes  = 16
 )
+
+// errNoFit is returned for a decimal that the type of its column cannot represent.
+var errNoFit = errors.New("does not fit")
 
 type parquetEncoder struct {
 	columns []column
@@ -88,9 +96,7 @@ func columnNode(c column) parquet.Node {
 	case amount:
 		n = parquet.Decimal(places, amountDigits, parquet.Int64Type)
 	case quantity:
-		// The library compares these bytes as unsigned numbers for the column's statistics,
-		// which is wrong for negative values.
-		n = parquet.Decimal(places, quantityDigits, parquet.FixedLenByteArrayType(quantityBytes))
+		n = parquet.Decimal(c.scale, quantityDigits, parquet.FixedLenByteArrayType(quantityBytes))
 	case text:
 		n = parquet.Encoded(parquet.String(), &parquet.RLEDictionary)
 	default:
@@ -134,7 +140,7 @@ func (e *parquetEncoder) value(i int, v cell) (parquet.Value, error) {
 	case amount:
 		return amountValue(c.name, v.d)
 	case quantity:
-		return quantityValue(c.name, v.d, e.bytes[i][:])
+		return quantityValue(c, v.d, e.bytes[i][:])
 	default:
 		return parquet.Int64Value(v.n), nil
 	}
@@ -144,17 +150,49 @@ func amountValue(name string, d decimal.Decimal) (parquet.Value, error) {
 	const limit = 1_000_000_000_000_000_000 // 10^amountDigits
 	u, ok := exchange.UnitsOf(d)
 	if !ok || u <= -limit || u >= limit {
-		return parquet.Value{}, fmt.Errorf("%s %s does not fit DECIMAL(%d,%d)", name, d, amountDigits, places)
+		return parquet.Value{}, fmt.Errorf("%s %s %w DECIMAL(%d,%d)", name, d, errNoFit, amountDigits, places)
 	}
 	return parquet.Int64Value(int64(u)), nil
 }
 
-// quantityValue returns a value that refers to b, into which it writes the quantity.
-func quantityValue(name string, d decimal.Decimal, b []byte) (parquet.Value, error) {
-	shifted := d.Shift(places)
-	if d.IsNegative() || !shifted.IsInteger() || decimal.NewFromBigInt(shifted.BigInt(), 0).NumDigits() > quantityDigits {
-		return parquet.Value{}, fmt.Errorf("%s %s does not fit DECIMAL(%d,%d) without a sign", name, d, quantityDigits, places)
+// quantityValue returns a value that refers to b, into which it writes d in two's complement.
+func quantityValue(c column, d decimal.Decimal, b []byte) (parquet.Value, error) {
+	shifted := d.Shift(int32(c.scale))
+	n := shifted.BigInt()
+	if !shifted.IsInteger() || decimal.NewFromBigInt(n, 0).NumDigits() > quantityDigits {
+		return parquet.Value{}, fmt.Errorf("%s %s %w DECIMAL(%d,%d)", c.name, d, errNoFit, quantityDigits, c.scale)
 	}
-	shifted.BigInt().FillBytes(b)
-	return parquet.FixedLenByteArrayValue(b), nil
+	if n.Sign() < 0 {
+		n.Add(n, new(big.Int).Lsh(big.NewInt(1), 8*quantityBytes))
+	}
+	return parquet.FixedLenByteArrayValue(n.FillBytes(b)), nil
+}
+
+// widened reads all rows, and returns the table with 38 digits in the columns whose values need more than they have.
+func (t Table) widened(ctx context.Context) (Table, error) {
+	before, after := make([]int, len(t.columns)), make([]int, len(t.columns)) // the most digits around the point
+	for row, err := range t.rows {
+		if ctx.Err() != nil {
+			return t, context.Cause(ctx)
+		}
+		if err != nil {
+			return t, err
+		}
+		for i, c := range t.columns {
+			if c.kind == amount || c.kind == quantity {
+				whole, fraction, _ := strings.Cut(row[i].d.Abs().String(), ".")
+				before[i], after[i] = max(before[i], len(whole)), max(after[i], len(fraction))
+			}
+		}
+	}
+	t.columns = slices.Clone(t.columns)
+	for i := range t.columns {
+		switch c := &t.columns[i]; {
+		case after[i] > places:
+			c.kind, c.scale = quantity, min(max(after[i], min(widePlaces, quantityDigits-before[i])), quantityDigits)
+		case before[i] > amountDigits-places:
+			c.kind = quantity
+		}
+	}
+	return t, nil
 }

@@ -153,11 +153,11 @@ func flagOf[T any](name string, read func(*T) bool) field[T] {
 }
 
 func amountOf[T any](name string, read func(*T) decimal.Decimal) field[T] {
-	return field[T]{column{name: name, kind: amount}, func(row *T) cell { return cell{d: read(row)} }}
+	return field[T]{column{name: name, kind: amount, scale: places}, func(row *T) cell { return cell{d: read(row)} }}
 }
 
 func quantityOf[T any](name string, read func(*T) decimal.Decimal) field[T] {
-	return field[T]{column{name: name, kind: quantity}, func(row *T) cell { return cell{d: read(row)} }}
+	return field[T]{column{name: name, kind: quantity, scale: places}, func(row *T) cell { return cell{d: read(row)} }}
 }
 
 // emptyIfZero makes a column optional: zero means that the source has no value.

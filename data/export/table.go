@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -16,8 +17,8 @@ const (
 	integer   columnKind = iota // cell.n
 	timestamp                   // cell.n, in microseconds since the Unix epoch
 	flag                        // cell.n, 0 or 1
-	amount                      // cell.d, positive or negative, less than 10^10
-	quantity                    // cell.d, not negative
+	amount                      // cell.d, of up to 18 digits
+	quantity                    // cell.d, of up to 38 digits
 	text                        // cell.s
 )
 
@@ -32,11 +33,13 @@ type cell struct {
 type column struct {
 	name string
 	kind columnKind
+	// scale is the number of decimal places of a quantity in Parquet.
+	scale int
 	// optional columns have no value if cell.n is 0.
 	optional bool
 }
 
-// Table is a table of rows. It can be written once.
+// Table is a table of rows. Each write reads them again.
 type Table struct {
 	name    string
 	columns []column
@@ -78,6 +81,23 @@ func (t Table) Write(ctx context.Context, w io.Writer, f Format, progress func(r
 		return rows, fmt.Errorf("export %s: %w", t.name, err)
 	}
 	return rows, nil
+}
+
+// WriteFile is Write to a file, as ToFile writes it. If a decimal does not fit the usual type of its Parquet column, it finds the
+// types that all rows need, and starts again.
+func (t Table) WriteFile(ctx context.Context, path string, replace bool, f Format, progress func(rows int64)) error {
+	write := func(w io.Writer) error {
+		_, err := t.Write(ctx, w, f, progress)
+		return err
+	}
+	err := ToFile(path, replace, write)
+	if !errors.Is(err, errNoFit) {
+		return err
+	}
+	if t, err = t.widened(ctx); err != nil {
+		return err
+	}
+	return ToFile(path, replace, write)
 }
 
 // field is a column of a table whose rows are values of type T. read returns the column's

@@ -116,18 +116,14 @@ func formatOf(c *cli.Context, file string) (export.Format, error) {
 // writeExport exports the rows and prints how many there were.
 func writeExport(c *cli.Context, db *storage.DB, order exportRequest) error {
 	var rows atomic.Int64
-	write := func(w io.Writer) error {
-		stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d %s exported", rows.Load(), rowsName(order.Kind)) })
-		defer stop()
-		_, err := order.table(c.Context, db).Write(c.Context, w, order.Format, rows.Store)
-		return err
-	}
+	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d %s exported", rows.Load(), rowsName(order.Kind)) })
 	var err error
-	if order.File == "-" {
-		err = write(c.App.Writer)
+	if table := order.table(c.Context, db); order.File == "-" {
+		_, err = table.Write(c.Context, c.App.Writer, order.Format, rows.Store)
 	} else {
-		err = export.ToFile(order.File, order.replace, write)
+		err = table.WriteFile(c.Context, order.File, order.replace, order.Format, rows.Store)
 	}
+	stop()
 	order.Rows = rows.Load()
 	switch {
 	case errors.Is(err, context.Canceled) && c.Context.Err() != nil:
