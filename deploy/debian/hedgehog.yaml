@@ -5,7 +5,7 @@
 # binance-testnet. Its API key is not set here, but in files that only root can read:
 #   sudo install -D -m 600 KEY    /etc/credstore/hedgehog.api-key
 #   sudo install -D -m 600 SECRET /etc/credstore/hedgehog.api-secret
-# For OKX, choose okx, okx-eea or okx-us, or one of them with -demo. Its keys also have a passphrase:
+# For OKX, choose okx, okx-eea, okx-us, okx-au or okx-tr, or one of them with -demo. Its keys also have a passphrase:
 #   sudo install -D -m 600 PASSPHRASE /etc/credstore/hedgehog.api-passphrase
 exchange: paper
 

@@ -27,6 +27,7 @@ type TradeConn struct {
 
 	streams  map[string]bool        // by symbol: whether the requested stream is active
 	pending  map[int64][]string     // symbols of unanswered requests to subscribe, by id
+	again    [][]string             // symbols of refused requests, in the groups in which they are requested again
 	requests int64                  // number of requests
 	replaces *TradeConn             // the previous connection while it is still being read
 	replaced bool                   // the next connection has had all trades for Config.Overlap
@@ -91,10 +92,10 @@ func (c *TradeConn) outdated() bool {
 	c.group.mu.Lock()
 	defer c.group.mu.Unlock()
 	missing, surplus := c.difference()
-	if len(missing)+len(c.pending) == 0 {
+	if len(missing)+len(c.pending)+len(c.again) == 0 {
 		c.endReplaced()
 	}
-	return len(missing)+len(surplus) > 0
+	return len(missing)+len(surplus)+len(c.again) > 0
 }
 
 // nextRequest returns a request that reduces the difference, or nil. It unsubscribes first,
@@ -108,7 +109,15 @@ func (c *TradeConn) nextRequest() any {
 	if subscribe {
 		symbols = missing
 	}
+	for len(symbols) == 0 && len(c.again) > 0 {
+		symbols = slices.DeleteFunc(c.again[0], func(symbol string) bool {
+			active, requested := c.streams[symbol]
+			return active || !requested
+		})
+		c.again = c.again[1:]
+	}
 	if len(symbols) == 0 {
+		c.update() // all streams may be active now
 		return nil
 	}
 	symbols = symbols[:min(len(symbols), c.group.protocol.SymbolsPerRequest)]
@@ -134,6 +143,23 @@ func (c *TradeConn) Answered(id int64) {
 	}
 	delete(c.pending, id)
 	c.update() // all streams may be active now
+}
+
+// Refused reports that the request with the id has a symbol that the exchange does not know. It may have refused the others as
+// well, so they are requested again in halves, until that symbol is alone. Its stream then counts as active, without trades.
+func (c *TradeConn) Refused(id int64, reason error) {
+	c.group.mu.Lock()
+	defer c.group.mu.Unlock()
+	switch symbols := c.pending[id]; len(symbols) {
+	case 0: // another error has answered it
+	case 1:
+		c.group.link.log.Warn("the exchange has no trades of a symbol", "symbol", symbols[0], "error", reason)
+		c.activate(symbols[0])
+	default:
+		c.again = slices.AppendSeq(c.again, slices.Chunk(symbols, (len(symbols)+1)/2))
+	}
+	delete(c.pending, id)
+	c.update()
 }
 
 // Subscribed is Answered for an exchange that confirms each stream of a request by itself.

@@ -18,7 +18,8 @@ type Region struct{ rest, socket, demoSocket string }
 var (
 	Global = Region{"openapi", "ws", "wspap"}
 	EEA    = Region{"eea", "wseea", "wseeapap"} // the European Economic Area
-	US     = Region{"us", "wsus", "wsuspap"}
+	US     = Region{"us", "wsus", "wsuspap"}    // also Australia
+	Turkey = Region{"tr", "ws", "wspap"}        // its demo mode is that of Global
 )
 
 // LateChanges is how long after a symbol's takeover a cancellation or a stop order of its former owner could arrive, if such

@@ -15,7 +15,7 @@ import (
 
 // keyAdvice is what to do about a key that the exchange rejects.
 const keyAdvice = "OKX rejects the API key: check that it still exists and may be used from this machine's public IP address, and " +
-	"that --exchange has the region and the mode of its account (okx, okx-eea or okx-us, each also with -demo)."
+	"that --exchange has the region and the mode of its account (okx, okx-eea, okx-us, okx-au or okx-tr, each also with -demo)."
 
 // openEnvelope returns the data of a response, or the exchange's error. The result of an order counts before the code of the
 // envelope.
@@ -24,7 +24,7 @@ func openEnvelope(e endpoint, resp link.Response) (json.RawMessage, error) {
 	if err := json.Unmarshal(resp.Body, &body); err != nil || body.Code == "" {
 		return nil, statusError(e, resp.Status)
 	}
-	rejected := &wire.Error{Status: resp.Status, Code: body.Code, Message: body.Message}
+	rejected := &wire.Error{Status: resp.Status, Code: body.Code, Message: body.Message, OfOrder: e == postOrder || e == postAlgo}
 	var results []wire.Result
 	if e.method == http.MethodPost && json.Unmarshal(body.Data, &results) == nil && len(results) > 0 &&
 		results[0].Code != "" && results[0].Code != wire.CodeOK {
@@ -63,6 +63,10 @@ func explain(e *wire.Error) error {
 		return fmt.Errorf("%w: %w", exchange.ErrRestrictedLocation, e)
 	case e.Code == wire.CodeParameter && strings.Contains(e.Message, "tradeQuoteCcy"):
 		return fmt.Errorf("%w: the account may not pay in this symbol's quote asset, so choose a symbol with another one", e)
+	case e.Code == wire.CodeNotActivated:
+		return fmt.Errorf("%w: the account has not activated USDC pairs, so open this pair at OKX and choose Trade once", e)
+	case e.Code == wire.CodeRegion:
+		return fmt.Errorf("%w: OKX does not offer this symbol in the account's country, so choose another one", e)
 	case !e.Is(exchange.ErrUnauthorized):
 		return e
 	}

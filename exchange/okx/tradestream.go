@@ -54,9 +54,8 @@ func (c *Client) handleTrades(conn *link.TradeConn, message []byte) error {
 	case frame.Code == wire.CodeUpgradeNotice:
 		conn.ReplaceSoon()
 	case frame.Code == wire.CodeUnknownChannel: // a delisted symbol must not end the streams of the others
-		c.log.Warn("the exchange has no trades of a symbol", "error", frameError(frame))
 		id, _ := strconv.ParseInt(frame.ID, 10, 64) // no request has the id 0
-		conn.Answered(id)
+		conn.Refused(id, frameError(frame))
 	case frame.Event == "error":
 		return fmt.Errorf("stream request rejected: %v", frameError(frame))
 	case frame.Event == "" && frame.Arg.Channel == wire.ChannelTrades:

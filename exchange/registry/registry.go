@@ -70,9 +70,13 @@ func exchanges() []Entry {
 		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
 		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
 		atOKX(Entry{Name: "okx-us", Archive: "okx", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
+		atOKX(Entry{Name: "okx-au", Archive: "okx", Description: "okx for accounts in Australia", Unverified: true, Config: okx.US.Production()}),
+		atOKX(Entry{Name: "okx-tr", Archive: "okx", Description: "okx for accounts in Turkey", Unverified: true, Config: okx.Turkey.Production()}),
 		atOKX(Entry{Name: "okx-demo", Description: "play money at OKX, with realistic prices", TestMoney: true, Config: okx.Global.Demo()}),
 		atOKX(Entry{Name: "okx-eea-demo", Description: "okx-demo for accounts in the European Economic Area", TestMoney: true, Config: okx.EEA.Demo()}),
 		atOKX(Entry{Name: "okx-us-demo", Description: "okx-demo for accounts in the USA", TestMoney: true, Config: okx.US.Demo()}),
+		atOKX(Entry{Name: "okx-au-demo", Description: "okx-demo for accounts in Australia", TestMoney: true, Config: okx.US.Demo()}),
+		atOKX(Entry{Name: "okx-tr-demo", Description: "okx-demo for accounts in Turkey", TestMoney: true, Config: okx.Global.Demo()}),
 	}
 }
 

@@ -19,6 +19,7 @@ const (
 	CodeJSON              = "50002"
 	CodeTimeout           = "50004"
 	CodeNoEndpoint        = "50005"
+	CodeContentType       = "50006"
 	CodeRateLimit         = "50011"
 	CodeBusy              = "50013"
 	CodeMissingParameter  = "50014"
@@ -44,7 +45,6 @@ const (
 	CodeUnknownKey        = "50119"
 	CodeNoPermission      = "50120"
 	CodeBlockedAddress    = "50121" // the exchange blocks this IP address
-	CodeBelowMinimumValue = "50122"
 	CodeParameter         = "51000"
 	CodeUnknownInstrument = "51001"
 	CodeNoOrderID         = "51003"
@@ -62,6 +62,7 @@ const (
 	CodeNoBalance         = "51131"
 	CodeOrderTimeout      = "51149"
 	CodeRegion            = "51155"
+	CodeLimitTooLarge     = "51185" // the value of a limit order is above maxLmtAmt
 	CodeMarketTooLarge    = "51201" // the value of a market order is above maxMktAmt
 	CodeTakeProfitTooHigh = "51277" // this and the next three: a trigger price is on the wrong side of the last price
 	CodeStopLossTooLow    = "51278"
@@ -71,6 +72,7 @@ const (
 	CodeCanceling         = "51410" // an earlier cancellation is being executed
 	CodeCancelTimeout     = "51412" // also for an algo order that was triggered
 	CodeUnknownOrder      = "51603"
+	CodeNotActivated      = "54109" // the account has not activated the pairs in USDC
 
 	CodeLoginTimestamp  = "60004"
 	CodeLoginKey        = "60005"
@@ -102,15 +104,18 @@ var codesOf = map[error][]string{
 	},
 }
 
-// otherRejections are the codes outside of 51xxx and 54xxx with which OKX refuses orders: a restricted account, a blocked
-// currency or instrument, local law, and the minimum value.
-var otherRejections = []string{"50027", "50032", "50033", "50052", CodeBelowMinimumValue}
+// notRejections are the errors that say nothing against an order itself.
+var notRejections = []error{
+	exchange.ErrUnknownOrder, exchange.ErrDuplicateOrder, exchange.ErrStaleTimestamp, exchange.ErrRateLimited, exchange.ErrUnavailable, exchange.ErrUnauthorized,
+}
 
 // Error is an error answer, result or event. It wraps the sentinels of package exchange that correspond to its code.
 type Error struct {
 	Status  int // of HTTP, which is 200 for many errors; 0 on a websocket
 	Code    string
 	Message string
+	// OfOrder says that it answers a request to place an order. Codes without another meaning are then rejections.
+	OfOrder bool
 }
 
 // Error returns the message with the code.
@@ -135,8 +140,7 @@ func (e *Error) Is(target error) bool {
 	case e.MayHaveExecuted():
 		return target == exchange.ErrUnavailable
 	case target == exchange.ErrOrderRejected:
-		ofTrading := strings.HasPrefix(e.Code, "51") || strings.HasPrefix(e.Code, "54") || slices.Contains(otherRejections, e.code())
-		return ofTrading && !e.Is(exchange.ErrUnknownOrder) && !e.Is(exchange.ErrDuplicateOrder)
+		return (e.OfOrder || strings.HasPrefix(e.Code, "51")) && e.Code != CodeBlockedAddress && !slices.ContainsFunc(notRejections, e.Is)
 	case target == exchange.ErrRateLimited && e.Status == http.StatusTooManyRequests:
 		return true
 	}
