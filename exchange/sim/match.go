@@ -188,6 +188,9 @@ func (s *state) filled(o Order, tradeID int64, price, quantity decimal.Decimal, 
 		Maker:           maker,
 		Time:            now,
 	}
+	if o.FineCommission {
+		fill.Commission = amount.Mul(s.cfg.Commission).Truncate(12)
+	}
 	return change{Execution: ExecutionTrade, Order: withFill(o, fill), Fill: &fill}
 }
 

@@ -32,6 +32,8 @@ type Terms struct {
 	// Unreserved makes a stop order lock nothing while it waits. It expires if the account cannot pay for it when
 	// it is triggered.
 	Unreserved bool `json:"unreserved,omitempty"`
+	// FineCommission gives commissions up to 12 decimal places instead of 8.
+	FineCommission bool `json:"fine_commission,omitempty"`
 }
 
 // TimeInForce is how long an order stays open, as the exchange writes it. Empty is GoodTillCancelled.

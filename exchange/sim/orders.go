@@ -123,7 +123,11 @@ func (e *Engine) accept(r PlaceRequest, now exchange.Micros) (Order, *wire.Error
 		cost = o.locked()
 	} else {
 		price := e.state.takerPrice(&o, last)
-		if rejected := setQuantity(&o, &m.rules, price); rejected != nil {
+		rules := &m.rules
+		if r.Filters != nil {
+			rules = &exchange.Symbol{Filters: *r.Filters}
+		}
+		if rejected := setQuantity(&o, rules, price); rejected != nil {
 			return Order{}, rejected
 		}
 		if m.tooLarge(o.OriginalQuantity, last) {

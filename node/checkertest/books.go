@@ -122,7 +122,7 @@ func usageOf(rules exchange.Symbol, p *position) usage {
 	}
 	u.held, u.selling = u.held.Sub(sold), openSells(sells)
 	left := received.Sub(sold)
-	if live || left.GreaterThan(rules.Filters.StepSize) && spent.Mul(left).GreaterThan(bought.Mul(remainderLimit(rules, spent))) {
+	if live || left.GreaterThan(decimal.Max(rules.Filters.StepSize, rules.Filters.MinQuantity)) && spent.Mul(left).GreaterThan(bought.Mul(remainderLimit(rules, spent))) {
 		u.budget = decimal.Max(decimal.Zero, spent.Sub(income)).Add(open)
 		u.money = money{used: open, positions: 1}
 		if u.held.Sign() > 0 {

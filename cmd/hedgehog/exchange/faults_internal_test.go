@@ -97,6 +97,7 @@ func openVenue(t *testing.T) venue {
 // signedOKX sends a signed request in OKX's protocol. It returns the code that counts, and the state of the first order.
 func (v venue) signedOKX(method, path, body string) string {
 	r, now := httptest.NewRequest(method, "/api/v5/trade/"+path, strings.NewReader(body)), time.Now().UTC().Format(wire.TimeFormat)
+	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set(wire.HeaderKey, okxserver.DefaultAPIKey)
 	r.Header.Set(wire.HeaderPassphrase, okxserver.DefaultPassphrase)
 	r.Header.Set(wire.HeaderTimestamp, now)

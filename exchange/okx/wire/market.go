@@ -20,7 +20,8 @@ type Instrument struct {
 	LotSize        string   `json:"lotSz"`
 	MinSize        string   `json:"minSz"`
 	MaxLimitSize   string   `json:"maxLmtSz"`
-	MaxMarketSize  string   `json:"maxMktSz"` // this and the next two are values in US dollars, and can be empty
+	MaxLimitValue  string   `json:"maxLmtAmt"` // this and the next three are values in US dollars, and can be empty
+	MaxMarketSize  string   `json:"maxMktSz"`
 	MaxMarketValue string   `json:"maxMktAmt"`
 	MaxStopSize    string   `json:"maxStopSz"`
 	FeeGroup       string   `json:"groupId"`

@@ -179,10 +179,18 @@ func (s *Server) orderStatus(r *request) (any, error) {
 	if err == nil && s.faults.Hidden(order) {
 		err = refuse(wire.CodeNoSuchOrder, wire.MessageNoSuchOrder)
 	}
+	if err == nil && s.archived(order) {
+		err = refuse(wire.CodeOrderArchived, "The order has ended without fills more than 90 days ago, and is archived.")
+	}
 	if err != nil {
 		return nil, err
 	}
 	return orderAnswer(&order, r.unit), nil
+}
+
+// archived reports whether an order has ended without fills so long ago that queries no longer return it.
+func (s *Server) archived(o sim.Order) bool {
+	return o.Status.Done() && o.ExecutedQuantity.IsZero() && exchange.MicrosOf(s.engine.Now())-o.UpdateTime > 90*exchange.Day
 }
 
 func (s *Server) openOrders(r *request) (any, error) {
@@ -200,7 +208,7 @@ func (s *Server) allOrders(r *request) (any, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	orders := slices.DeleteFunc(s.engine.AllOrders(r.account, symbol.Name, query), s.faults.Hidden)
+	orders := slices.DeleteFunc(s.engine.AllOrders(r.account, symbol.Name, query), func(o sim.Order) bool { return s.faults.Hidden(o) || s.archived(o) })
 	return orderAnswers(s.faults.LaggingOrders(r.account, orders), r.unit), nil
 }
 

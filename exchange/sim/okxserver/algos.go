@@ -3,6 +3,7 @@ package okxserver
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
@@ -139,12 +140,17 @@ func (s *Server) closedAlgos(r *request) (any, error) {
 	if r.params["algoId"] == "" {
 		r.require("state")
 	}
-	return algos(r, s.allOrders(r), wire.StateEffective, wire.StateCanceled, wire.StateOrderFailed), nil
+	states := []string{wire.StateEffective, wire.StateCanceled, wire.StateOrderFailed}
+	r.oneOf("state", states...)
+	return algos(r, slices.DeleteFunc(s.allOrders(r), func(e entry) bool { return s.older(e.UpdateTime, keepHistory) }), states...), nil
 }
 
 // algos returns the page of algo orders that r selects, of those among the entries that have one of the states.
 func algos(r *request, entries []entry, states ...string) []wire.Algo {
 	r.require("ordType")
+	if types := r.params["ordType"]; strings.Contains(types, ",") {
+		r.oneOf("ordType", "conditional,oco", "oco,conditional") // no others can be combined
+	}
 	type row struct {
 		id   int64
 		algo wire.Algo

@@ -31,6 +31,8 @@ type Config struct {
 	Demo bool
 	// AccountMode is that of all accounts, from 1 to 4. In 3 and 4, orders with the trade mode cash are rejected.
 	AccountMode int
+	// QuoteAssets are those of the symbols that accounts may trade, as in some countries. Empty means all.
+	QuoteAssets []string
 	// LimitFactor multiplies the limits of requests and connections.
 	LimitFactor int
 	// MaxSilence is the time after which a websocket is closed if nothing was sent to the client.

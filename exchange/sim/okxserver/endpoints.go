@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -28,7 +29,11 @@ type endpoint struct {
 	batch  int
 }
 
-const day = 24 * time.Hour
+const (
+	day = 24 * time.Hour
+	// keepHistory is how long OKX keeps orders, algo orders and fills.
+	keepHistory = 90 * day
+)
 
 var endpoints = map[string]endpoint{
 	"GET /api/v5/public/time":            {limit: 10, query: (*Server).time},
@@ -38,7 +43,7 @@ var endpoints = map[string]endpoint{
 	"GET /api/v5/market/books":           {limit: 40, query: (*Server).book},
 	"GET /api/v5/market/trades":          {limit: 100, query: trades(500)},
 	"GET /api/v5/market/history-trades":  {limit: 20, query: trades(100)},
-	"GET /api/v5/market/candles":         {limit: 40, query: (*Server).candles},
+	"GET /api/v5/market/candles":         {limit: 40, query: (*Server).latestCandles},
 	"GET /api/v5/market/history-candles": {limit: 20, query: (*Server).candles},
 
 	"GET /api/v5/account/instruments": {signed: true, limit: 20, query: (*Server).instruments},
@@ -56,10 +61,10 @@ var endpoints = map[string]endpoint{
 
 	"GET /api/v5/trade/order":                  {signed: true, limit: 60, perInstrument: true, query: (*Server).order},
 	"GET /api/v5/trade/orders-pending":         {signed: true, limit: 60, query: (*Server).pendingOrders},
-	"GET /api/v5/trade/orders-history":         {signed: true, limit: 40, query: closedOrders(7 * day)},
-	"GET /api/v5/trade/orders-history-archive": {signed: true, limit: 20, query: closedOrders(90 * day)},
+	"GET /api/v5/trade/orders-history":         {signed: true, limit: 40, query: closedOrders(7*day, true)},
+	"GET /api/v5/trade/orders-history-archive": {signed: true, limit: 20, query: closedOrders(keepHistory, false)},
 	"GET /api/v5/trade/fills":                  {signed: true, limit: 60, query: fills(3 * day)},
-	"GET /api/v5/trade/fills-history":          {signed: true, limit: 10, query: fills(90 * day)},
+	"GET /api/v5/trade/fills-history":          {signed: true, limit: 10, query: fills(keepHistory, "instType")},
 	"GET /api/v5/trade/order-algo":             {signed: true, limit: 20, query: (*Server).algoOrder},
 	"GET /api/v5/trade/orders-algo-pending":    {signed: true, limit: 20, query: (*Server).pendingAlgos},
 	"GET /api/v5/trade/orders-algo-history":    {signed: true, limit: 20, query: (*Server).closedAlgos},
@@ -93,6 +98,9 @@ func (s *Server) call(e endpoint, w http.ResponseWriter, hr *http.Request) (any,
 	}
 	if !s.cfg.KeyRights.Trade {
 		return nil, unauthorized(wire.CodeNoPermission, "This API key doesn't have permission to use this function.")
+	}
+	if !strings.HasPrefix(hr.Header.Get("Content-Type"), "application/json") {
+		return nil, &wire.Error{Status: http.StatusBadRequest, Code: wire.CodeContentType, Message: "The Content-Type must be application/json."}
 	}
 	items, err := bodyParams(body, e.batch)
 	if err != nil {

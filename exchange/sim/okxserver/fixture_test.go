@@ -87,6 +87,7 @@ type answer struct {
 func (f *fixture) call(method, path, body string, header ...string) answer {
 	f.Helper()
 	r := httptest.NewRequest(method, "/api/v5/"+path, strings.NewReader(body))
+	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set(wire.HeaderKey, okxserver.DefaultAPIKey)
 	r.Header.Set(wire.HeaderPassphrase, okxserver.DefaultPassphrase)
 	r.Header.Set(wire.HeaderTimestamp, f.stamp(0))

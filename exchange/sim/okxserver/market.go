@@ -50,14 +50,15 @@ func (s *Server) symbols(r *request) []exchange.Symbol {
 
 // Instrument returns a symbol with the name and the rules that it has in OKX's protocol.
 func Instrument(s exchange.Symbol) exchange.Symbol {
-	s.Name, s.Filters = instID(s), *filtersOf(s)
+	s.Filters = *filtersOf(s)
+	s.Name = instID(s)
 	return s
 }
 
 // priceLimit is the name of the filter for prices that are too far through the market.
 const priceLimit = "PRICE_LIMIT"
 
-// filtersOf returns the rules of an instrument. Unlike the symbol, it has no minimum value.
+// filtersOf returns the rules of an instrument. Unlike the symbol, it has no minimum value, and can have a finer step.
 func filtersOf(s exchange.Symbol) *exchange.Filters {
 	f, unit := s.Filters, decimal.New(1, -exchange.UnitPlaces)
 	tick, step := decimal.Max(f.TickSize, unit), decimal.Max(f.StepSize, unit)
@@ -65,11 +66,25 @@ func filtersOf(s exchange.Symbol) *exchange.Filters {
 		f.MaxQuantity = decimal.New(9_999_999_999, 0)
 	}
 	return &exchange.Filters{
-		TickSize: tick, StepSize: step, MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity, MarketMaxNotional: f.MarketMaxNotional,
+		TickSize: tick, StepSize: fineStep(s, step), MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity, MarketMaxNotional: f.MarketMaxNotional,
 		PercentPriceFilter: priceLimit, BidMultiplierUp: f.BidMultiplierUp, AskMultiplierDown: f.AskMultiplierDown,
 		MaxNumOrders: 500, MaxNumAlgoOrders: 100,
 	}
 }
+
+// quantityPlaces has the decimal places of quantities in well-known coins, which are more than at Binance.
+var quantityPlaces = map[string]int32{"BTC": 8, "ETH": 6, "BNB": 6, "XRP": 6, "SOL": 6, "DOGE": 6, "LTC": 6}
+
+// fineStep returns the step of a symbol's instrument, given its own. A symbol that has the name of its instrument keeps it.
+func fineStep(s exchange.Symbol, step decimal.Decimal) decimal.Decimal {
+	if places, known := quantityPlaces[s.BaseAsset]; known && s.Name != instID(s) {
+		return decimal.Min(step, decimal.New(1, -places))
+	}
+	return step
+}
+
+// maxLimitDollars is the largest value of an order with a limit price.
+var maxLimitDollars = decimal.New(20_000_000, 0)
 
 func (s *Server) time(*request) (any, error) {
 	return []wire.Time{{Time: itoa(s.engine.Now().UnixMilli())}}, nil
@@ -80,7 +95,8 @@ const feeGroup = "1"
 
 func (s *Server) instruments(r *request) (any, error) {
 	r.require("instType")
-	return convert(s.symbols(r), func(symbol exchange.Symbol) wire.Instrument {
+	symbols := slices.DeleteFunc(s.symbols(r), func(symbol exchange.Symbol) bool { return r.account != "" && !s.offers(symbol) })
+	return convert(symbols, func(symbol exchange.Symbol) wire.Instrument {
 		f, state := filtersOf(symbol), "suspend"
 		if symbol.Status == exchange.StatusTrading {
 			state = "live"
@@ -92,9 +108,15 @@ func (s *Server) instruments(r *request) (any, error) {
 		return wire.Instrument{
 			InstType: wire.Spot, InstID: instID(symbol), BaseCcy: symbol.BaseAsset, QuoteCcy: symbol.QuoteAsset, TradeQuoteCcys: []string{symbol.QuoteAsset},
 			State: state, TickSize: f.TickSize.String(), LotSize: f.StepSize.String(), MinSize: f.MinQuantity.String(), MaxLimitSize: f.MaxQuantity.String(),
-			MaxMarketValue: maximum, MaxMarketSize: maximum, MaxStopSize: maximum, FeeGroup: feeGroup, Generated: string(symbol.Generated),
+			MaxLimitValue: maxLimitDollars.String(), MaxMarketValue: maximum, MaxMarketSize: maximum, MaxStopSize: maximum,
+			FeeGroup: feeGroup, Generated: string(symbol.Generated),
 		}
 	}), nil
+}
+
+// offers reports whether accounts may trade a symbol.
+func (s *Server) offers(symbol exchange.Symbol) bool {
+	return len(s.cfg.QuoteAssets) == 0 || slices.Contains(s.cfg.QuoteAssets, symbol.QuoteAsset)
 }
 
 // inDollars converts an amount of an asset with its latest price in USDT. An asset without one is worth a dollar.
@@ -137,6 +159,7 @@ func (s *Server) tickers(r *request) (any, error) {
 		q, traded := s.quote(symbol)
 		sum, _, err := s.engine.Summary(symbol.Name, sim.Day)
 		if !traded || err != nil {
+			list = append(list, map[string]string{"instType": wire.Spot, "instId": instID(symbol), "last": "", "bidPx": "", "askPx": ""})
 			continue
 		}
 		size := q.Quantity.String()
@@ -185,6 +208,15 @@ var bars = map[string]sim.Interval{
 	"1s": sim.Second, "1m": sim.Minute, "3m": 3 * sim.Minute, "5m": 5 * sim.Minute, "15m": 15 * sim.Minute, "30m": 30 * sim.Minute,
 	"1H": sim.Hour, "2H": 2 * sim.Hour, "4H": 4 * sim.Hour, "6Hutc": 6 * sim.Hour, "12Hutc": 12 * sim.Hour,
 	"1Dutc": sim.Day, "1Wutc": sim.Week, "1Mutc": sim.Month,
+}
+
+// latestCandles is candles for the latest 1,440.
+func (s *Server) latestCandles(r *request) (any, error) {
+	if length := bars[cmp.Or(r.params["bar"], "1m")]; length > 0 { // there are not that many months
+		oldest := exchange.MicrosOf(s.engine.Now()) - 1440*exchange.Micros(length)
+		r.params["before"] = itoa(max(r.number("before", 0), oldest.Millis()))
+	}
+	return s.candles(r)
 }
 
 func (s *Server) candles(r *request) (any, error) {

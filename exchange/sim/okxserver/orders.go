@@ -22,8 +22,11 @@ func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exc
 	if s.cfg.AccountMode > 2 {
 		r.fail(refusal(wire.CodeAccountMode, "You can't complete this request under your current account mode."))
 	}
+	if !s.offers(symbol) {
+		r.fail(refusal(wire.CodeRegion, "This pair is not available in the country of the account."))
+	}
 	return sim.PlaceRequest{
-		Account: r.account, UserAgent: r.agent, Filters: filtersOf(symbol), Terms: sim.Terms{Tag: r.id("tag", wire.MaxTag)},
+		Account: r.account, UserAgent: r.agent, Filters: filtersOf(symbol), Terms: sim.Terms{Tag: r.id("tag", wire.MaxTag), FineCommission: true},
 		Order: exchange.OrderRequest{
 			Symbol: symbol.Name, ClientID: r.id(idParameter, wire.MaxClientID), Side: exchange.Side(strings.ToUpper(r.oneOf("side", "buy", "sell"))),
 			Quantity: r.amount("sz"), Deadline: r.deadline,
@@ -77,6 +80,7 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	} else {
 		r.checkQuantity(p)
 	}
+	s.checkValue(r, symbol, o)
 	if r.expTime != 0 {
 		if o.Deadline = min(o.Deadline, r.expTime); r.expTime < exchange.MicrosOf(s.engine.Now()) {
 			r.fail(refusal(wire.CodeDeadlinePassed, "The expTime can't be earlier than the current system time. Please adjust the expTime and try again."))
@@ -93,11 +97,26 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	return result, err
 }
 
+// marketReserve is how much of its value at the last price a market purchase of a quantity needs.
+var marketReserve = decimal.New(105, -2)
+
+// checkValue checks the value of a limit order against the maximum, and that of a market purchase against the balance.
+func (s *Server) checkValue(r *request, symbol exchange.Symbol, o *exchange.OrderRequest) {
+	switch last, _ := s.quote(symbol); {
+	case r.err != nil:
+	case s.inDollars(o.Quantity.Mul(o.Price), symbol.QuoteAsset).GreaterThan(maxLimitDollars):
+		r.fail(refusal(wire.CodeLimitTooLarge, "The value of an order exceeds the limit."))
+	case o.Type == exchange.Market && o.Side == exchange.Buy &&
+		o.Quantity.Mul(last.Price.Decimal()).Mul(marketReserve).GreaterThan(s.engine.Free(r.account, symbol.QuoteAsset)):
+		r.fail(insufficientBalance())
+	}
+}
+
 // shrink reduces a market order whose size is in the asset that it spends to the free balance, if there is any.
 func (s *Server) shrink(account string, symbol exchange.Symbol, o *exchange.OrderRequest) {
 	size, free := &o.QuoteAmount, s.engine.Free(account, symbol.QuoteAsset)
 	if o.Side == exchange.Sell {
-		size, free = &o.Quantity, symbol.FloorQuantity(s.engine.Free(account, symbol.BaseAsset))
+		size, free = &o.Quantity, Instrument(symbol).FloorQuantity(s.engine.Free(account, symbol.BaseAsset))
 	}
 	if free.Sign() > 0 {
 		*size = decimal.Min(*size, free)

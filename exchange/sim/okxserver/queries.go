@@ -76,11 +76,13 @@ func (s *Server) order(r *request) (any, error) {
 
 func (s *Server) pendingOrders(r *request) (any, error) { return s.orders(r, s.openOrders(r)), nil }
 
-// closedOrders returns the handler for the orders that have ended within a period.
-func closedOrders(period time.Duration) func(*Server, *request) (any, error) {
+// closedOrders returns the handler for the orders that have ended within a period. unfilled includes those without fills.
+func closedOrders(period time.Duration, unfilled bool) func(*Server, *request) (any, error) {
 	return func(s *Server, r *request) (any, error) {
 		r.require("instType")
-		return s.orders(r, slices.DeleteFunc(s.allOrders(r), func(e entry) bool { return !e.Status.Done() || s.older(e.UpdateTime, period) })), nil
+		return s.orders(r, slices.DeleteFunc(s.allOrders(r), func(e entry) bool {
+			return !e.Status.Done() || s.older(e.UpdateTime, period) || !unfilled && e.ExecutedQuantity.IsZero()
+		})), nil
 	}
 }
 
@@ -91,9 +93,10 @@ type bill struct {
 	view *view
 }
 
-// fills returns the handler for the fills within a period.
-func fills(period time.Duration) func(*Server, *request) (any, error) {
+// fills returns the handler for the fills within a period, which requires the parameters.
+func fills(period time.Duration, required ...string) func(*Server, *request) (any, error) {
 	return func(s *Server, r *request) (any, error) {
+		r.require(required...)
 		var bills []bill
 		wanted := r.number("ordId", 0)
 		for _, symbol := range s.symbols(r) {

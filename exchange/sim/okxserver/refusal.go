@@ -62,7 +62,7 @@ func translate(err error) *wire.Error {
 	case errors.Is(err, exchange.ErrDuplicateOrder):
 		return refusal(wire.CodeDuplicateOrder, "Client order ID already exists.")
 	case errors.Is(err, exchange.ErrInsufficientBalance):
-		return refusal(wire.CodeBalance, "Order failed. Insufficient balance in account.")
+		return insufficientBalance()
 	case errors.Is(err, exchange.ErrStaleTimestamp):
 		return timestampExpired()
 	case cause.Message == engine.MessageMarketClosed:
@@ -85,6 +85,10 @@ func unknownInstrument() *wire.Error {
 }
 
 func unknownOrder() *wire.Error { return refusal(wire.CodeUnknownOrder, "Order does not exist") }
+
+func insufficientBalance() *wire.Error {
+	return refusal(wire.CodeBalance, "Order failed. Insufficient balance in account.")
+}
 
 func belowMinimum() *wire.Error {
 	return refusal(wire.CodeBelowMinimum, "Your order should meet or exceed the minimum order amount.")

@@ -72,7 +72,7 @@ func TestInvalidOrdersAreRejected(t *testing.T) {
 	f.post("order", limitBuy+"clOrdId=taken", "0")
 	for fields, code := range map[string]string{
 		"clOrdId=taken": "51016", "clOrdId=a-b": "51000", "tag=seventeen01234567": "51000", "instId=BTCUSDT": "51001", "tdMode=cross": "51000",
-		"sz=": "50014", "sz=-1": "51000", "sz=0.000001": "51020", "sz=1.000001": "51121", "sz=9999": "51008", "px=501": "51006", "px=90.001": "51000",
+		"sz=": "50014", "sz=-1": "51000", "sz=0.000001": "51020", "sz=1.000000001": "51121", "sz=9999": "51008", "px=501": "51006", "px=90.001": "51000",
 		"ordType=market tgtCcy=quote_ccy sz=200000 banAmend=true": "51008", "slTriggerPx=80": "51000",
 		"sz=0.00001 px=1": "0", // there is no minimum value
 	} {
@@ -191,7 +191,7 @@ func TestMarketDataComesInPages(t *testing.T) {
 			t.Errorf("%s: %s, want %s", query, got, want)
 		}
 	}
-	f.get("public/instruments?instType=SPOT", "instId=BTC-USDT tickSz=0.01 lotSz=0.00001 state=live")
+	f.get("public/instruments?instType=SPOT", "instId=BTC-USDT tickSz=0.01 lotSz=0.00000001 minSz=0.00001 state=live")
 	f.get("public/instruments?instType=SWAP")
 }
 

@@ -90,9 +90,16 @@ func (c *session) handle(message []byte) error {
 	case r.Op == "login":
 		reply(wire.Frame{Event: r.Op, Code: wire.CodeOK}, c.login(r.Args[0].Arg, string(r.Args[0].Timestamp)))
 	default:
-		for _, a := range r.Args {
-			arg := wire.Arg{Channel: a.Channel, InstType: a.InstType, InstID: a.InstID}
-			start, refused := c.channel(arg)
+		args, starts := make([]wire.Arg, len(r.Args)), make([]func() func(), len(r.Args))
+		for i, a := range r.Args {
+			var refused *wire.Error
+			args[i] = wire.Arg{Channel: a.Channel, InstType: a.InstType, InstID: a.InstID}
+			if starts[i], refused = c.channel(args[i]); refused != nil {
+				reply(wire.Frame{}, refused) // OKX does not say what becomes of the others
+				return nil
+			}
+		}
+		for i, arg := range args {
 			cancel := c.subscriptions[arg]
 			if r.Op == "unsubscribe" && cancel != nil {
 				cancel()
@@ -101,9 +108,9 @@ func (c *session) handle(message []byte) error {
 			// Data follows the answer, and none is missing after it.
 			answered := make(chan struct{})
 			c.SendLater(func() [][]byte { <-answered; return nil })
-			reply(wire.Frame{Event: r.Op, Arg: arg}, refused)
-			if r.Op == "subscribe" && cancel == nil && refused == nil {
-				c.subscriptions[arg] = start()
+			reply(wire.Frame{Event: r.Op, Arg: arg}, nil)
+			if r.Op == "subscribe" && cancel == nil {
+				c.subscriptions[arg] = starts[i]()
 			}
 			close(answered)
 		}
