@@ -67,8 +67,8 @@ type Symbol struct {
 
 // OpenTo reports whether an account may trade the symbol, as far as that is known.
 func (s *Symbol) OpenTo(a Account) bool {
-	if len(a.Permissions) == 0 {
-		return true
+	if restricted := s.Status == StatusRestricted; restricted || len(a.Permissions) == 0 {
+		return !restricted
 	}
 	return !slices.ContainsFunc(s.Permissions, func(anyOf []string) bool {
 		return len(anyOf) > 0 && !slices.ContainsFunc(anyOf, func(p string) bool { return slices.Contains(a.Permissions, p) })
@@ -82,6 +82,7 @@ const (
 	StatusBreak      = "BREAK"       // trading has stopped, as for maintenance or before the end of a listing
 	StatusCancelOnly = "CANCEL_ONLY" // orders can only be cancelled
 	StatusDelisted   = "DELISTED"    // not from the exchange: it no longer lists the symbol
+	StatusRestricted = "RESTRICTED"  // not from the exchange: others can trade the symbol, but the account's list lacks it
 )
 
 // Halted returns the reason why the exchange accepts no new orders of the symbol, such as
@@ -98,6 +99,8 @@ func (s Symbol) Halted() string {
 		return "trading halted by the exchange (cancel-only)"
 	case StatusDelisted:
 		return "delisted by the exchange"
+	case StatusRestricted:
+		return "not open to your account"
 	default:
 		return fmt.Sprintf("trading halted by the exchange (status %.20q)", s.Status)
 	}

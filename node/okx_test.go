@@ -6,7 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"hedgehog/exchange"
+	"github.com/shopspring/decimal"
+
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
@@ -14,16 +15,14 @@ import (
 	"hedgehog/strategy"
 )
 
-func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
-	symbol, err := sim.SymbolFor("XRPUSDT")
+// serveOKX serves a simulated exchange in OKX's protocol.
+func serveOKX(t *testing.T, front okxserver.Config, back sim.Config) *httptest.Server {
+	t.Helper()
+	engine, err := sim.New(back)
 	if err != nil {
 		t.Fatal(err)
 	}
-	engine, err := sim.New(sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{symbol})))
-	if err != nil {
-		t.Fatal(err)
-	}
-	okx, err := okxserver.New(okxserver.DefaultConfig(), engine, discardLog())
+	okx, err := okxserver.New(front, engine, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,6 +32,31 @@ func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
 		web.Close()
 		_ = engine.Close()
 	})
+	return web
+}
+
+func TestAccountAtOKXStartsOnlyWhatItMayTrade(t *testing.T) {
+	t.Parallel()
+	front, back := okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPEUR"))
+	front.QuoteAssets, back.Balances = []string{"EUR"}, map[string]decimal.Decimal{"EUR": decimal.NewFromInt(5000)}
+	web := serveOKX(t, front, back)
+	n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + web.URL })
+	_, err := n.Change(t.Context(), "XRP-USDT", api.Change{Book: "naive", Trading: []byte(`{"status":"on"}`)})
+	if err == nil || !strings.Contains(err.Error(), "does not let this account trade XRP-USDT: choose another symbol, such as XRP-EUR") {
+		t.Errorf("start of a strategy: error %v", err)
+	}
+	change := api.BasketChange{Quote: new("USDT"), Trading: []byte(`{"budget":"1000"}`)}
+	if _, err := n.StartBasket(t.Context(), "trend", change); err == nil || !strings.Contains(err.Error(), "for your account: choose one of EUR") {
+		t.Errorf("start of a basket in USDT: error %v", err)
+	}
+	change.Quote = nil
+	if b, err := n.StartBasket(t.Context(), "trend", change); err != nil || b.Quote != "EUR" {
+		t.Errorf("start of a basket: quote asset %q, %v", b.Quote, err)
+	}
+}
+
+func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
+	web := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
 	socket := "ws" + strings.TrimPrefix(web.URL, "http")
 	n := startNode(t, func(c *node.Config) {
 		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "okx-eea", web.URL, socket, socket+"/ws/v5/private"
@@ -48,7 +72,8 @@ func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
 	if _, err := n.AllowRealMoney(t.Context()); err == nil || !strings.Contains(err.Error(), "--unverified") {
 		t.Errorf("without unverified: error %v", err)
 	}
-	if account, err = n.Account(t.Context()); err != nil || account.RealMoneyAllowed {
+	account, err := n.Account(t.Context())
+	if err != nil || account.RealMoneyAllowed {
 		t.Errorf("after the refusal: account %+v, %v", account, err)
 	}
 	if account, err = n.AllowUnverifiedRealMoney(t.Context()); err != nil || !account.RealMoneyAllowed {

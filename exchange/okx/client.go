@@ -32,6 +32,7 @@ type Client struct {
 
 	mu          sync.Mutex
 	instruments map[string]instrument      // by name
+	offered     map[string]bool            // the instruments that the account may trade; nil: not known
 	rates       map[string]decimal.Decimal // dollars for a unit of a quote asset, with a margin
 	algos       map[int64]algo             // recently seen, by id; their states can be outdated
 }

@@ -38,6 +38,7 @@ var (
 	getPastCandles = get("market/history-candles", 20, perAddress)
 	getCandles     = get("market/candles", 40, perAddress)
 
+	getOffered  = get("account/instruments", 20, perAccount)
 	getConfig   = get("account/config", 5, perAccount)
 	getBalances = get("account/balance", 10, perAccount)
 	getFees     = get("account/trade-fee", 5, perAccount)

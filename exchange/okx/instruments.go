@@ -25,8 +25,13 @@ type instrument struct {
 }
 
 // ExchangeInfo implements exchange.Exchange. It skips the symbols whose prices or quantities have more than 8 decimal places.
+// With an API key, those that the account may not trade have exchange.StatusRestricted.
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {
-	return c.exchangeInfo(ctx, "")
+	info, err := c.exchangeInfo(ctx, "")
+	if err == nil && c.cfg.APIKey != "" {
+		c.restrict(ctx, info.Symbols)
+	}
+	return info, err
 }
 
 // exchangeInfo returns one symbol, or all if it is empty, and keeps them for instrument.
@@ -48,6 +53,9 @@ func (c *Client) exchangeInfo(ctx context.Context, symbol string) (exchange.Exch
 	c.updateRates(ctx, instruments)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if symbol == "" {
+		clear(c.instruments) // some may be delisted
+	}
 	for _, in := range instruments {
 		if in.maxDollars.IsPositive() {
 			in.Filters.MarketMaxNotional = c.fromDollars(in.maxDollars, in.QuoteAsset)

@@ -1,12 +1,14 @@
 package okx
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/url"
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/okx/wire"
 )
 
@@ -52,6 +54,48 @@ func (p Probe) Place(ctx context.Context, o exchange.OrderRequest, d time.Durati
 		id, err = placedID(r.endpoint, resp)
 	}
 	return id, exchange.MicrosOf(end), err
+}
+
+// PlaceUnchecked places an order whatever the symbol's rules are, and returns its id.
+func (p Probe) PlaceUnchecked(ctx context.Context, o exchange.OrderRequest) (int64, error) {
+	r := orderRequest(o)
+	now, _, err := p.prepare(ctx, r)
+	if err != nil {
+		return 0, err
+	}
+	resp, err := p.c.roundTrip(ctx, r, stamp{timestamp: now})
+	if err != nil {
+		return 0, err
+	}
+	return placedID(r.endpoint, resp)
+}
+
+// Subscribe subscribes to the trades of the symbols in one request with the id 1, and returns the events that answer it.
+func (p Probe) Subscribe(ctx context.Context, symbols ...string) (events []wire.Frame, err error) {
+	answered := errors.New("answered") // makes dial close the connection
+	request := p.c.tradeProtocol().Request
+	_, err = p.c.dial(ctx, p.c.cfg.StreamURL+businessPath, func(conn *link.Conn) error {
+		// The answer to the second request marks the end of those to the first.
+		err := errors.Join(conn.Send(request(1, true, symbols)), conn.Send(request(2, false, symbols[len(symbols)-1:])))
+		for err == nil && len(events) <= len(symbols) {
+			var message []byte
+			if message, err = conn.ReadMessage(); err != nil {
+				break
+			}
+			var frame wire.Frame
+			switch frame, err = decodeFrame(message); {
+			case frame.ID == "2", frame.Event == "unsubscribe":
+				return answered
+			case frame.Event == "subscribe", frame.Event == "error":
+				events = append(events, frame)
+			}
+		}
+		return cmp.Or(err, answered)
+	})
+	if errors.Is(err, answered) {
+		err = nil
+	}
+	return events, err
 }
 
 // Query queries a normal order by its id, with one request.

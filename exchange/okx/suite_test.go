@@ -109,6 +109,9 @@ func TestClientPassesSuite(t *testing.T) {
 func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 	t.Parallel()
 	m := serve(t)
+	limited := exchangetest.Symbol()
+	limited.Filters.MarketMaxNotional = dec("100")
+	must(t, m.engine.SetSymbol(limited))
 	m.trade("0.5", "1000")
 	trading, stop := context.WithCancel(t.Context())
 	var trades sync.WaitGroup
@@ -132,7 +135,7 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 		}
 	}))
 	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "T`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown",
-		"mode 1 accepts it with the trade mode cash"}
+		"mode 1 accepts it with the trade mode cash", "refused when it is placed", "the others are not subscribed", "it is accepted"}
 	if !slices.EqualFunc(answers, want, strings.Contains) {
 		t.Errorf("answers %q, want them with %q", answers, want)
 	}

@@ -4,14 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
 )
 
-// questions ask OKX what Hedgehog relies on and its documentation leaves open. Two of them buy and sell, so they need play money.
+// questions ask OKX what Hedgehog relies on and its documentation leaves open. Three of them buy and sell, so they need play money.
 var questions = []check{
 	{"question 1, oldest timestamp", oldestTimestamp},
 	{"question 2, deadline of orders", orderDeadline},
@@ -20,6 +23,9 @@ var questions = []check{
 	{"question 5, exceeded limit", exceededLimit},
 	{"question 6, query of a new order", queryOfNewOrder},
 	{"question 7, stop-loss without margin", stopWithoutMargin},
+	{"question 8, stop-loss above the maximum", stopAboveMaximum},
+	{"question 9, unknown symbol in a subscription", unknownInSubscription},
+	{"question 10, purchase for an amount with 8 places", purchaseForFineAmount},
 }
 
 // oldestTimestamp checks what keeps a cancellation or a stop-loss from arriving after the lease of its node.
@@ -160,4 +166,65 @@ func exceededLimit(ctx context.Context, s *session) error {
 	}
 	s.result.Note = fmt.Sprintf("code %s with HTTP status %d, for %s; Hedgehog pauses such requests for 2 seconds", rejected.Code, rejected.Status, took)
 	return err
+}
+
+func stopAboveMaximum(ctx context.Context, s *session) error {
+	maximum := s.symbol.Filters.MarketMaxNotional
+	if maximum.IsZero() {
+		return skipError("the symbol has no maximum for market orders; choose another one")
+	}
+	// Twice the maximum, which has a margin. The stop is far below the market.
+	o := s.order(exchange.StopLoss)
+	o.Side, o.StopPrice, o.Quantity = exchange.Sell, s.plan.low, s.symbol.Affordable(maximum.Add(maximum), s.plan.low)
+	id, err := s.OKX.PlaceUnchecked(context.WithoutCancel(ctx), o)
+	s.unanswered = s.unanswered || errors.Is(err, exchange.ErrUnavailable)
+	switch {
+	case errors.Is(err, exchange.ErrInsufficientBalance):
+		return skipError(fmt.Sprintf("it is refused for the balance: %v", err))
+	case errors.Is(err, exchange.ErrOrderRejected):
+		s.result.Note = fmt.Sprintf("it is refused when it is placed: %v", err)
+		return nil
+	case err != nil:
+		return err
+	}
+	s.result.Note = "it is accepted, so it could fail only when it is triggered; Hedgehog sends none"
+	canceled, err := await(ctx, func() (bool, error) {
+		_, err := s.Exchange.CancelOrder(ctx, exchange.OrderRef{Symbol: o.Symbol, ID: id, Type: o.Type})
+		if errors.Is(err, exchange.ErrUnknownOrder) {
+			return false, nil
+		}
+		return true, err
+	})
+	if err == nil && !canceled {
+		err = fmt.Errorf("stop order %d is still unknown %s after it was accepted", id, lag)
+	}
+	return err
+}
+
+func unknownInSubscription(ctx context.Context, s *session) error {
+	events, err := s.OKX.Subscribe(ctx, s.unlisted(), s.symbol.Name)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(events, func(f wire.Frame) bool { return f.Code == wire.CodeUnknownChannel && f.ID == "1" }) {
+		s.differ("the error "+wire.CodeUnknownChannel+" with the id of the request, after which Hedgehog requests the other symbols again", "%+v", events)
+	}
+	s.result.Note = "the others are not subscribed, so Hedgehog requests them again"
+	if slices.ContainsFunc(events, func(f wire.Frame) bool { return f.Event == "subscribe" }) {
+		s.result.Note = "the others are subscribed"
+	}
+	return nil
+}
+
+func purchaseForFineAmount(ctx context.Context, s *session) error {
+	market := s.order(exchange.Market)
+	amount := market.Quantity.Mul(s.market).Mul(decimal.NewFromInt(4)).RoundCeil(exchange.UnitPlaces - 1).Add(decimal.New(1, -exchange.UnitPlaces))
+	market.Quantity, market.QuoteAmount = decimal.Zero, amount
+	return s.withPurchase(ctx, market, func(bought exchange.Order) error {
+		if bought.QuoteQuantity.GreaterThan(amount) {
+			s.differ(fmt.Sprintf("it costs at most %s, so that it stays within a budget", amount), "%s", bought.QuoteQuantity)
+		}
+		s.result.Note = fmt.Sprintf("it is accepted: %s %s have bought %s %s", amount, s.symbol.QuoteAsset, bought.ExecutedQuantity, s.symbol.BaseAsset)
+		return nil
+	})
 }

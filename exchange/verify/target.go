@@ -4,8 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/okx"
 	"hedgehog/exchange/registry"
 )
@@ -42,4 +44,13 @@ func sendLate(ctx context.Context, _ string, _ time.Time, window time.Duration) 
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+}
+
+// OKXSymbol returns the symbol of BTC in the best quote asset that the account has at OKX. If that cannot be found out, it returns
+// BTC-USDT, and the checks report the reason.
+func OKXSymbol(ctx context.Context, x exchange.Exchange) string {
+	info, _ := x.ExchangeInfo(ctx)
+	account, _ := x.Account(ctx) // there may be no API key
+	symbols := slices.DeleteFunc(info.Symbols, func(s exchange.Symbol) bool { return s.BaseAsset != "BTC" || s.Halted() != "" })
+	return "BTC-" + append(exchange.OpenQuotes(symbols, account), "USDT")[0]
 }

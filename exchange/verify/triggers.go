@@ -95,26 +95,33 @@ func stopWithoutMargin(ctx context.Context, s *session) error {
 	return s.cancelOpen(ctx)
 }
 
-// withCoins buys a few coins and calls f with a quantity of them. Then it cancels all orders, and sells what is left of them.
+// withCoins is withPurchase for a few coins. It calls f with a quantity of them.
 func (s *session) withCoins(ctx context.Context, f func(quantity decimal.Decimal) error) error {
+	market := s.order(exchange.Market)
+	quantity := market.Quantity.Mul(decimal.NewFromInt(2))
+	market.Quantity = quantity.Mul(decimal.NewFromInt(2)) // the fee takes some
+	return s.withPurchase(ctx, market, func(exchange.Order) error { return f(quantity) })
+}
+
+// withPurchase places a market order that buys, and calls f with it. Then it cancels all orders, and sells what is left of the coins.
+func (s *session) withPurchase(ctx context.Context, market exchange.OrderRequest, f func(exchange.Order) error) error {
 	before, err := s.freeCoins(ctx)
 	if err != nil {
 		return err
 	}
-	market := s.order(exchange.Market)
-	quantity := market.Quantity.Mul(decimal.NewFromInt(2))
-	market.Quantity = quantity.Mul(decimal.NewFromInt(2)) // the fee takes some
-	if _, err := s.place(ctx, market); err != nil {
+	bought, err := s.place(ctx, market)
+	if err != nil {
 		return err
 	}
-	failed := f(quantity)
+	failed := f(bought)
 	if err := s.cancelOpen(ctx); err != nil {
 		return err
 	}
 	after, err := s.freeCoins(ctx)
 	if left := s.symbol.FloorQuantity(after.Sub(before)); err == nil && !left.LessThan(s.plan.quantity) {
-		market.ClientID, market.Side, market.Quantity = s.newID(), exchange.Sell, left
-		_, err = s.place(ctx, market)
+		sale := s.order(exchange.Market)
+		sale.Side, sale.Quantity = exchange.Sell, left
+		_, err = s.place(ctx, sale)
 	}
 	return cmp.Or(err, failed)
 }

@@ -92,7 +92,7 @@ type BasketMember struct {
 // BasketChange starts a basket, or changes one: POST /baskets/NAME/start. Omitted fields stay unchanged, or have their
 // defaults in a new basket.
 type BasketChange struct {
-	// Quote asset of the members; by default USDT.
+	// Quote asset of the members; by default USDT, or another one if the account may trade no symbol in USDT.
 	Quote *string `json:"quote,omitempty"`
 	// Number of members; by default 20.
 	Top *int `json:"top,omitempty"`

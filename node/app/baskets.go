@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/shopspring/decimal"
@@ -79,6 +80,12 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	}
 	if c.Trading, err = bs.settings.numberChoices(ctx, c.Trading, before.Settings); err != nil {
 		return api.Basket{}, err
+	}
+	if !exists && c.Quote == nil {
+		// checkBasket reports why there is none.
+		if _, quotes, _ := bs.openSymbols(ctx); len(quotes) > 0 && quotes[0] != before.Quote {
+			c.Quote = &quotes[0]
+		}
 	}
 	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
 	after, err := change.Merge(before.Basket)
@@ -155,19 +162,30 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 	if err := allowStrategy(bs.member, definition, b.Settings.Params); err != nil {
 		return err
 	}
-	var listed []exchange.Symbol
-	if err := bs.symbols.Await(ctx, func() (err error) { listed, err = bs.symbols.All(); return err }); err != nil {
+	listed, quotes, err := bs.openSymbols(ctx)
+	if err != nil {
 		return err
 	}
 	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return s.QuoteAsset != b.Quote })
 	if len(listed) == 0 {
-		return fmt.Errorf("%w: quote %s: the exchange has no symbol with this quote asset", ErrSettings, b.Quote)
+		return fmt.Errorf("%w: quote %s: the exchange has no symbol with this quote asset for your account: choose one of %s",
+			ErrSettings, b.Quote, strings.Join(quotes, ", "))
 	}
 	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return s.Halted() != "" })
 	if err := bs.fitsAny(ctx, definition, b.Book(), listed[:min(len(listed), sampleSymbols)]); err != nil {
 		return fmt.Errorf("%w: each symbol gets the budget of %s divided by --hold %d; %w", ErrSettings, b.Settings.Budget, b.Hold, err)
 	}
 	return bs.settings.checkMoney(ctx, b.Settings.Budget, b.Quote)
+}
+
+// openSymbols returns the symbols that are open to the account, and their quote assets with the best default first.
+func (bs *Baskets) openSymbols(ctx context.Context) (listed []exchange.Symbol, quotes []string, err error) {
+	if err := bs.symbols.Await(ctx, func() (err error) { listed, err = bs.symbols.All(); return err }); err != nil {
+		return nil, nil, err
+	}
+	account, _ := bs.books.Account.Recent(ctx) // without it, permissions are not checked
+	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return !s.OpenTo(account) })
+	return listed, exchange.OpenQuotes(listed, account), nil
 }
 
 // fitsAny returns an error if there are symbols, and a book could trade none of them.

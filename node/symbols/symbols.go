@@ -93,7 +93,9 @@ func (r *Registry) Refresh() {
 // after that shows that trading has resumed. Trades from before the halt may still arrive for a while.
 func (r *Registry) Traded(symbol string, at exchange.Micros) {
 	if halted, since := r.Halted(symbol); halted != "" && at > since {
-		r.Refresh()
+		if rules, _ := r.Rules(symbol); rules.Status != exchange.StatusRestricted { // other accounts trade it
+			r.Refresh()
+		}
 	}
 }
 
@@ -317,8 +319,11 @@ func (r *Registry) All() ([]exchange.Symbol, error) {
 }
 
 // didYouMean returns the end of an error for an unknown symbol that lacks a part of the quote asset, such as BTC
-// or BTCUSD; "" for others.
+// or BTCUSD, and for OKX's former symbols in USD; "" for others.
 func didYouMean(symbols map[string]exchange.Symbol, name string) string {
+	if _, listed := symbols[name+"C"]; listed && strings.HasSuffix(name, "-USD") {
+		return ": OKX has replaced it with " + name + "C, for which you must convert your dollars to USDC there"
+	}
 	for _, missing := range []string{"T", "USDT"} {
 		if _, listed := symbols[name+missing]; listed {
 			return ": did you mean " + name + missing + "?"

@@ -33,8 +33,11 @@ func TestSkippedSymbolIsLoggedOnce(t *testing.T) {
 }
 
 func TestUnknownSymbolGetsASuggestion(t *testing.T) {
-	r := &Registry{symbols: map[string]exchange.Symbol{"BTCUSDT": {}}}
-	for name, want := range map[string]string{"BTC": ": did you mean BTCUSDT?", "BTCUSD": ": did you mean BTCUSDT?", "ETHUSD": "lists"} {
+	r := &Registry{symbols: map[string]exchange.Symbol{"BTCUSDT": {}, "BTC-USDC": {}, "BTC-USDT": {}}}
+	for name, want := range map[string]string{
+		"BTC": ": did you mean BTCUSDT?", "BTCUSD": ": did you mean BTCUSDT?", "ETHUSD": "lists",
+		"BTC-USD": "with BTC-USDC, for which you must convert your dollars to USDC there",
+	} {
 		if _, err := r.Rules(name); !errors.Is(err, exchange.ErrUnknownSymbol) || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("rules of %s: %v, want an error that ends with %q", name, err, want)
 		}
@@ -46,13 +49,13 @@ func TestUnknownSymbolGetsASuggestion(t *testing.T) {
 func TestOnlyATradeAfterTheHaltMeansThatTradingHasResumed(t *testing.T) {
 	r := &Registry{
 		refresh: make(chan struct{}, 1), since: map[string]exchange.Micros{"BTCUSDT": 100},
-		symbols: map[string]exchange.Symbol{"BTCUSDT": {Status: exchange.StatusHalt}, "ETHUSDT": {Status: exchange.StatusTrading}},
+		symbols: map[string]exchange.Symbol{"BTCUSDT": {Status: exchange.StatusHalt}, "ETHUSDT": {Status: exchange.StatusTrading}, "SOL-USDT": {Status: exchange.StatusRestricted}},
 	}
 	for _, test := range []struct {
 		symbol string
 		at     exchange.Micros
 		want   bool
-	}{{"BTCUSDT", 99, false}, {"BTCUSDT", 101, true}, {"ETHUSDT", 101, false}} {
+	}{{"BTCUSDT", 99, false}, {"BTCUSDT", 101, true}, {"ETHUSDT", 101, false}, {"SOL-USDT", 101, false}} {
 		r.Traded(test.symbol, test.at)
 		if got := len(r.refresh) == 1; got != test.want {
 			t.Errorf("a trade of %s at %d has the exchange info read again: %t, want %t", test.symbol, test.at, got, test.want)

@@ -16,6 +16,9 @@ import (
 func (db *DB) PutRules(ctx context.Context, symbols []exchange.Symbol) error {
 	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		for _, s := range symbols {
+			if s.Status == exchange.StatusRestricted { // backtests need no account
+				s.Status = exchange.StatusTrading
+			}
 			rules, err := json.Marshal(s)
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.Name, err)

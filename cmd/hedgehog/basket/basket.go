@@ -111,7 +111,7 @@ func startFlags() []cli.Flag {
 	flags := append([]cli.Flag{
 		&cli.IntFlag{Name: "top", Usage: fmt.Sprintf("trade the `N` most active symbols, at most %d", basket.MaxTop), Value: rule.Top},
 		&cli.IntFlag{Name: "hold", Usage: "have a position or a buy order in at most `N` symbols at a time", Value: basket.DefaultHold},
-		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", Value: rule.Quote},
+		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", DefaultText: rule.Quote + ", if the account may trade in it"},
 		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
 		&cli.StringFlag{Name: "book", Usage: "call the basket `NAME`; the argument is then the strategy"},
 	}, settings.Flags()...)

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -26,11 +27,12 @@ func verifyCommand() *cli.Command {
 		ArgsUsage: "[SYMBOL]",
 		Description: "Hedgehog is tested against a simulated exchange. This command finds out where the real one\n" +
 			"differs. It takes about a minute. Without --orders it reads market data only, and needs no\n" +
-			"API key. SYMBOL is " + defaultSymbol + " unless you choose another one.\n\n" +
+			"API key. SYMBOL is " + defaultSymbol + " unless you choose another one. At OKX it is BTC in a quote asset that\n" +
+			"the account may trade in.\n\n" +
 			"With --orders it also checks the account. It places small buy orders far below the market\n" +
 			"price, and cancels them at once, also when you interrupt it. Nothing is bought. Set the API\n" +
 			"key as for a node: HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET.\n\n" +
-			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks seven questions\n" +
+			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks ten questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -103,9 +105,6 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
-	if symbol == "" {
-		symbol = defaultSymbol
-	}
 	orders := c.Bool("orders")
 	x, err := chosenExchange(c, orders)
 	if err != nil {
@@ -119,9 +118,12 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	}
 	target, closeIdle, err = verify.NewTarget(x, warnings(c))
 	if target.OKX != nil {
+		if symbol == "" {
+			symbol = verify.OKXSymbol(c.Context, target.Exchange)
+		}
 		symbol, target.Rounds = human.Hyphenate(symbol), questionRounds
 	}
-	target.Symbol, target.Orders = symbol, orders
+	target.Symbol, target.Orders = cmp.Or(symbol, defaultSymbol), orders
 	return target, closeIdle, err
 }
 

@@ -92,7 +92,8 @@ function BasketForm({
   const nameFault =
     draft.book === "" ? "Enter a name." : taken ? `There is a basket ${draft.book} already: choose another name.` : "";
   const change = {
-    ...ruleChange(ruleOf(basket), rule),
+    // A new basket gets the quote asset that the form shows. The node's default depends on the account.
+    ...ruleChange(basket ? ruleOf(basket) : { ...ruleOf(), quote: "" }, rule),
     trading: book ? changesOf(strategy, book, draft).trading : settingsOf(draft),
   };
   const on = basket?.status === "on";
