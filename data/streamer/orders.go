@@ -16,17 +16,21 @@ import (
 // OrderExchange is the part of the exchange that Orders uses.
 type OrderExchange interface {
 	AllOrders(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.Order, error)
+	OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error)
+	Order(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error)
 	Fills(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
 	RecentFills(ctx context.Context, symbol string, limit int) ([]exchange.Fill, error)
 	StreamOrders(ctx context.Context, sink exchange.OrderSink) error
 }
 
-// OrderStore reads the stored orders.
+// OrderStore has the stored orders.
 type OrderStore interface {
 	// OpenOrders returns the symbol's stored orders that are open.
 	OpenOrders(ctx context.Context, symbol string) ([]exchange.Order, error)
-	// NewestOrder returns the id of the symbol's newest stored order, or 0.
-	NewestOrder(ctx context.Context, symbol string) (int64, error)
+	// LatestOrders returns up to limit of the symbol's stored orders, newest first.
+	LatestOrders(ctx context.Context, symbol string, limit int) ([]exchange.Order, error)
+	// StoreOrder stores an update, unless the stored state is newer.
+	StoreOrder(ctx context.Context, u *exchange.OrderUpdate) error
 	// StoredOrder returns a stored order and the total quantity of its stored fills.
 	// ok is false if the order is not stored.
 	StoredOrder(ctx context.Context, symbol string, id int64) (o exchange.Order, filled decimal.Decimal, ok bool, err error)
@@ -76,22 +80,8 @@ func (s orderSink) OrderUpdate(ctx context.Context, u *exchange.OrderUpdate) err
 	return s.bus.Publish(ctx, bus.AccountOrders, u)
 }
 
-const (
-	// ordersPage is the largest number of orders, or fills, that the exchange returns at once.
-	ordersPage = 1000
-	// latestPage is the page size of CatchUpLatest.
-	latestPage = 100
-)
-
-// CatchUpLatest is like CatchUp, but reads only the latest orders. Call it first at a slow exchange, where the symbol
-// can move to another node before CatchUp publishes anything.
-func (o *Orders) CatchUpLatest(ctx context.Context, symbol string) error {
-	page, err := o.page(ctx, symbol, 0, latestPage)
-	if err != nil {
-		return err
-	}
-	return o.publishNewer(ctx, symbol, page, latestPage)
-}
+// ordersPage is the largest number of orders, or fills, that the exchange returns at once.
+const ordersPage = 1000
 
 // CatchUp publishes the symbol's orders whose state at the exchange is newer than
 // the stored one, with their fills if some are not stored. It covers the newest page
@@ -108,7 +98,7 @@ func (o *Orders) CatchUp(ctx context.Context, symbol string) error {
 	if err != nil {
 		return err
 	}
-	if err := o.publishNewer(ctx, symbol, page, ordersPage); err != nil || oldest == 0 || len(page) < ordersPage {
+	if err := o.publishNewer(ctx, symbol, page); err != nil || oldest == 0 || len(page) < ordersPage {
 		return err
 	}
 	for from, end := oldest, page[0].ID; from < end; from = page[len(page)-1].ID + 1 {
@@ -116,7 +106,7 @@ func (o *Orders) CatchUp(ctx context.Context, symbol string) error {
 			return err
 		}
 		older := slices.DeleteFunc(slices.Clone(page), func(k exchange.Order) bool { return k.ID >= end })
-		if err := o.publishNewer(ctx, symbol, older, ordersPage); err != nil || len(page) < ordersPage {
+		if err := o.publishNewer(ctx, symbol, older); err != nil || len(page) < ordersPage {
 			return err
 		}
 	}
@@ -131,7 +121,9 @@ func (o *Orders) oldestOpen(ctx context.Context, symbol string) (int64, error) {
 		return 0, err
 	}
 	if len(open) == 0 {
-		return o.store.NewestOrder(ctx, symbol)
+		if open, err = o.store.LatestOrders(ctx, symbol, 1); err != nil || len(open) == 0 {
+			return 0, err
+		}
 	}
 	return slices.MinFunc(open, func(a, b exchange.Order) int { return cmp.Compare(a.ID, b.ID) }).ID, nil
 }
@@ -151,13 +143,21 @@ type newerOrder struct {
 	needsFills bool // some of its fills are not stored
 }
 
-// publishNewer publishes those of the orders that are newer than stored. size is the page size for fills.
-func (o *Orders) publishNewer(ctx context.Context, symbol string, orders []exchange.Order, size int) error {
+// publishNewer publishes those of the orders that are newer than stored.
+func (o *Orders) publishNewer(ctx context.Context, symbol string, orders []exchange.Order) error {
+	return o.eachNewer(ctx, symbol, orders, func(int) int { return ordersPage }, func(u *exchange.OrderUpdate) error {
+		return o.bus.Publish(ctx, bus.Orders(symbol), u)
+	})
+}
+
+// eachNewer calls do with those of the orders that are newer than stored. size returns how many recent fills are read for a number
+// of orders that need theirs.
+func (o *Orders) eachNewer(ctx context.Context, symbol string, orders []exchange.Order, size func(int) int, do func(*exchange.OrderUpdate) error) error {
 	newer, needFills, err := o.newerThanStored(ctx, symbol, orders)
 	if err != nil {
 		return err
 	}
-	recent, err := o.recentFills(ctx, symbol, needFills, size)
+	recent, err := o.recentFills(ctx, symbol, needFills, size(needFills))
 	if err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (o *Orders) publishNewer(ctx context.Context, symbol string, orders []excha
 				return err
 			}
 		}
-		if err := o.bus.Publish(ctx, bus.Orders(symbol), &u.OrderUpdate); err != nil {
+		if err := do(&u.OrderUpdate); err != nil {
 			return err
 		}
 	}

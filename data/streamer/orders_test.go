@@ -43,13 +43,18 @@ func (l *memoryStore) OpenOrders(_ context.Context, symbol string) (open []excha
 	return open, nil
 }
 
-func (l *memoryStore) NewestOrder(_ context.Context, symbol string) (newest int64, _ error) {
-	for id, o := range l.orders {
-		if o.Symbol == symbol {
-			newest = max(newest, id)
+func (l *memoryStore) LatestOrders(_ context.Context, symbol string, limit int) (latest []exchange.Order, _ error) {
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(l.orders))) {
+		if o := l.orders[id]; o.Symbol == symbol && len(latest) < limit {
+			latest = append(latest, o)
 		}
 	}
-	return newest, nil
+	return latest, nil
+}
+
+func (l *memoryStore) StoreOrder(_ context.Context, u *exchange.OrderUpdate) error {
+	l.put(*u)
+	return nil
 }
 
 func (l *memoryStore) StoredOrder(_ context.Context, symbol string, id int64) (exchange.Order, decimal.Decimal, bool, error) {
@@ -336,32 +341,6 @@ func TestCatchUpReadsNewestPageIfNothingIsStored(t *testing.T) {
 	if want := []string{"orders XRPETH 0"}; !slices.Equal(a.requests, want) {
 		t.Errorf("requests %q, want %q", a.requests, want)
 	}
-}
-
-func TestCatchUpLatestLeavesOlderOrdersToCatchUp(t *testing.T) {
-	a := newAccount(t, symbol)
-	l := newMemoryStore()
-	l.put(a.buy(symbol, "0.4")) // will be filled
-	a.buy(symbol, "0.0001")     // is not stored
-	for range 99 {
-		l.put(a.buy(symbol, "0.0001"))
-	}
-	a.buy(symbol, "0.0001")
-	a.trade(1, "0.3")
-	b := bus.New()
-	seen := subscribe(t, b, bus.Orders(symbol))
-	orders := streamer.NewOrders(a, l, b, nil, discardLog())
-	if err := orders.CatchUpLatest(t.Context(), symbol); err != nil {
-		t.Fatal(err)
-	}
-	wantUpdates(t, queuedUpdates(t, seen), "order-102 NEW, 0 fills")
-	if want := []string{"orders XRPETH 0"}; !slices.Equal(a.requests, want) {
-		t.Errorf("requests %q, want %q", a.requests, want)
-	}
-	if err := orders.CatchUp(t.Context(), symbol); err != nil {
-		t.Fatal(err)
-	}
-	wantUpdates(t, queuedUpdates(t, seen), "order-1 FILLED, 1 fills", "order-2 NEW, 0 fills", "order-102 NEW, 0 fills")
 }
 
 func TestConnectedIsCalledForEveryConnection(t *testing.T) {

@@ -3,6 +3,7 @@ package parts
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -30,6 +31,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 	}
 	run := func(ctx context.Context) error {
 		var again <-chan time.Time
+		var newest exchange.Micros // of the orders in the first answer
 		for {
 			select {
 			case <-v.missedOrders:
@@ -40,7 +42,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			if err := r.catchUp(exchange.WithLowPriority(ctx), symbol); err != nil {
+			if err := r.catchUp(exchange.WithLowPriority(ctx), symbol, again == nil, &newest); err != nil {
 				signal(v.missedOrders)
 				return err
 			}
@@ -52,13 +54,23 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 	return &part{name: partOrders, run: run, release: func() {}}
 }
 
-func (r *Runner) catchUp(ctx context.Context, symbol string) error {
-	if r.config.SlowHistory {
-		if err := r.orders.CatchUpLatest(ctx, symbol); err != nil {
-			return err
+// catchUp completes the stored orders for the first or the second time. At a slow exchange the other nodes are asked before, and the
+// long list is read only the second time, back to where a node has read it before. newest is set the first time, for the second.
+func (r *Runner) catchUp(ctx context.Context, symbol string, second bool, newest *exchange.Micros) error {
+	if !r.config.SlowOrders {
+		return r.orders.CatchUp(ctx, symbol)
+	}
+	err := r.fetchOrders(ctx, symbol)
+	switch {
+	case err != nil:
+	case !second:
+		*newest, err = r.orders.CatchUpSince(ctx, symbol, math.MaxInt64, r.micros())
+	default:
+		if _, err = r.orders.CatchUpSince(ctx, symbol, r.listed.get(symbol), r.micros()); err == nil {
+			r.listed.raise(symbol, *newest)
 		}
 	}
-	return r.orders.CatchUp(ctx, symbol)
+	return err
 }
 
 // copyOrdersPart returns a part that stores order updates regardless of which node owns the symbol. Orders can fill
@@ -96,6 +108,7 @@ func storesOrders(s replicated.Settings, mayTrade bool) bool {
 // ordersConnected is called when the stream of order updates has connected. Some may have been
 // missed before.
 func (r *Runner) ordersConnected() {
+	signal(r.missedOrders)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, symbol := range slices.Sorted(maps.Keys(r.views)) { // the simulation needs an order

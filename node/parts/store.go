@@ -67,13 +67,14 @@ func (s store) OpenOrders(ctx context.Context, symbol string) ([]exchange.Order,
 	return s.db.Market.Orders(ctx, market.OrderFilter{Symbol: symbol, OpenOnly: true})
 }
 
-// NewestOrder implements streamer.OrderStore.
-func (s store) NewestOrder(ctx context.Context, symbol string) (int64, error) {
-	newest, err := s.db.Market.Orders(ctx, market.OrderFilter{Symbol: symbol, Limit: 1})
-	if err != nil || len(newest) == 0 {
-		return 0, err
-	}
-	return newest[0].ID, nil
+// LatestOrders implements streamer.OrderStore.
+func (s store) LatestOrders(ctx context.Context, symbol string, limit int) ([]exchange.Order, error) {
+	return s.db.Market.Orders(ctx, market.OrderFilter{Symbol: symbol, Limit: limit})
+}
+
+// StoreOrder implements streamer.OrderStore.
+func (s store) StoreOrder(ctx context.Context, u *exchange.OrderUpdate) error {
+	return s.Write(ctx, collector.Batch{Orders: []*exchange.OrderUpdate{u}})
 }
 
 // StoredOrder implements streamer.OrderStore.
