@@ -59,7 +59,7 @@ func newMarkets(listed []exchange.Symbol) markets {
 		m.pairs[from][to] = s
 	}
 	for i := range listed {
-		if s := &listed[i]; s.Halted() == "" {
+		if s := &listed[i]; s.Halted() == "" || s.Status == exchange.StatusRestricted {
 			link(s.BaseAsset, s.QuoteAsset, s)
 			link(s.QuoteAsset, s.BaseAsset, s)
 			m.currencies = append(m.currencies, s.QuoteAsset)

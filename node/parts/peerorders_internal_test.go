@@ -70,7 +70,7 @@ func TestInvalidOrdersOfOtherNodesAreRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, change := range [][2]string{
-		{"", ""}, {`"A"`, `"B"`}, {`"FILLED"`, `"DONE"`}, {`"LIMIT"`, `""`}, {`"order_id":7`, `"order_id":8`}, {`"commission":"0"`, `"commission":"1e999999"`},
+		{"", ""}, {`"A"`, `"B"`}, {`"FILLED"`, `"DONE"`}, {`"LIMIT"`, `""`}, {`"order_id":7`, `"order_id":8`}, {`"commission":"0"`, `"commission":"1e999"`},
 		{`"orders":[`, `"orders":[null,`}, {`"listed_until":0`, `"listed_until":9000000000000000`},
 	} {
 		var answer OrdersAnswer

@@ -34,7 +34,7 @@ func TestNodesThatWereDownGetTheOrdersOfOKXFromEachOther(t *testing.T) {
 		m := newOrderMarket(t, dir, power)
 		defer m.end()
 		m.buy(1)
-		first, owner, other, last := m.names[0], m.names[1], m.names[2], m.names[3]
+		first, owner, next, other := m.names[0], m.names[1], m.names[3], m.names[4]
 		unseen, early := m.place(exchange.Limit, "0.5"), m.place(exchange.Limit, "0.5")
 		time.Sleep(time.Second)
 
@@ -48,15 +48,15 @@ func TestNodesThatWereDownGetTheOrdersOfOKXFromEachOther(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		m.machines[owner].start()
-		m.machines[other].start()
 		m.machines[first].crash(killed)
-		m.must(m.retryAPI(m.machines[last], http.MethodPost, "/cluster/pin", map[string]any{"symbols": m.symbols, "node": owner}))
+		m.must(m.retryAPI(m.machines[next], http.MethodPost, "/cluster/pin", map[string]any{"symbols": m.symbols, "node": owner}))
 
 		m.awaitOrders(owner, 10*time.Second)
 		if got := m.requests(owner, "fills"); got > 0 {
 			t.Errorf("%s has asked the exchange for fills %d times, which the other nodes have", owner, got)
 		}
-		m.awaitOrders(other, 35*time.Second)
+		m.machines[other].start()
+		m.awaitOrders(other, 45*time.Second)
 		if got := m.requests(other, "history") + m.requests(other, "fills"); got > 0 {
 			t.Errorf("%s does not own the symbol, and has asked the exchange for past orders %d times", other, got)
 		}
@@ -73,11 +73,11 @@ func TestNodesThatWereDownGetTheOrdersOfOKXFromEachOther(t *testing.T) {
 
 		// The next owner goes on where this one has listed the orders.
 		time.Sleep(30 * time.Second)
-		m.must(m.retryAPI(m.machines[last], http.MethodPost, "/cluster/pin", map[string]any{"symbols": m.symbols, "node": last}))
-		m.awaitOrders(last, 5*time.Second)
+		m.must(m.retryAPI(m.machines[next], http.MethodPost, "/cluster/pin", map[string]any{"symbols": m.symbols, "node": next}))
+		m.awaitOrders(next, 5*time.Second)
 		time.Sleep(time.Minute)
-		if got := m.requests(last, "algo-history?after"); got > 1 {
-			t.Errorf("%s has read %d older pages of stop orders", last, got)
+		if got := m.requests(next, "algo-history?after"); got > 1 {
+			t.Errorf("%s has read %d older pages of stop orders", next, got)
 		}
 	})
 }

@@ -196,3 +196,23 @@ func TestQueriesOfTheDatabaseLag(t *testing.T) {
 		}
 	}
 }
+
+func TestOrderWithoutFillsIsArchivedAfter90Days(t *testing.T) {
+	f := open(t, options{})
+	f.place(t, "BUY", "0.0014", "one")
+	const order = "symbol=XRPETH&origClientOrderId=one"
+	f.signed(t, "DELETE", "/api/v3/order", order)
+	for _, step := range []struct {
+		after        time.Duration
+		code, listed int
+	}{{90 * 24 * time.Hour, 0, 1}, {time.Second, -2026, 0}} {
+		f.clock.Advance(step.after)
+		var answer struct{ Code int }
+		var all []any
+		decode(t, f.signed(t, "GET", "/api/v3/order", order).body, &answer)
+		decode(t, f.signed(t, "GET", "/api/v3/allOrders", "symbol=XRPETH").body, &all)
+		if answer.Code != step.code || len(all) != step.listed {
+			t.Errorf("code %d and %d listed orders, want %d and %d", answer.Code, len(all), step.code, step.listed)
+		}
+	}
+}

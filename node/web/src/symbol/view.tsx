@@ -49,9 +49,10 @@ export function SymbolView({ symbol }: { symbol: string }) {
 function Problems({ feed }: { feed: Feed }) {
   const s = statuses.value.get(feed.symbol);
   const since = s?.halted_since_us ? ` since ${stamp(s.halted_since_us, now.value)}` : "";
+  const outlook = s?.market_status === "RESTRICTED" ? "" : ". New orders wait until it resumes trading";
   const problems = [
     feed.error.value,
-    s?.halted ? `${s.symbol}: ${s.halted}${since}. New orders wait until it resumes trading` : s?.trading_error,
+    s?.halted ? `${s.symbol}: ${s.halted}${since}${outlook}` : s?.trading_error,
     s?.streaming && !s.stream_connected && "the stream of trades is not connected",
     ...(s?.parts ?? []).map(
       (p) => p.last_error && `${p.name} restarted ${count(p.restarts, "time")}, last error: ${p.last_error}`,
