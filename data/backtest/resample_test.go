@@ -89,7 +89,7 @@ func TestResamplingLackedTheFallsOfOpenPositions(t *testing.T) {
 	}
 	c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
 		last := lastClose(in)
-		return strategy.SignalPlan(in, d("1000"), last == 1 && in.Price.Equal(d("1")), last > 1), nil
+		return signalPlan(in, d("1000"), last == 1 && in.Price.Equal(d("1")), last > 1), nil
 	}, everyMinute)
 	c.Resample = true
 	got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...)))

@@ -71,7 +71,7 @@ func TestBreakEvenSlippageIgnoredThatLossesReduceOrders(t *testing.T) {
 	}
 	c := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
 		last := lastClose(in)
-		return strategy.SignalPlan(in, d("1000"), last == 1 && in.Price.Equal(d("1")), last != 1), nil
+		return signalPlan(in, d("1000"), last == 1 && in.Price.Equal(d("1")), last != 1), nil
 	}, everyMinute)
 	trades := backtest.Memory(minuteTrades(t, prices...))
 	for _, applied := range []string{"0", "0.02"} {
