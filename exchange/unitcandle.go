@@ -6,7 +6,7 @@ import "github.com/shopspring/decimal"
 // read in this form, because decimals take many times as long.
 type UnitCandle struct {
 	StartTime                      Micros
-	Open, High, Low, Close, Volume Units // 0 if the amount does not fit, as the volumes of cheap coins
+	Open, High, Low, Close, Volume Units // 0 if the amount does not fit
 	Trades                         int64
 	Exact                          *Candle // nil if all amounts fit
 }
@@ -24,6 +24,9 @@ func (c *Candle) InUnits() UnitCandle {
 	}
 	return u
 }
+
+// Plain reports whether all amounts are plain.
+func (u *UnitCandle) Plain() bool { return (u.Open | u.High | u.Low | u.Close | u.Volume).Plain() }
 
 // Candle returns u as a Candle, with exact amounts.
 func (u *UnitCandle) Candle(symbol string, minutes int) Candle {

@@ -3,33 +3,42 @@ package exchange
 import (
 	"bytes"
 	"fmt"
-	"math"
+	"math/big"
 	"strconv"
 
 	"github.com/shopspring/decimal"
 )
 
-// UnitPlaces is the number of decimal places of Units, the same as the exchange uses for
-// prices, quantities and balances.
+// UnitPlaces is the number of decimal places of plain Units. Most symbols need no more.
 const UnitPlaces = 8
 
-// Units is a fixed-point number with UnitPlaces decimal places: 1 is 10^-8. It is the type
-// of the prices and quantities of trades, because it is much faster than a decimal. Use
-// decimals for orders, balances and profits.
-type Units int64
+// Units is an exact number of 0 or more in 64 bits. It is the type of the prices and quantities of trades, because it is
+// much faster than a decimal. Use decimals for orders, balances and profits.
+//
+// A number below 92 billion with up to UnitPlaces decimal places is plain: an integer in which 1 is 10^-8. Any other has
+// an exponent of its own, up to MaxPlaces decimal places and up to 17 digits without its zeros at either end. Each number
+// has one form, so == and comparisons with 0 always work. Other operators work only for plain Units: use Less, Min, Max
+// and Within, and a Scale to calculate.
+type Units uint64
 
-// UnitsOf converts d to units. ok is false if d has more than UnitPlaces decimal places
-// or is out of range, which ends at about 92 billion.
+// UnitsOf converts d to units. ok is false if it does not fit.
 func UnitsOf(d decimal.Decimal) (u Units, ok bool) {
+	if d.Sign() < 0 {
+		return 0, false
+	}
 	if n, ok := scaledInt(d, -UnitPlaces); ok {
 		return Units(n), true
 	}
-	shifted := d.Shift(UnitPlaces)
-	if !shifted.IsInteger() {
-		return 0, false
+	if n, ok := scaledInt(d, d.Exponent()); ok {
+		return NewUnits(uint64(n), -d.Exponent())
 	}
-	n := shifted.BigInt()
-	return Units(n.Int64()), n.IsInt64()
+	n, places, ten := d.Coefficient(), -d.Exponent(), big.NewInt(10)
+	for rest := new(big.Int); !n.IsUint64(); places-- {
+		if n.QuoRem(n, ten, rest); rest.Sign() != 0 {
+			return 0, false
+		}
+	}
+	return NewUnits(n.Uint64(), places)
 }
 
 // maxInt64Digits is the number of decimal digits that always fit into an int64.
@@ -78,7 +87,7 @@ func ParseUnits[T string | []byte](text T) (Units, error) {
 			return u, nil
 		}
 	}
-	return 0, fmt.Errorf("%q: want less than 92 billion and at most %d decimal places", text, UnitPlaces)
+	return 0, fmt.Errorf("%q: want at most %d digits and %d decimal places", text, wideDigits, MaxPlaces)
 }
 
 // MustParseUnits is like ParseUnits but panics on an error. It is meant for constants.
@@ -90,11 +99,22 @@ func MustParseUnits(text string) Units {
 	return u
 }
 
-// Decimal returns u as a decimal with UnitPlaces decimal places.
-func (u Units) Decimal() decimal.Decimal { return decimal.New(int64(u), -UnitPlaces) }
+// Decimal returns u as a decimal. That of plain Units has UnitPlaces decimal places.
+func (u Units) Decimal() decimal.Decimal {
+	n, places := u.Split()
+	if places < 0 {
+		return decimal.New(n, 0).Mul(decimal.New(int64(powers[-places]), 0))
+	}
+	return decimal.New(n, -places)
+}
 
 // Float returns u as a float. It is the nearest one if u is less than about 90 million.
-func (u Units) Float() float64 { return float64(u) / 1e8 }
+func (u Units) Float() float64 {
+	if u < wide {
+		return float64(int64(u)) / 1e8
+	}
+	return floatWide(u)
+}
 
 // String formats u as a plain decimal number without trailing zeros.
 func (u Units) String() string {
@@ -121,15 +141,13 @@ func (u *Units) Scan(value any) (err error) {
 	return err
 }
 
-// AppendFixed appends u to b with exactly UnitPlaces decimal places, as the exchange writes
-// amounts.
+// AppendFixed appends u to b with UnitPlaces decimal places, as Binance writes amounts, or with more if it has more.
 func (u Units) AppendFixed(b []byte) []byte {
 	const one = 100_000_000 // 10^UnitPlaces
-	n := uint64(u)
-	if u < 0 {
-		b = append(b, '-')
-		n = -n
+	if u >= wide {
+		return append(b, u.Decimal().StringFixed(max(u.Places(), UnitPlaces))...)
 	}
+	n := uint64(u)
 	b = strconv.AppendUint(b, n/one, 10)
 	point := len(b)
 	b = strconv.AppendUint(b, one+n%one, 10) // the leading 1 keeps the zeros of the fraction
@@ -142,18 +160,23 @@ func (u Units) appendShort(b []byte) []byte {
 	return bytes.TrimSuffix(bytes.TrimRight(u.AppendFixed(b), "0"), []byte{'.'})
 }
 
-// Volume is a sum of quantities. It can be too large for Units: some coins trade trillions a day. The zero value is 0.
+// Volume is a sum of quantities. It can have too many digits for Units. The zero value is 0.
 type Volume struct {
-	units  Units           // without beyond
+	units  Units           // plain; without beyond
 	beyond decimal.Decimal // what would not fit into units
 }
 
-// Add adds a quantity, which must not be negative. It rarely allocates.
+// Add adds a quantity. It rarely allocates for plain ones.
 func (v *Volume) Add(quantity Units) {
-	if v.units > math.MaxInt64-quantity {
-		v.beyond, v.units = v.Decimal(), 0
+	if quantity >= wide-v.units {
+		v.addBeyond(quantity)
+		return
 	}
 	v.units += quantity
+}
+
+func (v *Volume) addBeyond(quantity Units) {
+	v.beyond, v.units = v.Decimal().Add(quantity.Decimal()), 0
 }
 
 // Decimal returns the sum.

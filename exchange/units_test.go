@@ -1,7 +1,7 @@
 package exchange_test
 
 import (
-	"math"
+	"strings"
 	"testing"
 
 	"github.com/shopspring/decimal"
@@ -21,7 +21,7 @@ func TestParseUnits(t *testing.T) {
 }
 
 func TestParseUnitsRejectsInvalidNumbers(t *testing.T) {
-	for _, text := range []string{"", ".", "1.", ".1", "-1", "+1", "1e3", "1.0.0", "0.000000001", "93000000000", "1234567890123456789", " 1", "1,0"} {
+	for _, text := range []string{"", ".", "1.", ".1", "-1", "+1", "1e3", "1.0.0", "0.00000000000000001", "930000000000.000001", "1234567890123456789", " 1", "1,0"} {
 		if u, err := exchange.ParseUnits([]byte(text)); err == nil {
 			t.Errorf("ParseUnits(%q) = %d, want an error", text, u)
 		}
@@ -48,16 +48,18 @@ func TestUnitsOfAcceptsExactlyTheNumbersThatFit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := decimal.New(rapid.Int64().Draw(t, "value"), rapid.Int32Range(-30, 12).Draw(t, "exponent"))
 		shifted := d.Shift(exchange.UnitPlaces)
-		fits := shifted.IsInteger() && shifted.BigInt().IsInt64()
+		digits := strings.Trim(strings.Replace(d.String(), ".", "", 1), "0")
+		plain, wide := shifted.IsInteger() && shifted.BigInt().IsInt64(), len(digits) <= 17 && d.Shift(exchange.MaxPlaces).IsInteger()
+		fits := d.Sign() >= 0 && (plain || wide)
 		u, ok := exchange.UnitsOf(d)
-		if ok != fits || ok && !u.Decimal().Equal(d) {
+		if ok != fits || ok && (!u.Decimal().Equal(d) || u.Plain() != plain) {
 			t.Fatalf("UnitsOf(%s) = %d, %t; want %t", d, u, ok, fits)
 		}
 	})
 }
 
 func TestUnitsOfRejectsNumbersThatDoNotFit(t *testing.T) {
-	for _, text := range []string{"0.000000001", "92233720369"} {
+	for _, text := range []string{"-1", "0.00000000000000001", "92233720369.0000001", "1e32"} {
 		if u, ok := exchange.UnitsOf(decimal.RequireFromString(text)); ok {
 			t.Errorf("UnitsOf(%s) = %d, want none", text, u)
 		}
@@ -66,7 +68,7 @@ func TestUnitsOfRejectsNumbersThatDoNotFit(t *testing.T) {
 
 func TestUnitsAreFormattedLikeDecimals(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		u := exchange.Units(rapid.Int64().Draw(t, "units") / rapid.SampledFrom([]int64{1, 1e6, 1e12}).Draw(t, "divisor"))
+		u := exchange.Units(rapid.Int64Min(0).Draw(t, "units") / rapid.SampledFrom([]int64{1, 1e6, 1e12}).Draw(t, "divisor"))
 		if rapid.Bool().Draw(t, "whole") {
 			u -= u % 1e8
 		}
@@ -98,9 +100,9 @@ func TestVolumeIsTheExactSum(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var v exchange.Volume
 		want := decimal.Zero
-		for _, n := range rapid.SliceOf(rapid.Int64Range(0, math.MaxInt64)).Draw(t, "quantities") {
-			v.Add(exchange.Units(n))
-			want = want.Add(exchange.Units(n).Decimal())
+		for _, n := range rapid.SliceOf(anyUnits).Draw(t, "quantities") {
+			v.Add(n)
+			want = want.Add(n.Decimal())
 		}
 		if !v.Decimal().Equal(want) {
 			t.Errorf("sum %s, want %s", v.Decimal(), want)

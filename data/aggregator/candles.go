@@ -21,7 +21,7 @@ func (c *openCandle) add(t *exchange.TradeEvent) {
 	if c.trades == 0 {
 		c.open, c.high, c.low = t.Price, t.Price, t.Price
 	}
-	c.high, c.low, c.close = max(c.high, t.Price), min(c.low, t.Price), t.Price
+	c.high, c.low, c.close = c.high.Max(t.Price), c.low.Min(t.Price), t.Price
 	c.volume.Add(t.Quantity)
 	c.trades++
 }

@@ -1,7 +1,6 @@
 package backtest
 
 import (
-	"math"
 	"slices"
 
 	"github.com/shopspring/decimal"
@@ -12,8 +11,7 @@ import (
 
 // AppendCandle appends four trades that stand for the trades of a candle: at its open, low, high and close
 // price. The high comes before the low if the candle closed below its open. The first trade has the given id,
-// and the others have the ids after it. If the volume is too large for four trades, each is repeated. For a
-// candle without volume, AppendCandle appends nothing.
+// and the others have the ids after it. For a candle without volume, AppendCandle appends nothing.
 func AppendCandle(trades []exchange.Trade, id int64, c *exchange.Candle) []exchange.Trade {
 	return AppendCandles(trades, id, c.Minutes, []exchange.UnitCandle{c.InUnits()})
 }
@@ -24,36 +22,37 @@ func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exc
 	at := [...]exchange.Micros{0, length / 4, length / 2, length - 1}
 	for i := range candles {
 		c := &candles[i]
-		volume, repeats := c.Volume, 1
+		volume := c.Volume
+		if volume == 0 && c.Exact != nil {
+			volume, _ = exchange.RoundUnits(c.Exact.Volume)
+		}
 		if volume == 0 {
-			if c.Exact == nil || c.Exact.Volume.IsZero() {
-				continue
-			}
-			volume, repeats = splitVolume(c.Exact.Volume)
+			continue
 		}
 		prices := [...]exchange.Units{c.Open, c.Low, c.High, c.Close} // 0 if one does not fit, which a run refuses
-		if c.Exact != nil {
-			prices = roundedPrices(c.Exact)
+		if c.Exact != nil || !(c.Open|c.Low|c.High|c.Close).Plain() && !c.High.Less(noisy) {
+			prices = roundedPrices(c.Candle("", minutes))
 		}
-		if prices[3] < prices[0] {
+		if prices[3].Less(prices[0]) {
 			prices[1], prices[2] = prices[2], prices[1]
 		}
-		n := len(trades)
-		trades = slices.Grow(trades, 4*repeats)[:n+4*repeats]
+		n, quantity := len(trades), partOf(volume, 4)
+		trades = slices.Grow(trades, 4)[:n+4]
 		for j := range prices {
-			for range repeats {
-				t := &trades[n]
-				t.ID, t.Time, t.Price, t.Quantity, t.BuyerIsMaker = id, c.StartTime+at[j], prices[j], max(volume/4, 1), false
-				id, n = id+1, n+1
-			}
+			t := &trades[n+j]
+			t.ID, t.Time, t.Price, t.Quantity, t.BuyerIsMaker = id, c.StartTime+at[j], prices[j], quantity, false
+			id++
 		}
 	}
 	return trades
 }
 
+// From the price noisy on, more than 8 decimal places are the noise of floating-point numbers.
+const noisy exchange.Units = 1e6
+
 // roundedPrices returns the open, low, high and close of a candle, or 0 for one that cannot be rounded. Imports of
 // release 0.4 have stored prices with any number of places.
-func roundedPrices(c *exchange.Candle) (prices [4]exchange.Units) {
+func roundedPrices(c exchange.Candle) (prices [4]exchange.Units) {
 	for i, exact := range [...]decimal.Decimal{c.Open, c.Low, c.High, c.Close} {
 		if price, _, err := imported.RoundPrice(exact); err == nil {
 			if u, fits := exchange.UnitsOf(price); fits {
@@ -64,15 +63,19 @@ func roundedPrices(c *exchange.Candle) (prices [4]exchange.Units) {
 	return prices
 }
 
-// splitVolume halves a volume until a part fits into Units.
-func splitVolume(volume decimal.Decimal) (part exchange.Units, parts int) {
-	units := volume.Shift(exchange.UnitPlaces).BigInt()
-	halvings := max(units.BitLen()-63, 0)
-	if halvings > maxHalvings {
-		return math.MaxInt64, 1 << maxHalvings
+// partOf returns a half or a quarter of a quantity, rounded down but above 0.
+func partOf(quantity, parts exchange.Units) exchange.Units {
+	if quantity.Plain() {
+		return max(quantity/parts, 1)
 	}
-	return exchange.Units(units.Rsh(units, uint(halvings)).Int64()), 1 << halvings
+	return partOfWide(quantity, int64(parts))
 }
 
-// maxHalvings allows for a volume of 377 trillion, more than any coin has in a day.
-const maxHalvings = 12
+func partOfWide(quantity exchange.Units, parts int64) exchange.Units {
+	n, places := quantity.Split()
+	if places+2 <= exchange.MaxPlaces && n < 1e15 { // two more places make it exact
+		n, places = 100*n, places+2
+	}
+	part, _ := exchange.NewUnits(uint64(max(n/parts, 1)), places)
+	return part
+}

@@ -57,7 +57,8 @@ func TestAppendCandleKeepsCandles(t *testing.T) {
 
 // The volume of a candle of more than 92 billion coins was replaced by 10 billion.
 func TestAppendCandleKeepsTheVolumeOfCheapCoins(t *testing.T) {
-	for volume, want := range map[string]int{"92000000000": 4, "93000000000": 8, "2880000000000": 128} {
+	const want = 4
+	for _, volume := range []string{"92000000000", "93000000001", "2880000000000", "93000000000.12345678", "0.000000005"} {
 		c := exchange.Candle{Minutes: 60, Open: d("0.00001"), High: d("0.00001"), Low: d("0.00001"), Close: d("0.00001"), Volume: d(volume)}
 		trades := backtest.AppendCandle(nil, 7, &c)
 		var sum exchange.Volume
@@ -67,7 +68,7 @@ func TestAppendCandleKeepsTheVolumeOfCheapCoins(t *testing.T) {
 				t.Errorf("trade %d has the id %d", i, trade.ID)
 			}
 		}
-		if rest := c.Volume.Sub(sum.Decimal()); len(trades) != want || rest.IsNegative() || rest.GreaterThan(d("0.00001")) {
+		if rest := c.Volume.Sub(sum.Decimal()); len(trades) != want || rest.Abs().GreaterThan(d("0.00001")) {
 			t.Errorf("volume %s: %d trades of together %s, want %d", volume, len(trades), sum.Decimal(), want)
 		}
 	}
@@ -81,7 +82,7 @@ func TestAppendCandleRoundsStoredPrices(t *testing.T) {
 	for _, trade := range backtest.AppendCandle(nil, 1, &c) {
 		prices = append(prices, trade.Price.String())
 	}
-	if want := []string{"2519.68945313", "2548.81445313", "0", "2216.5"}; !slices.Equal(prices, want) {
+	if want := []string{"2519.68945313", "2548.81445313", "0.000012345", "2216.5"}; !slices.Equal(prices, want) {
 		t.Errorf("prices %q, want %q", prices, want)
 	}
 }

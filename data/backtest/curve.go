@@ -46,7 +46,7 @@ func (c *curve) begin(t exchange.Trade, l *ledger) {
 	c.open = Point{Time: start, Low: t.Price, High: t.Price, Close: t.Price}
 	c.end = start + c.step
 	if n := len(c.points) - 1; n >= 0 && c.points[n].Time == start { // halve has made the last point longer: it goes on
-		c.open.Low, c.open.High = min(c.points[n].Low, t.Price), max(c.points[n].High, t.Price)
+		c.open.Low, c.open.High = c.points[n].Low.Min(t.Price), c.points[n].High.Max(t.Price)
 		c.points = c.points[:n]
 	}
 }
@@ -85,7 +85,7 @@ func (c *curve) halve() {
 		p.Time -= p.Time % c.step
 		if n := len(merged); n > 0 && merged[n-1].Time == p.Time {
 			last := &merged[n-1]
-			last.Low, last.High = min(last.Low, p.Low), max(last.High, p.High)
+			last.Low, last.High = last.Low.Min(p.Low), last.High.Max(p.High)
 			last.Close, last.holding = p.Close, p.holding
 			continue
 		}

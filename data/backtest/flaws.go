@@ -63,7 +63,15 @@ type incidents struct {
 }
 
 // jumps reports whether one price is at least minJump times the other.
-func jumps(a, b exchange.Units) bool { return max(a, b)/minJump >= min(a, b) && min(a, b) > 0 }
+func jumps(a, b exchange.Units) bool {
+	if (a | b).Plain() {
+		return max(a, b)/minJump >= min(a, b) && min(a, b) > 0
+	}
+	return a > 0 && b > 0 && factor(a, b) >= minJump
+}
+
+// factor returns the higher of two prices divided by the lower.
+func factor(a, b exchange.Units) float64 { return a.Max(b).Float() / a.Min(b).Float() }
 
 // noteJump notes a jump after a pause. t is the trade that the feed has given after before. Without a pause, it is a crash.
 func (r *run) noteJump(before, t *exchange.Trade) {
@@ -75,15 +83,14 @@ func (r *run) noteJump(before, t *exchange.Trade) {
 		switch closed := &r.feed.closed; {
 		case paused || r.feed.parts > 0:
 		case r.first.Time >= start: // what was before is unknown, but no crash goes up
-			before, paused = &r.first, t.Price > r.first.Price
+			before, paused = &r.first, r.first.Price.Less(t.Price)
 		case closed.Time < start-exchange.Minutes(minutes):
 			before, paused = closed, true
 		}
 	}
 	if paused && r.incidents.jump == "" && jumps(before.Price, t.Price) {
-		factor := float64(max(before.Price, t.Price)) / float64(min(before.Price, t.Price))
 		r.incidents.jump = fmt.Sprintf("the price jumps by a factor of %.0f at %s, from %s to %s, as when a coin is swapped for a new one with the same name: "+
-			"test the periods before and after that on their own", math.Round(factor), minute(t.Time), before.Price, t.Price)
+			"test the periods before and after that on their own", math.Round(factor(before.Price, t.Price)), minute(t.Time), before.Price, t.Price)
 	}
 }
 

@@ -11,18 +11,19 @@ import (
 	"hedgehog/exchange"
 )
 
-// valuePlaces is the number of decimal places of an amount in the quote asset: those of a price plus those of
-// a quantity.
+// valuePlaces is the number of decimal places of an amount in the quote asset: those of a plain price plus those of
+// a plain quantity.
 const valuePlaces = 2 * exchange.UnitPlaces
 
 // ledger tracks the equity of the account in the quote asset, starting with the budget. It records the
 // highest equity, the maximum drawdown and the exposure over time.
 //
-// Amounts are integers of any size, in units of 10^-16 of the quote asset and 10^-8 of the base asset. Only
-// costs, and values at prices with slippage, are rounded. Calculations reuse the fields a, b, value and remainder,
+// Amounts are integers of any size, in units of 10^-16 of the quote asset and in the scale of the quantities. Only
+// costs, and values with more places, are rounded. Calculations reuse the fields a, b, value and remainder,
 // because every trade may need them.
 type ledger struct {
-	base   string // asset
+	base   string         // asset
+	scale  exchange.Scale // of prices
 	budget big.Int
 	*holding
 	cost        big.Int // of what is held, at the average price
@@ -46,12 +47,13 @@ type ledger struct {
 // holding is what the account holds between two fills. Its value at price p is cash + units × p. It is
 // immutable, so that points of the equity curve can share it.
 type holding struct {
-	cash  big.Int // of the quote asset, starting with the budget
-	units big.Int // of the base asset
+	cash   big.Int // of the quote asset, starting with the budget
+	units  big.Int // of the base asset
+	places int32   // of units
 }
 
 func newLedger(symbol exchange.Symbol, budget decimal.Decimal) *ledger {
-	l := &ledger{base: symbol.BaseAsset, holding: new(holding), low: 1}
+	l := &ledger{base: symbol.BaseAsset, scale: symbol.PriceScale(), holding: &holding{places: symbol.QuantityScale().Places()}, low: 1}
 	setScaled(&l.budget, budget, valuePlaces)
 	l.cash.Set(&l.budget)
 	l.peak.Set(&l.budget)
@@ -61,11 +63,24 @@ func newLedger(symbol exchange.Symbol, budget decimal.Decimal) *ledger {
 
 // setScaled sets n to amount × 10^places.
 func setScaled(n *big.Int, amount decimal.Decimal, places int32) {
-	if u, ok := exchange.UnitsOf(amount); ok && places == exchange.UnitPlaces {
+	if u, ok := exchange.UnitsOf(amount); ok && u.Plain() && places == exchange.UnitPlaces {
 		n.SetInt64(int64(u))
 	} else {
 		n.Set(amount.Shift(places).BigInt())
 	}
+}
+
+// shift multiplies n by 10^places, rounding towards 0, and returns it.
+func shift(n *big.Int, places int32) *big.Int {
+	for places != 0 {
+		step := min(max(places, -places), 18)
+		if power := big.NewInt(int64(math.Pow10(int(step)))); places > 0 {
+			n, places = n.Mul(n, power), places-step
+		} else {
+			n, places = n.Quo(n, power), places+step
+		}
+	}
+	return n
 }
 
 // amountOf converts an integer of the ledger to an amount of the quote asset.
@@ -76,10 +91,10 @@ func amountOf(n *big.Int) decimal.Decimal { return decimal.NewFromBigInt(n, -val
 func (l *ledger) apply(f exchange.Fill, remainder decimal.Decimal) {
 	l.advance(f.Time, remainder)
 	quantity, commission := &l.b, &l.remainder
-	setScaled(quantity, f.Quantity, exchange.UnitPlaces)
-	next := new(holding)
+	setScaled(quantity, f.Quantity, l.places)
+	next := &holding{places: l.places}
 	if f.CommissionAsset == l.base {
-		setScaled(commission, f.Commission, exchange.UnitPlaces)
+		setScaled(commission, f.Commission, l.places)
 		next.units.Sub(&l.units, commission)
 		next.cash.Set(&l.cash)
 		l.fees.Add(&l.fees, l.setValue(commission, f.Price))
@@ -113,19 +128,20 @@ func (l *ledger) apply(f exchange.Fill, remainder decimal.Decimal) {
 }
 
 // setValue sets value to what units of the base asset cost at the price, and returns it. It uses a. A price with slippage
-// can have more places than Units.
+// can have more digits than Units.
 func (l *ledger) setValue(units *big.Int, price decimal.Decimal) *big.Int {
 	if u, ok := exchange.UnitsOf(price); ok {
-		return l.value.Mul(units, l.a.SetInt64(int64(u)))
+		n, places := u.Split()
+		return shift(l.value.Mul(units, l.a.SetInt64(n)), valuePlaces-l.places-places)
 	}
-	setScaled(&l.value, price.Mul(decimal.NewFromBigInt(units, -exchange.UnitPlaces)), valuePlaces)
+	setScaled(&l.value, price.Mul(decimal.NewFromBigInt(units, -l.places)), valuePlaces)
 	return &l.value
 }
 
 // advance adds the time until now to inMarket and exposure. remainder is what ended positions have left.
 func (l *ledger) advance(now exchange.Micros, remainder decimal.Decimal) {
 	if d := now - l.since; l.since > 0 && l.units.Sign() > 0 {
-		if setScaled(&l.a, remainder, exchange.UnitPlaces); l.units.Cmp(&l.a) > 0 {
+		if setScaled(&l.a, remainder, l.places); l.units.Cmp(&l.a) > 0 {
 			l.inMarket += d
 		}
 		l.exposure.Add(&l.exposure, l.a.Mul(&l.cost, l.b.SetInt64(int64(d))))
@@ -136,7 +152,7 @@ func (l *ledger) advance(now exchange.Micros, remainder decimal.Decimal) {
 // record updates the peak and the maximum drawdown with the equity at the price, and recomputes low and high.
 // It does nothing if the price is from low to high.
 func (l *ledger) record(price exchange.Units) {
-	if price >= l.low && price <= l.high {
+	if price.Within(l.low, l.high) {
 		return
 	}
 	l.valueAt(price, &l.value)
@@ -158,25 +174,26 @@ func (l *ledger) record(price exchange.Units) {
 	}
 	// The equity has a new peak above the price (peak − cash) / units.
 	l.a.Sub(&l.peak, &l.cash)
-	l.high = l.quotient()
+	l.high = l.scale.Units(l.quotient())
 	// The drawdown has a new maximum below the price
 	// (peak × (drawdownPeak − drawdown) / drawdownPeak − cash) / units.
 	l.a.Sub(&l.drawdownPeak, &l.drawdown)
 	l.b.Mul(&l.a, &l.peak)
 	l.a.QuoRem(&l.b, &l.drawdownPeak, &l.remainder)
 	l.a.Sub(&l.a, &l.cash)
-	l.low = l.quotient() + 1
+	l.low = l.scale.Units(l.quotient() + 1)
 }
 
-// quotient returns a / units, rounded down and limited to the range of a price.
-func (l *ledger) quotient() exchange.Units {
+// quotient returns the price a / units in its scale, rounded down and limited to the range of a price.
+func (l *ledger) quotient() int64 {
+	shift(&l.a, l.scale.Places()+l.places-valuePlaces)
 	switch l.b.QuoRem(&l.a, &l.units, &l.remainder); {
 	case l.b.Sign() <= 0:
 		return 0
 	case !l.b.IsInt64():
 		return math.MaxInt64 - 1
 	default:
-		return exchange.Units(l.b.Int64())
+		return l.b.Int64()
 	}
 }
 
@@ -206,7 +223,8 @@ func floatOf(d decimal.Decimal) float64 { return scaledFloat(d.Coefficient(), -i
 
 // valueAt sets value to the value of the holding at the price.
 func (h *holding) valueAt(price exchange.Units, value *big.Int) {
-	value.Mul(&h.units, big.NewInt(int64(price)))
+	n, places := price.Split()
+	shift(value.Mul(&h.units, big.NewInt(n)), valuePlaces-h.places-places)
 	value.Add(value, &h.cash)
 }
 

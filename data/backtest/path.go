@@ -1,10 +1,6 @@
 package backtest
 
-import (
-	"math"
-
-	"hedgehog/exchange"
-)
+import "hedgehog/exchange"
 
 // The price of a candle passes every price between its open, low, high and close. So that orders and exits get their own
 // price, and not that of the low, a trade after the open is split: a part of it is at the first price that fills an order
@@ -13,7 +9,8 @@ import (
 // path is how the price moves within a candle.
 type path struct {
 	minutes int            // length of the candles from which the trades were made; 0: real trades
-	tick    exchange.Units // of the symbol
+	scale   exchange.Scale // of the symbol's prices
+	tick    int64          // of the symbol, in that scale
 	detour  exchange.Units // a stop that the price reaches before the next trade; 0: none
 	both    int            // candles that have reached a stop and a target of the same position
 }
@@ -39,7 +36,7 @@ func (r *run) priceOnTheWay() exchange.Units {
 	if last.Time == start && next.Time > start {
 		r.lookForBoth(start)
 	}
-	if p.detour == 0 || last.Price <= p.detour {
+	if p.detour == 0 || !p.detour.Less(last.Price) {
 		p.detour = 0
 		return r.firstChange(last.Price, next.Price)
 	}
@@ -57,7 +54,7 @@ func (r *run) lookForBoth(start exchange.Micros) {
 		if exchange.CandleStart(t.Time, r.path.minutes) != start {
 			break
 		}
-		low, high = min(low, t.Price), max(high, t.Price)
+		low, high = low.Min(t.Price), high.Max(t.Price)
 	}
 	stop, both := r.book.HitsBoth(low.Decimal(), high.Decimal())
 	if !both {
@@ -70,20 +67,21 @@ func (r *run) lookForBoth(start exchange.Micros) {
 // firstChange returns the first price after from and before to that changes something, or 0.
 func (r *run) firstChange(from, to exchange.Units) (first exchange.Units) {
 	low, high := r.book.OrderRange()
-	tick := r.path.tick
-	if to < from {
+	scale, tick := r.path.scale, r.path.tick
+	if to.Less(from) {
 		for _, low := range [...]exchange.Units{low, r.skip.noFillLow} {
-			if price := (low - 1) / tick * tick; price < from && price > to {
-				first = max(first, price)
+			if price := scale.Units((scale.Int(low) - 1) / tick * tick); price.Less(from) && to.Less(price) {
+				first = first.Max(price)
 			}
 		}
 		return first
 	}
 	for _, high := range [...]exchange.Units{high, r.skip.noFillHigh} {
-		if high > math.MaxInt64-tick {
+		n := scale.Int(high)
+		if n >= scale.Max()-tick {
 			continue
 		}
-		if price := (high + tick) / tick * tick; price > from && price < to && (first == 0 || price < first) {
+		if price := scale.Units((n + tick) / tick * tick); from.Less(price) && price.Less(to) && (first == 0 || price.Less(first)) {
 			first = price
 		}
 	}

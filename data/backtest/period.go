@@ -43,7 +43,7 @@ func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Peri
 		for trades := range slices.Chunk(batch, spanLength) {
 			s := span{low: trades[0].Price}
 			for _, t := range trades {
-				if s.low, s.high = min(s.low, t.Price), max(s.high, t.Price); t.ID != before.ID+1 || t.Time < before.Time || t.Quantity <= 0 {
+				if s.low, s.high = s.low.Min(t.Price), s.high.Max(t.Price); t.ID != before.ID+1 || t.Time < before.Time || t.Quantity <= 0 {
 					s.low = 0
 				}
 				before = t

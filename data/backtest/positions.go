@@ -49,5 +49,5 @@ func fillPrice(p *strategy.Position, side exchange.Side) decimal.Decimal {
 	if quantity.IsZero() {
 		return decimal.Zero
 	}
-	return value.DivRound(quantity, exchange.UnitPlaces)
+	return exchange.AveragePrice(value, quantity)
 }

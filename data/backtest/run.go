@@ -101,15 +101,14 @@ func newRun(config Config, trades Trades) (*run, error) {
 		config:       config,
 		ledger:       newLedger(config.Symbol, config.Settings.Budget),
 		feed:         feed{symbol: config.Symbol.Name, holes: config.AllowHoles, pull: pull, minutes: config.CandleMinutes},
-		path:         path{minutes: config.CandleMinutes, tick: 1},
+		path:         path{minutes: config.CandleMinutes, scale: config.Symbol.PriceScale()},
 		stop:         stop,
 		log:          orderLog{emit: config.Order},
 		cycles:       cycles{keep: config.KeepPositions},
 		nextProgress: progressEvery,
 	}
-	if tick, ok := exchange.UnitsOf(config.Symbol.Filters.TickSize); ok && tick > 0 {
-		r.path.tick = tick
-	}
+	r.path.tick = max(r.path.scale.Floor(config.Symbol.Filters.TickSize), 1)
+	r.precision.scale = r.path.scale
 	if config.period != nil {
 		r.feed.index = config.period.spans
 	}
@@ -267,7 +266,7 @@ func (r *run) process() error {
 	if t.Time >= r.periodEnd() {
 		r.beginPeriods(t)
 	}
-	r.curve.open.Low, r.curve.open.High, r.curve.open.Close = min(r.curve.open.Low, t.Price), max(r.curve.open.High, t.Price), t.Price
+	r.curve.open.Low, r.curve.open.High, r.curve.open.Close = r.curve.open.Low.Min(t.Price), r.curve.open.High.Max(t.Price), t.Price
 	if !r.skip.mayAct(t) && len(r.queue) == 0 {
 		r.recordEquity(t.Price)
 		r.book.Skip(taken)
@@ -276,7 +275,7 @@ func (r *run) process() error {
 	r.queue = append(r.queue, event{trade: t})
 	r.unseen++
 	r.ledger.record(t.Price)
-	if t.Price >= r.skip.noFillLow && t.Price <= r.skip.noFillHigh {
+	if t.Price.Within(r.skip.noFillLow, r.skip.noFillHigh) {
 		err = r.engine.AddTrades(r.config.Symbol.Name, taken)
 	} else {
 		err = r.engine.Trade(t.Event(r.config.Symbol.Name))

@@ -94,8 +94,8 @@ func (w *window) advance(rule basket.Rule, today exchange.Micros) {
 		c := &w.later[0]
 		w.Days = append(w.Days[max(0, len(w.Days)+1-basket.Candles):], c.Candle(w.Symbol.Name, rule.Minutes))
 		for _, price := range [...]exchange.Units{c.Open, c.High, c.Low, c.Close} {
-			for w.tick > 0 && price%w.tick != 0 {
-				w.tick /= 10
+			if w.tick > 0 && price.Places() > w.tick.Places() {
+				w.tick, _ = exchange.NewUnits(1, price.Places())
 			}
 		}
 	}

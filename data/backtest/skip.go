@@ -17,12 +17,14 @@ type skipRange struct {
 
 // mayAct reports whether the trader may act on the trade.
 func (q *skipRange) mayAct(t exchange.Trade) bool {
-	return t.Price < q.traderLow || t.Price > q.traderHigh || t.Time >= q.until
+	return !t.Price.Within(q.traderLow, q.traderHigh) || t.Time >= q.until
 }
 
 // narrow computes low and high from the ledger's range and the latest price.
 func (q *skipRange) narrow(l *ledger, price exchange.Units) {
-	q.low, q.high = max(q.traderLow, price/nearby+1), min(q.traderHigh, l.high, min(price, math.MaxInt64/nearby)*nearby)
+	n := l.scale.Int(price)
+	q.low = q.traderLow.Max(l.scale.Units(n/nearby + 1))
+	q.high = q.traderHigh.Min(l.high).Min(l.scale.Units(min(n, math.MaxInt64/nearby) * nearby))
 }
 
 // updateSkipRange computes the range of trades that change nothing.
@@ -38,7 +40,7 @@ func (r *run) updateSkipRange() error {
 	if r.member != nil {
 		until = min(until, r.member.due())
 	}
-	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: max(low, traderLow), traderHigh: min(high, traderHigh), until: until}
+	r.skip = skipRange{noFillLow: low, noFillHigh: high, traderLow: low.Max(traderLow), traderHigh: high.Min(traderHigh), until: until}
 	r.skip.narrow(r.ledger, r.feed.current.Price)
 	return nil
 }
@@ -51,7 +53,7 @@ const maxScan = 2048
 // do not change the account, but they can begin a new day or a new point of the equity curve, and the lowest can
 // deepen the drawdown.
 func (r *run) skipTrades() error {
-	if r.skip.low > r.skip.high || r.feed.parts > 0 {
+	if r.skip.high.Less(r.skip.low) || r.feed.parts > 0 {
 		return nil
 	}
 	rest, n := r.feed.rest(), 0
@@ -76,9 +78,39 @@ func (r *run) skipTrades() error {
 
 // scan returns how many of the trades change nothing, and adds them to the curve. They follow the trade before.
 func (r *run) scan(trades []exchange.Trade, before *exchange.Trade) int {
+	n := r.scanPlain(trades, before)
+	if n == len(trades) || trades[n].Price.Plain() {
+		return n
+	}
+	if n > 0 {
+		before = &trades[n-1]
+	}
+	for due := min(r.periodEnd(), r.skip.until); n < len(trades); n++ { // from the first price that is not plain
+		t := &trades[n]
+		if !t.Price.Within(r.skip.low, r.skip.high) || t.ID != before.ID+1 || t.Time < before.Time || t.Time >= due || t.Quantity <= 0 {
+			break
+		}
+		r.addPrices(t.Price, t.Price, t.Price)
+		before = t
+	}
+	return n
+}
+
+// scanPlain is scan up to the first price that is not plain.
+func (r *run) scanPlain(trades []exchange.Trade, before *exchange.Trade) int {
 	id, at := before.ID, before.Time
-	open, skip, due := &r.curve.open, r.skip, min(r.periodEnd(), r.skip.until)
-	low, high, last := exchange.Units(math.MaxInt64), open.High, open.Close
+	skip, due := r.skip, min(r.periodEnd(), r.skip.until)
+	if !(skip.low | skip.high).Plain() {
+		var plain exchange.Scale
+		skip.low, skip.high = plain.Units(plain.Int(skip.low)), plain.Units(plain.Int(skip.high))
+		if skip.low != r.skip.low {
+			skip.low++
+		}
+		if skip.low > skip.high {
+			return 0
+		}
+	}
+	low, high, last := exchange.Units(math.MaxInt64), exchange.Units(0), r.curve.open.Close
 	n, prices := 0, uint64(skip.high-skip.low) // a price below low wraps around, which saves a comparison
 	for ; n < len(trades); n++ {
 		t := &trades[n]
@@ -91,19 +123,21 @@ func (r *run) scan(trades []exchange.Trade, before *exchange.Trade) int {
 			}
 			r.addPrices(low, high, last)
 			r.beginPeriods(*t)
-			low, high, due = t.Price, open.High, min(r.periodEnd(), skip.until)
+			low, high, due = t.Price, t.Price, min(r.periodEnd(), skip.until)
 		}
 		id, at, last = t.ID, t.Time, t.Price
 		low, high = min(low, last), max(high, last)
 	}
-	r.addPrices(low, high, last)
+	if n > 0 {
+		r.addPrices(low, high, last)
+	}
 	return n
 }
 
 // addPrices notes the lowest, highest and last price of skipped trades.
 func (r *run) addPrices(low, high, last exchange.Units) {
 	open := &r.curve.open
-	open.Low, open.High, open.Close, r.lowest = min(open.Low, low), max(open.High, high), last, min(r.lowest, low)
+	open.Low, open.High, open.Close, r.lowest = open.Low.Min(low), open.High.Max(high), last, r.lowest.Min(low)
 }
 
 // leap is scan for the rest of a batch with spans. It looks only at the trades of spans in which something may change.
@@ -112,7 +146,8 @@ func (r *run) leap() int {
 	at, before := f.at, &f.last
 	for at < len(f.batch) {
 		end := min(at-at%spanLength+spanLength, len(f.batch))
-		if s := &f.spans[at/spanLength]; at%spanLength == 0 && s.low >= r.skip.low && s.high <= r.skip.high && s.time < min(r.periodEnd(), r.skip.until) {
+		if s := &f.spans[at/spanLength]; at%spanLength == 0 && !s.low.Less(r.skip.low) && !r.skip.high.Less(s.high) &&
+			s.time < min(r.periodEnd(), r.skip.until) {
 			r.addPrices(s.low, s.high, s.close)
 			at = end
 		} else if at += r.scan(f.batch[at:end], before); at < end {

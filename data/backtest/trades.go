@@ -90,8 +90,12 @@ func (f *feed) takePart(price exchange.Units) exchange.Trade {
 	f.parts++
 	f.moved++
 	f.current = f.batch[f.at]
-	f.current.ID, f.current.Price, f.current.Quantity = f.last.ID+f.moved, price, max(f.left/2, 1)
-	f.left = max(f.left-f.current.Quantity, 1)
+	f.current.ID, f.current.Price, f.current.Quantity = f.last.ID+f.moved, price, partOf(f.left, 2)
+	if f.left.Plain() {
+		f.left = max(f.left-f.current.Quantity, 1)
+	} else {
+		f.left = f.current.Quantity
+	}
 	return f.current
 }
 
@@ -167,7 +171,7 @@ func (f *feed) check(t exchange.Trade) error {
 		f.gaps.add(f.last.Time, t.Time)
 	}
 	if t.Price <= 0 || t.Quantity <= 0 {
-		return fmt.Errorf("trade %d of %s: price %s and quantity %s must be above 0, with at most 8 decimal places", t.ID, f.symbol, t.Price, t.Quantity)
+		return fmt.Errorf("trade %d of %s: price %s and quantity %s must be above 0, with at most 16 decimal places", t.ID, f.symbol, t.Price, t.Quantity)
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ type layout struct {
 	side bool
 	// okx reports whether the file is from OKX's archive, which also has files of futures.
 	okx bool
-	// exact reports whether symbols use the exchange's own spelling. Hyphens are then kept.
+	// exact reports whether symbols use the exchange's own spelling, so that hyphens are kept, and amounts have no noise.
 	exact bool
 }
 

@@ -329,8 +329,8 @@ func TestFilesThatCannotBeReadSayWhy(t *testing.T) {
 		"sort the rows by time":                plainCandles + "2024-01-14 02:00:00,2,3,1,2,1\n2024-01-14 01:00:00,2,3,1,2,1\n",
 		"sort the rows by id":                  goodLine + "9" + goodLine[1:] + "10" + goodLine[1:] + "8" + goodLine[1:],
 		"with other prices: remove one":        ohlcv("1705186800", "1705186800") + "1705190400,2,3,1,2,1\n",
-		"at most 8 decimal places":             plainCandles + "2024-01-14 01:00:00,0.0000123456789012345,3,1,2,1\n",
-		"multiply all prices":                  plainCandles + "2024-01-14 01:00:00,9.851851430400001e-06,3,1,2,1\n",
+		"at most 16 decimal places":            plainCandles + "2024-01-14 01:00:00,0.0000000000000123456789,3,1,2,1\n",
+		"multiply all prices":                  plainCandles + "2024-01-14 01:00:00,9.851851430400001e-13,3,1,2,1\n",
 		"each day in a file of its own":        goodLine + "1,0.1,1,0.1,1570852011620,True,True\n" + "2,0.1,1,0.1,1570852011620,True,True\n" + "3,0.1,1,0.1,1570852011620,True,True\n",
 		"there is no header":                   "1705186800,2,3,1,2.5,2.5,700\n1705190400,2,3,1,2,2,800\n", // Yahoo's, with the adjusted close
 		"save the sheet as CSV":                "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1",
@@ -380,12 +380,14 @@ func TestPricesAreRoundedByLessThanAMillionth(t *testing.T) {
 		"1.2340000466792844e-05": {"0.00001234", 1},
 		"0.0010000009":           {"0.001", 1},
 		"0.0000123400000":        {"0.00001234", 0},
-		"0.0010000011":           {},
-		"0.000000001":            {},
+		"0.0010000011":           {"0.0010000011", 0},
+		"0.000000001":            {"0.000000001", 0},
+		"4.321000000000001e-09":  {"0.000000004321", 1},
+		"0.00000000000012345":    {},
 	} {
 		for _, line := range []string{"7,P,1,1,1570752011620,True,True", "7,P,1,11,13,1570752011620,True,True", "1570752000,P,P,P,P,1"} {
 			r := mustRead(t, "XRPETH-1m.csv", strings.ReplaceAll(line, "P", price), dump.Options{})
-			want := " " + cmp.Or(c.want, "at most 8 decimal places,") + " "
+			want := " " + cmp.Or(c.want, "at most 16 decimal places,") + " "
 			if got := describe(r); !strings.Contains(got, want) || r.Rounded() != c.rounded {
 				t.Errorf("%s in %s: read %s with %d rounded rows, want %+v", price, line, got, r.Rounded(), c)
 			}

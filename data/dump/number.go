@@ -99,18 +99,13 @@ func cutMagnitude(text string) (number string, power int32) {
 	return text, 0
 }
 
-// parseAmount parses an amount that must fit into exchange.Units.
+// parseAmount parses an amount, and rounds it to what exchange.Units can have.
 func parseAmount(text string, sign byte) (exchange.Units, bool) {
-	if sign == '.' {
-		if u, err := exchange.ParseUnits(text); err == nil {
-			return u, true
-		}
-	}
 	d, ok := parseNumber(text, sign)
 	if !ok {
 		return 0, false
 	}
-	return exchange.UnitsOf(withoutNoise(d))
+	return exchange.RoundUnits(withoutNoise(d))
 }
 
 // parseWhole parses a whole number of 0 or more. It refuses one such as 8.001E+08, whose last digits are lost.

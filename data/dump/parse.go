@@ -16,7 +16,7 @@ import (
 
 const (
 	unit = 100_000_000 // exchange.Units in 1
-	// maxWhole is the largest integer part that fits into exchange.Units with any
+	// maxWhole is the largest integer part that fits into plain exchange.Units with any
 	// fraction.
 	maxWhole = (1<<63-1)/unit - 1
 )
@@ -77,7 +77,7 @@ func parseInt(b []byte, i int) (v int64, end int) {
 	return v, i
 }
 
-// parseUnits parses a plain decimal number as exchange.ParseUnits does.
+// parseUnits parses a plain decimal number as exchange.ParseUnits does, if the result is plain.
 func parseUnits(b []byte, i int) (u exchange.Units, end int) {
 	v, n := int64(b[i]-'0'), 1
 	if b[i+1] != '.' || !isDigit(b[i]) {

@@ -79,7 +79,7 @@ func (r *Reader) Progress() float64 {
 // LeftOut returns the numbers of irregular rows so far.
 func (r *Reader) LeftOut() imported.LeftOut { return r.leftOut }
 
-// Rounded returns the number of rows so far with a price that was rounded to exchange.UnitPlaces.
+// Rounded returns the number of rows so far with a price that was rounded.
 func (r *Reader) Rounded() int64 { return r.roundedRows }
 
 // FuturesAsSpot reports whether the file has prices of futures by its name, while its symbol does not say so.

@@ -107,7 +107,7 @@ func TestLineErrorNamesTheColumnAndTheValue(t *testing.T) {
 		"negative price":            {"8,-0.1,1,0.1,1570752011620,True,True", "price", "-0.1"},
 		"price with two points":     {"8,1.0.0,1,0.1,1570752011620,True,True", "price", "1.0.0"},
 		"price without digits":      {"8,.,1,0.1,1570752011620,True,True", "price", "."},
-		"price of nine places":      {"8,0.000010001,1,0.1,1570752011620,True,True", "price", "0.000010001"},
+		"price of 17 places":        {"8,0.00000000000010001,1,0.1,1570752011620,True,True", "price", "0.00000000000010001"},
 		"price of 100 billion":      {"8,100000000000.5,1,0.1,1570752011620,True,True", "price", "100000000000.5"},
 		"no quantity":               {"8,0.1,,0.1,1570752011620,True,True", "quantity", ""},
 		"zero quantity":             {"8,0.1,0,0.1,1570752011620,True,True", "quantity", "0"},

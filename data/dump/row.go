@@ -84,10 +84,21 @@ func (w *row) whole(r role) int64 {
 	return n
 }
 
+// unrounded returns an amount that needs no rounding, or 0. Exchanges and exports write no noise.
+func (w *row) unrounded(r role) exchange.Units {
+	if u, err := exchange.ParseUnits(w.text(r)); err == nil && w.sign == '.' && (u.Plain() || w.exact) {
+		return u
+	}
+	return 0
+}
+
 func (w *row) quantity() exchange.Units {
+	if u := w.unrounded(colQuantity); u > 0 {
+		return u
+	}
 	u, ok := parseAmount(w.text(colQuantity), w.sign)
 	if !ok || u == 0 {
-		w.fail(colQuantity, "want a decimal number above 0 and below 92 billion, with at most 8 decimal places")
+		w.fail(colQuantity, "want a decimal number above 0, with at most 16 decimal places")
 	}
 	return u
 }
@@ -96,6 +107,9 @@ func (w *row) price(r role) decimal.Decimal {
 	d, ok := parseNumber(w.text(r), w.sign)
 	if !ok || d.IsZero() {
 		w.fail(r, "want a decimal number above 0")
+		return d
+	}
+	if w.exact && w.unrounded(r) > 0 {
 		return d
 	}
 	d, rounded, err := imported.RoundPrice(d)
@@ -108,13 +122,11 @@ func (w *row) price(r role) decimal.Decimal {
 
 // tradePrice is price for a trade. The usual ones need no allocation.
 func (w *row) tradePrice() exchange.Units {
-	if w.sign == '.' {
-		if u, err := exchange.ParseUnits(w.text(colPrice)); err == nil && u > 0 {
-			return u
-		}
+	u := w.unrounded(colPrice)
+	if u == 0 {
+		u, _ = exchange.RoundUnits(w.price(colPrice))
 	}
-	u, ok := exchange.UnitsOf(w.price(colPrice))
-	if !ok {
+	if u == 0 || exchange.Units(math.MaxInt64).Less(u) {
 		w.fail(colPrice, "want a price below 92 billion")
 	}
 	return u
@@ -315,7 +327,7 @@ func (w *row) volume(moved bool) (volume decimal.Decimal, trades int64) {
 	if power > 0 {
 		volume = volume.Shift(power)
 	}
-	if volume.Exponent() < -exchange.UnitPlaces {
+	if volume.Exponent() < -exchange.UnitPlaces && !w.exact {
 		volume = volume.Round(exchange.UnitPlaces)
 	}
 	if !isBlank(w.text(colTrades)) {

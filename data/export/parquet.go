@@ -148,11 +148,11 @@ func (e *parquetEncoder) value(i int, v cell) (parquet.Value, error) {
 
 func amountValue(name string, d decimal.Decimal) (parquet.Value, error) {
 	const limit = 1_000_000_000_000_000_000 // 10^amountDigits
-	u, ok := exchange.UnitsOf(d)
-	if !ok || u <= -limit || u >= limit {
+	u, ok := exchange.UnitsOf(d.Abs())
+	if !ok || !u.Plain() || u >= limit {
 		return parquet.Value{}, fmt.Errorf("%s %s %w DECIMAL(%d,%d)", name, d, errNoFit, amountDigits, places)
 	}
-	return parquet.Int64Value(int64(u)), nil
+	return parquet.Int64Value(int64(d.Sign()) * int64(u)), nil
 }
 
 // quantityValue returns a value that refers to b, into which it writes d in two's complement.

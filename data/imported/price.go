@@ -9,18 +9,19 @@ import (
 )
 
 var errPlaces = fmt.Errorf("prices can have at most %d decimal places, and rounding would change this one by a millionth or more: "+
-	"multiply all prices in the file by 1,000,000 and divide the volumes by it, which leaves profits as they are", exchange.UnitPlaces)
+	"multiply all prices in the file by 1,000,000 and divide the volumes by it, which leaves profits as they are", exchange.MaxPlaces)
 
-// RoundPrice rounds a price above 0 to the places that exchange.Units have. It returns an error if that changes it by a
-// millionth or more.
+// RoundPrice removes the noise of binary floating-point numbers from a price above 0. It rounds to 8 decimal places or, if that
+// changes the price by a millionth or more, to 16. It returns an error if these are too few as well.
 func RoundPrice(exact decimal.Decimal) (price decimal.Decimal, changed bool, err error) {
-	if exact.Exponent() >= -exchange.UnitPlaces {
-		return exact, false, nil
+	for _, places := range [...]int32{exchange.UnitPlaces, exchange.MaxPlaces} {
+		if exact.Exponent() >= -places {
+			return exact, false, nil
+		}
+		price = exact.Round(places)
+		if change := exact.Sub(price).Abs(); change.Shift(6).LessThan(exact) {
+			return price, !change.IsZero(), nil
+		}
 	}
-	price = exact.Round(exchange.UnitPlaces)
-	change := exact.Sub(price).Abs()
-	if !change.Shift(6).LessThan(exact) {
-		return decimal.Decimal{}, false, errPlaces
-	}
-	return price, !change.IsZero(), nil
+	return decimal.Decimal{}, false, errPlaces
 }

@@ -17,7 +17,7 @@ type FileResult struct {
 	Rows    int64  `json:"rows"`              // rows that were read and are stored now
 	Written int64  `json:"written"`           // rows that were not stored before
 	Empty   int64  `json:"empty,omitempty"`   // candles without trades, which are not stored
-	Rounded int64  `json:"rounded,omitempty"` // rows whose prices were rounded to 8 decimal places
+	Rounded int64  `json:"rounded,omitempty"` // rows whose prices were rounded by less than a millionth
 	// Contents describe the symbols and kinds in the file, such as "BTCUSDT 1h candles". The fields above have the first.
 	Contents []string `json:"contents,omitempty"`
 	// Zone is the zone in which times were read because the file has none for them.
@@ -48,7 +48,7 @@ func (r FileResult) Note() string {
 	}
 	notes = append(notes, r.LeftOut.Notes()...)
 	if r.Rounded > 0 {
-		notes = append(notes, fmt.Sprintf("rows with prices rounded to 8 decimal places: %d", r.Rounded))
+		notes = append(notes, fmt.Sprintf("rows with prices rounded by less than a millionth: %d", r.Rounded))
 	}
 	if r.Zone != "" {
 		notes = append(notes, "times read as "+r.Zone+" (--timezone)")

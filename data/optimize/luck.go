@@ -54,7 +54,7 @@ func (a *account) advance(now exchange.Micros) {
 		}
 		value := a.cash
 		if a.units != 0 {
-			value += a.units * float64(a.trades.before(end).Price) / 1e8
+			value += a.units * a.trades.before(end).Price.Float()
 		}
 		a.changes = append(a.changes, value-a.value)
 		a.value = value

@@ -82,12 +82,12 @@ func parseRange(p strategy.Param, text string) ([]decimal.Decimal, error) {
 	return spaced(low, high, int(steps)), nil
 }
 
-// spaced returns evenly spaced values from low to high, rounded to eight decimal places.
+// spaced returns evenly spaced values from low to high, rounded like prices.
 func spaced(low, high decimal.Decimal, steps int) []decimal.Decimal {
 	values := make([]decimal.Decimal, steps)
 	for i := range values {
 		offset := high.Sub(low).Mul(decimal.NewFromInt(int64(i)))
-		values[i] = low.Add(offset.DivRound(decimal.NewFromInt(int64(steps-1)), exchange.UnitPlaces))
+		values[i] = low.Add(offset.DivRound(decimal.NewFromInt(int64(steps-1)), exchange.PricePlaces(high)))
 	}
 	return values
 }

@@ -206,7 +206,7 @@ func setTime(to *exchange.Micros, field string, value []byte) error {
 func setPositive(to *exchange.Units, field string, value []byte) error {
 	u, err := exchange.ParseUnits(value)
 	if err != nil || u <= 0 {
-		return fmt.Errorf("%s %.50q: want a decimal number above 0 and below 92 billion with at most %d decimal places", field, value, exchange.UnitPlaces)
+		return fmt.Errorf("%s %.50q: want a decimal number above 0 with at most 17 digits and %d decimal places", field, value, exchange.MaxPlaces)
 	}
 	*to = u
 	return nil

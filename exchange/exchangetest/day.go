@@ -151,7 +151,7 @@ func (m *market) prices(sell bool) []exchange.Units {
 	}
 	worse := exchange.Units(1)
 	if sell {
-		worse = -1
+		worse = -worse // wraps around, as do the sums
 	}
 	n := 1
 	if m.random.IntN(6) == 0 {

@@ -94,7 +94,7 @@ func TestDaysAreIrregular(t *testing.T) {
 			{"equal times with equal prices", count(func(a, b exchange.Trade) bool { return a.Time == b.Time && a.Price == b.Price }), 200},
 			{"equal times with other prices", count(func(a, b exchange.Trade) bool { return a.Time == b.Time && a.Price != b.Price }), 200},
 			{"other times with equal prices", count(func(a, b exchange.Trade) bool { return a.Time != b.Time && a.Price == b.Price }), 200},
-			{"jumps of more than 200 ticks", count(func(a, b exchange.Trade) bool { return max(b.Price-a.Price, a.Price-b.Price) > 200 }), 50},
+			{"jumps of more than 200 ticks", count(func(a, b exchange.Trade) bool { return max(a.Price, b.Price)-min(a.Price, b.Price) > 200 }), 50},
 			{"changes of the taker's side", count(func(a, b exchange.Trade) bool { return a.BuyerIsMaker != b.BuyerIsMaker }), 1000},
 			{"quantities of 1", count(func(_, b exchange.Trade) bool { return b.Quantity == 1e8 }), 10},
 			{"quantities above 10,000", count(func(_, b exchange.Trade) bool { return b.Quantity > 10_000e8 }), 10},

@@ -24,8 +24,8 @@ type instrument struct {
 	maxDollars decimal.Decimal // the largest value of a market order or a stop; 0: no limit
 }
 
-// ExchangeInfo implements exchange.Exchange. It skips the symbols whose prices or quantities have more than 8 decimal places.
-// With an API key, those that the account may not trade have exchange.StatusRestricted.
+// ExchangeInfo implements exchange.Exchange. With an API key, the symbols that the account may not trade have
+// exchange.StatusRestricted.
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {
 	info, err := c.exchangeInfo(ctx, "")
 	if err == nil && c.cfg.APIKey != "" {
@@ -94,13 +94,14 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 	tick, step := p.positive("tickSz", w.TickSize), p.positive("lotSz", w.LotSize)
 	s := exchange.Symbol{
 		Name: p.name("instId", w.InstID), Status: exchange.StatusBreak, BaseAsset: p.name("baseCcy", w.BaseCcy), QuoteAsset: p.name("quoteCcy", w.QuoteCcy),
-		BaseAssetPrecision: exchange.UnitPlaces, QuoteAssetPrecision: exchange.UnitPlaces,
+		QuoteAssetPrecision: exchange.UnitPlaces,
 		Filters: exchange.Filters{
 			MinPrice: tick, TickSize: tick,
 			MinQuantity: p.amount("minSz", w.MinSize), MaxQuantity: p.amount("maxLmtSz", w.MaxLimitSize).Truncate(exchange.UnitPlaces), StepSize: step,
 			MaxNumOrders: maxOpenOrders, MaxNumAlgoOrders: maxOpenAlgos,
 		},
 	}
+	s.BaseAssetPrecision = int(s.QuantityScale().Places())
 	s.Generated, _ = exchange.ParsePriceKind(w.Generated) // empty for real prices
 	switch w.State {
 	case "live":
@@ -115,7 +116,7 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 		p.err = fmt.Errorf("%w: it is not open yet", exchange.ErrSymbolNotSupported)
 	case p.err != nil:
 	case !tickFits || !stepFits:
-		p.err = fmt.Errorf("%w: tick size %s, step size %s: want at most %d decimal places", exchange.ErrSymbolNotSupported, tick, step, exchange.UnitPlaces)
+		p.err = fmt.Errorf("%w: tick size %s, step size %s: want at most %d decimal places", exchange.ErrSymbolNotSupported, tick, step, exchange.MaxPlaces)
 	case len(w.TradeQuoteCcys) > 0 && !slices.Contains(w.TradeQuoteCcys, s.QuoteAsset):
 		p.err = fmt.Errorf("%w: it cannot be paid in %s", exchange.ErrSymbolNotSupported, s.QuoteAsset)
 	}

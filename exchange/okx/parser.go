@@ -84,7 +84,17 @@ func (p *parser) positive(field, text string) decimal.Decimal {
 
 func (p *parser) units(field, text string) exchange.Units {
 	u, err := exchange.ParseUnits(text)
-	p.check(err == nil && u > 0, field, text, "more than 0 with at most 8 decimal places")
+	p.check(err == nil && u > 0, field, text, "more than 0 with at most 17 digits and 16 decimal places")
+	return u
+}
+
+// size parses the quantity of a trade. One with more than 17 digits is rounded, since it must not stop the history.
+func (p *parser) size(field, text string) exchange.Units {
+	if u, err := exchange.ParseUnits(text); err == nil && u > 0 {
+		return u
+	}
+	u, _ := exchange.RoundUnits(p.positive(field, text))
+	p.check(u > 0, field, text, "more than 0 with at most 16 decimal places")
 	return u
 }
 

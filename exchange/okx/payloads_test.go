@@ -134,7 +134,7 @@ func TestAccountAndMarketAreDecoded(t *testing.T) {
 		"account/config":    `[{"uid":"42","acctLv":"3","feeType":"1","perm":"read_only,withdraw,trade","ip":"","autoLoan":true,"traderInsts":[]}]`,
 		"account/balance":   `[{"details":[{"ccy":"EUR","availBal":"12.123456789012","frozenBal":"3","cashBal":"15"},{"ccy":"SOL","availBal":"0","frozenBal":"0"}]}]`,
 		"account/trade-fee": `[{"feeGroup":[{"groupId":"1","maker":"-0.002","taker":"-0.0035"},{"groupId":"4","maker":"0.0001","taker":"-0.001"}],"maker":"","taker":""}]`,
-		"public/instruments": "[" + solEUR + "," + with(solEUR, `"instId":"DUST-EUR","tickSz":"0.000000001"`) + "," +
+		"public/instruments": "[" + solEUR + "," + with(solEUR, `"instId":"DUST-EUR","tickSz":"0.00000000000000001"`) + "," +
 			with(solEUR, `"instId":"OLD-EUR","state":"suspend"`) + "," + with(solEUR, `"instId":"NEW-EUR","state":"preopen","tickSz":""`) + "]",
 		"market/history-trades": `[{"instId":"SOL-EUR","side":"buy","sz":"0.3","px":"121","tradeId":"8","ts":"1760000000002"},
 			{"instId":"SOL-EUR","side":"sell","sz":"1","px":"120.99","tradeId":"7","ts":"1760000000001"}]`,
@@ -155,7 +155,7 @@ func TestAccountAndMarketAreDecoded(t *testing.T) {
 	want(t, []any{s.BaseAsset, s.QuoteAsset, s.Status, s.Filters.TickSize, s.Filters.StepSize, s.Filters.MinQuantity, s.Filters.MaxQuantity, info.Symbols[1].Status, len(info.Skipped)},
 		nil, "[SOL EUR TRADING 0.01 0.000001 0.01 9999999999 HALT 2]")
 	if _, err := info.Symbol("DUST-EUR"); !errors.Is(err, exchange.ErrSymbolNotSupported) {
-		t.Errorf("a symbol with 9 decimal places: %v", err)
+		t.Errorf("a symbol with 17 decimal places: %v", err)
 	}
 	trades, err := c.TradesFrom(ctx, "SOL-EUR", 0, 10)
 	want(t, trades, err, "[{SOL-EUR 7 120.99 1 1760000000001000 0 true backfill} {SOL-EUR 8 121 0.3 1760000000002000 0 false backfill}]")

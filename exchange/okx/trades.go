@@ -90,7 +90,7 @@ func (c *Client) tradesBefore(ctx context.Context, symbol string, before int64) 
 func parseTrade(w wire.Trade) (exchange.TradeEvent, error) {
 	var p parser
 	t := exchange.TradeEvent{
-		Symbol: p.name("instId", w.InstID), ID: p.number("tradeId", w.TradeID, 0), Price: p.units("px", w.Price), Quantity: p.units("sz", w.Size),
+		Symbol: p.name("instId", w.InstID), ID: p.number("tradeId", w.TradeID, 0), Price: p.units("px", w.Price), Quantity: p.size("sz", w.Size),
 		TradeTime: p.time("ts", w.Time), BuyerIsMaker: p.side(w.Side) == exchange.Sell,
 	}
 	return t, p.err

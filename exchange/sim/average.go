@@ -26,6 +26,8 @@ type average struct {
 	compactAt      int     // length of trades at which trades[:oldest] is deleted
 	quantity       uint128 // sum of quantities, in exchange.Units
 	quote          uint128 // sum of price × quantity, in exchange.Units squared
+	// Those two have the trades with plain amounts, and these the others.
+	wideQuantity, wideQuote decimal.Decimal
 }
 
 // add adds trades, at least one, in order of time. Prices and quantities must be positive.
@@ -37,6 +39,7 @@ func (a *average) add(trades ...exchange.Trade) {
 	if limit := a.last.Time - a.window; trades[0].Time < limit {
 		// All earlier trades are out of the window too.
 		a.trades, a.oldest, a.summed, a.quantity, a.quote = a.trades[:0], 0, 0, uint128{}, uint128{}
+		a.wideQuantity, a.wideQuote = decimal.Decimal{}, decimal.Decimal{}
 		trades = trades[firstFrom(trades, limit):]
 	}
 	a.trades = append(a.trades, trades...)
@@ -49,7 +52,7 @@ func (a *average) add(trades ...exchange.Trade) {
 	}
 }
 
-// price returns the average, rounded to eight places, or zero before the first trade.
+// price returns the average, rounded to eight places unless a trade has more, or zero before the first trade.
 func (a *average) price() decimal.Decimal {
 	switch {
 	case a.last.Price == 0:
@@ -58,7 +61,7 @@ func (a *average) price() decimal.Decimal {
 		return a.last.Price.Decimal()
 	}
 	a.sum()
-	if a.quantity.high == 0 && a.quote.high < a.quantity.low { // the quotient fits into 64 bits
+	if a.wideQuantity.IsZero() && a.quantity.high == 0 && a.quote.high < a.quantity.low { // the quotient fits into 64 bits
 		if p, rest := bits.Div64(a.quote.high, a.quote.low, a.quantity.low); p < math.MaxInt64 {
 			if rest >= a.quantity.low-rest {
 				p++ // round half up
@@ -67,7 +70,11 @@ func (a *average) price() decimal.Decimal {
 		}
 	}
 	quote := decimal.NewFromBigInt(a.quote.big(), -2*exchange.UnitPlaces)
-	return quote.DivRound(decimal.NewFromBigInt(a.quantity.big(), -exchange.UnitPlaces), exchange.UnitPlaces)
+	quantity := decimal.NewFromBigInt(a.quantity.big(), -exchange.UnitPlaces)
+	if a.wideQuantity.IsZero() {
+		return quote.DivRound(quantity, exchange.UnitPlaces)
+	}
+	return exchange.AveragePrice(quote.Add(a.wideQuote), quantity.Add(a.wideQuantity))
 }
 
 // sum updates the sums to the trades in the window.
@@ -75,6 +82,10 @@ func (a *average) sum() {
 	a.evict()
 	quantity, quote, trades := a.quantity, a.quote, a.trades[a.summed:]
 	for i := range trades {
+		if t := &trades[i]; !isPlain(t) {
+			a.addWide(t.Price.Decimal(), t.Quantity.Decimal())
+			continue
+		}
 		quantity.add(uint128{low: uint64(trades[i].Quantity)})
 		quote.add(quoteAmount(&trades[i]))
 	}
@@ -82,13 +93,20 @@ func (a *average) sum() {
 	a.summed = len(a.trades)
 }
 
+func (a *average) addWide(price, quantity decimal.Decimal) {
+	a.wideQuantity, a.wideQuote = a.wideQuantity.Add(quantity), a.wideQuote.Add(price.Mul(quantity))
+}
+
 // evict removes the trades that have left the window from the window and the sums.
 func (a *average) evict() {
 	limit := a.last.Time - a.window
 	for a.oldest < a.summed && a.trades[a.oldest].Time < limit {
-		t := &a.trades[a.oldest]
-		a.quantity.subtract(uint128{low: uint64(t.Quantity)})
-		a.quote.subtract(quoteAmount(t))
+		if t := &a.trades[a.oldest]; isPlain(t) {
+			a.quantity.subtract(uint128{low: uint64(t.Quantity)})
+			a.quote.subtract(quoteAmount(t))
+		} else {
+			a.addWide(t.Price.Decimal(), t.Quantity.Decimal().Neg())
+		}
 		a.oldest++
 	}
 	if a.oldest == a.summed {
@@ -102,7 +120,7 @@ func firstFrom(trades []exchange.Trade, limit exchange.Micros) int {
 	return sort.Search(len(trades), func(i int) bool { return trades[i].Time >= limit })
 }
 
-// quoteAmount returns price × quantity.
+// quoteAmount returns price × quantity, which must be plain.
 func quoteAmount(t *exchange.Trade) (quote uint128) {
 	quote.high, quote.low = bits.Mul64(uint64(t.Price), uint64(t.Quantity))
 	return quote

@@ -188,7 +188,7 @@ func TestInvalidTradesAreRefused(t *testing.T) {
 		"unknown symbol": func(t *exchange.TradeEvent) { t.Symbol = "ETHUSDT" },
 		"repeated id":    func(t *exchange.TradeEvent) { t.ID = 1 },
 		"no price":       func(t *exchange.TradeEvent) { t.Price = 0 },
-		"no quantity":    func(t *exchange.TradeEvent) { t.Quantity = -1e8 },
+		"no quantity":    func(t *exchange.TradeEvent) { t.Quantity = 0 },
 	}
 	for name, spoil := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"math"
 
 	"github.com/shopspring/decimal"
 
@@ -20,27 +19,22 @@ func (e *Engine) NoFillRange(symbol string) (low, high exchange.Units, err error
 	if err != nil {
 		return 0, 0, err
 	}
-	low, high = 0, math.MaxInt64
-	ok := true // the price can be expressed in units
+	s := m.rules.PriceScale()
+	from, to := int64(0), s.Max()
 	if len(m.book.bids) > 0 {
-		low, ok = exchange.UnitsOf(m.book.bids[0].Price)
+		from = s.Ceil(m.book.bids[0].Price)
 	}
-	if len(m.book.asks) > 0 && ok {
-		high, ok = exchange.UnitsOf(m.book.asks[0].Price)
+	if len(m.book.asks) > 0 {
+		to = s.Floor(m.book.asks[0].Price)
 	}
 	for _, o := range m.book.stops { // a trade at the stop price triggers it
-		stop, fits := exchange.UnitsOf(o.StopPrice)
-		ok = ok && fits
 		if o.triggeredBy(decimal.Zero) {
-			low = max(low, stop+1)
+			from = max(from, s.Floor(o.StopPrice)+1)
 		} else {
-			high = min(high, stop-1)
+			to = min(to, s.Ceil(o.StopPrice)-1)
 		}
 	}
-	if !ok {
-		return 1, 0, nil
-	}
-	return low, high, nil
+	return s.Units(from), s.Units(to), nil
 }
 
 // AddTrades makes many trades at once, at prices that fill no order according to NoFillRange. It is

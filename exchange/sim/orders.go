@@ -208,7 +208,7 @@ func setQuantity(o *Order, rules *exchange.Symbol, price decimal.Decimal) *wire.
 	if price.IsZero() {
 		return refusal(wire.CodeOrderRejected, wire.MessageNoLiquidity)
 	}
-	quantity, _ := o.QuoteAmount.QuoRem(price, exchange.UnitPlaces)
+	quantity, _ := o.QuoteAmount.QuoRem(price, rules.QuantityScale().Places())
 	o.OriginalQuantity = rules.FloorQuantity(quantity)
 	if o.OriginalQuantity.LessThan(rules.Filters.MinQuantity) || o.OriginalQuantity.IsZero() {
 		return wire.FilterFailure("LOT_SIZE")

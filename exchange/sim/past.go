@@ -1,6 +1,10 @@
 package sim
 
-import "hedgehog/exchange"
+import (
+	"github.com/shopspring/decimal"
+
+	"hedgehog/exchange"
+)
 
 // pastDays is the number of days that the past of a symbol covers.
 const pastDays = 2000
@@ -50,8 +54,15 @@ func (g *Generator) bar(from, to exchange.Micros) bar {
 		return b
 	}
 	b.Open, b.High, b.Low = g.price(g.path.at(first)), g.price(g.path.highest(first, last, 1)), g.price(-g.path.highest(first, last, -1))
-	steps, step, average := uint64(g.path.volume(last+1)-g.path.volume(first)), uint128{low: uint64(g.step)}, uint64((b.High+b.Low+b.Close)/3/g.tickSize*g.tickSize)
-	b.Volume, b.Taker, b.Trades = step.times(steps), step.times(steps/2), last-first+1
-	b.Quote, b.TakerQuote = b.Volume.times(average), b.Taker.times(average)
+	steps, ticks := g.path.volume(last+1)-g.path.volume(first), g.tickSize.count(b.High)+g.tickSize.count(b.Low)+g.tickSize.count(b.Close)
+	step, average := g.step.times(1), g.tickSize.times(ticks/3)
+	b.Trades = last - first + 1
+	if !step.Plain() || !average.Plain() {
+		b.Wide = wideSumsOf(average.Decimal(), step.Decimal().Mul(decimal.NewFromInt(steps)), step.Decimal().Mul(decimal.NewFromInt(steps/2)))
+		return b
+	}
+	one := uint128{low: uint64(step)}
+	b.Volume, b.Taker = one.times(uint64(steps)), one.times(uint64(steps/2))
+	b.Quote, b.TakerQuote = b.Volume.times(uint64(average)), b.Taker.times(uint64(average))
 	return b
 }

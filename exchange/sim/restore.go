@@ -63,7 +63,7 @@ func (e *Engine) Restore(account string, u exchange.OrderUpdate) error {
 	}
 	fills := u.Fills
 	if missing.Sign() > 0 {
-		price := cost.DivRound(missing, exchange.UnitPlaces)
+		price := exchange.AveragePrice(cost, missing)
 		made := e.state.filled(o, -1, price, missing, u.Type != exchange.Market, u.UpdateTime)
 		fills = append(fills[:len(fills):len(fills)], *made.Fill)
 	}

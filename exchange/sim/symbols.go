@@ -30,6 +30,8 @@ var knownSymbols = map[string]symbolDefaults{
 	"XRPETH":   {tickSize: "0.00000001", step: "1", start: "0.0014", lots: 2_000},
 	"ETHBTC":   {tickSize: "0.00001", step: "0.0001", start: "0.05", lots: 50_000},
 	"BNBBTC":   {tickSize: "0.000001", step: "0.001", start: "0.01", lots: 20_000},
+	// Its step is coarser than at the exchange, so that a random walk has quantities above 92 billion.
+	"BABYDOGEUSDT": {tickSize: "0.000000000001", step: "10000000", start: "0.000000004321", lots: 100_000},
 }
 
 // defaultsOf returns the defaults of a well-known symbol, whose name may have OKX's dash.
@@ -71,15 +73,6 @@ func SymbolFor(name string) (exchange.Symbol, error) {
 	return newSymbol(name, decimal.RequireFromString(units.tickSize), decimal.RequireFromString(units.step))
 }
 
-// places returns the number of decimal places of u without trailing zeros.
-func places(u exchange.Units) int32 {
-	n := int32(exchange.UnitPlaces)
-	for ; n > 0 && u%10 == 0; n-- {
-		u /= 10
-	}
-	return n
-}
-
 // SymbolOfTrades returns the named symbol with built-in filters. If the symbol is not well known,
 // the tick and step sizes are derived from its trades.
 func SymbolOfTrades(name string, trades []exchange.Trade) (exchange.Symbol, error) {
@@ -88,7 +81,7 @@ func SymbolOfTrades(name string, trades []exchange.Trade) (exchange.Symbol, erro
 	}
 	var pricePlaces, quantityPlaces int32
 	for _, t := range trades {
-		pricePlaces, quantityPlaces = max(pricePlaces, places(t.Price)), max(quantityPlaces, places(t.Quantity))
+		pricePlaces, quantityPlaces = max(pricePlaces, t.Price.Places()), max(quantityPlaces, t.Quantity.Places())
 	}
 	return newSymbol(name, decimal.New(1, -pricePlaces), decimal.New(1, -quantityPlaces))
 }
@@ -99,19 +92,23 @@ func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error)
 	}
 	if base, quote, ok := exchange.SplitSymbol(name); ok && minNotionals[quote] != "" {
 		five, fifth := decimal.New(5, 0), decimal.New(2, -1)
+		maxQuantity := decimal.New(90_000_000, 0)
+		if tick.Exponent() < -exchange.UnitPlaces { // the coin is worth too little for that
+			maxQuantity = decimal.New(999_999_999_999_999, 0)
+		}
 		return exchange.Symbol{
 			Name:                name,
 			Status:              exchange.StatusTrading,
 			BaseAsset:           base,
 			QuoteAsset:          quote,
-			BaseAssetPrecision:  8,
-			QuoteAssetPrecision: 8,
+			BaseAssetPrecision:  max(8, -int(step.Exponent())),
+			QuoteAssetPrecision: max(8, -int(tick.Exponent())),
 			Filters: exchange.Filters{
 				MinPrice:           tick,
 				MaxPrice:           decimal.New(1_000_000, 0),
 				TickSize:           tick,
 				MinQuantity:        step,
-				MaxQuantity:        decimal.New(90_000_000, 0),
+				MaxQuantity:        maxQuantity,
 				StepSize:           step,
 				NotionalFilter:     "NOTIONAL",
 				MinNotional:        decimal.RequireFromString(minNotionals[quote]),

@@ -107,7 +107,7 @@ func TestWalkContinuesAfterRestart(t *testing.T) {
 	if first.ID != last.ID+1 {
 		t.Errorf("trade %d after the restart, want %d", first.ID, last.ID+1)
 	}
-	if max(first.Price-last.Price, last.Price-first.Price) > last.Price/100 {
+	if max(first.Price, last.Price)-min(first.Price, last.Price) > last.Price/100 {
 		t.Errorf("price %s after the restart, %s before", first.Price, last.Price)
 	}
 }

@@ -70,7 +70,7 @@ func filters(ctx context.Context, s *session) error {
 	} {
 		o := s.order(exchange.Limit)
 		c.change(&o)
-		if -o.Price.Exponent() > int32(s.symbol.QuoteAssetPrecision) || -o.Quantity.Exponent() > int32(s.symbol.BaseAssetPrecision) ||
+		if -o.Price.Exponent() > max(int32(s.symbol.QuoteAssetPrecision), s.symbol.PriceScale().Places()) || -o.Quantity.Exponent() > int32(s.symbol.BaseAssetPrecision) ||
 			s.symbol.CheckOrder(o, exchange.MarketState{}) == nil {
 			continue // the symbol's rules do not allow such an order, or do not forbid it
 		}

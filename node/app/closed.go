@@ -98,7 +98,7 @@ func fillsOf(p *strategy.Position, rules *exchange.Symbol) (fills []api.Position
 		}
 		f := api.PositionFill{
 			Symbol: p.Symbol, Book: p.Book, Position: p.Number, ClientID: o.ClientID, Side: o.Side, TimeUS: o.UpdateTime,
-			Price: value.DivRound(quantity, exchange.UnitPlaces), Quantity: quantity, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset,
+			Price: exchange.AveragePrice(value, quantity), Quantity: quantity, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset,
 		}
 		if o.Side == exchange.Sell {
 			f.Profit = new(p.Realized(o))

@@ -112,22 +112,33 @@ func decodeTrades(r io.ByteReader, trades []exchange.TradeEvent) error {
 		err = cmp.Or(err, readErr)
 		return int64(n)
 	}
-	timeUnit, priceUnit, quantityUnit := next(), next(), next()
+	timeUnit, pricePlaces, quantityPlaces := next(), int64(exchange.UnitPlaces), int64(exchange.UnitPlaces)
+	if timeUnit == 0 {
+		pricePlaces, quantityPlaces, timeUnit = next(), next(), next()
+	}
+	amount := func(n, places int64) exchange.Units {
+		if places == exchange.UnitPlaces {
+			return exchange.Units(n)
+		}
+		u, _ := exchange.NewUnits(uint64(n), int32(places)) // 0 differs from the exchange's trade
+		return u
+	}
+	priceUnit, quantityUnit := next(), next()
 	var at, price int64
 	for i := range trades {
 		at += next()
 		trades[i].TradeTime = exchange.Micros(at * timeUnit)
 	}
 	for i := range trades {
-		if n := next(); n%2 == 0 {
-			price += n / 2
+		if n := uint64(next()); n%2 == 0 {
+			price += int64(n / 2)
 		} else {
-			price -= n/2 + 1
+			price -= int64(n/2) + 1
 		}
-		trades[i].Price = exchange.Units(price * priceUnit)
+		trades[i].Price = amount(price*priceUnit, pricePlaces)
 	}
 	for i := range trades {
-		trades[i].Quantity = exchange.Units(next() * quantityUnit)
+		trades[i].Quantity = amount(next()*quantityUnit, quantityPlaces)
 	}
 	var bits byte
 	for i := range trades {

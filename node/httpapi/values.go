@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"reflect"
 	"strings"
 
 	"hedgehog/exchange/human"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -43,12 +45,15 @@ func (srv *Server) withPlainValues(c call) call {
 // findSymbol returns the name of a symbol in any common spelling. It returns an error for another spelling of
 // an unknown symbol, so that refusals quote what the caller has sent.
 func (srv *Server) findSymbol(ctx context.Context, text string) (string, error) {
-	name, err := human.FindSymbol(text, func(name string) bool {
-		_, err := srv.app.Settings.Symbol(ctx, name)
-		return err == nil
-	})
+	find := func(name string) error {
+		if _, err := srv.app.Settings.Symbol(ctx, name); !errors.Is(err, replicated.ErrOlderPeer) { // the request gets that one
+			return err
+		}
+		return nil
+	}
+	name, err := human.FindSymbol(text, func(name string) bool { return find(name) == nil })
 	if err == nil && name != text {
-		_, err = srv.app.Settings.Symbol(ctx, name)
+		err = find(name)
 	}
 	return name, err
 }

@@ -67,6 +67,7 @@ type Registry struct {
 	symbols map[string]exchange.Symbol // nil before the first success; replaced as a whole
 	skipped map[string]string          // why a listed symbol cannot be used
 	since   map[string]exchange.Micros // when the status of a symbol was seen to change
+	held    bool                       // symbols wait for the upgrade of the cluster; see holdBack
 	ready   bool                       // all symbols have settings too
 	err     error                      // of the latest read
 }
@@ -124,13 +125,20 @@ func (r *Registry) Run(ctx context.Context) error {
 func (r *Registry) pause(ctx context.Context) error {
 	timer := time.NewTimer(refreshEvery)
 	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-r.refresh:
-		return r.early.Wait(ctx)
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	for {
+		upgrade, upgraded := r.awaitUpgrade()
+		if upgraded {
+			return nil
+		}
+		select {
+		case <-upgrade:
+		case <-timer.C:
+			return nil
+		case <-r.refresh:
+			return r.early.Wait(ctx)
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
 	}
 }
 
@@ -167,12 +175,13 @@ func (r *Registry) use(ctx context.Context, info exchange.ExchangeInfo) error {
 		}
 		r.stored = true
 	}
-	if err := r.seed(ctx, info.Names()); err != nil {
+	names, held := r.holdBack(info)
+	if err := r.seed(ctx, names); err != nil {
 		return err
 	}
 	r.mu.Lock()
 	first := !r.ready
-	r.ready = true
+	r.ready, r.held = true, held
 	r.mu.Unlock()
 	if first {
 		r.log.Info("exchange info read", "symbols", len(symbols))
@@ -310,12 +319,13 @@ func (r *Registry) Reread(ctx context.Context) {
 // All returns the rules of all symbols, sorted by name. It returns ErrNoInfo before they have settings.
 func (r *Registry) All() ([]exchange.Symbol, error) {
 	r.mu.Lock()
-	symbols, ready := r.symbols, r.ready
+	symbols, ready, held := r.symbols, r.ready, r.held
 	r.mu.Unlock()
 	if !ready {
 		return nil, r.NoInfo()
 	}
-	return slices.SortedFunc(maps.Values(symbols), func(a, b exchange.Symbol) int { return strings.Compare(a.Name, b.Name) }), nil
+	all := slices.SortedFunc(maps.Values(symbols), func(a, b exchange.Symbol) int { return strings.Compare(a.Name, b.Name) })
+	return slices.DeleteFunc(all, func(s exchange.Symbol) bool { return held && s.Fine() }), nil
 }
 
 // didYouMean returns the end of an error for an unknown symbol that lacks a part of the quote asset, such as BTC
@@ -341,8 +351,12 @@ func (r *Registry) Settings(ctx context.Context, symbol string) (s replicated.Se
 		if !errors.Is(err, replicated.ErrUnknownSymbol) {
 			return err
 		}
-		if _, err := r.Rules(symbol); err != nil {
+		rules, err := r.Rules(symbol)
+		if err != nil {
 			return err
+		}
+		if rules.Fine() && !r.member.AllKnow(replicated.FineVersion) {
+			return errHeldBack(symbol)
 		}
 		return r.NoInfo() // listed, but not seeded yet
 	})

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
@@ -26,7 +27,7 @@ const (
 // for BuyerIsMaker. Times, prices and quantities are divided by their greatest common
 // divisors, which are stored before the columns. Aggregate trades have another column: the
 // distance of FirstID from the previous LastID, and that of LastID from FirstID. The last
-// four bytes are the checksum.
+// four bytes are the checksum. If an amount is not plain, exponents come first.
 type block struct {
 	series
 	row         int64 // SQLite's row id; 0 for no block
@@ -73,12 +74,20 @@ func (t tradeList) slice(from, to int) tradeList {
 func newBlock(s series, t tradeList) block {
 	n := len(t.trades)
 	b := block{series: s, first: t.trades[0].ID, last: t.trades[n-1].ID}
+	data := make([]byte, 0, 32+8*n)
+	if slices.ContainsFunc(t.trades, func(t exchange.Trade) bool { return !(t.Price | t.Quantity).Plain() }) {
+		t.trades = slices.Clone(t.trades)
+		prices, quantities := make([]*exchange.Units, n), make([]*exchange.Units, n)
+		for i := range t.trades {
+			prices[i], quantities[i] = &t.trades[i].Price, &t.trades[i].Quantity
+		}
+		data = append(data, scaleDown(prices, quantities)...)
+	}
 	var time, price, quantity uint64
 	for i := range t.trades {
 		t := &t.trades[i]
 		time, price, quantity = gcd(time, uint64(t.Time)), gcd(price, uint64(t.Price)), gcd(quantity, uint64(t.Quantity))
 	}
-	data := make([]byte, 0, 32+8*n)
 	for _, divisor := range [...]uint64{time, price, quantity} {
 		data = binary.AppendUvarint(data, divisor)
 	}
@@ -169,6 +178,7 @@ func (b block) decode(buffer []exchange.Trade) (trades []exchange.Trade, rest co
 	}
 	trades = trades[:n]
 	r := columnReader{data: columns}
+	places, scaled := r.exponents()
 	time, price, quantity := r.uvarint(), r.uvarint(), r.uvarint()
 	var last uint64
 	for i := range trades {
@@ -182,6 +192,10 @@ func (b block) decode(buffer []exchange.Trade) (trades []exchange.Trade, rest co
 	}
 	for i := range trades {
 		trades[i].Quantity = exchange.Units(r.uvarint() * quantity)
+	}
+	for i := 0; scaled && i < n; i++ {
+		r.scaleUp(&trades[i].Price, places.price)
+		r.scaleUp(&trades[i].Quantity, places.quantity)
 	}
 	flags := (n + 7) / 8
 	if r.failed || len(r.data) < flags {

@@ -22,7 +22,7 @@ const MaxCandleBlock = 2048
 // the distance from the previous start, the open minus the previous close, the close minus the open, how
 // far the high and the low lie outside of these two, the volume, and the number of trades. An amount that
 // does not fit into Units counts as 0 there, and follows the candle as text with its length. The last four
-// bytes are the checksum.
+// bytes are the checksum. If an amount is not plain, exponents come first.
 type candleBlock struct {
 	block
 	count int
@@ -32,6 +32,16 @@ type candleBlock struct {
 func newCandleBlock(s series, candles []exchange.UnitCandle) candleBlock {
 	first := candles[0].StartTime
 	b := candleBlock{block{series: s, first: int64(first), last: int64(candles[len(candles)-1].StartTime)}, len(candles)}
+	data := make([]byte, 0, 32+16*len(candles))
+	if slices.ContainsFunc(candles, func(c exchange.UnitCandle) bool { return !c.Plain() }) {
+		candles = slices.Clone(candles)
+		var prices, volumes []*exchange.Units
+		for i := range candles {
+			c := &candles[i]
+			prices, volumes = append(prices, &c.Open, &c.High, &c.Low, &c.Close), append(volumes, &c.Volume)
+		}
+		data = append(data, scaleDown(prices, volumes)...)
+	}
 	var step, tick, lot uint64
 	for i := range candles {
 		c := &candles[i]
@@ -39,7 +49,6 @@ func newCandleBlock(s series, candles []exchange.UnitCandle) candleBlock {
 		tick = gcd(gcd(gcd(gcd(tick, uint64(c.Open)), uint64(c.High)), uint64(c.Low)), uint64(c.Close))
 	}
 	step, tick, lot = max(step, 1), max(tick, 1), max(lot, 1)
-	data := make([]byte, 0, 32+16*len(candles))
 	for _, divisor := range [...]uint64{step, tick, lot} {
 		data = binary.AppendUvarint(data, divisor)
 	}
@@ -82,6 +91,7 @@ func (b candleBlock) decode(buffer []exchange.UnitCandle) ([]exchange.UnitCandle
 	}
 	candles := slices.Grow(buffer[:0], b.count)[:b.count]
 	r := columnReader{data: data}
+	places, scaled := r.exponents()
 	step, tick, lot := r.uvarint(), r.uvarint(), r.uvarint()
 	start, last := exchange.Micros(b.first), uint64(0)
 	for i := range candles {
@@ -93,7 +103,15 @@ func (b candleBlock) decode(buffer []exchange.UnitCandle) ([]exchange.UnitCandle
 		c.StartTime, c.Open, c.Close = start, exchange.Units(open*tick), exchange.Units(last*tick)
 		c.High, c.Low = exchange.Units((max(open, last)+v[3])*tick), exchange.Units((min(open, last)-v[4])*tick)
 		c.Volume, c.Trades, c.Exact = exchange.Units(v[5]*lot), int64(v[6]), nil
-		if min(c.Open, c.High, c.Low, c.Close, c.Volume) <= 0 && !b.readExact(&r, c) || c.Trades < 0 || i > 0 && start <= previous {
+		if scaled {
+			for _, price := range [...]*exchange.Units{&c.Open, &c.High, &c.Low, &c.Close} {
+				r.scaleUp(price, places.price)
+			}
+			r.scaleUp(&c.Volume, places.quantity)
+		} else if !c.Plain() {
+			return nil, b.damaged()
+		}
+		if min(c.Open, c.High, c.Low, c.Close, c.Volume) == 0 && !b.readExact(&r, c) || c.Trades < 0 || i > 0 && start <= previous {
 			return nil, b.damaged()
 		}
 	}

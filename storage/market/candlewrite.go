@@ -77,7 +77,7 @@ func validCandle(c *exchange.UnitCandle) bool {
 // volume decides first, because many sources do not count trades.
 func compareProgress(a, b *exchange.UnitCandle) int {
 	volume := cmp.Compare(a.Volume, b.Volume)
-	if a.Exact != nil || b.Exact != nil {
+	if a.Exact != nil || b.Exact != nil || !a.Volume.Plain() || !b.Volume.Plain() {
 		volume = a.Candle("", 0).Volume.Cmp(b.Candle("", 0).Volume)
 	}
 	return cmp.Or(volume, cmp.Compare(a.Trades, b.Trades))

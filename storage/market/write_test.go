@@ -71,13 +71,13 @@ func TestBatchIsAtomic(t *testing.T) {
 			Candles: []*exchange.Candle{candle(0, 1, "2")}}
 	}
 	tests := map[string]func(*market.Batch){
-		"trade without a symbol":         func(b *market.Batch) { b.Trades[0].Symbol = "" },
-		"trade with price 0":             func(b *market.Batch) { b.Trades[0].Price = 0 },
-		"trade with a negative quantity": func(b *market.Batch) { b.Trades[0].Quantity = -1e8 },
-		"order without a side":           func(b *market.Batch) { b.Orders[0].Side = "" },
-		"order with an unknown status":   func(b *market.Batch) { b.Orders[0].Status = "DREAMT" },
-		"fill with quantity 0":           func(b *market.Batch) { b.Orders[0].Fills[0].Quantity = amount("0") },
-		"candle without volume":          func(b *market.Batch) { b.Candles[0].Volume = amount("0") },
+		"trade without a symbol":       func(b *market.Batch) { b.Trades[0].Symbol = "" },
+		"trade with price 0":           func(b *market.Batch) { b.Trades[0].Price = 0 },
+		"trade with quantity 0":        func(b *market.Batch) { b.Trades[0].Quantity = 0 },
+		"order without a side":         func(b *market.Batch) { b.Orders[0].Side = "" },
+		"order with an unknown status": func(b *market.Batch) { b.Orders[0].Status = "DREAMT" },
+		"fill with quantity 0":         func(b *market.Batch) { b.Orders[0].Fills[0].Quantity = amount("0") },
+		"candle without volume":        func(b *market.Batch) { b.Candles[0].Volume = amount("0") },
 	}
 	db := storagetest.New(t)
 	for name, spoil := range tests {

@@ -24,6 +24,8 @@ const (
 	EvidenceVersion = 5
 	// ScriptsVersion is the version from which positions have stops and targets of their own, and scripts have series.
 	ScriptsVersion = 6
+	// FineVersion is the version from which symbols with more than 8 decimal places have settings.
+	FineVersion = 6
 )
 
 // MixedVersions reports whether a cluster with a version may have members of a release before ProtectionVersion. Exits then

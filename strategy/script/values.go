@@ -333,7 +333,7 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 }
 
 const (
-	smallestPrice = 1e-8
+	smallestPrice = 1e-16
 	maxLot        = 999
 	maxOrders     = 200 // of a decision
 )

@@ -136,7 +136,7 @@ func (r *Rules) usable(result Ref, now exchange.Micros) bool {
 		return true
 	}
 	v := r.values.At(result, now)
-	return v >= 1e-12 && v <= 1e15
+	return v >= 1e-16 && v <= 1e15
 }
 
 // amount returns the value of a result that is usable, or 0 for none.

@@ -110,9 +110,7 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 		q.downTo(p.HighestStop(e.Exits))
 	}
 	if e.tracksHigh() {
-		if high, ok := exchange.UnitsOf(p.High.RoundFloor(exchange.UnitPlaces)); ok { // that of a fill can have more places
-			q.highest = min(q.highest, high)
-		}
+		q.highest = q.highest.Min(q.scale.Units(q.scale.Floor(p.High))) // that of a fill can have more places
 	}
 	if p.HasTakeProfit(e.Exits) {
 		q.upTo(p.TakeProfit(e.Exits))

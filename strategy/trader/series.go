@@ -66,7 +66,7 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	if s.traded.IsZero() {
 		s.begin(s.start, t.Price)
 	}
-	s.highest, s.lowest, s.at = max(s.highest, t.Price), min(s.lowest, t.Price), t.Price
+	s.highest, s.lowest, s.at = s.highest.Max(t.Price), s.lowest.Min(t.Price), t.Price
 	s.traded.Add(t.Quantity)
 	return closed
 }
@@ -124,7 +124,7 @@ func (s *series) load(candles []exchange.Candle) bool {
 	}
 	first, high, low := units(current.Open), units(current.High), units(current.Low)
 	if s.start == current.StartTime { // with trades that may be newer
-		s.first, s.highest, s.lowest = first, max(s.highest, high), min(s.lowest, low)
+		s.first, s.highest, s.lowest = first, s.highest.Max(high), s.lowest.Min(low)
 	} else {
 		s.begin(current.StartTime, units(current.Close))
 		s.first, s.highest, s.lowest = first, high, low

@@ -63,7 +63,7 @@ func noteRounding(w io.Writer, parts []load.Part) {
 	for i := range parts {
 		for _, f := range parts[i].Source.Files {
 			if f.Rounded() && !printed[f.Path] {
-				fmt.Fprintf(w, "note: prices of %s are rounded to 8 decimal places, by less than a millionth\n", f.Path)
+				fmt.Fprintf(w, "note: prices of %s are rounded by less than a millionth\n", f.Path)
 				printed[f.Path] = true
 			}
 		}
@@ -145,7 +145,7 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 			human.Count(needed, "minute"), coarse, len(b.Parts), downloadAdvice(r, needed)))
 	}
 	if guessed > 0 {
-		notes = append(notes, fmt.Sprintf("The rules of %d of %d members are assumed: they trade %s; --exchange-info FILE gives the exchange's own.",
+		notes = append(notes, fmt.Sprintf("The rules of %d of %d members are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
 			guessed, len(b.Parts), load.AssumedRules))
 	}
 	if i := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" }); i >= 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -381,9 +382,12 @@ func problemsOf(o *api.Overview) []api.Issue {
 	return issues
 }
 
-// amount formats an amount with as many decimals as fit the width.
+// amount formats an amount with as many decimals as fit the width. A tiny one gets an exponent, as in 4.321e-09.
 func amount(d decimal.Decimal, width int) string {
 	text := d.String()
+	if len(text) > width && exchange.PricePlaces(d) > exchange.UnitPlaces {
+		return strconv.FormatFloat(d.InexactFloat64(), 'g', max(width-len("-.e-00"), 1), 64)
+	}
 	for places := int32(8); len(text) > width && places >= 0; places-- {
 		text = d.Round(places).String()
 	}

@@ -133,7 +133,7 @@ func (r *Recorder) stop(p *strategy.Position) float64 {
 	if p.Held.Sign() <= 0 {
 		return 0
 	}
-	return p.HighestStop(&r.exits).Round(exchange.UnitPlaces).InexactFloat64()
+	return exchange.RoundPrice(p.HighestStop(&r.exits)).InexactFloat64()
 }
 
 // addStop notes the stop if it has moved. If there are too many, the latest replaces the one before.
@@ -200,7 +200,7 @@ func fillsOf(p *strategy.Position) []Fill {
 	fills := []Fill{}
 	for i := range p.Orders {
 		if o := &p.Orders[i]; o.ExecutedQuantity.Sign() > 0 {
-			price := o.QuoteQuantity.DivRound(o.ExecutedQuantity, exchange.UnitPlaces)
+			price := exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity)
 			fills = append(fills, Fill{o.UpdateTime, o.Side, price.InexactFloat64(), o.ExecutedQuantity.InexactFloat64()})
 		}
 	}

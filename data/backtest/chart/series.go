@@ -24,11 +24,14 @@ func (s *series) addTrades(trades []exchange.Trade) {
 	for len(trades) > 0 {
 		last := s.reach(&trades[0])
 		end := s.From + exchange.Micros(last+1)*s.length()
-		low, high, volume, n := trades[0].Price, trades[0].Price, float64(trades[0].Quantity), 1
+		var volume exchange.Volume
+		volume.Add(trades[0].Quantity)
+		low, high, n := trades[0].Price, trades[0].Price, 1
 		for ; n < len(trades) && trades[n].Time < end; n++ {
-			low, high, volume = min(low, trades[n].Price), max(high, trades[n].Price), volume+float64(trades[n].Quantity)
+			low, high = low.Min(trades[n].Price), high.Max(trades[n].Price)
+			volume.Add(trades[n].Quantity)
 		}
-		s.Volume[last] += volume / math.Pow10(exchange.UnitPlaces)
+		s.Volume[last] += volume.Float()
 		s.Low[last], s.High[last], s.Close[last] = min(s.Low[last], low.Float()), max(s.High[last], high.Float()), trades[n-1].Price.Float()
 		trades = trades[n:]
 	}

@@ -218,7 +218,7 @@ func sameFills(a, b *Decision) bool {
 		return a.Filled.Equal(b.Filled)
 	}
 	return a.Filled.Sub(b.Filled).Abs().LessThanOrEqual(a.Filled.Shift(-2)) &&
-		a.Value.DivRound(a.Filled, exchange.UnitPlaces).Equal(b.Value.DivRound(b.Filled, exchange.UnitPlaces))
+		exchange.AveragePrice(a.Value, a.Filled).Equal(exchange.AveragePrice(b.Value, b.Filled))
 }
 
 // delay returns a strategy that does nothing before the trade that caused the first live order. That is the

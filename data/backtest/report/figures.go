@@ -255,10 +255,10 @@ func words(name string) string { return strings.ReplaceAll(name, "_", " ") }
 func reason(name string) string { return words(strings.Replace(name, "stop_loss", "stop-loss", 1)) }
 
 // level formats an average price or an equity, whose changes are small: with six digits, but at least two decimals and at
-// most those of the exchange.
+// most those of a price.
 func level(d decimal.Decimal) string {
 	whole := int32(d.NumDigits()) + d.Exponent() // digits before the point; negative for zeros after it
-	return d.Round(min(max(6-whole, 2), exchange.UnitPlaces)).String()
+	return d.Round(min(max(6-whole, 2), exchange.PricePlaces(d))).String()
 }
 
 // percent formats a fraction of a result in percent.

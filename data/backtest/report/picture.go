@@ -122,7 +122,7 @@ func orderPrice(o *exchange.Order) decimal.Decimal {
 	case o.Type.HasPrice():
 		return o.Price
 	case o.ExecutedQuantity.Sign() > 0:
-		return o.QuoteQuantity.DivRound(o.ExecutedQuantity, exchange.UnitPlaces)
+		return exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity)
 	default:
 		return o.StopPrice
 	}

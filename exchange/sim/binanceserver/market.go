@@ -109,5 +109,5 @@ func (s *Server) avgPrice(r *request) (any, error) {
 		Minutes   int   `json:"mins"`
 		Price     fixed `json:"price"`
 		CloseTime int64 `json:"closeTime"`
-	}{minutes, fixed{price.Round(places)}, r.unit.of(last)}, err
+	}{minutes, fixed{price.Round(max(places, symbol.PriceScale().Places()))}, r.unit.of(last)}, err
 }

@@ -270,7 +270,7 @@ func (s *Server) tickerOf(symbol exchange.Symbol, last exchange.TradeEvent, wind
 	q, change := quoteOf(symbol, last), last.Price.Decimal().Sub(sum.Open)
 	return tickerJSON{
 		Symbol: symbol.Name, Change: fixed{change}, ChangePercent: change.Shift(2).DivRound(sum.Open, 3).StringFixed(3),
-		AveragePrice: fixed{sum.Quote.DivRound(sum.Volume, places)}, PreviousClose: fixed{before},
+		AveragePrice: fixed{sum.Quote.DivRound(sum.Volume, symbol.PriceScale().Places())}, PreviousClose: fixed{before},
 		LastPrice: fixed{last.Price.Decimal()}, LastQuantity: fixed{last.Quantity.Decimal()},
 		Bid: q.Bid, BidQuantity: q.BidQuantity, Ask: q.Ask, AskQuantity: q.AskQuantity,
 		Open: fixed{sum.Open}, High: fixed{sum.High}, Low: fixed{sum.Low}, Volume: fixed{sum.Volume}, Quote: fixed{sum.Quote},

@@ -61,7 +61,13 @@ const priceLimit = "PRICE_LIMIT"
 // filtersOf returns the rules of an instrument. Unlike the symbol, it has no minimum value, and can have a finer step.
 func filtersOf(s exchange.Symbol) *exchange.Filters {
 	f, unit := s.Filters, decimal.New(1, -exchange.UnitPlaces)
-	tick, step := decimal.Max(f.TickSize, unit), decimal.Max(f.StepSize, unit)
+	tick, step := f.TickSize, f.StepSize
+	if tick.IsZero() {
+		tick = unit
+	}
+	if step.IsZero() {
+		step = unit
+	}
 	if f.MaxQuantity.IsZero() {
 		f.MaxQuantity = decimal.New(9_999_999_999, 0)
 	}

@@ -25,7 +25,7 @@ type File struct {
 	Zone string
 
 	name    dump.Name
-	first   exchange.Trade // has only the time for a candle; the time is 0 if there is no row
+	first   exchange.Trade // has only the time and the price for a candle; the time is 0 if there is no row
 	rounded *atomic.Bool   // shared by the copies of the File
 }
 
@@ -91,6 +91,7 @@ func readHead(ctx context.Context, path, symbol string, options dump.Options) (h
 		var k exchange.Candle
 		k, err = r.NextCandle()
 		head.first.Time, head.name.Minutes = k.StartTime, k.Minutes
+		head.first.Price, _ = exchange.UnitsOf(k.Open)
 	case dump.AggTrades:
 		var t exchange.AggTrade
 		t, err = r.NextAggTrade()

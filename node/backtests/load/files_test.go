@@ -8,6 +8,7 @@ import (
 
 	"github.com/shopspring/decimal"
 
+	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 )
 
@@ -77,10 +78,37 @@ func TestSmallFeesAddUpToTheirRate(t *testing.T) {
 	}
 }
 
+// The tick was 0.00000001 at any price.
+func TestAssumedTickChangesNothingAtLowPrices(t *testing.T) {
+	run := func(places int32) backtest.Result {
+		trades := walk(7, 400)
+		for i := range trades {
+			trades[i].Price, _ = exchange.UnitsOf(trades[i].Price.Decimal().Shift(-places))
+		}
+		r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), mustWrite(t, trades, 0))))
+		return r
+	}
+	want := run(0)
+	for _, places := range []int32{6, 10} {
+		if got := run(places); got.Fills == 0 || got.Fills != want.Fills || !got.Profit.Round(4).Equal(want.Profit.Round(4)) || got.Warning != "" {
+			t.Errorf("at a price of %s: %d fills, profit %s, warning %q; want %d and %s", got.FirstPrice, got.Fills, got.Profit, got.Warning, want.Fills, want.Profit)
+		}
+	}
+}
+
+func TestResultWarnsIfThePriceFallsToTheAssumedTick(t *testing.T) {
+	trades := walk(7, 2)
+	trades[0].Price, trades[1].Price = 10_000, 9_999
+	r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), mustWrite(t, trades[:2], 0))))
+	if !strings.Contains(r.Warning, "the assumed tick of 0.00000001 is") {
+		t.Errorf("warning %q", r.Warning)
+	}
+}
+
 func TestResultWarnsIfTheAssumedTickOrStepMatters(t *testing.T) {
-	for cent, want := range map[exchange.Units][]string{1: {"tick"}, 1e6: nil, 1e11: {"step"}} {
+	for cent, want := range map[exchange.Units][]string{1: nil, 1e6: nil, 1e11: {"step"}} {
 		r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), scaled(t, cent))))
-		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool { return !strings.Contains(r.Warning, "8 decimal places, so the assumed "+rule) })
+		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool { return !strings.Contains(r.Warning, "the assumed "+rule) })
 		if !slices.Equal(got, want) {
 			t.Errorf("at a price of %s: warning %q, want one of %v", r.FirstPrice, r.Warning, want)
 		}

@@ -62,7 +62,7 @@ func (r *Request) knownRules(ctx context.Context, db *storage.DB, symbol string)
 	return exchange.Symbol{}, Guessed, nil
 }
 
-// Guessed rules are as fine as amounts can be, and have no maximums. Their minimums are only there so that what rounding
+// Guessed rules are fine, and have no maximums. Their minimums are only there so that what rounding
 // leaves of a position does not keep it open.
 var (
 	finest         = exchange.Units(1).Decimal()
@@ -70,7 +70,8 @@ var (
 	dustOrderValue = exchange.Units(100).Decimal()
 )
 
-// guessRules returns rules that do not get in the way at any price. They do not depend on the trades.
+// guessRules returns rules that do not get in the way at any price. Only the tick depends on the trades: it is finer if
+// the first price is below 0.0001.
 func (s Source) guessRules(ctx context.Context, db *storage.DB) (exchange.Symbol, error) {
 	base, quote, err := s.assets(ctx, db)
 	if err != nil {
@@ -83,10 +84,24 @@ func (s Source) guessRules(ctx context.Context, db *storage.DB) (exchange.Symbol
 		Name: s.Symbol, Status: exchange.StatusTrading, BaseAsset: base, QuoteAsset: quote,
 		BaseAssetPrecision: exchange.UnitPlaces, QuoteAssetPrecision: exchange.UnitPlaces,
 		Filters: exchange.Filters{
-			TickSize: finest, StepSize: finest, MinQuantity: dustQuantity,
+			TickSize: decimal.New(1, -exchange.PricePlaces(s.firstPrice(ctx, db).Decimal())),
+			StepSize: finest, MinQuantity: dustQuantity,
 			NotionalFilter: "NOTIONAL", MinNotional: dustOrderValue, ApplyMinToMarket: true,
 		},
 	}, nil
+}
+
+// firstPrice returns the price of the first trade, or 0 if it cannot be read. The backtest then says why.
+func (s Source) firstPrice(ctx context.Context, db *storage.DB) exchange.Units {
+	if len(s.Files) > 0 && s.From <= s.Files[0].first.Time {
+		return s.Files[0].first.Price
+	}
+	for trades := range s.Trades(ctx, db, func(float64) {}) {
+		if len(trades) > 0 {
+			return trades[0].Price
+		}
+	}
+	return 0
 }
 
 // assets returns the base and the quote asset of the symbol, or empty strings. A separator decides: in its name, or in that
@@ -127,10 +142,14 @@ func (m *Market) assumedRules() string {
 	if m.RulesFrom != Guessed {
 		return ""
 	}
-	return fmt.Sprintf("%s for %s, %s", m.Symbol.BaseAsset, m.Symbol.QuoteAsset, AssumedRules)
+	rules := fmt.Sprintf("%s for %s, %s", m.Symbol.BaseAsset, m.Symbol.QuoteAsset, AssumedRules)
+	if m.Symbol.Fine() {
+		rules += fmt.Sprintf(", or %d for prices", m.Symbol.PriceScale().Places())
+	}
+	return rules
 }
 
-// AssumedRules describes all guessed rules.
+// AssumedRules describes guessed rules, but for the tick of low prices.
 const AssumedRules = "at any price and quantity with up to 8 decimal places"
 
 // commission returns the fee of each fill: that of the request, that with which the node trades the symbol, or the default.
