@@ -40,6 +40,7 @@ export function axisFormat(decimals: number, withSign = false): PriceFormatCusto
   return {
     type: "custom",
     minMove: 10 ** -decimals,
+    base: 10 ** decimals, // the chart fails unless it is a power of ten, and 1 / 1e-9 is none
     formatter: (v: number) => (withSign ? signed : fixed)(v, decimals),
   };
 }

@@ -67,7 +67,7 @@ export class Lines {
     for (const { series } of this.lines) this.chart.removeSeries(series);
     const priceFormat = {
       type: "custom",
-      minMove: 1e-8,
+      minMove: 1e-16,
       formatter: (v: number) => String(Number(v.toPrecision(6))),
     } as const;
     let panes = 0;

@@ -28,7 +28,7 @@ export function priceOf(symbol: string): string | undefined {
 /** Returns the number of decimal places of a symbol's prices: those of its tick, or else enough for five digits. */
 export function decimalsOf(symbol: string, price = priceOf(symbol)): number {
   const tick = statuses.value.get(symbol)?.tick_size;
-  return tick ? places(tick) : Math.min(8, Math.max(2, 4 - Math.floor(Math.log10(Number(price) || 100))));
+  return tick ? places(tick) : Math.min(16, Math.max(2, 4 - Math.floor(Math.log10(Number(price) || 100))));
 }
 
 const storedProfits = polled(api.profits);

@@ -13,6 +13,7 @@ test("the usual values are around the present one, within the limits", () => {
   expect(usual(field("number", "-5", "5"), "-1.2")).toBe("-2.4,-2.2,-2,-1.8,-1.6,-1.4,-1.2,-1,-0.8,-0.6");
   expect(usual(exits[0]!, "0")).toBe("0.01,0.02,0.03,0.04,0.05,0.06,0.07,0.08,0.09,0.1");
   expect(usual(field("minutes", "5", "240"), "60")).toBe("5,15,60,240");
+  expect(usual(field("price", "0", "1000"), "0.000000004")).toMatch(/^0.000000002,0.00000000267,.*,0.000000008$/);
 });
 
 test("a wrong range is explained", () => {

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import type { BacktestChart, ComparedOrder, LiveTrading, Result } from "../src/api.gen";
+import type { BacktestChart, ChartCandles, ComparedOrder, LiveTrading, Result } from "../src/api.gen";
 import { nameFault, scriptName } from "../src/workbench/catalog";
 import { caveatsOf } from "../src/workbench/caveats";
 import { verdictOf, warmupOf } from "../src/workbench/liveplan";
-import { aligned } from "../src/workbench/series";
+import { aligned, decimalsOf } from "../src/workbench/series";
 
 test.each([
   ["My Supertrend", "my-supertrend"],
@@ -12,6 +12,14 @@ test.each([
 ])("a script named %j is saved as %s", (text, want) => {
   expect(scriptName(text)).toBe(want);
   expect(nameFault(want)).toBe("");
+});
+
+test.each([
+  [[60000.1, 60000.12], 2],
+  [[0.00141342], 8],
+  [[4.3e-9, 4.321e-9], 12],
+])("prices such as %j have %d decimal places", (close, want) => {
+  expect(decimalsOf({ close } as ChartCandles)).toBe(want);
 });
 
 test("the caveats of a result are short, and name generated prices", () => {

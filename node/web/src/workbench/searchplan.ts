@@ -13,8 +13,10 @@ export interface Range {
 
 export const maxSteps = 20;
 
+const maxPlaces = (f: Field) => (f.unit === "price" ? 16 : 8);
+
 /** Returns a number with three significant digits, or a whole number. */
-const tidy = (f: Field, n: number) => (f.unit === "count" ? String(Math.round(n)) : trim(Number(n.toPrecision(3)).toFixed(8)));
+const tidy = (f: Field, n: number) => (f.unit === "count" ? String(Math.round(n)) : trim(round(n.toPrecision(3), maxPlaces(f))));
 
 /** Returns the range from half the present value to twice that, as far as it is allowed. */
 export function defaultRange(f: Field, present: string): Range {
@@ -41,8 +43,8 @@ export function valuesOf(f: Field, r: Range): string[] | string {
   if (compare(low, high) >= 0) return `${f.name}: want a start below the end`;
   if (!Number.isInteger(steps) || steps < 2 || steps > maxSteps) return `${f.name}: want 2 to ${maxSteps} steps`;
   const step = (Number(high) - Number(low)) / (steps - 1);
-  const places = f.unit === "count" ? 0 : Math.min(8, Math.max(0, 1 - Math.floor(Math.log10(step))));
-  const between = Array.from({ length: steps - 2 }, (_, i) => round((Number(low) + (i + 1) * step).toFixed(8), places));
+  const places = f.unit === "count" ? 0 : Math.min(maxPlaces(f), Math.max(0, 1 - Math.floor(Math.log10(step))));
+  const between = Array.from({ length: steps - 2 }, (_, i) => round((Number(low) + (i + 1) * step).toPrecision(12), places));
   return [...new Set([low, ...between, high].map(trim))];
 }
 

@@ -1,13 +1,14 @@
 // The points that the charts of backtests draw.
 
 import type { ChartCandles, ChartEquity } from "../api.gen";
+import { places, round } from "../decimal";
 
 /** Returns the index of the candle that contains a time. */
 export const indexAt = (c: ChartCandles, us: number) => Math.floor((us - c.from_us) / (c.minutes * 60_000_000));
 
 /** Returns the decimal places of the latest prices, which are those of the tick. */
 export function decimalsOf(c: ChartCandles): number {
-  return Math.max(0, ...c.close.slice(-200).map((price) => price.toFixed(8).replace(/0+$/, "").split(".")[1]!.length));
+  return Math.max(0, ...c.close.slice(-200).map((price) => places(round(String(price), price < 0.01 ? 16 : 8))));
 }
 
 export interface Curve {
