@@ -19,8 +19,8 @@ func TestGridTradesACoinWithTwelvePlacesThroughAFailover(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes seconds")
 	}
-	defer func(was bool, all []string) { *okx, allSymbols = was, all }(*okx, allSymbols)
-	*okx, allSymbols = true, []string{"BABYDOGEUSDT", "XRPUSDT"}
+	defer func(was bool, all []string, b decimal.Decimal) { *okx, allSymbols, budget = was, all, b }(*okx, allSymbols, budget)
+	*okx, allSymbols, budget = true, []string{"BABYDOGEUSDT", "XRPUSDT"}, decimal.NewFromInt(8800)
 	dir := t.TempDir()
 	power := storagetest.NewDisk(t, dir)
 	synctest.Test(t, func(t *testing.T) {
@@ -56,7 +56,7 @@ func TestGridTradesACoinWithTwelvePlacesThroughAFailover(t *testing.T) {
 			time.Sleep(400 * time.Millisecond)
 		}
 		s := strategy.DefaultSettings("grid")
-		s.Status, s.Budget, s.StopLoss = strategy.On, decimal.NewFromInt(8800), decimal.New(1, -1)
+		s.Status, s.Budget, s.StopLoss = strategy.On, budget, decimal.New(1, -1)
 		s.Params = strategy.Params{"lower": decimal.New(4121, -12), "upper": decimal.New(4521, -12), "levels": decimal.NewFromInt(4)}
 		first, on := w.machines[w.names[0]], new(true)
 		for _, c := range []api.Change{{Streaming: on, Aggregating: on, CollectTrades: on, CollectOrders: on, CollectOHLC: on}, bookChange("grid", s)} {
