@@ -3,7 +3,7 @@ package exchange
 import (
 	"math"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // Scale makes integers of the prices or the quantities of a symbol, for arithmetic. They count its last decimal place. The

@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"strconv"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // UnitPlaces is the number of decimal places of plain Units. Most symbols need no more.
@@ -26,10 +26,10 @@ func UnitsOf(d decimal.Decimal) (u Units, ok bool) {
 	if d.Sign() < 0 {
 		return 0, false
 	}
-	if n, ok := scaledInt(d, -UnitPlaces); ok {
+	if n, ok := d.Scaled(UnitPlaces); ok {
 		return Units(n), true
 	}
-	if n, ok := scaledInt(d, d.Exponent()); ok {
+	if n, ok := d.Scaled(-d.Exponent()); ok {
 		return NewUnits(uint64(n), -d.Exponent())
 	}
 	n, places, ten := d.Coefficient(), -d.Exponent(), big.NewInt(10)
@@ -43,16 +43,6 @@ func UnitsOf(d decimal.Decimal) (u Units, ok bool) {
 
 // maxInt64Digits is the number of decimal digits that always fit into an int64.
 const maxInt64Digits = 18
-
-// scaledInt returns d as a multiple of 10^exponent, without allocating. ok is false if d
-// is not a multiple or if the result could have more than maxInt64Digits digits.
-func scaledInt(d decimal.Decimal, exponent int32) (n int64, ok bool) {
-	digits := d.NumDigits()
-	if digits > maxInt64Digits {
-		return 0, false
-	}
-	return shift(d.CoefficientInt64(), digits, int64(d.Exponent())-int64(exponent))
-}
 
 // shift returns n × 10^places, where n has the given number of digits. ok is false if the
 // result is not an integer or could have more than maxInt64Digits digits.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"math/bits"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // MaxPlaces is the highest number of decimal places of Units.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/shopspring/decimal"
+	"hedgehog/exchange/decimal"
 )
 
 // maxChoices is the maximum length of Param.Choices.
@@ -139,6 +139,17 @@ func withParams(change json.RawMessage, edit func(params map[string]json.RawMess
 	fields["params"], _ = json.Marshal(params) // all values are valid JSON
 	change, _ = json.Marshal(fields)
 	return change
+}
+
+// Chosen returns the names of the values of the parameters that are choices, or nil if there are none.
+func (d *Definition) Chosen(values Params) (all Chosen) {
+	for name, choices := range d.Choices() {
+		if all == nil {
+			all = make(Chosen)
+		}
+		all[name] = Param{Choices: choices}.Text(values[name])
+	}
+	return all
 }
 
 // Choices returns the Param.Choices by the names of the parameters that have any, or nil if none has.

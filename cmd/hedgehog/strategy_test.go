@@ -8,6 +8,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/examples"
@@ -65,6 +66,7 @@ func TestCheckFindsBiases(t *testing.T) {
 			"warning: line 4: [0] is the oldest candle here, and [-1] the latest; write: return buy(spend = 10) if m.close[-1] > m.close[-2] else sell()\n"},
 		{"pass\nstoploss = -0.01", "warning: line 5: stoploss has no effect: start the strategy with --stop-loss 1%, or set it in the script; " +
 			"write: return buy(spend = m.budget, stop = m.price * 0.99)\n"},
+		{"return buy(spend = 10, stop = 0.05)", "warning: on made-up prices, the first position was bought at 51464 with a stop at 0.05: a stop is a price, not a distance, as in close - 2 * atr\n"},
 		{"return buy(spend = 10) if ta.ema(m.close, 28)[-1] < m.price else sell()", ""},
 		{"return buy(spend = 10) if ta.sma(m.close, 28)[-1] < m.price else sell()", ""},
 		{"m.memory[\"since\"] = m.memory.get(\"since\", m.time)\n    return buy(spend = 10) if m.time > m.memory[\"since\"] + 86400 else None", ""},
@@ -142,5 +144,15 @@ func TestDocumentedScripts(t *testing.T) {
 		if len(blocks) < 2 {
 			t.Errorf("%s has %d scripts, want at least 2", page, len(blocks))
 		}
+	}
+}
+
+func TestBooksShowTheNamesOfChoices(t *testing.T) {
+	node, book := commandtest.NewNode(t), strategy.DefaultSettings("mine")
+	book.Strategy, book.Status, book.Params = "mine@2", strategy.On, strategy.Params{"average": decimal.New(1, 0), "period": decimal.New(1, 0)}
+	node.Settings["XRPUSDT"] = api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{book}}
+	node.Answers["/api/v1/strategies/mine@2"] = api.Strategy{Params: []strategy.Param{{Name: "average", Choices: []string{"sma", "ema"}}, {Name: "period"}}}
+	if got := programtest.MustRun(t, "trade", "list", "--node", node.URL); !strings.Contains(got, "average ema, period 1") {
+		t.Errorf("no name of the choice in:\n%s", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 const (

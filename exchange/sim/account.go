@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // account holds the balances, orders and fills of one account.
@@ -60,7 +59,7 @@ func (a *account) allBalances() []exchange.Balance {
 func (a *account) ledger(symbol string) *ledger {
 	l := a.ledgers[symbol]
 	if l == nil {
-		l = &ledger{byClientID: make(map[string]*order)}
+		l = new(ledger)
 		a.ledgers[symbol] = l
 	}
 	return l
@@ -86,12 +85,12 @@ func (a *account) settle(rules *exchange.Symbol, f *exchange.Fill) {
 	if b.Free = b.Free.Add(got); f.CommissionAsset != to {
 		b = a.balance(f.CommissionAsset)
 	}
-	b.Free = exchange.Minus(b.Free, f.Commission)
+	b.Free = b.Free.Sub(f.Commission)
 }
 
 // received returns the amount that a fill brings before commission: base asset for a buy,
 // quote asset for a sell.
-func received(rules exchange.Symbol, side exchange.Side, price, quantity decimal.Decimal) (asset string, amount decimal.Decimal) {
+func received(rules *exchange.Symbol, side exchange.Side, price, quantity decimal.Decimal) (asset string, amount decimal.Decimal) {
 	if side == exchange.Buy {
 		return rules.BaseAsset, quantity
 	}
@@ -100,16 +99,14 @@ func received(rules exchange.Symbol, side exchange.Side, price, quantity decimal
 
 // ledger holds the orders and fills of one account for one symbol.
 type ledger struct {
-	orders     []*order // in order of id
-	byClientID map[string]*order
-	fills      []exchange.Fill // in order of time
+	orders []*order        // in order of id
+	fills  []exchange.Fill // in order of time
 }
 
 // add adds a new order. When there are an eighth more than keep orders, add deletes the oldest closed
 // ones until keep are left, and returns them.
 func (l *ledger) add(o *order, keep int) (deleted []*order) {
 	l.orders = append(l.orders, o)
-	l.byClientID[o.ClientID] = o
 	if len(l.orders) <= keep+keep/8 {
 		return nil
 	}
@@ -119,9 +116,6 @@ func (l *ledger) add(o *order, keep int) (deleted []*order) {
 			return false
 		}
 		deleted = append(deleted, o)
-		if l.byClientID[o.ClientID] == o {
-			delete(l.byClientID, o.ClientID)
-		}
 		return true
 	})
 	return deleted

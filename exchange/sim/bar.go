@@ -1,9 +1,8 @@
 package sim
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // bar summarizes consecutive trades. Its sums are exact. They are integers as far as possible, since there are thousands

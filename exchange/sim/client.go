@@ -7,10 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 var _ exchange.Exchange = (*Client)(nil)
@@ -52,7 +51,7 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 		return exchange.OrderUpdate{}, context.Cause(ctx)
 	}
 	update, err := c.engine.Place(PlaceRequest{Account: c.account, Order: o, UserAgent: c.userAgent})
-	return *update.OrderUpdate(), orderError(o.Symbol, err)
+	return exchange.OrderUpdate{Order: update.Order.Order, Fills: update.Fills}, orderError(o.Symbol, err)
 }
 
 // PlaceOCO implements exchange.Exchange. It never returns ErrUnknownOutcome.
@@ -207,7 +206,7 @@ func (c *Client) StreamTrades(ctx context.Context, symbol string, sink exchange.
 // StreamOrders implements exchange.Exchange.
 func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) error {
 	connect := func(events *queue[*exchange.OrderUpdate]) (func(), error) {
-		return c.engine.SubscribeReports(c.account, func(r *Report) { events.push(r.Update.OrderUpdate()) }), nil
+		return c.engine.SubscribeReports(c.account, func(r Report) { events.push(r.Update.OrderUpdate()) }), nil
 	}
 	return stream(ctx, connect, sink.Connected, sink.OrderUpdate)
 }

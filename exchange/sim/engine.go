@@ -8,10 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 // Engine is the matching engine of a simulated exchange. It is safe for concurrent use.
@@ -287,7 +286,8 @@ func (e *Engine) commit(r *record) error {
 		entries = e.state.journalEntries(r)
 	}
 	if e.log != nil {
-		before, err := e.log.append(r)
+		logged := *r // so that r stays on the stack of an engine without a log
+		before, err := e.log.append(&logged)
 		if err != nil {
 			return err
 		}
@@ -315,7 +315,7 @@ func (e *Engine) micros() exchange.Micros { return exchange.MicrosOf(e.cfg.Now()
 
 // market returns the market of a symbol, or an error if the symbol is not listed.
 func (e *Engine) market(symbol string) (*market, error) {
-	m := e.state.markets[symbol]
+	m := e.state.market(symbol)
 	if m == nil || !m.listed {
 		return nil, refusal(wire.CodeInvalidSymbol, "Invalid symbol.")
 	}

@@ -4,9 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // NoFillRange returns the range of prices, from low to high inclusive, at which a trade of the

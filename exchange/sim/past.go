@@ -1,9 +1,8 @@
 package sim
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // pastDays is the number of days that the past of a symbol covers.

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
 )
 
 // OrderQuery selects orders.
@@ -160,16 +159,23 @@ func (e *Engine) OrderCount(account string) (inTenSeconds, inDay int) {
 func (e *Engine) find(account string, ref exchange.OrderRef) *order {
 	if ref.ID != 0 {
 		o := e.state.orders[ref.ID]
-		if o == nil || o.account != account || o.Symbol != ref.Symbol {
+		if o == nil || o.account.name != account || o.Symbol != ref.Symbol {
 			return nil
 		}
 		return o
 	}
-	l := e.state.account(account).ledgers[ref.Symbol]
-	if l == nil {
-		return nil
+	a := e.state.account(account)
+	if o := a.open[ref.ClientID]; o != nil && o.Symbol == ref.Symbol {
+		return o
 	}
-	return l.byClientID[ref.ClientID]
+	if l := a.ledgers[ref.Symbol]; l != nil {
+		for _, o := range slices.Backward(l.orders) { // closed orders can have the same client id: the latest counts
+			if o.ClientID == ref.ClientID {
+				return o
+			}
+		}
+	}
+	return nil
 }
 
 func within(t, start, end exchange.Micros) bool {

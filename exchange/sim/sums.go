@@ -1,9 +1,8 @@
 package sim
 
 import (
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // wideSums are the sums of those trades whose price or quantity is not plain. They are much slower than integers. Bars

@@ -9,9 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/baskets"
 	"hedgehog/node/member"
@@ -78,7 +77,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, err
 	}
-	if c.Trading, err = bs.settings.numberChoices(ctx, c.Trading, before.Settings); err != nil {
+	if c.Trading, err = bs.settings.NumberChoices(ctx, c.Trading, before.Settings); err != nil {
 		return api.Basket{}, err
 	}
 	if !exists && c.Quote == nil {

@@ -9,10 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Every node stores the updates of all orders while its stream is connected. So what a node has missed, the others mostly have, and

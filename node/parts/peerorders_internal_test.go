@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/storagetest"
 )
 

@@ -13,10 +13,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/trading"
 	"hedgehog/strategy"
@@ -155,7 +154,7 @@ func start(t *testing.T, change func(*fixture)) *fixture {
 	if f.engine, err = sim.New(sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{symbol}))); err != nil {
 		t.Fatal(err)
 	}
-	f.engine.SubscribeReports("a", func(r *sim.Report) {
+	f.engine.SubscribeReports("a", func(r sim.Report) {
 		if f.deaf {
 			return
 		}

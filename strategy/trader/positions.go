@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -16,6 +15,20 @@ type positionSet struct {
 	views []*strategy.Position // the open ones, as strategies and the book's owner see them
 	ended []*position          // kept until they are committed and all their orders are settled
 	used  decimal.Decimal      // the sum of position.used of the open ones
+	taken []*strategy.Position // what takeChanged has returned last
+	spare *position            // one that takeChanged has forgotten, for blank
+}
+
+// blank returns a position without fields and orders, which is not in the set.
+func (s *positionSet) blank() *position {
+	p := s.spare
+	if s.spare = nil; p == nil {
+		p = new(position)
+	} else {
+		*p = position{}
+	}
+	p.Orders = p.space[:0]
+	return p
 }
 
 // all yields the open positions, and then the ended ones.
@@ -74,7 +87,7 @@ func (s *positionSet) insert(p *position) {
 
 // remove removes an open position.
 func (s *positionSet) remove(p *position) {
-	s.used, p.used = exchange.Minus(s.used, p.used), decimal.Zero
+	s.used, p.used = s.used.Sub(p.used), decimal.Zero
 	i := slices.Index(s.open, p)
 	s.open = slices.Delete(s.open, i, i+1)
 	s.views = slices.Delete(s.views, i, i+1)
@@ -100,15 +113,22 @@ func (s *positionSet) anyChanged() bool {
 
 // takeChanged returns the positions that have changed since the previous call, for the log. It then forgets the ended ones
 // that cannot change any more.
-func (s *positionSet) takeChanged() (changed []*strategy.Position) {
+func (s *positionSet) takeChanged() []*strategy.Position {
+	s.taken = s.taken[:0]
 	for p := range s.all {
 		if p.changed {
 			p.changed, p.counted, p.storedHigh = false, false, p.High
-			changed = append(changed, &p.Position)
+			s.taken = append(s.taken, &p.Position)
 		}
 	}
-	s.ended = slices.DeleteFunc(s.ended, (*position).settled)
-	return changed
+	s.ended = slices.DeleteFunc(s.ended, func(p *position) bool {
+		settled := p.settled()
+		if settled && !p.lent {
+			s.spare = p
+		}
+		return settled
+	})
+	return s.taken
 }
 
 // stops returns the number of live orders with a stop price.
@@ -127,9 +147,9 @@ func (s *positionSet) stops() (n int) {
 func (s *positionSet) committed() decimal.Decimal {
 	for _, p := range s.open {
 		if p.changed || !p.counted {
-			s.used = exchange.Minus(s.used, p.used)
+			s.used = s.used.Sub(p.used)
 			p.used, p.counted = p.committed(), true
-			s.used = exchange.Plus(s.used, p.used)
+			s.used = s.used.Add(p.used)
 		}
 	}
 	return s.used
@@ -142,7 +162,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 		taken := p.Cost
 		for i := range p.Orders {
 			if o := &p.Orders[i]; o.Side == exchange.Buy {
-				taken = exchange.Minus(taken, o.QuoteQuantity)
+				taken = taken.Sub(o.QuoteQuantity)
 			}
 		}
 		if taken.Sign() > 0 {

@@ -7,11 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
-
-	"github.com/shopspring/decimal"
+	"strings"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
@@ -52,6 +52,9 @@ func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
 	}
 	r.Warnings, err = biases(ctx, s, open)
 	r.Warnings = append(script.Warnings(s), r.Warnings...)
+	if strings.Contains(r.Result.Warning, backtest.FarStop) { // the other warnings of a result are about its prices
+		r.Warnings = append(r.Warnings, output.Finding{Severity: output.Warning, Message: "on made-up prices, " + r.Result.Warning})
+	}
 	return r, err
 }
 

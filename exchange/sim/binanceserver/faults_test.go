@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
-	"github.com/shopspring/decimal"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 )
 
 func TestOrderIsAcceptedAfterATimeout(t *testing.T) {
 	f := open(t, options{})
-	reports := make(chan *sim.Report, 2)
-	defer f.engine.SubscribeReports("hedgehog", func(r *sim.Report) { reports <- r })()
+	reports := make(chan sim.Report, 2)
+	defer f.engine.SubscribeReports("hedgehog", func(r sim.Report) { reports <- r })()
 	f.server.ChangeFaults(func(faults *binanceserver.Faults) {
 		faults.AcceptLate = func(clientID string) time.Duration {
 			if !strings.HasPrefix(clientID, "late") {

@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/shopspring/decimal"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 func TestFilesLoseOnlyRepeatedTrades(t *testing.T) {
