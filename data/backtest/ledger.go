@@ -7,8 +7,8 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// valuePlaces is the number of decimal places of an amount in the quote asset: those of a price plus those of
-// a quantity.
+// valuePlaces is the number of decimal places of an amount in the quote asset: those of a plain price plus those of
+// a plain quantity.
 const valuePlaces = 2 * exchange.UnitPlaces
 
 // sharePlaces is the number of decimal places of a fraction.
@@ -17,10 +17,12 @@ const sharePlaces = 8
 // ledger tracks the equity of the account in the quote asset, starting with the budget. It records the
 // highest equity, the maximum drawdown and the exposure over time.
 //
-// Amounts of the quote asset have valuePlaces, and those of the base asset exchange.UnitPlaces. Only costs, and values at
-// prices with slippage, are rounded.
+// Amounts of the quote asset have valuePlaces, and those of the base asset the scale of its quantities. Only costs, and values
+// with more places, are rounded.
 type ledger struct {
-	base   string // asset
+	base   string         // asset
+	scale  exchange.Scale // of prices
+	places int32          // of quantities
 	budget decimal.Decimal
 	holding
 	cost        decimal.Decimal // of what is held, at the average price
@@ -54,7 +56,7 @@ func (h *holding) valueAt(price exchange.Units) decimal.Decimal {
 func newLedger(symbol exchange.Symbol, budget decimal.Decimal) *ledger {
 	budget = withPlaces(budget, valuePlaces)
 	return &ledger{
-		base: symbol.BaseAsset, budget: budget, holding: holding{cash: budget},
+		base: symbol.BaseAsset, scale: symbol.PriceScale(), places: symbol.QuantityScale().Places(), budget: budget, holding: holding{cash: budget},
 		peak: budget, drawdownPeak: decimal.NewFromInt(1), bottom: budget, low: 1,
 	}
 }
@@ -72,13 +74,13 @@ func withPlaces(amount decimal.Decimal, places int32) decimal.Decimal {
 func (l *ledger) apply(f *exchange.Fill, remainder decimal.Decimal) {
 	l.advance(f.Time, remainder)
 	if f.CommissionAsset == l.base {
-		commission := withPlaces(f.Commission, exchange.UnitPlaces)
+		commission := withPlaces(f.Commission, l.places)
 		l.units, l.fees = l.units.Sub(commission), l.fees.Add(withPlaces(commission.Mul(f.Price), valuePlaces))
 	} else {
 		commission := withPlaces(f.Commission, valuePlaces)
 		l.cash, l.fees = l.cash.Sub(commission), l.fees.Add(commission)
 	}
-	quantity := withPlaces(f.Quantity, exchange.UnitPlaces)
+	quantity := withPlaces(f.Quantity, l.places)
 	value := withPlaces(quantity.Mul(f.Price), valuePlaces)
 	if !f.Maker {
 		l.taken = l.taken.Add(value)
@@ -100,7 +102,7 @@ func (l *ledger) apply(f *exchange.Fill, remainder decimal.Decimal) {
 // advance adds the time until now to inMarket and exposure. remainder is what ended positions have left.
 func (l *ledger) advance(now exchange.Micros, remainder decimal.Decimal) {
 	if d := now - l.since; l.since > 0 && l.units.Sign() > 0 {
-		if l.units.GreaterThan(remainder.Truncate(exchange.UnitPlaces)) {
+		if l.units.GreaterThan(remainder.Truncate(l.places)) {
 			l.inMarket += d
 		}
 		l.exposure = l.exposure.Add(l.cost.Mul(decimal.NewFromInt(int64(d))))
@@ -111,7 +113,7 @@ func (l *ledger) advance(now exchange.Micros, remainder decimal.Decimal) {
 // record updates the peak and the maximum drawdown with the equity at the price, and recomputes low and high.
 // It does nothing if the price is from low to high.
 func (l *ledger) record(price exchange.Units) {
-	if price >= l.low && price <= l.high {
+	if price.Within(l.low, l.high) {
 		return
 	}
 	switch equity := l.valueAt(price); {
@@ -125,21 +127,14 @@ func (l *ledger) record(price exchange.Units) {
 		l.low, l.high = 0, math.MaxInt64
 		return
 	}
-	l.low, l.high = l.priceFor(l.bottom)+1, l.priceFor(l.peak)
+	l.low, l.high = l.scale.Units(l.priceFor(l.bottom)+1), l.scale.Units(l.priceFor(l.peak))
 }
 
-// priceFor returns the price at which the account has an equity, rounded down and limited to the range of a price. It
+// priceFor returns the price at which the account has an equity, as an integer of its scale, rounded down. It
 // must hold something.
-func (l *ledger) priceFor(equity decimal.Decimal) exchange.Units {
-	exact, _ := equity.Sub(l.cash).QuoRem(l.units, exchange.UnitPlaces)
-	switch price, fits := exchange.UnitsOf(exact); {
-	case exact.Sign() <= 0:
-		return 0
-	case !fits:
-		return math.MaxInt64 - 1
-	default:
-		return min(price, math.MaxInt64-1)
-	}
+func (l *ledger) priceFor(equity decimal.Decimal) int64 {
+	exact, _ := equity.Sub(l.cash).QuoRem(l.units, l.scale.Places())
+	return l.scale.Floor(exact)
 }
 
 // profit returns the equity at the price minus the budget, in the quote asset.

@@ -69,7 +69,7 @@ func (a *account) advance(now exchange.Micros) {
 		}
 		value := a.cash
 		if a.units != 0 {
-			value += a.units * float64(end.price) / 1e8
+			value += a.units * end.price.Float()
 		}
 		a.changes = append(a.changes, value-a.value)
 		a.value = value

@@ -23,9 +23,14 @@ type instrument struct {
 	maxDollars decimal.Decimal // the largest value of a market order or a stop; 0: no limit
 }
 
-// ExchangeInfo implements exchange.Exchange. It skips the symbols whose prices or quantities have more than 8 decimal places.
+// ExchangeInfo implements exchange.Exchange. With an API key, the symbols that the account may not trade have
+// exchange.StatusRestricted.
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {
-	return c.exchangeInfo(ctx, "")
+	info, err := c.exchangeInfo(ctx, "")
+	if err == nil && c.cfg.APIKey != "" {
+		c.restrict(ctx, info.Symbols)
+	}
+	return info, err
 }
 
 // exchangeInfo returns one symbol, or all if it is empty, and keeps them for instrument.
@@ -47,6 +52,9 @@ func (c *Client) exchangeInfo(ctx context.Context, symbol string) (exchange.Exch
 	c.updateRates(ctx, instruments)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if symbol == "" {
+		clear(c.instruments) // some may be delisted
+	}
 	for _, in := range instruments {
 		if in.maxDollars.IsPositive() {
 			in.Filters.MarketMaxNotional = c.fromDollars(in.maxDollars, in.QuoteAsset)
@@ -85,13 +93,14 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 	tick, step := p.positive("tickSz", w.TickSize), p.positive("lotSz", w.LotSize)
 	s := exchange.Symbol{
 		Name: p.name("instId", w.InstID), Status: exchange.StatusBreak, BaseAsset: p.name("baseCcy", w.BaseCcy), QuoteAsset: p.name("quoteCcy", w.QuoteCcy),
-		BaseAssetPrecision: exchange.UnitPlaces, QuoteAssetPrecision: exchange.UnitPlaces,
+		QuoteAssetPrecision: exchange.UnitPlaces,
 		Filters: exchange.Filters{
 			MinPrice: tick, TickSize: tick,
 			MinQuantity: p.amount("minSz", w.MinSize), MaxQuantity: p.amount("maxLmtSz", w.MaxLimitSize).Truncate(exchange.UnitPlaces), StepSize: step,
 			MaxNumOrders: maxOpenOrders, MaxNumAlgoOrders: maxOpenAlgos,
 		},
 	}
+	s.BaseAssetPrecision = int(s.QuantityScale().Places())
 	s.Generated, _ = exchange.ParsePriceKind(w.Generated) // empty for real prices
 	switch w.State {
 	case "live":
@@ -106,7 +115,7 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 		p.err = fmt.Errorf("%w: it is not open yet", exchange.ErrSymbolNotSupported)
 	case p.err != nil:
 	case !tickFits || !stepFits:
-		p.err = fmt.Errorf("%w: tick size %s, step size %s: want at most %d decimal places", exchange.ErrSymbolNotSupported, tick, step, exchange.UnitPlaces)
+		p.err = fmt.Errorf("%w: tick size %s, step size %s: want at most %d decimal places", exchange.ErrSymbolNotSupported, tick, step, exchange.MaxPlaces)
 	case len(w.TradeQuoteCcys) > 0 && !slices.Contains(w.TradeQuoteCcys, s.QuoteAsset):
 		p.err = fmt.Errorf("%w: it cannot be paid in %s", exchange.ErrSymbolNotSupported, s.QuoteAsset)
 	}

@@ -190,6 +190,9 @@ func (s *state) fill(changes []change, m *market, o *Order, tradeID int64, price
 		Time:            now,
 	})
 	fill := &s.fills[len(s.fills)-1]
+	if o.FineCommission {
+		fill.Commission = amount.Mul(s.cfg.Commission).Truncate(12)
+	}
 	changes = append(changes, change{Execution: ExecutionTrade, Order: *o, Fill: fill})
 	changes[len(changes)-1].Order.add(fill)
 	return changes

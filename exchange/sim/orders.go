@@ -124,7 +124,11 @@ func (e *Engine) accept(o *Order, m *market, r *PlaceRequest, now exchange.Micro
 		cost = o.locked()
 	} else {
 		price := e.state.takerPrice(o, last)
-		if rejected := setQuantity(o, &m.rules, price); rejected != nil {
+		rules := &m.rules
+		if r.Filters != nil {
+			rules = &exchange.Symbol{Filters: *r.Filters}
+		}
+		if rejected := setQuantity(o, rules, price); rejected != nil {
 			return rejected
 		}
 		if m.tooLarge(o.OriginalQuantity, last) {
@@ -205,7 +209,7 @@ func setQuantity(o *Order, rules *exchange.Symbol, price decimal.Decimal) *wire.
 	if price.IsZero() {
 		return refusal(wire.CodeOrderRejected, wire.MessageNoLiquidity)
 	}
-	quantity, _ := o.QuoteAmount.QuoRem(price, exchange.UnitPlaces)
+	quantity, _ := o.QuoteAmount.QuoRem(price, rules.QuantityScale().Places())
 	o.OriginalQuantity = rules.FloorQuantity(quantity)
 	if o.OriginalQuantity.LessThan(rules.Filters.MinQuantity) || o.OriginalQuantity.IsZero() {
 		return wire.FilterFailure("LOT_SIZE")

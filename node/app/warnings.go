@@ -81,10 +81,10 @@ func (st *Settings) stopWarnings(ctx context.Context, s replicated.Settings, scr
 		case !stopped(b):
 		case b.StopLoss.IsZero():
 			warnings = append(warnings, fmt.Sprintf("%s: at the moment the exchange sells at %s or more, and the price is %s. If %s sets a lower stop and the price falls to it within minutes, the exchange does not sell. A --stop-loss above that price rules this out.",
-				s.Symbol, lowest.Round(exchange.UnitPlaces), market.Price, b.Book))
+				s.Symbol, exchange.RoundPrice(lowest), market.Price, b.Book))
 		case stop.LessThan(lowest):
 			warnings = append(warnings, fmt.Sprintf("%s: if the price falls to the stop-loss of %s within minutes, the exchange does not sell: at the moment it sells at %s or more, and the stop-loss would be at %s. Choose a smaller --stop-loss.",
-				s.Symbol, b.Book, lowest.Round(exchange.UnitPlaces), market.Symbol.FloorPrice(stop)))
+				s.Symbol, b.Book, exchange.RoundPrice(lowest), market.Symbol.FloorPrice(stop)))
 		}
 	}
 	return warnings

@@ -25,6 +25,8 @@ const (
 	ScriptsVersion = 6
 	// SignalsVersion is the version from which orders by hand have receipts, and baskets can have weights.
 	SignalsVersion = 7
+	// FineVersion is the version from which symbols with more than 8 decimal places have settings.
+	FineVersion = 7
 )
 
 // MixedVersions reports whether a cluster with a version may have members of a release before ProtectionVersion. Exits then

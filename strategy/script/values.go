@@ -335,7 +335,7 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 }
 
 const (
-	smallestPrice = 1e-8
+	smallestPrice = 1e-16
 	maxLot        = 999
 	maxBuyLeg     = 999_999_999 // enough for the minutes since 1970
 	maxOrders     = 200         // of a decision

@@ -232,7 +232,7 @@ func sameFills(a, b *Decision) bool {
 
 // averagePrice returns the price of the fills of a decision that has any.
 func (d *Decision) averagePrice() decimal.Decimal {
-	return d.Value.DivRound(d.Filled, exchange.UnitPlaces)
+	return exchange.AveragePrice(d.Value, d.Filled)
 }
 
 // delay returns a strategy that does nothing before the trade that caused the first live order. That is the
