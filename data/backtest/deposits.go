@@ -22,10 +22,10 @@ type growth struct {
 // until takes the equity without deposits at the end of a period. Its deposits count as made at its start.
 func (g *growth) until(end exchange.Micros, equity float64) {
 	for ; len(g.deposits) > 0 && g.deposits[0].time < end; g.deposits = g.deposits[1:] {
-		g.added, g.equity = g.added.Add(g.deposits[0].amount), g.equity+floatOf(g.deposits[0].amount)
+		g.added, g.equity = g.added.Add(g.deposits[0].amount), g.equity+g.deposits[0].amount.RoughFloat64()
 	}
 	before := g.equity
-	if g.equity = equity + floatOf(g.added); before > 0 {
+	if g.equity = equity + g.added.RoughFloat64(); before > 0 {
 		g.factor *= g.equity / before
 	}
 }
@@ -34,7 +34,7 @@ func (g *growth) until(end exchange.Micros, equity float64) {
 // in. The drawdown and the annual figures are weighted by time. days is that of wallet.days.
 func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
 	initial := p.Wallet
-	g := growth{deposits: deposits, equity: floatOf(initial), factor: 1}
+	g := growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
 	peak, peakEquity := 1.0, initial // the latter without deposits
 	p.MaxDrawdown, p.MaxDrawdownShare = decimal.Zero, decimal.Zero
 	for i := range p.Curve {
@@ -42,7 +42,7 @@ func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
 		if i+1 < len(p.Curve) {
 			end = p.Curve[i+1].Time
 		}
-		if g.until(end, floatOf(point.Equity)); g.factor >= peak {
+		if g.until(end, point.Equity.RoughFloat64()); g.factor >= peak {
 			peak, peakEquity = g.factor, point.Equity
 		}
 		point.Drawdown = decimal.NewFromFloat(1 - g.factor/peak).Round(sharePlaces)
@@ -55,13 +55,13 @@ func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
 	p.Wallet = initial.Add(added)
 	p.ProfitShare = p.Profit.DivRound(p.Wallet, sharePlaces)
 
-	g = growth{deposits: deposits, equity: floatOf(initial), factor: 1}
+	g = growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
 	factors, first := []float64{1}, p.From-p.From%exchange.Day
 	for i, equity := range days[1:] {
 		g.until(first+exchange.Micros(i+1)*exchange.Day, equity)
 		factors = append(factors, g.factor)
 	}
-	p.Annual = annual(p.To-p.From, g.factor, floatOf(p.MaxDrawdownShare), factors)
+	p.Annual = annual(p.To-p.From, g.factor, p.MaxDrawdownShare.RoughFloat64(), factors)
 
 	for i := range p.Results {
 		r := &p.Results[i]

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 )
 
 const (

@@ -115,7 +115,8 @@ func (s *Server) checkValue(r *request, symbol exchange.Symbol, o *exchange.Orde
 func (s *Server) shrink(account string, symbol exchange.Symbol, o *exchange.OrderRequest) {
 	size, free := &o.QuoteAmount, s.engine.Free(account, symbol.QuoteAsset)
 	if o.Side == exchange.Sell {
-		size, free = &o.Quantity, Instrument(symbol).FloorQuantity(s.engine.Free(account, symbol.BaseAsset))
+		instrument := Instrument(symbol)
+		size, free = &o.Quantity, instrument.FloorQuantity(s.engine.Free(account, symbol.BaseAsset))
 	}
 	if free.Sign() > 0 {
 		*size = decimal.Min(*size, free)
