@@ -14,7 +14,8 @@ import (
 func (d *driver) execution(r exchange.OrderRequest, price string) exchange.OrderUpdate {
 	at, quantity := amount(price), r.Quantity
 	if quantity.IsZero() {
-		quantity = d.Market().Symbol.Affordable(r.QuoteAmount, at)
+		symbol := d.Market().Symbol
+		quantity = symbol.Affordable(r.QuoteAmount, at)
 	}
 	return exchange.OrderUpdate{Fills: []exchange.Fill{{TradeID: 1, Side: r.Side, Price: at, Quantity: quantity, Time: d.now}}, Order: exchange.Order{
 		Symbol: r.Symbol, ID: 1, ClientID: r.ClientID, ListID: exchange.NoList, Side: r.Side, Type: r.Type, Status: exchange.Filled, StopPrice: r.StopPrice,
