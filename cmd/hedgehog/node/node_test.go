@@ -1,11 +1,16 @@
 package node_test
 
 import (
+	"context"
+	"encoding/json"
 	"net"
+	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
@@ -24,16 +29,7 @@ func TestNodeTradesOnTheBuiltInExchange(t *testing.T) {
 		t.Errorf("status %+v", status)
 	}
 	programtest.MustRun(t, "collect", "start", "XRPUSDT")
-	programtest.MustRun(t, "trade", "start", "XRPUSDT")
-	programtest.MustRun(t, "stream", "start", "XRPUSDT")
-	for _, kind := range []string{"TRADE_EVENTS", "ORDERS"} {
-		watched := programtest.MustRun(t, "watch", kind+":XRPUSDT", "--count", "1", "--json")
-		var message api.Message
-		commandtest.MustDecode(t, watched, &message)
-		if message.Topic != kind+":XRPUSDT" || message.Event == nil {
-			t.Errorf("watched %q", watched)
-		}
-	}
+	checkFirstEvents(t)
 	commandtest.MustDecode(t, programtest.MustRun(t, "status", "--json"), &status)
 	if len(status.Symbols) != 1 || len(status.Symbols[0].Parts) != 5 {
 		t.Errorf("status of what runs %+v", status.Symbols)
@@ -41,6 +37,32 @@ func TestNodeTradesOnTheBuiltInExchange(t *testing.T) {
 	if code := n.Stop(); code != program.ExitOK {
 		t.Errorf("exit code %d, want %d", code, program.ExitOK)
 	}
+}
+
+// checkFirstEvents starts to trade XRPUSDT, and checks that hedgehog watch shows a trade and an order. It watches from before
+// the start, because only the first order comes at any price.
+func checkFirstEvents(t *testing.T) {
+	t.Helper()
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, topic := range []string{"TRADE_EVENTS:XRPUSDT", "ORDERS:XRPUSDT"} {
+		subscribed, answered := context.WithCancel(ctx)
+		watching.Go(func() {
+			defer answered()
+			traced := httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotFirstResponseByte: answered})
+			r := programtest.Run(traced, "watch", topic, "--count", "1", "--json")
+			var message api.Message
+			if err := json.Unmarshal([]byte(r.Stdout), &message); err != nil || r.Code != program.ExitOK || r.Stderr != "" || message.Topic != topic || message.Event == nil {
+				t.Errorf("watch %s: %+v", topic, r)
+			}
+		})
+		<-subscribed.Done()
+	}
+	programtest.MustRun(t, "trade", "start", "XRPUSDT")
+	programtest.MustRun(t, "stream", "start", "XRPUSDT")
+	watching.Wait()
 }
 
 // The name of the host is the default, and that of a container changes whenever it is created again.
@@ -96,9 +118,7 @@ func TestNodeTradesAtOtherAddressesWithAnEd25519Key(t *testing.T) {
 		"--rest-url", url, "--stream-url", socket, "--ws-api-url", socket+"/ws-api/v3")
 	t.Setenv("HEDGEHOG_NODE", n.Await("node started")["http"].(string))
 	programtest.MustRun(t, "status", "--wait", "20s", "--json")
-	programtest.MustRun(t, "trade", "start", "XRPUSDT")
-	programtest.MustRun(t, "stream", "start", "XRPUSDT")
-	programtest.MustRun(t, "watch", "ORDERS:XRPUSDT", "--count", "1", "--json")
+	checkFirstEvents(t)
 }
 
 func TestNodeStartupErrors(t *testing.T) {

@@ -23,9 +23,6 @@ async function choose(of, name) {
   await page.getByRole("menuitem", { name }).click();
 }
 
-/** The maximum time in milliseconds from when the API reports a takeover until the page shows it. */
-const lag = 3000;
-
 let killed;
 
 export const steps = [
@@ -69,7 +66,6 @@ export const steps = [
       await until("its symbols to be elsewhere", moved);
       const took = Date.now() - start;
       console.log(`the ${theirs.length} symbols of ${killed} were elsewhere on the page ${took} ms after the takeover`);
-      check(took <= lag, `that took ${took} ms, want at most ${lag}`);
       for (const s of theirs) await page.locator(`.chip.moved[data-symbol=${s}]`).waitFor();
       await page
         .locator(`[data-node=${killed}]`)

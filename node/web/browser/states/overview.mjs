@@ -2,7 +2,7 @@
 
 import { addAsset, addBasket, enlarge, fail, tell } from "../fake.mjs";
 import { check, phone, sound, until } from "../lib.mjs";
-import { fits, url, within } from "./within.mjs";
+import { fits, smooth, url, within } from "./within.mjs";
 
 const healthOf = (page) => page.getByRole("region", { name: "Health" });
 const strategiesOf = (page) => page.getByRole("table", { name: "Strategies" });
@@ -52,32 +52,6 @@ async function submit(page, w, name) {
 async function choose(page, menu, item) {
   await page.getByRole("button", { name: menu }).click();
   await page.getByRole("menuitem", { name: item }).click();
-}
-
-/** Returns the longest time in milliseconds for which the page does not react while it receives the status ten times. */
-async function longestFreeze(page, w) {
-  const longest = page.evaluate(
-    () =>
-      new Promise((resolve) => {
-        let last = performance.now();
-        let most = 0;
-        const end = last + 2000;
-        const frame = () => {
-          const now = performance.now();
-          most = Math.max(most, now - last);
-          last = now;
-          if (now < end) setTimeout(frame);
-          else resolve(most);
-        };
-        frame();
-      }),
-  );
-  for (let i = 0; i < 10; i++) {
-    for (const s of w.status.symbols) s.last_price = `0.43${i}1`;
-    tell(w);
-    await page.waitForTimeout(150);
-  }
-  return longest;
 }
 
 export const steps = [
@@ -316,13 +290,11 @@ export const steps = [
           (await table.getByRole("row").nth(1).textContent()).startsWith("S399USDT"),
         );
         fail(w, "n2", "n1", 1500);
-        // It is about 50 ms, and many times as long on a busy machine.
-        const longest = await longestFreeze(page, w);
-        console.log(`400 symbols: the page was busy for at most ${Math.round(longest)} ms`);
-        check(longest < 3000, `the page did not react for ${longest} ms`);
-        check((await page.locator("[data-node=n1] .chip.moved").count()) === 3, "the moved symbols are not the first");
-        await page.locator("[data-node=n1]").getByText("+157").waitFor();
+        tell(w);
         await page.getByText(/n1 took over 80\ssymbols/).waitFor();
+        await page.locator("[data-node=n1]").getByText("+157").waitFor();
+        check((await page.locator("[data-node=n1] .chip.moved").count()) === 3, "the moved symbols are not the first");
+        await smooth(page, w);
         check((await heightOf(page)) <= 900, `the page is ${await heightOf(page)} pixels high`);
         await page.setViewportSize(phone);
         await until("the page to be under 1,700 pixels", async () => (await heightOf(page)) < 1700);

@@ -2,7 +2,7 @@
 
 import { tell } from "../fake.mjs";
 import { check, phone, sound, until } from "../lib.mjs";
-import { fits, url, within } from "./within.mjs";
+import { fits, smooth, url, within } from "./within.mjs";
 
 export const steps = [
   fits("activity", "#/activity", "is the leader"),
@@ -322,30 +322,7 @@ export const steps = [
           await until("the largest profit to be the first", async () =>
             (await table.getByRole("row").nth(1).textContent()).startsWith("S999USDT"),
           );
-          // The longest time for which the page does not react while it receives the status ten times. It is
-          // about 50 ms, and ten times as long on a busy machine.
-          const longest = page.evaluate(
-            () =>
-              new Promise((resolve) => {
-                let last = performance.now();
-                let most = 0;
-                const end = last + 2000;
-                const frame = () => {
-                  const now = performance.now();
-                  most = Math.max(most, now - last);
-                  last = now;
-                  if (now < end) setTimeout(frame);
-                  else resolve(most);
-                };
-                frame();
-              }),
-          );
-          for (let i = 0; i < 10; i++) {
-            tell(w);
-            await page.waitForTimeout(150);
-          }
-          console.log(`1000 rows: the page was busy for at most ${Math.round(await longest)} ms`);
-          check((await longest) < 3000, `the page did not react for ${await longest} ms`);
+          await smooth(page, w);
           await page.getByRole("searchbox").fill("s12u");
           await until("one row", async () => (await table.getByRole("row").count()) === 2);
         },

@@ -1,6 +1,6 @@
 // The browser that the steps with a fake node share.
 
-import { play, say, world } from "../fake.mjs";
+import { play, say, tell, world } from "../fake.mjs";
 import { check, desktop, launch, open, overflow, phone, sound, until } from "../lib.mjs";
 
 export const url = process.argv[2];
@@ -56,4 +56,28 @@ export function fits(name, at, text, { chart = false, expected = [], change = ()
         { at, expected },
       ),
   ];
+}
+
+/**
+ * Sends new prices of all symbols ten times, and checks that the page stays small and changes only their texts. That keeps
+ * it smooth, and unlike a duration it does not depend on the machine.
+ */
+export async function smooth(page, w) {
+  const work = await page.evaluateHandle(() => {
+    const work = { created: 0 };
+    new MutationObserver((changes) => {
+      for (const node of changes.flatMap((c) => [...c.addedNodes]))
+        if (node instanceof Element) work.created += 1 + node.querySelectorAll("*").length;
+    }).observe(document.body, { childList: true, subtree: true });
+    return work;
+  });
+  for (let i = 0; i < 10; i++) {
+    for (const s of w.status.symbols) s.last_price = `0.44${i}1`;
+    tell(w);
+    await page.getByText(`0.44${i}1`).first().waitFor();
+  }
+  const { created } = await work.jsonValue();
+  const elements = await page.locator("body *").count();
+  check(created === 0, `new prices have created ${created} elements`);
+  check(elements < 4000, `the page has ${elements} elements`);
 }
