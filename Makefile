@@ -60,10 +60,11 @@ failover: build ## measure takeovers: KILLS (20) of followers and of leaders, DR
 # gotestsum ends with a summary: failed tests with their output, and skipped ones with their reasons unless SUMMARY hides them.
 TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg $(SUMMARY) --
 
-# The tests of whole clusters wait half of the time, so there are more packages and tests at a time than processors.
-# The packages that take longest begin first. make lint runs vet's analyzers.
-TEST_ALL = $(TEST) -vet=off -p $$(($$(getconf _NPROCESSORS_ONLN) * 2)) -parallel 8 $(PACKAGES)
-PACKAGES ?= ./node ./cmd/hedgehog/e2e ./...
+# Tests wait half of the time, so there are more packages and tests at a time than processors. With still more, clusters
+# and browsers would stall for seconds. The packages that take longest begin first. make lint runs vet's analyzers.
+TEST_ALL = $(TEST) -vet=off $(AT_A_TIME) $(PACKAGES)
+AT_A_TIME = -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4
+PACKAGES ?= ./node ./cmd/hedgehog/e2e ./node/web ./...
 TESTS    ?= .
 
 # Without inlining, debug information and threads, our packages compile in half the time.
@@ -75,6 +76,7 @@ export RAPID_SEED ?= 1
 .PHONY: test-all
 test: SUMMARY = --hide-summary skipped
 test: PACKAGES = ./cmd/hedgehog/exchange ./cmd/hedgehog/backtest $$($(GO) list ./... | grep -vE '^hedgehog/node$$|/(e2e|simulation|checkertest)$$')
+test: AT_A_TIME = -p $$(($$(getconf _NPROCESSORS_ONLN) * 2)) -parallel 8
 test: export GOGC ?= 400
 test: ## run the tests, but for the longest, those of ./node, the simulation and those with real processes
 	$(TEST_ALL) -short -gcflags='hedgehog/...=$(QUICK)'
