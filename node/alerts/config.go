@@ -154,7 +154,7 @@ func clockOf(t time.Time) Clock { return Clock(t.Hour()*60 + t.Minute()) }
 func ParseClock(text string) (Clock, error) {
 	t, err := time.Parse("15:04", text)
 	if err != nil {
-		return 0, fmt.Errorf("time %.20q: want one like 22:00", text)
+		return 0, fmt.Errorf("time %.200q: want one like 22:00", text)
 	}
 	return clockOf(t), nil
 }
@@ -171,7 +171,7 @@ func ParseQuietHours(text string) (q QuietHours, err error) {
 		q.To, err = ParseClock(to)
 	}
 	if err != nil || q.From == q.To {
-		return QuietHours{}, fmt.Errorf("quiet hours %.20q: want two times like 22:00-07:00", text)
+		return QuietHours{}, fmt.Errorf("quiet hours %.200q: want two times like 22:00-07:00", text)
 	}
 	return q, nil
 }

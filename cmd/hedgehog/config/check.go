@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/node"
+	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
 )
 
@@ -99,7 +100,7 @@ func refused(ctx context.Context, entries []entry) []problem {
 			}
 			texts = slices.DeleteFunc(texts, func(text string) bool { return slices.Contains(caused, text) })
 			for _, text := range caused {
-				problems = append(problems, problem{e.line, text})
+				problems = append(problems, problem{e.line, exchange.RedactPasswords(text, e.value)})
 			}
 		}
 		if len(rest) == len(entries) { // what is left comes from the environment

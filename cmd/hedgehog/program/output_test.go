@@ -58,11 +58,17 @@ func TestErrorsDoNotRepeatPasswords(t *testing.T) {
 	// A check of a file has the errors of a node with these settings.
 	path := filepath.Join(t.TempDir(), "hedgehog.yaml")
 	for _, flag := range program.NewApp(io.Discard, io.Discard).Command("node").Flags {
-		for _, value := range []string{address, "ada:SECRET@127.0.0.1"} {
+		for _, value := range []string{address, "ada:SECRET@127.0.0.1", `http://ada:SECRET "SECRET@127.0.0.1`} {
 			if err := os.WriteFile(path, fmt.Appendf(nil, "%s: %q\n", flag.Names()[0], value), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			run("config", "check", path)
 		}
+	}
+	if err := os.WriteFile(path, []byte("http-cert: 'http://ada:SECRET \"SECRET@127.0.0.1'\nhttp-key: key.pem\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if run("node", "--config", path, "--data-dir", t.TempDir()) == program.ExitOK {
+		t.Error("a node has started without its certificate")
 	}
 }

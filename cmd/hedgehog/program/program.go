@@ -74,6 +74,9 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
+	for _, s := range command.LoadedConfigFile(&cli.Context{App: app}).Settings {
+		given = append(given, s.Value)
+	}
 	for line := range strings.Lines(domain.RedactPasswords(err.Error(), given...)) {
 		fmt.Fprintf(stderr, "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
 	}
