@@ -128,7 +128,7 @@ func TestCoinsOfOneBookAreNoBudgetForAnother(t *testing.T) {
 
 func TestOrdersByHandHaltAndReconcile(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
+	c := startSteadyCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
 	c.startTrading("XRPUSDT", "BTCUSDT")
 	other := c.nodes["n1"]
 	if c.owners()["XRPUSDT"] == "n1" {
@@ -168,7 +168,7 @@ func TestOrdersByHandHaltAndReconcile(t *testing.T) {
 
 func TestPositionIsClosedWhileItsTraderStarts(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1")
+	c := startSteadyCluster(t, newActiveExchange(t, sixSymbols...), "n1")
 	placed, err := c.nodes["n1"].PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(100, 0)})
 	if err != nil {
 		t.Fatal(err)
@@ -184,9 +184,36 @@ func TestPositionIsClosedWhileItsTraderStarts(t *testing.T) {
 	}
 }
 
+// The sale waits for the book of orders by hand, which only the purchase starts.
+func TestOrderThatWaitsForATraderFollowsItsSymbol(t *testing.T) {
+	t.Parallel()
+	c := startSteadyCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2")
+	n1 := c.nodes["n1"]
+	n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+	moveTo := func(owner string) {
+		if _, err := n1.Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: owner}); err != nil {
+			t.Fatal(err)
+		}
+		waitFor(t, owner+" to own the symbol", func() (string, bool) { return "", c.owners()["XRPUSDT"] == owner })
+	}
+	moveTo("n1")
+	sold := make(chan error, 1)
+	go func() {
+		_, err := n1.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Sell, Quantity: decimal.New(1, 6)})
+		sold <- err
+	}()
+	moveTo("n2")
+	if _, err := n1.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(100, 0)}); err != nil {
+		t.Error(err)
+	}
+	if err := <-sold; err == nil || strings.Contains(err.Error(), "no trader") {
+		t.Errorf("sale of too much: %v, want the refusal of the new owner", err)
+	}
+}
+
 func TestCancelledOrderIsReturnedAsCancelled(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1")
+	c := startSteadyCluster(t, newActiveExchange(t, sixSymbols...), "n1")
 	for range 5 {
 		placed, err := c.nodes["n1"].PlaceOrder(t.Context(), api.ManualOrder{
 			Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(10, 0), Price: decimal.New(3, -1),
@@ -204,7 +231,7 @@ func TestCancelledOrderIsReturnedAsCancelled(t *testing.T) {
 // The node that trades the symbol may hear of the halt after the order.
 func TestNoOrderByHandIsAcceptedAfterAHalt(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
+	c := startSteadyCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
 	c.startTrading("XRPUSDT", "BTCUSDT")
 	order := api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(10, 0)}
 	for i := range 10 {
@@ -286,7 +313,7 @@ func (c lostAnswers) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestOrderWhoseAnswerIsLostIsNotReportedAsFailed(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, "XRPUSDT"))
+	c := startSteadyCluster(t, newActiveExchange(t, "XRPUSDT"))
 	open := c.env.OpenCalls
 	c.env.OpenCalls = func(p member.Port, address func(string) (string, error)) member.Calls {
 		return lostAnswers{open(p, address)}
@@ -343,7 +370,7 @@ func TestOrderWithARequestIDIsPlacedOnce(t *testing.T) {
 
 func TestOrderByHandThatTheExchangeRejectsIsNotReportedAsPlaced(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2")
+	c := startSteadyCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2")
 	c.startTrading("XRPUSDT")
 	for name, n := range c.nodes {
 		p, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(1, 8)})

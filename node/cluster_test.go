@@ -87,6 +87,15 @@ func startCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
 	return startClusterWith(t, m, func(*node.Config) {}, names...)
 }
 
+// startSteadyCluster is startCluster with patientLease, for tests in which no symbol may lose its trader.
+func startSteadyCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
+	t.Helper()
+	c := startCluster(t, m)
+	c.env.Lease, c.env.SendTimeout = patientLease, patientLease.Lease
+	c.startAll(names...)
+	return c
+}
+
 // startClusterWith is startCluster with a change of every node's configuration.
 func startClusterWith(t *testing.T, m *testExchange, change func(*node.Config), names ...string) *testCluster {
 	t.Helper()

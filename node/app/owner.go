@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/node/member"
+	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 )
 
@@ -34,6 +35,9 @@ func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path s
 		return answer, fmt.Errorf("%w %s: look at 'hedgehog cluster status'", errNoOwner, symbol)
 	case owner == m.Name():
 		answer, err = do(ctx)
+		if errors.Is(err, trading.ErrNoTrader) && ctx.Err() == nil && m.State().Assignments[symbol].Node != owner { // nothing was done
+			return forwardToOwner(ctx, m, symbol, path, request, do)
+		}
 		if errors.Is(err, context.DeadlineExceeded) {
 			err = unknownOutcome(err)
 		}

@@ -76,14 +76,15 @@ func (bs *Books) Trader(symbol, book string) (*Trader, error) {
 	return nil, fmt.Errorf("%.40q of %s: %w", book, symbol, ErrNoTrader)
 }
 
-// AwaitTrader is Trader, but waits until ctx ends if the trader has not started yet.
+// AwaitTrader is Trader, but waits for a trader that has not started yet, until ctx ends or another node owns the symbol.
 func (bs *Books) AwaitTrader(ctx context.Context, symbol, book string) (*Trader, error) {
 	for {
 		t, err := bs.Trader(symbol, book)
 		if err == nil {
 			return t, nil
 		}
-		if exchange.Sleep(ctx, traderPause) != nil {
+		owner := bs.node.Member.State().Assignments[symbol].Node
+		if owner != "" && owner != bs.node.Member.Name() || exchange.Sleep(ctx, traderPause) != nil {
 			return nil, err
 		}
 	}
