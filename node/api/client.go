@@ -409,6 +409,9 @@ func statusError(response *http.Response) error {
 	} else {
 		e.Message = fmt.Sprintf("the node answers with status %s", response.Status)
 	}
+	if strings.HasPrefix(e.Message, "body: json: unknown field") { // the client sends only those of its own release
+		e.Message = "the node is of an earlier release, so upgrade it first: " + e.Message
+	}
 	return e
 }
 

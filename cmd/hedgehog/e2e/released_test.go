@@ -35,6 +35,7 @@ func TestReleasedAndNewNodesWorkTogether(t *testing.T) {
 	c.startCluster("n1", "n2", "n3")
 	c.trade()
 	released, current := c.members["n2"], c.members["n3"]
+	c.checkNoSignals(released, current)
 	c.use(released, current)
 	c.use(current, released)
 	c.failOver("n1", "n3") // from a released node to the new one
@@ -49,6 +50,18 @@ func TestReleasedAndNewNodesWorkTogether(t *testing.T) {
 	c.awaitMembers(3)
 	c.awaitTrading(c.symbols...)
 	c.finish()
+}
+
+// checkNoSignals checks that both kinds of nodes refuse a basket with weights and the request id that a user has given.
+func (c *cluster) checkNoSignals(released, current *member) {
+	c.t.Helper()
+	for _, m := range []*member{released, current} {
+		for _, command := range []string{"basket start core --budget 100 --weights BTC=50%", "buy BTCUSDT --spend 50 --request-id a1"} {
+			if o := run(c.t, append(strings.Fields(command), "--node", m.url)...); o.code == 0 || !strings.Contains(o.stderr, "upgrade") {
+				c.t.Errorf("hedgehog %s, at %s: exit code %d, errors %q; want the advice to upgrade", command, m.name, o.code, o.stderr)
+			}
+		}
+	}
 }
 
 // ask runs a command that talks to the node. Released nodes are asked by the new program, and new ones by the
