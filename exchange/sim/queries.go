@@ -69,7 +69,7 @@ func (e *Engine) AllOrders(account, symbol string, q OrderQuery) []Order {
 	if l == nil {
 		return nil
 	}
-	var selected []Order
+	selected := make([]Order, 0, len(l.orders))
 	for _, o := range l.orders {
 		if o.ID >= q.FromID && within(o.Time, q.Start, q.End) {
 			selected = append(selected, o.Order)

@@ -119,17 +119,17 @@ func (s *Server) cancelAlgo(r *request) (wire.Result, error) {
 }
 
 func (s *Server) algoOrder(r *request) (any, error) {
-	var newest entry
+	newest := entry{Order: new(sim.Order)}
 	for _, symbol := range s.symbols(r) {
 		v := s.view(r.account, symbol)
 		if o, found := r.findAlgo(v); found && o.ID > newest.ID && !s.faults.Hidden(o) {
-			newest = entry{o, v}
+			newest = entry{&o, &v}
 		}
 	}
 	if newest.ID == 0 {
 		return nil, unknownOrder()
 	}
-	return []wire.Algo{newest.view.algo(newest.view.legs(newest.Order))}, nil
+	return []wire.Algo{newest.view.algo(newest.view.legs(*newest.Order))}, nil
 }
 
 func (s *Server) pendingAlgos(r *request) (any, error) {
@@ -151,20 +151,19 @@ func algos(r *request, entries []entry, states ...string) []wire.Algo {
 	if types := r.params["ordType"]; strings.Contains(types, ",") {
 		r.oneOf("ordType", "conditional,oco", "oco,conditional") // no others can be combined
 	}
-	type row struct {
-		id   int64
-		algo wire.Algo
-	}
-	var rows []row
-	for _, e := range entries {
-		if !isAlgo(e.Order) {
+	found, limit := []wire.Algo{}, r.limit(100)
+	for _, e := range newestFirst(r, entries, func(e entry) int64 { return ID(e.ID) }) {
+		if len(found) == limit {
+			break
+		}
+		if !isAlgo(*e.Order) {
 			continue
 		}
-		a := e.view.algo(e.view.legs(e.Order))
+		a := e.view.algo(e.view.legs(*e.Order))
 		if slices.Contains(states, a.State) && r.selects("ordType", a.OrdType) && r.selects("state", a.State) &&
 			r.selects("algoId", a.AlgoID) && r.selects("algoClOrdId", a.AlgoClOrdID) {
-			rows = append(rows, row{ID(e.ID), a})
+			found = append(found, a)
 		}
 	}
-	return convert(page(r, rows, 100, func(x row) int64 { return x.id }), func(x row) wire.Algo { return x.algo })
+	return found
 }

@@ -17,10 +17,10 @@ const all = math.MaxInt
 // keepCanceled is how long OKX keeps a cancelled order without fills.
 const keepCanceled = 2 * time.Hour
 
-// entry is an order with the view of its symbol.
+// entry is an order with the view of its symbol. It is small, since each page of a list sorts thousands.
 type entry struct {
-	sim.Order
-	view view
+	*sim.Order
+	view *view
 }
 
 // visible reports whether queries find a placed order.
@@ -37,9 +37,10 @@ func (s *Server) older(t exchange.Micros, age time.Duration) bool {
 func (s *Server) entries(r *request, orders func(symbol string) []sim.Order) []entry {
 	var entries []entry
 	for _, symbol := range s.symbols(r) {
-		for _, o := range orders(symbol.Name) {
-			if !s.faults.Hidden(o) {
-				entries = append(entries, entry{o, s.view(r.account, symbol)})
+		v, listed := s.view(r.account, symbol), orders(symbol.Name)
+		for i := range listed {
+			if o := &listed[i]; !s.faults.Hidden(*o) {
+				entries = append(entries, entry{o, &v})
 			}
 		}
 	}
@@ -59,10 +60,10 @@ func (s *Server) allOrders(r *request) []entry {
 // orders returns the page of normal orders that r selects.
 func (s *Server) orders(r *request, entries []entry) []wire.Order {
 	entries = slices.DeleteFunc(entries, func(e entry) bool {
-		return !s.visible(e.Order) || !r.selects("ordType", ordType(e.Order)) || !r.selects("state", state(e.Order)) || !r.during(e.WorkingTime)
+		return !s.visible(*e.Order) || !r.selects("ordType", ordType(*e.Order)) || !r.selects("state", state(*e.Order)) || !r.during(e.WorkingTime)
 	})
-	entries = page(r, entries, 100, func(e entry) int64 { return ordID(e.Order) })
-	return convert(entries, func(e entry) wire.Order { return e.view.order(e.Order) })
+	entries = page(r, entries, 100, func(e entry) int64 { return ordID(*e.Order) })
+	return convert(entries, func(e entry) wire.Order { return e.view.order(*e.Order) })
 }
 
 func (s *Server) order(r *request) (any, error) {

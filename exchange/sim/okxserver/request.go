@@ -144,12 +144,19 @@ func (r *request) during(t exchange.Micros) bool {
 	return t.Millis() >= r.number("begin", 0) && t.Millis() <= r.number("end", math.MaxInt64)
 }
 
-// page returns the newest rows whose keys are below the parameter after and above before, newest first.
+// page returns the first rows of newestFirst.
 func page[T any](r *request, rows []T, most int64, key func(T) int64) []T {
+	rows = newestFirst(r, rows, key)
+	return rows[:min(len(rows), r.limit(most))]
+}
+
+// newestFirst returns the rows whose keys are below the parameter after and above before, with the highest key first.
+func newestFirst[T any](r *request, rows []T, key func(T) int64) []T {
 	after, before := r.number("after", math.MaxInt64), r.number("before", -1)
 	rows = slices.DeleteFunc(rows, func(row T) bool { return key(row) >= after || key(row) <= before })
-	slices.SortStableFunc(rows, func(a, b T) int { return cmp.Compare(key(b), key(a)) })
-	return rows[:min(len(rows), r.limit(most))]
+	slices.SortStableFunc(rows, func(a, b T) int { return cmp.Compare(key(a), key(b)) }) // mostly they are in this order
+	slices.Reverse(rows)
+	return rows
 }
 
 // convert returns the result of f for each row.
