@@ -31,7 +31,7 @@ func Closed(p *strategy.Position) ClosedPosition {
 		Reason: cmp.Or(p.Exit, ByStrategy), Duration: p.End - p.Since, Quantity: p.Sold, Cost: p.Cost, Profit: p.Profit(),
 	}
 	if p.Renewed { // its orders have bought only a part
-		c.EntryPrice = p.AveragePrice().Round(exchange.UnitPlaces)
+		c.EntryPrice = exchange.RoundPrice(p.AveragePrice())
 	}
 	if c.Cost.Sign() > 0 {
 		c.ProfitShare = c.Profit.DivRound(c.Cost, sharePlaces)

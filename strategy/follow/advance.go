@@ -208,7 +208,7 @@ func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookStat
 	case b.Totals.Positions > 0 && (m.Weight.IsZero() || value.Sign() <= 0):
 		s.assign(m, selling, strategy.Task{Side: exchange.Sell}, b)
 	case b.Totals.Positions > 0 && excess.Sign() > 0:
-		s.assign(m, selling, strategy.Task{Side: exchange.Sell, Held: m.Weight.Mul(value).DivRound(m.Price, exchange.UnitPlaces)}, b)
+		s.assign(m, selling, strategy.Task{Side: exchange.Sell, Held: m.Weight.Mul(value).DivRound(m.Price, exchange.MaxPlaces)}, b)
 	case m.Weight.IsZero() || excess.Sign() >= 0:
 		s.rest(symbol, b)
 	case m.Status != strategy.On:

@@ -135,8 +135,8 @@ func TestEveryIndicatorScalesWithPricesAndVolumes(t *testing.T) {
 	for average := range 9 {
 		variants = append(variants, variant{"bbands", []float64{20, 1, 3, float64(average)}}, variant{"ppo", []float64{5, 10, float64(average)}})
 	}
-	for exponent := -8; exponent <= 6; exponent++ {
-		base, price, volume := randomCandles(uint64(exponent+8)), math.Pow10(exponent), math.Pow10([]int{-8, 0, 12}[(exponent+8)%3])
+	for exponent := -11; exponent <= 6; exponent++ {
+		base, price, volume := randomCandles(uint64(exponent+11)), math.Pow10(exponent), math.Pow10([]int{-8, 0, 12}[(exponent+11)%3])
 		ordinary, scaled := base.times(100, 100), base.times(price, volume)
 		for _, v := range variants {
 			title := fmt.Sprintf("%s%v at a price of %g and a volume of %g", v.name, v.numbers, price, volume)
@@ -175,7 +175,7 @@ func (m ohlcv) standingStill(first, end int) ohlcv {
 func TestSmallPricesThatStandStill(t *testing.T) {
 	module, m := newIndicators(), randomCandles(1).standingStill(100, 160)
 	for _, name := range namesOf(func(f *series.Function) bool { return f.Oscillator }) {
-		if !strings.HasPrefix(name, "stochrsi") { // it magnifies the rounding errors of an RSI that stands still
+		if name != "bop" && !strings.HasPrefix(name, "stochrsi") { // one has no period, the others magnify rounding errors
 			checkScaled(t, name, m.times(1e-8, 1).call(t, module, name, 4), m.times(100, 1).call(t, module, name, 4), 1)
 		}
 	}

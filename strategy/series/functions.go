@@ -122,7 +122,7 @@ var functions = map[string]struct {
 }
 
 // oscillators are the functions whose arguments need ta.Enlarge.
-var oscillators = strings.Fields("adx adxr cmo dx minus_di plus_di rsi stochrsi stochrsi_tv")
+var oscillators = strings.Fields("adx adxr bop cmo dx minus_di plus_di rsi stochrsi stochrsi_tv")
 
 // priceFunctions are the functions whose results are prices if their arguments are.
 var priceFunctions = strings.Fields("avgprice bbands dema ema ht_trendline kama linearreg linearreg_intercept ma mama mavp max medprice midpoint midprice min minmax " +
