@@ -85,6 +85,15 @@ const (
 	StatusRestricted = "RESTRICTED"  // not from the exchange: others can trade the symbol, but the account's list lacks it
 )
 
+// Refuses returns the reason why an order on a side is not sent, or an empty string. It is that of Halted, except for sales
+// in a restricted symbol: the exchange may still let the account sell what it holds.
+func (s *Symbol) Refuses(side Side) string {
+	if side == Sell && s.Status == StatusRestricted {
+		return ""
+	}
+	return s.Halted()
+}
+
 // Halted returns the reason why the exchange accepts no new orders of the symbol, such as
 // "trading halted by the exchange", or an empty string if it accepts them.
 func (s *Symbol) Halted() string {

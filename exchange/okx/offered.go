@@ -14,7 +14,7 @@ import (
 const offeredTimeout = 10 * time.Second
 
 // restrict sets the status of the symbols that the account may not trade. If its list cannot be read, the former one stays, and
-// without one all symbols count as open: market data and sales must not depend on it.
+// without one all symbols count as open: market data and trading must not depend on it.
 func (c *Client) restrict(ctx context.Context, symbols []exchange.Symbol) {
 	offered, err := c.readOffered(ctx)
 	if err != nil && ctx.Err() == nil {
@@ -37,7 +37,7 @@ func (c *Client) readOffered(ctx context.Context) (map[string]bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, offeredTimeout)
 	defer cancel()
 	listed, err := fetch(ctx, c, getOffered, inSpot(""), asIs[wire.Instrument])
-	if err == nil && len(listed) == 0 { // it would end all sales
+	if err == nil && len(listed) == 0 { // it would end all purchases
 		err = getOffered.badResponse(errors.New("no instruments"))
 	}
 	offered := make(map[string]bool, len(listed))

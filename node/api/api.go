@@ -82,8 +82,8 @@ type SymbolStatus struct {
 	PausedUntilUS map[string]exchange.Micros `json:"paused_until_us,omitempty"`
 	// The latest lines that scripts have printed on the node, oldest first.
 	Log []LogLine `json:"log,omitempty"`
-	// The exchange's status of the symbol: TRADING, HALT, BREAK, CANCEL_ONLY or another one. Missing if the exchange
-	// does not list the symbol.
+	// The exchange's status of the symbol: TRADING, HALT, BREAK, CANCEL_ONLY or another one. RESTRICTED means that it is
+	// not open to the account: only sales are tried. Missing if the exchange does not list the symbol.
 	MarketStatus string `json:"market_status,omitempty"`
 	// Why the exchange accepts no new orders, such as "trading halted by the exchange". Missing if it accepts them.
 	Halted string `json:"halted,omitempty"`

@@ -161,7 +161,7 @@ func (bs *Baskets) checkWeights(ctx context.Context, before, after *replicated.B
 		if rules.QuoteAsset != after.Quote {
 			return fmt.Errorf("%w: %s is traded in %s, and the basket in %s: choose another symbol, or --quote %[3]s", ErrSettings, symbol, rules.QuoteAsset, after.Quote)
 		}
-		if account, err := bs.books.Account.Recent(ctx); err == nil && !rules.OpenTo(account) {
+		if account, _ := bs.books.Account.Recent(ctx); !rules.OpenTo(account) { // without it, permissions are not checked
 			return fmt.Errorf("%w: the exchange does not let this account trade %s: choose another symbol", ErrSettings, symbol)
 		}
 	}

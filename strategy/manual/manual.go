@@ -91,7 +91,7 @@ func (m manual) request(in *strategy.Input, orders []order, r *strategy.Request)
 // check returns an order with the price and quantity that the exchange accepts, or why it accepts none. An order
 // that is refused later would stay in the memory, and be placed when the user no longer expects it.
 func (m manual) check(in *strategy.Input, o order) (order, error) {
-	if reason := m.symbol.Halted(); reason != "" {
+	if reason := m.symbol.Refuses(o.Side); reason != "" {
 		return order{}, errors.New(reason)
 	}
 	r := exchange.OrderRequest{Symbol: m.symbol.Name, Side: o.Side, Type: exchange.Market, Quantity: m.symbol.FloorQuantity(o.Quantity), QuoteAmount: o.Spend}

@@ -288,6 +288,25 @@ func TestStopIsNotCancelledUnlessItCanBeReplaced(t *testing.T) {
 	d.want("cancel 0-0-s2t-1")
 }
 
+func TestRestrictedSymbolIsSoldButNotBought(t *testing.T) {
+	d := held(t, buyLots(1), trailing)
+	d.want("commit")
+	d.setRules(func(s *exchange.Symbol) { s.Status = exchange.StatusRestricted })
+	d.trade(2, "0.9")
+	if sold, _ := d.sellAll("0"); fmt.Sprint(sold) != "[111.1]" {
+		t.Errorf("sold %v, want all that is held", sold)
+	}
+	d.wait(exchange.Day)
+	d.trade(3, "1")
+	d.want()
+	d.setRules(func(s *exchange.Symbol) { s.Status = exchange.StatusTrading })
+	d.wait(exchange.Hour)
+	d.trade(4, "1")
+	if got := d.take(); len(got) != 2 || !strings.Contains(got[1], "-b0-") {
+		t.Errorf("actions %q, want a purchase once the symbol is open again", got)
+	}
+}
+
 func TestBookOfADelistedSymbolCanBeStopped(t *testing.T) {
 	d := drive(t, buyLots(1))
 	d.trade(1, "1")
