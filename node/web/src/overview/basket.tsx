@@ -24,7 +24,7 @@ export function showMembers(name: string): void {
   openDialog(() => {
     const b = baskets.value?.find((other) => other.name === name);
     return (
-      <DialogForm title={`Basket ${name}`} note={b && <Buttons basket={b} />}>
+      <DialogForm title={`${b && hasWeights(b) ? "Portfolio" : "Basket"} ${name}`} note={b && <Buttons basket={b} />}>
         {!b ? (
           <p class="dim">The basket does not exist any more.</p>
         ) : hasWeights(b) ? (

@@ -338,7 +338,12 @@ function Actions({ row: r }: { row: Row }) {
           ? { name: "Weights", help: "Shares, signals, and the address for alerts", run: () => showMembers(r.name) }
           : { name: "Members", help: "Who is in, and why others are not", run: () => showMembers(r.name) },
         { name: on ? "Settings…" : "Start…", need: "trade", run: () => changeBasket(r.name) },
-        on && { name: "Finish", help: "Buy no more, sell as planned", need: "trade", run: () => stopBasket(r.basket) },
+        on && {
+          name: "Finish",
+          help: hasWeights(r.basket) ? "Buy no more, keep the coins" : "Buy no more, sell as planned",
+          need: "trade",
+          run: () => stopBasket(r.basket),
+        },
       ]}
     />
   );

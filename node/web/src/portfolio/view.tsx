@@ -19,15 +19,17 @@ const tones: Record<SignalRecord["fate"], string> = {
   refused: "danger",
 };
 
+const inPercent = (fraction = "0") => `${fixed(100 * Number(fraction), 1)}%`;
+
 export function Portfolio({ basket: b, states }: { basket: Basket; states: Record<BasketMember["state"], string> }) {
   const signals = useLoaded(b.name, () => api.signals(b.name), { again: () => 2000 });
   const list = (amounts: Record<string, string>, format: (amount: string) => string) =>
     Object.entries(amounts)
-      .map(([symbol, amount]) => `${assetsOf(symbol, b.quote)[0]} ${format(amount)}`)
+      .map(([symbol, amount]) => `${assetsOf(symbol, b.quote)[0]}\u00a0${format(amount)}`)
       .join(", ");
   const fate = (r: SignalRecord) => (
     <>
-      <span class={tones[r.fate]}>{r.fate}</span> {list(r.traded ?? {}, (q) => (sign(q) > 0 ? "+" : "") + quantity(q))}{" "}
+      <b class={tones[r.fate]}>{r.fate}</b> {list(r.traded ?? {}, (q) => (sign(q) > 0 ? "+" : "") + quantity(q))}{" "}
       <span class="dim">{r.reason && sentence(r.reason)}</span>
     </>
   );
@@ -47,14 +49,14 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
           empty="No symbols"
           columns={[
             { head: "Symbol", main: true, cell: (m) => <SymbolName symbol={m.symbol} quote={b.quote} link /> },
-            { head: "Weight", end: true, cell: (m) => `${fixed(100 * Number(m.weight), 1)}%` },
-            { head: "Share", end: true, cell: (m) => `${fixed(100 * Number(m.share), 1)}%` },
+            { head: "Weight", end: true, cell: (m) => inPercent(m.weight) },
+            { head: "Share", end: true, class: "edge", cell: (m) => inPercent(m.share) },
             { head: "Held", end: true, wide: true, cell: (m) => quantity(m.held ?? "0") },
             { head: "State", wide: true, cell: (m) => (m.state === "open" ? "Held" : states[m.state]) },
           ]}
         />
       </div>
-      <div class="panel candidates">
+      <div class="panel candidates signals">
         <div class="head">
           <h3>Signals</h3>
         </div>
@@ -67,9 +69,9 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
             id={(r) => r.number}
             empty="No signals yet"
             columns={[
-              { head: "Received", main: true, wide: true, cell: (r) => stamp(r.received_us, now.value) },
+              { head: "Received", main: true, cell: (r) => stamp(r.received_us, now.value) },
               { head: "From", wide: true, cell: (r) => r.source.replace("_", " ") },
-              { head: "Weights", class: "prose", cell: (r) => list(r.weights, percent) || "flat" },
+              { head: "Weights", class: "prose", cell: (r) => list(r.weights, inPercent) || "flat" },
               { head: "Fate", class: "prose", cell: fate },
             ]}
           />
