@@ -120,7 +120,7 @@ func TestConstantsThatAreMeantOtherwise(t *testing.T) {
 func TestErrorsOfOwnExits(t *testing.T) {
 	for body, want := range map[string]string{
 		"return buy(spend = 10, stop = -1)":     "buy: stop: -1: want more than 0",
-		"return buy(spend = 10, stop = 1e-30)":  "want a stop and a target of at least 1e-08",
+		"return buy(spend = 10, stop = 1e-30)":  "want a stop and a target of at least 1e-16",
 		"return sell(stop = None)":              "sell: stop is None",
 		"return sell(stop = 0.4, quantity = 5)": "a stop sells the whole position",
 		"return sell(target = 1)":               "write sell(price = …)",
