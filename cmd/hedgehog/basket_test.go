@@ -138,6 +138,15 @@ func TestSignalSendsWeights(t *testing.T) {
 	}
 }
 
+func TestSignalIsRepeatedWithItsIDWhileThereIsNoLeader(t *testing.T) {
+	node := commandtest.NewNode(t)
+	node.Refusal = "the cluster has no leader"
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "signal", "model", "flat", "--node", node.URL), program.ExitFailure, "with --request-id ")
+	if len(node.Changes) < 2 || len(slices.Compact(slices.Clone(node.Changes))) != 1 {
+		t.Errorf("it sends %q, want the same several times", node.Changes)
+	}
+}
+
 func TestSignalListsFates(t *testing.T) {
 	of := func(symbol, amount string) map[string]decimal.Decimal {
 		return map[string]decimal.Decimal{symbol: decimal.RequireFromString(amount)}

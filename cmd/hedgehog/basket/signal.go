@@ -2,6 +2,7 @@ package basket
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -87,13 +88,11 @@ func sendSignal(c *cli.Context) error {
 	}
 	name := c.Args().First()
 	s.RequestID = cmp.Or(c.String("request-id"), rand.Text())
-	a, err := node.Signal(c.Context, name, s)
-	if refusal, answered := errors.AsType[*api.StatusError](err); err != nil && (!answered || refusal.Status == http.StatusServiceUnavailable) {
-		return fmt.Errorf("%w; with --request-id %s, the same command is not carried out twice", err, s.RequestID)
-	}
+	a, err := send(c.Context, node, name, s)
 	if err != nil {
 		return err
 	}
+	a.Duplicate = a.Duplicate && c.String("request-id") != "" // otherwise it is that of an attempt of this command
 	if a.Fate == follow.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), decimal.Decimal.IsPositive) {
 		defer command.WarnIfNothingIsBought(c, node)
 	}
@@ -107,6 +106,23 @@ func sendSignal(c *cli.Context) error {
 		}
 		fmt.Fprintln(w, text)
 	})
+}
+
+// signalAttempts is how often a signal is sent while the cluster has no leader. The node waits 2.5 seconds each time.
+const signalAttempts = 5
+
+// send sends a signal that has an id. If it may have been stored, the error has the id.
+func send(ctx context.Context, node *api.Client, basket string, s api.Signal) (api.SignalAnswer, error) {
+	for attempt := 1; ; attempt++ {
+		a, err := node.Signal(ctx, basket, s)
+		refusal, answered := errors.AsType[*api.StatusError](err)
+		if err == nil || answered && refusal.Status != http.StatusServiceUnavailable {
+			return a, err
+		}
+		if !answered || attempt == signalAttempts {
+			return a, fmt.Errorf("%w; with --request-id %s, the same command is not carried out twice", err, s.RequestID)
+		}
+	}
 }
 
 // parseSignal parses the arguments after the name of the basket.
