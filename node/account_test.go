@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -336,6 +337,9 @@ func TestOrderWhoseAnswerIsLostIsNotReportedAsFailed(t *testing.T) {
 	if _, err = other.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusServiceUnavailable) || !strings.Contains(err.Error(), "send the same request again") {
 		t.Errorf("order with an id whose answer is lost: %v, want 503", err)
 	}
+	if p, err := c.nodes[c.owners()["XRPUSDT"]].PlaceOrder(t.Context(), order); err != nil || p.Number != 1 {
+		t.Errorf("its repetition at the owner: position %d, %v; want 1, which the first attempt has opened", p.Number, err)
+	}
 }
 
 func TestOrderWithARequestIDIsPlacedOnce(t *testing.T) {
@@ -358,6 +362,9 @@ func TestOrderWithARequestIDIsPlacedOnce(t *testing.T) {
 		}
 	}
 	buy("after the sale")
+	if orders, err := sim.NewClient(m.engine, "hedgehog", "test").AllOrders(t.Context(), "XRPUSDT", 0, 10); err != nil || len(orders) != 2 {
+		t.Errorf("the exchange has %+v, %v; want a purchase and a sale", orders, err)
+	}
 	order.Spend = decimal.New(51, 0)
 	if _, err := n.PlaceOrder(t.Context(), order); !hasStatus(err, http.StatusConflict) || !strings.Contains(err.Error(), "another order") {
 		t.Errorf("another order with the same id: %v, want 409", err)

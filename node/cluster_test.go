@@ -87,11 +87,11 @@ func startCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
 	return startClusterWith(t, m, func(*node.Config) {}, names...)
 }
 
-// startSteadyCluster is startCluster with patientLease, for tests in which no symbol may lose its trader.
+// startSteadyCluster is startCluster with patientEnvironment, for tests in which no symbol may lose its trader.
 func startSteadyCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
 	t.Helper()
 	c := startCluster(t, m)
-	c.env.Lease, c.env.SendTimeout = patientLease, patientLease.Lease
+	c.env = patientEnvironment()
 	c.startAll(names...)
 	return c
 }

@@ -38,6 +38,8 @@ type Environment struct {
 	Lease lease.Timing
 	// SendTimeout is how long after the decision an order may be sent; 0: one second, which a busy machine can miss too.
 	SendTimeout time.Duration
+	// SignalTimeout is how long a signal waits for a leader; 0: 2.5 seconds, which a busy machine can miss too.
+	SignalTimeout time.Duration
 	// RecoverAfter is how long a cluster that was recovered or restored waits before it trades; 0:
 	// trader.RecoverAfter. Only tests can wait for less: they know that no order is on its way.
 	RecoverAfter time.Duration

@@ -72,9 +72,14 @@ var patientLease = lease.Timing{
 // test ends or stop is called.
 func startNode(t testing.TB, change func(*node.Config)) *testNode {
 	t.Helper()
+	return startNodeIn(t, patientEnvironment(), change)
+}
+
+// patientEnvironment returns an environment whose timeouts outlast some seconds in which a busy machine stops the test.
+func patientEnvironment() node.Environment {
 	env := node.DefaultEnvironment()
-	env.Lease, env.SendTimeout = patientLease, patientLease.Lease
-	return startNodeIn(t, env, change)
+	env.Lease, env.SendTimeout, env.SignalTimeout = patientLease, patientLease.Lease, time.Minute
+	return env
 }
 
 // startNodeWith is startNode for a cluster with access tokens.

@@ -19,6 +19,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
+	"hedgehog/node/access"
 	"hedgehog/node/api"
 	"hedgehog/strategy/follow"
 )
@@ -93,6 +94,14 @@ func TestSecretOnlySendsSignalsToItsBasket(t *testing.T) {
 		t.Errorf("issues %+v, %v; want the refused signal", o.Issues, err)
 	}
 
+	admin, err := n.CreateToken(t.Context(), api.NewToken{Name: "root", Role: "admin"}) // it ends local access
+	if err != nil {
+		t.Fatal(err)
+	}
+	if status, text := send("POST", main+"/api/v1/baskets/model/signals", secret, long); status != http.StatusUnauthorized {
+		t.Errorf("the secret as a token of the API: %d %s", status, text)
+	}
+
 	// untilLimit returns how many requests are answered before the first 429.
 	untilLimit := func(bearer string) (answered int) {
 		for ; answered < 1000; answered++ {
@@ -108,7 +117,7 @@ func TestSecretOnlySendsSignalsToItsBasket(t *testing.T) {
 	if answered := untilLimit(secret); answered < 55 || answered == 1000 {
 		t.Errorf("%d requests with the secret after 5 others, want 60 in all", answered)
 	}
-	if _, err := n.NewSecret(t.Context(), "model"); err != nil {
+	if _, err := n.withToken(t, access.Secret(admin.Secret)).NewSecret(t.Context(), "model"); err != nil {
 		t.Fatal(err)
 	}
 	if _, text := send("POST", port+"/signals/model", secret, long); strings.Contains(text, "duplicate") || strings.Contains(text, "too many signals") {

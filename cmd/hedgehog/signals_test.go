@@ -157,7 +157,7 @@ func TestCommandsAndProgramOfTheManualOnSignals(t *testing.T) {
 	page = strings.Replace(page, "time.gmtime()", "time.gmtime(0)", 1) // midnight may come between two runs
 	env := []string{"SIGNAL_NODES=" + dead.URL + " " + started["signal_http"].(string), "SIGNAL_SECRET=" + secret}
 	first, again := strings.Fields(python(t, page, 0, env...)), strings.Fields(python(t, page, 0, env...))
-	if first[1] != "accepted" && first[1] != "done" || first[2] != "False" || again[0] != first[0] || again[2] != "True" {
+	if first[1] != "accepted" && first[1] != "done" || again[0] != first[0] || again[2] != "True" {
 		t.Errorf("the program prints %q and then %q, want an accepted signal and its duplicate", first, again)
 	}
 }

@@ -32,6 +32,8 @@ type Baskets struct {
 	client   exchange.Client
 	settings *Settings
 	log      *slog.Logger
+
+	signalTimeout time.Duration
 }
 
 // List returns all baskets. It needs no other node.

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// signalTimeout is how long a signal waits for a leader. Charting services give up after three seconds.
-	signalTimeout = 2500 * time.Millisecond
+	// defaultSignalTimeout is how long a signal waits for a leader. Charting services give up after three seconds.
+	defaultSignalTimeout = 2500 * time.Millisecond
 	// appliedPause is the pause between two looks at what this node has applied.
 	appliedPause = 2 * time.Millisecond
 )
@@ -32,7 +32,7 @@ func (bs *Baskets) Signal(ctx context.Context, name string, s api.Signal) (api.S
 
 // signal is Signal with the name of the sender.
 func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal) (a api.SignalAnswer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, signalTimeout)
+	ctx, cancel := context.WithTimeout(ctx, bs.signalTimeout)
 	defer cancel()
 	defer func() {
 		if err != nil && ctx.Err() != nil {

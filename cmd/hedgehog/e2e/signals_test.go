@@ -2,8 +2,10 @@ package e2e_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"sync"
 	"testing"
@@ -68,7 +70,7 @@ func (c *cluster) accepted() []sim.JournalEntry {
 }
 
 // TestSignalIsExecutedOnceWhenTheLeaderIsKilled moves a basket from symbol to symbol. Each time, the leader is killed at
-// another moment, and then all signals so far are sent again to all nodes.
+// another moment, and then all signals so far are sent again to all nodes. At the end, one node alone accepts no signal.
 func TestSignalIsExecutedOnceWhenTheLeaderIsKilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs three nodes")
@@ -131,6 +133,13 @@ func TestSignalIsExecutedOnceWhenTheLeaderIsKilled(t *testing.T) {
 		t.Errorf("the signals have traded %v, and by the journal %v", traded, held)
 	}
 	c.checkJournal()
+
+	c.kill("n1")
+	c.kill("n2")
+	_, err := c.any().client.Signal(t.Context(), "model", halfIn(c.symbols[1], 5))
+	if refusal, ok := errors.AsType[*api.StatusError](err); !ok || refusal.Status != http.StatusServiceUnavailable {
+		t.Errorf("signal without a majority: %v, want 503", err)
+	}
 }
 
 // BenchmarkSignal measures the time from the request of a signal to its order at the exchange. The signals go to each of
