@@ -10,9 +10,6 @@ import (
 // exchange does not have. Then it continues without the order.
 const giveUpAfter = exchange.Minute
 
-// unsentAfter is the shorter time for the order of a task that a failed owner has left pending.
-const unsentAfter = 30 * exchange.Second
-
 // statusDelay is the maximum time for which a trader may still decide according to the old status of
 // a book, after its node has applied a new one. It includes the error of the node's estimate of the
 // exchange's clock.
@@ -41,8 +38,6 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]string) {
 			if o := p.Orders[i]; s.intents[o.ClientID] == nil {
 				o.Refused = refused[o.ClientID]
 				s.intents[o.ClientID] = &o
-			} else if o.State == strategy.Missing && step.Progress.Task != 0 {
-				s.intents[o.ClientID].State = strategy.Missing
 			}
 		}
 	}
@@ -115,7 +110,7 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 	if o.Time > intent.SendBy && !s.among(c.late, o.ClientOrderID) {
 		c.violate(InTime, o.Symbol, "%s, %s after its deadline", describe(o.JournalEntry), o.Time.Time().Sub(intent.SendBy.Time()))
 	}
-	o.givenUp = o.Time > intent.SendBy+giveUpAfter || intent.State == strategy.Missing && o.Time > intent.SendBy+unsentAfter
+	o.givenUp = o.Time > intent.SendBy+giveUpAfter
 	s.givenUp = s.givenUp || o.givenUp
 	stopped, known := s.book(bookKey(o.id.Prefix)).status.stoppedAt[node]
 	if known && o.Side == exchange.Buy && intent.Time > stopped+statusDelay {

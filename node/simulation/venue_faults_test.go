@@ -99,7 +99,7 @@ func (f *faultInjector) acceptLate() {
 				defer w.mu.Unlock()
 				w.venue.lateUntil = max(w.venue.lateUntil, w.now()+lateness)
 				for _, symbol := range w.symbols { // a sale that was given up sells the same coins again
-					if book := bookOf(&exchange.Order{Symbol: symbol, ClientID: clientID}); lateness > time.Minute && book != "" || lateness > unsentAfter && book == modelName {
+					if lateness > time.Minute && bookOf(&exchange.Order{Symbol: symbol, ClientID: clientID}) != "" {
 						w.venue.shortOf[symbol] = true
 					}
 				}

@@ -8,13 +8,9 @@ import (
 )
 
 // giveUpAfter is how long after Order.SendBy an order that the exchange does not have is given up.
-// The exchange can accept an order seconds after it has reported an unknown outcome.
+// The exchange can accept an order seconds after it has reported an unknown outcome. An order that a failed owner has
+// left pending gets the same time: it may have been sent, with that answer on the way.
 const giveUpAfter = exchange.Minute
-
-// unsentAfter takes the place of giveUpAfter for the order of a task that an earlier trader has left pending, as long as the
-// exchange answers every query. Such an order was most likely never sent, and its whole basket waits for it. No exchange
-// promises a limit. This is three times as long as Binance waits for its matching engine.
-const unsentAfter = 30 * exchange.Second
 
 // calls has the requests with which a book cancels orders and finds out their outcome, at most one for each order. The
 // zero value has none.
@@ -32,7 +28,6 @@ type call struct {
 	busy     bool            // an action was requested and its outcome is not known
 	asked    exchange.Micros // when it was requested
 	last     bool            // the order is given up if it is not found once more
-	unsent   bool            // see unsentAfter
 }
 
 // The pauses between the attempts of a call double.
@@ -111,9 +106,6 @@ func (c *call) cancelFailed(now exchange.Micros, gone bool) {
 // after the deadline that does not find it, a cancellation, and a last query.
 func (c *call) queryFailed(now exchange.Micros, o *strategy.Order, notFound bool) (giveUp bool) {
 	deadline := o.SendBy + giveUpAfter
-	if c.unsent = c.unsent && notFound; c.unsent {
-		deadline = o.SendBy + unsentAfter
-	}
 	if o.State == strategy.Open { // it was accepted
 		deadline = c.since + giveUpAfter
 	}

@@ -21,8 +21,7 @@
 //
 // An order that is missing stays in the log, and Reconcile looks for it for an hour. If the exchange
 // accepts it after all, it is booked on its position, and cancelled if another order has replaced it.
-// An unknown order blocks its position and its part of the budget, nothing else. The order of a task that a failed
-// owner has left pending is given up sooner: see unsentAfter.
+// An unknown order blocks its position and its part of the budget, nothing else.
 //
 // # Positions and remainders
 //

@@ -1,67 +1,45 @@
 package trader_test
 
 import (
-	"slices"
 	"testing"
 
 	"hedgehog/exchange"
-	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 	"hedgehog/strategy/trader"
 )
 
-func TestOrderOfATaskThatMayNotHaveBeenSentIsGivenUpSooner(t *testing.T) {
-	for _, tt := range []struct {
-		name                 string
-		unknown, unreachable bool
-		want                 exchange.Micros
-	}{
-		{"its node has failed", false, false, 30 * second},
-		{"the exchange has reported an unknown outcome", true, false, 60 * second},
-		{"a query has failed", false, true, 60 * second},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			d := driveFollower(t, "0")
-			d.task(exchange.Buy, "-100")
-			step := d.step()
-			d.Actions()
-			d.Committed(d.now)
-			o := step.Positions[0].Orders[0]
-			if d.Actions(); tt.unknown {
-				d.SendFailed(d.now, o.ClientID, exchange.ErrUnknownOutcome)
-				if !hasAction(d.Actions(), trader.Commit) {
-					t.Fatal("the unknown outcome is not committed")
-				}
-				step = d.step()
-			}
+// The log does not tell whether the failed owner has sent the order, and whether the exchange is still working on it.
+func TestPendingOrderOfATaskIsNotReplacedWithinAMinute(t *testing.T) {
+	d := driveFollower(t, "0")
+	d.task(exchange.Buy, "-100")
+	step := d.step()
+	o := step.Positions[0].Orders[0]
 
-			next := trader.New(trader.Config{Definition: &follow.Definition, State: step.BookState, Positions: step.Positions,
-				Settings: d.Settings(), Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test")})
-			now := d.now + 2*second
-			if err := next.Start(now); err != nil {
-				t.Fatal(err)
-			}
-			for answered := !tt.unreachable; ; answered = true {
-				if hasAction(next.Actions(), trader.Cancel) || now > o.SendBy+100*second { // the last steps before it is missing
-					break
-				}
-				if answered {
-					next.QueryFailed(now, o.ClientID, exchange.ErrUnknownOrder)
-				} else {
-					next.QueryFailed(now, o.ClientID, exchange.ErrUnavailable)
-				}
-				if _, _, until := next.SkipRange(); until != trader.Never && until > now {
-					now = until
-					next.TimerFired(now)
-				}
-			}
-			if waited := now - o.SendBy; waited != tt.want || o.State != strategy.Pending {
-				t.Errorf("the %s order is given up %d µs after its deadline, want %d", o.State, waited, tt.want)
-			}
-		})
+	next := trader.New(trader.Config{Definition: &follow.Definition, State: step.BookState, Positions: step.Positions,
+		Settings: d.Settings(), Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test")})
+	now := d.now + 2*second
+	if err := next.Start(now); err != nil {
+		t.Fatal(err)
 	}
-}
-
-func hasAction(actions []trader.Action, kind trader.ActionKind) bool {
-	return slices.ContainsFunc(actions, func(a trader.Action) bool { return a.Kind == kind })
+	next.SetPrice(now, now, exchange.MustParseUnits("1"))
+	for ; now < o.SendBy+100*second; now += second {
+		next.TimerFired(now)
+		for actions := next.Actions(); len(actions) > 0; actions = next.Actions() {
+			switch actions[0].Kind {
+			case trader.Query:
+				next.QueryFailed(now, o.ClientID, exchange.ErrUnknownOrder)
+			case trader.Cancel:
+				next.CancelFailed(now, o.ClientID, exchange.ErrUnknownOrder)
+			case trader.Commit:
+				next.Changed()
+				next.Committed(now)
+			default:
+				if waited := now - o.SendBy; actions[0].Kind != trader.Send || waited != exchange.Minute {
+					t.Errorf("%+v follows %d µs after the deadline, want the next order after a minute", actions[0], waited)
+				}
+				return
+			}
+		}
+	}
+	t.Error("the order is not placed again")
 }
