@@ -201,11 +201,14 @@ func fullBaskets(ctx context.Context, q sqlite.Querier) (full []string, err erro
 		return nil, err
 	}
 	for _, b := range all {
+		if b.Follow != nil {
+			continue
+		}
 		usage, err := b.usage(ctx, q, "")
 		if err != nil {
 			return nil, err
 		}
-		if b.Follow == nil && usage.Full() {
+		if usage.Full() {
 			full = append(full, b.Name())
 		}
 	}
