@@ -93,7 +93,7 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 .PHONY: check-computed check-timed
 check: check-computed check-timed ## everything that has to hold before a commit
 check-computed: SEEDS = 30
-check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting
+check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
 check-timed: build test-all faults
 	$(MAKE) --jobs 2 upgrade-check package-check
 	$(MAKE) race fuzz GUIDANCE=
@@ -170,10 +170,13 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 SEEDS   ?= 300
 OKX     ?= false
 LASTING ?= false
-.PHONY: simulate simulate-okx simulate-lasting mutants
-simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -seeds $(SEEDS)
+SIGNALS ?= false
+.PHONY: simulate simulate-okx simulate-lasting simulate-signals mutants
+simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
+ifneq ($(SIGNALS),true)
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
+endif
 
 simulate-okx:
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx -seeds 10
@@ -182,6 +185,10 @@ simulate-okx:
 simulate-lasting:
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -lasting -seeds 26
 	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -lasting -okx -seeds 26
+
+simulate-signals:
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -signals -seeds 3
+	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -signals -okx -seeds 3
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

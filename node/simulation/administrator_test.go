@@ -49,7 +49,11 @@ func (a *administrator) turnOff(m *machine, symbol string, to strategy.Status) {
 // turnOn turns the trading of the symbol on.
 func (a *administrator) turnOn(m *machine, symbol string) {
 	w := a.w
-	err := w.callAPI(context.Background(), m, http.MethodPatch, "/symbols/"+symbol, statusChange(strategy.On), nil)
+	method, path, body := http.MethodPatch, "/symbols/"+symbol, any(statusChange(strategy.On))
+	if *withSignals { // the only book is the basket's
+		method, path, body = http.MethodPost, "/baskets/"+modelName+"/start", w.modelStart()
+	}
+	err := w.callAPI(context.Background(), m, method, path, body, nil)
 	w.logf("%s: turns the trading of %s on at %s: %s", a.name, symbol, m.name, outcome(err))
 	if err == nil {
 		w.turnedOn(symbol)
@@ -115,7 +119,7 @@ func (w *world) resetUserChanges() error {
 		if err := w.retryAPI(first, http.MethodPost, "/cluster/pin", map[string]any{"symbols": []string{symbol}, "node": ""}); err != nil {
 			return err
 		}
-		if !w.mayBeOff(symbol) {
+		if !w.mayBeOff(symbol) || *withSignals { // signals have to end in a stopped basket too
 			continue
 		}
 		if err := w.retryAPI(first, http.MethodPatch, "/symbols/"+symbol, statusChange(strategy.On)); err != nil {

@@ -110,7 +110,7 @@ func (w *world) notTrading(seen map[string]int64) string {
 			case !w.allOn(row.Books) && w.mayBeOff(symbol): // a shutdown took effect late
 				_ = w.callAPI(context.Background(), m, http.MethodPatch, "/symbols/"+symbol, statusChange(strategy.On), nil)
 				state = symbol + " is being turned on; "
-			case row.Node != name || !w.allOn(row.Books) || !w.allTraded(row.Parts) || row.OpenPositions == 0 || !row.StreamConnected:
+			case row.Node != name || !w.allOn(row.Books) || !allTraded(row.Books, row.Parts) || row.OpenPositions == 0 && !*withSignals || !row.StreamConnected:
 				state = fmt.Sprintf("%s at %s: owner %q, %d positions, connected %v, error %q, books %+v, parts %+v; ",
 					symbol, name, row.Node, row.OpenPositions, row.StreamConnected, row.TradingError, row.Books, row.Parts)
 			case seen[symbol] == 0:
@@ -131,10 +131,10 @@ func (w *world) allOn(books []strategy.Settings) bool {
 	return len(books) == len(w.ownBooks()) && !slices.ContainsFunc(books, func(b strategy.Settings) bool { return b.Status != strategy.On })
 }
 
-// allTraded reports whether there is a running trader for each book.
-func (w *world) allTraded(parts []api.PartStatus) bool {
-	return !slices.ContainsFunc(w.ownBooks(), func(name string) bool {
-		return !slices.ContainsFunc(parts, func(p api.PartStatus) bool { return p.Name == "trade "+name })
+// allTraded reports whether there is a running trader for each book that is on, except those of the basket with places.
+func allTraded(books []strategy.Settings, parts []api.PartStatus) bool {
+	return !slices.ContainsFunc(books, func(b strategy.Settings) bool {
+		return b.Status == strategy.On && b.Book != basketName && !slices.ContainsFunc(parts, func(p api.PartStatus) bool { return p.Name == "trade "+b.Book })
 	})
 }
 

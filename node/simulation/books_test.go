@@ -17,9 +17,10 @@ var budget = decimal.NewFromInt(1000)
 var bookNames = []string{"naive", "grid", "dca"}
 
 // ownBooks returns the books outside the basket. A basket replaces the first one, so that the run does not take much longer.
+// With -signals there are none: they would cost most of the time, and get the faults that wait for an order.
 func (w *world) ownBooks() []string {
 	if *withSignals {
-		return bookNames[1:2]
+		return nil
 	}
 	if w.hasBasket() {
 		return bookNames[1:]

@@ -36,6 +36,10 @@ func (w *world) startUsers(ctx context.Context) (wait func()) {
 		c := &client{w: w, name: fmt.Sprintf("client %d", i+1), random: rand.New(rand.NewPCG(w.seed, uint64(100+i)))}
 		do := c.call
 		switch i {
+		case 0, 1:
+			if len(w.ownBooks()) == 0 {
+				continue
+			}
 		case 2:
 			c.name = "administrator"
 			do = (&administrator{client: c}).act

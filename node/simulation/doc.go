@@ -79,9 +79,10 @@
 //
 // # Signals
 //
-// With -signals, the basket has weights, and two senders give it signals during the faults: new ones, repetitions at other nodes,
-// and ones that they have held back. Afterwards, stop-losses get time to sell, an old signal arrives, and at the end all are
-// sent again. The rules in signal_rules_test.go compare the exchange's journal with the commands in the log:
+// With -signals, all books belong to a basket with weights, and no market data is stored. Two senders give it signals during
+// the faults: new ones, repetitions at other nodes, and ones that they have held back. Afterwards, stop-losses get time to
+// sell, an old signal arrives, and at the end all are sent again. The rules in signal_rules_test.go compare the exchange's
+// journal with the commands in the log:
 //
 //   - executed-once: a signal leads to one trade in a symbol, and its repetition to none.
 //   - signal-ends: every signal that was answered is stored, and gets a fate that stays.
@@ -89,7 +90,7 @@
 //   - stays-out: after an exit, only a later signal buys the symbol again.
 //   - reaches-weights, traded-adds-up: a signal that is done has reached its weights, and the quantities of all add up to the fills.
 //
-// Orders that the exchange accepts after they were given up are an excuse, as for budgets.
+// The rules leave out an order that the exchange accepts over a minute after its deadline, as those for budgets do.
 //
 // # Changing the simulation
 //

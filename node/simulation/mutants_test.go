@@ -46,12 +46,12 @@ func TestEveryMutantIsFound(t *testing.T) {
 			t.Errorf("firstRuns has %q, which is no mutant", name)
 		}
 	}
-	if *chosenMutants == "" {
-		mutanttest.Check(t, mutants)
+	if mutanttest.Check(t, mutants); *chosenMutants == "" {
 		t.Skip("takes minutes; run it with -mutants .")
 	}
 	chosen := regexp.MustCompile(*chosenMutants)
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(mutants)), func(name string) bool { return !chosen.MatchString(name) })
+	maps.DeleteFunc(mutants, func(name string, _ []mutanttest.Mutation) bool { return !chosen.MatchString(name) }) // less to compile
+	names := slices.Sorted(maps.Keys(mutants))
 	if len(names) == 0 {
 		t.Fatalf("-mutants %q matches no mutant", *chosenMutants)
 	}

@@ -21,9 +21,6 @@ import (
 // a second, and nodes estimate the clock.
 const clockSlack = 2 * exchange.Second
 
-// unsentAfter is the shortest time after which the order of a task is given up.
-const unsentAfter = 30 * time.Second
-
 // signalLog is what the rules about signals need besides the exchange's journal. It takes nothing from follow.State.
 type signalLog struct {
 	answers []answeredSignal
@@ -37,6 +34,8 @@ type signalLog struct {
 	writtenOff map[positionKey]decimal.Decimal
 	// stopped has the symbols that a user has stopped. What their books trade then is for no signal.
 	stopped []string
+	// resumes reports whether the next start follows a stop. Otherwise it may not lead to a trade.
+	resumes bool
 }
 
 func newSignalLog() signalLog {
@@ -48,7 +47,7 @@ type answeredSignal struct {
 	api.SignalAnswer
 }
 
-// cause is the first copy of a signal in the log, a start of the basket, or prices that may show a drift.
+// cause is the first copy of a signal in the log, a start of the basket after a stop, or prices that may show a drift.
 type cause struct {
 	index     uint64
 	committed exchange.Micros
@@ -65,8 +64,10 @@ func (c *cause) concerns(symbol string) bool {
 
 type plannedOrder struct {
 	index   uint64
+	task    int64
 	sendBy  exchange.Micros
-	missing bool // its trader has given it up
+	missing bool   // its trader has given it up
+	closed  uint64 // index of the step with its end and its fills; 0: none
 }
 
 // signalCommitted notes a committed command. The caller holds r.mu.
@@ -76,9 +77,11 @@ func (r *recorder) signalCommitted(index uint64, c replicated.Command) {
 		l.stopped = append(l.stopped, c.Settings.Symbols...)
 	}
 	known := c.Signal != nil && slices.ContainsFunc(l.causes, func(k cause) bool { return k.signal != nil && k.signal.ID == c.Signal.ID })
-	if c.Signal != nil && !known || c.Basket != nil || c.Marks != nil && r.w.hasDrift() {
+	starts := c.Basket != nil && !c.Basket.Stop
+	if c.Signal != nil && !known || starts && l.resumes || c.Marks != nil && r.w.hasDrift() {
 		l.causes = append(l.causes, cause{index, exchange.MicrosOf(r.w.venue.now()), c.Signal})
 	}
+	l.resumes = !starts && (l.resumes || c.Basket != nil || c.Settings != nil && len(c.Settings.Trading) > 0)
 }
 
 // stepApplied notes a step of the basket with weights.
@@ -90,8 +93,12 @@ func (l *signalLog) stepApplied(index uint64, s *replicated.StepChange) {
 		}
 		l.writtenOff[key] = decimal.Max(l.writtenOff[key], p.Withdrawn.Mul(s.Price))
 		for _, o := range p.Orders {
-			k := l.planned[o.ClientID]
-			l.planned[o.ClientID] = plannedOrder{cmp.Or(k.index, index), o.SendBy, k.missing || o.State == strategy.Missing}
+			k := cmp.Or(l.planned[o.ClientID], plannedOrder{index: index, task: s.Progress.Task, sendBy: o.SendBy})
+			k.missing = k.missing || o.State == strategy.Missing
+			if k.closed == 0 && o.State == strategy.Closed {
+				k.closed = index
+			}
+			l.planned[o.ClientID] = k
 		}
 	}
 }
@@ -113,6 +120,7 @@ type modelOrder struct {
 	plannedOrder
 	id       trader.OrderID
 	filled   bool
+	divided  bool            // the exchange has rejected a sale of the book before
 	first    exchange.Micros // time of its first fill; 0: none
 	quantity decimal.Decimal // that it has added to the base asset, after commissions
 	cash     decimal.Decimal // that it has added to the quote asset
@@ -120,12 +128,17 @@ type modelOrder struct {
 
 func (o *modelOrder) String() string { return fmt.Sprint(o.Symbol, " ", o.Side, " ", o.ClientOrderID) }
 
-// isGivenUp reports whether the exchange has accepted the order when its trader no longer had to wait for it.
-func (o *modelOrder) isGivenUp() bool {
-	return o.Time > o.sendBy+exchange.Minute || o.missing && o.Time > o.sendBy+exchange.Micros(unsentAfter.Microseconds())
-}
+// isGivenUp reports whether the exchange has accepted the order over a minute after its deadline. Nothing is promised for
+// such an order, so the rules leave it out, and the summary counts it.
+func (o *modelOrder) isGivenUp() bool { return o.Time > o.sendBy+exchange.Minute }
 
 func (o *modelOrder) isExit() bool { return o.id.Leg > strategy.MaxLeg }
+
+// isRestOf reports whether the order is the next part of a sale that the exchange did not take whole, planned when the log
+// had the fills of the part before.
+func (o *modelOrder) isRestOf(before *modelOrder) bool {
+	return o.Side == exchange.Sell && before.divided && before.closed != 0 && before.closed <= o.index
+}
 
 // modelOrders returns the accepted orders of the basket with weights, oldest first.
 func (r *recorder) modelOrders() []*modelOrder {
@@ -136,11 +149,14 @@ func (r *recorder) modelOrders() []*modelOrder {
 func (r *recorder) readModel(filled func(*modelOrder, *sim.JournalEntry)) (all []*modelOrder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	byID := make(map[string]*modelOrder)
+	byID, rejected := make(map[string]*modelOrder), make(map[string]bool)
 	for _, e := range r.journal {
 		switch o := byID[e.ClientOrderID]; {
-		case e.Event == sim.JournalOrder && o == nil && bookOf(&exchange.Order{Symbol: e.Symbol, ClientID: e.ClientOrderID}) == modelName:
-			o = &modelOrder{JournalEntry: e, plannedOrder: r.signals.planned[e.ClientOrderID]}
+		case bookOf(&exchange.Order{Symbol: e.Symbol, ClientID: e.ClientOrderID}) != modelName:
+		case e.Event == sim.JournalReject && e.Side == exchange.Sell:
+			rejected[e.Symbol] = true
+		case e.Event == sim.JournalOrder && o == nil:
+			o = &modelOrder{JournalEntry: e, plannedOrder: r.signals.planned[e.ClientOrderID], divided: rejected[e.Symbol]}
 			o.id, _ = trader.ParseOrderID(e.ClientOrderID) // bookOf has done it
 			all, byID[e.ClientOrderID] = append(all, o), o
 		case e.Event == sim.JournalFill && o != nil:
@@ -182,20 +198,20 @@ func (l *signalLog) checkFates(w *world, stored []follow.Record) {
 			w.recorder.addViolation("signal-ends", "signal %d was answered, and is not stored", a.Number)
 		case stored[i].Number != a.Number:
 			w.recorder.addViolation("executed-once", "signal %s was number %d, and is now %d", a.ID, a.Number, stored[i].Number)
-		case a.Fate != follow.Accepted && a.Fate != stored[i].Fate || stored[i].Fate == follow.Accepted && !w.hasDrift():
+		case a.Fate != follow.Accepted && a.Fate != stored[i].Fate || stored[i].Fate == follow.Accepted:
 			w.recorder.addViolation("signal-ends", "signal %d was %s, and is now %s", a.Number, a.Fate, stored[i].Fate)
 		}
 	}
 }
 
-// checkOnce checks that a cause leads to one side in a symbol, and to one purchase that is filled. Sales can have parts, and the
-// first one after a cause can be for the cause before it.
+// checkOnce checks that nothing is traded for a task after one of its orders is filled, nor for a cause in a symbol after a
+// purchase is. A sale can still be for the cause before the latest one.
 func (l *signalLog) checkOnce(w *world, orders []*modelOrder) {
 	type key struct {
 		symbol string
 		cause  uint64
 	}
-	bought := make(map[key]*modelOrder)
+	bought, done := make(map[key]*modelOrder), make(map[int64]*modelOrder)
 	orders = slices.Clone(orders)
 	slices.SortStableFunc(orders, func(a, b *modelOrder) int { return int(a.index) - int(b.index) })
 	for _, o := range orders {
@@ -208,8 +224,14 @@ func (l *signalLog) checkOnce(w *world, orders []*modelOrder) {
 				k.cause = c.index
 			}
 		}
-		if before := bought[k]; k.cause == 0 || before != nil && !w.venue.lacksCoins(o.Symbol) {
+		if before := bought[k]; k.cause == 0 || before != nil {
 			w.recorder.addViolation("executed-once", "%s has no signal of its own: the latest one, at index %d, has led to %v", o, k.cause, before)
+		}
+		if before := done[o.task]; before != nil && !o.isRestOf(before) {
+			w.recorder.addViolation("executed-once", "%s is for task %d, which %s has carried out", o, o.task, before)
+		}
+		if o.filled {
+			done[o.task] = o
 		}
 		if o.Side == exchange.Buy && o.filled {
 			bought[k] = o
@@ -307,4 +329,31 @@ func (w *world) checkShares(weights map[string]decimal.Decimal, sent time.Durati
 			w.recorder.addViolation("reaches-weights", "%s has the share %s after a signal with the weight %s is done", symbol, share.Round(4), weights[symbol])
 		}
 	}
+}
+
+// count returns how often the events have happened that the rules are about.
+func (l *signalLog) count(orders []*modelOrder, stored []follow.Record) map[string]int {
+	counts := make(map[string]int)
+	add := func(what string, happened bool) {
+		if happened {
+			counts[what]++
+		}
+	}
+	for _, r := range stored {
+		add("signals", !r.Own())
+		add("signals "+string(r.Fate), !r.Own())
+	}
+	for _, a := range l.answers {
+		add("repetitions", a.Duplicate)
+	}
+	for _, o := range orders {
+		add("orders for signals", !o.isExit() && o.first != 0)
+		add("exits", o.isExit() && o.first != 0)
+		add("orders accepted after their deadline", !o.isExit() && o.Time > o.sendBy)
+		add("orders accepted over a minute after it", !o.isExit() && o.isGivenUp())
+	}
+	for _, o := range l.planned {
+		add("orders given up", o.missing)
+	}
+	return counts
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"testing"
 	"time"
 
 	"hedgehog/exchange/decimal"
@@ -23,16 +22,6 @@ const fateBound = outcomeBound + 45*time.Second
 
 // modelBudget is the budget of the basket with weights.
 var modelBudget = decimal.NewFromInt(900)
-
-// TestSignalSeeds is TestSeeds with -signals.
-func TestSignalSeeds(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds")
-	}
-	defer func(was bool) { *withSignals = was }(*withSignals)
-	*withSignals = true
-	TestSeeds(t)
-}
 
 // hasDrift reports whether the basket with weights rebalances by itself.
 func (w *world) hasDrift() bool { return w.seed%3 == 0 }
@@ -215,5 +204,7 @@ func (w *world) checkSignals() error {
 	l.checkCash(w)
 	l.checkExits(w, orders)
 	l.checkTraded(w, orders, stored)
+	l.answers = answers // without the repetitions above
+	w.signalCounts = l.count(orders, stored)
 	return nil
 }

@@ -41,7 +41,10 @@ type world struct {
 	gossip   *gossipNet
 	recorder *recorder
 	history  checkertest.History
-	coverage coverage // set when the run has ended
+
+	// These are set when the run has ended.
+	coverage     coverage
+	signalCounts map[string]int
 
 	mu           sync.Mutex // guards the following fields, and fields of machines and incarnations
 	links        map[link]linkConditions
