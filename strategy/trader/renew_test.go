@@ -89,7 +89,7 @@ func TestPartialSaleRenewsThePosition(t *testing.T) {
 		t.Errorf("the old position %+v, want a profit of 30", old)
 	}
 	p := s.Positions[1]
-	if !p.Renewed || !p.Held.Equal(amount("70")) || !p.AveragePrice().Equal(one) || p.Since != since || !p.Orders[0].StopPrice.Equal(amount("0.5")) {
+	if !p.Renewed || !p.Held.Equal(amount("70")) || !p.AveragePrice().Equal(amount("1")) || p.Since != since || !p.Orders[0].StopPrice.Equal(amount("0.5")) {
 		t.Errorf("the new position %+v, want 70 at 1 with their stop-loss", p)
 	}
 }

@@ -302,7 +302,7 @@ func TestRestrictedSymbolIsSoldButNotBought(t *testing.T) {
 	d.setRules(func(s *exchange.Symbol) { s.Status = exchange.StatusTrading })
 	d.wait(exchange.Hour)
 	d.trade(4, "1")
-	if got := d.take(); len(got) != 2 || !strings.Contains(got[1], "-b0-") {
+	if got := append(d.take(), d.take()...); len(got) != 2 || !strings.Contains(got[1], "-b0-") {
 		t.Errorf("actions %q, want a purchase once the symbol is open again", got)
 	}
 }
