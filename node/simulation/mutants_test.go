@@ -151,7 +151,7 @@ func foundTable(all []foundMutant) string {
 	return text.String()
 }
 
-// firstRuns has the run that is tried first for a mutant, unless that is seed 1 with -busy or -lasting. It saves time, and
+// firstRuns has the run that is tried first for a mutant, unless that is seed 1 with -busy, -lasting or -signals. It saves time, and
 // names the mutants that need -aimed. A change of the nodes or of the simulation can make a seed another run.
 var firstRuns = map[string]seedRun{
 	"lease counted from the answer":                         {"-aimed", 1},

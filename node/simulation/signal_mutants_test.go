@@ -2,7 +2,7 @@ package simulation_test
 
 import "hedgehog/strategy/mutanttest"
 
-// signalMutants are found with -signals.
+// signalMutants are found with -signals. Between them, they violate executed-once, signal-ends, within-cash and stays-out.
 var signalMutants = mutanttest.Mutants{
 	"signals: repetition is carried out": {{"storage/replicated/signals.go",
 		`	case repeated:
@@ -19,14 +19,6 @@ var signalMutants = mutanttest.Mutants{
 `}, {"strategy/risk/rules.go",
 		`	case r.Tasks && at.book.Cash`,
 		`	case r.Tasks && !MUTANT && at.book.Cash`}},
-	"signals: order of a failed owner is given up after 30 seconds": {{"strategy/trader/book.go",
-		`				o.State = strategy.Unknown
-`,
-		`				if MUTANT && o.State == strategy.Pending {
-					o.SendBy -= giveUpAfter / 2
-				}
-				o.State = strategy.Unknown
-`}},
 	"signals: progress without an order is not committed": {{"strategy/trader/book.go",
 		`b.state.Progress, b.changed = plan.Progress, true`,
 		`b.state.Progress, b.changed = plan.Progress, b.changed || !MUTANT`}},

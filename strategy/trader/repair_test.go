@@ -300,11 +300,7 @@ func TestRestrictedSymbolIsSoldButNotBought(t *testing.T) {
 	d.trade(3, "1")
 	d.want()
 	d.setRules(func(s *exchange.Symbol) { s.Status = exchange.StatusTrading })
-	d.wait(exchange.Hour)
-	d.trade(4, "1")
-	if got := append(d.take(), d.take()...); len(got) != 2 || !strings.Contains(got[1], "-b0-") {
-		t.Errorf("actions %q, want a purchase once the symbol is open again", got)
-	}
+	d.want("commit", "send 1-0-b0-1")
 }
 
 func TestBookOfADelistedSymbolCanBeStopped(t *testing.T) {
