@@ -103,6 +103,8 @@ func ReadSignal(body []byte) (Signal, error) {
 
 func (m *message) signal() (s Signal, err error) {
 	s = Signal{RequestID: string(m.RequestID), Symbol: string(cmp.Or(m.Symbol, m.Ticker, m.Instrument, m.TVInstrument))}
+	// The chart of a perpetual future stands for its spot market.
+	s.Symbol = strings.TrimSuffix(strings.TrimSuffix(s.Symbol, ".P"), "-SWAP")
 	if err := strategy.CheckRequestID(s.RequestID); err != nil && s.RequestID != "" {
 		return Signal{}, err
 	}

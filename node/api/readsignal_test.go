@@ -26,6 +26,8 @@ var signalMessages = []struct{ name, message, want string }{
 		`{` + noon + `,"symbol":"BTCUSDT","weight":"0"}`},
 	{"enter_long", `{"action":"ENTER_LONG","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","position":"long"}`},
 	{"exit_long", `{"action":"exit_long","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","weight":"0"}`},
+	{"perpetual", `{"ticker":"SOLUSDT.P","position":"long",` + noon + `}`, `{` + noon + `,"symbol":"SOLUSDT","position":"long"}`},
+	{"swap", `{"action":"EXIT_LONG","instrument":"BTC-USDT-SWAP",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","weight":"0"}`},
 	{"sentiment", `{"ticker":"BTCUSD","action":"buy","sentiment":"bullish","quantity":3,` + noon + `}`, `{` + noon + `,"symbol":"BTCUSD","position":"long"}`},
 
 	{"bare buy", `{"ticker":"BTC","action":"buy",` + noon + `}`, "buy and sell do not say what to hold"},
