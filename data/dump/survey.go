@@ -359,10 +359,7 @@ func (s *survey) findDateOrder() error {
 			unclear = text
 		}
 	}
-	if unclear != "" {
-		return fmt.Errorf("%.60q can begin with the day or with the month: choose with --dates %s or --dates %s", unclear, DayFirst, MonthFirst)
-	}
-	return nil
+	return errUnclearDate(unclear)
 }
 
 // findDirection sets s.newestFirst if most rows are older than the previous one.

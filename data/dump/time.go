@@ -162,6 +162,14 @@ func dateOrderOf(text string) (order DateOrder, matters bool) {
 	return "", a != b
 }
 
+// errUnclearDate returns the error for a date that can be read in two ways, and nil for "".
+func errUnclearDate(text string) error {
+	if text == "" {
+		return nil
+	}
+	return fmt.Errorf("%.60q can begin with the day or with the month: choose with --dates %s or --dates %s", text, DayFirst, MonthFirst)
+}
+
 // lacksZone reports whether the time that text means depends on the zone.
 func (n notation) lacksZone(text string) bool {
 	n.zone = time.UTC

@@ -1,13 +1,10 @@
 package api
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"math"
 	"slices"
@@ -24,8 +21,6 @@ import (
 const (
 	// MaxSignal is the maximum size of a signal's message in bytes.
 	MaxSignal = 16 << 10
-	// MaxSignalFile is the maximum size of a file of past signals in bytes.
-	MaxSignalFile = 32 << 20
 	// maxSignalName is the maximum length of the name of an asset or a symbol in a signal, in bytes.
 	maxSignalName = 64
 )
@@ -86,7 +81,10 @@ func (s *scalar) UnmarshalJSON(data []byte) error {
 
 // ReadSignal reads a Signal, or the JSON message of a charting service that has the position after its order. The result has
 // weights from 0 to 1 with at most eight decimal places. Its names are not checked.
-func ReadSignal(body []byte) (Signal, error) {
+func ReadSignal(body []byte) (Signal, error) { return ReadSignalIn(body, time.UTC) }
+
+// ReadSignalIn is ReadSignal with the zone for a time of day that has none.
+func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 	if len(body) > MaxSignal {
 		return Signal{}, fmt.Errorf("the message is too long: want at most %d bytes", MaxSignal)
 	}
@@ -98,10 +96,10 @@ func ReadSignal(body []byte) (Signal, error) {
 		}
 		return Signal{}, fmt.Errorf("%w: %s", err, example)
 	}
-	return m.signal()
+	return m.signal(zone)
 }
 
-func (m *message) signal() (s Signal, err error) {
+func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	s = Signal{RequestID: string(m.RequestID), Symbol: string(cmp.Or(m.Symbol, m.Ticker, m.Instrument, m.TVInstrument))}
 	// The chart of a perpetual future stands for its spot market.
 	s.Symbol = strings.TrimSuffix(strings.TrimSuffix(s.Symbol, ".P"), "-SWAP")
@@ -109,7 +107,7 @@ func (m *message) signal() (s Signal, err error) {
 		return Signal{}, err
 	}
 	if at := cmp.Or(m.Time, m.Timestamp); at != "" {
-		if s.Time, err = readTime(string(at)); err != nil {
+		if s.Time, err = readTime(string(at), zone); err != nil {
 			return Signal{}, fmt.Errorf("time %.40q: %w", at, err)
 		}
 	} else if s.RequestID == "" {
@@ -121,7 +119,7 @@ func (m *message) signal() (s Signal, err error) {
 	case m.Weights != nil && s.Symbol+string(m.Weight+position) != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
 	case m.Weights != nil:
-		s.Weights, err = readWeights(m.Weights)
+		s.Weights, err = ReadWeights(m.Weights)
 	case s.Symbol == "":
 		err = errors.New(`want "weights", or a "symbol" with a "weight" or a "position"`)
 	case len(s.Symbol) > maxSignalName:
@@ -154,17 +152,22 @@ func (s *Signal) setPosition(position string) error {
 	return nil
 }
 
-// readTime reads a time as people write it, by default in UTC, or as seconds or milliseconds since 1970.
-func readTime(text string) (time.Time, error) {
+// readTime reads a time as people write it, or as seconds, milliseconds or microseconds since 1970.
+func readTime(text string, zone *time.Location) (time.Time, error) {
+	if !strings.Contains(text, ":") {
+		zone = time.UTC // the days of the exchange
+	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		t, err = human.ParseTime(text, time.UTC)
+		t, err = human.ParseTime(text, zone)
 	}
-	if n, notNumber := strconv.ParseFloat(text, 64); notNumber == nil && n >= 1e9 && n < 1e13 {
-		if n < 1e10 {
-			n *= 1000
-		}
+	switch n, _ := strconv.ParseFloat(text, 64); {
+	case n >= 1e9 && n < 1e10:
+		t, err = time.UnixMilli(int64(math.Round(n*1000))), nil
+	case n >= 1e10 && n < 1e13:
 		t, err = time.UnixMilli(int64(math.Round(n))), nil
+	case n >= 1e15 && n < 1e16:
+		t, err = time.UnixMicro(int64(n)), nil
 	}
 	if year := t.UTC().Year(); err == nil && (year < 2000 || year > 2200) {
 		err = errors.New("want a time from 2000 to 2200, such as 2026-03-01T12:00:00Z")
@@ -172,7 +175,8 @@ func readTime(text string) (time.Time, error) {
 	return t.UTC(), err
 }
 
-func readWeights(texts map[string]scalar) (weights map[string]decimal.Decimal, err error) {
+// ReadWeights reads the weights of a Signal, by their names.
+func ReadWeights[T ~string](texts map[string]T) (weights map[string]decimal.Decimal, err error) {
 	weights = make(map[string]decimal.Decimal, len(texts))
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		if name == "" || len(name) > maxSignalName {
@@ -196,81 +200,4 @@ func readWeight(name, text string) (decimal.Decimal, error) {
 		return w, fmt.Errorf("weight %.40q of %.40q: want 0 to 1, or 0%% to 100%%", text, name)
 	}
 	return w, nil
-}
-
-// ReadSignals reads a file of past signals, each with a time, and returns them in its order. It has a message for
-// ReadSignal in each line, or is CSV with the header time,BTC,ETH and a row of weights for each signal. An empty cell is 0.
-func ReadSignals(file []byte) (all []Signal, err error) {
-	if len(file) > MaxSignalFile {
-		return nil, fmt.Errorf("the file is too long: want at most %d MB", MaxSignalFile>>20)
-	}
-	file = human.DecodeText(file)
-	if bytes.HasPrefix(bytes.TrimSpace(file), []byte("{")) {
-		all, err = readSignalLines(file)
-	} else {
-		all, err = readSignalTable(file)
-	}
-	if err == nil && len(all) == 0 {
-		err = errors.New("the file has no signals: want a JSON message in each line, or CSV with the header time,BTC,ETH")
-	}
-	return all, err
-}
-
-func readSignalLines(file []byte) (all []Signal, err error) {
-	n := 0
-	for line := range bytes.Lines(file) {
-		if n++; len(bytes.TrimSpace(line)) == 0 {
-			continue
-		}
-		s, err := ReadSignal(line)
-		if err == nil && s.Time.IsZero() {
-			err = errors.New(`a past signal needs a "time"`)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", n, err)
-		}
-		all = append(all, s)
-	}
-	return all, nil
-}
-
-func readSignalTable(file []byte) (all []Signal, err error) {
-	rows := csv.NewReader(bytes.NewReader(file))
-	var names []string
-	for {
-		row, err := rows.Read()
-		if errors.Is(err, io.EOF) {
-			return all, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		for i := range row {
-			row[i] = strings.TrimSpace(row[i])
-		}
-		line, _ := rows.FieldPos(0)
-		if names == nil {
-			names = row[1:]
-			// pandas gives the column of an index no name.
-			isTime := slices.Contains([]string{"", "time", "timestamp", "date", "datetime"}, strings.ToLower(row[0]))
-			if !isTime || len(names) == 0 || len(slices.Compact(slices.Sorted(slices.Values(names)))) < len(names) {
-				return nil, fmt.Errorf("line %d: want a header such as time,BTC,ETH with each name once, or a JSON message", line)
-			}
-			continue
-		}
-		if row[0] == "" {
-			return nil, fmt.Errorf("line %d: a past signal needs a time", line)
-		}
-		m := message{Time: scalar(row[0]), Weights: make(map[string]scalar)}
-		for i, cell := range row[1:] {
-			if cell != "" {
-				m.Weights[names[i]] = scalar(cell)
-			}
-		}
-		s, err := m.signal()
-		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", line, err)
-		}
-		all = append(all, s)
-	}
 }

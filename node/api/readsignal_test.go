@@ -24,6 +24,7 @@ var signalMessages = []struct{ name, message, want string }{
 		"strategy_info":{"market_position":"long","market_position_size":"2"},"order":{"amount":"2"}}`, `{` + noon + `,"symbol":"BTCUSDT","position":"long"}`},
 	{"id and amount are ignored", `{"id":"Long","action":"sell","instrument":"BTCUSDT","marketPosition":"flat","amount":"1","timestamp":"2026-03-01T12:00:00Z"}`,
 		`{` + noon + `,"symbol":"BTCUSDT","weight":"0"}`},
+	{"microseconds", `{"time":1772366400000000,"weights":{}}`, `{` + noon + `,"weights":{}}`},
 	{"enter_long", `{"action":"ENTER_LONG","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","position":"long"}`},
 	{"exit_long", `{"action":"exit_long","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","weight":"0"}`},
 	{"perpetual", `{"ticker":"SOLUSDT.P","position":"long",` + noon + `}`, `{` + noon + `,"symbol":"SOLUSDT","position":"long"}`},
@@ -68,64 +69,36 @@ func TestReadSignal(t *testing.T) {
 	}
 }
 
-var signalFiles = []struct{ name, file, want string }{
-	{"lines", "\n{" + noon + `,"weights":{"BTC":1}}` + "\r\n\n{" + noon + `,"symbol":"BTC","position":"flat"}`,
-		`[{` + noon + `,"weights":{"BTC":"1"}},{` + noon + `,"symbol":"BTC","weight":"0"}]`},
-	{"table", "\ufefftime, BTC,ETH\r\n2026-03-01T12:00:00Z,60%, 0.4\r\n\r\n2026-03-02,,\r\n",
-		`[{` + noon + `,"weights":{"BTC":"0.6","ETH":"0.4"}},{"time":"2026-03-02T00:00:00Z","weights":{}}]`},
-	{"table of pandas", ",BTC\n2026-03-01 12:00:00+00:00,0.3333333333333333\n", `[{` + noon + `,"weights":{"BTC":"0.33333333"}}]`},
-	{"line without a time", "{" + noon + `,"weights":{}}` + "\n" + `{"request_id":"a","weights":{}}`, `line 2: a past signal needs a "time"`},
-	{"row without a time", "time,BTC\n,1\n", "line 2: a past signal needs a time"},
-	{"bad cell", "time,BTC\n\n2026-03-01,x\n", `line 3: weight "x" of "BTC"`},
-	{"short row", "time,BTC,ETH\n2026-03-01,1\n", "line 2"},
-	{"no header", "2026-03-01,1\n", "line 1: want a header"},
-	{"column twice", "time,BTC,BTC\n2026-03-01,1,0\n", "each name once"},
-	{"empty", "", "no signals"},
-}
-
-func TestReadSignals(t *testing.T) {
-	for _, tt := range signalFiles {
-		t.Run(tt.name, func(t *testing.T) {
-			all, err := api.ReadSignals([]byte(tt.file))
-			checkRead(t, all, err, tt.want)
-		})
-	}
-}
-
 // What is read is complete and within the limits, and is read again as the same.
 func FuzzReadSignal(f *testing.F) {
 	for _, tt := range signalMessages {
 		f.Add([]byte(tt.message))
 	}
-	for _, tt := range signalFiles {
-		f.Add([]byte(tt.file))
-	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		all, _ := api.ReadSignals(data)
-		if s, err := api.ReadSignal(data); err == nil {
-			all = append(all, s)
-		} else if len(err.Error()) > 1000 {
-			t.Errorf("an error of %d bytes", len(err.Error()))
+		s, err := api.ReadSignal(data)
+		if err != nil {
+			if len(err.Error()) > 1000 {
+				t.Errorf("an error of %d bytes", len(err.Error()))
+			}
+			return
 		}
-		for _, s := range all {
-			forms := 0
-			for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long} {
-				if is {
-					forms++
-				}
+		forms := 0
+		for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long} {
+			if is {
+				forms++
 			}
-			if forms != 1 || (s.Symbol == "") != (s.Weights != nil) || s.RequestID == "" && s.Time.IsZero() {
-				t.Fatalf("incomplete signal %+v", s)
+		}
+		if forms != 1 || (s.Symbol == "") != (s.Weights != nil) || s.RequestID == "" && s.Time.IsZero() {
+			t.Fatalf("incomplete signal %+v", s)
+		}
+		for _, w := range s.Weights {
+			if w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) || w.Exponent() < -8 {
+				t.Fatalf("weight %s", w)
 			}
-			for _, w := range s.Weights {
-				if w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) || w.Exponent() < -8 {
-					t.Fatalf("weight %s", w)
-				}
-			}
-			if text, _ := json.Marshal(s); len(text) <= api.MaxSignal && !strings.Contains(string(text), `\ufffd`) {
-				again, err := api.ReadSignal(text)
-				checkRead(t, again, err, string(text))
-			}
+		}
+		if text, _ := json.Marshal(s); len(text) <= api.MaxSignal && !strings.Contains(string(text), `\ufffd`) {
+			again, err := api.ReadSignal(text)
+			checkRead(t, again, err, string(text))
 		}
 	})
 }

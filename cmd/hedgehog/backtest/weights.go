@@ -1,7 +1,6 @@
 package backtest
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
@@ -80,39 +78,15 @@ func addWeights(c *cli.Context, db *storage.DB, r *load.Request) (err error) {
 		return errSymbolOfSeveral(c)
 	}
 	if c.IsSet("signals") {
-		if b.Signals, err = readSignals(c.String("signals"), names.Quote, state); err != nil {
+		opts, err := command.TableOptions(c)
+		if err != nil {
+			return err
+		}
+		if b.Signals, err = readSignals(c.Context, c.String("signals"), opts, names.Quote, state); err != nil {
 			return fmt.Errorf("--signals %s: %w", c.String("signals"), err)
 		}
 	}
 	return nil
-}
-
-// readSignals reads a file of past signals for a basket. A symbol that the basket lacks is an error: live trading would
-// refuse every signal that names it.
-func readSignals(path, quote string, state *follow.State) ([]follow.Signal, error) {
-	text, err := human.ReadText(path, api.MaxSignalFile)
-	if err != nil {
-		return nil, err
-	}
-	sent, err := api.ReadSignals(text)
-	if err != nil {
-		return nil, err
-	}
-	names := api.Names{Quote: quote, Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
-	all, long := make([]follow.Signal, len(sent)), state.Long()
-	for i, s := range sent {
-		all[i], err = s.Resolve(names, long)
-		for symbol := range all[i].Weights {
-			if !names.Exists(symbol) {
-				err = cmp.Or(err, fmt.Errorf("%s is not among the basket's symbols: add it with --symbols", symbol))
-			}
-		}
-		if err != nil {
-			return nil, fmt.Errorf("the signal of %s: %w", formatISO(exchange.MicrosOf(s.Time)), err)
-		}
-		all[i].Source = "file"
-	}
-	return all, nil
 }
 
 // weightsNotes names the symbols of a basket with weights that lack a day or more of its period.

@@ -117,6 +117,18 @@ func findSeparator(text string) rune {
 	return ','
 }
 
+// SeparateLikeHeader has the first separator of a text file count for all of it. Open finds it only for four columns or more.
+func (f *File) SeparateLikeHeader() error {
+	if f.text.separator == 0 {
+		return nil
+	}
+	head, err := f.head()
+	if i := bytes.IndexAny(head, "\t;|,"); i >= 0 {
+		f.text.separator = rune(head[i])
+	}
+	return err
+}
+
 // decode returns the text in UTF-8, with lines that end with a line feed.
 func (f *File) decode() (*stream, error) {
 	s, err := f.unpack()

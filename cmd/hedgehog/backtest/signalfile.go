@@ -1,0 +1,100 @@
+package backtest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hedgehog/data/dump"
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/strategy/follow"
+)
+
+// maxSignalFile is the maximum size of a file of past signals in bytes.
+const maxSignalFile = 32 << 20
+
+// readSignals reads a file of past signals for a basket. A symbol that the basket lacks is an error: live trading would
+// refuse every signal that names it.
+func readSignals(ctx context.Context, path string, opts dump.Options, quote string, state *follow.State) ([]follow.Signal, error) {
+	text, err := human.ReadText(path, maxSignalFile)
+	if err != nil {
+		return nil, err
+	}
+	sent, err := parseSignals(ctx, text, opts)
+	if err != nil {
+		return nil, err
+	}
+	names := api.Names{Quote: quote, Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
+	all, long := make([]follow.Signal, len(sent)), state.Long()
+	for i, s := range sent {
+		all[i], err = s.Resolve(names, long)
+		for symbol := range all[i].Weights {
+			if !names.Exists(symbol) {
+				err = cmp.Or(err, fmt.Errorf("%s is not among the basket's symbols: add it with --symbols", symbol))
+			}
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the signal of %s: %w", formatISO(exchange.MicrosOf(s.Time)), err)
+		}
+		all[i].Source = "file"
+	}
+	return all, nil
+}
+
+// parseSignals parses a message in each line, or a table with a row of weights for each signal. Times without a zone are read
+// as those of candles, so that no signal trades before it was known.
+func parseSignals(ctx context.Context, text []byte, opts dump.Options) (all []api.Signal, err error) {
+	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		all, err = parseSignalLines(text, cmp.Or(opts.Zone, time.UTC))
+	} else if len(bytes.TrimSpace(text)) > 0 {
+		all, err = parseSignalTable(ctx, text, opts)
+	}
+	if err == nil && len(all) == 0 {
+		err = errors.New("the file has no signals: want a JSON message in each line, or CSV with the header time,BTC,ETH")
+	}
+	return all, err
+}
+
+func parseSignalLines(text []byte, zone *time.Location) (all []api.Signal, err error) {
+	n := 0
+	for line := range bytes.Lines(text) {
+		if n++; len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		s, err := api.ReadSignalIn(line, zone)
+		if err == nil && s.Time.IsZero() {
+			err = errors.New(`a past signal needs a "time"`)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", n, err)
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+func parseSignalTable(ctx context.Context, text []byte, opts dump.Options) (all []api.Signal, err error) {
+	rows, err := dump.ReadDated(ctx, text, "signals.csv", opts)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		if len(row.Values) == 0 && len(all) == 0 { // such as while a moving window fills; nothing is held yet
+			continue
+		}
+		weights, err := api.ReadWeights(row.Values)
+		if len(row.Values) == 0 {
+			err = errors.New("no weights: write 0 to sell everything, or leave the row out to change nothing")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", row.Line, err)
+		}
+		all = append(all, api.Signal{Time: row.Time.Time().UTC(), Weights: weights})
+	}
+	return all, nil
+}

@@ -1,0 +1,71 @@
+package backtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/dump"
+	"hedgehog/exchange/decimal"
+)
+
+var newYork = dump.Options{Zone: time.FixedZone("-05", -5*3600)}
+
+var signalFiles = []struct {
+	name, text string
+	opts       dump.Options
+	want       string // the signals, or a part of the error
+}{
+	{"lines", "\n" + `{"time":"2026-03-01T12:00:00Z","weights":{"BTC":1}}` + "\r\n\n" + `{"time":"2026-03-02","weights":{}}`, newYork, "03-01 12:00 map[BTC:1]; 03-02 00:00 map[]; "},
+	{"line in a zone", `{"time":"2026-03-01 12:00","weights":{"BTC":1}}`, newYork, "03-01 17:00 map[BTC:1]; "},
+	{"table", "time, BTC,ETH\r\n2026-03-01 12:00, 60%, 0.4\r\n\r\n2026-03-02,0,\r\n", dump.Options{}, "03-01 12:00 map[BTC:0.6 ETH:0.4]; 03-02 00:00 map[BTC:0]; "},
+	{"table in a zone", "time,BTC\n2026-03-01 12:00,1\n2026-03-02,0\n", newYork, "03-01 17:00 map[BTC:1]; 03-02 00:00 map[BTC:0]; "},
+	{"index of times", ",BTC\n2026-03-01 12:00:00+00:00,0.3333333333333333\n", newYork, "03-01 12:00 map[BTC:0.33333333]; "},
+	{"index of numbers", ",time,BTC,ETH\n0,2026-02-28,NaN,\n1,2026-03-01,NaN,1\n", dump.Options{}, "03-01 00:00 map[ETH:1]; "},
+	{"semicolons", "sep=;\nDate;BTC;ETH\n01.03.2026;0,125;12,5%\n", dump.Options{}, "03-01 00:00 map[BTC:0.125 ETH:0.125]; "},
+	{"tabs", "time\tBTC\n3/1/2026\t1\n3/15/2026\t0\n", dump.Options{}, "03-01 00:00 map[BTC:1]; 03-15 00:00 map[BTC:0]; "},
+	{"given order", "time,BTC\n3/1/2026,1\n", dump.Options{Dates: dump.MonthFirst}, "03-01 00:00 map[BTC:1]; "},
+
+	{"unclear order", "time,BTC\n3/1/2026,1\n", dump.Options{}, "--dates day-first"},
+	{"empty row", "time,BTC,ETH\n2026-03-01,1,0\n2026-03-02,,\n", dump.Options{}, "line 3: no weights"},
+	{"line without a time", `{"time":"2026-03-01","weights":{}}` + "\n" + `{"request_id":"a","weights":{}}`, dump.Options{}, `line 2: a past signal needs a "time"`},
+	{"row without a time", "time,BTC\n,1\n", dump.Options{}, `line 2: time ""`},
+	{"bad cell", "time,BTC\n\n2026-03-01,x\n", dump.Options{}, `line 3: weight "x" of "BTC"`},
+	{"long row", "time,BTC\n2026-03-01,0,5\n", dump.Options{}, "line 2: want a time and at most 1"},
+	{"no header", "2026-03-01,1\n", dump.Options{}, "line 1: want a header"},
+	{"column twice", "time,BTC,BTC\n2026-03-01,1,0\n", dump.Options{}, "each name once"},
+	{"empty", "", dump.Options{}, "no signals"},
+}
+
+func TestFilesOfSignals(t *testing.T) {
+	for _, tt := range signalFiles {
+		all, err := parseSignals(t.Context(), []byte(tt.text), tt.opts)
+		got := ""
+		for _, s := range all {
+			got += fmt.Sprint(s.Time.Format("01-02 15:04 "), s.Weights, "; ")
+		}
+		if err == nil && got != tt.want || err != nil && !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: %q, %v; want %q", tt.name, got, err, tt.want)
+		}
+	}
+}
+
+func FuzzFileOfSignals(f *testing.F) {
+	for _, tt := range signalFiles {
+		f.Add([]byte(tt.text))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		all, _ := parseSignals(t.Context(), text, newYork)
+		for _, s := range all {
+			if s.Time.IsZero() || s.Weights == nil && s.Symbol == "" {
+				t.Errorf("incomplete signal %+v", s)
+			}
+			for _, w := range s.Weights {
+				if w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) {
+					t.Errorf("weight %s", w)
+				}
+			}
+		}
+	})
+}

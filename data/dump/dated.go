@@ -1,0 +1,109 @@
+package dump
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/data/dump/table"
+	"hedgehog/exchange"
+)
+
+// DatedRow is a row of a table with a time and values of any kind.
+type DatedRow struct {
+	Line int
+	Time exchange.Micros
+	// Values has the cells by the names of their columns, with a decimal point. It lacks those that are empty, NaN or null.
+	Values map[string]string
+}
+
+// ReadDated reads a table whose header begins with the column of the time, such as time,BTC,ETH. It takes the same forms as
+// files of candles, and uses the zone and the order of dates of opts.
+func ReadDated(ctx context.Context, content []byte, name string, opts Options) ([]DatedRow, error) {
+	file, err := table.Open(ctx, bytes.NewReader(content), int64(len(content)), name)
+	if err == nil {
+		err = file.SeparateLikeHeader()
+	}
+	if err != nil {
+		return nil, err
+	}
+	var rows []table.Row
+	for row, err := range file.Rows() {
+		if err != nil {
+			return nil, err
+		}
+		if row.Cells = slices.Clone(clean(row.Cells)); len(row.Cells) > 0 && row.Cells[0] != "sep=" {
+			rows = append(rows, row)
+		}
+		if len(rows) > maxDatedRows {
+			return nil, fmt.Errorf("too many rows: want at most %d", maxDatedRows)
+		}
+	}
+	if len(rows) == 0 {
+		return nil, nil
+	}
+	header, rows := rows[0], rows[1:]
+	at, err := timeColumn(header)
+	if err != nil {
+		return nil, err
+	}
+	n := notation{sign: '.', dates: opts.Dates, zone: cmp.Or(opts.Zone, time.UTC)}
+	if n.dates == "" {
+		if n.dates, err = dateOrderIn(rows, at); err != nil {
+			return nil, err
+		}
+	}
+	all, last := make([]DatedRow, len(rows)), exchange.Micros(0)
+	for i, row := range rows {
+		if len(row.Cells) <= at || len(row.Cells) > len(header.Cells) {
+			return nil, fmt.Errorf("line %d: want a time and at most %d values, as in the header", row.Line, len(header.Cells)-at-1)
+		}
+		if last, err = n.parseTime(row.Cells[at], last); err != nil {
+			return nil, fmt.Errorf("line %d: time %.40q: %w", row.Line, row.Cells[at], err)
+		}
+		all[i] = DatedRow{row.Line, last, make(map[string]string)}
+		for j := at + 1; j < len(row.Cells); j++ {
+			if !isBlank(row.Cells[j]) {
+				all[i].Values[header.Cells[j]] = strings.Replace(row.Cells[j], ",", ".", 1)
+			}
+		}
+	}
+	return all, nil
+}
+
+// maxDatedRows limits the memory for a file that is packed.
+const maxDatedRows = 1_000_000
+
+// timeColumn returns the index of the time in a header. pandas writes its index first and without a name, whether that has
+// the times or the numbers of the rows.
+func timeColumn(header table.Row) (at int, err error) {
+	isTime := func(name string) bool {
+		return slices.Contains([]string{"time", "timestamp", "date", "datetime"}, strings.ToLower(name))
+	}
+	if header.Cells[0] == "" && isTime(header.Cells[1]) {
+		at = 1
+	}
+	names := slices.Sorted(slices.Values(header.Cells[at+1:]))
+	if first := header.Cells[at]; first != "" && !isTime(first) || len(names) == 0 || len(slices.Compact(names)) < len(names) {
+		return 0, fmt.Errorf("line %d: want a header such as time,BTC,ETH with each name once", header.Line)
+	}
+	return at, nil
+}
+
+// dateOrderIn returns the order of the first date in a column that can be read in only one way.
+func dateOrderIn(rows []table.Row, column int) (DateOrder, error) {
+	unclear := ""
+	for _, row := range rows {
+		text := row.Cells[min(column, len(row.Cells)-1)]
+		if order, matters := dateOrderOf(text); order != "" {
+			return order, nil
+		} else if matters {
+			unclear = cmp.Or(unclear, text)
+		}
+	}
+	return "", errUnclearDate(unclear)
+}
