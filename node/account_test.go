@@ -362,6 +362,9 @@ func TestOrderWithARequestIDIsPlacedOnce(t *testing.T) {
 		}
 	}
 	buy("after the sale")
+	if p, err := n.PlaceOrder(t.Context(), order); err != nil || !p.Duplicate {
+		t.Errorf("answer %+v, %v; want a duplicate", p, err)
+	}
 	if orders, err := sim.NewClient(m.engine, "hedgehog", "test").AllOrders(t.Context(), "XRPUSDT", 0, 10); err != nil || len(orders) != 2 {
 		t.Errorf("the exchange has %+v, %v; want a purchase and a sale", orders, err)
 	}

@@ -22,6 +22,8 @@ type Position struct {
 	StopPrice decimal.Decimal `json:"stop_price,omitzero"`
 	// The lowest price at which a limit order or the take-profit sells. Missing if there is none, or if protection is missing.
 	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
+	// Whether this answers the repetition of an order by hand that has ended or is open. Nothing was placed.
+	Duplicate bool `json:"duplicate,omitempty"`
 }
 
 // PositionFill is what an order of a position has bought or sold: GET /positions/fills.

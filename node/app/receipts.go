@@ -52,7 +52,7 @@ func (m *Manual) storedOutcome(ctx context.Context, symbol string, r *strategy.R
 	switch {
 	case o.State == strategy.Open, o.ExecutedQuantity.Sign() > 0, o.State == strategy.Closed && o.Type != exchange.Market,
 		r.Side == exchange.Sell && r.Quantity.IsZero() && r.Price.IsZero() && p.Exit == strategy.ExitManual: // see sellWhatIsThere
-		return api.Position{Position: *p}, true, nil
+		return api.Position{Position: *p, Duplicate: true}, true, nil
 	case p.End == 0 && o.Refused == "":
 		return api.Position{}, false, nil
 	default:

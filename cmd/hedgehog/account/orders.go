@@ -17,7 +17,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
-	"hedgehog/strategy"
 )
 
 // BuyCommand returns "hedgehog buy".
@@ -80,7 +79,7 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 			if err != nil {
 				return err
 			}
-			return printPosition(c, &position.Position)
+			return printPosition(c, &position)
 		},
 	}
 }
@@ -110,6 +109,9 @@ func sellNow(c *cli.Context, node *api.Client, order api.ManualOrder) error {
 	if err != nil {
 		return orInterrupted(c, err, look)
 	}
+	if placed.Duplicate && order.RequestID != "" { // the open positions are not those of the first request
+		return printPosition(c, &placed)
+	}
 	positions, left := follow(open, &placed), (*followed).ordered
 	if order.Quantity.IsZero() {
 		left = (*followed).unsold
@@ -125,9 +127,13 @@ func sellNow(c *cli.Context, node *api.Client, order api.ManualOrder) error {
 	return printSale(c, node, order.Symbol, positions, left)
 }
 
-// printPosition prints what a position does.
-func printPosition(c *cli.Context, p *strategy.Position) error {
-	return command.Print(c, p, func(w io.Writer) {
+// printPosition prints what the position of an order by hand does.
+func printPosition(c *cli.Context, answer *api.Position) error {
+	p := &answer.Position
+	return command.Print(c, answer, func(w io.Writer) {
+		if answer.Duplicate && c.IsSet("request-id") {
+			fmt.Fprint(w, "ordered before, and not again: ")
+		}
 		fmt.Fprintf(w, "%s: %s, holds %s", command.PositionID(p), command.FormatStage(p), p.Held)
 		if orders := command.FormatOrders(p); orders != "-" {
 			fmt.Fprintf(w, ", open orders: %s", orders)

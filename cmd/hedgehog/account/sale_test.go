@@ -39,6 +39,8 @@ func TestSalesAreReported(t *testing.T) {
 	part := order(9, exchange.Sell, exchange.Market, exchange.Filled, "400", "400", strategy.Closed)
 	closing := state("0", "0", sell)
 	closing.Exit = strategy.ExitManual
+	earlier := state("1000", "0")
+	earlier.Number, earlier.Duplicate = 2, true
 	const position = "/api/v1/positions?id=XRPETH%2Fmanual%2F3"
 	for _, tt := range []struct {
 		name, args string
@@ -54,6 +56,7 @@ func TestSalesAreReported(t *testing.T) {
 			"XRPETH/manual/3: sold 680 XRP; 20 XRP were not on the account\n"},
 		{"by hand", "sell XRPETH", state("0", "0", sell), []api.Position{state("0", "0"), state("0", "0", sell), state("1000", "0")},
 			"XRPETH: sold 1000 XRP\n"},
+		{"repeated after a purchase", "sell XRPETH --request-id s0", earlier, nil, "ordered before, and not again: XRPETH/manual/2: closed, holds 0\n"},
 		{"a part by hand", "sell XRPETH --quantity 400", state("400", "0", part), []api.Position{state("400", "0", part)},
 			"XRPETH: sold 400 XRP\n"},
 		{"by hand, less than the strategies hold", "sell XRPETH", closing, []api.Position{closing, state("1000", "20")},
