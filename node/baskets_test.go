@@ -128,6 +128,7 @@ func TestBasketFollowsSignals(t *testing.T) {
 		"no symbol NOPEUSDT": {Symbols: []string{"NOPE"}, Trading: budget},
 		"is traded in BTC":   {Symbols: []string{"ETH/BTC"}, Trading: budget},
 		"has two weights":    {Weights: map[string]decimal.Decimal{"BTC": half, "btcusdt": half}, Trading: budget},
+		"are not invested":   {Symbols: []string{"BTC"}, Trading: []byte(`{"budget":"900000000"}`)},
 		"needs a budget":     {Symbols: []string{"BTC"}},
 		`strategy "follow"`:  {Trading: []byte(`{"budget":"500","strategy":"follow"}`)},
 	} {

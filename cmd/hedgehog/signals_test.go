@@ -102,7 +102,7 @@ func TestRotationOfTheManual(t *testing.T) {
 
 func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 	inDirectoryWithCandles(t)
-	if err := os.WriteFile("past.csv", []byte("time,BTC,XRP\n2025-02-01,0.5,0.5\n"), 0o600); err != nil {
+	if err := os.WriteFile("past.csv", []byte("time,BTC,USDT,XRP\n2025-02-01,0.4,0.1,0.5\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for flags, want := range map[string]string{
@@ -116,7 +116,7 @@ func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 		programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields("backtest --file BTCUSDT.csv "+flags)...), program.ExitUsage, want)
 	}
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields("backtest --file BTCUSDT.csv --symbols BTC --signals past.csv")...),
-		program.ExitFailure, "the signal of 2025-02-01T00:00:00Z: XRPUSDT is not among the basket's symbols")
+		program.ExitFailure, "the signal of 2025-02-01T00:00:00Z: XRP is not among the basket's symbols")
 }
 
 func TestMessagesOfTheManualAreSignals(t *testing.T) {

@@ -76,7 +76,9 @@ func TestResultsDoNotDependOnTheScale(t *testing.T) {
 			})
 		}
 	}
-	t.Run("weights", func(t *testing.T) { sameAtAllScales(t, func(places int32) []string { return weightsAtScale(t, places) }) })
+	t.Run("weights", func(t *testing.T) {
+		sameAtAllScales(t, func(places int32) []string { return weightsAtScale(t, places) })
+	})
 }
 
 // weightsAtScale runs a basket with weights and stops, of whose two symbols one has another scale.

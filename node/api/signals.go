@@ -65,6 +65,7 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	case !r.Whole:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: long}
 	}
+	names.all = true
 	if r.Weights, err = names.BySymbol(s.Weights); r.ID == "" {
 		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %t %v", int64(r.Time), r.Whole, r.Weights)))
 	}
@@ -76,6 +77,8 @@ type Names struct {
 	Quote string
 	// Exists reports whether the exchange has a symbol of exactly that name.
 	Exists func(symbol string) bool
+
+	all bool // whether a symbol that does not exist is a mistake, which is named as it was written
 }
 
 // Symbol returns the symbol for a name such as BTC, btcusdt, BTC/USDT, BTC-USDT or BINANCE:BTCUSDT. If none exists, it returns
@@ -94,6 +97,9 @@ func (n Names) Symbol(name string) (string, error) {
 	if other, err := human.FindSymbol(plain, n.Exists); err == nil && n.Exists(other) { // of another quote asset
 		return other, nil
 	}
+	if n.all {
+		return plain, nil
+	}
 	return base + n.Quote, nil
 }
 
@@ -107,6 +113,9 @@ func (n Names) BySymbol(weights map[string]decimal.Decimal) (map[string]decimal.
 	}
 	all := make(map[string]decimal.Decimal)
 	for _, name := range slices.Sorted(maps.Keys(weights)) {
+		if strings.EqualFold(name, n.Quote) { // the rest is cash anyway
+			continue
+		}
 		symbol, err := n.Symbol(name)
 		if err != nil {
 			return nil, err

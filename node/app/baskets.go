@@ -103,7 +103,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		return api.Basket{}, fmt.Errorf("%w: the new basket %s needs a budget: choose one with --budget", ErrSettings, name)
 	}
 	if after.Follow != nil {
-		if err := bs.checkWeights(ctx, &before.Basket, &after); err != nil {
+		if err := bs.checkWeights(ctx, &before, &after); err != nil {
 			return api.Basket{}, err
 		}
 		return bs.changeBasket(ctx, change)

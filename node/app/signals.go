@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/baskets"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy/follow"
@@ -143,7 +144,7 @@ func (bs *Baskets) resolveWeights(ctx context.Context, before *replicated.Basket
 }
 
 // checkWeights returns an error if a basket with weights could not trade its new symbols, or lacks the money for a new budget.
-func (bs *Baskets) checkWeights(ctx context.Context, before, after *replicated.Basket) error {
+func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketState, after *replicated.Basket) error {
 	switch {
 	case !bs.mayTrade && before.Follow == nil:
 		return errNoAccount
@@ -165,8 +166,26 @@ func (bs *Baskets) checkWeights(ctx context.Context, before, after *replicated.B
 			return fmt.Errorf("%w: the exchange does not let this account trade %s: choose another symbol", ErrSettings, symbol)
 		}
 	}
-	if before.Follow != nil && !after.Settings.Budget.GreaterThan(before.Settings.Budget) {
+	return bs.checkBudget(ctx, before, after)
+}
+
+// checkBudget returns an error if a new budget puts in more than the account has left, or takes out more than the basket has.
+func (bs *Baskets) checkBudget(ctx context.Context, before *replicated.BasketState, after *replicated.Basket) error {
+	budget := after.Settings.Budget
+	deposit := budget
+	if before.Follow != nil {
+		deposit = budget.Sub(before.Settings.Budget)
+		if err := baskets.CheckWithdrawal(before, deposit.Neg()); err != nil {
+			return fmt.Errorf("%w: budget %s: %w", ErrSettings, budget, err)
+		}
+	}
+	if deposit.Sign() <= 0 {
 		return nil
 	}
-	return bs.settings.checkMoney(ctx, after.Settings.Budget, after.Quote)
+	left, _, known, err := bs.settings.unspent(ctx, after.Quote)
+	if known && deposit.GreaterThan(left) {
+		return fmt.Errorf("%w: budget %s puts in %s %s, and the account has only %s that are not invested: choose a lower --budget",
+			ErrSettings, budget, deposit, after.Quote, left.Round(8))
+	}
+	return err
 }

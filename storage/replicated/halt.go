@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 const haltDocument = "halt"
@@ -45,6 +46,11 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			if err := PutRisk(ctx, tx, "asset", asset, assets[asset]); err != nil {
 				return Result{}, err
 			}
+		}
+	}
+	if h.Level == strategy.HaltSell {
+		if _, err := followAll(ctx, tx, h.Time, func(s *follow.State, books follow.Books) { s.SellAll(h.Time, books) }); err != nil {
+			return Result{}, err
 		}
 	}
 	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, h)

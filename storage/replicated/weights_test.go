@@ -95,6 +95,20 @@ func TestPurchaseNeedsItsTaskAndItsCash(t *testing.T) {
 	}
 }
 
+func TestOnlyAHaltThatSellsEndsSignals(t *testing.T) {
+	l := newWeightsLog(t)
+	l.must(l.signal("a", "A", "0.5"))
+	for _, tt := range []struct {
+		level strategy.HaltLevel
+		want  string
+	}{{strategy.HaltCancel, "0.5"}, {strategy.HaltSell, "0"}} {
+		l.must(replicated.Command{Halt: &replicated.Halt{Level: tt.level, Time: l.now}})
+		if got := l.basket().Follow.Members["A"].Weight; got.String() != tt.want {
+			t.Errorf("weight %s after the halt %s, want %s", got, tt.level, tt.want)
+		}
+	}
+}
+
 func TestMarksBeginTheCalendar(t *testing.T) {
 	l := newWeightsLog(t)
 	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Weights: map[string]decimal.Decimal{"A": dec("0.5")}, Every: new("day"), Add: new(dec("10"))}}))

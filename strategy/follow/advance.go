@@ -87,6 +87,7 @@ func (s *State) credit(symbol string, b strategy.BookState) {
 			w.Record.Traded = make(map[string]decimal.Decimal)
 		}
 		w.Record.Traded[symbol] = w.Record.Traded[symbol].Add(traded)
+		s.changed = append(s.changed, w.Record)
 	}
 	m.For, m.Held = m.Signal, b.Totals.Held
 }

@@ -95,10 +95,10 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record
 	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
 		switch m := s.Members[symbol]; {
 		case m == nil || m.Leaving():
-			r.Fate, r.Reason = Refused, fmt.Sprintf("%s is not among the basket's symbols: add it with --symbols", symbol)
+			r.Fate, r.Reason = Refused, fmt.Sprintf("%s is not among the basket's symbols: correct the name, or add it with --symbols", symbol)
 			return r
 		case timed && r.Time < m.Time, !timed && now < min(m.Time, m.Received)-nodeClocks:
-			r.note("%s was set later, at %s", symbol, m.Time.Time().UTC().Format(time.RFC3339))
+			r.note("%s was set later, at %s", symbol, m.Time.Time().UTC().Format(time.RFC3339Nano))
 			delete(weights, symbol)
 		}
 	}
@@ -133,7 +133,7 @@ func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, stri
 	case -age > maxAhead:
 		return Refused, "its time is more than a minute ahead: set the sender's clock, and name the time zone"
 	case total.GreaterThan(one):
-		return Refused, fmt.Sprintf("the weights would add up to %s %%: want at most 100 %%", total.Shift(2))
+		return Refused, fmt.Sprintf("the weights would add up to %s %%: lower another one first, or send all in one signal", total.Shift(2))
 	case raises && s.Stopped:
 		return Refused, "the basket is stopped and buys nothing: start it with 'hedgehog basket start'"
 	case raises && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
@@ -190,6 +190,21 @@ func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) 
 		return nil
 	}
 	return new(m.Task.Cash)
+}
+
+// SellAll takes the emergency sale. It is an exit of all members, also of those that only wait to be bought.
+func (s *State) SellAll(now exchange.Micros, books Books) {
+	var symbols []string
+	for _, symbol := range s.all() {
+		m := s.Members[symbol]
+		if m.Weight.Sign() > 0 {
+			symbols = append(symbols, symbol)
+		}
+		m.set(decimal.Zero, max(now, m.Time+1), now)
+	}
+	if len(symbols) > 0 {
+		s.own(string(strategy.ExitHalt), symbols, now, books)
+	}
 }
 
 // idlePause is how long the drift is ignored after it has led to no order.

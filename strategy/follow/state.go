@@ -137,7 +137,7 @@ func (s *State) Value(books Books) (cash, value decimal.Decimal) {
 	return cash, cash.Add(value)
 }
 
-// TakeChanged returns the records that are new or have their fate since the previous call. One can be there twice.
+// TakeChanged returns the records that are new, have traded or have their fate since the previous call. One can be there twice.
 func (s *State) TakeChanged() []*Record {
 	changed := s.changed
 	s.changed = nil

@@ -186,6 +186,7 @@ func TestSalesComeFirst(t *testing.T) {
 	b.work("A")
 	b.wantTasks("B buys for 90")
 	b.wantFates("start:done accepted")
+	b.wantRecord(2, "A=-40", "")
 	b.work("B")
 	b.wantFates("start:done done")
 	b.wantRecord(2, "A=-40 B=0.9", "")
@@ -299,6 +300,21 @@ func TestOnlyALaterSignalBuysAfterAnExit(t *testing.T) {
 	b.wantRecord(2, "A=-60", "")
 	b.send(0, "A=0.6")
 	b.wantTasks("A buys for 600")
+}
+
+func TestEmergencySaleEndsWaitingPurchases(t *testing.T) {
+	b := start(t, listed())
+	b.send(0, "A=0.5")
+	b.work("A")
+	b.send(0, "B=0.5")
+	b.wait(exchange.Minute)
+	b.SellAll(b.now, b.books)
+	b.advance()
+	b.wantTasks("A sells to 0, B ends")
+	b.work("A", "B")
+	b.send(exchange.Second, "B=0.5")
+	b.wantTasks("")
+	b.wantFates("done superseded halt:done outdated")
 }
 
 func TestExitEndsThePurchaseOfItsOwnStep(t *testing.T) {

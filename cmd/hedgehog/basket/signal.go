@@ -65,6 +65,9 @@ func listSignals(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(all, func(r follow.Record) bool { return r.Fate == follow.Accepted }) {
+		defer command.WarnIfNothingIsBought(c, node)
+	}
 	return command.Print(c, all, func(w io.Writer) {
 		if len(all) == 0 {
 			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s BTC=50%%\n", c.Args().First())
@@ -130,6 +133,8 @@ func parseSignal(args []string) (s api.Signal, err error) {
 	switch {
 	case len(args) == 1 && human.Keyword(args[0]) == "flat":
 		s.Weights = map[string]decimal.Decimal{}
+	case len(args) == 1 && human.Keyword(args[0]) == api.Long:
+		err = errors.New("long needs an asset, as in BTC long")
 	case len(args) == 2 && !strings.Contains(args[0]+args[1], "="):
 		s.Symbol = args[0]
 		if weight, ok := parseWeight(args[1]); ok {

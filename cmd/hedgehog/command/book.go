@@ -107,6 +107,9 @@ func FormatBook(b strategy.Settings, params Params) string {
 func FormatBasket(b api.Basket) string {
 	state := map[api.BasketStatus]strategy.Status{api.BasketOn: strategy.On, api.BasketStopping: strategy.Shutdown, api.BasketOff: strategy.Off}[b.Status]
 	if b.Cash != nil && b.Value != nil {
+		if state == strategy.Shutdown { // it keeps its coins, so it never finishes
+			state = strategy.Off
+		}
 		return fmt.Sprintf("%s %s, worth %s %s of which %s are cash, profit %s%s", b.Name, FormatState(state),
 			human.Money(*b.Value), b.Quote, human.Money(*b.Cash), human.Money(b.Profit), api.LessFees(b.Fees))
 	}
