@@ -2,6 +2,7 @@ package okx_test
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -50,4 +51,36 @@ func TestEachPriorityLeavesRequestsToTheNext(t *testing.T) {
 		}
 		want(t, passed, nil, "[14 2 4]")
 	})
+}
+
+// expiring answers the first order after a delay, with the error for an expired request.
+type expiring struct {
+	*canned
+	delay   time.Duration
+	expired bool
+	samples int // of the clock, since then
+}
+
+func (x *expiring) RoundTrip(r *http.Request) (*http.Response, error) {
+	if x.expired && r.URL.Path == "/api/v5/public/time" {
+		x.samples++
+	}
+	if r.Method != http.MethodPost || x.expired {
+		return x.canned.RoundTrip(r)
+	}
+	x.expired = true
+	time.Sleep(x.delay)
+	return (&canned{answers: map[string]string{"POST trade/order": `401 {"code":"50102","msg":"Expired.","data":[]}`}}).RoundTrip(r)
+}
+
+// Measuring the clock took so long in a cluster of five that every delayed order missed its deadline.
+func TestDelayedOrderIsSentAgainWithoutMeasuringTheClock(t *testing.T) {
+	for delay, samples := range map[time.Duration]string{500 * time.Millisecond: "0", 300 * time.Millisecond: "3"} {
+		synctest.Test(t, func(t *testing.T) {
+			x := &expiring{canned: &canned{answers: map[string]string{"POST trade/order": `[{"ordId":"8192","sCode":"0"}]`}}, delay: delay}
+			c := x.client(t, func(c *exchange.Config) { c.Transport, c.RecvWindow = x, 400*time.Millisecond })
+			_, err := c.PlaceOrder(t.Context(), buy)
+			want(t, x.samples, err, samples)
+		})
+	}
 }

@@ -34,6 +34,7 @@ type response struct {
 	link.Response
 	data  json.RawMessage        // an array
 	clock exchange.ClockEstimate // that the timestamp was derived from; also set after an error
+	late  bool                   // by that clock, it has arrived after the request had expired
 }
 
 // fetch sends a read request and converts the items of the response.
@@ -57,12 +58,17 @@ func (c *Client) read(ctx context.Context, r request) (response, error) {
 	return link.Read(ctx, c.link, retryable, func() (response, error) { return c.send(ctx, r) })
 }
 
-// send sends a request. If the exchange rejects its timestamp, send measures the exchange's clock and repeats the request
-// once. That is safe because a rejected request was not executed.
+// send sends a request. If the exchange rejects its timestamp, send repeats the request once. That is safe because a
+// rejected request was not executed. Before, it measures the exchange's clock, unless a delay explains the rejection: with a
+// node's share of the rate limit, measuring takes longer than an order may wait.
 func (c *Client) send(ctx context.Context, r request) (response, error) {
 	resp, err := c.attempt(ctx, r)
 	if !r.signed() || !errors.As(err, new(*wire.Error)) || !errors.Is(err, exchange.ErrStaleTimestamp) {
 		return resp, err
+	}
+	if resp.late {
+		c.log.Info("request expired on its way to the exchange, sending it again", "path", r.path)
+		return c.attempt(ctx, r)
 	}
 	c.log.Info("exchange rejected a timestamp, measuring its clock", "path", r.path)
 	if _, err := c.link.Clock.Replace(ctx, resp.clock); err != nil {
@@ -95,7 +101,7 @@ func (c *Client) attempt(ctx context.Context, r request) (resp response, err err
 		s = expiringAt(now.Time().Add(window))
 	}
 	resp, err = c.roundTrip(ctx, r, s)
-	resp.clock = clock
+	resp.clock, resp.late = clock, !s.expires.IsZero() && clock.Exchange(resp.Received).After(s.expires)
 	c.backOff(r, err)
 	return resp, err
 }
