@@ -29,6 +29,10 @@ var (
 	// cover the order. Such an error is also an ErrOrderRejected.
 	ErrInsufficientBalance = errors.New("insufficient balance")
 
+	// ErrPriceReached is returned when the market has already reached the price of a sale that
+	// must wait for it, such as the upper order of an OCO. Such an error is also an ErrOrderRejected.
+	ErrPriceReached = errors.New("price already reached")
+
 	// ErrUnknownOutcome is returned when a request to place or cancel an order may have
 	// been executed, or may be executed later; see Exchange.PlaceOrder.
 	ErrUnknownOutcome = errors.New("outcome unknown")

@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -286,6 +287,19 @@ func TestStopIsNotCancelledUnlessItCanBeReplaced(t *testing.T) {
 	d.want()
 	d.setRules(func(s *exchange.Symbol) { s.Status = exchange.StatusTrading })
 	d.want("cancel 0-0-s2t-1")
+}
+
+// In a fast market the status warned of such refusals all the time.
+func TestOCOThatThePriceHasOvertakenIsNoProblem(t *testing.T) {
+	d := held(t, func(in *strategy.Input) []strategy.TargetOrder {
+		return append(buyLots(1)(in), strategy.TargetOrder{Side: exchange.Sell, Price: amount("2")})
+	}, func(s *strategy.Settings) { s.StopLoss = amount("0.5") })
+	d.want("commit", "send 0-0-s0-1")
+	d.SendFailed(d.now, d.id("0-0-s0-1"), errors.Join(exchange.ErrOrderRejected, exchange.ErrPriceReached))
+	d.want("commit", "send 0-0-s0-2")
+	if o := d.orders["0-0-s0-2"]; o.Type != exchange.Limit || d.Problem() != "" {
+		t.Errorf("order %+v and problem %q, want a limit order and none", o, d.Problem())
+	}
 }
 
 func TestRestrictedSymbolIsSoldButNotBought(t *testing.T) {

@@ -94,6 +94,7 @@ var codesOf = map[error][]string{
 	exchange.ErrUnknownOrder:        {CodeUnknownOrder, CodeCancelFailed},
 	exchange.ErrDuplicateOrder:      {CodeDuplicateOrder, CodeDuplicateAlgo, CodeDuplicateID},
 	exchange.ErrInsufficientBalance: {CodeBalance, CodeNoBalance},
+	exchange.ErrPriceReached:        {CodeTakeProfitTooLow},
 	exchange.ErrStaleTimestamp:      {CodeTimestampExpired, CodeDeadlinePassed, CodeOrderExpired, CodeLoginExpired},
 	exchange.ErrRateLimited:         {CodeRateLimit, CodeTooFrequent, CodeAccountRateLimit, CodeTooManyRequests},
 	exchange.ErrUnavailable:         {CodeUnavailable, CodeBusy},

@@ -22,7 +22,7 @@ func TestSign(t *testing.T) {
 func TestErrorsWrapSentinels(t *testing.T) {
 	sentinels := []error{
 		exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, exchange.ErrDuplicateOrder, exchange.ErrOrderRejected, exchange.ErrInsufficientBalance,
-		exchange.ErrStaleTimestamp, exchange.ErrUnauthorized, exchange.ErrRateLimited, exchange.ErrUnavailable,
+		exchange.ErrStaleTimestamp, exchange.ErrUnauthorized, exchange.ErrRateLimited, exchange.ErrUnavailable, exchange.ErrPriceReached,
 	}
 	for _, c := range []struct {
 		status   int
@@ -32,6 +32,7 @@ func TestErrorsWrapSentinels(t *testing.T) {
 	}{
 		{200, "51008_1000", false, []error{exchange.ErrInsufficientBalance, exchange.ErrOrderRejected}},
 		{200, "51155", false, []error{exchange.ErrOrderRejected}},
+		{200, "51279", false, []error{exchange.ErrPriceReached, exchange.ErrOrderRejected}},
 		{200, "51400", false, []error{exchange.ErrUnknownOrder}},
 		{200, "51016", false, []error{exchange.ErrDuplicateOrder}},
 		{200, "50011", false, []error{exchange.ErrRateLimited}},
