@@ -1,6 +1,7 @@
 package dump
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math/bits"
 
@@ -119,6 +120,34 @@ func parseUnits(b []byte, i int) (u exchange.Units, end int) {
 		return 0, -1
 	}
 	return exchange.Units(v), i
+}
+
+// parseWide parses any Units above 0. It leaves those to the slow path that may have noise to be rounded: with more than
+// 8 decimal places, and more than 6 digits after the leading zeros.
+func parseWide(b []byte, i int) (u exchange.Units, end int) {
+	if u, end = parseUnits(b, i); end >= 0 && u > 0 {
+		return u, end
+	}
+	if end = skipNumber(b, i); end < 0 {
+		return 0, -1
+	}
+	whole, fraction, _ := bytes.Cut(b[i:end], []byte{'.'})
+	if len(fraction) <= exchange.UnitPlaces {
+		fraction = bytes.TrimRight(fraction, "0") // the archive fills up to 8 places
+	}
+	var n uint64
+	for _, digits := range [...][]byte{whole, fraction} {
+		for _, c := range digits {
+			if n = 10*n + uint64(c-'0'); n >= 1e18 {
+				return 0, -1
+			}
+		}
+	}
+	u, ok := exchange.NewUnits(n, int32(len(fraction)))
+	if !ok || u == 0 || len(fraction) > exchange.MaxPlaces || len(fraction) > exchange.UnitPlaces && n >= 1e6 {
+		return 0, -1
+	}
+	return u, end
 }
 
 // skipNumber skips a plain decimal number of any size.

@@ -122,7 +122,7 @@ func (r *Reader) ReadTrades(trades []exchange.Trade) (n int, err error) {
 }
 
 func (r *Reader) nextTrade(t *exchange.Trade) error {
-	if r.pos < r.complete && r.kind == Trades && r.parseTrade(t) {
+	if r.pos < r.complete && r.kind == Trades && (r.parseTrade(t) || r.parseWideTrade(t)) {
 		return nil
 	}
 	agg, err := next(r, Trades, row.asTrade)

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -72,6 +73,29 @@ func TestNext(t *testing.T) {
 				t.Errorf("after the last line: %v, want io.EOF", err)
 			}
 		})
+	}
+}
+
+// A space keeps a line from the fast path.
+func TestBothPathsReadAmountsOfAnyScaleAlike(t *testing.T) {
+	amounts := strings.Fields(`0.5 0.000000004321 0.0000000043210 0.0000000043215678 0.0010000009 0.000999999 0.30000000000000004 1.000000001
+		500000000000 500000000000.00000000 1234567890123456.7 123456789012345678 92233720368.54775808 0.0000000000000001 0.00000000000000001 0.000000000 0`)
+	for _, price := range amounts {
+		for _, quantity := range amounts {
+			var got [2]string
+			for i, space := range []string{"", " "} {
+				line := "8," + space + price + "," + quantity + ",0.1,1570752011620,True,True\n"
+				r := dump.ArchiveReader(strings.NewReader(goodLine+line), dump.Name{Kind: dump.Trades, Symbol: "XRPETH"}, dump.Options{})
+				trades := make([]exchange.Trade, 2)
+				n, _ := r.ReadTrades(trades)
+				if got[i] = fmt.Sprint(trades[:n], r.Rounded()); n == 0 {
+					t.Fatal("the first line was not read")
+				}
+			}
+			if got[0] != got[1] {
+				t.Errorf("%s at %s: read %s, and on the slow path %s", quantity, price, got[0], got[1])
+			}
+		}
 	}
 }
 

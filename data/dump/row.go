@@ -119,13 +119,16 @@ func (w *row) price(r role) decimal.Decimal {
 	return d
 }
 
+// maxPrice is the highest price of a trade.
+const maxPrice exchange.Units = math.MaxInt64
+
 // tradePrice is price for a trade. The usual ones need no allocation.
 func (w *row) tradePrice() exchange.Units {
 	u := w.unrounded(colPrice)
 	if u == 0 {
 		u, _ = exchange.RoundUnits(w.price(colPrice))
 	}
-	if u == 0 || exchange.Units(math.MaxInt64).Less(u) {
+	if u == 0 || maxPrice.Less(u) {
 		w.fail(colPrice, "want a price below 92 billion")
 	}
 	return u

@@ -25,6 +25,24 @@ func (r *Reader) parseTrade(t *exchange.Trade) bool {
 	return r.parseTail(b, i+1, 6, t)
 }
 
+// parseWideTrade is parseTrade for amounts that are not plain. It is apart, so that the others lose no time.
+func (r *Reader) parseWideTrade(t *exchange.Trade) bool {
+	b, i := r.buf, r.pos
+	if t.ID, i = parseInt(b, i); i < 0 || b[i] != ',' {
+		return false
+	}
+	if t.Price, i = parseWide(b, i+1); i < 0 || maxPrice.Less(t.Price) || b[i] != ',' {
+		return false
+	}
+	if t.Quantity, i = parseWide(b, i+1); i < 0 || b[i] != ',' {
+		return false
+	}
+	if i = skipNumber(b, i+1); i < 0 || b[i] != ',' {
+		return false
+	}
+	return r.parseTail(b, i+1, 6, t)
+}
+
 // parseAggTrade is parseTrade for an aggregate trade.
 func (r *Reader) parseAggTrade(t *exchange.AggTrade) bool {
 	b, i := r.buf, r.pos
