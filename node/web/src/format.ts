@@ -163,6 +163,8 @@ const quotes = /^(.+?)(FDUSD|USDT|USDC|BUSD|TUSD|USD|EUR|GBP|TRY|BRL|JPY|DAI|BTC
 
 /** Splits a symbol into its base and quote asset. Without a quote asset, it tries the usual ones. */
 export function assetsOf(symbol: string, quote = ""): [base: string, quote: string] {
+  const hyphen = symbol.indexOf("-");
+  if (hyphen > 0) return [symbol.slice(0, hyphen), symbol.slice(hyphen + 1)];
   if (quote !== "" && symbol.endsWith(quote)) return [symbol.slice(0, -quote.length), quote];
   const [, base = symbol, usual = ""] = quotes.exec(symbol) ?? [];
   return [base, usual];

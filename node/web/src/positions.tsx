@@ -16,7 +16,7 @@ interface Props {
 }
 
 export const quoteOf = ({ symbol, base_asset: base }: Position) =>
-  base && symbol.startsWith(base) ? symbol.slice(base.length) : assetsOf(symbol)[1];
+  base && symbol.startsWith(base) ? symbol.slice(base.length).replace(/^-/, "") : assetsOf(symbol)[1];
 
 const id = (p: Position) => `${p.symbol} ${p.book} ${p.number}`;
 const entryOf = (p: Position) => Number(p.cost) / Number(p.bought);

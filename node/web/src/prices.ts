@@ -44,7 +44,7 @@ export const mainAsset = computed(() => {
 
 /** Returns a symbol without the main quote asset: ETH for ETHUSDT, but ETHBTC in full. */
 export function shortName(symbol: string): string {
-  return (symbol.endsWith(mainAsset.value) && symbol.slice(0, -mainAsset.value.length)) || symbol;
+  return (symbol.endsWith(mainAsset.value) && symbol.slice(0, -mainAsset.value.length).replace(/-$/, "")) || symbol;
 }
 
 /** Returns the base and the quote asset of a symbol. */

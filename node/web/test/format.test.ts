@@ -114,4 +114,6 @@ test("symbols are split into their assets", () => {
     "ODD/",
   ]);
   expect(assetsOf("DOTUSD", "USD")).toEqual(["DOT", "USD"]);
+  expect(assetsOf("BTC-AED")).toEqual(["BTC", "AED"]);
+  expect(assetsOf("PEPE-USDT", "USDT")).toEqual(["PEPE", "USDT"]);
 });

@@ -53,11 +53,11 @@ export function Change({ fraction, decimals }: { fraction: number | null | undef
 
 /** A symbol with its base asset in bold. With link, it leads to the symbol's view. */
 export function SymbolName({ symbol, quote, link }: { symbol: string; quote?: string | undefined; link?: boolean }) {
-  const [base, rest] = assetsOf(symbol, quote);
+  const [base] = assetsOf(symbol, quote);
   const name = (
     <>
       <b>{base}</b>
-      <span class="dim">{rest}</span>
+      <span class="dim">{symbol.slice(base.length)}</span>
     </>
   );
   return link ? <a href={symbolPath(symbol)}>{name}</a> : <span>{name}</span>;
