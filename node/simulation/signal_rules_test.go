@@ -47,18 +47,20 @@ type answeredSignal struct {
 	api.SignalAnswer
 }
 
-// cause is the first copy of a signal in the log, a start of the basket after a stop, or prices that may show a drift.
+// cause is the first copy of a signal in the log, a start of the basket after a stop, prices that may show a drift, or
+// the emergency sale.
 type cause struct {
 	index     uint64
 	committed exchange.Micros
 	signal    *replicated.SignalChange // nil for the others
+	onlySells bool
 }
 
-func (c *cause) concerns(symbol string) bool {
+func (c *cause) concerns(o *modelOrder) bool {
 	if c.signal == nil || c.signal.Whole {
-		return true
+		return !c.onlySells || o.Side == exchange.Sell
 	}
-	_, named := c.signal.Weights[symbol]
+	_, named := c.signal.Weights[o.Symbol]
 	return named
 }
 
@@ -77,9 +79,9 @@ func (r *recorder) signalCommitted(index uint64, c replicated.Command) {
 		l.stopped = append(l.stopped, c.Settings.Symbols...)
 	}
 	known := c.Signal != nil && slices.ContainsFunc(l.causes, func(k cause) bool { return k.signal != nil && k.signal.ID == c.Signal.ID })
-	starts := c.Basket != nil && !c.Basket.Stop
-	if c.Signal != nil && !known || starts && l.resumes || c.Marks != nil && r.w.hasDrift() {
-		l.causes = append(l.causes, cause{index, exchange.MicrosOf(r.w.venue.now()), c.Signal})
+	starts, sells := c.Basket != nil && !c.Basket.Stop, c.Halt != nil && c.Halt.Level == strategy.HaltSell
+	if c.Signal != nil && !known || starts && l.resumes || c.Marks != nil && r.w.hasDrift() || sells {
+		l.causes = append(l.causes, cause{index, exchange.MicrosOf(r.w.venue.now()), c.Signal, sells})
 	}
 	l.resumes = !starts && (l.resumes || c.Basket != nil || c.Settings != nil && len(c.Settings.Trading) > 0)
 }
@@ -220,7 +222,7 @@ func (l *signalLog) checkOnce(w *world, orders []*modelOrder) {
 		}
 		k := key{symbol: o.Symbol}
 		for _, c := range l.causes {
-			if c.index < o.index && c.concerns(o.Symbol) {
+			if c.index < o.index && c.concerns(o) {
 				k.cause = c.index
 			}
 		}
