@@ -64,6 +64,20 @@ func TestStrategyLostMoreThanItsBudget(t *testing.T) {
 	}
 }
 
+// With a fine tick and step, the smaller order cost billionths more than was left, and was refused too.
+func TestOrderAfterALossIsRefusedOnce(t *testing.T) {
+	c := config(t, "XRPUSDT", "100", "chunks=1")
+	c.Settings.StopLoss, c.Settings.Pause = d("0.01"), 0
+	c.Symbol.Filters.TickSize, c.Symbol.Filters.StepSize = d("0.00000001"), d("0.00000001")
+	var prices []string
+	for high := d("0.51234567"); len(prices) < 60; high = high.Mul(d("0.97")).Round(8) {
+		prices = append(prices, high.String(), high.String(), high.String(), high.String(), high.String(), high.Mul(d("0.998")).Round(8).String())
+	}
+	if got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...))); got.Cycles != 9 || got.Refused != 1 {
+		t.Errorf("%d cycles and %d refusals, want 9 and 1: %s", got.Cycles, got.Refused, got.LastRefusal)
+	}
+}
+
 // allIn buys for 1000 whenever it can, and sells at noon.
 type allIn struct{}
 

@@ -81,6 +81,29 @@ func TestResultsDoNotDependOnTheScale(t *testing.T) {
 	})
 }
 
+// The assumed tick of such a price is the last place that a price can have.
+func TestNaiveBuysWithinACandleAtTheFinestTick(t *testing.T) {
+	naive, err := builtin.Find("naive")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sameAtAllScales(t, func(places int32) []string {
+		c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), naive)
+		c.Commission, c.CandleMinutes, c.Symbol.Filters.TickSize = decimal.Zero, 60, d("0.00000001")
+		c.Settings.Params = strategy.Params{"min_distance": d("1")}
+		var trades []exchange.Trade
+		for i := range exchange.Units(40) { // each rises past the purchases of the one before
+			open := 43_210_000 - 31_000*i
+			trades = backtest.AppendCandles(trades, int64(len(trades)+1), 60, []exchange.UnitCandle{{
+				StartTime: firstDay + exchange.Micros(i)*exchange.Hour, Open: open, High: open + 400_000, Low: open - 500_000, Close: open - 31_000, Volume: 1e14,
+			}})
+		}
+		c, trades = atScale(c, trades, places)
+		r := mustRun(t, c, backtest.Memory(trades))
+		return describeAtScale(&r.Result, r.orders, places)
+	})
+}
+
 // weightsAtScale runs a basket with weights and stops, of whose two symbols one has another scale.
 func weightsAtScale(t *testing.T, places int32) []string {
 	w := weighted{budget: "100000"}

@@ -111,7 +111,7 @@ func (b *Book) affordable(amount decimal.Decimal) decimal.Decimal {
 	if b.state.Totals.Cash.Add(invested).LessThan(b.settings.Budget.Div(decimal.New(-2, 0))) {
 		return amount
 	}
-	return decimal.Max(decimal.Zero, decimal.Min(amount, left))
+	return decimal.Max(decimal.Zero, decimal.Min(amount, left.RoundFloor(int32(b.market.Symbol.QuoteAssetPrecision))))
 }
 
 // revokeBuys cancels the buy orders that the book does not permit any more: all of them, or those of the latest positions
