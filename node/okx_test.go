@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
@@ -43,6 +44,10 @@ func TestAccountAtOKXStartsOnlyWhatItMayTrade(t *testing.T) {
 	_, err := n.Change(t.Context(), "XRP-USDT", api.Change{Book: "naive", Trading: []byte(`{"status":"on"}`)})
 	if err == nil || !strings.Contains(err.Error(), "does not let this account trade XRP-USDT: choose another symbol, such as XRP-EUR") {
 		t.Errorf("start of a strategy: error %v", err)
+	}
+	_, err = n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRP-USDT", Side: exchange.Buy, Spend: decimal.New(50, 0)})
+	if err == nil || !strings.Contains(err.Error(), "such as XRP-EUR") {
+		t.Errorf("order by hand: error %v", err)
 	}
 	change := api.BasketChange{Quote: new("USDT"), Trading: []byte(`{"budget":"1000"}`)}
 	if _, err := n.StartBasket(t.Context(), "trend", change); err == nil || !strings.Contains(err.Error(), "for your account: choose one of EUR") {

@@ -138,6 +138,9 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 	if !slices.EqualFunc(answers, want, strings.Contains) {
 		t.Errorf("answers %q, want them with %q", answers, want)
 	}
+	if last := answers[len(answers)-1]; strings.Contains(last, "have bought 0 ") {
+		t.Errorf("the last answer is %q, want what was bought", last)
+	}
 	if open, err := target.Exchange.OpenOrders(t.Context(), ""); err != nil || len(open) > 0 {
 		t.Errorf("open orders %+v, %v", open, err)
 	}

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -220,6 +221,16 @@ func purchaseForFineAmount(ctx context.Context, s *session) error {
 	amount := market.Quantity.Mul(s.market).Mul(decimal.NewFromInt(4)).RoundCeil(exchange.UnitPlaces - 1).Add(decimal.New(1, -exchange.UnitPlaces))
 	market.Quantity, market.QuoteAmount = decimal.Zero, amount
 	return s.withPurchase(ctx, market, func(bought exchange.Order) error {
+		ref := exchange.OrderRef{Symbol: bought.Symbol, ID: bought.ID} // the answer has no fills
+		ended, err := await(ctx, func() (_ bool, err error) {
+			if bought, err = s.Exchange.Order(ctx, ref); errors.Is(err, exchange.ErrUnknownOrder) {
+				return false, nil
+			}
+			return bought.Status.Done(), err
+		})
+		if !ended {
+			return cmp.Or(err, fmt.Errorf("market order %d has not ended after %s", ref.ID, lag))
+		}
 		if bought.QuoteQuantity.GreaterThan(amount) {
 			s.differ(fmt.Sprintf("it costs at most %s, so that it stays within a budget", amount), "%s", bought.QuoteQuantity)
 		}

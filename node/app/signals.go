@@ -99,8 +99,9 @@ func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string
 		if b.Follow != nil && b.Follow.Members[symbol] != nil {
 			return true
 		}
-		_, err := bs.db.Settings(ctx, symbol)
-		return err == nil
+		_, stored := bs.db.Settings(ctx, symbol)
+		_, listed := bs.symbols.Rules(symbol) // during an upgrade, some have no settings
+		return stored == nil || listed == nil
 	}}
 }
 
@@ -159,11 +160,11 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 		if err != nil {
 			return fmt.Errorf("%w: the exchange has no symbol %s: check the spelling, and --quote", ErrSettings, symbol)
 		}
+		if err := bs.settings.checkOpen(ctx, rules); err != nil {
+			return err
+		}
 		if rules.QuoteAsset != after.Quote {
 			return fmt.Errorf("%w: %s is traded in %s, and the basket in %s: choose another symbol, or --quote %[3]s", ErrSettings, symbol, rules.QuoteAsset, after.Quote)
-		}
-		if account, _ := bs.books.Account.Recent(ctx); !rules.OpenTo(account) { // without it, permissions are not checked
-			return fmt.Errorf("%w: the exchange does not let this account trade %s: choose another symbol", ErrSettings, symbol)
 		}
 	}
 	return bs.checkBudget(ctx, before, after)
