@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
@@ -33,7 +34,7 @@ func (g olderGossip) Members() []gossip.Member {
 
 func TestSymbolsWithMoreThanEightPlacesWaitForTheUpgrade(t *testing.T) {
 	t.Parallel()
-	const fine = "BABYDOGEUSDT"
+	const fine = "BABYDOGE-USDT"
 	var upgraded atomic.Bool
 	env := node.DefaultEnvironment()
 	open := env.OpenGossip
@@ -41,20 +42,20 @@ func TestSymbolsWithMoreThanEightPlacesWaitForTheUpgrade(t *testing.T) {
 		g, err := open(c, log)
 		return olderGossip{g, &upgraded}, err
 	}
-	m := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", fine)))
-	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url })
+	web := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "BABYDOGEUSDT")))
+	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = "okx+" + web.URL })
 	stream := api.Change{Streaming: new(true)}
-	for _, spelling := range []string{fine, "babydoge/usdt"} {
+	for _, spelling := range []string{fine, "babydoge/usdt", "babydogeusdt"} {
 		if _, err := n.Change(t.Context(), spelling, stream); statusOf(t, err) != 409 || !strings.Contains(err.Error(), "nodes of release 0.4 cannot trade") {
 			t.Errorf("%s: error %v, want status 409 and the reason", spelling, err)
 		}
 	}
 	if all, err := n.Symbols(t.Context(), false); err != nil || len(all) != 1 {
-		t.Errorf("symbols %+v, %v; want only XRPUSDT", all, err)
+		t.Errorf("symbols %+v, %v; want only XRP-USDT", all, err)
 	}
 
 	upgraded.Store(true)
-	n.mustChange(t, "XRPUSDT", stream) // any change has the leader look at the members again
+	n.mustChange(t, "XRP-USDT", stream) // any change has the leader look at the members again
 	waitFor(t, "the symbol to start", func() (api.Settings, bool) {
 		s, err := n.Change(t.Context(), fine, stream)
 		return s, err == nil
