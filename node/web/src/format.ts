@@ -60,8 +60,14 @@ export function signed(value: number, decimals: number): string {
   return value > 0 && /[1-9]/.test(text) ? `+${text}` : text;
 }
 
+/** Reports whether prices with that many decimal places need the room of what matters less. */
+export function isLong(decimals: number | undefined): boolean {
+  return (decimals ?? 0) > 8;
+}
+
 /** Formats a volume: 12.35, 18 205, 2.67M. */
 export function compact(value: number): string {
+  if (value >= 1e12) return `${fixed(value / 1e12, value >= 1e14 ? 0 : 2)}T`;
   if (value >= 1e9) return `${fixed(value / 1e9, 2)}B`;
   if (value >= 1e6) return `${fixed(value / 1e6, 2)}M`;
   return fixed(value, value >= 100 ? 0 : 2);

@@ -97,6 +97,7 @@ test("changes have a real minus, and no sign if they round to zero", () => {
 test("budgets and volumes are short", () => {
   expect(["2500.40", "20", "0.5"].map((a) => plain(rough(a, "USDT")))).toEqual(["2 500", "20", "0.50"]);
   expect([12.345, 18_205.2, 2_670_000].map((v) => plain(compact(v)))).toEqual(["12.35", "18 205", "2.67M"]);
+  expect([2.136e12, 2.0765e17].map((v) => plain(compact(v)))).toEqual(["2.14T", "207 650T"]);
   expect([45, 1290].map((s) => plain(age(s)))).toEqual(["45 s", "21 min"]);
 });
 

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { Ticker, TradeEvent } from "../api.gen";
-import { clock, price, quantity } from "../format";
+import { clock, isLong, price, quantity } from "../format";
 import { decimalsOf, priceOf, shortName, tickers } from "../prices";
 import { symbolPath } from "../route";
 import { status } from "../store";
@@ -48,7 +48,9 @@ function Symbols({ feed }: { feed: Feed }) {
           ),
           sort: (t) => t.symbol,
         },
-        { head: "24 hours", cell: (t) => t.day && <Spark values={t.day.sparkline} /> },
+        ...([...tickers.value.keys()].some((symbol) => isLong(decimalsOf(symbol)))
+          ? []
+          : [{ head: "24 hours", cell: (t: Ticker) => t.day && <Spark values={t.day.sparkline} /> }]),
         { head: "Price", end: true, cell: (t) => last(t) && price(last(t)!, decimalsOf(t.symbol)) },
         {
           head: "Change",

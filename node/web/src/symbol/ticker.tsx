@@ -2,7 +2,7 @@
 
 import { move } from "../cluster/actions";
 import { sum } from "../decimal";
-import { compact, price, quantity } from "../format";
+import { compact, isLong, price, quantity } from "../format";
 import { assets, statuses } from "../prices";
 import { sumOf } from "../profit";
 import { symbolPath } from "../route";
@@ -53,9 +53,11 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
           <>
             <Figure name="24 h high">{price(extreme(day.high, 1), decimals)}</Figure>
             <Figure name="24 h low">{price(extreme(day.low, -1), decimals)}</Figure>
-            <Figure name="24 h volume" class="wide roomy">
-              {compact(Number(day.volume))} {base}
-            </Figure>
+            {!isLong(decimals) && (
+              <Figure name="24 h volume" class="wide roomy">
+                {compact(Number(day.volume))} {base}
+              </Figure>
+            )}
           </>
         )}
         {profits.length > 0 && (
@@ -64,7 +66,7 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
               <Gain amount={sumOf(profits).profit} asset={quote} />
             </Figure>
             <Figure name="You hold" class="wide">
-              {quantity(sum(profits.map((p) => p.held)))} {base}
+              {quantity(sum(profits.map((p) => p.held)))} {!isLong(decimals) && base}
             </Figure>
           </>
         )}
