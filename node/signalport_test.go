@@ -156,7 +156,7 @@ func TestNodeDoesNotStartWithoutItsPortForSignals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer taken.Close()
+	defer func() { _ = taken.Close() }()
 	c := node.DefaultConfig()
 	c.Name, c.HTTP, c.SignalHTTP, c.DataDir = "n1", "127.0.0.1:0", taken.Addr().String(), t.TempDir()
 	n, err := node.New(node.DefaultEnvironment(), c, discardLog())

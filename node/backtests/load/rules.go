@@ -95,8 +95,8 @@ func (s Source) firstPrice(ctx context.Context, db *storage.DB) exchange.Units {
 	if len(s.Files) > 0 && s.From <= s.Files[0].first.Time {
 		return s.Files[0].first.Price
 	}
-	for trades := range s.Trades(ctx, db, func(float64) {}) {
-		if len(trades) > 0 {
+	for trades, err := range s.Trades(ctx, db, func(float64) {}) {
+		if err == nil && len(trades) > 0 { // the run reports the error
 			return trades[0].Price
 		}
 	}

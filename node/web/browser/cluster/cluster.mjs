@@ -1,6 +1,6 @@
 // The steps of the view Cluster, with a real cluster.
 
-import { check, sound, until } from "../lib.mjs";
+import { sound, until } from "../lib.mjs";
 import { answer, command, dialog, go, nodes, ownedBy, page } from "./window.mjs";
 
 /** Returns the symbols in a node's card. */
