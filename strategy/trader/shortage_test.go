@@ -2,6 +2,7 @@ package trader_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -48,6 +49,36 @@ func TestWhatTheAccountHasIsSold(t *testing.T) {
 	d.Available(d.now, amount("0"), amount("11.1"))
 	if n := len(d.Positions()); n != 0 {
 		t.Errorf("%d positions are open after two readings, want 0", n)
+	}
+}
+
+// A sale that was given up explains missing coins for a minute. Meanwhile the pauses between the readings grew, so that the
+// position ended minutes later, and a signal waited for it.
+func TestMissingCoinsAreWrittenOffSoonAfterALateSaleIsRuledOut(t *testing.T) {
+	d := held(t, buyLots(1), func(s *strategy.Settings) { s.TrailingStop = amount("0.05") })
+	d.want("commit")
+	d.trade(2, "0.8")
+	d.want("commit", "send 0-0-s2s-1")
+	d.SendFailed(d.now, d.id("0-0-s2s-1"), exchange.ErrUnknownOutcome)
+	seconds := 0
+	for ; len(d.Positions()) > 0 && seconds < 300; seconds++ {
+		d.now += second
+		d.TimerFired(d.now)
+		for _, action := range append(d.take(), d.take()...) { // an order follows its commit
+			switch kind, order, _ := strings.Cut(action, " "); kind {
+			case "query":
+				d.QueryFailed(d.now, d.id(order), exchange.ErrUnknownOrder)
+			case "cancel":
+				d.CancelFailed(d.now, d.id(order), exchange.ErrUnknownOrder)
+			case "send":
+				d.SendFailed(d.now, d.id(order), exchange.ErrInsufficientBalance)
+			case "balance":
+				d.Available(d.now, amount("0"), amount("111.1"))
+			}
+		}
+	}
+	if seconds < 120 || seconds > 140 {
+		t.Errorf("the position has ended after %d seconds, want two minutes and two readings", seconds)
 	}
 }
 
