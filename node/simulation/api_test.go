@@ -28,7 +28,10 @@ func (w *world) callAPI(ctx context.Context, m *machine, method, path string, bo
 	if err != nil {
 		return err
 	}
-	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	// The context that net/http passes does not end with the request, so a dial without an answer would outlast the run.
+	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
 		find := func() *listener {
 			w.mu.Lock()
 			defer w.mu.Unlock()
@@ -39,8 +42,6 @@ func (w *world) callAPI(ctx context.Context, m *machine, method, path string, bo
 		}
 		return w.connect(ctx, operator, nil, m.name, find, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080})
 	}}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, method, "http://127.0.0.1:8080/api/v1"+path, bytes.NewReader(content))
 	if err != nil {
 		return err
