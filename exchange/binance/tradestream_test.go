@@ -466,8 +466,8 @@ func TestInvalidTradesAreSkipped(t *testing.T) {
 		sk.trade(1)
 		sk.send("trade!")
 		sk.send(strings.Replace(tradeFrame, "0.00100000", "cheap", 1))
-		sk.send(`{"e":"trade","s":"XRPUSDT","t":2,"p":"0.5","q":"100000000000","T":946684800000,"m":true}`) // does not fit into Units
-		sk.send(tradeFrame)                                                                                 // another symbol
+		sk.send(`{"e":"trade","s":"XRPUSDT","t":2,"p":"0.5","q":"100000000000.000001","T":946684800000,"m":true}`) // does not fit into Units
+		sk.send(tradeFrame)                                                                                        // another symbol
 		sk.trade(3)
 		synctest.Wait()
 		if got := sink.String(); got != "connected 1 3" {

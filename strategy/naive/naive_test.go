@@ -131,10 +131,10 @@ func TestPositionsOpenApart(t *testing.T) {
 	s := worked(t, "chunks=3", "rebuy_interval=0.01", "min_distance=1", "buy_down_interval=0")
 	in := strategy.Input{Event: strategy.Event{Kind: strategy.Trade}, Price: strategytest.D("0.5"), Memory: memory(t, `[{"lot":0},{"lot":1},{"lot":2}]`)}
 	for _, tt := range []struct{ price, plan string }{
-		{"0.5", "0.0 buy 0.5 for 33.3333333333333333, wake below 0.4951, wake above 0.504999999999"},
-		{"0.4951", "0.0 buy keep, wake below 0.4951, wake above 0.504999999999"},
-		{"0.495", "0.0 buy keep, 1.0 buy 0.495 for 33.3333333333333333, wake below 0.4901, wake above 0.499999999999"},
-		{"0.505", "0.0 buy keep, 1.0 buy 0.505 for 33.3333333333333333, wake below 0.5, wake above 0.510099999999"},
+		{"0.5", "0.0 buy 0.5 for 33.3333333333333333, wake below 0.4951, wake above 0.5049999999999999"},
+		{"0.4951", "0.0 buy keep, wake below 0.4951, wake above 0.5049999999999999"},
+		{"0.495", "0.0 buy keep, 1.0 buy 0.495 for 33.3333333333333333, wake below 0.4901, wake above 0.4999999999999999"},
+		{"0.505", "0.0 buy keep, 1.0 buy 0.505 for 33.3333333333333333, wake below 0.5, wake above 0.5100999999999999"},
 	} {
 		in.Price = strategytest.D(tt.price)
 		plan := strategytest.Decide(t, s, in)
