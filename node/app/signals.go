@@ -183,7 +183,7 @@ func (bs *Baskets) checkBudget(ctx context.Context, before *replicated.BasketSta
 	if deposit.Sign() <= 0 {
 		return nil
 	}
-	left, _, known, err := bs.settings.unspent(ctx, after.Quote)
+	left, _, known, err := bs.settings.unspent(ctx, after.Quote, deposit)
 	if known && deposit.GreaterThan(left) {
 		return fmt.Errorf("%w: budget %s puts in %s %s, and the account has only %s that are not invested: choose a lower --budget",
 			ErrSettings, budget, deposit, after.Quote, left.Round(8))

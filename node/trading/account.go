@@ -43,6 +43,13 @@ func (a *AccountCache) Recent(ctx context.Context) (exchange.Account, error) {
 	return account, err
 }
 
+// Current returns the exchange account as it is now. It waits longer than Recent, because a user asks.
+func (a *AccountCache) Current(ctx context.Context) (exchange.Account, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*marketTimeout)
+	defer cancel()
+	return a.node.Client.Account(ctx)
+}
+
 // openOrdersOf returns the exchange's open orders of a symbol, and when it was asked for them.
 func (a *AccountCache) openOrdersOf(ctx context.Context, symbol string) ([]exchange.Order, exchange.Micros, error) {
 	all, asOf, err := a.openOrders.get(ctx, symbol)
