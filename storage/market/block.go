@@ -190,15 +190,18 @@ func (b block) decode(buffer []exchange.Trade) (trades []exchange.Trade, rest co
 		}
 	}
 	last = 0
+	var all exchange.Units // the bits of all amounts
 	for part := range slices.Chunk(trades, len(space)) {
 		for i, v := range r.uvarints(space[:len(part)]) {
 			last += uint64(unzigzag(v))
 			part[i].Price = exchange.Units(last * price)
+			all |= part[i].Price
 		}
 	}
 	for part := range slices.Chunk(trades, len(space)) {
 		for i, v := range r.uvarints(space[:len(part)]) {
 			part[i].Quantity = exchange.Units(v * quantity)
+			all |= part[i].Quantity
 		}
 	}
 	for i := 0; scaled && i < n; i++ {
@@ -206,7 +209,7 @@ func (b block) decode(buffer []exchange.Trade) (trades []exchange.Trade, rest co
 		r.scaleUp(&trades[i].Quantity, places.quantity)
 	}
 	flags := (n + 7) / 8
-	if r.failed || len(r.data) < flags {
+	if r.failed || len(r.data) < flags || !scaled && !all.Plain() {
 		return nil, rest, b.damaged()
 	}
 	for i := range trades {

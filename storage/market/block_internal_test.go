@@ -31,6 +31,7 @@ func FuzzDecodeBlock(f *testing.F) {
 		columns, _ := b.columns()
 		f.Add(columns, int64(len(trades)), b.kind == KindAggTrades)
 	}
+	f.Add([]byte("000\xe50001000000000000"), int64(3), true) // a price below 0
 	f.Fuzz(func(t *testing.T, columns []byte, count int64, aggregate bool) {
 		s := tradeSeries("A")
 		if aggregate {
