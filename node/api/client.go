@@ -409,7 +409,8 @@ func statusError(response *http.Response) error {
 	} else {
 		e.Message = fmt.Sprintf("the node answers with status %s", response.Status)
 	}
-	if strings.HasPrefix(e.Message, "body: json: unknown field") { // the client sends only those of its own release
+	// The client uses only the fields and the addresses of its own release.
+	if strings.HasPrefix(e.Message, "body: json: unknown field") || strings.HasPrefix(e.Message, "no such address: POST /api/v1/baskets/") {
 		e.Message = "the node is of an earlier release, so upgrade it first: " + e.Message
 	}
 	return e
