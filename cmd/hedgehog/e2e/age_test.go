@@ -240,6 +240,9 @@ func (n *agedNode) getAll() {
 	if err != nil || len(backtests) != agedBacktests {
 		n.t.Fatalf("%d backtests, %v; want %d", len(backtests), err, agedBacktests)
 	}
+	weights := api.BasketChange{Symbols: agedSymbols[:1], Trading: []byte(`{"budget":"1"}`)} // it gets no signal
+	_, err = n.client.StartBasket(n.t.Context(), "model", weights)
+	check(n.t, err)
 	values := map[string]string{
 		"symbol": agedSymbols[0], "name": "grid", "id": backtests[0].ID, "currency": "USDT", "topic": "ORDERS:" + agedSymbols[0], "seconds": "1",
 	}
@@ -248,6 +251,7 @@ func (n *agedNode) getAll() {
 		if r == nil {
 			continue
 		}
+		path = strings.Replace(path, "/{name}/signals", "/model/signals", 1)
 		base, options, maximum := url.Values{}, []string{""}, ""
 		for _, p := range r.Parameters {
 			switch {
