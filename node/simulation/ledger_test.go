@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"slices"
+	"testing"
 	"time"
 
 	"hedgehog/exchange"
@@ -25,6 +26,7 @@ type ledgerPosition struct {
 	held         decimal.Decimal
 	bought, cost decimal.Decimal
 	lastPurchase time.Duration
+	lastSale     time.Duration // 0: none
 	stopped      time.Duration // when it first sold beyond its stop; 0: never
 	buying       []openBuy
 }
@@ -81,7 +83,7 @@ func (p *ledgerPosition) record(e *sim.JournalEntry, base string, at time.Durati
 		}
 		p.buying[i].unspent = p.buying[i].unspent.Sub(value)
 	default:
-		if p.held = p.held.Sub(e.Quantity); p.stopped == 0 && p.beyondStop(e.Price) {
+		if p.held, p.lastSale = p.held.Sub(e.Quantity), at; p.stopped == 0 && p.beyondStop(e.Price) {
 			p.stopped = at
 		}
 	}
@@ -96,16 +98,23 @@ func (p *ledgerPosition) beyondStop(price decimal.Decimal) bool {
 }
 
 // unsold returns by book the coins that were bought until a time, are beyond their stop at the price, and can be sold. A
-// book's positions count together, except those that are sold down to less than a step. The journal does not show whose
-// coins others have sold, so it returns nothing if these sales can account for all of them.
+// book's positions count together, except those that are sold down to less than a step, and remainders that a later position
+// has taken over and may still hold. The journal does not show whose coins others have sold, so it returns nothing if these
+// sales can account for all of them.
 func (l *ledger) unsold(rules *exchange.Symbol, price decimal.Decimal, until time.Duration) map[string]decimal.Decimal {
 	f, due := &rules.Filters, make(map[string]decimal.Decimal)
+	least := decimal.Max(f.MinQuantity, f.MinNotional.Div(price).Div(f.StepSize).Ceil().Mul(f.StepSize))
+	isDue := func(p *ledgerPosition) bool { return p.beyondStop(price) && p.lastPurchase <= until }
+	isTakenOver := func(p *ledgerPosition) bool {
+		return p.lastSale > 0 && p.held.LessThan(least) && slices.ContainsFunc(l.positions, func(heir *ledgerPosition) bool {
+			return heir.book == p.book && heir.lastPurchase > p.lastSale && !heir.held.LessThan(least) && !isDue(heir)
+		})
+	}
 	for _, p := range l.positions {
-		if p.beyondStop(price) && p.lastPurchase <= until && !p.held.LessThan(f.StepSize) || p.held.IsNegative() {
+		if isDue(p) && !p.held.LessThan(f.StepSize) && !isTakenOver(p) || p.held.IsNegative() {
 			due[p.book] = due[p.book].Add(p.held)
 		}
 	}
-	least := decimal.Max(f.MinQuantity, f.MinNotional.Div(price).Div(f.StepSize).Ceil().Mul(f.StepSize))
 	gone, excess := l.soldByHand, decimal.Zero
 	for book, quantity := range due {
 		if quantity.IsNegative() { // by a sale that was accepted after it had been given up
@@ -121,4 +130,27 @@ func (l *ledger) unsold(rules *exchange.Symbol, price decimal.Decimal, until tim
 		return nil
 	}
 	return due
+}
+
+func TestRemaindersCountWithThePositionThatHasTakenThemOver(t *testing.T) {
+	d := decimal.RequireFromString
+	rules := &exchange.Symbol{Filters: exchange.Filters{StepSize: d("0.001"), MinQuantity: d("2")}}
+	remainder := func(number int64) *ledgerPosition {
+		return &ledgerPosition{book: "top", number: number, held: d("1.1"), bought: d("100"), cost: d("50"), lastPurchase: 1, lastSale: 2}
+	}
+	for name, c := range map[string]struct {
+		next ledgerPosition
+		want string
+	}{
+		"a later position above its stop":  {ledgerPosition{book: "top", cost: d("30"), lastPurchase: 3}, "0"},
+		"a later position beyond its stop": {ledgerPosition{book: "top", cost: d("50"), lastPurchase: 3}, "102.2"},
+		"an earlier position":              {ledgerPosition{book: "top", cost: d("30"), lastPurchase: 1}, "2.2"},
+		"a position of another book":       {ledgerPosition{book: "dca", cost: d("30"), lastPurchase: 3}, "2.2"},
+	} {
+		c.next.number, c.next.held, c.next.bought = 2, d("100"), d("100")
+		l := ledger{positions: []*ledgerPosition{remainder(0), remainder(1), &c.next}}
+		if got := l.unsold(rules, d("0.3"), 10)["top"]; !got.Equal(d(c.want)) {
+			t.Errorf("with %s, %s are unsold, want %s", name, got, c.want)
+		}
+	}
 }
