@@ -261,9 +261,15 @@ func (l *signalLog) checkCash(w *world) {
 }
 
 // checkExits checks that a symbol is bought again after an exit only for a signal that was sent and stored after it.
+//
+// An order that was given up can fill its position when later ones have begun. So the numbers of positions alone do not show
+// what came first. If a later position has had its exit by then, that of the earlier one sets no weight.
 func (l *signalLog) checkExits(w *world, orders []*modelOrder) {
 	for _, exit := range orders {
-		if !exit.isExit() || exit.first == 0 || exit.isGivenUp() {
+		overtakes := func(o *modelOrder) bool {
+			return o.isExit() && o.Symbol == exit.Symbol && o.id.Number > exit.id.Number && o.first != 0 && o.first < exit.first
+		}
+		if !exit.isExit() || exit.first == 0 || exit.isGivenUp() || slices.ContainsFunc(orders, overtakes) {
 			continue
 		}
 		at := exit.first
@@ -275,7 +281,8 @@ func (l *signalLog) checkExits(w *world, orders []*modelOrder) {
 				s := c.signal
 				return s != nil && s.Weights[o.Symbol].Sign() > 0 && c.index < o.index && c.committed > at-clockSlack && (s.Time == 0 || s.Time > at-clockSlack)
 			}
-			if o.Symbol == exit.Symbol && o.Side == exchange.Buy && o.id.Number > exit.id.Number && !slices.ContainsFunc(l.causes, isNew) {
+			follows := o.id.Number > exit.id.Number && o.Time >= at
+			if o.Symbol == exit.Symbol && o.Side == exchange.Buy && follows && !slices.ContainsFunc(l.causes, isNew) {
 				w.recorder.addViolation("stays-out", "%s follows the exit %s without a new signal", o, exit)
 				return
 			}
