@@ -9,7 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
@@ -19,7 +19,7 @@ import (
 
 // warnOfUnused warns of files, and flags for files, that have no effect.
 func warnOfUnused(c *cli.Context, r *load.Request, s *load.Setup) {
-	for _, flag := range command.TableFlags() {
+	for _, flag := range local.TableFlags() {
 		if name := flag.Names()[0]; c.IsSet(name) && len(r.Files) == 0 {
 			fmt.Fprintf(c.App.ErrWriter, "warning: --%s has no effect without --file\n", name)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
@@ -127,7 +128,7 @@ func runOptimize(c *cli.Context) (err error) {
 		return err
 	}
 	db, err := openDatabase(c, &r)
-	if onlyStudies := len(r.Files) > 0 && errors.Is(err, command.ErrNoDatabase); err != nil && !onlyStudies {
+	if onlyStudies := len(r.Files) > 0 && errors.Is(err, local.ErrNoDatabase); err != nil && !onlyStudies {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeDatabase(db)) }()
@@ -143,7 +144,7 @@ func runOptimize(c *cli.Context) (err error) {
 	if err := s.config.Validate(); err != nil {
 		return command.UsageErrorf(c, "%v", err)
 	}
-	studies, err := command.OpenOrCreateFile(c, studiesFile)
+	studies, err := local.OpenOrCreateFile(c, studiesFile)
 	if err != nil {
 		return err
 	}

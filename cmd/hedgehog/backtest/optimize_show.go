@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/node/backtests/load"
@@ -25,7 +26,7 @@ func listCommand() *cli.Command {
 		Name:        "list",
 		Usage:       "list the studies",
 		Description: "The studies in the data directory, with the number of their trials. Example:\n\n  hedgehog optimize list",
-		Flags:       []cli.Flag{command.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
+		Flags:       []cli.Flag{local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
 		Action: func(c *cli.Context) (err error) {
 			if err := command.NoArguments(c); err != nil {
 				return err
@@ -74,7 +75,7 @@ func showCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "objective", Usage: objectiveUsage, DefaultText: "as in the last run"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
-			command.DataDirFlag(), csvFlag(), command.TimezoneFlag(), command.JSONFlag(),
+			local.DataDirFlag(), csvFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) (err error) {
 			name := c.Args().First()
@@ -137,7 +138,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 // hasGeneratedPrices reports whether the database beside a study has generated prices for its period. A study does not
 // store where its trades are from, and can be shown without that database.
 func hasGeneratedPrices(c *cli.Context, d optimize.Definition) bool {
-	db, err := command.OpenDatabaseToRead(c)
+	db, err := local.OpenDatabaseToRead(c)
 	if err != nil {
 		return false
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/storage"
@@ -23,7 +24,7 @@ const studiesFile = "studies.db"
 
 // openStudies opens the database of studies for reading.
 func openStudies(c *cli.Context) (*storage.DB, error) {
-	return command.OpenFileToRead(c, studiesFile,
+	return local.OpenFileToRead(c, studiesFile,
 		fmt.Errorf("there are no studies in %s: hedgehog optimize SYMBOL --param NAME=LOW:HIGH:STEPS creates one, or choose another directory with --data-dir", c.String("data-dir")))
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
@@ -22,7 +23,7 @@ func tradeFlags() []cli.Flag {
 	return slices.Concat(command.PeriodFlags(), []cli.Flag{
 		&cli.StringSliceFlag{Name: "file", Usage: "use the trades or candles of `FILE`, in any form that hedgehog data import reads; can be repeated",
 			DefaultText: "the trades in the database"},
-	}, command.TableFlags(), []cli.Flag{command.DataDirFlag()})
+	}, local.TableFlags(), []cli.Flag{local.DataDirFlag()})
 }
 
 // setupFlags returns the flags that select settings, rules and costs.
@@ -67,7 +68,7 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 		if len(symbols) > 1 && c.IsSet("symbol") {
 			return r, errSymbolOfSeveral(c)
 		}
-		if r.FileOptions, err = command.TableOptions(c); err != nil {
+		if r.FileOptions, err = local.TableOptions(c); err != nil {
 			return r, err
 		}
 	}
@@ -185,8 +186,8 @@ func openDatabase(c *cli.Context, r *load.Request) (*storage.DB, error) {
 	if len(r.Files) > 0 && !c.IsSet("data-dir") {
 		return nil, nil
 	}
-	db, err := command.OpenDatabaseToRead(c)
-	if r.Basket != nil && errors.Is(err, command.ErrNoDatabase) {
+	db, err := local.OpenDatabaseToRead(c)
+	if r.Basket != nil && errors.Is(err, local.ErrNoDatabase) {
 		return nil, fmt.Errorf("%s has no candles: fetch them with %s", c.String("data-dir"), downloadAdvice(r, r.Basket.Minutes))
 	}
 	return db, err

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/basket"
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -78,7 +79,7 @@ func addWeights(c *cli.Context, db *storage.DB, r *load.Request) (err error) {
 		return errSymbolOfSeveral(c)
 	}
 	if c.IsSet("signals") {
-		opts, err := command.TableOptions(c)
+		opts, err := local.TableOptions(c)
 		if err != nil {
 			return err
 		}

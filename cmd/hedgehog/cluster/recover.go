@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/node"
 )
 
@@ -39,7 +40,7 @@ func recoverCommand() *cli.Command {
 			if err := command.NoArguments(c); err != nil {
 				return err
 			}
-			if err := command.UseSavedName(c); err != nil {
+			if err := local.UseSavedName(c); err != nil {
 				return err
 			}
 			do := node.ReadRecoveryState

@@ -41,20 +41,19 @@ func Symbol(c *cli.Context, text string) (string, error) {
 	return symbol, nil
 }
 
+// storedSymbols is the key of SetStoredSymbols in the application's metadata.
+const storedSymbols = "stored symbols"
+
+// SetStoredSymbols gives the application the function that looks a symbol up for commands with --data-dir.
+func SetStoredSymbols(app *cli.App, has func(c *cli.Context, name string) bool) {
+	app.Metadata[storedSymbols] = has
+}
+
 // symbolExists reports whether the command's database, or else its node, has a symbol with exactly this name.
 // If they cannot be read, the command reports that when it needs them.
 func symbolExists(c *cli.Context, name string) bool {
-	if c.String("data-dir") != "" {
-		db, err := OpenDatabaseToRead(c)
-		if err != nil {
-			return false
-		}
-		defer db.Close()
-		if _, err := db.Replicated.Settings(c.Context, name); err == nil {
-			return true
-		}
-		stored, _ := db.Market.Extents(c.Context, name)
-		return len(stored) > 0
+	if has, ok := c.App.Metadata[storedSymbols].(func(*cli.Context, string) bool); ok && c.String("data-dir") != "" {
+		return has(c, name)
 	}
 	node, err := Client(c)
 	if err != nil {

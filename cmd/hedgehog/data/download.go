@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
@@ -38,7 +39,7 @@ func downloadCommand() *cli.Command {
 			&cli.IntFlag{Name: "minutes", Usage: "klines of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
 			&cli.StringFlag{Name: "quote", Usage: "instead of one symbol, download the klines of all with the quote `ASSET`"},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
-			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(),
+			exchangeFlag(), restURLFlag(), local.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(),
 			&cli.StringFlag{Name: "keep-files", Usage: "keep the dumps in `DIR`", DefaultText: "delete them after the import"},
 			command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {

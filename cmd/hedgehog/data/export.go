@@ -15,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/storage"
@@ -41,14 +42,14 @@ func exportCommand() *cli.Command {
 			&cli.StringFlag{Name: "format", Usage: "write as `FORMAT` csv or parquet", DefaultText: "by the extension of FILE, otherwise csv"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists", DisableDefaultText: true},
 			&cli.IntFlag{Name: "minutes", Usage: "only candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", DefaultText: "all lengths"},
-			command.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
+			local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: func(c *cli.Context) error {
 			order, err := exportOf(c)
 			if err != nil {
 				return err
 			}
-			db, err := command.OpenDatabaseToRead(c)
+			db, err := local.OpenDatabaseToRead(c)
 			if err != nil {
 				return err
 			}

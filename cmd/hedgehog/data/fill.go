@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
@@ -31,7 +32,7 @@ func fillCommand() *cli.Command {
 			"  hedgehog data fill XRPUSDT --dry-run",
 		Flags: append(command.PeriodFlags(),
 			&cli.BoolFlag{Name: "dry-run", Usage: "list the gaps, and download nothing", DisableDefaultText: true},
-			exchangeFlag(), restURLFlag(), command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
+			exchangeFlag(), restURLFlag(), local.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
 			symbol, err := symbolAtExchange(c)
 			if err != nil {
@@ -47,7 +48,7 @@ func fillCommand() *cli.Command {
 				return err
 			}
 			defer rest.Close()
-			db, err := command.OpenDatabase(c)
+			db, err := local.OpenDatabase(c)
 			if err != nil {
 				return err
 			}

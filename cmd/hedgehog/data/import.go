@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
 	"hedgehog/exchange"
@@ -36,9 +37,9 @@ func importCommand() *cli.Command {
 			"  hedgehog data import XRPETH-trades-2019-10-*.zip\n" +
 			"  hedgehog data import user_data/data/binance/*.feather\n" +
 			"  hedgehog data import --symbol BTCUSDT --timezone Europe/Berlin prices.csv",
-		Flags: append(command.TableFlags(),
+		Flags: append(local.TableFlags(),
 			&cli.IntFlag{Name: "jobs", Usage: "read `N` files at once", Value: history.DefaultImport().Jobs},
-			command.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()),
+			local.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
 			config := history.DefaultImport(slices.DeleteFunc(c.Args().Slice(), isChecksum)...)
 			config.Jobs = c.Int("jobs")
@@ -51,7 +52,7 @@ func importCommand() *cli.Command {
 			if i := slices.IndexFunc(config.Files, isAddress); i >= 0 {
 				return command.UsageErrorf(c, "%s is an address: download the file first", exchange.RedactURL(config.Files[i]))
 			}
-			if config.Options, err = command.TableOptions(c); err != nil {
+			if config.Options, err = local.TableOptions(c); err != nil {
 				return err
 			}
 			if c.IsSet("node") {

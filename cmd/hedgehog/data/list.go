@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 )
@@ -25,13 +26,13 @@ func listCommand() *cli.Command {
 			"period, and gaps. A gap in the ids of trades means that trades are missing, which hedgehog\n" +
 			"data fill downloads. A gap between candles can be a period without trades. Example:\n\n" +
 			"  hedgehog data list XRPETH",
-		Flags: []cli.Flag{command.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
+		Flags: []cli.Flag{local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
 		Action: func(c *cli.Context) (err error) {
 			symbol, err := command.OptionalSymbol(c)
 			if err != nil {
 				return err
 			}
-			db, err := command.OpenDatabaseToRead(c)
+			db, err := local.OpenDatabaseToRead(c)
 			if err != nil {
 				return err
 			}

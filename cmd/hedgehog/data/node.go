@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
@@ -32,7 +33,7 @@ func nodeFlag() cli.Flag {
 
 // openOrAdviseNode opens the database for writing. If it is in use, the error names the flag for a running node.
 func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
-	db, err := command.OpenOrCreateDatabase(c)
+	db, err := local.OpenOrCreateDatabase(c)
 	if errors.Is(err, sqlite.ErrLocked) {
 		err = fmt.Errorf("%w; a running node stores history itself: add its address, such as --node %s", err, api.DefaultNode)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
@@ -31,7 +32,7 @@ func pruneCommand() *cli.Command {
 			&cli.StringFlag{Name: "before", Usage: "delete data from before `TIME`: a date, or a date and a time such as 2019-10-11T08:30"},
 			&cli.BoolFlag{Name: "candles", Usage: "delete candles too", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be deleted, and delete nothing", DisableDefaultText: true},
-			command.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
+			local.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) (err error) {
 			symbol, err := command.OptionalSymbol(c)
@@ -42,7 +43,7 @@ func pruneCommand() *cli.Command {
 			if options.Before, err = before(c, time.Now()); err != nil {
 				return err
 			}
-			db, err := command.OpenDatabase(c)
+			db, err := local.OpenDatabase(c)
 			if err != nil {
 				return err
 			}

@@ -14,6 +14,7 @@ import (
 	"hedgehog/cluster/invite"
 	"hedgehog/cluster/peer"
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/node"
 	"hedgehog/node/member"
 )
@@ -39,7 +40,7 @@ func setupFlags() []cli.Flag {
 }
 
 func readSetup(c *cli.Context) (setup, error) {
-	if err := command.UseSavedName(c); err != nil {
+	if err := local.UseSavedName(c); err != nil {
 		return setup{}, err
 	}
 	s := setup{dataDir: c.String("data-dir"), name: c.String("name"), port: defaultPort}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/node"
 	"hedgehog/node/member"
 )
@@ -42,7 +43,7 @@ func useSaved(c *cli.Context) (member.Saved, error) {
 			return saved, fmt.Errorf("%s: setting %s: %w", member.SavedPath(c.String("data-dir")), name, err)
 		}
 	}
-	return saved, command.UseSavedName(c)
+	return saved, local.UseSavedName(c)
 }
 
 // readClusterFlags sets the fields of config for the cluster from the flags, the environment and

@@ -18,6 +18,7 @@ import (
 	"hedgehog/cmd/hedgehog/basket"
 	"hedgehog/cmd/hedgehog/cluster"
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/completion"
 	"hedgehog/cmd/hedgehog/config"
 	"hedgehog/cmd/hedgehog/data"
@@ -156,7 +157,9 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 		DisableSliceFlagSeparator: true,
 		Writer:                    stdout,
 		ErrWriter:                 stderr,
+		Metadata:                  make(map[string]any),
 	}
+	command.SetStoredSymbols(app, local.HasSymbol)
 	for _, c := range app.Commands {
 		setDefaults(c)
 	}

@@ -1,4 +1,4 @@
-package command
+package local
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node"
 	"hedgehog/storage"
 	"hedgehog/storage/sqlite"
@@ -66,11 +67,11 @@ func OpenFileToRead(c *cli.Context, file string, missing error) (*storage.DB, er
 
 // openToWrite opens a database, and shows the progress if it has to be converted.
 func openToWrite(c *cli.Context, path string) (*storage.DB, error) {
-	var done Fraction
+	var done command.Fraction
 	began, stop := time.Now(), func() {}
 	defer func() { stop() }()
 	show := sync.OnceFunc(func() {
-		stop = ShowProgress(c, func() string { return "converting the database: " + FormatProgress(began, done.Get()) })
+		stop = command.ShowProgress(c, func() string { return "converting the database: " + command.FormatProgress(began, done.Get()) })
 	})
 	return storage.OpenWithProgress(c.Context, path, func(fraction float64) {
 		done.Set(fraction)
@@ -107,6 +108,20 @@ func OpenOrCreateFile(c *cli.Context, file string) (*storage.DB, error) {
 	return db, withDataDir(c, err)
 }
 
+// HasSymbol reports whether the node's database can be read, and has a symbol with exactly this name.
+func HasSymbol(c *cli.Context, name string) bool {
+	db, err := OpenDatabaseToRead(c)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = db.Close() }()
+	if _, err := db.Replicated.Settings(c.Context, name); err == nil {
+		return true
+	}
+	stored, _ := db.Market.Extents(c.Context, name)
+	return len(stored) > 0
+}
+
 func noDatabase(c *cli.Context) error {
 	return fmt.Errorf("%w in %s: import trades with hedgehog data import, or choose another directory with --data-dir", ErrNoDatabase, c.String("data-dir"))
 }
@@ -114,7 +129,7 @@ func noDatabase(c *cli.Context) error {
 // inDataDir returns the path of a file in the data directory.
 func inDataDir(c *cli.Context, file string) (string, error) {
 	if c.String("data-dir") == "" {
-		return "", UsageErrorf(c, "--data-dir %q: want a directory", "")
+		return "", command.UsageErrorf(c, "--data-dir %q: want a directory", "")
 	}
 	return filepath.Join(c.String("data-dir"), file), nil
 }

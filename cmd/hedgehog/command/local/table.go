@@ -1,8 +1,9 @@
-package command
+package local
 
 import (
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/data/dump"
 )
 
@@ -20,8 +21,8 @@ func TableFlags() []cli.Flag {
 // TableOptions returns the options for reading files that TableFlags and --timezone give.
 func TableOptions(c *cli.Context) (opts dump.Options, err error) {
 	flags := dump.Flags{Symbol: c.String("symbol"), Interval: c.String("interval"), Columns: c.String("columns"), Dates: c.String("dates"), Decimal: c.String("decimal")}
-	if opts, err = flags.Options(Zone(c)); err != nil {
-		return opts, UsageErrorf(c, "%v", err)
+	if opts, err = flags.Options(command.Zone(c)); err != nil {
+		return opts, command.UsageErrorf(c, "%v", err)
 	}
 	return opts, nil
 }
