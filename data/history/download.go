@@ -294,9 +294,8 @@ func (d *Downloader) downloadFile(ctx context.Context, f archiveFile, complete c
 		return nil
 	case err != nil:
 		return err
-	case !got:
-		d.state.addDone(f)
-		return nil
+	case !got: // the run that has imported it may have ended before it deleted it
+		return d.finish(f)
 	}
 	select {
 	case complete <- f:
@@ -344,14 +343,20 @@ func (d *Downloader) importFile(ctx context.Context, f archiveFile) error {
 		d.state.addRejected(f, err)
 		return nil
 	}
+	return d.finish(f)
+}
+
+// finish counts an imported dump, and deletes it unless dumps are kept.
+func (d *Downloader) finish(f archiveFile) error {
 	d.state.addDone(f)
-	if d.cfg.Keep {
+	switch path := d.path(f); {
+	case d.cfg.Keep:
 		return nil
+	case d.cfg.OKX: // importedBefore needs the checksum
+		return removeFiles(path)
+	default:
+		return removeFiles(path, path+".CHECKSUM")
 	}
-	if d.cfg.OKX {
-		return os.Remove(path)
-	}
-	return errors.Join(os.Remove(path), os.Remove(path+".CHECKSUM"))
 }
 
 func (d *Downloader) path(f archiveFile) string { return filepath.Join(d.cfg.Dir, f.name) }

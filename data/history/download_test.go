@@ -164,6 +164,28 @@ func TestDumpImportedDuringACancellationIsDone(t *testing.T) {
 	})
 }
 
+// lateSink fails after it has stored a dump, as when the download is interrupted just then.
+type lateSink struct{ *sink }
+
+func (s lateSink) Import(ctx context.Context, path string) error {
+	return errors.Join(s.sink.Import(ctx, path), history.ErrContradiction)
+}
+
+func TestDumpThatAnEarlierRunHasImportedIsDeleted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, into := newArchive(t, "2026-01-05"), newSink()
+		cfg := a.download(t, "2026-01-05", "2026-01-06")
+		if err := mustDownloader(t, cfg, lateSink{into}).Run(t.Context()); err == nil {
+			t.Fatal("the first run has not failed")
+		}
+		if err := mustDownloader(t, cfg, into).Run(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		into.checkImported(t, "2026-01-05")
+		checkEmpty(t, cfg.Dir)
+	})
+}
+
 func TestKeptFilesAreNotDownloadedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, into := newArchive(t, "2026-01-05", "2026-01-06"), newSink()

@@ -144,9 +144,12 @@ func (t transfer) write(file *os.File, body io.Reader, left int64, alive func())
 }
 
 // remove deletes the partial file and its ETag.
-func (t transfer) remove() error {
+func (t transfer) remove() error { return removeFiles(t.partial, t.etagPath()) }
+
+// removeFiles deletes those of the files that exist.
+func removeFiles(paths ...string) error {
 	var errs []error
-	for _, path := range []string{t.partial, t.etagPath()} {
+	for _, path := range paths {
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 			errs = append(errs, &localError{err})
 		}
