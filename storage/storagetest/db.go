@@ -5,7 +5,9 @@ import (
 	"database/sql"
 	"encoding/json"
 	"iter"
+	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"hedgehog/exchange"
@@ -33,10 +35,37 @@ func OpenWith(tb testing.TB, open func(context.Context, string) (*storage.DB, er
 	return db
 }
 
+// New opens an empty database until the end of the test.
 func New(tb testing.TB) *storage.DB {
 	tb.Helper()
-	return Open(tb, filepath.Join(tb.TempDir(), "hedgehog.db"))
+	path := filepath.Join(tb.TempDir(), "hedgehog.db")
+	content, err := emptyFile()
+	if err == nil {
+		err = os.WriteFile(path, content, 0o600)
+	}
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return Open(tb, path)
 }
+
+// emptyFile returns the content of a new database. Migrations take five times as long as opening a copy.
+var emptyFile = sync.OnceValues(func() ([]byte, error) {
+	dir, err := os.MkdirTemp("", "hedgehog-empty-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	path := filepath.Join(dir, "hedgehog.db")
+	db, err := storage.Open(context.Background(), path)
+	if err != nil {
+		return nil, err
+	}
+	if err := db.Close(); err != nil {
+		return nil, err
+	}
+	return os.ReadFile(path)
+})
 
 func Write(tb testing.TB, db *storage.DB, b market.Batch) market.Written {
 	tb.Helper()
