@@ -75,7 +75,7 @@ export RAPID_SEED ?= 1
 
 .PHONY: test-all
 test: SUMMARY = --hide-summary skipped
-test: PACKAGES = ./cmd/hedgehog/exchange ./cmd/hedgehog/backtest $$($(GO) list ./... | grep -vE '^hedgehog/node$$|/(e2e|simulation|checkertest)$$')
+test: PACKAGES = ./cmd/hedgehog ./cmd/hedgehog/exchange ./cmd/hedgehog/backtest $$($(GO) list ./... | grep -vE '^hedgehog/node$$|/(e2e|simulation|checkertest)$$')
 test: AT_A_TIME = -p $$(($$(getconf _NPROCESSORS_ONLN) * 2)) -parallel 8
 test: export GOGC ?= 400
 test: ## run the tests, but for the longest, those of ./node, the simulation and those with real processes

@@ -1,14 +1,14 @@
-package cluster_test
+package main_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
-	"hedgehog/cmd/hedgehog/cluster"
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/node/api"
 )
 
 func TestClusterCommandsSendTheirRequest(t *testing.T) {
@@ -122,8 +122,21 @@ func TestWaitTimeoutSaysWhatIsMissing(t *testing.T) {
 }
 
 func TestLongListsOfSymbolsAreShortened(t *testing.T) {
-	left := strings.Fields("A B C D E F G")
-	if got, want := cluster.Remaining(left, 9, "without an owner"), "7 of 9 symbols without an owner: A, B, C, D, E, …"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	node := commandtest.NewCluster(t)
+	node.Symbols, node.Plan.Symbols = nil, strings.Fields("A B C D E F G H I")
+	for i, symbol := range node.Plan.Symbols {
+		node.Symbols = append(node.Symbols, api.ClusterSymbol{Symbol: symbol})
+		if i >= 7 {
+			node.Own(symbol, "n1")
+		}
+	}
+	node.Later = []func(*commandtest.Cluster){func(*commandtest.Cluster) {}, func(f *commandtest.Cluster) {
+		for _, symbol := range f.Plan.Symbols {
+			f.Own(symbol, "n1")
+		}
+	}}
+	r := programtest.Run(t.Context(), "cluster", "assign", "--all", "--wait", "--timeout", "20s", "--node", node.URL)
+	if want := "waiting: 7 of 9 symbols without an owner: A, B, C, D, E, …\n"; r.Code != program.ExitOK || r.Stderr != want {
+		t.Errorf("exit code %d, tells\n got %q\nwant %q", r.Code, r.Stderr, want)
 	}
 }

@@ -1,4 +1,4 @@
-package query_test
+package main_test
 
 import (
 	"context"
@@ -37,7 +37,7 @@ func busyStatus() api.Status {
 	return s
 }
 
-func TestOutput(t *testing.T) {
+func TestOutputOfQueries(t *testing.T) {
 	node := commandtest.NewNode(t)
 	buy := commandtest.NewOrder(7, exchange.Buy, exchange.Filled, "0.00141271", "1415", "1415")
 	sell := commandtest.NewOrder(8, exchange.Sell, exchange.PartiallyFilled, "0.00141695", "1413", "400")
@@ -125,12 +125,12 @@ func TestOutput(t *testing.T) {
 		t.Run(test.golden, func(t *testing.T) {
 			node.Status, node.Answers["/api/v1/overview"] = []api.Status{test.status}, test.overview
 			args := append(strings.Fields(test.args), "--node", node.URL)
-			commandtest.CheckGolden(t, test.golden, programtest.MustRun(t, args...))
+			commandtest.CheckGolden(t, "query/"+test.golden, programtest.MustRun(t, args...))
 		})
 	}
 }
 
-func TestJSONOutput(t *testing.T) {
+func TestJSONOutputOfQueries(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Status = []api.Status{busyStatus()}
 	node.Answers["/api/v1/orders?limit=50&open=false&symbol="] = []exchange.Order{}

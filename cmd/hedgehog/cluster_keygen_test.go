@@ -1,4 +1,4 @@
-package cluster_test
+package main_test
 
 import (
 	"path/filepath"

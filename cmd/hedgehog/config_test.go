@@ -1,4 +1,4 @@
-package config_test
+package main_test
 
 import (
 	"os"
@@ -157,7 +157,7 @@ log-format: text
 	if r.Code != program.ExitFailure || strings.Contains(r.Stdout+r.Stderr, "hush") {
 		t.Errorf("exit code %d", r.Code)
 	}
-	commandtest.CheckGolden(t, "check", strings.ReplaceAll(r.Stdout+r.Stderr, filepath.Dir(path)+"/", ""))
+	commandtest.CheckGolden(t, "config/check", strings.ReplaceAll(r.Stdout+r.Stderr, filepath.Dir(path)+"/", ""))
 }
 
 func TestInvalidFiles(t *testing.T) {
@@ -244,7 +244,7 @@ func TestNewFile(t *testing.T) {
 }
 
 func TestFileOfThePackageHasNoMistakes(t *testing.T) {
-	programtest.MustRun(t, "config", "check", "../../../deploy/debian/hedgehog.yaml")
+	programtest.MustRun(t, "config", "check", "../../deploy/debian/hedgehog.yaml")
 }
 
 func TestNewFileAsks(t *testing.T) {

@@ -1,4 +1,4 @@
-package cluster_test
+package main_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"hedgehog/node/api"
 )
 
-func TestOutput(t *testing.T) {
+func TestOutputOfTheCluster(t *testing.T) {
 	well := commandtest.ThreeNodes()
 	alone := commandtest.ThreeNodes()
 	alone.Leader, alone.Quorum = "", false
@@ -30,29 +30,29 @@ func TestOutput(t *testing.T) {
 		symbols      []api.ClusterSymbol
 		events       []api.ClusterEvent
 	}{
-		{golden: "cluster_status", args: "status", status: well, symbols: commandtest.TwoSymbols()},
-		{golden: "cluster_status_lost", args: "status", status: alone, symbols: orphaned},
-		{golden: "cluster_status_empty", args: "status", status: draining},
-		{golden: "cluster_nodes", args: "nodes", status: draining},
-		{golden: "cluster_symbols", args: "symbols", symbols: commandtest.TwoSymbols()},
-		{golden: "cluster_symbols_orphaned", args: "symbols --all", symbols: orphaned},
-		{golden: "cluster_symbols_matching", args: "symbols xrp* BNB???X", symbols: commandtest.TwoSymbols()},
-		{golden: "cluster_symbols_none", args: "symbols DOGE*", symbols: commandtest.TwoSymbols()},
-		{golden: "cluster_events", args: "events", events: events},
-		{golden: "cluster_events_none", args: "events"},
-		{golden: "cluster_assign", args: "assign BNBBTC xrpeth"},
-		{golden: "cluster_dry_run", args: "drain n1 --dry-run"},
+		{golden: "status", args: "status", status: well, symbols: commandtest.TwoSymbols()},
+		{golden: "status_lost", args: "status", status: alone, symbols: orphaned},
+		{golden: "status_empty", args: "status", status: draining},
+		{golden: "nodes", args: "nodes", status: draining},
+		{golden: "symbols", args: "symbols", symbols: commandtest.TwoSymbols()},
+		{golden: "symbols_orphaned", args: "symbols --all", symbols: orphaned},
+		{golden: "symbols_matching", args: "symbols xrp* BNB???X", symbols: commandtest.TwoSymbols()},
+		{golden: "symbols_none", args: "symbols DOGE*", symbols: commandtest.TwoSymbols()},
+		{golden: "events", args: "events", events: events},
+		{golden: "events_none", args: "events"},
+		{golden: "assign", args: "assign BNBBTC xrpeth"},
+		{golden: "dry_run", args: "drain n1 --dry-run"},
 	} {
 		t.Run(test.golden, func(t *testing.T) {
 			node := commandtest.NewCluster(t)
 			node.Status, node.Symbols, node.Events = test.status, test.symbols, test.events
 			t.Setenv("HEDGEHOG_NODE", node.URL)
-			commandtest.CheckGolden(t, test.golden, programtest.MustRun(t, append([]string{"cluster"}, strings.Fields(test.args)...)...))
+			commandtest.CheckGolden(t, "cluster/"+test.golden, programtest.MustRun(t, append([]string{"cluster"}, strings.Fields(test.args)...)...))
 		})
 	}
 }
 
-func TestJSONOutput(t *testing.T) {
+func TestJSONOutputOfTheCluster(t *testing.T) {
 	node := commandtest.NewCluster(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	var status api.ClusterStatus

@@ -1,10 +1,9 @@
-package cluster_test
+package main_test
 
 import (
 	"strings"
 	"testing"
 
-	"hedgehog/cmd/hedgehog/cluster"
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
@@ -32,7 +31,11 @@ func TestRecoverNeedsAConfirmation(t *testing.T) {
 			t.Errorf("says %q, want %q in it", said, want)
 		}
 	}
-	var done cluster.Recovery
+	var done struct {
+		Recovered      bool
+		Node           string
+		Symbols, Index int
+	}
 	commandtest.MustDecode(t, programtest.MustRun(t, "cluster", "recover", "--data-dir", dir, "--name", "n1", "--yes", "--json"), &done)
 	if !done.Recovered || done.Node != "n1" || done.Symbols != 1 || done.Index == 0 {
 		t.Errorf("recovered %+v", done)

@@ -1,4 +1,4 @@
-package cluster_test
+package main_test
 
 import (
 	"context"
@@ -49,7 +49,7 @@ func TestUpgradeOfAllNodes(t *testing.T) {
 	if r.Code != program.ExitOK {
 		t.Fatalf("exit code %d, output %s, errors %s", r.Code, r.Stdout, r.Stderr)
 	}
-	commandtest.CheckGolden(t, "cluster_upgrade", r.Stdout)
+	commandtest.CheckGolden(t, "cluster/upgrade", r.Stdout)
 	want := []string{`drain {"node":"n2"}`, `undrain {"node":"n2"}`, `drain {"node":"n3"}`, `undrain {"node":"n3"}`, `drain {"node":"n1"}`, `undrain {"node":"n1"}`}
 	if got := node.Sent(); !slices.Equal(got, want) {
 		t.Errorf("requests %q, want %q", got, want)
