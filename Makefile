@@ -94,9 +94,8 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 check: check-computed check-timed ## everything that has to hold before a commit
 check-computed: SEEDS = 30
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
-check-timed: build test-all faults
-	$(MAKE) --jobs 2 upgrade-check package-check
-	$(MAKE) race fuzz GUIDANCE=
+check-timed: build race test-all faults
+	$(MAKE) --jobs 2 upgrade-check fuzz package-check GUIDANCE=
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -110,6 +109,9 @@ GOBINANCE := exchange/sim/binanceserver/gobinance
 # .ci/lint has the analyzers of go vet and staticcheck. Those in NEW_CHECKS apply to new code only.
 NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr
 .PHONY: lint-new lint-modules
+# The analyzers need compiled packages, and take those of make test.
+lint lint-new: export GOFLAGS := $(GOFLAGS) '-gcflags=hedgehog/...=$(QUICK)'
+lint lint-new: export GOGC ?= 400
 lint-modules:
 	@for module in $(NATS) $(GOBINANCE); do $(GO) -C $$module list -mod=mod -test -deps ./... >/dev/null || exit; done
 
@@ -143,7 +145,7 @@ race: export RAPID_CHECKS = 10
 race: export GORACE = atexit_sleep_ms=0
 race: ## run the tests of concurrent code with the race detector, but for the longest
 	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -gcflags='hedgehog/...=$(QUICK)' -vet=off -p 3 -parallel 4 -short -count=1 -timeout 20m \
-	  ./node $(CONCURRENT)
+	  ./node ./node/simulation $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
