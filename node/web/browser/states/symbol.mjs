@@ -46,10 +46,20 @@ export const steps = [
         () => {},
         async (page, w) => {
           await page.locator("[data-connection=live]").waitFor();
-          const asked = new Promise((resolve) => page.route(/\/positions\?.*all=true/, resolve));
+          // The page asks again whenever the node confirms a topic. Each request gets the positions of its time, but late.
+          let held = 0;
+          let release;
+          const released = new Promise((resolve) => (release = resolve));
+          await page.route(/\/positions\?.*all=true/, async (route) => {
+            const json = w.positions;
+            held++;
+            await released;
+            await route.fulfill({ json });
+          });
           await page.evaluate((hash) => location.assign(hash), at);
-          const request = await asked;
+          await until("the request of the positions", () => held > 0);
           const filled = { ...w.positions[0], bought: "232.1", held: "232.1", cost: "100" };
+          w.positions = w.positions.with(0, filled);
           say(w, { kind: "message", topic: "POSITIONS:XRPUSDT", data: filled });
           say(w, {
             kind: "message",
@@ -57,7 +67,7 @@ export const steps = [
             data: { ...w.trades[2], trade_id: 9, price: "0.4399" },
           });
           await page.locator("[data-price='0.4399']").waitFor();
-          await request.fallback();
+          release();
           await page.getByRole("table", { name: "Open positions" }).getByText("naive #3").waitFor();
         },
         { at: "#/activity" },
