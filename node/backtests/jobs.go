@@ -115,8 +115,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		return out, err
 	}
 	config := &b.Tasks[0].Config
-	config.Position, config.Candles = recorder.Position, load.OtherCandles(env.DB)
-	config.Skipped = recorder.Skipped
+	config.Position, config.Skipped = recorder.Position, recorder.Skipped
 	config.Decided = func(in *strategy.Input, indicators []strategy.Indicator, err error) {
 		if recorder.Decided(in, indicators); err != nil && len(out.Findings) == 0 {
 			out.Findings = script.Findings(err)

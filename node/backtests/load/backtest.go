@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/compare"
+	"hedgehog/exchange"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
@@ -30,6 +31,9 @@ type Backtest struct {
 	Tasks []backtest.Task
 	// Live has the positions that each part has traded live, with Options.CompareLive.
 	Live [][]*strategy.Position
+
+	// stored reads the candles of other symbols, and ahead does that for the tasks, which run in turns. Nil without a database.
+	stored, ahead func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error)
 }
 
 // Validate returns an *InvalidError if a script or settings are invalid. Each script runs in a process of its own.
@@ -60,6 +64,9 @@ func (s *Setup) validate(ctx context.Context, p *Part) error {
 // must stay open, and ctx must last, as long as the backtest is used.
 func (s *Setup) Start(ctx context.Context, db *storage.DB, hooks Hooks) (*Backtest, error) {
 	b := &Backtest{Setup: *s}
+	if db != nil {
+		b.stored, b.ahead = db.Market.ClosedCandles, OtherCandles(db)
+	}
 	all := &progress{parts: make([]float64, len(s.Parts)), report: hooks.Progress}
 	for i := range s.Parts {
 		p := &s.Parts[i]
@@ -97,12 +104,11 @@ func (s *Setup) localConfig(ctx context.Context, p *Part, print func(symbol, tex
 func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Config, source Source, progress func(float64)) (err error) {
 	limits := strategy.DefaultLimits()
 	if db != nil {
-		config.Candles = db.Market.ClosedCandles
 		if limits, err = db.Replicated.Limits(ctx); err != nil {
 			return err
 		}
 	}
-	config.Limits, config.History = &limits, source.history(ctx, db)
+	config.Limits, config.History, config.Candles = &limits, source.history(ctx, db), b.ahead
 	trades := source.Trades(ctx, db, progress)
 	if b.CompareLive {
 		var positions []*strategy.Position

@@ -12,7 +12,8 @@ import (
 // texts are those of optimize.ParseParameter. All symbols get the settings of the first. The error is an *InvalidError.
 func (b *Backtest) Vary(texts []string) (base backtest.Config, varied []optimize.Parameter, err error) {
 	base = b.Tasks[0].Config
-	base.Limits = nil // they would hide how good the settings are
+	base.Limits = nil       // they would hide how good the settings are
+	base.Candles = b.stored // trials run at the same time
 	for _, t := range b.Tasks {
 		if first, own := base.Symbol, t.Config.Symbol; own.QuoteAsset != first.QuoteAsset {
 			return base, nil, &InvalidError{fmt.Errorf("%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
