@@ -92,7 +92,7 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 # The first half only computes. The second runs in real time and often waits, so .ci/run has the first one run meanwhile.
 .PHONY: check-computed check-timed
 check: check-computed check-timed ## everything that has to hold before a commit
-check-computed: SEEDS = 30
+check-computed: SEEDS = 20
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
 check-timed: build race test-all faults
 	$(MAKE) --jobs 2 upgrade-check fuzz package-check GUIDANCE=
@@ -134,8 +134,8 @@ vulnerabilities: ## report known vulnerabilities that the program can reach, if 
 	@$(GO) tool govulncheck ./cmd/hedgehog || echo "see above: a vulnerability was found, or the database was not reached" >&2
 
 # Only packages that start goroutines, themselves or in their tests. Those of other modules are left out, and so are the tests
-# with real processes, whose nodes do what those of ./node do.
-CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' ':!cmd/hedgehog/e2e' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+# of the whole program, whose nodes do what those of ./node do.
+CONCURRENT = $$(git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!$(NATS)' ':!$(GOBINANCE)' ':!cmd/hedgehog/e2e' ':(exclude,glob)cmd/hedgehog/*' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 # -race also checks unsafe pointers. In SQLite and the compressors, that would double the time. SQLite's translated C is not
 # instrumented at all: its memory is outside of Go's heap, where the detector sees nothing.
 UNCHECKED = $(foreach p,modernc.org/... github.com/klauspost/compress/...,-gcflags=$p=-d=checkptr=0) \

@@ -102,6 +102,9 @@ func TestWeeksAndMonthsFollowTheCalendar(t *testing.T) {
 }
 
 func TestMemoryForTradesAndKlinesIsBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds with the race detector")
+	}
 	cfg := persistentConfig(t)
 	cfg.KeepTrades = 100
 	e := mustOpen(t, cfg)

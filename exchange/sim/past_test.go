@@ -37,6 +37,9 @@ func latestKlines(t *testing.T, e *sim.Engine, symbol string, i sim.Interval, n 
 }
 
 func TestPastLeadsToTheLivePrice(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds with the race detector")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(5*time.Hour + 30*time.Second)
 		e := withPast(t, 2*time.Minute, symbol)

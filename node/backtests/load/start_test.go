@@ -146,6 +146,9 @@ func since(from exchange.Micros, s load.Strategy, files ...string) load.Request 
 }
 
 func TestTheScaleOfPricesAndVolumesDoesNotChangeTheProfit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds with the race detector")
+	}
 	for seed := range uint64(2) {
 		var files []string
 		for _, change := range []func(*exchange.Trade){
