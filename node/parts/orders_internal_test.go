@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
@@ -29,4 +31,44 @@ func TestPastOrdersOfNewSymbolsUsedTheReserveForOrders(t *testing.T) {
 	if err := r.ordersPart("A", 1).run(t.Context()); !errors.Is(err, errLowPriority) {
 		t.Errorf("the part ends with %v, want %v", err, errLowPriority)
 	}
+}
+
+// listings is an exchange without orders. It notes when they are listed.
+type listings struct {
+	exchange.Client
+	times chan time.Time
+}
+
+func (l listings) AllOrders(context.Context, string, int64, int) ([]exchange.Order, error) {
+	l.times <- time.Now()
+	return nil, nil
+}
+
+func (listings) OpenOrders(context.Context, string) ([]exchange.Order, error) { return nil, nil }
+
+func TestPastOrdersAreReadAgainAfterTheLagOfTheExchange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, l := newRunner(), listings{times: make(chan time.Time)}
+		r.db = storagetest.New(t)
+		r.orders = streamer.NewOrders(l, store{db: r.db}, nil, nil, nil)
+		ctx, cancel := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() { ended <- r.ordersPart("A", 1).run(ctx) }()
+		first := <-l.times
+		synctest.Wait()
+		if r.view("A").completeIn.Load() != 0 {
+			t.Error("the orders count as complete after the first answer")
+		}
+		if after := (<-l.times).Sub(first); after < databaseLag {
+			t.Errorf("they are read again after %v, want %v", after, databaseLag)
+		}
+		synctest.Wait()
+		if r.view("A").completeIn.Load() != 1 {
+			t.Error("the orders do not count as complete after the second answer")
+		}
+		cancel()
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/lease"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node/member"
 	"hedgehog/strategy"
 )
@@ -27,6 +28,8 @@ func (f *faultInjector) aimedFault() func() {
 		f.updatesAreRepeatedLate,
 		f.collectorsCrash,
 		f.turnOnAsStopEnds,
+		func() { f.updatesAreMissed(func() {}) },
+		func() { f.updatesAreMissed(f.moveSymbol) },
 	}
 	return all[int(f.w.seed-1)%len(all)]
 }
@@ -131,6 +134,20 @@ func (f *faultInjector) handoverDuring(kind requestKind) {
 // updatesAreRepeatedLate has the exchange send some order updates again when no later reading of the orders corrects them.
 func (f *faultInjector) updatesAreRepeatedLate() {
 	f.exchangeFault(time.Second, "will repeat order updates", func(v *venue) { v.repeatAfter = startComparison }, func(v *venue) { v.repeatAfter = 0 })
+}
+
+// updatesAreMissed keeps order updates from all nodes for a while, and calls meanwhile. When the nodes then ask for past orders,
+// the exchange's answers do not have that time yet.
+func (f *faultInjector) updatesAreMissed(meanwhile func()) {
+	const silence, lag = 2 * time.Second, 10 * time.Second
+	f.serverFault(silence+lag, "answers queries of all orders and fills "+lag.String()+" late",
+		func(v *binanceserver.Faults) { v.QueryLag = lag }, func(v *binanceserver.Faults) { v.QueryLag = 0 })
+	f.exchangeFault(silence, "refuses streams of orders", func(v *venue) { v.noOrderStreams = true }, func(v *venue) { v.noOrderStreams = false })
+	for _, name := range f.w.names {
+		f.w.venue.dropStreams(name)
+	}
+	meanwhile()
+	time.Sleep(silence + lag)
 }
 
 // collectorsCrash kills two owners of the last symbol, whose missing trades no aggregator fetches. The first could not report
