@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -17,7 +16,7 @@ import (
 
 	"github.com/creack/pty"
 
-	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/node/worker"
 	"hedgehog/strategy/script"
@@ -28,31 +27,14 @@ const asProgram = "HEDGEHOG_TEST_AS_PROGRAM"
 
 // Main is the TestMain of packages that run the program. Where the environment has
 // HEDGEHOG_TEST_AS_PROGRAM the test binary is the program: tests start it as a process
-// of its own. Otherwise Main runs the tests in UTC, without the HEDGEHOG_ variables of
-// the caller's environment, without the machine's configuration file and with a configuration
-// directory of their own.
+// of its own. Otherwise it is commandtest.Main.
 func Main(m *testing.M) {
 	script.Main() // for nodes and commands in the test's process
 	worker.Main(worker.Normal)
 	if os.Getenv(asProgram) != "" {
 		program.Main()
 	}
-	time.Local = time.UTC
-	for _, variable := range os.Environ() {
-		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "HEDGEHOG_") {
-			os.Unsetenv(name)
-		}
-	}
-	os.Setenv(command.ConfigVariable, "")
-	config, err := os.MkdirTemp("", "hedgehog-config-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Setenv("XDG_CONFIG_HOME", config)
-	code := m.Run()
-	os.RemoveAll(config)
-	os.Exit(code)
+	commandtest.Main(m)
 }
 
 // Result is the outcome of a run of the program.
