@@ -5,7 +5,6 @@ import (
 	"errors"
 	"iter"
 	"log/slog"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -16,6 +15,7 @@ import (
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
+	"hedgehog/storage/storagetest"
 )
 
 const (
@@ -137,16 +137,7 @@ func (d database) StoreMissed(ctx context.Context, _ string, trades []*exchange.
 
 func openDB(tb testing.TB) *storage.DB {
 	tb.Helper()
-	db, err := storage.Open(tb.Context(), filepath.Join(tb.TempDir(), "hedgehog.db"))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() {
-		if err := db.Close(); err != nil {
-			tb.Error(err)
-		}
-	})
-	return db
+	return storagetest.New(tb)
 }
 
 // store writes the events as a collector does.

@@ -14,16 +14,12 @@ import (
 	"hedgehog/node/backup"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
 )
 
 func open(t *testing.T) *storage.DB {
 	t.Helper()
-	db, err := storage.Open(t.Context(), filepath.Join(t.TempDir(), "hedgehog.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
-	return db
+	return storagetest.New(t)
 }
 
 // apply applies a command as the entry of the log with the index.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -12,8 +11,8 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/lease"
-	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
 )
 
 // idle is the parts of a node that runs none.
@@ -23,11 +22,7 @@ type idle struct{ cluster.Parts }
 // an owner. changed is called with every change that the node's other parts are notified of.
 func newReplica(tb testing.TB, n int, changed func(replicated.ClusterState)) (r replica, symbols []string) {
 	tb.Helper()
-	db, err := storage.Open(tb.Context(), filepath.Join(tb.TempDir(), "hedgehog.db"))
-	if err != nil {
-		tb.Fatal(err)
-	}
-	tb.Cleanup(func() { _ = db.Close() })
+	db := storagetest.New(tb)
 	log := slog.New(slog.DiscardHandler)
 	m := New(Config{Name: "n1"}, Environment{Now: time.Now}, db.Replicated, log)
 	m.controller = cluster.NewController(cluster.ControllerConfig{Timing: lease.Local(), Now: time.Now}, leaderLog{m}, m.State, nil, log)

@@ -2,25 +2,20 @@ package trading
 
 import (
 	"context"
-	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
 )
 
 // newStoringFees returns Fees with a database, and a function that stores commission rates in it.
 func newStoringFees(t *testing.T) (f *Fees, put func(exchange.Commission)) {
 	t.Helper()
-	db, err := storage.Open(t.Context(), filepath.Join(t.TempDir(), "hedgehog.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { db.Close() })
+	db := storagetest.New(t)
 	f, index := newFees(newNode()), uint64(0)
 	f.node.DB = db
 	return f, func(c exchange.Commission) {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -14,17 +13,13 @@ import (
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
 	"hedgehog/strategy"
 )
 
 func mustOpen(t *testing.T) *storage.DB {
 	t.Helper()
-	db, err := storage.Open(t.Context(), filepath.Join(t.TempDir(), "hedgehog.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
-	return db
+	return storagetest.New(t)
 }
 
 // request returns a request for the default settings of the symbols.
