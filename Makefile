@@ -128,10 +128,12 @@ lint: lint-new ## run all linters
 	  echo "mypy or pyflakes3 is not installed: skipping the checks of Python" >&2; \
 	fi
 
-# A new report says nothing about the commit, so it does not fail the check.
+# A new report says nothing about the commit, so it does not fail the check. The query fails at once without the database, the
+# scan only after half a minute.
 .PHONY: vulnerabilities
 vulnerabilities: ## report known vulnerabilities that the program can reach, if their database can be
-	@$(GO) tool govulncheck ./cmd/hedgehog || echo "see above: a vulnerability was found, or the database was not reached" >&2
+	@$(GO) tool govulncheck -mode query -json hedgehog@v0.1.0 >/dev/null && $(GO) tool govulncheck ./cmd/hedgehog || \
+	  echo "see above: a vulnerability was found, or the database was not reached" >&2
 
 # Only packages that start goroutines, themselves or in their tests. Those of other modules are left out, and so are the tests
 # of the whole program, whose nodes do what those of ./node do.
