@@ -186,53 +186,54 @@ func TestBasketFollowsSignals(t *testing.T) {
 }
 
 func TestRestoredBasketFindsItsRenewedPositions(t *testing.T) {
-	t.Parallel()
-	m, backups := newActiveExchange(t, "BTCUSDT"), t.TempDir()
-	c := startSteadyCluster(t, m)
-	c.change = func(config *node.Config) { config.BackupDir, config.BackupEvery = backups, 10*time.Millisecond }
-	c.startAll("n1")
-	if _, err := c.any().StartBasket(t.Context(), "model", api.BasketChange{Symbols: []string{"BTC"}, Trading: []byte(`{"budget":"1000"}`)}); err != nil {
-		t.Fatal(err)
-	}
-	hold := func(percent int64) api.Basket {
-		t.Helper()
-		a, err := c.any().Signal(t.Context(), "model", api.Signal{RequestID: fmt.Sprint(percent), Symbol: "BTC", Weight: new(decimal.New(percent, -2))})
-		if err != nil {
+	inVirtualTime(t, func(t *testing.T) {
+		m, backups := newActiveExchange(t, "BTCUSDT"), t.TempDir()
+		c := startCluster(t, m)
+		c.change = func(config *node.Config) { config.BackupDir, config.BackupEvery = backups, 200*time.Millisecond }
+		c.startAll("n1")
+		if _, err := c.any().StartBasket(t.Context(), "model", api.BasketChange{Symbols: []string{"BTC"}, Trading: []byte(`{"budget":"1000"}`)}); err != nil {
 			t.Fatal(err)
 		}
-		if r := c.any().waitForSignal(t, a.Number); len(r.Traded) == 0 {
-			t.Fatalf("nothing was traded: %+v", r)
+		hold := func(percent int64) api.Basket {
+			t.Helper()
+			a, err := c.any().Signal(t.Context(), "model", api.Signal{RequestID: fmt.Sprint(percent), Symbol: "BTC", Weight: new(decimal.New(percent, -2))})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r := c.any().waitForSignal(t, a.Number); len(r.Traded) == 0 {
+				t.Fatalf("nothing was traded: %+v", r)
+			}
+			all, err := c.any().Baskets(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return all[0]
 		}
-		all, err := c.any().Baskets(t.Context())
-		if err != nil {
-			t.Fatal(err)
+		hold(80)
+		saved := waitForBackup(t, backups, 1)
+		var before api.Basket
+		for _, percent := range []int64{50, 90, 20, 60} { // each sale renews the position
+			before = hold(percent)
 		}
-		return all[0]
-	}
-	hold(80)
-	saved := waitForBackup(t, backups, 1)
-	var before api.Basket
-	for _, percent := range []int64{50, 90, 20, 60} { // each sale renews the position
-		before = hold(percent)
-	}
-	c.stop("n1")
+		c.stop("n1")
 
-	c.dirs["m1"], c.env.RecoverAfter = filepath.Join(t.TempDir(), "data"), 100*time.Millisecond
-	if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: saved, DataDir: c.dirs["m1"], Name: "m1"}); err != nil {
-		t.Fatal(err)
-	}
-	c.start("m1")
-	waitFor(t, "the coins and the cash of before", func() ([]api.Basket, bool) {
-		all, err := c.any().Baskets(t.Context())
-		return all, err == nil && len(all) == 1 && all[0].Members[0].Held.Equal(*before.Members[0].Held) && all[0].Cash.Equal(*before.Cash)
+		c.dirs["m1"], c.env.RecoverAfter = filepath.Join(t.TempDir(), "data"), 100*time.Millisecond
+		if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: saved, DataDir: c.dirs["m1"], Name: "m1"}); err != nil {
+			t.Fatal(err)
+		}
+		c.start("m1")
+		waitFor(t, "the coins and the cash of before", func() ([]api.Basket, bool) {
+			all, err := c.any().Baskets(t.Context())
+			return all, err == nil && len(all) == 1 && all[0].Members[0].Held.Equal(*before.Members[0].Held) && all[0].Cash.Equal(*before.Cash)
+		})
+		if open, err := c.any().Positions(t.Context(), "BTCUSDT", false); err != nil || len(open) != 1 || open[0].Number != 2 {
+			t.Errorf("open positions %+v, %v; want the third", open, err)
+		}
+		if after := hold(0); after.Members[0].Share.GreaterThan(decimal.New(1, -2)) {
+			t.Errorf("basket %+v after the sale of all", after)
+		}
+		if orders, err := sim.NewClient(m.engine, "hedgehog", "test").AllOrders(t.Context(), "BTCUSDT", 0, 100); err != nil || len(orders) != 6 {
+			t.Errorf("orders %+v, %v; want one for each of 6 signals", orders, err)
+		}
 	})
-	if open, err := c.any().Positions(t.Context(), "BTCUSDT", false); err != nil || len(open) != 1 || open[0].Number != 2 {
-		t.Errorf("open positions %+v, %v; want the third", open, err)
-	}
-	if after := hold(0); after.Members[0].Share.GreaterThan(decimal.New(1, -2)) {
-		t.Errorf("basket %+v after the sale of all", after)
-	}
-	if orders, err := sim.NewClient(m.engine, "hedgehog", "test").AllOrders(t.Context(), "BTCUSDT", 0, 100); err != nil || len(orders) != 6 {
-		t.Errorf("orders %+v, %v; want one for each of 6 signals", orders, err)
-	}
 }

@@ -212,12 +212,3 @@ func TestOnlyLoopbackHostsHaveAccessWithoutAToken(t *testing.T) {
 		t.Errorf("nodes %+v, %v; want an HTTP address on 127.0.0.1", c.Nodes, err)
 	}
 }
-
-func clientAt(t *testing.T, address string) *api.Client {
-	t.Helper()
-	c, err := api.NewClient(address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}

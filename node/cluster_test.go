@@ -3,7 +3,6 @@ package node_test
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"net/http"
 	"path/filepath"
@@ -82,18 +81,17 @@ type testCluster struct {
 	nodes    map[string]*testNode
 }
 
+// startCluster starts a cluster with the shortest timeouts, for a test in virtual time.
 func startCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
 	t.Helper()
 	return startClusterWith(t, m, func(*node.Config) {}, names...)
 }
 
-// startSteadyCluster is startCluster with patientEnvironment, for tests in which no symbol may lose its trader.
-func startSteadyCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
+// startRealCluster starts a cluster for a test that needs sockets or processes, and so real time. With its long
+// timeouts, a busy machine causes no election.
+func startRealCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
 	t.Helper()
-	c := startCluster(t, m)
-	c.env = patientEnvironment()
-	c.startAll(names...)
-	return c
+	return startClusterWith(t, m, func(c *node.Config) { c.LoopbackOnly, c.Profile = false, "wan" }, names...)
 }
 
 // startClusterWith is startCluster with a change of every node's configuration.
@@ -103,7 +101,7 @@ func startClusterWith(t *testing.T, m *testExchange, change func(*node.Config), 
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &testCluster{t: t, exchange: m, secret: secret, env: node.DefaultEnvironment(), change: change, dirs: make(map[string]string), nodes: make(map[string]*testNode)}
+	c := &testCluster{t: t, exchange: m, secret: secret, env: environment(t), change: change, dirs: make(map[string]string), nodes: make(map[string]*testNode)}
 	c.startAll(names...)
 	t.Cleanup(c.stopAll)
 	return c
@@ -218,214 +216,229 @@ func (c *testCluster) waitForTrading(symbols ...string) {
 	}
 }
 
+// startTrading has the symbols traded, and waits until each node has its share of them. A node that has just joined
+// gets its share only when it has announced its account, so symbols can move until then.
 func (c *testCluster) startTrading(symbols ...string) {
+	c.t.Helper()
+	c.turnOn(symbols...)
+	waitFor(c.t, "each node to have its share", func() (map[string]string, bool) {
+		owners := c.owners()
+		var loads []int
+		for name := range c.nodes {
+			loads = append(loads, len(slices.DeleteFunc(slices.Clone(symbols), func(s string) bool { return owners[s] != name })))
+		}
+		owned := !slices.ContainsFunc(symbols, func(s string) bool { return owners[s] == "" })
+		return owners, owned && slices.Max(loads)-slices.Min(loads) <= 1
+	})
+	c.waitForTrading(symbols...)
+}
+
+// turnOn turns on all parts of the symbols, with a grid that trades often.
+func (c *testCluster) turnOn(symbols ...string) {
 	c.t.Helper()
 	for _, symbol := range symbols {
 		c.any().mustChange(c.t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0005","profit_target":"0.001"}`))
 	}
-	c.waitForTrading(symbols...)
 }
 
 var sixSymbols = []string{"BTCUSDT", "ETHUSDT", "XRPUSDT", "LTCUSDT", "BNBUSDT", "SOLUSDT"}
 
 func TestSymbolsAreDistributedAndMoveWhenANodeLeaves(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...))
-	c.env.Lease = patientLease // with an expired lease, a symbol could move
-	c.startAll("n1", "n2", "n3")
-	c.startTrading(sixSymbols...)
-	waitFor(t, "six symbols over three nodes", func() (map[string]int, bool) {
-		load := make(map[string]int)
-		for _, node := range c.owners() {
-			load[node]++
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
+		c.startTrading(sixSymbols...)
+		before := c.owners()
+		c.stop("n2")
+		c.waitForTrading(sixSymbols...)
+		for symbol, node := range c.owners() {
+			if before[symbol] != "n2" && before[symbol] != node {
+				t.Errorf("%s moved from %s to %s, but its owner still runs", symbol, before[symbol], node)
+			}
 		}
-		return load, load[""] == 0 && len(load) == 3 && slices.Max(slices.Collect(maps.Values(load))) <= 3
+		c.start("n2")
+		c.waitForNodes(3)
 	})
-	before := c.owners()
-	c.stop("n2")
-	c.waitForTrading(sixSymbols...)
-	for symbol, node := range c.owners() {
-		if before[symbol] != "n2" && before[symbol] != node {
-			t.Errorf("%s moved from %s to %s, but its owner still runs", symbol, before[symbol], node)
-		}
-	}
-	c.start("n2")
-	c.waitForNodes(3)
 }
 
 func TestEveryNodeStoresTheOrdersOfTradedSymbolsOnly(t *testing.T) {
-	t.Parallel()
-	m := newActiveExchange(t, "BTCUSDT", "XRPUSDT")
-	c := startCluster(t, m)
-	c.env.Lease = patientLease // a new owner would read the orders
-	c.startAll("n1", "n2")
-	c.startTrading("BTCUSDT")
-	account, placed := sim.NewClient(m.engine, "hedgehog", "test"), 0
-	for name, dir := range c.dirs {
-		stored := waitFor(t, "an order in the database of "+name, func() ([]exchange.Order, bool) {
-			placed++
-			for _, o := range []exchange.OrderRequest{ // by hand; their updates arrive in this order
-				{Symbol: "XRPUSDT", Price: decimal.New(4, -1), Quantity: decimal.New(20, 0)},
-				{Symbol: "BTCUSDT", Price: decimal.New(50_000, 0), Quantity: decimal.New(2, -4)},
-			} {
-				o.ClientID, o.Side, o.Type = fmt.Sprint("hand", o.Symbol, placed), exchange.Buy, exchange.Limit
-				u, err := account.PlaceOrder(t.Context(), o)
-				if err != nil {
-					t.Fatal(err)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newActiveExchange(t, "BTCUSDT", "XRPUSDT")
+		c := startCluster(t, m, "n1", "n2")
+		c.startTrading("BTCUSDT")
+		account, placed := sim.NewClient(m.engine, "hedgehog", "test"), 0
+		for name, dir := range c.dirs {
+			stored := waitFor(t, "an order in the database of "+name, func() ([]exchange.Order, bool) {
+				placed++
+				for _, o := range []exchange.OrderRequest{ // by hand; their updates arrive in this order
+					{Symbol: "XRPUSDT", Price: decimal.New(4, -1), Quantity: decimal.New(20, 0)},
+					{Symbol: "BTCUSDT", Price: decimal.New(50_000, 0), Quantity: decimal.New(2, -4)},
+				} {
+					o.ClientID, o.Side, o.Type = fmt.Sprint("hand", o.Symbol, placed), exchange.Buy, exchange.Limit
+					u, err := account.PlaceOrder(t.Context(), o)
+					if err != nil {
+						t.Fatal(err)
+					}
+					_, _ = account.CancelOrder(t.Context(), exchange.OrderRef{Symbol: o.Symbol, ID: u.ID}) // it may have filled
 				}
-				_, _ = account.CancelOrder(t.Context(), exchange.OrderRef{Symbol: o.Symbol, ID: u.ID}) // it may have filled
+				db, err := checkertest.ReadDatabase(t.Context(), name, filepath.Join(dir, "hedgehog.db"))
+				return db.Orders, err == nil && slices.ContainsFunc(db.Orders, func(o exchange.Order) bool { return strings.HasPrefix(o.ClientID, "hand") })
+			})
+			if slices.ContainsFunc(stored, func(o exchange.Order) bool { return o.Symbol != "BTCUSDT" }) {
+				t.Errorf("%s has stored orders of a symbol that is not traded: %v", name, stored)
 			}
-			db, err := checkertest.ReadDatabase(t.Context(), name, filepath.Join(dir, "hedgehog.db"))
-			return db.Orders, err == nil && slices.ContainsFunc(db.Orders, func(o exchange.Order) bool { return strings.HasPrefix(o.ClientID, "hand") })
-		})
-		if slices.ContainsFunc(stored, func(o exchange.Order) bool { return o.Symbol != "BTCUSDT" }) {
-			t.Errorf("%s has stored orders of a symbol that is not traded: %v", name, stored)
 		}
-	}
+	})
 }
 
 func TestEveryNodeReportsTheOwnersLease(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
-	c.startTrading("XRPUSDT")
-	for name, r := range c.nodes {
-		// A status can be older than the lease.
-		waitFor(t, "a lease in the status of "+name, func() (api.Status, bool) {
-			s, err := r.Status(t.Context())
-			return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].LeaseMS > 0 && s.Symbols[0].LeaseMS <= 60_000
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
+		c.startTrading("XRPUSDT")
+		for name, r := range c.nodes {
+			// A status can be older than the lease.
+			waitFor(t, "a lease in the status of "+name, func() (api.Status, bool) {
+				s, err := r.Status(t.Context())
+				return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].LeaseMS > 0 && s.Symbols[0].LeaseMS <= 60_000
+			})
+		}
+		if _, err := c.any().Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Unassign: true}); err != nil {
+			t.Fatal(err)
+		}
+		waitFor(t, "the lease to end with the assignment", func() (api.Status, bool) {
+			s, err := c.any().Status(t.Context())
+			return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].Node == "" && s.Symbols[0].LeaseMS == 0
 		})
-	}
-	if _, err := c.any().Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Unassign: true}); err != nil {
-		t.Fatal(err)
-	}
-	waitFor(t, "the lease to end with the assignment", func() (api.Status, bool) {
-		s, err := c.any().Status(t.Context())
-		return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].Node == "" && s.Symbols[0].LeaseMS == 0
 	})
 }
 
 func TestDrainedNodeHandsOverItsSymbols(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
-	c.startTrading(sixSymbols...)
-	if _, err := c.any().ChangeNode(t.Context(), "drain", api.NodeRequest{Node: "n3"}); err != nil {
-		t.Fatal(err)
-	}
-	waitFor(t, "n3 to own nothing", func() (map[string]string, bool) {
-		owners := c.owners()
-		for _, node := range owners {
-			if node == "n3" || node == "" {
-				return owners, false
-			}
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
+		c.startTrading(sixSymbols...)
+		if _, err := c.any().ChangeNode(t.Context(), "drain", api.NodeRequest{Node: "n3"}); err != nil {
+			t.Fatal(err)
 		}
-		return owners, len(owners) == len(sixSymbols)
+		waitFor(t, "n3 to own nothing", func() (map[string]string, bool) {
+			owners := c.owners()
+			for _, node := range owners {
+				if node == "n3" || node == "" {
+					return owners, false
+				}
+			}
+			return owners, len(owners) == len(sixSymbols)
+		})
+		c.waitForTrading(sixSymbols...)
+		if _, err := c.any().Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); statusOf(t, err) != 409 {
+			t.Errorf("a pin to a drained node: %v, want a conflict", err)
+		}
 	})
-	c.waitForTrading(sixSymbols...)
-	if _, err := c.any().Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); statusOf(t, err) != 409 {
-		t.Errorf("a pin to a drained node: %v, want a conflict", err)
-	}
 }
 
 func TestRemovedNodeCannotJoinUntilItIsReadmitted(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
-	c.startTrading(sixSymbols...)
-	c.stop("n3")
-	c.waitForNodes(2) // a node that others take for alive cannot be removed
-	if _, err := c.any().ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"}); err != nil {
-		t.Fatal(err)
-	}
-	for name, dir := range map[string]string{"its data": c.dirs["n3"], "an empty data directory": t.TempDir()} {
-		err := startError(t, func(config *node.Config) {
-			config.Name, config.DataDir, config.Exchange, config.Secret = "n3", dir, c.exchange.url, c.secret
-			config.Join = []string{c.nodes["n1"].node.Gossip(), c.nodes["n2"].node.Gossip()}
-		})
-		if !strings.Contains(err.Error(), "hedgehog cluster readmit n3") || !strings.Contains(err.Error(), "--name") {
-			t.Errorf("removed node with %s: %v; want an error that suggests readmit or --name", name, err)
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
+		c.startTrading(sixSymbols...)
+		c.stop("n3")
+		c.waitForNodes(2) // a node that others take for alive cannot be removed
+		if _, err := c.any().ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"}); err != nil {
+			t.Fatal(err)
 		}
-	}
-	c.waitForNodes(2)
-	for symbol, owner := range c.owners() {
-		if owner == "n3" {
-			t.Errorf("the removed node owns %s", symbol)
+		for name, dir := range map[string]string{"its data": c.dirs["n3"], "an empty data directory": t.TempDir()} {
+			err := startError(t, func(config *node.Config) {
+				config.Name, config.DataDir, config.Exchange, config.Secret = "n3", dir, c.exchange.url, c.secret
+				config.Join = []string{c.nodes["n1"].node.Gossip(), c.nodes["n2"].node.Gossip()}
+			})
+			if !strings.Contains(err.Error(), "hedgehog cluster readmit n3") || !strings.Contains(err.Error(), "--name") {
+				t.Errorf("removed node with %s: %v; want an error that suggests readmit or --name", name, err)
+			}
 		}
-	}
-	if _, err := c.any().ChangeNode(t.Context(), "readmit", api.NodeRequest{Node: "n4"}); statusOf(t, err) != 404 || !strings.Contains(err.Error(), "[n3]") {
-		t.Errorf("readmit a node that was not removed: %v, want a 404 with the removed nodes", err)
-	}
-	if _, err := c.any().ChangeNode(t.Context(), "readmit", api.NodeRequest{Node: "n3"}); err != nil {
-		t.Fatal(err)
-	}
-	c.start("n3")
-	c.waitForNodes(3)
+		c.waitForNodes(2)
+		for symbol, owner := range c.owners() {
+			if owner == "n3" {
+				t.Errorf("the removed node owns %s", symbol)
+			}
+		}
+		if _, err := c.any().ChangeNode(t.Context(), "readmit", api.NodeRequest{Node: "n4"}); statusOf(t, err) != 404 || !strings.Contains(err.Error(), "[n3]") {
+			t.Errorf("readmit a node that was not removed: %v, want a 404 with the removed nodes", err)
+		}
+		if _, err := c.any().ChangeNode(t.Context(), "readmit", api.NodeRequest{Node: "n3"}); err != nil {
+			t.Fatal(err)
+		}
+		c.start("n3")
+		c.waitForNodes(3)
+	})
 }
 
 func TestRemovedNodeCanJoinUnderAnotherName(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1", "n2", "n3")
-	c.stop("n3")
-	c.waitForNodes(2)
-	if _, err := c.any().ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"}); err != nil {
-		t.Fatal(err)
-	}
-	c.dirs["n4"] = c.dirs["n3"]
-	c.start("n4")
-	c.waitForNodes(3)
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2", "n3")
+		c.stop("n3")
+		c.waitForNodes(2)
+		if _, err := c.any().ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"}); err != nil {
+			t.Fatal(err)
+		}
+		c.dirs["n4"] = c.dirs["n3"]
+		c.start("n4")
+		c.waitForNodes(3)
+	})
 }
 
 func TestWatchStreamsEventsOfAnotherNode(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
-	c.startTrading("XRPUSDT")
-	owner := c.owners()["XRPUSDT"]
-	for name, r := range c.nodes {
-		if name == owner {
-			continue
-		}
-		seen := 0
-		enough := fmt.Errorf("seen enough")
-		err := r.Watch(t.Context(), "TRADE_EVENTS:XRPUSDT", func([]byte) error {
-			if seen++; seen == 5 {
-				return enough
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3")
+		c.startTrading("XRPUSDT")
+		owner := c.owners()["XRPUSDT"]
+		for name, r := range c.nodes {
+			if name == owner {
+				continue
 			}
-			return nil
-		})
-		if err != enough {
-			t.Errorf("%s: watch returned %v after %d trades", name, err, seen)
+			seen := 0
+			enough := fmt.Errorf("seen enough")
+			err := r.Watch(t.Context(), "TRADE_EVENTS:XRPUSDT", func([]byte) error {
+				if seen++; seen == 5 {
+					return enough
+				}
+				return nil
+			})
+			if err != enough {
+				t.Errorf("%s: watch returned %v after %d trades", name, err, seen)
+			}
 		}
-	}
+	})
 }
 
 func TestNodeCannotRenewTheLeaseOfAnother(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1")
-	id, err := peer.NewIdentity(c.secret, "n2", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	port, err := peer.Listen(t.Context(), "127.0.0.1:0", id, discardLog())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer port.Close()
-	status, err := c.nodes["n1"].Cluster(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return port.Dial(ctx, peer.Call, status.Nodes[0].Peer, "n1")
-	}}}
-	defer client.CloseIdleConnections()
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://n1/renew", strings.NewReader(`{"node":"n1","run":1}`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	answer, err := client.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusForbidden {
-		t.Errorf("status %d, want 403", answer.StatusCode)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1")
+		id, err := peer.NewIdentity(c.secret, "n2", time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		listener, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		port := peer.NewPort(listener, networkOf(t).Dial, id, discardLog())
+		defer port.Close()
+		status, err := c.nodes["n1"].Cluster(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return port.Dial(ctx, peer.Call, status.Nodes[0].Peer, "n1")
+		}}}
+		defer client.CloseIdleConnections()
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://n1/renew", strings.NewReader(`{"node":"n1","run":1}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		answer, err := client.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		if answer.StatusCode != http.StatusForbidden {
+			t.Errorf("status %d, want 403", answer.StatusCode)
+		}
+	})
 }

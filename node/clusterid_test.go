@@ -23,26 +23,27 @@ func readClusterID(t *testing.T, dir string) string {
 }
 
 func TestEveryMemberStoresTheClusterID(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1", "n2")
-	id := readClusterID(t, c.dirs["n1"])
-	if other := readClusterID(t, c.dirs["n2"]); other != id || id == "" {
-		t.Errorf("ids %q and %q, want the same", id, other)
-	}
-	c.stop("n1")
-	c.start("n1")
-	if again := readClusterID(t, c.dirs["n1"]); again != id {
-		t.Errorf("id %q after a restart, %q before", again, id)
-	}
-	for name, dir := range c.dirs {
-		files, err := filepath.Glob(filepath.Join(dir, "cluster-id*"))
-		if err != nil || len(files) != 1 {
-			t.Errorf("%s has the files %v, %v; want one", name, files, err)
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2")
+		id := readClusterID(t, c.dirs["n1"])
+		if other := readClusterID(t, c.dirs["n2"]); other != id || id == "" {
+			t.Errorf("ids %q and %q, want the same", id, other)
 		}
-		if info, err := os.Stat(filepath.Join(dir, "cluster-id")); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v, %v; want mode 0600", name, info.Mode(), err)
+		c.stop("n1")
+		c.start("n1")
+		if again := readClusterID(t, c.dirs["n1"]); again != id {
+			t.Errorf("id %q after a restart, %q before", again, id)
 		}
-	}
+		for name, dir := range c.dirs {
+			files, err := filepath.Glob(filepath.Join(dir, "cluster-id*"))
+			if err != nil || len(files) != 1 {
+				t.Errorf("%s has the files %v, %v; want one", name, files, err)
+			}
+			if info, err := os.Stat(filepath.Join(dir, "cluster-id")); err != nil || info.Mode().Perm() != 0o600 {
+				t.Errorf("%s: %v, %v; want mode 0600", name, info.Mode(), err)
+			}
+		}
+	})
 }
 
 // startError runs a node that cannot start and returns its error.
@@ -51,7 +52,7 @@ func startError(t *testing.T, change func(*node.Config)) error {
 	config := node.DefaultConfig()
 	config.HTTP, config.Profile = "127.0.0.1:0", "local"
 	change(&config)
-	n, err := node.New(node.DefaultEnvironment(), config, discardLog())
+	n, err := node.New(environment(t), config, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

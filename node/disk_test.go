@@ -178,33 +178,34 @@ func (d fullDisk) ApplyBatch(commands []consensus.Command) []any {
 }
 
 func TestFullDiskStopsTheNodeAndLosesNoOrder(t *testing.T) {
-	t.Parallel()
-	var full atomic.Bool
-	c := startCluster(t, newExchange(t))
-	open := c.env.OpenConsensus
-	c.env.OpenConsensus = func(config consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
-		return open(config, fullDisk{m, &full}, l, d, log)
-	}
-	c.dirs["n1"] = t.TempDir()
-	c.start("n1")
-	c.any().mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
-	waitForStream(t, c.any())
-	c.buy()
-	full.Store(true)
-	n := c.nodes["n1"]
-	waitFor(t, "the node to end", func() (error, bool) {
-		c.exchange.trade(t, nextTradeID(c.exchange), "0.6") // the sell is filled, which the node cannot store
-		_, err := n.Status(t.Context())
-		return err, errors.Is(err, api.ErrUnreachable)
-	})
-	if err := n.stop(); !errors.Is(err, consensus.ErrApply) || !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("the node ended with %v, want ErrApply and ENOSPC", err)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		var full atomic.Bool
+		c := startCluster(t, newExchange(t))
+		open := c.env.OpenConsensus
+		c.env.OpenConsensus = func(config consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
+			return open(config, fullDisk{m, &full}, l, d, log)
+		}
+		c.dirs["n1"] = t.TempDir()
+		c.start("n1")
+		c.any().mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
+		waitForStream(t, c.any())
+		c.buy()
+		full.Store(true)
+		n := c.nodes["n1"]
+		waitFor(t, "the node to end", func() (error, bool) {
+			c.exchange.trade(t, nextTradeID(c.exchange), "0.6") // the sell is filled, which the node cannot store
+			_, err := n.Status(t.Context())
+			return err, errors.Is(err, api.ErrUnreachable)
+		})
+		if err := n.stop(); !errors.Is(err, consensus.ErrApply) || !errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("the node ended with %v, want ErrApply and ENOSPC", err)
+		}
 
-	full.Store(false)
-	delete(c.nodes, "n1")
-	c.start("n1")
-	c.sell("0.7", 1)
-	c.buy()
-	c.judgeOrders(2)
+		full.Store(false)
+		delete(c.nodes, "n1")
+		c.start("n1")
+		c.sell("0.7", 1)
+		c.buy()
+		c.judgeOrders(2)
+	})
 }

@@ -92,38 +92,39 @@ func TestLiveStreamsStatusSymbolsAndEvents(t *testing.T) {
 }
 
 func TestLiveShowsTheFailoverOfASymbol(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2", "n3")
-	c.startTrading("XRPUSDT")
-	owner := c.owners()["XRPUSDT"]
-	for name, r := range c.nodes {
-		if name == owner {
-			continue
-		}
-		l := r.openLive(t)
-		if err := l.Watch("TRADE_EVENTS:XRPUSDT"); err != nil {
-			t.Fatal(err)
-		}
-		var last int64
-		waitForFrame(t, l, "a trade of the owner", func(f api.LiveFrame) bool {
-			if f.Kind == api.LiveMessage {
-				last = dataOf[exchange.TradeEvent](t, f).ID
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2", "n3")
+		c.startTrading("XRPUSDT")
+		owner := c.owners()["XRPUSDT"]
+		for name, r := range c.nodes {
+			if name == owner {
+				continue
 			}
-			return last > 0
-		})
-		c.stop(owner)
-		waitForFrame(t, l, "another owner", func(f api.LiveFrame) bool {
-			if f.Kind != api.LiveSymbols {
-				return false
+			l := r.openLive(t)
+			if err := l.Watch("TRADE_EVENTS:XRPUSDT"); err != nil {
+				t.Fatal(err)
 			}
-			symbols := dataOf[[]api.ClusterSymbol](t, f)
-			return len(symbols) == 1 && symbols[0].Node != owner && symbols[0].Node != ""
-		})
-		waitForFrame(t, l, "a later trade", func(f api.LiveFrame) bool {
-			return f.Kind == api.LiveMessage && dataOf[exchange.TradeEvent](t, f).ID > last
-		})
-		return
-	}
+			var last int64
+			waitForFrame(t, l, "a trade of the owner", func(f api.LiveFrame) bool {
+				if f.Kind == api.LiveMessage {
+					last = dataOf[exchange.TradeEvent](t, f).ID
+				}
+				return last > 0
+			})
+			c.stop(owner)
+			waitForFrame(t, l, "another owner", func(f api.LiveFrame) bool {
+				if f.Kind != api.LiveSymbols {
+					return false
+				}
+				symbols := dataOf[[]api.ClusterSymbol](t, f)
+				return len(symbols) == 1 && symbols[0].Node != owner && symbols[0].Node != ""
+			})
+			waitForFrame(t, l, "a later trade", func(f api.LiveFrame) bool {
+				return f.Kind == api.LiveMessage && dataOf[exchange.TradeEvent](t, f).ID > last
+			})
+			return
+		}
+	})
 }
 
 func TestOneTokenCannotTakeAllLiveConnections(t *testing.T) {

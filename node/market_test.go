@@ -50,18 +50,19 @@ func TestANewNodeHasADayOfCandlesAndTheIndicatorsOfItsBooks(t *testing.T) {
 }
 
 func TestProfitsAreConvertedAtTheLatestPrice(t *testing.T) {
-	t.Parallel()
-	m := newExchange(t)
-	c := startCluster(t, m, "n1")
-	n := c.nodes["n1"]
-	n.mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"1"}`))
-	c.buy()
-	m.trade(t, nextTradeID(m), "0.4")
-	rates, err := n.Rates(t.Context(), "XRP")
-	if err != nil || rates.Prices["USDT"].String() != "2.5" || !slices.Equal(rates.Currencies, []string{"USDT"}) {
-		t.Errorf("rates %+v, %v; want USDT at 2.5", rates, err)
-	}
-	if _, err := n.Rates(t.Context(), "NOPE"); statusOf(t, err) != http.StatusBadRequest {
-		t.Errorf("unknown currency: %v", err)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		m := newExchange(t)
+		c := startCluster(t, m, "n1")
+		n := c.nodes["n1"]
+		n.mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"1"}`))
+		c.buy()
+		m.trade(t, nextTradeID(m), "0.4")
+		rates, err := n.Rates(t.Context(), "XRP")
+		if err != nil || rates.Prices["USDT"].String() != "2.5" || !slices.Equal(rates.Currencies, []string{"USDT"}) {
+			t.Errorf("rates %+v, %v; want USDT at 2.5", rates, err)
+		}
+		if _, err := n.Rates(t.Context(), "NOPE"); statusOf(t, err) != http.StatusBadRequest {
+			t.Errorf("unknown currency: %v", err)
+		}
+	})
 }

@@ -28,7 +28,7 @@ func (r *testNode) fetch(t *testing.T, path, accept string) (status int, body st
 		t.Fatal(err)
 	}
 	request.Header.Set("Accept", accept)
-	response, err := http.DefaultClient.Do(request)
+	response, err := httpClient(t).Do(request)
 	if err != nil {
 		t.Fatalf("get %s: %v", path, err)
 	}
@@ -183,53 +183,55 @@ func TestMetricsOfACompleteCycle(t *testing.T) {
 }
 
 func TestNodesShareTheLimitsOfTheExchange(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
-	c.startTrading(sixSymbols...)
-	for name, n := range c.nodes {
-		waitFor(t, name+" to use half of the limits", func() (string, bool) {
-			s := n.scrape(t)
-			weight := s.value("hedgehog_exchange_limit_share", "1m,request_weight")
-			orders := s.value("hedgehog_exchange_limit_share", "10s,orders")
-			return fmt.Sprintf("request weight %v, orders %v", weight, orders), weight == 3000 && orders == 50
-		})
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
+		c.startTrading(sixSymbols...)
+		for name, n := range c.nodes {
+			waitFor(t, name+" to use half of the limits", func() (string, bool) {
+				s := n.scrape(t)
+				weight := s.value("hedgehog_exchange_limit_share", "1m,request_weight")
+				orders := s.value("hedgehog_exchange_limit_share", "10s,orders")
+				return fmt.Sprintf("request weight %v, orders %v", weight, orders), weight == 3000 && orders == 50
+			})
+		}
+	})
 }
 
 func TestOnlyTheOwnerHasMetricsOfASymbol(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
-	c.startTrading(sixSymbols...)
-	all := slices.Sorted(slices.Values(sixSymbols))
-	// Symbols can move at any time on a busy machine, so these are minimums.
-	var moved, before float64
-	takeovers := func(s scrape) float64 {
-		return s.value("hedgehog_takeovers_total", "handed_over") + s.value("hedgehog_takeovers_total", "failed_over")
-	}
-	waitFor(t, "each symbol to have metrics on one node", func() ([]string, bool) {
-		n1, n2 := c.nodes["n1"].scrape(t), c.nodes["n2"].scrape(t)
-		before, moved = takeovers(n1), float64(len(n2.symbols()))
-		both := append(n1.symbols(), n2.symbols()...)
-		slices.Sort(both)
-		return both, slices.Equal(both, all) && moved > 0
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
+		c.startTrading(sixSymbols...)
+		all := slices.Sorted(slices.Values(sixSymbols))
+		// Symbols can move at any time on a busy machine, so these are minimums.
+		var moved, before float64
+		takeovers := func(s scrape) float64 {
+			return s.value("hedgehog_takeovers_total", "handed_over") + s.value("hedgehog_takeovers_total", "failed_over")
+		}
+		waitFor(t, "each symbol to have metrics on one node", func() ([]string, bool) {
+			n1, n2 := c.nodes["n1"].scrape(t), c.nodes["n2"].scrape(t)
+			before, moved = takeovers(n1), float64(len(n2.symbols()))
+			both := append(n1.symbols(), n2.symbols()...)
+			slices.Sort(both)
+			return both, slices.Equal(both, all) && moved > 0
+		})
+		if _, err := c.any().ChangeNode(t.Context(), "drain", api.NodeRequest{Node: "n2"}); err != nil {
+			t.Fatal(err)
+		}
+		waitFor(t, "n1 to have all symbols", func() ([]string, bool) {
+			s := c.nodes["n1"].scrape(t).symbols()
+			return s, slices.Equal(s, all) && len(c.nodes["n2"].scrape(t).symbols()) == 0
+		})
+		s := c.nodes["n1"].scrape(t)
+		if got := takeovers(s) - before; got < moved {
+			t.Errorf("n1 has taken over %v symbols, want at least the %v of n2", got, moved)
+		}
+		if got := s.value("hedgehog_forward_connected", "n2"); got < 0 {
+			t.Errorf("n1 has no metric of its connection to n2: %v", s["hedgehog_forward_connected"])
+		}
+		if got := s.value("hedgehog_members", "alive"); got != 2 {
+			t.Errorf("n1 sees %v members alive, want 2", got)
+		}
 	})
-	if _, err := c.any().ChangeNode(t.Context(), "drain", api.NodeRequest{Node: "n2"}); err != nil {
-		t.Fatal(err)
-	}
-	waitFor(t, "n1 to have all symbols", func() ([]string, bool) {
-		s := c.nodes["n1"].scrape(t).symbols()
-		return s, slices.Equal(s, all) && len(c.nodes["n2"].scrape(t).symbols()) == 0
-	})
-	s := c.nodes["n1"].scrape(t)
-	if got := takeovers(s) - before; got < moved {
-		t.Errorf("n1 has taken over %v symbols, want at least the %v of n2", got, moved)
-	}
-	if got := s.value("hedgehog_forward_connected", "n2"); got < 0 {
-		t.Errorf("n1 has no metric of its connection to n2: %v", s["hedgehog_forward_connected"])
-	}
-	if got := s.value("hedgehog_members", "alive"); got != 2 {
-		t.Errorf("n1 sees %v members alive, want 2", got)
-	}
 }
 
 func TestReadinessReportsWhatIsMissing(t *testing.T) {

@@ -134,8 +134,9 @@ func (s scrape) checkSelector(t *testing.T, where string, filters []metricsql.La
 }
 
 func TestDashboardAlertsAndDocumentationMatchTheMetrics(t *testing.T) {
-	t.Parallel()
-	families, text := scrapeAllMetrics(t)
+	var families scrape
+	var text string
+	inVirtualTime(t, func(t *testing.T) { families, text = scrapeAllMetrics(t) })
 	t.Run("names", func(t *testing.T) {
 		problems, err := promlint.New(strings.NewReader(text)).Lint()
 		if err != nil {

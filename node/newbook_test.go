@@ -29,14 +29,15 @@ func TestOnlyNewBooksGetInitialParameters(t *testing.T) {
 
 // A node does not trade a book with a parameter that it does not know.
 func TestBookOfAnUpgradeHasNoParametersThatOldNodesRefuse(t *testing.T) {
-	t.Parallel()
-	c := startClusterWith(t, newActiveExchange(t, sixSymbols...), func(config *node.Config) {
-		if config.Name == "n2" {
-			config.Version = "0.9.0"
+	inVirtualTime(t, func(t *testing.T) {
+		c := startClusterWith(t, newActiveExchange(t, sixSymbols...), func(config *node.Config) {
+			if config.Name == "n2" {
+				config.Version = "0.9.0"
+			}
+		}, "n1", "n2")
+		s := c.nodes["n1"].mustChange(t, sixSymbols[0], book(`"params":{"chunks":"3","min_distance":"1"}`))
+		if params := s.Books[0].Params; len(params) != 1 {
+			t.Errorf("parameters %v, want only the chunks", params)
 		}
-	}, "n1", "n2")
-	s := c.nodes["n1"].mustChange(t, sixSymbols[0], book(`"params":{"chunks":"3","min_distance":"1"}`))
-	if params := s.Books[0].Params; len(params) != 1 {
-		t.Errorf("parameters %v, want only the chunks", params)
-	}
+	})
 }

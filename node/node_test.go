@@ -35,7 +35,7 @@ func serveExchange(t testing.TB, config sim.Config) *testExchange {
 	if err != nil {
 		t.Fatalf("exchange server: %v", err)
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,30 +62,28 @@ type testNode struct {
 	stop func() error
 }
 
-// patientLease is the timing of leases that do not expire when a busy machine stops the test for some seconds.
-// The last node of a cluster waits that long when it stops, so most clusters have the shorter ones of their profile.
-var patientLease = lease.Timing{
-	Renew: lease.Local().Renew, Lease: 5 * time.Second, RecvWindow: lease.Local().RecvWindow, Margin: lease.Local().Margin,
-}
-
 // startNode starts a node and waits until it has read the exchange info. The node runs until the
 // test ends or stop is called.
 func startNode(t testing.TB, change func(*node.Config)) *testNode {
 	t.Helper()
-	return startNodeIn(t, patientEnvironment(), change)
+	return startNodeIn(t, patientEnvironment(t), change)
 }
 
 // patientEnvironment returns an environment whose timeouts outlast some seconds in which a busy machine stops the test.
-func patientEnvironment() node.Environment {
-	env := node.DefaultEnvironment()
-	env.Lease, env.SendTimeout, env.SignalTimeout = patientLease, patientLease.Lease, time.Minute
+// In virtual time, the usual ones do.
+func patientEnvironment(t testing.TB) node.Environment {
+	env := environment(t)
+	if networkOf(t) == (systemNetwork{}) {
+		env.Lease = lease.Local()
+		env.Lease.Lease, env.SendTimeout, env.SignalTimeout = 5*time.Second, 5*time.Second, time.Minute
+	}
 	return env
 }
 
 // startNodeWith is startNode for a cluster with access tokens.
 func startNodeWith(t testing.TB, token access.Secret, change func(*node.Config)) *testNode {
 	t.Helper()
-	return startNodeFor(t, token, node.DefaultEnvironment(), change)
+	return startNodeFor(t, token, environment(t), change)
 }
 
 func startNodeIn(t testing.TB, env node.Environment, change func(*node.Config)) *testNode {
@@ -147,10 +145,7 @@ func openNode(t testing.TB, token access.Secret, env node.Environment, change fu
 		}
 		return n.Address(), n.Address() != nil
 	})
-	client, err := api.NewClient(address.String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	client := clientAt(t, address.String())
 	client.SetToken(token)
 	return &testNode{Client: client, node: n, log: log, stop: stop}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -32,19 +31,20 @@ func insertOrders(t *testing.T, dir string, first, last int, status exchange.Sta
 }
 
 func TestOpenOrderIsListedAfterManyNewerOnes(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1", "n2")
-	insertOrders(t, c.dirs["n1"], 1, 2, exchange.New)
-	insertOrders(t, c.dirs["n1"], 3, 3+api.MaxRows, exchange.Canceled)
-	insertOrders(t, c.dirs["n2"], 2, 3+api.MaxRows, exchange.Canceled) // only n2 has seen the end of order 2
-	for name, n := range c.nodes {
-		for _, symbol := range []string{"", "XRPUSDT"} {
-			waitFor(t, "order 1 alone on "+name, func() ([]exchange.Order, bool) {
-				open, err := n.Orders(t.Context(), symbol, true, 10)
-				return open, err == nil && len(open) == 1 && open[0].ID == 1
-			})
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2")
+		insertOrders(t, c.dirs["n1"], 1, 2, exchange.New)
+		insertOrders(t, c.dirs["n1"], 3, 3+api.MaxRows, exchange.Canceled)
+		insertOrders(t, c.dirs["n2"], 2, 3+api.MaxRows, exchange.Canceled) // only n2 has seen the end of order 2
+		for name, n := range c.nodes {
+			for _, symbol := range []string{"", "XRPUSDT"} {
+				waitFor(t, "order 1 alone on "+name, func() ([]exchange.Order, bool) {
+					open, err := n.Orders(t.Context(), symbol, true, 10)
+					return open, err == nil && len(open) == 1 && open[0].ID == 1
+				})
+			}
 		}
-	}
+	})
 }
 
 func TestPagesOfAListHaveEachRowOnce(t *testing.T) {
@@ -79,7 +79,7 @@ func TestPagesOfAListHaveEachRowOnce(t *testing.T) {
 		"positions?all=true": "end_time", "positions?closed=true": "end_time", "positions/fills?": "time_us", "equity?": "time_us",
 	} {
 		get := func(limit int, page api.Page) (rows []string) {
-			response, err := http.Get(fmt.Sprintf("%s/api/v1/%s&limit=%d&%s", n.Address(), path, limit, api.EncodeQuery(page)))
+			response, err := httpClient(t).Get(fmt.Sprintf("%s/api/v1/%s&limit=%d&%s", n.Address(), path, limit, api.EncodeQuery(page)))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,7 +14,7 @@ import (
 func TestOrderIsReplicatedBeforeItIsSent(t *testing.T) {
 	t.Parallel()
 	m := newExchange(t)
-	g, env := withBlockingConsensus(func(c replicated.Command) bool { return c.Step != nil })
+	g, env := withBlockingConsensus(t, func(c replicated.Command) bool { return c.Step != nil })
 	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url })
 	n.mustChange(t, "XRPUSDT", allParts())
 	waitForStream(t, n)

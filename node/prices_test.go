@@ -22,18 +22,19 @@ func awaitPrices(t *testing.T, n *testNode, want exchange.PriceKind) (a api.Acco
 }
 
 func TestJoiningNodeAdoptsTheClustersPrices(t *testing.T) {
-	t.Parallel()
-	for first, want := range map[exchange.PriceKind]exchange.PriceKind{"": exchange.Lively, exchange.Classic: exchange.Classic} {
-		secret, err := peer.NewSecret()
-		if err != nil {
-			t.Fatal(err)
+	inVirtualTime(t, func(t *testing.T) {
+		for first, want := range map[exchange.PriceKind]exchange.PriceKind{"": exchange.Lively, exchange.Classic: exchange.Classic} {
+			secret, err := peer.NewSecret()
+			if err != nil {
+				t.Fatal(err)
+			}
+			n1 := startNodeIn(t, environment(t), func(c *node.Config) { c.Secret, c.SimPrices = secret, first })
+			n2 := startNodeIn(t, environment(t), func(c *node.Config) { c.Name, c.Secret, c.Join = "n2", secret, []string{n1.node.Gossip()} })
+			if a, b := awaitPrices(t, n1, want), awaitPrices(t, n2, want); a.ID != b.ID {
+				t.Errorf("accounts %q and %q", a.ID, b.ID)
+			}
 		}
-		n1 := startNodeIn(t, node.DefaultEnvironment(), func(c *node.Config) { c.Secret, c.SimPrices = secret, first })
-		n2 := startNodeIn(t, node.DefaultEnvironment(), func(c *node.Config) { c.Name, c.Secret, c.Join = "n2", secret, []string{n1.node.Gossip()} })
-		if a, b := awaitPrices(t, n1, want), awaitPrices(t, n2, want); a.ID != b.ID {
-			t.Errorf("accounts %q and %q", a.ID, b.ID)
-		}
-	}
+	})
 }
 
 func TestClusterKeepsItsPrices(t *testing.T) {

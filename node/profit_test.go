@@ -113,39 +113,41 @@ func TestRealizedAndUnrealizedProfit(t *testing.T) {
 }
 
 func TestProfitIsTheSameOnEveryNode(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1", "n2")
-	c.any().mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"1"}`))
-	c.buy()
-	for _, r := range c.nodes {
-		waitForProfit(t, r, "the holdings of the owner's trader", func(p api.Profit) bool {
-			return p.OpenPositions == 1 && p.Held.Sign() > 0 && p.Invested.Sign() > 0 && p.LastPrice != nil && p.Unrealized != nil
-		})
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2")
+		c.any().mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"1"}`))
+		c.buy()
+		for _, r := range c.nodes {
+			waitForProfit(t, r, "the holdings of the owner's trader", func(p api.Profit) bool {
+				return p.OpenPositions == 1 && p.Held.Sign() > 0 && p.Invested.Sign() > 0 && p.LastPrice != nil && p.Unrealized != nil
+			})
+		}
+	})
 }
 
 // The two are shown one above the other.
 func TestTheOverviewHasTheProfitOfTheSymbols(t *testing.T) {
-	t.Parallel()
-	m := newExchange(t)
-	c := startCluster(t, m, "n1")
-	n := c.nodes["n1"]
-	n.mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"1"}`))
-	c.buy()
-	for _, price := range []string{"0.48", "0.47", "0.46"} { // the replicated state has a new price only every ten seconds
-		m.trade(t, nextTradeID(m), price)
-		p := waitForProfit(t, n, "the last price "+price, func(p api.Profit) bool {
-			return p.Held.Sign() > 0 && p.LastPrice != nil && p.LastPrice.String() == price
-		})
-		o, err := n.Overview(t.Context())
-		if err != nil || len(o.Assets) != 1 {
-			t.Fatalf("overview %+v, %v", o, err)
+	inVirtualTime(t, func(t *testing.T) {
+		m := newExchange(t)
+		c := startCluster(t, m, "n1")
+		n := c.nodes["n1"]
+		n.mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"1"}`))
+		c.buy()
+		for _, price := range []string{"0.48", "0.47", "0.46"} { // the replicated state has a new price only every ten seconds
+			m.trade(t, nextTradeID(m), price)
+			p := waitForProfit(t, n, "the last price "+price, func(p api.Profit) bool {
+				return p.Held.Sign() > 0 && p.LastPrice != nil && p.LastPrice.String() == price
+			})
+			o, err := n.Overview(t.Context())
+			if err != nil || len(o.Assets) != 1 {
+				t.Fatalf("overview %+v, %v", o, err)
+			}
+			a := o.Assets[0]
+			if !a.Unrealized.Equal(*p.Unrealized) || !a.Realized.Equal(p.Realized) || !a.Day.Equal(a.Realized.Add(a.Unrealized)) || !a.Drawdown.Equal(a.Day.Neg()) {
+				t.Errorf("at %s: unrealized %s, day %s, drawdown %s; want unrealized %s", price, a.Unrealized, a.Day, a.Drawdown, p.Unrealized)
+			}
 		}
-		a := o.Assets[0]
-		if !a.Unrealized.Equal(*p.Unrealized) || !a.Realized.Equal(p.Realized) || !a.Day.Equal(a.Realized.Add(a.Unrealized)) || !a.Drawdown.Equal(a.Day.Neg()) {
-			t.Errorf("at %s: unrealized %s, day %s, drawdown %s; want unrealized %s", price, a.Unrealized, a.Day, a.Drawdown, p.Unrealized)
-		}
-	}
+	})
 }
 
 func TestProfitLeftOutFeesInBNB(t *testing.T) {

@@ -34,32 +34,32 @@ func buyByHand(t *testing.T, n *testNode, positions int) {
 }
 
 func TestEveryNodeShowsWhoProtectsPositions(t *testing.T) {
-	c := startCluster(t, newActiveExchange(t, "XRPUSDT"))
-	c.env.Lease, c.env.SendTimeout = patientLease, patientLease.Lease // with an expired lease, the trader would stop while it buys
-	c.startAll("n1", "n2")
-	buyByHand(t, c.nodes["n1"], 6)
-	want := func(when string, want map[string]int) {
-		t.Helper()
-		for name, n := range c.nodes {
-			waitFor(t, name+" to show the protection "+when, func() (map[string]int, bool) {
-				positions, err := n.Positions(t.Context(), "XRPUSDT", false)
-				got := protectionOf(positions)
-				return got, err == nil && maps.Equal(got, want)
-			})
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2")
+		buyByHand(t, c.nodes["n1"], 6)
+		want := func(when string, want map[string]int) {
+			t.Helper()
+			for name, n := range c.nodes {
+				waitFor(t, name+" to show the protection "+when, func() (map[string]int, bool) {
+					positions, err := n.Positions(t.Context(), "XRPUSDT", false)
+					got := protectionOf(positions)
+					return got, err == nil && maps.Equal(got, want)
+				})
+			}
 		}
-	}
-	want("of six positions", map[string]int{"exchange ": 5, "node all 5 stops are in use": 1})
-	if _, err := c.any().Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Unassign: true}); err != nil {
-		t.Fatal(err)
-	}
-	want("without a node", map[string]int{"exchange ": 5, "unprotected no node": 1})
-	o, err := c.any().Overview(t.Context())
-	if err != nil || o.Protection[strategy.ProtectedByExchange] != 5 || o.Protection[strategy.Unprotected] != 1 {
-		t.Errorf("the overview counts %v, %v", o.Protection, err)
-	}
-	if got := c.any().scrape(t).value("hedgehog_positions_protection", "unprotected"); got != 1 {
-		t.Errorf("the metric counts %v unprotected positions, want 1", got)
-	}
+		want("of six positions", map[string]int{"exchange ": 5, "node all 5 stops are in use": 1})
+		if _, err := c.any().Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Unassign: true}); err != nil {
+			t.Fatal(err)
+		}
+		want("without a node", map[string]int{"exchange ": 5, "unprotected no node": 1})
+		o, err := c.any().Overview(t.Context())
+		if err != nil || o.Protection[strategy.ProtectedByExchange] != 5 || o.Protection[strategy.Unprotected] != 1 {
+			t.Errorf("the overview counts %v, %v", o.Protection, err)
+		}
+		if got := c.any().scrape(t).value("hedgehog_positions_protection", "unprotected"); got != 1 {
+			t.Errorf("the metric counts %v unprotected positions, want 1", got)
+		}
+	})
 }
 
 func TestExitsOfAStoppedBookAreTurnedOnByTheirCommand(t *testing.T) {

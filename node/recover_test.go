@@ -19,43 +19,44 @@ import (
 )
 
 func TestRecoverAClusterFromOneNode(t *testing.T) {
-	t.Parallel()
-	m := newActiveExchange(t, "BTCUSDT", "XRPUSDT")
-	c := startCluster(t, m, "n1", "n2", "n3")
-	if _, err := c.any().Assign(t.Context(), api.AssignRequest{Symbols: []string{"BTCUSDT", "XRPUSDT"}}); err != nil {
-		t.Fatal(err)
-	}
-	waitFor(t, "both symbols to be owned", func() (map[string]string, bool) {
-		owners := c.owners()
-		return owners, owners["BTCUSDT"] != "" && owners["XRPUSDT"] != ""
-	})
-	dir := c.dirs["n1"]
-	if _, err := node.Recover(t.Context(), dir, "n1"); !errors.Is(err, sqlite.ErrLocked) {
-		t.Errorf("recover a running node: %v, want ErrLocked", err)
-	}
-	c.stop("n1") // first, so that its state still has the others as voters
-	c.stop("n2")
-	c.stop("n3")
+	inVirtualTime(t, func(t *testing.T) {
+		m := newActiveExchange(t, "BTCUSDT", "XRPUSDT")
+		c := startCluster(t, m, "n1", "n2", "n3")
+		if _, err := c.any().Assign(t.Context(), api.AssignRequest{Symbols: []string{"BTCUSDT", "XRPUSDT"}}); err != nil {
+			t.Fatal(err)
+		}
+		waitFor(t, "both symbols to be owned", func() (map[string]string, bool) {
+			owners := c.owners()
+			return owners, owners["BTCUSDT"] != "" && owners["XRPUSDT"] != ""
+		})
+		dir := c.dirs["n1"]
+		if _, err := node.Recover(t.Context(), dir, "n1"); !errors.Is(err, sqlite.ErrLocked) {
+			t.Errorf("recover a running node: %v, want ErrLocked", err)
+		}
+		c.stop("n1") // first, so that its state still has the others as voters
+		c.stop("n2")
+		c.stop("n3")
 
-	if _, err := node.ReadRecoveryState(t.Context(), dir, "n9"); !errors.Is(err, node.ErrNotRecoverable) {
-		t.Errorf("unknown node: %v, want ErrNotRecoverable", err)
-	}
-	before, err := node.ReadRecoveryState(t.Context(), dir, "n1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if before.Node != "n1" || !slices.Equal(before.Others, []string{"n2", "n3"}) || before.Symbols != 2 || before.Index == 0 {
-		t.Errorf("recoverable state %+v", before)
-	}
-	if _, err := node.Recover(t.Context(), dir, "n1"); err != nil {
-		t.Fatal(err)
-	}
+		if _, err := node.ReadRecoveryState(t.Context(), dir, "n9"); !errors.Is(err, node.ErrNotRecoverable) {
+			t.Errorf("unknown node: %v, want ErrNotRecoverable", err)
+		}
+		before, err := node.ReadRecoveryState(t.Context(), dir, "n1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if before.Node != "n1" || !slices.Equal(before.Others, []string{"n2", "n3"}) || before.Symbols != 2 || before.Index == 0 {
+			t.Errorf("recoverable state %+v", before)
+		}
+		if _, err := node.Recover(t.Context(), dir, "n1"); err != nil {
+			t.Fatal(err)
+		}
 
-	c.start("n1")
-	c.waitForNodes(1)
-	waitFor(t, "n1 to own both symbols", func() (map[string]string, bool) {
-		owners := c.owners()
-		return owners, owners["BTCUSDT"] == "n1" && owners["XRPUSDT"] == "n1"
+		c.start("n1")
+		c.waitForNodes(1)
+		waitFor(t, "n1 to own both symbols", func() (map[string]string, bool) {
+			owners := c.owners()
+			return owners, owners["BTCUSDT"] == "n1" && owners["XRPUSDT"] == "n1"
+		})
 	})
 }
 

@@ -74,62 +74,63 @@ func (c *testCluster) sell(price string, finished int) {
 }
 
 func TestRestoredClusterAdoptsOrdersThatTheBackupDoesNotKnow(t *testing.T) {
-	t.Parallel()
-	m, backups := newExchange(t), t.TempDir()
-	c := startCluster(t, m)
-	c.change = func(config *node.Config) { config.BackupDir, config.BackupEvery = backups, 10*time.Millisecond }
-	for _, name := range []string{"n1", "n2", "n3"} {
-		c.dirs[name] = t.TempDir()
-		c.start(name)
-	}
-	c.waitForNodes(3)
-	c.any().mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
-	waitForStream(t, c.any())
-	c.buy()
-	saved := waitForBackup(t, backups, 1)
-	c.sell("0.6", 1)
-	c.buy()
-	for name, dir := range c.dirs {
-		c.stop(name)
-		if err := os.RemoveAll(dir); err != nil {
+	inVirtualTime(t, func(t *testing.T) {
+		m, backups := newExchange(t), t.TempDir()
+		c := startCluster(t, m)
+		c.change = func(config *node.Config) { config.BackupDir, config.BackupEvery = backups, 200*time.Millisecond }
+		for _, name := range []string{"n1", "n2", "n3"} {
+			c.dirs[name] = t.TempDir()
+			c.start(name)
+		}
+		c.waitForNodes(3)
+		c.any().mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
+		waitForStream(t, c.any())
+		c.buy()
+		saved := waitForBackup(t, backups, 1)
+		c.sell("0.6", 1)
+		c.buy()
+		for name, dir := range c.dirs {
+			c.stop(name)
+			if err := os.RemoveAll(dir); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		dir := filepath.Join(t.TempDir(), "data")
+		config := node.RestoreConfig{Source: saved, DataDir: dir, Name: "m1", DryRun: true}
+		r, err := node.Restore(t.Context(), config)
+		if err != nil || r.Trading != 1 || r.Positions != 1 || r.Halted || time.Since(r.Time) > time.Minute {
+			t.Errorf("dry run: %+v, %v; want a new backup with a book and a position", r, err)
+		}
+		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("the dry run has created the data directory: %v", err)
+		}
+		config.DryRun = false
+		if _, err := node.Restore(t.Context(), config); err != nil {
 			t.Fatal(err)
 		}
-	}
+		if _, err := node.Restore(t.Context(), config); !errors.Is(err, node.ErrHasCluster) {
+			t.Errorf("restore again: %v, want ErrHasCluster", err)
+		}
 
-	dir := filepath.Join(t.TempDir(), "data")
-	config := node.RestoreConfig{Source: saved, DataDir: dir, Name: "m1", DryRun: true}
-	r, err := node.Restore(t.Context(), config)
-	if err != nil || r.Trading != 1 || r.Positions != 1 || r.Halted || time.Since(r.Time) > time.Minute {
-		t.Errorf("dry run: %+v, %v; want a new backup with a book and a position", r, err)
-	}
-	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the dry run has created the data directory: %v", err)
-	}
-	config.DryRun = false
-	if _, err := node.Restore(t.Context(), config); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := node.Restore(t.Context(), config); !errors.Is(err, node.ErrHasCluster) {
-		t.Errorf("restore again: %v, want ErrHasCluster", err)
-	}
-
-	c.env.RecoverAfter = 100 * time.Millisecond
-	c.dirs["m1"] = dir
-	c.start("m1")
-	c.waitForNodes(1)
-	waitFor(t, "the second position to be adopted", func() ([]*api.Position, bool) {
-		p := c.positions(false)
-		return p, len(p) == 1 && p[0].Number == 1 && accepted(p[0].Last(exchange.Sell, 0))
-	})
-	c.sell("0.7", 2)
-	c.dirs["m2"] = t.TempDir()
-	c.start("m2")
-	c.waitForNodes(2)
-	c.buy()
-	c.judgeOrders(3)
-	waitFor(t, "three positions on the second node", func() ([]*api.Position, bool) {
-		p, err := c.nodes["m2"].Positions(t.Context(), "XRPUSDT", true)
-		return p, err == nil && len(p) == 3
+		c.env.RecoverAfter = 100 * time.Millisecond
+		c.dirs["m1"] = dir
+		c.start("m1")
+		c.waitForNodes(1)
+		waitFor(t, "the second position to be adopted", func() ([]*api.Position, bool) {
+			p := c.positions(false)
+			return p, len(p) == 1 && p[0].Number == 1 && accepted(p[0].Last(exchange.Sell, 0))
+		})
+		c.sell("0.7", 2)
+		c.dirs["m2"] = t.TempDir()
+		c.start("m2")
+		c.waitForNodes(2)
+		c.buy()
+		c.judgeOrders(3)
+		waitFor(t, "three positions on the second node", func() ([]*api.Position, bool) {
+			p, err := c.nodes["m2"].Positions(t.Context(), "XRPUSDT", true)
+			return p, err == nil && len(p) == 3
+		})
 	})
 }
 
@@ -214,31 +215,32 @@ func TestRestoreRefusesADirectoryWithAnOldWriteAheadLog(t *testing.T) {
 
 // Orders with play money exist only in the replicated state, so the backup has all that is left of them.
 func TestRestoredPlayMoneyIsTraded(t *testing.T) {
-	t.Parallel()
-	backups := t.TempDir()
-	c := startCluster(t, &testExchange{url: registry.Sim})
-	c.change = func(config *node.Config) {
-		config.BackupDir, config.BackupEvery = backups, 10*time.Millisecond
-		config.SimSymbols = []string{"XRPUSDT"}
-	}
-	c.env.RecoverAfter = 10 * time.Millisecond
-	c.dirs["n1"] = t.TempDir()
-	c.start("n1")
-	c.startTrading("XRPUSDT")
-	saved := waitForBackup(t, backups, 1)
-	c.stop("n1")
+	inVirtualTime(t, func(t *testing.T) {
+		backups := t.TempDir()
+		c := startCluster(t, &testExchange{url: registry.Sim})
+		c.change = func(config *node.Config) {
+			config.BackupDir, config.BackupEvery = backups, 10*time.Millisecond
+			config.SimSymbols = []string{"XRPUSDT"}
+		}
+		c.env.RecoverAfter = 10 * time.Millisecond
+		c.dirs["n1"] = t.TempDir()
+		c.start("n1")
+		c.startTrading("XRPUSDT")
+		saved := waitForBackup(t, backups, 1)
+		c.stop("n1")
 
-	c.dirs["n2"] = filepath.Join(t.TempDir(), "data")
-	r, err := node.Restore(t.Context(), node.RestoreConfig{Source: saved, DataDir: c.dirs["n2"], Name: "n2"})
-	if err != nil || r.Positions == 0 || r.Account.Money != strategy.Simulated {
-		t.Fatalf("restored %+v, %v; want a position with simulated money", r, err)
-	}
-	c.start("n2")
-	c.waitForTrading("XRPUSDT")
-	before := len(c.positions(true))
-	waitFor(t, "another position", func() (int, bool) {
-		now := len(c.positions(true))
-		return now, now > before
+		c.dirs["n2"] = filepath.Join(t.TempDir(), "data")
+		r, err := node.Restore(t.Context(), node.RestoreConfig{Source: saved, DataDir: c.dirs["n2"], Name: "n2"})
+		if err != nil || r.Positions == 0 || r.Account.Money != strategy.Simulated {
+			t.Fatalf("restored %+v, %v; want a position with simulated money", r, err)
+		}
+		c.start("n2")
+		c.waitForTrading("XRPUSDT")
+		before := len(c.positions(true))
+		waitFor(t, "another position", func() (int, bool) {
+			now := len(c.positions(true))
+			return now, now > before
+		})
 	})
 }
 
@@ -246,51 +248,50 @@ func TestRestoredClusterWaitsWhileTheFormerOneTrades(t *testing.T) {
 	if testing.Short() {
 		t.Skip("trades in two clusters for seconds")
 	}
-	t.Parallel()
-	m, backups := newExchange(t), t.TempDir()
-	old := startCluster(t, m)
-	old.env.Lease = patientLease
-	old.change = func(config *node.Config) { config.BackupDir, config.BackupEvery = backups, 10*time.Millisecond }
-	old.dirs["n1"] = t.TempDir()
-	old.start("n1")
-	old.any().mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
-	waitForStream(t, old.any())
-	old.buy()
-
-	c := startCluster(t, m)
-	c.env.Lease = patientLease
-	c.env.RecoverAfter = 5 * time.Second // the former cluster has to place an order in any such time
-	c.dirs["n1"] = filepath.Join(t.TempDir(), "data")
-	if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: waitForBackup(t, backups, 1), DataDir: c.dirs["n1"], Name: "n1"}); err != nil {
-		t.Fatal(err)
-	}
-	c.start("n1")
-	positions := 1
-	price := decimal.New(6, -1)
-	higher := func() string { // than every sell order
-		price = price.Mul(decimal.New(101, -2)).RoundCeil(4)
-		return price.String()
-	}
-	waitFor(t, "the restored cluster to notice the former one", func() ([]api.PartStatus, bool) {
-		old.sell(higher(), positions)
+	inVirtualTime(t, func(t *testing.T) {
+		m, backups := newExchange(t), t.TempDir()
+		old := startCluster(t, m)
+		old.change = func(config *node.Config) { config.BackupDir, config.BackupEvery = backups, 200*time.Millisecond }
+		old.dirs["n1"] = t.TempDir()
+		old.start("n1")
+		old.any().mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
+		waitForStream(t, old.any())
 		old.buy()
-		positions++
-		s, err := c.any().Status(t.Context())
-		if err != nil || len(s.Symbols) != 1 {
-			return nil, false
+
+		c := startCluster(t, m)
+		c.env.RecoverAfter = 5 * time.Second // the former cluster has to place an order in any such time
+		c.dirs["n1"] = filepath.Join(t.TempDir(), "data")
+		if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: waitForBackup(t, backups, 1), DataDir: c.dirs["n1"], Name: "n1"}); err != nil {
+			t.Fatal(err)
 		}
-		return s.Symbols[0].Parts, slices.ContainsFunc(s.Symbols[0].Parts, func(p api.PartStatus) bool {
-			return strings.Contains(p.LastError, "the former cluster still trades")
+		c.start("n1")
+		positions := 1
+		price := decimal.New(6, -1)
+		higher := func() string { // than every sell order
+			price = price.Mul(decimal.New(101, -2)).RoundCeil(4)
+			return price.String()
+		}
+		waitFor(t, "the restored cluster to notice the former one", func() ([]api.PartStatus, bool) {
+			old.sell(higher(), positions)
+			old.buy()
+			positions++
+			s, err := c.any().Status(t.Context())
+			if err != nil || len(s.Symbols) != 1 {
+				return nil, false
+			}
+			return s.Symbols[0].Parts, slices.ContainsFunc(s.Symbols[0].Parts, func(p api.PartStatus) bool {
+				return strings.Contains(p.LastError, "the former cluster still trades")
+			})
 		})
+		old.stop("n1")
+		waitFor(t, "the position of the former cluster", func() ([]*api.Position, bool) {
+			p := c.positions(false)
+			return p, len(p) == 1 && int(p[0].Number) == positions-1 && accepted(p[0].Last(exchange.Sell, 0))
+		})
+		c.sell(higher(), positions)
+		c.buy()
+		c.judgeOrders(positions + 1)
 	})
-	old.stop("n1")
-	waitFor(t, "the position of the former cluster", func() ([]*api.Position, bool) {
-		p := c.positions(false)
-		return p, len(p) == 1 && int(p[0].Number) == positions-1 && accepted(p[0].Last(exchange.Sell, 0))
-	})
-	c.sell(higher(), positions)
-	c.buy()
-	c.judgeOrders(positions + 1)
 }
 
 func TestCopyOfTheDatabaseAloneCannotBeStarted(t *testing.T) {

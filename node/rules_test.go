@@ -51,41 +51,40 @@ func (m *testExchange) openOrders(t *testing.T) []exchange.Order {
 }
 
 func TestTraderFollowsAChangedTickSize(t *testing.T) {
-	t.Parallel()
-	m := newExchange(t)
-	c := startCluster(t, m)
-	c.env.Lease = patientLease // a new owner could look for the sell order for a minute
-	c.startAll("n1", "n2")
-	n := c.any()
-	n.mustChange(t, "XRPUSDT", allParts())
-	waitForStream(t, n)
-	m.tradeUntil(t, n, "0.5", "a buy order", func(api.SymbolStatus) bool { return len(m.openOrders(t)) == 1 })
+	inVirtualTime(t, func(t *testing.T) {
+		m := newExchange(t)
+		c := startCluster(t, m, "n1", "n2")
+		n := c.any()
+		n.mustChange(t, "XRPUSDT", allParts())
+		waitForStream(t, n)
+		m.tradeUntil(t, n, "0.5", "a buy order", func(api.SymbolStatus) bool { return len(m.openOrders(t)) == 1 })
 
-	// Only the symbol's owner reads the rules again; the other node gets them from it.
-	watches := make(map[string]*api.Live)
-	for name, r := range c.nodes {
-		watches[name] = r.openLive(t)
-		if err := watches[name].Watch("RULES:XRPUSDT", "TRADE_EVENTS:XRPUSDT"); err != nil {
-			t.Fatal(err)
+		// Only the symbol's owner reads the rules again; the other node gets them from it.
+		watches := make(map[string]*api.Live)
+		for name, r := range c.nodes {
+			watches[name] = r.openLive(t)
+			if err := watches[name].Watch("RULES:XRPUSDT", "TRADE_EVENTS:XRPUSDT"); err != nil {
+				t.Fatal(err)
+			}
+			// The owner gets the request for the trades after that for the rules.
+			waitForFrame(t, watches[name], "a trade at "+name, func(f api.LiveFrame) bool {
+				m.trade(t, nextTradeID(m), "0.5")
+				return f.Topic == "TRADE_EVENTS:XRPUSDT"
+			})
 		}
-		// The owner gets the request for the trades after that for the rules.
-		waitForFrame(t, watches[name], "a trade at "+name, func(f api.LiveFrame) bool {
-			m.trade(t, nextTradeID(m), "0.5")
-			return f.Topic == "TRADE_EVENTS:XRPUSDT"
+		coarse := decimal.New(1, -2)
+		m.changeRules(t, func(s *exchange.Symbol) { s.Filters.TickSize = coarse })
+		m.tradeUntil(t, n, "0.48", "a sell order at the new tick size, and that in the status", func(s api.SymbolStatus) bool {
+			return s.TickSize.Equal(coarse) && slices.ContainsFunc(m.openOrders(t), func(o exchange.Order) bool {
+				return o.Side == exchange.Sell && o.Price.Mod(coarse).IsZero()
+			})
 		})
-	}
-	coarse := decimal.New(1, -2)
-	m.changeRules(t, func(s *exchange.Symbol) { s.Filters.TickSize = coarse })
-	m.tradeUntil(t, n, "0.48", "a sell order at the new tick size, and that in the status", func(s api.SymbolStatus) bool {
-		return s.TickSize.Equal(coarse) && slices.ContainsFunc(m.openOrders(t), func(o exchange.Order) bool {
-			return o.Side == exchange.Sell && o.Price.Mod(coarse).IsZero()
-		})
+		for name, watch := range watches {
+			waitForFrame(t, watch, "the new rules at "+name, func(f api.LiveFrame) bool {
+				return f.Topic == "RULES:XRPUSDT" && dataOf[exchange.Symbol](t, f).Filters.TickSize.Equal(coarse)
+			})
+		}
 	})
-	for name, watch := range watches {
-		waitForFrame(t, watch, "the new rules at "+name, func(f api.LiveFrame) bool {
-			return f.Topic == "RULES:XRPUSDT" && dataOf[exchange.Symbol](t, f).Filters.TickSize.Equal(coarse)
-		})
-	}
 }
 
 func TestTradingStopsWhileTheExchangeHaltsASymbol(t *testing.T) {

@@ -51,27 +51,15 @@ func request(t *testing.T, name string) invite.Request {
 	return invite.Request{Node: name, Time: time.Now(), Gossip: gossip, Peer: peer}
 }
 
-func startOpenCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
-	t.Helper()
-	return startClusterWith(t, m, func(c *node.Config) { c.LoopbackOnly = false }, names...)
-}
-
-// startPatientCluster is startOpenCluster with long timeouts: a busy machine must not cause an
-// election, which a rotation does not survive.
-func startPatientCluster(t *testing.T, m *testExchange, names ...string) *testCluster {
-	t.Helper()
-	return startClusterWith(t, m, func(c *node.Config) { c.LoopbackOnly, c.Profile = false, "wan" }, names...)
-}
-
 func TestMachineJoinsWithAToken(t *testing.T) {
 	t.Parallel()
-	c := startOpenCluster(t, newExchange(t), "n1", "n2")
+	c := startRealCluster(t, newExchange(t), "n1", "n2")
 	token := c.nodes["n1"].invite(t, 1)
 	answer, err := invite.Ask(t.Context(), token, request(t, "n3"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if answer.Secret != c.secret.Text() || answer.Settings["exchange"] != c.exchange.url || answer.Settings["profile"] != "local" ||
+	if answer.Secret != c.secret.Text() || answer.Settings["exchange"] != c.exchange.url || answer.Settings["profile"] != "wan" ||
 		len(answer.Members) != 2 || answer.Members["n2"] != c.nodes["n2"].node.Gossip() || len(answer.Unreachable) > 0 {
 		t.Errorf("answer %+v", answer)
 	}
@@ -82,7 +70,7 @@ func TestMachineJoinsWithAToken(t *testing.T) {
 
 func TestRemovedNodeCanJoinWithAToken(t *testing.T) {
 	t.Parallel()
-	c := startOpenCluster(t, newExchange(t), "n1", "n2", "n3")
+	c := startRealCluster(t, newExchange(t), "n1", "n2", "n3")
 	c.stop("n3")
 	waitFor(t, "the removal of n3", func() (error, bool) {
 		_, err := c.nodes["n1"].ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"})
@@ -98,7 +86,7 @@ func TestRemovedNodeCanJoinWithAToken(t *testing.T) {
 
 func TestUsedTokenReadmitsNobody(t *testing.T) {
 	t.Parallel()
-	c := startOpenCluster(t, newExchange(t), "n1", "n2", "n3")
+	c := startRealCluster(t, newExchange(t), "n1", "n2", "n3")
 	c.stop("n3")
 	waitFor(t, "the removal of n3", func() (error, bool) {
 		_, err := c.nodes["n1"].ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"})
@@ -131,7 +119,7 @@ func TestUsedTokenReadmitsNobody(t *testing.T) {
 
 func TestMachinesThatCannotJoinLearnWhy(t *testing.T) {
 	t.Parallel()
-	c := startOpenCluster(t, newExchange(t), "n1", "n2")
+	c := startRealCluster(t, newExchange(t), "n1", "n2")
 	token := c.nodes["n1"].invite(t, 1)
 	for name, test := range map[string]struct {
 		change func(*invite.Request)
@@ -176,7 +164,7 @@ func TestSecretIsReplacedWhileTheClusterTrades(t *testing.T) {
 		t.Skip("trades on four nodes for seconds")
 	}
 	t.Parallel()
-	c := startPatientCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3", "n4")
+	c := startRealCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2", "n3", "n4")
 	c.startTrading(sixSymbols...)
 	c.stop("n4")
 	owners := c.owners()
@@ -308,7 +296,7 @@ func TestUnfinishedRotationCanBeRepeated(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes a quarter of a minute")
 	}
-	c := startPatientCluster(t, newExchange(t), "n1", "n2", "n3")
+	c := startRealCluster(t, newExchange(t), "n1", "n2", "n3")
 	status, err := c.any().Cluster(t.Context())
 	if err != nil {
 		t.Fatal(err)

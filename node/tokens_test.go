@@ -35,10 +35,7 @@ func (r *testNode) createToken(t testing.TB, name, role string) access.Secret {
 // withToken returns a client of the node with the token.
 func (r *testNode) withToken(t *testing.T, token access.Secret) *api.Client {
 	t.Helper()
-	c, err := api.NewClient(r.node.Address().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := clientAt(t, r.node.Address().String())
 	c.SetToken(token)
 	return c
 }
@@ -50,92 +47,94 @@ func hasStatus(err error, status int) bool {
 }
 
 func TestTokensAreValidOnEveryNodeUntilRevoked(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1", "n2", "n3")
-	n1, n2, n3 := c.nodes["n1"], c.nodes["n2"], c.nodes["n3"]
-	if s, err := n3.Status(t.Context()); err != nil || s.Access != api.AccessOpen {
-		t.Fatalf("access %q, %v; want open", s.Access, err)
-	}
-	root := n1.createToken(t, "root", "admin")
-	admin1, admin2 := n1.withToken(t, root), n2.withToken(t, root)
-	if s, err := admin1.Session(t.Context()); err != nil || s.Access != "token" || s.Role != "admin" || s.Name != "root" {
-		t.Fatalf("session with the new token: %+v, %v", s, err)
-	}
-	created, err := admin2.CreateToken(t.Context(), api.NewToken{Name: "reader", Role: "read"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	reader := n3.withToken(t, access.Secret(created.Secret))
-	for _, c := range []*api.Client{reader, n1.withToken(t, access.Secret(created.Secret))} {
-		waitFor(t, "the token on another node", func() (api.Session, bool) {
-			s, err := c.Session(t.Context())
-			return s, err == nil && s.Role == "read"
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2", "n3")
+		n1, n2, n3 := c.nodes["n1"], c.nodes["n2"], c.nodes["n3"]
+		if s, err := n3.Status(t.Context()); err != nil || s.Access != api.AccessOpen {
+			t.Fatalf("access %q, %v; want open", s.Access, err)
+		}
+		root := n1.createToken(t, "root", "admin")
+		admin1, admin2 := n1.withToken(t, root), n2.withToken(t, root)
+		if s, err := admin1.Session(t.Context()); err != nil || s.Access != "token" || s.Role != "admin" || s.Name != "root" {
+			t.Fatalf("session with the new token: %+v, %v", s, err)
+		}
+		created, err := admin2.CreateToken(t.Context(), api.NewToken{Name: "reader", Role: "read"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		reader := n3.withToken(t, access.Secret(created.Secret))
+		for _, c := range []*api.Client{reader, n1.withToken(t, access.Secret(created.Secret))} {
+			waitFor(t, "the token on another node", func() (api.Session, bool) {
+				s, err := c.Session(t.Context())
+				return s, err == nil && s.Role == "read"
+			})
+		}
+		if _, err := n3.Status(t.Context()); !hasStatus(err, http.StatusUnauthorized) {
+			t.Errorf("status without a token: %v, want 401", err)
+		}
+		if s, err := reader.Status(t.Context()); err != nil || s.Access != api.AccessTokens {
+			t.Errorf("status with a token: %q, %v", s.Access, err)
+		}
+		if _, err := reader.Change(t.Context(), "XRPUSDT", api.Change{Streaming: ptr(true)}); !hasStatus(err, http.StatusForbidden) || !strings.Contains(err.Error(), "reader") {
+			t.Errorf("change with the role read: %v, want 403 with the token's name", err)
+		}
+		watched := make(chan error, 1)
+		go func() {
+			watched <- reader.Watch(t.Context(), "TRADE_EVENTS:XRPUSDT", func([]byte) error { return nil })
+		}()
+		started := time.Now()
+		if err := admin1.RevokeToken(t.Context(), "reader"); err != nil {
+			t.Fatal(err)
+		}
+		// The watch returns 401 if the token was revoked before it started.
+		if err := <-watched; err != nil && !hasStatus(err, http.StatusUnauthorized) {
+			t.Errorf("watch returned %v", err)
+		}
+		if took := time.Since(started); took > 20*time.Second {
+			t.Errorf("the watch ended %s after its token was revoked", took)
+		}
+		if _, err := reader.Status(t.Context()); !hasStatus(err, http.StatusUnauthorized) {
+			t.Errorf("status with a revoked token: %v, want 401", err)
+		}
+		tokens := waitFor(t, "the second node to apply it", func() ([]api.Token, bool) {
+			tokens, err := admin2.Tokens(t.Context())
+			return tokens, err == nil && len(tokens) == 1
 		})
-	}
-	if _, err := n3.Status(t.Context()); !hasStatus(err, http.StatusUnauthorized) {
-		t.Errorf("status without a token: %v, want 401", err)
-	}
-	if s, err := reader.Status(t.Context()); err != nil || s.Access != api.AccessTokens {
-		t.Errorf("status with a token: %q, %v", s.Access, err)
-	}
-	if _, err := reader.Change(t.Context(), "XRPUSDT", api.Change{Streaming: ptr(true)}); !hasStatus(err, http.StatusForbidden) || !strings.Contains(err.Error(), "reader") {
-		t.Errorf("change with the role read: %v, want 403 with the token's name", err)
-	}
-	watched := make(chan error, 1)
-	go func() {
-		watched <- reader.Watch(t.Context(), "TRADE_EVENTS:XRPUSDT", func([]byte) error { return nil })
-	}()
-	started := time.Now()
-	if err := admin1.RevokeToken(t.Context(), "reader"); err != nil {
-		t.Fatal(err)
-	}
-	// The watch returns 401 if the token was revoked before it started.
-	if err := <-watched; err != nil && !hasStatus(err, http.StatusUnauthorized) {
-		t.Errorf("watch returned %v", err)
-	}
-	if took := time.Since(started); took > 20*time.Second {
-		t.Errorf("the watch ended %s after its token was revoked", took)
-	}
-	if _, err := reader.Status(t.Context()); !hasStatus(err, http.StatusUnauthorized) {
-		t.Errorf("status with a revoked token: %v, want 401", err)
-	}
-	tokens := waitFor(t, "the second node to apply it", func() ([]api.Token, bool) {
-		tokens, err := admin2.Tokens(t.Context())
-		return tokens, err == nil && len(tokens) == 1
+		if tokens[0].Name != "root" {
+			t.Errorf("tokens %+v, want only root", tokens)
+		}
 	})
-	if tokens[0].Name != "root" {
-		t.Errorf("tokens %+v, want only root", tokens)
-	}
 }
 
 func TestEveryNodeLogsChangesOfTokens(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newExchange(t), "n1", "n2")
-	root := c.nodes["n1"].createToken(t, "root", "admin")
-	secrets := []access.Secret{root}
-	admin := c.nodes["n1"].withToken(t, root)
-	created, err := admin.CreateToken(t.Context(), api.NewToken{Name: "reader", Role: "read"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	secrets = append(secrets, access.Secret(created.Secret))
-	if err := admin.RevokeToken(t.Context(), "reader"); err != nil {
-		t.Fatal(err)
-	}
-	for name, r := range c.nodes {
-		for _, line := range []string{
-			`msg="access token created" node=` + name + ` token=root role=admin by="a local user of n1"`,
-			`msg="access token created" node=` + name + ` token=reader role=read by="token root"`,
-			`msg="access token revoked" node=` + name + ` token=reader role=read by="token root"`,
-		} {
-			waitFor(t, line, func() (string, bool) { return r.log.String(), strings.Count(r.log.String(), line) == 1 })
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2")
+		root := c.nodes["n1"].createToken(t, "root", "admin")
+		secrets := []access.Secret{root}
+		admin := c.nodes["n1"].withToken(t, root)
+		created, err := admin.CreateToken(t.Context(), api.NewToken{Name: "reader", Role: "read"})
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, secret := range secrets {
-			if log := r.log.String(); strings.Contains(log, secret.Text()) || strings.Contains(log, access.HashOf(secret)) {
-				t.Errorf("the log of %s contains a token", name)
+		secrets = append(secrets, access.Secret(created.Secret))
+		if err := admin.RevokeToken(t.Context(), "reader"); err != nil {
+			t.Fatal(err)
+		}
+		for name, r := range c.nodes {
+			for _, line := range []string{
+				`msg="access token created" node=` + name + ` token=root role=admin by="a local user of n1"`,
+				`msg="access token created" node=` + name + ` token=reader role=read by="token root"`,
+				`msg="access token revoked" node=` + name + ` token=reader role=read by="token root"`,
+			} {
+				waitFor(t, line, func() (string, bool) { return r.log.String(), strings.Count(r.log.String(), line) == 1 })
+			}
+			for _, secret := range secrets {
+				if log := r.log.String(); strings.Contains(log, secret.Text()) || strings.Contains(log, access.HashOf(secret)) {
+					t.Errorf("the log of %s contains a token", name)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestLiveEndsWhenItsTokenIsRevoked(t *testing.T) {

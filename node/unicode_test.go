@@ -15,45 +15,46 @@ import (
 )
 
 func TestSymbolWithANonASCIIName(t *testing.T) {
-	t.Parallel()
-	info, err := wire.ParseExchangeInfo(exchangetest.Info2026.JSON())
-	if err != nil {
-		t.Fatal(err)
-	}
-	symbols := []string{"刺猬币USDT", "BTCUSDT"}
-	info.Symbols = slices.DeleteFunc(info.Symbols, func(s exchange.Symbol) bool { return !slices.Contains(symbols, s.Name) })
-	c := startCluster(t, swingingExchange(t, info, symbols...), "n1", "n2")
-	for _, symbol := range symbols {
-		c.any().mustChange(t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0001","profit_target":"0.001"}`))
-	}
-	for _, symbol := range symbols {
-		for name, r := range c.nodes {
-			waitFor(t, name+" to show filled orders of "+symbol, func() (int, bool) {
-				orders, err := r.Orders(t.Context(), symbol, false, 100)
-				filled := map[exchange.Side]bool{}
-				for _, o := range orders {
-					filled[o.Side] = filled[o.Side] || o.Symbol == symbol && o.Status == exchange.Filled
+	inVirtualTime(t, func(t *testing.T) {
+		info, err := wire.ParseExchangeInfo(exchangetest.Info2026.JSON())
+		if err != nil {
+			t.Fatal(err)
+		}
+		symbols := []string{"刺猬币USDT", "BTCUSDT"}
+		info.Symbols = slices.DeleteFunc(info.Symbols, func(s exchange.Symbol) bool { return !slices.Contains(symbols, s.Name) })
+		c := startCluster(t, swingingExchange(t, info, symbols...), "n1", "n2")
+		for _, symbol := range symbols {
+			c.any().mustChange(t, symbol, allPartsWith(`"params":{"buy_down_interval":"0.0001","profit_target":"0.001"}`))
+		}
+		for _, symbol := range symbols {
+			for name, r := range c.nodes {
+				waitFor(t, name+" to show filled orders of "+symbol, func() (int, bool) {
+					orders, err := r.Orders(t.Context(), symbol, false, 100)
+					filled := map[exchange.Side]bool{}
+					for _, o := range orders {
+						filled[o.Side] = filled[o.Side] || o.Symbol == symbol && o.Status == exchange.Filled
+					}
+					return len(orders), err == nil && filled[exchange.Buy] && filled[exchange.Sell]
+				})
+				if trades, err := r.Trades(t.Context(), symbol, 10); err != nil || len(trades) == 0 || trades[0].Symbol != symbol {
+					t.Errorf("%s: stored trades of %s: %v, %v", name, symbol, trades, err)
 				}
-				return len(orders), err == nil && filled[exchange.Buy] && filled[exchange.Sell]
-			})
-			if trades, err := r.Trades(t.Context(), symbol, 10); err != nil || len(trades) == 0 || trades[0].Symbol != symbol {
-				t.Errorf("%s: stored trades of %s: %v, %v", name, symbol, trades, err)
-			}
-			// The node that does not own the symbol gets its events from the other.
-			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-			enough := errors.New("seen enough")
-			err := r.Watch(ctx, "TRADE_EVENTS:"+symbol, func(line []byte) error {
-				if !strings.Contains(string(line), `"symbol":"`+symbol+`"`) {
-					t.Errorf("%s: event %s", name, line)
+				// The node that does not own the symbol gets its events from the other.
+				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+				enough := errors.New("seen enough")
+				err := r.Watch(ctx, "TRADE_EVENTS:"+symbol, func(line []byte) error {
+					if !strings.Contains(string(line), `"symbol":"`+symbol+`"`) {
+						t.Errorf("%s: event %s", name, line)
+					}
+					return enough
+				})
+				cancel()
+				if !errors.Is(err, enough) {
+					t.Errorf("%s: watch %s: %v", name, symbol, err)
 				}
-				return enough
-			})
-			cancel()
-			if !errors.Is(err, enough) {
-				t.Errorf("%s: watch %s: %v", name, symbol, err)
 			}
 		}
-	}
+	})
 }
 
 // swingingExchange returns an exchange whose prices rise and fall by 2 % all the time. Each low

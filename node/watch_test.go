@@ -13,16 +13,17 @@ import (
 )
 
 func TestWatchStreamsEachOrderUpdateOnce(t *testing.T) {
-	t.Parallel()
-	c := startCluster(t, newFallingExchange(t), "n1", "n2", "n3")
-	// This opens more positions as soon as the price falls.
-	c.any().mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"50","buy_down_interval":"0.0001","rebuy_interval":"0"}`))
-	c.waitForTrading("XRPUSDT")
-	var watching sync.WaitGroup
-	for name, r := range c.nodes {
-		watching.Go(func() { watchOrders(t, name, r) })
-	}
-	watching.Wait()
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newFallingExchange(t), "n1", "n2", "n3")
+		// This opens more positions as soon as the price falls.
+		c.any().mustChange(t, "XRPUSDT", allPartsWith(`"params":{"chunks":"50","buy_down_interval":"0.0001","rebuy_interval":"0"}`))
+		c.waitForTrading("XRPUSDT")
+		var watching sync.WaitGroup
+		for name, r := range c.nodes {
+			watching.Go(func() { watchOrders(t, name, r) })
+		}
+		watching.Wait()
+	})
 }
 
 // newFallingExchange serves an exchange at which XRPUSDT falls and jumps back every second, each time a little lower. Unlike a

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"log/slog"
 	"net"
-	"net/http"
 	"path/filepath"
 	"testing"
 	"time"
@@ -100,10 +99,9 @@ func (g blockingConsensus) Propose(ctx context.Context, data []byte) (any, error
 
 // withBlockingConsensus returns an environment whose nodes block commands for which blocks
 // returns true.
-func withBlockingConsensus(stops func(replicated.Command) bool) (blockingConsensus, node.Environment) {
+func withBlockingConsensus(t *testing.T, stops func(replicated.Command) bool) (blockingConsensus, node.Environment) {
 	g := blockingConsensus{blocks: stops, blocked: make(chan struct{}, 1), release: make(chan struct{})}
-	env := node.DefaultEnvironment()
-	env.Lease = patientLease
+	env := environment(t)
 	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
 		opened, err := consensus.New(c, m, l, d, log)
 		return blockingConsensus{opened, g.blocks, g.blocked, g.release}, err
@@ -115,7 +113,7 @@ func withBlockingConsensus(stops func(replicated.Command) bool) (blockingConsens
 // until it proposes the first watermark, which is blocked.
 func collectWithBlockedWatermark(t *testing.T) (dir string, g blockingConsensus) {
 	t.Helper()
-	g, env := withBlockingConsensus(func(c replicated.Command) bool { return c.Watermarks != nil })
+	g, env := withBlockingConsensus(t, func(c replicated.Command) bool { return c.Watermarks != nil })
 	dir = t.TempDir()
 	m := newActiveExchange(t, "XRPUSDT")
 	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
@@ -129,98 +127,101 @@ func collectWithBlockedWatermark(t *testing.T) (dir string, g blockingConsensus)
 }
 
 func TestFirstWatermarkIsReplicatedBeforeTradesAreStored(t *testing.T) {
-	t.Parallel()
-	dir, g := collectWithBlockedWatermark(t)
-	if s := readStoredTrades(t, dir); s.trades > 0 {
-		t.Errorf("stored %+v before the watermark is replicated", s)
-	}
-	close(g.release)
-	s := waitFor(t, "trades to be stored", func() (storedTrades, bool) {
-		s := readStoredTrades(t, dir)
-		return s, s.trades > 0
+	inVirtualTime(t, func(t *testing.T) {
+		dir, g := collectWithBlockedWatermark(t)
+		if s := readStoredTrades(t, dir); s.trades > 0 {
+			t.Errorf("stored %+v before the watermark is replicated", s)
+		}
+		close(g.release)
+		s := waitFor(t, "trades to be stored", func() (storedTrades, bool) {
+			s := readStoredTrades(t, dir)
+			return s, s.trades > 0
+		})
+		if s.watermark < s.first-1 || s.watermark > s.last {
+			t.Errorf("stored %+v, want the watermark at the first trade", s)
+		}
 	})
-	if s.watermark < s.first-1 || s.watermark > s.last {
-		t.Errorf("stored %+v, want the watermark at the first trade", s)
-	}
 }
 
 func TestTradesAreStoredWhileTheWatermarkCannotBeReplicated(t *testing.T) {
-	t.Parallel()
-	dir, g := collectWithBlockedWatermark(t)
-	alone := waitFor(t, "trades to be stored", func() (storedTrades, bool) {
-		s := readStoredTrades(t, dir)
-		return s, s.trades > 0
-	})
-	if alone.watermark != -1 || alone.last-alone.first+1 != alone.trades {
-		t.Errorf("stored %+v, want no watermark and no gap", alone)
-	}
-	close(g.release)
-	waitFor(t, "the watermark to be replicated", func() (storedTrades, bool) {
-		s := readStoredTrades(t, dir)
-		return s, s.watermark >= alone.last
+	inVirtualTime(t, func(t *testing.T) {
+		dir, g := collectWithBlockedWatermark(t)
+		alone := waitFor(t, "trades to be stored", func() (storedTrades, bool) {
+			s := readStoredTrades(t, dir)
+			return s, s.trades > 0
+		})
+		if alone.watermark != -1 || alone.last-alone.first+1 != alone.trades {
+			t.Errorf("stored %+v, want no watermark and no gap", alone)
+		}
+		close(g.release)
+		waitFor(t, "the watermark to be replicated", func() (storedTrades, bool) {
+			s := readStoredTrades(t, dir)
+			return s, s.watermark >= alone.last
+		})
 	})
 }
 
 // The stream of the new owner connects after the first trades of the old owner. There was no
 // watermark to continue from when the new owner started.
 func TestNewOwnerStoresAllTradesAfterTheWatermark(t *testing.T) {
-	t.Parallel()
-	secret, err := peer.NewSecret()
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, dirs := newExchange(t), [2]string{t.TempDir(), t.TempDir()}
-	g, env := withBlockingConsensus(func(c replicated.Command) bool { return c.Watermarks != nil && c.Watermarks.Watermarks["XRPUSDT"] > 4 })
-	first := startNodeIn(t, env, func(c *node.Config) {
-		c.Name, c.Exchange, c.DataDir, c.Secret = "n1", m.url, dirs[0], secret
-	})
-	first.mustChange(t, "XRPUSDT", collectTrades())
-	waitFor(t, "the owner's stream", func() (api.Status, bool) {
-		s, err := first.Status(t.Context())
-		return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].StreamConnected
-	})
-	connected, dialled := make(chan struct{}), make(chan struct{}, 2)
-	env.Exchange = func(c *exchange.Config) {
-		c.Transport = new(http.Transport)
-		c.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-			select {
-			case dialled <- struct{}{}:
-			default:
-			}
-			select {
-			case <-connected:
-			case <-ctx.Done():
-				return nil, context.Cause(ctx)
-			}
-			return new(net.Dialer).DialContext(ctx, network, address)
+	inVirtualTime(t, func(t *testing.T) {
+		secret, err := peer.NewSecret()
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	startNodeIn(t, env, func(c *node.Config) {
-		c.Name, c.Exchange, c.DataDir, c.Secret, c.Join = "n2", m.url, dirs[1], secret, []string{first.node.Gossip()}
+		m, dirs := newExchange(t), [2]string{t.TempDir(), t.TempDir()}
+		g, env := withBlockingConsensus(t, func(c replicated.Command) bool { return c.Watermarks != nil && c.Watermarks.Watermarks["XRPUSDT"] > 4 })
+		first := startNodeIn(t, env, func(c *node.Config) {
+			c.Name, c.Exchange, c.DataDir, c.Secret = "n1", m.url, dirs[0], secret
+		})
+		first.mustChange(t, "XRPUSDT", collectTrades())
+		waitFor(t, "the owner's stream", func() (api.Status, bool) {
+			s, err := first.Status(t.Context())
+			return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].StreamConnected
+		})
+		connected, dialled := make(chan struct{}), make(chan struct{}, 2)
+		env.Exchange = func(c *exchange.Config) {
+			c.Transport = httpClient(t).Transport
+			c.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+				select {
+				case dialled <- struct{}{}:
+				default:
+				}
+				select {
+				case <-connected:
+				case <-ctx.Done():
+					return nil, context.Cause(ctx)
+				}
+				return networkOf(t).Dial(ctx, network, address)
+			}
+		}
+		startNodeIn(t, env, func(c *node.Config) {
+			c.Name, c.Exchange, c.DataDir, c.Secret, c.Join = "n2", m.url, dirs[1], secret, []string{first.node.Gossip()}
+		})
+		if _, err := first.Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n2"}); err != nil {
+			t.Fatal(err)
+		}
+		for range 2 { // the streams of orders and of trades
+			<-dialled
+		}
+		id := int64(5)
+		for ; id < 8; id++ {
+			m.trade(t, id, "0.5")
+		}
+		waitFor(t, "the first owner to store three trades", func() (storedTrades, bool) {
+			s := readStoredTrades(t, dirs[0])
+			return s, s.trades == 3 && s.watermark == 4
+		})
+		close(connected)
+		s := waitFor(t, "the new owner to store trades", func() (storedTrades, bool) {
+			m.trade(t, id, "0.5")
+			id++
+			s := readStoredTrades(t, dirs[1])
+			return s, s.trades > 0
+		})
+		if s.first != 5 || s.last-s.first+1 != s.trades {
+			t.Errorf("stored %+v, want all trades from 5 on", s)
+		}
+		close(g.release)
 	})
-	if _, err := first.Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n2"}); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 { // the streams of orders and of trades
-		<-dialled
-	}
-	id := int64(5)
-	for ; id < 8; id++ {
-		m.trade(t, id, "0.5")
-	}
-	waitFor(t, "the first owner to store three trades", func() (storedTrades, bool) {
-		s := readStoredTrades(t, dirs[0])
-		return s, s.trades == 3 && s.watermark == 4
-	})
-	close(connected)
-	s := waitFor(t, "the new owner to store trades", func() (storedTrades, bool) {
-		m.trade(t, id, "0.5")
-		id++
-		s := readStoredTrades(t, dirs[1])
-		return s, s.trades > 0
-	})
-	if s.first != 5 || s.last-s.first+1 != s.trades {
-		t.Errorf("stored %+v, want all trades from 5 on", s)
-	}
-	close(g.release)
 }

@@ -83,7 +83,7 @@ func TestLiveTradesBesideTheBacktestAndWhoMayRunIt(t *testing.T) {
 func TestABusyNodeNamesAnotherUntilItsClientsLeave(t *testing.T) {
 	t.Parallel()
 	const endless = "zeros = [0] * 1000000\nwhile True: 1 in zeros" // with too few steps for their limit
-	c := startCluster(t, newExchange(t), "n1", "n2")
+	c := startRealCluster(t, newExchange(t), "n1", "n2")
 	n := c.nodes["n1"]
 	awaitFree := func(want int) {
 		t.Helper()

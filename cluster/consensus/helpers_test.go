@@ -168,18 +168,20 @@ func bootstrap(c *consensus.Config) { c.Bootstrap = true }
 // start runs the node at a new address until stop is called or the test ends.
 func (n *node) start(tb testing.TB) *node {
 	tb.Helper()
-	n.net.mu.Lock()
-	address := fmt.Sprintf("%s:%d", n.name, len(n.net.listeners)+1)
-	n.net.at[n.name] = address
-	n.net.mu.Unlock()
-	return n.startAt(tb, address)
+	return n.startAt(tb, "127.0.0.1:0")
 }
 
 // startAt does the same at an address that the node has had before.
 func (n *node) startAt(tb testing.TB, address string) *node {
 	tb.Helper()
-	var err error
-	n.Consensus, err = consensus.New(n.config, n.fsm, n.net.listen(address), n.net.dial(n.name), n.log)
+	listener, err := n.net.Listen(tb.Context(), address)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	n.net.mu.Lock()
+	n.net.at[n.name] = listener.Addr().String()
+	n.net.mu.Unlock()
+	n.Consensus, err = consensus.New(n.config, n.fsm, listener, n.net.dial(n.name), n.log)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
+
+	"hedgehog/cluster/networktest"
 )
 
 // Message types of raft's network transport.
@@ -31,7 +33,7 @@ func message(tb testing.TB, kind byte, body any, more ...byte) []byte {
 // processed them.
 func sendRaw(tb testing.TB, n *node, data []byte) {
 	tb.Helper()
-	conn, err := n.net.connect(tb.Context(), n.address())
+	conn, err := n.net.Dial(tb.Context(), "tcp", n.address())
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -42,7 +44,7 @@ func sendRaw(tb testing.TB, n *node, data []byte) {
 	if _, err := conn.Write(data); err != nil {
 		return // the node has closed the connection
 	}
-	_ = conn.CloseWrite()
+	_ = conn.(*networktest.Conn).CloseWrite()
 	_, _ = io.Copy(io.Discard, conn)
 }
 

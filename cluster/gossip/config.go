@@ -5,6 +5,8 @@ import (
 	"net"
 	"time"
 
+	"github.com/hashicorp/memberlist"
+
 	"hedgehog/cluster/peer"
 )
 
@@ -27,6 +29,8 @@ type Config struct {
 	// Meta is the node's initial metadata.
 	Meta   Meta
 	Timing Timing
+	// Transport replaces the sockets at Bind, for tests in virtual time. It is usually nil.
+	Transport memberlist.Transport
 
 	// guest is set if the node only asks others whether they answer, and joins nothing.
 	guest bool

@@ -52,13 +52,17 @@ func New(c Config, log *slog.Logger) (*Gossip, error) {
 		return nil, fmt.Errorf("gossip: %w", err)
 	}
 	logger := newLogger(log)
-	transport, err := newTransport(&memberlist.NetTransportConfig{
-		BindAddrs: []string{bind.IP.String()}, BindPort: bind.Port, Logger: logger,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("open the gossip port %s: %w", c.Bind, err)
+	transport, bound := c.Transport, bind.Port
+	if transport == nil {
+		sockets, err := newTransport(&memberlist.NetTransportConfig{
+			BindAddrs: []string{bind.IP.String()}, BindPort: bind.Port, Logger: logger,
+		})
+		if err != nil {
+			return nil, fmt.Errorf("open the gossip port %s: %w", c.Bind, err)
+		}
+		transport, bound = sockets, sockets.GetAutoBindPort()
 	}
-	port := transport.GetAutoBindPort()
+	port := bound
 	if advertise.Port != 0 {
 		port = advertise.Port
 	}
@@ -77,7 +81,7 @@ func New(c Config, log *slog.Logger) (*Gossip, error) {
 	}
 	settings := c.Timing.settings()
 	settings.Name, settings.Keyring, settings.Logger = c.Name, g.keyring, logger
-	settings.BindAddr, settings.BindPort = bind.IP.String(), transport.GetAutoBindPort()
+	settings.BindAddr, settings.BindPort = bind.IP.String(), bound
 	settings.AdvertiseAddr, settings.AdvertisePort = advertise.IP.String(), port
 	settings.Transport = transport
 	settings.Delegate, settings.Events = g.delegate, g.members

@@ -22,6 +22,9 @@ var (
 	ErrClocks = errors.New("the clocks of the two nodes differ by more than a day")
 )
 
+// DialFunc opens a connection without TLS, like net.Dialer.DialContext.
+type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
 // Dial opens a connection for the protocol to the node at the address. It fails if
 // the node there is not wantNode; an empty wantNode allows any member. Dial returns
 // when ctx ends, and after 5 s at the latest. Its error matches ErrNoTLS,
@@ -30,7 +33,7 @@ var (
 func (p *Port) Dial(ctx context.Context, protocol, address, wantNode string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.handshakeTimeout)
 	defer cancel()
-	c, err := p.identity().dial(ctx, protocol, address, wantNode)
+	c, err := p.identity().dial(ctx, p.dial, protocol, address, wantNode)
 	if err != nil {
 		return nil, err
 	}
@@ -45,15 +48,15 @@ func (p *Port) Dial(ctx context.Context, protocol, address, wantNode string) (ne
 func (id Identity) Dial(ctx context.Context, protocol, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	c, err := id.dial(ctx, protocol, address, "")
+	c, err := id.dial(ctx, new(net.Dialer).DialContext, protocol, address, "")
 	if err != nil {
 		return nil, err // not c, which would be a nil pointer in an interface
 	}
 	return c, nil
 }
 
-func (id Identity) dial(ctx context.Context, protocol, address, wantNode string) (*conn, error) {
-	raw, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+func (id Identity) dial(ctx context.Context, connect DialFunc, protocol, address, wantNode string) (*conn, error) {
+	raw, err := connect(ctx, "tcp", address)
 	if err != nil {
 		return nil, fmt.Errorf("dial %s for %s: %w", address, protocol, err)
 	}

@@ -40,6 +40,7 @@ const (
 // Port is a node's TLS port.
 type Port struct {
 	listener         net.Listener
+	dial             DialFunc
 	handshakeTimeout time.Duration
 	log              *slog.Logger
 	rejectionLog     rate.Sometimes // clients must not be able to fill the log
@@ -59,12 +60,17 @@ func Listen(ctx context.Context, address string, id Identity, log *slog.Logger) 
 	if err != nil {
 		return nil, fmt.Errorf("open the peer port: %w", err)
 	}
+	return NewPort(listener, new(net.Dialer).DialContext, id, log), nil
+}
+
+// NewPort is Listen for a listener that is open already. The port connects to other nodes with dial.
+func NewPort(listener net.Listener, dial DialFunc, id Identity, log *slog.Logger) *Port {
 	return &Port{
-		listener: connlimit.New(listener, maxHandshakes), handshakeTimeout: handshakeTimeout, log: log,
+		listener: connlimit.New(listener, maxHandshakes), dial: dial, handshakeTimeout: handshakeTimeout, log: log,
 		rejectionLog: rate.Sometimes{First: 3, Interval: 10 * time.Second},
 		protocols:    map[string]*protocolListener{},
 		members:      []Identity{id}, conns: map[*conn]struct{}{},
-	}, nil
+	}
 }
 
 // SetIdentities replaces the identities of the port, each for another secret. Members can

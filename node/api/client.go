@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -33,6 +34,7 @@ const (
 type Client struct {
 	base    *url.URL
 	http    *http.Client
+	dial    func(ctx context.Context, network, address string) (net.Conn, error) // of websockets
 	token   access.Secret
 	timeout time.Duration // of requests whose response is not streamed
 	missing func(nodes []string)
@@ -47,7 +49,7 @@ func NewClient(node string) (*Client, error) {
 	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
 		return nil, fmt.Errorf("node %q: want an address such as %s", exchange.RedactURL(node), DefaultNode)
 	}
-	return &Client{base: base, http: &http.Client{}, timeout: callTimeout}, nil
+	return &Client{base: base, http: &http.Client{}, dial: new(net.Dialer).DialContext, timeout: callTimeout}, nil
 }
 
 // At returns a client for another node with the same token.
@@ -67,6 +69,11 @@ func (c *Client) Address() string { return c.base.String() }
 // SetTimeout sets the timeout of requests whose response is not streamed. It must be called before the
 // first request.
 func (c *Client) SetTimeout(d time.Duration) { c.timeout = d }
+
+// SetDial sets the function that opens connections. It must be called before the first request.
+func (c *Client) SetDial(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
+	c.http, c.dial = &http.Client{Transport: &http.Transport{DialContext: dial}}, dial
+}
 
 // OnMissing sets a function that is called when a response is incomplete, with the names
 // of the nodes that did not respond. It must be called before the first request.

@@ -76,7 +76,7 @@ func (c *Client) Live(ctx context.Context) (*Live, error) {
 	// kernel completes the connection even if the node hangs.
 	stopClose := func() bool { return true }
 	dialer.NetDialContext = func(dialing context.Context, network, address string) (net.Conn, error) {
-		connection, err := new(net.Dialer).DialContext(dialing, network, address)
+		connection, err := c.dial(dialing, network, address)
 		if err == nil {
 			stopClose = context.AfterFunc(ctx, func() { connection.Close() })
 		}
