@@ -72,7 +72,7 @@ func (c *Client) SetTimeout(d time.Duration) { c.timeout = d }
 
 // SetDial sets the function that opens connections. It must be called before the first request.
 func (c *Client) SetDial(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
-	c.http, c.dial = &http.Client{Transport: &http.Transport{DialContext: dial}}, dial
+	c.http, c.dial = &http.Client{Transport: &http.Transport{DialContext: dial, ExpectContinueTimeout: callTimeout}}, dial
 }
 
 // OnMissing sets a function that is called when a response is incomplete, with the names
