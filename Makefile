@@ -94,8 +94,18 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 check: check-computed check-timed ## everything that has to hold before a commit
 check-computed: SEEDS = 20
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
-check-timed: build race test-all faults
-	$(MAKE) --jobs 2 upgrade-check fuzz package-check GUIDANCE=
+check-timed: build race test-all
+	$(MAKE) --jobs 3 faults fuzz upgrade-check package-check GUIDANCE=
+
+# Several targets run the tests of these two packages. go test would link them each time, which takes seconds.
+SIMULATE = cd node/simulation && ../../bin/simulation.test -test.v -test.run '^TestSeeds$$'
+E2E      = cd cmd/hedgehog/e2e && ../../../bin/e2e.test -test.timeout 10m
+.PHONY: bin/simulation.test bin/e2e.test
+bin/simulation.test:
+	$(GO) test -c -vet=off -o $@ ./node/simulation
+
+bin/e2e.test:
+	$(GO) test -c -vet=off -o $@ ./cmd/hedgehog/e2e
 
 format:
 	@files=$$(gofmt -l $$(git ls-files '*.go')); \
@@ -161,11 +171,11 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@mkdir -p bin; binary=$$PWD/bin/fuzz.test; cache=$$($(GO) env GOCACHE)/fuzz/hedgehog; log=$$(mktemp); \
 	trap 'rm -f "$$binary" "$$log"' EXIT; \
 	for dir in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
-	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) $(GUIDANCE)' -o "$$binary" "./$$dir" || exit 1; \
+	  nice $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) $(GUIDANCE)' -o "$$binary" "./$$dir" || exit 1; \
 	  for target in $$(cat "$$dir"/*_test.go | grep -o '^func Fuzz[A-Za-z0-9_]*' | cut -c6-); do \
 	    echo "fuzz $$target"; \
 	    runs=$(FUZZTIME); case $$target in FuzzRequests|FuzzScript) runs=$(FUZZREQUESTS) ;; esac; \
-	    (cd "$$dir" && "$$binary" -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $$runs \
+	    (cd "$$dir" && nice "$$binary" -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $$runs \
 	      -test.fuzzcachedir "$$cache/$$dir") >"$$log" 2>&1 || { cat "$$log"; exit 1; }; \
 	  done; \
 	done
@@ -176,23 +186,24 @@ OKX     ?= false
 LASTING ?= false
 SIGNALS ?= false
 .PHONY: simulate simulate-okx simulate-lasting simulate-signals mutants
+simulate simulate-okx simulate-lasting simulate-signals: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
+	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
+	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 endif
 
 simulate-okx:
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -okx -seeds 10
+	$(SIMULATE) -okx -seeds 10
 
 # Each lasting fault alone, and with a second one.
 simulate-lasting:
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -lasting -seeds 26
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -lasting -okx -seeds 26
+	$(SIMULATE) -lasting -seeds 26
+	$(SIMULATE) -lasting -okx -seeds 26
 
 simulate-signals:
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -signals -seeds 3
-	$(GO) test -count=1 -timeout 0 -run '^TestSeeds$$' -v ./node/simulation -signals -okx -seeds 3
+	$(SIMULATE) -signals -seeds 3
+	$(SIMULATE) -signals -okx -seeds 3
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
@@ -203,10 +214,11 @@ MINUTES ?= 30
 NODES   ?= 3
 SYMBOLS ?= 0
 SEED    ?= 1
-FAULTS   = $(GO) test -count=1 -v -run '^TestSoak$$' ./cmd/hedgehog/e2e -okx=$(OKX)
+FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX)
 .PHONY: soak faults
+soak faults: bin/e2e.test
 soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1); OKX=true as above
-	$(FAULTS) -timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
+	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
 faults: ## the same for about a minute
 	$(FAULTS) -soak 45s
@@ -216,11 +228,11 @@ RELEASED ?= 8bdc121 95bd857 520b5db
 .PHONY: upgrade-check
 upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
 
-upgrade-check-%:
+upgrade-check-%: bin/e2e.test
 	@git cat-file -e '$*^{commit}' 2>/dev/null || \
 	  { echo "the history has no commit $*: skipping the test of its nodes with new ones" >&2; exit 0; }; \
 	$(MAKE) --silent bin/hedgehog-$* && \
-	$(TEST) -count=1 -run '^TestReleasedAndNewNodes' ./cmd/hedgehog/e2e -released "$(CURDIR)/bin/hedgehog-$*"
+	$(E2E) -test.run '^TestReleasedAndNewNodes' -released "$(CURDIR)/bin/hedgehog-$*"
 
 # The program of a commit.
 bin/hedgehog-%:
@@ -270,10 +282,10 @@ release: ## build archives and Debian packages for PLATFORMS in dist (needs GNU 
 	deploy/release.sh dist $(PLATFORMS)
 
 .PHONY: package-check
-package-check: ## build this machine's Debian package and test it, if dpkg-deb is installed
+package-check: bin/e2e.test ## build this machine's Debian package and test it, if dpkg-deb is installed
 	@if command -v dpkg-deb >/dev/null; then \
 	  nice deploy/release.sh bin/package linux/$$($(GO) env GOHOSTARCH) && \
-	  $(TEST) -count=1 -run '^Test(Packaged|Unit)' ./cmd/hedgehog/e2e -package $$PWD/$$(echo bin/package/*.deb); \
+	  $(E2E) -test.v -test.run '^Test(Packaged|Unit)' -package "$(CURDIR)"/bin/package/*.deb; \
 	else \
 	  echo "dpkg-deb is not installed: skipping the package's tests" >&2; \
 	fi
