@@ -30,7 +30,7 @@ version=$("$work/$here/hedgehog" version | cut -d' ' -f2)
 for platform in "$@"; do
   os=${platform%/*} arch=${platform#*/}
   name=hedgehog-$version-$os-$arch
-  make --silent install BIN="$work/$platform/hedgehog" RUN="$work/$here/hedgehog" DESTDIR="$work" PREFIX="/$name" >&2
+  MAKEFLAGS="" make --silent install BIN="$work/$platform/hedgehog" RUN="$work/$here/hedgehog" DESTDIR="$work" PREFIX="/$name" >&2
   install -D -m 644 -t "$work/$name/share/doc/hedgehog" LICENSE README.md
   tar --directory "$work" --create --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner "$name" |
     gzip -9n >"$out/$name.tar.gz"
