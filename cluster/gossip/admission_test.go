@@ -33,11 +33,11 @@ func wantRejected(tb testing.TB, g *gossip.Gossip, want error, addresses ...stri
 
 func TestNameOfALivingNodeIsRejected(t *testing.T) {
 	t.Parallel()
-	first, n2 := start(t, newConfig("n1")), start(t, newConfig("n2"))
+	first, n2 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, first.Address())
 	sees(t, n2.Gossip, "n1=alive n2=alive")
 	for name, through := range map[string]string{"the first node": first.Address(), "another member": n2.Address()} {
-		c := newConfig("n1")
+		c := newConfig(t, "n1")
 		c.Meta.Started = 2
 		second := start(t, c)
 		err := wantRejected(t, second.Gossip, gossip.ErrNameTaken, through)
@@ -61,8 +61,8 @@ func TestNameOfALivingNodeIsRejected(t *testing.T) {
 
 func TestNodesWithAnotherSecretCannotJoin(t *testing.T) {
 	t.Parallel()
-	n1 := start(t, newConfig("n1"))
-	c := newConfig("n2")
+	n1 := start(t, newConfig(t, "n1"))
+	c := newConfig(t, "n2")
 	c.Key = bytes.Repeat([]byte{7}, 32)
 	n2 := start(t, c)
 	err := wantRejected(t, n2.Gossip, gossip.ErrWrongSecret, n1.Address())
@@ -98,8 +98,8 @@ func (m metaOnly) MergeRemoteState([]byte, bool)   {}
 
 func TestNodesWithoutAKeyCannotJoin(t *testing.T) {
 	t.Parallel()
-	n1 := start(t, newConfig("n1"))
-	other := bare(t, "n2", nil, gossip.AppendMeta(nil, newConfig("n2").Meta, false))
+	n1 := start(t, newConfig(t, "n1"))
+	other := bare(t, "n2", nil, gossip.AppendMeta(nil, newConfig(t, "n2").Meta, false))
 	if _, err := other.Join([]string{n1.Address()}); err == nil {
 		t.Error("joined without a key")
 	}
@@ -111,21 +111,21 @@ func TestNodesWithoutAKeyCannotJoin(t *testing.T) {
 
 func TestNodesWithDifferentProfilesDoNotJoin(t *testing.T) {
 	t.Parallel()
-	lan, wan := newConfig("n1"), newConfig("n2")
+	lan, wan := newConfig(t, "n1"), newConfig(t, "n2")
 	lan.Meta.Profile, wan.Meta.Profile = "lan", "wan"
 	n1, n2 := start(t, lan), start(t, wan)
 	err := wantRejected(t, n2.Gossip, gossip.ErrOtherProfile, n1.Address())
 	if !strings.Contains(err.Error(), "node n1 at "+n1.Address()+" has the profile lan and this node wan") {
 		t.Errorf("error %q", err)
 	}
-	older := start(t, newConfig("n3")) // it does not say
+	older := start(t, newConfig(t, "n3")) // it does not say
 	join(t, older.Gossip, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n3=alive")
 }
 
 func TestTwoClustersDoNotMerge(t *testing.T) {
 	t.Parallel()
-	ours, theirs := newConfig("n1"), newConfig("n2")
+	ours, theirs := newConfig(t, "n1"), newConfig(t, "n2")
 	ours.Meta.ClusterID, theirs.Meta.ClusterID = "ours", "theirs"
 	n1, n2 := start(t, ours), start(t, theirs)
 	err := wantRejected(t, n2.Gossip, gossip.ErrOtherCluster, n1.Address())
@@ -135,7 +135,7 @@ func TestTwoClustersDoNotMerge(t *testing.T) {
 	if a, b := summary(n1.Members()...), summary(n2.Members()...); a != "n1=alive" || b != "n2=alive" {
 		t.Errorf("they see %s and %s", a, b)
 	}
-	fresh := start(t, newConfig("n3"))
+	fresh := start(t, newConfig(t, "n3"))
 	join(t, fresh.Gossip, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n3=alive")
 	wantRejected(t, n2.Gossip, gossip.ErrOtherCluster, fresh.Address())
@@ -148,20 +148,20 @@ func TestTwoClustersDoNotMerge(t *testing.T) {
 // n3 checks no cluster ids and knows nodes of both clusters. It must not merge them.
 func TestNodesOfAnotherClusterAreNotAddedByGossip(t *testing.T) {
 	t.Parallel()
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	c.Meta.ClusterID = "ours"
 	n1 := start(t, c)
-	theirs := newConfig("n2").Meta
+	theirs := newConfig(t, "n2").Meta
 	theirs.ClusterID = "theirs"
-	n2 := bare(t, "n2", secret.GossipKey(), gossip.AppendMeta(nil, theirs, false))
-	bridge := bare(t, "n3", secret.GossipKey(), gossip.AppendMeta(nil, newConfig("n3").Meta, false))
+	n2 := bare(t, "n2", keyOf(t), gossip.AppendMeta(nil, theirs, false))
+	bridge := bare(t, "n3", keyOf(t), gossip.AppendMeta(nil, newConfig(t, "n3").Meta, false))
 	if _, err := bridge.Join([]string{n1.Address()}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := bridge.Join([]string{n2.LocalNode().Address()}); err != nil {
 		t.Fatal(err)
 	}
-	n4 := bare(t, "n4", secret.GossipKey(), gossip.AppendMeta(nil, newConfig("n4").Meta, false))
+	n4 := bare(t, "n4", keyOf(t), gossip.AppendMeta(nil, newConfig(t, "n4").Meta, false))
 	if _, err := bridge.Join([]string{n4.LocalNode().Address()}); err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestNodesOfAnotherClusterAreNotAddedByGossip(t *testing.T) {
 
 func TestNodesWithBadMetadataCannotJoin(t *testing.T) {
 	t.Parallel()
-	newer := gossip.AppendMeta(nil, newConfig("n2").Meta, false)
+	newer := gossip.AppendMeta(nil, newConfig(t, "n2").Meta, false)
 	newer[0] = 2
 	for name, c := range map[string]struct {
 		node string
@@ -181,19 +181,19 @@ func TestNodesWithBadMetadataCannotJoin(t *testing.T) {
 		"a newer version": {"n2", newer, "its version is 2, this node's is 1"},
 		"none":            {"n2", nil, "0 bytes"},
 		"garbage":         {"n2", bytes.Repeat([]byte{255}, 512), "version"},
-		"cut off":         {"n2", gossip.AppendMeta(nil, newConfig("n2").Meta, false)[:9], "cut off"},
-		"a bad name":      {"n 2\n", gossip.AppendMeta(nil, newConfig("n2").Meta, false), "node name"},
+		"cut off":         {"n2", gossip.AppendMeta(nil, newConfig(t, "n2").Meta, false)[:9], "cut off"},
+		"a bad name":      {"n 2\n", gossip.AppendMeta(nil, newConfig(t, "n2").Meta, false), "node name"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			n1 := start(t, newConfig("n1"))
-			other := bare(t, c.node, secret.GossipKey(), c.meta)
+			n1 := start(t, newConfig(t, "n1"))
+			other := bare(t, c.node, keyOf(t), c.meta)
 			_, _ = other.Join([]string{n1.Address()}) // it may accept n1, but n1 must not accept it
 			err := wantRejected(t, n1.Gossip, gossip.ErrMeta, other.LocalNode().Address())
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %q, want %q", err, c.want)
 			}
-			n3 := start(t, newConfig("n3"))
+			n3 := start(t, newConfig(t, "n3"))
 			join(t, n3.Gossip, n1.Address())
 			sees(t, n1.Gossip, "n1=alive n3=alive")
 		})
@@ -202,11 +202,11 @@ func TestNodesWithBadMetadataCannotJoin(t *testing.T) {
 
 func TestJoinRetriesUntilANodeAnswers(t *testing.T) {
 	t.Parallel()
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	early := openToRestart(t, c) // to get a free port
 	early.Kill()
 	c.Bind = early.Address()
-	n2 := start(t, newConfig("n2"))
+	n2 := start(t, newConfig(t, "n2"))
 	joined := make(chan error, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), waitLimit)
 	defer cancel()
@@ -230,7 +230,7 @@ func TestJoinReturnsTheLastErrorWhenItsContextEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	n1 := start(t, newConfig("n1"))
+	n1 := start(t, newConfig(t, "n1"))
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
 		if c, err := silent.Accept(); err == nil {
@@ -254,7 +254,7 @@ func TestJoinReturnsTheLastErrorWhenItsContextEnds(t *testing.T) {
 
 func TestJoinResolvesHostNames(t *testing.T) {
 	t.Parallel()
-	n1, n2 := start(t, newConfig("n1")), start(t, newConfig("n2"))
+	n1, n2 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2"))
 	_, port, err := net.SplitHostPort(n1.Address())
 	if err != nil {
 		t.Fatal(err)
@@ -265,7 +265,7 @@ func TestJoinResolvesHostNames(t *testing.T) {
 
 func TestJoinValidatesAddresses(t *testing.T) {
 	t.Parallel()
-	n1 := start(t, newConfig("n1"))
+	n1 := start(t, newConfig(t, "n1"))
 	if err := n1.Join(t.Context(), nil); err != nil {
 		t.Errorf("no addresses: %v", err)
 	}
@@ -278,7 +278,7 @@ func TestJoinValidatesAddresses(t *testing.T) {
 
 func TestGarbageOnThePortDoesNotDisturbMembers(t *testing.T) {
 	t.Parallel()
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	c.Timing.Stream = time.Minute // so that streams do not time out
 	n1 := start(t, c)
 	var first net.Conn
@@ -308,17 +308,17 @@ func TestGarbageOnThePortDoesNotDisturbMembers(t *testing.T) {
 	for i := range 256 {
 		_, _ = udp.Write(bytes.Repeat([]byte{byte(i)}, i))
 	}
-	n2 := start(t, newConfig("n2"))
+	n2 := start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive")
 }
 
 func TestTrafficIsEncrypted(t *testing.T) {
 	t.Parallel()
-	c := newConfig("first-node")
+	c := newConfig(t, "first-node")
 	c.Meta.Zone = "some-zone-of-ours"
 	g := start(t, c)
-	other := openToRestart(t, newConfig("second-node"))
+	other := openToRestart(t, newConfig(t, "second-node"))
 	join(t, g.Gossip, other.Address())
 	other.Kill()
 	at, err := net.ResolveUDPAddr("udp", other.Address())
@@ -366,12 +366,12 @@ func TestTrafficIsEncrypted(t *testing.T) {
 
 func TestManyNodesJoinAtOnce(t *testing.T) {
 	t.Parallel()
-	n0 := start(t, newConfig("n0"))
+	n0 := start(t, newConfig(t, "n0"))
 	const others = 8
 	joined := make(chan error, others)
 	want := "n0=alive"
 	for i := 1; i <= others; i++ {
-		n := start(t, newConfig("n"+strconv.Itoa(i)))
+		n := start(t, newConfig(t, "n"+strconv.Itoa(i)))
 		want += fmt.Sprintf(" n%d=alive", i)
 		go func() { joined <- n.Join(t.Context(), []string{n0.Address()}) }()
 	}

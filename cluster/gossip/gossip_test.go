@@ -3,6 +3,7 @@ package gossip_test
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -17,26 +18,30 @@ import (
 	"time"
 
 	"hedgehog/cluster/gossip"
-	"hedgehog/cluster/peer"
 )
 
 // waitLimit is how long a test waits for an event.
 const waitLimit = 20 * time.Second
 
-var secret = func() peer.Secret {
-	s := peer.Secret{}
-	copy(s[:], "the secret of the gossip's tests")
-	return s
-}()
+// test is a test, or the name of the one that has started this process.
+type test interface{ Name() string }
+
+// keyOf returns the key of a test and its subtests. With one key for all, a node that tries the port of a failed
+// member could join the nodes of another test, which have got that port since.
+func keyOf(t test) []byte {
+	name, _, _ := strings.Cut(t.Name(), "/")
+	key := sha256.Sum256([]byte(name))
+	return key[:]
+}
 
 // newConfig returns the configuration of a node on loopback that reconnects faster than
 // usual.
-func newConfig(name string) gossip.Config {
+func newConfig(t test, name string) gossip.Config {
 	timing := gossip.LocalTiming()
 	timing.PushPull, timing.Reconnect = 500*time.Millisecond, 100*time.Millisecond
 	timing.Leave = waitLimit // or a node that leaves on a busy machine could be taken for failed
 	return gossip.Config{
-		Name: name, Bind: "127.0.0.1:0", Key: secret.GossipKey(), Timing: timing,
+		Name: name, Bind: "127.0.0.1:0", Key: keyOf(t), Timing: timing,
 		Meta: gossip.Meta{Peer: "127.0.0.1:7001", Version: "v1.2.3", Zone: "zone-a", HTTP: "127.0.0.1:8081", Started: 1},
 	}
 }
@@ -142,8 +147,8 @@ func sees(tb testing.TB, g *gossip.Gossip, want string) []gossip.Member {
 
 func TestNodesFindEachOtherThroughOneAddress(t *testing.T) {
 	t.Parallel()
-	n1, n3 := start(t, newConfig("n1")), start(t, newConfig("n3"))
-	c := newConfig("n2")
+	n1, n3 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n3"))
+	c := newConfig(t, "n2")
 	c.Meta = gossip.Meta{Peer: "peer.example:7002", Version: "v2", Zone: "zone-b", ClusterID: "c", Started: 7}
 	n2 := start(t, c)
 	join(t, n2.Gossip, n1.Address())
@@ -158,7 +163,7 @@ func TestNodesFindEachOtherThroughOneAddress(t *testing.T) {
 
 func TestNodesThatLeftAreNotListedAsFailed(t *testing.T) {
 	t.Parallel()
-	n1, n2, n3 := start(t, newConfig("n1")), start(t, newConfig("n2")), open(t, newConfig("n3"))
+	n1, n2, n3 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2")), open(t, newConfig(t, "n3"))
 	join(t, n2.Gossip, n1.Address())
 	join(t, n3, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive n3=alive")
@@ -173,9 +178,9 @@ func TestNodesThatLeftAreNotListedAsFailed(t *testing.T) {
 
 func TestNodesThatLeftAreRemovedAfterForget(t *testing.T) {
 	t.Parallel()
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	c.Timing.Forget = 50 * time.Millisecond
-	n1, n2 := start(t, c), start(t, newConfig("n2"))
+	n1, n2 := start(t, c), start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive")
 	_ = n2.stop()
@@ -184,13 +189,13 @@ func TestNodesThatLeftAreRemovedAfterForget(t *testing.T) {
 
 func TestARestartedNodeReplacesItselfAtOnce(t *testing.T) {
 	t.Parallel()
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	c.Timing.Suspicion = 1000 // n2 must not count as failed before it is back
-	n1, old := start(t, c), openToRestart(t, newConfig("n2"))
+	n1, old := start(t, c), openToRestart(t, newConfig(t, "n2"))
 	join(t, old, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive")
 	old.Kill()
-	c = newConfig("n2")
+	c = newConfig(t, "n2")
 	c.Bind, c.Meta.Started = old.Address(), 2
 	n2 := start(t, c)
 	join(t, n2.Gossip, n1.Address())
@@ -214,12 +219,12 @@ func TestARestartedNodeMayChangeItsAddress(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			n1, n3, old := start(t, newConfig("n1")), start(t, newConfig("n3")), open(t, newConfig("n2"))
+			n1, n3, old := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n3")), open(t, newConfig(t, "n2"))
 			join(t, n3.Gossip, n1.Address())
 			join(t, old, n1.Address())
 			sees(t, n1.Gossip, "n1=alive n2=alive n3=alive")
 			end(old)
-			c := newConfig("n2")
+			c := newConfig(t, "n2")
 			c.Meta.Started = 2
 			n2 := start(t, c)
 			join(t, n2.Gossip, n1.Address(), n3.Address())
@@ -234,10 +239,10 @@ func TestARestartedNodeMayChangeItsAddress(t *testing.T) {
 
 func TestMetadataChangesReachAllNodes(t *testing.T) {
 	t.Parallel()
-	n1, n2 := start(t, newConfig("n1")), start(t, newConfig("n2"))
+	n1, n2 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive")
-	changed := newConfig("n2").Meta
+	changed := newConfig(t, "n2").Meta
 	changed.ClusterID, changed.Peer = "c1", "127.0.0.1:9999"
 	if err := n2.SetMeta(changed); err != nil {
 		t.Fatal(err)
@@ -252,13 +257,13 @@ func TestMetadataChangesReachAllNodes(t *testing.T) {
 
 func TestAFailedMemberIsReconnected(t *testing.T) {
 	t.Parallel()
-	n1, n2, n3 := start(t, newConfig("n1")), start(t, newConfig("n2")), openToRestart(t, newConfig("n3"))
+	n1, n2, n3 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2")), openToRestart(t, newConfig(t, "n3"))
 	join(t, n2.Gossip, n1.Address())
 	join(t, n3, n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive n3=alive")
 	n3.Kill()
 	sees(t, n1.Gossip, "n1=alive n2=alive n3=failed")
-	c := newConfig("n3")
+	c := newConfig(t, "n3")
 	c.Bind = n3.Address()
 	back := start(t, c) // without a call of Join
 	for _, g := range []node{n1, n2, back} {
@@ -268,14 +273,14 @@ func TestAFailedMemberIsReconnected(t *testing.T) {
 
 func TestANodeThatLostAllOthersJoinsAgain(t *testing.T) {
 	t.Parallel()
-	n1, c := openToRestart(t, newConfig("n1")), newConfig("n2")
+	n1, c := openToRestart(t, newConfig(t, "n1")), newConfig(t, "n2")
 	c.Timing.Forget = time.Millisecond // so that only the join addresses are left
 	n2 := start(t, c)
 	join(t, n2.Gossip, n1.Address())
 	sees(t, n2.Gossip, "n1=alive n2=alive")
 	n1.Kill()
 	sees(t, n2.Gossip, "n2=alive")
-	c = newConfig("n1")
+	c = newConfig(t, "n1")
 	c.Bind = n1.Address()
 	start(t, c)
 	sees(t, n2.Gossip, "n1=alive n2=alive")
@@ -283,12 +288,12 @@ func TestANodeThatLostAllOthersJoinsAgain(t *testing.T) {
 
 func TestNewNodesKeepLookingForACluster(t *testing.T) {
 	t.Parallel()
-	founder := newConfig("n1")
+	founder := newConfig(t, "n1")
 	founder.Meta.ClusterID = "c"
 	late := openToRestart(t, founder)
 	founder.Bind = late.Address()
 	late.Kill() // it starts again later, at the same address
-	n2, n3 := start(t, newConfig("n2")), start(t, newConfig("n3"))
+	n2, n3 := start(t, newConfig(t, "n2")), start(t, newConfig(t, "n3"))
 	join(t, n2.Gossip, n3.Address(), founder.Bind)
 	sees(t, n2.Gossip, "n2=alive n3=alive")
 	start(t, founder)
@@ -297,7 +302,7 @@ func TestNewNodesKeepLookingForACluster(t *testing.T) {
 
 func TestRunReleasesThePortAndAllGoroutines(t *testing.T) {
 	before := runtime.NumGoroutine()
-	n1, n2 := start(t, newConfig("n1")), start(t, newConfig("n2"))
+	n1, n2 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, n1.Address())
 	for _, g := range []node{n1, n2} {
 		sees(t, g.Gossip, "n1=alive n2=alive")
@@ -329,7 +334,7 @@ func TestRunReleasesThePortAndAllGoroutines(t *testing.T) {
 
 func TestNothingIsLoggedAfterRun(t *testing.T) {
 	var out bytes.Buffer
-	g, err := gossip.New(newConfig("n1"), logTo(&out))
+	g, err := gossip.New(newConfig(t, "n1"), logTo(&out))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -355,7 +360,7 @@ func TestNewValidatesItsConfig(t *testing.T) {
 		"advertise \"there\"":            func(c *gossip.Config) { c.Advertise = "there" },
 		"advertise \"0.0.0.0:1\": other": func(c *gossip.Config) { c.Advertise = "0.0.0.0:1" },
 	} {
-		c := newConfig("n1")
+		c := newConfig(t, "n1")
 		change(&c)
 		g, err := gossip.New(c, slog.New(slog.DiscardHandler))
 		if err == nil {
@@ -369,7 +374,7 @@ func TestNewValidatesItsConfig(t *testing.T) {
 
 func TestNewReportsAPortInUse(t *testing.T) {
 	t.Parallel()
-	n1, c := start(t, newConfig("n1")), newConfig("n2")
+	n1, c := start(t, newConfig(t, "n1")), newConfig(t, "n2")
 	c.Bind = n1.Address()
 	if _, err := gossip.New(c, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "address already in use") {
 		t.Errorf("error %v", err)
@@ -378,9 +383,9 @@ func TestNewReportsAPortInUse(t *testing.T) {
 
 func TestMembersHaveTheAdvertisedAddress(t *testing.T) {
 	t.Parallel()
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	c.Bind, c.Advertise = "0.0.0.0:0", "127.0.0.1:0"
-	n1, n2 := start(t, c), start(t, newConfig("n2"))
+	n1, n2 := start(t, c), start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, n1.Address())
 	members := sees(t, n2.Gossip, "n1=alive n2=alive")
 	if !strings.HasPrefix(n1.Address(), "127.0.0.1:") || members[0].Address != n1.Address() {
@@ -389,11 +394,11 @@ func TestMembersHaveTheAdvertisedAddress(t *testing.T) {
 }
 
 func BenchmarkMembers(b *testing.B) {
-	g := open(b, newConfig("n0"))
+	g := open(b, newConfig(b, "n0"))
 	defer g.Kill()
 	others := make([]*gossip.Gossip, 20)
 	for i := range others {
-		others[i] = open(b, newConfig(fmt.Sprintf("n%d", i+1)))
+		others[i] = open(b, newConfig(b, fmt.Sprintf("n%d", i+1)))
 		defer others[i].Kill()
 		join(b, others[i], g.Address())
 	}

@@ -11,13 +11,13 @@ import (
 
 func TestKeysAreReplacedWithoutLosingMembers(t *testing.T) {
 	t.Parallel()
-	n1, n2 := start(t, newConfig("n1")), start(t, newConfig("n2"))
+	n1, n2 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n2"))
 	join(t, n2.Gossip, n1.Address())
 	fresh, err := peer.NewSecret()
 	if err != nil {
 		t.Fatal(err)
 	}
-	old, next := secret.GossipKey(), fresh.GossipKey()
+	old, next := keyOf(t), fresh.GossipKey()
 	for _, keys := range [][][]byte{{old, next}, {next, old}, {next}} {
 		for _, g := range []*gossip.Gossip{n1.Gossip, n2.Gossip} {
 			if err := g.SetKeys(keys); err != nil {
@@ -27,10 +27,10 @@ func TestKeysAreReplacedWithoutLosingMembers(t *testing.T) {
 			sees(t, n2.Gossip, "n1=alive n2=alive")
 		}
 	}
-	if err := start(t, newConfig("n3")).Join(t.Context(), []string{n1.Address()}); !errors.Is(err, gossip.ErrWrongSecret) {
+	if err := start(t, newConfig(t, "n3")).Join(t.Context(), []string{n1.Address()}); !errors.Is(err, gossip.ErrWrongSecret) {
 		t.Errorf("join with the old key: %v, want ErrWrongSecret", err)
 	}
-	c := newConfig("n4")
+	c := newConfig(t, "n4")
 	c.Key = next
 	join(t, start(t, c).Gossip, n2.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive n4=alive")
@@ -38,8 +38,8 @@ func TestKeysAreReplacedWithoutLosingMembers(t *testing.T) {
 
 func TestCheckReachableDoesNotJoin(t *testing.T) {
 	t.Parallel()
-	n1 := start(t, newConfig("n1"))
-	if err := gossip.CheckReachable(newConfig("n2"), "n1", n1.Address()); err != nil {
+	n1 := start(t, newConfig(t, "n1"))
+	if err := gossip.CheckReachable(newConfig(t, "n2"), "n1", n1.Address()); err != nil {
 		t.Error(err)
 	}
 	silent, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -47,7 +47,7 @@ func TestCheckReachableDoesNotJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer silent.Close()
-	if err := gossip.CheckReachable(newConfig("n2"), "n1", silent.LocalAddr().String()); err == nil {
+	if err := gossip.CheckReachable(newConfig(t, "n2"), "n1", silent.LocalAddr().String()); err == nil {
 		t.Error("a node that does not answer is reachable")
 	}
 	sees(t, n1.Gossip, "n1=alive")

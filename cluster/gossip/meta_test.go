@@ -104,7 +104,7 @@ func FuzzParseMeta(f *testing.F) {
 }
 
 func BenchmarkParseMeta(b *testing.B) {
-	data := gossip.AppendMeta(nil, newConfig("n1").Meta, false)
+	data := gossip.AppendMeta(nil, newConfig(b, "n1").Meta, false)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, _, err := gossip.ParseMeta(data); err != nil {

@@ -18,12 +18,12 @@ import (
 )
 
 // If asNode is set in the environment, the test binary runs as a node with the
-// variable's value as its name, and joins the address in its only argument.
+// variable's value as its name, and joins the address in its first argument. The second names the test.
 const asNode = "HEDGEHOG_GOSSIP_TEST_NODE"
 
 func TestMain(m *testing.M) {
 	if name := os.Getenv(asNode); name != "" {
-		if err := runNode(name, os.Args[1]); err != nil {
+		if err := runNode(name, os.Args[1], testName(os.Args[2])); err != nil {
 			fmt.Println(err)
 			os.Exit(1)
 		}
@@ -32,8 +32,12 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func runNode(name, address string) error {
-	g, err := gossip.New(newConfig(name), slog.New(slog.DiscardHandler))
+type testName string
+
+func (n testName) Name() string { return string(n) }
+
+func runNode(name, address string, t test) error {
+	g, err := gossip.New(newConfig(t, name), slog.New(slog.DiscardHandler))
 	if err != nil {
 		return err
 	}
@@ -53,7 +57,7 @@ type process struct {
 
 func startProcess(tb testing.TB, name, address string) process {
 	tb.Helper()
-	c := exec.Command(os.Args[0], address)
+	c := exec.Command(os.Args[0], address, tb.Name())
 	c.Env = append(os.Environ(), asNode+"="+name)
 	out, err := c.StdoutPipe()
 	if err != nil {
@@ -77,7 +81,7 @@ func (p process) signal(tb testing.TB, s syscall.Signal) {
 }
 
 func TestAKilledProcessFailsAfterAboutASecond(t *testing.T) {
-	n1, n3 := start(t, newConfig("n1")), start(t, newConfig("n3"))
+	n1, n3 := start(t, newConfig(t, "n1")), start(t, newConfig(t, "n3"))
 	join(t, n3.Gossip, n1.Address())
 	n2 := startProcess(t, "n2", n1.Address())
 	sees(t, n1.Gossip, "n1=alive n2=alive n3=alive")
@@ -95,12 +99,12 @@ func TestAKilledProcessFailsAfterAboutASecond(t *testing.T) {
 // The node is paused until it counts as failed, and another node takes its name. When it
 // resumes, it must stop.
 func TestAPausedNodeStopsIfItsNameWasTaken(t *testing.T) {
-	n2 := start(t, newConfig("n2"))
+	n2 := start(t, newConfig(t, "n2"))
 	paused := startProcess(t, "n1", n2.Address())
 	sees(t, n2.Gossip, "n1=alive n2=alive")
 	paused.signal(t, syscall.SIGSTOP)
 	sees(t, n2.Gossip, "n1=failed n2=alive")
-	c := newConfig("n1")
+	c := newConfig(t, "n1")
 	c.Meta.Started = 2
 	n1 := start(t, c)
 	join(t, n1.Gossip, n2.Address())
@@ -119,7 +123,7 @@ func TestAPausedNodeStopsIfItsNameWasTaken(t *testing.T) {
 }
 
 func TestAPausedNodeReturnsWhenItResumes(t *testing.T) {
-	n2 := start(t, newConfig("n2"))
+	n2 := start(t, newConfig(t, "n2"))
 	paused := startProcess(t, "n1", n2.Address())
 	sees(t, n2.Gossip, "n1=alive n2=alive")
 	paused.signal(t, syscall.SIGSTOP)
