@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"path/filepath"
@@ -221,15 +222,22 @@ func (c *testCluster) waitForTrading(symbols ...string) {
 func (c *testCluster) startTrading(symbols ...string) {
 	c.t.Helper()
 	c.turnOn(symbols...)
-	waitFor(c.t, "each node to have its share", func() (map[string]string, bool) {
-		owners := c.owners()
-		var loads []int
-		for name := range c.nodes {
-			loads = append(loads, len(slices.DeleteFunc(slices.Clone(symbols), func(s string) bool { return owners[s] != name })))
-		}
-		owned := !slices.ContainsFunc(symbols, func(s string) bool { return owners[s] == "" })
-		return owners, owned && slices.Max(loads)-slices.Min(loads) <= 1
-	})
+	c.waitForTrading(symbols...)
+	for _, r := range c.nodes {
+		waitFor(c.t, "each node to have its share", func() ([]api.ClusterSymbol, bool) {
+			all, err := r.ClusterSymbols(c.t.Context(), false)
+			loads := make(map[string]int)
+			for name := range c.nodes {
+				loads[name] = 0
+			}
+			for _, s := range all {
+				loads[s.Node]++
+			}
+			moving := slices.ContainsFunc(all, func(s api.ClusterSymbol) bool { return s.Node == "" || s.Next != "" })
+			sorted := slices.Sorted(maps.Values(loads))
+			return all, err == nil && len(all) >= len(symbols) && !moving && sorted[len(sorted)-1]-sorted[0] <= 1
+		})
+	}
 	c.waitForTrading(symbols...)
 }
 
