@@ -35,13 +35,14 @@ export const steps = [
     "a fill appears in Activity",
     async () => {
       [symbol] = await ownedBy("n2");
-      position = await buy(symbol);
       await page.getByRole("button", { name: "Orders", exact: true }).click();
-      await activity
+      // The orders of the grids push it out of the list within seconds, so the watch begins first.
+      const shown = activity
         .getByRole("listitem")
         .filter({ hasText: `Bought ${short(symbol)} at` })
         .filter({ hasText: "manual" })
         .waitFor();
+      [position] = await Promise.all([buy(symbol), shown]);
     },
   ],
   [
