@@ -92,10 +92,16 @@ record-release: ## record what the commit stores, answers and takes as NAME (its
 # The first half only computes. The second runs in real time and often waits, so .ci/run has the first one run meanwhile.
 .PHONY: check-computed check-timed
 check: check-computed check-timed ## everything that has to hold before a commit
-check-computed: SEEDS = 20
+check-computed: SEEDS = 10
 check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
 check-timed: build race test-all
-	$(MAKE) --jobs 3 faults fuzz upgrade-check package-check GUIDANCE=
+	$(MAKE) --jobs 3 faults upgrade-check package-check
+
+.PHONY: nightly
+nightly: fuzz mutants ## what takes too long for each commit: fuzzers, mutants and hundreds of seeds
+	for okx in false true; do for kind in SEEDS=100 'SEEDS=52 LASTING=true' 'SEEDS=100 SIGNALS=true'; do \
+	  $(MAKE) simulate OKX=$$okx $$kind || exit; \
+	done; done
 
 # Several targets run the tests of these two packages. go test would link them each time, which takes seconds.
 SIMULATE = cd node/simulation && ../../bin/simulation.test -test.v -test.run '^TestSeeds$$'
@@ -161,9 +167,7 @@ race: ## run the tests of concurrent code with the race detector, but for the lo
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
-# fuzzer: go test -fuzz would compile all libraries again. make check runs without guidance, and so shares what make test
-# has compiled.
-GUIDANCE ?= -d=libfuzzer
+# fuzzer: go test -fuzz would compile all libraries again.
 FUZZTIME ?= 2000x
 # Of whole requests to a node and of processes, each of which takes as long as a hundred of the others.
 FUZZREQUESTS ?= 300x
@@ -171,11 +175,11 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@mkdir -p bin; binary=$$PWD/bin/fuzz.test; cache=$$($(GO) env GOCACHE)/fuzz/hedgehog; log=$$(mktemp); \
 	trap 'rm -f "$$binary" "$$log"' EXIT; \
 	for dir in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
-	  nice $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) $(GUIDANCE)' -o "$$binary" "./$$dir" || exit 1; \
+	  $(GO) test -c -vet=off -gcflags='hedgehog/...=$(QUICK) -d=libfuzzer' -o "$$binary" "./$$dir" || exit 1; \
 	  for target in $$(cat "$$dir"/*_test.go | grep -o '^func Fuzz[A-Za-z0-9_]*' | cut -c6-); do \
 	    echo "fuzz $$target"; \
 	    runs=$(FUZZTIME); case $$target in FuzzRequests|FuzzScript) runs=$(FUZZREQUESTS) ;; esac; \
-	    (cd "$$dir" && nice "$$binary" -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $$runs \
+	    (cd "$$dir" && "$$binary" -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $$runs \
 	      -test.fuzzcachedir "$$cache/$$dir") >"$$log" 2>&1 || { cat "$$log"; exit 1; }; \
 	  done; \
 	done
@@ -194,12 +198,12 @@ ifneq ($(SIGNALS),true)
 endif
 
 simulate-okx:
-	$(SIMULATE) -okx -seeds 10
+	$(SIMULATE) -okx -seeds 5
 
-# Each lasting fault alone, and with a second one.
+# Each lasting fault alone, and in Binance's protocol also with a second one.
 simulate-lasting:
 	$(SIMULATE) -lasting -seeds 26
-	$(SIMULATE) -lasting -okx -seeds 26
+	$(SIMULATE) -lasting -okx -seeds 13
 
 simulate-signals:
 	$(SIMULATE) -signals -seeds 3

@@ -1,5 +1,9 @@
 name: CI
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 jobs:
@@ -9,7 +13,7 @@ jobs:
     container:
       image: node:22-bookworm
       options: --privileged --init
-    timeout-minutes: 45
+    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 45 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -20,3 +24,5 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: apt-get update && apt-get install --yes --no-install-recommends iproute2
       - run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: make nightly
