@@ -35,14 +35,22 @@ export const steps = [
     "a fill appears in Activity",
     async () => {
       [symbol] = await ownedBy("n2");
-      await page.getByRole("button", { name: "Orders", exact: true }).click();
-      // The orders of the grids push it out of the list within seconds, so the watch begins first.
-      const shown = activity
+      // Between two requests of the page, the grids can make more fills than the overview lists. The view has more.
+      await go("#/activity");
+      await page.getByRole("searchbox").fill("manual");
+      const shown = page
         .getByRole("listitem")
         .filter({ hasText: `Bought ${short(symbol)} at` })
         .filter({ hasText: "manual" })
         .waitFor();
       [position] = await Promise.all([buy(symbol), shown]);
+      await go("#/");
+      await page.getByRole("button", { name: "Orders", exact: true }).click();
+      await activity
+        .getByRole("listitem")
+        .filter({ hasText: /Bought \w+ at/ })
+        .first()
+        .waitFor();
     },
   ],
   [
