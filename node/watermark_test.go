@@ -101,7 +101,7 @@ func (g blockingConsensus) Propose(ctx context.Context, data []byte) (any, error
 // returns true.
 func withBlockingConsensus(t *testing.T, stops func(replicated.Command) bool) (blockingConsensus, node.Environment) {
 	g := blockingConsensus{blocks: stops, blocked: make(chan struct{}, 1), release: make(chan struct{})}
-	env := environment(t)
+	env := patientEnvironment(t)
 	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
 		opened, err := consensus.New(c, m, l, d, log)
 		return blockingConsensus{opened, g.blocks, g.blocked, g.release}, err
