@@ -238,10 +238,13 @@ upgrade-check-%: bin/e2e.test
 	$(MAKE) --silent bin/hedgehog-$* && \
 	$(E2E) -test.run '^TestReleasedAndNewNodes' -released "$(CURDIR)/bin/hedgehog-$*"
 
-# The program of a commit.
+# The program of a commit, with our versions of Raft's libraries: the releases name some that cannot be had everywhere.
+RAFT = $$($(GO) list -m -f '-require={{.Path}}@{{.Version}}' $(addprefix github.com/hashicorp/,raft raft-wal go-metrics)) \
+  $$(sed -n 's/^exclude \(.*\) /-exclude=\1@/p' go.mod)
 bin/hedgehog-%:
 	@source=$$(mktemp -d); trap 'rm -rf "$$source"' EXIT; \
-	git archive $* | tar x -C "$$source" && nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
+	git archive $* | tar x -C "$$source" && cat go.sum >>"$$source/go.sum" && $(GO) -C "$$source" mod edit $(RAFT) && \
+	nice $(GO) -C "$$source" build -trimpath -buildvcs=false \
 	  -ldflags '-X hedgehog/cmd/hedgehog/program.release=$*' -o "$(CURDIR)/$@" ./cmd/hedgehog
 
 bench: ## measure; BENCH=regexp chooses

@@ -17,7 +17,7 @@ import (
 )
 
 // A follower truncates its log when a new leader has different entries. raft-wal 0.4.0
-// could not read the remaining entries after a restart.
+// alone cannot read the remaining entries after a restart.
 func TestATruncatedLogIsReadableAfterARestart(t *testing.T) {
 	dir := t.TempDir()
 	s, err := openStores(dir, hclog.NewNullLogger())

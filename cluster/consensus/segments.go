@@ -2,65 +2,19 @@ package consensus
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 
-	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// raft-wal 0.4.1 begins a new file when the last one is full and when the log is truncated: it seals the last file,
-// records the next one, and creates it. If a full disk interrupts that, its state in memory no longer matches the
-// files, and it never recovers. entryLog detects that. A sealed last file also survives a restart or results from a
-// crash; segmentFiler repairs it.
-
-// errStuck is returned when the log cannot be changed until it is opened again.
-var errStuck = errors.New("the log could not begin its next file: make room on the disk, and start the node again")
-
-// entryLog is a log that refuses all changes after one has failed halfway.
-type entryLog struct {
-	*wal.WAL
-	stuck context.Context // canceled after such a failure; the cause wraps errStuck
-	stick context.CancelCauseFunc
-}
-
-func newEntryLog(w *wal.WAL) *entryLog {
-	l := &entryLog{WAL: w}
-	l.stuck, l.stick = context.WithCancelCause(context.Background())
-	return l
-}
-
-// StoreLogs appends entries.
-func (l *entryLog) StoreLogs(entries []*raft.Log) error {
-	if err := context.Cause(l.stuck); err != nil {
-		return err
-	}
-	err := l.WAL.StoreLogs(entries)
-	if errors.Is(err, wal.ErrSealed) || errors.Is(err, os.ErrExist) { // an earlier attempt has left a file
-		l.stick(fmt.Errorf("%w: %w", errStuck, err))
-	}
-	return err
-}
-
-// DeleteRange deletes the entries from first to last, at the start or the end of the log.
-func (l *entryLog) DeleteRange(first, last uint64) error {
-	if err := context.Cause(l.stuck); err != nil {
-		return err
-	}
-	err := l.WAL.DeleteRange(first, last)
-	if err != nil {
-		l.stick(fmt.Errorf("%w: %w", errStuck, err))
-	}
-	return err
-}
-
-// segmentFiler manages the files of a log in dir.
+// segmentFiler manages the files of a log in dir. raft-wal begins a new file when the last one is full and when the log
+// is truncated: it seals the last file, records the next one, and creates it. segmentFiler opens two kinds of files
+// that raft-wal itself cannot use.
 type segmentFiler struct {
 	*segment.Filer
 	dir string
@@ -70,8 +24,24 @@ func newSegmentFiler(dir string) segmentFiler {
 	return segmentFiler{segment.NewFiler(dir, fs.New()), dir}
 }
 
-// RecoverTail opens the last file of the log. If that is sealed, in whole or in part, it is first replaced with a copy
-// that is not.
+// Open opens a file that is not the last one. raft-wal 0.4.0 writes no index to a file whose end it truncates, so such a
+// file is scanned like the last one.
+func (f segmentFiler) Open(info types.SegmentInfo) (types.SegmentReader, error) {
+	if info.IndexStart > 0 {
+		return f.Filer.Open(info)
+	}
+	file, err := f.Filer.RecoverTail(info)
+	if err != nil {
+		return nil, err
+	}
+	if file.LastIndex() < info.MaxIndex {
+		return nil, errors.Join(fmt.Errorf("%w: %s ends before entry %d", types.ErrCorrupt, segment.FileName(info), info.MaxIndex), file.Close())
+	}
+	return file, nil
+}
+
+// RecoverTail opens the last file of the log. If that is sealed, in whole or in part, as after a crash or a full disk,
+// it is first replaced with a copy that is not.
 func (f segmentFiler) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, error) {
 	tail, err := f.Filer.RecoverTail(info)
 	if err != nil {

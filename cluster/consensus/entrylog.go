@@ -1,0 +1,67 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+
+	"github.com/hashicorp/raft"
+	wal "github.com/hashicorp/raft-wal"
+)
+
+// errStuck is returned when the log cannot be changed until it is opened again.
+var errStuck = errors.New("the log could not be written: make room on the disk, and start the node again")
+
+// entryLog is a log that refuses all changes after one has failed halfway. After a failed write, or a failure to begin
+// the next file, raft-wal's state in memory no longer matches the files, and it never recovers.
+type entryLog struct {
+	*wal.WAL
+	changing sync.Mutex
+	stuck    context.Context // canceled after such a failure; the cause wraps errStuck
+	stick    context.CancelCauseFunc
+}
+
+func newEntryLog(w *wal.WAL) *entryLog {
+	l := &entryLog{WAL: w}
+	l.stuck, l.stick = context.WithCancelCause(context.Background())
+	return l
+}
+
+// StoreLogs appends entries.
+func (l *entryLog) StoreLogs(entries []*raft.Log) error {
+	l.changing.Lock()
+	defer l.changing.Unlock()
+	if err := context.Cause(l.stuck); err != nil {
+		return err
+	}
+	err := l.WAL.StoreLogs(entries)
+	if _, ofFile := errors.AsType[*os.PathError](err); ofFile || errors.Is(err, wal.ErrSealed) {
+		l.stick(fmt.Errorf("%w: %w", errStuck, err))
+	}
+	return err
+}
+
+// DeleteRange deletes the entries from first to last, at the start or the end of the log.
+func (l *entryLog) DeleteRange(first, last uint64) error {
+	l.changing.Lock()
+	defer l.changing.Unlock()
+	if err := context.Cause(l.stuck); err != nil {
+		return err
+	}
+	l.awaitNextFile()
+	err := l.WAL.DeleteRange(first, last)
+	if err != nil {
+		l.stick(fmt.Errorf("%w: %w", errStuck, err))
+	}
+	return err
+}
+
+// awaitNextFile waits until raft-wal has replaced a full file, which it does in the background. Version 0.4.0 lets a
+// truncation overtake that, and then seals the wrong file. Only an append waits, so this makes one that is refused.
+func (l *entryLog) awaitNextFile() {
+	if last, err := l.LastIndex(); err == nil && last > 0 {
+		_ = l.WAL.StoreLogs([]*raft.Log{{Index: last}})
+	}
+}
