@@ -74,6 +74,34 @@ export const steps = [
       ),
   ],
   [
+    "many orders and positions are drawn together, a few times a second",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const orders = (count) => page.getByRole("tab", { name: `Orders ${count}`, exact: true });
+          const drawn = await orders(1).evaluateHandle((tab) => {
+            const drawn = { times: 0 };
+            new MutationObserver(() => drawn.times++).observe(tab, { subtree: true, characterData: true });
+            return drawn;
+          });
+          const start = Date.now();
+          for (let i = 0; i < 60; i++) {
+            const order = { ...w.positions[0].orders[0], order_id: 100 + i };
+            const position = { ...w.positions[0], number: 100 + i, orders: [order] };
+            const [topic, data] = i % 2 ? ["ORDERS", order] : ["POSITIONS", position];
+            say(w, { kind: "message", topic: `${topic}:XRPUSDT`, data });
+          }
+          await orders(61).waitFor();
+          const times = await drawn.evaluate((d) => d.times);
+          // A slow machine only raises the limit. The view also draws when the node confirms one of its four topics.
+          const limit = 5 + (Date.now() - start) / 300;
+          check(times > 0 && times <= limit, `drawn ${times} times, want at most ${limit}`);
+        },
+        { at },
+      ),
+  ],
+  [
     "a halt of a symbol by the exchange is shown",
     () =>
       within(

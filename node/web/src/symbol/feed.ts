@@ -13,8 +13,11 @@ import { addTrade, type Bar, barOf, bars, chartLength, complete, finish, union }
 const maxTrades = 60;
 const maxFills = 100;
 const maxOrders = 500;
-/** How long new trades are collected before the view is drawn again, in milliseconds. */
-const tradesPause = 300;
+/**
+ * How long events are collected before the view is drawn again, in milliseconds. A slow device that draws each event
+ * falls behind, and stops responding.
+ */
+const eventsPause = 300;
 
 export const fillKey = (f: Fill): string => `${f.order_id} ${f.trade_id}`;
 
@@ -54,8 +57,9 @@ export class Feed {
   private drawn = false;
   private chart: ((news: ChartNews) => void) | null = null;
   private readonly cleanups: (() => void)[] = [];
-  private newTrades: TradeEvent[] = [];
-  private tradesTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The events that are not shown yet. */
+  private readonly news = { trades: [] as TradeEvent[], orders: [] as Order[], positions: [] as Position[] };
+  private newsTimer: ReturnType<typeof setTimeout> | undefined;
   private requests = 0;
   /** The positions of which events have arrived since the latest request began. */
   private readonly heard = new Set<string>();
@@ -86,9 +90,13 @@ export class Feed {
     };
     const watch = (topic: string, take: (data: unknown) => void) =>
       this.cleanups.push(this.live.watch(`${topic}:${this.symbol}`, take, reload));
-    watch("TRADE_EVENTS", (data) => this.onTrade(data as TradeEvent));
-    watch("ORDERS", (data) => this.onOrder(data as Order));
-    watch("POSITIONS", (data) => this.onPosition(data as Position));
+    const collect = (list: unknown[]) => (data: unknown) => {
+      list.push(data);
+      this.newsTimer ??= setTimeout(() => this.flush(), eventsPause);
+    };
+    watch("TRADE_EVENTS", collect(this.news.trades));
+    watch("ORDERS", collect(this.news.orders));
+    watch("POSITIONS", collect(this.news.positions));
     watch("OHLC", (data) => this.onCandle(data as Candle));
     const timer = setInterval(() => {
       void Promise.all([this.loadProfits(), this.loadProtection()]);
@@ -99,7 +107,7 @@ export class Feed {
 
   stop(): void {
     for (const end of this.cleanups.splice(0)) end();
-    clearTimeout(this.tradesTimer);
+    clearTimeout(this.newsTimer);
     if (this.positionTimer) clearTimeout(this.positionTimer);
     clearTimeout(this.loadTimer);
     this.requests++; // discards the responses to pending requests
@@ -117,6 +125,7 @@ export class Feed {
 
   private async load(): Promise<void> {
     const request = ++this.requests;
+    this.flush(); // these events are older than the response
     this.heard.clear();
     try {
       const [orders, fills, positions] = await Promise.all([
@@ -209,15 +218,16 @@ export class Feed {
     }
   }
 
-  private onTrade(t: TradeEvent): void {
-    this.newTrades.push(t);
-    if (this.newTrades.length === 1) this.tradesTimer = setTimeout(() => this.flush(), tradesPause);
+  /** Shows the events that have arrived since its last call. */
+  private flush(): void {
+    clearTimeout(this.newsTimer);
+    this.newsTimer = undefined;
+    if (this.news.trades.length > 0) this.addTrades(this.news.trades.splice(0));
+    for (const o of this.news.orders.splice(0)) this.onOrder(o);
+    for (const p of this.news.positions.splice(0)) this.onPosition(p);
   }
 
-  /** Shows the trades that have arrived since its last call. */
-  private flush(): void {
-    const fresh = this.newTrades;
-    this.newTrades = [];
+  private addTrades(fresh: TradeEvent[]): void {
     let bar: Bar | null = null;
     for (const t of fresh) {
       const before = this.bars.at(-1);
