@@ -245,26 +245,30 @@ func (c *cluster) trade() {
 // trades.
 func (c *cluster) awaitTrading(symbols ...string) {
 	c.t.Helper()
-	last := make(map[string]int64)
+	first := make(map[string]int64)
+	going := func(s api.SymbolStatus) bool {
+		if owner := c.members[s.Node]; owner == nil || owner.down || s.OpenPositions == 0 && !limited(s) || !s.StreamConnected {
+			return false
+		}
+		if first[s.Symbol] == 0 {
+			first[s.Symbol] = s.LastTradeID
+		}
+		return s.LastTradeID > first[s.Symbol] || c.replayEnded(s)
+	}
+	var waiting []api.SymbolStatus
+	defer func() {
+		for _, s := range waiting {
+			c.t.Logf("not traded: %+v", s)
+		}
+	}()
 	eventuallyEvery(c.t, 50*time.Millisecond, fmt.Sprintf("%v to be traded", symbols), func() bool {
 		status, err := c.any().client.Status(c.t.Context())
 		if err != nil {
 			return false
 		}
-		going := 0
-		for _, s := range status.Symbols {
-			owner := c.members[s.Node]
-			if !slices.Contains(symbols, s.Symbol) || owner == nil || owner.down || s.OpenPositions == 0 && !limited(s) || !s.StreamConnected {
-				continue
-			}
-			if last[s.Symbol] == 0 {
-				last[s.Symbol] = s.LastTradeID
-			}
-			if s.LastTradeID > last[s.Symbol] || c.replayEnded(s) {
-				going++
-			}
-		}
-		return going == len(symbols)
+		listed := slices.DeleteFunc(status.Symbols, func(s api.SymbolStatus) bool { return !slices.Contains(symbols, s.Symbol) })
+		waiting = slices.DeleteFunc(slices.Clone(listed), going)
+		return len(listed) == len(symbols) && len(waiting) == 0
 	})
 }
 
