@@ -116,6 +116,17 @@ func TestTradingADay(t *testing.T) {
 	r.finish()
 }
 
+// awaitCollecting waits until the node with the data directory knows with which trade the collection of the replayed symbol
+// begins. If its owner is killed before, it begins with a later one.
+func awaitCollecting(t testing.TB, dir string) {
+	t.Helper()
+	db := openDatabase(t, filepath.Join(dir, "hedgehog.db"))
+	eventually(t, "the first watermark", func() bool {
+		return db.QueryRowContext(t.Context(), "SELECT trade_id FROM watermarks WHERE symbol = ?", symbol).Scan(new(int64)) == nil
+	})
+	_ = db.Close() // a killed node must be the last one that had the file open
+}
+
 // killNode holds the replay after a trade until the node has an open order, and kills the node. It starts it again after it
 // has missed some trades, while as many follow.
 func (r *recording) killNode(after, missed int64) {
@@ -168,6 +179,7 @@ func TestKillingTheNodeLosesNothingAndSendsNothingTwice(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			r := record(t, test.days, "max")
+			awaitCollecting(t, r.dir)
 			// Divide the first half of the trades into equal parts, and kill the node once in each.
 			random := rand.New(rand.NewPCG(test.seed, 0))
 			part := len(r.trades) / 2 / test.kills
