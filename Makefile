@@ -163,7 +163,7 @@ race: export RAPID_CHECKS = 10
 race: export GORACE = atexit_sleep_ms=0
 race: ## run the tests of concurrent code with the race detector, but for the longest
 	CGO_ENABLED=1 $(TEST) -race $(UNCHECKED) -gcflags='hedgehog/...=$(QUICK)' -vet=off -p 3 -parallel 4 -short -count=1 -timeout 20m \
-	  ./node ./node/simulation $(CONCURRENT)
+	  -exec "'$(CURDIR)/.ci/race-exec'" ./node ./node/simulation $(CONCURRENT)
 
 # Every fuzz target for a moment: its seeds and some thousand more. A number of runs, since a
 # target whose time ends in the wrong moment is reported as failed. Only the coverage of our own code guides the
