@@ -26,7 +26,7 @@ type cluster struct {
 	market   exchangeProcess
 	symbols  []string
 	more     []string           // additional commands that start trading, run with all symbols
-	exits    string             // flags of the strategy naive, which always trades
+	naive    string             // flags of the strategy naive, which always trades
 	exchange string             // URL of the exchange that the nodes use
 	okx      bool               // the nodes use OKX's protocol
 	profile  string             // of all nodes
@@ -234,7 +234,7 @@ func symbolsOf(owners map[string]string, node string) []string {
 func (c *cluster) trade() {
 	c.t.Helper()
 	for _, start := range append([]string{"collect start", "aggregate start",
-		"trade start --strategy naive --set profit_target=0.001 --set buy_down_interval=0.0005 " + c.exits}, c.more...) {
+		"trade start --strategy naive --set profit_target=0.001 --set buy_down_interval=0.0005 " + c.naive}, c.more...) {
 		c.command(append(strings.Fields(start), c.symbols...)...)
 	}
 	c.command(append([]string{"cluster", "assign", "--wait"}, c.symbols...)...)

@@ -133,6 +133,8 @@ func openPage(t *testing.T) (c *cluster, off string) {
 	c.placeNode = func(m *member) { // fixed addresses, which the page still knows after a restart
 		m.bind, m.http = commandtest.NodeAddress(t), commandtest.NodeAddress(t)
 	}
+	// The usual grids fill the page's lists of the latest fills in seconds, and push out what a step looks for.
+	c.naive = "--set profit_target=0.02 --set buy_down_interval=0.005"
 	c.startCluster("n1", "n2", "n3")
 	c.trade()
 	return c, off

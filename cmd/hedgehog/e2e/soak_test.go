@@ -110,7 +110,7 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 		c: &cluster{
 			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: "local", okx: *soakOKX,
 			members: make(map[string]*member),
-			exits:   "--stop-loss 2% --pause 10s",
+			naive:   "--stop-loss 2% --pause 10s",
 			more: []string{
 				"trade start --strategy dca --set deviation=0.002 --set profit_target=0.002 --max-age 5m --stop-loss 3% --pause 10s",
 				"trade start --strategy grid --set width=0.01 --stop-loss 2% --pause 10s",

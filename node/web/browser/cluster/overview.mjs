@@ -35,22 +35,18 @@ export const steps = [
     "a fill appears in Activity",
     async () => {
       [symbol] = await ownedBy("n2");
-      // Between two requests of the page, the grids can make more fills than the overview lists. The view has more.
       await go("#/activity");
       await page.getByRole("searchbox").fill("manual");
-      const shown = page
-        .getByRole("listitem")
-        .filter({ hasText: `Bought ${short(symbol)} at` })
-        .filter({ hasText: "manual" })
-        .waitFor();
-      [position] = await Promise.all([buy(symbol), shown]);
+      const bought = (list) =>
+        list
+          .getByRole("listitem")
+          .filter({ hasText: `Bought ${short(symbol)} at` })
+          .filter({ hasText: "manual" });
+      position = await buy(symbol);
+      await bought(page).waitFor();
       await go("#/");
       await page.getByRole("button", { name: "Orders", exact: true }).click();
-      await activity
-        .getByRole("listitem")
-        .filter({ hasText: /Bought \w+ at/ })
-        .first()
-        .waitFor();
+      await bought(activity).waitFor();
     },
   ],
   [
