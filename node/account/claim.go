@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,14 +27,20 @@ type Claim struct {
 	log      *slog.Logger
 	canTrade atomic.Bool
 	stored   atomic.Pointer[replicated.Account]
+
+	announced chan struct{}
+	first     sync.Once // closes announced
 }
 
 // NewClaim returns a Claim for the account that find returns, whose id the watcher finds out. Run calls find until it
 // succeeds. The watcher is nil for a node without an API key, which has play money or only market data.
 // With replace, the cluster moves to the account if it has another one.
 func NewClaim(find func(context.Context) (replicated.Account, error), replace bool, w *Watcher, m *member.Member, log *slog.Logger) *Claim {
-	return &Claim{find: find, replace: replace, watcher: w, member: m, log: log}
+	return &Claim{find: find, replace: replace, watcher: w, member: m, log: log, announced: make(chan struct{})}
 }
+
+// Announced returns a channel that is closed when the cluster has accepted the account.
+func (c *Claim) Announced() <-chan struct{} { return c.announced }
 
 // CanTrade reports whether the node can trade with the cluster's account.
 func (c *Claim) CanTrade() bool { return c.canTrade.Load() }
@@ -108,6 +115,7 @@ func (c *Claim) announce(ctx context.Context) error {
 	if _, err := c.member.Propose(ctx, replicated.Command{Account: &replicated.AccountChange{Account: a, Replace: c.replace}}); err != nil {
 		return err
 	}
+	c.first.Do(func() { close(c.announced) })
 	if c.watcher == nil || a.ID != "" {
 		c.replace = false // another node may move the cluster on
 	}

@@ -84,6 +84,11 @@ func (bs *Books) whileLeased(ctx context.Context, symbol, book string, epoch uin
 
 // trade runs a trader until ctx ends, as soon as the book needs one.
 func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, restarted bool, decided func(tradeID int64)) error {
+	select {
+	case <-bs.node.Announced:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 	if err := bs.awaitNeeded(ctx, symbol, book); err != nil {
 		return err
 	}
