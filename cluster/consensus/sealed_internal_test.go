@@ -42,8 +42,7 @@ func sealLog(t *testing.T, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer index.Close()
-	defer files.Close()
+	defer func() { must(t, errors.Join(files.Close(), index.Close())) }()
 	log := newEntryLog(files)
 	for i := uint64(1); i <= 8; i++ {
 		if err := log.StoreLogs([]*raft.Log{largeEntry(i)}); err != nil {
