@@ -7,8 +7,10 @@ import (
 	"os"
 	"sync"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
+	"github.com/hashicorp/raft-wal/types"
 )
 
 // errStuck is returned when the log cannot be changed until it is opened again.
@@ -18,16 +20,30 @@ var errStuck = errors.New("the log could not be written: make room on the disk, 
 // the next file, raft-wal's state in memory no longer matches the files, and it never recovers.
 type entryLog struct {
 	*wal.WAL
+	index    types.MetaStore // the log's metadata, which raft-wal does not close
 	changing sync.Mutex
 	stuck    context.Context // canceled after such a failure; the cause wraps errStuck
 	stick    context.CancelCauseFunc
 }
 
-func newEntryLog(w *wal.WAL) *entryLog {
-	l := &entryLog{WAL: w}
+// openEntryLog opens the log in dir, whose files are full at size bytes. The log owns index, also if it cannot be opened.
+func openEntryLog(dir string, size int, index types.MetaStore, files types.SegmentFiler, logger hclog.Logger) (l *entryLog, err error) {
+	defer func() {
+		if l == nil { // after an error or a panic
+			err = errors.Join(err, index.Close())
+		}
+	}()
+	w, err := wal.Open(dir, wal.WithLogger(logger), wal.WithSegmentSize(size), wal.WithMetaStore(index), wal.WithSegmentFiler(files))
+	if err != nil {
+		return nil, err
+	}
+	l = &entryLog{WAL: w, index: index}
 	l.stuck, l.stick = context.WithCancelCause(context.Background())
-	return l
+	return l, nil
 }
+
+// Close closes the log and its index.
+func (l *entryLog) Close() error { return errors.Join(l.WAL.Close(), l.index.Close()) }
 
 // StoreLogs appends entries.
 func (l *entryLog) StoreLogs(entries []*raft.Log) error {

@@ -19,22 +19,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// smallLog is a log whose files are full after a few entries.
-type smallLog struct {
-	*entryLog
-	index *metadb.BoltMetaDB
+// openSmallLog opens a log whose files are full after a few entries.
+func openSmallLog(filer segmentFiler) (*entryLog, error) {
+	return openEntryLog(filer.dir, 512, new(metadb.BoltMetaDB), filer, hclog.NewNullLogger())
 }
-
-func openSmallLog(filer segmentFiler) (smallLog, error) {
-	index := &metadb.BoltMetaDB{}
-	files, err := wal.Open(filer.dir, wal.WithLogger(hclog.NewNullLogger()), wal.WithSegmentSize(512), wal.WithMetaStore(index), wal.WithSegmentFiler(filer))
-	if err != nil {
-		return smallLog{}, errors.Join(err, index.Close())
-	}
-	return smallLog{newEntryLog(files), index}, nil
-}
-
-func (l smallLog) close() error { return errors.Join(l.Close(), l.index.Close()) }
 
 func must(t rapid.TB, err error) {
 	t.Helper()
@@ -71,7 +59,7 @@ func TestTheLogKeepsItsEntriesThroughTruncationsAndRestarts(t *testing.T) {
 		filer := newSegmentFiler(t.TempDir())
 		log, err := openSmallLog(filer)
 		must(r, err)
-		defer func() { must(r, log.close()) }()
+		defer func() { must(r, log.Close()) }()
 		var want []*raft.Log
 		next := uint64(1)
 		for term := range uint64(8) {
@@ -89,7 +77,7 @@ func TestTheLogKeepsItsEntriesThroughTruncationsAndRestarts(t *testing.T) {
 				must(r, log.DeleteRange(want[0].Index, want[at].Index))
 				want = want[at+1:]
 			case "restart":
-				must(r, log.close())
+				must(r, log.Close())
 				log, err = openSmallLog(filer)
 				must(r, err)
 			}
@@ -104,7 +92,7 @@ func TestATruncatedFileThatHasLostEntriesIsCorrupt(t *testing.T) {
 	must(t, err)
 	must(t, log.StoreLogs([]*raft.Log{{Index: 1}, {Index: 2}, {Index: 3}}))
 	must(t, log.DeleteRange(3, 3))
-	must(t, log.close())
+	must(t, log.Close())
 	must(t, os.Truncate(filepath.Join(filer.dir, segment.FileName(types.SegmentInfo{BaseIndex: 1})), 64))
 	if _, err := openSmallLog(filer); !errors.Is(err, wal.ErrCorrupt) {
 		t.Errorf("error %v, want %v", err, wal.ErrCorrupt)
@@ -151,11 +139,11 @@ func TestAFailedWriteStopsTheLogUntilARestart(t *testing.T) {
 	if cause := context.Cause(log.stuck); !errors.Is(cause, errStuck) || !errors.Is(cause, syscall.ENOSPC) {
 		t.Errorf("the log reports %v; want it to be stuck on a full disk", cause)
 	}
-	must(t, log.close())
+	must(t, log.Close())
 
 	log, err = openSmallLog(newSegmentFiler(dir))
 	must(t, err)
 	must(t, log.StoreLogs(entries[1:]))
 	checkEntries(t, log, entries)
-	must(t, log.close())
+	must(t, log.Close())
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
@@ -37,13 +36,11 @@ func sealLog(t *testing.T, dir string) string {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	index := oneFileIndex{&metadb.BoltMetaDB{}}
-	files, err := wal.Open(dir, wal.WithLogger(hclog.NewNullLogger()), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(index))
+	log, err := openEntryLog(dir, segmentBytes, oneFileIndex{new(metadb.BoltMetaDB)}, newSegmentFiler(dir), hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { must(t, errors.Join(files.Close(), index.Close())) }()
-	log := newEntryLog(files)
+	defer func() { must(t, log.Close()) }()
 	for i := uint64(1); i <= 8; i++ {
 		if err := log.StoreLogs([]*raft.Log{largeEntry(i)}); err != nil {
 			t.Fatal(err)

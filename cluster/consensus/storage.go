@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -26,19 +25,13 @@ const (
 type stores struct {
 	dir       string
 	log       *entryLog
-	index     *metadb.BoltMetaDB // the log's metadata, which the log does not close
 	snapshots raft.SnapshotStore
 }
 
 // openStores opens Dir/raft. It creates the directory if necessary.
 func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	dir = filepath.Join(dir, "raft")
-	index := &metadb.BoltMetaDB{}
-	defer func() {
-		if err != nil {
-			err = wrapCorrupt(dir, errors.Join(err, index.Close()))
-		}
-	}()
+	defer func() { err = wrapCorrupt(dir, err) }()
 	defer recoverPanic(&err)()
 	logDir := filepath.Join(dir, "log")
 	if err := os.MkdirAll(logDir, 0o700); err != nil {
@@ -51,15 +44,14 @@ func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	if err != nil {
 		return nil, err
 	}
-	log, err := wal.Open(logDir, wal.WithLogger(logger), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(index),
-		wal.WithSegmentFiler(newSegmentFiler(logDir)))
+	log, err := openEntryLog(logDir, segmentBytes, new(metadb.BoltMetaDB), newSegmentFiler(logDir), logger)
 	if err != nil {
 		return nil, err
 	}
-	return &stores{dir: dir, log: newEntryLog(log), index: index, snapshots: snapshots}, nil
+	return &stores{dir: dir, log: log, snapshots: snapshots}, nil
 }
 
-func (s *stores) close() error { return errors.Join(s.log.Close(), s.index.Close()) }
+func (s *stores) close() error { return s.log.Close() }
 
 // checkIndexFile returns an error if the log's metadata file is locked by another
 // process or damaged. The library would wait for the lock forever.

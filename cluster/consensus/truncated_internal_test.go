@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
@@ -81,15 +80,14 @@ func TestATruncationOnAFullDiskKeptTheNodeFromCatchingUp(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			dir := t.TempDir()
-			disk, index := &fillingDisk{segmentFiler: newSegmentFiler(filepath.Join(dir, "raft", "log"))}, &metadb.BoltMetaDB{}
+			disk := &fillingDisk{segmentFiler: newSegmentFiler(filepath.Join(dir, "raft", "log"))}
 			if err := os.MkdirAll(disk.dir, 0o700); err != nil {
 				t.Fatal(err)
 			}
-			files, err := wal.Open(disk.dir, wal.WithLogger(hclog.NewNullLogger()), wal.WithSegmentSize(segmentBytes), wal.WithMetaStore(index), wal.WithSegmentFiler(disk))
+			log, err := openEntryLog(disk.dir, segmentBytes, new(metadb.BoltMetaDB), disk, hclog.NewNullLogger())
 			if err != nil {
 				t.Fatal(err)
 			}
-			log := newEntryLog(files)
 			for i := range test.stored {
 				if err := log.StoreLogs(entry(i + 1)); err != nil {
 					t.Fatal(err)
@@ -106,7 +104,7 @@ func TestATruncationOnAFullDiskKeptTheNodeFromCatchingUp(t *testing.T) {
 			if err := log.StoreLogs(entry(test.stored + 1)); !errors.Is(err, errStuck) {
 				t.Errorf("an entry that a restart would lose: error %v", err)
 			}
-			if err := errors.Join(files.Close(), index.Close()); err != nil {
+			if err := log.Close(); err != nil {
 				t.Fatal(err)
 			}
 
