@@ -1,50 +1,23 @@
 package node_test
 
 import (
-	"context"
-	"log/slog"
-	"net"
 	"strings"
 	"testing"
 	"time"
 
-	"hedgehog/cluster/consensus"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 )
-
-// lateAccount is a log that commits the announcement of an account only when due is closed.
-type lateAccount struct {
-	member.Consensus
-	due <-chan struct{}
-}
-
-func (l lateAccount) Propose(ctx context.Context, command []byte) (any, error) {
-	if c, err := replicated.DecodeCommand(command); err == nil && c.Account != nil {
-		select {
-		case <-l.due:
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
-	}
-	return l.Consensus.Propose(ctx, command)
-}
 
 // startUnannounced starts trading XRPUSDT at an exchange. The log gets the account after some seconds of trades.
 func startUnannounced(t *testing.T, m *testExchange, exchange string) *testNode {
 	t.Helper()
-	env, due := environment(t), make(chan struct{})
-	defer close(due)
-	open := env.OpenConsensus
-	env.OpenConsensus = func(c consensus.Config, s consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
-		opened, err := open(c, s, l, d, log)
-		return lateAccount{opened, due}, err
-	}
+	log, env := withBlockingConsensus(t, func(c replicated.Command) bool { return c.Account != nil })
+	defer close(log.release)
 	n := startNodeIn(t, env, func(c *node.Config) {
 		at := binance.At(m.url)
 		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = exchange, at.RESTURL, at.StreamURL, at.APIURL

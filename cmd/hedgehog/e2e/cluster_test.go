@@ -36,7 +36,7 @@ func TestKilledAndPausedNodesLoseNothing(t *testing.T) {
 	c.symbols = append([]string{symbol}, simulatedSymbols...)
 	c.startCluster("n1", "n2", "n3")
 	c.trade()
-	awaitCollecting(t, c.any().dir)
+	awaitCollecting(t, c.any().database())
 
 	c.replace("killed", "owner of the replayed symbol", c.owners()[symbol])
 	c.replace("killed", "leader", c.leader())

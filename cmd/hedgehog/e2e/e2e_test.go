@@ -116,11 +116,11 @@ func TestTradingADay(t *testing.T) {
 	r.finish()
 }
 
-// awaitCollecting waits until the node with the data directory knows with which trade the collection of the replayed symbol
-// begins. If its owner is killed before, it begins with a later one.
-func awaitCollecting(t testing.TB, dir string) {
+// awaitCollecting waits until a node's database has the first watermark of the replayed symbol. If the symbol's owner
+// is killed earlier, the first trades are not collected.
+func awaitCollecting(t testing.TB, database string) {
 	t.Helper()
-	db := openDatabase(t, filepath.Join(dir, "hedgehog.db"))
+	db := openDatabase(t, database)
 	eventually(t, "the first watermark", func() bool {
 		return db.QueryRowContext(t.Context(), "SELECT trade_id FROM watermarks WHERE symbol = ?", symbol).Scan(new(int64)) == nil
 	})
@@ -179,7 +179,7 @@ func TestKillingTheNodeLosesNothingAndSendsNothingTwice(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
 			r := record(t, test.days, "max")
-			awaitCollecting(t, r.dir)
+			awaitCollecting(t, r.database())
 			// Divide the first half of the trades into equal parts, and kill the node once in each.
 			random := rand.New(rand.NewPCG(test.seed, 0))
 			part := len(r.trades) / 2 / test.kills
