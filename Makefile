@@ -238,7 +238,7 @@ upgrade-check-%: bin/e2e.test
 	$(MAKE) --silent bin/hedgehog-$* && \
 	$(E2E) -test.run '^TestReleasedAndNewNodes' -released "$(CURDIR)/bin/hedgehog-$*"
 
-# The program of a commit, with our versions of Raft's libraries: the releases name some that cannot be had everywhere.
+# The program of a commit, built with the current Raft libraries. Some module proxies do not serve those of the releases.
 RAFT = $$($(GO) list -m -f '-require={{.Path}}@{{.Version}}' $(addprefix github.com/hashicorp/,raft raft-wal go-metrics)) \
   $$(sed -n 's/^exclude \(.*\) /-exclude=\1@/p' go.mod)
 bin/hedgehog-%:

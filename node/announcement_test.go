@@ -13,7 +13,7 @@ import (
 	"hedgehog/storage/replicated"
 )
 
-// startUnannounced starts trading XRPUSDT at an exchange. The log gets the account after some seconds of trades.
+// startUnannounced starts trading XRPUSDT at an exchange. The account is committed only after three seconds of trades.
 func startUnannounced(t *testing.T, m *testExchange, exchange string) *testNode {
 	t.Helper()
 	log, env := withBlockingConsensus(t, func(c replicated.Command) bool { return c.Account != nil })

@@ -26,7 +26,7 @@ type entryLog struct {
 	stick    context.CancelCauseFunc
 }
 
-// openEntryLog opens the log in dir, whose files are full at size bytes. The log owns index, also if it cannot be opened.
+// openEntryLog opens the log in dir, with files of size bytes. Close closes index, and so does a failure to open.
 func openEntryLog(dir string, size int, index types.MetaStore, files types.SegmentFiler, logger hclog.Logger) (l *entryLog, err error) {
 	defer func() {
 		if l == nil { // after an error or a panic
@@ -74,8 +74,8 @@ func (l *entryLog) DeleteRange(first, last uint64) error {
 	return err
 }
 
-// awaitNextFile waits until raft-wal has replaced a full file, which it does in the background. Version 0.4.0 lets a
-// truncation overtake that, and then seals the wrong file. Only an append waits, so this makes one that is refused.
+// awaitNextFile waits for a pending rotation of the log's files. In raft-wal 0.4.0, a truncation can run before the
+// rotation, which then seals the wrong file. Only StoreLogs waits for it, so this passes an entry that is rejected.
 func (l *entryLog) awaitNextFile() {
 	if last, err := l.LastIndex(); err == nil && last > 0 {
 		_ = l.WAL.StoreLogs([]*raft.Log{{Index: last}})

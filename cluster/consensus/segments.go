@@ -24,8 +24,8 @@ func newSegmentFiler(dir string) segmentFiler {
 	return segmentFiler{segment.NewFiler(dir, fs.New()), dir}
 }
 
-// Open opens a file that is not the last one. raft-wal 0.4.0 writes no index to a file whose end it truncates, so such a
-// file is scanned like the last one.
+// Open opens a file that is not the last one. raft-wal 0.4.0 writes no index when it truncates a file, so Open scans
+// such a file for its entries.
 func (f segmentFiler) Open(info types.SegmentInfo) (types.SegmentReader, error) {
 	if info.IndexStart > 0 {
 		return f.Filer.Open(info)

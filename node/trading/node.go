@@ -16,8 +16,8 @@ import (
 type Node struct {
 	// MayTrade says that the node has an exchange account.
 	MayTrade bool
-	// Announced is closed when the log has the node's account. Traders wait for that: without it, the log would check
-	// their orders neither for real money nor against the wallet.
+	// Announced is closed when the node's account is committed. Traders wait for it, because the checks of real money
+	// and of the wallet need the account.
 	Announced <-chan struct{}
 	// RecvWindow is how long after its timestamp the exchange may accept an order.
 	RecvWindow time.Duration
