@@ -64,8 +64,8 @@ type AgentConfig struct {
 	// Incarnation identifies this start of the node; see Peer.
 	Incarnation int64
 	Timing      lease.Timing
-	// CanTrade reports whether the node can trade. Call Wake when the result changes. Nil: it always can.
-	CanTrade func() bool
+	// Health returns the node's health. Call Wake when the result changes. Nil: the node is always healthy.
+	Health func() Health
 	// Now is the node's monotonic clock, the same as the guard's.
 	Now func() time.Time
 }
@@ -202,7 +202,7 @@ func (a *Agent) owns(at Assignment) bool {
 // leadership, and the next one still takes this node for the owner.
 func (a *Agent) renewal(state *State, leaving bool) Renewal {
 	r := Renewal{Node: a.config.Node, Incarnation: a.config.Incarnation, Leaving: leaving, Released: make(map[string]uint64)}
-	r.CannotTrade = a.config.CanTrade != nil && !a.config.CanTrade()
+	r.CannotTrade = a.config.Health != nil && a.config.Health().CannotTrade
 	for symbol, epoch := range a.dropped {
 		if !a.parts.UsesLease(symbol, epoch) {
 			r.Released[symbol] = epoch

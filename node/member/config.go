@@ -24,6 +24,9 @@ type Config struct {
 	Join    []string // gossip addresses of members; empty: start a cluster, or continue in the node's own
 	Secret  peer.Secret
 	Timings Timings
+	// BootstrapExpect is the number of nodes without a cluster, this one included, that have to meet before they found
+	// one. 0: a node founds a cluster only if Join is empty.
+	BootstrapExpect int
 	// LoopbackOnly says that the node only accepts nodes on this machine.
 	LoopbackOnly bool
 	// Settings are those that all nodes have in common, by the names of their flags. Machines that

@@ -85,9 +85,8 @@ type Services struct {
 	// Events is the node's bus. Codec encodes events that are sent to other nodes.
 	Events forward.Bus
 	Codec  forward.Codec
-	// CanTrade reports whether the node can trade; see cluster.AgentConfig. Call Member.Wake when the result
-	// changes.
-	CanTrade func() bool
+	// Health returns the node's health; see cluster.AgentConfig. Call Member.Wake when the result changes.
+	Health func() cluster.Health
 	// StateChanged is called after every change of the cluster's state before anything acts
 	// on it, one call at a time. Of the symbols, stored and changed have only those that may
 	// have changed. before is the whole state until then, nil at the start.
@@ -163,7 +162,7 @@ func (m *Member) Open(ctx context.Context, s Services) error {
 	m.forwarder = forward.New(events, s.Events, s.Codec, m.port.Listener(peer.Events), m.dial(peer.Events), m.log)
 	m.controller = cluster.NewController(cluster.ControllerConfig{Timing: m.config.Timings.Lease, HandoverTimeout: handOverTimeout, Now: m.env.Now},
 		leaderLog{m}, m.State, m.Peers, m.log)
-	m.agent = cluster.NewAgent(cluster.AgentConfig{Node: m.config.Name, Incarnation: m.incarnation, Timing: m.config.Timings.Lease, CanTrade: s.CanTrade, Now: m.env.Now},
+	m.agent = cluster.NewAgent(cluster.AgentConfig{Node: m.config.Name, Incarnation: m.incarnation, Timing: m.config.Timings.Lease, Health: s.Health, Now: m.env.Now},
 		leaderClient{m}, m.State, m.guard, s.Parts, m.log)
 	return m.loadState(ctx, nil)
 }

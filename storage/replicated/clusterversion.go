@@ -27,6 +27,8 @@ const (
 	SignalsVersion = 7
 	// FineVersion is the version from which symbols with more than 8 decimal places have settings.
 	FineVersion = 7
+	// IdentityVersion is the first version after release 0.5. From it on, nodes check each other's identity and state.
+	IdentityVersion = 8
 )
 
 // MixedVersions reports whether a cluster with a version may have members of a release before ProtectionVersion. Exits then
