@@ -18,6 +18,8 @@ type ClusterStatus struct {
 	// Whether a majority of the voters is reachable. Without it the cluster accepts no changes and places no orders.
 	Quorum bool          `json:"quorum"`
 	Nodes  []ClusterNode `json:"nodes"`
+	// Id of the cluster. It is absent until the node has joined one.
+	ClusterID string `json:"cluster_id,omitempty"`
 }
 
 // Voters returns the number of voters that are alive and the number of all voters.
