@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/cluster/lease"
@@ -80,6 +81,8 @@ type Agent struct {
 	logger *slog.Logger
 	wake   chan struct{}
 
+	unhealthy atomic.Pointer[map[string]Health] // of the latest grant; nil while the lease is lost
+
 	// Only Run's goroutine uses the fields below.
 	dropped     map[string]uint64 // symbol → highest epoch under which the node must not act again
 	gaps        map[string]Gap    // by symbol
@@ -102,6 +105,33 @@ func NewAgent(c AgentConfig, leader Leader, state func() *State, guard *lease.Gu
 // Wake makes the agent check the replicated state at once. Call it after the state
 // has changed.
 func (a *Agent) Wake() { signal(a.wake) }
+
+// Health returns the faults of the nodes that have any, by name: the current ones of this node, and those of the leader's
+// latest answer. It is safe for concurrent use.
+func (a *Agent) Health() map[string]Health {
+	byNode := make(map[string]Health)
+	if granted := a.unhealthy.Load(); granted != nil {
+		for name, h := range *granted {
+			byNode[name] = h.bounded()
+		}
+	}
+	own := a.ownHealth().Faults
+	for _, f := range byNode[a.config.Node].Faults {
+		if f.Kind == FaultUnstable { // only the leader knows it
+			own = append(own, f)
+		}
+	}
+	byNode[a.config.Node] = Health{Faults: own}
+	maps.DeleteFunc(byNode, func(_ string, h Health) bool { return len(h.Faults) == 0 })
+	return byNode
+}
+
+func (a *Agent) ownHealth() Health {
+	if a.config.Health == nil {
+		return Health{}
+	}
+	return a.config.Health().bounded()
+}
 
 // Run renews the lease and applies assignments until ctx ends. It then stops
 // acting for all symbols and tells the leader, which takes one lease at most, and
@@ -143,6 +173,7 @@ func (a *Agent) renew(ctx context.Context, leaving bool) bool {
 	if err != nil {
 		if !a.leaseLost && !leaving && a.lastSent.Sub(a.lastGranted) > a.config.Timing.Lease {
 			a.leaseLost = true
+			a.unhealthy.Store(nil)
 			a.logger.Warn("lease lost: this node does not trade until the leader renews it", "error", err)
 		}
 		return false
@@ -152,6 +183,7 @@ func (a *Agent) renew(ctx context.Context, leaving bool) bool {
 		a.logger.Info("lease renewed")
 	}
 	a.lastGranted = a.lastSent
+	a.unhealthy.Store(&g.Health)
 	for symbol, epoch := range g.Revoked {
 		a.drop(symbol, epoch)
 	}
@@ -202,7 +234,8 @@ func (a *Agent) owns(at Assignment) bool {
 // leadership, and the next one still takes this node for the owner.
 func (a *Agent) renewal(state *State, leaving bool) Renewal {
 	r := Renewal{Node: a.config.Node, Incarnation: a.config.Incarnation, Leaving: leaving, Released: make(map[string]uint64)}
-	r.CannotTrade = a.config.Health != nil && a.config.Health().CannotTrade
+	r.Health = a.ownHealth()
+	r.CannotTrade = r.Health.Rank() == NoOrders
 	for symbol, epoch := range a.dropped {
 		if !a.parts.UsesLease(symbol, epoch) {
 			r.Released[symbol] = epoch
@@ -225,7 +258,7 @@ func (a *Agent) mustRenewNow() bool {
 		return true
 	}
 	r := a.renewal(state, false)
-	if r.CannotTrade != a.lastRenewal.CannotTrade {
+	if r.Health.Rank() != a.lastRenewal.Health.Rank() {
 		return true
 	}
 	for symbol, epoch := range r.Released {

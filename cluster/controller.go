@@ -66,13 +66,16 @@ type Controller struct {
 	handovers map[string]handover    // by symbol
 	active    map[string]activity    // by symbol; kept across terms
 	last      decision               // of the latest reconcile
+
+	standings      map[string]*standing // by node; kept across terms
+	lastRenewal    time.Time            // of any node
+	listeningSince time.Time            // since when renewals have arrived without a pause
 }
 
 // nodeReport is what an incarnation of a node has reported in this term.
 type nodeReport struct {
 	lastRenewal time.Time // when the latest renewal was received
 	leaving     bool
-	cannotTrade bool            // in the latest renewal
 	ready       map[string]bool // symbols that the node is ready to take over
 }
 
@@ -104,6 +107,7 @@ func NewController(c ControllerConfig, log Log, state func() *State, peers func(
 		config: c, log: log, state: state, peers: peers, logger: logger,
 		wake: make(chan struct{}, 1), wakeVoters: make(chan struct{}, 1),
 		leases: lease.NewTable(c.Timing, c.Now), revoked: make(map[string]uint64), active: make(map[string]activity),
+		standings: make(map[string]*standing),
 	}
 }
 
@@ -280,10 +284,7 @@ func (c *Controller) eligible(peers []Peer) []Peer {
 		id := incarnationID(p.Name, p.Incarnation)
 		return c.leaving(id) || !c.renewing(id)
 	})
-	for i, p := range eligible {
-		n := c.nodes[incarnationID(p.Name, p.Incarnation)]
-		eligible[i].CannotTrade = n != nil && n.cannotTrade
-	}
+	c.rankPeers(eligible)
 	return eligible
 }
 

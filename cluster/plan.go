@@ -8,17 +8,14 @@ import (
 )
 
 // Plan returns the planned owner of each assigned symbol if the given peers may own
-// symbols. Peers that are not members yet get none.
+// symbols. Peers that are not members yet get none, and unhealthy or draining ones only
+// as candidates describes.
 func Plan(state *State, eligible []Peer) map[string]string {
 	present := make(map[string]bool, len(eligible))
 	members := make([]assign.Member, 0, len(eligible))
-	for _, p := range eligible {
-		m, ok := state.Members[p.Name]
-		if !ok {
-			continue
-		}
+	for _, p := range candidates(state, eligible) {
 		present[p.Name] = true
-		members = append(members, assign.Member{Name: p.Name, Zone: p.Zone, Weight: max(m.Weight, 1), Draining: m.Draining || p.CannotTrade})
+		members = append(members, assign.Member{Name: p.Name, Zone: p.Zone, Weight: max(state.Members[p.Name].Weight, 1)})
 	}
 	var symbols []assign.Symbol
 	current := make(map[string]string)
@@ -36,6 +33,48 @@ func Plan(state *State, eligible []Peer) map[string]string {
 		}
 	}
 	return assign.Plan(members, symbols, current)
+}
+
+// candidates returns the peers among which the symbols are divided. These are the healthy ones that are not draining,
+// and other owners as long as no peer is better or they have Grace. So an unhealthy node without symbols gets some only
+// if no node is left to keep them, and a fault that all nodes have moves nothing.
+func candidates(state *State, eligible []Peer) []Peer {
+	peers := slices.DeleteFunc(slices.Clone(eligible), func(p Peer) bool {
+		_, member := state.Members[p.Name]
+		return !member
+	})
+	if len(peers) == 0 {
+		return nil
+	}
+	othersStay := slices.ContainsFunc(peers, func(p Peer) bool { return !state.Members[p.Name].Draining })
+	draining := func(p Peer) bool { return othersStay && state.Members[p.Name].Draining }
+	// A drain outweighs every fault but those that prevent orders.
+	penalty := func(p Peer) int {
+		penalty := int(p.Rank)
+		if p.Rank == NoOrders {
+			penalty *= 2
+		}
+		if draining(p) {
+			penalty += int(NoOrders)
+		}
+		return penalty
+	}
+	best := penalty(slices.MinFunc(peers, func(a, b Peer) int { return penalty(a) - penalty(b) }))
+	owners := make(map[string]int64)
+	for _, a := range state.Assignments {
+		owners[a.Node] = max(owners[a.Node], a.Incarnation)
+	}
+	var chosen []Peer
+	for _, p := range peers {
+		incarnation, owns := owners[p.Name]
+		if penalty(p) == 0 || owns && incarnation == p.Incarnation && (penalty(p) == best || p.Grace && !draining(p)) {
+			chosen = append(chosen, p)
+		}
+	}
+	if len(chosen) > 0 {
+		return chosen
+	}
+	return slices.DeleteFunc(peers, func(p Peer) bool { return penalty(p) != best })
 }
 
 // changes returns the assignments that can be committed now to get from the state

@@ -44,7 +44,7 @@ func (c *Controller) isMember(node string, run int64) bool {
 }
 
 // record stores what a renewal reports. Renewals may arrive out of order: Leaving
-// and Released are final, and Ready and CannotTrade count only in the latest renewal. The caller
+// and Released are final, and Ready and Health count only in the latest renewal. The caller
 // holds mu.
 func (c *Controller) record(r Renewal, received time.Time, state *State) {
 	id := incarnationID(r.Node, r.Incarnation)
@@ -62,8 +62,11 @@ func (c *Controller) record(r Renewal, received time.Time, state *State) {
 		for _, symbol := range r.Ready {
 			ready[symbol] = true
 		}
-		changed = changed || !maps.Equal(n.ready, ready) || n.cannotTrade != r.CannotTrade
-		n.lastRenewal, n.ready, n.cannotTrade = received, ready, r.CannotTrade
+		changed = changed || !maps.Equal(n.ready, ready)
+		if c.recordHealth(r, n.lastRenewal, received) {
+			changed = true
+		}
+		n.lastRenewal, n.ready = received, ready
 	}
 	for symbol, epoch := range r.Released {
 		// An earlier leader may have revoked it. The node does not act under this
@@ -98,6 +101,7 @@ func (c *Controller) grant(r Renewal, received time.Time, state *State) Grant {
 	}
 	g.Covered = c.leases.Grant(incarnationID(r.Node, r.Incarnation), received, owned)
 	g.Idle = c.noteActivity(r, g, received)
+	g.Health = c.unhealthy(received)
 	return g
 }
 

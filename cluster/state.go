@@ -54,8 +54,10 @@ type Peer struct {
 	// Incarnation is when the node started, in microseconds since the Unix epoch. It
 	// distinguishes a restarted node from its former incarnation.
 	Incarnation int64
-	// CannotTrade is that of the node's latest renewal. Only the leader knows it.
-	CannotTrade bool
+	// Rank is that of the node's health.
+	Rank Rank
+	// Grace is set if the node is unhealthy, but no other has proved to be healthier yet. Only the leader knows it.
+	Grace bool
 }
 
 // Renewal is a node's request to extend its lease.
@@ -68,8 +70,9 @@ type Renewal struct {
 	// Released holds the symbols that the node no longer acts for, with the highest
 	// epoch that it has released.
 	Released map[string]uint64 `json:"released,omitempty"`
-	// CannotTrade is set if the node cannot trade, because its API key was rejected, for example. It gets
-	// symbols only if no node can trade.
+	// Health is the node's health. Nodes of release 0.5 neither send nor read it.
+	Health Health `json:"health,omitzero"`
+	// CannotTrade is set if Health has the rank NoOrders. It is all that nodes of release 0.5 know of health.
 	CannotTrade bool `json:"unfit,omitempty"`
 	// Leaving is set if the node is shutting down and must get no more symbols.
 	Leaving bool `json:"leaving,omitempty"`
@@ -87,6 +90,8 @@ type Grant struct {
 	// Idle holds the symbols that are covered for the first time under their epoch, with the
 	// time since the previous owner was last known to act for them. It is only for reports.
 	Idle map[string]time.Duration `json:"idle,omitempty"`
+	// Health holds the faults of the nodes that have any, by name. It is only for reports.
+	Health map[string]Health `json:"health,omitempty"`
 }
 
 var (

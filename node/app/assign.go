@@ -90,7 +90,7 @@ func (c *Cluster) Pin(ctx context.Context, request api.PinRequest) (api.Plan, er
 func (c *Cluster) Rebalance(ctx context.Context, query api.RebalanceQuery) (api.Plan, error) {
 	fresh := cloneState(c.member.State())
 	fresh.Assignments = make(map[string]cluster.Assignment)
-	target := cluster.Plan(fresh, c.member.Peers())
+	target := cluster.Plan(fresh, c.member.RankedPeers())
 	state := c.member.State()
 	plan := api.Plan{Moves: movesTo(state, target)}
 	if query.DryRun {
@@ -112,7 +112,7 @@ func (c *Cluster) Rebalance(ctx context.Context, query api.RebalanceQuery) (api.
 
 // plan returns the moves that a planned state leads to.
 func (c *Cluster) plan(planned *cluster.State, names []string) api.Plan {
-	return api.Plan{Symbols: names, Moves: movesTo(c.member.State(), cluster.Plan(planned, c.member.Peers()))}
+	return api.Plan{Symbols: names, Moves: movesTo(c.member.State(), cluster.Plan(planned, c.member.RankedPeers()))}
 }
 
 func movesTo(state *cluster.State, target map[string]string) []api.Move {

@@ -1,0 +1,16 @@
+package member
+
+import "hedgehog/cluster"
+
+// Health returns the health of the nodes that have faults or are held back, by name. That of other nodes is from the
+// leader's latest answer to this one, and is missing while the leader runs release 0.5. The caller may modify the map.
+func (m *Member) Health() map[string]cluster.Health { return m.agent.Health() }
+
+// RankedPeers returns Peers with the ranks of their health, for cluster.Plan.
+func (m *Member) RankedPeers() []cluster.Peer {
+	peers, health := m.Peers(), m.Health()
+	for i, p := range peers {
+		peers[i].Rank = health[p.Name].Rank()
+	}
+	return peers
+}
