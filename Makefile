@@ -228,7 +228,7 @@ faults: ## the same for about a minute
 	$(FAULTS) -soak 45s
 
 # Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.
-RELEASED ?= 8bdc121 95bd857 520b5db
+RELEASED ?= 8bdc121 95bd857 520b5db ba533b9
 .PHONY: upgrade-check
 upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
 

@@ -40,13 +40,16 @@ func TestReleasedCopiesGoOn(t *testing.T) {
 				dir := releasedtest.Unpack(t, name)
 				_, last := readStored(t, dir)
 				want := describeReplicated(t, dir)
+				if source == "backup" { // a restore ends the signals that wait
+					want = strings.ReplaceAll(want, ", accepted, ", ", expired, ")
+				}
 				synctest.Test(t, func(t *testing.T) {
 					time.Sleep(time.Until(last.Time().Add(time.Hour)))
 					loseDatabase(t, dir)
 					if got := describeReplicated(t, dir); got != want {
 						t.Fatalf("the state is\n%s\nwant\n%s", got, want)
 					}
-					goOn(t, dir)
+					goOn(t, dir, source == "backup")
 				})
 			})
 		}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -43,7 +44,7 @@ func TestReleasedDataGoesOn(t *testing.T) {
 			}
 			synctest.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(last.Time().Add(time.Hour)))
-				goOn(t, dir)
+				goOn(t, dir, false)
 			})
 		})
 	}
@@ -63,6 +64,14 @@ func readStored(t *testing.T, dir string) (stored string, last exchange.Micros) 
 	return stored, last
 }
 
+// seriesScript buys unless the price falls, and sells at a target that rests at the exchange.
+const seriesScript = `timeframe = "1m"
+warmup = 3
+entry = close >= ta.sma(close, param("period", 3, low = 2, high = 3))
+exit = False
+target = close * 1.01
+`
+
 // recordData stores the data directory of this release, after some trading.
 func recordData(t *testing.T, name string) {
 	dir := t.TempDir()
@@ -76,12 +85,14 @@ func recordData(t *testing.T, name string) {
 		token := created.Token
 		writeFile(t, filepath.Join(dir, "token"), token+"\n")
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"idle","source":"timeframe = \"1m\"\ndef decide(m): pass"}`)
+		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"average","source":`+strconv.Quote(seriesScript)+`}`)
 		n.change(t, token, http.MethodPut, "/api/v1/limits", `{"assets":{"USDT":{"budget":"5000","daily_loss":"300"}},"distance":"0.5"}`)
 		for _, change := range []string{
 			`BTCUSDT {"collect_trade_events":true,"collect_orders":true,"collect_ohlc":true,"aggregating":true}`,
 			`BTCUSDT {"streaming":true,"book":"naive","trading":{"status":"on","params":{"profit_target":"0.003"}}}`,
 			`ETHUSDT {"streaming":true,"book":"dca","trading":{"strategy":"dca","status":"on","stop_loss":"0.3"}}`,
 			`SOLUSDT {"book":"idle","trading":{"strategy":"idle"}}`,
+			`SOLUSDT {"streaming":true,"book":"average","trading":{"strategy":"average","status":"on","budget":"100","params":{"period":"2"}}}`,
 		} {
 			symbol, body, _ := strings.Cut(change, " ")
 			n.change(t, token, http.MethodPatch, "/api/v1/symbols/"+symbol, body)
@@ -89,12 +100,19 @@ func recordData(t *testing.T, name string) {
 		for _, price := range []string{"1000", "999", "1020", "1020", "1020", "1010"} { // buys, sells, and buys again
 			units := exchange.MustParseUnits(price)
 			n.tradeAt(t, map[string]exchange.Units{"BTCUSDT": units, "ETHUSDT": units})
+			n.tradeAt(t, portfolioPrices)
 			time.Sleep(time.Minute) // for a candle
 		}
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/start", `{"top":2,"hold":1,"without":["BTC"],"trading":{"strategy":"trend","budget":"100"}}`)
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/stop", "")
+		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/start", portfolioSettings)
+		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/secret", "")
+		n.signal(t, token, doneSignal)
+		n.checkHeldXRP(t, 300)
 		n.recordBacktest(t, token, dir)
 		n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":"halt"}`)
+		n.signal(t, token, waitingSignal)
+		n.checkHeldXRP(t, 300)
 		time.Sleep(3 * time.Minute) // for a backup and a snapshot
 	})
 	keepLatestBackup(t, dir)
@@ -155,8 +173,8 @@ func lastOrder(t *testing.T, db *storage.DB) exchange.Micros {
 	return orders[0].Time
 }
 
-// goOn trades on with what is stored in dir.
-func goOn(t *testing.T, dir string) {
+// goOn trades on with what is stored in dir, which may have been restored from a backup.
+func goOn(t *testing.T, dir string, restored bool) {
 	n, stop := startSolitaryNode(t, dir, releasedSymbols...)
 	defer stop()
 	time.Sleep(2 * time.Minute) // a recovered cluster waits before it trades
@@ -193,18 +211,23 @@ func goOn(t *testing.T, dir string) {
 		}
 	}
 	time.Sleep(10 * time.Minute) // nothing is bought for a while after a stop-loss
-	n.tradeAt(t, prices)
-	n.tradeAt(t, prices)
+	for range 4 {                // a script needs candles
+		n.tradeAt(t, prices)
+		time.Sleep(time.Minute)
+	}
 	after = openPositions(t, db)
 	for _, s := range settings {
 		for _, b := range s.Books {
 			buys := slices.ContainsFunc(slices.Collect(maps.Values(after)), func(p *strategy.Position) bool {
 				return p.Symbol == s.Symbol && p.Book == b.Book && before[positionKey{p.Symbol, p.Book, p.Number}] == nil
 			})
-			if buys != (b.Status == strategy.On) {
+			if b.Book != "core" && buys != (b.Status == strategy.On) {
 				t.Errorf("book %s of %s is %s and has a new position: %t", b.Book, s.Symbol, b.Status, buys)
 			}
 		}
+	}
+	if strings.Contains(readText(t, filepath.Join(dir, "stored.txt")), "\nbasket core: ") { // since release 0.5
+		n.continuePortfolio(t, token, restored)
 	}
 }
 

@@ -59,6 +59,19 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	check(err)
 	for _, b := range baskets {
 		fmt.Fprintf(&text, "basket %s: %s %s %s, %d of the top %d in %s without %v\n", b.Name(), b.Settings.Strategy, b.Settings.Status, b.Settings.Budget, b.Hold, b.Top, b.Quote, b.Without)
+		if b.Follow == nil {
+			continue
+		}
+		fmt.Fprintf(&text, "portfolio %s: %s put in, secret %s\n", b.Name(), b.Follow.Funded, b.SecretHash)
+		for _, symbol := range b.Follow.Symbols() {
+			m := b.Follow.Members[symbol]
+			fmt.Fprintf(&text, "weight %s %s: %s since %d\n", b.Name(), symbol, m.Weight, m.Time)
+		}
+		signals, err := db.Replicated.Signals(t.Context(), b.Name(), 100)
+		check(err)
+		for _, r := range signals {
+			fmt.Fprintf(&text, "signal %s %d: %s from %s at %d, %v, %s, traded %v\n", b.Name(), r.Number, r.ID, r.Source, r.Time, r.Weights, r.Fate, r.Traded)
+		}
 	}
 	earnings, err := db.Replicated.Earnings(t.Context(), "")
 	check(err)
