@@ -11,6 +11,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -140,6 +142,19 @@ func notified(t *testing.T, socket *net.UnixConn, want string) {
 	n, err := socket.Read(buffer)
 	if err != nil || string(buffer[:n]) != want {
 		t.Fatalf("notification %q, %v, want %q", buffer[:n], err, want)
+	}
+}
+
+// By default, systemd stops the whole service when Linux kills one of its processes for lack of memory.
+func TestUnitKeepsTheNodeWhenABacktestRunsOutOfMemory(t *testing.T) {
+	unit, err := os.ReadFile("../../../deploy/systemd/hedgehog.service")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, service, _ := strings.Cut(string(unit), "\n[Service]\n")
+	service, _, _ = strings.Cut(service, "\n[")
+	if got := regexp.MustCompile(`(?m)^OOMPolicy=.*`).FindAllString(service, -1); !slices.Equal(got, []string{"OOMPolicy=continue"}) {
+		t.Errorf("the section Service has %q, want OOMPolicy=continue", got)
 	}
 }
 
