@@ -228,6 +228,7 @@ faults: ## the same for about a minute
 	$(FAULTS) -soak 45s
 
 # Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.
+# The cluster that is upgraded from the last one runs on until its nodes have compared their replicas twice.
 RELEASED ?= 8bdc121 95bd857 520b5db ba533b9
 .PHONY: upgrade-check
 upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
@@ -236,7 +237,7 @@ upgrade-check-%: bin/e2e.test
 	@git cat-file -e '$*^{commit}' 2>/dev/null || \
 	  { echo "the history has no commit $*: skipping the test of its nodes with new ones" >&2; exit 0; }; \
 	$(MAKE) --silent bin/hedgehog-$* && \
-	$(E2E) -test.run '^TestReleasedAndNewNodes' -released "$(CURDIR)/bin/hedgehog-$*"
+	$(E2E) -test.run '^TestReleasedAndNewNodes' -released "$(CURDIR)/bin/hedgehog-$*" $(if $(filter $*,$(lastword $(RELEASED))),-after-upgrade 25s)
 
 # The program of a commit, built with the current Raft libraries. Some module proxies do not serve those of the releases.
 RAFT = $$($(GO) list -m -f '-require={{.Path}}@{{.Version}}' $(addprefix github.com/hashicorp/,raft raft-wal go-metrics)) \

@@ -3,8 +3,11 @@ package e2e_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
+	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,25 +20,34 @@ import (
 	"hedgehog/strategy"
 )
 
-var releasedProgram = flag.String("released", "", "test clusters of new nodes and of nodes that run the released program `FILE`")
+var (
+	releasedProgram = flag.String("released", "", "test clusters of new nodes and of nodes that run the released program `FILE`")
+	afterUpgrade    = flag.Duration("after-upgrade", 0, "how long the upgraded cluster is watched for differences between its replicas")
+)
 
 // TestReleasedAndNewNodesWorkTogether upgrades one of two released nodes that trade with a new one. Before and after,
-// both kinds lead the cluster, answer for each other, and take over each other's symbols.
+// both kinds lead the cluster, answer for each other, and take over each other's symbols. Then it upgrades the
+// other one. No node may ever report a difference between the replicas.
 func TestReleasedAndNewNodesWorkTogether(t *testing.T) {
 	if *releasedProgram == "" {
 		t.Skip("make upgrade-check runs it, with the program of a release")
 	}
 	c := openMarket(t, simulatedSymbols)
 	c.placeNode = func(m *member) {
-		m.bind = commandtest.NodeAddress(t)
+		m.bind, m.http = commandtest.NodeAddress(t), commandtest.NodeAddress(t)
 		if m.name != "n3" {
 			m.at = runs(*releasedProgram)
 		}
 	}
 	c.startCluster("n1", "n2", "n3")
+	stopWatching := c.watchReplicas()
 	c.trade()
 	released, current := c.members["n2"], c.members["n3"]
-	c.checkNoSignals(released, current)
+	if hasSignals(t, *releasedProgram) {
+		c.checkSignals(released, current)
+	} else {
+		c.checkNoSignals(released, current)
+	}
 	c.use(released, current)
 	c.use(current, released)
 	c.failOver("n1", "n3") // from a released node to the new one
@@ -49,7 +61,48 @@ func TestReleasedAndNewNodesWorkTogether(t *testing.T) {
 	c.start("n3")
 	c.awaitMembers(3)
 	c.awaitTrading(c.symbols...)
+
+	c.stop("n2")
+	c.members["n2"].at = environment{}
+	c.start("n2")
+	c.awaitMembers(3)
+	c.awaitTrading(c.symbols...)
+	time.Sleep(*afterUpgrade) // nodes compare their replicas every ten seconds, once all are upgraded
+	stopWatching()
+	c.awaitTrading(c.symbols...)
 	c.finish()
+}
+
+// hasSignals reports whether the program is of release 0.5 or a later one.
+func hasSignals(t *testing.T, path string) bool {
+	t.Helper()
+	help, err := exec.CommandContext(t.Context(), path, "--help").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return regexp.MustCompile(`(?m)^ +signal\b`).Match(help)
+}
+
+// checkSignals checks that both kinds of nodes take signals and request ids, and know those that the other has taken.
+func (c *cluster) checkSignals(released, current *member) {
+	c.t.Helper()
+	c.ask(released, "basket", "start", "core", "--budget", "100", "--symbols", c.symbols[0])
+	for i, first := range []*member{released, current} {
+		second, id := []*member{current, released}[i], "from-"+first.name
+		var answers [2]api.SignalAnswer
+		var bought [2]strategy.Position
+		for j, m := range []*member{first, second} {
+			signal := c.ask(m, "signal", "core", c.symbols[0], "flat", "--request-id", id, "--json")
+			position := c.ask(m, "buy", c.symbols[0], "--spend", "50", "--request-id", id, "--json")
+			if err := errors.Join(json.Unmarshal(signal, &answers[j]), json.Unmarshal(position, &bought[j])); err != nil {
+				c.t.Fatal(err)
+			}
+		}
+		if !answers[1].Duplicate || answers[1].Number != answers[0].Number || bought[1].Number != bought[0].Number {
+			c.t.Errorf("%s repeats what %s has done: signals %+v, positions %d and %d", second.name, first.name, answers, bought[0].Number, bought[1].Number)
+		}
+		c.ask(second, "position", "close", fmt.Sprintf("%s/%s/%d", c.symbols[0], bought[0].Book, bought[0].Number))
+	}
 }
 
 // checkNoSignals checks that both kinds of nodes refuse a basket with weights and the request id that a user has given.
