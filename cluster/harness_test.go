@@ -43,9 +43,12 @@ type fakeNode struct {
 	silent  bool // does not renew
 	stuck   bool // neither gets ready nor releases anything
 	leaving bool
-	revoked map[string]uint64 // of the latest answer
-	covered map[string]uint64 // of the latest answer
-	idle    []time.Duration   // of all answers
+	health  cluster.Health
+	unfit   bool                      // as a node of release 0.5 reports it
+	others  map[string]cluster.Health // of the latest answer
+	revoked map[string]uint64         // of the latest answer
+	covered map[string]uint64         // of the latest answer
+	idle    []time.Duration           // of all answers
 }
 
 // command changes a copy of the replicated state.
@@ -194,7 +197,7 @@ func (h *controllerHarness) wait(d time.Duration) {
 // renew sends one renewal of a node.
 func (h *controllerHarness) renew(name string) error {
 	n := h.nodes[name]
-	r := cluster.Renewal{Node: name, Incarnation: n.run, Leaving: n.leaving}
+	r := cluster.Renewal{Node: name, Incarnation: n.run, Leaving: n.leaving, Health: n.health, CannotTrade: n.unfit}
 	if !n.stuck {
 		r.Released = make(map[string]uint64)
 		maps.Copy(r.Released, n.revoked)
@@ -209,7 +212,7 @@ func (h *controllerHarness) renew(name string) error {
 	}
 	g, err := h.controller.Renew(context.Background(), r)
 	if err == nil {
-		n.revoked, n.covered = g.Revoked, g.Covered
+		n.revoked, n.covered, n.others = g.Revoked, g.Covered, g.Health
 		n.idle = slices.AppendSeq(n.idle, maps.Values(g.Idle))
 	}
 	return err

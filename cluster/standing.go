@@ -10,6 +10,8 @@ const (
 	// noticeTime is how long the leader waits after a node has reported a fault, so that the others can notice it too
 	// if it is common to all.
 	noticeTime = 3 * time.Second
+	// keyNoticeTime is longer, because a rejected key is reported at once, and not after failing for some seconds.
+	keyNoticeTime = 6 * time.Second
 	// A node relieves another only if it has been free of such faults for some time, so that all can recover from a
 	// common outage. Requests are retried every second, and streams with pauses of up to 15 seconds.
 	ordersRecoveryTime = 10 * time.Second
@@ -102,12 +104,15 @@ func (s *standing) health(now time.Time) Health {
 
 // relieves reports whether the node has proved to be free of the trouble that another node has.
 func (s *standing) relieves(other *standing, now time.Time) bool {
-	rank, recovery := other.rank(now), otherRecoveryTime
+	rank, notice, recovery := other.rank(now), noticeTime, otherRecoveryTime
+	if other.reported.Has(FaultKey) {
+		notice = keyNoticeTime
+	}
 	if rank == NoOrders {
 		recovery = ordersRecoveryTime
 	}
 	lasted := now.Sub(other.since[rank])
-	return s.rank(now) < rank && lasted >= noticeTime && now.Sub(s.failed[rank]) >= recovery &&
+	return s.rank(now) < rank && lasted >= notice && now.Sub(s.failed[rank]) >= recovery &&
 		(now.Sub(s.suspected[rank]) >= recovery || lasted >= suspicionTime)
 }
 

@@ -32,6 +32,20 @@ type Client interface {
 	ShareLimits(account, address int)
 }
 
+// Pinger tests the connections of a Client to its exchange. While the exchange has asked for a pause, as with a ban,
+// its methods send nothing and fail.
+type Pinger interface {
+	// Ping sends one cheap request that changes nothing. With an API key it is signed, and has the receive window of an
+	// order.
+	Ping(ctx context.Context) error
+	// PingStreams returns an error if a stream has lost its connection and has no new one yet. While no trades are
+	// streamed, it opens a test connection about once a minute.
+	PingStreams(ctx context.Context) error
+}
+
+// PingOrder is the client order id that Pinger.Ping queries. No order has it.
+const PingOrder = "ping"
+
 // ClientStats is the state of a Client, with counters since its creation.
 type ClientStats struct {
 	Requests    int64 // REST requests sent

@@ -75,7 +75,7 @@ func (d *diskWatch) Run(ctx context.Context) error {
 	}
 }
 
-// Problem returns the issue while nothing is collected, or "".
+// Problem returns the reason while nothing is collected, or "".
 func (d *diskWatch) Problem() string {
 	if p := d.problem.Load(); p != nil {
 		return *p
@@ -101,7 +101,7 @@ func (d *diskWatch) check(ctx context.Context) error {
 	}
 	switch {
 	case !enough:
-		text := fmt.Sprintf("Only %d MB are free for %s, so no trades and candles are stored. Trading goes on. Make room on the disk.", free>>20, d.dir)
+		text := fmt.Sprintf("only %d MB are free for the data directory, so no trades and candles are stored", free>>20)
 		d.problem.Store(&text)
 		if !paused {
 			d.log.Error("disk nearly full: trades and candles are not stored until there is room", "data_dir", d.dir, "free_bytes", free)

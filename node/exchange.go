@@ -19,7 +19,8 @@ import (
 // connection is the client of the exchange.
 type connection struct {
 	client exchange.Client
-	url    string // of the REST API; empty without one
+	pinger exchange.Pinger // nil with generated prices, which need no network
+	url    string          // of the REST API; empty without one
 	// account returns the node's account there. The exchange sim has no prices until that has succeeded, which it may once.
 	account func(context.Context) (replicated.Account, error)
 }
@@ -44,6 +45,7 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	} else {
 		c.client, err = n.exchange.NewClient(config, n.log)
 		market = c.client
+		c.pinger, _ = c.client.(exchange.Pinger)
 		c.account = func(context.Context) (replicated.Account, error) { return n.account(sim.Prices{}), nil }
 	}
 	if err == nil && n.exchange.Paper {

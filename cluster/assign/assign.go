@@ -16,8 +16,6 @@ type Member struct {
 	// Weight is the member's share of the load relative to other members. Values
 	// outside 1 to MaxWeight are clamped.
 	Weight int
-	// Draining members get no symbols while there is another member.
-	Draining bool
 }
 
 // Symbol is a symbol to be owned by one member. Names must be unique.
@@ -26,7 +24,7 @@ type Symbol struct {
 	// Weight is the symbol's load relative to other symbols, clamped like a member's.
 	Weight int
 	// Pin is the member that must own the symbol; empty for any. It has no effect
-	// while that member is absent or draining.
+	// while that member is absent.
 	Pin string
 }
 

@@ -56,18 +56,6 @@ func TestLoadFollowsWeights(t *testing.T) {
 			map[string]int{"m0": 10, "m1": 20, "m2": 30},
 		},
 		{
-			"a draining member owns nothing",
-			[]assign.Member{{Name: "m0"}, {Name: "m1", Draining: true}, {Name: "m2"}},
-			symbols(10),
-			map[string]int{"m0": 5, "m2": 5},
-		},
-		{
-			"draining members keep symbols if there are no others",
-			[]assign.Member{{Name: "m0", Draining: true}, {Name: "m1", Draining: true}},
-			symbols(4),
-			map[string]int{"m0": 2, "m1": 2},
-		},
-		{
 			"a heavy symbol counts as many light ones",
 			members(2),
 			append(symbols(4), assign.Symbol{Name: "BIG", Weight: 4}),
@@ -128,15 +116,6 @@ func TestPinnedSymbolsRunOnTheirMember(t *testing.T) {
 		if back[s.Name] != "m1" {
 			t.Errorf("m1 is back, but %s runs on %s", s.Name, back[s.Name])
 		}
-	}
-}
-
-func TestPinToADrainingMemberHasNoEffect(t *testing.T) {
-	ms := members(2)
-	ms[1].Draining = true
-	ss := []assign.Symbol{{Name: "S0", Pin: "m1"}}
-	if got := assign.Plan(ms, ss, map[string]string{"S0": "m1"})["S0"]; got != "m0" {
-		t.Errorf("S0 runs on %s, want m0 while m1 drains", got)
 	}
 }
 

@@ -14,7 +14,6 @@
 //     for each member.
 //   - A symbol that is pinned to a member runs there. A member with more pinned symbols
 //     than its share gets no others.
-//   - Draining members get no symbols while there is another member.
 //   - A symbol that has to move, and for which several members have room, goes to the
 //     zone with the least load for its weight. Zones alone never cause a move.
 //

@@ -8,7 +8,7 @@ import (
 
 // plan is the working state of Plan.
 type plan struct {
-	members []*member // those that may own symbols, by name
+	members []*member // by name
 	byName  map[string]*member
 	symbols []*symbol // by descending weight, then by name
 	total   int       // weight of all symbols
@@ -32,11 +32,11 @@ type symbol struct {
 	name   string
 	weight int
 	pin    string
-	pinned bool // Pin is a member that may own symbols
+	pinned bool // Pin is a member
 	hash   uint64
 }
 
-// newPlan returns a plan with the members that may own symbols and their shares, and with
+// newPlan returns a plan with the members and their shares, and with
 // all symbols, none of them placed.
 func newPlan(members []Member, symbols []Symbol) *plan {
 	p := &plan{byName: make(map[string]*member)}
@@ -44,10 +44,6 @@ func newPlan(members []Member, symbols []Symbol) *plan {
 		w := weight(s.Weight)
 		p.symbols = append(p.symbols, &symbol{name: s.Name, pin: s.Pin, weight: w, hash: hash(s.Name)})
 		p.total += w
-	}
-	members = slices.Clone(members)
-	if slices.ContainsFunc(members, func(m Member) bool { return !m.Draining }) {
-		members = slices.DeleteFunc(members, func(m Member) bool { return m.Draining })
 	}
 	zones := make(map[string]*zone)
 	for _, m := range members {

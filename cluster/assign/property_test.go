@@ -20,7 +20,7 @@ type situation struct {
 }
 
 // traits selects what may occur in a random situation.
-type traits struct{ memberWeights, symbolWeights, pins, drains bool }
+type traits struct{ memberWeights, symbolWeights, pins bool }
 
 // draw returns a random situation with at least one member. Some symbols have an owner
 // that is not a member, or none.
@@ -32,7 +32,6 @@ func draw(t *rapid.T, may traits) situation {
 		if may.memberWeights {
 			m.Weight = rapid.IntRange(0, 9).Draw(t, "member weight")
 		}
-		m.Draining = may.drains && rapid.IntRange(0, 3).Draw(t, "draining") == 0
 		s.members = append(s.members, m)
 		names = append(names, m.Name)
 	}
@@ -55,7 +54,7 @@ func draw(t *rapid.T, may traits) situation {
 	return s
 }
 
-var everything = traits{memberWeights: true, symbolWeights: true, pins: true, drains: true}
+var everything = traits{memberWeights: true, symbolWeights: true, pins: true}
 
 func (s situation) plan() map[string]string {
 	return assign.Plan(s.members, s.symbols, s.current)
@@ -64,11 +63,8 @@ func (s situation) plan() map[string]string {
 // eligible returns the weights of the members that may own symbols.
 func (s situation) eligible() map[string]int {
 	weights := make(map[string]int)
-	drained := !slices.ContainsFunc(s.members, func(m assign.Member) bool { return !m.Draining })
 	for _, m := range s.members {
-		if drained || !m.Draining {
-			weights[m.Name] = max(1, m.Weight)
-		}
+		weights[m.Name] = max(1, m.Weight)
 	}
 	return weights
 }
@@ -130,7 +126,7 @@ func TestLoadsStayWithinTheBound(t *testing.T) {
 
 func TestEqualSymbolsAreSharedEvenly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := draw(t, traits{memberWeights: true, drains: true})
+		s := draw(t, traits{memberWeights: true})
 		got := loads(s.symbols, s.plan())
 		least, most := s.shares()
 		for m := range least {
@@ -145,7 +141,7 @@ func TestEqualSymbolsAreSharedEvenly(t *testing.T) {
 // that members lack and that unplaced symbols cannot fill, whichever is greater.
 func TestPlanMovesAsFewSymbolsAsPossible(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := draw(t, traits{memberWeights: true, drains: true})
+		s := draw(t, traits{memberWeights: true})
 		plan := s.plan()
 		least, most := s.shares()
 		has := loads(s.symbols, s.current)

@@ -42,6 +42,8 @@ type Link struct {
 	// badFrames limits the log of invalid messages.
 	badFrames rate.Sometimes
 
+	outages outages
+
 	stats struct{ requests, connections, badFrames atomic.Int64 }
 }
 

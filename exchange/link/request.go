@@ -73,8 +73,11 @@ func MayHaveExecuted(err error, rejected func(error) bool) bool {
 // ResponseTimeout returns how long a request may take until its response starts. After that it is most likely lost.
 // Waiting longer would delay a takeover, or all orders if the request is for the exchange's time.
 func (l *Link) ResponseTimeout() time.Duration {
-	return min(2*l.cfg.RecvWindow+responseGrace, l.cfg.RequestTimeout)
+	return min(ResponseTimeout(l.cfg.RecvWindow), l.cfg.RequestTimeout)
 }
+
+// ResponseTimeout returns how long a response may take for a request with the receive window.
+func ResponseTimeout(recvWindow time.Duration) time.Duration { return 2*recvWindow + responseGrace }
 
 // Do sends a request once and reads the response, whatever its status is. Errors of the network wrap
 // exchange.ErrUnavailable; they are Unanswered if the exchange may have received the request.

@@ -25,7 +25,7 @@ const (
 )
 
 // Feed is the part of a stream that depends on its kind: trades of a group of symbols, or
-// updates of the account's orders.
+// updates of the account's orders. Its values must be comparable.
 type Feed interface {
 	// Open returns a connection.
 	Open(ctx context.Context) (*Conn, error)
@@ -56,7 +56,12 @@ func SinkError(err error) error { return sinkError{err} }
 // Stream reads f, and reconnects with back-off, until ctx ends, the sink returns an
 // error, or the exchange rejects the API key. It returns that error.
 func (l *Link) Stream(ctx context.Context, f Feed, log *slog.Logger) error {
-	return l.retry(ctx, log, func(ctx context.Context) error { return l.streamOnce(ctx, f, log) })
+	defer l.outages.set(f, nil)
+	return l.retry(ctx, log, func(ctx context.Context) error {
+		err := l.streamOnce(ctx, f, log)
+		l.outages.set(f, err)
+		return err
+	})
 }
 
 // retry calls connect with back-off until it succeeds, ctx ends, a sink returns an error,
@@ -133,6 +138,7 @@ func (l *Link) streamOnce(ctx context.Context, f Feed, log *slog.Logger) error {
 		return err
 	}
 	start(current)
+	l.outages.set(f, nil)
 	log.Debug("stream connected")
 	replace := time.NewTimer(l.cfg.MaxConnectionAge)
 	defer replace.Stop()

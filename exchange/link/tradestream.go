@@ -35,6 +35,8 @@ type TradeStreams struct {
 
 	groupsMu sync.Mutex
 	groups   []*tradeGroup
+
+	test testDial
 }
 
 // NewTradeStreams returns TradeStreams without connections.

@@ -47,9 +47,10 @@ type Watcher struct {
 	recheck  chan struct{}  // has a value after Recheck
 	rechecks rate.Sometimes // orders of many symbols can fail at once
 
-	mu      sync.Mutex
-	checked bool            // guarded by mu
-	report  keycheck.Report // the latest, with the last known account and rights; guarded by mu
+	mu       sync.Mutex
+	checked  bool            // guarded by mu
+	rejected bool            // the exchange did not accept the key in the latest check; guarded by mu
+	report   keycheck.Report // the latest, with the last known account and rights; guarded by mu
 }
 
 // New returns a Watcher for the API key of client.
@@ -66,6 +67,17 @@ func (w *Watcher) Recheck() {
 		default:
 		}
 	})
+}
+
+// Observe takes whether the exchange has rejected the key in another request, and calls Recheck if the latest check
+// has found the opposite.
+func (w *Watcher) Observe(rejected bool) {
+	w.mu.Lock()
+	differs := w.checked && w.rejected != rejected
+	w.mu.Unlock()
+	if differs {
+		w.Recheck()
+	}
 }
 
 // Run checks the key until ctx ends, and returns the cause.
@@ -108,12 +120,13 @@ func (w *Watcher) check(ctx context.Context) (next time.Duration, err error) {
 	if !report.MayTrade() || report.Has(keycheck.RightsUnknown) {
 		next = recheckAfter
 	}
-	if report.Account == nil {
+	rejected := report.Account == nil
+	if rejected {
 		report.Account, report.Rights = last.Account, last.Rights
 	}
 	w.mu.Lock()
 	changed := !w.checked || !slices.Equal(last.Findings, report.Findings)
-	w.checked, w.report = true, report
+	w.checked, w.rejected, w.report = true, rejected, report
 	w.mu.Unlock()
 	if changed {
 		w.changed.Notify()
@@ -148,6 +161,16 @@ func (w *Watcher) MayTrade() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.checked && w.report.MayTrade()
+}
+
+// Problem returns the text of the first finding that forbids trading, or "".
+func (w *Watcher) Problem() string {
+	for _, f := range w.Findings() {
+		if f.Severity == keycheck.Error {
+			return f.Text
+		}
+	}
+	return ""
 }
 
 // Findings returns the findings of the latest check. Callers must not modify them.

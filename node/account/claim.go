@@ -42,8 +42,21 @@ func NewClaim(find func(context.Context) (replicated.Account, error), replace bo
 // Announced returns a channel that is closed when the cluster has accepted the account.
 func (c *Claim) Announced() <-chan struct{} { return c.announced }
 
-// CanTrade reports whether the node can trade with the cluster's account.
-func (c *Claim) CanTrade() bool { return c.canTrade.Load() }
+// Problem returns why the node cannot trade with the cluster's account, or "" if it can or Watcher.Problem has the reason.
+func (c *Claim) Problem() string {
+	if c.canTrade.Load() || c.watcher != nil && c.watcher.Problem() != "" {
+		return ""
+	}
+	select {
+	case <-c.announced:
+		if c.watcher == nil {
+			return "it has no API key"
+		}
+		return "its API key has not been checked yet"
+	default:
+		return "it is starting"
+	}
+}
 
 // StateChanged takes the account from the replicated state.
 func (c *Claim) StateChanged(a replicated.Account) { c.stored.Store(&a) }

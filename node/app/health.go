@@ -1,30 +1,40 @@
 package app
 
 import (
-	"context"
 	"fmt"
-	"sync"
-	"time"
+	"strings"
 
-	"hedgehog/exchange/keycheck"
+	"hedgehog/cluster"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
 	"hedgehog/node/member"
 )
 
+// Kinds of issues with the health of a node, besides issueKey, issueExchange and issueDisk.
+const (
+	issueStream   = "stream"
+	issueDatabase = "database"
+	issueUnstable = "unstable node"
+)
+
+// health returns the health of this node.
+func (st *Status) health() cluster.Health { return st.member.Health()[st.member.Name()] }
+
 // Unready returns the reasons why the node cannot do its work.
-func (st *Status) Unready(ctx context.Context) []string {
+func (st *Status) Unready() []string {
 	reasons := []string{}
-	if s := st.exchangeStatus(); !s.Ready {
+	info := st.exchangeStatus()
+	if !info.Ready {
 		reason := "the exchange's symbols are not known yet"
-		if s.Error != "" {
-			reason += ": " + s.Error
+		if info.Error != "" {
+			reason += ": " + info.Error
 		}
 		reasons = append(reasons, reason)
 	}
-	if st.account != nil {
-		for _, f := range st.account.Findings() {
-			if f.Severity == keycheck.Error {
-				reasons = append(reasons, f.Text)
-			}
+	for _, f := range st.health().Faults {
+		// A node without an API key can be meant only to vote and to answer queries.
+		if f.Kind != cluster.FaultAccount && (f.Kind != cluster.FaultExchange || info.Ready) {
+			reasons = append(reasons, f.Text)
 		}
 	}
 	if _, member := st.member.State().Members[st.member.Name()]; !member {
@@ -33,31 +43,34 @@ func (st *Status) Unready(ctx context.Context) []string {
 	if !st.member.Raft().Quorum {
 		reasons = append(reasons, member.ErrNoLeader.Error())
 	}
-	if err := st.probe.database(ctx, st.now(), st.db.File.CheckWritable); err != nil {
-		reasons = append(reasons, fmt.Sprintf("the database is not writable: %s", err))
-	}
 	return reasons
 }
 
-// probeEvery is the shortest time between two test writes to the database.
-const probeEvery = time.Second
-
-// probe is the latest test write to the database.
-type probe struct {
-	mu  sync.Mutex
-	at  time.Time
-	err error
-}
-
-// database returns the error of a test write that is not older than probeEvery.
-func (p *probe) database(ctx context.Context, now time.Time, write func(context.Context) error) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.at.IsZero() || now.Sub(p.at) >= probeEvery {
-		// A caller that disconnects must not make the shared result an error.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), probeEvery)
-		defer cancel()
-		p.at, p.err = now, write(ctx)
+// healthIssues returns the issues for the faults of a node. The findings of the key check describe the others.
+func healthIssues(node string, h cluster.Health) []api.Issue {
+	var issues []api.Issue
+	for _, f := range h.Faults {
+		add := func(severity api.Severity, kind, format string) {
+			text := fmt.Sprintf(format, node, strings.TrimSuffix(f.Text, "."))
+			issues = append(issues, api.Issue{Severity: severity, Kind: kind, Node: node, Text: text, Since: exchange.MicrosOf(f.Since)})
+		}
+		switch f.Kind {
+		case cluster.FaultExchange:
+			add(api.Critical, issueExchange, "Node %s cannot send orders: %s. Healthier nodes take over, if there are any. "+
+				"Check its network, and whether the exchange is down or has banned its address.")
+		case cluster.FaultStream:
+			if h.Rank() < cluster.NoOrders { // otherwise the cause is the same
+				add(api.Warning, issueStream, "Node %s misses trades or order updates: %s. Healthier nodes take over, if there are any. "+
+					"Check that its firewall and proxy allow websockets.")
+			}
+		case cluster.FaultDatabase:
+			add(api.Critical, issueDatabase, "Node %s cannot store market data: %s. Healthier nodes take over, if there are any. Check its disk.")
+		case cluster.FaultDisk:
+			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading goes on. Make room on the disk.")
+		case cluster.FaultUnstable:
+			add(api.Warning, issueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
+		case cluster.FaultAccount, cluster.FaultKey:
+		}
 	}
-	return p.err
+	return issues
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"runtime"
+	"slices"
 	"time"
 
 	"hedgehog/exchange"
@@ -35,8 +36,7 @@ type Status struct {
 	replays     *Replays
 	log         *slog.Logger
 
-	problems map[string]func() string // the current one by the kind of issue; empty: there is none
-	probe    probe
+	backupProblem func() string // empty: there is none
 }
 
 // Get returns the status of this node, with that of all active symbols in the cluster.
@@ -144,10 +144,14 @@ func (st *Status) nodeIssues() []api.Issue {
 		}
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueExchange, Node: st.member.Name(), Text: text})
 	}
-	for kind, problem := range st.problems {
-		if text := problem(); text != "" {
-			issues = append(issues, api.Issue{Severity: api.Warning, Kind: kind, Node: st.member.Name(), Text: text})
+	explained := slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == issueExchange })
+	for _, i := range healthIssues(st.member.Name(), st.health()) {
+		if i.Kind != issueExchange || !explained {
+			issues = append(issues, i)
 		}
+	}
+	if text := st.backupProblem(); text != "" {
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueBackup, Node: st.member.Name(), Text: text})
 	}
 	return issues
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"hedgehog/cluster"
 	"hedgehog/cluster/forward"
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
@@ -91,6 +92,11 @@ func nodeFamilies() []family {
 		gauge("node_info", "Always 1. The labels are from the node's configuration.",
 			func(s Snapshot, emit emitFunc) { emit(1, s.Node, s.Zone, s.Profile, s.ExchangeName) }, "node", "zone", "profile", "exchange"),
 		gauge("ready", "Whether the node is ready, as reported by /readyz.", boolean(func(s Snapshot) bool { return s.Ready })),
+		gauge("fault", "Whether the node has a fault of a kind. Healthier nodes then get its symbols.", func(s Snapshot, emit emitFunc) {
+			for _, kind := range cluster.FaultKinds() {
+				emit(toFloat(s.Health.Has(kind)), string(kind))
+			}
+		}, "kind"),
 	}
 }
 

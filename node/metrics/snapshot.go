@@ -3,6 +3,7 @@ package metrics
 import (
 	"time"
 
+	"hedgehog/cluster"
 	"hedgehog/cluster/forward"
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
@@ -20,6 +21,7 @@ type Snapshot struct {
 	// of the exchange, or "url" if it is configured by its URL.
 	Node, Zone, Profile, ExchangeName string
 	Ready                             bool
+	Health                            cluster.Health
 
 	Cluster  Cluster
 	Exchange Exchange

@@ -22,7 +22,7 @@ func HaltCommand() *cli.Command {
 			"command waits for that. Positions keep their sell orders, stop-losses and other exits. It lasts until\n" +
 			"hedgehog resume, also after restarts. With --sell it says what was sold, missing and left, and the exit\n" +
 			"code is 1 if more is left than what is too little for an order, such as coins that a restore has left\n" +
-			"without a strategy. It is also 1 if buy orders from before a restore may still be open. Examples:\n\n" +
+			"without a strategy. It is always 1 while a buy order may still be open. Examples:\n\n" +
 			"  hedgehog halt --reason 'news about the exchange'\n" +
 			"  hedgehog halt --sell",
 		Flags: command.ClientFlags(

@@ -98,8 +98,32 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	for _, f := range buying {
 		result.addOrders(f)
 	}
+	errOpen := errStillOpen(result.Open) // addUnclaimed reports its own
 	errUnclaimed = errors.Join(errUnclaimed, result.addUnclaimed(unclaimed, halt.Level))
-	return errors.Join(command.Print(c, result, func(w io.Writer) { result.write(w, command.Zone(c)) }), errLeft(result.Sales), errUnclaimed)
+	return errors.Join(command.Print(c, result, func(w io.Writer) { result.write(w, command.Zone(c)) }), errOpen, errLeft(result.Sales), errUnclaimed)
+}
+
+// errStillOpen returns an error that names the buy orders that may still be filled and says why, or nil if there are none.
+func errStillOpen(orders []strategy.Order) error {
+	const most = 10 // the output lists all
+	if len(orders) == 0 {
+		return nil
+	}
+	text := "trading is halted, but buy orders may still be filled:"
+	for i := range orders[:min(len(orders), most)] {
+		o := &orders[i]
+		why := "the exchange has not confirmed its cancellation"
+		if o.State == strategy.Missing {
+			why = "the exchange does not know it, but a delayed request could still place it within an hour"
+		} else if o.State != strategy.Open {
+			why = "it is not known whether the exchange has accepted it, which can take a minute to find out"
+		}
+		text += fmt.Sprintf("\n  %s %s: %s", o.Symbol, o.ClientID, why)
+	}
+	if len(orders) > most {
+		text += fmt.Sprintf("\n  and %d more", len(orders)-most)
+	}
+	return errors.New(text + "\nrun this command again, or cancel them at the exchange; to see why a node cannot: hedgehog status")
 }
 
 // haltUnclaimed cancels the buy orders that a restore has left without a book. Nodes of earlier releases know of none.

@@ -1,0 +1,108 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"hedgehog/cluster"
+	"hedgehog/exchange"
+	"hedgehog/exchange/link"
+	"hedgehog/node/account"
+	"hedgehog/node/health"
+	"hedgehog/node/symbols"
+	"hedgehog/storage"
+)
+
+// The pauses between successful probes. A request has a weight of 4 at Binance, which makes 80 of the 6,000 in a minute.
+const (
+	probeExchangeEvery = 3*time.Second + 31*time.Microsecond
+	probeStreamsEvery  = time.Second + 37*time.Microsecond
+	probeDatabaseEvery = 4*time.Second + 41*time.Microsecond
+)
+
+const (
+	probeStreamsTimeout  = 5 * time.Second
+	probeDatabaseTimeout = 3 * time.Second
+)
+
+// probed are the parts of a node that its health depends on.
+type probed struct {
+	exchange connection
+	symbols  *symbols.Registry
+	watcher  *account.Watcher // nil: the node has no API key
+	claim    *account.Claim
+	db       *storage.DB
+	writes   *health.Writes
+	disk     *diskWatch
+}
+
+// newMonitor returns the monitor of the node's health, which calls changed after a change.
+func (n *Node) newMonitor(p probed, changed func()) *health.Monitor {
+	c := health.Config{
+		Probes: []health.Probe{{
+			Kind: cluster.FaultDatabase, Failure: "the database is not writable", Every: probeDatabaseEvery, Timeout: probeDatabaseTimeout, Try: p.write,
+		}},
+		Conditions: map[cluster.FaultKind]func() string{
+			cluster.FaultAccount: p.claim.Problem, cluster.FaultDisk: p.disk.Problem,
+		},
+		Changed: changed, Now: n.env.Now,
+	}
+	if p.watcher != nil {
+		c.Conditions[cluster.FaultKey] = p.watcher.Problem
+	}
+	if p.exchange.pinger != nil {
+		c.Probes = append(c.Probes, health.Probe{
+			Kind: cluster.FaultExchange, Failure: "requests to the exchange fail", Every: probeExchangeEvery,
+			Timeout: link.ResponseTimeout(n.config.recvWindow()), Try: p.request,
+		}, health.Probe{
+			Kind: cluster.FaultStream, Failure: "a stream of the exchange is not connected", Every: probeStreamsEvery,
+			Timeout: probeStreamsTimeout, Try: p.stream,
+		})
+	}
+	return health.New(c, n.log)
+}
+
+func (p probed) write(ctx context.Context) error {
+	if err := p.writes.Retry(ctx); err != nil {
+		return err
+	}
+	if err := p.db.Market.CheckTables(ctx); err != nil {
+		return err
+	}
+	return p.db.File.CheckWritable(ctx)
+}
+
+func (p probed) request(ctx context.Context) error {
+	if info := p.symbols.Status(); info.Symbols == 0 { // nothing can run without the exchange info
+		if info.Err == nil {
+			return health.ErrNoResult
+		}
+		return info.Err
+	}
+	err := p.exchange.pinger.Ping(ctx)
+	rejected := errors.Is(err, exchange.ErrUnauthorized)
+	if p.watcher != nil && (err == nil || rejected) {
+		p.watcher.Observe(rejected)
+	}
+	if rejected && p.watcher != nil && !p.watcher.MayTrade() {
+		return nil // the exchange answers, and the fault is the key's
+	}
+	return p.unlessThrottled(err)
+}
+
+func (p probed) stream(ctx context.Context) error {
+	if p.symbols.Status().Symbols == 0 {
+		return health.ErrNoResult
+	}
+	return p.unlessThrottled(p.exchange.pinger.PingStreams(ctx))
+}
+
+// unlessThrottled returns err, except if the node has only used up its share of a rate limit. That ends within a minute,
+// and another node would use up its own by taking the symbols over.
+func (p probed) unlessThrottled(err error) error {
+	if errors.Is(err, exchange.ErrRateLimited) && p.exchange.client.Stats().PausedFor == 0 {
+		return health.ErrNoResult
+	}
+	return err
+}
