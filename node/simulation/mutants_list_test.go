@@ -123,8 +123,8 @@ var mutants = mutanttest.Mutants{
 		refused, err := commit(ctx, step)`}},
 	"step of a former owner accepted": {
 		{"storage/replicated/steps.go",
-			`if a.Node != c.Node || a.Epoch != c.Epoch {`,
-			`if !MUTANT && (a.Node != c.Node || a.Epoch != c.Epoch) {`},
+			`if a.Node != node || a.Epoch != epoch {`,
+			`if !MUTANT && (a.Node != node || a.Epoch != epoch) {`},
 		{"storage/replicated/steps.go",
 			`case c.Revision != stored.Revision+1:`,
 			`case c.Revision != stored.Revision+1 && !MUTANT:`}},

@@ -13,8 +13,11 @@ import (
 type ClusterState struct {
 	Index, Term uint64 // of the last applied command; 0: none
 	// Generation is 1, and becomes higher each time that the cluster is recovered from one node's file
-	// or from a backup. Ids of orders contain it, because these may not know the latest ones.
-	Generation  int64
+	// or from a backup, or notices a Rollback. Ids of orders contain it, because old state may lack the latest ones.
+	Generation int64
+	// Origin is the generation with which the Raft log has begun. A RollbackChange raises only Generation, so members that
+	// have not applied it yet have the same Origin. Compare nodes by this.
+	Origin      int64
 	Members     []Member         // sorted by name
 	Removed     []string         // names that cannot join, sorted
 	Settings    []Settings       // sorted by symbol
@@ -55,7 +58,7 @@ func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState
 		if s.Index, s.Term, err = scanApplied(q.Row(ctx, selectApplied)); err != nil {
 			return err
 		}
-		if err = q.Row(ctx, selectGeneration).Scan(&s.Generation); err != nil {
+		if s.Generation, s.Origin, err = generations(ctx, q); err != nil {
 			return err
 		}
 		if s.Members, err = sqlite.Collect(ctx, q, scanMember, selectMembers+" ORDER BY name"); err != nil {
@@ -108,17 +111,19 @@ func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState
 // the log. Call it while the cluster is recovered from this node's file: after the log was applied,
 // and before the snapshot is taken from which the other nodes get the state.
 func (db *DB) StartGeneration(ctx context.Context, least int64) error {
-	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
-		_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)
-		if err == nil {
-			_, err = followAll(ctx, tx, 0, (*follow.State).Recover)
-		}
-		return err
-	})
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error { return startGeneration(ctx, tx, least) })
 	if err != nil {
 		return fmt.Errorf("start generation: %w", err)
 	}
 	return nil
+}
+
+func startGeneration(ctx context.Context, tx sqlite.Tx, least int64) error {
+	_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)
+	if err == nil {
+		_, err = followAll(ctx, tx, 0, (*follow.State).Recover)
+	}
+	return err
 }
 
 func scanClusterSymbol(row sqlite.Scanner) (s ClusterSymbol, err error) {

@@ -60,6 +60,7 @@ type Command struct {
 	Choice     *BasketChoice     `json:"choice,omitempty"`
 	Signal     *SignalChange     `json:"signal,omitempty"`
 	Secret     *SecretChange     `json:"secret,omitempty"`
+	Rollback   *RollbackChange   `json:"rollback,omitempty"`
 	AlertState json.RawMessage   `json:"alerts,omitempty"` // replaces what alerts have to remember; see alertStateChange
 }
 
@@ -91,6 +92,7 @@ func (c Command) changes() (set []change) {
 		{c.Choice != nil, c.Choice},
 		{c.Signal != nil, c.Signal},
 		{c.Secret != nil, c.Secret},
+		{c.Rollback != nil, c.Rollback},
 		{len(c.AlertState) > 0, alertStateChange(c.AlertState)},
 	} {
 		if field.isSet {
@@ -145,6 +147,8 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Rollback != nil:
+		return IdentityVersion
 	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
 		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:
 		return SignalsVersion

@@ -93,13 +93,21 @@ func (c *StepChange) hasTasksOrRenewals() bool {
 
 func (c *StepChange) scope() Scope { return Scope{} }
 
-func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
-	a, err := storedAssignment(ctx, tx, c.Symbol)
+// checkOwner returns ErrConflict unless a symbol is assigned to a node in an epoch.
+func checkOwner(ctx context.Context, tx sqlite.Tx, symbol, node string, epoch int64) error {
+	a, err := storedAssignment(ctx, tx, symbol)
 	if err != nil {
-		return Result{}, err
+		return err
 	}
-	if a.Node != c.Node || a.Epoch != c.Epoch {
-		return Result{}, fmt.Errorf("%w: %s is assigned to node %q in epoch %d, not to %s in epoch %d", ErrConflict, c.Symbol, a.Node, a.Epoch, c.Node, c.Epoch)
+	if a.Node != node || a.Epoch != epoch {
+		return fmt.Errorf("%w: %s is assigned to node %q in epoch %d, not to %s in epoch %d", ErrConflict, symbol, a.Node, a.Epoch, node, epoch)
+	}
+	return nil
+}
+
+func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
+	if err := checkOwner(ctx, tx, c.Symbol, c.Node, c.Epoch); err != nil {
+		return Result{}, err
 	}
 	stored, err := scanBookState(tx.Row(ctx, selectBookState, c.Symbol, c.Book))
 	if err != nil && !sqlite.IsNoRows(err) {
