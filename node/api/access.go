@@ -20,6 +20,8 @@ type Session struct {
 	Tokens    bool            `json:"tokens"` // whether tokens exist, so that callers need one
 	Node      string          `json:"node"`
 	Version   string          `json:"version"`
+	// The id of the node's cluster, empty until it has one. Callers can compare it before they send a token.
+	ClusterID string `json:"cluster_id,omitempty"`
 }
 
 // Login starts a session: POST /session. The response sets the session cookie. DELETE /session ends the session.

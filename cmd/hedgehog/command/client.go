@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"strings"
 
@@ -42,13 +43,24 @@ func Limit(c *cli.Context) (int, error) {
 	return limit, nil
 }
 
-// Client returns a client of the node that the flags name.
-func Client(c *cli.Context) (*api.Client, error) { return ClientAt(c, nodeAddress(c)) }
+// Client returns a client of the node that the flags name. If they name none and the default node is down, the
+// client uses another node of its cluster on this machine, and says so.
+func Client(c *cli.Context) (*api.Client, error) {
+	address := NodeAddress(c)
+	node, err := ClientAt(c, address)
+	if err == nil && address == "" {
+		useFallback(node, c.App.ErrWriter)
+	}
+	return node, err
+}
 
-// nodeAddress returns the address of the node to talk to. Where --node also names the new owner of
-// symbols, addresses are the values with a colon.
-func nodeAddress(c *cli.Context) string {
+// NodeAddress returns the address of the node to talk to, "" if none is given. Where --node also names the new
+// owner of symbols, addresses are the values with a colon.
+func NodeAddress(c *cli.Context) string {
 	if _, namesOwner := c.Value("node").(cli.StringSlice); !namesOwner {
+		if !c.IsSet("node") {
+			return ""
+		}
 		return c.String("node")
 	}
 	address := Getenv(c, "HEDGEHOG_NODE")
@@ -60,11 +72,23 @@ func nodeAddress(c *cli.Context) string {
 	return address
 }
 
-// ClientAt returns a client of the node at the address, with the token that the flags or
-// the environment give. It prints a warning if nodes do not answer, and if the token is
+// LocalURL returns the URL at which this machine reaches a node that listens at the address, "" if it is not known.
+func LocalURL(listen string) string {
+	host, port, err := net.SplitHostPort(listen)
+	if err != nil || port == "0" {
+		return ""
+	}
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return "http://" + net.JoinHostPort(host, port)
+}
+
+// ClientAt returns a client of the node at the address, or of the default node if it is empty, with the token
+// that the flags or the environment give. It prints a warning if nodes do not answer, and if the token is
 // sent unencrypted.
 func ClientAt(c *cli.Context, address string) (*api.Client, error) {
-	if address == "" { // an empty environment variable
+	if address == "" {
 		address = api.DefaultNode
 	}
 	node, err := api.NewClient(address)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -51,4 +52,12 @@ func PlainValue(f cli.Flag, text string) (string, error) {
 		}
 	}
 	return text, nil
+}
+
+// FlagText returns the value of a flag as a command line or the configuration file would have it.
+func FlagText(c *cli.Context, name string) string {
+	if list, ok := c.Value(name).(cli.StringSlice); ok {
+		return strings.Join(list.Value(), ",")
+	}
+	return fmt.Sprint(c.Value(name))
 }

@@ -103,8 +103,9 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 			"  hedgehog trade start XRPUSDT --budget 100\n" +
 			"  hedgehog trade positions\n" +
 			"  hedgehog trade stop XRPUSDT\n\n" +
-			"Commands talk to the node at --node URL or HEDGEHOG_NODE. With --json they print JSON\n" +
-			"for scripts. Flags can come before or after arguments.\n\n" +
+			"Commands talk to the node at --node URL or HEDGEHOG_NODE. Without these they use the node at\n" +
+			"127.0.0.1:8080, or while it is down another node of its cluster on this machine. With --json\n" +
+			"they print JSON for scripts. Flags can come before or after arguments.\n\n" +
 			"Exit codes: 0 success, 1 failure, 2 wrong usage, 3 no node answers.",
 		Commands: []*cli.Command{
 			node.Command(),

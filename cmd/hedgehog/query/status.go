@@ -37,7 +37,7 @@ func StatusCommand() *cli.Command {
 			if c.IsSet("wait") && c.Duration("wait") <= 0 {
 				return command.UsageErrorf(c, "--wait %s: want more than 0", c.Duration("wait"))
 			}
-			node, err := command.Client(c)
+			node, err := statusClient(c)
 			if err != nil {
 				return err
 			}
@@ -86,6 +86,15 @@ func StatusCommand() *cli.Command {
 			})
 		},
 	}
+}
+
+// statusClient returns the client for the status. No other node answers in place of the default one if the question is
+// whether that runs.
+func statusClient(c *cli.Context) (*api.Client, error) {
+	if c.Bool("alive") || c.IsSet("wait") {
+		return command.ClientAt(c, command.NodeAddress(c))
+	}
+	return command.Client(c)
 }
 
 // basketsOf returns the baskets that are not off. It asks only if a symbol has a book of one: nodes of earlier releases
