@@ -73,23 +73,23 @@ func TestWaitEndsWhenTheChangeIsInForce(t *testing.T) {
 	}{
 		{"assign --all", []func(*commandtest.Cluster){owned("XRPETH", ""), owned("BNBBTC", "")},
 			[]func(*commandtest.Cluster){nothing, owned("BNBBTC", "n1"), owned("XRPETH", "n3")},
-			"waiting: 2 of 2 symbols without an owner: BNBBTC, XRPETH\nwaiting: 1 of 2 symbols without an owner: XRPETH\n"},
+			"waiting: 2 of 2 symbols without an owner: BNBBTC, XRPETH\nwaiting: 1 of 2 symbols without an owner: XRPETH\ndone\n"},
 		{"assign --all --node n2", nil, []func(*commandtest.Cluster){nothing, owned("BNBBTC", "n2")},
-			"waiting: 1 of 2 symbols not owned by n2: BNBBTC\n"},
+			"waiting: 1 of 2 symbols not owned by n2: BNBBTC\ndone\n"},
 		{"pin * --node n1", nil, []func(*commandtest.Cluster){nothing, owned("XRPETH", "n1")},
-			"waiting: 1 of 2 symbols not owned by n1: XRPETH\n"},
+			"waiting: 1 of 2 symbols not owned by n1: XRPETH\ndone\n"},
 		{"unassign --all", []func(*commandtest.Cluster){owned("XRPETH", "")}, []func(*commandtest.Cluster){nothing, nothing, owned("BNBBTC", "")},
-			"waiting: 1 of 2 symbols still owned: BNBBTC\n"},
+			"waiting: 1 of 2 symbols still owned: BNBBTC\ndone\n"},
 		{"drain n1", nil, []func(*commandtest.Cluster){nothing, owned("BNBBTC", "n2")},
-			"waiting: 1 of 2 symbols still owned by n1: BNBBTC\n"},
+			"waiting: 1 of 2 symbols still owned by n1: BNBBTC\ndone\n"},
 		{"rebalance", []func(*commandtest.Cluster){owned("BNBBTC", "n2")}, []func(*commandtest.Cluster){nothing, owned("XRPETH", "n3")},
-			"waiting: 1 of 2 symbols still moving: XRPETH\n"},
+			"waiting: 1 of 2 symbols still moving: XRPETH\ndone\n"},
 		{"remove n3", nil, []func(*commandtest.Cluster){func(f *commandtest.Cluster) { f.Status.Nodes[2].Role = "none" }},
-			"waiting: n3 is still a member\n"},
+			"waiting: n3 is still a member\ndone\n"},
 		{"readmit n3", []func(*commandtest.Cluster){func(f *commandtest.Cluster) { f.Status.Nodes[2].Role = "none" }},
-			[]func(*commandtest.Cluster){nothing, func(f *commandtest.Cluster) { f.Status.Nodes[2].Role = "voter" }}, "waiting: n3 has not joined yet\n"},
+			[]func(*commandtest.Cluster){nothing, func(f *commandtest.Cluster) { f.Status.Nodes[2].Role = "voter" }}, "waiting: n3 has not joined yet\ndone\n"},
 		{"transfer-leader n2", nil, []func(*commandtest.Cluster){func(f *commandtest.Cluster) { f.Status.Leader = "" }, func(f *commandtest.Cluster) { f.Status.Leader = "n2" }},
-			"waiting: n1 is still the leader\nwaiting: no leader\n"},
+			"waiting: n1 is still the leader\nwaiting: no leader\ndone\n"},
 		{"undrain n1", []func(*commandtest.Cluster){owned("BNBBTC", "n2"), owned("XRPETH", "n3")}, nil, ""},
 	} {
 		t.Run(test.args, func(t *testing.T) {
@@ -136,7 +136,38 @@ func TestLongListsOfSymbolsAreShortened(t *testing.T) {
 		}
 	}}
 	r := programtest.Run(t.Context(), "cluster", "assign", "--all", "--wait", "--timeout", "20s", "--node", node.URL)
-	if want := "waiting: 7 of 9 symbols without an owner: A, B, C, D, E, …\n"; r.Code != program.ExitOK || r.Stderr != want {
+	if want := "waiting: 7 of 9 symbols without an owner: A, B, C, D, E, …\ndone\n"; r.Code != program.ExitOK || r.Stderr != want {
 		t.Errorf("exit code %d, tells\n got %q\nwant %q", r.Code, r.Stderr, want)
+	}
+}
+
+func TestAssignStartsSymbolsOrSaysHow(t *testing.T) {
+	n := programtest.Start(t, "node", "--data-dir", t.TempDir(), "--http", "127.0.0.1:0", "--sim-symbols", "BTCUSDT,ETHUSDT,XRPUSDT")
+	t.Setenv("HEDGEHOG_NODE", n.Await("node started")["http"].(string))
+	programtest.MustRun(t, "status", "--wait", "20s")
+	streamed := func() (symbols []string) {
+		var list []api.Settings
+		commandtest.MustDecode(t, programtest.MustRun(t, "stream", "list", "--json"), &list)
+		for _, s := range list {
+			if !s.Aggregating || s.Collecting != (api.Collecting{TradeEvents: true, Orders: true, OHLC: true}) || s.Traded() {
+				t.Errorf("settings %+v, want all but trading on", s)
+			}
+			symbols = append(symbols, s.Symbol)
+		}
+		return symbols
+	}
+	for _, step := range []struct{ args, says, streamed string }{
+		{"BTCUSDT ETHUSDT", "nothing runs for 2 symbols yet; to stream, collect and aggregate, repeat the command with --start", ""},
+		{"*USDT --start --dry-run", "dry run", ""},
+		{"B* ETHUSDT --start", "streaming, collecting and aggregating 2 symbols", "BTCUSDT ETHUSDT"},
+		{"--all", "nothing runs for XRPUSDT yet", "BTCUSDT ETHUSDT"},
+	} {
+		said := programtest.MustRun(t, append([]string{"cluster", "assign"}, strings.Fields(step.args)...)...)
+		if got := strings.Join(streamed(), " "); !strings.Contains(said, step.says) || got != step.streamed {
+			t.Errorf("assign %s streams %q, want %q; it says %q, want %q", step.args, got, step.streamed, said, step.says)
+		}
+	}
+	if said := programtest.MustRun(t, "cluster", "assign", "BTCUSDT"); strings.Contains(said, "--start") {
+		t.Errorf("assign of a started symbol says %q", said)
 	}
 }

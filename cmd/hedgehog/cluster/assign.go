@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,12 +16,15 @@ func assignCommand() *cli.Command {
 		description: "The cluster chooses the owners, balanced by weight, and reassigns the symbols of a node that\n" +
 			"fails. With --node the symbols go to that node first; they can move again when the cluster\n" +
 			"balances its nodes (to prevent that, use hedgehog cluster pin). A pattern matches symbols of the exchange:\n" +
-			"* matches any characters, ? a single one. Examples:\n\n" +
-			"  hedgehog cluster assign XRPUSDT BTCUSDT\n" +
+			"* matches any characters, ? a single one.\n\n" +
+			"An owner runs only what is started for a symbol. --start does what stream start, collect start and\n" +
+			"aggregate start do; it does not trade. Examples:\n\n" +
+			"  hedgehog cluster assign XRPUSDT BTCUSDT --start\n" +
 			"  hedgehog cluster assign '*USDT' --dry-run\n" +
 			"  hedgehog cluster assign XRPUSDT --node n2 --wait\n" +
 			"  hedgehog cluster assign BTCUSDT --weight 5",
 		flags: []cli.Flag{allFlag("all symbols of the exchange"),
+			&cli.BoolFlag{Name: "start", Usage: "also stream and store their trades, and build candles", DisableDefaultText: true},
 			&cli.IntFlag{Name: "weight", Usage: "count each as `N` symbols when balancing", DefaultText: "unchanged, 1 for new ones"}},
 		parse: func(c *cli.Context) (request, error) {
 			r, err := assignRequest(c)
@@ -33,13 +37,46 @@ func assignCommand() *cli.Command {
 			if r.Node, err = owner(c); err != nil {
 				return request{}, err
 			}
+			then := adviseStart
+			if c.Bool("start") {
+				then = startSymbols
+			}
 			return request{
 				send:    sendAssign(r),
+				then:    then,
 				done:    func(plan api.Plan) string { return countSymbols(plan.Symbols) + " assigned" },
 				inForce: func(plan api.Plan) condition { return ownedBy(r.Node, plan.Symbols) },
 			}, nil
 		},
 	})
+}
+
+// startSymbols switches on the stream, the collection and the candles of the assigned symbols.
+func startSymbols(c *cli.Context, node *api.Client, plan api.Plan) (string, error) {
+	if len(plan.Symbols) == 0 {
+		return "", nil
+	}
+	on := true
+	changed, err := node.ChangeAll(c.Context, plan.Symbols, api.Change{Streaming: &on, Aggregating: &on, CollectTrades: &on, CollectOrders: &on, CollectOHLC: &on})
+	if err != nil {
+		return "", fmt.Errorf("assigned, but only %d of %d started: %w", len(changed), len(plan.Symbols), err)
+	}
+	return fmt.Sprintf("streaming, collecting and aggregating %s; to trade: hedgehog trade start %s --budget 100", countSymbols(plan.Symbols), plan.Symbols[0]), nil
+}
+
+// adviseStart says how to start the assigned symbols for which nothing runs.
+func adviseStart(c *cli.Context, node *api.Client, plan api.Plan) (string, error) {
+	active, err := node.Symbols(c.Context, true)
+	if err != nil {
+		return "", nil // the change is made, so the command must not fail for lack of a hint
+	}
+	idle := slices.DeleteFunc(slices.Clone(plan.Symbols), func(symbol string) bool {
+		return slices.ContainsFunc(active, func(s api.Settings) bool { return s.Symbol == symbol })
+	})
+	if len(idle) == 0 {
+		return "", nil
+	}
+	return fmt.Sprintf("nothing runs for %s yet; to stream, collect and aggregate, repeat the command with --start", countSymbols(idle)), nil
 }
 
 func unassignCommand() *cli.Command {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -29,6 +30,8 @@ type request struct {
 	send func(c *cli.Context, node *api.Client) (api.Plan, error)
 	// done describes the completed change.
 	done func(api.Plan) string
+	// then, if not nil, completes a change that was made, and returns a line for the end of the output.
+	then func(c *cli.Context, node *api.Client, plan api.Plan) (string, error)
 	// inForce returns the condition for --wait.
 	inForce func(api.Plan) condition
 }
@@ -68,7 +71,17 @@ func changeCommand(ch change) *cli.Command {
 			if err != nil {
 				return err
 			}
-			if err := command.Print(c, plan, func(w io.Writer) { writePlan(w, ch, request, plan, c.Bool("dry-run")) }); err != nil {
+			last, failed := "", error(nil)
+			if request.then != nil && !c.Bool("dry-run") {
+				last, failed = request.then(c, node, plan)
+			}
+			err = command.Print(c, plan, func(w io.Writer) {
+				writePlan(w, ch, request, plan, c.Bool("dry-run"))
+				if last != "" {
+					_, _ = fmt.Fprintf(w, "\n%s\n", last)
+				}
+			})
+			if err := errors.Join(failed, err); err != nil {
 				return err
 			}
 			if !c.Bool("wait") {

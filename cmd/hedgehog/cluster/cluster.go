@@ -21,16 +21,21 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "cluster",
 		Usage: "show and manage the cluster",
-		Description: "Each assigned symbol is owned by one node of the cluster, which streams, trades and\n" +
-			"stores it. If a node fails, others take over its symbols. Any node answers these commands.\n" +
-			"On the first machine:\n\n" +
+		Description: "Each assigned symbol is owned by one node of the cluster. The owner runs what you have started\n" +
+			"for the symbol: its stream, storage, candles and strategies. If a node fails, others take over\n" +
+			"its symbols. Any node answers these commands.\n\n" +
+			"To try it on one machine, start each node in a terminal of its own:\n\n" +
+			"  hedgehog node --name a\n" +
+			"  hedgehog node --name b --join 127.0.0.1:7946\n" +
+			"  hedgehog node --name c --join 127.0.0.1:7946\n\n" +
+			"With several machines, on the first:\n\n" +
 			"  hedgehog cluster init\n" +
 			"  hedgehog node\n\n" +
 			"On the others, with the token that init has printed:\n\n" +
 			"  hedgehog join TOKEN\n" +
 			"  hedgehog node\n\n" +
 			"Then, on any of them:\n\n" +
-			"  hedgehog cluster assign XRPUSDT 'BTC*' --wait\n" +
+			"  hedgehog cluster assign BTCUSDT ETHUSDT XRPUSDT --start\n" +
 			"  hedgehog cluster watch",
 		Subcommands: []*cli.Command{
 			join.InitCommand(),

@@ -21,7 +21,7 @@ const maxNamed = 5
 type condition func(snapshot) (lacking string)
 
 // waitUntil polls the node until the condition holds or --timeout has passed. It prints
-// what it is waiting for to standard error.
+// what it is waiting for to standard error, and then that it is done.
 func waitUntil(c *cli.Context, node *api.Client, reached condition) error {
 	said := ""
 	err := command.Poll(c.Context, c.Duration("timeout"), func(ctx context.Context) error {
@@ -41,6 +41,9 @@ func waitUntil(c *cli.Context, node *api.Client, reached condition) error {
 	})
 	if err != nil {
 		return fmt.Errorf("not complete after %s: %w", c.Duration("timeout"), err)
+	}
+	if said != "" {
+		_, _ = fmt.Fprintln(c.App.ErrWriter, "done")
 	}
 	return nil
 }
