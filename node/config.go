@@ -67,6 +67,9 @@ type Config struct {
 	// Join are gossip addresses of members, of which one has to answer. Empty: the node starts a
 	// cluster, or continues in the one that it belongs to.
 	Join []string
+	// BootstrapExpect is the number of nodes without a cluster, this one included, that have to meet through Join before
+	// they found one. Join may then include this node. 0: a node founds a cluster only if Join is empty.
+	BootstrapExpect int
 	// Secret is the cluster's secret. All members have the same.
 	Secret peer.Secret
 	// LoopbackOnly refuses addresses in Bind, Peer and Advertise that other machines can reach. It
@@ -131,6 +134,9 @@ func DefaultConfig() Config {
 		Version:      "dev",
 	}
 }
+
+// maxBootstrapExpect is the largest BootstrapExpect.
+const maxBootstrapExpect = 100
 
 var nodeName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
@@ -204,6 +210,12 @@ func (c Config) validateCluster() error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			errs = append(errs, fmt.Errorf("join address %q: want HOST:PORT", address))
 		}
+	}
+	switch n := c.BootstrapExpect; {
+	case n < 0 || n > maxBootstrapExpect:
+		errs = append(errs, fmt.Errorf("bootstrap-expect %d: want at most %d nodes, usually 3", n, maxBootstrapExpect))
+	case n > 1 && len(c.Join) == 0:
+		errs = append(errs, fmt.Errorf("bootstrap-expect %d needs the gossip addresses of the nodes in --join; they may include this node's", n))
 	}
 	if ok && c.RecvWindow != 0 {
 		lease := timings.Lease
@@ -309,7 +321,7 @@ func isURLLike(text, example string) bool {
 func (c Config) member(api net.Addr) member.Config {
 	return member.Config{
 		Name: c.Name, Version: c.Version, Zone: c.Zone, DataDir: c.DataDir,
-		Bind: c.Bind, Peer: c.peerAddress(), Advertise: c.Advertise, Join: c.Join,
+		Bind: c.Bind, Peer: c.peerAddress(), Advertise: c.Advertise, Join: c.Join, BootstrapExpect: c.BootstrapExpect,
 		Secret: c.Secret, Timings: member.Profiles()[c.Profile], API: api,
 		LoopbackOnly: c.LoopbackOnly, Settings: c.sharedSettings(),
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -127,13 +126,10 @@ func withNode(entries []entry) []entry {
 	if at < 0 || index("node") >= 0 || index("http-cert") >= 0 {
 		return entries
 	}
-	host, port, err := net.SplitHostPort(entries[at].value)
-	if err != nil || port == "0" {
+	url := command.LocalURL(entries[at].value)
+	if url == "" {
 		return entries
 	}
-	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
-		host = "127.0.0.1"
-	}
 	s, _ := find(settings(), "node")
-	return append(slices.Clip(entries), entry{s, "http://" + net.JoinHostPort(host, port), entries[at].line})
+	return append(slices.Clip(entries), entry{s, url, entries[at].line})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
 	"hedgehog/node/member"
@@ -24,7 +25,7 @@ type inForce struct {
 	Value  string `json:"value"`
 	Secret bool   `json:"secret,omitempty"`
 	// Source is "default", FILE:LINE, an environment variable, a flag, the file that hedgehog cluster init or
-	// join has written, or "data directory" for the name that the node has had until now.
+	// join has written, or "data directory" for the name and the ports that the node has had until now.
 	Source string `json:"source"`
 }
 
@@ -40,13 +41,17 @@ func showCommand() *cli.Command {
 			if err := command.NoArguments(c); err != nil {
 				return err
 			}
+			dirGiven := c.IsSet("data-dir")
+			if err := local.UseNamedDirectory(c); err != nil {
+				return err
+			}
 			saved, err := member.ReadSaved(c.String("data-dir"))
 			if err != nil && !errors.Is(err, os.ErrPermission) { // it may be the directory of another user
 				return err
 			}
 			shown := slices.Collect(func(yield func(inForce) bool) {
 				for _, s := range settings() {
-					if v, ok := current(c, s, saved); ok && !yield(v) {
+					if v, ok := current(c, s, saved, dirGiven); ok && !yield(v) {
 						return
 					}
 				}
@@ -66,12 +71,12 @@ func showCommand() *cli.Command {
 func showFlags() []cli.Flag { return slices.Concat(node.Command().Flags, command.ClientFlags()) }
 
 // current returns the setting in force, given what hedgehog cluster init or join has saved. It returns false
-// for a secret that is not set.
-func current(c *cli.Context, s setting, saved member.Saved) (inForce, bool) {
+// for a secret that is not set. dirGiven is false if --name has chosen the data directory.
+func current(c *cli.Context, s setting, saved member.Saved, dirGiven bool) (inForce, bool) {
 	file := command.LoadedConfigFile(c)
 	v := inForce{Name: s.name, Secret: s.secret}
 	if s.flag {
-		v.Value = text(c, s.name)
+		v.Value = command.FlagText(c, s.name)
 	} else {
 		v.Value = command.Getenv(c, s.variable())
 	}
@@ -79,15 +84,15 @@ func current(c *cli.Context, s setting, saved member.Saved) (inForce, bool) {
 	switch {
 	case ok:
 		v.Source = fmt.Sprintf("%s:%d", file.Path, inFile.Line)
-	case os.Getenv(s.variable()) != "" && (!s.flag || v.Value == text(withoutArguments(c), s.name)):
+	case os.Getenv(s.variable()) != "" && (!s.flag || v.Value == command.FlagText(withoutArguments(c), s.name)):
 		v.Source = s.variable()
-	case c.IsSet(s.name):
+	case c.IsSet(s.name) && (s.name != "data-dir" || dirGiven):
 		v.Source = "--" + s.name
 	case saved.Settings[s.name] != "":
 		v.Value, v.Source = saved.Settings[s.name], member.SavedPath(c.String("data-dir"))
 	default:
 		v.Source = "default"
-		if former, here, _ := member.SavedName(c.String("data-dir")); s.name == "name" && former != "" && here {
+		if former := formerValue(c, s.name); former != "" {
 			v.Value, v.Source = former, "data directory"
 		}
 	}
@@ -103,6 +108,22 @@ func current(c *cli.Context, s setting, saved member.Saved) (inForce, bool) {
 	return v, set
 }
 
+// formerValue returns the value that the node of the data directory keeps from its last run, "" if there is none.
+func formerValue(c *cli.Context, setting string) string {
+	dir := c.String("data-dir")
+	switch setting {
+	case "name":
+		if name, here, _ := member.SavedName(dir); here {
+			return name
+		}
+	case "http":
+		return local.Loopback(local.ReadPorts(dir).HTTP)
+	case "bind":
+		return local.Loopback(local.ReadPorts(dir).Gossip)
+	}
+	return ""
+}
+
 // withoutArguments returns the context of the same command without the flags of the command line.
 func withoutArguments(c *cli.Context) *cli.Context {
 	set := flag.NewFlagSet("", flag.ContinueOnError)
@@ -110,12 +131,4 @@ func withoutArguments(c *cli.Context) *cli.Context {
 		_ = f.Apply(set) // cannot fail: the command would not run
 	}
 	return cli.NewContext(c.App, set, nil)
-}
-
-// text returns the value of a flag as the file would have it.
-func text(c *cli.Context, name string) string {
-	if list, ok := c.Value(name).(cli.StringSlice); ok {
-		return strings.Join(list.Value(), ",")
-	}
-	return fmt.Sprint(c.Value(name))
 }

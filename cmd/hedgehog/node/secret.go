@@ -39,14 +39,26 @@ func clusterSecret(c *cli.Context) (secret peer.Secret, given bool, err error) {
 	return secret, err == nil, err
 }
 
+// userSecretFile is the name of the file with the result of userSecret.
+const userSecretFile = "cluster-secret"
+
+// ReadUserSecret returns the secret of a node that is started without one. It creates nothing.
+func ReadUserSecret(dataDir string) (peer.Secret, error) {
+	if dir, err := command.UserDir(); err == nil {
+		if secret, err := peer.ReadSecretFile(filepath.Join(dir, userSecretFile)); err == nil {
+			return secret, nil
+		}
+	}
+	return peer.ReadSecretFile(filepath.Join(dataDir, userSecretFile))
+}
+
 // userSecret returns the secret of nodes that are started without one. All nodes of a user
 // on this machine share it. It is in a file that only the user can read, in the user's
 // configuration directory, or in the data directory for services without a home directory.
 // The first node creates the file.
 func userSecret(dataDir string) (peer.Secret, error) {
-	dir, err := os.UserConfigDir()
+	dir, err := command.UserDir()
 	if err == nil {
-		dir = filepath.Join(dir, "hedgehog")
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil {
@@ -55,7 +67,7 @@ func userSecret(dataDir string) (peer.Secret, error) {
 			return peer.Secret{}, fmt.Errorf("data directory: %w", err)
 		}
 	}
-	path := filepath.Join(dir, "cluster-secret")
+	path := filepath.Join(dir, userSecretFile)
 	secret, err := peer.ReadSecretFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := createSecret(path); err != nil {

@@ -1,0 +1,83 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cluster/invite"
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/node/member"
+)
+
+const (
+	// lockTimeout is how long a node waits for others that start in the same working directory.
+	lockTimeout = 30 * time.Second
+	// dialTimeout limits a connection that only tries an address.
+	dialTimeout = 3 * time.Second
+)
+
+// lockWorkingDirectory makes nodes without --data-dir start one after the other, so that each sees which directories and
+// ports the others have taken. If the lock is unavailable, the node starts without it: the database has a lock of its own.
+func lockWorkingDirectory(c *cli.Context) (unlock func()) {
+	if c.IsSet("data-dir") {
+		return func() {}
+	}
+	dir, err := os.Open(".")
+	if err != nil {
+		return func() {}
+	}
+	_ = command.Poll(c.Context, lockTimeout, func(context.Context) error {
+		if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
+			return err
+		}
+		return nil
+	})
+	return func() { _ = dir.Close() }
+}
+
+// chooseDirectory gives a joining node a data directory that is named after it, if the default one belongs to another node.
+// early is the result of startsEarly.
+func chooseDirectory(c *cli.Context, early bool) error {
+	named, usual := local.NamedDirectory(c), c.String("data-dir")
+	if named == "" || !c.IsSet("join") {
+		return nil
+	}
+	// A directory of an early release has a cluster but no name, and may be this node's.
+	if cluster, _ := member.ClusterOf(usual); local.Owner(usual) != "" || early && cluster == "" {
+		return c.Set("data-dir", named)
+	}
+	return nil
+}
+
+// startsEarly reports whether the node joins one at the default gossip port that does not run yet. The default
+// directory and ports are then left to that node.
+func startsEarly(c *cli.Context) bool {
+	if !slices.Contains(joinedPorts(c), defaultGossipPort) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(c.Context, dialTimeout)
+	defer cancel()
+	return invite.CheckTCP(ctx, local.Loopback(defaultGossipPort)) != nil
+}
+
+// joinedPorts returns the gossip ports in --join that belong to other nodes of this machine. With --bootstrap-expect
+// there are none, since each of them may be meant for this node.
+func joinedPorts(c *cli.Context) (ports []uint16) {
+	if c.Uint64("bootstrap-expect") > 1 {
+		return nil
+	}
+	for _, address := range command.List(c, "join") {
+		if host, _, _ := net.SplitHostPort(address); host == local.LoopbackHost || host == "localhost" {
+			ports = append(ports, portOf(address))
+		}
+	}
+	return ports
+}

@@ -1,0 +1,184 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/exchange"
+	"hedgehog/node"
+	"hedgehog/node/member"
+	"hedgehog/storage/sqlite"
+)
+
+// run chooses the node's data directory and ports, and runs it.
+func run(c *cli.Context) error {
+	var reserved reservation
+	unlock := lockWorkingDirectory(c)
+	release := sync.OnceFunc(func() {
+		reserved.release()
+		unlock()
+	})
+	defer release()
+	dirGiven, early := c.IsSet("data-dir"), startsEarly(c)
+	if err := chooseDirectory(c, early); err != nil {
+		return err
+	}
+	config, err := Config(c)
+	if err != nil {
+		return err
+	}
+	if config.LoopbackOnly {
+		if config.Secret, err = userSecret(config.DataDir); err != nil {
+			return err
+		}
+	}
+	log, err := command.Logger(c)
+	if err != nil {
+		return err
+	}
+	command.LogConfigFile(c, log)
+	env, err := environment()
+	if err != nil {
+		return err
+	}
+	if err := reserved.choosePorts(c, &config, early); err != nil {
+		return err
+	}
+	config.Advertise = advertiseAddress(c.Context, config)
+	n, err := node.New(env, config, log)
+	if err != nil {
+		return err
+	}
+
+	ctx, stop := context.WithCancel(c.Context)
+	var announcing sync.WaitGroup
+	defer announcing.Wait()
+	defer stop()
+	announcing.Go(func() {
+		select {
+		case <-n.Started():
+		case <-ctx.Done():
+			return
+		}
+		// Only now is it certain that no other process uses the directory.
+		if err := reserved.ports.Write(config.DataDir); err != nil {
+			log.Error("ports not stored; the node may have others after a restart", "error", err)
+		}
+		release()
+		_, _ = fmt.Fprint(c.App.Writer, describeChoices(c, config, dirGiven)+describeJoin(c, config, n))
+		if config.HTTPCert == "" && portOf(config.HTTP) != 0 {
+			rememberNode(ctx, n, config.DataDir, log)
+		}
+	})
+	return withAdvice(c, config, n, n.Run(c.Context))
+}
+
+// describeChoices says what the node has chosen in place of the defaults; "" if nothing.
+func describeChoices(c *cli.Context, config node.Config, dirGiven bool) string {
+	var lines string
+	if !dirGiven && config.DataDir != node.DefaultConfig().DataDir {
+		lines += fmt.Sprintf("  data directory  %s\n", config.DataDir)
+	}
+	if !c.IsSet("http") && portOf(config.HTTP) != defaultHTTPPort {
+		lines += fmt.Sprintf("  API and page    %s\n", apiURL(config, config.HTTP))
+	}
+	if !c.IsSet("bind") && portOf(config.Bind) != defaultGossipPort {
+		lines += fmt.Sprintf("  gossip          %s\n", config.Bind)
+	}
+	if lines == "" {
+		return ""
+	}
+	return fmt.Sprintf("\nAnother node or program has the defaults, so node %s uses these, also after a restart:\n\n%s\n", config.Name, lines)
+}
+
+// describeJoin says how another node of this machine joins. It returns "" for a node that has joined another one itself, or
+// that has a secret for several machines.
+func describeJoin(c *cli.Context, config node.Config, n *node.Node) string {
+	if !config.LoopbackOnly || c.IsSet("join") {
+		return ""
+	}
+	return fmt.Sprintf("\nNode %s serves its page at %s. To add a node, run this in another terminal:\n\n  %s\n\n",
+		config.Name, apiURL(config, n.Address().String()), joinCommand(c, config, n.Gossip()))
+}
+
+func apiURL(config node.Config, address string) string {
+	if config.HTTPCert != "" {
+		return "https://" + address
+	}
+	return "http://" + address
+}
+
+// joinCommand returns the command line of a node that joins at the gossip address, with the settings that all nodes share.
+func joinCommand(c *cli.Context, config node.Config, gossip string) string {
+	saved, _ := member.ReadSaved(config.DataDir) // only for the names in use
+	name := "NAME"
+	for letter := 'z'; letter >= 'b'; letter-- {
+		if free := string(letter); free != config.Name && saved.Members[free] == "" {
+			name = free
+		}
+	}
+	words := []string{"hedgehog node --name", name, "--join", gossip}
+	for _, flag := range node.SharedSettings {
+		value := command.FlagText(c, flag)
+		if strings.Contains(value, "://") {
+			value = exchange.RedactURL(value)
+		} else if strings.Contains(value, " ") {
+			value = "'" + value + "'"
+		}
+		if c.IsSet(flag) && value != "" {
+			words = append(words, "--"+flag, value)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// withAdvice adds everything that a second node needs to the error of one that found the default port or directory in use.
+func withAdvice(c *cli.Context, config node.Config, n *node.Node, err error) error {
+	if err == nil || n.Address() != nil {
+		return err
+	}
+	dirInUse := !c.IsSet("data-dir") && errors.Is(err, sqlite.ErrLocked)
+	portInUse := !c.IsSet("http") && c.Context.Err() == nil && !isFreeTCP(c.Context, portOf(config.HTTP))
+	if !dirInUse && !portInUse {
+		return err
+	}
+	gossip := local.Loopback(cmp.Or(local.ReadPorts(config.DataDir).Gossip, defaultGossipPort))
+	return fmt.Errorf("%w\nto add a node to the cluster on this machine, run: hedgehog node --name NAME --join %s\n"+
+		"for a separate cluster, give the node its own --http and --data-dir", err, gossip)
+}
+
+// rememberNode tells the user's commands that the node answers for its cluster. It waits until the node has one, or ctx ends.
+func rememberNode(ctx context.Context, n *node.Node, dataDir string, log *slog.Logger) {
+	address := n.Address().AddrPort()
+	if address.Addr().IsUnspecified() {
+		address = netip.AddrPortFrom(netip.MustParseAddr(local.LoopbackHost), address.Port())
+	}
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
+	for {
+		cluster, _ := member.ClusterOf(dataDir) // the node has read it without an error
+		if err := command.RememberNode(address, cluster); err != nil {
+			log.Debug("address not stored for commands", "error", err) // a service has no home directory
+			return
+		}
+		if cluster != "" {
+			return
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
