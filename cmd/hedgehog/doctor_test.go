@@ -57,6 +57,7 @@ func newNode(t *testing.T, ports []api.PortCheck, issues []api.Issue) *commandte
 	for i := range status.Nodes {
 		status.Nodes[i].Version = program.NewApp(io.Discard, io.Discard).Version
 	}
+	node.Status = []api.Status{{Exchange: api.ExchangeStatus{Name: "sim"}}}
 	node.Answers["/api/v1/cluster"] = status
 	node.Answers["/api/v1/cluster/ports"] = ports
 	node.Answers["/api/v1/overview"] = api.Overview{Issues: issues}
@@ -234,4 +235,25 @@ func TestLocationThatTheExchangeDoesNotServe(t *testing.T) {
 func TestExchangeThatDoesNotAnswer(t *testing.T) {
 	findings, _ := examine(t, "--node", newNode(t, nil, nil).URL, "--data-dir", t.TempDir(), "--exchange", "http://"+commandtest.ClosedAddress(t))
 	check(t, findings, "exchange", "problem", "check this machine's connection")
+}
+
+func TestDoctorChecksTheExchangeThatTheNodeWasGivenByFlag(t *testing.T) {
+	url := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0").Await("simulated exchange listening")["url"].(string)
+	dir := t.TempDir()
+	n, at := startNode(t, dir, "--exchange", url)
+	findings, _ := examine(t, "--node", at, "--data-dir", dir)
+	check(t, findings, "settings", "ok", "exchange "+url)
+	check(t, findings, "exchange", "ok", url+" answers")
+	findings, _ = examine(t, "--node", at, "--data-dir", dir, "--exchange", "sim")
+	check(t, findings, "settings", "note", "started with exchange "+url)
+	n.Stop()
+	findings, _ = examine(t, "--node", at, "--data-dir", dir)
+	check(t, findings, "settings", "ok", "exchange sim by default", "flags")
+}
+
+func TestDoctorKnowsTheSecretOfTheUsersNodes(t *testing.T) {
+	bind := commandtest.NodeAddress(t)
+	startNode(t, t.TempDir(), "--name", "a", "--bind", bind)
+	findings, _ := examine(t, "--node", commandtest.ClosedAddress(t), "--data-dir", t.TempDir(), "--name", "b", "--join", bind)
+	check(t, findings, "ports", "ok", bind, "same secret")
 }

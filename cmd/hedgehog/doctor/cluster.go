@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"hedgehog/cluster/invite"
 	"hedgehog/cluster/peer"
+	nodecommand "hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
@@ -121,10 +123,16 @@ func (e *examination) checkPorts(ctx context.Context, status api.ClusterStatus) 
 // checkJoin tries the ports of the nodes that this one would join, and whether they have its secret.
 func (e *examination) checkJoin(ctx context.Context) {
 	secret := e.config.Secret
+	if e.config.LoopbackOnly {
+		secret, _ = nodecommand.ReadUserSecret(e.config.DataDir) // without one, no other node has the same
+	}
 	if saved, err := member.ReadSaved(e.config.DataDir); err == nil && len(saved.Secrets) > 0 {
 		secret = saved.Secrets[0] // as the node does
 	}
 	for _, address := range e.config.Join {
+		if address == cmp.Or(e.config.Advertise, e.config.Bind) && e.config.BootstrapExpect > 0 {
+			continue
+		}
 		if problem := tryJoin(ctx, secret, e.config.Name, address); problem != "" {
 			e.problem("ports", "%s", problem)
 		} else {

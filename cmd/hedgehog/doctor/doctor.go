@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -55,6 +56,7 @@ func Command() *cli.Command {
 			"problem. Examples:\n\n" +
 			"  hedgehog doctor\n" +
 			"  sudo hedgehog doctor                # for the service of the Debian package\n" +
+			"  hedgehog doctor --name b            # for one of several nodes on this machine\n" +
 			"  hedgehog doctor --json",
 		Flags:  slices.Concat(nodecommand.Command().Flags, command.ClientFlags()),
 		Action: run,
@@ -68,12 +70,13 @@ func run(c *cli.Context) error {
 	if err := useCredentials(c); err != nil {
 		return err
 	}
-	client, err := command.Client(c)
+	config, invalid := nodecommand.Config(c)
+	client, err := command.ClientAt(c, cmp.Or(command.NodeAddress(c), ownAddress(config)))
 	if err != nil {
 		return err
 	}
-	e := &examination{context: c, node: client}
-	e.examine(c.Context)
+	e := &examination{context: c, config: config, node: client}
+	e.examine(c.Context, invalid)
 	if c.Context.Err() != nil {
 		return context.Cause(c.Context)
 	}
@@ -96,12 +99,20 @@ func run(c *cli.Context) error {
 	}
 }
 
-// examine makes all checks.
-func (e *examination) examine(ctx context.Context) {
+// ownAddress returns the address of the node's API, "" if it is not known. With TLS it is not: the certificate is for a name.
+func ownAddress(config node.Config) string {
+	if config.HTTPCert != "" {
+		return ""
+	}
+	return command.LocalURL(config.HTTP)
+}
+
+// examine makes all checks. invalid says what is wrong with the node's settings.
+func (e *examination) examine(ctx context.Context, invalid error) {
 	e.begin("settings")
 	stop := command.ShowProgress(e.context, func() string { return "checking: " + *e.current.Load() })
 	defer stop()
-	e.checkSettings()
+	e.checkSettings(ctx, invalid)
 	e.begin("data directory")
 	e.checkDataDir()
 	e.checkSecretFiles()

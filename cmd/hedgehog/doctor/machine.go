@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -11,8 +12,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
-	nodecommand "hedgehog/cmd/hedgehog/node"
+	"hedgehog/exchange/registry"
 	"hedgehog/node"
+	"hedgehog/node/api"
 	"hedgehog/node/member"
 )
 
@@ -30,21 +32,41 @@ func useCredentials(c *cli.Context) error {
 	return c.Set("secret-file", path)
 }
 
-// checkSettings reads the node's settings as the node does.
-func (e *examination) checkSettings() {
-	config, err := nodecommand.Config(e.context)
-	if err != nil {
-		text := strings.TrimSuffix(err.Error(), "see "+e.context.Command.HelpName+" --help")
+// checkSettings reports the node's settings, or why they are invalid.
+func (e *examination) checkSettings(ctx context.Context, invalid error) {
+	if invalid != nil {
+		text := strings.TrimSuffix(invalid.Error(), "see "+e.context.Command.HelpName+" --help")
 		e.problem("settings", "%s", strings.TrimRight(text, "; \n"))
 		e.config = node.Config{DataDir: e.context.String("data-dir")}
 		return
 	}
-	e.config = config
 	source := "no configuration file"
 	if path := command.LoadedConfigFile(e.context).Path; path != "" {
 		source = path
 	}
-	e.ok("settings", "%s, exchange %s", source, config.Exchange)
+	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+	defer cancel()
+	status, err := e.node.Status(ctx) // checkNode reports a node that does not answer
+	switch running := status.Exchange; {
+	case e.context.IsSet("exchange"):
+		e.ok("settings", "%s, exchange %s", source, e.config.Exchange)
+		if err == nil && running.Name != e.config.Exchange {
+			e.note("settings", "the node was started with exchange %s, which it uses until it is restarted", running.Name)
+		}
+	case err != nil:
+		e.ok("settings", "%s, exchange %s by default: if you start the node with flags, give them to this command too", source, e.config.Exchange)
+	default:
+		e.useExchange(running)
+		e.ok("settings", "%s, exchange %s", source, e.config.Exchange)
+	}
+}
+
+// useExchange makes the checks use the exchange of the running node, whose flags this command does not see.
+func (e *examination) useExchange(running api.ExchangeStatus) {
+	e.config.Exchange = running.Name
+	if x, err := registry.Find(running.Name); err == nil && e.config.RESTURL == "" && x.Config.RESTURL != running.URL {
+		e.config.RESTURL = running.URL
+	}
 }
 
 // checkDataDir checks who can read the data directory, and whether the node can write all of it.
