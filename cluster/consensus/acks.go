@@ -11,8 +11,15 @@ import (
 type acks struct {
 	mu      sync.Mutex
 	seq     uint64
-	last    map[string]ack
+	peers   map[string]peerState
 	changed chan struct{} // closed and replaced at each change
+}
+
+// peerState is what this node knows about a peer from its own requests.
+type peerState struct {
+	ack              // the latest
+	responses uint64 // number of responses, rejections included
+	failing   bool   // the latest request with entries or a snapshot got no response
 }
 
 // ack is a follower's response to an AppendEntries request.
@@ -24,7 +31,7 @@ type ack struct {
 }
 
 func newAcks() *acks {
-	return &acks{last: make(map[string]ack), changed: make(chan struct{})}
+	return &acks{peers: make(map[string]peerState), changed: make(chan struct{})}
 }
 
 // nextSeq returns the next sequence number.
@@ -35,16 +42,28 @@ func (a *acks) nextSeq() uint64 {
 	return a.seq
 }
 
-// record stores a peer's response, unless a response to a later request was recorded
-// before.
+// record counts a peer's response, and stores its ack unless one to a later request was recorded before. A rejection
+// has the zero ack.
 func (a *acks) record(peer string, answer ack) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if answer.seq <= a.last[peer].seq {
-		return
+	p := a.peers[peer]
+	p.responses++
+	if answer.seq > p.seq {
+		p.ack = answer
 	}
-	a.last[peer] = answer
+	a.peers[peer] = p
 	a.notifyLocked()
+}
+
+// setFailing sets peerState.failing, and returns the number of the peer's responses so far.
+func (a *acks) setFailing(peer string, failing bool) (responses uint64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	p := a.peers[peer]
+	p.failing = failing
+	a.peers[peer] = p
+	return p.responses
 }
 
 // notify wakes everybody who waits on watch.
@@ -78,18 +97,18 @@ func (a *acks) hasQuorum(servers []Server, self string, ok func(ack) bool) bool 
 			continue
 		}
 		voters++
-		if s.Name == self || ok(a.last[s.Name]) {
+		if s.Name == self || ok(a.peers[s.Name].ack) {
 			have++
 		}
 	}
 	return have > voters/2
 }
 
-// lastFrom returns the peer's latest response, or the zero value if there is none.
-func (a *acks) lastFrom(peer string) ack {
+// of returns the state of a peer, or the zero value if nothing was sent to it.
+func (a *acks) of(peer string) peerState {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.last[peer]
+	return a.peers[peer]
 }
 
 // peersWhere returns the names of the peers for which ok holds.
@@ -97,8 +116,8 @@ func (a *acks) peersWhere(ok func(ack) bool) map[string]bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	names := make(map[string]bool)
-	for name, last := range a.last {
-		if ok(last) {
+	for name, p := range a.peers {
+		if ok(p.ack) {
 			names[name] = true
 		}
 	}

@@ -146,6 +146,7 @@ func (c *Consensus) open() (*raftInstance, error) {
 	if err != nil {
 		return nil, errors.Join(err, i.transport.Close(), stores.close())
 	}
+	i.transport.attach(i.raft)
 	if group := c.servers(i.raft); len(group) > 0 && !hasOtherVoter(group, c.config.Name) {
 		i.transport.startElection() // the only voter has no leader to wait for
 	}

@@ -41,6 +41,7 @@ type testFSM struct {
 	failure  error         // returned by ApplyBatch if not nil
 	changed  chan struct{} // closed and replaced when state changes
 	restores int
+	blocked  chan struct{} // if not nil, ApplyBatch waits until it is closed
 }
 
 type fsmState struct {
@@ -51,6 +52,12 @@ type fsmState struct {
 func newTestFSM(tb testing.TB) *testFSM { return &testFSM{tb: tb, changed: make(chan struct{})} }
 
 func (m *testFSM) ApplyBatch(commands []consensus.Command) []any {
+	m.mu.Lock()
+	blocked := m.blocked
+	m.mu.Unlock()
+	if blocked != nil {
+		<-blocked
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	results := make([]any, len(commands))
@@ -106,6 +113,15 @@ func (m *testFSM) Restore(r io.Reader) error {
 	m.restores++
 	m.notify()
 	return nil
+}
+
+// block makes ApplyBatch wait until the test ends.
+func (m *testFSM) block(tb testing.TB) {
+	blocked := make(chan struct{})
+	tb.Cleanup(func() { close(blocked) })
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.blocked = blocked
 }
 
 // failWith makes ApplyBatch fail with err, or succeed again if err is nil.

@@ -109,8 +109,8 @@ func (c *Consensus) awaitTransferTarget(ctx context.Context, r *raft.Raft, to st
 }
 
 // transferTarget returns the voter to transfer leadership to: the one named to, or the
-// most up-to-date one if to is empty. The voter must have responded recently. Otherwise
-// the library keeps waiting for it, and stops accepting commands when a second transfer
+// most up-to-date one if to is empty. The voter must have responded recently, and must be
+// receiving entries. Otherwise the library keeps waiting for it, and stops accepting commands when a second transfer
 // is requested (hashicorp/raft issue 696).
 func (c *Consensus) transferTarget(r *raft.Raft, to string) (best Server, err error) {
 	now := leadership(r)
@@ -125,8 +125,8 @@ func (c *Consensus) transferTarget(r *raft.Raft, to string) (best Server, err er
 			continue
 		}
 		voters++
-		a := c.acks.lastFrom(s.Name)
-		if a.term == now.Term && a.at.After(since) && (best.Name == "" || a.lastLog > lastLog) {
+		a := c.acks.of(s.Name)
+		if a.term == now.Term && a.at.After(since) && !a.failing && (best.Name == "" || a.lastLog > lastLog) {
 			best, lastLog = s, a.lastLog
 		}
 	}

@@ -174,6 +174,7 @@ func (c *Consensus) applyStep(ctx context.Context, s step) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
+	c.acks.notify() // the transport may be waiting for a server that has been removed
 	c.log.Info("raft membership changed", "change", s.kind.String(), "member", s.server.Name, "address", s.server.Address)
 	return future.(raft.IndexFuture).Index(), nil
 }

@@ -2,11 +2,12 @@ package consensus
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -24,6 +25,9 @@ type transport struct {
 	stream *streamLayer
 	acks   *acks
 	rpcs   chan raft.RPC
+	// heartbeats holds one heartbeat that has been answered, until the library has time for it.
+	heartbeats chan raft.RPC
+	raft       atomic.Pointer[raft.Raft] // nil until attach
 
 	ended    chan struct{} // closed by Close
 	close    sync.Once
@@ -48,9 +52,38 @@ func newTransport(address string, listener net.Listener, dial Dial, timeout time
 		acks:   acks,
 		rpcs:   make(chan raft.RPC),
 		ended:  make(chan struct{}),
+
+		heartbeats: make(chan raft.RPC, 1),
 	}
 	t.checking.Go(t.checkInbound)
 	return t
+}
+
+// attach connects the transport to the library that uses it.
+func (t *transport) attach(r *raft.Raft) {
+	t.raft.Store(r)
+	t.NetworkTransport.SetHeartbeatHandler(t.answerHeartbeat)
+}
+
+// SetHeartbeatHandler implements raft.Transport, and ignores the library's handler. That handler changes the term
+// outside of the main loop, so a former leader can write an entry in its successor's term (hashicorp/raft issue 695).
+func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
+
+// answerHeartbeat confirms a heartbeat of the current term without waiting for the main loop, which may be writing to
+// a slow disk. Every change of state is left to the main loop.
+func (t *transport) answerHeartbeat(rpc raft.RPC) {
+	r := t.raft.Load()
+	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	if !ok || req.Term != r.CurrentTerm() {
+		t.deliver(rpc)
+		return
+	}
+	header := raft.RPCHeader{ProtocolVersion: req.ProtocolVersion}
+	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: req.Term, LastLog: r.LastIndex(), Success: true}, nil)
+	select {
+	case t.heartbeats <- raft.RPC{Command: req, RespChan: make(chan raft.RPCResponse, 1)}:
+	default:
+	}
 }
 
 // Consumer implements raft.Transport. It delivers the requests that have passed
@@ -67,14 +100,20 @@ func (t *transport) checkInbound() {
 				rpc.Respond(nil, err)
 				continue
 			}
-			select {
-			case t.rpcs <- rpc:
-			case <-t.ended:
-				return
-			}
+			t.deliver(rpc)
+		case rpc := <-t.heartbeats:
+			t.deliver(rpc)
 		case <-t.ended:
 			return
 		}
+	}
+}
+
+// deliver passes a request to the library's main loop, unless the transport is closed first.
+func (t *transport) deliver(rpc raft.RPC) {
+	select {
+	case t.rpcs <- rpc:
+	case <-t.ended:
 	}
 }
 
@@ -99,13 +138,43 @@ func (t *transport) Close() error {
 // AppendEntries implements raft.Transport. The library also uses it for heartbeats.
 func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	sent := t.acks.nextSeq()
-	if err := t.NetworkTransport.AppendEntries(id, dialTarget(id, address), req, resp); err != nil {
+	err := t.NetworkTransport.AppendEntries(id, dialTarget(id, address), req, resp)
+	if !isHeartbeat(req) {
+		t.replicated(id, req.Term, err)
+	}
+	if err != nil {
 		return err
 	}
+	var answer ack
 	if resp.Success && resp.Term == req.Term {
-		t.acks.record(string(id), ack{seq: sent, term: req.Term, lastLog: resp.LastLog, at: time.Now()})
+		answer = ack{seq: sent, term: req.Term, lastLog: resp.LastLog, at: time.Now()}
 	}
+	t.acks.record(string(id), answer)
 	return nil
+}
+
+func isHeartbeat(req *raft.AppendEntriesRequest) bool {
+	return req.PrevLogEntry == 0 && req.LeaderCommitIndex == 0 && len(req.Entries) == 0
+}
+
+// replicated records the outcome of a request with entries or a snapshot. After a failure it blocks until the peer
+// answers a heartbeat, or is no longer a follower of this node in the term. The library doubles its pause with each
+// failure that it sees, up to ten seconds, and does not end the pause when the peer is back.
+func (t *transport) replicated(id raft.ServerID, term uint64, err error) {
+	responses := t.acks.setFailing(string(id), err != nil)
+	for r := t.raft.Load(); err != nil && r != nil; {
+		changed := t.acks.watch()
+		now := leadership(r)
+		follows := slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id })
+		if !now.Leading || now.Term != term || !follows || t.acks.of(string(id)).responses > responses {
+			return
+		}
+		select {
+		case <-changed:
+		case <-t.ended:
+			return
+		}
+	}
 }
 
 // RequestVote implements raft.Transport.
@@ -120,7 +189,9 @@ func (t *transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress,
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.NetworkTransport.InstallSnapshot(id, dialTarget(id, address), req, resp, data)
+	err := t.NetworkTransport.InstallSnapshot(id, dialTarget(id, address), req, resp, data)
+	t.replicated(id, req.Term, err)
+	return err
 }
 
 // TimeoutNow implements raft.Transport.
@@ -140,104 +211,3 @@ func splitDialTarget(target raft.ServerAddress) (node, address string) {
 	at := strings.LastIndexByte(string(target), '@')
 	return string(target[:max(at, 0)]), string(target[at+1:])
 }
-
-// streamLayer implements raft.StreamLayer with a listener and a Dial function. It
-// tracks open connections so that Close can close them all.
-type streamLayer struct {
-	net.Listener
-	address  string
-	dial     Dial
-	ctx      context.Context // canceled by Close: the library's Dial takes no context
-	cancel   context.CancelFunc
-	accepted sync.WaitGroup // accepted connections that the library still uses
-
-	mu     sync.Mutex
-	closed bool
-	open   map[*trackedConn]struct{}
-}
-
-func newStreamLayer(address string, listener net.Listener, dial Dial) *streamLayer {
-	ctx, cancel := context.WithCancel(context.Background())
-	return &streamLayer{Listener: listener, address: address, dial: dial, ctx: ctx, cancel: cancel, open: make(map[*trackedConn]struct{})}
-}
-
-// Addr returns the address that this node advertises to its peers.
-func (s *streamLayer) Addr() net.Addr { return advertisedAddr(s.address) }
-
-// Accept implements net.Listener.
-func (s *streamLayer) Accept() (net.Conn, error) {
-	conn, err := s.Listener.Accept()
-	if err != nil {
-		return nil, err
-	}
-	return s.track(conn, s.accepted.Done)
-}
-
-// Dial implements raft.StreamLayer.
-func (s *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(s.ctx, timeout)
-	defer cancel()
-	node, address := splitDialTarget(to)
-	conn, err := s.dial(ctx, address, node)
-	if err != nil {
-		return nil, fmt.Errorf("dial %s at %s: %w", node, address, err)
-	}
-	return s.track(conn, nil)
-}
-
-// Close implements net.Listener.
-func (s *streamLayer) Close() error {
-	s.cancel()
-	err := s.Listener.Close()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.closed = true
-	for conn := range s.open {
-		_ = conn.Conn.Close() // the user of conn gets an error and closes it
-	}
-	return err
-}
-
-// track adds conn to the open connections. onClose is not nil for accepted connections.
-func (s *streamLayer) track(conn net.Conn, onClose func()) (net.Conn, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		_ = conn.Close()
-		return nil, net.ErrClosed
-	}
-	tracked := &trackedConn{Conn: conn, stream: s, onClose: onClose}
-	if onClose != nil {
-		s.accepted.Add(1)
-	}
-	s.open[tracked] = struct{}{}
-	return tracked, nil
-}
-
-// trackedConn is a connection that removes itself from its streamLayer when it is
-// closed.
-type trackedConn struct {
-	net.Conn
-	stream  *streamLayer
-	onClose func()
-	once    sync.Once
-}
-
-func (c *trackedConn) Close() error {
-	err := c.Conn.Close()
-	c.once.Do(func() {
-		c.stream.mu.Lock()
-		delete(c.stream.open, c)
-		c.stream.mu.Unlock()
-		if c.onClose != nil {
-			c.onClose()
-		}
-	})
-	return err
-}
-
-// advertisedAddr is a host:port that implements net.Addr.
-type advertisedAddr string
-
-func (a advertisedAddr) Network() string { return "tcp" }
-func (a advertisedAddr) String() string  { return string(a) }

@@ -1,0 +1,112 @@
+package consensus
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// streamLayer implements raft.StreamLayer with a listener and a Dial function. It
+// tracks open connections so that Close can close them all.
+type streamLayer struct {
+	net.Listener
+	address  string
+	dial     Dial
+	ctx      context.Context // canceled by Close: the library's Dial takes no context
+	cancel   context.CancelFunc
+	accepted sync.WaitGroup // accepted connections that the library still uses
+
+	mu     sync.Mutex
+	closed bool
+	open   map[*trackedConn]struct{}
+}
+
+func newStreamLayer(address string, listener net.Listener, dial Dial) *streamLayer {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &streamLayer{Listener: listener, address: address, dial: dial, ctx: ctx, cancel: cancel, open: make(map[*trackedConn]struct{})}
+}
+
+// Addr returns the address that this node advertises to its peers.
+func (s *streamLayer) Addr() net.Addr { return advertisedAddr(s.address) }
+
+// Accept implements net.Listener.
+func (s *streamLayer) Accept() (net.Conn, error) {
+	conn, err := s.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return s.track(conn, s.accepted.Done)
+}
+
+// Dial implements raft.StreamLayer.
+func (s *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
+	defer cancel()
+	node, address := splitDialTarget(to)
+	conn, err := s.dial(ctx, address, node)
+	if err != nil {
+		return nil, fmt.Errorf("dial %s at %s: %w", node, address, err)
+	}
+	return s.track(conn, nil)
+}
+
+// Close implements net.Listener.
+func (s *streamLayer) Close() error {
+	s.cancel()
+	err := s.Listener.Close()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closed = true
+	for conn := range s.open {
+		_ = conn.Conn.Close() // the user of conn gets an error and closes it
+	}
+	return err
+}
+
+// track adds conn to the open connections. onClose is not nil for accepted connections.
+func (s *streamLayer) track(conn net.Conn, onClose func()) (net.Conn, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		_ = conn.Close()
+		return nil, net.ErrClosed
+	}
+	tracked := &trackedConn{Conn: conn, stream: s, onClose: onClose}
+	if onClose != nil {
+		s.accepted.Add(1)
+	}
+	s.open[tracked] = struct{}{}
+	return tracked, nil
+}
+
+// trackedConn is a connection that removes itself from its streamLayer when it is
+// closed.
+type trackedConn struct {
+	net.Conn
+	stream  *streamLayer
+	onClose func()
+	once    sync.Once
+}
+
+func (c *trackedConn) Close() error {
+	err := c.Conn.Close()
+	c.once.Do(func() {
+		c.stream.mu.Lock()
+		delete(c.stream.open, c)
+		c.stream.mu.Unlock()
+		if c.onClose != nil {
+			c.onClose()
+		}
+	})
+	return err
+}
+
+// advertisedAddr is a host:port that implements net.Addr.
+type advertisedAddr string
+
+func (a advertisedAddr) Network() string { return "tcp" }
+func (a advertisedAddr) String() string  { return string(a) }
