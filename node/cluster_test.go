@@ -415,38 +415,40 @@ func TestWatchStreamsEventsOfAnotherNode(t *testing.T) {
 	})
 }
 
+// postAs calls n1 as a node with the identity would, and returns the status of the answer.
+func (c *testCluster) postAs(id peer.Identity, path, body string) (status int, err error) {
+	t := c.t
+	listener, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	port := peer.NewPort(listener, networkOf(t).Dial, id, discardLog())
+	defer port.Close()
+	address := c.nodes["n1"].clusterStatus(t).Nodes[0].Peer
+	client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return port.Dial(ctx, peer.Call, address, "n1")
+	}}}
+	defer client.CloseIdleConnections()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://n1"+path, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer, err := client.Do(r)
+	if err != nil {
+		return 0, err
+	}
+	return answer.StatusCode, answer.Body.Close()
+}
+
 func TestNodeCannotRenewTheLeaseOfAnother(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := startCluster(t, newExchange(t), "n1")
-		id, err := peer.NewIdentity(c.secret, "n2", time.Now())
+		id, err := peer.NewMemberIdentity(c.secret, "n2", time.Now(), peer.Claims{}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		listener, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		port := peer.NewPort(listener, networkOf(t).Dial, id, discardLog())
-		defer port.Close()
-		status, err := c.nodes["n1"].Cluster(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		client := &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return port.Dial(ctx, peer.Call, status.Nodes[0].Peer, "n1")
-		}}}
-		defer client.CloseIdleConnections()
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://n1/renew", strings.NewReader(`{"node":"n1","run":1}`))
-		if err != nil {
-			t.Fatal(err)
-		}
-		answer, err := client.Do(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer answer.Body.Close()
-		if answer.StatusCode != http.StatusForbidden {
-			t.Errorf("status %d, want 403", answer.StatusCode)
+		if status, err := c.postAs(id, "/renew", `{"node":"n1","run":1}`); err != nil || status != http.StatusForbidden {
+			t.Errorf("status %d, %v; want 403", status, err)
 		}
 	})
 }

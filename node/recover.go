@@ -13,6 +13,7 @@ import (
 	"hedgehog/cluster/consensus"
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 )
 
 // ErrNotRecoverable is returned if a data directory does not have the state of a cluster with the
@@ -48,7 +49,7 @@ func ReadRecoveryState(ctx context.Context, dataDir, node string) (RecoveryState
 }
 
 // Recover makes the node the only member of its cluster, with the state in its data directory. All
-// other nodes have to join again, with an empty data directory unless RecoveryState.Converted is set. Changes that
+// other nodes have to join again, after Reset unless RecoveryState.Converted is set. Changes that
 // this node has not received are lost. It returns sqlite.ErrLocked if the node is running.
 func Recover(ctx context.Context, dataDir, node string) (RecoveryState, error) {
 	db, found, err := openRecoverable(ctx, dataDir, node)
@@ -58,7 +59,11 @@ func Recover(ctx context.Context, dataDir, node string) (RecoveryState, error) {
 	if found.Converted { // the node begins a new cluster when it starts
 		return found, errors.Join(db.Replicated.DeleteMembers(ctx), db.Close())
 	}
-	alone := []consensus.Server{{Name: found.Node, Address: found.address, Voter: true}}
+	directory, _, err := member.DirectoryID(dataDir)
+	if err != nil {
+		return RecoveryState{}, errors.Join(err, db.Close())
+	}
+	alone := []consensus.Server{{Name: found.Node, Directory: directory, Address: found.address, Voter: true}}
 	err = consensus.Recover(dataDir, recovered{member.StateMachine{DB: db.Replicated}}, alone)
 	return found, errors.Join(err, db.Close())
 }
@@ -115,13 +120,19 @@ func openRecoverable(ctx context.Context, dataDir, node string) (_ *storage.DB, 
 		}
 	}
 	slices.Sort(found.Others)
-	for _, s := range state.Symbols {
-		if s.Enabled {
-			found.Symbols++
-		}
-	}
+	found.Symbols = countEnabled(state.Symbols)
 	if found.Node == "" {
 		return nil, RecoveryState{}, fmt.Errorf("%w: %q is not one of its members %v", ErrNotRecoverable, node, found.Others)
 	}
 	return db, found, nil
+}
+
+// countEnabled returns the number of symbols that a node should run.
+func countEnabled(symbols []replicated.ClusterSymbol) (count int) {
+	for _, s := range symbols {
+		if s.Enabled {
+			count++
+		}
+	}
+	return count
 }

@@ -185,9 +185,16 @@ func createCluster(ctx context.Context, dir, name, former string, db *storage.DB
 	if err != nil {
 		return err
 	}
+	directory, _, err := member.DirectoryID(dir)
+	if err != nil {
+		return err
+	}
 	// The address is replaced when the node starts.
-	self := consensus.Server{Name: name, Address: "127.0.0.1:1", Voter: true}
+	self := consensus.Server{Name: name, Directory: directory, Address: "127.0.0.1:1", Voter: true}
 	if err := consensus.Create(dir, recovered{member.StateMachine{DB: db.Replicated}}, term, self); err != nil {
+		return err
+	}
+	if err := member.StoreDirectoryID(dir, directory); err != nil {
 		return err
 	}
 	prefix := strings.TrimSuffix(trader.ClusterPrefix(former), "-")

@@ -50,6 +50,14 @@ func addresses(text string) map[string]string {
 	return m
 }
 
+// online returns the nodes with the addresses, by name.
+func online(addresses map[string]string) (nodes []consensus.Node) {
+	for name, address := range addresses {
+		nodes = append(nodes, consensus.Node{Name: name, Address: address})
+	}
+	return nodes
+}
+
 func TestChooseServers(t *testing.T) {
 	for _, c := range []struct{ name, current, alive, gone, leader, want string }{
 		{"a single node is a voter", "a*", "a", "", "a", "a*"},
@@ -73,9 +81,51 @@ func TestChooseServers(t *testing.T) {
 		{"nothing changes if nobody can vote", "a* b*", "", "a b", "a", "a* b*"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := consensus.ChooseServers(parseServers(c.current), addresses(c.alive), set(c.gone), c.leader)
+			got := consensus.ChooseServers(parseServers(c.current), online(addresses(c.alive)), set(c.gone), c.leader)
 			if formatServers(got) != c.want {
 				t.Fatalf("got %s, want %s", formatServers(got), c.want)
+			}
+		})
+	}
+}
+
+// parseNodes parses a list such as "a b:east c- d! e+". b is in the zone east, c is draining, d must not vote, and e has
+// a new directory.
+func parseNodes(text string) (nodes []consensus.Node) {
+	for _, word := range strings.Fields(text) {
+		name, zone, _ := strings.Cut(strings.TrimRight(word, "-!+"), ":")
+		n := consensus.Node{Name: name, Address: "at-" + name, Zone: zone, Draining: strings.HasSuffix(word, "-"), Ineligible: strings.HasSuffix(word, "!")}
+		if strings.HasSuffix(word, "+") {
+			n.Directory = "new"
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+func TestChooseServersConsidersZonesDrainsAndDirectories(t *testing.T) {
+	for _, c := range []struct{ name, current, online, want string }{
+		{"no zone has a majority", "a* b* c* d* e* f g", "a:x b:x c:x d:y e:y f:z g:z", "a* b* c d* e* f* g"},
+		{"three voters are in three zones", "a* b* c* d", "a:x b:x c:y d:z", "a* b c* d*"},
+		{"an online node in a full zone is better than an offline voter", "a* b* c* d", "a:x b:x d:x", "a* b* c d*"},
+		{"the only voter hands over its vote", "a* b", "a- b", "a b*"},
+		{"a draining voter is not needed by the other two", "a* b* c*", "a- b c", "a* b* c*"},
+		{"a spare node replaces a draining voter", "a* b* c* d", "a b- c d", "a* b c* d*"},
+		{"the node that stays gets the quorum", "a* b* c*", "a- b- c", "a b c*"},
+		{"the quorum does not depend on a draining node while one is offline", "a* b* c*", "a b-", "a* b c"},
+		{"nothing changes if all are draining", "a* b* c*", "a- b- c-", "a* b* c*"},
+		{"a draining node replaces an offline voter", "a* b* c* d", "a b d-", "a* b* c d*"},
+		{"an ineligible node loses its vote to a spare node", "a* b* c* d", "a b! c d", "a* b c* d*"},
+		{"an ineligible leader loses its vote without a replacement", "a* b* c*", "a! b c", "a b* c"},
+		{"a node with a new directory is a newcomer", "a* b* c* d", "a b+ c d", "a* b c* d*"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got := consensus.ChooseServers(parseServers(c.current), parseNodes(c.online), nil, "a")
+			if formatServers(got) != c.want {
+				t.Fatalf("got %s, want %s", formatServers(got), c.want)
+			}
+			if again := consensus.ChooseServers(got, parseNodes(c.online), nil, "a"); !slices.Equal(again, got) {
+				t.Fatalf("%s changes to %s", formatServers(got), formatServers(again))
 			}
 		})
 	}
@@ -84,7 +134,7 @@ func TestChooseServers(t *testing.T) {
 func TestChooseServersPrefersAddressesOfOnlineNodes(t *testing.T) {
 	current := parseServers("a* b* c*")
 	alive := map[string]string{"a": "at-a", "b": "moved", "d": "at-c"}
-	got := consensus.ChooseServers(current, alive, nil, "a")
+	got := consensus.ChooseServers(current, online(alive), nil, "a")
 	want := []consensus.Server{{Name: "a", Address: "at-a", Voter: true}, {Name: "b", Address: "moved", Voter: true}, {Name: "d", Address: "at-c", Voter: true}}
 	if !slices.Equal(got, want) {
 		t.Fatalf("got %+v, want %+v: c is offline and d has its address", got, want)
@@ -127,7 +177,7 @@ func drawSituation(t *rapid.T) situation {
 func TestChooseServersKeepsQuorumLeaderAndMembers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSituation(t)
-		got := consensus.ChooseServers(s.current, s.alive, s.gone, s.leader)
+		got := consensus.ChooseServers(s.current, online(s.alive), s.gone, s.leader)
 		if s.leader == "" {
 			return // no voter is online
 		}
@@ -185,13 +235,13 @@ func quorumOf(servers []consensus.Server, alive map[string]string, gone map[stri
 func TestChooseServersIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSituation(t)
-		once := consensus.ChooseServers(s.current, s.alive, s.gone, s.leader)
-		twice := consensus.ChooseServers(once, s.alive, s.gone, s.leader)
+		once := consensus.ChooseServers(s.current, online(s.alive), s.gone, s.leader)
+		twice := consensus.ChooseServers(once, online(s.alive), s.gone, s.leader)
 		if s.leader != "" && !slices.Equal(once, twice) {
 			t.Fatalf("%s, then %s", formatServers(once), formatServers(twice))
 		}
 		shuffled := rapid.Permutation(s.current).Draw(t, "order")
-		if other := consensus.ChooseServers(shuffled, s.alive, s.gone, s.leader); s.leader != "" && !slices.Equal(once, other) {
+		if other := consensus.ChooseServers(shuffled, online(s.alive), s.gone, s.leader); s.leader != "" && !slices.Equal(once, other) {
 			t.Fatalf("%s, in another order %s", formatServers(once), formatServers(other))
 		}
 	})
@@ -203,11 +253,13 @@ func apply(t *rapid.T, servers []consensus.Server, kind string, s consensus.Serv
 	at := slices.IndexFunc(servers, func(o consensus.Server) bool { return o.Name == s.Name })
 	switch {
 	case kind == "add" && at < 0:
-		servers = append(servers, consensus.Server{Name: s.Name, Address: s.Address})
+		servers = append(servers, consensus.Server{Name: s.Name, Directory: s.Directory, Address: s.Address})
+	case at >= 0 && servers[at].Directory != s.Directory:
+		t.Fatalf("%s %+v, which has another directory in %+v", kind, s, servers)
 	case kind == "add" && !servers[at].Voter:
 		servers[at].Address = s.Address
 	case kind == "promote" && at >= 0:
-		servers[at] = consensus.Server{Name: s.Name, Address: s.Address, Voter: true}
+		servers[at] = consensus.Server{Name: s.Name, Directory: s.Directory, Address: s.Address, Voter: true}
 	case kind == "demote" && at >= 0:
 		servers[at].Voter = false
 	case kind == "remove" && at >= 0 && !servers[at].Voter:

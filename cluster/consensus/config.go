@@ -79,9 +79,6 @@ type Config struct {
 	Dir string
 	// Timing holds the timeouts.
 	Timing Timing
-	// Bootstrap makes a node without Raft state the only voter of a new group. It must
-	// be false for a node that joins a group: the leader adds it.
-	Bootstrap bool
 	// SnapshotThreshold is the number of new log entries after which a snapshot is
 	// taken and the log is truncated.
 	SnapshotThreshold uint64
@@ -91,6 +88,15 @@ type Config struct {
 	// TrailingLogs is the number of log entries to keep before a snapshot, so that a
 	// follower that was briefly offline can catch up without the whole snapshot.
 	TrailingLogs uint64
+}
+
+// Start is the part of the configuration that a new node knows only after it has met the other nodes.
+type Start struct {
+	// Directory is the id of the node's data directory; see Server. It must change when Dir/raft is deleted, and only then.
+	Directory string
+	// Bootstrap makes a node without Raft state the only voter of a new group. It must
+	// be false for a node that joins a group: the leader adds it.
+	Bootstrap bool
 }
 
 // DefaultConfig returns the configuration of a node that joins a group, with LANTiming.
@@ -106,9 +112,9 @@ func DefaultConfig(name, dir string) Config {
 }
 
 // raftConfig converts c to the configuration of the Raft library.
-func (c Config) raftConfig(logger hclog.Logger) *raft.Config {
+func (c Config) raftConfig(start Start, logger hclog.Logger) *raft.Config {
 	conf := raft.DefaultConfig()
-	conf.LocalID = raft.ServerID(c.Name)
+	conf.LocalID = Server{Name: c.Name, Directory: start.Directory}.id()
 	conf.HeartbeatTimeout = c.Timing.Heartbeat
 	conf.ElectionTimeout = c.Timing.Election
 	conf.LeaderLeaseTimeout = c.Timing.LeaderLease

@@ -36,9 +36,9 @@ type Consensus struct {
 
 // New returns a Consensus, which takes ownership of listener. The listener must accept
 // authenticated peers only, and dial must verify that it has reached the requested
-// node.
+// server.
 func New(config Config, fsm StateMachine, listener net.Listener, dial Dial, log *slog.Logger) (*Consensus, error) {
-	if err := raft.ValidateConfig(config.raftConfig(nil)); err != nil {
+	if err := raft.ValidateConfig(config.raftConfig(Start{}, nil)); err != nil {
 		return nil, fmt.Errorf("consensus config: %w", err)
 	}
 	if config.Address == "" {
@@ -63,7 +63,7 @@ func New(config Config, fsm StateMachine, listener net.Listener, dial Dial, log 
 // timeouts. Run returns ErrCorrupt or ErrInUse if the Raft directory cannot be opened,
 // ErrApply if the state machine fails, and another error if the log cannot grow. It can be
 // called only once.
-func (c *Consensus) Run(ctx context.Context) error {
+func (c *Consensus) Run(ctx context.Context, start Start) error {
 	c.mu.Lock()
 	again := c.started
 	c.started = true
@@ -72,7 +72,7 @@ func (c *Consensus) Run(ctx context.Context) error {
 		return fmt.Errorf("run consensus again: %w", ErrStopped)
 	}
 	defer close(c.stopped)
-	instance, err := c.open()
+	instance, err := c.open(start)
 	if err != nil {
 		_ = c.listener.Close()
 		return fmt.Errorf("consensus of %s: %w", c.config.Name, err)
@@ -118,7 +118,7 @@ type raftInstance struct {
 }
 
 // open opens the Raft directory and starts the library.
-func (c *Consensus) open() (*raftInstance, error) {
+func (c *Consensus) open(start Start) (*raftInstance, error) {
 	fsm, err := newApplier(c.fsm)
 	if err != nil {
 		return nil, err
@@ -134,11 +134,11 @@ func (c *Consensus) open() (*raftInstance, error) {
 	}
 	i := &raftInstance{stores: stores, fsm: fsm, logger: logger, leaderNotices: make(chan bool)}
 	i.transport = newTransport(c.config.Address, c.listener, c.dial, c.config.Timing.RPC, c.acks, logger)
-	conf := c.config.raftConfig(logger)
+	conf := c.config.raftConfig(start, logger)
 	conf.NoSnapshotRestoreOnStart = !restore
 	conf.NotifyCh = i.leaderNotices
-	if c.config.Bootstrap {
-		err = stores.bootstrap(conf, Server{Name: c.config.Name, Address: c.config.Address, Voter: true}, i.transport)
+	if start.Bootstrap {
+		err = stores.bootstrap(conf, Server{Name: c.config.Name, Directory: start.Directory, Address: c.config.Address, Voter: true}, i.transport)
 	}
 	if err == nil {
 		i.raft, err = stores.start(conf, fsm, i.transport)
@@ -147,7 +147,7 @@ func (c *Consensus) open() (*raftInstance, error) {
 		return nil, errors.Join(err, i.transport.Close(), stores.close())
 	}
 	i.transport.attach(i.raft)
-	if group := c.servers(i.raft); len(group) > 0 && !hasOtherVoter(group, c.config.Name) {
+	if group := c.servers(i.raft); isOnlyVoter(group, conf.LocalID) {
 		i.transport.startElection() // the only voter has no leader to wait for
 	}
 	return i, nil
@@ -174,9 +174,9 @@ func (c *Consensus) prepareShutdown(ctx context.Context, r *raft.Raft) {
 	answered := make(chan struct{})
 	go func() { // after the time limit, it ends with the library
 		if hasOtherVoter(c.servers(r), c.config.Name) && r.State() == raft.Leader {
-			voter, err := c.transferTarget(r, "")
+			target, err := c.transferTarget(r, "")
 			if err == nil {
-				err = r.LeadershipTransferToServer(raft.ServerID(voter.Name), raft.ServerAddress(voter.Address)).Error()
+				err = r.LeadershipTransferToServer(target.id(), raft.ServerAddress(target.Address)).Error()
 			}
 			if err != nil {
 				c.log.Warn("leadership transfer failed", "error", err)

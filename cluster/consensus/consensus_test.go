@@ -16,7 +16,7 @@ import (
 
 func TestASingleNodeAppliesEachCommandOnceAcrossRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap)
+		n := newNode(t, newNetwork(), "n1").founding()
 		var want []string
 		for run := range 3 {
 			leader(t, n.start(t))
@@ -42,7 +42,7 @@ func TestASingleNodeAppliesEachCommandOnceAcrossRestarts(t *testing.T) {
 
 func TestTheOnlyVoterDoesNotWaitForALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap)
+		n := newNode(t, newNetwork(), "n1").founding()
 		for range 2 {
 			began := time.Now()
 			leader(t, n.start(t))
@@ -58,7 +58,7 @@ func TestTheOnlyVoterDoesNotWaitForALeader(t *testing.T) {
 
 func TestProposeReturnsTheErrorOfTheStateMachine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap).start(t)
+		n := newNode(t, newNetwork(), "n1").founding().start(t)
 		leader(t, n)
 		if _, err := n.Propose(timeout(t), []byte("refuse no such symbol")); err == nil || err.Error() != "no such symbol" {
 			t.Fatalf("got %v", err)
@@ -70,7 +70,7 @@ func TestProposeReturnsTheErrorOfTheStateMachine(t *testing.T) {
 
 func TestProposeRejectsCommandsThatAreTooLarge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap).start(t)
+		n := newNode(t, newNetwork(), "n1").founding().start(t)
 		leader(t, n)
 		n.propose(t, strings.Repeat("x", consensus.MaxCommandSize))
 		if _, err := n.Propose(timeout(t), make([]byte, consensus.MaxCommandSize+1)); !errors.Is(err, consensus.ErrTooLarge) {
@@ -188,7 +188,7 @@ func TestTransferLeadershipToAVoter(t *testing.T) {
 func TestTransferLeadershipToANonVoterFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := newNetwork()
-		n1 := leader(t, newNode(t, network, "n1", bootstrap).start(t))
+		n1 := leader(t, newNode(t, network, "n1").founding().start(t))
 		n2 := newNode(t, network, "n2").start(t)
 		if err := n1.SetServers(timeout(t), []consensus.Server{n1.server(true), n2.server(false)}); err != nil {
 			t.Fatal(err)
@@ -203,7 +203,7 @@ func TestTransferLeadershipToANonVoterFails(t *testing.T) {
 
 func TestLeadershipChangesArePublished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap).start(t)
+		n := newNode(t, newNetwork(), "n1").founding().start(t)
 		won := <-n.LeadershipChanged()
 		if !won.Leading || won.Term == 0 || won.Term != n.Term() || won.Since.IsZero() {
 			t.Fatalf("got %+v in term %d", won, n.Term())
@@ -274,7 +274,7 @@ func TestProposeReturnsWhenItsContextIsDone(t *testing.T) {
 
 func TestCallsAfterRunReturnErrStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap).start(t)
+		n := newNode(t, newNetwork(), "n1").founding().start(t)
 		leader(t, n)
 		if err := n.stop(t); err != nil {
 			t.Fatal(err)
@@ -287,7 +287,7 @@ func TestCallsAfterRunReturnErrStopped(t *testing.T) {
 			"barrier":     n.Barrier(timeout(t)),
 			"set servers": n.SetServers(timeout(t), []consensus.Server{n.server(true)}),
 			"transfer":    n.TransferLeadership(timeout(t), "n2"),
-			"run":         n.Run(t.Context()),
+			"run":         n.Run(t.Context(), consensus.Start{}),
 		} {
 			if !errors.Is(err, consensus.ErrStopped) {
 				t.Errorf("%s: %v", what, err)
@@ -319,7 +319,7 @@ func TestRunLeavesNoGoroutines(t *testing.T) {
 func TestFieldsOfTheLibraryAreReadableInJSONLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		n := newNode(t, newNetwork(), "n1", bootstrap)
+		n := newNode(t, newNetwork(), "n1").founding()
 		n.log = slog.New(slog.NewJSONHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		leader(t, n.start(t))
 		if err := n.stop(t); err != nil {

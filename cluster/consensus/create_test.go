@@ -12,7 +12,7 @@ import (
 func TestCreateStartsAGroupWithAnExistingState(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := newNetwork()
-		old := leader(t, newNode(t, network, "old", bootstrap).start(t))
+		old := leader(t, newNode(t, network, "old").founding().start(t))
 		want := []string{"a", "b"}
 		for _, command := range want {
 			old.propose(t, command)
@@ -24,7 +24,7 @@ func TestCreateStartsAGroupWithAnExistingState(t *testing.T) {
 		n := newNode(t, network, "n1")
 		n.fsm = old.fsm // restored from a backup
 		const term = 7
-		if err := consensus.Create(n.dir, n.fsm, term, consensus.Server{Name: "n1", Address: "127.0.0.1:1", Voter: true}); err != nil {
+		if err := consensus.Create(n.dir, n.fsm, term, consensus.Server{Name: "n1", Directory: n.begin.Directory, Address: "127.0.0.1:1", Voter: true}); err != nil {
 			t.Fatal(err)
 		}
 		if err := consensus.Create(n.dir, n.fsm, term, n.server(true)); !errors.Is(err, os.ErrExist) {

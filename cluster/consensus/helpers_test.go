@@ -162,6 +162,7 @@ type node struct {
 	name   string
 	dir    string
 	config consensus.Config
+	begin  consensus.Start
 	fsm    *testFSM
 	net    *network
 	log    *slog.Logger
@@ -176,10 +177,18 @@ func newNode(tb testing.TB, n *network, name string, change ...func(*consensus.C
 	for _, f := range change {
 		f(&config)
 	}
-	return &node{name: name, dir: config.Dir, config: config, fsm: newTestFSM(tb), net: n, log: slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.created++
+	begin := consensus.Start{Directory: fmt.Sprint("d", n.created)}
+	return &node{name: name, dir: config.Dir, config: config, begin: begin, fsm: newTestFSM(tb), net: n, log: slog.New(slog.NewTextHandler(tb.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))}
 }
 
-func bootstrap(c *consensus.Config) { c.Bootstrap = true }
+// founding makes the node the only voter of a new group when it starts.
+func (n *node) founding() *node {
+	n.begin.Bootstrap = true
+	return n
+}
 
 // start runs the node at a new address until stop is called or the test ends.
 func (n *node) start(tb testing.TB) *node {
@@ -195,7 +204,7 @@ func (n *node) startAt(tb testing.TB, address string) *node {
 		tb.Fatal(err)
 	}
 	n.net.mu.Lock()
-	n.net.at[n.name] = listener.Addr().String()
+	n.net.at[n.name], n.net.directories[n.name] = listener.Addr().String(), n.begin.Directory
 	n.net.mu.Unlock()
 	n.Consensus, err = consensus.New(n.config, n.fsm, listener, n.net.dial(n.name), n.log)
 	if err != nil {
@@ -203,8 +212,8 @@ func (n *node) startAt(tb testing.TB, address string) *node {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	run := n.Consensus.Run
-	go func() { ended <- run(ctx); close(ended) }()
+	run, begin := n.Consensus.Run, n.begin
+	go func() { ended <- run(ctx, begin); close(ended) }()
 	n.cancel, n.ended = cancel, ended
 	tb.Cleanup(func() { // otherwise its shutdown would take a minute
 		cancel()
@@ -255,7 +264,11 @@ func (n *node) address() string {
 }
 
 func (n *node) server(voter bool) consensus.Server {
-	return consensus.Server{Name: n.name, Address: n.address(), Voter: voter}
+	return consensus.Server{Name: n.name, Directory: n.begin.Directory, Address: n.address(), Voter: voter}
+}
+
+func (n *node) online() consensus.Node {
+	return consensus.Node{Name: n.name, Directory: n.begin.Directory, Address: n.address()}
 }
 
 // propose proposes the command and waits until it is applied.
@@ -311,7 +324,7 @@ func leader(tb testing.TB, nodes ...*node) *node {
 func newCluster(tb testing.TB, size int, change ...func(*consensus.Config)) (*network, []*node) {
 	tb.Helper()
 	network := newNetwork()
-	nodes := []*node{newNode(tb, network, "n1", append(change, bootstrap)...).start(tb)}
+	nodes := []*node{newNode(tb, network, "n1", change...).founding().start(tb)}
 	want := []consensus.Server{nodes[0].server(true)}
 	for i := 2; i <= size; i++ {
 		n := newNode(tb, network, fmt.Sprintf("n%d", i), change...).start(tb)

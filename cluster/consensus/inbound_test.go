@@ -80,7 +80,7 @@ func malformedMessages(tb testing.TB) map[string][]byte {
 
 func TestMalformedMessagesAreRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := leader(t, newNode(t, newNetwork(), "n1", bootstrap).start(t))
+		n := leader(t, newNode(t, newNetwork(), "n1").founding().start(t))
 		n.propose(t, "before")
 		term := n.Term()
 		for name, data := range malformedMessages(t) {
@@ -99,7 +99,7 @@ func FuzzPeerBytes(f *testing.F) {
 		f.Add(data)
 	}
 	f.Add(message(f, appendEntries, raft.AppendEntriesRequest{RPCHeader: header(), Entries: []*raft.Log{{Index: 1, Term: 1}}}))
-	n := leader(f, newNode(f, newNetwork(), "n1", bootstrap).start(f))
+	n := leader(f, newNode(f, newNetwork(), "n1").founding().start(f))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sendRaw(t, n, data)
 		if n.Servers() == nil || n.Term() == 0 {

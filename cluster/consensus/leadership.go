@@ -44,8 +44,8 @@ func (c *Consensus) Leader() (Server, bool) {
 	if r == nil {
 		return Server{}, false
 	}
-	address, name := r.LeaderWithID()
-	return Server{Name: string(name), Address: string(address), Voter: true}, name != ""
+	address, id := r.LeaderWithID()
+	return serverOf(id, address, true), id != ""
 }
 
 // HasQuorum reports whether the group can commit commands, as far as this node knows. A
@@ -77,10 +77,10 @@ func (c *Consensus) TransferLeadership(ctx context.Context, to string) error {
 	if r == nil {
 		return fmt.Errorf("transfer leadership: %w", ErrStopped)
 	}
-	voter, err := c.awaitTransferTarget(ctx, r, to)
+	target, err := c.awaitTransferTarget(ctx, r, to)
 	if err == nil {
 		_, err = c.call(ctx, func(r *raft.Raft, _ time.Duration) raft.Future {
-			return r.LeadershipTransferToServer(raft.ServerID(voter.Name), raft.ServerAddress(voter.Address))
+			return r.LeadershipTransferToServer(target.id(), raft.ServerAddress(target.Address))
 		})
 	}
 	if err != nil {

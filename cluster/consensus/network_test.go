@@ -23,6 +23,9 @@ type network struct {
 	at     map[string]string        // node to address
 	reads  map[string]chan struct{} // by node: blocks reads on the connections that it has made
 	writes map[string]chan struct{} // by node: blocks writes on these connections
+
+	directories map[string]string // by node
+	created     int               // number of nodes
 }
 
 // link is a connection from one node to another.
@@ -39,18 +42,22 @@ func newNetwork() *network {
 		at:     make(map[string]string),
 		reads:  make(map[string]chan struct{}),
 		writes: make(map[string]chan struct{}),
+
+		directories: make(map[string]string),
 	}
 }
 
 func (n *network) dial(from string) consensus.Dial {
-	return func(ctx context.Context, address, to string) (net.Conn, error) {
+	return func(ctx context.Context, server consensus.Server) (net.Conn, error) {
+		address, to := server.Address, server.Name
 		n.mu.Lock()
+		directory := n.directories[to]
 		broken, at, frozen := n.cut[pair(from, to)], n.at[to], n.reads[to] != nil
 		n.mu.Unlock()
 		if broken || frozen {
 			return nil, errors.New("the link is cut")
 		}
-		if at != address {
+		if at != address || directory != server.Directory {
 			return nil, fmt.Errorf("%s is not %s", address, to)
 		}
 		conn, err := n.Dial(ctx, "tcp", address)

@@ -21,7 +21,7 @@ func TestAPipelineDoesNotBlockAfterARejection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dial := func(context.Context, string, string) (net.Conn, error) {
+	dial := func(context.Context, Server) (net.Conn, error) {
 		ours, theirs := net.Pipe()
 		go refuse(theirs)
 		return ours, nil

@@ -108,11 +108,11 @@ func (c *Consensus) translateError(r *raft.Raft, err error) error {
 
 // notLeader returns a NotLeaderError, which names the leader if it is another node.
 func (c *Consensus) notLeader(r *raft.Raft) error {
-	address, name := r.LeaderWithID()
-	if name == "" || string(name) == c.config.Name {
-		return &NotLeaderError{}
+	address, id := r.LeaderWithID()
+	if leader := serverOf(id, address, true); id != "" && leader.Name != c.config.Name {
+		return &NotLeaderError{Leader: leader}
 	}
-	return &NotLeaderError{Leader: Server{Name: string(name), Address: string(address), Voter: true}}
+	return &NotLeaderError{}
 }
 
 // remainingTime returns the time until ctx's deadline, or 0 if it has none, as the

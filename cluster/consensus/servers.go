@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -13,9 +14,26 @@ import (
 // Server is a member of the group. A server that is not a Voter replicates the log, but
 // does not vote.
 type Server struct {
-	Name    string
-	Address string // host:port of its Raft
-	Voter   bool
+	Name string
+	// Directory is the id of the node's data directory. A node that returns with another one is another server: it has
+	// none of the votes and entries of the former. It is empty for a server that is known by its name alone.
+	Directory string
+	Address   string // host:port of its Raft
+	Voter     bool
+}
+
+// id returns the id by which the library knows the server.
+func (s Server) id() raft.ServerID {
+	if s.Directory == "" {
+		return raft.ServerID(s.Name)
+	}
+	return raft.ServerID(s.Name + "/" + s.Directory)
+}
+
+// serverOf is the inverse of Server.id.
+func serverOf(id raft.ServerID, address raft.ServerAddress, voter bool) Server {
+	name, directory, _ := strings.Cut(string(id), "/")
+	return Server{Name: name, Directory: directory, Address: string(address), Voter: voter}
 }
 
 // Servers returns the members of the group, sorted by name. The latest change may not
@@ -40,7 +58,7 @@ func (c *Consensus) servers(r *raft.Raft) []Server {
 func servers(conf raft.Configuration) []Server {
 	list := make([]Server, len(conf.Servers))
 	for i, s := range conf.Servers {
-		list[i] = Server{Name: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter}
+		list[i] = serverOf(s.ID, s.Address, s.Suffrage == raft.Voter)
 	}
 	slices.SortFunc(list, func(a, b Server) int { return cmp.Compare(a.Name, b.Name) })
 	return list
@@ -54,7 +72,7 @@ func configuration(servers []Server) raft.Configuration {
 		if s.Voter {
 			suffrage = raft.Voter
 		}
-		conf.Servers = append(conf.Servers, raft.Server{Suffrage: suffrage, ID: raft.ServerID(s.Name), Address: raft.ServerAddress(s.Address)})
+		conf.Servers = append(conf.Servers, raft.Server{Suffrage: suffrage, ID: s.id(), Address: raft.ServerAddress(s.Address)})
 	}
 	return conf
 }
@@ -87,6 +105,10 @@ func validateServers(servers []Server) error {
 
 func hasOtherVoter(servers []Server, self string) bool {
 	return slices.ContainsFunc(servers, func(s Server) bool { return s.Voter && s.Name != self })
+}
+
+func isOnlyVoter(servers []Server, id raft.ServerID) bool {
+	return len(servers) > 0 && !slices.ContainsFunc(servers, func(s Server) bool { return s.Voter && s.id() != id })
 }
 
 // SetServers changes the members of the group to want, one committed step at a time.
@@ -158,7 +180,7 @@ func (c *Consensus) applyStep(ctx context.Context, s step) (uint64, error) {
 		}
 		return 0, &NotLeaderError{}
 	}
-	id, address := raft.ServerID(s.server.Name), raft.ServerAddress(s.server.Address)
+	id, address := s.server.id(), raft.ServerAddress(s.server.Address)
 	future, err := c.call(ctx, func(r *raft.Raft, timeout time.Duration) raft.Future {
 		switch s.kind {
 		case stepAdd:

@@ -13,7 +13,7 @@ import (
 
 func TestSetServersRejectsInvalidGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := leader(t, newNode(t, newNetwork(), "n1", bootstrap).start(t))
+		n := leader(t, newNode(t, newNetwork(), "n1").founding().start(t))
 		me := n.server(true)
 		for want, servers := range map[string][]consensus.Server{
 			"no voter":     {n.server(false)},
@@ -34,7 +34,7 @@ func TestSetServersRejectsInvalidGroups(t *testing.T) {
 
 func TestAnOfflineNodeIsNotPromoted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := leader(t, newNode(t, newNetwork(), "n1", bootstrap).start(t))
+		n := leader(t, newNode(t, newNetwork(), "n1").founding().start(t))
 		absent := consensus.Server{Name: "n2", Address: "127.0.0.1:1", Voter: true}
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
@@ -55,7 +55,7 @@ func TestAnOfflineVoterIsReplacedAndReturnsAsANonVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network, nodes := newCluster(t, 3)
 		spare := newNode(t, network, "n4").start(t)
-		alive := map[string]string{"n1": nodes[0].address(), "n2": nodes[1].address(), "n4": spare.address()}
+		alive := []consensus.Node{nodes[0].online(), nodes[1].online(), spare.online()}
 		nodes[2].kill(t, nodes[0], nodes[1], spare)
 		choose := func() []consensus.Server {
 			return consensus.ChooseServers(nodes[0].Servers(), alive, nil, "n1")
@@ -68,7 +68,7 @@ func TestAnOfflineVoterIsReplacedAndReturnsAsANonVoter(t *testing.T) {
 		}
 		network.heal()
 		nodes[2].start(t)
-		alive["n3"] = nodes[2].address()
+		alive = append(alive, nodes[2].online())
 		if err := nodes[0].SetServers(timeout(t), choose()); err != nil {
 			t.Fatal(err)
 		}
@@ -77,6 +77,34 @@ func TestAnOfflineVoterIsReplacedAndReturnsAsANonVoter(t *testing.T) {
 		if got := formatServers(nodes[2].Servers()); got != "n1* n2* n3 n4*" {
 			t.Fatalf("group %s", got)
 		}
+	})
+}
+
+func TestAVoterWithANewDirectoryElectsNobodyUntilItHasCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, nodes := newCluster(t, 3)
+		current, outdated := nodes[0], nodes[2]
+		network.split([]string{"n3"}, []string{"n1", "n2"})
+		current.propose(t, "halt")
+		current.kill(t, nodes[1:]...)
+		nodes[1].kill(t, outdated)
+		network.heal()
+		empty := newNode(t, network, "n2").startAt(t, nodes[1].address())
+		time.Sleep(time.Minute)
+		if outdated.HasQuorum() || empty.HasQuorum() {
+			t.Fatal("the empty node has helped to elect a leader")
+		}
+
+		current.startAt(t, current.address())
+		first := leader(t, current, outdated)
+		want := consensus.ChooseServers(first.Servers(), []consensus.Node{current.online(), empty.online(), outdated.online()}, nil, first.name)
+		if err := first.SetServers(timeout(t), want); err != nil {
+			t.Fatal(err)
+		}
+		current.kill(t, empty, outdated)
+		leader(t, empty, outdated).propose(t, "resume")
+		empty.fsm.waitFor(t, []string{"halt", "resume"})
+		outdated.fsm.waitFor(t, []string{"halt", "resume"})
 	})
 }
 

@@ -46,9 +46,14 @@ func (s step) String() string { return fmt.Sprintf("%v %s", s.kind, s.server.Nam
 //   - the leader's own vote
 //
 // A step is postponed if the healthy voters would not be a majority after it. If
-// servers are to swap addresses, one of them is removed and added again.
+// servers are to swap addresses, one of them is removed and added again. So is a server that
+// has another directory.
 func nextStep(current, want []Server, self string, healthy map[string]bool) step {
 	p := plan{current: current, want: byName(want), have: byName(current), self: self, healthy: healthy}
+	maps.DeleteFunc(p.want, func(name string, w Server) bool { // the former server has to go first
+		s, member := p.have[name]
+		return member && s.Directory != w.Directory
+	})
 	for _, find := range []func() (step, bool){p.changeAddress, p.add, p.promote, p.demote, p.remove, p.breakAddressCycle, p.transferLeadership} {
 		if next, ok := find(); ok {
 			return next

@@ -168,7 +168,7 @@ func Recover(dir string, fsm StateMachine, servers []Server) error {
 	if err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
-	err = stores.recover(DefaultConfig(servers[0].Name, dir).raftConfig(logger), applier, servers)
+	err = stores.recover(DefaultConfig(servers[0].Name, dir).raftConfig(Start{Directory: servers[0].Directory}, logger), applier, servers)
 	if err := errors.Join(err, stores.close()); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}

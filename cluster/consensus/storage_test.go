@@ -35,7 +35,7 @@ func TestErrorsOfADamagedDirectorySayWhatToDo(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				n := newNode(t, newNetwork(), "n1", bootstrap).start(t)
+				n := newNode(t, newNetwork(), "n1").founding().start(t)
 				leader(t, n).propose(t, "x")
 				if err := n.stop(t); err != nil {
 					t.Fatal(err)
@@ -58,7 +58,7 @@ func TestErrorsOfADamagedDirectorySayWhatToDo(t *testing.T) {
 
 func TestADirectoryCanBeUsedByOneNodeOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := newNode(t, newNetwork(), "n1", bootstrap).start(t)
+		n := newNode(t, newNetwork(), "n1").founding().start(t)
 		leader(t, n)
 		second := newNode(t, newNetwork(), "n1", func(c *consensus.Config) { c.Dir = n.dir })
 		if err := second.start(t).wait(t); !errors.Is(err, consensus.ErrInUse) || errors.Is(err, consensus.ErrCorrupt) {
@@ -130,7 +130,7 @@ func proposeUntilTwoSnapshots(t *testing.T, n *node) []string {
 func TestANewNodeReceivesASnapshotAndTheLogAfterIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := newNetwork()
-		n1 := leader(t, newNode(t, network, "n1", bootstrap, frequentSnapshots).start(t))
+		n1 := leader(t, newNode(t, network, "n1", frequentSnapshots).founding().start(t))
 		var want []string
 		for i := range 24 { // enough for several log files, because only whole files are deleted
 			want = append(want, strings.Repeat(string(rune('a'+i)), 400<<10))
@@ -151,7 +151,7 @@ func TestANewNodeReceivesASnapshotAndTheLogAfterIt(t *testing.T) {
 
 func TestOnlyAStateOlderThanTheSnapshotIsRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := leader(t, newNode(t, newNetwork(), "n1", bootstrap, frequentSnapshots).start(t))
+		n := leader(t, newNode(t, newNetwork(), "n1", frequentSnapshots).founding().start(t))
 		want := proposeUntilTwoSnapshots(t, n)
 		if err := n.stop(t); err != nil {
 			t.Fatal(err)
@@ -204,7 +204,7 @@ func TestRecoverErrors(t *testing.T) {
 		if err := consensus.Recover(t.TempDir(), newTestFSM(t), parseServers("n1*")); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("an empty directory: %v", err)
 		}
-		n := leader(t, newNode(t, newNetwork(), "n1", bootstrap).start(t))
+		n := leader(t, newNode(t, newNetwork(), "n1").founding().start(t))
 		n.propose(t, "x")
 		if err := n.stop(t); err != nil {
 			t.Fatal(err)

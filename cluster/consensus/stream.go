@@ -46,10 +46,10 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 func (s *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
-	node, address := splitDialTarget(to)
-	conn, err := s.dial(ctx, address, node)
+	server := splitDialTarget(to)
+	conn, err := s.dial(ctx, server)
 	if err != nil {
-		return nil, fmt.Errorf("dial %s at %s: %w", node, address, err)
+		return nil, fmt.Errorf("dial %s at %s: %w", server.Name, server.Address, err)
 	}
 	return s.track(conn, nil)
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Dial connects to the Raft port of a node. address is the one in the replicated
-// configuration; Dial may use a newer one.
-type Dial func(ctx context.Context, address, node string) (net.Conn, error)
+// Dial connects to the Raft port of a server. It must fail if the node there has another name or directory. The
+// server's address is the one in the replicated configuration; Dial may use a newer one.
+type Dial func(ctx context.Context, to Server) (net.Conn, error)
 
 // transport extends the library's network transport. It dials peers by name, records
 // their responses in acks, and validates requests before the library sees them.
@@ -140,7 +140,7 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	sent := t.acks.nextSeq()
 	err := t.NetworkTransport.AppendEntries(id, dialTarget(id, address), req, resp)
 	if !isHeartbeat(req) {
-		t.replicated(id, req.Term, err)
+		t.replicated(serverOf(id, address, false), req.Term, err)
 	}
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	if resp.Success && resp.Term == req.Term {
 		answer = ack{seq: sent, term: req.Term, lastLog: resp.LastLog, at: time.Now()}
 	}
-	t.acks.record(string(id), answer)
+	t.acks.record(serverOf(id, address, false).Name, answer)
 	return nil
 }
 
@@ -160,13 +160,13 @@ func isHeartbeat(req *raft.AppendEntriesRequest) bool {
 // replicated records the outcome of a request with entries or a snapshot. After a failure it blocks until the peer
 // answers a heartbeat, or is no longer a follower of this node in the term. The library doubles its pause with each
 // failure that it sees, up to ten seconds, and does not end the pause when the peer is back.
-func (t *transport) replicated(id raft.ServerID, term uint64, err error) {
-	responses := t.acks.setFailing(string(id), err != nil)
+func (t *transport) replicated(peer Server, term uint64, err error) {
+	responses := t.acks.setFailing(peer.Name, err != nil)
 	for r := t.raft.Load(); err != nil && r != nil; {
 		changed := t.acks.watch()
 		now := leadership(r)
-		follows := slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id })
-		if !now.Leading || now.Term != term || !follows || t.acks.of(string(id)).responses > responses {
+		follows := slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer.id() })
+		if !now.Leading || now.Term != term || !follows || t.acks.of(peer.Name).responses > responses {
 			return
 		}
 		select {
@@ -190,7 +190,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress,
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
 	err := t.NetworkTransport.InstallSnapshot(id, dialTarget(id, address), req, resp, data)
-	t.replicated(id, req.Term, err)
+	t.replicated(serverOf(id, address, false), req.Term, err)
 	return err
 }
 
@@ -199,15 +199,15 @@ func (t *transport) TimeoutNow(id raft.ServerID, address raft.ServerAddress, req
 	return t.NetworkTransport.TimeoutNow(id, dialTarget(id, address), req, resp)
 }
 
-// dialTarget combines a node's name and address. The library passes only an address to
+// dialTarget combines a server's id and address. The library passes only an address to
 // its stream layer.
 func dialTarget(id raft.ServerID, address raft.ServerAddress) raft.ServerAddress {
 	return raft.ServerAddress(id) + "@" + address
 }
 
-// splitDialTarget is the inverse of dialTarget. A name may contain an @, an address may
+// splitDialTarget is the inverse of dialTarget. An id may contain an @, an address may
 // not.
-func splitDialTarget(target raft.ServerAddress) (node, address string) {
+func splitDialTarget(target raft.ServerAddress) Server {
 	at := strings.LastIndexByte(string(target), '@')
-	return string(target[:max(at, 0)]), string(target[at+1:])
+	return serverOf(raft.ServerID(target[:max(at, 0)]), target[at+1:], false)
 }

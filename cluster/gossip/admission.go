@@ -19,6 +19,8 @@ var (
 	ErrOtherProfile = errors.New("the other node has another profile")
 	// ErrWrongSecret is returned if the other node's messages cannot be decrypted.
 	ErrWrongSecret = errors.New("the other node has a different cluster secret")
+	// ErrNoGossip is returned if the address answers in another protocol, such as HTTP.
+	ErrNoGossip = errors.New("this is not the gossip port of a node")
 )
 
 var errGuest = errors.New("this node does not join")

@@ -29,6 +29,8 @@ type Config struct {
 	// Meta is the node's initial metadata.
 	Meta   Meta
 	Timing Timing
+	// Unseen returns further addresses at which lost members may be found. It may be nil.
+	Unseen func() []string
 	// Transport replaces the sockets at Bind, for tests in virtual time. It is usually nil.
 	Transport memberlist.Transport
 

@@ -25,8 +25,8 @@ var errClosed = errors.New("gossip is closed")
 // all addresses, and all IP addresses of a host name, until one succeeds or ctx ends.
 //
 // Join fails at once if no address succeeds and one of the nodes rejects this one: with
-// ErrNameTaken, ErrWrongSecret, ErrOtherCluster, ErrOtherProfile or ErrMeta. Run also returns
-// ErrNameTaken in that case.
+// ErrNameTaken, ErrWrongSecret, ErrNoGossip, ErrOtherCluster, ErrOtherProfile or ErrMeta. Run also
+// returns ErrNameTaken in that case.
 //
 // After Join has succeeded, Run uses the same addresses to join again if this node
 // loses all others.
@@ -69,23 +69,28 @@ func (g *Gossip) Join(ctx context.Context, addresses []string) error {
 }
 
 func isFinal(err error) bool {
-	return slices.ContainsFunc([]error{ErrNameTaken, ErrWrongSecret, ErrOtherCluster, ErrOtherProfile, ErrMeta, errClosed},
+	return slices.ContainsFunc([]error{ErrNameTaken, ErrWrongSecret, ErrNoGossip, ErrOtherCluster, ErrOtherProfile, ErrMeta, errClosed},
 		func(final error) bool { return errors.Is(err, final) })
 }
 
-// joinAny tries the addresses in turn until one succeeds.
+// joinAny tries all addresses in turn, and returns nil if one has succeeded. New nodes that wait for each other must
+// not overlook an existing cluster at a later address.
 func (g *Gossip) joinAny(ctx context.Context, addresses []string) error {
 	targets, err := g.resolve(ctx, addresses)
-	failures := []error{err}
+	failures, joined := []error{err}, false
 	for _, target := range targets {
 		err := g.tryJoin(ctx, target)
 		if err == nil {
-			return nil
+			joined = true
+			continue
 		}
 		if err := g.checkNameTaken(err); err != nil {
 			return err
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", target, err))
+	}
+	if joined {
+		return nil
 	}
 	if len(targets) == 0 && err == nil {
 		return g.onlyOwn()
@@ -160,8 +165,11 @@ func (g *Gossip) explain(err error) error {
 	if rejection := g.admission.lastRejection(); rejection != nil && strings.Contains(text, rejection.Error()) {
 		return rejection
 	}
-	if strings.Contains(text, "no installed keys could decrypt") || strings.Contains(text, "remote state is not encrypted") {
+	if strings.Contains(text, "no installed keys could decrypt") {
 		return ErrWrongSecret
+	}
+	if strings.Contains(text, "remote state is not encrypted") {
+		return ErrNoGossip
 	}
 	return errors.New(strings.Join(strings.Fields(text), " ")) // it has several lines
 }

@@ -1,9 +1,11 @@
 package gossip
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strconv"
 )
@@ -23,8 +25,9 @@ const (
 	maxAddressLength = 120
 	maxTextLength    = 64
 	maxProfileLength = 16
+	maxIDLength      = 16
 
-	// maxCommands is the largest value of Meta.Commands.
+	// maxCommands is the largest value of Meta.Commands, Meta.ClusterVersion and Meta.Expect.
 	maxCommands = 1<<14 - 1
 )
 
@@ -50,6 +53,16 @@ type Meta struct {
 	// Profile is the name of the node's timings. Nodes with different ones do not join, since a node could
 	// count on a lease that the leader takes for expired. It is empty if the node does not say.
 	Profile string
+
+	// The following fields are zero for release 0.5 and earlier.
+
+	// Directory and Generation are those of peer.Claims.
+	Directory  string
+	Generation int64
+	// ClusterVersion is the version of replicated commands that is in force, as far as the node knows.
+	ClusterVersion int
+	// Expect is the number of new nodes with which the node would found a cluster; 0 if it would not.
+	Expect int
 }
 
 // Validate returns an error that names the invalid field.
@@ -75,10 +88,15 @@ func (m Meta) Validate() error {
 	if m.Started < 0 {
 		return fmt.Errorf("%w: started %d is before 1970", ErrMeta, m.Started)
 	}
-	if m.Commands < 0 || m.Commands > maxCommands {
-		return fmt.Errorf("%w: commands %d: want 0 to %d", ErrMeta, m.Commands, maxCommands)
+	if m.Generation < 0 {
+		return fmt.Errorf("%w: generation %d is negative", ErrMeta, m.Generation)
 	}
-	return nil
+	for name, n := range map[string]int{"commands": m.Commands, "cluster version": m.ClusterVersion, "expect": m.Expect} {
+		if n < 0 || n > maxCommands {
+			return fmt.Errorf("%w: %s %d: want 0 to %d", ErrMeta, name, n, maxCommands)
+		}
+	}
+	return checkText("directory", m.Directory, maxIDLength)
 }
 
 func checkAddress(name, address string) error {
@@ -109,7 +127,7 @@ func checkText(name, text string, limit int) error {
 }
 
 // appendMeta appends the encoding of m to dst: version, flags, Started, and each text
-// with its length before it, Commands, and Profile like the other texts.
+// with its length before it, Commands, Profile and Directory like the other texts, and the remaining numbers.
 func appendMeta(dst []byte, m Meta, leaving bool) []byte {
 	flags := byte(0)
 	if leaving {
@@ -121,7 +139,11 @@ func appendMeta(dst []byte, m Meta, leaving bool) []byte {
 		dst = appendText(dst, text)
 	}
 	dst = binary.AppendUvarint(dst, uint64(m.Commands))
-	return appendText(dst, m.Profile)
+	dst = appendText(appendText(dst, m.Profile), m.Directory)
+	for _, n := range []int64{m.Generation, int64(m.ClusterVersion), int64(m.Expect)} {
+		dst = binary.AppendUvarint(dst, uint64(n))
+	}
+	return dst
 }
 
 func appendText(dst []byte, text string) []byte {
@@ -137,37 +159,50 @@ func parseMeta(data []byte) (m Meta, leaving bool, err error) {
 		return Meta{}, false, fmt.Errorf("%w: its version is %d, this node's is %d", ErrMeta, data[0], metaVersion)
 	}
 	leaving = data[1]&leavingFlag != 0
-	started, n := binary.Uvarint(data[2:])
-	if n <= 0 || started > 1<<63-1 {
-		return Meta{}, false, fmt.Errorf("%w: started is not a number", ErrMeta)
+	r := metaReader{rest: data[2:]}
+	m.Started = r.number()
+	m.Peer, m.Version, m.Zone, m.HTTP, m.ClusterID = r.text(), r.text(), r.text(), r.text(), r.text()
+	if len(r.rest) > 0 { // else the node is older than the field
+		m.Commands = int(r.number())
 	}
-	m.Started = int64(started)
-	rest := data[2+n:]
-	for _, text := range []*string{&m.Peer, &m.Version, &m.Zone, &m.HTTP, &m.ClusterID} {
-		if *text, rest, err = parseText(rest); err != nil {
-			return Meta{}, false, err
-		}
+	if len(r.rest) > 0 {
+		m.Profile = r.text()
 	}
-	if len(rest) > 0 { // else the node is older than the field
-		commands, n := binary.Uvarint(rest)
-		if n <= 0 || commands > maxCommands {
-			return Meta{}, false, fmt.Errorf("%w: commands is not a version", ErrMeta)
-		}
-		m.Commands, rest = int(commands), rest[n:]
+	if len(r.rest) > 0 {
+		m.Directory, m.Generation, m.ClusterVersion, m.Expect = r.text(), r.number(), int(r.number()), int(r.number())
 	}
-	if len(rest) > 0 {
-		if m.Profile, _, err = parseText(rest); err != nil {
-			return Meta{}, false, err
-		}
+	if r.err != nil {
+		return Meta{}, false, r.err
 	}
 	return m, leaving, m.Validate()
 }
 
-// parseText returns the first text and what follows it.
-func parseText(data []byte) (text string, rest []byte, err error) {
-	if len(data) == 0 || len(data)-1 < int(data[0]) {
-		return "", nil, fmt.Errorf("%w: a text is cut off", ErrMeta)
+// metaReader decodes the fields of metadata. After an error, it returns zero values.
+type metaReader struct {
+	rest []byte
+	err  error
+}
+
+func (r *metaReader) text() string {
+	if len(r.rest) == 0 || len(r.rest)-1 < int(r.rest[0]) {
+		r.fail("a text is cut off")
+		return ""
 	}
-	end := 1 + int(data[0])
-	return string(data[1:end]), data[end:], nil
+	text := r.rest[1 : 1+int(r.rest[0])]
+	r.rest = r.rest[1+len(text):]
+	return string(text)
+}
+
+func (r *metaReader) number() int64 {
+	n, length := binary.Uvarint(r.rest)
+	if length <= 0 || n > math.MaxInt64 {
+		r.fail("a number is cut off or too large")
+		return 0
+	}
+	r.rest = r.rest[length:]
+	return int64(n)
+}
+
+func (r *metaReader) fail(reason string) {
+	r.rest, r.err = nil, cmp.Or(r.err, fmt.Errorf("%w: %s", ErrMeta, reason))
 }

@@ -22,7 +22,9 @@ func TestParseMetaReadsAppendMeta(t *testing.T) {
 			Peer: address.Draw(t, "peer"), Version: word.Draw(t, "version"), Zone: word.Draw(t, "zone"),
 			HTTP: rapid.OneOf(rapid.Just(""), address).Draw(t, "http"), ClusterID: word.Draw(t, "cluster"),
 			Started: rapid.Int64Min(0).Draw(t, "started"), Commands: rapid.IntRange(0, 1<<14-1).Draw(t, "commands"),
-			Profile: rapid.StringMatching(`[a-z]{0,16}`).Draw(t, "profile"),
+			Profile: rapid.StringMatching(`[a-z]{0,16}`).Draw(t, "profile"), Directory: rapid.StringMatching(`[a-z0-9]{0,16}`).Draw(t, "directory"),
+			Generation: rapid.Int64Min(0).Draw(t, "generation"), ClusterVersion: rapid.IntRange(0, 1<<14-1).Draw(t, "cluster version"),
+			Expect: rapid.IntRange(0, 1<<14-1).Draw(t, "expect"),
 		}
 		wantLeaving := rapid.Bool().Draw(t, "leaving")
 		data := gossip.AppendMeta(nil, want, wantLeaving)
@@ -40,16 +42,19 @@ func TestParseMetaReadsAppendMeta(t *testing.T) {
 func TestMetadataOfAnOlderVersionIsValid(t *testing.T) {
 	want := gossip.Meta{Peer: "host:1", Version: "1.0"}
 	data := gossip.AppendMeta(nil, want, false)
-	got, _, err := gossip.ParseMeta(data[:len(data)-2])
-	if err != nil || got != want {
-		t.Errorf("read %+v, %v; want %+v", got, err, want)
+	for _, laterFields := range []int{6, 5, 4} {
+		got, _, err := gossip.ParseMeta(data[:len(data)-laterFields])
+		if err != nil || got != want {
+			t.Errorf("read %+v, %v; want %+v", got, err, want)
+		}
 	}
 }
 
 func TestTheLongestMetadataIsWithinTheLimit(t *testing.T) {
 	w := strings.Repeat("w", 64)
 	m := gossip.Meta{Peer: strings.Repeat("p", 114) + ":65535", HTTP: strings.Repeat("h", 114) + ":65535",
-		Version: w, Zone: w, ClusterID: w, Profile: w[:16], Started: 1<<63 - 1, Commands: 1<<14 - 1}
+		Version: w, Zone: w, ClusterID: w, Profile: w[:16], Started: 1<<63 - 1, Commands: 1<<14 - 1,
+		Directory: w[:16], Generation: 1<<63 - 1, ClusterVersion: 1<<14 - 1, Expect: 1<<14 - 1}
 	if err := m.Validate(); err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func (g *Gossip) checkNameTaken(err error) error {
 }
 
 // reconnectTargets returns the addresses at which lost members may be found: those of
-// failed members, and the addresses passed to Join if no other node is alive or no
+// failed members, those of Config.Unseen, and the addresses passed to Join if no other node is alive or no
 // living node belongs to a cluster yet.
 func (g *Gossip) reconnectTargets(ctx context.Context) []string {
 	var failed, living []string
@@ -68,6 +68,9 @@ func (g *Gossip) reconnectTargets(ctx context.Context) []string {
 		case m.State == Alive:
 			living = append(living, m.Address)
 		}
+	}
+	if g.config.Unseen != nil {
+		failed = append(failed, g.config.Unseen()...)
 	}
 	g.mu.Lock()
 	seeds := g.seeds

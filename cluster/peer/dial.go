@@ -65,12 +65,12 @@ func (id Identity) dial(ctx context.Context, connect DialFunc, protocol, address
 		_ = raw.Close()
 		return nil, fmt.Errorf("dial %s for %s: %w", address, protocol, explain(err))
 	}
-	node, err := nodeOf(secured.ConnectionState().PeerCertificates[0])
+	remote, err := id.accept(secured.ConnectionState().PeerCertificates[0], false)
 	if err != nil {
 		_ = raw.Close()
 		return nil, fmt.Errorf("dial %s for %s: %w", address, protocol, err)
 	}
-	return &conn{Conn: secured, node: node, secretID: id.secretID}, nil
+	return &conn{Conn: secured, remote: remote, secretID: id.secretID}, nil
 }
 
 // explain adds one of the errors above to the error of a failed handshake.

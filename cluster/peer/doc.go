@@ -6,7 +6,8 @@
 // itself a new certificate with its name (Identity); the private key never leaves
 // the process. Both sides of a connection must present such a certificate, so
 // nobody without the secret can connect, accept connections or read the traffic.
-// Any node that has the secret is trusted, including the name that it claims.
+// Any node that has the secret is trusted, including the name that it claims. A member's
+// certificate also has its Claims, by which the other end can refuse a node with the wrong data.
 //
 // A Port is a node's TLS port. Raft, calls between nodes and event forwarding share
 // it: each is a protocol with its own Listener and Dial. The node package creates

@@ -68,6 +68,7 @@ type Identity struct {
 	secretID    string // ClusterID of the secret
 	certificate tls.Certificate
 	ca          *x509.CertPool
+	admit       func(Remote) error // nil: all nodes with the secret
 }
 
 // NewIdentity issues a new certificate for the named node, valid from one day before
@@ -82,7 +83,7 @@ func NewGuestIdentity(s Secret, node string) (Identity, error) {
 	return newIdentity(s, node, earliest, latest)
 }
 
-func newIdentity(s Secret, node string, notBefore, notAfter time.Time) (Identity, error) {
+func newIdentity(s Secret, node string, notBefore, notAfter time.Time, claims ...*url.URL) (Identity, error) {
 	if s == (Secret{}) {
 		return Identity{}, fmt.Errorf("%w: it is empty", ErrBadSecret)
 	}
@@ -94,7 +95,7 @@ func newIdentity(s Secret, node string, notBefore, notAfter time.Time) (Identity
 	if err != nil {
 		return Identity{}, fmt.Errorf("create the CA certificate: %w", err)
 	}
-	leaf, err := newNodeCertificate(authorityKey, authority, node, notBefore, notAfter)
+	leaf, err := newNodeCertificate(authorityKey, authority, node, notBefore, notAfter, claims)
 	if err != nil {
 		return Identity{}, fmt.Errorf("create the certificate of node %s: %w", node, err)
 	}
@@ -121,7 +122,7 @@ func newCA(key ed25519.PrivateKey, cluster string) (*x509.Certificate, error) {
 	}, nil, public)
 }
 
-func newNodeCertificate(authorityKey ed25519.PrivateKey, authority *x509.Certificate, node string, notBefore, notAfter time.Time) (tls.Certificate, error) {
+func newNodeCertificate(authorityKey ed25519.PrivateKey, authority *x509.Certificate, node string, notBefore, notAfter time.Time, claims []*url.URL) (tls.Certificate, error) {
 	public, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return tls.Certificate{}, err
@@ -133,7 +134,7 @@ func newNodeCertificate(authorityKey ed25519.PrivateKey, authority *x509.Certifi
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		DNSNames:    []string{serverName},
-		URIs:        []*url.URL{{Scheme: nameScheme, Opaque: namePrefix + node}},
+		URIs:        append([]*url.URL{{Scheme: nameScheme, Opaque: namePrefix + node}}, claims...),
 	}, authority, public)
 	if err != nil {
 		return tls.Certificate{}, err

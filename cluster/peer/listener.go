@@ -75,7 +75,7 @@ func (l *protocolListener) deliver(c *conn) bool {
 // would take a protocol negotiated on that for an HTTP version.
 type conn struct {
 	*tls.Conn
-	node     string
+	remote   Remote
 	secretID string // of the secret that both ends have used
 	port     *Port  // that tracks it, or nil
 }
@@ -100,12 +100,7 @@ func (c *conn) abort() {
 
 // PeerName returns the name of the node at the other end of a connection from a
 // Port. It returns "" for any other connection.
-func PeerName(c net.Conn) string {
-	if c, ok := c.(*conn); ok {
-		return c.node
-	}
-	return ""
-}
+func PeerName(c net.Conn) string { return RemoteOf(c).Name }
 
 // SecretID returns the id of the secret that both ends of a connection have used, or "" if the
 // connection is not from a Port.

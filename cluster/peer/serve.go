@@ -66,7 +66,7 @@ func (p *Port) handle(ctx context.Context, raw net.Conn, config *tls.Config) {
 	c, protocol, err := p.handshake(ctx, raw, config)
 	if err == nil && !p.protocols[protocol].deliver(c) {
 		c.untrack()
-		err = fmt.Errorf("node %s: too many connections wait, or %s is closed", c.node, protocol)
+		err = fmt.Errorf("node %s: too many connections wait, or %s is closed", c.remote.Name, protocol)
 	}
 	if err == nil {
 		return
@@ -87,12 +87,16 @@ func (p *Port) handshake(ctx context.Context, raw net.Conn, config *tls.Config) 
 		return nil, "", err
 	}
 	state := secured.ConnectionState()
-	node, err := nodeOf(state.PeerCertificates[0])
+	var self Identity // which admits all guests
+	if state.NegotiatedProtocol != Join {
+		self = p.identity()
+	}
+	remote, err := self.accept(state.PeerCertificates[0], true)
 	if err != nil {
 		return nil, "", err
 	}
 	connlimit.Exempt(raw) // the limit is for handshakes only
-	c = &conn{Conn: secured, node: node, secretID: secretOf(state)}
+	c = &conn{Conn: secured, remote: remote, secretID: secretOf(state)}
 	if state.NegotiatedProtocol != Join && !p.track(c) {
 		return nil, "", ErrOtherSecret
 	}

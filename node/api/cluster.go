@@ -20,19 +20,30 @@ type ClusterStatus struct {
 	Nodes  []ClusterNode `json:"nodes"`
 	// Id of the cluster. It is absent until the node has joined one.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// How many more nodes may fail at the same time, whichever they are, before the quorum is lost.
+	FailureTolerance int `json:"failure_tolerance"`
 }
 
-// Voters returns the number of voters that are alive and the number of all voters.
+// Voters returns the number of voters that are alive and not excluded, and the number of all voters.
 func (s ClusterStatus) Voters() (alive, all int) {
 	for _, n := range s.Nodes {
 		if n.Role == RoleLeader || n.Role == RoleVoter {
 			all++
-			if n.State == StateAlive {
+			if n.State == StateAlive && !n.Excluded {
 				alive++
 			}
 		}
 	}
 	return alive, all
+}
+
+// SpareVoters computes FailureTolerance, which nodes of release 0.5 and earlier do not send.
+func (s ClusterStatus) SpareVoters() int {
+	alive, all := s.Voters()
+	if !s.Quorum {
+		return 0
+	}
+	return max(0, alive-(all/2+1))
 }
 
 // WithoutStaleLeader returns the status with no leader if there is no quorum. Raft remembers the last one for a moment.
@@ -86,6 +97,18 @@ type ClusterNode struct {
 	SinceUS       exchange.Micros `json:"since_us"`
 	UptimeSeconds int64           `json:"uptime_seconds"`
 	ActiveSymbols int             `json:"active_symbols"` // number of symbols that the node owns
+	// Why a living node cannot do all of its work, the most severe first. It is absent for a healthy node.
+	Faults []NodeFault `json:"faults,omitempty"`
+	// Whether the node counts toward no quorum although it is alive. faults has the reason.
+	Excluded bool `json:"excluded,omitempty"`
+}
+
+// NodeFault is a reason why a node cannot do all of its work.
+type NodeFault struct {
+	// account, key, exchange, stream, database, disk or unstable for the node's health; refused, rejoining or replica for an
+	// excluded node.
+	Kind string `json:"kind"`
+	Text string `json:"text"`
 }
 
 // ClusterSymbol is the assignment of a symbol: GET /cluster/symbols.

@@ -15,10 +15,11 @@ import (
 
 // Paths of the calls between members. The method of Member that answers one stands beside the caller.
 const (
-	RenewPath   = "/renew"
-	ProposePath = "/propose"
-	DismissPath = "/dismiss"
-	SecretPath  = "/secret"
+	RenewPath    = "/renew"
+	ProposePath  = "/propose"
+	DismissPath  = "/dismiss"
+	SecretPath   = "/secret"
+	ChecksumPath = "/checksum"
 )
 
 // ErrForbidden is returned to a node that asks for what only another node may have.

@@ -62,7 +62,7 @@ type Gossip interface {
 
 // Consensus is the replicated log. It is implemented by *consensus.Consensus.
 type Consensus interface {
-	Run(ctx context.Context) error
+	Run(ctx context.Context, start consensus.Start) error
 	Propose(ctx context.Context, command []byte) (any, error)
 	Barrier(ctx context.Context) error
 	VerifyLeader(ctx context.Context) error

@@ -33,6 +33,8 @@ type noPeers struct{ Gossip }
 
 func (noPeers) Members() []gossip.Member { return nil }
 
+func (noPeers) Address() string { return "" }
+
 // The symbol used to stay where the controller had put it, although the command succeeded.
 func TestAHandOverIsRepeatedWhenTheSymbolHasGotAnOwnerMeanwhile(t *testing.T) {
 	m := New(Config{Name: "n1", Timings: Profiles()["local"]}, Environment{Now: time.Now}, nil, slog.New(slog.DiscardHandler))

@@ -3,7 +3,6 @@ package member
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
 
 	"hedgehog/cluster"
@@ -168,19 +167,9 @@ func (l leaderLog) Register(ctx context.Context, peers []cluster.Peer) error {
 	return nil
 }
 
-func (l leaderLog) UpdateServers(ctx context.Context, alive []cluster.Peer) error {
+func (l leaderLog) UpdateServers(ctx context.Context, _ []cluster.Peer) error {
 	l.dismissRemoved(ctx)
-	addresses := make(map[string]string, len(alive))
-	for _, p := range alive {
-		addresses[p.Name] = p.Address
-	}
-	gone := make(map[string]bool)
-	for _, s := range l.consensus.Servers() {
-		if _, member := l.State().Members[s.Name]; !member && addresses[s.Name] == "" {
-			gone[s.Name] = true // removed by an operator
-		}
-	}
-	return l.consensus.SetServers(ctx, consensus.ChooseServers(l.consensus.Servers(), addresses, gone, l.config.Name))
+	return l.consensus.SetServers(ctx, l.chooseServers())
 }
 
 // dismissRemoved asks living nodes that were removed from the cluster to stop. They do not learn of
@@ -211,15 +200,5 @@ func (m *Member) StopWith(err error) {
 	select {
 	case m.dismissed <- err:
 	default: // it is stopping already
-	}
-}
-
-// dial returns a function that connects to members by name, at the latest address that gossip knows.
-func (m *Member) dial(protocol string) func(ctx context.Context, address, node string) (net.Conn, error) {
-	return func(ctx context.Context, address, node string) (net.Conn, error) {
-		if latest, err := m.peerAddress(node); err == nil {
-			address = latest
-		}
-		return m.port.Dial(ctx, protocol, address, node)
 	}
 }

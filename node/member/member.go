@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,12 +36,13 @@ type Member struct {
 	// incarnation identifies this run of the node: its start time in µs.
 	incarnation int64
 
-	guard *lease.Guard
-	state atomic.Pointer[cluster.State]
-	// id is the cluster's id, nil until the node has joined one. generation is that of the
-	// replicated state.
-	id         atomic.Pointer[string]
-	generation atomic.Int64
+	guard      *lease.Guard
+	state      atomic.Pointer[cluster.State]
+	identity   atomic.Pointer[identity]
+	generation atomic.Int64 // of the replicated state
+	origin     atomic.Int64 // see replicated.ClusterState
+	replicas   atomic.Pointer[replicated.Replicas]
+	checksums  checksums
 	version    atomic.Int64 // see Version
 	events     history
 	trading    tradingHistory
@@ -53,23 +53,24 @@ type Member struct {
 	outdated bool
 
 	// Set by Open.
-	services    Services
-	meta        gossip.Meta // used only by followMembers once that runs
-	bootstrapID string      // id of the cluster that this node founds; lead's once Raft runs
-	port        Port
-	guests      net.Listener // for machines that join with a token
-	transport   Calls
-	client      *http.Client // for calls to other nodes
-	gossip      Gossip
-	consensus   Consensus
-	forwarder   *forward.Forwarder
-	controller  *cluster.Controller
-	agent       *cluster.Agent
+	services   Services
+	meta       gossip.Meta // used only by followMembers once that runs
+	port       Port
+	guests     net.Listener // for machines that join with a token
+	transport  Calls
+	client     *http.Client // for calls to other nodes
+	gossip     Gossip
+	consensus  Consensus
+	forwarder  *forward.Forwarder
+	controller *cluster.Controller
+	agent      *cluster.Agent
 
 	committing context.Context // ends when this node can commit nothing any more
 	stopped    context.CancelFunc
 	// dismissed has the reason why the cluster wants this node to stop.
 	dismissed chan error
+	// reannounce has a value after the node's claims may have changed.
+	reannounce chan struct{}
 
 	secretsMu sync.Mutex // guards what follows
 	saved     Saved
@@ -105,9 +106,12 @@ func New(c Config, env Environment, db *replicated.DB, log *slog.Logger) *Member
 	now := env.Now()
 	m := &Member{
 		config: c, env: env, db: db, log: log, started: now, incarnation: now.UnixMicro(),
-		guard: lease.NewGuard(env.Now), dismissed: make(chan error, 1),
+		guard: lease.NewGuard(env.Now), dismissed: make(chan error, 1), reannounce: make(chan struct{}, 1),
 	}
 	m.state.Store(new(cluster.State))
+	m.identity.Store(new(identity))
+	m.replicas.Store(new(replicated.Replicas))
+	m.checksums.pending = make(chan *replicated.Snapshot, 1)
 	m.committing, m.stopped = context.WithCancel(context.Background())
 	return m
 }
@@ -115,45 +119,47 @@ func New(c Config, env Environment, db *replicated.DB, log *slog.Logger) *Member
 // Open opens the ports between nodes and loads the replicated state. Nothing runs yet.
 func (m *Member) Open(ctx context.Context, s Services) error {
 	m.services = s
-	err := m.openSaved()
+	if err := m.openSaved(); err != nil {
+		return err
+	}
+	id, err := m.config.readIdentity()
 	if err != nil {
 		return err
+	}
+	m.identity.Store(&id)
+	stored, err := m.db.ClusterState(ctx)
+	if err != nil {
+		return fmt.Errorf("read the cluster's state: %w", err)
+	}
+	if s := m.saved.successor; s != nil && stored.Index > 0 && s.Generation > stored.Origin {
+		return m.superseded(*s, stored.Origin)
 	}
 	if m.port, err = m.env.OpenPort(ctx, m.config, m.env.Now(), m.log); err != nil {
 		return err
 	}
 	m.transport = m.env.OpenCalls(m.port, m.peerAddress)
 	m.client = &http.Client{Transport: m.transport}
-	id, founding, err := m.clusterID()
-	if err != nil {
-		return err
-	}
-	if founding {
-		m.bootstrapID = id
-	}
-	if id != "" {
-		m.id.Store(&id)
-	}
 	port := m.config.advertised(m.port.Addr())
 	m.meta = gossip.Meta{
 		Peer: port, Version: m.config.Version, Zone: m.config.Zone,
-		HTTP: m.config.advertisedAPI(port), ClusterID: id, Started: m.incarnation,
-		Commands: replicated.CommandVersion, Profile: m.config.Timings.Profile,
+		HTTP: m.config.advertisedAPI(port), ClusterID: id.cluster, Directory: id.directory, Started: m.incarnation,
+		Commands: replicated.CommandVersion, Profile: m.config.Timings.Profile, Expect: m.config.BootstrapExpect,
+		ClusterVersion: stored.Version,
+	}
+	if stored.Index > 0 {
+		m.meta.Generation = stored.Origin
 	}
 	m.gossip, err = m.env.OpenGossip(gossip.Config{
 		Name: m.config.Name, Bind: m.config.Bind, Advertise: m.config.Advertise,
-		Key: m.config.Secret.GossipKey(), Meta: m.meta, Timing: m.config.Timings.Gossip,
+		Key: m.config.Secret.GossipKey(), Meta: m.meta, Timing: m.config.Timings.Gossip, Unseen: m.unseenAddresses,
 	}, m.log)
 	if err != nil {
 		return fmt.Errorf("gossip address %s: %w: choose another with --bind", m.config.Bind, err)
 	}
-	if err := m.useSecrets(); err != nil {
-		return err
-	}
 	m.guests = m.port.Listener(peer.Join)
 	raft := consensus.DefaultConfig(m.config.Name, m.config.DataDir)
-	raft.Address, raft.Timing, raft.Bootstrap = m.meta.Peer, m.config.Timings.Consensus, founding
-	m.consensus, err = m.env.OpenConsensus(raft, replica{StateMachine{m.db}, m}, m.port.Listener(peer.Raft), m.dial(peer.Raft), m.log)
+	raft.Address, raft.Timing = m.meta.Peer, m.config.Timings.Consensus
+	m.consensus, err = m.env.OpenConsensus(raft, replica{StateMachine{m.db}, m}, m.port.Listener(peer.Raft), m.dialRaft, m.log)
 	if err != nil {
 		return err
 	}
@@ -161,10 +167,13 @@ func (m *Member) Open(ctx context.Context, s Services) error {
 	events.PeerName, events.Jitter = m.env.PeerName, m.env.Jitter
 	m.forwarder = forward.New(events, s.Events, s.Codec, m.port.Listener(peer.Events), m.dial(peer.Events), m.log)
 	m.controller = cluster.NewController(cluster.ControllerConfig{Timing: m.config.Timings.Lease, HandoverTimeout: handOverTimeout, Now: m.env.Now},
-		leaderLog{m}, m.State, m.Peers, m.log)
+		leaderLog{m}, m.State, m.trustedPeers, m.log)
 	m.agent = cluster.NewAgent(cluster.AgentConfig{Node: m.config.Name, Incarnation: m.incarnation, Timing: m.config.Timings.Lease, Health: s.Health, Now: m.env.Now},
 		leaderClient{m}, m.State, m.guard, s.Parts, m.log)
-	return m.loadState(ctx, nil)
+	if err := m.loadState(ctx, nil); err != nil {
+		return err
+	}
+	return m.useSecrets()
 }
 
 // Run takes part in the cluster until ctx ends, and answers the calls of other nodes with
@@ -187,6 +196,7 @@ func (m *Member) Run(ctx context.Context, handler http.Handler) error {
 	work.Go(func() error { return m.forwarder.Run(inner) })
 	work.Go(func() error { return m.lead(inner) })
 	work.Go(func() error { return m.followMembers(inner) })
+	work.Go(func() error { return m.computeChecksums(inner) })
 	for _, task := range m.services.Tasks {
 		work.Go(func() error { return task(inner) })
 	}
@@ -225,6 +235,7 @@ func (m *Member) Run(ctx context.Context, handler http.Handler) error {
 		failed = errors.Join(failed, <-raft)
 	}
 	_ = work.Wait() // only cancelled contexts
+	m.checksums.discard()
 	stopOuter()
 	_ = base.Wait()
 	if joining != nil {
@@ -234,23 +245,6 @@ func (m *Member) Run(ctx context.Context, handler http.Handler) error {
 		failed = nil
 	}
 	return failed
-}
-
-// join joins the cluster of one of the configured addresses.
-func (m *Member) join(ctx context.Context) error {
-	if len(m.config.Join) == 0 {
-		return nil
-	}
-	if err := m.gossip.Join(ctx, m.config.Join); err != nil {
-		if ctx.Err() != nil {
-			return nil
-		}
-		if errors.Is(err, gossip.ErrWrongSecret) {
-			err = fmt.Errorf("%w: run 'hedgehog cluster invite' there and 'hedgehog join' here", err)
-		}
-		return fmt.Errorf("join %s: %w", strings.Join(m.config.Join, ", "), err)
-	}
-	return nil
 }
 
 // lead runs the controller whenever this node leads, until ctx ends.
@@ -284,6 +278,7 @@ func (m *Member) leadTerm(ctx context.Context, term uint64) (stop func()) {
 		}
 	})
 	leading.Go(func() { m.upgrade(ctx) })
+	leading.Go(func() { m.compareReplicas(ctx, term) })
 	for _, task := range m.services.Leader {
 		leading.Go(func() { _ = task(ctx) }) // only a cancelled context
 	}
@@ -296,6 +291,12 @@ func (m *Member) leadTerm(ctx context.Context, term uint64) (stop func()) {
 // followMembers notifies the other parts of changes of the cluster's members, until ctx ends.
 func (m *Member) followMembers(ctx context.Context) error {
 	for {
+		if err := m.announce(); err != nil {
+			m.log.Error("identity of the node not announced", "error", err)
+		}
+		for _, n := range m.livingNodes() {
+			_ = m.meet(peer.Remote{Name: n.Name, Claims: claimsOf(n)}) // Members has the reason
+		}
 		m.controller.Wake()
 		m.agent.Wake()
 		var others []forward.Peer
@@ -305,14 +306,12 @@ func (m *Member) followMembers(ctx context.Context) error {
 		m.forwarder.SetPeers(others)
 		m.events.members(m.gossip.Members(), m.micros())
 		m.changed.Notify()
-		if err := m.learnClusterID(); err != nil {
-			m.log.Error("cluster id not stored", "error", err)
-		}
 		if err := m.saveMembers(); err != nil {
 			m.log.Error("addresses of the other nodes not stored", "error", err)
 		}
 		select {
 		case <-m.gossip.Changed():
+		case <-m.reannounce:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -19,11 +19,10 @@ const portTimeout = 3 * time.Second
 func (m *Member) Ports(ctx context.Context) []api.PortCheck {
 	ctx, cancel := context.WithTimeout(ctx, portTimeout)
 	defer cancel()
-	removed := m.State().Removed
 	var checks []api.PortCheck
 	var tries []func() error
-	for _, other := range m.gossip.Members() {
-		if other.Name == m.config.Name || other.State == gossip.Left || removed[other.Name] {
+	for _, other := range m.Members() {
+		if other.Name == m.config.Name || other.State == gossip.Left || other.Address == "" || other.Meta.Peer == "" {
 			continue
 		}
 		add := func(protocol, address string, try func() error) {

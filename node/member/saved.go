@@ -25,11 +25,7 @@ const (
 
 // SaveName stores the name under which the node with the data directory is a member of its cluster.
 func SaveName(dataDir, name string) error {
-	err := atomicfile.WriteDurably(filepath.Join(dataDir, nameFile), func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "%s %s\n", name, machineID())
-		return err
-	})
-	if err != nil {
+	if err := writeLine(filepath.Join(dataDir, nameFile), name+" "+machineID()); err != nil {
 		return fmt.Errorf("node name: %w", err)
 	}
 	return nil
@@ -67,6 +63,8 @@ type Saved struct {
 	Members map[string]string
 	// Invitations are those of this node that are still open.
 	Invitations []invite.Invitation
+
+	successor *successor // nil unless the node has met one
 }
 
 // savedDocument is the content of the file.
@@ -75,6 +73,7 @@ type savedDocument struct {
 	Secrets     []string            `json:"secrets,omitempty"`
 	Members     map[string]string   `json:"members,omitempty"`
 	Invitations []invite.Invitation `json:"invitations,omitempty"`
+	Successor   *successor          `json:"successor,omitempty"`
 }
 
 // ReadSaved reads what the node with the data directory has stored. Errors contain no secret.
@@ -91,7 +90,7 @@ func ReadSaved(dataDir string) (s Saved, err error) {
 	if json.Unmarshal(content, &d) != nil { // its error could contain a secret
 		return Saved{}, fmt.Errorf("%s is damaged: remove it, and join the cluster again with 'hedgehog join'", path)
 	}
-	s = Saved{Settings: d.Settings, Members: d.Members, Invitations: d.Invitations}
+	s = Saved{Settings: d.Settings, Members: d.Members, Invitations: d.Invitations, successor: d.Successor}
 	for _, text := range d.Secrets {
 		secret, err := peer.ParseSecret(text)
 		if err != nil {
@@ -107,7 +106,7 @@ func SavedPath(dataDir string) string { return filepath.Join(dataDir, savedFile)
 
 // Write stores s durably in the data directory, in a file that only its owner can read.
 func (s Saved) Write(dataDir string) error {
-	d := savedDocument{Settings: s.Settings, Members: s.Members, Invitations: s.Invitations}
+	d := savedDocument{Settings: s.Settings, Members: s.Members, Invitations: s.Invitations, Successor: s.successor}
 	for _, secret := range s.Secrets {
 		d.Secrets = append(d.Secrets, secret.Text())
 	}
@@ -158,7 +157,7 @@ func (m *Member) useSecrets() error {
 	var members, guests []peer.Identity
 	var keys [][]byte
 	for _, secret := range m.secrets {
-		id, err := peer.NewIdentity(secret, m.config.Name, now)
+		id, err := peer.NewMemberIdentity(secret, m.config.Name, now, m.claims(), m.meet)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
@@ -66,8 +67,28 @@ type replica struct {
 	member *Member
 }
 
-// ApplyBatch applies committed commands in one transaction and updates the node's state.
+// ApplyBatch applies committed commands and updates the node's state. A checkpoint ends a transaction, so that the node
+// can compute the checksum at its index.
 func (r replica) ApplyBatch(commands []consensus.Command) []any {
+	for i, c := range slices.Backward(commands) {
+		if !replicated.IsCheckpoint(c.Data) {
+			continue
+		}
+		answers := r.applyAndLoad(commands[:i+1])
+		if err, failed := answers[i].(error); failed {
+			return slices.Repeat([]any{err}, len(commands))
+		}
+		r.member.checkpoint()
+		if rest := commands[i+1:]; len(rest) > 0 {
+			answers = append(answers, r.applyAndLoad(rest)...)
+		}
+		return answers
+	}
+	return r.applyAndLoad(commands)
+}
+
+// applyAndLoad applies committed commands in one transaction and updates the node's state.
+func (r replica) applyAndLoad(commands []consensus.Command) []any {
 	answers, err := r.apply(commands)
 	var changed replicated.Scope
 	for i, a := range answers {
@@ -136,9 +157,15 @@ func (m *Member) loadState(ctx context.Context, before *cluster.State, symbols .
 		after.Symbols = merged(before.Symbols, changed.Symbols)
 		after.Assignments = merged(before.Assignments, changed.Assignments)
 	}
-	m.state.Store(&after)
+	m.setReplicas(stored.Replicas)
 	m.generation.Store(stored.Generation)
-	m.version.Store(int64(stored.Version))
+	// The origin comes before the state: with the index of a snapshot and the origin of an empty database, the node would
+	// take itself for superseded.
+	origin, version := m.origin.Swap(stored.Origin), m.version.Swap(int64(stored.Version))
+	m.state.Store(&after)
+	if before == nil || before.Index == 0 || origin != stored.Origin || version != int64(stored.Version) {
+		m.claimsChanged()
+	}
 	m.outdated = false
 	m.events.owners(before, changed, m.micros())
 	m.trading.update(stored, m.micros())

@@ -8,7 +8,6 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/forward"
-	"hedgehog/cluster/gossip"
 	"hedgehog/cluster/lease"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
@@ -20,10 +19,7 @@ func (m *Member) Name() string { return m.config.Name }
 // Cluster returns the id of the cluster, "" before the node has joined one, and the generation of its
 // state: see replicated.ClusterState.
 func (m *Member) Cluster() (id string, generation int64) {
-	if known := m.id.Load(); known != nil {
-		id = *known
-	}
-	return id, m.generation.Load()
+	return m.identity.Load().cluster, m.generation.Load()
 }
 
 // Address returns the gossip address, at which other nodes can join this one.
@@ -81,22 +77,6 @@ type Raft struct {
 func (m *Member) Raft() Raft {
 	leader, _ := m.consensus.Leader()
 	return Raft{Leader: leader.Name, Term: m.consensus.Term(), Quorum: m.consensus.HasQuorum(), Servers: m.consensus.Servers()}
-}
-
-// Members returns all nodes that gossip knows, also those that have failed or left.
-func (m *Member) Members() []gossip.Member { return m.gossip.Members() }
-
-// Peers returns the living nodes of the cluster, this one among them, without those that
-// an operator has removed.
-func (m *Member) Peers() []cluster.Peer {
-	removed := m.State().Removed
-	var peers []cluster.Peer
-	for _, member := range m.gossip.Members() {
-		if member.State == gossip.Alive && !removed[member.Name] {
-			peers = append(peers, cluster.Peer{Name: member.Name, Address: member.Meta.Peer, Zone: member.Meta.Zone, Incarnation: member.Meta.Started})
-		}
-	}
-	return peers
 }
 
 // peerAddress returns the latest address of a node's TLS port that gossip knows.

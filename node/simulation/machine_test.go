@@ -269,10 +269,10 @@ const clockRefresh = 3 * time.Second
 // copyDisk copies the node's files as a crash leaves them. After a power cut, the
 // database contains only what was flushed to disk.
 func (w *world) copyDisk(from, to, how string) {
-	if err := os.MkdirAll(to, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(to, "raft"), 0o700); err != nil {
 		w.tb.Fatal(err)
 	}
-	names := []string{"hedgehog.db", "hedgehog.db-wal", "cluster-id"}
+	names := []string{"hedgehog.db", "hedgehog.db-wal", "cluster-id", "raft/directory-id"}
 	if how == powerCut {
 		names = names[2:]
 		w.power.CopyFlushed(w.tb, filepath.Join(from, "hedgehog.db"), filepath.Join(to, "hedgehog.db"))

@@ -136,13 +136,13 @@ func (r *raftCluster) start(name string) {
 		return
 	}
 	config := consensus.DefaultConfig(name, "nowhere")
-	config.Address, config.Timing, config.Bootstrap = name+":1", r.timing, name == "n1"
+	config.Address, config.Timing = name+":1", r.timing
 	inc := r.begin(name)
 	ctx, stop := context.WithCancel(context.Background())
 	n := r.group.open(inc, config, r.fsms[name])
 	r.nodes[name], r.stop[name] = n, stop
 	r.goroutines.Go(func() {
-		if err := n.Run(ctx); err != nil && !inc.hasEnded() {
+		if err := n.Run(ctx, consensus.Start{Bootstrap: name == "n1"}); err != nil && !inc.hasEnded() {
 			r.tb.Errorf("%s: %v", name, err)
 		}
 		r.end(inc)

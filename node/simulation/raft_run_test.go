@@ -14,8 +14,8 @@ import (
 const maxBatch = 64
 
 // Run implements member.Consensus.
-func (n *raftNode) Run(ctx context.Context) error {
-	if err := n.join(); err != nil {
+func (n *raftNode) Run(ctx context.Context, start consensus.Start) error {
+	if err := n.join(start); err != nil {
 		return fmt.Errorf("consensus of %s: %w", n.name(), err)
 	}
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -42,7 +42,7 @@ func (n *raftNode) Run(ctx context.Context) error {
 }
 
 // join starts taking part in the group with the log and state on disk.
-func (n *raftNode) join() error {
+func (n *raftNode) join(start consensus.Start) error {
 	applied, err := n.fsm.LastIndex()
 	if err != nil {
 		return err
@@ -52,7 +52,8 @@ func (n *raftNode) join() error {
 	if applied > n.last() {
 		return fmt.Errorf("%w: the log ends at entry %d, the state has entry %d", consensus.ErrCorrupt, n.last(), applied)
 	}
-	if n.config.Bootstrap && len(n.log) == 0 {
+	n.self.Directory = start.Directory
+	if start.Bootstrap && len(n.log) == 0 {
 		n.term = 1
 		n.log = []raftEntry{{term: 1, servers: []consensus.Server{n.self}, changed: 1}}
 	}

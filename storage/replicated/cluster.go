@@ -27,6 +27,7 @@ type ClusterState struct {
 	Tokens      []Token          // sorted by name; includes expired ones
 	Account     Account          // zero before a node has announced one
 	Halt        Halt
+	Replicas    Replicas
 	Version     int // of the commands' effects that is in force; see UpgradeChange
 	// FullBaskets are the names of the baskets that may open no other symbol, sorted.
 	FullBaskets []string
@@ -76,6 +77,9 @@ func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState
 		if s.Halt, _, err = document[Halt](ctx, q, haltDocument); err != nil {
 			return err
 		}
+		if s.Replicas, _, err = document[Replicas](ctx, q, replicasDocument); err != nil {
+			return err
+		}
 		if s.Version, err = clusterVersion(ctx, q); err != nil {
 			return err
 		}
@@ -104,6 +108,21 @@ func (db *DB) ClusterState(ctx context.Context, symbols ...string) (ClusterState
 		return ClusterState{}, fmt.Errorf("read cluster state: %w", err)
 	}
 	return s, nil
+}
+
+// Clear deletes the replicated state and its index, and flushes that to disk.
+func (db *DB) Clear(ctx context.Context) error {
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
+		if err := deleteState(ctx, tx); err != nil {
+			return err
+		}
+		_, err := tx.Exec(ctx, "UPDATE replicated SET applied_index = 0, applied_term = 0, generation = 1")
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("clear the replicated state: %w", err)
+	}
+	return nil
 }
 
 // StartGeneration raises ClusterState.Generation by one, or to least if that is higher, and flushes it

@@ -61,6 +61,8 @@ type Command struct {
 	Signal     *SignalChange     `json:"signal,omitempty"`
 	Secret     *SecretChange     `json:"secret,omitempty"`
 	Rollback   *RollbackChange   `json:"rollback,omitempty"`
+	Checkpoint *Checkpoint       `json:"checkpoint,omitempty"`
+	Replicas   *Replicas         `json:"replicas,omitempty"`
 	AlertState json.RawMessage   `json:"alerts,omitempty"` // replaces what alerts have to remember; see alertStateChange
 }
 
@@ -93,6 +95,8 @@ func (c Command) changes() (set []change) {
 		{c.Signal != nil, c.Signal},
 		{c.Secret != nil, c.Secret},
 		{c.Rollback != nil, c.Rollback},
+		{c.Checkpoint != nil, c.Checkpoint},
+		{c.Replicas != nil, c.Replicas},
 		{len(c.AlertState) > 0, alertStateChange(c.AlertState)},
 	} {
 		if field.isSet {
@@ -147,7 +151,7 @@ func (c Command) Version() int {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Rollback != nil:
+	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil:
 		return IdentityVersion
 	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
 		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:

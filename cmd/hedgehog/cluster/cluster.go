@@ -57,6 +57,7 @@ func Command() *cli.Command {
 			readmitCommand(),
 			transferLeaderCommand(),
 			recoverCommand(),
+			resetCommand(),
 			rotateSecretCommand(),
 			keygenCommand(),
 		},

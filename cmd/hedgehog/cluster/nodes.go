@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"cmp"
+
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
@@ -11,11 +13,32 @@ func drainCommand() *cli.Command {
 	return nodeChangeCommand(nodeChange{
 		name: "drain", usage: "move all symbols off a node",
 		description: "Use it before planned maintenance. The other nodes take over without missing a trade. The\n" +
-			"node gets no symbols until hedgehog cluster undrain. Example:\n\n" +
+			"node gets no symbols until hedgehog cluster undrain. If the quorum depends on the node, it also\n" +
+			"hands over its vote. Example:\n\n" +
 			"  hedgehog cluster drain n2 --wait",
-		done:    "drained",
-		inForce: func(name string, _ api.Plan) condition { return ownsNothing(name) },
+		done: "drained",
+		inForce: func(name string, _ api.Plan) condition {
+			return func(now snapshot) string { return cmp.Or(ownsNothing(name)(now), pendingVote(now.Status, name)) }
+		},
 	})
+}
+
+// pendingVote says that a drained node has yet to hand over its vote; "" if it need not or cannot.
+func pendingVote(s api.ClusterStatus, name string) string {
+	if !s.Quorum {
+		return "no leader"
+	}
+	nodes, successor := make(map[string]api.ClusterNode), false
+	for _, n := range s.Nodes {
+		nodes[n.Name] = n
+		successor = successor || n.Name != name && n.State == api.StateAlive && !n.Draining && !n.Excluded
+	}
+	// Leaders of release 0.5 and earlier hand over no votes, and these releases send no cluster id.
+	supported := s.ClusterID != "" && nodes[s.Leader].Version == nodes[s.Node].Version
+	if successor && supported && isNeeded(s, nodes[name]) {
+		return "the quorum still depends on " + name
+	}
+	return ""
 }
 
 func undrainCommand() *cli.Command {

@@ -25,8 +25,8 @@ func recoverCommand() *cli.Command {
 			"2. Run the command without --yes on each node: it changes nothing and shows the latest\n" +
 			"change that the node has. Choose the node with the highest number.\n" +
 			"3. Run it there with --yes, and start the node.\n" +
-			"4. Empty the data directories of the other nodes, and let them join again: hedgehog cluster\n" +
-			"invite on this node, hedgehog join on the others.\n\n" +
+			"4. Run hedgehog cluster reset on the other nodes, and start them. A node that has lost its\n" +
+			"data joins again: hedgehog cluster invite on this node, hedgehog join there.\n\n" +
 			"Example:\n\n" +
 			"  hedgehog cluster recover --data-dir /var/lib/hedgehog --name alpha\n" +
 			"  hedgehog cluster recover --data-dir /var/lib/hedgehog --name alpha --yes",
@@ -87,6 +87,6 @@ func (r recovery) write(w io.Writer) {
 	case r.Converted:
 		fmt.Fprintf(w, "Then start %s with --join: they get its state, and keep their trades.\n", others)
 	default:
-		fmt.Fprintf(w, "Empty the data directories of %s, and let these nodes join again: 'hedgehog cluster invite' here, 'hedgehog join' there.\n", others)
+		fmt.Fprintf(w, "Run 'hedgehog cluster reset' on %s before you start them. A node that has lost its data joins again:\n'hedgehog cluster invite' here, 'hedgehog join' there.\n", others)
 	}
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/release"
 )
@@ -37,7 +39,8 @@ func statusCommand() *cli.Command {
 	return viewCommand(view{
 		name: "status", usage: "show leader, quorum and nodes",
 		description: "The output is the cluster as the node sees it. Quorum means that more than half of the\n" +
-			"voters are up; without it trading stops and nothing can be changed. Example:\n\n" +
+			"voters are up; without it trading stops and nothing can be changed. A node is listed until it\n" +
+			"is removed. Below the table are the reasons why nodes are unhealthy or excluded. Example:\n\n" +
 			"  hedgehog cluster status --node http://127.0.0.1:8082",
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
 			now, err := readSnapshot(c.Context, node, false)
@@ -102,6 +105,9 @@ func writeCluster(w io.Writer, now snapshot) {
 		command.Row(w, "leader", fmt.Sprintf("%s (term %d)", s.Leader, s.Term))
 	}
 	command.Row(w, "quorum", quorum(s))
+	if s.Quorum {
+		command.Row(w, "may fail", tolerance(s))
+	}
 	command.Row(w, "symbols", ownership(now.Symbols))
 	if !s.Quorum {
 		fmt.Fprintln(w, "\nWithout a quorum there is no trading, and nothing can be changed. Both resume when enough\n"+
@@ -112,6 +118,36 @@ func writeCluster(w io.Writer, now snapshot) {
 	for _, n := range s.Nodes {
 		command.Row(w, n.Name, stateOf(n), n.Role, orNone(release.Name(n.Version)), uptime(n), n.ActiveSymbols)
 	}
+	gap := "\n"
+	for _, n := range s.Nodes {
+		for _, f := range n.Faults {
+			_, _ = fmt.Fprintf(w, "%s%s: %s\n", gap, n.Name, f.Text)
+			gap = ""
+		}
+	}
+}
+
+// tolerance describes how many nodes of a cluster with a quorum may fail.
+func tolerance(s api.ClusterStatus) string {
+	if spare := s.SpareVoters(); spare > 0 {
+		return human.Count(spare, "node")
+	}
+	var needed []string
+	for _, n := range s.Nodes {
+		if isNeeded(s, n) {
+			needed = append(needed, n.Name)
+		}
+	}
+	text := "none: trading stops without " + strings.Join(needed, " or ")
+	if len(s.Nodes) < 3 {
+		text += "; with three nodes, any one may fail"
+	}
+	return text
+}
+
+// isNeeded reports whether the quorum ends if the node stops.
+func isNeeded(s api.ClusterStatus, n api.ClusterNode) bool {
+	return s.SpareVoters() == 0 && n.State == api.StateAlive && !n.Excluded && (n.Role == api.RoleLeader || n.Role == api.RoleVoter)
 }
 
 // quorum describes how many of the voters are up.
@@ -148,10 +184,16 @@ func writeNodes(w io.Writer, nodes []api.ClusterNode, zone *time.Location) {
 }
 
 func stateOf(n api.ClusterNode) string {
-	if n.Draining {
-		return string(n.State) + ", draining"
+	state := string(n.State)
+	if n.Excluded {
+		state += ", excluded"
+	} else if len(n.Faults) > 0 {
+		state += ", unhealthy"
 	}
-	return string(n.State)
+	if n.Draining {
+		state += ", draining"
+	}
+	return state
 }
 
 // uptime returns how long a node has been up, and "-" if it is down.

@@ -44,7 +44,7 @@ func TestUsageErrors(t *testing.T) {
 		{"status now", `unexpected argument "now"; see hedgehog status --help`},
 		{"status --wait -1s", "--wait -1s: want more than 0; see hedgehog status --help"},
 		{"version --jsno", "unknown flag --jsno: did you mean --json?; see hedgehog version --help"},
-		{"cluster", "hedgehog cluster needs a subcommand: init, invite, status, nodes, symbols, events, watch, assign, unassign, pin, unpin, drain, undrain, rebalance, upgrade, remove, readmit, transfer-leader, recover, rotate-secret, keygen; see hedgehog cluster --help"},
+		{"cluster", "hedgehog cluster needs a subcommand: init, invite, status, nodes, symbols, events, watch, assign, unassign, pin, unpin, drain, undrain, rebalance, upgrade, remove, readmit, transfer-leader, recover, reset, rotate-secret, keygen; see hedgehog cluster --help"},
 		{"cluster asign XRPETH", `unknown command "asign": did you mean assign?; see hedgehog cluster --help`},
 		{"cluster status n1", `unexpected argument "n1"; see hedgehog cluster status --help`},
 		{"cluster symbols XRP[A-Z]", `"XRP[A-Z]" is neither a symbol, such as XRPUSDT, nor a pattern, such as XRP*; see hedgehog cluster symbols --help`},

@@ -5,6 +5,7 @@ import { canTrade, leaderOf, leaseOf } from "../src/cluster/facts";
 const cluster = {
   leader: "n1",
   quorum: true,
+  failure_tolerance: 0,
   nodes: [
     { name: "n1", state: "alive" },
     { name: "n2", state: "failed" },

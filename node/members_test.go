@@ -1,0 +1,99 @@
+package node_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/node"
+	"hedgehog/node/api"
+)
+
+func (r *testNode) clusterStatus(t *testing.T) api.ClusterStatus {
+	t.Helper()
+	s, err := r.Cluster(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestDeadVoterIsListedUntilItIsRemoved(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startClusterWith(t, newExchange(t), atFixedAddress, "n1", "n2", "n3")
+		c.waitForVoters("n1", "n2", "n3")
+		if s := c.any().clusterStatus(t); s.FailureTolerance != 1 {
+			t.Errorf("%d of three nodes may fail", s.FailureTolerance)
+		}
+		for _, name := range []string{"n3", "n2", "n1"} {
+			c.stop(name)
+		}
+		c.open("n1")
+		c.open("n2", "n1")
+		c.waitForVoters("n1", "n2")
+		time.Sleep(15 * time.Second)
+		for name, r := range c.nodes {
+			s := r.clusterStatus(t)
+			if len(s.Nodes) != 3 || s.Nodes[2].State != api.StateFailed || s.Nodes[2].Role != api.RoleVoter || s.Nodes[2].Address != bindOf("n3") || s.FailureTolerance != 0 {
+				t.Errorf("%s: %+v; want n3 as a failed voter", name, s)
+			}
+			wantTexts(t, r.problems(t, "node down"), "hedgehog cluster remove n3")
+		}
+		if _, err := c.any().ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		for name, r := range c.nodes {
+			if s, problems := r.clusterStatus(t), r.problems(t, "node down"); len(s.Nodes) != 2 || problems != "" {
+				t.Errorf("%s after the removal: %+v, %q", name, s, problems)
+			}
+		}
+	})
+}
+
+// None of the nodes has an address to join, and gossip has not seen the others.
+func TestMembersFindEachOtherAtTheirLastAddresses(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startClusterWith(t, newExchange(t), atFixedAddress, "n1", "n2", "n3")
+		c.waitForVoters("n1", "n2", "n3")
+		for _, name := range []string{"n3", "n2", "n1"} {
+			c.stop(name)
+		}
+		for _, name := range []string{"n1", "n2", "n3"} {
+			c.open(name)
+		}
+		c.waitForVoters("n1", "n2", "n3")
+	})
+}
+
+func TestDrainedNodeOfTwoHandsOverItsVote(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newActiveExchange(t, sixSymbols...), "n1", "n2")
+		c.startTrading(sixSymbols...)
+		c.waitForVoters("n1")
+		if _, err := c.any().ChangeNode(t.Context(), "drain", api.NodeRequest{Node: "n1"}); err != nil {
+			t.Fatal(err)
+		}
+		c.waitForVoters("n2")
+		c.stop("n1")
+		c.waitForVoters("n2")
+		c.waitForTrading(sixSymbols...)
+	})
+}
+
+func TestClusterSurvivesTheLossOfTheZoneThatJoinedFirst(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		names := []string{"n1", "n2", "n3", "n4", "n5", "n6", "n7"}
+		zones := strings.Split("aaabbcc", "")
+		c := startClusterWith(t, newExchange(t), func(config *node.Config) { config.Zone = zones[slices.Index(names, config.Name)] }, names...)
+		time.Sleep(3 * time.Second)
+		votes := make(map[string]int)
+		for _, name := range votersOf(c.any().clusterStatus(t)) {
+			votes[zones[slices.Index(names, name)]]++
+		}
+		if votes["a"]+votes["b"]+votes["c"] != 5 || max(votes["a"], votes["b"], votes["c"]) > 2 {
+			t.Errorf("votes by zone: %v; want five, and no majority in one zone", votes)
+		}
+	})
+}

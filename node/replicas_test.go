@@ -1,0 +1,103 @@
+package node_test
+
+import (
+	"database/sql"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/node/api"
+)
+
+// tamper stops a node, changes its database with SQL, and starts it again.
+func (c *testCluster) tamper(name string, statements ...string) {
+	c.t.Helper()
+	c.stop(name)
+	db, err := sql.Open("sqlite", filepath.Join(c.dirs[name], "hedgehog.db"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for _, statement := range statements {
+		result, err := db.ExecContext(c.t.Context(), statement)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		if changed, err := result.RowsAffected(); err != nil || changed == 0 {
+			c.t.Fatalf("%s has changed nothing: %v", statement, err)
+		}
+	}
+	if err := db.Close(); err != nil {
+		c.t.Fatal(err)
+	}
+	c.start(name)
+}
+
+// otherBudget returns SQL that changes the budgets of all books.
+func otherBudget(budget string) string {
+	return `UPDATE books SET settings = json_set(settings, '$.budget', '` + budget + `')`
+}
+
+func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		symbols := sixSymbols[:3]
+		c := startCluster(t, newActiveExchange(t, symbols...), "n1", "n2", "n3")
+		c.startTrading(symbols...)
+		c.tamper("n3", otherBudget("777"))
+		c.waitForVoters("n1", "n2", "n3")
+		if _, err := c.any().ChangeNode(t.Context(), "transfer-leader", api.NodeRequest{Node: "n3"}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(20 * time.Second)
+		for name, r := range c.nodes {
+			problems := r.problems(t, "replica")
+			wantTexts(t, problems, "Node n3 differs", "settings", "hedgehog cluster reset")
+			s := r.clusterStatus(t)
+			if strings.Count(problems, "Node") != 1 || !s.Quorum || s.Nodes[2].Role != api.RoleNonVoter || !s.Nodes[2].Excluded {
+				t.Errorf("%s: %+v, %q; want only n3 excluded, without a vote", name, s, problems)
+			}
+		}
+		c.stop("n3")
+		c.start("n3") // a restart does not help
+		time.Sleep(5 * time.Second)
+		if owners := c.owners(); slices.Contains(slices.Collect(maps.Values(owners)), "n3") {
+			t.Errorf("owners %v", owners)
+		}
+		wantTexts(t, c.nodes["n3"].log.String(), "hedgehog cluster reset")
+		c.waitForTrading(symbols...)
+
+		c.stop("n3")
+		c.reset("n3")
+		c.start("n3")
+		c.waitForVoters("n1", "n2", "n3")
+		time.Sleep(25 * time.Second)
+		if problems, owners := c.any().problems(t, "replica"), c.owners(); problems != "" || !slices.Contains(slices.Collect(maps.Values(owners)), "n3") {
+			t.Errorf("after the reset: problems %q, owners %v", problems, owners)
+		}
+	})
+}
+
+func TestReplicasWithoutAMajorityRaiseAProblemAndKeepTheirSymbols(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		symbols := sixSymbols[:3]
+		c := startCluster(t, newActiveExchange(t, symbols...), "n1", "n2", "n3")
+		c.startTrading(symbols...)
+		c.stop("n3")
+		c.tamper("n2", otherBudget("777"))
+		time.Sleep(25 * time.Second)
+		c.waitForVoters("n1", "n2")
+		wantTexts(t, c.any().problems(t, "replica"), "n1, n2 do not have the same state")
+		c.waitForTrading(symbols...)
+		if owners := slices.Collect(maps.Values(c.owners())); !slices.Contains(owners, "n1") || !slices.Contains(owners, "n2") {
+			t.Errorf("owners %v, want both nodes", owners)
+		}
+
+		c.start("n3") // it decides
+		time.Sleep(25 * time.Second)
+		if problems := c.any().problems(t, "replica"); !strings.HasPrefix(problems, "Node n2 differs") || strings.Contains(problems, "\n") {
+			t.Errorf("problems %q, want only that n2 differs", problems)
+		}
+	})
+}

@@ -1,0 +1,61 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"hedgehog/node/member"
+	"hedgehog/storage"
+)
+
+// ErrNoCluster is returned by Reset if the data directory has no database.
+var ErrNoCluster = errors.New("no node has used this data directory")
+
+// ResetState describes the replicated state that Reset discards.
+type ResetState struct {
+	// Members are the names of the cluster's members, sorted.
+	Members []string
+	// Symbols is the number of assigned symbols.
+	Symbols int
+}
+
+// Reset discards a stopped node's copy of the replicated state and its Raft log, so that it can join a cluster as a new
+// node. Its market data, orders, backups, secret and addresses stay. confirm is called first; if it returns an error,
+// nothing changes. Reset returns sqlite.ErrLocked if the node is running. After an interruption, it can be repeated.
+func Reset(ctx context.Context, dataDir string, confirm func(ResetState) error) (err error) {
+	path := Config{DataDir: dataDir}.databasePath()
+	if _, err := os.Stat(path); err != nil {
+		return fmt.Errorf("%w: %w", ErrNoCluster, err)
+	}
+	db, err := storage.Open(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	state, err := db.Replicated.ClusterState(ctx)
+	if err != nil {
+		return err
+	}
+	found := ResetState{Members: []string{}, Symbols: countEnabled(state.Symbols)}
+	for _, m := range state.Members {
+		found.Members = append(found.Members, m.Name)
+	}
+	if err := confirm(found); err != nil {
+		return err
+	}
+	// The log and the directory's id must disappear together. Until the database is empty too, the node cannot start.
+	log, discarded := filepath.Join(dataDir, "raft"), filepath.Join(dataDir, "raft.discarded")
+	if err := os.RemoveAll(discarded); err != nil {
+		return err
+	}
+	if err := os.Rename(log, discarded); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(discarded), member.ForgetCluster(dataDir)); err != nil {
+		return err
+	}
+	return db.Replicated.Clear(ctx)
+}

@@ -1,0 +1,103 @@
+package replicated
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"hedgehog/storage/sqlite"
+)
+
+// Checkpoint changes nothing. It marks a log index at which every node computes its Checksum.
+type Checkpoint struct{}
+
+func (*Checkpoint) validate() error { return nil }
+func (*Checkpoint) scope() Scope    { return Scope{} }
+
+func (*Checkpoint) apply(context.Context, sqlite.Tx) (Result, error) { return Result{Applied: 1}, nil }
+
+var encodedCheckpoint = fmt.Appendf(nil, `{"v":%d,"checkpoint":{}}`, IdentityVersion)
+
+// IsCheckpoint reports whether an encoded command is a Checkpoint without a ProposalID or Term.
+func IsCheckpoint(command []byte) bool { return bytes.HasPrefix(command, encodedCheckpoint) }
+
+// Checksum has hashes of the replicated state that matters for money. They depend on the values alone, and not on which
+// release has encoded them.
+type Checksum struct {
+	Index uint64 `json:"index"` // of the last applied command
+	// Version is the CommandVersion of the release that has computed the hashes. Those of different versions are not
+	// comparable.
+	Version int `json:"version"`
+	// Parts has the hashes by the names "halt", "limits", "settings" and "open positions".
+	Parts map[string]string `json:"parts"`
+}
+
+// Differences returns the names of the parts in which two checksums differ, sorted.
+func (c Checksum) Differences(other Checksum) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Parts)), func(part string) bool { return c.Parts[part] == other.Parts[part] })
+}
+
+// Checksum returns the checksum of the snapshot.
+func (s *Snapshot) Checksum(ctx context.Context) (Checksum, error) {
+	halt, _, haltErr := document[Halt](ctx, s.tx, haltDocument)
+	limits, limitsErr := storedLimits(ctx, s.tx)
+	settings, settingsErr := sqlite.Collect(ctx, s.tx, scanSettings, selectSettings+" ORDER BY symbol")
+	positions, positionsErr := sqlite.Collect(ctx, s.tx, scanPosition, selectUnsettled+" AND end_time = 0 ORDER BY symbol, book, number")
+	if err := cmp.Or(haltErr, limitsErr, settingsErr, positionsErr); err != nil {
+		return Checksum{}, fmt.Errorf("checksum: %w", sqlite.Classify(err))
+	}
+	c := Checksum{Index: s.head.Index, Version: CommandVersion, Parts: make(map[string]string)}
+	for part, value := range map[string]any{"halt": halt.Level, "limits": limits, "settings": settings, "open positions": positions} {
+		text, err := canonicalJSON(value)
+		if err != nil {
+			return Checksum{}, fmt.Errorf("checksum of %s: %w", part, err)
+		}
+		sum := sha256.Sum256(text)
+		c.Parts[part] = hex.EncodeToString(sum[:])
+	}
+	return c, nil
+}
+
+// canonicalJSON encodes a value with sorted keys and without empty members, also within raw JSON.
+func canonicalJSON(value any) ([]byte, error) {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return nil, err
+	}
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	var tree any
+	if err := d.Decode(&tree); err != nil {
+		return nil, err
+	}
+	return json.Marshal(withoutEmpty(tree))
+}
+
+// withoutEmpty removes null, [] and {} from the objects in decoded JSON. It returns nil if nothing is left.
+func withoutEmpty(tree any) any {
+	switch tree := tree.(type) {
+	case map[string]any:
+		for key, member := range tree {
+			if tree[key] = withoutEmpty(member); tree[key] == nil {
+				delete(tree, key)
+			}
+		}
+		if len(tree) == 0 {
+			return nil
+		}
+	case []any:
+		for i, element := range tree {
+			tree[i] = withoutEmpty(element)
+		}
+		if len(tree) == 0 {
+			return nil
+		}
+	}
+	return tree
+}

@@ -1,0 +1,76 @@
+package replicated_test
+
+import (
+	"slices"
+	"testing"
+
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
+	"hedgehog/storage/storagetest"
+)
+
+// moneyState has a halt, limits, a book, an open position and an ended one, as one release may have encoded them.
+const moneyState = `
+INSERT INTO documents VALUES ('halt', '{"level":"halt","by":"admin","time":1}'),
+	('limits', '{"revision":2,"assets":{"USDT":{"daily_loss":"100"}}}');
+INSERT INTO streaming_settings VALUES ('A', 1);
+INSERT INTO collecting_settings VALUES ('A', 0, 0, 0);
+INSERT INTO aggregating_settings VALUES ('A', 0);
+INSERT INTO books (symbol, book, settings) VALUES
+	('A', 'grid', '{"symbol":"A","book":"grid","strategy":"grid","status":"on","budget":"50","params":{"levels":"5","step":"0.01"}}');
+INSERT INTO positions (symbol, book, number, start_time, end_time, finished, settled, profit, position) VALUES
+	('A', 'grid', 1, 1, 2, 1, 1, '1', '{"symbol":"A","book":"grid","number":1,"held":"0"}'),
+	('A', 'grid', 2, 3, 0, 0, 0, '0', '{"symbol":"A","book":"grid","number":2,"held":"1.5"}');
+`
+
+func checksumAfter(t *testing.T, change string) replicated.Checksum {
+	t.Helper()
+	db := storagetest.New(t)
+	err := db.File.Update(t.Context(), sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(t.Context(), moneyState+change)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	snapshot, err := db.Replicated.Snapshot(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer snapshot.Release()
+	sum, err := snapshot.Checksum(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sum
+}
+
+func TestChecksumDependsOnValuesAndNotOnTheirEncoding(t *testing.T) {
+	before := checksumAfter(t, "")
+	for change, want := range map[string][]string{
+		`DELETE FROM documents WHERE name = 'halt'`:                                                                  {"halt"},
+		`UPDATE documents SET document = replace(document, '"100"', '"101"')`:                                        {"limits"},
+		`UPDATE books SET settings = replace(settings, '"on"', '"off"')`:                                             {"settings"},
+		`UPDATE books SET settings = replace(settings, '0.01', '0.02')`:                                              {"settings"},
+		`UPDATE streaming_settings SET enabled = 0`:                                                                  {"settings"},
+		`UPDATE positions SET position = replace(position, '1.5', '1.4')`:                                            {"open positions"},
+		`DELETE FROM positions WHERE number = 2`:                                                                     {"open positions"},
+		`DELETE FROM positions WHERE number = 1`:                                                                     nil,
+		`UPDATE documents SET document = replace(document, 'admin', 'user')`:                                         nil,
+		`UPDATE documents SET document = replace(document, '"100"', '"100.00","drawdown":"0"')`:                      nil,
+		`UPDATE books SET settings = replace(settings, '"levels":"5","step":"0.01"', '"step":"0.01", "levels":"5"')`: nil,
+		`UPDATE positions SET position = replace(position, '"held"', '"orders":[],"held"')`:                          nil,
+	} {
+		if got := before.Differences(checksumAfter(t, change)); !slices.Equal(got, want) {
+			t.Errorf("%s: %v differ, want %v", change, got, want)
+		}
+	}
+}
+
+func TestOnlyACheckpointIsRecognizedAsOne(t *testing.T) {
+	checkpoint := storagetest.Entry(t, 1, replicated.Command{Checkpoint: new(replicated.Checkpoint)})
+	other := storagetest.Entry(t, 2, replicated.Command{Replicas: new(replicated.Replicas)})
+	if !replicated.IsCheckpoint(checkpoint.Data) || replicated.IsCheckpoint(other.Data) {
+		t.Errorf("%s and %s are not told apart", checkpoint.Data, other.Data)
+	}
+}
