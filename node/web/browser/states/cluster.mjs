@@ -62,6 +62,29 @@ export const steps = [
       ),
   ],
   [
+    "the summary says how many nodes may fail, and a node says what is wrong with it",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          const summary = page.getByRole("region", { name: "Summary" });
+          await summary.getByText(/Nodes that may fail\s*1/).waitFor();
+          w.cluster.nodes[1].faults = [{ kind: "exchange", text: "the exchange does not answer" }];
+          Object.assign(w.cluster.nodes[2], {
+            excluded: true,
+            faults: [{ kind: "rejoining", text: "it has a new disk" }],
+          });
+          tell(w);
+          await summary.getByText(/Nodes that may fail\s*0/).waitFor();
+          await page.locator("[data-node=n2]").getByText("Unhealthy").waitFor();
+          await page.locator("[data-node=n2]").getByText("The exchange does not answer").waitFor();
+          await page.locator("[data-node=n3]").getByText("Excluded").waitFor();
+          await sound(page, "faults");
+        },
+        { at: "#/cluster" },
+      ),
+  ],
+  [
     "a node without a lease is marked",
     () =>
       within(

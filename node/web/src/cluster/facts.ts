@@ -10,6 +10,12 @@ export function tradingOf(s: Settings | undefined): Book["status"] {
 /** Reports whether a node answers. missing are those that have not answered the node of the page. */
 export const isUp = (n: ClusterNode, missing: string[]) => n.state === "alive" && !missing.includes(n.name);
 
+/** Returns how many more voters can fail before trading stops. It is negative without a majority. */
+export function spareVoters(c: ClusterStatus, missing: string[]): number {
+  const voters = c.nodes.filter((n) => n.role === "leader" || n.role === "voter");
+  return voters.filter((n) => isUp(n, missing) && !n.excluded).length - (Math.floor(voters.length / 2) + 1);
+}
+
 /** Returns the class of a node's dot. Without a quorum, the others count as alive until gossip has noticed their failure. */
 export function dotOf(n: ClusterNode, c: ClusterStatus, missing: string[]): string {
   if (!isUp(n, missing)) return "dot failed";

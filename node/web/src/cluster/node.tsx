@@ -34,10 +34,16 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
             ? "Leader"
             : { leader: "Voter", voter: "Voter", "non-voter": "Non-voter", none: "Not a member" }[n.role]}
         </Badge>
+        {n.faults && <Badge tone="warn">{n.excluded ? "Excluded" : "Unhealthy"}</Badge>}
         {n.draining && <Badge tone="warn">Draining</Badge>}
         {alive && lease === 0 && <Badge tone="warn">No lease</Badge>}
         {alive && missing.value.includes(n.name) && <Badge tone="warn">No answer</Badge>}
       </div>
+      {n.faults?.map((f) => (
+        <p key={f.kind} class="fault small">
+          {f.text.charAt(0).toUpperCase() + f.text.slice(1)}
+        </p>
+      ))}
       <dl class="pairs small">
         <dt>Symbols</dt>
         <dd>
@@ -48,10 +54,10 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
         <dd>{alive && c.quorum && lease ? `${fixed(lease / 1000, 1)}\u00a0s` : <Nothing />}</dd>
         <dt>Version</dt>
         <dd>
-          <span class="sign">{n.release ?? n.version}</span>
+          <span class="sign">{n.release ?? (n.version || <Nothing />)}</span>
         </dd>
         <dt>Address</dt>
-        <dd>{n.address}</dd>
+        <dd>{n.address || <Nothing />}</dd>
         {c.nodes.some((o) => o.zone) && (
           <>
             <dt>Zone</dt>

@@ -4,10 +4,10 @@ import { useState } from "preact/hooks";
 import type { ClusterEvent, ClusterStatus } from "../api.gen";
 import { clock, moment } from "../format";
 import { symbolPath } from "../route";
-import { cluster, events, status, symbols } from "../store";
+import { cluster, events, missing, status, symbols } from "../store";
 import { Button, Figure, Loading, Nothing, Notice, Scroll, Search, Section } from "../ui";
 import { rebalance } from "./actions";
-import { canTrade, leaderOf, tradingOf } from "./facts";
+import { canTrade, leaderOf, spareVoters, tradingOf } from "./facts";
 import { NodePanel, Unassigned } from "./node";
 import "./cluster.css";
 
@@ -44,6 +44,9 @@ function Summary({ cluster: c }: { cluster: ClusterStatus }) {
         </Figure>
         <Figure name="Symbols traded">
           {traded} <small class="dim">of {symbols.value?.length ?? 0}</small>
+        </Figure>
+        <Figure name="Nodes that may fail">
+          {c.quorum ? Math.max(0, spareVoters(c, missing.value)) : <Nothing />}
         </Figure>
       </dl>
       {members.length > 1 && (

@@ -1,7 +1,7 @@
 // The answer to "Is anything wrong?".
 
 import type { ClusterNode, ClusterStatus, ClusterSymbol, Issue, Overview, Protection } from "../api.gen";
-import { isUp, leaderOf } from "../cluster/facts";
+import { isUp, leaderOf, spareVoters } from "../cluster/facts";
 import { count, minute, span } from "../format";
 import { type Moved, pauseText } from "../takeover";
 
@@ -35,12 +35,6 @@ export const membersOf = (c: ClusterStatus) => c.nodes.filter((n) => n.state !==
 
 const list = new Intl.ListFormat("en-GB");
 
-/** Returns how many more voters can fail before trading stops. */
-function spareVoters({ cluster, missing }: Known): number {
-  const voters = cluster.nodes.filter((n) => n.role === "leader" || n.role === "voter");
-  return voters.filter((n) => isUp(n, missing)).length - (Math.floor(voters.length / 2) + 1);
-}
-
 /** Describes moves from one node. Their time is that of the longest pause, once all are measured. */
 function takeoverText(moves: Moved[], whose: string): string {
   const nodes = list.format([...new Set(moves.map((m) => m.node))].sort());
@@ -67,7 +61,7 @@ function nodeDown(n: ClusterNode, k: Known): Verdict {
       : moves.length > 0
         ? takeoverText(moves, "its")
         : "";
-  const remedy = `Restart ${n.name}${spareVoters(k) > 0 ? "." : ": another failure would stop trading."}`;
+  const remedy = `Restart ${n.name}${spareVoters(k.cluster, k.missing) > 0 ? "." : ": another failure would stop trading."}`;
   return {
     tone: "warn",
     title: `${n.name} ${what}.${waiting > 0 ? "" : " Trading continues."}`,
@@ -146,7 +140,7 @@ export function resilienceOf(k: Known): Verdict {
       title: "No node can take over",
       text: "If it fails, only orders at the exchange protect you.",
     };
-  if (spareVoters(k) < 1)
+  if (spareVoters(k.cluster, k.missing) < 1)
     return {
       tone: "plain",
       title: `${nodes} nodes are up`,
@@ -168,6 +162,7 @@ export function nodeNote(n: ClusterNode, { cluster, missing }: Known): string {
   if (n.state === "left") return "stopped";
   if (!isUp(n, missing)) return n.state === "failed" && cluster.quorum ? "failed" : "silent";
   if (!cluster.quorum && cluster.nodes.filter((other) => isUp(other, missing)).length === 1) return "alone";
+  if (n.faults?.length) return n.excluded ? "excluded" : "unhealthy";
   if (n.draining) return "draining";
   return n.name === leaderOf(cluster) ? "leader" : `up ${span(n.uptime_seconds).split(" ")[0]}`;
 }
