@@ -33,7 +33,7 @@ function known({
   ...more
 }): Known {
   const overview = { account: { halt: { level } }, issues } as unknown as Overview;
-  const cluster = { node: "n1", leader: "n1", term: 1, quorum, nodes: all };
+  const cluster = { node: "n1", leader: "n1", term: 1, quorum, failure_tolerance: 0, nodes: all };
   const protections = Array(unprotected).fill({ state: "unprotected", reason: "streaming is off" });
   return {
     overview,
