@@ -42,10 +42,35 @@ func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, error) {
 		return nil, err
 	}
 	if r.Account != nil {
+		if err := c.readShared(ctx, r); err != nil {
+			return nil, err
+		}
 		c.queryDoubtful(ctx, r)
 	}
 	c.readPrices(ctx, r)
 	return r, nil
+}
+
+// readShared adds what this cluster does in the symbols in which other clusters have orders.
+func (c *Checker) readShared(ctx context.Context, r *audit.Reading) error {
+	_, generation := c.cluster.Cluster()
+	for symbol := range r.OtherClusters() {
+		settings, err := c.db.Replicated.Settings(ctx, symbol)
+		if errors.Is(err, replicated.ErrUnknownSymbol) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		states, err := c.db.Replicated.BookStates(ctx, symbol)
+		if err != nil {
+			return err
+		}
+		m := r.Markets[symbol]
+		m.Traded = slices.ContainsFunc(settings.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
+		m.Recovering = slices.ContainsFunc(states, func(s strategy.BookState) bool { return trader.Recovered(s, generation) })
+	}
+	return nil
 }
 
 // queryDoubtful asks for the first few orders of which the books do not know whether they have bought.
