@@ -64,6 +64,11 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 	if err != nil {
 		return api.Overview{}, err
 	}
+	rollback, err := ov.db.Rollback(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	ofRestore = append(ofRestore, rollbackIssues(rollback, exchange.MicrosOf(ov.now()))...)
 	o := api.Overview{
 		Account: apiAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open),
 		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),

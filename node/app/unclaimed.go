@@ -16,7 +16,22 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-const issueSearching = "searching for coins"
+const (
+	issueSearching  = "searching for coins"
+	issueRolledBack = "rolled back"
+	// rolledBackFor is how long a rollback is an issue.
+	rolledBackFor = exchange.Hour
+)
+
+// rollbackIssues returns a warning if the cluster has recently noticed that its state was rolled back.
+func rollbackIssues(r replicated.Rollback, now exchange.Micros) []api.Issue {
+	if r.Time == 0 || now-r.Time >= rolledBackFor {
+		return nil
+	}
+	return []api.Issue{{Severity: api.Warning, Kind: issueRolledBack, Since: r.Time,
+		Text: fmt.Sprintf("The cluster's data is an old copy, which lacked order %s of %s. The cluster continues as after a restore. "+
+			"Later changes of settings, limits, halts and tokens are lost: check them, and run 'hedgehog reconcile'.", r.Order, r.Symbol)}}
+}
 
 // lostCoins reads what the cluster knows of the coins and orders that a restore has left without a book.
 type lostCoins struct {

@@ -41,6 +41,8 @@ type Cluster interface {
 type Traders interface {
 	// Watches returns what the node knows of the symbols that it trades.
 	Watches() map[string]audit.Watch
+	// Observe takes the Watches of another node. It does not block.
+	Observe(watches map[string]audit.Watch)
 	// Prompt has all traders answer, and passes them what is new in the latest report. before is that of the previous
 	// call, which can be the same. It does not block.
 	Prompt(report, before *audit.Report)

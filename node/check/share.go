@@ -100,6 +100,7 @@ func (c *Checker) fetch(ctx context.Context, node string) {
 	}
 	if !p.earlier {
 		c.take(p.Report)
+		c.traders.Observe(p.Watches)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -23,7 +25,9 @@ type Books struct {
 	Fees     *Fees
 	Settings *SettingsFeed
 
-	node *Node
+	node        *Node
+	promptReads *rate.Limiter // see promptPerMinute
+	idQueries   *rate.Limiter // see queriesPerMinute
 
 	mu    sync.Mutex       // guards views
 	views map[string]*view // by symbol
@@ -34,19 +38,29 @@ type view struct {
 	traders  sync.Map // *Trader by book
 	tradedIn sync.Map // epoch of the latest trader by book
 	answered sync.Map // Answered of the latest trader that has ended, by book
+	refused  sync.Map // Status by book; see Books.refuse
 	log      scriptLog
 	// recovering is the number of books that wait because the cluster was recovered.
 	recovering atomic.Int32
+	// verifiedIn is the latest generation in which the log was known to have the symbol's latest orders; see verifier.
+	verifiedIn atomic.Int64
+	// sent has the client order ids that this node has passed to the log, until the symbol is verified.
+	sent sync.Map
 }
 
 // NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded.
 func NewBooks(n *Node) *Books {
-	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view)}
+	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
+		promptReads: perMinute(promptPerMinute), idQueries: perMinute(queriesPerMinute)}
+}
+
+func perMinute(n int) *rate.Limiter {
+	return rate.NewLimiter(rate.Every(time.Minute/time.Duration(n)), n)
 }
 
 // SymbolStatus is the state of a symbol's books on a node.
 type SymbolStatus struct {
-	Traders []Status      // that run, sorted by book
+	Traders []Status      // that run or must not, sorted by book
 	Log     []api.LogLine // the latest lines that scripts have printed, oldest first
 	// Recovering says that a book waits because the cluster was recovered.
 	Recovering bool
@@ -59,6 +73,10 @@ func (bs *Books) Status(symbol string) SymbolStatus {
 	for _, t := range v.running() {
 		s.Traders = append(s.Traders, t.Status())
 	}
+	for _, status := range v.refused.Range {
+		s.Traders = append(s.Traders, status.(Status))
+	}
+	slices.SortFunc(s.Traders, func(a, b Status) int { return strings.Compare(a.Book, b.Book) })
 	return s
 }
 

@@ -14,8 +14,9 @@ type Evidence struct {
 // Watches returns what this node knows of the symbols that it trades.
 func (e Evidence) Watches() map[string]audit.Watch {
 	watches := make(map[string]audit.Watch)
+	generation, _ := e.Books.Settings.generation()
 	for _, symbol := range e.Markets.Traded() {
-		w := audit.Watch{Answered: make(map[string]exchange.Micros)}
+		w := audit.Watch{Answered: make(map[string]exchange.Micros), Unverified: e.Books.view(symbol).verifiedIn.Load() != generation}
 		w.Halted, _ = e.Books.node.Symbols.Halted(symbol)
 		if latest := e.Markets.LastTrade(symbol); latest != nil {
 			w.Trade = audit.Price{Value: latest.Price, Time: latest.TradeTime}
@@ -26,6 +27,17 @@ func (e Evidence) Watches() map[string]audit.Watch {
 		watches[symbol] = w
 	}
 	return watches
+}
+
+// Observe takes the watches of another node. The symbols that it trades need no verification when this node takes them over.
+func (e Evidence) Observe(watches map[string]audit.Watch) {
+	generation, _ := e.Books.Settings.generation()
+	assignments := e.Books.node.Member.State().Assignments
+	for symbol, w := range watches {
+		if _, known := assignments[symbol]; known && len(w.Answered) > 0 && !w.Unverified {
+			e.Books.view(symbol).markVerified(generation)
+		}
+	}
 }
 
 // Prompt has all traders answer, and passes them what is new in a report since the one before. Those whose orders differ

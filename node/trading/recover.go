@@ -14,12 +14,12 @@ import (
 const recoverOrders = 1000
 
 // awaitRecovery waits until a book can be traded after the cluster was recovered from old state.
-func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string) error {
+func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string, generation int64) error {
 	state, _, err := bs.node.DB.Replicated.Book(ctx, symbol, book)
 	if err != nil {
 		return err
 	}
-	if _, generation := bs.node.Member.Cluster(); !trader.Recovered(state, generation) {
+	if !trader.Recovered(state, generation) {
 		return nil
 	}
 	bs.node.Log.Info("waiting before trading, because the cluster was recovered", "symbol", symbol, "book", book, "for", bs.node.RecoverAfter)

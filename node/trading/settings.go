@@ -25,16 +25,41 @@ type SettingsFeed struct {
 	settings    map[string]replicated.Settings // of all symbols
 	conditions  clusterConditions
 	unpublished changes
+	current     generation
+}
+
+// generation is a generation of the cluster, with a context that ends with it.
+type generation struct {
+	number int64
+	ctx    context.Context
+	end    context.CancelFunc
+}
+
+func newGeneration(number int64) generation {
+	ctx, end := context.WithCancel(context.Background())
+	return generation{number, ctx, end}
+}
+
+// generation returns the cluster's generation, and a context that ends with it.
+func (f *SettingsFeed) generation() (int64, context.Context) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.current.number, f.current.ctx
 }
 
 func newSettingsFeed(n *Node) *SettingsFeed {
-	return &SettingsFeed{node: n, notify: make(chan struct{}, 1), settings: make(map[string]replicated.Settings), unpublished: newChanges()}
+	return &SettingsFeed{node: n, notify: make(chan struct{}, 1), settings: make(map[string]replicated.Settings), unpublished: newChanges(),
+		current: newGeneration(0)}
 }
 
 // StateChanged takes over new settings and conditions after a change of the replicated state. It has to be called before
 // a book that is new in that state is traded, which would start under outdated conditions.
 func (f *SettingsFeed) StateChanged(stored replicated.ClusterState) {
 	f.mu.Lock()
+	if stored.Generation != f.current.number {
+		f.current.end()
+		f.current = newGeneration(stored.Generation)
+	}
 	for _, s := range stored.Settings {
 		known := f.settings[s.Symbol]
 		for _, b := range s.Books {

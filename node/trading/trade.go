@@ -65,7 +65,10 @@ func (bs *Books) whileLeased(ctx context.Context, symbol, book string, epoch uin
 		if errors.Is(err, strategy.ErrFault) {
 			return bs.stopFaulty(ctx, symbol, book, err)
 		}
-		if errors.Is(err, ErrStrategyChanged) {
+		if errors.Is(err, trader.ErrSuperseded) || errors.Is(err, errOldCopy) {
+			return bs.refuse(held, symbol, book, err)
+		}
+		if errors.Is(err, ErrStrategyChanged) || errors.Is(err, errNewGeneration) {
 			return nil
 		}
 		return err
@@ -92,8 +95,27 @@ func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, r
 	if err := bs.awaitNeeded(ctx, symbol, book); err != nil {
 		return err
 	}
-	began := bs.node.exchangeTime()
-	if err := bs.awaitRecovery(ctx, symbol, book); err != nil {
+	ctx, cancel := context.WithCancelCause(ctx)
+	generation, current := bs.Settings.generation()
+	defer context.AfterFunc(current, func() { cancel(errNewGeneration) })()
+	v := verifier{bs, symbol, epoch, generation}
+	wait := v.start(ctx, cancel)
+	defer wait()
+	defer cancel(nil)
+	err := bs.runTrader(ctx, v, book, restarted, decided)
+	if cause := context.Cause(ctx); cause != nil && errors.Is(err, context.Canceled) {
+		return cause
+	}
+	return err
+}
+
+// runTrader runs a trader of the verifier's symbol, epoch and generation.
+func (bs *Books) runTrader(ctx context.Context, v verifier, book string, restarted bool, decided func(tradeID int64)) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	symbol, epoch, began := v.symbol, v.epoch, bs.node.exchangeTime()
+	if err := bs.awaitRecovery(ctx, symbol, book, v.generation); err != nil {
 		return err
 	}
 	sub := bs.node.Bus.Subscribe(bus.Options{Name: "trade " + book + " " + symbol, Capacity: traderQueue},
@@ -104,6 +126,8 @@ func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		return err
 	}
 	defer closeStrategy()
+	cluster, _ := bs.node.Member.Cluster()
+	config.Prefix = trader.Prefix(cluster, v.generation, symbol, book)
 	config.OnClose = func(u *exchange.OrderUpdate) { bs.storeClosed(ctx, u) }
 	b := trader.New(config)
 	if b.Recovered() {
@@ -117,7 +141,7 @@ func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, r
 		ReconcileAfter: bs.reconcileAfter(config.Prefix),
 		Source:         exchange.Live,
 		StopTimeout:    bs.node.RecvWindow + clockMargin,
-	}, bookHost{bs, config.Market, decided}, meteredClient{bs.node.Client, bs.node}, stepLog{bs.node, symbol, epoch}, sub, bs.node.Log)
+	}, bookHost{bs, config.Market, decided}, meteredClient{bs.node.Client, bs.node}, verifiedLog{stepLog{bs.node, symbol, epoch}, v}, sub, bs.node.Log)
 	bs.node.Log.Info("trader started", "symbol", symbol, "book", book, "positions", len(config.Positions))
 	defer bs.view(symbol).add(book, t)()
 	return t.Run(ctx)
@@ -158,7 +182,7 @@ func (bs *Books) reconcileAfter(prefix string) time.Duration {
 	return bs.node.LateChanges + time.Duration(crc32.ChecksumIEEE([]byte(prefix)))%time.Millisecond
 }
 
-// bookConfig returns the configuration of a book with its latest state. The caller must call
+// bookConfig returns the configuration of a book with its latest state, without Prefix. The caller must call
 // closeStrategy when the book is not used any more.
 func (bs *Books) bookConfig(ctx context.Context, symbol, book string, epoch uint64, restarted bool) (c trader.Config, closeStrategy func(), err error) {
 	if c.Market.Symbol, err = bs.node.Symbols.LastRules(ctx, symbol); err != nil {
@@ -182,8 +206,6 @@ func (bs *Books) bookConfig(ctx context.Context, symbol, book string, epoch uint
 		completeDelisted(rules, c.State.Totals.Asset)
 	}
 	c.State.Epoch, c.SendTimeout = int64(epoch), exchange.Micros(bs.node.SendTimeout.Microseconds())
-	cluster, generation := bs.node.Member.Cluster()
-	c.Prefix = trader.Prefix(cluster, generation, symbol, book)
 	if follow.Is(&c.Settings) {
 		c.Definition = &follow.Definition
 		return c, func() {}, nil

@@ -66,13 +66,16 @@ func New(c Config, db *storage.DB, client exchange.Exchange, cluster Cluster, lo
 	return &Search{config: c, db: db, client: client, cluster: cluster, log: log}
 }
 
-// Run searches and watches while this node reads the account. It returns when ctx ends, or when nothing is left to do in
-// this generation.
+// Run searches and watches in each generation after the first, while this node reads the account, until ctx ends.
 func (s *Search) Run(ctx context.Context) error {
-	for {
+	for searched := int64(1); ; {
 		changed := s.cluster.Changed()
-		if _, generation := s.cluster.Cluster(); generation > 1 && s.cluster.Version() >= replicated.EvidenceVersion {
-			break
+		if _, generation := s.cluster.Cluster(); generation > searched && s.cluster.Version() >= replicated.EvidenceVersion {
+			if err := s.search(ctx, generation); err != nil {
+				return err
+			}
+			searched = generation
+			continue
 		}
 		select {
 		case <-changed:
@@ -80,10 +83,15 @@ func (s *Search) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// search returns nil when nothing is left to do in a generation, or when it has ended.
+func (s *Search) search(ctx context.Context, generation int64) error {
+	s.last = nil
 	final := s.config.Now().Add(s.config.RecoverAfter)
 	for {
 		stored, err := s.stored(ctx)
-		if err == nil && stored.Final != 0 && len(stored.Coins) == 0 {
+		if err == nil && (stored.Generation != generation || stored.Final != 0 && len(stored.Coins) == 0) {
 			return nil
 		}
 		pause, now := lookPause, s.config.Now()

@@ -18,6 +18,8 @@ type Watch struct {
 	Halted string `json:"halted,omitempty"`
 	// Answered is when the trader of each book has last answered and had a price.
 	Answered map[string]exchange.Micros `json:"answered,omitempty"`
+	// Unverified reports whether the node has yet to check that the log has the symbol's latest orders.
+	Unverified bool `json:"unverified,omitempty"`
 }
 
 // Evidence is what a node knows about the protection of a symbol's positions.

@@ -13,8 +13,9 @@ import (
 )
 
 // ErrSuperseded is returned by Reconcile if the exchange has orders of a later generation of the
-// cluster. The cluster was recovered on another node, and this one must not trade any more.
-var ErrSuperseded = errors.New("the cluster was recovered on another node, which trades now: stop this one, delete its data directory and join the other")
+// cluster. The cluster was recovered elsewhere, or its data is a copy from before that. It must not trade any more.
+var ErrSuperseded = errors.New("the exchange has orders of a later generation of the cluster. If that runs elsewhere, stop this node, " +
+	"delete its data directory and join the other. If not, stop all nodes and run 'hedgehog cluster recover' on one")
 
 // RecoverAfter is how long a book has to wait after the cluster was recovered. Then no request that
 // was sent before can be accepted any more.
