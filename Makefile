@@ -218,13 +218,15 @@ MINUTES ?= 30
 NODES   ?= 3
 SYMBOLS ?= 0
 SEED    ?= 1
-FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX)
+PROFILE ?= local
+FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE)
 .PHONY: soak faults
 soak faults: bin/e2e.test
-soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1); OKX=true as above
+soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan); OKX=true as above
 	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
-faults: ## the same for about a minute
+faults: PROFILE = lan
+faults: ## the same for two to three minutes, with the profile lan
 	$(FAULTS) -soak 45s
 
 # Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.

@@ -15,6 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/node/api"
+	"hedgehog/node/checkertest"
 	"hedgehog/strategy/risk"
 )
 
@@ -36,6 +37,7 @@ type cluster struct {
 	// address of this machine.
 	placeNode func(*member)
 	verifier  verifier
+	destroyed []checkertest.Database // what the test has deleted, as it was before
 }
 
 // member is a node of the cluster.

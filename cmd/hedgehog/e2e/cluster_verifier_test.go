@@ -147,10 +147,10 @@ func (c *cluster) reportViolations() {
 	c.verifier.reported = len(found)
 }
 
-// stores reads the databases of all nodes, running or not.
+// stores reads the databases of all nodes, running or not. It adds those that the test has destroyed.
 func (c *cluster) stores() []checkertest.Database {
 	c.t.Helper()
-	var stores []checkertest.Database
+	stores := slices.Clone(c.destroyed)
 	for _, name := range slices.Sorted(maps.Keys(c.members)) {
 		s, err := checkertest.ReadDatabase(c.t.Context(), name, c.members[name].database())
 		if err != nil {

@@ -102,8 +102,7 @@ func (s *soak) inject(f fault, victims []string) (undo func()) {
 	case allApart:
 		return s.cutOff(s.routes(s.names, s.names))
 	case splitOff:
-		rest := slices.DeleteFunc(slices.Clone(s.names), func(name string) bool { return slices.Contains(victims, name) })
-		return s.cutOff(append(s.routes(victims, rest), s.routes(rest, victims)...))
+		return s.splitOff(victims)
 	}
 	name := victims[f.victim]
 	if f.ofProcess() {
@@ -224,6 +223,12 @@ func (s *soak) routes(from, to []string) []route {
 		}
 	}
 	return ways
+}
+
+// splitOff disconnects some nodes from the others, and returns the function that reconnects them.
+func (s *soak) splitOff(some []string) (undo func()) {
+	rest := without(s.names, some...)
+	return s.cutOff(append(s.routes(some, rest), s.routes(rest, some)...))
 }
 
 // cutOff disconnects the routes and returns the function that reconnects them.

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -54,6 +55,57 @@ func TestLANFaults(t *testing.T) {
 			l.setLink("a", link{})
 			l.setLink("b", link{})
 		})
+	}
+}
+
+func TestLANRefusesConnections(t *testing.T) {
+	needNamespaces(t)
+	l := newLAN(t, 1)
+	const address = lanBase + "2:7000"
+	a, b := l.addMachine("a", netip.MustParseAddr(lanBase+"1")), l.addMachine("b", netip.MustParseAddr(lanBase+"2"))
+	var listener net.Listener
+	if err := inNamespace(b, func() (err error) {
+		listener, err = new(net.ListenConfig).Listen(t.Context(), "tcp4", address)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	l.closeAtEnd(listener)
+	dial := func() (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(t.Context(), timeout)
+		defer cancel()
+		c, err := dialIn(ctx, a, address)
+		if err == nil {
+			l.closeAtEnd(c)
+		}
+		return c, err
+	}
+	client, err := dial()
+	if err != nil {
+		t.Fatal(err)
+	}
+	server, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.closeAtEnd(server)
+
+	undo := l.refuse(route{"a", "b"}, route{"b", "a"})
+	if _, err := server.Write([]byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	for end, c := range map[string]net.Conn{"client": client, "server": server} {
+		_ = c.SetReadDeadline(time.Now().Add(timeout)) // the read fails too if this does
+		if _, err := c.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("the %s reads: %v, want a reset", end, err)
+		}
+	}
+	if _, err := dial(); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("a new connection: %v, want it refused", err)
+	}
+	undo()
+	if _, err := dial(); err != nil {
+		t.Errorf("a connection afterwards: %v", err)
 	}
 }
 

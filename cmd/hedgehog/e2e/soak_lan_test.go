@@ -31,11 +31,12 @@ type lan struct {
 	t       testing.TB
 	running sync.WaitGroup // goroutines that forward traffic
 
-	mu     sync.Mutex // guards what follows
-	random *rand.Rand
-	ports  map[netip.Addr]*lanPort
-	cut    map[route]int   // number of active disconnects of each route
-	links  map[string]link // links that are not perfect, by machine
+	mu      sync.Mutex // guards what follows
+	random  *rand.Rand
+	ports   map[netip.Addr]*lanPort
+	cut     map[route]int   // number of active disconnects of each route
+	refused map[route]bool  // routes whose TCP connections are reset
+	links   map[string]link // links that are not perfect, by machine
 }
 
 // lanPort is the connection of a machine.
@@ -62,7 +63,7 @@ func newLAN(t testing.TB, seed uint64) *lan {
 	t.Helper()
 	l := &lan{
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), ports: make(map[netip.Addr]*lanPort),
-		cut: make(map[route]int), links: make(map[string]link),
+		cut: make(map[route]int), refused: make(map[route]bool), links: make(map[string]link),
 	}
 	t.Cleanup(l.running.Wait) // t.Context has ended by then
 	return l
@@ -122,7 +123,14 @@ func (l *lan) forward(machine string, device *os.File) {
 		if n < 20 || packet[0]>>4 != 4 {
 			continue // not IPv4
 		}
-		to, delays := l.deliveries(machine, netip.AddrFrom4([4]byte(packet[16:20])))
+		address := netip.AddrFrom4([4]byte(packet[16:20]))
+		if to := l.refusedReceiver(machine, address); to != nil {
+			toSender, toReceiver := resets(packet[:n])
+			_, _ = device.Write(toSender) // the devices do not accept empty packets
+			_, _ = to.Write(toReceiver)
+			continue
+		}
+		to, delays := l.deliveries(machine, address)
 		for _, delay := range delays {
 			if delay == 0 {
 				_, _ = to.Write(packet[:n]) // packets that the device does not accept are lost
@@ -136,6 +144,16 @@ func (l *lan) forward(machine string, device *os.File) {
 			})
 		}
 	}
+}
+
+// refusedReceiver returns the receiver of a packet if its route is refused, and otherwise nil.
+func (l *lan) refusedReceiver(from string, address netip.Addr) io.Writer {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if port := l.ports[address]; port != nil && l.refused[route{from, port.machine}] {
+		return port.device
+	}
+	return nil
 }
 
 // deliveries returns the receiver of a packet, and the delay of each copy that arrives.
@@ -185,6 +203,19 @@ func (l *lan) reconnect(ways ...route) {
 	for _, w := range ways {
 		l.cut[w]--
 	}
+}
+
+// refuse resets all TCP connections on the routes, new and existing ones, until undo is called.
+func (l *lan) refuse(ways ...route) (undo func()) {
+	set := func(refused bool) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		for _, w := range ways {
+			l.refused[w] = refused
+		}
+	}
+	set(true)
+	return func() { set(false) }
 }
 
 // setLink sets the quality of a machine's link. The zero link is a perfect one.

@@ -45,6 +45,25 @@ const (
 	mostKilled     faultKind = "quorum lost: majority killed"
 )
 
+// Losses of a single node. They are not part of storms.
+const (
+	wiped           faultKind = "wiped"
+	wipedVoter      faultKind = "wiped, and reaches only outdated nodes"
+	rolledBack      faultKind = "rolled back"
+	exchangeRefuses faultKind = "loses the exchange: refused"
+	exchangeSilent  faultKind = "loses the exchange: silent"
+)
+
+var lossKinds = []faultKind{wiped, wipedVoter, rolledBack, exchangeRefuses, exchangeSilent}
+
+// loss is a fault in which a node loses its data or the exchange.
+type loss struct {
+	kind  faultKind
+	pick  int           // chooses the victim among those that are possible
+	leads bool          // the victim is made the leader first
+	hold  time.Duration // how long a wiped node is down, or apart from the current nodes
+}
+
 // currentLeader stands for the leader at the beginning of the storm, in storm.victims.
 const currentLeader = -1
 
@@ -73,15 +92,30 @@ const (
 	quorumLossInterval = 4
 )
 
-// planner generates storms. The same seed gives the same storms.
+// planner generates storms and losses. The same seed gives the same ones.
 type planner struct {
 	random *rand.Rand
 	nodes  int
 	drawn  int
+
+	lossRandom *rand.Rand
+	due        []faultKind // the kinds of the next losses
 }
 
 func newPlanner(seed uint64, nodes int) *planner {
-	return &planner{random: rand.New(rand.NewPCG(seed, 0)), nodes: nodes}
+	return &planner{random: rand.New(rand.NewPCG(seed, 0)), nodes: nodes, lossRandom: rand.New(rand.NewPCG(seed, 3))}
+}
+
+// loss returns the next loss. Each kind comes once before any comes again.
+func (f *planner) loss() loss {
+	r := f.lossRandom
+	if len(f.due) == 0 {
+		f.due = slices.Clone(lossKinds)
+		r.Shuffle(len(f.due), func(i, j int) { f.due[i], f.due[j] = f.due[j], f.due[i] })
+	}
+	l := loss{kind: f.due[0], pick: r.IntN(1 << 16), leads: r.IntN(2) == 0, hold: time.Duration(r.Int64N(int64(3 * time.Second)))}
+	f.due = f.due[1:]
+	return l
 }
 
 // storm returns the next storm. It never kills node 0, so that the resource usage of that process can be

@@ -28,7 +28,10 @@ type report struct {
 	// failover times after a single kill -9 of a leader or a follower. returns are the times until the killed
 	// node traded its share again.
 	recoveries, leaders, followers, returns []time.Duration
-	samples                                 map[string][]sample // by node, taken between storms
+	// rebuilds are the times until a node that had lost data voted and traded again. reliefs are those until the symbols
+	// of a node without the exchange had working owners.
+	rebuilds, reliefs []time.Duration
+	samples           map[string][]sample // by node, taken between storms
 }
 
 // sample is the resource usage of a process.
@@ -162,8 +165,8 @@ func (s *soak) checkResources() {
 // maxTakeover is the maximum duration of a failover on any machine.
 const maxTakeover = 6 * time.Second
 
-// The promised failover times of a healthy cluster. They are checked only if at least minFailovers were
-// measured.
+// The promised failover times of a healthy cluster with the profile local. They are checked only if at least
+// minFailovers were measured.
 const (
 	failoverMedian = 2 * time.Second
 	failoverP99    = 3 * time.Second
@@ -178,7 +181,7 @@ func (s *soak) checkFailovers() {
 		if len(took) == 0 || took[len(took)-1] > maxTakeover {
 			s.t.Errorf("failovers after kill -9 of %s took %v, want at most %s", what, took, maxTakeover)
 		}
-		if len(took) < minFailovers {
+		if len(took) < minFailovers || s.c.profile != "local" {
 			continue
 		}
 		if median, p99 := quantile(took, 0.5), quantile(took, 0.99); median > failoverMedian || p99 > failoverP99 {
@@ -192,7 +195,7 @@ func (s *soak) print() {
 	s.t.Helper()
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "seed %d, %d nodes, %d symbols, %.0f s\n\n", s.seed, len(s.names), len(s.c.symbols), time.Since(s.began).Seconds())
+	fmt.Fprintf(w, "seed %d, profile %s, %d nodes, %d symbols, %.0f s\n\n", s.seed, s.c.profile, len(s.names), len(s.c.symbols), time.Since(s.began).Seconds())
 	total := 0
 	for _, kind := range slices.SortedFunc(maps.Keys(s.faults), func(a, b faultKind) int { return cmp.Compare(a, b) }) {
 		fmt.Fprintf(w, "%s\t%d\n", kind, s.faults[kind])
@@ -211,7 +214,8 @@ func (s *soak) print() {
 	for _, r := range []struct {
 		what string
 		took []time.Duration
-	}{{"failover after kill -9 of a follower", s.followers}, {"failover after kill -9 of the leader", s.leaders}, {"a killed node has its share again", s.returns}, {"all traded after a storm", s.recoveries}} {
+	}{{"failover after kill -9 of a follower", s.followers}, {"failover after kill -9 of the leader", s.leaders}, {"a killed node has its share again", s.returns}, {"all traded after a storm", s.recoveries},
+		{"a node that lost data votes again", s.rebuilds}, {"working owners after the loss of the exchange", s.reliefs}} {
 		slices.Sort(r.took)
 		fmt.Fprintf(w, "%s\t%d", r.what, len(r.took))
 		for _, share := range []float64{0, 0.5, 0.99, 1} {

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -19,23 +20,28 @@ import (
 )
 
 var (
-	soakTime  = flag.Duration("soak", 0, "how long TestSoak runs; 0: it is skipped")
-	soakNodes = flag.Int("nodes", 3, "how many nodes TestSoak has: 3 or 5")
-	soakCount = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
-	soakSeed  = flag.Uint64("seed", 1, "what the faults of TestSoak are drawn from")
-	soakOKX   = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
+	soakTime    = flag.Duration("soak", 0, "how long TestSoak runs; 0: it is skipped")
+	soakNodes   = flag.Int("nodes", 3, "how many nodes TestSoak has: 3 or 5")
+	soakCount   = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
+	soakSeed    = flag.Uint64("seed", 1, "what the faults of TestSoak are drawn from")
+	soakProfile = flag.String("profile", "local", "the profile of the nodes of TestSoak: local or lan")
+	soakOKX     = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
 )
 
 // TestSoak runs a cluster under random faults, which a seed determines. Each machine is a network namespace.
-// Each round has three parts: a storm of overlapping faults, the recovery of the cluster, and a single kill
-// -9, after which the failover is measured. At the end the test checks the data that the exchange and the
-// nodes have stored, and that the books match the account.
+// Each round has four parts: a storm of overlapping faults, the recovery of the cluster, a single kill
+// -9, after which the failover is measured, and a node's loss of its data or of the exchange. Even the shortest
+// run has each kind of loss. At the end the test checks the data that the exchange and the nodes have stored,
+// that the replicas are equal, and that the books match the account.
 func TestSoak(t *testing.T) {
 	if *soakTime == 0 {
 		t.Skip("make soak and make faults run it")
 	}
 	if *soakNodes != 3 && *soakNodes != 5 {
 		t.Fatalf("-nodes %d: want 3 or 5", *soakNodes)
+	}
+	if *soakProfile != "local" && *soakProfile != "lan" {
+		t.Fatalf("-profile %s: want local or lan", *soakProfile)
 	}
 	if *soakCount < 0 || *soakCount > len(twentySymbols) {
 		t.Fatalf("-symbols %d: want 1 to %d", *soakCount, len(twentySymbols))
@@ -47,8 +53,8 @@ func TestSoak(t *testing.T) {
 	needNamespaces(t)
 	defer func() {
 		if t.Failed() {
-			t.Logf("the same faults again: make soak MINUTES=%d NODES=%d SYMBOLS=%d SEED=%d OKX=%t",
-				int((*soakTime+time.Minute-1)/time.Minute), *soakNodes, count, *soakSeed, *soakOKX)
+			t.Logf("the same faults again: make soak MINUTES=%d NODES=%d SYMBOLS=%d SEED=%d OKX=%t PROFILE=%s",
+				int((*soakTime+time.Minute-1)/time.Minute), *soakNodes, count, *soakSeed, *soakOKX, *soakProfile)
 		}
 	}()
 	s := newSoak(t, *soakNodes, twentySymbols[:count], *soakSeed)
@@ -57,13 +63,19 @@ func TestSoak(t *testing.T) {
 	s.c.trade()
 	s.operator = newOperator(s)
 	s.takeSamples()
+	stopWatching := s.c.watchReplicas()
 	until := time.Now().Add(*soakTime)
 	for time.Now().Before(until) || len(s.followers) == 0 {
 		s.runStorm(s.planner.storm())
-		s.awaitRecovery()
+		s.recoveries = append(s.recoveries, s.awaitRecovery())
+		s.takeSamples()
 		s.failover()
+		s.runLoss(s.planner.loss())
 	}
-	s.finish()
+	for slices.ContainsFunc(lossKinds, func(kind faultKind) bool { return s.faults[kind] == 0 }) {
+		s.runLoss(s.planner.loss())
+	}
+	s.finish(stopWatching)
 }
 
 // soak is a run of the soak test.
@@ -78,7 +90,8 @@ type soak struct {
 	market   environment // of the exchange
 	args     []string    // of the exchange
 	began    time.Time
-	disk     string // the directory of the node with the small disk
+	disk     string   // the directory of the node with the small disk
+	copy     dataCopy // for the next rollback
 	report
 }
 
@@ -108,7 +121,7 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 		disk:   filepath.Join(dir, fmt.Sprint("n", nodes)),
 		report: report{faults: make(map[faultKind]int), samples: make(map[string][]sample)},
 		c: &cluster{
-			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: "local", okx: *soakOKX,
+			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: *soakProfile, okx: *soakOKX,
 			members: make(map[string]*member),
 			naive:   "--stop-loss 2% --pause 10s",
 			more: []string{
@@ -192,8 +205,8 @@ func (s *soak) openExchange() {
 	s.c.market = exchangeProcess{d, d.await("simulated exchange listening")["url"].(string)}
 }
 
-// awaitRecovery waits until the cluster has recovered from a storm, and records how long that takes.
-func (s *soak) awaitRecovery() {
+// awaitRecovery waits until the cluster has recovered from faults. It returns how long it took until all symbols were traded.
+func (s *soak) awaitRecovery() time.Duration {
 	s.t.Helper()
 	since := time.Now()
 	s.c.awaitMembers(len(s.names))
@@ -205,22 +218,48 @@ func (s *soak) awaitRecovery() {
 	})
 	took := time.Since(since)
 	if took > calmWithin {
-		s.t.Errorf("it took %s until all symbols were traded after a storm, want at most %s", took, calmWithin)
+		s.t.Errorf("it took %s until all symbols were traded after the faults, want at most %s", took, calmWithin)
 	}
-	s.recoveries = append(s.recoveries, took)
 	for _, symbol := range s.c.symbols {
 		s.c.awaitAdoption(symbol)
 	}
 	// A drain or pin that was not acknowledged can still take effect, because a node that was paused
 	// continues with its requests.
 	eventuallyEvery(s.t, 200*time.Millisecond, "all nodes to have their share", func() bool {
-		if balanced(s.c.owners(), len(s.names)) {
+		if s.isShared(s.c.owners()) {
 			return true
 		}
 		s.operator.undo()
 		return false
 	})
-	s.takeSamples()
+	return took
+}
+
+// awaitShares waits until all nodes have their share of the symbols, and returns the owners.
+func (s *soak) awaitShares() (owners map[string]string) {
+	s.t.Helper()
+	eventuallyEvery(s.t, 100*time.Millisecond, "all nodes to have their share", func() bool {
+		owners = s.c.owners()
+		return s.isShared(owners)
+	})
+	return owners
+}
+
+// isShared reports whether the symbols are distributed evenly, and none is moving. A node that has stalled or failed
+// repeatedly is held back for up to ten minutes, and need not have a share while it says so.
+func (s *soak) isShared(owners map[string]string) bool {
+	if balanced(owners, len(s.names)) {
+		return true
+	}
+	others, nodes := maps.Clone(owners), len(s.names)
+	for _, m := range s.c.running() {
+		overview, err := m.client.Overview(s.t.Context())
+		if err == nil && slices.ContainsFunc(overview.Issues, func(i api.Issue) bool { return i.Kind == "unstable node" && i.Node == m.name }) {
+			maps.DeleteFunc(others, func(_, owner string) bool { return owner == m.name })
+			nodes--
+		}
+	}
+	return nodes == 0 && len(others) == 0 || balanced(others, nodes)
 }
 
 // failover kills a node of the healthy cluster, alternately the leader and a follower, and measures how long
@@ -231,19 +270,22 @@ func (s *soak) failover() {
 	name, took := s.leader(), &s.leaders
 	if len(s.leaders) > len(s.followers) {
 		took = &s.followers
-		others := slices.DeleteFunc(slices.Clone(s.names[1:]), func(other string) bool { return other == name })
+		others := without(s.names[1:], name)
 		name = others[len(s.followers)%len(others)]
 	}
-	theirs := symbolsOf(c.awaitBalance(len(s.names)), name)
+	theirs := symbolsOf(s.awaitShares(), name)
 	c.awaitTrading(c.symbols...)
 	since := time.Now()
 	c.kill(name)
-	*took = append(*took, c.awaitTraders(theirs, since))
+	if len(theirs) > 0 { // a node that is held back has none
+		*took = append(*took, c.awaitTraders(theirs, since))
+	}
 	s.faults[killed]++
+	s.keepCopy(name)
 	c.start(name)
 	since = time.Now()
 	c.awaitMembers(len(s.names))
-	c.awaitBalance(len(s.names))
+	s.awaitShares()
 	c.awaitTrading(c.symbols...)
 	s.returns = append(s.returns, time.Since(since))
 }
@@ -265,11 +307,15 @@ func (s *soak) leader() string {
 }
 
 // finish stops all processes, checks what they have stored, and prints the report.
-func (s *soak) finish() {
+func (s *soak) finish(stopWatching func()) {
 	s.t.Helper()
 	s.awaitRecovery()
+	s.takeSamples()
 	s.c.checkOrders()
 	s.reconcile()
+	index, rows := s.c.compareReplicas()
+	s.t.Logf("compared %d rows of each replica at index %d", rows, index)
+	stopWatching()
 	s.c.finish()
 	s.operator.checkHistory()
 	s.checkResources()
