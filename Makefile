@@ -54,8 +54,8 @@ cluster-start: ## start node N of make cluster again (N=2)
 cluster-stop: ## stop all that make cluster has started
 	@deploy/local/cluster.sh stop
 
-failover: build ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20)
-	@deploy/local/failover.sh
+failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20); BESIDE=commit compares with a release
+	@RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh
 
 # gotestsum ends with a summary: failed tests with their output, and skipped ones with their reasons unless SUMMARY hides them.
 TEST = $(GO) tool gotestsum --format pkgname --format-hide-empty-pkg $(SUMMARY) --

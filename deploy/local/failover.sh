@@ -13,28 +13,38 @@
 # For a drain it measures for each symbol the time from when the old trader stopped until
 # the new one started. At the end it checks the exchange's journal for duplicate
 # orders and the stored trades for gaps.
+#
+# If RELEASE is the path of another hedgehog program, a second cluster runs that, on ports that are 10 higher. The two
+# take turns, so that the machine's load affects both alike, and their medians are compared.
 set -euo pipefail
 [ -n "${EPOCHREALTIME:-}" ] || { echo "failover.sh: needs bash 5" >&2; exit 1; }
 
 kills=${KILLS:-20}
 drains=${DRAINS:-20}
-export HEDGEHOG=${HEDGEHOG:-bin/hedgehog}
-export EXCHANGE_PORT=${EXCHANGE_PORT:-19090} HTTP_PORT=${HTTP_PORT:-18080} GOSSIP_PORT=${GOSSIP_PORT:-17939}
+programs=("${HEDGEHOG:-bin/hedgehog}" ${RELEASE:+"$RELEASE"})
+ports=("${EXCHANGE_PORT:-19090}" "${HTTP_PORT:-18080}" "${GOSSIP_PORT:-17939}")
 export HEDGEHOG_CONFIG= # without the configuration file of this machine
 export TZ=UTC # the times in the logs then end with Z, as events expects
 here=$(dirname "$0")
-work=$(mktemp -d)
-export CLUSTER_DIR=$work/cluster
+root=$(mktemp -d)
+
+# each COMMAND… runs a command for the cluster of each program. Its measurements are in $work.
+each() {
+    local c
+    for c in "${!programs[@]}"; do
+        work=$root/$c
+        export HEDGEHOG=${programs[c]} CLUSTER_DIR=$work/cluster
+        export EXCHANGE_PORT=$((ports[0] + 10 * c)) HTTP_PORT=$((ports[1] + 10 * c)) GOSSIP_PORT=$((ports[2] + 10 * c))
+        "$@"
+    done
+}
 
 finish() {
     local code=$?
     trap - EXIT
-    "$here/cluster.sh" stop || true
-    if [ $code -eq 0 ]; then
-        rm -rf "$work"
-    else
-        echo "failover.sh: failed; logs and journal are in $CLUSTER_DIR" >&2
-    fi
+    [ $code -eq 0 ] || echo "failover.sh: failed; logs and journal are in $CLUSTER_DIR" >&2
+    each "$here/cluster.sh" stop || true
+    [ $code -ne 0 ] || rm -rf "$root"
     exit $code
 }
 trap finish EXIT
@@ -163,7 +173,7 @@ kill_node() {
         echo $((acted - since)) >>"$work/$kind.acted"
         acted="first order after $(((acted - since) / 1000)) ms"
     fi
-    echo "  $kind $victim killed: all symbols traded after $(((started - since) / 1000)) ms, $acted"
+    echo "  ${RELEASE:+$HEDGEHOG: }$kind $victim killed: all symbols traded after $(((started - since) / 1000)) ms, $acted"
     "$here/cluster.sh" start "${victim#n}" >/dev/null
     settle
 }
@@ -219,26 +229,49 @@ check_trades() {
     echo "The stored trades of all symbols have no gaps."
 }
 
-BUSY=true "$here/cluster.sh" boot
-settle
-for i in $(seq "$kills"); do
-    echo "kill $i of $kills"
-    follower=$(owners 1 | awk -v leader="$(leader 1)" '$2 != leader { print $2; exit }')
-    kill_node "$follower" follower
-    kill_node "$(leader 1)" leader
-done
-for i in $(seq "$drains"); do
-    echo "drain $i of $drains"
-    drain "n$((i % 3 + 1))"
-done
+boot() {
+    BUSY=true "$here/cluster.sh" boot
+    settle
+}
 
-echo
-printf '%-46s %5s %8s %8s %8s %8s\n' 'milliseconds' n min median p99 max
-line 'follower killed: all its symbols traded again' follower.started
-line 'follower killed: first order accepted' follower.acted
-line 'leader killed: all its symbols traded again' leader.started
-line 'leader killed: first order accepted' leader.acted
-line 'node drained: time without a trader per symbol' drain.gap
-echo
-check_journal
-check_trades
+kill_follower() { kill_node "$(owners 1 | awk -v leader="$(leader 1)" '$2 != leader { print $2; exit }')" follower; }
+
+kill_leader() { kill_node "$(leader 1)" leader; }
+
+report() {
+    echo
+    [ -z "${RELEASE:-}" ] || "$HEDGEHOG" version
+    printf '%-46s %5s %8s %8s %8s %8s\n' 'milliseconds' n min median p99 max
+    {
+        line 'follower killed: all its symbols traded again' follower.started
+        line 'follower killed: first order accepted' follower.acted
+        line 'leader killed: all its symbols traded again' leader.started
+        line 'leader killed: first order accepted' leader.acted
+        line 'node drained: time without a trader per symbol' drain.gap
+    } | tee "$work/table"
+    echo
+    check_journal
+    check_trades
+}
+
+# compare prints the ratio of the medians for each line that both tables have.
+compare() {
+    echo
+    echo "Median as a multiple of the release's:"
+    awk '{ label = substr($0, 1, 46); median = $(NF - 2) }
+        FILENAME == ARGV[1] { released[label] = median; next }
+        released[label] > 0 { printf "%s %5.2f\n", label, median / released[label] }' "$root/1/table" "$root/0/table"
+}
+
+each boot
+for ((i = 1; i <= kills; i++)); do
+    echo "kill $i of $kills"
+    each kill_follower
+    each kill_leader
+done
+for ((i = 1; i <= drains; i++)); do
+    echo "drain $i of $drains"
+    each drain "n$((i % 3 + 1))"
+done
+each report
+[ -z "${RELEASE:-}" ] || compare
