@@ -26,6 +26,12 @@
 // When A is dead, the controller waits until A's lease has expired by any clock
 // within lease.MaxDrift, and then commits B as the owner.
 //
+// # Health
+//
+// Renewals carry the node's Health. The controller marks a node as outranked once another one
+// has proved to be healthier, and holds back nodes that keep failing (standing.go). Plan then
+// divides the symbols among the best nodes, and they move by the usual handover.
+//
 // # Guarantees
 //
 // A release is final: a node that has released a symbol never acts under that

@@ -26,11 +26,14 @@ type connection struct {
 }
 
 // openExchange returns a client of the exchange. It sends an order only if the node has a lease that
-// outlasts the order's receive window.
+// outlasts the order's receive window, and is not about to lose its symbols for not reaching the exchange.
 func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err error) {
 	config := n.exchange.Config
 	c.url = config.RESTURL
 	config.Guard = func(_ context.Context, symbol string, timestamp time.Time, window time.Duration) error {
+		if awaitsSuccessor(m) {
+			return errAwaitsSuccessor
+		}
 		return m.Guard().Check(symbol, timestamp, window)
 	}
 	config.Jitter = n.env.Jitter

@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"hedgehog/cluster"
@@ -10,6 +12,7 @@ import (
 	"hedgehog/exchange/link"
 	"hedgehog/node/account"
 	"hedgehog/node/health"
+	"hedgehog/node/member"
 	"hedgehog/node/symbols"
 	"hedgehog/storage"
 )
@@ -61,6 +64,16 @@ func (n *Node) newMonitor(p probed, changed func()) *health.Monitor {
 		})
 	}
 	return health.New(c, n.log)
+}
+
+// errAwaitsSuccessor is returned for orders that are not sent because of awaitsSuccessor.
+var errAwaitsSuccessor = fmt.Errorf("not sent, a healthier node takes over: %w", exchange.ErrUnavailable)
+
+// awaitsSuccessor reports whether the node's requests fail while another node can send orders. An order would probably
+// get no answer, and the next owner would have to wait a minute for its outcome.
+func awaitsSuccessor(m *member.Member) bool {
+	return m.Health()[m.Name()].Has(cluster.FaultExchange) &&
+		slices.ContainsFunc(m.RankedPeers(), func(p cluster.Peer) bool { return p.Rank < cluster.NoOrders })
 }
 
 func (p probed) write(ctx context.Context) error {
