@@ -327,6 +327,9 @@ func TestUnhealthyNodeWithoutSymbolsGetsNone(t *testing.T) {
 				c.faults["n3"].route.set(mode)
 				time.Sleep(10 * time.Second)
 				c.collect(threeSymbols...)
+				if _, err := c.nodes["n2"].Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); !hasStatus(err, http.StatusConflict) {
+					t.Errorf("assign to the unhealthy node: %v, want a refusal", err)
+				}
 				pin := api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}
 				if plan, err := c.nodes["n2"].Pin(t.Context(), pin); err != nil || len(plan.Moves) > 0 {
 					t.Errorf("pin to the unhealthy node: %+v, %v; want no moves", plan, err)

@@ -41,6 +41,9 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 			planned.Assignments[name] = a
 		}
 	}
+	if err := c.checkHealth(request.Node, planned); err != nil {
+		return api.Plan{}, err
+	}
 	if request.DryRun {
 		return c.plan(planned, names), nil
 	}
@@ -57,6 +60,17 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 		}
 	}
 	return c.plan(planned, names), nil
+}
+
+// checkHealth returns an error if a node is to get symbols, but would get none because of a fault. A node that is
+// starting is not refused.
+func (c *Cluster) checkHealth(node string, planned *cluster.State) error {
+	h := c.member.Health()[node]
+	if len(h.Faults) == 0 || h.Has(cluster.FaultAccount) ||
+		slices.Contains(slices.Collect(maps.Values(cluster.Plan(planned, c.member.RankedPeers()))), node) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s gets no symbols while it is unhealthy: %s", replicated.ErrConflict, node, h.Faults[0].Text)
 }
 
 // Pin pins symbols to a node, or unpins them.
