@@ -67,7 +67,7 @@ type Controller struct {
 	active    map[string]activity    // by symbol; kept across terms
 	last      decision               // of the latest reconcile
 
-	standings      map[string]*standing // by node; kept across terms
+	standings      map[string]*standing // by node; of this term
 	lastRenewal    time.Time            // of any node
 	listeningSince time.Time            // since when renewals have arrived without a pause
 }
@@ -107,7 +107,6 @@ func NewController(c ControllerConfig, log Log, state func() *State, peers func(
 		config: c, log: log, state: state, peers: peers, logger: logger,
 		wake: make(chan struct{}, 1), wakeVoters: make(chan struct{}, 1),
 		leases: lease.NewTable(c.Timing, c.Now), revoked: make(map[string]uint64), active: make(map[string]activity),
-		standings: make(map[string]*standing),
 	}
 }
 
@@ -179,6 +178,7 @@ func (c *Controller) startTerm(term uint64) {
 	c.leading, c.term, c.elected = true, term, c.config.Now()
 	c.leases.StartTerm()
 	c.nodes, c.handovers, c.last = make(map[string]*nodeReport), make(map[string]handover), decision{}
+	c.standings = make(map[string]*standing)
 	c.logger.Info("leading", "term", term)
 }
 

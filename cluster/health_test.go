@@ -219,6 +219,22 @@ func TestPausesOfTheLeaderHoldNoNodeBack(t *testing.T) {
 	})
 }
 
+func TestReelectedLeaderForgetsFaultsOfItsEarlierTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newControllerHarness(t, []string{"n1", "n2"}, []string{"C", "F"})
+		stop := h.lead(1)
+		h.wait(time.Minute)
+		before := h.assignments()
+		h.report(faulty(cluster.FaultExchange), time.Second, "n1")
+		stop()
+		h.nodes["n1"].health = cluster.Health{}
+		time.Sleep(time.Minute)
+		defer h.lead(3)()
+		time.Sleep(settleTime) // before the first renewal
+		h.wantAssignments(t, before)
+	})
+}
+
 func TestReportedHealthIsBounded(t *testing.T) {
 	withThreeOwners(t, func(t *testing.T, h *controllerHarness) {
 		fault := cluster.Fault{Kind: cluster.FaultKind(strings.Repeat("k", 1000)), Text: strings.Repeat("\x1b[2J\n", 10_000)}
