@@ -302,4 +302,4 @@ package-check: bin/e2e.test ## build this machine's Debian package and test it, 
 
 clean: ## remove what was built and the data of local runs
 	@if deploy/local/cluster.sh running; then echo "the cluster runs; stop it first: make cluster-stop" >&2; exit 1; fi
-	rm -rf bin dist .hedgehog .cluster node/web/node_modules
+	rm -rf bin dist .hedgehog .hedgehog-* .cluster node/web/node_modules

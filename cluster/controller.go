@@ -27,9 +27,9 @@ type Log interface {
 	Assign(ctx context.Context, term uint64, changes []Assignment) error
 	// Register commits that the peers are members.
 	Register(ctx context.Context, peers []Peer) error
-	// UpdateServers updates the servers of the Raft group to match the living peers. It may
+	// UpdateServers updates the servers of the Raft group to match the living nodes. It may
 	// wait for nodes that do not answer.
-	UpdateServers(ctx context.Context, alive []Peer) error
+	UpdateServers(ctx context.Context) error
 }
 
 // ControllerConfig configures a Controller.
@@ -202,9 +202,7 @@ func (c *Controller) currentTerm() (term uint64, leading bool) {
 func (c *Controller) updateVoters(ctx context.Context) {
 	ticker := time.NewTicker(c.config.Timing.Renew)
 	defer ticker.Stop()
-	update := c.logFirst("raft servers not updated, retrying", func(ctx context.Context) error {
-		return c.log.UpdateServers(ctx, c.peers())
-	})
+	update := c.logFirst("raft servers not updated, retrying", c.log.UpdateServers)
 	for ctx.Err() == nil {
 		limited, cancel := context.WithTimeout(ctx, c.config.Timing.Lease)
 		_ = update(limited) // retried

@@ -181,7 +181,7 @@ func (h *controllerHarness) Register(_ context.Context, peers []cluster.Peer) er
 	return nil
 }
 
-func (h *controllerHarness) UpdateServers(context.Context, []cluster.Peer) error { return nil }
+func (h *controllerHarness) UpdateServers(context.Context) error { return nil }
 
 // wait lets time pass, while the nodes renew their leases.
 func (h *controllerHarness) wait(d time.Duration) {

@@ -74,17 +74,10 @@ type recovered struct{ member.StateMachine }
 
 // Snapshot implements consensus.StateMachine.
 func (r recovered) Snapshot() (write func(io.Writer) error, release func(), err error) {
-	if err := r.DB.StartGeneration(context.Background(), generationAt(time.Now())); err != nil {
+	if err := r.DB.StartGeneration(context.Background(), replicated.GenerationAt(time.Now())); err != nil {
 		return nil, nil, err
 	}
 	return r.StateMachine.Snapshot()
-}
-
-// generationAt returns the lowest generation for a cluster that is recovered at the given time: the minutes
-// since 2025. So a cluster that is recovered twice from the same state has different generations. No order is
-// sent in the first minute of a generation.
-func generationAt(now time.Time) int64 {
-	return int64(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)) / time.Minute)
 }
 
 func openRecoverable(ctx context.Context, dataDir, node string) (_ *storage.DB, _ RecoveryState, err error) {

@@ -3,6 +3,7 @@ package node_test
 import (
 	"database/sql"
 	"maps"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -66,6 +67,9 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 			t.Errorf("owners %v", owners)
 		}
 		wantTexts(t, c.nodes["n3"].log.String(), "hedgehog cluster reset")
+		if status, body := c.nodes["n3"].fetch(t, "/readyz", ""); status != http.StatusServiceUnavailable || !strings.Contains(body, "differs") {
+			t.Errorf("/readyz: %d %s", status, body)
+		}
 		c.waitForTrading(symbols...)
 
 		c.stop("n3")

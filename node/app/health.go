@@ -40,6 +40,9 @@ func (st *Status) Unready() []string {
 	if _, member := st.member.State().Members[st.member.Name()]; !member {
 		reasons = append(reasons, "the node is not a member of a cluster yet")
 	}
+	if parts := st.member.Differs(); len(parts) > 0 {
+		reasons = append(reasons, "the node "+member.DiffersText(parts))
+	}
 	if !st.member.Raft().Quorum {
 		reasons = append(reasons, member.ErrNoLeader.Error())
 	}

@@ -6,9 +6,9 @@ import "hedgehog/cluster"
 // leader's latest answer to this one, and is missing while the leader runs release 0.5. The caller may modify the map.
 func (m *Member) Health() map[string]cluster.Health { return m.agent.Health() }
 
-// RankedPeers returns Peers with the ranks of their health, for cluster.Plan.
+// RankedPeers returns the peers that may own symbols with the ranks of their health, for cluster.Plan.
 func (m *Member) RankedPeers() []cluster.Peer {
-	peers, health := m.Peers(), m.Health()
+	peers, health := m.trustedPeers(), m.Health()
 	for i, p := range peers {
 		peers[i].Rank = health[p.Name].Rank()
 	}

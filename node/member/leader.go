@@ -167,7 +167,7 @@ func (l leaderLog) Register(ctx context.Context, peers []cluster.Peer) error {
 	return nil
 }
 
-func (l leaderLog) UpdateServers(ctx context.Context, _ []cluster.Peer) error {
+func (l leaderLog) UpdateServers(ctx context.Context) error {
 	l.dismissRemoved(ctx)
 	return l.consensus.SetServers(ctx, l.chooseServers())
 }

@@ -18,6 +18,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/backup"
+	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
@@ -325,8 +326,12 @@ func (w *world) startRestored(file string) error {
 	if err := errors.Join(err, db.Close()); err != nil {
 		return err
 	}
+	directory, _, err := member.DirectoryID(dir)
+	if err != nil {
+		return err
+	}
 	w.recorder.endLog()
-	w.raft.restart(consensus.Server{Name: m.name, Address: peerAddress(m), Voter: true}, index, term)
+	w.raft.restart(consensus.Server{Name: m.name, Directory: directory, Address: peerAddress(m), Voter: true}, index, term)
 	w.mu.Lock()
 	m.disk, m.restored = dir, true
 	w.mu.Unlock()

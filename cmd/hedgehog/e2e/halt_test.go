@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,8 +42,12 @@ func TestHaltHoldsEverywhereUntilResume(t *testing.T) {
 	// The command prints progress if it has to wait for a takeover, or for an order with an unknown outcome.
 	progress := regexp.MustCompile(`(?m)^waiting for .*\n`)
 	o := run(t, "halt", "--reason", "a test", "--json", "--node", c.members[c.leader()].url)
-	if err := json.Unmarshal([]byte(o.stdout), &answer); err != nil || o.code != 0 || progress.ReplaceAllString(o.stderr, "") != "" {
-		t.Fatalf("hedgehog halt: exit code %d, errors %q, answer %v", o.code, o.stderr, err)
+	err := json.Unmarshal([]byte(o.stdout), &answer)
+	errs := progress.ReplaceAllString(o.stderr, "")
+	complete := len(answer.Open) == 0 && o.code == 0 && errs == ""
+	incomplete := len(answer.Open) > 0 && o.code == 1 && strings.Contains(errs, "may still be filled") && strings.Contains(errs, answer.Open[0].ClientID)
+	if err != nil || !complete && !incomplete {
+		t.Fatalf("hedgehog halt: exit code %d with %d open orders, errors %q, answer %v", o.code, len(answer.Open), o.stderr, err)
 	}
 	halted := time.Now()
 	t.Logf("after %s, %d buy orders were cancelled, and %d may still be filled", halted.Sub(began), answer.Canceled, len(answer.Open))
