@@ -110,6 +110,20 @@ func TestWaitEndsWhenTheChangeIsInForce(t *testing.T) {
 	}
 }
 
+func TestDrainWaitsUntilTheQuorumDoesNotNeedTheNode(t *testing.T) {
+	node := commandtest.NewCluster(t)
+	node.Own("BNBBTC", "n2")
+	node.Status.ClusterID, node.Status.Nodes = "abc", node.Status.Nodes[:2]
+	node.Status.Nodes[1].Role = api.RoleNonVoter
+	node.Later = []func(*commandtest.Cluster){func(*commandtest.Cluster) {}, func(f *commandtest.Cluster) {
+		f.Status.Leader, f.Status.Nodes[0].Role, f.Status.Nodes[1].Role = "n2", api.RoleNonVoter, api.RoleLeader
+	}}
+	r := programtest.Run(t.Context(), "cluster", "drain", "n1", "--wait", "--node", node.URL)
+	if want := "waiting: the quorum still depends on n1\ndone\n"; r.Code != program.ExitOK || r.Stderr != want {
+		t.Errorf("exit code %d, errors %q, want %q", r.Code, r.Stderr, want)
+	}
+}
+
 func TestWaitTimeoutSaysWhatIsMissing(t *testing.T) {
 	node := commandtest.NewCluster(t)
 	// The first answer must arrive in time, also on a busy machine.

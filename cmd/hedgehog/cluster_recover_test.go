@@ -49,3 +49,26 @@ func TestRecoverRejectsADirectoryWithoutACluster(t *testing.T) {
 		t.Errorf("exit code %d, tells %q, want %q", r.Code, r.Stderr, want)
 	}
 }
+
+func TestResetDiscardsTheClusterOnlyAfterAConfirmation(t *testing.T) {
+	dir := t.TempDir()
+	n := programtest.Start(t, "node", "--name", "n1", "--data-dir", dir, "--http", "127.0.0.1:0", "--sim-symbols", "XRPUSDT")
+	at := n.Await("node started")["http"].(string)
+	programtest.MustRun(t, "status", "--wait", "20s", "--node", at)
+	programtest.MustRun(t, "cluster", "assign", "XRPUSDT", "--node", at)
+	programtest.CheckFailure(t, programtest.Run(t.Context(), "cluster", "reset", "--data-dir", dir, "--yes"), program.ExitFailure, "database is in use")
+	if code := n.Stop(); code != program.ExitOK {
+		t.Fatalf("exit code %d", code)
+	}
+	programtest.CheckFailure(t, programtest.Run(t.Context(), "cluster", "reset", "--data-dir", dir), program.ExitUsage, "--yes")
+	for _, want := range []int{1, 0} {
+		var discarded struct {
+			Members []string
+			Symbols int
+		}
+		commandtest.MustDecode(t, programtest.MustRun(t, "cluster", "reset", "--data-dir", dir, "--yes", "--json"), &discarded)
+		if len(discarded.Members) != want || discarded.Symbols != want {
+			t.Errorf("discarded %+v, want %d members and symbols", discarded, want)
+		}
+	}
+}

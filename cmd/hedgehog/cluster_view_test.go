@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"context"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -18,6 +19,9 @@ func TestOutputOfTheCluster(t *testing.T) {
 	alone.Nodes[0].State, alone.Nodes[2].State = "failed", "left"
 	draining := commandtest.ThreeNodes()
 	draining.Nodes[1].Draining, draining.Nodes[2].Zone, draining.Nodes[2].Role = true, "west", "non-voter"
+	faulty := commandtest.ThreeNodes()
+	faulty.Nodes[1].Faults = []api.NodeFault{{Kind: "exchange", Text: "requests to the exchange fail: banned"}}
+	faulty.Nodes[2].Faults, faulty.Nodes[2].Excluded = []api.NodeFault{{Kind: "rejoining", Text: "it has a new data directory"}}, true
 	orphaned := commandtest.TwoSymbols()
 	orphaned[0].Node, orphaned[1].Node, orphaned[1].Active = "", "", false
 	events := []api.ClusterEvent{
@@ -32,6 +36,7 @@ func TestOutputOfTheCluster(t *testing.T) {
 	}{
 		{golden: "status", args: "status", status: well, symbols: commandtest.TwoSymbols()},
 		{golden: "status_lost", args: "status", status: alone, symbols: orphaned},
+		{golden: "status_faults", args: "status", status: faulty, symbols: commandtest.TwoSymbols()},
 		{golden: "status_empty", args: "status", status: draining},
 		{golden: "nodes", args: "nodes", status: draining},
 		{golden: "symbols", args: "symbols", symbols: commandtest.TwoSymbols()},
@@ -57,7 +62,7 @@ func TestJSONOutputOfTheCluster(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	var status api.ClusterStatus
 	commandtest.MustDecode(t, programtest.MustRun(t, "cluster", "status", "--json"), &status)
-	if status.Leader != "n1" || status.Term != 4 || !status.Quorum || len(status.Nodes) != 3 || status.Nodes[1] != commandtest.ThreeNodes().Nodes[1] {
+	if status.Leader != "n1" || status.Term != 4 || !status.Quorum || len(status.Nodes) != 3 || !reflect.DeepEqual(status.Nodes[1], commandtest.ThreeNodes().Nodes[1]) {
 		t.Errorf("status %+v", status)
 	}
 	var symbols []api.ClusterSymbol
@@ -86,7 +91,7 @@ func TestWatchContinuesWhileTheNodeFails(t *testing.T) {
 			interrupt()
 			return
 		}
-		if !strings.Contains(string(text), "leader   n1 (term 4)") || !strings.Contains(string(text), "XRPETH") {
+		if !strings.Contains(string(text), "leader    n1 (term 4)") || !strings.Contains(string(text), "XRPETH") {
 			t.Errorf("the first view is %q", text)
 		}
 		node.SetDown(true)

@@ -57,7 +57,7 @@ func (m *Member) Members() []Node {
 	}
 	var list []Node
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
-		if n := nodes[name]; !state.Removed[name] {
+		if n := nodes[name]; !state.Removed[name] || n.Server.Name != "" { // its vote counts until Raft has removed it too
 			n.Differs = m.differences(name, n.Meta.Directory)
 			list = append(list, n)
 		}
