@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -10,13 +11,15 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/storage"
+	"hedgehog/node/member"
 	"hedgehog/strategy"
 )
 
@@ -323,37 +326,46 @@ func TestNodeStartsWhileTheExchangeIsUnavailable(t *testing.T) {
 	}
 }
 
+// countingConsensus counts the commits that requests to the API make. The node's own commits, such as watermarks,
+// assignments and checkpoints, can come at any time and are not counted.
+type countingConsensus struct {
+	member.Consensus
+	commits *atomic.Int64
+}
+
+func (c countingConsensus) Propose(ctx context.Context, data []byte) (any, error) {
+	result, err := c.Consensus.Propose(ctx, data)
+	if err == nil && ctx.Value(http.ServerContextKey) != nil {
+		c.commits.Add(1)
+	}
+	return result, err
+}
+
 func TestManySymbolsAreChangedInOneCommit(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	n := startNode(t, func(c *node.Config) { c.DataDir = dir })
-	db, err := storage.OpenReadOnly(t.Context(), filepath.Join(dir, "hedgehog.db"))
-	if err != nil {
-		t.Fatal(err)
+	inVirtualTime(t, testManySymbolsAreChangedInOneCommit)
+}
+
+func testManySymbolsAreChangedInOneCommit(t *testing.T) {
+	var commits atomic.Int64
+	env := environment(t)
+	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
+		opened, err := consensus.New(c, m, l, d, log)
+		return countingConsensus{opened, &commits}, err
 	}
-	defer db.Close()
-	commits := func() uint64 {
-		index, _, err := db.Replicated.Applied(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return index
-	}
+	n := startNodeIn(t, env, func(*node.Config) {})
 	n.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true)})
 	waitFor(t, "the node to own a symbol", func() (api.Status, bool) {
 		s, err := n.Status(t.Context())
 		return s, err == nil && len(s.Symbols) == 1 && len(s.Symbols[0].Parts) > 0
 	})
-	var changed []api.Settings
-	waitFor(t, "a change that is one commit", func() (uint64, bool) { // the parts that it starts commit too
-		before := commits()
-		changed, err = n.ChangeAll(t.Context(), []string{"BTCUSDT", "NOPE", "ETHUSDT", "XRPUSDT"}, book(`"budget":"77"`))
-		if err == nil || !strings.Contains(err.Error(), "NOPE") {
-			t.Errorf("error %v, want one about NOPE", err)
-		}
-		got := commits() - before
-		return got, got == 1
-	})
+	commits.Store(0)
+	changed, err := n.ChangeAll(t.Context(), []string{"BTCUSDT", "NOPE", "ETHUSDT", "XRPUSDT"}, book(`"budget":"77"`))
+	if err == nil || !strings.Contains(err.Error(), "NOPE") {
+		t.Errorf("error %v, want one about NOPE", err)
+	}
+	if got := commits.Load(); got != 1 {
+		t.Errorf("%d commits, want 1", got)
+	}
 	var names []string
 	for _, s := range changed {
 		names = append(names, s.Symbol)
