@@ -1,10 +1,13 @@
 package main_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"math"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -19,6 +22,8 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/backtest"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node"
 	"hedgehog/node/api"
 )
 
@@ -132,17 +137,69 @@ func TestMessagesOfTheManualAreSignals(t *testing.T) {
 	}
 }
 
+// startPatientNode runs a node on the directory data until the test ends. It waits a minute for the commit of a signal.
+// After the usual 2.5 seconds, which a busy machine can miss, a sender tries again and gets the answer for a duplicate.
+func startPatientNode(t *testing.T) (apiURL, signalURL string) {
+	t.Helper()
+	config := node.DefaultConfig()
+	config.Name, config.DataDir, config.HTTP, config.SignalHTTP = "n1", "data", "127.0.0.1:0", "127.0.0.1:0"
+	config.SimSymbols = []string{"BTCUSDT", "ETHUSDT", "SOLUSDT"}
+	config.Wallet = map[string]decimal.Decimal{"USDT": decimal.New(100_000, 0)}
+	var urls []string // of the API, and then for signals
+	env := node.DefaultEnvironment()
+	listen := env.ListenAPI
+	env.SignalTimeout = time.Minute
+	env.ListenAPI = func(ctx context.Context, address string) (net.Listener, error) {
+		l, err := listen(ctx, address)
+		if err == nil {
+			urls = append(urls, "http://"+l.Addr().String())
+		}
+		return l, err
+	}
+	n, err := node.New(env, config, slog.New(slog.NewTextHandler(t.Output(), nil)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := n.Run(t.Context()); err != nil {
+			t.Errorf("run the node: %v", err)
+		}
+	}()
+	t.Cleanup(func() { <-ended })
+	select {
+	case <-n.Started():
+	case <-ended:
+		t.FailNow()
+	}
+	return urls[0], urls[1]
+}
+
+func TestSignalHTTPOpensAPortForSignals(t *testing.T) {
+	started := programtest.Start(t, "node", "--data-dir", t.TempDir(), "--http", "127.0.0.1:0", "--signal-http", "127.0.0.1:0").Await("node started")
+	programtest.MustRun(t, "status", "--wait", "60s", "--node", started["http"].(string))
+	address, _ := started["signal_http"].(string)
+	answer, err := http.Post(address+"/signals/model", "application/json", strings.NewReader("{}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = answer.Body.Close() }()
+	if address == started["http"] || answer.StatusCode != http.StatusUnauthorized {
+		t.Errorf("status %d at %s for a signal without a secret, want 401 at another address than the API's", answer.StatusCode, address)
+	}
+}
+
 func TestCommandsAndProgramOfTheManualOnSignals(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it runs a node and Python")
 	}
 	page, weights := read(t, "docs/signals.md"), read(t, "docs/weights.md")
 	programtest.MustRun(t, append([]string{"data", "import", "--data-dir", "data"}, inDirectoryWithCandles(t)[:2]...)...)
-	started := programtest.Start(t, "node", "--data-dir", "data", "--http", "127.0.0.1:0", "--signal-http", "127.0.0.1:0",
-		"--sim-symbols", "BTCUSDT,ETHUSDT,SOLUSDT", "--wallet", "USDT=100000").Await("node started")
-	t.Setenv("HEDGEHOG_NODE", started["http"].(string))
+	apiURL, signalURL := startPatientNode(t)
+	t.Setenv("HEDGEHOG_NODE", apiURL)
 	programtest.MustRun(t, "status", "--wait", "60s")
-	checkPreviewOfWeights(t, started["http"].(string))
+	checkPreviewOfWeights(t, apiURL)
 	secret := ""
 	for _, args := range commandsIn(weights+page, "basket", "signal") {
 		r := programtest.Run(t.Context(), args...)
@@ -155,9 +212,10 @@ func TestCommandsAndProgramOfTheManualOnSignals(t *testing.T) {
 	dead := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer dead.Close()
 	page = strings.Replace(page, "time.gmtime()", "time.gmtime(0)", 1) // midnight may come between two runs
-	env := []string{"SIGNAL_NODES=" + dead.URL + " " + started["signal_http"].(string), "SIGNAL_SECRET=" + secret}
+	page = strings.Replace(page, "timeout=5)", "timeout=120)", 1)      // see startPatientNode
+	env := []string{"SIGNAL_NODES=" + dead.URL + " " + signalURL, "SIGNAL_SECRET=" + secret}
 	first, again := strings.Fields(python(t, page, 0, env...)), strings.Fields(python(t, page, 0, env...))
-	if first[1] != "accepted" && first[1] != "done" || again[0] != first[0] || again[2] != "True" {
+	if first[1] != "accepted" && first[1] != "done" || first[2] != "False" || again[0] != first[0] || again[2] != "True" {
 		t.Errorf("the program prints %q and then %q, want an accepted signal and its duplicate", first, again)
 	}
 }
