@@ -99,3 +99,29 @@ func TestFirstValuesAreNaNAsInPython(t *testing.T) {
 		}
 	}
 }
+
+// firstResult calls a function of ta that has one result.
+func firstResult(t *testing.T, name string, args ...starlark.Value) []float64 {
+	t.Helper()
+	result, err := starlark.Call(new(starlark.Thread), newIndicators().all[name], args, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result.(*column).values
+}
+
+func TestPositionsCountUndefinedValues(t *testing.T) {
+	nan := math.NaN()
+	if got := firstResult(t, "maxindex", &column{values: []float64{nan, nan, 1, 5, 2, 3}}, starlark.Float(3)); got[5] != 3 {
+		t.Errorf("positions %v, want 3 as the last", got)
+	}
+}
+
+func TestStartOfSarextCanBeAnyPrice(t *testing.T) {
+	high, low := &column{values: []float64{1.01e9, 1.02e9, 1.03e9}}, &column{values: []float64{0.99e9, 1e9, 1.01e9}}
+	for _, start := range []float64{-2e9, 0.5e9} {
+		if got := firstResult(t, "sarext", high, low, starlark.Float(start)); got[1] != start {
+			t.Errorf("it begins with %v, want %v", got[:2], start)
+		}
+	}
+}

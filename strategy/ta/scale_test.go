@@ -1,4 +1,4 @@
-package script
+package ta_test
 
 import (
 	"fmt"
@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/markcheno/go-talib"
-	"go.starlark.net/starlark"
 
 	"hedgehog/strategy/series"
 )
@@ -55,27 +54,30 @@ func (m ohlcv) times(price, volume float64) ohlcv {
 	})
 }
 
-// call returns the results of a function of ta. Parameters after the numbers have their defaults.
-func (m ohlcv) call(tb testing.TB, module indicators, name string, numbers ...float64) (results [][]float64) {
+// call returns the results of an indicator by the name that scripts use, with NaN before the first. Parameters after the
+// numbers have their defaults.
+func (m ohlcv) call(tb testing.TB, name string, numbers ...float64) [][]float64 {
 	tb.Helper()
-	var args starlark.Tuple
 	f := series.Functions()[name]
+	var columns [][]float64
 	for _, param := range f.Params[:f.Columns] {
-		args = append(args, &column{values: m[param]})
+		columns = append(columns, m[param])
 	}
-	for _, n := range numbers {
-		args = append(args, starlark.Float(n))
+	all := f.Defaults
+	for at, n := range numbers {
+		if err := f.Check(f.Columns+at, n); err != nil {
+			tb.Fatal(err)
+		}
+		all[at] = n
 	}
-	result, err := starlark.Call(new(starlark.Thread), module.all[name], args, nil)
+	results, err := f.Compute(columns, all)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	several, ok := result.(starlark.Tuple)
-	if !ok {
-		several = starlark.Tuple{result}
-	}
-	for _, r := range several {
-		results = append(results, r.(*column).values)
+	for _, values := range results {
+		for i := range f.Variant(all).Lookback {
+			values[i] = math.NaN()
+		}
 	}
 	return results
 }
@@ -118,7 +120,7 @@ var elementary = map[string]func(float64) float64{
 }
 
 func TestEveryIndicatorScalesWithPricesAndVolumes(t *testing.T) {
-	module, powerOf := newIndicators(), make(map[string][2]float64)
+	powerOf := make(map[string][2]float64)
 	for power, names := range powers {
 		for _, name := range strings.Fields(names) {
 			powerOf[name] = power
@@ -129,7 +131,7 @@ func TestEveryIndicatorScalesWithPricesAndVolumes(t *testing.T) {
 		numbers []float64
 	}
 	variants := []variant{{"natr", []float64{1}}, {"stddev", []float64{20, 1.5}}}
-	for _, name := range module.AttrNames() {
+	for name := range series.Functions() {
 		variants = append(variants, variant{name: name})
 	}
 	for average := range 9 {
@@ -140,9 +142,9 @@ func TestEveryIndicatorScalesWithPricesAndVolumes(t *testing.T) {
 		ordinary, scaled := base.times(100, 100), base.times(price, volume)
 		for _, v := range variants {
 			title := fmt.Sprintf("%s%v at a price of %g and a volume of %g", v.name, v.numbers, price, volume)
-			got := scaled.call(t, module, v.name, v.numbers...)
+			got := scaled.call(t, v.name, v.numbers...)
 			if power, ok := powerOf[v.name]; ok {
-				checkScaled(t, title, got, ordinary.call(t, module, v.name, v.numbers...), math.Pow(price/100, power[0])*math.Pow(volume/100, power[1]))
+				checkScaled(t, title, got, ordinary.call(t, v.name, v.numbers...), math.Pow(price/100, power[0])*math.Pow(volume/100, power[1]))
 				continue
 			}
 			f, want := elementary[v.name], slices.Clone(scaled["real"])
@@ -150,7 +152,7 @@ func TestEveryIndicatorScalesWithPricesAndVolumes(t *testing.T) {
 				t.Fatalf("add %s to powers or elementary", v.name)
 			}
 			if v.name == "linearreg_angle" {
-				want = scaled.call(t, module, "linearreg_slope")[0]
+				want = scaled.call(t, "linearreg_slope")[0]
 			}
 			for i := range want {
 				want[i] = f(want[i])
@@ -173,14 +175,14 @@ func (m ohlcv) standingStill(first, end int) ohlcv {
 }
 
 func TestSmallPricesThatStandStill(t *testing.T) {
-	module, m := newIndicators(), randomCandles(1).standingStill(100, 160)
+	m := randomCandles(1).standingStill(100, 160)
 	for _, name := range namesOf(func(f *series.Function) bool { return f.Oscillator }) {
 		if name != "bop" && !strings.HasPrefix(name, "stochrsi") { // one has no period, the others magnify rounding errors
-			checkScaled(t, name, m.times(1e-8, 1).call(t, module, name, 4), m.times(100, 1).call(t, module, name, 4), 1)
+			checkScaled(t, name, m.times(1e-8, 1).call(t, name, 4), m.times(100, 1).call(t, name, 4), 1)
 		}
 	}
 	for _, name := range []string{"stddev", "correl", "mfi"} {
-		if got := m.times(1e-5, 1).call(t, module, name)[0][159]; got != 0 {
+		if got := m.times(1e-5, 1).call(t, name)[0][159]; got != 0 {
 			t.Errorf("%s is %v, want 0", name, got)
 		}
 	}
@@ -188,10 +190,9 @@ func TestSmallPricesThatStandStill(t *testing.T) {
 
 // A result that is too early changes when later candles are left out. One that is too late ignores its own candle.
 func TestNoIndicatorIsConstantOrMisplaced(t *testing.T) {
-	module := newIndicators()
 	for _, m := range []ohlcv{randomCandles(1), randomCandles(2).standingStill(0, 40)} {
-		for _, name := range module.AttrNames() {
-			all := m.call(t, module, name)
+		for name := range series.Functions() {
+			all := m.call(t, name)
 			for r, values := range all {
 				if defined := slices.DeleteFunc(slices.Clone(values), math.IsNaN); len(slices.Compact(defined)) < 5 {
 					t.Errorf("result %d of %s is nearly constant: %v", r, name, values)
@@ -200,13 +201,13 @@ func TestNoIndicatorIsConstantOrMisplaced(t *testing.T) {
 			late := true
 			for end := 200; end < 220 && (late || end < 203); end++ {
 				earlier := m.with(func(_ string, values []float64) []float64 { return values[:end] })
-				checkScaled(t, name+" without later candles", earlier.call(t, module, name), all, 1)
+				checkScaled(t, name+" without later candles", earlier.call(t, name), all, 1)
 				for name, values := range earlier {
 					if name != "periods" && name != "session" {
 						values[end-1] *= []float64{0.5, 2}[end%2] + map[string]float64{"high": 0.1, "real1": 0.1}[name]
 					}
 				}
-				for r, values := range earlier.call(t, module, name) {
+				for r, values := range earlier.call(t, name) {
 					late = late && values[end-1] == all[r][end-1]
 				}
 			}
@@ -218,7 +219,6 @@ func TestNoIndicatorIsConstantOrMisplaced(t *testing.T) {
 }
 
 func TestCorrectedIndicatorsKeepTheirBitsAtOrdinaryPrices(t *testing.T) {
-	module := newIndicators()
 	for seed, price := range []float64{0.5, 3, 2500, 90_000} {
 		m := randomCandles(uint64(seed)).standingStill(100, 160).times(price, 1000)
 		upper, middle, lower := talib.BBands(m["close"], 5, 2, 2, talib.SMA)
@@ -230,27 +230,11 @@ func TestCorrectedIndicatorsKeepTheirBitsAtOrdinaryPrices(t *testing.T) {
 			"natr":   {talib.Natr(m["high"], m["low"], m["close"], 14)},
 			"rsi":    {talib.Rsi(m["close"], 14)},
 		} {
-			for r, got := range m.call(t, module, name) {
+			for r, got := range m.call(t, name) {
 				if !slices.Equal(got[30:], want[r][30:]) {
 					t.Errorf("result %d of %s at a price of %v differs from that of the library", r, name, price)
 				}
 			}
-		}
-	}
-}
-
-func TestPositionsCountUndefinedValues(t *testing.T) {
-	nan := math.NaN()
-	got := ohlcv{"real": {nan, nan, 1, 5, 2, 3}}.call(t, newIndicators(), "maxindex", 3)[0]
-	if got[5] != 3 {
-		t.Errorf("positions %v, want 3 as the last", got)
-	}
-}
-
-func TestStartOfSarextCanBeAnyPrice(t *testing.T) {
-	for _, start := range []float64{-2e9, 0.5e9} {
-		if got := randomCandles(1).times(1e9, 1).call(t, newIndicators(), "sarext", start)[0]; got[1] != start {
-			t.Errorf("it begins with %v, want %v", got[:2], start)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package script
+package ta_test
 
 import (
 	"fmt"
@@ -138,7 +138,6 @@ func definitions(m ohlcv, n int) map[string][]line {
 }
 
 func TestIndicatorsAgreeWithTheirDefinitions(t *testing.T) {
-	module := newIndicators()
 	for _, n := range []float64{1, 2, 9, 15, 40} {
 		m := randomCandles(uint64(n))
 		numbers := map[string][]float64{"supertrend": {n, 1.5}, "donchian": {n}, "keltner": {20, 2.5, n}, "ichimoku": {n, 26, 22, 20}, "hma": {n}, "stochrsi_tv": {14, n + 5, 3, 4}}
@@ -152,7 +151,7 @@ func TestIndicatorsAgreeWithTheirDefinitions(t *testing.T) {
 					}
 				}
 			}
-			checkScaled(t, fmt.Sprint(name, numbers[name]), m.call(t, module, name, numbers[name]...), want, 1)
+			checkScaled(t, fmt.Sprint(name, numbers[name]), m.call(t, name, numbers[name]...), want, 1)
 		}
 	}
 }

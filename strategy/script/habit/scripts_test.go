@@ -1,10 +1,11 @@
-package script_test
+package habit_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
@@ -12,28 +13,30 @@ import (
 	"hedgehog/strategy/strategytest"
 )
 
-// firstDecision loads a script and decides once. It returns what the script has printed.
-func firstDecision(t *testing.T, source string, params strategy.Params) (printed string, err error) {
-	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, func(text string) { printed = text })
+// run loads a script and decides once. Advice depends on the interpreter's messages, so these tests use the real one.
+func run(t *testing.T, source string) error {
+	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, func(string) {})
 	if err != nil {
-		return "", err
+		return err
 	}
-	s, err := d.Instance(strategy.Settings{Params: params, Budget: decimal.New(1000, 0)}, strategytest.Market("0.52"))
-	if err == nil {
-		in := input(200, 6000*minute)
-		for range d.Series(params)[1:] {
-			in.Candles = append(in.Candles, in.Candles[0])
-		}
-		_, err = s.Decide(&in)
+	s, err := d.Instance(strategy.Settings{Budget: decimal.New(1000, 0)}, strategytest.Market("0.52"))
+	if err != nil {
+		return err
 	}
-	return printed, err
+	prices := strategytest.Closes(0.5, 202, 0.51, 0.52)[2:]
+	in := strategy.Input{Time: exchange.Minutes(6000), Price: strategytest.D("0.52")}
+	for range d.Series(nil) {
+		in.Candles = append(in.Candles, strategy.Candles{Open: prices, High: prices, Low: prices, Close: prices, Volume: prices, Time: in.Time})
+	}
+	_, err = s.Decide(&in)
+	return err
 }
 
 // checkHabits checks that following the errors of each line leads to a line that works. A script has the line in place of %s.
 func checkHabits(t *testing.T, script string, lines [][2]string) {
 	for _, tt := range lines {
 		line := tt[0]
-		_, err := firstDecision(t, fmt.Sprintf(script, line), nil)
+		err := run(t, fmt.Sprintf(script, line))
 		for range 3 {
 			if err == nil {
 				break
@@ -44,7 +47,7 @@ func checkHabits(t *testing.T, script string, lines [][2]string) {
 				break
 			}
 			line = fixed
-			_, err = firstDecision(t, fmt.Sprintf(script, line), nil)
+			err = run(t, fmt.Sprintf(script, line))
 		}
 		if err != nil || line != tt[1] {
 			t.Errorf("%s\n becomes %s\n    want %s\n%v", tt[0], line, tt[1], err)
@@ -68,6 +71,9 @@ func TestErrorsShowTheLineForSeries(t *testing.T) {
 		{`entry = close.between(1, 2)`, `entry = (close >= 1 and close <= 2)`},
 		{`entry = close > open & volume > 0`, `entry = close > open and volume > 0`},
 		{`entry = up & ta.rsi(close) < 70`, `entry = up and ta.rsi(close) < 70`},
+		{`entry = close > open | volume > 0`, `entry = close > open or volume > 0`},
+		{`x = np.log(close)`, `x = ta.ln(close)`},
+		{`x = close.rolling(n).var()`, `x = (ta.var(close, n) * n / (n - 1))`},
 		{`x = ta.rsi(close, length=7)`, `x = ta.rsi(close, timeperiod = 7)`},
 
 		{`dataframe["atr"] = ta.ATR(dataframe, timeperiod=self.n.value)`, `atr = ta.atr(high, low, close, timeperiod=n)`},
@@ -121,6 +127,7 @@ func TestErrorsShowTheLineForDecide(t *testing.T) {
 		{`if up and not m.held: pass`, `if up[-1] and not m.held: pass`},
 		{`if hour in [9, 10]: pass`, `if hour[-1] in [9, 10]: pass`},
 		{`x = ta.crossover(close, 30)`, `x = (close[-1] > 30 and close[-2] <= 30)`},
+		{`x = ta.crossunder(close, 30)`, `x = (close[-1] < 30 and close[-2] >= 30)`},
 	})
 	checkHabits(t, "timeframe = \"1h\"\ndef decide(m):\n    %s\n", [][2]string{
 		{`print(f"price {m.price}")`, `print("price %s" % m.price)`},
@@ -139,6 +146,10 @@ func TestErrorsShowTheLineForDecide(t *testing.T) {
 		{`x = m.close[-20:].mean()`, `x = (sum(m.close[-20:]) / len(m.close[-20:]))`},
 		{`x = ta.atr(m.close, 14)`, `x = ta.atr(m.high, m.low, m.close, 14)`},
 		{`x = m.held ? 1 : 2`, `x = 1 if m.held else 2`},
+		{`x = np.sqrt(m.price)`, `x = math.sqrt(m.price)`},
+		{`x = ta.mfi(hlc3, 14)`, `x = ta.mfi(m.high, m.low, m.close, m.volume, 14)`},
+		{`print(f"5% of nothing")`, `print("5% of nothing")`},
+		{`print("%.1f%%" % m.price)`, `print("%s%%" % round(m.price, 1))`},
 	})
 }
 
@@ -191,53 +202,4 @@ func FuzzHabits(f *testing.F) {
 		script.Warnings(strategy.Script{Name: "x", Source: line})
 		habit.OldestCandles(line)
 	})
-}
-
-func TestRoundAndSumAreThoseOfPython(t *testing.T) {
-	got, err := firstDecision(t, "timeframe = 1\ndef decide(m): print(round(2.5), round(-3.5), round(2.675, 2), round(0.125, 2), round(1250, -2), "+
-		"round(7, 1), round(7.0, 0), sum([]), sum([1, True, False]), sum(m.close[-2:]))", nil)
-	if want := "2 -4 2.67 0.12 1200 7 7.0 0 2 1.03"; got != want || err != nil {
-		t.Errorf("%s, %v; want %s", got, err, want)
-	}
-}
-
-func TestParametersWithChoices(t *testing.T) {
-	const source = "timeframe = 1\nx = param('use', True), param('kind', 'ema', choices = ['sma', 'ema', '4h'])\ndef decide(m): print(x)"
-	d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for params, want := range map[string]string{
-		`{}`:                            `(True, "ema")`,
-		`{"use": false, "kind": "4h"}`:  `(False, "4h")`,
-		`{"use": "False", "kind": "0"}`: `(False, "sma")`,
-		`{"use": "true", "kind": null}`: `(True, "ema")`,
-		`{"kind": "wma"}`:               `kind "wma": want sma or ema or 4h`,
-		`{"kind": 3}`:                   `kind 3: want sma or ema or 4h`,
-		`{"other": "ema"}`:              `the strategy has no parameter "other"`,
-	} {
-		rest, chosen := strategy.CutChosen([]byte(`{"params": ` + params + `}`))
-		change, err := chosen.AddTo(rest, d.Params)
-		settings, got := strategy.DefaultSettings("x"), ""
-		if err == nil {
-			settings, err = settings.Merge(change)
-		}
-		if err == nil {
-			got, err = firstDecision(t, source, settings.Params)
-		}
-		if err != nil {
-			got = err.Error()
-		}
-		if got != want {
-			t.Errorf("%s: %s, want %s", params, got, want)
-		}
-	}
-	for call, want := range map[string]string{
-		`"ema"`: "want its default among texts", `"a", choices = ["b"]`: "want its default among texts", `1, choices = [1, 2]`: "a number has low and high",
-		`"a", choices = ["a", "A"]`: `choice "A"`, `"a", choices = ["a", "1e3"]`: `choice "1e3"`, `True, 0, 1`: "no low and high",
-	} {
-		if _, err := firstDecision(t, `param("p", `+call+`)`, nil); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: error %v, want %s", call, err, want)
-		}
-	}
 }
