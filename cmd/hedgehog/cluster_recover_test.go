@@ -56,11 +56,11 @@ func TestResetDiscardsTheClusterOnlyAfterAConfirmation(t *testing.T) {
 	at := n.Await("node started")["http"].(string)
 	programtest.MustRun(t, "status", "--wait", "20s", "--node", at)
 	programtest.MustRun(t, "cluster", "assign", "XRPUSDT", "--node", at)
-	programtest.CheckFailure(t, programtest.Run(t.Context(), "cluster", "reset", "--data-dir", dir, "--yes"), program.ExitFailure, "database is in use")
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "cluster", "reset", "--data-dir", dir, "--yes"), program.ExitFailure, "database is in use")
 	if code := n.Stop(); code != program.ExitOK {
 		t.Fatalf("exit code %d", code)
 	}
-	programtest.CheckFailure(t, programtest.Run(t.Context(), "cluster", "reset", "--data-dir", dir), program.ExitUsage, "--yes")
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "cluster", "reset", "--data-dir", dir), program.ExitUsage, "needs a confirmation: use --yes")
 	for _, want := range []int{1, 0} {
 		var discarded struct {
 			Members []string
