@@ -90,7 +90,7 @@ type Grant struct {
 	// Idle holds the symbols that are covered for the first time under their epoch, with the
 	// time since the previous owner was last known to act for them. It is only for reports.
 	Idle map[string]time.Duration `json:"idle,omitempty"`
-	// Health holds the faults of the nodes that have any, by name. It is only for reports.
+	// Health holds the faults of the nodes that have any, by name.
 	Health map[string]Health `json:"health,omitempty"`
 }
 

@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/node/backup"
 )
 
 // tamper stops a node, changes its database with SQL, and starts it again.
@@ -79,6 +81,36 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 		time.Sleep(25 * time.Second)
 		if problems, owners := c.any().problems(t, "replica"), c.owners(); problems != "" || !slices.Contains(slices.Collect(maps.Values(owners)), "n3") {
 			t.Errorf("after the reset: problems %q, owners %v", problems, owners)
+		}
+	})
+}
+
+// Its backups would be the latest for a restore, and its checks would replace those of the other nodes.
+func TestNodeThatDiffersWritesNoBackupsAndChecksNoBooks(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c, backups := startFaultyCluster(t, "XRPUSDT"), t.TempDir() // c.env is that of n3
+		c.buyWithTrailingStop()
+		c.change = func(config *node.Config) {
+			config.Profile, config.BackupDir, config.BackupEvery = "lan", backups, 5*time.Second
+		}
+		c.tamper("n3", otherBudget("777"))
+		c.tradeFor(25*time.Second, "0.5")
+		wantTexts(t, c.nodes["n1"].problems(t, "replica"), "Node n3 differs")
+		excluded := time.Now()
+		for _, f := range c.faults {
+			f.route.lists.Store(0)
+		}
+		c.tradeFor(40*time.Second, "0.5")
+		if files, err := backup.List(backups); err != nil || len(files) == 0 || files[0].Time.After(excluded) {
+			t.Errorf("backups %v, %v; want only some from before %s", files, err, excluded)
+		}
+		for name, f := range c.faults {
+			if lists := f.route.lists.Load(); (lists == 0) != (name == "n3") {
+				t.Errorf("%s has read the open orders %d times", name, lists)
+			}
+		}
+		if _, err := c.nodes["n1"].Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); !hasStatus(err, http.StatusConflict) {
+			t.Errorf("assign to the excluded node: %v, want a refusal", err)
 		}
 	})
 }

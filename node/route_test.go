@@ -32,6 +32,7 @@ type exchangeRoute struct {
 	*http.Transport
 	network network
 	banned  atomic.Int64 // requests that have got status 418
+	lists   atomic.Int64 // requests for open orders
 
 	mu    sync.Mutex
 	mode  routeMode
@@ -86,6 +87,9 @@ func (r *exchangeRoute) dialer(websocket bool) func(context.Context, string, str
 func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error) {
 	refuse := func(status int, body string) (*http.Response, error) {
 		return &http.Response{StatusCode: status, Header: http.Header{"Retry-After": {banSeconds}}, Body: io.NopCloser(strings.NewReader(body))}, nil
+	}
+	if strings.HasSuffix(request.URL.Path, "/openOrders") {
+		r.lists.Add(1)
 	}
 	switch {
 	case r.is(routeBanned):

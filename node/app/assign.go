@@ -12,6 +12,7 @@ import (
 	"hedgehog/cluster/assign"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 )
 
@@ -65,6 +66,11 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 // checkHealth returns an error if a node is to get symbols, but would get none because of a fault. A node that is
 // starting is not refused.
 func (c *Cluster) checkHealth(node string, planned *cluster.State) error {
+	for _, n := range c.member.Members() {
+		if n.Name == node && len(n.Differs) > 0 {
+			return fmt.Errorf("%w: %s %s", replicated.ErrConflict, node, member.DiffersText(n.Differs))
+		}
+	}
 	h := c.member.Health()[node]
 	if len(h.Faults) == 0 || h.Has(cluster.FaultAccount) ||
 		slices.Contains(slices.Collect(maps.Values(cluster.Plan(planned, c.member.RankedPeers()))), node) {

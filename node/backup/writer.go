@@ -30,6 +30,8 @@ type Config struct {
 	// Every is the time between two backups. It is longer if writing one takes long.
 	Every time.Duration
 	Now   func() time.Time
+	// Paused, if not nil, reports whether the node's state is known to be wrong, so that it must not be backed up.
+	Paused func() bool
 }
 
 // Writer writes backups of a node's copy of the replicated state.
@@ -93,7 +95,7 @@ func (w *Writer) backUp(ctx context.Context) error {
 		return err
 	}
 	cluster, _ := w.cluster()
-	if index == w.last || cluster == "" {
+	if index == w.last || cluster == "" || w.config.Paused != nil && w.config.Paused() {
 		return nil
 	}
 	if err := os.MkdirAll(w.config.Dir, 0o700); err != nil {

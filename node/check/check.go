@@ -34,6 +34,8 @@ type Cluster interface {
 	Version() int
 	State() *cluster.State
 	Peers() []cluster.Peer
+	// Differs is not empty if this node's books cannot be trusted.
+	Differs() []string
 	Get(ctx context.Context, node, path string, answer any) error
 }
 
@@ -131,6 +133,9 @@ func (c *Checker) takeTurns(ctx context.Context) error {
 			pause = min(pause, time.Duration(wait)*time.Microsecond)
 			continue
 		}
+		if len(c.cluster.Differs()) > 0 {
+			continue
+		}
 		if !c.symbols.Status().Ready || now < last.Time+idleEvery+delay && c.isIdle(ctx, last) || c.isBehind(ctx, last, now) {
 			continue
 		}
@@ -180,7 +185,7 @@ func (c *Checker) reads() bool {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.config.MayTrade && (c.failed == 0 || now-c.failed >= failedFor)
+	return c.config.MayTrade && len(c.cluster.Differs()) == 0 && (c.failed == 0 || now-c.failed >= failedFor)
 }
 
 // isIdle reports whether there is nothing to protect.
