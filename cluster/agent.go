@@ -173,8 +173,11 @@ func (a *Agent) renew(ctx context.Context, leaving bool) bool {
 	if err != nil {
 		if !a.leaseLost && !leaving && a.lastSent.Sub(a.lastGranted) > a.config.Timing.Lease {
 			a.leaseLost = true
-			a.unhealthy.Store(nil)
-			a.logger.Warn("lease lost: this node does not trade until the leader renews it", "error", err)
+			if hadLease := a.unhealthy.Swap(nil) != nil; hadLease {
+				a.logger.Warn("lease lost: this node does not trade until the leader renews it", "error", err)
+			} else {
+				a.logger.Warn("no lease yet: this node does not trade until a leader grants one", "error", err)
+			}
 		}
 		return false
 	}

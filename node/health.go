@@ -114,8 +114,12 @@ func (p probed) stream(ctx context.Context) error {
 // unlessThrottled returns err, except if the node has only used up its share of a rate limit. That ends within a minute,
 // and another node would use up its own by taking the symbols over.
 func (p probed) unlessThrottled(err error) error {
-	if errors.Is(err, exchange.ErrRateLimited) && p.exchange.client.Stats().PausedFor == 0 {
+	switch {
+	case !errors.Is(err, exchange.ErrRateLimited):
+		return err
+	case p.exchange.client.Stats().PausedFor == 0:
 		return health.ErrNoResult
+	default:
+		return fmt.Errorf("the node is banned or must pause: %w", err)
 	}
-	return err
 }

@@ -175,8 +175,8 @@ func (c *faultyCluster) wantHealthy(name string) {
 	}
 }
 
-// sales returns the sell orders that the exchange has accepted.
-func (c *faultyCluster) sales() (sales []sim.JournalEntry) {
+// accepted returns the orders of one side that the exchange has accepted.
+func (c *faultyCluster) accepted(side exchange.Side) (orders []sim.JournalEntry) {
 	c.t.Helper()
 	journal, err := os.ReadFile(c.exchange.journal)
 	if err != nil {
@@ -187,11 +187,11 @@ func (c *faultyCluster) sales() (sales []sim.JournalEntry) {
 		if err := json.Unmarshal([]byte(line), &e); err != nil {
 			c.t.Fatal(err)
 		}
-		if e.Event == sim.JournalOrder && e.Side == exchange.Sell {
-			sales = append(sales, e)
+		if e.Event == sim.JournalOrder && e.Side == side {
+			orders = append(orders, e)
 		}
 	}
-	return sales
+	return orders
 }
 
 // buyWithTrailingStop buys XRPUSDT at 0.5, with a stop of 5 % that only its owner watches.
@@ -221,7 +221,7 @@ func TestStopIsSoldWithin15SecondsWhenItsOwnerLosesTheExchange(t *testing.T) {
 				route.set(mode)
 				cut := time.Now()
 				c.tradeFor(15*time.Second, "0.41")
-				sales := c.sales()
+				sales := c.accepted(exchange.Sell)
 				if len(sales) != 1 || sales[0].UserAgent == owner && mode != routeNoStreams || c.ownsAny(owner) {
 					t.Fatalf("sales %+v and owners %v, want one sale and nothing left at %s", sales, c.owners(), owner)
 				}
@@ -231,6 +231,9 @@ func TestStopIsSoldWithin15SecondsWhenItsOwnerLosesTheExchange(t *testing.T) {
 				time.Sleep(90 * time.Second) // without symbols, only the probes know of the fault
 				c.wantFault(owner, want[0], want[1])
 				c.wantPlacement(moved)
+				if _, body := c.nodes[owner].fetch(t, "/readyz", ""); strings.Contains(body, "banned") != (mode == routeBanned) {
+					t.Errorf("readiness %q, want it to mention a ban only if there is one", body)
+				}
 				if got := route.banned.Load(); got > 1 {
 					t.Errorf("%d requests during the ban, want only the one that learns of it", got)
 				}
@@ -254,11 +257,11 @@ func TestSuccessorWaitsAMinuteForASaleWithAnUnknownOutcome(t *testing.T) {
 		if !strings.Contains(c.nodes[owner].log.String(), "unknown whether an order was placed") {
 			t.Fatalf("%s has sent no sale", owner)
 		}
-		if sales := c.sales(); len(sales) > 0 || c.ownsAny(owner) {
+		if sales := c.accepted(exchange.Sell); len(sales) > 0 || c.ownsAny(owner) {
 			t.Errorf("sales %+v and owners %v, want no sale yet and nothing left at %s", sales, c.owners(), owner)
 		}
 		c.tradeFor(20*time.Second, "0.41")
-		if sales := c.sales(); len(sales) != 1 {
+		if sales := c.accepted(exchange.Sell); len(sales) != 1 {
 			t.Errorf("sales %+v, want one", sales)
 		}
 	})

@@ -3,9 +3,12 @@ package node_test
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
 )
@@ -96,4 +99,36 @@ func TestClusterSurvivesTheLossOfTheZoneThatJoinedFirst(t *testing.T) {
 			t.Errorf("votes by zone: %v; want five, and no majority in one zone", votes)
 		}
 	})
+}
+
+func TestManualOrderFollowsItsSymbolToTheNextOwner(t *testing.T) {
+	t.Parallel()
+	for _, asked := range []string{"n1", "n3"} {
+		t.Run(asked, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				c := startFaultyCluster(t, "XRPUSDT")
+				moveTo := func(name string) {
+					if _, err := c.nodes["n1"].Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: name}); err != nil {
+						t.Error(err)
+					}
+					waitFor(t, "the move to "+name, func() (map[string]string, bool) { return c.owners(), c.owners()["XRPUSDT"] == name })
+				}
+				moveTo("n1")
+				var buying sync.WaitGroup
+				defer buying.Wait()
+				buying.Go(func() { // it waits for a price
+					order := api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(100, 0), RequestID: "one"}
+					if _, err := c.nodes[asked].PlaceOrder(t.Context(), order); err != nil {
+						t.Error(err)
+					}
+				})
+				time.Sleep(time.Second)
+				moveTo("n2")
+				c.tradeFor(15*time.Second, "0.5")
+				if buys := c.accepted(exchange.Buy); len(buys) != 1 || buys[0].UserAgent != "n2" {
+					t.Errorf("buy orders %+v, want one from n2", buys)
+				}
+			})
+		})
+	}
 }

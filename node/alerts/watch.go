@@ -176,7 +176,7 @@ func signed(d decimal.Decimal) string {
 
 // Sizes of messages in characters, which all services accept.
 const (
-	maxLine = 300
+	maxLine = 600
 	maxText = 1800
 )
 

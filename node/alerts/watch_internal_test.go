@@ -185,6 +185,13 @@ func TestManyIssuesFitInAMessage(t *testing.T) {
 	})
 }
 
+func TestAdviceAfterALongErrorIsNotCut(t *testing.T) {
+	line := "Node n1 misses trades or order updates: " + strings.Repeat("x", 400) + ". Check that its firewall and proxy allow websockets."
+	if got := fit([]string{line}); got != line {
+		t.Errorf("the message is %q", got)
+	}
+}
+
 func TestQuietHours(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"hedgehog/cluster"
@@ -56,6 +57,18 @@ func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path s
 // unknownOutcome returns the answer to a request that may have been carried out.
 func unknownOutcome(err error) error {
 	return &requestError{ErrUnknownOutcome, fmt.Sprintf("the outcome is unknown: look at 'hedgehog trade positions' and 'hedgehog orders' before you try again (%v)", err)}
+}
+
+// isUnavailable reports whether the owner has neither confirmed nor rejected a request.
+func isUnavailable(err error) bool {
+	call, answered := errors.AsType[*member.CallError](err)
+	return errors.Is(err, ErrUnknownOutcome) || answered && call.Status == http.StatusServiceUnavailable
+}
+
+// hasMoved waits for the end of a symbol's handover, if there is one, and reports whether the epoch has ended.
+func hasMoved(ctx context.Context, m *member.Member, symbol string, epoch uint64) bool {
+	_ = awaitState(ctx, m, func(s *cluster.State) bool { return s.Assignments[symbol].Next == "" })
+	return ctx.Err() == nil && m.State().Assignments[symbol].Epoch > epoch
 }
 
 // assignTimeout is how long a request waits until a symbol has an owner.

@@ -99,9 +99,9 @@ func (m *Member) meet(other peer.Remote) error {
 	case errors.Is(err, errLaterGeneration):
 		m.stopFor(successor{Node: other.Name, Address: other.Claims.Gossip, Generation: other.Claims.Generation})
 	case errors.Is(err, errOtherCluster) && other.Inbound && m.isUnused():
-		m.StopWith(fmt.Errorf("node %s counts %s among the members of its cluster, but %s has a new cluster without symbols: "+
-			"to return, run %s, and start this node with --join %s; to keep the new cluster, stop %[1]s, or choose another --name or --bind",
-			other.Name, m.config.Name, m.config.DataDir, m.resetCommand(), other.Claims.Gossip))
+		m.StopWith(fmt.Errorf("%w: node %s counts %s among the members of its cluster, but %s has a new cluster without symbols: "+
+			"to return, run %s, and start this node with --join %s; to keep the new cluster, stop %[2]s, or choose another --name or --bind",
+			gossip.ErrOtherCluster, other.Name, m.config.Name, m.config.DataDir, m.resetCommand(), other.Claims.Gossip))
 	}
 	return fmt.Errorf("node %s %w", other.Name, err)
 }

@@ -127,7 +127,7 @@ func sendAssign(r api.AssignRequest) func(*cli.Context, *api.Client) (api.Plan, 
 func pinCommand() *cli.Command {
 	return changeCommand(change{
 		name: "pin", usage: "pin symbols to a node", args: "SYMBOL|PATTERN… --node NAME", choosesOwner: true,
-		description: "That node owns the symbols whenever it is up, and another node while it is down.\n" +
+		description: "That node owns the symbols whenever it is up and healthy, and another node otherwise.\n" +
 			"Example:\n\n" +
 			"  hedgehog cluster pin XRPUSDT --node n2 --wait",
 		parse: func(c *cli.Context) (request, error) {

@@ -46,7 +46,7 @@ func (f *fallback) dial(ctx context.Context, network, usual string) (net.Conn, e
 			f.current = usual
 			f.remember(ctx, usual)
 		}
-		f.cluster = rememberedCluster(usual)
+		f.cluster = RememberedCluster(usual)
 	}
 	if err != nil {
 		return f.dialOther(ctx, network, usual, err)

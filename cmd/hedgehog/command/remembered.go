@@ -24,7 +24,7 @@ func nodesDir() (string, error) {
 // It ignores addresses of other machines, to which a command would have to send its token unencrypted.
 func RememberNode(address netip.AddrPort, cluster string) error {
 	address = netip.AddrPortFrom(address.Addr().Unmap(), address.Port())
-	if !address.Addr().IsLoopback() || rememberedCluster(address.String()) == cluster {
+	if !address.Addr().IsLoopback() || RememberedCluster(address.String()) == cluster {
 		return nil
 	}
 	dir, err := nodesDir()
@@ -37,8 +37,8 @@ func RememberNode(address netip.AddrPort, cluster string) error {
 	return atomicfile.Write(filepath.Join(dir, address.String()), cluster+"\n", true)
 }
 
-// rememberedCluster returns the id of the cluster that was last seen at an address, "" if there is none.
-func rememberedCluster(address string) string {
+// RememberedCluster returns the id of the cluster that was last seen at an address, "" if there is none.
+func RememberedCluster(address string) string {
 	dir, err := nodesDir()
 	if err != nil {
 		return ""
@@ -55,7 +55,7 @@ func rememberedNodes(cluster string) (addresses []string) {
 	}
 	files, _ := os.ReadDir(dir) // there may be none
 	for _, f := range files {
-		if address, err := netip.ParseAddrPort(f.Name()); err == nil && address.Addr().IsLoopback() && rememberedCluster(f.Name()) == cluster {
+		if address, err := netip.ParseAddrPort(f.Name()); err == nil && address.Addr().IsLoopback() && RememberedCluster(f.Name()) == cluster {
 			addresses = append(addresses, f.Name())
 		}
 	}

@@ -236,6 +236,15 @@ func TestThreeTerminals(t *testing.T) {
 	ask("a")
 	ts.awaitVoters(names...)
 	ts.awaitTrades(symbols...)
+
+	// The first node returns empty and stops. Commands still find the others.
+	ts.nodes["a"].kill()
+	if err := os.RemoveAll(filepath.Join(ts.dir, ".hedgehog")); err != nil {
+		t.Fatal(err)
+	}
+	ts.expect(lines[0], 1, "hedgehog cluster reset")
+	ask("b")
+	ts.awaitVoters("b", "c")
 }
 
 func TestNodesOfOneMachineStartInAnyOrder(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cluster/gossip"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
@@ -61,10 +62,10 @@ func run(c *cli.Context) error {
 		return err
 	}
 
-	ctx, stop := context.WithCancel(c.Context)
+	ctx, stop := context.WithCancelCause(c.Context)
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	defer stop()
+	defer stop(nil)
 	announcing.Go(func() {
 		select {
 		case <-n.Started():
@@ -81,7 +82,9 @@ func run(c *cli.Context) error {
 			rememberNode(ctx, n, config.DataDir, log)
 		}
 	})
-	return withAdvice(c, config, n, n.Run(c.Context))
+	err = n.Run(c.Context)
+	stop(err)
+	return withAdvice(c, config, n, err)
 }
 
 // describeChoices says what the node has chosen in place of the defaults; "" if nothing.
@@ -120,7 +123,7 @@ func apiURL(config node.Config, address string) string {
 }
 
 // joinCommand returns the command line of a node that joins at the gossip address, with the settings that all nodes share.
-func joinCommand(c *cli.Context, config node.Config, gossip string) string {
+func joinCommand(c *cli.Context, config node.Config, address string) string {
 	saved, _ := member.ReadSaved(config.DataDir) // only for the names in use
 	name := "NAME"
 	for letter := 'z'; letter >= 'b'; letter-- {
@@ -128,7 +131,7 @@ func joinCommand(c *cli.Context, config node.Config, gossip string) string {
 			name = free
 		}
 	}
-	words := []string{"hedgehog node --name", name, "--join", gossip}
+	words := []string{"hedgehog node --name", name, "--join", address}
 	for _, flag := range node.SharedSettings {
 		value := command.FlagText(c, flag)
 		if strings.Contains(value, "://") {
@@ -153,17 +156,24 @@ func withAdvice(c *cli.Context, config node.Config, n *node.Node, err error) err
 	if !dirInUse && !portInUse {
 		return err
 	}
-	gossip := local.Loopback(cmp.Or(local.ReadPorts(config.DataDir).Gossip, defaultGossipPort))
+	address := local.Loopback(cmp.Or(local.ReadPorts(config.DataDir).Gossip, defaultGossipPort))
 	return fmt.Errorf("%w\nto add a node to the cluster on this machine, run: hedgehog node --name NAME --join %s\n"+
-		"for a separate cluster, give the node its own --http and --data-dir", err, gossip)
+		"for a separate cluster, give the node its own --http and --data-dir", err, address)
 }
 
-// rememberNode tells the user's commands that the node answers for its cluster. It waits until the node has one, or ctx ends.
+// rememberNode tells the user's commands that the node answers for its cluster. It returns when ctx ends. If the cause is
+// that the node is in the wrong cluster, commands go back to the former one.
 func rememberNode(ctx context.Context, n *node.Node, dataDir string, log *slog.Logger) {
 	address := n.Address().AddrPort()
 	if address.Addr().IsUnspecified() {
 		address = netip.AddrPortFrom(netip.MustParseAddr(local.LoopbackHost), address.Port())
 	}
+	former := command.RememberedCluster(address.String())
+	defer func() {
+		if <-ctx.Done(); errors.Is(context.Cause(ctx), gossip.ErrOtherCluster) {
+			_ = command.RememberNode(address, former) // commands work without it
+		}
+	}()
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	for {
