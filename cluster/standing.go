@@ -141,6 +141,16 @@ func (c *Controller) recordHealth(r Renewal, previous, received time.Time) bool 
 	return s.rank(received) != before
 }
 
+// EndHold lets a node that is held back own symbols again. Its failures still count toward the next hold.
+func (c *Controller) EndHold(node string) {
+	now := c.config.Now()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s := c.standings[node]; s != nil && s.held(now) {
+		s.heldUntil = now
+	}
+}
+
 // standingOf returns the standing of an incarnation, or nil if it has not reported yet. The caller holds mu.
 func (c *Controller) standingOf(node string, incarnation int64) *standing {
 	if s := c.standings[node]; s != nil && s.incarnation == incarnation {

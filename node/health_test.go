@@ -448,3 +448,24 @@ func TestNodeThatKeepsStallingIsHeldBackAndReported(t *testing.T) {
 		c.wantHealthy("n3")
 	})
 }
+
+func TestAssignmentToAnUnstableNodeEndsItsHold(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, "XRPUSDT")
+		for range 3 {
+			c.faults["n3"].stalled.Store(true)
+			time.Sleep(4 * time.Second)
+			c.faults["n3"].stalled.Store(false)
+			time.Sleep(3 * time.Second)
+		}
+		c.wantFault("n3", "unstable", "unstable node")
+		if _, err := c.nodes["n2"].Assign(t.Context(), api.AssignRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); err != nil {
+			t.Fatal(err)
+		}
+		c.tradeFor(5*time.Second, "0.5")
+		if !c.ownsAny("n3") {
+			t.Errorf("owners %v, want n3", c.owners())
+		}
+		c.wantHealthy("n3")
+	})
+}

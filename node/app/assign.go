@@ -42,11 +42,18 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 			planned.Assignments[name] = a
 		}
 	}
-	if err := c.checkHealth(request.Node, planned); err != nil {
+	peers := c.member.RankedPeers()
+	for i, p := range peers {
+		if p.Name == request.Node && p.Rank == cluster.Unstable { // the move ends its hold
+			peers[i].Rank = cluster.Healthy
+		}
+	}
+	target := cluster.Plan(planned, peers)
+	if err := c.checkHealth(request.Node, target); err != nil {
 		return api.Plan{}, err
 	}
 	if request.DryRun {
-		return c.plan(planned, names), nil
+		return api.Plan{Symbols: names, Moves: movesTo(c.member.State(), target)}, nil
 	}
 	ctx, cancel := c.member.Detach(ctx)
 	defer cancel()
@@ -60,20 +67,19 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 			return api.Plan{}, err
 		}
 	}
-	return c.plan(planned, names), nil
+	return api.Plan{Symbols: names, Moves: movesTo(c.member.State(), target)}, nil
 }
 
 // checkHealth returns an error if a node is to get symbols, but would get none because of a fault. A node that is
-// starting is not refused.
-func (c *Cluster) checkHealth(node string, planned *cluster.State) error {
+// starting or only held back is not refused.
+func (c *Cluster) checkHealth(node string, target map[string]string) error {
 	for _, n := range c.member.Members() {
 		if n.Name == node && len(n.Differs) > 0 {
 			return fmt.Errorf("%w: %s %s", replicated.ErrConflict, node, member.DiffersText(n.Differs))
 		}
 	}
 	h := c.member.Health()[node]
-	if len(h.Faults) == 0 || h.Has(cluster.FaultAccount) ||
-		slices.Contains(slices.Collect(maps.Values(cluster.Plan(planned, c.member.RankedPeers()))), node) {
+	if h.Rank() <= cluster.Unstable || h.Has(cluster.FaultAccount) || slices.Contains(slices.Collect(maps.Values(target)), node) {
 		return nil
 	}
 	return fmt.Errorf("%w: %s gets no symbols while it is unhealthy: %s", replicated.ErrConflict, node, h.Faults[0].Text)

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -193,6 +194,11 @@ func (m *Member) commit(ctx context.Context, c replicated.Command) (replicated.R
 	data, err := c.Encode()
 	if err != nil {
 		return replicated.Result{}, err
+	}
+	if c.Term == 0 { // moves that a user has asked for; those of the controller have a term
+		for _, a := range c.Assign {
+			m.controller.EndHold(cmp.Or(a.Next, a.Node))
+		}
 	}
 	applied, err := m.consensus.Propose(ctx, data)
 	if err != nil {
