@@ -13,7 +13,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // olderGossip shows all members as nodes of release 520b5db, until they are upgraded.
@@ -26,7 +26,7 @@ func (g olderGossip) Members() []gossip.Member {
 	members := slices.Clone(g.Gossip.Members())
 	for i := range members {
 		if !g.upgraded.Load() {
-			members[i].Meta.Commands = replicated.ProtectionVersion
+			members[i].Meta.Commands = int(strategy.V03)
 		}
 	}
 	return members

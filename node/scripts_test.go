@@ -13,7 +13,6 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -156,7 +155,7 @@ func TestScriptThatPlacesOrdersWithoutEndLeavesTheLimitToSales(t *testing.T) {
 type version4 struct{ member.Gossip }
 
 func (g version4) SetMeta(m gossip.Meta) error {
-	m.Commands = replicated.ProtectionVersion
+	m.Commands = int(strategy.V03)
 	return g.Gossip.SetMeta(m)
 }
 
@@ -165,7 +164,7 @@ func TestScriptsThatRelease520b5dbCannotRunWaitForTheUpgrade(t *testing.T) {
 	env := node.DefaultEnvironment()
 	open := env.OpenGossip
 	env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-		c.Meta.Commands = replicated.ProtectionVersion
+		c.Meta.Commands = int(strategy.V03)
 		g, err := open(c, log)
 		return version4{g}, err
 	}

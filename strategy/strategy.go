@@ -28,6 +28,8 @@ type Definition struct {
 	// Needs names something that a script uses and release 0.4 does not have, such as "series", or returns "". See
 	// Conditions.Allow. Nil: nothing.
 	Needs func() string
+	// OwnExits reports whether the strategy may set stops or targets for its positions. It may run a script. Nil: it sets none.
+	OwnExits func() bool
 	// Requests reports whether the strategy places the orders that users ask for.
 	Requests bool
 	// Tasks reports whether the strategy carries out Input.Task. Its basket decides how much it spends.

@@ -50,7 +50,7 @@ type restoreState struct {
 
 func (l *lostCoins) state(ctx context.Context) (restoreState, error) {
 	_, generation := l.member.Cluster()
-	if generation <= 1 || l.member.Version() < replicated.EvidenceVersion {
+	if generation <= 1 || l.member.Version().Before(strategy.V05Risk) {
 		return restoreState{}, nil
 	}
 	found, err := l.db.Unclaimed(ctx)

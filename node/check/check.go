@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/symbols"
 	"hedgehog/storage"
+	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 )
 
@@ -31,7 +32,7 @@ type Config struct {
 type Cluster interface {
 	Name() string
 	Cluster() (id string, generation int64)
-	Version() int
+	Version() strategy.ClusterVersion
 	State() *cluster.State
 	Peers() []cluster.Peer
 	// Differs is not empty if this node's books cannot be trusted.

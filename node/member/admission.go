@@ -10,7 +10,7 @@ import (
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
 	"hedgehog/cluster/peer"
-	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -24,9 +24,9 @@ var (
 
 // judge returns nil if a node with the claims mine, in a cluster of the version, may talk to one with the claims theirs.
 // theirs is nil for a release without claims.
-func judge(mine peer.Claims, version int, theirs *peer.Claims) error {
+func judge(mine peer.Claims, version strategy.ClusterVersion, theirs *peer.Claims) error {
 	switch {
-	case theirs == nil && version >= replicated.IdentityVersion:
+	case theirs == nil && !version.Before(strategy.V06):
 		return errOlderRelease
 	case theirs == nil, mine.Cluster == "", theirs.Cluster == "":
 		return nil
@@ -57,7 +57,7 @@ func (m *Member) claims() peer.Claims {
 
 // claimsOf returns the claims in a node's gossip metadata, nil if its release has none.
 func claimsOf(n gossip.Member) *peer.Claims {
-	if n.Meta.Commands < replicated.IdentityVersion {
+	if n.Meta.Commands < int(strategy.V06) {
 		return nil
 	}
 	return &peer.Claims{Cluster: n.Meta.ClusterID, Generation: n.Meta.Generation, Directory: n.Meta.Directory, Gossip: n.Address}
@@ -75,7 +75,7 @@ func (m *Member) claimsChanged() {
 // soon as gossip tells them.
 func (m *Member) announce() error {
 	claims, meta := m.claims(), m.meta
-	meta.ClusterID, meta.Generation, meta.Directory, meta.ClusterVersion = claims.Cluster, claims.Generation, claims.Directory, m.Version()
+	meta.ClusterID, meta.Generation, meta.Directory, meta.ClusterVersion = claims.Cluster, claims.Generation, claims.Directory, int(m.Version())
 	if meta == m.meta {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
-	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // identity says which cluster a node belongs to, and under which id Raft knows it.
@@ -111,7 +111,7 @@ func (m *Member) awaitIdentity(ctx context.Context, id identity) (identity, erro
 // knowsDirectories reports whether another node shows that its cluster has no member of release 0.5 or earlier. Those
 // can only address a Raft server by its name.
 func (m *Member) knowsDirectories(n gossip.Member) bool {
-	return n.Name != m.config.Name && n.Meta.ClusterID != "" && (n.Meta.Directory != "" || n.Meta.ClusterVersion >= replicated.IdentityVersion)
+	return n.Name != m.config.Name && n.Meta.ClusterID != "" && (n.Meta.Directory != "" || n.Meta.ClusterVersion >= int(strategy.V06))
 }
 
 // founderOf returns the name of the node that founds the cluster, or "" while fewer than expect nodes expect that

@@ -143,8 +143,8 @@ func (m *Member) Open(ctx context.Context, s Services) error {
 	m.meta = gossip.Meta{
 		Peer: port, Version: m.config.Version, Zone: m.config.Zone,
 		HTTP: m.config.advertisedAPI(port), ClusterID: id.cluster, Directory: id.directory, Started: m.incarnation,
-		Commands: replicated.CommandVersion, Profile: m.config.Timings.Profile, Expect: m.config.BootstrapExpect,
-		ClusterVersion: stored.Version,
+		Commands: int(replicated.CommandVersion), Profile: m.config.Timings.Profile, Expect: m.config.BootstrapExpect,
+		ClusterVersion: int(stored.Version),
 	}
 	if stored.Index > 0 {
 		m.meta.Generation = stored.Origin

@@ -15,6 +15,7 @@ import (
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // Proposal is a command on its way to the leader.
@@ -216,13 +217,13 @@ func (m *Member) commit(ctx context.Context, c replicated.Command) (replicated.R
 
 // checkKnown returns replicated.ErrOlderPeer unless all members know commands of the version. A member that
 // does not would stop when it reads one, also after a restart.
-func (m *Member) checkKnown(version int) error {
-	if version <= max(1, m.Version()) { // also members that gossip has not seen since this node started
+func (m *Member) checkKnown(version strategy.ClusterVersion) error {
+	if version <= m.Version() { // also members that gossip has not seen since this node started
 		return nil
 	}
-	known := make(map[string]int)
+	known := make(map[string]strategy.ClusterVersion)
 	for _, member := range m.gossip.Members() {
-		known[member.Name] = member.Meta.Commands
+		known[member.Name] = strategy.ClusterVersion(member.Meta.Commands)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.State().Members)) {
 		if known[name] < version {

@@ -8,6 +8,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/gossip"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // fixedGossip knows these nodes.
@@ -33,7 +34,7 @@ func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name    string
-		version int
+		version strategy.ClusterVersion
 		members []gossip.Member
 		older   string // the member that is named; "" if the command is allowed
 	}{

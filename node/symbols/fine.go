@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // Nodes of release 0.4 cannot read the prices or quantities of a fine symbol, one with more than 8 decimal places. It gets
@@ -14,7 +15,7 @@ import (
 // holdBack returns the sorted names of the symbols that may have settings now, and reports whether others have to wait.
 func (r *Registry) holdBack(info exchange.ExchangeInfo) (names []string, held bool) {
 	listed := len(info.Symbols)
-	if r.member.Version() < replicated.FineVersion {
+	if r.member.Version().Before(strategy.V05) {
 		info.Symbols = slices.DeleteFunc(slices.Clone(info.Symbols), func(s exchange.Symbol) bool { return s.Fine() })
 	}
 	return info.Names(), len(info.Symbols) < listed
@@ -30,7 +31,7 @@ func (r *Registry) awaitUpgrade() (changed <-chan struct{}, upgraded bool) {
 		return nil, false
 	}
 	changed = r.member.Changed()
-	return changed, r.member.Version() >= replicated.FineVersion
+	return changed, !r.member.Version().Before(strategy.V05)
 }
 
 func errHeldBack(symbol string) error {

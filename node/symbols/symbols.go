@@ -25,6 +25,7 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 const (
@@ -355,7 +356,7 @@ func (r *Registry) Settings(ctx context.Context, symbol string) (s replicated.Se
 		if err != nil {
 			return err
 		}
-		if rules.Fine() && !r.member.AllKnow(replicated.FineVersion) {
+		if rules.Fine() && !r.member.AllKnow(strategy.V05) {
 			return errHeldBack(symbol)
 		}
 		return r.NoInfo() // listed, but not seeded yet

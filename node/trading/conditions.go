@@ -12,12 +12,10 @@ import (
 // clusterConditions is the part of the cluster's state on which the conditions of books depend. Its map and its slice are
 // replaced, never changed.
 type clusterConditions struct {
-	halt          strategy.HaltLevel
-	mixedVersions bool
-	plainScripts  bool
-	noRenewal     bool
-	lost          map[string]bool // symbols whose quote asset has reached a limit of losses
-	full          []string        // names of the baskets that may open no other symbol
+	halt    strategy.HaltLevel
+	version strategy.ClusterVersion
+	lost    map[string]bool // symbols whose quote asset has reached a limit of losses
+	full    []string        // names of the baskets that may open no other symbol
 }
 
 // of returns the conditions of a book. Nothing is bought after a limit of losses is reached. Orders by hand are not tried
@@ -27,13 +25,11 @@ func (c *clusterConditions) of(symbol string, s *strategy.Settings) strategy.Con
 	if halt == strategy.NotHalted && c.lost[symbol] && s.Strategy != manual.Name {
 		halt = strategy.HaltBuying
 	}
-	return strategy.Conditions{Halt: halt, BasketFull: slices.Contains(c.full, s.Book),
-		MixedVersions: c.mixedVersions, PlainScripts: c.plainScripts, NoRenewal: c.noRenewal}
+	return strategy.Conditions{Halt: halt, BasketFull: slices.Contains(c.full, s.Book), Version: c.version}
 }
 
 func (c *clusterConditions) equal(o *clusterConditions) bool {
-	return c.halt == o.halt && c.mixedVersions == o.mixedVersions && c.plainScripts == o.plainScripts && c.noRenewal == o.noRenewal &&
-		maps.Equal(c.lost, o.lost) && slices.Equal(c.full, o.full)
+	return c.halt == o.halt && c.version == o.version && maps.Equal(c.lost, o.lost) && slices.Equal(c.full, o.full)
 }
 
 // setConditions takes the cluster's conditions, and has those of books published that differ from before. The caller

@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // marksPause is the time between two reports of prices and balances. The limits of losses see the
@@ -42,10 +43,10 @@ func (r *Risk) ReportMarks(ctx context.Context) error {
 		if r.node.MayTrade && r.AccountReader() == r.node.Member.Name() {
 			var unread, unpriced error
 			marks.Balances, marks.Held, unread = r.balances(ctx)
-			if r.node.Member.Version() < replicated.EvidenceVersion {
+			if r.node.Member.Version().Before(strategy.V05Risk) {
 				marks.Held = nil
 			}
-			if r.node.Member.Version() >= replicated.ProtectionVersion {
+			if !r.node.Member.Version().Before(strategy.V03) {
 				marks.FeePrices, unpriced = r.feePrices(ctx)
 			}
 			if err := errors.Join(unread, unpriced); err != nil {
@@ -63,7 +64,7 @@ func (r *Risk) ReportMarks(ctx context.Context) error {
 // ReportHeld reports the balances now if books hold the quote asset of a symbol and the log does not know that yet.
 func (r *Risk) ReportHeld(ctx context.Context, symbol string) error {
 	rules, _, err := r.node.DB.Market.Rules(ctx, symbol)
-	if err != nil || r.node.Member.Version() < replicated.EvidenceVersion {
+	if err != nil || r.node.Member.Version().Before(strategy.V05Risk) {
 		return err
 	}
 	held, err := r.node.DB.Holdings(ctx)

@@ -71,8 +71,7 @@ func (f *SettingsFeed) StateChanged(stored replicated.ClusterState) {
 		f.settings[s.Symbol] = s
 	}
 	next := f.conditions
-	next.halt, next.mixedVersions, next.full = stored.Halt.Level, replicated.MixedVersions(stored.Version), stored.FullBaskets
-	next.plainScripts, next.noRenewal = replicated.PlainScripts(stored.Version), replicated.NoRenewal(stored.Version)
+	next.halt, next.version, next.full = stored.Halt.Level, stored.Version, stored.FullBaskets
 	f.setConditions(next)
 	f.mu.Unlock()
 	signal(f.notify)
@@ -103,7 +102,7 @@ func (f *SettingsFeed) Run(ctx context.Context) error {
 		changed := f.unpublished
 		f.unpublished = newChanges()
 		f.mu.Unlock()
-		// Settings come first. The upgrade that ends MixedVersions also turns off the exits of stopped books, which
+		// Settings come first. The upgrade to strategy.V03 also turns off the exits of stopped books, which
 		// would sell in between.
 		for _, key := range sortedBooks(changed.settings) {
 			if err := f.node.Bus.Publish(ctx, bus.Settings(key.symbol), new(changed.settings[key])); err != nil {

@@ -44,14 +44,14 @@ func TestTradersGetOnlySettingsThatHaveChanged(t *testing.T) {
 // With the new conditions and the old settings, a stopped book would sell.
 func TestUpgradeTurnsExitsOffBeforeMixedVersionsEnd(t *testing.T) {
 	f := newSettingsFeed(newNode())
-	settings, conditions := strategy.DefaultSettings("grid"), strategy.Conditions{MixedVersions: true}
-	stored := func(version int, s strategy.Settings) replicated.ClusterState {
+	settings, conditions := strategy.DefaultSettings("grid"), strategy.Conditions{Version: strategy.V02}
+	stored := func(version strategy.ClusterVersion, s strategy.Settings) replicated.ClusterState {
 		return replicated.ClusterState{Version: version, Settings: []replicated.Settings{{Symbol: "XRPUSDT", Books: []strategy.Settings{s}}}}
 	}
-	f.StateChanged(stored(replicated.ProtectionVersion-1, settings))
+	f.StateChanged(stored(strategy.V02, settings))
 	upgraded := settings
 	upgraded.ExitsOff = true
-	f.StateChanged(stored(replicated.ProtectionVersion, upgraded))
+	f.StateChanged(stored(strategy.V03, upgraded))
 
 	sub := f.node.Bus.Subscribe(bus.Options{}, bus.Settings("XRPUSDT"), bus.Conditions("XRPUSDT", "grid"))
 	defer sub.Close()
@@ -60,7 +60,7 @@ func TestUpgradeTurnsExitsOffBeforeMixedVersionsEnd(t *testing.T) {
 	defer publishing.Wait()
 	defer stop()
 	publishing.Go(func() { _ = f.Run(ctx) })
-	for conditions.MixedVersions {
+	for conditions.Version.Before(strategy.V03) {
 		m, err := sub.Next(ctx)
 		if err != nil {
 			t.Fatal(err)

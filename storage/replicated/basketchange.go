@@ -121,7 +121,7 @@ func admitBasket(ctx context.Context, tx sqlite.Tx) error {
 	if len(all) >= maxBaskets {
 		return fmt.Errorf("%w: there are %d baskets already: use the name of one that is off", ErrConflict, len(all))
 	}
-	_, err = (&UpgradeChange{Version: basketVersion}).apply(ctx, tx)
+	_, err = (&UpgradeChange{Version: strategy.V03}).apply(ctx, tx)
 	return err
 }
 

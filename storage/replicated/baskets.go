@@ -22,9 +22,6 @@ const (
 	rankingDocument = "ranking:"
 )
 
-// basketVersion is the first version of commands with baskets.
-const basketVersion = 4
-
 // Basket is a strategy that trades the most active symbols with one budget, or holds weights of named ones. Each member has a book with its name.
 type Basket struct {
 	basket.Rule
@@ -103,7 +100,7 @@ func (b *Basket) usage(ctx context.Context, q sqlite.Querier, except string) (ri
 	using, err := bySymbol[strategy.Totals](ctx, q,
 		selectTotals+" AND symbol <> ? AND (state ->> '$.totals.positions' > 0 OR state ->> '$.totals.invested' <> '0')", b.Name(), except)
 	for symbol, t := range using {
-		usage = b.count(usage, symbol, &t, version >= EvidenceVersion)
+		usage = b.count(usage, symbol, &t, !version.Before(strategy.V05Risk))
 	}
 	return usage, err
 }
@@ -111,7 +108,7 @@ func (b *Basket) usage(ctx context.Context, q sqlite.Querier, except string) (ri
 // keepShares sets FormerHold if a start has left fewer places than are taken.
 func (b *Basket) keepShares(ctx context.Context, q sqlite.Querier, before *Basket) error {
 	version, err := clusterVersion(ctx, q)
-	if err != nil || version < EvidenceVersion || b.Follow != nil {
+	if err != nil || version.Before(strategy.V05Risk) || b.Follow != nil {
 		return err
 	}
 	usage, err := b.usage(ctx, q, "")

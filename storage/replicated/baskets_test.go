@@ -164,7 +164,7 @@ func TestMembersGetBooksWithTheirShare(t *testing.T) {
 	if b := mustSettings(t, l.DB, "C").Books[0]; !b.Basket || b.Budget.String() != "10" || b.StopLoss.String() != "0.1" {
 		t.Errorf("book %+v, want the basket's, with a budget of 10 and the stop-loss", b)
 	}
-	if state := storagetest.State(t, l.DB); replicated.MixedVersions(state.Version) {
+	if state := storagetest.State(t, l.DB); state.Version < strategy.V03 {
 		t.Error("nodes of an earlier release may join a cluster with a basket")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 )
 
 // Checkpoint changes nothing. It marks a log index at which every node computes its Checksum.
@@ -22,7 +23,7 @@ func (*Checkpoint) scope() Scope    { return Scope{} }
 
 func (*Checkpoint) apply(context.Context, sqlite.Tx) (Result, error) { return Result{Applied: 1}, nil }
 
-var encodedCheckpoint = fmt.Appendf(nil, `{"v":%d,"checkpoint":{}}`, IdentityVersion)
+var encodedCheckpoint = fmt.Appendf(nil, `{"v":%d,"checkpoint":{}}`, strategy.V06)
 
 // IsCheckpoint reports whether an encoded command is a Checkpoint without a ProposalID or Term.
 func IsCheckpoint(command []byte) bool { return bytes.HasPrefix(command, encodedCheckpoint) }
@@ -33,7 +34,7 @@ type Checksum struct {
 	Index uint64 `json:"index"` // of the last applied command
 	// Version is the CommandVersion of the release that has computed the hashes. Those of different versions are not
 	// comparable.
-	Version int `json:"version"`
+	Version strategy.ClusterVersion `json:"version"`
 	// Parts has the hashes by the names "halt", "limits", "settings" and "open positions".
 	Parts map[string]string `json:"parts"`
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 )
 
@@ -28,7 +29,7 @@ type ClusterState struct {
 	Account     Account          // zero before a node has announced one
 	Halt        Halt
 	Replicas    Replicas
-	Version     int // of the commands' effects that is in force; see UpgradeChange
+	Version     strategy.ClusterVersion // of the commands' effects that is in force; see UpgradeChange
 	// FullBaskets are the names of the baskets that may open no other symbol, sorted.
 	FullBaskets []string
 }

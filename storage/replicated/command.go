@@ -17,7 +17,7 @@ const (
 	// it with every change of their fields or their effect, and return it from Command.Version
 	// for the commands that have changed: nodes that apply a command differently would no longer
 	// have the same state.
-	CommandVersion = IdentityVersion
+	CommandVersion = strategy.V06
 	// maxCommand is the maximum size of an encoded command in bytes. Assigning 3,000
 	// symbols takes a tenth of it.
 	maxCommand = 4 << 20
@@ -141,32 +141,32 @@ func (c Command) validate() error {
 
 // envelope is the encoded form of a command.
 type envelope struct {
-	Version int `json:"v"`
+	Version strategy.ClusterVersion `json:"v"`
 	Command
 }
 
 // Version returns the version that a node needs to apply the command. Commands that have not changed
 // keep their version, so that nodes of an older release can apply them during an upgrade.
-func (c Command) Version() int {
+func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
 	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil:
-		return IdentityVersion
+		return strategy.V06
 	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
 		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:
-		return SignalsVersion
+		return strategy.V05
 	case c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.HasOwnExits() }),
 		c.Script != nil && strategy.HasChoices(c.Script.Params):
-		return ScriptsVersion
+		return strategy.V05Scripts
 	case c.Marks != nil && len(c.Marks.Held) > 0, c.Unclaimed != nil:
-		return EvidenceVersion
+		return strategy.V05Risk
 	case c.Basket != nil, c.Choice != nil:
-		return basketVersion
+		return strategy.V03
 	case c.Marks != nil && len(c.Marks.FeePrices) > 0, c.Settings != nil && bytes.Contains(c.Settings.Trading, []byte("exits_off")):
-		return ProtectionVersion
+		return strategy.V03
 	default:
-		return 1
+		return strategy.V02
 	}
 }
 
@@ -200,7 +200,7 @@ func DecodeCommand(data []byte) (Command, error) {
 		// The data may have fields of a newer version. Look for the version alone, because
 		// ErrNewerPeer then explains the failure better.
 		var versioned struct {
-			Version int `json:"v"`
+			Version strategy.ClusterVersion `json:"v"`
 		}
 		if json.Unmarshal(data, &versioned) == nil {
 			e.Version = versioned.Version

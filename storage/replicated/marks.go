@@ -11,6 +11,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 )
 
@@ -68,7 +69,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		return Result{}, err
 	}
 	changed := make(map[string]bool)
-	if !rules.Version4 {
+	if !rules.Version.Before(strategy.V05Risk) {
 		for _, a := range assets {
 			a.Advance(m.Time) // a new day is a new minute, in which the asset is stored
 		}
@@ -106,7 +107,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	for _, asset := range slices.Sorted(maps.Keys(assets)) {
 		a := assets[asset]
 		a.Advance(m.Time)
-		if lost := a.Lost; !rules.MixedVersions {
+		if lost := a.Lost; !rules.Version.Before(strategy.V03) {
 			a.Limit(rules.Limits.Assets[asset])
 			changed[asset] = changed[asset] || a.Lost != lost
 		}

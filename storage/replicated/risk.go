@@ -27,7 +27,7 @@ func riskRules(ctx context.Context, q sqlite.Querier) (r risk.Rules, err error) 
 	version, err := clusterVersion(ctx, q)
 	return risk.Rules{
 		Limits: limits, Halt: halt.Level, Money: a.Money, RealMoneyAllowed: a.RealMoneyAllowed, Wallet: a.Wallet,
-		MixedVersions: MixedVersions(version), Version4: version < EvidenceVersion,
+		Version: version,
 	}, err
 }
 

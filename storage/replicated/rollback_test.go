@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
 )
 
 func TestRollbackStartsOneGeneration(t *testing.T) {
@@ -30,7 +31,7 @@ func TestRollbackStartsOneGeneration(t *testing.T) {
 		{"again within the minute", 2, 100, nil, 101},
 	} {
 		c := replicated.Command{Rollback: &replicated.RollbackChange{Rollback: noticed, Node: "n1", Epoch: tt.epoch, Generation: tt.generation}}
-		if c.Version() != replicated.IdentityVersion {
+		if c.Version() != strategy.V06 {
 			t.Fatalf("version %d, which release 0.5 would try to apply", c.Version())
 		}
 		r := mustApplyAll(t, db, storagetest.Entry(t, uint64(100+i), c))[0]

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 )
 
 const (
@@ -30,10 +31,10 @@ const (
 // snapshotHeader is the first line of a snapshot. After it come the rows, as written by
 // eachRow, and a snapshotTrailer.
 type snapshotHeader struct {
-	Format  string `json:"format"`
-	Version int    `json:"version"`
-	Index   uint64 `json:"index"` // last entry that is included
-	Term    uint64 `json:"term"`
+	Format  string                  `json:"format"`
+	Version strategy.ClusterVersion `json:"version"`
+	Index   uint64                  `json:"index"` // last entry that is included
+	Term    uint64                  `json:"term"`
 	// Generation is ClusterState.Generation.
 	Generation int64 `json:"generation"`
 }

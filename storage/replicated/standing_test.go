@@ -60,7 +60,7 @@ func TestCoinsThatOtherBooksHoldAreNotSpent(t *testing.T) {
 		if held != "" {
 			c.Marks.Held = map[string]decimal.Decimal{"USDT": dec(held)}
 		}
-		if r := storagetest.Apply(t, db, c); r.Err != nil || (c.Version() == replicated.EvidenceVersion) != (held != "") {
+		if r := storagetest.Apply(t, db, c); r.Err != nil || (c.Version() == strategy.V05Risk) != (held != "") {
 			t.Fatalf("marks of version %d: %v", c.Version(), r.Err)
 		}
 	}

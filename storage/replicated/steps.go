@@ -84,7 +84,7 @@ func (c *StepChange) validate() error {
 	return nil
 }
 
-// hasTasksOrRenewals reports whether the step has fields of SignalsVersion for these.
+// hasTasksOrRenewals reports whether the step has fields of strategy.V05 for these.
 func (c *StepChange) hasTasksOrRenewals() bool {
 	return c.Progress != strategy.Progress{} || slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
 		return p != nil && (p.Renewed || p.FirstLeg != 0 || len(p.SoldLegs) > 0)
@@ -203,7 +203,8 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 	}
 	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
 	if hasPlaces {
-		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, !rules.Version4), b.count(*rules.Basket, c.Symbol, totals, !rules.Version4)
+		remainders := !rules.Version.Before(strategy.V05Risk)
+		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, remainders), b.count(*rules.Basket, c.Symbol, totals, remainders)
 		if r.Scope.Symbols, err = b.resize(ctx, tx, after); err != nil {
 			return err
 		}

@@ -223,7 +223,7 @@ func TestOnlyStepsWithOwnExitsHaveVersion6(t *testing.T) {
 	}
 	p.Stop, p.Target = dec("1.25"), dec("2")
 	data, err := c.Encode()
-	if err != nil || c.Version() != replicated.ScriptsVersion {
+	if err != nil || c.Version() != strategy.V05Scripts {
 		t.Fatalf("version %d, %v; want 6", c.Version(), err)
 	}
 	decoded, err := replicated.DecodeCommand(data)
@@ -246,7 +246,7 @@ func TestOnlyStepsWithReceiptsHaveVersion7(t *testing.T) {
 		t.Errorf("step without receipts: %s, %v", data, err)
 	}
 	s.Receipts = []strategy.Receipt{{ID: "a1", Terms: "BUY 0 0 5", Order: "hh-1"}}
-	if _, err := c.Encode(); err != nil || c.Version() != replicated.SignalsVersion {
+	if _, err := c.Encode(); err != nil || c.Version() != strategy.V05 {
 		t.Errorf("version %d, %v; want 7", c.Version(), err)
 	}
 	s.Receipts[0].ID = "a 1"

@@ -43,7 +43,7 @@ func (c *BasketChange) mergeWeights(b *Basket, before *Basket) (err error) {
 // startWeights is the end of a start of a basket with weights.
 func (b *Basket) startWeights(ctx context.Context, tx sqlite.Tx, c *BasketChange) error {
 	// All members know the command, but the leader may not have raised the cluster's version yet.
-	if _, err := (&UpgradeChange{Version: SignalsVersion}).apply(ctx, tx); err != nil {
+	if _, err := (&UpgradeChange{Version: strategy.V05}).apply(ctx, tx); err != nil {
 		return err
 	}
 	if err := b.setMembers(ctx, tx, b.Members, c.Time); err != nil {

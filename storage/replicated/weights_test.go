@@ -247,7 +247,7 @@ func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
 	for _, c := range []replicated.Command{{Step: &plain}, l.start(replicated.BasketChange{Hold: new(1)})} {
 		data, err := c.Encode()
 		for _, field := range []string{"progress", "task", "renewed", "first_leg", "sold_legs", "weights"} {
-			if err != nil || c.Version() > replicated.ScriptsVersion || bytes.Contains(data, []byte(field)) {
+			if err != nil || c.Version() > strategy.V05Scripts || bytes.Contains(data, []byte(field)) {
 				t.Errorf("%s, %v: want a command of the former version", data, err)
 			}
 		}
@@ -258,11 +258,11 @@ func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
 	for _, c := range []replicated.Command{
 		{Step: &progress}, {Step: &renewed}, l.signal("a", "A", "1"), {Secret: new(replicated.SecretChange)}, l.start(replicated.BasketChange{Weights: new(follow.Change)}),
 	} {
-		if c.Version() != replicated.SignalsVersion {
+		if c.Version() != strategy.V05 {
 			t.Errorf("%+v has version %d, want 7", c, c.Version())
 		}
 	}
-	if state, err := newWeightsLog(t).Replicated.ClusterState(t.Context()); err != nil || state.Version != replicated.SignalsVersion {
+	if state, err := newWeightsLog(t).Replicated.ClusterState(t.Context()); err != nil || state.Version != strategy.V05 {
 		t.Errorf("the cluster has version %d, %v; want 7, so that no older node joins", state.Version, err)
 	}
 }

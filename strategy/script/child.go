@@ -58,12 +58,13 @@ type request struct {
 
 // response is the answer to a request.
 type response struct {
-	Summary string // with Load: these fields
-	Params  []strategy.Param
-	Series  []strategy.Series
-	Rules   *series.Graph // nil: the script has decide
-	Needs   string        // see strategy.Definition.Needs
-	Fields  bool          // the script uses the laterFields of m
+	Summary  string // with Load: these fields
+	Params   []strategy.Param
+	Series   []strategy.Series
+	Rules    *series.Graph // nil: the script has decide
+	Needs    string        // see strategy.Definition.Needs
+	OwnExits bool          // see strategy.Definition.OwnExits
+	Fields   bool          // the script uses the laterFields of m
 
 	Error string
 	Fault bool
@@ -118,7 +119,8 @@ func (c *interpreter) respond(r *request) *response {
 	}
 	if r.Load {
 		i, err := c.program.load(c.ctx, r.Params)
-		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log, Needs: c.program.needs, Fields: c.program.fields}
+		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log, Needs: c.program.needs, Fields: c.program.fields,
+			OwnExits: c.program.exits}
 		if err != nil {
 			a.Error, a.Fault = err.Error(), errors.Is(err, strategy.ErrFault)
 			return a

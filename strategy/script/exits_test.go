@@ -161,6 +161,28 @@ func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
 	}
 }
 
+func TestOwnExitsDoNotDependOnOtherFeatures(t *testing.T) {
+	const rules = "entry = close > open\nexit = False\n"
+	for source, want := range map[string]bool{
+		"def decide(m): return buy(1, target = 2)":          true,
+		"def decide(m): return sell(stop = 1)":              true,
+		"def decide(m): return sell(**{'stop': 1})":         true,
+		"b = buy\ndef decide(m): return b(1, stop = 1)":     true,
+		"def decide(m): return buy(round(m.price))":         false,
+		"stop = 1\ndef decide(m): return buy(spend = stop)": false,
+		rules:                         false,
+		rules + "trail = close * 0.9": true,
+	} {
+		d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: "timeframe = '1m'\n" + source}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := d.OwnExits(); got != want {
+			t.Errorf("%s\nOwnExits() = %t, want %t", source, got, want)
+		}
+	}
+}
+
 func TestScriptBuysInMoreThan100Legs(t *testing.T) {
 	for _, leg := range []string{`m.memory["n"]`, "m.time // 60"} {
 		c := backtestOf(t, local(t, `

@@ -41,6 +41,7 @@ type program struct {
 	file    string
 	source  string
 	summary string
+	exits   bool   // see maySetExits
 	needs   string // see needsOf
 	fields  bool   // m has the laterFields
 	// plain is the script as it is written, or nil if it has the names of series or no decide. A script that works without
@@ -61,6 +62,7 @@ func compile(name, source string) (*program, error) {
 		return nil, p.explain(err)
 	}
 	p.needs, p.fields = needsOf(tree)
+	p.exits = maySetExits(tree)
 	if len(tree.Stmts) > 0 {
 		if s, ok := tree.Stmts[0].(*syntax.ExprStmt); ok {
 			if text, ok := s.X.(*syntax.Literal); ok && text.Token == syntax.STRING {

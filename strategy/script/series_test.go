@@ -232,7 +232,7 @@ exit = weekday == 3`))
 
 func TestRelease520b5dbLacksSomeTimeframes(t *testing.T) {
 	d := local(t, "timeframe = param('minutes', 15, 1, 1440)\ndef decide(m): pass")
-	mixed := strategy.Conditions{PlainScripts: true}
+	mixed := strategy.Conditions{Version: strategy.V03}
 	if err := mixed.AllowStrategy(d, nil); err != nil {
 		t.Error(err)
 	}

@@ -45,6 +45,10 @@ func (h *Host) Definition() *strategy.Definition {
 			}
 			return r.Needs
 		},
+		OwnExits: func() bool {
+			r, _, err := h.own().load(nil)
+			return err != nil || r.OwnExits // when in doubt, resting stops are kept
+		},
 		DecodeMemory: func(b []byte) (any, error) { return json.RawMessage(b), nil },
 		Renews:       true,
 	}

@@ -120,7 +120,7 @@ func TestOwnExitsWaitForTheUpgrade(t *testing.T) {
 	declared.Needs = func() string { return "series" }
 	for want, definition := range map[string]*strategy.Definition{"a stop": bracketed("1", "0.9", "0", "0"), "series": declared} {
 		d := driveDefinition(t, definition, strategy.BookState{})
-		d.SetConditions(d.now, strategy.Conditions{PlainScripts: true})
+		d.SetConditions(d.now, strategy.Conditions{Version: strategy.V03})
 		d.trade(1, "1")
 		d.want()
 		if got := d.Problem(); !strings.Contains(got, "the script uses "+want) || !strings.Contains(got, "upgrade all nodes") {
@@ -133,7 +133,7 @@ func TestOwnExitsWaitForTheUpgrade(t *testing.T) {
 
 func TestRecoveryKeepsAStopThatTheLogHasLost(t *testing.T) {
 	definition := bracketed("1", "0.9", "0", "0")
-	definition.Needs = func() string { return "a stop" }
+	definition.OwnExits = func() bool { return true }
 	d := driveDefinition(t, definition, strategy.BookState{})
 	d.trade(1, "1")
 	d.want("commit", "send 0-0-b0-1")
@@ -149,7 +149,7 @@ func TestRecoveryKeepsAStopThatTheLogHasLost(t *testing.T) {
 // withOwnExits returns a strategy that trades as another one, gives each purchase a stop, and raises it with the price.
 func withOwnExits(plain *strategy.Definition) *strategy.Definition {
 	own := *plain
-	own.Needs = func() string { return "a stop" }
+	own.OwnExits = func() bool { return true }
 	own.New = func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 		s, err := plain.New(m, p)
 		return planner(func(in *strategy.Input) (strategy.Plan, error) {
@@ -175,7 +175,7 @@ func TestOwnStopsStayAtTheExchangeAfterFaults(t *testing.T) {
 		if w.definition == &pulse {
 			continue
 		}
-		w.definition, w.conditions.MixedVersions = withOwnExits(w.definition), false
+		w.definition, w.conditions.Version = withOwnExits(w.definition), 0
 		if err := w.run(300*second, 200*second); err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(w.trace[max(0, len(w.trace)-*lines):], "\n"))
 		}

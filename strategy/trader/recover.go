@@ -71,7 +71,7 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 		p.changed, b.changed = true, true
 		found = append(found, p)
 	}
-	own := len(found) > 0 && !b.conditions.PlainScripts && b.definition.Needs != nil && b.definition.Needs() != ""
+	own := len(found) > 0 && !b.conditions.Version.Before(strategy.V05Scripts) && b.definition.OwnExits != nil && b.definition.OwnExits()
 	for _, p := range found {
 		if own {
 			b.recoverOwnExits(p)

@@ -98,7 +98,7 @@ func firstLeg(targets []strategy.TargetOrder) (first int) {
 // have to wait.
 func (b *Book) renewFor(p *position, targets []strategy.TargetOrder) *position {
 	first := firstLeg(targets)
-	if first <= p.FirstLeg || b.conditions.NoRenewal || !b.mayBuy() || p.Held.Sign() <= 0 {
+	if first <= p.FirstLeg || b.conditions.Version.Before(strategy.V05) || !b.mayBuy() || p.Held.Sign() <= 0 {
 		return p
 	}
 	if p = b.renew(p); p != nil {
@@ -119,7 +119,7 @@ func (p *position) isOfOtherLegs(t *strategy.TargetOrder) bool {
 // lot still holds coins, that was renewed, and recoverRenewal does the same and returns the new one. Otherwise it returns nil.
 func (b *Book) recoverRenewal(id OrderID, first *exchange.OrderUpdate, recent []exchange.OrderUpdate) *position {
 	p := b.positions.ofLot(id.Lot)
-	if p == nil || p.Number > id.Number || !b.definition.Renews || b.conditions.NoRenewal {
+	if p == nil || p.Number > id.Number || !b.definition.Renews || b.conditions.Version.Before(strategy.V05) {
 		return nil
 	}
 	for i := range recent { // the orders that the log has as open have ended before

@@ -147,7 +147,7 @@ func TestLegsOfTheNextHundredRenewThePosition(t *testing.T) {
 	d.want("commit")
 
 	first = 100
-	d.SetConditions(d.now, strategy.Conditions{NoRenewal: true})
+	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V03})
 	if d.want(); !strings.Contains(d.Problem(), "upgrade all nodes") {
 		t.Errorf("problem %q beside nodes of an earlier release", d.Problem())
 	}

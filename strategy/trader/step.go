@@ -29,7 +29,7 @@ func (b *Book) Step() (strategy.Step, error) {
 	}
 	for _, p := range b.Changed() {
 		p = p.Clone()
-		if b.conditions.MixedVersions { // earlier releases refuse steps with fields that they do not know
+		if b.conditions.Version.Before(strategy.V03) { // earlier releases refuse steps with fields that they do not know
 			p.Withdrawn = decimal.Zero
 			for i := range p.Orders {
 				p.Orders[i].Replace = false

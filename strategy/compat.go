@@ -1,0 +1,56 @@
+package strategy
+
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+)
+
+// ClusterVersion is a version of the replicated commands and their effects. A cluster starts at V02, and moves to a later
+// version once all members know it. The zero value means the current version, as in backtests, so compare with Before.
+type ClusterVersion int
+
+// Each version is named after the first release that has it. The numbers are stored and never change.
+const (
+	// V02 is the version of release 0.2.
+	V02 ClusterVersion = 1
+	// V03 is the version of releases 0.3 and 0.4. It adds baskets, exits in stopped books, loss limits that stay in force when
+	// the price recovers, and commission prices in marks.
+	V03 ClusterVersion = 4
+	// V05Risk is the first part of V05: a day starts at the last price known before it, marks list the quote assets that books
+	// hold, and baskets count remainders. No release announces it, but stored commands have it.
+	V05Risk ClusterVersion = 5
+	// V05Scripts is the second part of V05: scripts have series, and set stops and targets. No release announces it either.
+	V05Scripts ClusterVersion = 6
+	// V05 is the version of release 0.5. It adds receipts for manual orders, baskets with weights, renewed positions and
+	// high-precision symbols.
+	V05 ClusterVersion = 7
+	// V06 is the version of release 0.6. Nodes verify each other's identity and state.
+	V06 ClusterVersion = 8
+)
+
+// Before reports whether v is older than other, which is one of the constants.
+func (v ClusterVersion) Before(other ClusterVersion) bool { return v != 0 && v < other }
+
+// Allow returns an error if some node lacks the script feature that needs names; see Definition.Needs.
+func (c Conditions) Allow(needs string) error {
+	if !c.Version.Before(V05Scripts) || needs == "" {
+		return nil
+	}
+	return fmt.Errorf("the script uses %s, which release 0.4 does not have: upgrade all nodes first, with 'hedgehog cluster upgrade'", needs)
+}
+
+// AllowStrategy calls Allow for each feature that a strategy uses. Parameters that are not given have their defaults.
+func (c Conditions) AllowStrategy(d *Definition, given Params) error {
+	if !c.Version.Before(V05Scripts) || d.Needs == nil { // Needs runs the script
+		return nil
+	}
+	if params, err := d.Complete(given); err == nil && d.Series != nil { // the caller reports invalid ones
+		for _, s := range d.Series(params) {
+			if exchange.BaseMinutes(s.Minutes) != s.Minutes {
+				return c.Allow("candles of " + TimeframeName(s.Minutes))
+			}
+		}
+	}
+	return c.Allow(d.Needs())
+}
