@@ -1,7 +1,9 @@
 package strategy
 
 import (
+	"encoding/json"
 	"fmt"
+	"strings"
 
 	"hedgehog/exchange"
 )
@@ -25,7 +27,7 @@ const (
 	// V05 is the version of release 0.5. It adds receipts for manual orders, baskets with weights, renewed positions and
 	// high-precision symbols.
 	V05 ClusterVersion = 7
-	// V06 is the version of release 0.6. Nodes verify each other's identity and state.
+	// V06 is the version of release 0.6. Nodes verify each other's identity and state, and refusals are stored as values.
 	V06 ClusterVersion = 8
 )
 
@@ -53,4 +55,39 @@ func (c Conditions) AllowStrategy(d *Definition, given Params) error {
 		}
 	}
 	return c.Allow(d.Needs())
+}
+
+// For returns the refusal as a cluster of a version has it. Before V06, that is only its kind and the message of that version.
+func (r *Refusal) For(v ClusterVersion) *Refusal {
+	if !v.Before(V06) {
+		return r
+	}
+	return &Refusal{Kind: r.Kind, Text: r.message(v)}
+}
+
+// unmarshalMessage reads a refusal from a JSON string, which starts with the kind.
+func (r *Refusal) unmarshalMessage(data []byte) error {
+	err := json.Unmarshal(data, &r.Text)
+	r.Kind, _, _ = strings.Cut(r.Text, ":")
+	return err
+}
+
+// resumeAdvice returns Resume in the wording of a version.
+func (v ClusterVersion) resumeAdvice() string {
+	switch {
+	case v.Before(V05Risk):
+		return "'hedgehog resume'"
+	case v.Before(V06):
+		return "'hedgehog resume', which resets the limits of losses"
+	default:
+		return Resume
+	}
+}
+
+// drawdownEnd says what ends a drawdown limit in a version.
+func (v ClusterVersion) drawdownEnd() string {
+	if v.Before(V03) {
+		return "it has risen, or until " + v.resumeAdvice()
+	}
+	return v.resumeAdvice()
 }

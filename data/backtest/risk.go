@@ -92,7 +92,7 @@ func (r *run) commit() ([]*strategy.Position, error) {
 	refused := l.rules.Apply(&step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
 	r.book.Refused(refused)
 	for _, reason := range refused {
-		if risk.Kind(reason) == risk.BasketFull && r.member != nil {
+		if reason.Kind == risk.BasketFull && r.member != nil {
 			r.member.wake = 0
 			r.book.SetConditions(r.now, strategy.Conditions{BasketFull: true})
 		}

@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,11 +52,12 @@ func (m *Manual) storedOutcome(ctx context.Context, symbol string, r *strategy.R
 	case o.State == strategy.Open, o.ExecutedQuantity.Sign() > 0, o.State == strategy.Closed && o.Type != exchange.Market,
 		r.Side == exchange.Sell && r.Quantity.IsZero() && r.Price.IsZero() && p.Exit == strategy.ExitManual: // see sellWhatIsThere
 		return api.Position{Position: *p, Duplicate: true}, true, nil
-	case p.End == 0 && o.Refused == "":
+	case o.Refused != nil:
+		return api.Position{}, true, fmt.Errorf("%w: %w", replicated.ErrConflict, o.Refused)
+	case p.End == 0:
 		return api.Position{}, false, nil
 	default:
-		return api.Position{}, true, fmt.Errorf("%w: %s", replicated.ErrConflict,
-			cmp.Or(o.Refused, fmt.Sprintf("request %s was made before and has traded nothing: to try again, use a new id", r.ID)))
+		return api.Position{}, true, fmt.Errorf("%w: request %s was made before and has traded nothing: to try again, use a new id", replicated.ErrConflict, r.ID)
 	}
 }
 

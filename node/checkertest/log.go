@@ -26,7 +26,7 @@ type bookStatus struct {
 
 // RecordStep records that a node has applied a step. If it is called for several nodes, the first call
 // counts. refused contains the reasons for the orders that the log has refused, by client order id.
-func (c *Checker) RecordStep(step *strategy.Step, refused map[string]string) {
+func (c *Checker) RecordStep(step *strategy.Step, refused map[string]*strategy.Refusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.symbols[step.Symbol]
@@ -104,7 +104,7 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 		c.violate(IntentFirst, o.Symbol, "%s, but no node has applied a step with it", describe(o.JournalEntry))
 		return
 	}
-	if intent.Refused != "" {
+	if intent.Refused != nil {
 		c.violate(WithinLimits, o.Symbol, "%s, but the log has refused it: %s", describe(o.JournalEntry), intent.Refused)
 	}
 	if o.Time > intent.SendBy && !s.among(c.late, o.ClientOrderID) {

@@ -42,7 +42,7 @@ type loggedBook struct {
 
 // checkStep checks the orders of a step against the halt and the limits. refused contains the reasons for the
 // orders that the log has refused, by client order id.
-func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[string]string) {
+func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[string]*strategy.Refusal) {
 	b := s.logged[step.Book]
 	if b == nil {
 		b = &loggedBook{positions: make(map[int64]money)}
@@ -61,7 +61,7 @@ func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[str
 		before, after := b.positions[p.Number], moneyOf(p, refused)
 		b.positions[p.Number], b.money = after, b.money.add(after).sub(before)
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Side == exchange.Buy && refused[o.ClientID] == "" && slices.Contains(step.Orders, o.ClientID) {
+			if o := &p.Orders[i]; o.Side == exchange.Buy && refused[o.ClientID] == nil && slices.Contains(step.Orders, o.ClientID) {
 				buys = append(buys, o.ClientID)
 				if !known {
 					opened, known = opened+1, true
@@ -84,13 +84,13 @@ func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[str
 }
 
 // moneyOf returns the money of a position in the log.
-func moneyOf(p *strategy.Position, refused map[string]string) (m money) {
+func moneyOf(p *strategy.Position, refused map[string]*strategy.Refusal) (m money) {
 	if !p.Held.IsZero() {
 		m.used = p.Invested()
 	}
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if refused[o.ClientID] != "" || o.Refused != "" {
+		if refused[o.ClientID] != nil || o.Refused != nil {
 			continue
 		}
 		m.used = m.used.Add(o.Unspent())

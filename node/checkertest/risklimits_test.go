@@ -57,7 +57,9 @@ func TestRefusedOrderThatIsAcceptedIsFound(t *testing.T) {
 	id := r.first(t, sim.JournalOrder, exchange.Buy, exchange.New).ClientOrderID
 	for i, e := range r.events {
 		if e.step != nil && slices.Contains(e.step.Orders, id) {
-			r.events[i] = event{do: func(c *checkertest.Checker) { c.RecordStep(e.step, map[string]string{id: "budget: too much"}) }}
+			r.events[i] = event{do: func(c *checkertest.Checker) {
+				c.RecordStep(e.step, map[string]*strategy.Refusal{id: {Kind: strategy.RefusedBudget}})
+			}}
 		}
 	}
 	wantBroken(t, r.check(t), checkertest.WithinLimits)

@@ -77,6 +77,9 @@ func (s *schemas) of(t reflect.Type) schema {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
+	if t == reflect.TypeFor[strategy.Refusal]() { // its JSON is its message
+		return schema{kind: "string"}
+	}
 	name := names[t]
 	if name == "" && t.Kind() == reflect.Struct {
 		name = t.Name()

@@ -25,11 +25,11 @@ type Proposal struct {
 
 // Outcome is the leader's answer to a Proposal.
 type Outcome struct {
-	Index    uint64                `json:"index,omitempty"`
-	Settings []replicated.Settings `json:"settings,omitempty"`
-	Revision int64                 `json:"revision,omitempty"`
-	Applied  int                   `json:"applied"`
-	Refused  map[string]string     `json:"refused,omitempty"`
+	Index    uint64                       `json:"index,omitempty"`
+	Settings []replicated.Settings        `json:"settings,omitempty"`
+	Revision int64                        `json:"revision,omitempty"`
+	Applied  int                          `json:"applied"`
+	Refused  map[string]*strategy.Refusal `json:"refused,omitempty"`
 	// Refusal is why the command changed nothing. Reason is its kind, a key of refusals.
 	Refusal string `json:"refusal,omitempty"`
 	Reason  string `json:"reason,omitempty"`
@@ -177,7 +177,11 @@ func (m *Member) AnswerProposal(ctx context.Context, p Proposal) (Outcome, error
 	}
 	result, err := m.commit(ctx, command)
 	if err == nil {
-		return Outcome{Index: result.Index, Settings: result.Settings, Revision: result.Revision, Applied: result.Applied, Refused: result.Refused}, nil
+		refused := maps.Clone(result.Refused)
+		for id, reason := range refused {
+			refused[id] = reason.Stored() // the trader commits it again with its next step
+		}
+		return Outcome{Index: result.Index, Settings: result.Settings, Revision: result.Revision, Applied: result.Applied, Refused: refused}, nil
 	}
 	for reason, sentinel := range refusals {
 		if errors.Is(err, sentinel) {

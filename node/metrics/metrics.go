@@ -110,8 +110,8 @@ func (m *Metrics) ObserveOrder(side string, o Outcome, took time.Duration) {
 	}
 }
 
-// ObserveRefusal records that an order was refused for a reason that package risk has given.
-func (m *Metrics) ObserveRefusal(reason string) { m.refused.WithLabelValues(risk.Kind(reason)).Inc() }
+// ObserveRefusal counts a refused order. kind is one of risk.Kinds.
+func (m *Metrics) ObserveRefusal(kind string) { m.refused.WithLabelValues(kind).Inc() }
 
 // ObserveTakeover records that a symbol moved from another node to this one.
 func (m *Metrics) ObserveTakeover(t Takeover) { m.takeovers.WithLabelValues(string(t)).Inc() }

@@ -111,7 +111,7 @@ var mutants = mutanttest.Mutants{
 		`refused, err := t.log.Commit(ctx, step)`,
 		`commit := t.log.Commit
 		if MUTANT {
-			commit = func(_ context.Context, s strategy.Step) (map[string]string, error) {
+			commit = func(_ context.Context, s strategy.Step) (map[string]*strategy.Refusal, error) {
 				t.calls.Go(func() {
 					ctx, cancel := withGracePeriod(t.ctx, commitTimeout)
 					defer cancel()
@@ -161,8 +161,8 @@ var mutants = mutanttest.Mutants{
 
 	// Risk limits and the emergency stop.
 	"risk limits not checked": {{"strategy/risk/rules.go",
-		`if reason := r.check(o, &at); reason != "" {`,
-		`if reason := r.check(o, &at); reason != "" && !(MUTANT && r.Halt == strategy.NotHalted) {`}},
+		`if reason := r.check(o, &at); reason != nil {`,
+		`if reason := r.check(o, &at); reason != nil && !(MUTANT && r.Halt == strategy.NotHalted) {`}},
 	"basket has any number of places": {{"strategy/risk/basket.go",
 		`return b.Open >= b.Hold ||`,
 		`return b.Open >= b.Hold && !MUTANT ||`}},

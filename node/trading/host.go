@@ -54,7 +54,7 @@ func (h bookHost) Rules(ctx context.Context) (exchange.Symbol, error) {
 
 func (h bookHost) Decided(tradeID int64) { h.decided(tradeID) }
 
-func (h bookHost) Refused(reason string) { h.books.node.Metrics.ObserveRefusal(reason) }
+func (h bookHost) Refused(kind string) { h.books.node.Metrics.ObserveRefusal(kind) }
 
 // stepLog is the Log of a symbol's books under an epoch.
 type stepLog struct {
@@ -64,7 +64,7 @@ type stepLog struct {
 }
 
 // Commit commits a step, and then publishes the positions that it has changed.
-func (l stepLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]string, err error) {
+func (l stepLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]*strategy.Refusal, err error) {
 	s.Epoch = int64(l.epoch)
 	result, err := l.node.Member.Propose(ctx, replicated.Command{Step: &replicated.StepChange{Node: l.node.Member.Name(), Step: s}})
 	if err != nil {

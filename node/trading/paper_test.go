@@ -89,7 +89,7 @@ func (m *replayedMarket) Candles(context.Context, string, int, int) ([]exchange.
 // slowLog is a replicated log that needs longer for a step than the exchange for a trade.
 type slowLog struct{ *replayedMarket }
 
-func (l slowLog) Commit(context.Context, strategy.Step) (map[string]string, error) {
+func (l slowLog) Commit(context.Context, strategy.Step) (map[string]*strategy.Refusal, error) {
 	l.passing.Lock()
 	defer l.passing.Unlock()
 	return nil, nil

@@ -89,8 +89,8 @@ func placed(p *strategy.Position, clientID, refusal string) (bool, error) {
 	switch {
 	case i >= 0 && (p.Orders[i].Live() || p.Orders[i].ExecutedQuantity.Sign() > 0):
 		return p.Orders[i].State != strategy.Pending && p.Orders[i].State != strategy.Unknown, nil
-	case i >= 0 && p.Orders[i].Refused != "":
-		return false, errors.New(p.Orders[i].Refused)
+	case i >= 0 && p.Orders[i].Refused != nil:
+		return false, p.Orders[i].Refused
 	case p.Exit != "":
 		return false, fmt.Errorf("the order was not placed: position %d is already being closed (%s)", p.Number, p.Exit)
 	case i < 0 && slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {

@@ -38,7 +38,7 @@ func TestSellOrderThatWaitsForAStopLossToBeCancelledHasAnOutcome(t *testing.T) {
 				orders := f.request(strategy.Request{Side: exchange.Sell, Price: decimal.New(5, -1)})
 				if tt.refused != "" {
 					f.log.mu.Lock()
-					f.log.refused = map[string]string{orders[0].ClientID: tt.refused}
+					f.log.refused = map[string]*strategy.Refusal{orders[0].ClientID: {Text: tt.refused}}
 					f.log.mu.Unlock()
 				}
 				if tt.price != "" {

@@ -196,7 +196,7 @@ type verifiedLog struct {
 }
 
 // Commit implements Log.
-func (l verifiedLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]string, err error) {
+func (l verifiedLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]*strategy.Refusal, err error) {
 	if !l.verifier.verified() {
 		if err := l.verifier.checkUnused(ctx, &s); err != nil {
 			return nil, err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
 )
@@ -41,13 +42,13 @@ func (r *Risk) ApplyStandingRules(ctx context.Context) error {
 
 // revoker calls revoke in a goroutine for each book, so that a trader that hangs does not hold up the others.
 type revoker struct {
-	revoke  func(ctx context.Context, book risk.BookKey, reasons map[string]string)
+	revoke  func(ctx context.Context, book risk.BookKey, reasons map[string]*strategy.Refusal)
 	busy    sync.Map // has the books whose call has not returned
 	running sync.WaitGroup
 }
 
 // start does not block. It skips busy books; their orders are found again.
-func (v *revoker) start(ctx context.Context, revoked map[risk.BookKey]map[string]string) {
+func (v *revoker) start(ctx context.Context, revoked map[risk.BookKey]map[string]*strategy.Refusal) {
 	byName := func(a, b risk.BookKey) int {
 		return cmp.Or(strings.Compare(a.Symbol, b.Symbol), strings.Compare(a.Name, b.Name))
 	}
@@ -62,7 +63,7 @@ func (v *revoker) start(ctx context.Context, revoked map[risk.BookKey]map[string
 }
 
 // revoke has the trader of a book cancel orders, if it runs on this node.
-func (r *Risk) revoke(ctx context.Context, book risk.BookKey, reasons map[string]string) {
+func (r *Risk) revoke(ctx context.Context, book risk.BookKey, reasons map[string]*strategy.Refusal) {
 	t, err := r.books.Trader(book.Symbol, book.Name)
 	if err != nil {
 		return

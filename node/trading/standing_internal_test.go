@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 )
 
@@ -15,7 +16,7 @@ func TestTraderThatHangsDoesNotKeepTheOrdersOfOthersOpen(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var mu sync.Mutex
 		calls := make(map[string]int)
-		v := revoker{revoke: func(ctx context.Context, book risk.BookKey, _ map[string]string) {
+		v := revoker{revoke: func(ctx context.Context, book risk.BookKey, _ map[string]*strategy.Refusal) {
 			mu.Lock()
 			calls[book.Symbol]++
 			mu.Unlock()
@@ -24,7 +25,7 @@ func TestTraderThatHangsDoesNotKeepTheOrdersOfOthersOpen(t *testing.T) {
 			}
 		}}
 		for range 3 {
-			v.start(ctx, map[risk.BookKey]map[string]string{{Symbol: "A"}: nil, {Symbol: "B"}: nil})
+			v.start(ctx, map[risk.BookKey]map[string]*strategy.Refusal{{Symbol: "A"}: nil, {Symbol: "B"}: nil})
 			synctest.Wait()
 		}
 		cancel()

@@ -115,11 +115,11 @@ type memoryLog struct {
 	mu    sync.Mutex
 	steps []strategy.Step
 	// refused and err are the results of Commit.
-	refused map[string]string
+	refused map[string]*strategy.Refusal
 	err     error
 }
 
-func (l *memoryLog) Commit(_ context.Context, s strategy.Step) (map[string]string, error) {
+func (l *memoryLog) Commit(_ context.Context, s strategy.Step) (map[string]*strategy.Refusal, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err == nil {

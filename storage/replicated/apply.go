@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 )
 
 // Entry is an entry of the Raft log that contains a command.
@@ -22,7 +23,7 @@ type Result struct {
 	Revision int64      // for Command.Step: the new revision of the book; for Command.Script: the version
 	Applied  int        // number of the command's elements that took effect or were in effect already
 	// Refused has the reasons for the orders of Command.Step that were refused, by client order id.
-	Refused map[string]string
+	Refused map[string]*strategy.Refusal
 	// Tokens are the tokens that the command has created or revoked. It is empty for a
 	// repeated proposal.
 	Tokens []Token

@@ -54,7 +54,7 @@ func (s *Snapshot) Checksum(ctx context.Context) (Checksum, error) {
 		return Checksum{}, fmt.Errorf("checksum: %w", sqlite.Classify(err))
 	}
 	c := Checksum{Index: s.head.Index, Version: CommandVersion, Parts: make(map[string]string)}
-	for part, value := range map[string]any{"halt": halt.Level, "limits": limits, "settings": settings, "open positions": positions} {
+	for part, value := range map[string]any{"halt": halt.Level, "limits": limits, "settings": settings, "open positions": storedForms(positions)} {
 		text, err := canonicalJSON(value)
 		if err != nil {
 			return Checksum{}, fmt.Errorf("checksum of %s: %w", part, err)

@@ -151,7 +151,7 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil:
+	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasRefusalFields():
 		return strategy.V06
 	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
 		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:
@@ -175,6 +175,10 @@ func (c Command) Version() strategy.ClusterVersion {
 func (c Command) Encode() ([]byte, error) {
 	if err := c.validate(); err != nil {
 		return nil, fmt.Errorf("encode command: %w", err)
+	}
+	if c.Step != nil {
+		c.Step = new(*c.Step) // the caller keeps its own
+		c.Step.Positions = storedForms(c.Step.Positions)
 	}
 	var data bytes.Buffer
 	e := json.NewEncoder(&data)

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
 )
 
 // recordedCommand is an entry of testdata/commands.txt.
@@ -41,10 +42,10 @@ func resultText(tb testing.TB, r replicated.Result) string {
 	}
 	return storagetest.JSON(tb, struct {
 		Applied  int
-		Revision int64                 `json:",omitempty"`
-		Refused  map[string]string     `json:",omitempty"`
-		Settings []replicated.Settings `json:",omitempty"`
-		Tokens   []replicated.Token    `json:",omitempty"`
+		Revision int64                        `json:",omitempty"`
+		Refused  map[string]*strategy.Refusal `json:",omitempty"`
+		Settings []replicated.Settings        `json:",omitempty"`
+		Tokens   []replicated.Token           `json:",omitempty"`
 	}{r.Applied, r.Revision, r.Refused, r.Settings, r.Tokens})
 }
 

@@ -51,6 +51,15 @@ func scanPosition(row sqlite.Scanner) (*strategy.Position, error) {
 	return p, json.Unmarshal(text, p)
 }
 
+// storedForms returns the result of Stored for each position.
+func storedForms(positions []*strategy.Position) []*strategy.Position {
+	stored := slices.Clone(positions)
+	for i, p := range stored {
+		stored[i] = p.Stored()
+	}
+	return stored
+}
+
 // Position returns a position of a book; ok is false if it is not stored.
 func (db *DB) Position(ctx context.Context, symbol, book string, number int64) (p *strategy.Position, ok bool, err error) {
 	p, err = scanPosition(db.file.Row(ctx, selectPositions+" WHERE symbol = ? AND book = ? AND number = ?", symbol, book, number))
@@ -136,7 +145,7 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 		_, err := tx.Exec(ctx, "DELETE FROM positions"+key, p.Symbol, p.Book, p.Number)
 		return err
 	}
-	text, err := json.Marshal(p)
+	text, err := json.Marshal(p.Stored())
 	if err != nil {
 		return err
 	}

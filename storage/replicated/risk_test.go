@@ -45,11 +45,11 @@ func TestLogRefusesOrdersDuringAHalt(t *testing.T) {
 	command := replicated.Command{ProposalID: "p", Step: &next}
 	for range 2 { // the second time, it was applied before
 		r := storagetest.Apply(t, db, command)
-		if r.Err != nil || r.Revision != 2 || len(r.Refused["c-new"]) == 0 {
+		if r.Err != nil || r.Revision != 2 || r.Refused["c-new"] == nil {
 			t.Errorf("result %+v, want revision 2 and the order refused", r)
 		}
 	}
-	if p, _, err := db.Replicated.Position(t.Context(), "A", "grid", 1); err != nil || p.Orders[0].State != strategy.Void || p.Orders[0].Refused == "" {
+	if p, _, err := db.Replicated.Position(t.Context(), "A", "grid", 1); err != nil || p.Orders[0].State != strategy.Void || p.Orders[0].Refused == nil {
 		t.Errorf("stored order %+v, %v, want it void with a reason", p.Orders[0], err)
 	}
 	if a := mustSafety(t, db).Assets["USDT"]; !a.Buying.Equal(dec("15")) || a.Positions != 1 {

@@ -7,12 +7,13 @@ import (
 	"slices"
 
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
 )
 
 // RevokedOrders returns the reasons for the open buy orders that the standing rules refuse, by book and client order id; see
 // risk.Rules.Revoked. It reads the books only if there is a rule, and their positions only if the sums exceed one.
-func (db *DB) RevokedOrders(ctx context.Context) (revoked map[risk.BookKey]map[string]string, err error) {
+func (db *DB) RevokedOrders(ctx context.Context) (revoked map[risk.BookKey]map[string]*strategy.Refusal, err error) {
 	err = db.file.View(ctx, func(q sqlite.Querier) error {
 		rules, err := riskRules(ctx, q)
 		if err != nil {

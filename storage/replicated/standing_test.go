@@ -119,7 +119,7 @@ func TestRefusalAfterALossSaysWhatResumeDoes(t *testing.T) {
 	wantLost()
 	l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = dec("-1") })
 	wantRevoked(t, l.DB, "A daily loss")
-	if got := l.wantBuy("B", risk.DailyLoss).Refused["c-new"]; !strings.HasSuffix(got, "'hedgehog resume', which resets the limits of losses") {
+	if got := l.wantBuy("B", risk.DailyLoss).Refused["c-new"].Error(); !strings.HasSuffix(got, "'hedgehog resume', which resets the limits of losses") {
 		t.Errorf("reason %q", got)
 	}
 	wantLost("A", "B")
@@ -232,12 +232,12 @@ func TestRefusalNamedALossBelowTheLimit(t *testing.T) {
 			l.must(limitUSDT(limits))
 			l.wantBuy("A", "")
 			l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = dec("-2") })
-			if got := l.wantBuy("B", kind).Refused["c-new"]; !strings.Contains(got, "the limit is 2") {
+			if got := l.wantBuy("B", kind).Refused["c-new"].Error(); !strings.Contains(got, "the limit is 2") {
 				t.Errorf("at the limit: %q", got)
 			}
 			l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = dec("-1") })
 			// The log stores the reason, so it stays that of release 520b5db while such nodes are members.
-			if got := l.wantBuy("B", kind).Refused["c-new"]; strings.Contains(got, "the limit was reached earlier") != upgraded {
+			if got := l.wantBuy("B", kind).Refused["c-new"].Error(); strings.Contains(got, "the limit was reached earlier") != upgraded {
 				t.Errorf("upgraded %t, after a recovery: %q", upgraded, got)
 			}
 		}

@@ -20,7 +20,6 @@ const (
 	maxMemory    = 64 << 10 // maximum size of a strategy's memory in bytes
 	maxPosition  = 1 << 20  // maximum size of a position in bytes
 	maxPositions = 1000     // maximum number of positions that a step changes
-	maxRefusal   = 1000     // maximum size of the reason for a refused order in bytes
 	maxTerms     = 1000     // maximum size of the terms of a receipt in bytes
 )
 
@@ -89,6 +88,11 @@ func (c *StepChange) hasTasksOrRenewals() bool {
 	return c.Progress != strategy.Progress{} || slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
 		return p != nil && (p.Renewed || p.FirstLeg != 0 || len(p.SoldLegs) > 0)
 	})
+}
+
+// hasRefusalFields reports whether the step has refusals in the form of strategy.V06.
+func (c *StepChange) hasRefusalFields() bool {
+	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool { return p != nil && p.HasRefusalFields() })
 }
 
 func (c *StepChange) scope() Scope { return Scope{} }
@@ -220,7 +224,7 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 
 // completeResult adds the reasons for the refused orders.
 func (c *StepChange) completeResult(ctx context.Context, tx sqlite.Tx, r Result) (Result, error) {
-	r.Refused = make(map[string]string)
+	r.Refused = make(map[string]*strategy.Refusal)
 	for _, changed := range c.Positions {
 		p, err := scanPosition(tx.Row(ctx, selectPositions+" WHERE symbol = ? AND book = ? AND number = ?", c.Symbol, c.Book, changed.Number))
 		if sqlite.IsNoRows(err) {
@@ -230,7 +234,7 @@ func (c *StepChange) completeResult(ctx context.Context, tx sqlite.Tx, r Result)
 			return r, err
 		}
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Refused != "" && slices.Contains(c.Orders, o.ClientID) {
+			if o := &p.Orders[i]; o.Refused != nil && slices.Contains(c.Orders, o.ClientID) {
 				r.Refused[o.ClientID] = o.Refused
 			}
 		}
@@ -304,8 +308,10 @@ func validOrder(o *strategy.Order) error {
 	if !exchange.ValidClientID(o.ClientID) {
 		return invalid("client_order_id", fmt.Sprintf("%.40q", o.ClientID), "1 to 36 letters, digits or .:/_-")
 	}
-	if len(o.Refused) > maxRefusal || !utf8.ValidString(o.Refused) {
-		return invalid("refused", fmt.Sprintf("%.40q", o.Refused), fmt.Sprint("at most ", maxRefusal, " bytes of UTF-8"))
+	if o.Refused != nil {
+		if err := o.Refused.Validate(); err != nil {
+			return asInvalid(err)
+		}
 	}
 	if o.Pair != "" && !exchange.ValidClientID(o.Pair) {
 		return invalid("pair", fmt.Sprintf("%.40q", o.Pair), "the client_order_id of another order")

@@ -28,7 +28,7 @@ func TestBasketRefusesWhatExceedsIt(t *testing.T) {
 				l.rules.Basket.Add(&tt.others[i])
 			}
 			for i := range tt.orders {
-				if reason := l.buy("1", "10"); reason != "" {
+				if reason := l.buy("1", "10"); reason != nil {
 					t.Fatalf("order %d: %s", i, reason)
 				}
 			}
@@ -47,7 +47,7 @@ func TestBookKeepsItsPlaceWhenThereAreFewer(t *testing.T) {
 	l.rules.Basket = &risk.Basket{Hold: 2, Budget: d("40"), Open: 1, Used: d("10")}
 	first := l.buy("1", "10")
 	l.rules.Basket.Hold = 1
-	if second := l.buy("1", "10"); first != "" || second != "" {
+	if second := l.buy("1", "10"); first != nil || second != nil {
 		t.Errorf("orders refused: %q and %q", first, second)
 	}
 }

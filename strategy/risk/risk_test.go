@@ -1,6 +1,7 @@
 package risk_test
 
 import (
+	"fmt"
 	"testing"
 
 	"hedgehog/exchange"
@@ -32,9 +33,9 @@ func newLedger(l strategy.AssetLimits) *ledger {
 }
 
 // buy commits a buy order of a new position, and returns the reason if it is refused.
-func (l *ledger) buy(quantity, price string) string {
+func (l *ledger) buy(quantity, price string) *strategy.Refusal {
 	number := l.state.NextNumber
-	o := strategy.Order{State: strategy.Pending, Order: exchange.Order{ClientID: "x", Side: exchange.Buy, Price: d(price), OriginalQuantity: d(quantity)}}
+	o := strategy.Order{State: strategy.Pending, Order: exchange.Order{Symbol: "XRPUSDT", ClientID: "x", Side: exchange.Buy, Price: d(price), OriginalQuantity: d(quantity)}}
 	step := strategy.Step{BookState: l.state, Orders: []string{"x"}, Time: l.now, Price: d(l.price), PriceTime: l.now - minute,
 		Positions: []*strategy.Position{{Number: number, Orders: []strategy.Order{o}}}}
 	step.NextNumber++
@@ -45,8 +46,8 @@ func (l *ledger) buy(quantity, price string) string {
 	}
 	step.Totals.Positions++
 	reason := l.rules.Apply(&step, &l.state, &step.Totals, &l.symbol, l.assets)["x"]
-	if got := step.Positions[0].Orders[0]; (reason != "") != (got.State == strategy.Void) || got.Refused != reason {
-		return "the order is " + string(got.State) + " with the reason " + got.Refused
+	if got := step.Positions[0].Orders[0]; (reason != nil) != (got.State == strategy.Void) || got.Refused != reason {
+		return &strategy.Refusal{Text: fmt.Sprintf("the order is %s with the reason %v", got.State, got.Refused)}
 	}
 	l.state = step.BookState
 	return reason
@@ -97,7 +98,7 @@ func TestLimitsRefuseWhatExceedsThem(t *testing.T) {
 				tt.change(l)
 			}
 			for i := range tt.orders {
-				if reason := l.buy("1", "10"); reason != "" {
+				if reason := l.buy("1", "10"); reason != nil {
 					t.Fatalf("order %d: %s", i, reason)
 				}
 			}
@@ -148,12 +149,12 @@ func TestNothingIsBoughtAfterALoss(t *testing.T) {
 	for name, limits := range map[string]strategy.AssetLimits{risk.DailyLoss: {DailyLoss: d("5")}, risk.Drawdown: {Drawdown: d("5")}} {
 		t.Run(name, func(t *testing.T) {
 			l := newLedger(limits)
-			if reason := l.buy("10", "10"); reason != "" {
+			if reason := l.buy("10", "10"); reason != nil {
 				t.Fatal(reason)
 			}
 			l.fill("10", "100")
 			l.mark("9.51")
-			if reason := l.buy("1", "9"); reason != "" {
+			if reason := l.buy("1", "9"); reason != nil {
 				t.Errorf("before the limit is reached: %s", reason)
 			}
 			if a := l.assets["USDT"]; !a.Profit().Equal(d("-4.9")) || !a.Unrealized().Equal(d("-4.9")) {
@@ -164,7 +165,7 @@ func TestNothingIsBoughtAfterALoss(t *testing.T) {
 				t.Errorf("reason %q, want one about the %s", reason, name)
 			}
 			l.assets["USDT"].ResetLosses()
-			if reason := l.buy("1", "9"); reason != "" {
+			if reason := l.buy("1", "9"); reason != nil {
 				t.Errorf("after a restart: %s", reason)
 			}
 		})

@@ -33,7 +33,7 @@ type Ledger struct {
 func (r *Rules) Restricts(assets map[string]*Asset) bool {
 	for name, a := range assets {
 		_, limited := r.Limits.Assets[name]
-		if a.Buying.Sign() > 0 && (limited || r.Limits.Positions > 0 || a.Held.Sign() > 0 || r.forbidsBuying() != "") {
+		if a.Buying.Sign() > 0 && (limited || r.Limits.Positions > 0 || a.Held.Sign() > 0 || r.forbidsBuying() != nil) {
 			return true
 		}
 	}
@@ -46,7 +46,7 @@ func (r *Rules) AllowsAll(l *Ledger) bool {
 		at := l.input(key)
 		at.positions--
 		at.book = &strategy.Totals{Used: b.Totals.Used}
-		if r.checkOpen(order{Order: new(strategy.Order), opens: true}, b, at) != "" {
+		if r.checkOpen(order{Order: new(strategy.Order), opens: true}, b, at) != nil {
 			return false
 		}
 	}
@@ -56,21 +56,21 @@ func (r *Rules) AllowsAll(l *Ledger) bool {
 // Revoked returns the reasons for the open buy orders that the standing rules refuse, by book and client order id. It takes
 // all of them out of the ledger, and checks them again like new ones, oldest first. So all nodes choose the same orders,
 // and the log refuses these when they are placed again. open has the open positions.
-func (r *Rules) Revoked(l *Ledger, open []*strategy.Position) map[BookKey]map[string]string {
+func (r *Rules) Revoked(l *Ledger, open []*strategy.Position) map[BookKey]map[string]*strategy.Refusal {
 	buys, empty := l.takeOut(open)
 	slices.SortFunc(buys, func(a, b openBuy) int { // of one step, those that are nearest to the price come first
 		return cmp.Or(cmp.Compare(a.SendBy, b.SendBy), strings.Compare(a.Symbol, b.Symbol), b.Price.Cmp(a.Price), strings.Compare(a.ClientID, b.ClientID))
 	})
-	revoked := make(map[BookKey]map[string]string)
+	revoked := make(map[BookKey]map[string]*strategy.Refusal)
 	for _, o := range buys {
 		key := BookKey{o.of.Symbol, o.of.Book}
 		o.opens = empty[o.of]
 		switch reason := r.checkOpen(o.order, l.Books[key], l.input(key)); {
-		case reason != "":
+		case reason != nil:
 			if revoked[key] == nil {
-				revoked[key] = make(map[string]string)
+				revoked[key] = make(map[string]*strategy.Refusal)
 			}
-			revoked[key][o.ClientID] = reason
+			revoked[key][o.ClientID] = reason.For(r.Version)
 		case o.opens:
 			delete(empty, o.of)
 			l.add(key, o.value, 1)
@@ -143,7 +143,7 @@ func (l *Ledger) input(key BookKey) *checkInput {
 }
 
 // checkOpen is check for an open order of a book.
-func (r Rules) checkOpen(o order, b *Book, at *checkInput) string {
+func (r Rules) checkOpen(o order, b *Book, at *checkInput) *strategy.Refusal {
 	if b.Basket != nil {
 		others := *b.Basket
 		others.count(&b.Totals, !b.Delisted, -1)

@@ -73,10 +73,10 @@ func (a *account) ledger() (*risk.Ledger, []*strategy.Position) {
 }
 
 // revoked returns the reasons by order, as the cluster finds them. It fails if a shortcut has missed one.
-func (a *account) revoked(fatal func(...any)) map[string]string {
+func (a *account) revoked(fatal func(...any)) map[string]*strategy.Refusal {
 	l, open := a.ledger()
 	skipped := a.basket == nil && !a.rules.Restricts(l.Assets) || a.rules.AllowsAll(l)
-	all := make(map[string]string)
+	all := make(map[string]*strategy.Refusal)
 	for _, reasons := range a.rules.Revoked(l, open) {
 		maps.Copy(all, reasons)
 	}
@@ -157,7 +157,7 @@ func TestWhatIsRevokedIsRefusedAndTheRestStays(t *testing.T) {
 		}
 		revoked, placed := a.revoked(t.Fatal), slices.Clone(a.lots)
 		for i := range a.lots {
-			if revoked[fmt.Sprint(i)] != "" {
+			if revoked[fmt.Sprint(i)] != nil {
 				a.lots[i].buying = 0
 			}
 		}
@@ -165,7 +165,7 @@ func TestWhatIsRevokedIsRefusedAndTheRestStays(t *testing.T) {
 			t.Fatalf("after %v, also revoked: %v", revoked, again)
 		}
 		for i, lot := range placed {
-			if revoked[fmt.Sprint(i)] != "" && a.place(lot) == "" {
+			if revoked[fmt.Sprint(i)] != nil && a.place(lot) == nil {
 				t.Fatalf("order %d was revoked (%s), and is allowed as a new one", i, revoked[fmt.Sprint(i)])
 			}
 		}
@@ -173,7 +173,7 @@ func TestWhatIsRevokedIsRefusedAndTheRestStays(t *testing.T) {
 }
 
 // place returns the log's reason for refusing the order of a lot.
-func (a *account) place(lot lot) string {
+func (a *account) place(lot lot) *strategy.Refusal {
 	l, _ := a.ledger()
 	rules, key := a.rules, risk.BookKey{Symbol: lot.symbol, Name: "grid"}
 	before, symbol := strategy.BookState{NextNumber: 1, Totals: strategy.Totals{Asset: "USDT"}}, new(risk.Symbol)

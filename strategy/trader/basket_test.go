@@ -70,9 +70,9 @@ func TestLostPlaceIsNoProblem(t *testing.T) {
 		if err != nil || len(step.Orders) != 10 {
 			t.Fatalf("attempt %d has the orders %v: %v", id, step.Orders, err)
 		}
-		refused := make(map[string]string)
+		refused := make(map[string]*strategy.Refusal)
 		for _, id := range step.Orders {
-			refused[id] = risk.BasketFull + ": no"
+			refused[id] = &strategy.Refusal{Kind: risk.BasketFull}
 		}
 		d.Refused(refused)
 		d.Committed(d.now)

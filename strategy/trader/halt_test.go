@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
+	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
 )
 
@@ -82,7 +83,7 @@ func TestRefusedOrderIsTriedAgainLater(t *testing.T) {
 		t.Fatalf("step with orders %v and %s in buy orders: %v", step.Orders, step.Totals.Buying, err)
 	}
 	d.Actions()
-	d.Refused(map[string]string{step.Orders[0]: "budget: too much"})
+	d.Refused(map[string]*strategy.Refusal{step.Orders[0]: {Kind: risk.Budget, Text: "budget: too much"}})
 	d.Committed(d.now)
 	if got := d.drain(); strings.Contains(got, "send") || d.Problem() != "budget: too much" {
 		t.Errorf("actions after the refusal: %q; problem %q", got, d.Problem())
@@ -106,7 +107,7 @@ func TestPositionWithARefusedOrderEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := step.Positions[0]
-	p.Orders[0].State, p.Orders[0].Refused = strategy.Void, "halted: no"
+	p.Orders[0].State, p.Orders[0].Refused = strategy.Void, &strategy.Refusal{Kind: risk.Halted}
 	next := trader.New(trader.Config{
 		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
 		Settings:   d.Settings(), Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test"), State: step.BookState, Positions: step.Positions,

@@ -15,8 +15,8 @@ func TestRevokedGridGivesUpItsPlace(t *testing.T) {
 	d.accepted("0-0-b0-1")
 	d.accepted("1-1-b0-1")
 	d.SetConditions(d.now, strategy.Conditions{BasketFull: true})
-	const reason = risk.BasketFull + ": no place"
-	reasons := map[string]string{d.id("0-0-b0-1"): reason, d.id("1-1-b0-1"): reason, "ended": reason}
+	reason := &strategy.Refusal{Kind: risk.BasketFull}
+	reasons := map[string]*strategy.Refusal{d.id("0-0-b0-1"): reason, d.id("1-1-b0-1"): reason, "ended": reason}
 	if first, second := d.Revoke(d.now, reasons), d.Revoke(d.now, reasons); len(first) != 2 || len(second) != 0 {
 		t.Errorf("cancelled %v and then %v, want both orders once", first, second)
 	}
@@ -39,12 +39,12 @@ func TestRevokedOrderIsTriedAgainAfterAPause(t *testing.T) {
 	d.want("commit", "send 0-0-b0-1", "send 1-1-b0-1")
 	d.accepted("0-0-b0-1")
 	d.accepted("1-1-b0-1")
-	const reason = risk.Budget + ": too much"
-	d.Revoke(d.now, map[string]string{d.id("1-1-b0-1"): reason})
+	reason := &strategy.Refusal{Kind: risk.Budget}
+	d.Revoke(d.now, map[string]*strategy.Refusal{d.id("1-1-b0-1"): reason})
 	d.want("cancel 1-1-b0-1")
 	d.canceled("1-1-b0-1", "0")
 	d.want("commit")
-	if d.Problem() != reason {
+	if d.Problem() != reason.Error() {
 		t.Errorf("problem %q, want %q", d.Problem(), reason)
 	}
 	d.now += strategy.Minute.Micros()

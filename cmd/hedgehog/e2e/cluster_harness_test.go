@@ -278,7 +278,8 @@ func (c *cluster) awaitTrading(symbols ...string) {
 // strategy's unfilled orders, which includes those that a risk limit has refused.
 func limited(s api.SymbolStatus) bool {
 	_, reason, _ := strings.Cut(s.TradingError, ": ") // the error begins with the book
-	return slices.Contains(risk.Kinds(), risk.Kind(reason)) || strings.Contains(reason, "buy orders of the strategy have ended")
+	kind, _, _ := strings.Cut(reason, ":")
+	return slices.Contains(risk.Kinds(), kind) || strings.Contains(reason, "buy orders of the strategy have ended")
 }
 
 // replayEnded reports whether the node has received the last replayed trade of the symbol.

@@ -19,7 +19,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/risk"
 )
 
 // setLimits sets risk limits that are low enough for five strategies to reach them all the time.
@@ -50,7 +49,8 @@ func (s *soak) refusals() map[string]int {
 		for text := range bytes.Lines(log) {
 			var line struct{ Msg, Reason string }
 			if json.Unmarshal(text, &line) == nil && line.Msg == "order refused by a limit" {
-				count[risk.Kind(line.Reason)]++
+				kind, _, _ := strings.Cut(line.Reason, ":")
+				count[kind]++
 			}
 		}
 	}
