@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"sync"
 	"time"
 
 	"hedgehog/exchange/decimal"
@@ -44,7 +43,8 @@ const commitTimeout = 5 * time.Second
 type sharedState struct {
 	cluster Cluster
 
-	mu     sync.Mutex
+	// lock is full while the following fields are in use, which can take as long as a commit.
+	lock   chan struct{}
 	latest State
 	// loaded is false when another state than latest may have been committed.
 	loaded bool
@@ -57,8 +57,12 @@ func (s *sharedState) load(ctx context.Context) (State, error) {
 
 // change commits the state with a change, unless it changes nothing, and returns the new state.
 func (s *sharedState) change(ctx context.Context, change func(*State)) (State, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	select {
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
+	case <-ctx.Done():
+		return State{}, context.Cause(ctx)
+	}
 	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
 	defer cancel()
 	if !s.loaded {

@@ -23,6 +23,10 @@ const (
 	startTime = 30 * time.Second
 )
 
+// InProcess makes every Host run its script in this process. Only tests set it: their virtual time stands still while a
+// child is running.
+var InProcess bool
+
 // Host runs a script in a child process, which starts when it is needed, or in this process. Its methods
 // are safe for concurrent use.
 type Host struct {
@@ -50,7 +54,7 @@ func NewHost(ctx context.Context, s strategy.Script, print func(text string)) *H
 	if print == nil {
 		print = func(string) {}
 	}
-	return &Host{ctx: ctx, script: s, print: print, limit: maxTime, graphs: new(graphs)}
+	return &Host{ctx: ctx, script: s, print: print, limit: maxTime, local: InProcess, graphs: new(graphs)}
 }
 
 // Open returns a Host for a script without Summary and Params. It runs the top level of the script with
