@@ -114,6 +114,9 @@ func openRecoverable(ctx context.Context, dataDir, node string) (_ *storage.DB, 
 	}
 	slices.Sort(found.Others)
 	found.Symbols = countEnabled(state.Symbols)
+	if len(state.Members) == 0 {
+		return nil, RecoveryState{}, fmt.Errorf("%w: this node has not received the cluster's state; use another node", ErrNotRecoverable)
+	}
 	if found.Node == "" {
 		return nil, RecoveryState{}, fmt.Errorf("%w: %q is not one of its members %v", ErrNotRecoverable, node, found.Others)
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/backup"
@@ -81,6 +82,26 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 		time.Sleep(25 * time.Second)
 		if problems, owners := c.any().problems(t, "replica"), c.owners(); problems != "" || !slices.Contains(slices.Collect(maps.Values(owners)), "n3") {
 			t.Errorf("after the reset: problems %q, owners %v", problems, owners)
+		}
+	})
+}
+
+func TestNodeThatStartsWithAWrongStateSendsNoOrder(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, "XRPUSDT") // c.env is that of n3
+		if _, err := c.nodes["n1"].Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); err != nil {
+			t.Fatal(err)
+		}
+		c.buyWithTrailingStop()
+		c.tradeFor(5*time.Second, "0.49") // 2 % below the high
+		c.tamper("n3", `UPDATE books SET settings = json_set(settings, '$.trailing_stop', '0.01')`)
+		c.tradeFor(25*time.Second, "0.49")
+		if sales := c.accepted(exchange.Sell); len(sales) > 0 {
+			t.Fatalf("sales %+v above the stop of 5 %%", sales)
+		}
+		c.tradeFor(2*time.Second, "0.41")
+		if sales := c.accepted(exchange.Sell); len(sales) != 1 || sales[0].UserAgent == "n3" {
+			t.Errorf("sales %+v, want one from another node", sales)
 		}
 	})
 }

@@ -7,7 +7,7 @@
 //
 // A node's identity is its cluster, the generation of its state, and its data directory. bootstrap.go
 // settles it for a new node, admission.go checks that of the others, and view.go derives the list of
-// members and voters. replicas.go compares the nodes' states.
+// members and voters. replicas.go and startcheck.go compare the nodes' states.
 //
 // The node makes a Member with New, connects it to its other parts with Open and runs it
 // with Run. It also lets machines join with a token (Invite) and replaces the cluster's secret

@@ -205,7 +205,10 @@ func (m *Member) Run(ctx context.Context, handler http.Handler) error {
 	agent := make(chan error, 1)
 	agentCtx, stopAgent := context.WithCancel(ctx)
 	defer stopAgent()
-	go func() { agent <- m.agent.Run(agentCtx) }()
+	go func() {
+		m.checkOwnReplica(agentCtx)
+		agent <- m.agent.Run(agentCtx)
+	}()
 
 	var failed error
 	raftEnded, joining := false, joined

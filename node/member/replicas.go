@@ -120,7 +120,11 @@ func (m *Member) compareOnce(ctx context.Context, term uint64) error {
 	var asking sync.WaitGroup
 	for i, n := range nodes {
 		if n.State == gossip.Alive && n.Refused == nil && !n.Replaced() && len(n.Differs) == 0 {
-			asking.Go(func() { sums[i] = m.checksumOf(ctx, n.Name, checkpoint.Index) })
+			asking.Go(func() {
+				if sum := m.checksumOf(ctx, n.Name, checkpoint.Index); sum.Index == checkpoint.Index {
+					sums[i] = sum
+				}
+			})
 		}
 	}
 	asking.Wait()
@@ -131,7 +135,7 @@ func (m *Member) compareOnce(ctx context.Context, term uint64) error {
 	return err
 }
 
-// checksumOf returns a node's checksum at a checkpoint, or the zero value if it gives none that is comparable.
+// checksumOf returns a node's checksum at a checkpoint or a later one, or the zero value if it gives none that is comparable.
 func (m *Member) checksumOf(ctx context.Context, node string, index uint64) (sum replicated.Checksum) {
 	ctx, cancel := context.WithTimeout(ctx, checksumTimeout)
 	defer cancel()
@@ -141,7 +145,7 @@ func (m *Member) checksumOf(ctx context.Context, node string, index uint64) (sum
 	} else {
 		err = m.Post(ctx, node, ChecksumPath, ChecksumRequest{Index: index}, &sum)
 	}
-	if err != nil || sum.Index != index || sum.Version != replicated.CommandVersion {
+	if err != nil || sum.Index < index || sum.Version != replicated.CommandVersion {
 		m.log.Debug("node has no comparable checksum", "peer", node, "error", err)
 		return replicated.Checksum{}
 	}

@@ -13,8 +13,8 @@ func drainCommand() *cli.Command {
 	return nodeChangeCommand(nodeChange{
 		name: "drain", usage: "move all symbols off a node",
 		description: "Use it before planned maintenance. The other nodes take over without missing a trade. The\n" +
-			"node gets no symbols until hedgehog cluster undrain. If the quorum depends on the node, it also\n" +
-			"hands over its vote. Example:\n\n" +
+			"node gets no symbols until hedgehog cluster undrain, unless no undrained node can trade. If the\n" +
+			"quorum depends on the node, it also hands over its vote. Example:\n\n" +
 			"  hedgehog cluster drain n2 --wait",
 		done: "drained",
 		inForce: func(name string, _ api.Plan) condition {

@@ -81,7 +81,7 @@ func (r recovery) write(w io.Writer) {
 		fmt.Fprintf(w, "Nothing changed yet. Stop all nodes, then run the command with --yes: %s becomes the only member,\nand changes after %d are lost.\n", r.Node, r.Index)
 		return
 	}
-	fmt.Fprintf(w, "%s is now the only member. Start it as usual; trading resumes when it is the leader.\n", r.Node)
+	fmt.Fprintf(w, "%s is now the only member. Start it as usual; trading resumes about a minute later.\n", r.Node)
 	switch {
 	case len(r.Others) == 0:
 	case r.Converted:

@@ -159,7 +159,7 @@ func tryJoin(ctx context.Context, secret peer.Secret, name, address string) stri
 	if err != nil {
 		return err.Error()
 	}
-	id, err := peer.NewIdentity(secret, name, time.Now())
+	id, err := peer.NewMemberIdentity(secret, name, time.Now(), peer.Claims{}, nil)
 	if err != nil {
 		return err.Error()
 	}
