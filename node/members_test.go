@@ -1,16 +1,20 @@
 package node_test
 
 import (
+	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/node/member"
 )
 
 func (r *testNode) clusterStatus(t *testing.T) api.ClusterStatus {
@@ -131,4 +135,42 @@ func TestManualOrderFollowsItsSymbolToTheNextOwner(t *testing.T) {
 			})
 		})
 	}
+}
+
+// slowReplica applies no further commands until resume is closed.
+type slowReplica struct {
+	consensus.StateMachine
+	resume <-chan struct{}
+}
+
+func (r slowReplica) ApplyBatch(commands []consensus.Command) []any {
+	answers := r.StateMachine.ApplyBatch(commands)
+	if commands[len(commands)-1].Index > 20 { // it knows the cluster and its account by then
+		<-r.resume
+	}
+	return answers
+}
+
+func TestNodeGetsNoSymbolsWhileItReplaysTheLog(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, threeSymbols...)
+		c.stop("n3")
+		for range 100 { // more than one batch
+			c.nodes["n1"].mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+			time.Sleep(20 * time.Millisecond)
+		}
+		before, resume, open := c.placement(), make(chan struct{}), c.env.OpenConsensus
+		c.env.OpenConsensus = func(config consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
+			return open(config, slowReplica{m, resume}, l, d, log)
+		}
+		c.dirs["n3"] = t.TempDir()
+		c.nodes["n3"] = openNode(t, "", c.env, func(config *node.Config) {
+			c.configOf("n3")(config)
+			config.Join = []string{c.nodes["n1"].node.Gossip()}
+		})
+		time.Sleep(20 * time.Second)
+		c.wantPlacement(before)
+		close(resume)
+		waitFor(t, "n3 to get its share", func() (map[string]string, bool) { return c.owners(), c.ownsAny("n3") })
+	})
 }

@@ -125,7 +125,12 @@ func (c *Claim) announce(ctx context.Context) error {
 		known, ok := c.watcher.Account()
 		a.ID, canTrade = known.ID, ok && c.watcher.MayTrade()
 	}
-	if _, err := c.member.Propose(ctx, replicated.Command{Account: &replicated.AccountChange{Account: a, Replace: c.replace}}); err != nil {
+	result, err := c.member.Propose(ctx, replicated.Command{Account: &replicated.AccountChange{Account: a, Replace: c.replace}})
+	if err != nil {
+		return err
+	}
+	// A node that still replays the log would not know of the symbols that it gets.
+	if err := c.member.AwaitApplied(ctx, result.Index); err != nil {
 		return err
 	}
 	c.first.Do(func() { close(c.announced) })

@@ -43,6 +43,7 @@ type Member struct {
 	origin     atomic.Int64 // see replicated.ClusterState
 	replicas   atomic.Pointer[replicated.Replicas]
 	checksums  checksums
+	applied    Broadcast    // after each batch of commands
 	version    atomic.Int64 // see Version
 	events     history
 	trading    tradingHistory

@@ -115,15 +115,22 @@ func (m *Member) Change(ctx context.Context, c replicated.Command) (replicated.R
 	}
 	ctx, cancel = context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
+	_ = m.AwaitApplied(ctx, result.Index) // it is committed
+	return result, nil
+}
+
+// AwaitApplied blocks until this node has applied the log up to an index.
+func (m *Member) AwaitApplied(ctx context.Context, index uint64) error {
 	for {
-		changed := m.Changed()
-		if applied, _, err := m.db.Applied(ctx); err != nil || applied >= result.Index {
-			return result, nil
+		batch, restored := m.applied.Wait(), m.Changed()
+		if applied, _, err := m.db.Applied(ctx); err != nil || applied >= index {
+			return err
 		}
 		select {
-		case <-changed:
+		case <-batch:
+		case <-restored:
 		case <-ctx.Done():
-			return result, nil // it is committed
+			return context.Cause(ctx)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (m *Member) checkOwnReplica(ctx context.Context) {
 	for Retryable(err) && exchange.Sleep(ctx, proposePause) == nil {
 		checkpoint, err = m.proposeOnce(ctx, command)
 	}
-	if err != nil || !m.differsFromAll(ctx, checkpoint.Index) {
+	if err != nil || m.AwaitApplied(ctx, checkpoint.Index) != nil || !m.differsFromAll(ctx, checkpoint.Index) {
 		return
 	}
 	m.log.Warn("state differs from that of the other nodes, waiting for the leader's comparison")

@@ -107,6 +107,7 @@ func (r replica) applyAndLoad(commands []consensus.Command) []any {
 	if err != nil {
 		r.member.log.Error("committed changes not applied", "error", err)
 	}
+	r.member.applied.Notify()
 	return answers
 }
 
