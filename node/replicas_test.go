@@ -92,6 +92,7 @@ func TestNodeThatStartsWithAWrongStateSendsNoOrder(t *testing.T) {
 		if _, err := c.nodes["n1"].Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: "n3"}); err != nil {
 			t.Fatal(err)
 		}
+		c.tradeFor(3*time.Second, "0.5") // for the move
 		c.buyWithTrailingStop()
 		c.tradeFor(5*time.Second, "0.49") // 2 % below the high
 		c.tamper("n3", `UPDATE books SET settings = json_set(settings, '$.trailing_stop', '0.01')`)
