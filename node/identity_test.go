@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/peer"
+	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage/sqlite"
@@ -197,6 +198,27 @@ func TestNodesFromBeforeARecoveryStopUntilTheyAreReset(t *testing.T) {
 		}
 		c.waitForVoters("n1", "n2", "n3")
 		c.waitForTrading("XRPUSDT")
+	})
+}
+
+func TestQuietBookWaitsOnlyOnceAfterARecovery(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, "XRPUSDT")
+		c.buyWithTrailingStop()
+		for _, name := range []string{"n3", "n2", "n1"} {
+			c.stop(name)
+		}
+		if _, err := node.Recover(t.Context(), c.dirs["n1"], "n1"); err != nil {
+			t.Fatal(err)
+		}
+		c.start("n1")
+		c.tradeFor(70*time.Second, "0.5")
+		c.stop("n1")
+		c.start("n1")
+		c.tradeFor(10*time.Second, "0.41")
+		if sales := c.accepted(exchange.Sell); len(sales) != 1 {
+			t.Errorf("sales %+v, want one within 10 s of the second start", sales)
+		}
 	})
 }
 

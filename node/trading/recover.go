@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -62,4 +63,16 @@ func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange
 	}
 	b.Recover(bs.node.exchangeTime(), slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) }))
 	return nil
+}
+
+// commitRecovery commits a book after recoverBook, even if that has found nothing. Otherwise each later owner of a quiet
+// book would wait again, and its exits with it. The book has not been started, and must not be used afterwards.
+func commitRecovery(ctx context.Context, log Log, b *trader.Book, before strategy.BookState) error {
+	step, err := b.Step()
+	if err != nil {
+		return err
+	}
+	step.Memory = before.Memory // only a started book has it
+	_, err = log.Commit(ctx, step)
+	return err
 }

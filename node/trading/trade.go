@@ -109,7 +109,8 @@ func (bs *Books) trade(ctx context.Context, symbol, book string, epoch uint64, r
 	return err
 }
 
-// runTrader runs a trader of the verifier's symbol, epoch and generation.
+// runTrader runs a trader of the verifier's symbol, epoch and generation. A book from before a recovery is only
+// completed, and the next call trades it.
 func (bs *Books) runTrader(ctx context.Context, v verifier, book string, restarted bool, decided func(tradeID int64)) error {
 	if err := context.Cause(ctx); err != nil {
 		return err
@@ -134,6 +135,7 @@ func (bs *Books) runTrader(ctx context.Context, v verifier, book string, restart
 		if err := bs.recoverBook(ctx, b, began); err != nil {
 			return err
 		}
+		return commitRecovery(ctx, stepLog{bs.node, symbol, epoch}, b, config.State)
 	}
 	t := New(b, Options{
 		Now:            bs.node.exchangeTime,
