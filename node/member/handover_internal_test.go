@@ -40,6 +40,7 @@ func TestAHandOverIsRepeatedWhenTheSymbolHasGotAnOwnerMeanwhile(t *testing.T) {
 	m := New(Config{Name: "n1", Timings: Profiles()["local"]}, Environment{Now: time.Now}, nil, slog.New(slog.DiscardHandler))
 	var proposed []replicated.Assignment
 	m.gossip = noPeers{}
+	m.controller = cluster.NewController(cluster.ControllerConfig{Timing: m.config.Timings.Lease, Now: time.Now}, leaderLog{m}, m.State, m.Peers, m.log)
 	m.consensus = leading{propose: func(c replicated.Command) replicated.Result {
 		proposed = append(proposed, c.Assign...)
 		if len(proposed) > 1 {
