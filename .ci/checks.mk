@@ -1,0 +1,136 @@
+# The parts of make check and make nightly, and the measurements. The Makefile includes this file.
+
+.PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
+  simulate simulate-okx simulate-lasting simulate-signals seeds mutants soak faults failover bench bench-age bench-peers FORCE
+
+# check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
+check-computed: SEEDS = 10
+check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
+check-timed: build race test-all
+	$(MAKE) --jobs 3 check-system
+check-system: faults upgrade-check package-check
+
+# go tool ignores -trimpath, and would compile the standard library again.
+bin/tools/gotestsum:   TOOL = gotest.tools/gotestsum
+bin/tools/govulncheck: TOOL = golang.org/x/vuln/cmd/govulncheck
+bin/tools/lint:        TOOL = ./lint
+bin/tools/%: FORCE
+	@$(GO) -C .ci/tools build -buildvcs=false -o ../../$@ $(TOOL)
+
+# Several targets run the tests of these two packages. go test would link them each time, which takes seconds.
+SIMULATE = cd node/simulation && ../../bin/simulation.test -test.v -test.run '^TestSeeds$$'
+E2E      = cd cmd/hedgehog/e2e && ../../../bin/e2e.test -test.timeout 10m
+bin/simulation.test: FORCE
+	$(GO) test -c -vet=off -o $@ ./node/simulation
+
+bin/e2e.test: FORCE
+	$(GO) test -c -vet=off -o $@ ./cmd/hedgehog/e2e
+
+# Modules of their own, so that only a benchmark needs NATS, and only a test go-binance. Their go.mod follow ours by
+# -mod=mod.
+NATS      := cluster/forward/bench
+GOBINANCE := exchange/sim/binanceserver/gobinance
+MODULES   := . $(NATS) $(GOBINANCE)
+
+format: ## list the Go files that need gofmt -w, and fail if there are any
+	@! gofmt -l $$(git ls-files '*.go') | sed 's/$$/: not formatted: run gofmt -w on it/' | grep .
+
+# The analyzers in .ci/tools/lint that apply to new code only.
+NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr
+lint lint-new: export GOGC ?= 400
+lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, TypeScript and shell code
+	.ci/lint-new $(NEW_CHECKS) $(MODULES)
+
+lint-modules:
+	@$(GO) -C $(NATS) list -mod=mod -test -deps ./... >/dev/null
+	@$(GO) -C $(GOBINANCE) list -mod=mod -test -deps ./... >/dev/null
+
+# A new report says nothing about the commit, so it does not fail the check. The query fails at once without the database, the
+# scan only after half a minute.
+vulnerabilities: bin/tools/govulncheck ## report known vulnerabilities that the program can reach (needs the network)
+	@$< -mode query -json hedgehog@v0.1.0 >/dev/null && $< ./cmd/hedgehog || \
+	  echo "see above: a vulnerability was found, or the database was not reached" >&2
+
+page-modules: node/web/node_modules/.package-lock.json
+
+node/web/node_modules/.package-lock.json: node/web/package.json node/web/package-lock.json
+	npm --prefix node/web ci --no-audit --no-fund --loglevel error
+	@touch $@
+
+page-check: ## test the page's sources, and check that the built page is current, if npm is installed
+	@.ci/page-check
+
+race: bin/tools/gotestsum ## run the short tests of concurrent code with the race detector
+	.ci/race $(GOTESTSUM) --
+
+FUZZTIME     ?= 2000x
+FUZZREQUESTS ?= 300x
+fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
+	@.ci/fuzz $(FUZZTIME) $(FUZZREQUESTS)
+
+# Whole clusters on a virtual clock and network; docs/reliability.md.
+SEEDS   ?= 300
+OKX     ?= false
+LASTING ?= false
+SIGNALS ?= false
+simulate simulate-okx simulate-lasting simulate-signals: bin/simulation.test
+simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
+	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
+ifneq ($(SIGNALS),true)
+	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
+endif
+
+simulate-okx:
+	$(SIMULATE) -okx -seeds 5
+
+# Each lasting fault alone, and in Binance's protocol also with a second one.
+simulate-lasting:
+	$(SIMULATE) -lasting -seeds 26
+	$(SIMULATE) -lasting -okx -seeds 13
+
+simulate-signals:
+	$(SIMULATE) -signals -seeds 3
+	$(SIMULATE) -signals -okx -seeds 3
+
+seeds: ## run the seeds of make nightly: every kind of simulation in both protocols
+	$(MAKE) simulate OKX=false SEEDS=100
+	$(MAKE) simulate OKX=false SEEDS=52 LASTING=true
+	$(MAKE) simulate OKX=false SEEDS=100 SIGNALS=true
+	$(MAKE) simulate OKX=true SEEDS=100
+	$(MAKE) simulate OKX=true SEEDS=52 LASTING=true
+	$(MAKE) simulate OKX=true SEEDS=100 SIGNALS=true
+
+mutants: ## show that the simulation finds deliberate faults in the code
+	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
+
+# A cluster in network namespaces while faults befall it; it skips without root. The
+# same SEED draws the same faults. The run of make check is short and its seed fixed.
+MINUTES ?= 30
+NODES   ?= 3
+SYMBOLS ?= 0
+SEED    ?= 1
+PROFILE ?= local
+FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE)
+soak faults: bin/e2e.test
+soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan); OKX=true as above
+	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
+
+faults: PROFILE = lan
+faults: ## the same for two to three minutes, with the profile lan
+	$(FAULTS) -soak 45s
+
+failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20); BESIDE=commit compares with a release
+	@RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh
+
+BENCH ?= .
+bench: ## measure; BENCH=regexp chooses
+	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
+	$(GO) -C $(NATS) test -mod=mod -run '^$$' -bench '$(BENCH)' -benchmem ./...
+
+# AGED=directory keeps the generated data directories (1.5 GB), and uses them again.
+bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB
+	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
+
+PYTHON ?= bin/peers/bin/python
+bench-peers: build ## measure scripts beside vectorbt and release 0.4, RUNS (3) times each
+	@.ci/bench-peers $(BIN) $(PYTHON) $(or $(RUNS),3)
