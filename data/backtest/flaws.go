@@ -59,7 +59,6 @@ type incidents struct {
 	jump, refusedSale string // messages about the first of each
 	failed            int    // number of decisions
 	firstFailure      string // its time and error
-	lastFailure       string // as the book's problem has it
 	instant           int    // number of positions
 	stopped           bool   // a position has had a stop of its own
 	farStop           string // a warning if the first such stop is far below the price
@@ -100,8 +99,8 @@ func (r *run) noteJump(before, t *exchange.Trade) {
 // noteUndecided notes a decision that has failed.
 func (r *run) noteUndecided(err error) {
 	in := &r.incidents
-	if in.failed, in.lastFailure = in.failed+1, err.Error(); in.failed == 1 {
-		in.firstFailure = minute(r.now) + ": " + in.lastFailure
+	if in.failed++; in.failed == 1 {
+		in.firstFailure = minute(r.now) + ": " + err.Error()
 	}
 }
 

@@ -66,6 +66,7 @@ type run struct {
 
 	refused, reduced     int
 	problem, lastProblem string
+	problemTime          exchange.Micros // when problem last occurred
 	unpaidSince          exchange.Micros // since when the budget has paid for no buy order; 0: it has for the latest
 	nextProgress         int64
 }
@@ -151,9 +152,7 @@ func (r *run) start() error {
 		Market:     strategy.Market{Symbol: r.config.Symbol, Fee: r.config.Commission},
 		Prefix:     trader.Prefix(account, 0, r.config.Symbol.Name, r.config.Settings.Book),
 		Upcoming:   r.upcoming,
-
-		OnUndecided:  r.noteUndecided,
-		OnFailedSale: r.noteFailedSale,
+		Hooks:      trader.Hooks{OnUndecided: r.noteUndecided, OnFailedSale: r.noteFailedSale},
 	}
 	if r.config.period != nil {
 		book.Past = r.config.period.past
@@ -437,12 +436,21 @@ func (r *run) performOne(ctx context.Context, a *trader.Action, due exchange.Mic
 	return nil
 }
 
-// countRefusals counts the orders that could not be placed. The same reason is counted again only if it
-// was gone in between. An order that has expired is a problem for the trader too, but it was placed. So is a
-// decision that has failed.
+// countRefusals counts the orders that could not be placed. The same reason counts again only if it was gone in between.
+// Failed decisions and expired orders do not count, nor does an older blocker that has outlasted the latest one.
 func (r *run) countRefusals() {
-	if problem := r.book.Problem(); problem != r.problem {
-		if r.problem = problem; problem != "" && problem != r.incidents.lastFailure && (r.log.expired == "" || !strings.Contains(problem, r.log.expired)) {
+	blockers := r.book.Blockers()
+	if len(blockers) == 0 {
+		r.problem = ""
+		return
+	}
+	latest := &blockers[len(blockers)-1]
+	if latest.Time < r.problemTime {
+		return
+	}
+	r.problemTime = latest.Time
+	if problem := latest.Err.Error(); problem != r.problem {
+		if r.problem = problem; latest.Purpose != trader.Deciding && (r.log.expired == "" || !strings.Contains(problem, r.log.expired)) {
 			r.refused++
 			r.lastProblem = problem
 		}

@@ -103,7 +103,7 @@ func fillsOf(p *strategy.Position, rules *exchange.Symbol) (fills []api.Position
 		if o.Side == exchange.Sell {
 			f.Profit = new(p.Realized(o))
 		}
-		if o.Leg > strategy.MaxLeg {
+		if o.Role() != strategy.RoleStrategy {
 			f.Exit = p.Exit
 		}
 		fills = append(fills, f)

@@ -56,8 +56,8 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		s.TradingError = "trading begins about a minute after the cluster was recovered, in case the former one still trades"
 	}
 	for _, book := range books.Traders {
-		if book.Problem != "" {
-			s.TradingError = book.Book + ": " + book.Problem
+		if len(book.Blockers) > 0 {
+			s.TradingError = book.Book + ": " + book.Blockers.String()
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)
@@ -119,7 +119,7 @@ func (r *Runner) Metrics(symbol string) metrics.Symbol {
 		}
 	}
 	for _, book := range r.books.Status(symbol).Traders {
-		s.Trading, s.LastOrderFailed = true, s.LastOrderFailed || book.Problem != ""
+		s.Trading, s.LastOrderFailed = true, s.LastOrderFailed || len(book.Blockers) > 0
 	}
 	return s
 }

@@ -187,12 +187,12 @@ var mutants = mutanttest.Mutants{
 		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/trading/standing.go",
 		`if len(r.markets.Traded()) > 0 {`,
 		`if len(r.markets.Traded()) > 0 && !MUTANT {`}},
-	"places for stops that other books free stay taken": {{"strategy/trader/others.go",
+	"places for stops that other books free stay taken": {{"strategy/trader/executor_slots.go",
 		`if known && (before.ended || !ended) {`,
 		`if known && (before.ended || !ended || MUTANT) {`}},
-	"stop-loss that is set later is not placed": {{"strategy/trader/resting.go",
-		`return !ok || !b.sellable(`,
-		`return MUTANT || !ok || !b.sellable(`}},
+	"stop-loss that is set later is not placed": {{"strategy/trader/planner_resting.go",
+		`return !ok || !pl.sellable(`,
+		`return MUTANT || !ok || !pl.sellable(`}},
 
 	// Stored orders.
 	"orders of the former owner not stored": {{"node/parts/orders.go",
@@ -317,18 +317,18 @@ var lastingMutants = mutanttest.Mutants{
 		found = nil
 	}`}},
 	"lasting: small positions are not sold together": {
-		{"strategy/trader/position.go",
+		{"strategy/trader/planner.go",
 			`if p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() &&`,
 			`if !MUTANT && p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() &&`},
-		{"strategy/trader/exits.go",
-			`b.sellRemainder()`,
+		{"strategy/trader/planner_exits.go",
+			`pl.sellRemainder()`,
 			`if !MUTANT {
-		b.sellRemainder()
+		pl.sellRemainder()
 	}`}},
-	"lasting: sale above the maximum is not divided": {{"strategy/trader/parts.go",
-		`if most.IsZero() || !quantity.GreaterThan(most) {`,
-		`if MUTANT || most.IsZero() || !quantity.GreaterThan(most) {`}},
-	"lasting: rejected sale is not halved": {{"strategy/trader/parts.go",
+	"lasting: sale above the maximum is not divided": {{"strategy/trader/position.go",
+		`if limit.IsZero() || !quantity.GreaterThan(limit) {`,
+		`if MUTANT || limit.IsZero() || !quantity.GreaterThan(limit) {`}},
+	"lasting: rejected sale is not halved": {{"strategy/trader/executor_outcomes.go",
 		`if !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) ||`,
 		`if MUTANT || !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) ||`}},
 	"lasting: lowered limit leaves buy orders": {{"node/trading/standing.go",
@@ -342,9 +342,9 @@ var lastingMutants = mutanttest.Mutants{
 			return nil
 		}
 		for _, id := range b.Revoke(now, reasons) {`}},
-	"lasting: pause leaves buy orders": {{"strategy/trader/budget.go",
-		`if !b.mayBuy() {`,
-		`if !b.mayBuy() && !(MUTANT && b.settings.MayBuy(b.conditions) && !b.leaving) {`}},
+	"lasting: pause leaves buy orders": {{"strategy/trader/planner.go",
+		`if !pl.executor.mayBuy() {`,
+		`if !pl.executor.mayBuy() && !(MUTANT && pl.settings.MayBuy(pl.conditions) && !pl.leaving) {`}},
 	"lasting: evidence never expires": {{"strategy/audit/evidence.go",
 		`case !e.Checked && (e.Failed || !young):`,
 		`case !e.Checked && (e.Failed || !young) && !MUTANT:`}},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -60,7 +61,11 @@ func (t *Trader) AwaitPlaced(ctx context.Context, orders []trader.Requested) (st
 		answered := true
 		err := t.Do(ctx, func(b *trader.Book, _ exchange.Micros) error {
 			for _, o := range orders {
-				last = *o.Position.Clone()
+				p := t.Position(o.Position)
+				if p == nil {
+					return trader.ErrEnded
+				}
+				last = *p.Clone()
 				done, err := placed(&last, o.ClientID, b.Refusal())
 				if err != nil {
 					return err
@@ -83,8 +88,26 @@ func (t *Trader) AwaitPlaced(ctx context.Context, orders []trader.Requested) (st
 	}
 }
 
+// keepEndedFor is how long Position finds an ended position. Requests time out long before that.
+const keepEndedFor = 2 * exchange.Minute
+
+// Position returns an open or recently ended position, or nil. Call it only within Do.
+func (t *Trader) Position(number int64) *strategy.Position {
+	return cmp.Or(t.book.Position(number), t.recent[number])
+}
+
+// keepEnded keeps the ended positions of a step, which the book forgets.
+func (t *Trader) keepEnded(step *strategy.Step) {
+	maps.DeleteFunc(t.recent, func(_ int64, p *strategy.Position) bool { return p.End+keepEndedFor < step.Time })
+	for _, p := range step.Positions {
+		if p.End != 0 {
+			t.recent[p.Number] = p.Clone()
+		}
+	}
+}
+
 // placed reports whether the exchange has accepted an order of a position. The error says why it never will.
-func placed(p *strategy.Position, clientID, refusal string) (bool, error) {
+func placed(p *strategy.Position, clientID string, refusal error) (bool, error) {
 	i := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == clientID })
 	switch {
 	case i >= 0 && (p.Orders[i].Live() || p.Orders[i].ExecutedQuantity.Sign() > 0):
@@ -98,7 +121,7 @@ func placed(p *strategy.Position, clientID, refusal string) (bool, error) {
 	}):
 		return false, nil // it waits for the outcome of another order, such as a stop-loss that is being cancelled
 	default:
-		return false, errors.New(cmp.Or(refusal, errNotPlaced.Error()))
+		return false, cmp.Or(refusal, errNotPlaced)
 	}
 }
 

@@ -77,3 +77,23 @@ func (f *fixture) request(r strategy.Request) (orders []trader.Requested) {
 	}
 	return orders
 }
+
+// The book reuses the memory of ended positions.
+func TestRepeatedRequestKeepsItsPositionAfterItHasEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := start(t, func(f *fixture) { f.definition = &manual.Definition })
+		f.trade("0.4")
+		buy := strategy.Request{ID: "a", Side: exchange.Buy, Quantity: decimal.New(100, 0)}
+		var orders [][]trader.Requested
+		for _, r := range []strategy.Request{buy, buy, {Side: exchange.Sell}, {Side: exchange.Buy, Quantity: decimal.New(200, 0)}} {
+			orders = append(orders, f.request(r))
+			time.Sleep(time.Second) // the fake clock: until the order is filled
+		}
+		if p, err := f.trader.AwaitPlaced(t.Context(), orders[1]); err != nil || p.Number != 0 || p.End == 0 {
+			t.Errorf("got %+v, %v; want the ended position 0", p, err)
+		}
+		if err := f.stop(); !errors.Is(err, errStop) {
+			t.Errorf("run: %v", err)
+		}
+	})
+}

@@ -251,7 +251,7 @@ func TestTraderBuysAndSells(t *testing.T) {
 		if p := f.log.last(t); !p.Last(exchange.Buy, 0).Done() || !p.Last(exchange.Sell, 0).Live() {
 			t.Errorf("position after its buy was filled: %+v", p)
 		}
-		if s := f.trader.Status(); s.Book != "naive" || s.Problem != "" || len(s.Positions) == 0 {
+		if s := f.trader.Status(); s.Book != "naive" || len(s.Blockers) > 0 || len(s.Positions) == 0 {
 			t.Errorf("status %+v", s)
 		}
 		if err := f.stop(); !errors.Is(err, errStop) {

@@ -141,7 +141,7 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 			return err
 		}
 	}
-	if p.End != 0 && len(p.Orders) > 0 && !slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return !trader.LostPlace(&o) }) {
+	if p.End != 0 && len(p.Orders) > 0 && !slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return !trader.LostSlot(&o) }) {
 		_, err := tx.Exec(ctx, "DELETE FROM positions"+key, p.Symbol, p.Book, p.Number)
 		return err
 	}

@@ -98,7 +98,7 @@ func (f *follower) isWorn(p *strategy.Position, in *strategy.Input) bool {
 // liveOrder returns the order of a task that is open or may be, or nil.
 func liveOrder(p *strategy.Position) *strategy.Order {
 	for i := 0; p != nil && i < len(p.Orders); i++ {
-		if o := &p.Orders[i]; o.Live() && o.Leg <= strategy.MaxLeg {
+		if o := &p.Orders[i]; o.Live() && o.Role() == strategy.RoleStrategy {
 			return o
 		}
 	}
@@ -108,7 +108,7 @@ func liveOrder(p *strategy.Position) *strategy.Order {
 // freeLeg returns the leg after those that have executed something.
 func freeLeg(p *strategy.Position, side exchange.Side) (leg int) {
 	for i := 0; p != nil && i < len(p.Orders); i++ {
-		if o := &p.Orders[i]; o.Side == side && o.Leg <= strategy.MaxLeg && o.ExecutedQuantity.Sign() > 0 {
+		if o := &p.Orders[i]; o.Side == side && o.Role() == strategy.RoleStrategy && o.ExecutedQuantity.Sign() > 0 {
 			leg = max(leg, o.Leg+1)
 		}
 	}

@@ -131,7 +131,7 @@ func (m manual) sell(in *strategy.Input, orders []order, r *strategy.Request) ([
 			}
 		}
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Side == exchange.Sell && o.Leg <= strategy.MaxLeg && o.ExecutedQuantity.Sign() > 0 {
+			if o := &p.Orders[i]; o.Side == exchange.Sell && o.Role() == strategy.RoleStrategy && o.ExecutedQuantity.Sign() > 0 {
 				leg = max(leg, o.Leg+1)
 			}
 		}
@@ -162,7 +162,7 @@ func (m manual) sell(in *strategy.Input, orders []order, r *strategy.Request) ([
 func selling(p *strategy.Position) decimal.Decimal {
 	q := decimal.Zero
 	for i := range p.Orders {
-		if o := &p.Orders[i]; o.Leg <= strategy.MaxLeg {
+		if o := &p.Orders[i]; o.Role() == strategy.RoleStrategy {
 			q = q.Add(o.Unsold())
 		}
 	}

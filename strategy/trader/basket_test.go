@@ -22,8 +22,8 @@ func TestBookWaitsQuietlyForAPlace(t *testing.T) {
 	d.trade(1, "1")
 	d.trade(2, "1")
 	d.want()
-	if d.Problem() != "" || len(d.Positions()) > 0 {
-		t.Errorf("problem %q and positions %+v, want none", d.Problem(), d.Positions())
+	if d.Blockers().String() != "" || len(d.Positions()) > 0 {
+		t.Errorf("problem %q and positions %+v, want none", d.Blockers().String(), d.Positions())
 	}
 	d.SetConditions(d.now, strategy.Conditions{})
 	d.want("commit", "send 0-0-b0-1")
@@ -77,8 +77,8 @@ func TestLostPlaceIsNoProblem(t *testing.T) {
 		d.Refused(refused)
 		d.Committed(d.now)
 		d.want("commit")
-		if d.Problem() != "" || len(d.Positions()) > 0 {
-			t.Fatalf("problem %q and positions %+v, want none", d.Problem(), d.Positions())
+		if d.Blockers().String() != "" || len(d.Positions()) > 0 {
+			t.Fatalf("problem %q and positions %+v, want none", d.Blockers().String(), d.Positions())
 		}
 	}
 }

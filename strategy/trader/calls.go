@@ -12,28 +12,41 @@ import (
 // left pending gets the same time: it may have been sent, with that answer on the way.
 const giveUpAfter = exchange.Minute
 
+// schedule is the timing of a request that is repeated until it succeeds.
+type schedule struct {
+	at              exchange.Micros // when the next attempt is due
+	delay, maxDelay exchange.Micros // after a failure; it doubles each time
+	busy            bool            // an action was requested and its outcome is not known
+}
+
+// hasten makes the request due at a time, unless it is due earlier.
+func (s *schedule) hasten(at exchange.Micros) { s.at = min(s.at, at) }
+
+func (s *schedule) retry(now exchange.Micros) {
+	s.busy, s.at, s.delay = false, now+s.delay, min(2*s.delay, s.maxDelay)
+}
+
 // calls has the requests with which a book cancels orders and finds out their outcome, at most one for each order. The
 // zero value has none.
 type calls struct {
 	list []call
 }
 
-// call is a request to the exchange about an order, repeated until it succeeds.
+// call is a request to the exchange about an order.
 type call struct {
+	schedule
 	kind     ActionKind // Cancel, Query or Fills
 	clientID string
-	since    exchange.Micros // when the first one was due
-	at       exchange.Micros // when the next one is due
-	pause    exchange.Micros // after a failure
-	busy     bool            // an action was requested and its outcome is not known
-	asked    exchange.Micros // when it was requested
+	since    exchange.Micros // when the first attempt was due
+	asked    exchange.Micros // when the latest one was requested
 	last     bool            // the order is given up if it is not found once more
 }
 
-// The pauses between the attempts of a call double.
 const (
-	firstCallPause = exchange.Second / 2
-	maxCallPause   = 10 * exchange.Second
+	firstCallDelay    = exchange.Second / 2
+	maxCallDelay      = 10 * exchange.Second
+	firstBalanceDelay = 5 * exchange.Second // fills must reach the log between two reads, or they look like missing coins
+	maxBalanceDelay   = exchange.Minute
 )
 
 // request requests a call about an order, in place of the current one.
@@ -46,7 +59,7 @@ func (s *calls) request(kind ActionKind, clientID string, at exchange.Micros) {
 		c.hasten(at)
 		return
 	}
-	c.kind, c.at, c.pause, c.busy = kind, at, firstCallPause, false
+	c.kind, c.schedule = kind, schedule{at: at, delay: firstCallDelay, maxDelay: maxCallDelay}
 }
 
 // of returns the call about an order, or nil. It is valid until a call is requested or ended.
@@ -70,8 +83,7 @@ func (s *calls) end(clientID string, kinds ...ActionKind) {
 func (s *calls) start(now exchange.Micros, perform func(kind ActionKind, clientID string)) exchange.Micros {
 	next := Never
 	for i := range s.list {
-		c := &s.list[i]
-		switch {
+		switch c := &s.list[i]; {
 		case c.busy:
 		case c.at > now:
 			next = min(next, c.at)
@@ -81,15 +93,6 @@ func (s *calls) start(now exchange.Micros, perform func(kind ActionKind, clientI
 		}
 	}
 	return next
-}
-
-// hasten makes the call due at a time, unless it is due earlier.
-func (c *call) hasten(at exchange.Micros) { c.at = min(c.at, at) }
-
-// retry repeats the call after a pause.
-func (c *call) retry(now exchange.Micros) {
-	c.busy, c.at = false, now+c.pause
-	c.pause = min(2*c.pause, maxCallPause)
 }
 
 // cancelFailed schedules what follows a cancellation that has failed. gone reports whether the exchange has no such open
@@ -116,9 +119,43 @@ func (c *call) queryFailed(now exchange.Micros, o *strategy.Order, notFound bool
 			c.hasten(max(now, deadline))
 		}
 	case !c.last:
-		c.kind, c.last, c.busy, c.at, c.pause = Cancel, true, false, now, firstCallPause
+		c.kind, c.last, c.busy, c.at, c.delay = Cancel, true, false, now, firstCallDelay
 	default:
 		return true
 	}
 	return false
+}
+
+// balanceReads schedules the reads of the base asset's balance while positions have a shortage.
+type balanceReads struct {
+	schedule
+	needed bool
+}
+
+// request schedules a read after a sale that the balance did not cover. first reports whether that is new for its position.
+func (r *balanceReads) request(now exchange.Micros, first bool) {
+	if !r.needed {
+		r.needed, r.schedule = true, schedule{at: now, delay: firstBalanceDelay, maxDelay: maxBalanceDelay}
+	} else if first {
+		r.hasten(now + firstBalanceDelay)
+	}
+}
+
+// start calls read if a read is due, and returns when the next one is.
+func (r *balanceReads) start(now exchange.Micros, read func()) exchange.Micros {
+	switch {
+	case !r.needed || r.busy:
+		return Never
+	case now < r.at:
+		return r.at
+	}
+	r.busy = true
+	read()
+	return Never
+}
+
+// done ends a read that has succeeded. again reports whether another one is needed.
+func (r *balanceReads) done(now exchange.Micros, again bool) {
+	r.retry(now)
+	r.needed = again
 }

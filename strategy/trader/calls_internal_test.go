@@ -72,7 +72,7 @@ func TestOrderIsNotGivenUpWithoutAnAnswer(t *testing.T) {
 		_, next := started(&s, now)
 		now, pause = next, next-now
 	}
-	if now <= giveUpAfter || pause != maxCallPause {
-		t.Errorf("pause of %d at %d, want %d after the deadline", pause, now, maxCallPause)
+	if now <= giveUpAfter || pause != maxCallDelay {
+		t.Errorf("pause of %d at %d, want %d after the deadline", pause, now, maxCallDelay)
 	}
 }

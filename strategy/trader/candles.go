@@ -2,6 +2,7 @@ package trader
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"hedgehog/exchange"
@@ -20,8 +21,7 @@ type CandleSet struct {
 }
 
 // Missing returns the series that the strategy needs before it can decide. Pass their candles to Book.LoadCandles.
-func (c *CandleSet) Missing() []strategy.Series {
-	var missing []strategy.Series
+func (c *CandleSet) Missing() (missing []strategy.Series) {
 	for _, s := range c.series {
 		if !s.complete() {
 			missing = append(missing, s.Series)
@@ -100,7 +100,8 @@ func (c *CandleSet) load(now exchange.Micros, of strategy.Series, candles []exch
 		switch {
 		case s.Series != of || s.complete():
 		case s.Symbol != "":
-			s.loadOther(now, candles)
+			s.start = exchange.CandleStart(now, s.Minutes)
+			s.loadClosed(candles, s.start)
 		case !s.load(candles):
 			return false
 		}
@@ -183,4 +184,45 @@ func (c *CandleSet) upcomingInputs(n int, price exchange.Units) []strategy.Input
 	}
 	c.inputs, c.views = inputs, views
 	return inputs
+}
+
+// CandleBuilder builds the candles of one length from past trades, as a book does.
+type CandleBuilder struct{ series *series }
+
+// NewCandleBuilder returns a builder of candles with a length in minutes.
+func NewCandleBuilder(minutes int) CandleBuilder {
+	s := newSeries(strategy.Series{Minutes: minutes})
+	s.keep = math.MaxInt
+	return CandleBuilder{s}
+}
+
+// Add adds the next trades.
+func (b CandleBuilder) Add(trades []exchange.Trade) {
+	for i := range trades {
+		b.series.add(&trades[i])
+	}
+}
+
+// Closed returns all candles but the current one. Their Time is 0 before the first trade.
+func (b CandleBuilder) Closed() strategy.Candles { return b.series.from(0) }
+
+// Preload gives the series of the builder's length the candles before now. In a backtest it takes the place of
+// Book.LoadCandles, and is called before the first trade.
+func (c *CandleSet) Preload(now exchange.Micros, b CandleBuilder) {
+	if b.series.start == 0 {
+		return
+	}
+	b.series.closeUntil(now)
+	closed := b.Closed()
+	closed = closed.Between(now, now, b.series.Minutes)
+	for _, s := range c.series {
+		if s.Symbol != "" || s.Minutes != b.series.Minutes {
+			continue
+		}
+		own := *s
+		*s = *b.series
+		s.Series, s.keep = own.Series, own.keep
+		s.open, s.high, s.low = slices.Clone(closed.Open), slices.Clone(closed.High), slices.Clone(closed.Low)
+		s.close, s.volume = slices.Clone(closed.Close), slices.Clone(closed.Volume)
+	}
 }

@@ -1,13 +1,15 @@
 package trader
 
 import (
+	"cmp"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
 // exitRules are the exits of a book at one moment. They say at which prices and times a position is sold. They place and
-// cancel no orders: Book.checkExits and Book.protect do.
+// cancel no orders: planner.checkExits and planner.protect do.
 type exitRules struct {
 	*strategy.Exits
 	halt   strategy.HaltLevel
@@ -37,12 +39,8 @@ func (e exitRules) due(p *position) strategy.ExitReason {
 
 // exchangeStops reports whether orders at the exchange sell the position at its stop-loss.
 func (e exitRules) exchangeStops(p *position) bool {
-	for i := range p.Orders {
-		if o := &p.Orders[i]; e.lags(p, o) && e.price.GreaterThan(o.StopPrice) {
-			return false
-		}
-	}
-	return p.Covered(e.symbol, e.price)
+	untriggered := func(o *strategy.Order) bool { return e.lags(p, o) && e.price.GreaterThan(o.StopPrice) }
+	return !p.has(untriggered) && p.Covered(e.symbol, e.price)
 }
 
 // stopPrice returns the price of a position's resting stop-loss.
@@ -50,13 +48,18 @@ func (e exitRules) stopPrice(p *position) decimal.Decimal {
 	return e.symbol.FloorPrice(p.StopLoss(e.Exits))
 }
 
-// stopOrder returns the stop-loss for a quantity of a position.
-func (e exitRules) stopOrder(p *position, quantity decimal.Decimal) exchange.OrderRequest {
-	return exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: quantity, StopPrice: e.stopPrice(p)}
+// targetPrice returns the price of a position's resting take-profit.
+func (e exitRules) targetPrice(p *position) decimal.Decimal {
+	return e.symbol.LimitPrice(exchange.Sell, p.TakeProfit(e.Exits))
 }
 
-// trackHigh updates the highest price of a position, if anything needs it. It reports whether the log is to get it, which
-// it does whenever the trailing stop has moved by a tenth of its distance.
+// lags reports whether o is a live stop order below the position's own stop. The node watches the difference.
+func (e exitRules) lags(p *position, o *strategy.Order) bool {
+	return p.Stop.Sign() > 0 && isLiveStop(o) && o.StopPrice.LessThan(p.Stop) && o.StopPrice.LessThan(e.stopPrice(p))
+}
+
+// trackHigh updates the highest price of a position, if anything needs it. It reports whether to commit it:
+// whenever the trailing stop has moved by a tenth of its distance.
 func (e exitRules) trackHigh(p *position) (store bool) {
 	if !e.tracksHigh() || !e.price.GreaterThan(p.High) {
 		return false
@@ -79,11 +82,7 @@ func (e exitRules) isLeftBehind(o *strategy.Order) bool {
 
 // partialUntil returns when an order that is left behind is cancelled.
 func (e exitRules) partialUntil(o *strategy.Order) exchange.Micros {
-	timeout := partialTimeout
-	if e.BuyTimeout > 0 {
-		timeout = min(timeout, e.BuyTimeout.Micros())
-	}
-	return o.UpdateTime + timeout
+	return o.UpdateTime + min(partialTimeout, cmp.Or(e.BuyTimeout.Micros(), Never))
 }
 
 // narrow narrows q to the trades at which no exit applies to the position.
@@ -117,20 +116,20 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 	}
 }
 
-// narrowToStops narrows q to the trades at which Book.protect changes nothing.
+// narrowToStops narrows q to the trades at which planner.protect changes nothing.
 func (e exitRules) narrowToStops(q *skipRange, p *position) {
 	if !p.HasStopLoss(e.Exits) {
 		return
 	}
-	if p.buying() && e.now < p.filled+fillPause {
-		q.until = min(q.until, p.filled+fillPause)
+	if p.filling(e.now) {
+		q.until = min(q.until, p.lastFill+settleDelay)
 	}
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if e.now < o.SendBy+movePause && e.lags(p, o) {
-			q.until = min(q.until, o.SendBy+movePause)
+		if e.now < o.SendBy+moveDelay && e.lags(p, o) {
+			q.until = min(q.until, o.SendBy+moveDelay)
 		}
-		if o.Side == exchange.Sell && o.Live() && o.Type.HasPrice() && !p.order(o.Pair).Live() && !o.Price.GreaterThan(e.price) {
+		if isLiveSale(o) && o.Type.HasPrice() && !p.order(o.Pair).Live() && !o.Price.GreaterThan(e.price) {
 			q.below(o.Price) // then it can have a stop-loss again
 		}
 	}
@@ -139,8 +138,7 @@ func (e exitRules) narrowToStops(q *skipRange, p *position) {
 // needsCandles reports whether the trader itself may act on a position when any candle closes: it is being closed, or it
 // lacks an exit at the exchange that it could get at another price, because it is worth too little now, for example.
 func (e exitRules) needsCandles(p *position) bool {
-	stop := p.has(func(o *strategy.Order) bool { return o.Type.HasStopPrice() && o.Live() })
-	return p.Exit != "" || p.HasStopLoss(e.Exits) && !stop || p.HasTakeProfit(e.Exits) && !p.selling()
+	return p.Exit != "" || p.HasStopLoss(e.Exits) && !p.has(isLiveStop) || p.HasTakeProfit(e.Exits) && !p.selling()
 }
 
 // hitsBoth reports whether prices from low to high reach a stop and a target of a position, and returns its highest stop.
@@ -155,10 +153,40 @@ func (e exitRules) hitsBoth(p *position, low, high decimal.Decimal) (stop decima
 	if e.TrailingStop.Sign() > 0 {
 		stop = decimal.Max(stop, e.TrailingStopPrice(p.High))
 	}
-	reached := p.HasTakeProfit(e.Exits) && !high.LessThan(p.TakeProfit(e.Exits))
-	for i := range p.Orders {
-		o := &p.Orders[i]
-		reached = reached || o.Side == exchange.Sell && o.Live() && o.Type.HasPrice() && high.GreaterThan(o.Price)
-	}
+	fills := func(o *strategy.Order) bool { return isLiveSale(o) && o.Type.HasPrice() && high.GreaterThan(o.Price) }
+	reached := p.HasTakeProfit(e.Exits) && !high.LessThan(p.TakeProfit(e.Exits)) || p.has(fills)
 	return stop, reached && !low.GreaterThan(stop)
+}
+
+// skipRange describes the trades that change nothing: those at a price from low to high, before the time until.
+type skipRange struct {
+	scale     exchange.Scale // of the symbol's prices
+	low, high exchange.Units
+	highest   exchange.Units // higher prices only move trailing stops
+	until     exchange.Micros
+	known     bool // Book.nextSkipRange has computed it; before that, until covers only calls
+}
+
+// below excludes trades at a price lower than p. 0: none.
+func (q *skipRange) below(p decimal.Decimal) {
+	if p.Sign() > 0 {
+		q.low = q.low.Max(q.scale.Units(q.scale.Ceil(p)))
+	}
+}
+
+// above excludes trades at a price higher than p. 0: none.
+func (q *skipRange) above(p decimal.Decimal) {
+	if p.Sign() > 0 {
+		q.high = q.high.Min(q.scale.Units(q.scale.Floor(p)))
+	}
+}
+
+// downTo excludes trades at a price of p or lower.
+func (q *skipRange) downTo(p decimal.Decimal) {
+	q.low = q.low.Max(q.scale.Units(q.scale.Floor(p) + 1))
+}
+
+// upTo excludes trades at a price of p or higher.
+func (q *skipRange) upTo(p decimal.Decimal) {
+	q.high = q.high.Min(q.scale.Units(q.scale.Ceil(p) - 1))
 }

@@ -85,8 +85,8 @@ func TestRefusedOrderIsTriedAgainLater(t *testing.T) {
 	d.Actions()
 	d.Refused(map[string]*strategy.Refusal{step.Orders[0]: {Kind: risk.Budget, Text: "budget: too much"}})
 	d.Committed(d.now)
-	if got := d.drain(); strings.Contains(got, "send") || d.Problem() != "budget: too much" {
-		t.Errorf("actions after the refusal: %q; problem %q", got, d.Problem())
+	if got := d.drain(); strings.Contains(got, "send") || d.Blockers().String() != "budget: too much" {
+		t.Errorf("actions after the refusal: %q; problem %q", got, d.Blockers().String())
 	}
 	if len(d.Positions()) != 0 {
 		t.Errorf("positions %+v, want none without an order", d.Positions())

@@ -45,22 +45,15 @@ func ClusterPrefix(cluster string) string {
 // String returns the client order id, for example "k3f9a-1-x7b2qz-2s-0-b0-1". It has at most 36
 // characters for up to two billion positions.
 func (id OrderID) String() string {
-	b := make([]byte, 0, 36)
-	b = append(b, id.Prefix...)
-	b = append(b, separator...)
-	b = strconv.AppendInt(b, id.Number, base)
-	b = append(b, separator...)
-	b = strconv.AppendInt(b, int64(id.Lot), base)
-	b = append(b, separator...)
+	side := separator + "s"
 	if id.Side == exchange.Buy {
-		b = append(b, 'b')
-	} else {
-		b = append(b, 's')
+		side = separator + "b"
 	}
-	b = strconv.AppendInt(b, int64(id.Leg), base)
-	b = append(b, separator...)
-	b = strconv.AppendInt(b, int64(id.Attempt), base)
-	return string(b)
+	b := append(make([]byte, 0, 36), id.Prefix...)
+	b = strconv.AppendInt(append(b, separator...), id.Number, base)
+	b = strconv.AppendInt(append(b, separator...), int64(id.Lot), base)
+	b = strconv.AppendInt(append(b, side...), int64(id.Leg), base)
+	return string(strconv.AppendInt(append(b, separator...), int64(id.Attempt), base))
 }
 
 // ErrForeignID is returned for a client order id that no trader has chosen.
@@ -72,14 +65,9 @@ func ParseOrderID(text string) (OrderID, error) {
 	if len(fields) != 7 || len(fields[5]) < 2 {
 		return OrderID{}, ErrForeignID
 	}
-	id := OrderID{Prefix: strings.Join(fields[:3], separator)}
-	switch fields[5][0] {
-	case 'b':
+	id := OrderID{Prefix: strings.Join(fields[:3], separator), Side: exchange.Sell}
+	if fields[5][0] == 'b' { // other letters than b and s fail the comparison below
 		id.Side = exchange.Buy
-	case 's':
-		id.Side = exchange.Sell
-	default:
-		return OrderID{}, ErrForeignID
 	}
 	var numbers [4]int64
 	for i, field := range []string{fields[3], fields[4], fields[5][1:], fields[6]} {
@@ -94,4 +82,19 @@ func ParseOrderID(text string) (OrderID, error) {
 		return OrderID{}, ErrForeignID
 	}
 	return id, nil
+}
+
+// Generation returns the generation of the cluster in which the order was sent.
+func (id OrderID) Generation() int64 { return generationOf(id.Prefix) }
+
+// SameBook reports whether two prefixes differ in the generation at most.
+func SameBook(a, b string) bool {
+	x, y := strings.Split(a, separator), strings.Split(b, separator)
+	return x[0] == y[0] && x[2] == y[2]
+}
+
+// generationOf returns the generation in a prefix.
+func generationOf(prefix string) int64 {
+	n, _ := strconv.ParseInt(strings.Split(prefix, separator)[1], base, 64) // Prefix has written it
+	return n
 }

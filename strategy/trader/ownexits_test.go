@@ -123,7 +123,7 @@ func TestOwnExitsWaitForTheUpgrade(t *testing.T) {
 		d.SetConditions(d.now, strategy.Conditions{Version: strategy.V03})
 		d.trade(1, "1")
 		d.want()
-		if got := d.Problem(); !strings.Contains(got, "the script uses "+want) || !strings.Contains(got, "upgrade all nodes") {
+		if got := d.Blockers().String(); !strings.Contains(got, "the script uses "+want) || !strings.Contains(got, "upgrade all nodes") {
 			t.Errorf("problem %q, want one that names %s and the upgrade", got, want)
 		}
 		d.SetConditions(d.now, strategy.Conditions{})

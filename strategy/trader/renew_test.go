@@ -148,8 +148,8 @@ func TestLegsOfTheNextHundredRenewThePosition(t *testing.T) {
 
 	first = 100
 	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V03})
-	if d.want(); !strings.Contains(d.Problem(), "upgrade all nodes") {
-		t.Errorf("problem %q beside nodes of an earlier release", d.Problem())
+	if d.want(); !strings.Contains(d.Blockers().String(), "upgrade all nodes") {
+		t.Errorf("problem %q beside nodes of an earlier release", d.Blockers().String())
 	}
 	d.SetConditions(d.now, strategy.Conditions{})
 	d.want("commit", "send 1-0-b0-1")

@@ -165,8 +165,8 @@ func TestPositionAboveTheMaximumIsWatchedAndSoldInParts(t *testing.T) {
 		d.want("commit", "send 0-0-b0-1")
 		d.filled("0-0-b0-1")
 		d.want("commit")
-		if d.Problem() != "" {
-			t.Errorf("problem %q, want none", d.Problem())
+		if d.Blockers().String() != "" {
+			t.Errorf("problem %q, want none", d.Blockers().String())
 		}
 		d.trade(2, "0.8")
 		if sold, took := d.sellAll("0"); fmt.Sprint(sold) != want || took > 0 {
@@ -297,8 +297,8 @@ func TestOCOThatThePriceHasOvertakenIsNoProblem(t *testing.T) {
 	d.want("commit", "send 0-0-s0-1")
 	d.SendFailed(d.now, d.id("0-0-s0-1"), errors.Join(exchange.ErrOrderRejected, exchange.ErrPriceReached))
 	d.want("commit", "send 0-0-s0-2")
-	if o := d.orders["0-0-s0-2"]; o.Type != exchange.Limit || d.Problem() != "" {
-		t.Errorf("order %+v and problem %q, want a limit order and none", o, d.Problem())
+	if o := d.orders["0-0-s0-2"]; o.Type != exchange.Limit || d.Blockers().String() != "" {
+		t.Errorf("order %+v and problem %q, want a limit order and none", o, d.Blockers().String())
 	}
 }
 

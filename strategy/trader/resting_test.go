@@ -65,7 +65,7 @@ func TestStopLossTakesThePlaceThatAnotherBookHasFreed(t *testing.T) {
 	update(13, exchange.Filled)
 	b.want("commit", "send 0-0-s2t-1")
 	b.SendFailed(b.now, b.orders["0-0-s2t-1"].ClientID, &exchange.FilterError{Symbol: "XRPUSDT", Filter: "MAX_NUM_ALGO_ORDERS"})
-	if b.Problem() != "" {
-		t.Errorf("problem %q, want none if another book has taken the place", b.Problem())
+	if b.Blockers().String() != "" {
+		t.Errorf("problem %q, want none if another book has taken the place", b.Blockers().String())
 	}
 }

@@ -28,8 +28,8 @@ func TestRevokedGridGivesUpItsPlace(t *testing.T) {
 	d.now += strategy.Minute.Micros()
 	d.TimerFired(d.now)
 	d.want()
-	if d.Problem() != "" || len(d.Positions()) > 0 {
-		t.Errorf("problem %q and positions %+v, want none", d.Problem(), d.Positions())
+	if d.Blockers().String() != "" || len(d.Positions()) > 0 {
+		t.Errorf("problem %q and positions %+v, want none", d.Blockers().String(), d.Positions())
 	}
 }
 
@@ -44,8 +44,8 @@ func TestRevokedOrderIsTriedAgainAfterAPause(t *testing.T) {
 	d.want("cancel 1-1-b0-1")
 	d.canceled("1-1-b0-1", "0")
 	d.want("commit")
-	if d.Problem() != reason.Error() {
-		t.Errorf("problem %q, want %q", d.Problem(), reason)
+	if d.Blockers().String() != reason.Error() {
+		t.Errorf("problem %q, want %q", d.Blockers().String(), reason)
 	}
 	d.now += strategy.Minute.Micros()
 	d.TimerFired(d.now)

@@ -10,7 +10,7 @@ import (
 
 // series builds the candles of a strategy.Series from the trades that the book sees, so that
 // candles and trades never overtake each other. load gives it the candles before the first trade.
-// Those of another symbol are all from loadOther, which is needed whenever one has closed.
+// Those of another symbol are all from loadClosed, which is needed whenever one has closed.
 type series struct {
 	strategy.Series
 	length exchange.Micros // of a candle
@@ -44,9 +44,8 @@ func (s *series) end() exchange.Micros {
 // add adds a trade and reports whether a candle has closed before it.
 func (s *series) add(t *exchange.Trade) (closed bool) {
 	if s.Symbol != "" {
-		if s.start != 0 && t.Time >= s.end() {
+		if closed = s.start != 0 && t.Time >= s.end(); closed {
 			s.start = 0 // the owner has to get the new candle
-			closed = true
 		}
 		return closed
 	}
@@ -112,11 +111,7 @@ func (s *series) load(candles []exchange.Candle) bool {
 	if s.start > current.StartTime {
 		return false
 	}
-	s.open, s.high, s.low, s.close, s.volume = nil, nil, nil, nil, nil
-	for i := range candles[:len(candles)-1] {
-		c := &candles[i]
-		s.append(c.Open.InexactFloat64(), c.High.InexactFloat64(), c.Low.InexactFloat64(), c.Close.InexactFloat64(), c.Volume.InexactFloat64())
-	}
+	s.loadClosed(candles[:len(candles)-1], Never)
 	units := func(d decimal.Decimal) exchange.Units {
 		u, _ := exchange.UnitsOf(d) // the exchange's prices fit
 		return u
@@ -142,12 +137,11 @@ func (s *series) complete() bool {
 	return len(s.close) >= s.Count && (s.Symbol == "" || s.start != 0)
 }
 
-// loadOther replaces all candles of another symbol by those of the exchange that have closed.
-func (s *series) loadOther(now exchange.Micros, candles []exchange.Candle) {
+// loadClosed replaces the closed candles with those that start before a time.
+func (s *series) loadClosed(candles []exchange.Candle, before exchange.Micros) {
 	s.open, s.high, s.low, s.close, s.volume = nil, nil, nil, nil, nil
-	s.start = exchange.CandleStart(now, s.Minutes)
 	for i := range candles {
-		if c := &candles[i]; c.StartTime < s.start {
+		if c := &candles[i]; c.StartTime < before {
 			s.append(c.Open.InexactFloat64(), c.High.InexactFloat64(), c.Low.InexactFloat64(), c.Close.InexactFloat64(), c.Volume.InexactFloat64())
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestBalanceIsReadWhileCoinsAreLacking(t *testing.T) {
-	var r balance
+	var r balanceReads
 	want := func(now exchange.Micros, wantRead bool, wantNext exchange.Micros) {
 		t.Helper()
 		read := false
@@ -16,17 +16,17 @@ func TestBalanceIsReadWhileCoinsAreLacking(t *testing.T) {
 		}
 	}
 	want(0, false, Never)
-	r.refused(0, true)
+	r.request(0, true)
 	want(0, true, Never)
 	want(0, false, Never)
 	r.done(0, true)
-	want(0, false, firstBalancePause)
-	want(firstBalancePause, true, Never)
-	r.retry(firstBalancePause)
-	r.refused(firstBalancePause, false)
-	want(firstBalancePause, false, 3*firstBalancePause)
-	r.refused(firstBalancePause, true)
-	want(2*firstBalancePause, true, Never)
-	r.done(2*firstBalancePause, false)
+	want(0, false, firstBalanceDelay)
+	want(firstBalanceDelay, true, Never)
+	r.retry(firstBalanceDelay)
+	r.request(firstBalanceDelay, false)
+	want(firstBalanceDelay, false, 3*firstBalanceDelay)
+	r.request(firstBalanceDelay, true)
+	want(2*firstBalanceDelay, true, Never)
+	r.done(2*firstBalanceDelay, false)
 	want(exchange.Minute, false, Never)
 }

@@ -99,7 +99,7 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 	rec.position = p.Clone()
 	for i := range p.Orders {
 		switch o := &p.Orders[i]; {
-		case o.State != strategy.Pending || o.Leg > strategy.MaxLeg: // not new, or not the strategy's
+		case o.State != strategy.Pending || o.Role() != strategy.RoleStrategy: // not new, or not the strategy's
 		case o.Side == exchange.Sell:
 			rec.exit = r.decision()
 		case p.Since == 0:

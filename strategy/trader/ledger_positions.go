@@ -64,11 +64,9 @@ func (s *positionSet) withNumber(number int64) *position {
 
 // find returns an order by its client order id, with its position, or nil.
 func (s *positionSet) find(clientID string) (*position, *strategy.Order) {
-	for _, list := range [...][]*position{s.open, s.ended} {
-		for _, p := range list {
-			if o := p.order(clientID); o != nil {
-				return p, o
-			}
+	for p := range s.all {
+		if o := p.order(clientID); o != nil {
+			return p, o
 		}
 	}
 	return nil, nil
@@ -93,22 +91,14 @@ func (s *positionSet) remove(p *position) {
 	s.views = slices.Delete(s.views, i, i+1)
 }
 
-// end moves a position that has ended from the open ones to the ended ones.
-func (s *positionSet) end(p *position) {
-	s.remove(p)
-	s.ended = append(s.ended, p)
-}
-
-// reopen moves a position whose End was cleared back to the open ones.
-func (s *positionSet) reopen(p *position) {
-	s.ended = slices.DeleteFunc(s.ended, func(o *position) bool { return o == p })
+// move moves a position between the open and the ended ones, after its End has changed.
+func (s *positionSet) move(p *position) {
+	if p.End != 0 {
+		s.remove(p)
+	} else {
+		s.ended = slices.DeleteFunc(s.ended, func(o *position) bool { return o == p })
+	}
 	s.insert(p)
-}
-
-// anyChanged reports whether a position has changed since takeChanged.
-func (s *positionSet) anyChanged() bool {
-	changed := func(p *position) bool { return p.changed }
-	return slices.ContainsFunc(s.open, changed) || slices.ContainsFunc(s.ended, changed)
 }
 
 // takeChanged returns the positions that have changed since the previous call, for the log. It then forgets the ended ones
@@ -123,7 +113,7 @@ func (s *positionSet) takeChanged() []*strategy.Position {
 	}
 	s.ended = slices.DeleteFunc(s.ended, func(p *position) bool {
 		settled := p.settled()
-		if settled && !p.lent {
+		if settled {
 			s.spare = p
 		}
 		return settled
@@ -135,7 +125,7 @@ func (s *positionSet) takeChanged() []*strategy.Position {
 func (s *positionSet) stops() (n int) {
 	for _, p := range s.open {
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Type.HasStopPrice() && o.Live() {
+			if isLiveStop(&p.Orders[i]) {
 				n++
 			}
 		}
@@ -143,12 +133,12 @@ func (s *positionSet) stops() (n int) {
 	return n
 }
 
-// committed returns the part of the budget that the open positions use.
-func (s *positionSet) committed() decimal.Decimal {
+// usedBudget returns the part of the budget that the open positions use.
+func (s *positionSet) usedBudget() decimal.Decimal {
 	for _, p := range s.open {
 		if p.changed || !p.counted {
 			s.used = s.used.Sub(p.used)
-			p.used, p.counted = p.committed(), true
+			p.used, p.counted = p.usedBudget(), true
 			s.used = s.used.Add(p.used)
 		}
 	}
@@ -176,8 +166,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 const lateSaleFor = 2 * giveUpAfter
 
 // lateSales returns what sell orders that were given up may have sold.
-func (s *positionSet) lateSales(now exchange.Micros) decimal.Decimal {
-	quantity := decimal.Zero
+func (s *positionSet) lateSales(now exchange.Micros) (quantity decimal.Decimal) {
 	for p := range s.all {
 		for i := range p.Orders {
 			if o := &p.Orders[i]; o.Side == exchange.Sell && o.State == strategy.Missing && now < o.SendBy+lateSaleFor {

@@ -16,18 +16,18 @@ func TestOnlyOpenPositionsHaveALotAndUseTheBudget(t *testing.T) {
 	s.insert(first)
 	wantBoth := func() {
 		t.Helper()
-		if len(s.views) != 2 || s.views[0] != &first.Position || s.ofLot(1) != first || len(s.ended) > 0 || s.committed().IntPart() != 30 {
-			t.Errorf("positions %+v use %s, want both by lot, and 30", s.views, s.committed())
+		if len(s.views) != 2 || s.views[0] != &first.Position || s.ofLot(1) != first || len(s.ended) > 0 || s.usedBudget().IntPart() != 30 {
+			t.Errorf("positions %+v use %s, want both by lot, and 30", s.views, s.usedBudget())
 		}
 	}
 	wantBoth()
 	first.End, first.changed = 1, true
-	s.end(first)
-	if len(s.views) != 1 || s.ofLot(1) != nil || s.withNumber(7) != first || s.committed().IntPart() != 20 {
-		t.Errorf("positions %+v use %s, want the second, and 20", s.views, s.committed())
+	s.move(first)
+	if len(s.views) != 1 || s.ofLot(1) != nil || s.withNumber(7) != first || s.usedBudget().IntPart() != 20 {
+		t.Errorf("positions %+v use %s, want the second, and 20", s.views, s.usedBudget())
 	}
 	first.End = 0
-	s.reopen(first)
+	s.move(first)
 	wantBoth()
 }
 
@@ -36,7 +36,7 @@ func TestOrderOfUnknownOutcomeUsesTheBudget(t *testing.T) {
 	buy := exchange.Order{Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(3, 0), OriginalQuantity: decimal.New(200, 0)}
 	var s positionSet
 	s.insert(&position{Position: strategy.Position{Orders: []strategy.Order{{Order: buy, State: strategy.Unknown}}}})
-	if used := s.committed(); used.IntPart() != 600 {
+	if used := s.usedBudget(); used.IntPart() != 600 {
 		t.Errorf("%s is in use, want 600", used)
 	}
 }
@@ -46,7 +46,7 @@ func TestEndedPositionIsKeptUntilItsOrdersAreSettled(t *testing.T) {
 	p := &position{changed: true, Position: strategy.Position{End: 1, Orders: []strategy.Order{late}}}
 	var s positionSet
 	s.insert(p)
-	if changed := s.takeChanged(); len(changed) != 1 || s.anyChanged() {
+	if changed := s.takeChanged(); len(changed) != 1 || len(s.takeChanged()) > 0 {
 		t.Errorf("changed %+v, want the position, once", changed)
 	}
 	found, o := s.find("a")
@@ -61,16 +61,15 @@ func TestEndedPositionIsKeptUntilItsOrdersAreSettled(t *testing.T) {
 
 func TestOnlyForgottenPositionsAreReused(t *testing.T) {
 	for name, tt := range map[string]struct {
-		state        strategy.OrderState
-		lent, reused bool
+		state  strategy.OrderState
+		reused bool
 	}{
 		"settled":          {state: strategy.Closed, reused: true},
 		"order can appear": {state: strategy.Missing},
-		"a user waits":     {state: strategy.Closed, lent: true},
 	} {
 		var s positionSet
 		ended := s.blank()
-		ended.End, ended.Held, ended.lent = 1, decimal.New(1, 0), tt.lent
+		ended.End, ended.Held = 1, decimal.New(1, 0)
 		ended.Orders = append(ended.Orders, strategy.Order{State: tt.state})
 		s.insert(ended)
 		s.takeChanged()

@@ -8,32 +8,32 @@ import (
 	"hedgehog/strategy"
 )
 
-func TestPausesDoubleUntilTheyAreForgotten(t *testing.T) {
-	s, buy := newPauses(), lotSide{0, exchange.Buy}
+func TestDelaysDoubleUntilTheyAreReset(t *testing.T) {
+	s, buy := newBackoff(), Operation{0, Buying}
 	var now exchange.Micros
 	for _, seconds := range []exchange.Micros{1, 2, 4, 8, 16, 32, 32} {
 		s.fail(buy, now)
 		if got := s.nextEnd() - now; got != seconds*exchange.Second {
-			t.Fatalf("pause of %d µs, want %d s", got, seconds)
+			t.Fatalf("delay of %d µs, want %d s", got, seconds)
 		}
-		if !s.waits(buy, now) || s.waits(lotSide{0, exchange.Sell}, now) || s.waits(lotSide{1, exchange.Buy}, now) {
-			t.Fatalf("pauses %v, want only the buy orders of lot 0 to wait", s.failures)
+		if !s.waits(buy, now) || s.waits(Operation{0, Selling}, now) || s.waits(Operation{1, Buying}, now) {
+			t.Fatalf("delays %v, want only the buy orders of lot 0 to wait", s.failures)
 		}
 		now = s.nextEnd()
-		if s.expire(now); s.anyWaits(now) || s.nextEnd() != Never {
-			t.Fatalf("pauses %v at %d, want none", s.failures, now)
+		if s.expire(now); s.scheduled(buy) || s.nextEnd() != Never {
+			t.Fatalf("delays %v at %d, want none", s.failures, now)
 		}
 	}
-	s.forget(buy)
-	if s.fail(buy, now); s.nextEnd() != now+firstPause {
-		t.Errorf("pause of %d µs, want the first one again", s.nextEnd()-now)
+	s.reset(buy)
+	if s.fail(buy, now); s.nextEnd() != now+firstDelay {
+		t.Errorf("delay of %d µs, want the first one again", s.nextEnd()-now)
 	}
 }
 
 func TestOrdersWithoutAFillDoNotDelayASale(t *testing.T) {
-	s := newPauses()
+	s := newBackoff()
 	for range maxUnfilled {
-		if s.throttled(exchange.Sell) {
+		if s.scheduled(Operation{AllLots, Selling}) {
 			t.Fatal("throttled too early")
 		}
 		s.countUnfilled(exchange.Sell, exchange.Minute)

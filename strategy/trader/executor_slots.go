@@ -2,13 +2,14 @@ package trader
 
 import (
 	"maps"
+	"math"
 	"strings"
 
 	"hedgehog/exchange"
 )
 
 // otherStops are the symbol's orders with a stop price that other books and the user have placed. They take the same
-// few places at the exchange as those of the book.
+// few slots at the exchange as those of the book.
 type otherStops struct {
 	// orders also has those that have ended since the latest Reconcile, because updates can arrive out of order.
 	orders map[int64]otherStop // by the exchange's id
@@ -20,7 +21,7 @@ type otherStop struct {
 	at    exchange.Micros // when that became known
 }
 
-// note takes the state of a stop order, and reports whether it has freed a place.
+// note takes the state of a stop order, and reports whether it has freed a slot.
 func (s *otherStops) note(now exchange.Micros, o *exchange.Order) (freed bool) {
 	ended := o.Status.Done()
 	before, known := s.orders[o.ID]
@@ -49,27 +50,34 @@ func (s *otherStops) forget(asOf exchange.Micros) {
 	})
 }
 
-// noteOther takes the state of an order that no position has, and reports whether it has freed a place for a stop.
-func (b *Book) noteOther(o *exchange.Order) (freed bool) {
-	if !o.Type.HasStopPrice() || strings.HasPrefix(o.ClientID, b.prefix+separator) { // the latter saves the parsing below
+// noteOther takes the state of an order that no position has, and reports whether it has freed a stop slot.
+func (x *executor) noteOther(o *exchange.Order) (freed bool) {
+	if !o.Type.HasStopPrice() || strings.HasPrefix(o.ClientID, x.prefix+separator) { // the latter saves the parsing below
 		return false
 	}
-	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, b.prefix) {
+	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, x.prefix) {
 		return false // a repeated update of an order that the book has replaced
 	}
-	if freed = b.others.note(b.in.Time, o); freed {
-		// Two books can try to take the same place. The one that was refused need not wait any longer.
-		b.pauses.forgetSide(restSide)
+	if freed = x.others.note(x.now, o); freed {
+		x.backoff.resetStops() // the book may have lost this slot to the other one
 	}
 	return freed
 }
 
-// countOthers replaces what was known of other stops before asOf with the orders that were open then.
-func (b *Book) countOthers(asOf exchange.Micros, open []exchange.Order) {
-	b.others.forget(asOf)
+// countOthers replaces what was known about other stops before asOf with the orders that were open then.
+func (x *executor) countOthers(asOf exchange.Micros, open []exchange.Order) {
+	x.others.forget(asOf)
 	for i := range open {
-		if _, o := b.positions.find(open[i].ClientID); o == nil {
-			b.noteOther(&open[i])
+		if _, o := x.ledger.positions.find(open[i].ClientID); o == nil {
+			x.noteOther(&open[i])
 		}
 	}
+}
+
+// freeStops returns how many more stop orders the exchange accepts for the symbol.
+func (x *executor) freeStops() int {
+	if limit := x.market.Symbol.Filters.MaxNumAlgoOrders; limit > 0 {
+		return limit - x.ledger.positions.stops() - x.others.open
+	}
+	return math.MaxInt
 }

@@ -1,0 +1,209 @@
+package trader
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// feed records where the book's price comes from. While the stream is silent or late, exits follow quotes: prices that were
+// requested from the exchange. The strategy sees only trades.
+type feed struct {
+	latest  exchange.Trade  // the latest one that was passed to Trade or Skip
+	arrived exchange.Micros // when the latest trade arrived; replayed trades have other times
+	traded  exchange.Micros // the time of the latest trade that was not late
+	quoted  exchange.Micros // the time of the latest quote
+}
+
+const (
+	// quoteLag is how far a quote can lag behind the trades.
+	quoteLag = 4 * exchange.Second
+	// maxDelay is the longest delay of a stream. Older trades are replayed ones, and count from their arrival.
+	maxDelay = exchange.Hour
+)
+
+// Trade takes the next trade. The strategy does not see a trade with a lower id than an earlier one, unless the ids have restarted.
+func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
+	if t.Time > b.feed.latest.Time {
+		if t.ID < b.feed.latest.ID {
+			b.in.TradeID = -1 // a repeated trade would be older, so the ids have restarted
+		}
+		b.feed.latest = t
+	}
+	closed := b.candles.add(&t)
+	if closed {
+		b.now = now
+		b.decide(strategy.CandleClosed)
+	}
+	if t.ID > b.in.TradeID || b.tick == 0 {
+		b.handleTrade(now, t)
+	}
+	if closed {
+		b.finish(now)
+	}
+}
+
+// handleTrade shows a trade to the exits, and then to the strategy.
+func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) {
+	previous := b.tick
+	b.in.TradeID, b.tick, b.feed.arrived = t.ID, t.Price, now
+	if t.Time < b.feed.quoted && b.feed.quoted-t.Time <= maxDelay {
+		// Exits keep the newer quote. To a trailing stop that it has raised, the late trade would look like a fall.
+		b.now = now
+		b.wakeStrategy()
+		b.tick = previous
+		b.finish(now)
+		return
+	}
+	b.feed.traded = t.Time
+	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until {
+		return
+	}
+	b.now = now
+	b.planner.checkExits()
+	b.wakeStrategy()
+	b.executor.backoff.expire(now)
+	b.finish(now)
+}
+
+// wakeStrategy lets the strategy decide if it has asked for a trade at the latest price.
+func (b *Book) wakeStrategy() {
+	b.syncPrice()
+	switch w := &b.plan.wake; {
+	case w.EveryTrade, b.now >= b.nextTimer(), w.Below.Sign() > 0 && b.price.LessThan(w.Below), w.Above.Sign() > 0 && b.price.GreaterThan(w.Above):
+		b.decide(strategy.Trade)
+	}
+}
+
+// nextTimer returns when the strategy decides without an event, or Never.
+func (b *Book) nextTimer() exchange.Micros {
+	return min(b.executor.backoff.nextEnd(), cmp.Or(b.plan.wake.At, Never))
+}
+
+// TimerFired is called when the time of SkipRange has come without a trade.
+func (b *Book) TimerFired(now exchange.Micros) {
+	b.now = now
+	b.planner.checkExits()
+	if now >= b.nextTimer() {
+		b.decide(strategy.Timer)
+	}
+	b.executor.backoff.expire(now)
+	b.finish(now)
+}
+
+// HasPrice reports whether the book knows a price, without which no exit works.
+func (b *Book) HasPrice() bool { return b.tick != 0 }
+
+// NeedsPrice reports whether the book has something to watch, but no price.
+func (b *Book) NeedsPrice() bool {
+	return b.tick == 0 && (len(b.ledger.positions.open) > 0 || b.planner.watchesRemainder() || b.followTasks)
+}
+
+// SetPrice takes the price and the time of the last trade before the book's start, unless it has seen a later one.
+func (b *Book) SetPrice(now, at exchange.Micros, price exchange.Units) {
+	if b.tick != 0 {
+		return
+	}
+	b.now, b.tick, b.feed.arrived, b.feed.traded = now, price, at, now
+	b.planner.checkExits()
+	if b.followTasks { // a quiet symbol must not hold up its basket
+		b.decide(strategy.Timer)
+	}
+	b.finish(now)
+}
+
+// Quote takes a price that the exchange has reported at a time, unless the book's price may be newer.
+func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
+	known := b.feed.traded
+	if b.feed.arrived-known > maxDelay {
+		known = b.feed.arrived
+	}
+	if price <= 0 || b.tick == 0 || price == b.tick || at <= max(known+quoteLag, b.feed.quoted) {
+		return
+	}
+	b.now, b.tick, b.feed.quoted = now, price, at
+	b.planner.checkExits()
+	b.finish(now)
+}
+
+// Candles returns the candles of the book's strategy.
+func (b *Book) Candles() *CandleSet { return &b.candles }
+
+// LoadCandles takes the exchange's latest candles for a missing series: MaxCandles, or its Count for another symbol, and the
+// current one. It reports false if they are out of date.
+func (b *Book) LoadCandles(now exchange.Micros, of strategy.Series, candles []exchange.Candle) bool {
+	b.now = now
+	if !b.candles.load(max(now, b.feed.latest.Time), of, candles) {
+		return false
+	}
+	b.decide(strategy.CandleClosed)
+	b.finish(now)
+	return true
+}
+
+// CandleWait returns the series that is complete last, if the strategy is on and waits for one.
+func (b *Book) CandleWait() CandleWait {
+	if b.settings.Status != strategy.On {
+		return CandleWait{}
+	}
+	return b.candles.wait(b.now)
+}
+
+// HitsBoth reports whether prices from low to high reach a stop and a target of one position, and returns the highest such stop.
+func (b *Book) HitsBoth(low, high decimal.Decimal) (stop decimal.Decimal, ok bool) {
+	for _, p := range b.ledger.positions.open {
+		if at, hit := b.planner.exits().hitsBoth(p, low, high); hit {
+			stop, ok = decimal.Max(stop, at), true
+		}
+	}
+	return stop, ok
+}
+
+// SkipRange returns which trades change nothing: those at a price from low to high, before until. If there are none, low is above high.
+func (b *Book) SkipRange() (low, high exchange.Units, until exchange.Micros) {
+	q := b.nextSkipRange()
+	return q.low, q.high.Min(q.highest), q.until
+}
+
+// OrderRange returns the prices between which a trade places and cancels no order.
+func (b *Book) OrderRange() (low, high exchange.Units) {
+	q := b.nextSkipRange()
+	return q.low, q.high
+}
+
+// Skip takes a batch of trades within SkipRange.
+func (b *Book) Skip(trades []exchange.Trade) {
+	if len(trades) > 0 {
+		last := &trades[len(trades)-1]
+		b.candles.addAll(trades)
+		b.in.TradeID, b.tick, b.feed.arrived, b.feed.latest = last.ID, last.Price, last.Time, *last
+	}
+}
+
+// nextSkipRange computes the skip range, once after each finish.
+func (b *Book) nextSkipRange() *skipRange {
+	q, wake := &b.skip, &b.plan.wake
+	if q.known {
+		return q
+	}
+	q.known, q.scale = true, b.market.Symbol.PriceScale()
+	q.high = q.scale.Units(math.MaxInt64)
+	q.highest = q.high
+	q.below(wake.Below)
+	q.above(wake.Above)
+	b.planner.narrow(q)
+	from := wake.Candle
+	offPlan := len(b.executor.blockers) > 0 || b.planner.waiting || b.plan.ends != b.ledger.ends
+	if from != 0 && (offPlan || slices.ContainsFunc(b.ledger.positions.open, b.planner.exits().needsCandles)) {
+		from = 0 // any candle can matter
+	}
+	q.until = min(q.until, b.nextTimer(), b.candles.nextClose(from))
+	if wake.EveryTrade || b.tick == 0 {
+		q.low, q.high = 1, 0
+	}
+	return q
+}

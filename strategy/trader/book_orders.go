@@ -1,0 +1,191 @@
+package trader
+
+import (
+	"errors"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// Refused reports which orders of the latest step the log has refused, by client order id. Call it before Committed.
+func (b *Book) Refused(refusals map[string]*strategy.Refusal) {
+	for id, refusal := range refusals {
+		if _, o := b.ledger.positions.find(id); o != nil {
+			o.Refused = refusal
+		}
+	}
+}
+
+// Committed reports that the log has taken the step of the latest Commit. Its orders are sent.
+func (b *Book) Committed(now exchange.Micros) {
+	b.now = now
+	for _, id := range b.executor.endCommit() {
+		if p, o := b.ledger.positions.find(id); o != nil && b.executor.send(p, o) {
+			b.orderEnded(p, o)
+		}
+	}
+	b.finish(now)
+}
+
+// Revoke cancels the buy orders that the cluster's rules no longer allow. It returns the ids of those that were not being cancelled yet.
+func (b *Book) Revoke(now exchange.Micros, refusals map[string]*strategy.Refusal) (canceled []string) {
+	b.now = now
+	for _, p := range b.ledger.positions.open {
+		canceled = append(canceled, b.executor.revoke(p, refusals)...)
+	}
+	b.finish(now)
+	return canceled
+}
+
+// SendFailed reports that an order could not be placed. After exchange.ErrUnknownOutcome, the exchange may still accept it.
+func (b *Book) SendFailed(now exchange.Micros, clientID string, err error) {
+	b.now = now
+	p, o := b.ledger.positions.find(clientID)
+	if o == nil || o.State != strategy.Pending {
+		return // an update has arrived before the response
+	}
+	if b.executor.sendFailed(p, o, err) {
+		b.orderEnded(p, o)
+	}
+	b.finish(now)
+}
+
+// Update takes the state of an order, from a response or the order stream. Updates can repeat and arrive out of order.
+func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
+	b.now = now
+	b.handleFills(now, u.Fills)
+	switch p, o := b.ledger.positions.find(u.ClientID); {
+	case o == nil && b.executor.noteOther(&u.Order):
+	case o == nil, o.State == strategy.Closed:
+		return
+	case b.executor.update(p, o, u):
+		b.orderEnded(p, o)
+	case !o.Status.Done() && b.planner.waiting:
+		b.decide(strategy.Timer)
+	}
+	b.finish(now)
+}
+
+// maxFillAge is the maximum age of a fill that sets the price before the book's first trade. A new owner also receives old fills.
+const maxFillAge = 2 * exchange.Second
+
+// handleFills treats fills as trades, so that the strategy sees a trade before the order update that it has caused.
+func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
+	for i := range fills {
+		f := &fills[i]
+		if f.TradeID <= b.in.TradeID || b.in.TradeID == 0 && now-f.Time > maxFillAge {
+			continue
+		}
+		price, ok := exchange.UnitsOf(f.Price) // with slippage, it has more places than any trade
+		if ok && (price.Plain() || price.Places() <= b.market.Symbol.PriceScale().Places()) {
+			b.handleTrade(now, exchange.Trade{ID: f.TradeID, Time: f.Time, Price: price})
+		}
+	}
+}
+
+// orderEnded passes the end of an order to the planner, and then to the strategy.
+func (b *Book) orderEnded(p *position, o *strategy.Order) {
+	b.lastEnded = *o
+	o = &b.lastEnded
+	replaced, canceled := b.planner.orderEnded(p, o), o.Status != exchange.Filled && o.Type != exchange.Market
+	switch closed := o.State == strategy.Closed; {
+	case closed && canceled && !replaced && !b.retryOrders: // an order that the user has cancelled at the exchange stays cancelled
+		b.decideOn(strategy.Event{Kind: strategy.Withdrawn, Position: &p.Position, Order: o})
+	case closed && o.ExecutedQuantity.Sign() > 0:
+		b.decideOn(strategy.Event{Kind: strategy.OrderDone, Position: &p.Position, Order: o})
+	default:
+		b.decide(strategy.Timer)
+	}
+}
+
+// Fills takes the outcome of a Fills action.
+func (b *Book) Fills(now exchange.Micros, clientID string, fills []exchange.Fill) {
+	_, o := b.ledger.positions.find(clientID)
+	if o == nil || o.State == strategy.Closed {
+		return
+	}
+	if c := b.executor.calls.of(clientID); c != nil && c.kind == Fills {
+		c.busy = true // until the retry below, even if this answers an earlier request
+	}
+	b.Update(now, &exchange.OrderUpdate{Order: o.Order, Fills: fills})
+	if c := b.executor.calls.of(clientID); c != nil && c.kind == Fills { // some are still missing
+		c.retry(now)
+		b.finish(now)
+	}
+}
+
+// QueryFailed reports that a Query or Fills action has failed. exchange.ErrUnknownOrder means that the exchange does not have the order.
+func (b *Book) QueryFailed(now exchange.Micros, clientID string, err error) {
+	b.now = now
+	p, o := b.ledger.positions.find(clientID)
+	if c := b.executor.calls.of(clientID); o != nil && c != nil {
+		if b.executor.queryFailed(p, o, c, err) {
+			b.orderEnded(p, o)
+		}
+		b.finish(now)
+	}
+}
+
+// CancelFailed reports that an order could not be cancelled.
+func (b *Book) CancelFailed(now exchange.Micros, clientID string, err error) {
+	b.now = now
+	if c := b.executor.calls.of(clientID); c != nil {
+		c.cancelFailed(now, errors.Is(err, exchange.ErrUnknownOrder) || b.executor.isDelisted(err))
+		b.finish(now)
+	}
+}
+
+// Reconcile takes the exchange's open orders of the symbol at the time asOf. Call it after the start, after each interruption
+// of the order stream, and regularly. It returns ErrSuperseded if the book must stop trading.
+func (b *Book) Reconcile(now, asOf exchange.Micros, open []exchange.Order) error {
+	b.now = now
+	listed, prefix := make(map[string]bool, len(open)), b.executor.prefix
+	b.executor.countOthers(asOf, open) // before the updates, which place stops
+	for i := range open {
+		id, err := ParseOrderID(open[i].ClientID)
+		if err == nil && SameBook(id.Prefix, prefix) && id.Generation() > generationOf(prefix) {
+			return ErrSuperseded
+		}
+		listed[open[i].ClientID] = true
+		b.Update(now, &exchange.OrderUpdate{Order: open[i]})
+	}
+	b.executor.queryUnlisted(listed, asOf)
+	b.finish(now)
+	return nil
+}
+
+// Available takes the free balance of the base asset, and how much less the account has than all books hold.
+func (b *Book) Available(now exchange.Micros, free, missing decimal.Decimal) {
+	b.now = now
+	b.executor.balanceRead(free, missing)
+	for i := len(b.ledger.positions.open) - 1; i >= 0; i-- { // backwards, since one may end
+		if p := b.ledger.positions.open[i]; p.short.refused {
+			b.ledger.writeOff(p)
+			b.planner.endIfDone(p)
+		}
+	}
+	b.planner.checkExits()
+	b.decide(strategy.Timer)
+	b.finish(now)
+}
+
+// BalanceFailed reports that the balance could not be read.
+func (b *Book) BalanceFailed(now exchange.Micros) {
+	b.now = now
+	b.executor.balance.retry(now)
+	b.finish(now)
+}
+
+// CoinsFreed reports that the account covers the books again. A book that waits for coins reads its balance at once.
+func (b *Book) CoinsFreed(now exchange.Micros) {
+	b.now = now
+	b.executor.balance.hasten(now)
+	b.finish(now)
+}
+
+// IsShort reports whether the balance did not cover the latest sell order of a position.
+func (b *Book) IsShort(number int64) bool {
+	p := b.ledger.positions.withNumber(number)
+	return p != nil && p.short.refused
+}

@@ -1,0 +1,47 @@
+package trader
+
+import (
+	"math"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// Never is a time that does not come.
+const Never = exchange.Micros(math.MaxInt64)
+
+// env is the input that all layers read. The Book keeps it up to date.
+type env struct {
+	policy
+	settings   strategy.Settings
+	conditions strategy.Conditions
+	market     strategy.Market
+	now        exchange.Micros
+	tick       exchange.Units  // the price of the latest trade or quote; 0: none yet
+	price      decimal.Decimal // tick at the latest syncPrice; skipped trades save the conversion
+	leaving    bool            // see Book.Leave
+	rulesStale bool            // see Book.AwaitRules
+}
+
+// policy is how manual books and the books of weighted baskets differ from others.
+type policy struct {
+	enforceBudget  bool // otherwise the user or the basket decides how much to spend
+	pauseAfterExit bool
+	retryOrders    bool // otherwise the user gets the error, or has cancelled the order on purpose
+	followTasks    bool // see strategy.Definition.Tasks
+}
+
+func policyOf(d *strategy.Definition) policy {
+	return policy{enforceBudget: !d.Requests && !d.Tasks, pauseAfterExit: !d.Requests, retryOrders: !d.Requests, followTasks: d.Tasks}
+}
+
+func (e *env) syncPrice() { e.price = e.tick.Decimal() }
+
+// sellable reports whether the exchange accepts a sale of the quantity at the current price.
+func (e *env) sellable(quantity decimal.Decimal) bool {
+	return e.market.Symbol.Sellable(quantity, e.price)
+}
+
+// canReplace reports whether the exchange would accept a new exit order. A halted symbol accepts only cancellations.
+func (e *env) canReplace() bool { return !e.rulesStale && e.market.Symbol.Halted() == "" }

@@ -1,0 +1,289 @@
+package trader
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// sendTimeout is the default of Config.SendTimeout.
+const sendTimeout = exchange.Second
+
+// executor takes orders from their creation to their end. It does not decide which orders should exist.
+type executor struct {
+	*env
+	Hooks
+	ledger      *ledger
+	prefix      string
+	sendTimeout exchange.Micros
+
+	actions    []Action
+	planned    []string // ids of the pending orders that are not in a step yet
+	sending    []string // ids of the pending orders in the step that is being committed
+	committing bool
+	calls      calls
+	balance    balanceReads
+	others     otherStops
+
+	backoff     backoff
+	blockers    Blockers
+	refusal     error // why the latest manual order was not placed
+	underfunded bool  // the account did not cover a buy order; see affordable
+}
+
+// transition changes the state of an order; see the diagram in the package documentation. An unexpected change panics in
+// tests. In production it is made all the same: the exchange is the authority, and exits must continue.
+func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
+	if !canTransition(o.State, to) {
+		err := fmt.Errorf("order %s changes from %s to %s", o.ClientID, o.State, to)
+		if testing.Testing() {
+			defer panic(err) // after the change, as in production
+		} else if x.OnUnexpected != nil {
+			x.OnUnexpected(err)
+		}
+	}
+	if o.State = to; !o.Live() {
+		o.Canceling = false
+		x.calls.end(o.ClientID)
+	}
+	if to == strategy.Closed {
+		o.Fills = nil
+	}
+}
+
+func canTransition(from, to strategy.OrderState) bool {
+	switch from {
+	case strategy.Pending:
+		return to != strategy.Pending
+	case strategy.Unknown, strategy.Missing:
+		return to != strategy.Pending && to != strategy.Void
+	case strategy.Open:
+		return to == strategy.Open || to == strategy.Closed || to == strategy.Missing
+	default:
+		return false
+	}
+}
+
+// resume continues with the orders of the previous owner. Pending ones may have been sent.
+func (x *executor) resume() {
+	for p := range x.ledger.positions.all {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; inFlight(o) {
+				x.investigate(o)
+			} else if o.State == strategy.Open && o.Canceling {
+				x.calls.request(Cancel, o.ClientID, x.now)
+			}
+		}
+	}
+}
+
+// investigate queries an order until its outcome is known.
+func (x *executor) investigate(o *strategy.Order) {
+	x.transition(o, strategy.Unknown)
+	x.calls.request(Query, o.ClientID, x.now)
+}
+
+// mayBuy reports whether buy orders may be placed and stay open.
+func (x *executor) mayBuy() bool {
+	return x.settings.MayBuy(x.conditions) && !x.leaving && x.now >= x.ledger.state.PausedUntil
+}
+
+// add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
+func (x *executor) add(p *position, leg int, r exchange.OrderRequest) error {
+	if reason := x.market.Symbol.Refuses(r.Side); reason != "" {
+		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
+	}
+	id := p.nextID(x.prefix, r.Side, leg)
+	r.ClientID = id.String()
+	if err := x.fitBudget(&r, decimal.Zero); err != nil {
+		return err
+	}
+	if err := x.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: x.price, OpenAlgoOrders: x.ledger.positions.stops()}); err != nil {
+		return err
+	}
+	if r.Side == exchange.Sell && !r.Type.HasStopPrice() && p.unsold(nil).LessThan(r.Quantity) { // it includes the remainder
+		x.ledger.takeRemainder(p)
+	}
+	p.dropReplaced(r.Side, leg)
+	p.Orders = append(p.Orders, strategy.Order{
+		Order: exchange.Order{
+			Symbol: r.Symbol, ClientID: r.ClientID, ListID: exchange.NoList, Side: r.Side, Type: r.Type,
+			Price: r.Price, StopPrice: r.StopPrice, OriginalQuantity: r.Quantity, Time: x.now,
+		},
+		Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: marketSpend(&r, x.price), SendBy: x.now + x.sendTimeout,
+	})
+	x.planned = append(x.planned, r.ClientID)
+	x.ledger.save(p)
+	return nil
+}
+
+// dust is the share of the budget by which remainders may exceed it. Nearly every position leaves one. If each counted
+// exactly, order sizes would depend on the order in which simultaneous fills arrive.
+var dust = decimal.New(5, -3)
+
+// fitBudget returns an error if a buy order exceeds the budget. If the excess is due to remainders, which strategies do not
+// count, it shrinks the order instead. freed is the value of an order that r would replace.
+func (x *executor) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) error {
+	if r.Side == exchange.Sell || !x.enforceBudget {
+		return nil
+	}
+	budget, used, cost := x.settings.Budget, x.ledger.usedBudget().Sub(freed), orderCost(r, x.price)
+	total := used.Add(cost)
+	fits := func(d decimal.Decimal) bool { return !d.GreaterThan(budget.Mul(strategy.BudgetTolerance)) }
+	if !total.GreaterThan(budget) || fits(total) { // the first test saves arithmetic
+		return nil
+	}
+	if fits(total.Sub(x.ledger.positions.remainderCosts(x.ledger.state.RemainderCost))) {
+		isDust := !x.settings.Basket && total.Sub(budget).LessThan(budget.Mul(dust)) // the log adds up a basket's books exactly
+		if isDust || shrink(r, budget.Sub(used), &x.market.Symbol, x.price) {
+			return nil
+		}
+	}
+	return fmt.Errorf("budget: %s %s of %s are in use, and the order needs %s: %w", used, x.market.Symbol.QuoteAsset, budget, cost, exchange.ErrOrderRejected)
+}
+
+// affordable returns how much of an amount a purchase can spend. Once the account has not covered one, that is at most the
+// budget less fees, losses, purchases and open orders. Otherwise a budget as large as the account would be refused after the
+// first cycle. Losses above half the budget show that the user has added money, so they do not count.
+func (x *executor) affordable(amount decimal.Decimal) decimal.Decimal {
+	if !x.underfunded || !x.enforceBudget {
+		return amount
+	}
+	realized := x.ledger.state.Totals.Cash
+	left := x.settings.Budget.Add(realized)
+	for _, p := range x.ledger.positions.open {
+		realized, left = realized.Add(p.Invested()), left.Sub(p.unspent())
+	}
+	if realized.LessThan(x.settings.Budget.Div(decimal.New(-2, 0))) {
+		return amount
+	}
+	return decimal.Max(decimal.Zero, decimal.Min(amount, left.RoundFloor(int32(x.market.Symbol.QuoteAssetPrecision))))
+}
+
+// dispatch adds the actions that are due, and returns when the next one is.
+func (x *executor) dispatch(now exchange.Micros) exchange.Micros {
+	if x.ledger.changed && !x.committing {
+		x.committing = true
+		x.actions = append(x.actions, Action{Kind: Commit})
+	}
+	nextCall := x.calls.start(now, func(kind ActionKind, clientID string) {
+		_, o := x.ledger.positions.find(clientID)
+		x.actions = append(x.actions, Action{Kind: kind, Ref: exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}})
+	})
+	return min(nextCall, x.balance.start(now, func() { x.actions = append(x.actions, Action{Kind: Balance}) }))
+}
+
+// beginCommit returns the positions to commit. They include orders that were added after the Commit action, which the log must check too.
+func (x *executor) beginCommit() []*strategy.Position {
+	x.sending, x.planned = x.planned, x.sending[:0]
+	return x.ledger.takeChanged()
+}
+
+// endCommit returns the ids of the committed orders. Pass each order to send.
+func (x *executor) endCommit() (ids []string) {
+	x.ledger.committed()
+	ids, x.sending, x.committing = x.sending, x.sending[:0], false
+	return ids
+}
+
+func (x *executor) allCommitted() bool { return !x.ledger.changed && !x.committing }
+
+// send sends a committed order, or voids it. It reports whether the order has ended.
+func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
+	op := ordering(p.Lot, o.Side)
+	switch {
+	case o.State != strategy.Pending, isPairedStop(o): // the stop of an OCO goes with its limit order
+		return false
+	case LostSlot(o): // SetConditions follows, unless a slot is free again by then
+		x.backoff.reset(op)
+		x.backoff.delay(op, x.now+firstDelay)
+	case o.Refused != nil:
+		x.fail(op, o.Refused)
+		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
+	case o.Canceling, x.now >= o.SendBy, o.Side == exchange.Buy && !x.mayBuy():
+	default:
+		a := Action{Kind: Send, Order: request(o)}
+		if other := p.order(o.Pair); other != nil {
+			a.Stop = request(other)
+		}
+		x.actions = append(x.actions, a)
+		return false
+	}
+	x.void(p, o)
+	return true
+}
+
+// cancel cancels an order and the other order of its OCO. It reports false if the order has ended or is being cancelled.
+func (x *executor) cancel(o *strategy.Order) bool {
+	if !o.Live() || o.Canceling || o.Status.Done() {
+		return false
+	}
+	o.Canceling = true
+	if o.State == strategy.Open { // otherwise its outcome comes first
+		x.calls.request(Cancel, o.ClientID, x.now)
+	}
+	if _, other := x.ledger.positions.find(o.Pair); other.Live() && !other.Canceling {
+		other.Canceling = true
+		x.calls.request(Query, other.ClientID, x.now+fillsDelay)
+	}
+	return true
+}
+
+func (x *executor) cancelBuys(p *position) {
+	for i := range p.Orders {
+		if p.Orders[i].Side == exchange.Buy {
+			x.cancel(&p.Orders[i])
+		}
+	}
+}
+
+// revoke cancels the refused buy orders of a position, and returns their ids. The lot backs off: a grid that replaced its
+// first order before the last one has ended would never give up its slot in a basket.
+func (x *executor) revoke(p *position, refusals map[string]*strategy.Refusal) (canceled []string) {
+	var last *strategy.Refusal
+	for i := range p.Orders {
+		if o := &p.Orders[i]; refusals[o.ClientID] != nil && o.Side == exchange.Buy && x.cancel(o) {
+			last, canceled = refusals[o.ClientID], append(canceled, o.ClientID)
+		}
+	}
+	if last != nil && last.Kind == strategy.RefusedBasketFull { // waiting for a slot is normal
+		x.backoff.fail(Operation{p.Lot, Buying}, x.now)
+	} else if last != nil {
+		x.fail(Operation{p.Lot, Buying}, last)
+	}
+	return canceled
+}
+
+// fail reports why an order was not placed, and delays the next attempt.
+func (x *executor) fail(op Operation, err error) {
+	p := x.ledger.positions.ofLot(op.Lot)
+	if isExit := op.Purpose == Protecting || p != nil && p.Exit != ""; isExit || x.retryOrders {
+		x.blockers.set(op, x.now, err)
+	} else {
+		x.refusal = err
+	}
+	if op.Purpose == Selling && x.OnFailedSale != nil {
+		x.OnFailedSale(err)
+	}
+	x.backoff.fail(op, x.now)
+}
+
+// dropBlockers clears the blockers of orders that are no longer needed. Call it after they had their chance to be retried.
+func (x *executor) dropBlockers(purpose Purpose) {
+	x.blockers = slices.DeleteFunc(x.blockers, func(b Blocker) bool {
+		switch p := x.ledger.positions.ofLot(b.Lot); {
+		case b.Purpose != purpose:
+			return false
+		case purpose != Buying && (p == nil || p.Held.Sign() <= 0):
+			return true
+		case purpose == Selling && (p.Exit != "" || p.short.refused):
+			return false
+		default:
+			return !x.backoff.scheduled(b.Operation) && (p == nil || !p.busy())
+		}
+	})
+}

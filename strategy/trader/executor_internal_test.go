@@ -1,0 +1,75 @@
+package trader
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+var buy600 = exchange.OrderRequest{Symbol: "XRPUSDT", Side: exchange.Buy, Type: exchange.Limit, Price: one, Quantity: parseDecimal("600")}
+
+// sentOrder returns an executor that has committed and sent buy600.
+func sentOrder(t *testing.T) (*executor, *position, *strategy.Order) {
+	t.Helper()
+	l := emptyLedger(t)
+	x := &executor{env: l.env, ledger: l, prefix: Prefix("abcde", 1, "XRPUSDT", "test"), sendTimeout: sendTimeout, backoff: newBackoff()}
+	if err := x.add(l.open(0), 0, buy600); err != nil {
+		t.Fatal(err)
+	}
+	wantActions(t, x, Commit)
+	x.beginCommit()
+	p, o := l.positions.find(x.endCommit()[0])
+	x.send(p, o)
+	wantActions(t, x, Send)
+	return x, p, o
+}
+
+func wantActions(t *testing.T, x *executor, want ...ActionKind) {
+	t.Helper()
+	x.dispatch(x.now)
+	if !slices.EqualFunc(x.actions, want, func(a Action, kind ActionKind) bool { return a.Kind == kind }) {
+		t.Fatalf("actions %+v, want the kinds %v", x.actions, want)
+	}
+	x.actions = nil
+}
+
+func TestExecutorFollowsAnOrderWithAnUnknownOutcome(t *testing.T) {
+	x, p, o := sentOrder(t)
+	want := func(ended bool, state strategy.OrderState, next ActionKind) {
+		t.Helper()
+		if o.State != state || ended != (state == strategy.Closed) {
+			t.Fatalf("state %s, ended: %t; want %s", o.State, ended, state)
+		}
+		wantActions(t, x, next)
+	}
+	want(x.sendFailed(p, o, exchange.ErrUnknownOutcome), strategy.Unknown, Query)
+	if err := x.add(x.ledger.open(1), 0, buy600); !errors.Is(err, exchange.ErrOrderRejected) {
+		t.Errorf("a second order of 600 in a budget of 1,000: %v", err)
+	}
+	x.cancel(o)
+	wantActions(t, x)
+	u := exchange.OrderUpdate{Order: o.Order}
+	u.ID, u.Status = 1, exchange.New
+	want(x.update(p, o, &u), strategy.Open, Cancel)
+	u.Status, u.ExecutedQuantity = exchange.Canceled, one
+	want(x.update(p, o, &u), strategy.Open, Fills)
+	u.Fills = []exchange.Fill{{TradeID: 1, Side: exchange.Buy, Price: one, Quantity: one}}
+	want(x.update(p, o, &u), strategy.Closed, Commit)
+	if !p.Held.Equal(one) || len(x.blockers) > 0 {
+		t.Errorf("%s held and blockers %q, want 1 and none", p.Held, x.blockers)
+	}
+}
+
+func TestUnexpectedTransitionIsMadeButFailsTests(t *testing.T) {
+	x, p, o := sentOrder(t)
+	x.sendFailed(p, o, exchange.ErrOrderRejected)
+	defer func() {
+		if err := recover(); err == nil || o.State != strategy.Open {
+			t.Errorf("panic %v and state %s, want a panic and an open order", err, o.State)
+		}
+	}()
+	x.transition(o, strategy.Open)
+}

@@ -1,0 +1,201 @@
+package trader
+
+import (
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+const (
+	// fillsDelay is how long the fills of an open order may be missing before they are requested.
+	fillsDelay = 2 * exchange.Second
+	// halvingDelay is the delay before a rejected sale is retried at half the size.
+	halvingDelay = exchange.Second / 4
+)
+
+var (
+	half = decimal.New(5, -1)
+	// saleGrowth is the factor by which position.maxSale grows after each sale: the size may not have been the cause.
+	saleGrowth = decimal.New(125, -2)
+)
+
+// sendFailed handles the error of a pending order, and reports whether the order has ended.
+func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended bool) {
+	if errors.Is(err, exchange.ErrUnknownOutcome) || errors.Is(err, exchange.ErrDuplicateOrder) {
+		x.investigate(o)
+		if other := p.order(o.Pair); other != nil && other.State == strategy.Pending {
+			x.investigate(other)
+		}
+		return false
+	}
+	if !x.halve(p, o, err) {
+		x.rejected(p, o, err)
+	}
+	x.void(p, o)
+	return true
+}
+
+// halve limits the next market sale to half the size of a rejected one, since exchanges have unpublished size limits. If no
+// smaller sale is possible, the size was not the cause: it removes the limit and reports false.
+func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
+	if !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrInsufficientBalance) {
+		return false
+	}
+	if p.maxSale = o.OriginalQuantity.Mul(half); !x.sellable(p.maxSale) {
+		p.maxSale = decimal.Zero
+		return false
+	}
+	x.blockers.set(Operation{p.Lot, Selling}, x.now, err)
+	x.backoff.delay(Operation{p.Lot, Selling}, x.now+halvingDelay)
+	return true
+}
+
+// rejected records why an order was certainly not accepted.
+func (x *executor) rejected(p *position, o *strategy.Order, err error) {
+	op := ordering(p.Lot, o.Side)
+	if errors.Is(err, exchange.ErrOrderRejected) && (o.Type.HasStopPrice() || o.Pair != "") {
+		op.Purpose = Protecting // the next limit order is placed without a stop-loss
+	}
+	switch filter, _ := errors.AsType[*exchange.FilterError](err); {
+	case filter != nil && filter.Filter == "MAX_NUM_ALGO_ORDERS", // another book took the slot, so the node watches the stop
+		o.Pair != "" && errors.Is(err, exchange.ErrPriceReached): // the limit order alone will sell at once
+		x.backoff.fail(op, x.now)
+	default:
+		x.fail(op, err)
+	}
+	switch {
+	case !errors.Is(err, exchange.ErrInsufficientBalance):
+	case o.Side == exchange.Sell:
+		x.balance.request(x.now, x.ledger.markShort(p))
+	case x.retryOrders:
+		x.underfunded = true
+	}
+}
+
+// update applies the exchange's state of an order that is not closed, and reports whether the order has ended.
+func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdate) (ended bool) {
+	x.ledger.applyFills(p, o, u.Fills)
+	if u.Supersedes(o.Order) {
+		o.Order = u.Order
+		x.ledger.touch(p)
+	}
+	if o.ExecutedQuantity.Sign() > 0 && p.Exit == "" {
+		p.Exit = restingExit(o)
+	}
+	switch {
+	case !o.Status.Done():
+		x.accepted(p, o)
+	case !hasAllFills(o):
+		x.transition(o, strategy.Open)
+		x.calls.request(Fills, o.ClientID, x.now)
+	default:
+		x.close(p, o)
+		return true
+	}
+	return false
+}
+
+// accepted handles an order that is open at the exchange.
+func (x *executor) accepted(p *position, o *strategy.Order) {
+	if op := ordering(p.Lot, o.Side); o.State != strategy.Open {
+		x.transition(o, strategy.Open)
+		x.backoff.delay(op, 0)
+		if o.Type.HasStopPrice() {
+			op.Purpose = Protecting
+			x.backoff.reset(op)
+		}
+		x.blockers.clear(op)
+	}
+	x.calls.end(o.ClientID, Query, Fills)
+	switch {
+	case o.Canceling, p.End != 0, p.Last(o.Side, o.Leg) != o: // a late order is no longer needed
+		o.Canceling = true
+		x.calls.request(Cancel, o.ClientID, x.now)
+	case !hasAllFills(o):
+		x.calls.request(Fills, o.ClientID, x.now+fillsDelay) // they usually arrive with the next updates
+	}
+}
+
+// close ends an order that is final and has all its fills.
+func (x *executor) close(p *position, o *strategy.Order) {
+	if x.OnClose != nil {
+		x.OnClose(&exchange.OrderUpdate{Order: o.Order, Fills: o.Fills})
+	}
+	switch op, other := ordering(p.Lot, o.Side), p.order(o.Pair); {
+	case o.Status == exchange.Filled:
+		if isMarketSale(o) && !p.maxSale.IsZero() {
+			p.maxSale = p.maxSale.Mul(saleGrowth).Truncate(exchange.UnitPlaces)
+		}
+		x.backoff.reset(op)
+		x.blockers.clear(op)
+	case o.Canceling, p.End != 0:
+	case other.Live(), other != nil && other.ExecutedQuantity.Sign() > 0: // the normal end of an OCO
+	default: // an immediate retry could loop forever
+		if o.ExecutedQuantity.Sign() > 0 {
+			x.backoff.reset(op) // partial fills are progress
+		}
+		x.fail(op, fmt.Errorf("order %s was ended by the exchange or by hand: %s", o.ClientID, o.End()))
+	}
+	x.end(p, o, strategy.Closed)
+}
+
+// void ends an order that was certainly not accepted, and the other order of its OCO.
+func (x *executor) void(p *position, o *strategy.Order) {
+	if other := p.order(o.Pair); other != nil && other.State == strategy.Pending {
+		x.transition(other, strategy.Void)
+	}
+	x.end(p, o, strategy.Void)
+}
+
+func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState) {
+	x.transition(o, state)
+	x.ledger.save(p)
+	if x.retryOrders && isUnfilled(o) {
+		x.backoff.countUnfilled(o.Side, x.now)
+	}
+}
+
+// queryFailed handles the error of the call c, and reports whether its order was given up.
+func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err error) (ended bool) {
+	notFound, delisted := errors.Is(err, exchange.ErrUnknownOrder), x.isDelisted(err)
+	switch {
+	case o.State == strategy.Missing && notFound && !delisted:
+		x.calls.end(o.ClientID) // until Reconcile asks again
+	case delisted || c.queryFailed(x.now, o, notFound):
+		x.end(p, o, strategy.Missing)
+		return true
+	}
+	return false
+}
+
+// isDelisted reports whether a call has failed because the symbol is gone, and its orders with it.
+func (x *executor) isDelisted(err error) bool {
+	return x.market.Symbol.Status == exchange.StatusDelisted && errors.Is(err, exchange.ErrUnknownSymbol)
+}
+
+// queryUnlisted queries the orders that may have changed unnoticed, given the ids of those that were open at asOf.
+func (x *executor) queryUnlisted(listed map[string]bool, asOf exchange.Micros) {
+	for p := range x.ledger.positions.all {
+		for i := range p.Orders {
+			o := &p.Orders[i]
+			ended := o.State == strategy.Open && !listed[o.ClientID] && !o.Canceling
+			if ended || canAppear(o, asOf) {
+				x.calls.request(Query, o.ClientID, x.now)
+			}
+			if c := x.calls.of(o.ClientID); o.State == strategy.Unknown && c != nil {
+				c.hasten(x.now) // the check may have found it
+			}
+		}
+	}
+}
+
+// balanceRead handles the outcome of a Balance action.
+func (x *executor) balanceRead(free, missing decimal.Decimal) {
+	if late := x.ledger.positions.lateSales(x.now); late.Sign() > 0 {
+		missing, x.balance.delay = missing.Sub(late), firstBalanceDelay // they count only for a minute, so read again soon
+	}
+	x.balance.done(x.now, x.ledger.applyBalance(free, missing))
+}

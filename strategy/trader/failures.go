@@ -1,0 +1,179 @@
+package trader
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// Purpose is something that a book does, and that can fail independently: a failed purchase must not delay an exit.
+type Purpose uint8
+
+// The purposes.
+const (
+	Configuring Purpose = iota // creating the strategy from the settings
+	Deciding                   // asking the strategy for a plan
+	Buying
+	Selling
+	Protecting // placing a stop order
+)
+
+// Operation is a purpose in one lot. Backoffs and blockers are kept by operation.
+type Operation struct {
+	Lot     int // or AllLots
+	Purpose Purpose
+}
+
+// AllLots is the lot of operations that concern the whole book.
+const AllLots = -1
+
+var configuring, deciding = Operation{AllLots, Configuring}, Operation{AllLots, Deciding}
+
+// ordering returns the operation that places the orders of one side.
+func ordering(lot int, side exchange.Side) Operation {
+	if side == exchange.Buy {
+		return Operation{lot, Buying}
+	}
+	return Operation{lot, Selling}
+}
+
+// Blocker is a reason why a book does not trade as planned. It lasts until its operation succeeds or is no longer needed.
+type Blocker struct {
+	Operation
+	Err  error           // for example a *strategy.Refusal or an *exchange.FilterError
+	Time exchange.Micros // of the latest failure
+}
+
+// Blockers has at most one Blocker for each operation, the latest one last.
+type Blockers []Blocker
+
+// String returns the latest error of each purpose, or "".
+func (s Blockers) String() string {
+	var latest [Protecting + 1]string
+	for _, b := range s {
+		latest[b.Purpose] = b.Err.Error()
+	}
+	return strings.Join(slices.Compact(slices.DeleteFunc(latest[:], func(text string) bool { return text == "" })), "; ")
+}
+
+func (s *Blockers) set(op Operation, now exchange.Micros, err error) {
+	s.clear(op)
+	*s = append(*s, Blocker{op, err, now})
+}
+
+func (s *Blockers) clear(op Operation) {
+	*s = slices.DeleteFunc(*s, func(b Blocker) bool { return b.Operation == op })
+}
+
+// backoff delays operations that have failed, and throttles orders that end without a fill.
+type backoff struct {
+	failures map[Operation]failure
+	unfilled map[exchange.Side]unfilled
+	broke    bool // see Book.SetBroke
+}
+
+type failure struct {
+	count int             // consecutive failures
+	until exchange.Micros // when the delay ends; 0: it has expired
+}
+
+// The delay doubles from one second to 32 seconds.
+const (
+	firstDelay     = exchange.Second
+	delayDoublings = 5
+)
+
+// maxUnfilled is how many orders of one side may end without a fill in a minute. The strategy's next ones, except market
+// sales, wait for the end of that minute. The exchange limits the unfilled orders of the account, which all books share.
+const maxUnfilled = 50
+
+// unfilled counts the orders that have ended without a fill since a time.
+type unfilled struct {
+	since exchange.Micros
+	count int
+}
+
+func newBackoff() backoff {
+	return backoff{failures: make(map[Operation]failure), unfilled: make(map[exchange.Side]unfilled)}
+}
+
+// fail starts a delay that is twice as long as the previous one.
+func (s *backoff) fail(op Operation, now exchange.Micros) {
+	count, limit := s.failures[op].count, delayDoublings
+	if op.Purpose == Protecting {
+		limit *= 2 // each attempt replaces a limit order
+	}
+	s.failures[op] = failure{count: count + 1, until: now + firstDelay<<min(count, limit)}
+}
+
+// delay sets the end of the delay without counting a failure. 0 ends it.
+func (s *backoff) delay(op Operation, until exchange.Micros) {
+	if f, ok := s.failures[op]; ok || until != 0 {
+		s.failures[op] = failure{count: f.count, until: until}
+	}
+}
+
+// countUnfilled counts an order towards maxUnfilled.
+func (s *backoff) countUnfilled(side exchange.Side, now exchange.Micros) {
+	u := s.unfilled[side]
+	if now >= u.since+exchange.Minute {
+		u = unfilled{since: now}
+	}
+	u.count++
+	s.unfilled[side] = u
+	if u.count >= maxUnfilled {
+		s.delay(ordering(AllLots, side), u.since+exchange.Minute)
+	}
+}
+
+// expire ends the delays that are over.
+func (s *backoff) expire(now exchange.Micros) {
+	if len(s.failures) == 0 {
+		return // even a loop over an empty map takes time
+	}
+	for op, f := range s.failures {
+		if f.until != 0 && f.until <= now {
+			s.delay(op, 0)
+		}
+	}
+}
+
+// reset forgets the failures of an operation.
+func (s *backoff) reset(op Operation) { delete(s.failures, op) }
+
+func (s *backoff) resetStops() {
+	maps.DeleteFunc(s.failures, func(op Operation, _ failure) bool { return op.Purpose == Protecting })
+}
+
+func (s *backoff) resetAll() {
+	clear(s.failures)
+	clear(s.unfilled)
+}
+
+func (s *backoff) waits(op Operation, now exchange.Micros) bool { return now < s.failures[op].until }
+
+// scheduled reports whether an operation has a delay that expire has not ended yet.
+func (s *backoff) scheduled(op Operation) bool { return s.failures[op].until != 0 }
+
+// targetWaits reports whether an order is delayed or throttled.
+func (s *backoff) targetWaits(t *strategy.TargetOrder, now exchange.Micros) bool {
+	urgent := t.Side == exchange.Sell && (t.Price.IsZero() || t.Role() != strategy.RoleStrategy)
+	return s.waits(ordering(t.Lot, t.Side), now) || !urgent && s.waits(ordering(AllLots, t.Side), now)
+}
+
+// nextEnd returns when the next delay ends, or Never.
+func (s *backoff) nextEnd() exchange.Micros {
+	next := Never
+	if len(s.failures) == 0 {
+		return next
+	}
+	for op, f := range s.failures {
+		if f.until != 0 && (!s.broke || op.Purpose != Buying) {
+			next = min(next, f.until)
+		}
+	}
+	return next
+}

@@ -1,0 +1,306 @@
+package trader
+
+import (
+	"maps"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// ledger keeps the accounts of a book: its positions, cash and remainder. Other layers read them, but change no amount.
+type ledger struct {
+	*env
+	state     strategy.BookState
+	positions positionSet
+	changed   bool // a commit is needed
+	ends      int  // counts the positions that have ended
+}
+
+// newLedger returns a ledger with the state and the positions of the latest step.
+func newLedger(e *env, state strategy.BookState, positions []*strategy.Position) *ledger {
+	l := &ledger{env: e, state: state}
+	for _, p := range positions {
+		l.positions.insert(&position{Position: *p, storedHigh: p.High})
+	}
+	return l
+}
+
+// touch adds a position to the next commit, without requesting one.
+func (l *ledger) touch(p *position) { p.changed = true }
+
+// save requests a commit with the position.
+func (l *ledger) save(p *position) { p.changed, l.changed = true, true }
+
+// flush requests a commit if a position was touched, and reports whether one was.
+func (l *ledger) flush() bool {
+	for p := range l.positions.all {
+		if p.changed {
+			l.changed = true
+			return true
+		}
+	}
+	return false
+}
+
+// saveHighs requests a commit of new highs, for the next owner.
+func (l *ledger) saveHighs() {
+	for _, p := range l.positions.open {
+		if p.High.GreaterThan(p.storedHigh) {
+			l.save(p)
+		}
+	}
+}
+
+// takeChanged returns the positions for the next commit.
+func (l *ledger) takeChanged() []*strategy.Position {
+	l.changed = false
+	return l.positions.takeChanged()
+}
+
+func (l *ledger) committed() { l.state.Revision++ }
+
+func (l *ledger) setProgress(progress strategy.Progress) {
+	if progress != l.state.Progress {
+		l.state.Progress, l.changed = progress, true
+	}
+}
+
+// addReceipt records a request, and drops the oldest receipt if there are too many.
+func (l *ledger) addReceipt(r strategy.Receipt) {
+	kept := l.state.Receipts[max(0, len(l.state.Receipts)+1-strategy.MaxReceipts):]
+	l.state.Receipts, l.changed = append(slices.Clone(kept), r), true
+}
+
+// pause starts the period after an exit in which nothing is bought.
+func (l *ledger) pause() {
+	if l.settings.Pause > 0 && l.pauseAfterExit {
+		l.state.PausedUntil = l.now + l.settings.Pause.Micros()
+	}
+}
+
+// create opens an empty position.
+func (l *ledger) create(number int64, lot int, start exchange.Micros) *position {
+	p := l.positions.blank()
+	p.Symbol, p.Book, p.Number, p.Lot, p.Start = l.market.Symbol.Name, l.settings.Book, number, lot, start
+	l.state.NextNumber = max(l.state.NextNumber, number+1)
+	l.positions.insert(p)
+	return p
+}
+
+// open opens an empty position with the next number.
+func (l *ledger) open(lot int) *position { return l.create(l.state.NextNumber, lot, l.now) }
+
+// discard undoes the latest open.
+func (l *ledger) discard(p *position) {
+	l.positions.remove(p)
+	l.state.NextNumber--
+}
+
+// openHeld opens a position for coins that it does not buy. Its age and its high count from now.
+func (l *ledger) openHeld(lot int) *position {
+	p := l.open(lot)
+	p.Since, p.High = l.now, l.tick.Decimal()
+	return p
+}
+
+// adopt opens a position for coins that the account has, and pays their cost.
+func (l *ledger) adopt(lot int, bought exchange.Micros, quantity, cost decimal.Decimal) *position {
+	p := l.openHeld(lot)
+	p.Start, p.lastFill, p.Bought, p.Held, p.Cost = bought, l.now, quantity, quantity, cost
+	l.state.Totals.Cash = l.state.Totals.Cash.Sub(cost)
+	l.save(p)
+	return p
+}
+
+// carryOver ends a position with its realized profit, and moves its coins to a new one. That keeps their average price, age,
+// high, stop and target.
+func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *position {
+	cost, bought, held := p.Cost, p.Bought, p.Held
+	if p.Sold.Sign() > 0 { // with more places than Invested, to preserve the average price
+		all := held.Add(p.Sold)
+		cost, bought = cost.Mul(held).DivRound(all, 2*exchange.UnitPlaces), bought.Mul(held).DivRound(all, 2*exchange.UnitPlaces)
+	}
+	p.Bought, p.Cost, p.Held = p.Bought.Sub(bought), p.Cost.Sub(cost), decimal.Zero
+	l.end(p)
+	p.End = start
+
+	next := l.create(number, p.Lot, start)
+	next.Bought, next.Cost, next.Held, next.short = bought, cost, held, p.short
+	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
+	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
+	if !l.followTasks { // tasks never repeat a sale
+		next.SoldLegs = p.soldLegs()
+	}
+	l.save(next)
+	return next
+}
+
+// end ends a position without live orders. Its coins go to the remainder.
+func (l *ledger) end(p *position) {
+	p.End = l.now
+	l.ends++
+	l.save(p)
+	l.addRemainder(p)
+	l.positions.move(p)
+}
+
+// settleLate handles the fills of a late order of an ended position. It reopens the position if the coins are sellable and its
+// lot is free. Otherwise they go to the remainder.
+func (l *ledger) settleLate(p *position) {
+	if !l.sellable(p.Held) || l.positions.ofLot(p.Lot) != nil {
+		l.addRemainder(p)
+		return
+	}
+	p.End = 0
+	l.save(p)
+	l.positions.move(p)
+}
+
+// applyFills books the fills that the order does not have yet.
+func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fill) {
+	for i := range fills {
+		f := &fills[i]
+		if !slices.ContainsFunc(o.Fills, func(k exchange.Fill) bool { return k.TradeID == f.TradeID }) {
+			if len(o.Fills) == 0 {
+				o.Fills = fills[i : i+1 : i+1] // most orders have one fill, and updates are immutable
+			} else {
+				o.Fills = append(o.Fills, *f)
+			}
+			l.apply(p, f)
+		}
+	}
+}
+
+func (l *ledger) apply(p *position, f *exchange.Fill) {
+	symbol, totals := &l.market.Symbol, &l.state.Totals
+	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
+	p.changed, p.lastFill = true, l.now
+	if asset := f.CommissionAsset; !f.Commission.IsZero() && asset != symbol.BaseAsset && asset != symbol.QuoteAsset {
+		fees := make(map[string]decimal.Decimal) // earlier steps share the old map
+		maps.Copy(fees, totals.Fees)
+		fees[asset] = fees[asset].Add(f.Commission)
+		totals.Fees = fees
+	}
+}
+
+// updateTotals recomputes the totals from the positions. Cash and fees are always up to date.
+func (l *ledger) updateTotals() {
+	t := &l.state.Totals
+	t.Asset, t.Positions = l.market.Symbol.QuoteAsset, len(l.positions.open)
+	t.Held, t.Invested, t.Buying = l.state.Remainder, l.state.RemainderCost, decimal.Zero
+	if l.settings.Basket {
+		t.Used = l.usedBudget()
+	}
+	for p := range l.positions.all {
+		if !p.Held.IsZero() {
+			t.Held, t.Invested = t.Held.Add(p.Held), t.Invested.Add(p.Invested())
+		}
+		t.Buying = t.Buying.Add(p.unspent())
+	}
+}
+
+// usedBudget returns the part of the budget that the positions and the remainder use.
+func (l *ledger) usedBudget() decimal.Decimal {
+	return l.positions.usedBudget().Add(decimal.Max(decimal.Zero, l.state.RemainderCost))
+}
+
+// addRemainder moves the coins of a position, with their cost, to the remainder.
+func (l *ledger) addRemainder(p *position) {
+	if p.Held.IsZero() {
+		return
+	}
+	cost := p.Invested()
+	l.state.Remainder, l.state.RemainderCost = l.state.Remainder.Add(p.Held), l.state.RemainderCost.Add(cost)
+	p.Bought, p.Cost, p.Held = p.Bought.Sub(p.Held), p.Cost.Sub(cost), decimal.Zero
+}
+
+// takeRemainder moves the remainder to the position.
+func (l *ledger) takeRemainder(p *position) {
+	quantity, cost := l.state.Remainder, l.state.RemainderCost
+	p.Bought, p.Cost, p.Held = p.Bought.Add(quantity), p.Cost.Add(cost), p.Held.Add(quantity)
+	l.state.Remainder, l.state.RemainderCost = decimal.Zero, decimal.Zero
+	l.save(p)
+}
+
+// cover deducts a negative remainder from a position before it sells.
+func (l *ledger) cover(p *position) {
+	if l.state.Remainder.IsNegative() && p.Held.Sign() > 0 && !p.selling() {
+		l.takeRemainder(p)
+	}
+}
+
+// mergeDust moves the coins of positions that are too small to sell, and the remainder, to the largest position.
+func (l *ledger) mergeDust() {
+	holding := slices.DeleteFunc(slices.Clone(l.positions.open), func(p *position) bool { return p.Exit != "" || p.Held.Sign() <= 0 })
+	var largest *position
+	for _, p := range holding {
+		if !p.busy() && (largest == nil || p.Held.GreaterThan(largest.Held)) {
+			largest = p
+		}
+	}
+	for _, p := range holding {
+		if p != largest && !p.live() && !l.market.Symbol.Sellable(p.Held, l.tick.Decimal()) {
+			l.end(p)
+		}
+	}
+	if largest != nil && l.state.Remainder.Sign() > 0 {
+		l.takeRemainder(largest)
+	}
+}
+
+// shortage is the quantity that a position holds but cannot sell. Coins can be locked by other orders, sold manually, withdrawn
+// or spent on fees. After a sale that the balance did not cover, the book reads the balance and sells the free coins.
+type shortage struct {
+	refused   bool            // the balance did not cover a sell order
+	quantity  decimal.Decimal // not free in the latest balance read
+	missing   decimal.Decimal // the part of quantity that was not on the account at all
+	confirmed decimal.Decimal // missing in two consecutive reads
+}
+
+// markShort records that the balance did not cover a sale, and reports whether that is new.
+func (l *ledger) markShort(p *position) (first bool) {
+	first, p.short.refused = !p.short.refused, true
+	return first
+}
+
+// applyBalance divides the free and the missing coins among the positions that are short. It reports whether another read is needed.
+func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
+	for _, p := range l.positions.open {
+		if !p.short.refused {
+			continue
+		}
+		wanted := p.Held.Sub(p.onOrder(nil)).Add(l.state.Remainder)
+		s := shortage{refused: true, quantity: decimal.Max(decimal.Zero, wanted.Sub(free))}
+		s.missing = decimal.Min(s.quantity, decimal.Max(decimal.Zero, missing))
+		s.confirmed = decimal.Min(s.missing, p.short.missing)
+		if s.quantity.IsZero() {
+			s = shortage{}
+		}
+		free, missing = free.Sub(wanted.Sub(s.quantity)), missing.Sub(s.missing)
+		p.short = s
+		again = again || !s.confirmed.Equal(s.quantity)
+	}
+	return again
+}
+
+// writeOff books the confirmed shortage as sold at the current price.
+func (l *ledger) writeOff(p *position) {
+	quantity := p.short.confirmed
+	if quantity.Sign() <= 0 || l.price.IsZero() {
+		return
+	}
+	l.withdraw(p, quantity, l.price)
+	p.short = shortage{refused: true, quantity: p.short.quantity.Sub(quantity), missing: p.short.missing.Sub(quantity)}
+	if p.short.quantity.IsZero() {
+		p.short = shortage{}
+	}
+}
+
+// withdraw books a quantity as sold elsewhere.
+func (l *ledger) withdraw(p *position, quantity, price decimal.Decimal) {
+	l.apply(p, &exchange.Fill{Side: exchange.Sell, Price: price, Quantity: quantity, Time: l.now})
+	p.Withdrawn = p.Withdrawn.Add(quantity)
+	l.save(p)
+}

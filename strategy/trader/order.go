@@ -1,0 +1,119 @@
+package trader
+
+import (
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// missingFor is how long after Order.SendBy Reconcile looks for a missing order.
+const missingFor = exchange.Hour
+
+// CanFill reports whether an order may still be filled: it is open, or the exchange may still accept it.
+func CanFill(o *strategy.Order, now exchange.Micros) bool { return o.Live() || canAppear(o, now) }
+
+func canAppear(o *strategy.Order, now exchange.Micros) bool {
+	return o.State == strategy.Missing && now < o.SendBy+missingFor
+}
+
+// LostSlot reports whether the log has refused an order because other symbols took the slots of its basket.
+func LostSlot(o *strategy.Order) bool {
+	return o.Refused != nil && o.Refused.Kind == strategy.RefusedBasketFull
+}
+
+// inFlight reports whether the exchange has yet to confirm or reject an order.
+func inFlight(o *strategy.Order) bool {
+	return o.State == strategy.Pending || o.State == strategy.Unknown
+}
+
+func isLiveSale(o *strategy.Order) bool   { return o.Side == exchange.Sell && o.Live() }
+func isLiveStop(o *strategy.Order) bool   { return o.Type.HasStopPrice() && o.Live() }
+func isPairedStop(o *strategy.Order) bool { return o.Type.HasStopPrice() && o.Pair != "" }
+
+func isMarketSale(o *strategy.Order) bool {
+	return o.Side == exchange.Sell && o.Type == exchange.Market
+}
+
+// isUnfilled reports whether an ended order counts towards maxUnfilled. Rejected sales do not: their position backs off.
+func isUnfilled(o *strategy.Order) bool {
+	exempt := o.Side == exchange.Sell && o.State != strategy.Closed || LostSlot(o)
+	return o.ExecutedQuantity.Sign() <= 0 && o.Role() == strategy.RoleStrategy && !exempt
+}
+
+// hasAllFills reports whether the known fills of an order add up to its executed quantity.
+func hasAllFills(o *strategy.Order) bool {
+	known := decimal.Zero
+	for i := range o.Fills {
+		known = known.Add(o.Fills[i].Quantity)
+	}
+	return !known.LessThan(o.ExecutedQuantity)
+}
+
+// restingExit returns the exit for which an order rests at the exchange, or "".
+func restingExit(o *strategy.Order) strategy.ExitReason {
+	switch {
+	case o.Type.HasStopPrice():
+		return strategy.ExitStopLoss
+	case o.Role() == strategy.RoleTakeProfit:
+		return strategy.ExitTakeProfit
+	default:
+		return ""
+	}
+}
+
+// request returns the request that places an order.
+func request(o *strategy.Order) exchange.OrderRequest {
+	r := exchange.OrderRequest{
+		Symbol: o.Symbol, ClientID: o.ClientID, Side: o.Side, Type: o.Type, Price: o.Price, StopPrice: o.StopPrice,
+		Quantity: o.OriginalQuantity, Deadline: o.SendBy,
+	}
+	if r.Quantity.IsZero() {
+		r.QuoteAmount = o.Spend
+	}
+	return r
+}
+
+// tooSmall reports whether an order is below the exchange's minimum at the price.
+func tooSmall(r *exchange.OrderRequest, symbol *exchange.Symbol, price decimal.Decimal) bool {
+	if r.QuoteAmount.Sign() > 0 {
+		return r.QuoteAmount.LessThan(symbol.Filters.MinNotional)
+	}
+	return !symbol.Sellable(r.Quantity, decimal.Max(r.Price, price))
+}
+
+// shrink reduces a buy order to an amount. It reports false, and changes nothing, if the order would be too small.
+func shrink(r *exchange.OrderRequest, amount decimal.Decimal, symbol *exchange.Symbol, price decimal.Decimal) bool {
+	smaller := *r
+	switch {
+	case amount.Sign() <= 0:
+		return false
+	case r.QuoteAmount.Sign() > 0:
+		smaller.QuoteAmount = amount.RoundFloor(int32(symbol.QuoteAssetPrecision))
+	case r.Price.Sign() > 0:
+		smaller.Quantity = symbol.Affordable(amount, r.Price)
+	default:
+		smaller.Quantity = symbol.Affordable(amount, price)
+	}
+	if cost := orderCost(&smaller, price); cost.IsZero() || cost.LessThan(symbol.Filters.MinNotional) {
+		return false
+	}
+	*r = smaller
+	return true
+}
+
+// orderCost returns what a buy order can spend at the latest price.
+func orderCost(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
+	if spend := marketSpend(r, price); !spend.IsZero() {
+		return spend
+	}
+	return r.Price.Mul(r.Quantity)
+}
+
+// marketSpend returns what a market buy order spends, at the last price if it has a quantity. It returns 0 for
+// other orders.
+func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
+	if r.Side == exchange.Buy && r.Type == exchange.Market && r.QuoteAmount.IsZero() {
+		return price.Mul(r.Quantity)
+	}
+	return r.QuoteAmount
+}

@@ -1,0 +1,290 @@
+package trader
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// planner decides which orders should exist and when positions end. The executor adds and cancels the orders.
+type planner struct {
+	*env
+	ledger   *ledger
+	executor *executor
+
+	round      int  // counts the plans
+	waiting    bool // a part of the latest plan waits for the outcome of an order
+	tracksHigh bool // Wake.High of the latest plan; it stays while the strategy cannot decide
+}
+
+// apply compares the orders of a plan with the existing ones. It adds those that are missing and cancels the others.
+func (pl *planner) apply(targets []strategy.TargetOrder) {
+	byLot := func(a, b strategy.TargetOrder) int { return cmp.Compare(a.Lot, b.Lot) }
+	if !slices.IsSortedFunc(targets, byLot) {
+		slices.SortStableFunc(targets, byLot)
+	}
+	pl.round++
+	pl.waiting = false
+	pl.executor.backoff.expire(pl.now)
+	for len(targets) > 0 {
+		n := 1
+		for n < len(targets) && targets[n].Lot == targets[0].Lot {
+			n++
+		}
+		if p := pl.ledger.positions.ofLot(targets[0].Lot); p == nil {
+			pl.open(targets[:n])
+		} else if p.round = pl.round; p.Exit == "" {
+			pl.adjust(p, targets[:n])
+		}
+		targets = targets[n:]
+	}
+	for _, p := range pl.ledger.positions.open {
+		if p.round != pl.round && p.Exit == "" {
+			pl.executor.cancelBuys(p)
+		}
+	}
+	pl.executor.dropBlockers(Buying)
+}
+
+func buys(t strategy.TargetOrder) bool { return t.Side == exchange.Buy }
+
+// open opens a position for the targets of a free lot, if one of them buys.
+func (pl *planner) open(targets []strategy.TargetOrder) {
+	noSlot := pl.conditions.BasketFull && len(pl.ledger.positions.open) == 0
+	if noSlot || !pl.executor.mayBuy() || !slices.ContainsFunc(targets, buys) {
+		return
+	}
+	p := pl.ledger.open(targets[0].Lot)
+	p.round, p.FirstLeg = pl.round, firstLeg(targets)
+	for i := range targets {
+		if targets[i].Side == exchange.Buy {
+			pl.place(p, &targets[i])
+		}
+	}
+	if len(p.Orders) == 0 {
+		pl.ledger.discard(p)
+	}
+}
+
+// adjust applies the targets of an open position.
+func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
+	if p.busy() {
+		pl.waiting = true
+		return
+	}
+	if first := firstLeg(targets); first > p.FirstLeg && pl.canRenew() && pl.executor.mayBuy() && p.Held.Sign() > 0 {
+		if p = pl.renew(p); p == nil {
+			return
+		}
+		p.round, p.FirstLeg = pl.round, first
+	}
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if keepsStop := o.Pair != "" && !pl.canReplace(); keepsStop || !o.Live() || o.Role() != strategy.RoleStrategy {
+			continue
+		}
+		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Side && t.Leg == o.Leg && p.owns(&t) })
+		if at < 0 || !targets[at].Keep && !pl.matches(p, o, &targets[at]) {
+			pl.executor.cancel(o)
+			pl.waiting = true
+		}
+	}
+	if pl.waiting && p.busy() {
+		return // nothing new until the cancellation is done
+	}
+	for i := range targets {
+		pl.place(p, &targets[i])
+	}
+}
+
+// place adds an order for the target, unless it exists or is done.
+func (pl *planner) place(p *position, t *strategy.TargetOrder) {
+	op, symbol, last := ordering(p.Lot, t.Side), &pl.market.Symbol, p.Last(t.Side, t.Leg)
+	switch {
+	case t.FirstLeg > 0 && !pl.canRenew():
+		pl.executor.fail(op, errNoRenewal)
+		return
+	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
+		t.Side == exchange.Buy && (last.Done() || !pl.executor.mayBuy()),
+		t.Side == exchange.Sell && (p.hasSold(t, symbol) || pl.cancelRestingExits(p, t.Leg)):
+		return
+	}
+	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}
+	if t.Price.IsZero() {
+		r.Type = exchange.Market
+	} else if r.Price.IsZero() {
+		pl.executor.fail(op, fmt.Errorf("price %s is below the tick size %s", t.Price, symbol.Filters.TickSize))
+		return
+	}
+	pl.size(&r, p, t, nil)
+	if empty := r.Quantity.Sign() <= 0 && r.QuoteAmount.Sign() <= 0; empty || last != nil && tooSmall(&r, symbol, pl.price) {
+		return
+	}
+	err := pl.checkOwnExits(t)
+	if err == nil {
+		err = pl.executor.add(p, t.Leg, r)
+	}
+	switch {
+	case err != nil:
+		pl.executor.fail(op, err)
+	case t.Side == exchange.Sell:
+		pl.pair(p)
+	default:
+		pl.setOwnExits(p, t)
+	}
+}
+
+// size sets the quantity or quote amount of an order: the target's, less what the orders of its leg other than except have executed.
+func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.TargetOrder, except *strategy.Order) {
+	quantity, quote := p.executed(t.Side, t.Leg, except)
+	symbol, spend := &pl.market.Symbol, t.Spend.Sub(quote)
+	if except == nil {
+		spend = pl.executor.affordable(spend)
+	}
+	switch {
+	case t.Side == exchange.Sell && t.Quantity.IsZero():
+		r.Quantity = symbol.FloorQuantity(p.unsold(except).Add(pl.ledger.state.Remainder))
+	case t.Side == exchange.Sell:
+		r.Quantity = symbol.FloorQuantity(decimal.Min(t.Quantity.Sub(quantity), p.unsold(except)))
+	case t.Quantity.Sign() > 0:
+		r.Quantity = symbol.FloorQuantity(t.Quantity.Sub(quantity))
+	case r.Type == exchange.Market:
+		r.QuoteAmount = spend.RoundFloor(int32(symbol.QuoteAssetPrecision))
+	default:
+		r.Quantity = symbol.Affordable(spend, r.Price)
+	}
+	if t.Side == exchange.Sell && r.Type == exchange.Market {
+		r.Quantity = p.nextSale(r.Quantity, symbol, pl.price)
+	}
+}
+
+// matches reports whether an open order has the terms of the target.
+func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrder) bool {
+	switch {
+	case !o.Price.Equal(pl.market.Symbol.LimitPrice(t.Side, t.Price)):
+		return false
+	case o.Type == exchange.Market:
+		return true // it is about to fill
+	case t.Side == exchange.Sell && t.Quantity.IsZero(): // it may include a remainder
+		return !o.Unsold().LessThan(pl.market.Symbol.FloorQuantity(p.unsold(o)))
+	}
+	r := exchange.OrderRequest{Side: o.Side, Type: o.Type, Price: o.Price}
+	pl.size(&r, p, t, o)
+	if o.Side == exchange.Buy && r.Quantity.GreaterThan(o.OriginalQuantity) { // it stays smaller while money is short
+		fitted := r
+		return pl.executor.underfunded || pl.executor.fitBudget(&fitted, o.Price.Mul(o.OriginalQuantity)) == nil && fitted.Quantity.LessThan(r.Quantity)
+	}
+	return r.Quantity.Equal(o.OriginalQuantity)
+}
+
+// revokeBuys cancels all buy orders if buying is not allowed. Otherwise it cancels those of the last lots until the rest fits the budget.
+func (pl *planner) revokeBuys() {
+	open, budget := pl.ledger.positions.open, pl.settings.Budget
+	if !pl.executor.mayBuy() {
+		for _, p := range open {
+			pl.executor.cancelBuys(p) // all of them
+		}
+		return
+	}
+	if !pl.enforceBudget || !slices.ContainsFunc(open, (*position).buying) || !pl.ledger.usedBudget().GreaterThan(budget) {
+		return
+	}
+	excess := pl.ledger.usedBudget().Sub(budget).Sub(budget.Mul(strategy.BudgetSlack))
+	for i := len(open) - 1; i >= 0 && excess.Sign() > 0; i-- {
+		excess = excess.Sub(open[i].unspent())
+		pl.executor.cancelBuys(open[i])
+	}
+}
+
+// orderEnded continues with a position after one of its orders has ended. It reports whether the order was replaced.
+func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool) {
+	if p.Held.LessThan(p.onOrder(nil)) { // a late order has sold the same coins, or a commission was paid with them
+		for i := range p.Orders {
+			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling {
+				o.Replace = o.Role() == strategy.RoleStrategy && o.Type.HasPrice()
+				pl.executor.cancel(o)
+			}
+		}
+	}
+	pl.ledger.cover(p)
+	pl.endIfDone(p)
+	pl.checkExits()
+	return pl.replace(p, ended)
+}
+
+// endIfDone ends a position that has no live order and nothing to sell.
+func (pl *planner) endIfDone(p *position) {
+	if p.End != 0 {
+		pl.ledger.settleLate(p)
+		return
+	}
+	held, remainder, symbol := p.Held.Sub(p.short.confirmed), pl.ledger.state.Remainder, &pl.market.Symbol
+	if !held.LessThan(symbol.Filters.StepSize) {
+		canWait := p.Exit == "" || pl.price.IsZero() // for a better price, or for the first one
+		if pl.sellable(held) || canWait && symbol.Sellable(held, decimal.Min(p.AveragePrice(), p.BuyPrice())) {
+			return
+		}
+	}
+	if justBought := p.Sold.IsZero() && p.Exit == "" && p.Last(exchange.Buy, 0).Done(); justBought && pl.sellable(held.Add(remainder)) {
+		pl.ledger.takeRemainder(p) // if each small purchase ended its position, the strategy would never stop buying
+		return
+	}
+	if p.Sold.Sign() > 0 {
+		pl.executor.cancelBuys(p)
+	}
+	if p.live() {
+		return
+	}
+	pl.ledger.writeOff(p)
+	if p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() && pl.sellable(p.Held.Add(remainder)) {
+		pl.ledger.takeRemainder(p) // positions that are too small alone are sold together
+		return
+	}
+	pl.ledger.end(p)
+	if p.Exit != "" {
+		pl.ledger.pause()
+	}
+}
+
+// renew moves the coins of a long-lived position to a new one, so that no position has more than a few hundred orders. It
+// returns nil until the position's orders are cancelled.
+func (pl *planner) renew(p *position) *position {
+	if !p.live() {
+		return pl.ledger.carryOver(p, pl.ledger.state.NextNumber, pl.now)
+	}
+	for i := 0; i < len(p.Orders) && pl.canReplace(); i++ {
+		pl.executor.cancel(&p.Orders[i])
+	}
+	pl.waiting = true
+	return nil
+}
+
+// renewFirst carries out strategy.Plan.Renew, and reports whether the strategy has to decide again.
+func (pl *planner) renewFirst() bool {
+	p := pl.ledger.positions.ofLot(0)
+	switch {
+	case p == nil:
+		p = pl.ledger.openHeld(0)
+		p.Renewed = true
+	case p.Exit != "":
+		return false
+	default:
+		p = pl.renew(p)
+	}
+	if p != nil && pl.sellable(pl.ledger.state.Remainder) {
+		pl.ledger.takeRemainder(p)
+	}
+	return p != nil
+}
+
+// firstLeg returns the highest FirstLeg of the targets.
+func firstLeg(targets []strategy.TargetOrder) (first int) {
+	for i := range targets {
+		first = max(first, targets[i].FirstLeg)
+	}
+	return first
+}

@@ -1,0 +1,185 @@
+package trader
+
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// exits returns the exit rules at the current price and time.
+func (pl *planner) exits() exitRules {
+	return exitRules{Exits: &pl.settings.Exits, halt: pl.conditions.Halt, symbol: &pl.market.Symbol, price: pl.price, now: pl.now, high: pl.tracksHigh}
+}
+
+// checkExits closes the positions whose exit has triggered, and cancels buy orders that have timed out.
+func (pl *planner) checkExits() {
+	if pl.tick == 0 {
+		return
+	}
+	pl.syncPrice()
+	rules, active := pl.exits(), pl.settings.ExitsApply(pl.conditions) || pl.conditions.Halt == strategy.HaltSell
+	for i := len(pl.ledger.positions.open) - 1; i >= 0; i-- { // backwards, since one may end
+		switch p := pl.ledger.positions.open[i]; {
+		case !active && p.Exit == "":
+		case p.Held.Sign() <= 0:
+			if timeout := pl.settings.BuyTimeout; timeout > 0 && pl.now >= p.Start+timeout.Micros() {
+				pl.executor.cancelBuys(p)
+			}
+		case p.Exit != "" || pl.trigger(p, &rules):
+			pl.exit(p)
+		}
+	}
+	pl.sellRemainder()
+}
+
+// trigger applies the exit rules to a position, and reports whether it must be closed.
+func (pl *planner) trigger(p *position, rules *exitRules) bool {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; rules.isLeftBehind(o) && pl.now >= rules.partialUntil(o) {
+			pl.executor.cancel(o) // strategies wait for the end of a buy order before they sell its coins
+		}
+	}
+	if rules.trackHigh(p) {
+		pl.ledger.save(p)
+	}
+	if p.Exit = rules.due(p); p.Exit != "" {
+		pl.ledger.save(p)
+		pl.ledger.pause()
+	}
+	return p.Exit != ""
+}
+
+// exit cancels the orders of a position, and then sells its coins at the market price.
+func (pl *planner) exit(p *position) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Role() != strategy.RoleExit {
+			pl.executor.cancel(o)
+		}
+	}
+	pl.ledger.cover(p)
+	if p.live() {
+		return
+	}
+	if !pl.sellable(p.Held.Sub(p.short.quantity)) {
+		pl.endIfDone(p) // unless it takes over the remainder
+	}
+	if p.End == 0 && pl.sellable(p.Held.Sub(p.short.quantity)) {
+		pl.place(p, &strategy.TargetOrder{Lot: p.Lot, Leg: strategy.ExitLeg, Side: exchange.Sell})
+	}
+}
+
+// abandon ends a position in a delisted symbol. Its coins count as sold elsewhere, at the last price or else at cost.
+func (pl *planner) abandon(p *position) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Live() {
+			pl.executor.transition(o, strategy.Missing)
+		}
+	}
+	price := pl.tick.Decimal()
+	if pl.tick == 0 {
+		price = p.AveragePrice()
+	}
+	if p.Held.Sign() > 0 {
+		pl.ledger.withdraw(p, p.Held, price)
+	}
+	p.Exit = strategy.ExitManual
+	pl.ledger.end(p)
+}
+
+// WatchesRemainder reports whether a book needs a trader for its remainder: it is sellable at cost, and a stop or halt applies.
+func WatchesRemainder(state *strategy.BookState, s *strategy.Settings, c strategy.Conditions, rules *exchange.Symbol) bool {
+	return (c.Halt == strategy.HaltSell || s.HasStop() && s.ExitsApply(c)) &&
+		!state.RemainderCost.LessThan(rules.Filters.MinNotional) && rules.Sellable(state.Remainder, state.RemainderPrice())
+}
+
+func (pl *planner) watchesRemainder() bool {
+	return WatchesRemainder(&pl.ledger.state, &pl.settings, pl.conditions, &pl.market.Symbol)
+}
+
+// sellRemainder sells the remainder as a position of its own when it reaches its stop. Many cancelled purchases can add up to that much.
+func (pl *planner) sellRemainder() {
+	exit := strategy.ExitStopLoss
+	switch {
+	case pl.conditions.Halt == strategy.HaltSell:
+		exit = strategy.ExitHalt
+	case !pl.watchesRemainder() || pl.price.GreaterThan(pl.ledger.state.RemainderStop(&pl.settings.Exits)):
+		return
+	case pl.settings.StopLoss.IsZero():
+		exit = strategy.ExitTrailingStop
+	}
+	if !pl.sellable(pl.ledger.state.Remainder) {
+		return
+	}
+	lot := 0
+	for pl.ledger.positions.ofLot(lot) != nil {
+		lot++
+	}
+	p := pl.ledger.openHeld(lot)
+	p.Exit = exit
+	pl.ledger.takeRemainder(p)
+	pl.ledger.pause()
+	pl.exit(p)
+}
+
+// narrow narrows q to the trades that trigger no exit.
+func (pl *planner) narrow(q *skipRange) {
+	rules := pl.exits()
+	for _, p := range pl.ledger.positions.open {
+		rules.narrow(q, p)
+	}
+	switch {
+	case pl.conditions.Halt == strategy.HaltSell && pl.ledger.state.Remainder.Sign() > 0:
+		q.low, q.high = 1, 0 // a higher price can make it sellable
+	case pl.watchesRemainder():
+		q.downTo(pl.ledger.state.RemainderStop(&pl.settings.Exits))
+	}
+}
+
+// checkOwnExits returns an error if the stop or the target that comes with a buy order is invalid.
+func (pl *planner) checkOwnExits(t *strategy.TargetOrder) error {
+	if t.Stop.IsZero() && t.Target.IsZero() {
+		return nil
+	}
+	if err := pl.allowOwnExits(); err != nil {
+		return err
+	}
+	if symbol := &pl.market.Symbol; !t.Stop.IsZero() && symbol.FloorPrice(t.Stop).Sign() <= 0 {
+		return fmt.Errorf("stop %s is below the tick size %s", t.Stop, symbol.Filters.TickSize)
+	}
+	return t.CheckExits(pl.price)
+}
+
+// setOwnExits gives a position the stop and the target of a new buy order, in the same step.
+func (pl *planner) setOwnExits(p *position, t *strategy.TargetOrder) {
+	if t.Stop.Sign() > 0 {
+		pl.raiseStop(p, t.Stop)
+	}
+	if t.Target.Sign() > 0 {
+		p.Target = pl.market.Symbol.LimitPrice(exchange.Sell, t.Target)
+	}
+}
+
+// raiseStops applies the stops of a plan, and reports whether any has risen.
+func (pl *planner) raiseStops(stops []strategy.Stop) (raised bool) {
+	if err := pl.allowOwnExits(); err != nil {
+		pl.executor.blockers.set(deciding, pl.now, err)
+		return false
+	}
+	for _, s := range stops {
+		if p := pl.ledger.positions.ofLot(s.Lot); p != nil && p.Exit == "" && pl.raiseStop(p, s.Price) {
+			raised = true
+		}
+	}
+	return raised
+}
+
+func (pl *planner) raiseStop(p *position, price decimal.Decimal) bool {
+	if price = pl.market.Symbol.FloorPrice(price); !price.GreaterThan(p.Stop) {
+		return false
+	}
+	p.Stop = price
+	pl.ledger.save(p)
+	return true
+}

@@ -1,0 +1,186 @@
+package trader
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// Exits rest at the exchange where possible, so that they work while no node runs: a stop-loss as a stop order, a take-profit
+// as a limit order. Each limit sell order forms an OCO with a stop-loss, and coins without a sell order get a plain one.
+// protect maintains these orders after every event, without the strategy. checkExits watches the other exits.
+
+const (
+	// settleDelay is how long a live buy order must have no fill before the exits of its position are placed or replaced.
+	// Each fill changes the quantity and the average price.
+	settleDelay = 10 * exchange.Second
+	// moveDelay is how long a stop order rests before it follows a raised stop. Each move counts against the exchange's rate limit.
+	moveDelay = 30 * exchange.Second
+)
+
+// protect updates the resting exits. The exchange has few slots for stop orders in a symbol; the highest stops get them.
+func (pl *planner) protect() {
+	positions, exits := pl.ledger.positions.open, &pl.settings.Exits
+	if pl.tick == 0 || len(positions) == 0 || !pl.settings.ExitsApply(pl.conditions) || !pl.canReplace() {
+		return
+	}
+	free := pl.executor.freeStops()
+	if free > 0 && free < len(positions) && slices.ContainsFunc(positions, func(p *position) bool { return p.HasStopLoss(exits) }) {
+		positions = slices.Clone(positions)
+		slices.SortStableFunc(positions, func(a, b *position) int {
+			if a.Stop.IsZero() && b.Stop.IsZero() { // the same order with less arithmetic
+				return b.AveragePrice().Cmp(a.AveragePrice())
+			}
+			return b.StopLoss(exits).Cmp(a.StopLoss(exits))
+		})
+	}
+	for _, p := range positions {
+		if p.Exit == "" && p.Held.Sign() > 0 && !p.busy() && !p.filling(pl.now) {
+			pl.protectPosition(p)
+		}
+	}
+}
+
+func (pl *planner) protectPosition(p *position) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; isLiveSale(o) && !pl.isProtected(p, o) {
+			o.Replace = o.Role() == strategy.RoleStrategy
+			pl.executor.cancel(o)
+		}
+	}
+	exits, symbol := &pl.settings.Exits, &pl.market.Symbol
+	if !p.HasTakeProfit(exits) && !p.HasStopLoss(exits) {
+		return
+	}
+	unsold := p.unsold(nil)
+	if !pl.sellable(unsold) || p.busy() || pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) {
+		return
+	}
+	switch quantity := symbol.FloorQuantity(unsold); {
+	case pl.mayRestTarget(p, quantity):
+		if symbol.FloorQuantity(unsold.Add(pl.ledger.state.Remainder)).GreaterThan(quantity) {
+			pl.ledger.takeRemainder(p) // before the order does, since it changes the average price
+		}
+		pl.place(p, &strategy.TargetOrder{Lot: p.Lot, Leg: strategy.ProfitLeg, Side: exchange.Sell, Price: p.TakeProfit(exits)})
+	case pl.mayPlaceStop(p, quantity):
+		pl.addStop(p, strategy.StopLeg, quantity)
+	}
+}
+
+// isProtected reports whether an open sell order has the right stop-loss, as far as the exchange accepts one.
+func (pl *planner) isProtected(p *position, o *strategy.Order) bool {
+	stop, rules := o, pl.exits()
+	switch {
+	case o.Role() == strategy.RoleExit, o.Type == exchange.Market, isPairedStop(o):
+		return true // it sells now, or is checked with its limit order
+	case o.Type.HasStopPrice():
+		if pl.sellable(p.unsold(nil)) {
+			return false // more was bought
+		}
+	case o.Role() == strategy.RoleTakeProfit && (!p.HasTakeProfit(rules.Exits) || !o.Price.Equal(rules.targetPrice(p))):
+		return false
+	default:
+		if stop = p.order(o.Pair); !stop.Live() {
+			_, ok := pl.pairLeg(p, o)
+			return !ok || !pl.sellable(o.Unsold())
+		}
+	}
+	if rules.lags(p, stop) {
+		return !pl.mayMove(p, stop)
+	}
+	return p.HasStopLoss(rules.Exits) && stop.StopPrice.Equal(rules.stopPrice(p))
+}
+
+// mayMove reports whether a lagging stop order can be replaced now. It locks the coins, so it is cancelled first. Its successor
+// must be able to follow at once: the raised stop is committed, this node stays, and the exchange's rules allow the order.
+func (pl *planner) mayMove(p *position, o *strategy.Order) bool {
+	return pl.executor.allCommitted() && !pl.leaving && pl.now >= o.SendBy+moveDelay &&
+		!pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) && pl.acceptsStop(p, o.Unsold())
+}
+
+// mayRestTarget reports whether to place a take-profit. If the exchange's rules exclude the position's own target, the node
+// watches it, and the stop-loss rests alone.
+func (pl *planner) mayRestTarget(p *position, quantity decimal.Decimal) bool {
+	if p.Target.IsZero() {
+		return pl.settings.TakeProfit.Sign() > 0
+	}
+	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.Limit, Quantity: quantity, Price: pl.exits().targetPrice(p)}
+	return pl.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: pl.price}) == nil
+}
+
+// mayPlaceStop reports whether the exchange accepts a stop-loss for a quantity of the position now.
+func (pl *planner) mayPlaceStop(p *position, quantity decimal.Decimal) bool {
+	return p.HasStopLoss(&pl.settings.Exits) && pl.executor.freeStops() > 0 && pl.acceptsStop(p, quantity)
+}
+
+// acceptsStop is mayPlaceStop for a position that has a stop-loss and a slot.
+func (pl *planner) acceptsStop(p *position, quantity decimal.Decimal) bool {
+	if pl.executor.backoff.waits(Operation{p.Lot, Protecting}, pl.now) || pl.market.Symbol.Halted() != "" {
+		return false
+	}
+	stop := pl.exits().stopPrice(p)
+	return pl.price.GreaterThan(stop) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, stop)
+}
+
+// addStop adds a stop order, and reports whether that has succeeded.
+func (pl *planner) addStop(p *position, leg int, quantity decimal.Decimal) bool {
+	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: quantity, StopPrice: pl.exits().stopPrice(p)}
+	err := pl.executor.add(p, leg, r)
+	if err != nil {
+		pl.executor.fail(Operation{p.Lot, Protecting}, err)
+	}
+	return err == nil
+}
+
+// pair turns a limit order that was just added into an OCO with a stop-loss.
+func (pl *planner) pair(p *position) {
+	limit := &p.Orders[len(p.Orders)-1]
+	id := limit.ClientID
+	if leg, ok := pl.pairLeg(p, limit); ok && limit.Type == exchange.Limit && pl.addStop(p, leg, limit.OriginalQuantity) {
+		limit, stop := p.order(id), &p.Orders[len(p.Orders)-1] // addStop may have moved the orders
+		limit.Type, limit.Pair, stop.Pair = exchange.LimitMaker, stop.ClientID, id
+	}
+}
+
+// pairLeg returns the leg of the stop-loss for a limit order. ok reports whether the exchange accepts one now.
+func (pl *planner) pairLeg(p *position, limit *strategy.Order) (leg int, ok bool) {
+	if !pl.mayPlaceStop(p, limit.Unsold()) || !limit.Price.GreaterThan(pl.price) {
+		return 0, false
+	}
+	if pl.oneStopOnly() {
+		return strategy.StopLeg, !pl.sellable(p.unsold(nil)) && !p.Last(exchange.Sell, strategy.StopLeg).Live()
+	}
+	return strategy.PairLeg + limit.Leg, true
+}
+
+// replace places the rest of a limit order that was cancelled to change its stop-loss or size, and reports whether it has tried.
+func (pl *planner) replace(p *position, o *strategy.Order) bool {
+	if !o.Replace || p.Exit != "" || p.End != 0 {
+		return false
+	}
+	quantity := pl.market.Symbol.FloorQuantity(decimal.Min(o.OriginalQuantity.Sub(o.ExecutedQuantity), p.unsold(nil)))
+	if !pl.market.Symbol.Sellable(quantity, o.Price) {
+		return false
+	}
+	r := exchange.OrderRequest{Symbol: p.Symbol, Side: o.Side, Type: exchange.Limit, Price: o.Price, Quantity: quantity}
+	if err := pl.executor.add(p, o.Leg, r); err != nil {
+		pl.executor.fail(ordering(p.Lot, o.Side), err)
+	} else {
+		pl.pair(p)
+	}
+	return true
+}
+
+// cancelRestingExits cancels the resting exits that lock the coins for a sale of another leg, and reports whether there were any.
+func (pl *planner) cancelRestingExits(p *position, leg int) (canceled bool) {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if resting := o.Role() == strategy.RoleStop && o.Pair == "" || o.Role() == strategy.RoleTakeProfit; resting && o.Live() && o.Leg != leg {
+			pl.executor.cancel(o)
+			pl.waiting, canceled = true, true
+		}
+	}
+	return canceled
+}
