@@ -147,7 +147,7 @@ func (c *testCluster) orderByHand(o api.ManualOrder) {
 	c.t.Helper()
 	c.any().mustChange(c.t, "XRPUSDT", api.Change{Streaming: new(true), Book: "manual", Trading: []byte(`{"strategy":"manual","status":"on"}`)})
 	o.Symbol = "XRPUSDT"
-	waitFor(c.t, "the order by hand", func() (error, bool) {
+	_ = waitFor(c.t, "the order by hand", func() (error, bool) {
 		c.exchange.trade(c.t, nextTradeID(c.exchange), "0.5")
 		_, err := c.any().PlaceOrder(c.t.Context(), o)
 		return err, err == nil

@@ -103,7 +103,7 @@ func TestNodesWithoutAKeyCannotJoin(t *testing.T) {
 	if _, err := other.Join([]string{n1.Address()}); err == nil {
 		t.Error("joined without a key")
 	}
-	wantRejected(t, n1.Gossip, gossip.ErrNoGossip, other.LocalNode().Address())
+	_ = wantRejected(t, n1.Gossip, gossip.ErrNoGossip, other.LocalNode().Address())
 	if got := summary(n1.Members()...); got != "n1=alive" {
 		t.Errorf("n1 sees %s", got)
 	}

@@ -35,9 +35,9 @@ func refusingLedgers(v strategy.ClusterVersion) (all []*ledger) {
 	l.rules.Limits.Positions, l.assets["USDT"].Positions = 2, 3
 	l = add(none)
 	l.rules.Limits.OrdersPerMinute = 1
-	l.buy("1", "10")
-	add(strategy.AssetLimits{Budget: d("20.50")}).buy("1", "10")
-	add(strategy.AssetLimits{SymbolBudget: d("21")}).buy("1", "10")
+	_ = l.buy("1", "10")
+	_ = add(strategy.AssetLimits{Budget: d("20.50")}).buy("1", "10")
+	_ = add(strategy.AssetLimits{SymbolBudget: d("21")}).buy("1", "10")
 	add(strategy.AssetLimits{Reserve: d("5")})
 	add(strategy.AssetLimits{Reserve: d("5")}).assets["USDT"].Outside = []decimal.Decimal{d("20")}
 	l = add(none)
@@ -48,7 +48,7 @@ func refusingLedgers(v strategy.ClusterVersion) (all []*ledger) {
 		for _, losses := range [][]string{{"6"}, {"6", "3"}} { // V02 allows the order after a recovery
 			l = add(limits)
 			for _, loss := range losses {
-				l.buy("1", "10")
+				_ = l.buy("1", "10")
 				l.assets["USDT"].Midnight, l.assets["USDT"].High = d(loss), d(loss)
 			}
 		}
