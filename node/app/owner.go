@@ -81,6 +81,9 @@ func awaitOwner(ctx context.Context, m *member.Member, symbol string) string {
 	defer cancel()
 	asked := member.Caller(ctx) != ""
 	_ = awaitState(ctx, m, func(s *cluster.State) bool {
+		if asked && s.Assignments[symbol].Next == m.Name() { // the caller has applied the end of the handover first
+			return false
+		}
 		return s.Assignments[symbol].Node != "" || !s.Symbols[symbol].Enabled && !asked
 	})
 	return m.State().Assignments[symbol].Node
