@@ -1,7 +1,7 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals seeds mutants soak faults failover bench bench-age bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals matrix seeds mutants soak faults failover bench bench-age bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -91,6 +91,9 @@ simulate-lasting:
 simulate-signals:
 	$(SIMULATE) -signals -seeds 3
 	$(SIMULATE) -signals -okx -seeds 3
+
+matrix: bin/simulation.test ## test every protection under every fault; OKX=true as above
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx=$(OKX)
 
 seeds: ## run the seeds of make nightly: every kind of simulation in both protocols
 	$(MAKE) simulate OKX=false SEEDS=100

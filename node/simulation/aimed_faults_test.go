@@ -142,10 +142,8 @@ func (f *faultInjector) updatesAreMissed(meanwhile func()) {
 	const silence, lag = 2 * time.Second, 10 * time.Second
 	f.serverFault(silence+lag, "answers queries of all orders and fills "+lag.String()+" late",
 		func(v *binanceserver.Faults) { v.QueryLag = lag }, func(v *binanceserver.Faults) { v.QueryLag = 0 })
-	f.exchangeFault(silence, "refuses streams of orders", func(v *venue) { v.noOrderStreams = true }, func(v *venue) { v.noOrderStreams = false })
-	for _, name := range f.w.names {
-		f.w.venue.dropStreams(name)
-	}
+	f.w.breakStreams(orderStreams, false, f.w.names...)
+	f.after(silence, func() { f.w.changeVenue(func(v *venue) { clear(v.refused) }) })
 	meanwhile()
 	time.Sleep(silence + lag)
 }

@@ -24,6 +24,9 @@ func TestGridTradesACoinWithTwelvePlacesThroughAFailover(t *testing.T) {
 	power := storagetest.NewDisk(t, dir)
 	synctest.Test(t, func(t *testing.T) {
 		w, err := newWorld(t, 1, dir, power, timelineWriter())
+		if err == nil {
+			err = w.populate()
+		}
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -56,7 +56,7 @@ func lastingFaults() []lastingFault {
 		{"killed node", soldQuietly, (*lastingRun).killNode},
 		{restore, soldOrTold, (*lastingRun).restoreBackup},
 		{"silent order updates", sold, (*lastingRun).loseOrderUpdates},
-		{"silent trades", soldQuietly, func(e *lastingRun) error { return e.silence(`"e":"trade"`, `"channel":"trades-all"`) }},
+		{"silent trades", soldQuietly, func(e *lastingRun) error { e.w.breakStreams(tradeStreams, true, e.w.names...); return nil }},
 		{"published maximum", sold, (*lastingRun).publishMaximum},
 		{"unpublished maximum", sold, (*lastingRun).hideMaximum},
 		{"locked coins", soldOrTold, (*lastingRun).lockCoins},
@@ -91,37 +91,52 @@ const startComparison = 21 * time.Second
 func (e *lastingRun) loseOrderUpdates() error {
 	w := e.w
 	time.Sleep(startComparison)
-	if w.randomInt("order streams stay connected", 2) == 0 {
-		return e.silence(`"executionReport"`, `"algoClOrdId"`)
-	}
-	w.logf("the exchange ends all streams, and refuses those of orders")
-	w.mu.Lock()
-	w.venue.noOrderStreams = true
-	w.mu.Unlock()
-	for _, name := range w.names {
+	w.breakStreams(orderStreams, w.randomInt("order streams stay connected", 2) == 0, w.names...)
+	return nil
+}
+
+// streamKind is what a stream of the exchange carries.
+type streamKind string
+
+const (
+	tradeStreams streamKind = "trades"
+	orderStreams streamKind = "order updates"
+)
+
+// streamEvents has texts by which the events of both protocols are recognized.
+var streamEvents = map[streamKind][]string{
+	tradeStreams: {`"e":"trade"`, `"channel":"trades-all"`},
+	orderStreams: {`"executionReport"`, `"algoClOrdId"`},
+}
+
+// breakStreams breaks streams of the nodes. Silent ones stay connected. Others end, and cannot connect again.
+func (w *world) breakStreams(kind streamKind, silent bool, nodes ...string) {
+	w.logf("%v get no more %s; the streams stay connected: %t", nodes, kind, silent)
+	for _, name := range nodes {
+		if silent {
+			w.changeVenue(func(v *venue) { v.silenced[name] = append(v.silenced[name], streamEvents[kind]...) })
+			continue
+		}
+		address := w.addressOf(name).String()
+		w.changeVenue(func(v *venue) { v.refused[address] = append(v.refused[address], kind) })
 		w.venue.dropStreams(name)
 	}
-	return nil
 }
 
 // serveStream serves a request for a websocket.
 func (v *venue) serveStream(answer http.ResponseWriter, r *http.Request) {
+	kind := tradeStreams
+	if slices.Contains([]string{"/ws-api/v3", "/ws/v5/private"}, r.URL.Path) {
+		kind = orderStreams
+	}
 	v.w.mu.Lock()
-	refuses := v.noOrderStreams
+	refuses := slices.Contains(v.refused[r.RemoteAddr], kind)
 	v.w.mu.Unlock()
-	if refuses && slices.Contains([]string{"/ws-api/v3", "/ws/v5/private"}, r.URL.Path) {
+	if refuses {
 		http.Error(answer, "maintenance", http.StatusServiceUnavailable)
 		return
 	}
 	v.handler.ServeHTTP(answer, r)
-}
-
-// silence has the exchange's streams lose the events that contain one of the texts. They stay connected.
-func (e *lastingRun) silence(texts ...string) error {
-	e.w.mu.Lock()
-	defer e.w.mu.Unlock()
-	e.w.venue.silenced = append(e.w.venue.silenced, texts...)
-	return nil
 }
 
 // withoutFrames returns a chunk of a stream without the frames that contain one of the texts. OKX's confirmations of
@@ -273,17 +288,23 @@ const backupEvery = 5 * time.Second
 // backupDir returns the directory to which all nodes write backups.
 func (w *world) backupDir() string { return filepath.Join(w.dir, node.BackupDir) }
 
+// keepBackup waits for the next backup, and returns a file with it that the nodes do not delete.
+func (w *world) keepBackup() (string, error) {
+	time.Sleep(backupEvery)
+	backups, err := backup.List(w.backupDir())
+	if err != nil {
+		return "", err
+	}
+	kept := filepath.Join(w.dir, "kept")
+	return kept, os.Link(backups[0].Path, kept)
+}
+
 // restoreBackup loses all machines, and starts one from a backup. That lacks a book, and the latest orders and fills
 // of the others. In half of the runs, the crash comes while the books still wait for requests of the former cluster.
 func (e *lastingRun) restoreBackup() error {
 	w := e.w
-	time.Sleep(backupEvery)
-	backups, err := backup.List(w.backupDir())
+	kept, err := w.keepBackup()
 	if err != nil {
-		return err
-	}
-	kept := filepath.Join(w.dir, "kept")
-	if err := os.Link(backups[0].Path, kept); err != nil { // the nodes delete older backups
 		return err
 	}
 	if err := w.addGrid(lostBook, w.symbols[w.randomInt("symbol of the lost book", len(w.symbols))], 400, "0.004", "4"); err != nil {
@@ -296,7 +317,7 @@ func (e *lastingRun) restoreBackup() error {
 		w.machines[name].crash(powerCut)
 		synctest.Wait() // until everything that depended on the node has noticed
 	}
-	if err := w.startRestored(kept); err != nil {
+	if err := w.startRestored(kept, w.names[0]); err != nil {
 		return err
 	}
 	e.sendsFrom = w.now() + trader.RecoverAfter + restoredBound
@@ -310,9 +331,10 @@ func (e *lastingRun) restoreBackup() error {
 // restoredBound is the time for a restored node to start and to take the symbols.
 const restoredBound = 5 * time.Second
 
-// startRestored starts a new cluster on the first machine, with the state of a backup.
-func (w *world) startRestored(file string) error {
-	ctx, m, dir := context.Background(), w.machines[w.names[0]], filepath.Join(w.dir, "restored")
+// startRestored starts a new cluster with the state of a backup. The model of Raft has no snapshots, so each node gets a copy
+// of the restored database.
+func (w *world) startRestored(file string, nodes ...string) error {
+	ctx, m, dir := context.Background(), w.machines[nodes[0]], filepath.Join(w.dir, "restored")
 	r, err := node.Restore(ctx, node.RestoreConfig{Source: file, DataDir: dir, Name: m.name})
 	if err != nil {
 		return err
@@ -326,25 +348,40 @@ func (w *world) startRestored(file string) error {
 	if err := errors.Join(err, db.Close()); err != nil {
 		return err
 	}
-	directory, _, err := member.DirectoryID(dir)
-	if err != nil {
-		return err
+	var servers []consensus.Server
+	for _, name := range nodes {
+		m, disk := w.machines[name], dir+"."+name
+		w.copyDisk(dir, disk, killed)
+		if err := os.Remove(filepath.Join(disk, "raft", "directory-id")); err != nil {
+			return err
+		}
+		directory, _, err := member.DirectoryID(disk)
+		if err := errors.Join(err, member.StoreDirectoryID(disk, directory)); err != nil {
+			return err
+		}
+		servers = append(servers, consensus.Server{Name: name, Directory: directory, Address: peerAddress(m), Voter: true})
+		w.mu.Lock()
+		m.disk, m.restored = disk, true
+		w.mu.Unlock()
 	}
 	w.recorder.endLog()
-	w.raft.restart(consensus.Server{Name: m.name, Directory: directory, Address: peerAddress(m), Voter: true}, index, term)
-	w.mu.Lock()
-	m.disk, m.restored = dir, true
-	w.mu.Unlock()
-	m.start()
+	w.raft.restart(servers, index, term)
+	for _, name := range nodes {
+		w.machines[name].start()
+		time.Sleep(w.randomDuration("next node", time.Millisecond, 200*time.Millisecond))
+	}
 	return nil
 }
 
-// restart makes a new group of one server, whose state has the entries up to index. Their commands are gone, so no other
+// restart makes a new group of servers whose state has the entries up to index. Their commands are gone, so no other
 // server can join. All nodes must have ended.
-func (g *raftGroup) restart(s consensus.Server, index, term uint64) {
+func (g *raftGroup) restart(servers []consensus.Server, index, term uint64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	log := slices.Repeat([]raftEntry{{term: term, servers: []consensus.Server{s}, changed: 1}}, int(index))
-	g.committed, g.history = nil, slices.Clone(log)
-	g.names, g.members = []string{s.Name}, map[string]*raftMember{s.Name: {term: term, log: log}}
+	log := slices.Repeat([]raftEntry{{term: term, servers: servers, changed: 1}}, int(index))
+	g.committed, g.history = nil, log
+	g.names, g.members = nil, make(map[string]*raftMember)
+	for _, s := range servers {
+		g.names, g.members[s.Name] = append(g.names, s.Name), &raftMember{term: term, log: slices.Clone(log)}
+	}
 }

@@ -115,11 +115,14 @@ func (m *machine) start() {
 	config.Join = join
 	config.Secret, config.LoopbackOnly = w.secret, false
 	config.APIKey, config.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
-	if w.hasFault(restore) {
+	if w.backups {
 		config.BackupDir, config.BackupEvery = w.backupDir(), backupEvery
 	}
 	if *okx {
 		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
+	}
+	if w.configure != nil {
+		w.configure(&config)
 	}
 	n, err := node.New(inc.environment(), config, w.log)
 	if err != nil {
@@ -162,7 +165,9 @@ func (inc *incarnation) environment() node.Environment {
 		},
 		Exchange: func(c *exchange.Config) {
 			c.Now, c.Dial, c.Transport = m.now, inc.dialVenue, venueCalls{inc}
-			c.ClockRefresh = clockRefresh
+			if w.market == nil {
+				c.ClockRefresh = clockRefresh
+			}
 		},
 		Store: func(s collector.Store) collector.Store { return slowStore{s, inc} },
 	}

@@ -8,6 +8,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	script.Main()
+	script.InProcess = true
 	os.Exit(m.Run())
 }

@@ -86,6 +86,7 @@ func newStopMarketOf(t *testing.T, seed uint64, dir string, power *storagetest.D
 		t.Fatal(err)
 	}
 	m := &stopMarket{world: w, price: exchange.MustParseUnits("1")}
+	m.must(w.populate())
 	w.venue.close()
 	w.symbols = nil
 	rules := make([]exchange.Symbol, symbols)

@@ -16,13 +16,14 @@ import (
 func (f *faultInjector) exchangeFault(d time.Duration, what string, begin, end func(*venue)) {
 	w := f.w
 	w.logf("the exchange %s, for %v", what, d)
-	change := func(how func(*venue)) {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		how(w.venue)
-	}
-	change(begin)
-	f.after(d, func() { change(end) })
+	w.changeVenue(begin)
+	f.after(d, func() { w.changeVenue(end) })
+}
+
+func (w *world) changeVenue(change func(*venue)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	change(w.venue)
 }
 
 func (f *faultInjector) slowExchange() {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/peer"
+	"hedgehog/node"
 	"hedgehog/node/checkertest"
 	"hedgehog/storage/storagetest"
 )
@@ -41,6 +42,11 @@ type world struct {
 	gossip   *gossipNet
 	recorder *recorder
 	history  checkertest.History
+
+	// These are set before the nodes start.
+	backups   bool               // the nodes write backups
+	configure func(*node.Config) // may be nil
+	market    *scriptedMarket    // nil: prices are a random walk
 
 	// These are set when the run has ended.
 	coverage     coverage

@@ -1,0 +1,167 @@
+package simulation_test
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"testing/synctest"
+	"time"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+)
+
+// matrixFault is a column of the matrix. It lasts until the end of the run.
+type matrixFault struct {
+	name    string
+	setUp   func(*matrixRun) // before the nodes start
+	begin   func(*matrixRun) // when the positions are protected
+	quiet   bool             // no critical alert may name the symbol
+	excused *excuse
+}
+
+// excuse says why some protections cannot act under a fault, and what the user must be told instead.
+type excuse struct {
+	rows   []string // nil: all that have to send a request to the exchange
+	reason string
+	told   string // for the manual
+
+	alert  string // a regular expression for a line of an alert; SYMBOL stands for the row's symbol
+	solved string // the same for the line that withdraws it
+	answer string // the same for a warning in the answer to a command, if that is enough
+
+	onlySales bool // limits are not excused
+	noOrders  bool // no order gets as far as the limits
+	losesStop bool // a cancelled stop order cannot be put back
+}
+
+var scriptRows = []string{"script trail", "script exit", "script exit of several lots"}
+
+// matrixFaults has the columns, in the order in which two of them begin.
+var matrixFaults = []matrixFault{
+	{name: "no fault", quiet: true},
+	{name: "narrow price band", setUp: (*matrixRun).narrowBand, quiet: true},
+	{name: "older backup restored", setUp: func(r *matrixRun) { r.backups = true }, begin: (*matrixRun).restore},
+	{name: "script replaced", quiet: true, begin: func(r *matrixRun) {
+		r.replaceScripts(func(c *cell) string { return cmp.Or(c.replacement, c.script, holdScript) + "# version 2\n" })
+	}},
+	{name: "script failing", begin: func(r *matrixRun) { r.replaceScripts(func(*cell) string { return failingScript }) }, excused: &excuse{
+		rows: scriptRows, reason: "Only the script knows when to sell.",
+		told: "an alert with the symbol and the error", alert: "SYMBOL.*missing", solved: "(order refused|script.*) SYMBOL",
+	}},
+	{name: "trade stop", begin: (*matrixRun).stopTrading, excused: &excuse{
+		rows: append(slices.Clip(scriptRows), "flat signal"), reason: "You have stopped the strategy that would sell.",
+		told: "a warning from the command, or an alert with the symbol", alert: "SYMBOL.*stopped", answer: "trail|exit|signal|script",
+	}},
+	{name: "trade stream dead at the owner", begin: func(r *matrixRun) { r.breakStreams(tradeStreams, r.choose("silent", 2) == 0, r.owner) }},
+	{name: "trade stream dead everywhere", begin: func(r *matrixRun) { r.breakStreams(tradeStreams, r.choose("silent", 2) == 1, r.names...) }},
+	{name: "order stream dead", begin: func(r *matrixRun) { r.breakStreams(orderStreams, r.choose("silent", 2) == 0, r.names...) }},
+	{name: "sales refused", begin: func(r *matrixRun) { r.changeVenue(func(v *venue) { v.refusesSales = true }) }, excused: &excuse{
+		reason: "The exchange accepts no new sell order.", onlySales: true, losesStop: true,
+		told: "a critical alert with the symbol", alert: "^critical.*SYMBOL", solved: "not sold SYMBOL",
+	}},
+	{name: "slow exchange", setUp: func(r *matrixRun) { r.profile = "wan" }, begin: func(r *matrixRun) { r.delayRequests(1100 * time.Millisecond) }},
+	{name: "exchange too slow for the profile", begin: func(r *matrixRun) { r.delayRequests(550 * time.Millisecond) }, excused: &excuse{
+		reason: "An order could arrive after the node's lease has ended.", noOrders: true,
+		told: "a critical alert that recommends `wan`", alert: `^critical.*\bwan\b`, solved: "exchange",
+	}},
+	{name: "owner without internet", begin: func(r *matrixRun) { r.disconnect(r.owner) }},
+	{name: "leader without internet", begin: func(r *matrixRun) { r.disconnect(r.raft.leaderName()) }},
+	{name: "owner killed", begin: func(r *matrixRun) { r.kill(r.owner) }, quiet: true},
+	{name: "quorum lost", begin: (*matrixRun).loseQuorum, excused: &excuse{
+		reason: "Without a majority, a node cannot know that no other node trades.", noOrders: true,
+		told: "the critical alert `no leader`", alert: "^critical: no leader", solved: "no leader",
+	}},
+	{name: "all nodes down and back", begin: (*matrixRun).killAll},
+}
+
+// covers reports whether the excuse applies to a row.
+func (e *excuse) covers(p *protection) bool {
+	switch {
+	case e.rows != nil:
+		return slices.Contains(e.rows, p.name)
+	case p.forbids != nil:
+		return p.cancels && !e.onlySales
+	default:
+		return !p.rests
+	}
+}
+
+// narrowBand allows sell orders from 0.9 to 2 times the average price.
+func (r *matrixRun) narrowBand() {
+	for _, name := range r.symbols {
+		s, err := r.venue.engine.Symbol(name)
+		r.must(err)
+		s.Filters.AskMultiplierDown = decimal.New(9, -1)
+		if !*okx { // which has no upper bound
+			s.Filters.PercentPriceFilter, s.Filters.AskMultiplierUp = "PERCENT_PRICE_BY_SIDE", decimal.New(2, 0)
+		}
+		r.must(r.venue.engine.SetSymbol(s))
+	}
+}
+
+// restore replaces all machines with ones that have the backup.
+func (r *matrixRun) restore() {
+	for _, name := range r.names {
+		r.kill(name)
+	}
+	r.must(r.startRestored(r.backup, r.names...))
+	r.pin()
+	r.ready = r.now() + outcomeWait
+	time.Sleep(restoredBound)
+}
+
+func (r *matrixRun) replaceScripts(source func(*cell) string) {
+	for _, c := range r.cells {
+		if !c.portfolio {
+			c.change(fields{"strategy": r.addScript(source(c))})
+		}
+	}
+}
+
+func (r *matrixRun) stopTrading() {
+	for _, c := range r.cells {
+		var answer api.Settings
+		r.insist(http.MethodPatch, "/symbols/"+c.symbol, fields{"trading": fields{"status": "stopping"}}, &answer)
+		r.logf("user: is warned of %q", answer.Warnings)
+		c.warnings = answer.Warnings
+	}
+}
+
+func (r *matrixRun) delayRequests(eachWay time.Duration) {
+	r.changeVenue(func(v *venue) { v.delay = max(v.delay, eachWay) })
+}
+
+// disconnect cuts a node off from the exchange and the alert receiver. It still reaches the other nodes.
+func (r *matrixRun) disconnect(node string) {
+	r.logf("%s loses the internet", r.machines[node].name)
+	r.setLinks(func(links map[link]linkConditions) {
+		for _, other := range []string{venueName, receiverName} {
+			links[link{node, other}], links[link{other, node}] = linkConditions{cut: true}, linkConditions{cut: true}
+		}
+	})
+}
+
+func (r *matrixRun) kill(node string) {
+	r.machines[node].crash([]string{killed, powerCut}[r.choose("end of "+node, 2)])
+	synctest.Wait() // until everything that depended on the node has noticed
+}
+
+// loseQuorum leaves one node, which can reach the alert receiver.
+func (r *matrixRun) loseQuorum() {
+	online := r.online()
+	survivor := online[len(online)-1-r.choose("survivor", len(online))]
+	for _, name := range r.names {
+		if name != survivor.name {
+			r.kill(name)
+		}
+	}
+}
+
+// killAll begins an outage, which ends after the prices have had their high.
+func (r *matrixRun) killAll() {
+	r.down = r.runningMachines()
+	for _, m := range r.down {
+		r.kill(m.name)
+	}
+}

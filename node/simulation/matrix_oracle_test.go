@@ -1,0 +1,252 @@
+package simulation_test
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+)
+
+// The oracle sees the user's commands with their answers, the true prices, the exchange's journal and the delivered alerts.
+// It shares no code with the nodes, not even their arithmetic: the rows stay far enough from each threshold for floats.
+
+const (
+	actBound    = 30 * time.Second
+	alertBound  = 60 * time.Second
+	outcomeWait = time.Minute            // after a restore, or an order without an answer
+	clockError  = 100 * time.Millisecond // of a node's estimate of the exchange's time
+)
+
+// buyOrder is a buy order's limit price, and the amount of the quote asset that it spends.
+type buyOrder struct{ price, value float64 }
+
+// facts is what the oracle knows about a row. Times count from the start of the run, which is at midnight.
+type facts struct {
+	now, traded, opened time.Duration // traded is the time of the last trade
+
+	price, close       float64 // of the last trade, and of the last closed candle
+	high, highestClose float64 // since the position was opened
+	held, average      float64 // the coins, and what each has cost
+	cash               float64 // sales minus purchases
+	highestProfit      float64
+
+	open                 map[int64]sim.JournalEntry // orders by id
+	attempts, accepted   []time.Duration            // of the user's buy orders, and of all orders at the exchange
+	commanded, confirmed bool                       // the row's command was sent, and has succeeded
+}
+
+// holds reports whether more is held than the smallest order could sell.
+func (f *facts) holds() bool     { return math.Abs(f.held)*f.price >= 5 }
+func (f *facts) profit() float64 { return f.cash + f.held*f.price }
+
+// buying returns the value of the open buy orders.
+func (f *facts) buying() (value float64) {
+	for _, o := range f.open {
+		if o.Side == exchange.Buy {
+			value += o.Price.Mul(o.Quantity).InexactFloat64()
+		}
+	}
+	return value
+}
+
+// committed returns the cost of the coins and the buy orders.
+func (f *facts) committed() float64 { return f.held*f.average + f.buying() }
+
+// hasExitOrders reports whether the open orders would sell all coins.
+func (f *facts) hasExitOrders() bool {
+	var quantity float64
+	for _, o := range f.open {
+		if o.Side == exchange.Sell {
+			quantity += o.Quantity.InexactFloat64()
+		}
+	}
+	return quantity >= 0.99*f.held
+}
+
+func (f *facts) inThisMinute(times []time.Duration) int {
+	first, _ := slices.BinarySearch(times, f.now.Truncate(time.Minute))
+	return len(times) - first
+}
+
+func (f *facts) fill(e sim.JournalEntry) {
+	quantity, price := e.Quantity.InexactFloat64(), e.Price.InexactFloat64()
+	if !f.holds() {
+		f.opened, f.high, f.highestClose = f.now, price, f.close
+	}
+	if e.Side == exchange.Buy {
+		f.average = (f.held*f.average + quantity*price) / (f.held + quantity)
+	} else {
+		quantity = -quantity
+	}
+	f.held += quantity
+	f.cash -= quantity * price
+	if strings.HasPrefix(e.Symbol, e.CommissionAsset) {
+		f.held -= e.Commission.InexactFloat64()
+	}
+}
+
+// oracle judges one cell.
+type oracle struct {
+	*protection
+	symbol  string
+	excuses []*excuse // of the run's faults
+	quiet   bool      // all of them are quiet
+	clock   func() time.Duration
+	logf    func(string, ...any)
+
+	mu sync.Mutex // guards the following fields
+	facts
+	armed          bool          // the faults have begun
+	hadExitOrders  bool          // at that time
+	dueAt, actedAt time.Duration // 0 until then
+	waitsUntil     time.Duration // the end of the wait for an order without an answer
+	breachedAt     time.Duration // when the exchange last accepted a forbidden order
+	answer         string        // to the user's last order
+	refused        bool          // the limit has refused an order
+	warnings       []string      // in the answers to commands
+	wrong          string        // a violation that needs no deadline
+}
+
+// observe applies an event, and notes whether the protection has become due or has acted.
+func (o *oracle) observe(event func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now := o.clock()
+	if now/time.Minute > o.now/time.Minute {
+		o.close, o.highestClose = o.price, max(o.highestClose, o.price)
+	}
+	o.now = now
+	o.update() // time alone can make it due
+	event()
+	o.update()
+}
+
+func (o *oracle) update() {
+	o.high, o.highestProfit = max(o.high, o.price), max(o.highestProfit, o.profit())
+	if o.armed && o.dueAt == 0 && o.holds() && o.isDue() {
+		o.dueAt = o.now
+		o.logf("oracle: %s is due: %.4f %s at %.2f, price %.2f", o.name, o.held, o.symbol, o.average, o.price)
+		if o.rests && !o.hasExitOrders() {
+			o.wrong = "rests: the exchange had no order for the coins when the price got there"
+		}
+	}
+	if !o.hasActed() {
+		o.actedAt = 0
+	} else if o.actedAt == 0 {
+		o.actedAt = o.now
+	}
+}
+
+func (o *oracle) isDue() bool {
+	if o.due != nil {
+		return o.due(&o.facts)
+	}
+	return len(o.attempts) > 0 && o.forbids(&o.facts, probe)
+}
+
+func (o *oracle) hasActed() bool {
+	if o.forbids == nil {
+		return o.dueAt > 0 && !o.holds()
+	}
+	return o.dueAt > 0 && (!o.cancels || o.buying() == 0)
+}
+
+// arm is called when the faults have begun.
+func (o *oracle) arm() {
+	o.observe(func() {
+		if o.armed = true; !o.holds() || o.isDue() {
+			o.wrong = "triggered: the protection was due before the faults"
+		}
+	})
+}
+
+// record applies an entry of the exchange's journal.
+func (o *oracle) record(e sim.JournalEntry) {
+	o.observe(func() {
+		if e.Event == sim.JournalOrder {
+			order := buyOrder{e.Price.InexactFloat64(), e.Price.Mul(e.Quantity).InexactFloat64()}
+			if o.armed && e.Side == exchange.Buy && o.forbids != nil && o.forbids(&o.facts, order) {
+				o.breachedAt, o.refused = o.now, false
+			}
+			o.open[e.OrderID], o.accepted = e, append(o.accepted, o.now)
+		}
+		if e.Event == sim.JournalFill {
+			o.fill(e)
+		}
+		if e.Status.Done() {
+			delete(o.open, e.OrderID)
+		}
+	})
+}
+
+// verdict returns the violation, as "rule: text", or "" if the cell passes. It is final when waiting cannot change it. No
+// deadline counts from before ready.
+func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, final bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	from := max(o.dueAt, ready)
+	deadline := max(from, o.waitsUntil) + actBound
+	noOrders := slices.ContainsFunc(o.excuses, func(e *excuse) bool { return e.noOrders })
+	alarm := slices.IndexFunc(alerts, func(l line) bool { return o.matches("^critical.*SYMBOL", l.text) })
+	switch {
+	case o.wrong != "":
+		return o.wrong, true
+	case o.dueAt == 0:
+		return fmt.Sprintf("triggered: the protection never became due; %.4f coins are held", o.held), !o.holds()
+	case o.quiet && alarm >= 0 && o.actedAt > 0:
+		return "no-false-alarm: " + alerts[alarm].text, true
+	case o.breachedAt > deadline, o.breachedAt > 0 && !o.lags:
+		return fmt.Sprintf("acts: the exchange accepted a forbidden buy order at %.1f", o.breachedAt.Seconds()), true
+	case o.forbids != nil && !o.refused && (!noOrders || o.now < deadline):
+		return "triggered: the limit refused no order; the last answer was: " + o.answer, o.now > deadline+3*probeEvery
+	case o.actedAt > 0 && o.actedAt <= deadline:
+		if o.announced != "" && !noOrders && !o.wasTold(&excuse{alert: o.announced}, alerts, from+alertBound) {
+			return fmt.Sprintf("alerts: it has acted, but no alert matches %q", o.announced), o.now >= from+alertBound
+		}
+		return "", true
+	}
+	state := fmt.Sprintf("due at %.1f; at %.1f, %.4f %s are held and %.0f are in buy orders", o.dueAt.Seconds(), o.now.Seconds(), o.held, o.symbol, o.buying())
+	excuses := slices.DeleteFunc(slices.Clone(o.excuses), func(e *excuse) bool { return !e.covers(o.protection) })
+	if len(excuses) == 0 {
+		return fmt.Sprintf("acts: not by %.1f: %s", deadline.Seconds(), state), o.now > deadline
+	}
+	final = o.now >= from+alertBound
+	switch {
+	case !slices.ContainsFunc(excuses, func(e *excuse) bool { return o.wasTold(e, alerts, from+alertBound) }):
+		return fmt.Sprintf("alerts: want %s: %s", excuses[0].told, state), final
+	case o.hadExitOrders && o.holds() && !o.hasExitOrders() && !slices.ContainsFunc(excuses, func(e *excuse) bool { return e.losesStop }):
+		return "rests: the stop order is gone: " + state, final
+	}
+	return "", final
+}
+
+// wasTold reports whether the user got the excuse's message in time, and has not been told since that it is solved.
+func (o *oracle) wasTold(e *excuse, alerts []line, deadline time.Duration) (told bool) {
+	for _, l := range alerts {
+		if what, solved := strings.CutPrefix(l.text, "Solved: "); solved {
+			told = told && !o.matches(e.solved, what)
+		} else if l.at <= deadline && o.matches(e.alert, l.text) {
+			told = true
+		}
+	}
+	return told || o.matches(e.answer, strings.Join(o.warnings, "\n"))
+}
+
+// patterns caches compiled regular expressions.
+var patterns sync.Map
+
+// matches reports whether a text matches a pattern of the tables. An empty one matches nothing.
+func (o *oracle) matches(pattern, text string) bool {
+	compiled, ok := patterns.Load(pattern)
+	if !ok {
+		compiled = regexp.MustCompile("(?i)" + strings.ReplaceAll(pattern, "SYMBOL", "\x00"))
+		patterns.Store(pattern, compiled)
+	}
+	return pattern != "" && compiled.(*regexp.Regexp).MatchString(strings.ReplaceAll(text, o.symbol, "\x00"))
+}

@@ -1,0 +1,309 @@
+package simulation_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
+	"hedgehog/node"
+)
+
+// matrixPlan says which cells a run has.
+type matrixPlan struct {
+	rows    []protection
+	columns []matrixFault
+	varied  bool // the seed chooses the timing and the variants of the faults
+}
+
+func (p matrixPlan) faultNames() string {
+	var names []string
+	for _, f := range p.columns {
+		names = append(names, f.name)
+	}
+	return strings.Join(names, " + ")
+}
+
+// matrixRun is a run of three nodes in which each row has its own symbol.
+type matrixRun struct {
+	*world
+	matrixPlan
+	cells   []*cell
+	profile string
+	owner   string        // of all symbols, until the faults
+	scripts []string      // sources, by version
+	backup  string        // the file for a restore
+	down    []*machine    // they come back
+	ready   time.Duration // the end of an outage, or of the wait after a restore
+	alerts  []line        // guarded by the world's mu
+}
+
+const (
+	// clusterStart leaves scripts enough closed candles, and the setup enough time before the next one closes.
+	clusterStart = 3*time.Minute + 18*time.Second
+	tradeEvery   = 2 * time.Second
+	// verdictBound ends a run in which a protection never becomes due.
+	verdictBound = 4 * time.Minute
+)
+
+// setupError ends a run that cannot get as far as its trigger.
+type setupError struct{ error }
+
+func (r *matrixRun) must(err error) {
+	if err != nil {
+		panic(setupError{err})
+	}
+}
+
+func (r *matrixRun) await(what string, done func() bool) {
+	for began := r.now(); !done(); time.Sleep(100 * time.Millisecond) {
+		if r.now()-began > startBound {
+			r.must(fmt.Errorf("waited %v until %s", startBound, what))
+		}
+	}
+}
+
+// choose returns a number in [0,n), which is 0 unless the run is varied.
+func (r *matrixRun) choose(what string, n int) int {
+	if !r.varied {
+		return 0
+	}
+	return r.randomInt(what, n)
+}
+
+// pause waits for d, or for a part of it if the run is varied.
+func (r *matrixRun) pause(d time.Duration) { time.Sleep(d - time.Duration(r.choose("pause", int(d)))) }
+
+// run runs the plan in an empty world, and records a violation for each cell that fails.
+func (p matrixPlan) run(w *world) (err error) {
+	r := &matrixRun{world: w, matrixPlan: p, profile: "lan"}
+	if err := r.openMarket(); err != nil {
+		return err
+	}
+	defer func(before http.RoundTripper) { http.DefaultTransport = before }(http.DefaultTransport)
+	http.DefaultTransport = receiver{r}
+	defer w.end()
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case setupError:
+			err = p
+		default:
+			panic(p)
+		}
+	}()
+	defer background(r.makeTrades)()
+	r.startNodes()
+	r.protect()
+	r.beginFaults()
+	r.approachTrigger()
+	for _, c := range r.cells {
+		c.move(c.prices.trigger)
+		defer background(c.use)()
+	}
+	r.endOutage()
+	r.judge()
+	return nil
+}
+
+// openMarket creates the cells, and starts an exchange with their symbols.
+func (r *matrixRun) openMarket() error {
+	var rules []exchange.Symbol
+	bySymbol := make(map[string]*cell)
+	for i, p := range r.rows {
+		c := &cell{run: r, book: fmt.Sprint("row", i), oracle: oracle{protection: &p, clock: r.now, logf: r.logf, quiet: true}}
+		c.price, c.open = 100, make(map[int64]sim.JournalEntry)
+		for _, f := range r.columns {
+			if c.quiet = c.quiet && f.quiet; f.excused != nil {
+				c.excuses = append(c.excuses, f.excused)
+			}
+		}
+		bases := []string{strings.ToUpper(strings.NewReplacer(" ", "", "-", "").Replace(p.name))}
+		if bases[0] = fmt.Sprintf("%.8s%d", bases[0], i); p.elsewhere {
+			bases = append(bases, fmt.Sprint("OTHER", i))
+		}
+		for _, base := range bases {
+			s, err := rulesOf(base + cmp.Or(p.quote, "USDT"))
+			if err != nil {
+				return err
+			}
+			s.Filters.StepSize, s.Filters.MinQuantity = decimal.New(1, -3), decimal.New(1, -3)
+			c.symbol, c.buys, bySymbol[s.Name], rules = cmp.Or(c.symbol, s.Name), s.Name, c, append(rules, s)
+		}
+		r.cells = append(r.cells, c)
+	}
+	r.addMachines(3)
+	r.market = &scriptedMarket{
+		journal: func(e sim.JournalEntry) { bySymbol[e.Symbol].record(e) },
+		unanswered: func(symbol string) {
+			c := bySymbol[symbol]
+			c.observe(func() { c.waitsUntil = cmp.Or(c.waitsUntil, c.now+outcomeWait) })
+		},
+	}
+	return r.open(rules)
+}
+
+// makeTrades repeats the last prices until ctx is canceled.
+func (r *matrixRun) makeTrades(ctx context.Context) {
+	for exchange.Sleep(ctx, tradeEvery+1) == nil {
+		for _, c := range r.cells {
+			c.move(0)
+		}
+	}
+}
+
+func (r *matrixRun) trade(symbol string, price float64) {
+	t := exchange.Trade{ID: 1, Time: exchange.MicrosOf(r.venue.now()), Price: exchange.MustParseUnits(fmt.Sprint(price)), Quantity: 1e12}
+	if last, _ := r.venue.engine.Trades(symbol, 0, 1); len(last) > 0 { // Trade has the same errors
+		t.ID += last[0].ID
+	}
+	if err := r.venue.engine.Trade(t.Event(symbol)); err != nil {
+		r.recorder.addViolation("exchange", "%v", err)
+	}
+}
+
+// startNodes starts the cluster, and gives all symbols to one node. Unless the run is varied, that is not the leader.
+func (r *matrixRun) startNodes() {
+	for _, f := range r.columns {
+		if f.setUp != nil {
+			f.setUp(r)
+		}
+	}
+	r.configure = func(c *node.Config) {
+		c.Profile, c.Alerts.Node, c.Alerts.Location = r.profile, c.Name, time.UTC
+		c.Alerts.TelegramURL, c.Alerts.TelegramToken, c.Alerts.TelegramChats = "https://"+c.Name+".invalid", "1:token", []int64{1}
+	}
+	time.Sleep(clusterStart)
+	if !r.backups { // a run with a restore needs this time
+		time.Sleep(backupEvery + restoredBound)
+	}
+	for _, name := range r.names {
+		r.machines[name].start()
+		time.Sleep(r.randomDuration("next node", 100*time.Millisecond, 200*time.Millisecond))
+		r.await("there is a leader", func() bool { return r.raft.leaderName() != "" })
+	}
+	r.owner = r.names[1-r.choose("owner", 2)]
+	r.insist(http.MethodPatch, "/symbols", fields{"symbols": r.symbols, "change": fields{"streaming": true}}, nil)
+	r.pin()
+	r.await(r.owner+" has all symbols", func() bool {
+		return !slices.ContainsFunc(r.symbols, func(s string) bool { return r.recorder.ownerOf(s) != r.owner })
+	})
+}
+
+func (r *matrixRun) pin() {
+	r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols, "node": r.owner}, nil)
+}
+
+// protect buys the coins, and sets up the protections.
+func (r *matrixRun) protect() {
+	assets := fields{}
+	limits := fields{"assets": assets}
+	for _, c := range r.cells {
+		c.start()
+		if maps.Copy(limits, c.limits); c.assetLimits != nil {
+			assets[c.quote] = c.assetLimits
+		}
+	}
+	for _, c := range r.cells {
+		c.awaitHolding(5)
+	}
+	r.insist(http.MethodPut, "/limits", limits, nil)
+	for _, c := range r.cells {
+		if c.prepare != nil {
+			c.prepare(c)
+		}
+		if c.cancels {
+			r.insist(http.MethodPost, "/orders", c.probeOrder(), nil)
+		}
+	}
+	time.Sleep(time.Second) // for the stop orders
+	if r.backups {
+		var err error
+		r.backup, err = r.keepBackup()
+		r.must(err)
+	}
+	for _, c := range r.cells {
+		if c.later != nil {
+			c.later(c)
+		}
+	}
+	time.Sleep(settleTime)
+}
+
+func (r *matrixRun) beginFaults() {
+	for _, c := range r.cells {
+		c.observe(func() { c.hadExitOrders = c.hasExitOrders() })
+	}
+	for _, f := range r.columns {
+		r.logf("fault: %s", f.name)
+		if r.faults++; f.begin != nil {
+			f.begin(r)
+		}
+	}
+	for _, c := range r.cells {
+		c.arm()
+	}
+}
+
+// approachTrigger moves the prices around the close of a candle. Then it gives a cluster that has come back the time to
+// spoil a protection. In half of the varied runs, the trigger comes before that.
+func (r *matrixRun) approachTrigger() {
+	r.pause(2 * time.Second)
+	if slices.ContainsFunc(r.cells, func(c *cell) bool { return c.prices.atClose != 0 }) {
+		for _, c := range r.cells {
+			c.move(c.prices.atClose)
+		}
+		time.Sleep(time.Minute - r.now()%time.Minute + time.Second)
+		for _, c := range r.cells {
+			c.move(c.prices.afterClose)
+		}
+	}
+	if r.choose("early trigger", 2) == 0 {
+		r.endOutage()
+		time.Sleep(r.ready - r.now())
+		if r.backups && slices.ContainsFunc(r.cells, func(c *cell) bool { return c.rests }) {
+			r.pause(actBound) // a trader may not touch a stop order at once
+		}
+	}
+	r.pause(10 * time.Second)
+}
+
+func (r *matrixRun) endOutage() {
+	for _, m := range r.down {
+		time.Sleep(r.randomDuration("next node", 100*time.Millisecond, time.Second))
+		m.start()
+		if r.ready = r.now(); r.backups { // the wait after the restore begins again
+			r.ready += outcomeWait
+		}
+	}
+	r.down = nil
+}
+
+// judge waits until all verdicts are final, and records them.
+func (r *matrixRun) judge() {
+	violations := make([]string, len(r.cells))
+	for end, waiting := r.now()+verdictBound, true; waiting && r.now() < end; {
+		time.Sleep(time.Second)
+		r.mu.Lock()
+		alerts := r.alerts
+		r.mu.Unlock()
+		waiting = false
+		for i, c := range r.cells {
+			var final bool
+			violations[i], final = c.verdict(r.ready, alerts)
+			waiting = waiting || !final
+		}
+	}
+	for i, c := range r.cells {
+		if rule, text, failed := strings.Cut(violations[i], ": "); failed {
+			r.recorder.addViolation(rule, "[%s | %s] %s", c.name, r.faultNames(), text)
+		}
+	}
+}

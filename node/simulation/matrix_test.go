@@ -1,0 +1,120 @@
+package simulation_test
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	chosenRows   = flag.String("row", "", "TestMatrix: only the protections whose whole names match this regular expression")
+	chosenFaults = flag.String("fault", "", "TestMatrix: only the faults whose whole names match this regular expression")
+	pairs        = flag.Bool("pairs", false, "TestSeeds: test some protections of the matrix under two of its faults")
+)
+
+// TestMatrix tests every protection under every fault. With -logs, it prints the timelines.
+func TestMatrix(t *testing.T) {
+	if *chosenFaults == "" {
+		t.Skip("make matrix runs it; docs/reliability.md lists the cells that fail")
+	}
+	plans := matrixPlans()
+	if len(plans) == 0 {
+		t.Fatalf("-row %q and -fault %q match no cell", *chosenRows, *chosenFaults)
+	}
+	defer func(before int) { *seeds = before }(*seeds)
+	if *seeds = len(plans); *worker == "" {
+		startWorkers(t)
+		return
+	}
+	debug.SetGCPercent(400)
+	var cells, violations int
+	for number := range workerSeeds(t) {
+		p := plans[number-1]
+		r := runWorld(t, 2, nil, p.run)
+		cells, violations = cells+len(p.rows), violations+len(r.violations)
+		if *logged {
+			fmt.Print(r.timeline)
+		}
+		if failed := r.failure(); failed != "" {
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -okx=%t -fault '%s', and -row NAME for one cell\n", failed, *okx, p.faultNames())
+			t.Fail()
+		}
+	}
+	fmt.Printf("%d cells, %d violations\n", cells, violations)
+}
+
+// matrixPlans returns the runs for the chosen cells.
+func matrixPlans() (plans []matrixPlan) {
+	chosen := func(pattern, name string) bool {
+		return pattern == "" || regexp.MustCompile("^("+pattern+")$").MatchString(name)
+	}
+	groups := make([][]protection, 1)
+	for _, p := range protections {
+		switch {
+		case !chosen(*chosenRows, p.name):
+		case p.alone:
+			groups = append(groups, []protection{p})
+		default:
+			groups[0] = append(groups[0], p)
+		}
+	}
+	for _, rows := range groups {
+		for _, f := range matrixFaults {
+			if len(rows) > 0 && chosen(*chosenFaults, f.name) {
+				plans = append(plans, matrixPlan{rows: rows, columns: []matrixFault{f}})
+			}
+		}
+	}
+	return plans
+}
+
+// rowsPerSeed is the number of rows in a run with -pairs, unless the first needs a run of its own.
+const rowsPerSeed = 3
+
+// pairPlan returns the run of a seed with -pairs. Consecutive seeds go through all pairs of faults.
+func pairPlan(seed uint64) matrixPlan {
+	var all [][]matrixFault
+	for i, a := range matrixFaults[1:] {
+		for _, b := range matrixFaults[i+2:] {
+			all = append(all, []matrixFault{a, b})
+		}
+	}
+	order := rand.New(rand.NewPCG(0, 0)).Perm(len(all)) // so that a few seeds have many faults
+	p := matrixPlan{columns: all[order[seed%uint64(len(all))]], varied: true}
+	for _, i := range rand.New(rand.NewPCG(seed, 0)).Perm(len(protections)) {
+		if row := protections[i]; len(p.rows) == 0 || len(p.rows) < rowsPerSeed && !row.alone && !p.rows[0].alone {
+			p.rows = append(p.rows, row)
+		}
+	}
+	return p
+}
+
+func TestManualListsTheExcusesOfTheMatrix(t *testing.T) {
+	table := "\n| fault | what cannot act | why | required message |\n|---|---|---|---|\n"
+	for _, f := range matrixFaults {
+		e := f.excused
+		if e == nil {
+			continue
+		}
+		rows := slices.Clone(e.rows)
+		if rows == nil {
+			if rows = []string{"sales by a node"}; !e.onlySales {
+				rows = append(rows, "cancelling buy orders")
+			}
+		}
+		table += fmt.Sprintf("| %s | %s | %s | %s |\n", f.name, strings.Join(rows, ", "), e.reason, e.told)
+	}
+	manual, err := os.ReadFile("../../docs/protection.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(manual), table+"\n") {
+		t.Errorf("docs/protection.md lacks this table:%s", table)
+	}
+}

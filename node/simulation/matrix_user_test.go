@@ -1,0 +1,189 @@
+package simulation_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+)
+
+// cell is a row in a run. Its methods are what the user and the market do.
+type cell struct {
+	oracle
+	run      *matrixRun
+	book     string
+	buys     string // the symbol of the user's orders
+	noTrades bool   // guarded by the oracle's mu
+}
+
+// probe is the order with which the user tests a limit. It is below the price, so it stays open.
+var probe = buyOrder{price: 98, value: 20}
+
+const probeEvery = 3 * time.Second
+
+// start starts the book that buys the coins.
+func (c *cell) start() {
+	settings := fields{"budget": "500"}
+	maps.Copy(settings, c.settings)
+	if c.portfolio {
+		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: "1"}, "trading": settings}, nil)
+		return
+	}
+	maps.Copy(settings, fields{"budget": "1000", "status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript))})
+	c.change(settings)
+}
+
+// change changes the book's settings.
+func (c *cell) change(settings fields) {
+	if c.portfolio {
+		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"trading": settings}, nil)
+	} else {
+		c.run.insist(http.MethodPatch, "/symbols/"+c.symbol, fields{"book": c.book, "trading": settings}, nil)
+	}
+}
+
+func (c *cell) awaitHolding(coins float64) {
+	c.run.await(fmt.Sprintf("%s holds %v coins", c.name, coins), func() (ok bool) {
+		c.observe(func() { ok = math.Abs(c.held-coins) < 0.1 })
+		return ok
+	})
+}
+
+// buyMore moves the price, and buys a little with a manual order.
+func (c *cell) buyMore(price float64) {
+	c.move(price)
+	time.Sleep(100 * time.Millisecond)
+	c.run.insist(http.MethodPost, "/orders", fields{"symbol": c.symbol, "side": "BUY", "spend": "20"}, nil)
+}
+
+func (c *cell) probeOrder() fields {
+	return fields{"symbol": c.buys, "side": "BUY", "price": fmt.Sprint(probe.price), "spend": fmt.Sprint(probe.value)}
+}
+
+func (c *cell) signalFlat() error {
+	return c.run.call(http.MethodPost, "/baskets/"+c.book+"/signals", fields{"request_id": "out", "symbol": c.symbol, "position": "flat"}, nil)
+}
+
+func (c *cell) halt(level string) error {
+	return c.run.call(http.MethodPost, "/halt", fields{"level": level}, nil)
+}
+
+func (c *cell) endTrades() error {
+	c.observe(func() { c.noTrades = true })
+	return nil
+}
+
+// use sends the row's command, and tests its limit, until ctx is canceled.
+func (c *cell) use(ctx context.Context) {
+	pending := c.command != nil
+	for pause := c.run.randomDuration(c.name, 0, 100*time.Millisecond); exchange.Sleep(ctx, pause) == nil; pause = probeEvery {
+		if pending {
+			c.observe(func() { c.commanded = true })
+			pending = c.command(c) != nil
+			c.observe(func() { c.confirmed = !pending })
+		}
+		if c.forbids == nil || c.clock()%time.Minute > 57*time.Second { // the order could count for either minute
+			continue
+		}
+		c.observe(func() { c.attempts = append(c.attempts, c.now) })
+		answer := outcome(c.run.call(http.MethodPost, "/orders", c.probeOrder(), nil))
+		c.observe(func() { c.answer, c.refused = answer, c.refused || c.dueAt > 0 && c.matches(c.refusal, answer) })
+	}
+}
+
+// move makes a trade at a new price, or at the last one for 0.
+func (c *cell) move(price float64) {
+	if price != 0 {
+		c.logf("market: %s is at %v", c.symbol, price)
+	}
+	var ended bool
+	c.observe(func() {
+		if ended = c.noTrades; !ended {
+			price = cmp.Or(price, c.price)
+			c.price, c.traded = price, c.now
+		}
+	})
+	if !ended {
+		c.run.trade(c.symbol, price)
+	}
+	if c.buys != c.symbol {
+		c.run.trade(c.buys, 100)
+	}
+}
+
+// online returns the running machines that have internet.
+func (r *matrixRun) online() []*machine {
+	return slices.DeleteFunc(r.runningMachines(), func(m *machine) bool { return !r.connected(m.name, receiverName) })
+}
+
+// call sends a command to a node that the user can reach.
+func (r *matrixRun) call(method, path string, body, answer any) error {
+	err := errEnded
+	if online := r.online(); len(online) > 0 {
+		err = r.callAPI(context.Background(), online[0], method, path, body, answer)
+	}
+	r.logf("user: %s %s %s: %s", method, path, printable(fmt.Sprint(body)), outcome(err))
+	return err
+}
+
+// insist repeats a command until it succeeds.
+func (r *matrixRun) insist(method, path string, body, answer any) {
+	for began := r.now(); ; time.Sleep(500 * time.Millisecond) {
+		if err := r.call(method, path, body, answer); err == nil {
+			return
+		} else if r.now()-began > startBound {
+			r.must(fmt.Errorf("%s %s: %w", method, path, err))
+		}
+	}
+}
+
+// addScript stores a source as a version of the run's script, unless it is one, and returns that version's name.
+func (r *matrixRun) addScript(source string) string {
+	if !slices.Contains(r.scripts, source) {
+		r.scripts = append(r.scripts, source)
+		r.insist(http.MethodPost, "/strategies", fields{"name": "mine", "source": scriptHeader + source}, nil)
+	}
+	return fmt.Sprint("mine@", slices.Index(r.scripts, source)+1)
+}
+
+// receiverName is the name of the alert receiver as a participant of the network.
+const receiverName = "telegram"
+
+// receiver is the transport of the nodes' requests to Telegram. The host of a URL begins with the sender's name.
+type receiver struct{ *matrixRun }
+
+func (r receiver) RoundTrip(request *http.Request) (*http.Response, error) {
+	node, _, _ := strings.Cut(request.URL.Host, ".")
+	inc := r.incarnationOf(node)
+	if inc == nil {
+		return nil, errEnded
+	}
+	if path.Base(request.URL.Path) == "getUpdates" { // the user writes nothing
+		<-request.Context().Done()
+		return nil, request.Context().Err()
+	}
+	return r.roundTrip(inc, receiverName, request, func(request *http.Request) *http.Response {
+		var message struct{ Text string }
+		_ = json.NewDecoder(request.Body).Decode(&message) // other methods have no text
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for text := range strings.Lines(message.Text) {
+			text = strings.TrimSpace(text)
+			r.logfLocked("alert from %s: %s", node, text)
+			r.alerts = append(r.alerts, line{r.now(), text})
+		}
+		answer := httptest.NewRecorder()
+		_, _ = answer.WriteString(`{"ok":true,"result":{"username":"bot"}}`)
+		return answer.Result()
+	})
+}
