@@ -34,8 +34,7 @@ type Config struct {
 	HeartbeatURL exchange.Secret
 	// Kinds selects the issues that are reported, by their severity or kind.
 	Kinds []string
-	// Interval is the minimum time between two messages about new issues of the same kind. What
-	// happens in between is in the next message.
+	// Interval is the minimum time between two messages about the same issue with the same severity.
 	Interval time.Duration
 	// Quiet is the period without messages. The first message afterwards has what happened in them.
 	Quiet QuietHours

@@ -1,6 +1,6 @@
 // Package alerts tells people what happens in the cluster, and lets them control it from Telegram.
 //
-// Every node has an Alerts with the same configuration, but only the leader runs it, so that a chat
+// Every node has an Alerts with the same configuration, but only the leader calls Run, so that a chat
 // gets each message once. What has been reported, and which commands have been handled, is a State
 // that the cluster commits to its replicated log; the next leader continues from there:
 //
@@ -8,6 +8,8 @@
 //     lost, but never carried out twice.
 //   - An alert is committed after one service has accepted it. If the leader fails in between, the alert
 //     is sent twice, but never lost.
+//
+// Every node also runs RunFallback, which sends the critical alerts that the State does not show as delivered.
 //
 // Run starts a goroutine for each service, one that watches the issues of the cluster, one that reads
 // commands, and one for the heartbeat. None of them holds up trading or the others.

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +17,8 @@ const (
 	// maxIssues bounds the size of the State. Further issues are reported when others are solved, or
 	// replace less urgent ones.
 	maxIssues = 40
+	// maxRecent bounds Reports.Last. Further issues can be repeated within the interval.
+	maxRecent = 160
 	// settleTime is how long an issue has to be gone before it is solved.
 	settleTime = 30 * time.Second
 )
@@ -44,15 +47,26 @@ func (i issueID) String() string {
 	return strings.Join(strings.Fields(i.kind+" "+i.symbol+" "+i.node), " ")
 }
 
+// repeatKey is the same for alerts that repeat each other. It is a hash, to keep the State small.
+func (i Issue) repeatKey() string {
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Append(nil, i.Severity, " ", i.id())))
+}
+
 // Reports has what people have been told about issues.
 type Reports struct {
 	// Issues has those that are there, and those that are solved but not reported as such.
 	Issues []Issue `json:"issues,omitempty"`
-	// Last is when the last message about each kind was sent, if that is less than the interval ago.
+	// Last is when the last message about each issue was sent, by repeatKey, if that is less than the interval ago.
+	// Release 0.5 has kinds as keys; they match no issue and expire.
 	Last map[string]exchange.Micros `json:"last,omitempty"`
 }
 
 func (r Reports) clone() Reports { return Reports{slices.Clone(r.Issues), maps.Clone(r.Last)} }
+
+// sentAsCritical reports whether people have received a critical alert about an issue, and no message that it is solved.
+func (r Reports) sentAsCritical(id issueID) bool {
+	return slices.ContainsFunc(r.Issues, func(i Issue) bool { return i.id() == id && i.Reported && i.Severity == api.Critical })
+}
 
 // observe updates the issues to those that are there, and returns how many there are above maxIssues.
 func (r *Reports) observe(now time.Time, issues []api.Issue) (left int) {
@@ -127,7 +141,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 	for _, i := range slices.SortedStableFunc(slices.Values(r.Issues), func(a, b Issue) int {
 		return cmp.Compare(urgency(a.Severity), urgency(b.Severity))
 	}) {
-		_, tooSoon := r.Last[i.Kind]
+		_, tooSoon := r.Last[i.repeatKey()]
 		texts := len(linesOf[i.id()]) // 0 if the issue is gone
 		isNew := !i.Reported || texts > max(i.Texts, 1)
 		switch {
@@ -139,6 +153,10 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 			continue
 		case i.To == 0:
 			lines = append(lines, linesOf[i.id()]...)
+			if i.Severity == api.Critical && len(lines) > texts && !fits(lines) { // the next message has it
+				kept = append(kept, i)
+				continue
+			}
 			i.Reported, i.Texts = true, texts
 			kept = append(kept, i)
 		default:
@@ -152,7 +170,9 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 				continue
 			}
 		}
-		told[i.Kind] = exchange.MicrosOf(now)
+		if len(r.Last)+len(told) < maxRecent {
+			told[i.repeatKey()] = exchange.MicrosOf(now)
+		}
 	}
 	r.Issues = kept
 	if r.Last == nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
@@ -70,14 +71,7 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	var issues []api.Issue
-	linesOf := make(map[issueID][]string)
-	for _, i := range o.Issues {
-		if w.config.selects(i) {
-			issues = append(issues, i)
-			linesOf[idOf(i)] = append(linesOf[idOf(i)], issueLine(i))
-		}
-	}
+	issues := slices.DeleteFunc(slices.Clone(o.Issues), func(i api.Issue) bool { return !w.config.selects(i) })
 	left := w.reports.observe(now, issues)
 	if w.sent != nil {
 		return nil
@@ -85,7 +79,7 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	_, err = w.state.change(ctx, func(s *State) {
 		s.Reports, s.Summary, s.Chats = w.reports.clone(), w.summary, w.telegram.chats.all()
 	})
-	lines := w.reports.take(now, w.config, linesOf) // also if the commit failed: the news may be why
+	lines := w.reports.take(now, w.config, linesByIssue(issues)) // also if the commit failed: the news may be why
 	if len(lines) > 0 && left > 0 {
 		lines = append(lines, fmt.Sprintf("%d more issues: see hedgehog status", left))
 	}
@@ -94,6 +88,14 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 		w.queue(header(o.Account.Money, w.config.Node)+fit(lines), now)
 	}
 	return err
+}
+
+func linesByIssue(issues []api.Issue) map[issueID][]string {
+	lines := make(map[issueID][]string)
+	for _, i := range issues {
+		lines[idOf(i)] = append(lines[idOf(i)], issueLine(i))
+	}
+	return lines
 }
 
 // queue gives a message to all services. One whose queue is full does not get it.
@@ -180,16 +182,23 @@ const (
 	maxText = 1800
 )
 
+// fits reports whether fit keeps all lines.
+func fits(lines []string) bool {
+	size := 0
+	for _, line := range lines {
+		size += min(utf8.RuneCountInString(line), maxLine) + 1
+	}
+	return size <= maxText
+}
+
 // fit joins lines to a text of limited size, which says how many lines it lacks.
 func fit(lines []string) string {
 	var text strings.Builder
-	size := 0
 	for i, line := range lines {
 		if runes := []rune(line); len(runes) > maxLine {
 			line = string(runes[:maxLine-1]) + "…"
 		}
-		size += len([]rune(line)) + 1
-		if size > maxText {
+		if !fits(lines[:i+1]) {
 			fmt.Fprintf(&text, "and %d more\n", len(lines)-i)
 			break
 		}

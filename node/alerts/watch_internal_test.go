@@ -138,28 +138,51 @@ func TestMoreUrgentIssueReplacesASolvedOneFirst(t *testing.T) {
 	}
 }
 
-func TestIssuesOfOneKindAreCombined(t *testing.T) {
+func TestIntervalDelaysOnlyRepetitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		defer w.lead()()
-		refused := func(symbols ...string) (issues []api.Issue) {
-			for _, s := range symbols {
-				issues = append(issues, issue(api.Warning, "order refused", s))
-			}
-			return issues
-		}
-		w.cluster.setIssues(refused("A")...)
+		a, b := issue(api.Warning, "limit", "A"), issue(api.Warning, "limit", "B")
+		w.cluster.setIssues(a)
 		time.Sleep(watchEvery)
-		w.check(head + "WARNING: order refused A: check it")
-		w.cluster.setIssues(refused("A", "B")...)
+		w.check(head + "WARNING: limit A: check it")
+		a.Severity = api.Critical
+		w.cluster.setIssues(a, b)
+		time.Sleep(watchEvery)
+		w.check(head + "CRITICAL: limit A: check it\nWARNING: limit B: check it")
+		w.cluster.setIssues()
 		time.Sleep(time.Minute)
-		w.cluster.setIssues(append(refused("A", "C"), issue(api.Warning, "disk full", ""))...)
+		w.check(head + "Solved: limit A (00:00 to 00:00 UTC)\nSolved: limit B (00:00 to 00:00 UTC)")
+		w.cluster.setIssues(a, b)
 		time.Sleep(time.Minute)
-		w.check(head + "WARNING: disk full: check it")
+		w.cluster.setIssues(a)
+		time.Sleep(time.Minute)
 		w.check("")
 		time.Sleep(w.config.Interval)
-		w.check(head + "WARNING: order refused C: check it\nSolved: order refused B (00:00 to 00:01 UTC)")
+		w.check(head + "CRITICAL: limit A: check it\nSolved: limit B (00:01 to 00:02 UTC)")
 		w.check("")
+	})
+}
+
+func TestCriticalIssuesThatDoNotFitFollowInTheNextMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		var issues []api.Issue
+		for i := range 20 {
+			issues = append(issues, api.Issue{Severity: api.Critical, Kind: "not sold", Symbol: fmt.Sprintf("S%dUSDT", i), Text: strings.Repeat("long ", 50)})
+		}
+		w.cluster.setIssues(issues...)
+		defer w.lead()()
+		time.Sleep(watchEvery)
+		all := ""
+		for text := w.received(); text != ""; text = w.received() {
+			all += text
+		}
+		for _, i := range issues {
+			if n := strings.Count(all, i.Symbol); n != 1 {
+				t.Errorf("%s is named %d times, want once", i.Symbol, n)
+			}
+		}
 	})
 }
 
