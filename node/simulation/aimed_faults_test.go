@@ -30,6 +30,10 @@ func (f *faultInjector) aimedFault() func() {
 		f.turnOnAsStopEnds,
 		func() { f.updatesAreMissed(func() {}) },
 		func() { f.updatesAreMissed(f.moveSymbol) },
+		f.ordersOutlastDeadline,
+		func() { f.restartOwner(); f.handoverDuring(orders) },
+		func() { f.restartOwner(); f.handoverDuring(cancellations) },
+		func() { f.restartOwner(); f.ordersOutlastLease() },
 	}
 	return all[int(f.w.seed-1)%len(all)]
 }
@@ -53,6 +57,38 @@ func (f *faultInjector) ordersAreRepeatedAfterLease() {
 	defer f.loseRenewals(m, 0)()
 	time.Sleep(timing.RecvWindow)
 	f.holdUntilMoved(m, orders, cancellations)
+}
+
+// ordersOutlastDeadline delays commits, so that orders are sent shortly before their deadline of one second. They arrive after
+// it, but within a full receive window.
+func (f *faultInjector) ordersOutlastDeadline() {
+	m := f.followingOwner()
+	f.w.logf("the proposals and orders of %s are slow", m.name)
+	delay := func(d time.Duration) interceptor {
+		return func(serve func()) {
+			time.Sleep(d)
+			serve()
+		}
+	}
+	defer f.intercept(m, proposals, delay(time.Second-timing.RecvWindow/2))()
+	defer f.intercept(m, orders, delay(timing.RecvWindow*3/4))()
+	time.Sleep(aimBound)
+}
+
+// restartOwner kills an owner, and starts it again before its lease has ended. It does so at the start of a term, when the
+// leader waits for each node's first renewal instead of revoking the symbol at once.
+func (f *faultInjector) restartOwner() {
+	m := f.followingOwner()
+	f.makeLeader(f.other(m.name, f.w.raft.leaderName()))
+	symbol, log := f.aimedSymbol(), f.w.recorder
+	owned, epoch := log.ownerOf(symbol) == m.name, log.epochOf(symbol)
+	m.crash(killed)
+	time.Sleep(f.randomDuration(time.Millisecond, timing.Renew))
+	m.start()
+	time.Sleep(aimBound)
+	if owned && log.epochOf(symbol) == epoch { // the log would still accept steps from before the crash
+		log.addViolation("epochs-rise", "%s still has epoch %d after the restart of its owner %s", symbol, epoch, m.name)
+	}
 }
 
 // stepsOutlastOwner has the last steps of an owner reach the log after the symbol's next assignment.
