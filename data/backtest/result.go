@@ -151,7 +151,7 @@ func (r *run) result() Result {
 		Trades: r.feed.trades, Missing: r.feed.missing, From: r.first.Time, To: last.Time,
 		FirstPrice: r.first.Price.Decimal(), LastPrice: last.Price.Decimal(), Coverage: r.coverage(),
 		Performance: r.cycles.performance(), Positions: r.cycles.positions(),
-		BothHit: r.path.both, Reduced: r.reduced, Refused: r.refused, LastRefusal: r.lastProblem,
+		BothHit: r.path.both, Reduced: r.reduced, Refused: r.refusals.count, LastRefusal: r.refusals.last,
 		Open: r.open(last.Price.Decimal()), Remainder: r.book.Remainder(), RemainderCost: r.book.RemainderCost(),
 		Curve: r.curve.finished(r.ledger.budget),
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -64,11 +63,10 @@ type run struct {
 	lowest  exchange.Units // price of the trades that are being skipped
 	hookErr error          // of Config.Fill; report cannot return it
 
-	refused, reduced     int
-	problem, lastProblem string
-	problemTime          exchange.Micros // when problem last occurred
-	unpaidSince          exchange.Micros // since when the budget has paid for no buy order; 0: it has for the latest
-	nextProgress         int64
+	reduced      int
+	refusals     refusals
+	unpaidSince  exchange.Micros // since when the budget has paid for no buy order; 0: it has for the latest
+	nextProgress int64
 }
 
 // Run runs a backtest and returns its result. It returns an error if config is invalid, if trades are
@@ -312,7 +310,7 @@ func (r *run) deliver(ctx context.Context) error {
 		e := r.queue[i]
 		switch {
 		case e.update != nil:
-			r.book.Update(r.now, e.update)
+			r.update(e.update)
 		case e.change != nil:
 			e.change()
 		default:
@@ -328,7 +326,7 @@ func (r *run) deliver(ctx context.Context) error {
 		if err := cmp.Or(r.hookErr, r.book.Fault()); err != nil {
 			return err
 		}
-		r.countRefusals()
+		r.refusals.endEvent(r.book.Blockers(), r.log.expired)
 	}
 	r.queue, r.updates = r.queue[:0], r.updates[:0]
 	r.ledger.record(r.feed.current.Price) // market orders may have filled
@@ -409,7 +407,7 @@ func (r *run) performOne(ctx context.Context, a *trader.Action, due exchange.Mic
 			if updates[i].Status.Done() { // there is no report
 				r.record(&updates[i].Order, updates[i].Fills)
 			}
-			r.book.Update(r.now, &updates[i])
+			r.update(&updates[i])
 		}
 	case trader.Cancel:
 		order, err := r.client.CancelOrder(ctx, a.Ref)
@@ -434,27 +432,6 @@ func (r *run) performOne(ctx context.Context, a *trader.Action, due exchange.Mic
 		r.book.Fills(r.now, a.Ref.ClientID, fills)
 	}
 	return nil
-}
-
-// countRefusals counts the orders that could not be placed. The same reason counts again only if it was gone in between.
-// Failed decisions and expired orders do not count, nor does an older blocker that has outlasted the latest one.
-func (r *run) countRefusals() {
-	blockers := r.book.Blockers()
-	if len(blockers) == 0 {
-		r.problem = ""
-		return
-	}
-	latest := &blockers[len(blockers)-1]
-	if latest.Time < r.problemTime {
-		return
-	}
-	r.problemTime = latest.Time
-	if problem := latest.Err.Error(); problem != r.problem {
-		if r.problem = problem; latest.Purpose != trader.Deciding && (r.log.expired == "" || !strings.Contains(problem, r.log.expired)) {
-			r.refused++
-			r.lastProblem = problem
-		}
-	}
 }
 
 // report handles a report of the engine about an order. It is called with the engine locked.

@@ -28,9 +28,10 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	if g != nil {
 		s.Parts = g.status()
 	}
+	addError := func(text string) { s.TradingError = strings.TrimPrefix(s.TradingError+"; "+text, "; ") }
 	for _, b := range stored.Books {
 		if b.Reason != "" {
-			s.TradingError = b.Book + ": " + b.Reason
+			addError(b.Book + ": " + b.Reason)
 		}
 	}
 	if v == nil {
@@ -53,11 +54,11 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		}
 	}
 	if books.Recovering {
-		s.TradingError = "trading begins about a minute after the cluster was recovered, in case the former one still trades"
+		addError("trading begins about a minute after the cluster was recovered, in case the former one still trades")
 	}
 	for _, book := range books.Traders {
 		if len(book.Blockers) > 0 {
-			s.TradingError = book.Book + ": " + book.Blockers.String()
+			addError(book.Book + ": " + book.Blockers.String())
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)

@@ -31,6 +31,7 @@ type executor struct {
 
 	backoff     backoff
 	blockers    Blockers
+	serial      int   // of the latest blocker
 	refusal     error // why the latest manual order was not placed
 	underfunded bool  // the account did not cover a buy order; see affordable
 }
@@ -262,7 +263,7 @@ func (x *executor) revoke(p *position, refusals map[string]*strategy.Refusal) (c
 func (x *executor) fail(op Operation, err error) {
 	p := x.ledger.positions.ofLot(op.Lot)
 	if isExit := op.Purpose == Protecting || p != nil && p.Exit != ""; isExit || x.retryOrders {
-		x.blockers.set(op, x.now, err)
+		x.block(op, err)
 	} else {
 		x.refusal = err
 	}
@@ -270,6 +271,12 @@ func (x *executor) fail(op Operation, err error) {
 		x.OnFailedSale(err)
 	}
 	x.backoff.fail(op, x.now)
+}
+
+func (x *executor) block(op Operation, err error) {
+	x.blockers.clear(op)
+	x.serial++
+	x.blockers = append(x.blockers, Blocker{op, err, x.serial})
 }
 
 // dropBlockers clears the blockers of orders that are no longer needed. Call it after they had their chance to be retried.

@@ -48,7 +48,7 @@ func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 		p.maxSale = decimal.Zero
 		return false
 	}
-	x.blockers.set(Operation{p.Lot, Selling}, x.now, err)
+	x.block(Operation{p.Lot, Selling}, err)
 	x.backoff.delay(Operation{p.Lot, Selling}, x.now+halvingDelay)
 	return true
 }

@@ -43,8 +43,8 @@ func ordering(lot int, side exchange.Side) Operation {
 // Blocker is a reason why a book does not trade as planned. It lasts until its operation succeeds or is no longer needed.
 type Blocker struct {
 	Operation
-	Err  error           // for example a *strategy.Refusal or an *exchange.FilterError
-	Time exchange.Micros // of the latest failure
+	Err    error // for example a *strategy.Refusal or an *exchange.FilterError
+	Serial int   // numbers the failures of a book from 1; 0 for throttling
 }
 
 // Blockers has at most one Blocker for each operation, the latest one last.
@@ -57,11 +57,6 @@ func (s Blockers) String() string {
 		latest[b.Purpose] = b.Err.Error()
 	}
 	return strings.Join(slices.Compact(slices.DeleteFunc(latest[:], func(text string) bool { return text == "" })), "; ")
-}
-
-func (s *Blockers) set(op Operation, now exchange.Micros, err error) {
-	s.clear(op)
-	*s = append(*s, Blocker{op, err, now})
 }
 
 func (s *Blockers) clear(op Operation) {

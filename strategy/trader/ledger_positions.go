@@ -112,11 +112,10 @@ func (s *positionSet) takeChanged() []*strategy.Position {
 		}
 	}
 	s.ended = slices.DeleteFunc(s.ended, func(p *position) bool {
-		settled := p.settled()
-		if settled {
+		if p.settled() {
 			s.spare = p
 		}
-		return settled
+		return s.spare == p
 	})
 	return s.taken
 }

@@ -164,7 +164,7 @@ func (pl *planner) setOwnExits(p *position, t *strategy.TargetOrder) {
 // raiseStops applies the stops of a plan, and reports whether any has risen.
 func (pl *planner) raiseStops(stops []strategy.Stop) (raised bool) {
 	if err := pl.allowOwnExits(); err != nil {
-		pl.executor.blockers.set(deciding, pl.now, err)
+		pl.executor.block(deciding, err)
 		return false
 	}
 	for _, s := range stops {

@@ -1,0 +1,52 @@
+package backtest
+
+import (
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy/trader"
+)
+
+// refusals counts the orders that could not be placed. Only the latest failure of an event counts, unless an order is accepted
+// or filled after it. The same reason counts again only if it was gone in between.
+type refusals struct {
+	count int
+	last  string // the reason that was counted last
+
+	latest   trader.Blocker // without Err if it no longer counts
+	previous string         // the reason after the previous event
+}
+
+// observe takes the book's blockers.
+func (f *refusals) observe(blockers trader.Blockers) {
+	if n := len(blockers); n == 0 {
+		f.latest.Err = nil
+	} else if blockers[n-1].Serial > f.latest.Serial {
+		f.latest = blockers[n-1]
+	}
+}
+
+// update passes the state of an order to the book.
+func (r *run) update(u *exchange.OrderUpdate) {
+	if u.Status == exchange.New || u.Status == exchange.Filled {
+		r.refusals.observe(r.book.Blockers())
+		r.refusals.latest.Err = nil
+	}
+	r.book.Update(r.now, u)
+}
+
+// endEvent counts the failure of an event. Failed decisions do not count, nor does the expiry of the order with the id expired.
+func (f *refusals) endEvent(blockers trader.Blockers, expired string) {
+	f.observe(blockers)
+	b := f.latest
+	if b.Err == nil && len(blockers) > 0 && blockers[0].Serial == 0 { // orders are throttled
+		b = blockers[0]
+	}
+	if b.Err == nil {
+		f.previous = ""
+	} else if reason := b.Err.Error(); reason != f.previous {
+		if f.previous = reason; b.Purpose != trader.Deciding && (expired == "" || !strings.Contains(reason, expired)) {
+			f.count, f.last = f.count+1, reason
+		}
+	}
+}
