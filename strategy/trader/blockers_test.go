@@ -41,3 +41,34 @@ func TestEachBlockerLastsUntilItsCauseEnds(t *testing.T) {
 	d.accepted("3-0-b0-1")
 	d.wantBlockers()
 }
+
+func TestRejectedLimitOrderDoesNotDelayAnExit(t *testing.T) {
+	for name, trigger := range map[string]func(*driver) error{
+		"trailing stop":  func(d *driver) error { d.trade(100, "0.8"); return nil },
+		"position close": func(d *driver) error { return d.ClosePosition(d.now, 0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := drive(t, func(in *strategy.Input) []strategy.TargetOrder {
+				if p := in.Position(0); p != nil && p.Held.Sign() > 0 {
+					return []strategy.TargetOrder{{Side: exchange.Sell, Price: amount("50")}} // outside of the price band
+				}
+				return buyLots(1)(in)
+			})
+			s := d.Settings()
+			s.TrailingStop = amount("0.05")
+			d.Configure(d.now, s, d.Market())
+			d.trade(1, "1")
+			d.want("commit", "send 0-0-b0-1")
+			d.filled("0-0-b0-1")
+			for id := range int64(20) { // the next retry is after 31 seconds
+				d.trade(2+id, "1")
+			}
+			d.drain()
+			d.wantBlockers(exchange.ErrOrderRejected)
+			if err := trigger(d); err != nil {
+				t.Fatal(err)
+			}
+			d.want("commit", "send 0-0-s2s-1")
+		})
+	}
+}

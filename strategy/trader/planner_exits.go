@@ -45,6 +45,7 @@ func (pl *planner) trigger(p *position, rules *exitRules) bool {
 		pl.ledger.save(p)
 	}
 	if p.Exit = rules.due(p); p.Exit != "" {
+		pl.executor.backoff.reset(Operation{p.Lot, Selling}) // a rejected order of the strategy must not delay the exit
 		pl.ledger.save(p)
 		pl.ledger.pause()
 	}
