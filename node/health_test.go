@@ -305,10 +305,14 @@ func TestOutageForAllNodesMovesNothing(t *testing.T) {
 }
 
 func TestHalfAnHourWithoutFaultsOrTradesMovesNothing(t *testing.T) {
+	minutes := 30
+	if os.Getenv("GORACE") != "" { // make race: each minute runs the same code, and takes the detector a quarter of a real one
+		minutes = 3
+	}
 	inVirtualTime(t, func(t *testing.T) {
 		c := startFaultyCluster(t, "BTCUSDT", "XRPUSDT")
 		before := c.placement()
-		for range 30 {
+		for range minutes {
 			c.tradeFor(time.Second, "0.5") // BTCUSDT has none
 			time.Sleep(time.Minute)
 		}
