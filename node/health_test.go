@@ -207,7 +207,7 @@ func (c *faultyCluster) buyWithTrailingStop() {
 }
 
 func TestStopIsSoldWithin15SecondsWhenItsOwnerLosesTheExchange(t *testing.T) {
-	t.Parallel()
+	parallelIfThreads(t)
 	for mode, want := range map[routeMode][2]string{
 		routeRefused: {"exchange", "exchange"}, routeSilent: {"exchange", "exchange"}, routeBanned: {"exchange", "exchange"},
 		routeRejected: {"key", "api key"}, routeNoStreams: {"stream", "stream"},
@@ -268,7 +268,7 @@ func TestSuccessorWaitsAMinuteForASaleWithAnUnknownOutcome(t *testing.T) {
 }
 
 func TestOutageForAllNodesMovesNothing(t *testing.T) {
-	t.Parallel()
+	parallelIfThreads(t)
 	for _, tt := range []struct {
 		mode   routeMode
 		length time.Duration
@@ -326,7 +326,7 @@ func TestHalfAnHourWithoutFaultsOrTradesMovesNothing(t *testing.T) {
 }
 
 func TestUnhealthyNodeWithoutSymbolsGetsNone(t *testing.T) {
-	t.Parallel()
+	parallelIfThreads(t)
 	for _, mode := range []routeMode{routeSilent, routeNoStreams} {
 		t.Run(string(mode), func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -364,7 +364,7 @@ func (c *faultyCluster) wantLatestTradeStored() {
 }
 
 func TestNodeThatCannotStoreTradesGivesUpItsSymbols(t *testing.T) {
-	t.Parallel()
+	parallelIfThreads(t)
 	for kind, fault := range map[string]func(*nodeFaults) *atomic.Bool{
 		"database": func(f *nodeFaults) *atomic.Bool { return &f.writesFail },
 		"disk":     func(f *nodeFaults) *atomic.Bool { return &f.diskIsShort },

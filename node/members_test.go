@@ -106,7 +106,7 @@ func TestClusterSurvivesTheLossOfTheZoneThatJoinedFirst(t *testing.T) {
 }
 
 func TestManualOrderFollowsItsSymbolToTheNextOwner(t *testing.T) {
-	t.Parallel()
+	parallelIfThreads(t)
 	for _, asked := range []string{"n1", "n3"} {
 		t.Run(asked, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"runtime"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -33,7 +34,7 @@ var networks sync.Map
 // within the process. The test must not use sockets or processes: time stands still while it waits for them.
 func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Helper()
-	t.Parallel()
+	parallelIfThreads(t)
 	synctest.Test(t, func(t *testing.T) {
 		networks.Store(t, new(virtualNetwork))
 		t.Cleanup(func() {
@@ -42,6 +43,14 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 		})
 		test(t)
 	})
+}
+
+// parallelIfThreads is t.Parallel for tests in virtual time, which never wait. On a single thread, as in make race, they
+// would stall the real-time tests beside them for seconds.
+func parallelIfThreads(t *testing.T) {
+	if runtime.GOMAXPROCS(0) > 1 {
+		t.Parallel()
+	}
 }
 
 // network opens the ports and connections of a test.
