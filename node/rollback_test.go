@@ -356,6 +356,25 @@ func TestRolledBackNodeReusesNoIDWithoutTheOrderHistory(t *testing.T) {
 	}
 }
 
+// No trade arrives, so there is no new order whose id could reveal the rollback.
+func TestOpenOrdersRevealARollbackWithoutTheOrderHistory(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m, _ := newJournaledExchange(t, "XRPUSDT")
+		history := m.serveWithHistory(t, "binance")
+		c := startFixedCluster(t, m, "n1")
+		c.tradeOneChunk()
+		rollBack := c.copyData()
+		waitForStream(t, c.any())
+		c.buy()
+		history.blocked.Store(true)
+		rollBack()
+		waitFor(t, "the rollback to be reported", func() ([]api.Issue, bool) {
+			p := c.problems("rolled back")
+			return p, len(p) == 1
+		})
+	})
+}
+
 func TestClusterTradesWithoutTheOrderHistory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		m, _ := newJournaledExchange(t, "XRPUSDT")

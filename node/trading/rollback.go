@@ -27,6 +27,8 @@ const (
 	queriesPerMinute = 60
 	// verifyWait is how long the start of a trader waits for the orders. With hundreds of symbols, some answers take minutes.
 	verifyWait = 2*time.Second + 11*time.Microsecond
+	// slowHistory is how long the start waits for them before it also reads the open orders.
+	slowHistory = 200*time.Millisecond + 13*time.Microsecond
 	// verifyPause is the pause after a failure to read the orders.
 	verifyPause = 4999 * time.Millisecond
 )
@@ -75,13 +77,35 @@ func (v verifier) start(ctx context.Context, fail context.CancelCauseFunc) (wait
 			fail(err)
 		}
 	})
-	timer := time.NewTimer(verifyWait)
-	defer timer.Stop()
+	waiting, cancel := context.WithTimeout(ctx, verifyWait)
+	defer cancel()
 	select {
 	case <-tried:
-	case <-timer.C:
+		signal(tried)
+	case <-time.After(slowHistory):
+	}
+	if err := v.checkOpen(ctx, waiting); err != nil {
+		fail(err)
+	}
+	select {
+	case <-tried:
+	case <-waiting.Done():
 	}
 	return verifying.Wait
+}
+
+// checkOpen compares the open orders with the log while the history is slow or unavailable. They can reveal a rollback, but
+// cannot rule it out. The request ends with waiting.
+func (v verifier) checkOpen(ctx, waiting context.Context) error {
+	n := v.books.node
+	if v.verified() || ctx.Err() != nil || !v.books.idQueries.AllowN(n.Now(), 1) {
+		return nil
+	}
+	open, err := n.Client.OpenOrders(exchange.WithRegular(waiting), v.symbol)
+	if err != nil {
+		return nil // verify keeps trying
+	}
+	return v.compare(ctx, open)
 }
 
 // verify returns nil if the log has the latest orders, and otherwise what rolledBack returns.
@@ -97,6 +121,15 @@ func (v verifier) verify(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errOrdersNotRead, err)
 	}
+	if err := v.compare(ctx, orders); err != nil {
+		return err
+	}
+	v.books.view(v.symbol).markVerified(v.generation)
+	return nil
+}
+
+// compare returns nil if the log has the orders, and otherwise what rolledBack returns.
+func (v verifier) compare(ctx context.Context, orders []exchange.Order) error {
 	lacking, err := v.lacking(ctx, orders)
 	switch {
 	case err != nil:
@@ -106,7 +139,6 @@ func (v verifier) verify(ctx context.Context) error {
 	case lacking != "":
 		return v.rolledBack(ctx, lacking)
 	}
-	v.books.view(v.symbol).markVerified(v.generation)
 	return nil
 }
 
@@ -160,7 +192,8 @@ func (v verifier) lacking(ctx context.Context, orders []exchange.Order) (clientI
 			return "", err
 		}
 		// Old positions are deleted, and a position keeps only the latest of the attempts that have executed nothing.
-		if stored && !slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == id.Side && o.Leg == id.Leg && o.Attempt >= id.Attempt }) {
+		covers := func(o strategy.Order) bool { return o.Side == id.Side && o.Leg == id.Leg && o.Attempt >= id.Attempt }
+		if stored && (p.Lot != id.Lot || !slices.ContainsFunc(p.Orders, covers)) { // with another lot, its number was used again
 			clientID = o.ClientID
 		}
 	}
