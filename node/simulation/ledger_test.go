@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 	"time"
@@ -25,6 +26,7 @@ type ledgerPosition struct {
 	// others.
 	held         decimal.Decimal
 	bought, cost decimal.Decimal
+	surplus      decimal.Decimal // by which its last sell order exceeded held: the remainders of others
 	lastPurchase time.Duration
 	lastSale     time.Duration // 0: none
 	stopped      time.Duration // when it first sold beyond its stop; 0: never
@@ -75,6 +77,8 @@ func (p *ledgerPosition) record(e *sim.JournalEntry, base string, at time.Durati
 	switch {
 	case e.Event == sim.JournalOrder && e.Side == exchange.Buy:
 		p.buying = append(p.buying, openBuy{e.ClientOrderID, at, value})
+	case e.Event == sim.JournalOrder:
+		p.surplus = e.Quantity.Sub(p.held)
 	case e.Event != sim.JournalFill:
 	case e.Side == exchange.Buy:
 		p.held, p.bought, p.cost, p.lastPurchase = p.held.Add(e.Quantity), p.bought.Add(e.Quantity), p.cost.Add(value), at
@@ -106,8 +110,11 @@ func (l *ledger) unsold(rules *exchange.Symbol, price decimal.Decimal, until tim
 	least := decimal.Max(f.MinQuantity, f.MinNotional.Div(price).Div(f.StepSize).Ceil().Mul(f.StepSize))
 	isDue := func(p *ledgerPosition) bool { return p.beyondStop(price) && p.lastPurchase <= until }
 	isTakenOver := func(p *ledgerPosition) bool {
-		return p.lastSale > 0 && p.held.LessThan(least) && slices.ContainsFunc(l.positions, func(heir *ledgerPosition) bool {
-			return heir.book == p.book && heir.lastPurchase > p.lastSale && !heir.held.LessThan(least) && !isDue(heir)
+		return p.held.LessThan(least) && slices.ContainsFunc(l.positions, func(heir *ledgerPosition) bool {
+			// A small purchase that was never sold may be a position of its own, unless the heir's order includes its coins.
+			isRemainder := p.lastSale > 0 || heir.surplus.Add(f.StepSize).GreaterThan(p.held)
+			isLater := heir.book == p.book && heir.lastPurchase > cmp.Or(p.lastSale, p.lastPurchase)
+			return isRemainder && isLater && !heir.held.LessThan(least) && !isDue(heir)
 		})
 	}
 	for _, p := range l.positions {
@@ -151,6 +158,20 @@ func TestRemaindersCountWithThePositionThatHasTakenThemOver(t *testing.T) {
 		l := ledger{positions: []*ledgerPosition{remainder(0), remainder(1), &c.next}}
 		if got := l.unsold(rules, d("0.3"), 10)["top"]; !got.Equal(d(c.want)) {
 			t.Errorf("with %s, %s are unsold, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestSmallPurchasesAreTakenOverOnlyByAnOrderThatIncludesThem(t *testing.T) {
+	d := decimal.RequireFromString
+	rules := &exchange.Symbol{Filters: exchange.Filters{StepSize: d("0.001"), MinQuantity: d("2")}}
+	small := &ledgerPosition{book: "top", held: d("1.1"), bought: d("1.1"), cost: d("0.55"), lastPurchase: 1}
+	for offered, want := range map[string]string{"100": "2.2", "102.2": "0"} {
+		next := &ledgerPosition{book: "top", held: d("100"), bought: d("100"), cost: d("30"), lastPurchase: 2}
+		next.record(&sim.JournalEntry{Event: sim.JournalOrder, Side: exchange.Sell, Quantity: d(offered)}, "XRP", 3)
+		l := ledger{positions: []*ledgerPosition{small, small, next}}
+		if got := l.unsold(rules, d("0.3"), 10)["top"]; !got.Equal(d(want)) {
+			t.Errorf("with a sell order of %s, %s are unsold, want %s", offered, got, want)
 		}
 	}
 }
