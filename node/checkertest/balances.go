@@ -48,6 +48,7 @@ func (a amounts) addLocked(rules exchange.Symbol, orders map[int64]*order) {
 func (c *Checker) CheckBalances(initial map[string]decimal.Decimal, final []exchange.Balance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.checks(BalancesAddUp)
 	total, locked := make(amounts), make(amounts)
 	maps.Copy(total, initial)
 	for _, s := range c.symbols {

@@ -70,7 +70,11 @@ func (c *Checker) checkBasket(s *symbolState, o *order) {
 	open, used := 0, decimal.Zero
 	for name, other := range c.symbols {
 		book := other.books[bookKey(trader.Prefix("", 0, name, b.name))]
-		if book != nil && book.money.positions > 0 && !other.foreignSale && !other.givenUp {
+		if book == nil || book.money.positions <= 0 {
+			continue
+		}
+		exempt := other.foreignSale || other.givenUp
+		if c.applies(BasketPlaces, exempt); c.applies(BasketBudget, exempt) {
 			open, used = open+1, used.Add(book.budget)
 		}
 	}

@@ -84,10 +84,11 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 	switch {
 	case o.givenUp || o.status.Done() && !o.filled():
 	case o.Side == exchange.Sell:
+		c.checks(SoldIsBought)
 		if o.status == exchange.New && b.selling.GreaterThan(b.held) {
 			c.violate(SoldIsBought, o.Symbol, "%s: the book sells %s in all and has %s after commissions", describe(o.JournalEntry), b.selling, b.held)
 		}
-	case b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)) && !s.foreignSale && !b.hasTasks:
+	case c.applies(WithinBudget, s.foreignSale || b.hasTasks) && b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)):
 		c.violate(WithinBudget, o.Symbol, "%s: %s of the budget of %s is in use", describe(o.JournalEntry), b.budget, c.cfg.Budget)
 	case b.status.off:
 		c.violate(StoppedMeansStopped, o.Symbol, "%s is %s while the book is off", describe(o.JournalEntry), o.status)

@@ -29,6 +29,7 @@ type Checker struct {
 	orders     int                // number of orders in that minute
 	sells      []exchange.Micros  // times of sell orders in the journal that orders does not include yet
 	counts     Counts
+	usage      map[Rule]RuleUsage
 	violations []Violation
 }
 
@@ -63,7 +64,7 @@ func New(cfg Config) (*Checker, error) {
 		return nil, fmt.Errorf("checkertest: %w", err)
 	}
 	c := &Checker{
-		cfg: cfg, symbols: make(map[string]*symbolState), baskets: make(map[string]*basket),
+		cfg: cfg, symbols: make(map[string]*symbolState), baskets: make(map[string]*basket), usage: make(map[Rule]RuleUsage),
 		late: make(map[string]bool), lateCancel: make(map[string]bool), foreign: make(map[string]bool),
 	}
 	for _, s := range cfg.Symbols {

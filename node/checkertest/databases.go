@@ -54,6 +54,7 @@ func (c *Checker) checkSameState(databases []Database) {
 			first[db.Index] = db
 			continue
 		}
+		c.checks(SameState)
 		for i := range max(len(db.State), len(other.State)) {
 			if a, b := rowAt(other, i), rowAt(db, i); a != b {
 				c.violate(SameState, "", "after entry %d %s has %q where %s has %q", db.Index, other.Node, a, db.Node, b)
@@ -73,6 +74,7 @@ func rowAt(db Database, i int) string {
 // checkTrades checks that the databases together contain all trades of the range, and
 // that they agree on each trade.
 func (c *Checker) checkTrades(symbol string, want TradeRange, databases []Database) {
+	c.checks(NoGap)
 	type copyOf struct {
 		*exchange.TradeEvent
 		node string
@@ -87,7 +89,7 @@ func (c *Checker) checkTrades(symbol string, want TradeRange, databases []Databa
 			switch {
 			case !there:
 				stored[t.ID] = copyOf{t, db.Node}
-			case t.Trade() != other.Trade():
+			case c.applies(SameTrades, false) && t.Trade() != other.Trade():
 				c.violate(SameTrades, symbol, "trade %d is %s at %s (%d) on %s and %s at %s (%d) on %s", t.ID,
 					other.Quantity, other.Price, other.TradeTime, other.node, t.Quantity, t.Price, t.TradeTime, db.Node)
 			}
@@ -121,7 +123,7 @@ func (c *Checker) checkOrders(s *symbolState, data storedData, settled exchange.
 	ids := slices.Sorted(maps.Keys(s.orders))
 	for i, id := range ids {
 		o := s.orders[id]
-		if o.updated > settled {
+		if !c.applies(OrdersKnown, o.updated > settled) {
 			continue
 		}
 		at := data.all
@@ -134,6 +136,7 @@ func (c *Checker) checkOrders(s *symbolState, data storedData, settled exchange.
 			c.violate(OrdersKnown, o.Symbol, "%s has not stored %s", at.node, describe(o.JournalEntry))
 			continue
 		}
+		c.checks(OrdersExact)
 		if !c.matches(o, row) {
 			c.violate(OrdersExact, o.Symbol, "%s has stored %s %s, %s of %s executed at %s for %s; the exchange has %s with %s executed for %s", at.node,
 				row.ClientID, row.Status, row.ExecutedQuantity, row.OriginalQuantity, row.Price, row.QuoteQuantity, describe(o.JournalEntry), o.executed, o.quote)

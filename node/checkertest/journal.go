@@ -90,9 +90,10 @@ func (c *Checker) orderAccepted(s *symbolState, e sim.JournalEntry) {
 	switch {
 	case !ours:
 		c.violate(OwnOrders, e.Symbol, "%s was not sent by a node", describe(e))
-	case !s.among(c.late, e.ClientOrderID) && !s.mayOwn(node, e.Time, c.clockUncertainty()):
+	case c.applies(OneTrader, s.among(c.late, e.ClientOrderID)) && !s.mayOwn(node, e.Time, c.clockUncertainty()):
 		c.violate(OneTrader, e.Symbol, "%s was accepted from %q, owners are %s", describe(e), node, s.describeOwners())
 	}
+	c.checks(OwnOrders, Filters, FillsAddUp, SentOnce)
 	request := exchange.OrderRequest{Type: e.Type, Symbol: e.Symbol, Side: e.Side, Price: e.Price, StopPrice: e.StopPrice, Quantity: e.Quantity}
 	if err := s.rules.CheckOrder(request, exchange.MarketState{}); err != nil {
 		c.violate(Filters, e.Symbol, "%s: %v", describe(e), err)

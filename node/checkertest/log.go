@@ -99,6 +99,7 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 	if !c.cfg.LogRecorded {
 		return
 	}
+	c.checks(IntentFirst)
 	intent := s.intents[o.ClientOrderID]
 	if intent == nil {
 		c.violate(IntentFirst, o.Symbol, "%s, but no node has applied a step with it", describe(o.JournalEntry))
@@ -107,12 +108,15 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 	if intent.Refused != nil {
 		c.violate(WithinLimits, o.Symbol, "%s, but the log has refused it: %s", describe(o.JournalEntry), intent.Refused)
 	}
-	if o.Time > intent.SendBy && !s.among(c.late, o.ClientOrderID) {
+	if c.applies(InTime, s.among(c.late, o.ClientOrderID)) && o.Time > intent.SendBy {
 		c.violate(InTime, o.Symbol, "%s, %s after its deadline", describe(o.JournalEntry), o.Time.Time().Sub(intent.SendBy.Time()))
 	}
 	o.givenUp = o.Time > intent.SendBy+giveUpAfter
 	s.givenUp = s.givenUp || o.givenUp
 	stopped, known := s.book(bookKey(o.id.Prefix)).status.stoppedAt[node]
+	if known {
+		c.checks(StoppedMeansStopped)
+	}
 	if known && o.Side == exchange.Buy && intent.Time > stopped+statusDelay {
 		c.violate(StoppedMeansStopped, o.Symbol, "%s was decided on at %s, but %s knew at %s that the book was stopped",
 			describe(o.JournalEntry), intent.Time.Time().Format("15:04:05.000000"), node, stopped.Time().Format("15:04:05.000000"))

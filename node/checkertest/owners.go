@@ -29,6 +29,7 @@ func (c *Checker) RecordAssignment(at exchange.Micros, symbol, node string, run 
 	if s == nil {
 		return // the symbol is not traded
 	}
+	c.checks(Epochs)
 	t := ownership{epoch: epoch, node: node, run: run, from: at}
 	i, known := slices.BinarySearchFunc(s.ownerships, epoch, func(t ownership, epoch uint64) int { return cmp.Compare(t.epoch, epoch) })
 	if !known {

@@ -130,6 +130,7 @@ func (c *Checker) checkPosition(p *position, stored *storedBook, settled exchang
 // checkStoredOrder checks that a position in the log has an order in its latest state. Orders that
 // have ended without a fill can have been replaced.
 func (c *Checker) checkStoredOrder(o *order, p *strategy.Position) {
+	c.checks(PositionsKnown)
 	i := slices.IndexFunc(p.Orders, func(k strategy.Order) bool { return k.ClientID == o.ClientOrderID })
 	if i < 0 {
 		replaced := slices.ContainsFunc(p.Orders, func(k strategy.Order) bool {
@@ -156,6 +157,7 @@ func (c *Checker) checkStoredOrder(o *order, p *strategy.Position) {
 func (c *Checker) checkStoredOrders(s *symbolState, b *storedBook, settled exchange.Micros) {
 	for _, number := range slices.Sorted(maps.Keys(b.positions)) {
 		for _, o := range b.positions[number].Orders {
+			c.checks(NotBlocked)
 			switch accepted := s.accepted[o.ClientID] != nil; o.State {
 			case strategy.Pending, strategy.Unknown:
 				if settled > o.SendBy+resolvedAfter {
@@ -176,6 +178,7 @@ func (c *Checker) checkStoredOrders(s *symbolState, b *storedBook, settled excha
 
 // checkTotals checks that all positions of a book, with its remainder, add up to its fills.
 func (c *Checker) checkTotals(s *symbolState, b *book, stored *storedBook) {
+	c.checks(ProfitsExact)
 	base, quote := s.rules.BaseAsset, s.rules.QuoteAsset
 	want, got := make(amounts), amounts{base: stored.Remainder, quote: stored.RemainderCost.Neg()}
 	for _, p := range b.positions {

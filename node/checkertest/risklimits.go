@@ -72,6 +72,9 @@ func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[str
 	if edge := step.Time % exchange.Minute; edge > clockError && edge < exchange.Minute-clockError { // near the edge, nodes may count orders towards another minute
 		c.countOrders(step.Time, len(step.Orders)-len(refused))
 	}
+	if c.halted {
+		c.checks(NotDuringHalt)
+	}
 	if len(buys) == 0 {
 		return
 	}
@@ -154,7 +157,7 @@ func (c *Checker) checkLimits(s *symbolState, at exchange.Micros, id string, ope
 		{asset, same.used, limits.Budget},
 		{asset + " for the symbol", s.money(c.cfg.LogRecorded).used, limits.SymbolBudget},
 	} {
-		if l.limit.Sign() > 0 && l.used.GreaterThan(l.limit) {
+		if l.limit.Sign() > 0 && c.applies(WithinLimits, false) && l.used.GreaterThan(l.limit) {
 			c.violateAt(at, WithinLimits, s.rules.Name, "with %s, %s %s are in use, and the limit is %s", id, l.used, l.what, l.limit)
 		}
 	}

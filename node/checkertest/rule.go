@@ -101,6 +101,15 @@ const (
 	Undecided Rule = "undecided"
 )
 
+// Rules returns the rules whose usage a Checker counts: all but those of a History.
+func Rules() []Rule {
+	return []Rule{
+		OneTrader, Epochs, OwnOrders, SentOnce, SoldIsBought, WithinBudget, Filters, FillsAddUp, IntentFirst, InTime,
+		StoppedMeansStopped, WithinLimits, NotDuringHalt, BasketPlaces, BasketBudget, BalancesAddUp, NoGap, SameTrades,
+		OrdersKnown, OrdersExact, PositionsKnown, ProfitsExact, SumsExact, NotBlocked, SameState,
+	}
+}
+
 // Violation is one violation of a rule.
 type Violation struct {
 	At     exchange.Micros // by the exchange's clock; at the end of a run, the time of the last entry

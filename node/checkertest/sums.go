@@ -12,6 +12,7 @@ import (
 // checkSums compares the sums that the risk limits are applied to with the books and positions in the same
 // database. It checks nothing if positions were deleted from the database.
 func (c *Checker) checkSums(db Database) {
+	c.checks(SumsExact)
 	symbols, assets := make(map[string]*risk.Symbol), make(map[string]*risk.Asset)
 	for name, s := range c.symbols {
 		symbols[name] = &risk.Symbol{Asset: s.rules.QuoteAsset}

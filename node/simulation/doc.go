@@ -41,15 +41,33 @@
 //
 // The nodes run their production code, including the database, the exchange client and the
 // HTTP API. They trade on the simulated exchange (exchange/sim) over Binance's REST and websocket
-// protocol, or OKX's with -okx. Time, the network, Raft, gossip, and failures of disks are simulated. TLS, the
-// libraries for Raft and gossip, and the operating system are not covered; the fault tests
-// with real processes in cmd/hedgehog cover them.
+// protocol, or OKX's with -okx. Time, the network, Raft, gossip, and failures of disks are simulated. Scripts
+// run without a process of their own. TLS, the libraries for Raft and gossip, and the operating system are not covered; the fault
+// tests with real processes in cmd/hedgehog cover them.
 //
 // Every third seed has a basket with more members than places, which a user stops and changes; with -baskets, every
 // seed has one.
 //
 // With -aimed, a run has no users, and repeats one of the faults in aimed_faults_test.go. These hold back single kinds of
 // requests, such as renewals or orders, until the moment at which they do the most harm.
+//
+// # The protection matrix
+//
+// TestMatrix tests each protection in matrix_rows_test.go under each fault in matrix_columns_test.go, and TestSeeds with -pairs
+// under two of them. To add a protection or a fault, add an entry there. This prints the timeline of one cell:
+//
+//	go test ./node/simulation -run 'TestMatrix$' -v -logs -row 'trailing stop' -fault 'owner killed'
+//
+// The user buys and sets up the protection ("user:"), the fault begins ("fault:"), and prices move ("market:") until the
+// protection is due ("oracle:"). Rows share a run, each with its own symbol, unless they affect the whole cluster. The rules are in
+// matrix_oracle_test.go:
+//
+//   - triggered: the protection became due during the fault, while the coins were held. A limit has refused an order by name,
+//     unless the fault stops all orders.
+//   - acts: within 30 seconds the coins are sold, or forbidden buy orders are cancelled and refused.
+//   - alerts: if the fault has an excuse, an alert within 60 seconds is enough. A halt and a loss limit are announced.
+//   - rests: an exit that can be an order at the exchange is one, and a sale that fails does not take it away.
+//   - no-false-alarm: under a harmless fault, no critical alert names the symbol.
 //
 // # Faults that last
 //

@@ -51,6 +51,8 @@ func (e *lastingRun) checkSoldOrTold() (holds bool) {
 	left := make(map[string]map[string]decimal.Decimal)
 	for _, symbol := range w.symbols {
 		rules := e.rules[symbol]
+		w.checks("sold-or-told")
+		w.applies("sold", e.outcome(symbol) < sold)
 		if unsold := w.recorder.ledger(&rules).unsold(&rules, e.price(symbol), w.now()-evidenceBound); len(unsold) > 0 {
 			left[symbol] = unsold
 		}
@@ -98,6 +100,7 @@ func (e *lastingRun) expectUnprotected() {
 				held[bookKey{p.Symbol, p.Book}] = held[bookKey{p.Symbol, p.Book}].Add(p.Held)
 			}
 			for _, p := range positions {
+				e.w.checks("shown-unprotected")
 				if p.Held.Sign() <= 0 || p.Protection.State == strategy.Unprotected {
 					continue
 				}
@@ -185,6 +188,7 @@ var limitSlack = decimal.New(101, -2)
 // checkLimit checks the rule no-buy-orders for a limit that was lowered evidenceBound ago: the buy orders from before that
 // are still open fit in it.
 func (e *lastingRun) checkLimit(s scope, most usage, lowered time.Duration) {
+	e.w.checks("no-buy-orders")
 	switch u := e.usage(s, lowered); {
 	case most.cost.Sign() > 0 && u.cost.GreaterThan(most.cost.Mul(limitSlack)) && len(u.buying) > 0:
 		e.violate("no-buy-orders", "%v after the budget of %+v was lowered to %s, it uses %v, and %v are open", evidenceBound, s, most.cost, u, u.buying)
@@ -214,7 +218,7 @@ func (w *world) watchProblems(ctx context.Context) {
 	reported := make(map[string]bool)
 	for turn := 0; exchange.Sleep(ctx, overviewEvery) == nil; turn++ {
 		up := w.runningMachines()
-		if len(up) == 0 || !w.recorder.calm("") {
+		if len(up) == 0 || !w.applies("no-false-alarm", !w.recorder.calm("")) {
 			continue
 		}
 		var o api.Overview

@@ -41,6 +41,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 	mutants := maps.Clone(mutants)
 	maps.Copy(mutants, lastingMutants)
 	maps.Copy(mutants, signalMutants)
+	maps.Copy(mutants, matrixMutants)
 	for name := range firstRuns {
 		if mutants[name] == nil {
 			t.Errorf("firstRuns has %q, which is no mutant", name)
@@ -65,6 +66,10 @@ func TestEveryMutantIsFound(t *testing.T) {
 		for _, name := range names {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
+				if matrixMutants[name] != nil {
+					findInMatrix(t, binary, name)
+					return
+				}
 				f := findMutant(t, binary, name)
 				t.Logf("found by seed %d with %s", f.seed, f.mode)
 				mu.Lock()
@@ -176,7 +181,6 @@ var firstRuns = map[string]seedRun{
 	"traders are not told that their book is stopped":       {"-busy", 2},
 	"places for stops that other books free stay taken":     {"-busy", 2},
 	"batch dropped when its write fails":                    {"-busy", 4},
-	"buy orders stay open after a limit of losses":          {"-busy", 4},
 	"assignment of an old epoch accepted":                   {"-busy", 5},
 	"watermark ignored":                                     {"-busy", 6},
 	"watermark of what a power cut takes away":              {"-busy", 6},

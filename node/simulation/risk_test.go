@@ -3,6 +3,7 @@ package simulation_test
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
@@ -34,12 +35,12 @@ func (a *riskManager) act() {
 	w.logf("%s: %s %s %+v at %s: %s", a.name, method, path, body, m.name, outcome(err))
 }
 
-// limits returns one or two limits that are reached soon.
+// limits returns one or two limits that are reached soon. The checker knows the first four. The matrix judges all nine.
 func (a *riskManager) limits() strategy.Limits {
 	l := strategy.DefaultLimits()
 	var asset strategy.AssetLimits
 	for range 1 + a.random.IntN(2) {
-		switch a.random.IntN(4) {
+		switch a.random.IntN(9) {
 		case 0:
 			asset.Budget = decimal.NewFromInt(int64(500 + a.random.IntN(5000)))
 		case 1:
@@ -48,6 +49,16 @@ func (a *riskManager) limits() strategy.Limits {
 			l.Positions = 1 + a.random.IntN(40)
 		case 3:
 			l.OrdersPerMinute = 1 + a.random.IntN(200)
+		case 4:
+			asset.DailyLoss = decimal.New(1+a.random.Int64N(100), -2)
+		case 5:
+			asset.Drawdown = decimal.New(1+a.random.Int64N(100), -2)
+		case 6:
+			asset.Reserve = decimal.NewFromInt(initialBalance - 500 - a.random.Int64N(5000))
+		case 7:
+			l.Distance = decimal.New(1+a.random.Int64N(100), -4)
+		case 8:
+			l.PriceAge = strategy.Duration(time.Duration(1+a.random.IntN(500)) * time.Millisecond)
 		}
 	}
 	l.Assets = map[string]strategy.AssetLimits{"USDT": asset}

@@ -194,6 +194,7 @@ func amountsOf(fill *sim.JournalEntry) (quantity, cash decimal.Decimal) {
 
 // checkFates checks that each signal that a node has answered is stored once, with a number and a final fate that stay.
 func (l *signalLog) checkFates(w *world, stored []follow.Record) {
+	w.checks("signal-ends")
 	for _, a := range l.answers {
 		switch i := slices.IndexFunc(stored, func(r follow.Record) bool { return r.ID == a.ID }); {
 		case i < 0:
@@ -217,7 +218,7 @@ func (l *signalLog) checkOnce(w *world, orders []*modelOrder) {
 	orders = slices.Clone(orders)
 	slices.SortStableFunc(orders, func(a, b *modelOrder) int { return int(a.index) - int(b.index) })
 	for _, o := range orders {
-		if o.isExit() || o.isGivenUp() || o.first == 0 {
+		if o.isExit() || o.first == 0 || !w.applies("executed-once", o.isGivenUp()) {
 			continue
 		}
 		k := key{symbol: o.Symbol}
@@ -249,7 +250,7 @@ func (l *signalLog) checkCash(w *world) {
 	}
 	var overspent []string
 	w.recorder.readModel(func(o *modelOrder, fill *sim.JournalEntry) {
-		if _, change := amountsOf(fill); o.Side == exchange.Sell || !o.isGivenUp() {
+		if _, change := amountsOf(fill); o.Side == exchange.Sell || w.applies("within-cash", o.isGivenUp()) {
 			if cash = cash.Add(change); cash.IsNegative() {
 				overspent = append(overspent, fmt.Sprint(o, " leaves ", cash))
 			}
@@ -269,7 +270,7 @@ func (l *signalLog) checkExits(w *world, orders []*modelOrder) {
 		overtakes := func(o *modelOrder) bool {
 			return o.isExit() && o.Symbol == exit.Symbol && o.id.Number > exit.id.Number && o.first != 0 && o.first < exit.first
 		}
-		if !exit.isExit() || exit.first == 0 || exit.isGivenUp() || slices.ContainsFunc(orders, overtakes) {
+		if !exit.isExit() || exit.first == 0 || !w.applies("stays-out", exit.isGivenUp() || slices.ContainsFunc(orders, overtakes)) {
 			continue
 		}
 		at := exit.first
@@ -300,7 +301,7 @@ func (l *signalLog) checkTraded(w *world, orders []*modelOrder, stored []follow.
 		for _, r := range stored {
 			traded = traded.Add(r.Traded[symbol])
 		}
-		if held := heldOf(orders, symbol); !traded.Equal(held) && !slices.Contains(l.stopped, symbol) && !w.venue.lacksCoins(symbol) {
+		if held := heldOf(orders, symbol); w.applies("traded-adds-up", slices.Contains(l.stopped, symbol) || w.venue.lacksCoins(symbol)) && !traded.Equal(held) {
 			w.recorder.addViolation("traded-adds-up", "the signals have traded %s of %s, and the fills %s", traded, symbol, held)
 		}
 	}
@@ -327,7 +328,7 @@ func (w *world) checkShares(weights map[string]decimal.Decimal, sent time.Durati
 	}
 	for _, symbol := range w.symbols {
 		trades, err := w.venue.engine.Trades(symbol, 0, 1)
-		if err != nil || w.venue.lacksCoins(symbol) {
+		if err != nil || !w.applies("reaches-weights", w.venue.lacksCoins(symbol)) {
 			return
 		}
 		worth[symbol] = heldOf(orders, symbol).Mul(trades[0].Price.Decimal())

@@ -302,6 +302,24 @@ func TestOnlyALaterSignalBuysAfterAnExit(t *testing.T) {
 	b.wantTasks("A buys for 600")
 }
 
+// An order that the exchange accepts very late can fill a position when a later one has had its exit. The manual names this limit.
+func TestExitOfAnOvertakenPositionKeepsTheWeight(t *testing.T) {
+	for number, want := range map[int64]string{1: "0.6", 3: "0"} {
+		b := holding(t, follow.Change{})
+		exit := func(number int64) {
+			b.wait(exchange.Minute)
+			b.step("A", b.books["A"], &strategy.Position{Number: number, Exit: strategy.ExitStopLoss, End: b.now})
+		}
+		exit(2)
+		b.wait(exchange.Minute)
+		b.send(0, "A=0.6")
+		exit(number)
+		if got := b.Members["A"].Weight; !got.Equal(d(want)) {
+			t.Errorf("weight %s after the exits of the positions 2 and %d, want %s", got, number, want)
+		}
+	}
+}
+
 func TestEmergencySaleEndsWaitingPurchases(t *testing.T) {
 	b := start(t, listed())
 	b.send(0, "A=0.5")
