@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
@@ -46,6 +47,7 @@ func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, error) {
 			return nil, err
 		}
 		c.queryDoubtful(ctx, r)
+		c.queryEndedSales(ctx, r)
 	}
 	c.readPrices(ctx, r)
 	return r, nil
@@ -86,6 +88,22 @@ func (c *Checker) queryDoubtful(ctx context.Context, r *audit.Reading) {
 		case err != nil && !errors.Is(err, exchange.ErrUnknownOrder):
 			c.log.Debug("order not read", "symbol", o.Symbol, "client_order_id", o.ClientID, "error", err)
 		}
+	}
+}
+
+// queryEndedSales asks for the first few sell orders whose end the books have missed.
+func (c *Checker) queryEndedSales(ctx context.Context, r *audit.Reading) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	ended := r.EndedSales(c.Report())
+	r.Account.Sold = make(map[string]decimal.Decimal)
+	for _, o := range ended[:min(len(ended), maxSingle)] {
+		there, err := c.client.Order(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID, Type: o.Type})
+		if err != nil {
+			c.log.Debug("order not read", "symbol", o.Symbol, "client_order_id", o.ClientID, "error", err)
+			continue
+		}
+		r.Account.Sold[o.ClientID] = there.ExecutedQuantity
 	}
 }
 

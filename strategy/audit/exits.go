@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -17,7 +18,9 @@ func checkExits(r *Reading) (found []Finding) {
 		due, cost := decimal.Zero, decimal.Zero
 		for _, p := range b.Positions {
 			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.HighestStop(&b.Settings.Exits))) {
-				numbers, due, cost = append(numbers, p.Number), due.Add(p.Held), cost.Add(p.Invested())
+				if left := r.unsold(p); left.Sign() > 0 {
+					numbers, due, cost = append(numbers, p.Number), due.Add(left), cost.Add(p.Invested().Mul(left).Div(p.Held))
+				}
 			}
 		}
 		if b.State.RemainderPrice().Sign() > 0 && !delisted && m.mustSell(b, b.State.RemainderStop(&b.Settings.Exits)) {
@@ -43,6 +46,23 @@ func checkExits(r *Reading) (found []Finding) {
 		}
 	}
 	return found
+}
+
+// unsold returns what a position holds, less the sales that its book has not recorded, for example without a quorum.
+func (r *Reading) unsold(p *strategy.Position) decimal.Decimal {
+	left, most := p.Held, p.Held
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if r.Account == nil || o.Side != exchange.Sell || o.State != strategy.Open {
+			continue
+		}
+		if sold, queried := r.Account.Sold[o.ClientID]; queried {
+			left = left.Sub(sold.Sub(booked(o)))
+		} else if !slices.ContainsFunc(r.Account.Open, func(there exchange.Order) bool { return there.ClientID == o.ClientID }) {
+			most = decimal.Min(most, r.Account.Total(r.Markets[p.Symbol].Rules.BaseAsset))
+		}
+	}
+	return decimal.Min(left, most)
 }
 
 // mustSell reports whether a halt or a stop of the book sells coins whose highest stop is stop; 0: they have none.

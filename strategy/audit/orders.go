@@ -80,6 +80,19 @@ func (r *Reading) Doubtful() (orders []*strategy.Order) {
 	return orders
 }
 
+// EndedSales returns the sell orders that are open only in their books and were a finding of the last report already,
+// sorted by id. Only a query shows whether they were filled or cancelled.
+func (r *Reading) EndedSales(last *Report) (orders []*strategy.Order) {
+	open := r.Account.byID()
+	for p, o := range r.orders() {
+		if o.Side == exchange.Sell && o.State == strategy.Open && open[o.ClientID] == nil && last.Has(Orders, p.Symbol, p.Book) {
+			orders = append(orders, o)
+		}
+	}
+	slices.SortFunc(orders, func(a, b *strategy.Order) int { return strings.Compare(a.ClientID, b.ClientID) })
+	return orders
+}
+
 // UpToDate reports whether the live orders of the books are open at the exchange and have executed the same there.
 // Otherwise the books may lack fills. The reading must have the orders of all symbols.
 func (r *Reading) UpToDate() bool {
