@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -44,6 +45,8 @@ type Config struct {
 	Summary *Clock
 	// Location is the time zone of Quiet, of Summary and of the times in messages.
 	Location *time.Location
+	// Transport sends the requests to Telegram and the heartbeats; nil: http.DefaultTransport.
+	Transport http.RoundTripper
 }
 
 // DefaultConfig returns a configuration that reports all issues, but has no service to send them to.

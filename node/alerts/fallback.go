@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/cenkalti/backoff/v5"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -20,6 +23,7 @@ type fallback struct {
 	*Alerts
 	since   map[issueID]time.Time // when each undelivered issue was first seen
 	reports Reports               // what this node has sent
+	paused  []time.Time           // by service: the end of the pause that it has asked for
 }
 
 // RunFallback sends the critical alerts that the leader does not deliver, until ctx ends. Every node runs it.
@@ -27,7 +31,7 @@ func (a *Alerts) RunFallback(ctx context.Context) error {
 	if len(a.services) == 0 {
 		<-ctx.Done()
 	}
-	f, failed := fallback{Alerts: a}, false
+	f, failed := fallback{Alerts: a, paused: make([]time.Time, len(a.services))}, false
 	for exchange.Sleep(ctx, watchEvery) == nil {
 		err := f.check(ctx, time.Now())
 		if err != nil && !failed && ctx.Err() == nil {
@@ -39,7 +43,7 @@ func (a *Alerts) RunFallback(ctx context.Context) error {
 }
 
 func (f *fallback) check(ctx context.Context, now time.Time) error {
-	o, err := f.overview(ctx)
+	o, err := f.recentOverview(ctx)
 	if err != nil {
 		return err
 	}
@@ -69,14 +73,28 @@ func (f *fallback) check(ctx context.Context, now time.Time) error {
 	return readErr
 }
 
+func (f *fallback) recentOverview(ctx context.Context) (api.Overview, error) {
+	if o := f.watched.Swap(nil); o != nil {
+		return *o, nil
+	}
+	return f.overview(ctx)
+}
+
 // send offers a message to all services for sendTimeout, and succeeds if one accepts it. There is no queue: by the next
 // attempt, the leader may have delivered the alert.
 func (f *fallback) send(ctx context.Context, text string) error {
 	errs := make([]error, len(f.services))
 	var sending sync.WaitGroup
 	for i, s := range f.services {
+		if time.Now().Before(f.paused[i]) {
+			errs[i] = fmt.Errorf("%s has asked for a pause", s.name)
+			continue
+		}
 		sending.Go(func() {
 			errs[i] = retry(ctx, sendTimeout, func() error { return s.sendOnce(ctx, text) }, func(error) {})
+			if pause, ok := errors.AsType[*backoff.RetryAfterError](errs[i]); ok {
+				f.paused[i] = time.Now().Add(min(pause.Duration, sendFor))
+			}
 		})
 	}
 	if sending.Wait(); slices.Contains(errs, nil) {

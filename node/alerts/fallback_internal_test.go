@@ -84,3 +84,36 @@ func TestFollowerSendsWhatTheLeaderCannotDeliver(t *testing.T) {
 		w.check("") // and no "Solved" from the follower
 	})
 }
+
+func TestFollowerPausesAsLongAsTelegramAsks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.cluster.setIssues(issue(api.Critical, "no leader", ""))
+		w.telegram.Fail("sendMessage", telegramtest.Failure{Status: http.StatusTooManyRequests, RetryAfter: 300})
+		defer w.follow()()
+		time.Sleep(5 * time.Minute)
+		if calls := w.telegram.Calls("sendMessage"); calls != 1 {
+			t.Errorf("%d attempts, want 1", calls)
+		}
+		w.telegram.Fail("sendMessage", telegramtest.Failure{})
+		time.Sleep(31 * time.Second)
+		w.check(followerHead + "CRITICAL: no leader: check it")
+	})
+}
+
+func TestLeaderSharesItsOverviewWithTheFallback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.config.Transport = inMemory{w.handler}
+		a := New(w.config, w.cluster, w.log)
+		ctx, cancel := context.WithTimeout(t.Context(), 59*time.Second)
+		defer cancel()
+		var running sync.WaitGroup
+		running.Go(func() { _ = a.RunFallback(ctx) })
+		time.Sleep(time.Second)
+		running.Go(func() { _ = a.Run(ctx) })
+		if running.Wait(); w.cluster.overviews != 12 {
+			t.Errorf("%d overviews in a minute, want 12", w.cluster.overviews)
+		}
+	})
+}

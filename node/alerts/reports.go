@@ -21,6 +21,8 @@ const (
 	maxRecent = 160
 	// settleTime is how long an issue has to be gone before it is solved.
 	settleTime = 30 * time.Second
+	// detectTime is how long a node that has started can take to detect a critical issue again.
+	detectTime = 90 * time.Second
 )
 
 // Issue is an issue of the cluster that people know about or will be told.
@@ -36,6 +38,8 @@ type Issue struct {
 	Reported bool `json:"reported,omitempty"`
 	// Texts is how many texts of the issue people know. Earlier releases did not store it.
 	Texts int `json:"texts,omitempty"`
+
+	earliestEnd time.Time // it is not reported as solved before
 }
 
 // issueID identifies an issue.
@@ -52,6 +56,11 @@ func (i Issue) repeatKey() string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Append(nil, i.Severity, " ", i.id())))
 }
 
+// settling reports whether the issue is gone, but may still return.
+func (i Issue) settling(now time.Time) bool {
+	return i.To != 0 && (now.Sub(i.To.Time()) < settleTime || now.Before(i.earliestEnd))
+}
+
 // Reports has what people have been told about issues.
 type Reports struct {
 	// Issues has those that are there, and those that are solved but not reported as such.
@@ -66,6 +75,15 @@ func (r Reports) clone() Reports { return Reports{slices.Clone(r.Issues), maps.C
 // sentAsCritical reports whether people have received a critical alert about an issue, and no message that it is solved.
 func (r Reports) sentAsCritical(id issueID) bool {
 	return slices.ContainsFunc(r.Issues, func(i Issue) bool { return i.id() == id && i.Reported && i.Severity == api.Critical })
+}
+
+// awaitDetection keeps the critical issues open until a node with this start time would have detected them again.
+func (r *Reports) awaitDetection(started time.Time) {
+	for n := range r.Issues {
+		if i := &r.Issues[n]; i.Severity == api.Critical {
+			i.earliestEnd = started.Add(detectTime)
+		}
+	}
 }
 
 // observe updates the issues to those that are there, and returns how many there are above maxIssues.
@@ -145,7 +163,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 		texts := len(linesOf[i.id()]) // 0 if the issue is gone
 		isNew := !i.Reported || texts > max(i.Texts, 1)
 		switch {
-		case c.isQuiet(now, i.Severity), isNew && tooSoon, !isNew && i.To == 0, i.To != 0 && now.Sub(i.To.Time()) < settleTime:
+		case c.isQuiet(now, i.Severity), isNew && tooSoon, !isNew && i.To == 0, i.settling(now):
 			if i.To == 0 {
 				i.Texts = min(i.Texts, texts)
 			}
@@ -153,7 +171,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 			continue
 		case i.To == 0:
 			lines = append(lines, linesOf[i.id()]...)
-			if i.Severity == api.Critical && len(lines) > texts && !fits(lines) { // the next message has it
+			if i.Severity == api.Critical && len(lines) > texts && fitting(lines) < len(lines) { // the next message has it
 				kept = append(kept, i)
 				continue
 			}

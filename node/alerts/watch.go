@@ -65,12 +65,14 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 			return err
 		}
 		w.reports, w.summary, w.loaded = state.Reports.clone(), state.Summary, true
+		w.reports.awaitDetection(w.started)
 		w.telegram.chats.restore(state.Chats)
 	}
 	o, err := w.overview(ctx)
 	if err != nil {
 		return err
 	}
+	w.watched.Store(&o)
 	issues := slices.DeleteFunc(slices.Clone(o.Issues), func(i api.Issue) bool { return !w.config.selects(i) })
 	left := w.reports.observe(now, issues)
 	if w.sent != nil {
@@ -182,27 +184,27 @@ const (
 	maxText = 1800
 )
 
-// fits reports whether fit keeps all lines.
-func fits(lines []string) bool {
+// fitting returns the number of lines that fit in a message.
+func fitting(lines []string) int {
 	size := 0
-	for _, line := range lines {
-		size += min(utf8.RuneCountInString(line), maxLine) + 1
+	for i, line := range lines {
+		if size += min(utf8.RuneCountInString(line), maxLine) + 1; size > maxText {
+			return i
+		}
 	}
-	return size <= maxText
+	return len(lines)
 }
 
 // fit joins lines to a text of limited size, which says how many lines it lacks.
 func fit(lines []string) string {
-	var text strings.Builder
-	for i, line := range lines {
+	kept := slices.Clone(lines[:fitting(lines)])
+	for i, line := range kept {
 		if runes := []rune(line); len(runes) > maxLine {
-			line = string(runes[:maxLine-1]) + "…"
+			kept[i] = string(runes[:maxLine-1]) + "…"
 		}
-		if !fits(lines[:i+1]) {
-			fmt.Fprintf(&text, "and %d more\n", len(lines)-i)
-			break
-		}
-		text.WriteString(line + "\n")
 	}
-	return strings.TrimSuffix(text.String(), "\n")
+	if left := len(lines) - len(kept); left > 0 {
+		kept = append(kept, fmt.Sprintf("and %d more", left))
+	}
+	return strings.Join(kept, "\n")
 }
