@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"fmt"
+	"strings"
 
 	"hedgehog/exchange/decimal"
 )
@@ -125,19 +126,45 @@ func (s *Symbol) checkMarketNotional(o *OrderRequest, price decimal.Decimal) err
 }
 
 func (s *Symbol) checkPercentPrice(o *OrderRequest, average decimal.Decimal) error {
-	if !o.Type.HasPrice() || average.Sign() <= 0 {
+	if average.Sign() <= 0 {
 		return nil
 	}
+	if o.Type.HasStopPrice() && s.bandLimitsStops() {
+		if err := s.checkBand("stop price", o.Side, o.StopPrice, average); err != nil {
+			return err
+		}
+	}
+	if !o.Type.HasPrice() {
+		return nil
+	}
+	return s.checkBand("price", o.Side, o.Price, average)
+}
+
+// bandLimitsStops reports whether the price band also applies to stop prices. Binance's is reported to, although its
+// documentation does not say so; 'hedgehog exchange verify' tests it.
+func (s *Symbol) bandLimitsStops() bool {
+	return strings.HasPrefix(s.Filters.PercentPriceFilter, "PERCENT_PRICE")
+}
+
+// LowestStop returns the lowest stop price that the price band allows for a new sell order at an average price, or 0.
+func (s *Symbol) LowestStop(average decimal.Decimal) decimal.Decimal {
+	if !s.bandLimitsStops() {
+		return decimal.Zero
+	}
+	return average.Mul(s.Filters.AskMultiplierDown)
+}
+
+func (s *Symbol) checkBand(name string, side Side, price, average decimal.Decimal) error {
 	f := &s.Filters
 	up, down := f.BidMultiplierUp, f.BidMultiplierDown
-	if o.Side == Sell {
+	if side == Sell {
 		up, down = f.AskMultiplierUp, f.AskMultiplierDown
 	}
-	if up.Sign() > 0 && o.Price.GreaterThan(average.Mul(up)) {
-		return s.broken(f.PercentPriceFilter, "price %s is above %s, %s × the average price", o.Price, average.Mul(up), up)
+	if up.Sign() > 0 && price.GreaterThan(average.Mul(up)) {
+		return s.broken(f.PercentPriceFilter, "%s %s is above %s, %s × the average price", name, price, average.Mul(up), up)
 	}
-	if down.Sign() > 0 && o.Price.LessThan(average.Mul(down)) {
-		return s.broken(f.PercentPriceFilter, "price %s is below %s, %s × the average price", o.Price, average.Mul(down), down)
+	if down.Sign() > 0 && price.LessThan(average.Mul(down)) {
+		return s.broken(f.PercentPriceFilter, "%s %s is below %s, %s × the average price", name, price, average.Mul(down), down)
 	}
 	return nil
 }

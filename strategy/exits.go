@@ -18,9 +18,9 @@ func (p *Position) StopLoss(e *Exits) decimal.Decimal {
 	case e.StopLoss.IsZero():
 		return p.Stop
 	case p.Stop.IsZero():
-		return e.StopLossPrice(p.AveragePrice())
+		return e.StopLossPrice(p.HeldPrice())
 	default:
-		return decimal.Max(p.Stop, e.StopLossPrice(p.AveragePrice()))
+		return decimal.Max(p.Stop, e.StopLossPrice(p.HeldPrice()))
 	}
 }
 
@@ -45,7 +45,7 @@ func (p *Position) TakeProfit(e *Exits) decimal.Decimal {
 	if e.TakeProfit.IsZero() {
 		return p.Target
 	}
-	price := p.AveragePrice().Mul(e.TakeProfit.Add(whole))
+	price := p.HeldPrice().Mul(e.TakeProfit.Add(whole))
 	if p.Target.IsZero() {
 		return price
 	}

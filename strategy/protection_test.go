@@ -23,7 +23,7 @@ func TestProtectionOfPositionsWithoutAStopOrder(t *testing.T) {
 	} {
 		held := number(tt.held)
 		p := strategy.Position{Bought: held, Held: held, Cost: held.Shift(2)}
-		if got := p.Protection(&s, strategy.Conditions{}, &rules, number(tt.ofBook), 0, ""); got != tt.want {
+		if got := p.Protection(&s, strategy.Conditions{}, &rules, number(tt.ofBook), decimal.Zero, 0, ""); got != tt.want {
 			t.Errorf("%s of %s: %+v, want %+v", tt.held, tt.ofBook, got, tt.want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestOwnStopCountsAsProtection(t *testing.T) {
 	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), Stop: number("90"), Target: number("120")}
 	want := func(unwatched string, state strategy.ProtectionState) {
 		t.Helper()
-		if got := p.Protection(&s, strategy.Conditions{}, &rules, p.Held, 0, unwatched); got.State != state {
+		if got := p.Protection(&s, strategy.Conditions{}, &rules, p.Held, decimal.Zero, 0, unwatched); got.State != state {
 			t.Errorf("%+v, want %s", got, state)
 		}
 	}
@@ -47,4 +47,17 @@ func TestOwnStopCountsAsProtection(t *testing.T) {
 	}
 	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: p.Stop}}}
 	want("no node", strategy.ProtectedByExchange)
+}
+
+func TestProtectionNamesThePriceBand(t *testing.T) {
+	number := decimal.RequireFromString
+	s := strategy.Settings{Status: strategy.On, Exits: strategy.Exits{StopLoss: number("0.1")}}
+	rules := exchange.Symbol{Filters: exchange.Filters{PercentPriceFilter: "PERCENT_PRICE_BY_SIDE", AskMultiplierDown: number("0.9")}}
+	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100")}
+	for price, reason := range map[string]string{"100": "", "101": "the stop is below the exchange's price band"} {
+		want := strategy.Protection{State: strategy.ProtectedByNode, Reason: reason}
+		if got := p.Protection(&s, strategy.Conditions{}, &rules, p.Held, number(price), 0, ""); got != want {
+			t.Errorf("at %s: %+v, want %+v", price, got, want)
+		}
+	}
 }

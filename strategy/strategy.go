@@ -227,6 +227,8 @@ type Plan struct {
 	// Renew ends the position of lot 0 without an order, and moves what it holds to a new one, with the book's remainder if that is
 	// enough to be sold. Decide is then called again. It needs Definition.Tasks.
 	Renew bool
+	// Warning says why the plan may not be what the user means. The status shows it until the next decision.
+	Warning error
 	// Indicators are what the strategy has decided from, for the charts of a backtest. The trader
 	// ignores them. They are valid until the next decision.
 	Indicators []Indicator

@@ -17,6 +17,7 @@ var orderChecks = []check{
 	{"test orders", testOrders},
 	{"unknown symbol in orders", unknownSymbolInOrders},
 	{"orders against the filters", filters},
+	{"stop price outside the price band", stopOutsideBand},
 	{"order beyond the balance", balance},
 	{"limit order", limitOrder},
 	{"duplicate client order id", duplicateID},
@@ -77,6 +78,19 @@ func filters(ctx context.Context, s *session) error {
 		_, err := s.place(ctx, o)
 		s.wantFilter("order with "+c.what, err, c.filter)
 	}
+	return nil
+}
+
+// stopOutsideBand asks whether the price band applies to stop prices. It uses a buy order, which needs no coins.
+func stopOutsideBand(ctx context.Context, s *session) error {
+	f, o := s.symbol.Filters, s.order(exchange.StopLossLimit)
+	o.StopPrice = s.symbol.FloorPrice(s.market.Mul(f.BidMultiplierUp).Mul(decimal.New(12, -1))) // the band follows the average price
+	if s.symbol.CheckOrder(o, exchange.MarketState{}) != nil {
+		s.result.Note = "not tried: the symbol's rules have no valid price above a band"
+		return nil
+	}
+	_, err := s.place(ctx, o)
+	s.wantFilter("order with a stop price outside the band", err, f.PercentPriceFilter)
 	return nil
 }
 

@@ -3,9 +3,11 @@ package app
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -16,7 +18,9 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/node/parts"
 	"hedgehog/node/symbols"
+	"hedgehog/node/trading"
 	"hedgehog/storage"
+	"hedgehog/strategy/audit"
 )
 
 // Status reports the state of this node and of the active symbols.
@@ -31,11 +35,13 @@ type Status struct {
 	member      *member.Member
 	symbols     *symbols.Registry
 	parts       *parts.Runner
+	books       *trading.Books
 	access      *access.Authenticator
 	account     *account.Watcher // nil: the node has no API key
 	replays     *Replays
 	log         *slog.Logger
 
+	exchangeTime  func() exchange.Micros
 	backupProblem func() string // empty: there is none
 }
 
@@ -110,8 +116,23 @@ func (st *Status) Local(ctx context.Context, _ struct{}) (api.Status, error) {
 			symbol.Commission = &c.Commission
 		}
 		s.Symbols = append(s.Symbols, symbol)
+		if len(symbol.Parts) > 0 {
+			s.Issues = append(s.Issues, st.saleIssues(settings.Symbol)...)
+		}
 	}
 	return s, nil
+}
+
+// saleIssues returns a problem for each of this node's books of a symbol whose strategy keeps failing to sell. The check
+// cannot find these: only the trader knows the strategy's plan.
+func (st *Status) saleIssues(symbol string) (issues []api.Issue) {
+	for _, t := range st.books.Status(symbol).Traders {
+		if b := t.BlockedSale; b.Err != nil && st.exchangeTime()-b.Since >= audit.LastsFor {
+			issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Exits), Symbol: symbol, Since: b.Since,
+				Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange.", symbol, t.Book, strings.TrimSuffix(b.Err.Error(), "."))})
+		}
+	}
+	return issues
 }
 
 // exchangeStatus returns what is known of the exchange.

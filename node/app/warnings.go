@@ -34,6 +34,9 @@ func (st *Settings) warnings(ctx context.Context, symbols []replicated.Settings)
 			all[i] = append(all[i], scripts[b.Strategy].warnings...)
 		}
 		all[i] = slices.Concat(all[i], st.marketLimitWarnings(s, scripts, prices), st.lost.warnings(ctx, s))
+		if rules, err := st.symbols.Rules(s.Symbol); err == nil {
+			all[i] = append(all[i], bandWarnings(&rules, s.Books, scripts)...)
+		}
 		if warnCtx.Err() == nil {
 			all[i] = append(all[i], st.stopWarnings(warnCtx, s, scripts)...)
 		}
@@ -85,6 +88,29 @@ func (st *Settings) stopWarnings(ctx context.Context, s replicated.Settings, scr
 		case stop.LessThan(lowest):
 			warnings = append(warnings, fmt.Sprintf("%s: if the price falls to the stop-loss of %s within minutes, the exchange does not sell: at the moment it sells at %s or more, and the stop-loss would be at %s. Choose a smaller --stop-loss.",
 				s.Symbol, b.Book, exchange.RoundPrice(lowest), market.Symbol.FloorPrice(stop)))
+		}
+	}
+	return warnings
+}
+
+// narrowBand is the distance to the lower end of the price band below which the stops of scripts are likely to be outside.
+var narrowBand = decimal.New(5, -1)
+
+// bandWarnings returns a warning for each exit that is outside the exchange's price band at the time of a purchase.
+func bandWarnings(rules *exchange.Symbol, books []strategy.Settings, scripts map[string]scriptNotes) (warnings []string) {
+	one := decimal.New(1, 0)
+	below, above := one.Sub(rules.LowestStop(one)), rules.Filters.AskMultiplierUp.Sub(one)
+	for _, b := range books {
+		if !b.ExitsApply(strategy.Conditions{}) {
+			continue
+		}
+		if b.StopLoss.GreaterThan(below) || b.StopLoss.IsZero() && scripts[b.Strategy].stops && below.LessThan(narrowBand) {
+			warnings = append(warnings, fmt.Sprintf("%s: the exchange accepts stop orders at most %s%% below the price. While a stop of %s is lower, only the node watches it, so it does not sell while no node runs. To avoid that, set a --stop-loss below %[2]s%%.",
+				rules.Name, below.Shift(2), b.Book))
+		}
+		if above.Sign() > 0 && b.TakeProfit.GreaterThan(above) {
+			warnings = append(warnings, fmt.Sprintf("%s: the exchange accepts sell orders at most %s%% above the price, so the node watches the take-profit of %s. It does not sell while no node runs.",
+				rules.Name, above.Shift(2), b.Book))
 		}
 	}
 	return warnings

@@ -85,7 +85,7 @@ func TestSeriesHaveExitsAndASize(t *testing.T) {
 		"stop = close + 1":                          {"stop 2: want a price below that of the purchase, 1.2"},
 		"trail = close + 1":                         {"stop 2: want a price below that of the purchase, 1.2"},
 		"target = close / 2":                        {"target 0.5: want a price above that of the purchase, 1.2"},
-		"trail = close / 10": {"BUY FILLED 0/0", "SELL CANCELED 0/0.1", "SELL CANCELED 0/0.12", "SELL NEW 0/0.13",
+		"trail = close / 10": {"BUY FILLED 0/0", // the stop is below the price band
 			"the first position was bought at 1 with a stop at 0.1: a stop is a price, not a distance, as in close - 2 * atr"},
 		"stop = close / (close - close)": nil,
 		"size = close - close":           nil,

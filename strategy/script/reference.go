@@ -38,7 +38,7 @@ var reference = []struct{ signature, text string }{
 	{`param(name, default, low, high, help="", choices=None)`, "Declares a parameter at the top and returns its value: a number from low to high, one of the texts in choices, or True or False."},
 	{`candles(timeframe, count=200, symbol="")`, "Declares candles of another length or symbol at the top, with open, high, low, close and volume."},
 	{"buy(spend=None, quantity=None, price=None, lot=0, leg=0, stop=None, target=None)", "An order to buy for an amount or a quantity, at a limit price or at the market price, with the prices of a stop-loss and a take-profit."},
-	{"sell(quantity=None, price=None, lot=0, leg=0, stop=None)", "An order to sell a quantity or everything, at a limit price or at the market price; with only a stop, it raises the stop-loss instead."},
+	{"sell(quantity=None, price=None, lot=0, leg=0, stop=None)", "An order to sell a quantity or all of one lot, at a limit price or at the market price; with only a stop, it raises the stop-loss instead."},
 	{"ta", "The indicators of TA-Lib, which return a number for each candle, the latest last."},
 	{"math", "Mathematical functions of single numbers."},
 

@@ -140,6 +140,7 @@ func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {
 		orders = slices.DeleteFunc(slices.Clone(orders), func(o order) bool { return o.Side == exchange.Buy && o.Price == 0 })
 	}
 	plan := strategy.Plan{Orders: targets(orders, in.Positions), Stops: stops(orders), Wake: strategy.Wake{High: s.fields}, Indicators: a.Indicators}
+	plan.Warning = ignoredLot(orders, in.Positions)
 	if a.Memory != nil {
 		plan.Memory = json.RawMessage(a.Memory)
 	}
@@ -149,7 +150,7 @@ func (s *scripted) Decide(in *strategy.Input) (strategy.Plan, error) {
 // answer returns the answer for in, which is valid until the next call. It asks the child unless the answer is known.
 func (s *scripted) answer(in *strategy.Input) (*answer, error) {
 	memory, _ := in.Memory.(json.RawMessage)
-	lots := lotsOf(in.Positions)
+	lots := lotsOf(in.Positions, s.lots)
 	var money funds
 	if s.fields {
 		money = funds{Cash: in.Cash.InexactFloat64(), Remainder: in.Remainder.InexactFloat64()}
@@ -248,13 +249,19 @@ func (s *scripted) appendInput(to []float64, in *strategy.Input, since []exchang
 	return to
 }
 
-// lotsOf returns what a script sees of positions.
-func lotsOf(positions []*strategy.Position) []lot {
+// lotsOf returns what a script sees of positions. An earlier result saves computing the price of those without new fills.
+func lotsOf(positions []*strategy.Position, earlier []lot) []lot {
 	var lots []lot
-	for _, p := range positions {
+	for i, p := range positions {
 		l := lot{Lot: p.Lot, Held: p.Held.InexactFloat64(),
 			Buying: slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Buy && o.Live() })}
-		if !p.Bought.IsZero() {
+		if p.Rebought() {
+			if l.cost = p.Cost.InexactFloat64(); i < len(earlier) && earlier[i].cost == l.cost && earlier[i].Held == l.Held {
+				l.Price = earlier[i].Price
+			} else {
+				l.Price = p.HeldPrice().InexactFloat64()
+			}
+		} else if !p.Bought.IsZero() {
 			l.Price = p.Cost.InexactFloat64() / p.Bought.InexactFloat64()
 		}
 		lots = append(lots, l)

@@ -150,6 +150,8 @@ type lot struct {
 	// These are set only for scripts that use laterFields.
 	Opened exchange.Micros // time of the first fill
 	Peak   float64         // highest price since then
+
+	cost float64 // of all purchases, if the position has bought again after a sale; see lotsOf
 }
 
 // funds are what a book has besides its budget and its positions; see strategy.Input.
@@ -271,6 +273,7 @@ type order struct {
 	Lot, Leg               int
 	Price, Quantity, Spend float64
 	Stop, Target           float64
+	NamesLot               bool // the script has given Lot
 }
 
 // trades reports whether o is more than sell(stop = …), which only raises a stop.
@@ -296,6 +299,7 @@ func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwar
 	if err := starlark.UnpackArgs(b.Name(), args, kwargs, pairs...); err != nil {
 		return nil, err
 	}
+	o.NamesLot = len(args) > argsBeforeLot(b.Name()) || slices.ContainsFunc(kwargs, func(pair starlark.Tuple) bool { return pair[0] == starlark.String("lot") })
 	for _, v := range []struct {
 		name string
 		from starlark.Value

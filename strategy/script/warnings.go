@@ -18,7 +18,7 @@ func Warnings(s strategy.Script) []output.Finding {
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(unusedNames(tree, strings.Split(s.Source, "\n")), longPeriods(tree), habit.Doubts(s.Source))
+	return slices.Concat(unusedNames(tree, strings.Split(s.Source, "\n")), longPeriods(tree), salesWithoutLot(tree), habit.Doubts(s.Source))
 }
 
 // longestPeriods has the indicators that never forget a value. With a longer period, the first candle of their window still

@@ -2,6 +2,7 @@ package series
 
 import (
 	"math"
+	"slices"
 	"strconv"
 
 	"hedgehog/exchange"
@@ -9,8 +10,8 @@ import (
 	"hedgehog/strategy"
 )
 
-// Rules is a strategy that trades by the Results of a graph. It has at most one position, with lot 0. It implements
-// strategy.Skipper.
+// Rules is a strategy that trades by the Results of a graph. It buys only in lot 0. Exit and Trail also apply to the lots that
+// an earlier version of the script has left. It implements strategy.Skipper.
 //
 // Its memory is an exchange.Micros: when the latest candle closed while something was held. Entry counts only at a later
 // candle. Otherwise the strategy would buy again right after an exit such as a stop-loss.
@@ -18,7 +19,7 @@ type Rules struct {
 	Results
 	values   *Evaluator
 	budget   decimal.Decimal
-	trailed  float64                      // the stop of what is held, after the latest decision
+	trailed  float64                      // the lowest stop of what is held, after the latest decision
 	upcoming func(n int) []strategy.Input // nil: the future is not known
 	skipping bool                         // something is held, and a backtest skips the candles that would set the memory
 
@@ -56,7 +57,7 @@ func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Pl
 		r.reportSkipped(now)
 	}
 	r.load(in)
-	holds := p != nil && p.Held.Sign() > 0
+	holds := slices.ContainsFunc(in.Positions, hasCoins)
 	buy := p.Last(exchange.Buy, 0)
 	buying := buy.Live() && (r.EntryPrice == 0 || buy.Type == exchange.Market)
 
@@ -68,12 +69,16 @@ func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Pl
 	case buying:
 		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Keep: true}}
 	case holds && r.sells(now):
-		plan.Orders = []strategy.TargetOrder{{Side: exchange.Sell, Price: r.amount(r.ExitPrice, now)}}
+		for _, p := range in.Positions {
+			if hasCoins(p) {
+				plan.Orders = append(plan.Orders, strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: r.amount(r.ExitPrice, now)})
+			}
+		}
 	case !holds && now > held && r.buys(now):
 		plan.Orders = r.purchase(now)
 	}
 	if holds && r.Trail != 0 {
-		plan.Stops = r.raise(now, p)
+		plan.Stops = r.raise(now, in.Positions)
 	}
 
 	if !search {
@@ -102,13 +107,23 @@ func (r *Rules) purchase(now exchange.Micros) []strategy.TargetOrder {
 	return []strategy.TargetOrder{t}
 }
 
-// raise returns the stop of a position if Trail is above it.
-func (r *Rules) raise(now exchange.Micros, p *strategy.Position) []strategy.Stop {
-	if r.trailed = p.Stop.InexactFloat64(); !r.trails(now) {
-		return nil
+func hasCoins(p *strategy.Position) bool { return p.Held.Sign() > 0 }
+
+// raise returns new stops for the positions whose stop is below Trail.
+func (r *Rules) raise(now exchange.Micros, positions []*strategy.Position) (stops []strategy.Stop) {
+	lowest := math.Inf(1)
+	for _, p := range positions {
+		if !hasCoins(p) {
+			continue
+		}
+		if r.trailed = p.Stop.InexactFloat64(); r.trails(now) {
+			r.trailed = r.values.At(r.Trail, now)
+			stops = append(stops, strategy.Stop{Lot: p.Lot, Price: Amount(r.trailed)})
+		}
+		lowest = min(lowest, r.trailed)
 	}
-	r.trailed = r.values.At(r.Trail, now)
-	return []strategy.Stop{{Price: Amount(r.trailed)}}
+	r.trailed = lowest
+	return stops
 }
 
 // trails reports whether Trail raises the stop of what is held.

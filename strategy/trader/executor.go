@@ -95,15 +95,15 @@ func (x *executor) mayBuy() bool {
 
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
 func (x *executor) add(p *position, leg int, r exchange.OrderRequest) error {
-	if reason := x.market.Symbol.Refuses(r.Side); reason != "" {
-		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
+	if err := x.checkMarket(r.Side); err != nil {
+		return err
 	}
 	id := p.nextID(x.prefix, r.Side, leg)
 	r.ClientID = id.String()
 	if err := x.fitBudget(&r, decimal.Zero); err != nil {
 		return err
 	}
-	if err := x.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: x.price, OpenAlgoOrders: x.ledger.positions.stops()}); err != nil {
+	if err := x.checkFilters(r); err != nil {
 		return err
 	}
 	if r.Side == exchange.Sell && !r.Type.HasStopPrice() && p.unsold(nil).LessThan(r.Quantity) { // it includes the remainder
@@ -120,6 +120,19 @@ func (x *executor) add(p *position, leg int, r exchange.OrderRequest) error {
 	x.planned = append(x.planned, r.ClientID)
 	x.ledger.save(p)
 	return nil
+}
+
+// checkMarket returns an error if the exchange accepts no order of a side now.
+func (x *executor) checkMarket(side exchange.Side) error {
+	if reason := x.market.Symbol.Refuses(side); reason != "" {
+		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
+	}
+	return nil
+}
+
+// checkFilters returns an error if an order violates a filter. The latest price stands in for the exchange's average.
+func (x *executor) checkFilters(r exchange.OrderRequest) error {
+	return x.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: x.price, OpenAlgoOrders: x.ledger.positions.stops()})
 }
 
 // dust is the share of the budget by which remainders may exceed it. Nearly every position leaves one. If each counted
@@ -267,6 +280,9 @@ func (x *executor) fail(op Operation, err error) {
 	} else {
 		x.refusal = err
 	}
+	if op.Purpose == Selling && p != nil {
+		p.saleRefused = isRefusal(err)
+	}
 	if op.Purpose == Selling && x.OnFailedSale != nil {
 		x.OnFailedSale(err)
 	}
@@ -274,9 +290,13 @@ func (x *executor) fail(op Operation, err error) {
 }
 
 func (x *executor) block(op Operation, err error) {
+	since := x.now
+	if i := slices.IndexFunc(x.blockers, func(b Blocker) bool { return b.Operation == op }); i >= 0 {
+		since = x.blockers[i].Since
+	}
 	x.blockers.clear(op)
 	x.serial++
-	x.blockers = append(x.blockers, Blocker{op, err, x.serial})
+	x.blockers = append(x.blockers, Blocker{op, err, x.serial, since})
 }
 
 // dropBlockers clears the blockers of orders that are no longer needed. Call it after they had their chance to be retried.

@@ -48,6 +48,7 @@ func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 		p.maxSale = decimal.Zero
 		return false
 	}
+	p.saleRefused = false // no stop order for so short a delay
 	x.block(Operation{p.Lot, Selling}, err)
 	x.backoff.delay(Operation{p.Lot, Selling}, x.now+halvingDelay)
 	return true
@@ -66,13 +67,22 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	default:
 		x.fail(op, err)
 	}
-	switch {
+	switch stop := (Operation{p.Lot, Protecting}); {
+	case isRefusal(err) && op.Purpose == Selling: // so the stop was not the reason if an OCO has failed before
+		x.backoff.delay(stop, 0)
+	case isRefusal(err) && o.Type.HasStopPrice(): // a retry replaces no limit order, and the price band moves
+		x.backoff.shorten(stop, x.now+firstDelay<<delayDoublings)
 	case !errors.Is(err, exchange.ErrInsufficientBalance):
 	case o.Side == exchange.Sell:
 		x.balance.request(x.now, x.ledger.markShort(p))
 	case x.retryOrders:
 		x.underfunded = true
 	}
+}
+
+// isRefusal reports whether the exchange rejects the terms of an order. Another order for the same coins may succeed.
+func isRefusal(err error) bool {
+	return errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance)
 }
 
 // update applies the exchange's state of an order that is not closed, and reports whether the order has ended.
@@ -102,12 +112,16 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 func (x *executor) accepted(p *position, o *strategy.Order) {
 	if op := ordering(p.Lot, o.Side); o.State != strategy.Open {
 		x.transition(o, strategy.Open)
-		x.backoff.delay(op, 0)
+		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
+			x.backoff.delay(op, 0)
+		}
 		if o.Type.HasStopPrice() {
 			op.Purpose = Protecting
 			x.backoff.reset(op)
 		}
-		x.blockers.clear(op)
+		if !isMarketSale(o) { // which can still expire
+			x.blockers.clear(op)
+		}
 	}
 	x.calls.end(o.ClientID, Query, Fills)
 	switch {
@@ -136,6 +150,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 	default: // an immediate retry could loop forever
 		if o.ExecutedQuantity.Sign() > 0 {
 			x.backoff.reset(op) // partial fills are progress
+			x.blockers.clear(op)
 		}
 		x.fail(op, fmt.Errorf("order %s was ended by the exchange or by hand: %s", o.ClientID, o.End()))
 	}

@@ -39,13 +39,20 @@ func (e exitRules) due(p *position) strategy.ExitReason {
 
 // exchangeStops reports whether orders at the exchange sell the position at its stop-loss.
 func (e exitRules) exchangeStops(p *position) bool {
-	untriggered := func(o *strategy.Order) bool { return e.lags(p, o) && e.price.GreaterThan(o.StopPrice) }
+	untriggered := func(o *strategy.Order) bool {
+		return isLiveStop(o) && e.price.GreaterThan(o.StopPrice) && o.StopPrice.LessThan(e.stopPrice(p))
+	}
 	return !p.has(untriggered) && p.Covered(e.symbol, e.price)
 }
 
 // stopPrice returns the price of a position's resting stop-loss.
 func (e exitRules) stopPrice(p *position) decimal.Decimal {
 	return e.symbol.FloorPrice(p.StopLoss(e.Exits))
+}
+
+// belowBand reports whether a stop price is too far below the price for a new order.
+func (e exitRules) belowBand(stop decimal.Decimal) bool {
+	return stop.LessThan(e.symbol.LowestStop(e.price))
 }
 
 // targetPrice returns the price of a position's resting take-profit.
@@ -120,6 +127,9 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 func (e exitRules) narrowToStops(q *skipRange, p *position) {
 	if !p.HasStopLoss(e.Exits) {
 		return
+	}
+	if stop := e.stopPrice(p); e.belowBand(stop) {
+		q.downTo(stop.DivRound(e.symbol.Filters.AskMultiplierDown, 2*exchange.UnitPlaces)) // there it fits
 	}
 	if p.filling(e.now) {
 		q.until = min(q.until, p.lastFill+settleDelay)

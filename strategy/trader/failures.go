@@ -43,8 +43,9 @@ func ordering(lot int, side exchange.Side) Operation {
 // Blocker is a reason why a book does not trade as planned. It lasts until its operation succeeds or is no longer needed.
 type Blocker struct {
 	Operation
-	Err    error // for example a *strategy.Refusal or an *exchange.FilterError
-	Serial int   // numbers the failures of a book from 1; 0 for throttling
+	Err    error           // for example a *strategy.Refusal or an *exchange.FilterError
+	Serial int             // numbers the failures of a book from 1; 0 for throttling
+	Since  exchange.Micros // time of the first of the consecutive failures
 }
 
 // Blockers has at most one Blocker for each operation, the latest one last.
@@ -55,6 +56,9 @@ func (s Blockers) String() string {
 	var latest [Protecting + 1]string
 	for _, b := range s {
 		latest[b.Purpose] = b.Err.Error()
+	}
+	if latest[Protecting] != "" {
+		latest[Protecting] = "the stop order was not placed, so only the node watches the stop: " + latest[Protecting]
 	}
 	return strings.Join(slices.Compact(slices.DeleteFunc(latest[:], func(text string) bool { return text == "" })), "; ")
 }
@@ -109,6 +113,11 @@ func (s *backoff) delay(op Operation, until exchange.Micros) {
 	if f, ok := s.failures[op]; ok || until != 0 {
 		s.failures[op] = failure{count: f.count, until: until}
 	}
+}
+
+// shorten ends the delay at until, unless it ends earlier.
+func (s *backoff) shorten(op Operation, until exchange.Micros) {
+	s.delay(op, min(s.failures[op].until, until))
 }
 
 // countUnfilled counts an order towards maxUnfilled.

@@ -122,6 +122,9 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 		all := held.Add(p.Sold)
 		cost, bought = cost.Mul(held).DivRound(all, 2*exchange.UnitPlaces), bought.Mul(held).DivRound(all, 2*exchange.UnitPlaces)
 	}
+	if p.Rebought() {
+		cost = bought.Mul(p.HeldPrice()).Round(2 * exchange.UnitPlaces)
+	}
 	p.Bought, p.Cost, p.Held = p.Bought.Sub(bought), p.Cost.Sub(cost), decimal.Zero
 	l.end(p)
 	p.End = start

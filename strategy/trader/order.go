@@ -28,10 +28,19 @@ func inFlight(o *strategy.Order) bool {
 
 func isLiveSale(o *strategy.Order) bool   { return o.Side == exchange.Sell && o.Live() }
 func isLiveStop(o *strategy.Order) bool   { return o.Type.HasStopPrice() && o.Live() }
+func isPlainStop(o *strategy.Order) bool  { return isLiveStop(o) && o.Pair == "" }
 func isPairedStop(o *strategy.Order) bool { return o.Type.HasStopPrice() && o.Pair != "" }
 
 func isMarketSale(o *strategy.Order) bool {
 	return o.Side == exchange.Sell && o.Type == exchange.Market
+}
+
+// locks reports whether o is a resting exit that must be cancelled before the target can be placed.
+func locks(o *strategy.Order, t *strategy.TargetOrder) bool {
+	if t.Side != exchange.Sell || !o.Live() || o.Leg == t.Leg {
+		return false
+	}
+	return o.Role() == strategy.RoleStop && o.Pair == "" || o.Role() == strategy.RoleTakeProfit
 }
 
 // isUnfilled reports whether an ended order counts towards maxUnfilled. Rejected sales do not: their position backs off.

@@ -110,7 +110,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		return
 	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
 		t.Side == exchange.Buy && (last.Done() || !pl.executor.mayBuy()),
-		t.Side == exchange.Sell && (p.hasSold(t, symbol) || pl.cancelRestingExits(p, t.Leg)):
+		t.Side == exchange.Sell && p.hasSold(t, symbol):
 		return
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}
@@ -118,10 +118,16 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		r.Type = exchange.Market
 	} else if r.Price.IsZero() {
 		pl.executor.fail(op, fmt.Errorf("price %s is below the tick size %s", t.Price, symbol.Filters.TickSize))
+		p.saleRefused = p.saleRefused || t.Side == exchange.Sell
 		return
 	}
-	pl.size(&r, p, t, nil)
+	locking := p.lockingExit(t)
+	pl.size(&r, p, t, locking)
 	if empty := r.Quantity.Sign() <= 0 && r.QuoteAmount.Sign() <= 0; empty || last != nil && tooSmall(&r, symbol, pl.price) {
+		return
+	}
+	if locking != nil {
+		pl.unlock(p, t, r)
 		return
 	}
 	err := pl.checkOwnExits(t)
@@ -136,6 +142,15 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	default:
 		pl.setOwnExits(p, t)
 	}
+}
+
+// sellsNow reports whether a target is an outstanding sale of the position that is large enough, and would fill at the current price.
+func (pl *planner) sellsNow(p *position, t *strategy.TargetOrder) bool {
+	if t.Lot != p.Lot || t.Side != exchange.Sell || t.Price.GreaterThan(pl.price) {
+		return false
+	}
+	sold, _ := p.executed(t.Side, t.Leg, nil)
+	return p.owns(t) && pl.sellable(p.Held) && (t.Quantity.IsZero() || pl.sellable(t.Quantity.Sub(sold)))
 }
 
 // size sets the quantity or quote amount of an order: the target's, less what the orders of its leg other than except have executed.

@@ -52,10 +52,12 @@ func (pl *planner) trigger(p *position, rules *exitRules) bool {
 	return p.Exit != ""
 }
 
-// exit cancels the orders of a position, and then sells its coins at the market price.
+// exit cancels the orders of a position, and then sells its coins at the market price. Stop orders stay while no sale can follow.
 func (pl *planner) exit(p *position) {
+	keepStops := pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) || pl.executor.checkMarket(exchange.Sell) != nil
 	for i := range p.Orders {
-		if o := &p.Orders[i]; o.Role() != strategy.RoleExit {
+		o := &p.Orders[i]
+		if stays := keepStops && (o.Type.HasStopPrice() || o.Pair != ""); !stays && o.Role() != strategy.RoleExit {
 			pl.executor.cancel(o)
 		}
 	}

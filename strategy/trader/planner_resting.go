@@ -1,6 +1,7 @@
 package trader
 
 import (
+	"cmp"
 	"slices"
 
 	"hedgehog/exchange"
@@ -31,7 +32,7 @@ func (pl *planner) protect() {
 		positions = slices.Clone(positions)
 		slices.SortStableFunc(positions, func(a, b *position) int {
 			if a.Stop.IsZero() && b.Stop.IsZero() { // the same order with less arithmetic
-				return b.AveragePrice().Cmp(a.AveragePrice())
+				return b.HeldPrice().Cmp(a.HeldPrice())
 			}
 			return b.StopLoss(exits).Cmp(a.StopLoss(exits))
 		})
@@ -40,6 +41,19 @@ func (pl *planner) protect() {
 		if p.Exit == "" && p.Held.Sign() > 0 && !p.busy() && !p.filling(pl.now) {
 			pl.protectPosition(p)
 		}
+		if p.saleRefused {
+			pl.putStopBack(p)
+		}
+	}
+}
+
+// putStopBack places a stop order for the time until a refused sale is retried.
+func (pl *planner) putStopBack(p *position) {
+	if p.busy() || p.Last(exchange.Sell, strategy.StopLeg).Live() || !pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) {
+		return
+	}
+	if quantity := pl.market.Symbol.FloorQuantity(p.unsold(nil)); pl.sellable(quantity) && pl.mayPlaceStop(p, quantity) {
+		pl.addStop(p, strategy.StopLeg, quantity)
 	}
 }
 
@@ -59,6 +73,7 @@ func (pl *planner) protectPosition(p *position) {
 		return
 	}
 	switch quantity := symbol.FloorQuantity(unsold); {
+	case p.has(isPlainStop): // see mustStay
 	case pl.mayRestTarget(p, quantity):
 		if symbol.FloorQuantity(unsold.Add(pl.ledger.state.Remainder)).GreaterThan(quantity) {
 			pl.ledger.takeRemainder(p) // before the order does, since it changes the average price
@@ -76,8 +91,8 @@ func (pl *planner) isProtected(p *position, o *strategy.Order) bool {
 	case o.Role() == strategy.RoleExit, o.Type == exchange.Market, isPairedStop(o):
 		return true // it sells now, or is checked with its limit order
 	case o.Type.HasStopPrice():
-		if pl.sellable(p.unsold(nil)) {
-			return false // more was bought
+		if pl.sellable(p.unsold(nil)) { // more was bought
+			return pl.mustStay(p, o, p.unsold(o))
 		}
 	case o.Role() == strategy.RoleTakeProfit && (!p.HasTakeProfit(rules.Exits) || !o.Price.Equal(rules.targetPrice(p))):
 		return false
@@ -90,21 +105,35 @@ func (pl *planner) isProtected(p *position, o *strategy.Order) bool {
 	if rules.lags(p, stop) {
 		return !pl.mayMove(p, stop)
 	}
-	return p.HasStopLoss(rules.Exits) && stop.StopPrice.Equal(rules.stopPrice(p))
+	return p.HasStopLoss(rules.Exits) && stop.StopPrice.Equal(rules.stopPrice(p)) || pl.mustStay(p, stop, stop.Unsold())
+}
+
+// mustStay reports whether an outdated stop order stays because the exchange would refuse its successor for a quantity. One above
+// the position's stop would sell too early, so it stays only if the successor enters the price band before that.
+func (pl *planner) mustStay(p *position, o *strategy.Order, quantity decimal.Decimal) bool {
+	if !p.HasStopLoss(&pl.settings.Exits) || pl.acceptsStop(p, quantity) {
+		return false
+	}
+	rules := pl.exits()
+	stop := rules.stopPrice(p)
+	return !stop.LessThan(o.StopPrice) || rules.belowBand(stop) && stop.GreaterThan(rules.symbol.LowestStop(o.StopPrice))
 }
 
 // mayMove reports whether a lagging stop order can be replaced now. It locks the coins, so it is cancelled first. Its successor
 // must be able to follow at once: the raised stop is committed, this node stays, and the exchange's rules allow the order.
 func (pl *planner) mayMove(p *position, o *strategy.Order) bool {
 	return pl.executor.allCommitted() && !pl.leaving && pl.now >= o.SendBy+moveDelay &&
-		!pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) && pl.acceptsStop(p, o.Unsold())
+		(p.saleRefused || !pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now)) && pl.acceptsStop(p, o.Unsold())
 }
 
-// mayRestTarget reports whether to place a take-profit. If the exchange's rules exclude the position's own target, the node
+// mayRestTarget reports whether to place a take-profit. If the exchange's rules exclude the target, the node
 // watches it, and the stop-loss rests alone.
 func (pl *planner) mayRestTarget(p *position, quantity decimal.Decimal) bool {
-	if p.Target.IsZero() {
-		return pl.settings.TakeProfit.Sign() > 0
+	switch exits := &pl.settings.Exits; {
+	case !p.HasTakeProfit(exits):
+		return false
+	case p.Target.IsZero() && !p.HasStopLoss(exits):
+		return true // no stop depends on it, so a refusal is reported and retried
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.Limit, Quantity: quantity, Price: pl.exits().targetPrice(p)}
 	return pl.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: pl.price}) == nil
@@ -121,7 +150,7 @@ func (pl *planner) acceptsStop(p *position, quantity decimal.Decimal) bool {
 		return false
 	}
 	stop := pl.exits().stopPrice(p)
-	return pl.price.GreaterThan(stop) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, stop)
+	return pl.price.GreaterThan(stop) && !pl.exits().belowBand(stop) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, stop)
 }
 
 // addStop adds a stop order, and reports whether that has succeeded.
@@ -173,14 +202,16 @@ func (pl *planner) replace(p *position, o *strategy.Order) bool {
 	return true
 }
 
-// cancelRestingExits cancels the resting exits that lock the coins for a sale of another leg, and reports whether there were any.
-func (pl *planner) cancelRestingExits(p *position, leg int) (canceled bool) {
+// unlock cancels the resting exits that lock the coins for the sale r of a target, if the exchange's rules allow that sale.
+func (pl *planner) unlock(p *position, t *strategy.TargetOrder, r exchange.OrderRequest) {
+	if err := cmp.Or(pl.executor.checkMarket(r.Side), pl.executor.checkFilters(r)); err != nil {
+		pl.executor.fail(Operation{p.Lot, Selling}, err)
+		return
+	}
 	for i := range p.Orders {
-		o := &p.Orders[i]
-		if resting := o.Role() == strategy.RoleStop && o.Pair == "" || o.Role() == strategy.RoleTakeProfit; resting && o.Live() && o.Leg != leg {
+		if o := &p.Orders[i]; locks(o, t) {
 			pl.executor.cancel(o)
-			pl.waiting, canceled = true, true
 		}
 	}
-	return canceled
+	pl.waiting = true
 }

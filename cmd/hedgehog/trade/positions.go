@@ -79,7 +79,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		if p.End != 0 {
 			profit = human.Money(p.Profit())
 		}
-		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, exchange.RoundPrice(p.AveragePrice()),
+		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, exchange.RoundPrice(p.HeldPrice()),
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))
 	}
 }
