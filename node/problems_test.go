@@ -66,6 +66,9 @@ var problemCases = map[string]problemCase{
 		fix:     steps{userSends("POST /cluster/assign", `{"symbols":["XRPUSDT"]}`)}},
 	"old copy of the data": {alerts: "WARNING: rolled back, NOTICE: searching for coins", given: steps{userBuys},
 		cause: steps{func(r *problemRun) { rollBack := r.copyData(); withStopLoss.run(r); rollBack() }}, fix: steps{anHourPasses}},
+	"stop-loss newer than the data": {alerts: "WARNING: lost stop XRPUSDT", within: 90 * time.Second, given: steps{userBuys},
+		cause: steps{func(r *problemRun) { rollBack := r.copyData(); withStopLoss.run(r); rollBack() }},
+		fix:   steps{userSets("manual", `"stop_loss":"0.05"`)}},
 
 	"full disk": {alerts: "WARNING: disk n1",
 		cause: steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(true) }},

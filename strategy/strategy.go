@@ -30,6 +30,8 @@ type Definition struct {
 	Needs func() string
 	// OwnExits reports whether the strategy may set stops or targets for its positions. It may run a script. Nil: it sets none.
 	OwnExits func() bool
+	// OwnStops reports whether the strategy is known to set stops. Nil: it sets none.
+	OwnStops func() bool
 	// Requests reports whether the strategy places the orders that users ask for.
 	Requests bool
 	// Tasks reports whether the strategy carries out Input.Task. Its basket decides how much it spends.

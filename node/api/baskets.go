@@ -54,6 +54,8 @@ type Basket struct {
 	Members []BasketMember `json:"members"`
 	// All other symbols of the quote asset: by rank, and then those that are left out.
 	Others []BasketCandidate `json:"others"`
+	// What may not work as expected. Only the answer to a change has it.
+	Warnings []string `json:"warnings,omitempty"`
 
 	// What the basket can spend: budget and added, plus sales, minus purchases. Only a basket with weights has this field and
 	// those that follow.

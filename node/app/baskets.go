@@ -106,7 +106,10 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		if err := bs.checkWeights(ctx, &before, &after); err != nil {
 			return api.Basket{}, err
 		}
-		return bs.changeBasket(ctx, change)
+		warnings := bs.paymentWarnings(ctx, &before, &after) // before the basket spends its budget
+		started, err := bs.changeBasket(ctx, change)
+		started.Warnings = warnings
+		return started, err
 	}
 	if !exists {
 		if change.Trading, err = bs.settings.complete(before.Settings, c.Trading); err != nil {
@@ -120,6 +123,26 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		}
 	}
 	return bs.changeBasket(ctx, change)
+}
+
+// paymentWarnings returns a warning if the account cannot cover a savings plan's next payment. That is no error, since the
+// user may deposit the money in time.
+func (bs *Baskets) paymentWarnings(ctx context.Context, before *replicated.BasketState, after *replicated.Basket) []string {
+	add, deposit := after.Follow.Add, after.Settings.Budget
+	if add.IsZero() {
+		return nil
+	}
+	if before.Follow != nil {
+		deposit = deposit.Sub(before.Settings.Budget)
+	}
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+	left, _, known, _ := bs.settings.unspent(ctx, after.Quote, deposit.Add(add))
+	if left = left.Sub(deposit); !known || !add.GreaterThan(left) {
+		return nil
+	}
+	return []string{fmt.Sprintf("--add %s is more than the %s %s that the account has left: deposit the rest before the next payment, or choose a lower --add. Otherwise basket %s counts cash that does not exist.",
+		add, left.Round(8), after.Quote, after.Name())}
 }
 
 // Stop stops a basket's purchases. Its positions end as usual.

@@ -72,7 +72,8 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 	o := api.Overview{
 		Account: apiAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open),
 		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),
-			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore)...)),
+			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore,
+				lostStopIssues(open, markets))...)),
 	}
 	ofSignals, err := ov.baskets.signalIssues(ctx, o.Issues)
 	if err != nil {

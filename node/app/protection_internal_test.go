@@ -173,3 +173,14 @@ func TestLastingFindingsAreOneIssueForEachSymbolAndKind(t *testing.T) {
 		t.Errorf("further issues %+v, want none about the same", issues)
 	}
 }
+
+func TestLostStopIsCriticalWithoutAnother(t *testing.T) {
+	lost := &api.Position{Position: strategy.Position{Symbol: "LTCUSDT", Book: "dip", Held: decimal.New(5, 0), RestoredStop: strategy.StopLost}}
+	for percent, want := range map[int64]api.Severity{0: api.Critical, 30: api.Warning} {
+		book := strategy.Settings{Book: "dip", Exits: strategy.Exits{StopLoss: decimal.New(percent, -2)}}
+		markets := map[string]*protectionInputs{"LTCUSDT": {settings: replicated.Settings{Books: []strategy.Settings{book}}}}
+		if issues := lostStopIssues([]*api.Position{lost, lost}, markets); len(issues) != 1 || issues[0].Severity != want {
+			t.Errorf("stop-loss of %d %%: problems %+v, want one that is %s", percent, issues, want)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/node/symbols"
@@ -19,6 +20,7 @@ import (
 const (
 	issueSearching  = "searching for coins"
 	issueRolledBack = "rolled back"
+	issueLostStop   = "lost stop"
 	// rolledBackFor is how long a rollback is an issue.
 	rolledBackFor = exchange.Hour
 )
@@ -31,6 +33,40 @@ func rollbackIssues(r replicated.Rollback, now exchange.Micros) []api.Issue {
 	return []api.Issue{{Severity: api.Warning, Kind: issueRolledBack, Since: r.Time,
 		Text: fmt.Sprintf("The cluster's data is an old copy, which lacked order %s of %s. The cluster continues as after a restore. "+
 			"Later changes of settings, limits, halts and tokens are lost: check them, and run 'hedgehog reconcile'.", r.Order, r.Symbol)}}
+}
+
+// sameStop is the ratio up to which two stops come from the same setting. A recovered position can lack a remainder that was
+// part of its average price.
+var sameStop = decimal.New(1001, -3)
+
+// lostStopIssues returns a problem for each book with positions whose stop a restore has lost, or found only at the exchange.
+func lostStopIssues(open []*api.Position, markets map[string]*protectionInputs) (issues []api.Issue) {
+	for _, p := range open {
+		if p.RestoredStop == "" || p.Held.Sign() <= 0 {
+			continue
+		}
+		book := markets[p.Symbol].book(p.Book)
+		command := fmt.Sprintf("'hedgehog trade settings %s --book %s --stop-loss PERCENT'", p.Symbol, p.Book)
+		if book.Basket {
+			command = fmt.Sprintf("'hedgehog basket start %s --stop-loss PERCENT'", p.Book)
+		}
+		issue := api.Issue{Severity: api.Warning, Kind: issueLostStop, Symbol: p.Symbol}
+		switch {
+		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && p.Stop.LessThan(book.StopLossPrice(p.AveragePrice()).Mul(sameStop)):
+			continue
+		case p.RestoredStop == strategy.StopKept:
+			issue.Text = fmt.Sprintf("%s: the exchange has a higher stop for %s than the restored settings. It stays, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, command)
+		case p.HasStop(&book.Exits):
+			issue.Text = fmt.Sprintf("%s: the restore has lost the script's stop for a position of %s, so only the stop in its settings applies: close the position, or change that with %s.", p.Symbol, p.Book, command)
+		default:
+			issue.Severity = api.Critical
+			issue.Text = fmt.Sprintf("%s: a position of %s has no stop, because the backup lacks what its script has set: close the position, or set one with %s.", p.Symbol, p.Book, command)
+		}
+		if !slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Text == issue.Text }) {
+			issues = append(issues, issue)
+		}
+	}
+	return issues
 }
 
 // lostCoins reads what the cluster knows of the coins and orders that a restore has left without a book.
@@ -64,13 +100,19 @@ func (r restoreState) covers(symbol string, id trader.OrderID) bool {
 }
 
 // withoutLostOrders returns a report without the findings about orders that a claim cancels. Their advice to cancel them
-// one by one would leave the coins without a stop-loss, and lostCoins.issues names their symbols.
+// one by one would leave the coins without a stop-loss, and lostCoins.issues names their symbols. During the search,
+// that advice is replaced for all orders from before the restore.
 func (r restoreState) withoutLostOrders(report *audit.Report) *audit.Report {
 	rest := *report
 	rest.Findings = slices.DeleteFunc(slices.Clone(rest.Findings), func(f audit.Finding) bool {
 		id, ok := f.OrderWithoutBook()
 		return ok && r.covers(f.Symbol, id)
 	})
+	for i := range rest.Findings {
+		if id, ok := rest.Findings[i].OrderWithoutBook(); ok && r.searching && id.Generation() < r.generation {
+			rest.Findings[i].Advice = "Leave it open: strategies take over their orders about a minute after a restore"
+		}
+	}
 	return &rest
 }
 
@@ -123,8 +165,11 @@ func (l *lostCoins) issues(ctx context.Context, found restoreState) ([]api.Issue
 		case c.Open > 0:
 			text += fmt.Sprintf(" (open orders: %d)", c.Open)
 		}
-		issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Coins), Symbol: c.Symbol, Since: found.Final,
-			Text: text + fmt.Sprintf(": move them to the strategy manual with 'hedgehog position adopt %s', or keep them as your own with 'hedgehog position release %[1]s'.", c.Symbol)})
+		text += fmt.Sprintf(": move them to the strategy manual with 'hedgehog position adopt %s', or keep them as your own with 'hedgehog position release %[1]s'.", c.Symbol)
+		for _, name := range c.Baskets {
+			text += fmt.Sprintf(" Basket %s was stopped, because it would spend that money again: sell the coins or lower its budget before 'hedgehog basket start %[1]s'.", name)
+		}
+		issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Coins), Symbol: c.Symbol, Since: found.Final, Text: text})
 	}
 	return issues, nil
 }

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"sync"
@@ -11,6 +12,9 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/manual"
 	"hedgehog/strategy/script"
 )
 
@@ -42,6 +46,38 @@ func (st *Settings) warnings(ctx context.Context, symbols []replicated.Settings)
 		}
 	}
 	return all
+}
+
+// stoppedWarnings returns a warning for each book that a change has stopped, if its strategy would have sold its positions.
+func (st *Settings) stoppedWarnings(ctx context.Context, s replicated.Settings, c *replicated.SettingsChange) (warnings []string) {
+	var change struct{ Status strategy.Status }
+	if json.Unmarshal(c.Trading, &change) != nil || change.Status != strategy.Stopping && change.Status != strategy.Off {
+		return nil
+	}
+	open, err := st.db.Replicated.OpenPositions(ctx, s.Symbol)
+	for _, b := range s.Books {
+		holds := err != nil || slices.ContainsFunc(open, func(p *strategy.Position) bool { return p.Book == b.Book })
+		if ends := endsWithStop(&b); holds && ends != "" && (c.Book == "" || c.Book == b.Book) {
+			warnings = append(warnings, fmt.Sprintf("%s: %s is stopped, so %s. Open sell orders and the exits in its settings stay active.", s.Symbol, b.Book, ends))
+		}
+	}
+	return warnings
+}
+
+// endsWithStop says which sales end when a book is stopped. It returns "" for a strategy whose sell orders rest at the exchange.
+func endsWithStop(b *strategy.Settings) string {
+	switch definition, err := builtin.Find(b.Strategy); {
+	case follow.Is(b):
+		return "signals and rebalancing no longer sell its coins, not even a flat signal"
+	case b.Strategy == manual.Name:
+		return ""
+	case err != nil:
+		return "its script's exit and sell() no longer sell, and a stop or trail stays at its current price"
+	case definition.Series != nil:
+		return "it no longer sells at its exit signal"
+	default:
+		return ""
+	}
 }
 
 // scriptNotes holds the facts found in the source of a script. It is empty for a built-in strategy.

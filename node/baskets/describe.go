@@ -131,5 +131,27 @@ func Issues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue)
 				symbol, b.Name(), t.Used.Round(2), b.Quote)
 		}
 	}
+	for _, symbol := range leftUnsold(b, now) {
+		add(symbol, 0, "%s has the weight 0 in basket %s, but is not sold because it is stopped: close its position, or use 'hedgehog basket start %[2]s'.", symbol, b.Name())
+	}
 	return issues
+}
+
+// exitTime is how long an exit may take to sell. It sets the weight to 0 first, and also works in a stopped symbol.
+const exitTime = 5 * exchange.Second
+
+// leftUnsold returns the stopped symbols that hold coins although their weight is 0.
+func leftUnsold(b *replicated.BasketState, now exchange.Micros) (symbols []string) {
+	if b.Follow == nil {
+		return nil
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(b.Follow.Members)) {
+		m := b.Follow.Members[symbol]
+		stopped := m.Status == strategy.Off && !slices.Contains(b.Delisted, symbol)
+		exiting := m.Exited > 0 && now-m.Received < exitTime
+		if stopped && !exiting && m.Weight.IsZero() && b.Totals[symbol].Positions > 0 {
+			symbols = append(symbols, symbol)
+		}
+	}
+	return symbols
 }

@@ -58,8 +58,35 @@ func (s *Search) find(ctx context.Context, rules *exchange.Symbol, oldest, first
 		}
 	}
 	l.Open = len(l.open)
+	if l.Baskets, err = s.basketsOf(ctx, rules.Name, orders); err != nil {
+		return l, err
+	}
 	l.Quantity, l.Cost, err = s.holdings(ctx, rules, orders)
 	return l, err
+}
+
+// basketsOf returns the names of the baskets that have sent some of a symbol's lost orders.
+func (s *Search) basketsOf(ctx context.Context, symbol string, orders []exchange.Order) (names []string, err error) {
+	if s.cluster.Version().Before(strategy.V06) {
+		return nil, nil
+	}
+	all, err := s.db.Replicated.Baskets(ctx)
+	for i := range all {
+		if name := all[i].Name(); slices.ContainsFunc(orders, s.sentBy(symbol, name)) {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// sentBy returns a function that reports whether a book has sent an order.
+func (s *Search) sentBy(symbol, book string) func(exchange.Order) bool {
+	cluster, generation := s.cluster.Cluster()
+	prefix := trader.Prefix(cluster, generation, symbol, book)
+	return func(o exchange.Order) bool {
+		id, _ := s.former(&o, 0)
+		return trader.SameBook(id.Prefix, prefix)
+	}
 }
 
 // pastOrders returns the orders of earlier generations that have executed something or are open, oldest first.
@@ -125,13 +152,13 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 		}
 	}
 	orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return !lost[o.ClientID] })
-	cluster, generation := s.cluster.Cluster()
+	_, generation := s.cluster.Cluster()
 	var stopped []replicated.BookRevision
 	for _, state := range states {
-		prefix := trader.Prefix(cluster, generation, symbol, state.Book)
-		ofBook := func(o exchange.Order) bool {
-			id, _ := s.former(&o, 0)
-			return trader.SameBook(id.Prefix, prefix)
+		sent := s.sentBy(symbol, state.Book)
+		ofBook := func(o exchange.Order) bool { // a book recovers no position from before its generation
+			_, recovers := s.former(&o, state.Generation)
+			return recovers && sent(o)
 		}
 		switch {
 		case !trader.Recovered(state, generation):

@@ -139,6 +139,9 @@ func (db *DB) StartGeneration(ctx context.Context, least int64) error {
 }
 
 func startGeneration(ctx context.Context, tx sqlite.Tx, least int64) error {
+	if err := markBasketBooks(ctx, tx); err != nil {
+		return err
+	}
 	_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)
 	if err == nil {
 		_, err = followAll(ctx, tx, 0, (*follow.State).Recover)

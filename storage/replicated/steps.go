@@ -291,6 +291,9 @@ func validPosition(p *strategy.Position) error {
 	if len(p.SoldLegs) > strategy.MaxLeg+1 || p.FirstLeg < 0 {
 		return invalid("first_leg", p.FirstLeg, "0 or more, and no sold leg twice")
 	}
+	if p.RestoredStop != "" && p.RestoredStop != strategy.StopKept && p.RestoredStop != strategy.StopLost {
+		return invalid("restored_stop", fmt.Sprintf("%.40q", p.RestoredStop), "kept or lost")
+	}
 	if p.Stop.IsNegative() || p.Target.IsNegative() {
 		return invalid("own_stop or own_target", decimal.Min(p.Stop, p.Target), "a price")
 	}

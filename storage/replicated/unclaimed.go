@@ -56,6 +56,8 @@ type UnclaimedCoins struct {
 	// FirstID and Since are the exchange's id and the time of the first lost order.
 	FirstID int64           `json:"first_id"`
 	Since   exchange.Micros `json:"since"`
+	// Baskets are those that have sent lost orders. Each is stopped when it is first listed: it would spend the money again.
+	Baskets []string `json:"baskets,omitempty"`
 }
 
 // UnclaimedChange changes the unclaimed coins. It fails with ErrConflict unless Generation is the cluster's.
@@ -89,6 +91,12 @@ func (c *UnclaimedChange) validate() error {
 		}
 		err = cmp.Or(err, validSymbol(u.Symbol), validAmounts(amount{"quantity", u.Quantity}, amount{"cost", u.Cost}, amount{"missing", u.Missing}), validNumber("open", int64(u.Open), 0),
 			validNumber("oldest", u.Oldest, 0), validNumber("first_id", u.FirstID, 0), validNumber("since", int64(u.Since), 0))
+		if len(u.Baskets) > maxBaskets {
+			return invalid("number of baskets", len(u.Baskets), fmt.Sprint("at most ", maxBaskets))
+		}
+		for _, name := range u.Baskets {
+			err = cmp.Or(err, validBook(name, strategy.Off))
+		}
 	}
 	for _, symbol := range c.Ended {
 		err = cmp.Or(err, validSymbol(symbol))
@@ -99,7 +107,28 @@ func (c *UnclaimedChange) validate() error {
 	return err
 }
 
-func (c *UnclaimedChange) scope() Scope { return Scope{} }
+func (c *UnclaimedChange) scope() Scope { return Scope{All: c.hasBaskets()} }
+
+func (c *UnclaimedChange) hasBaskets() bool {
+	return slices.ContainsFunc(c.Coins, func(u UnclaimedCoins) bool { return len(u.Baskets) > 0 })
+}
+
+// stopBuyers stops the baskets that the change newly lists, given the result before it.
+func (c *UnclaimedChange) stopBuyers(ctx context.Context, tx sqlite.Tx, before *Unclaimed) error {
+	for _, coins := range c.Coins {
+		known, _ := before.Of(coins.Symbol)
+		for _, name := range coins.Baskets {
+			b, exists, err := document[Basket](ctx, tx, basketDocument+name)
+			if err == nil && exists && b.On() && !slices.Contains(known.Baskets, name) {
+				err = b.stop(ctx, tx, 0)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
 
 func (c *UnclaimedChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	var generation int64
@@ -114,6 +143,9 @@ func (c *UnclaimedChange) apply(ctx context.Context, tx sqlite.Tx) (Result, erro
 		return Result{}, err
 	}
 	if stored.Generation != generation || stored.Final == 0 {
+		if err := c.stopBuyers(ctx, tx, &stored); err != nil {
+			return Result{}, err
+		}
 		stored = c.Unclaimed
 		stored.Coins = slices.Clone(c.Coins)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -48,26 +49,83 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 			continue // Start queries it
 		}
 		p := b.ledger.positions.withNumber(id.Number)
-		if p == nil && id.Number < known {
-			continue // it has ended
+		if earlier := 0 < id.Generation() && id.Generation() < b.ledger.state.Generation; p == nil && (id.Number < known || earlier) {
+			continue // it has ended, or an earlier recovery has dealt with it
 		} else if p == nil {
 			p = b.recoverPosition(id, u.Time, recent)
 		}
 		p.Orders = append(p.Orders, strategy.Order{Leg: id.Leg, Attempt: id.Attempt, State: strategy.Open, SendBy: u.Time})
 		b.recoverOrder(p, &p.Orders[len(p.Orders)-1], &u)
 		slices.SortStableFunc(p.Orders, func(a, b strategy.Order) int { return cmp.Compare(a.Time, b.Time) })
-		found = append(found, p)
-	}
-	ownExits := len(found) > 0 && b.allowOwnExits() == nil && b.definition.OwnExits != nil && b.definition.OwnExits()
-	for _, p := range found {
-		if ownExits {
-			p.recoverOwnExits(&b.settings.Exits)
+		if !slices.Contains(found, p) {
+			found = append(found, p)
 		}
+	}
+	for _, p := range found {
 		if slices.Contains(b.ledger.positions.open, p) {
 			if b.followTasks { // its basket must not buy again after an exit
 				p.Exit = cmp.Or(p.Exit, p.executedExit())
 			}
 			b.planner.endIfDone(p)
+		}
+		if p.End == 0 && b.allowOwnExits() == nil {
+			p.recoverPairs()
+			b.recoverExits(p, recent)
+			if p.Number >= known && !p.Renewed {
+				b.noteLostStop(p)
+			}
+		}
+	}
+}
+
+// recoverExits gives a position the price of its open stop order if that is above its stop-loss, so that the order stays.
+// It does the same for a target that the strategy may have set.
+func (b *Book) recoverExits(p *position, recent []exchange.OrderUpdate) {
+	exits, actual := &b.settings.Exits, b.withAllFills(p, recent)
+	own := b.definition.OwnExits != nil && b.definition.OwnExits()
+	for i := range recent {
+		switch u, o := &recent[i], p.order(recent[i].ClientID); {
+		case o == nil || u.Status.Done():
+		case o.Type.HasStopPrice() && o.StopPrice.GreaterThan(actual.StopLoss(exits)):
+			if own {
+				p.RestoredStop = ""
+			} else if p.Stop.IsZero() { // otherwise an earlier script has set one, which no setting may remove
+				p.RestoredStop = strategy.StopKept
+			}
+			p.Stop, actual.Stop = o.StopPrice, o.StopPrice
+		case own && o.Role() == strategy.RoleTakeProfit && (!actual.HasTakeProfit(exits) || o.Price.LessThan(actual.TakeProfit(exits))):
+			p.Target = o.Price
+		}
+	}
+}
+
+// withAllFills returns a copy of a position with the new fills of the orders that the log has. The book gets these after Start.
+func (b *Book) withAllFills(p *position, recent []exchange.OrderUpdate) *strategy.Position {
+	actual, scratch := &position{Position: *p.Clone()}, ledger{env: &b.env}
+	for i := range recent {
+		if o := actual.order(recent[i].ClientID); o.Live() {
+			o.Order = recent[i].Order
+			scratch.applyFills(actual, o, recent[i].Fills)
+		}
+	}
+	return &actual.Position
+}
+
+// noteLostStop marks a recreated position if its strategy's stop was only in the lost part of the log. Its buy orders are
+// cancelled, so that the strategy places them again with a stop.
+func (b *Book) noteLostStop(p *position) {
+	if p.Stop.IsZero() && !p.has(isLiveStop) && b.definition.OwnStops != nil && b.definition.OwnStops() {
+		p.RestoredStop = strategy.StopLost
+		b.executor.cancelBuys(p)
+	}
+}
+
+// dropRestoredStops lets a new stop-loss setting replace the stops that a recovery has kept or lost.
+func (b *Book) dropRestoredStops() {
+	for _, p := range b.ledger.positions.open {
+		if p.RestoredStop != "" {
+			p.RestoredStop, p.Stop = "", decimal.Zero
+			b.ledger.save(p)
 		}
 	}
 }

@@ -22,13 +22,16 @@ func (e *env) allowOwnExits() error { return e.conditions.Allow("a stop or a tar
 // oneStopOnly reports whether a node may know only stop orders for a whole position.
 func (e *env) oneStopOnly() bool { return e.conditions.Version.Before(strategy.V03) }
 
-// storedForm returns a copy of a position for a step. Release 0.2 refuses fields that it does not know.
+// storedForm returns a copy of a position for a step. Earlier releases refuse fields that they do not know.
 func (e *env) storedForm(p *strategy.Position) *strategy.Position {
 	if p = p.Clone(); e.conditions.Version.Before(strategy.V03) {
 		p.Withdrawn = decimal.Zero
 		for i := range p.Orders {
 			p.Orders[i].Replace = false
 		}
+	}
+	if e.conditions.Version.Before(strategy.V06) {
+		p.RestoredStop = ""
 	}
 	return p
 }

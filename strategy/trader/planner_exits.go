@@ -182,7 +182,7 @@ func (pl *planner) raiseStop(p *position, price decimal.Decimal) bool {
 	if price = pl.market.Symbol.FloorPrice(price); !price.GreaterThan(p.Stop) {
 		return false
 	}
-	p.Stop = price
+	p.Stop, p.RestoredStop = price, ""
 	pl.ledger.save(p)
 	return true
 }

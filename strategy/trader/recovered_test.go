@@ -42,3 +42,43 @@ func TestRecoveredOrderThatWasGivenUpIsInTheNextStep(t *testing.T) {
 		t.Errorf("positions in the step: %+v, want the one with the order", step.Positions)
 	}
 }
+
+func TestRecoveryMarksAPurchaseWhoseStopIsLost(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		setsStops bool
+		version   strategy.ClusterVersion
+		want      strategy.RestoredStop
+	}{
+		{"script with stops", true, strategy.V06, strategy.StopLost},
+		{"script without stops", false, strategy.V06, ""},
+		{"release 0.5 refuses the field", true, strategy.V05, ""},
+	} {
+		definition := bracketed("1", "0.9", "0", "0")
+		definition.OwnStops = func() bool { return tt.setsStops }
+		d := driveDefinition(t, definition, strategy.BookState{})
+		d.SetConditions(d.now, strategy.Conditions{Version: tt.version})
+		id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", d.Settings().Book), Side: exchange.Buy, Attempt: 1}
+		d.Recover(d.now, []exchange.OrderUpdate{{Order: exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(),
+			Side: exchange.Buy, Type: exchange.Limit, Status: exchange.New, OriginalQuantity: amount("100"), Price: amount("1")}}})
+		if p := d.step().Positions[0]; p.RestoredStop != tt.want || p.Orders[0].Canceling != tt.setsStops {
+			t.Errorf("%s: position %+v", tt.name, p)
+		}
+	}
+}
+
+// The log has the buy order, but not its fill, from which the stop-loss follows.
+func TestRecoveryKeepsOnlyAStopAboveThatOfTheSettings(t *testing.T) {
+	for price, want := range map[string]string{"0.8": "0", "0.9": "0", "0.95": "0.95"} {
+		d := driveFollower(t, "0.1")
+		d.task(exchange.Buy, "-100")
+		d.want("commit", "send 0-0-b0-1")
+		id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", d.Settings().Book), Side: exchange.Sell, Leg: strategy.StopLeg, Attempt: 1}
+		buy := exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: d.id("0-0-b0-1"), Side: exchange.Buy, Type: exchange.Market, Quantity: amount("100")}
+		d.Recover(d.now, []exchange.OrderUpdate{d.execution(buy, "1"), {Order: exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(),
+			Side: exchange.Sell, Type: exchange.StopLoss, Status: exchange.New, OriginalQuantity: amount("100"), StopPrice: amount(price)}}})
+		if got := d.Positions()[0].Stop.String(); got != want {
+			t.Errorf("stop order at %s: the position's own stop is %s, want %s", price, got, want)
+		}
+	}
+}

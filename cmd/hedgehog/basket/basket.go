@@ -101,6 +101,9 @@ func startCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			for _, warning := range b.Warnings {
+				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+			}
 			if err := awaitChoice(c, node, &b); err != nil {
 				fmt.Fprintf(c.App.ErrWriter, "warning: the basket is started, but %v\n", err)
 			}

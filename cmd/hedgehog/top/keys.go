@@ -220,7 +220,10 @@ func (m *model) askStop() {
 // changeSettings returns the action that changes the settings of a symbol.
 func changeSettings(symbol string, change api.Change, done string) action {
 	return func(ctx context.Context, node *api.Client) (string, error) {
-		_, err := node.Change(ctx, symbol, change)
+		changed, err := node.Change(ctx, symbol, change)
+		if len(changed.Warnings) > 0 {
+			return symbol + " " + done + ". " + strings.Join(changed.Warnings, " "), err
+		}
 		return symbol + " " + done, err
 	}
 }

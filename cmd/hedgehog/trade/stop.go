@@ -26,7 +26,8 @@ func stopCommand() *cli.Command {
 		Usage:     "stop trading and cancel open buy orders",
 		ArgsUsage: patternArgs,
 		Description: "It waits until the buy orders are cancelled, and shows the positions that are left. These keep their sell\n" +
-			"orders, stop-losses and other exits. To sell them as the strategy would: hedgehog trade shutdown. Examples:\n\n" +
+			"orders, stop-losses and other exits, but a script's exit and trail end, and signals no longer sell them.\n" +
+			"To sell them as the strategy would: hedgehog trade shutdown. Examples:\n\n" +
 			"  hedgehog trade stop XRPUSDT\n" +
 			"  hedgehog trade stop '*USDT' --book grid",
 		Flags: command.ClientFlags(bookFlag(allBooks)),
@@ -40,6 +41,7 @@ func stopCommand() *cli.Command {
 			if len(changed) == 0 {
 				return failed
 			}
+			printWarnings(c, changed)
 			progress := command.ShowProgress(c, func() string { return "waiting until the buy orders are cancelled" })
 			err = awaitOff(c.Context, node, changed, book)
 			progress()
@@ -81,6 +83,7 @@ func awaitOff(ctx context.Context, node *api.Client, list []api.Settings, book s
 			if err != nil {
 				return err
 			}
+			s.Warnings = list[off].Warnings
 			list[off] = s
 			if slices.ContainsFunc(selectBooks(s.Books, book), func(b strategy.Settings) bool { return b.Status != strategy.Off }) {
 				return fmt.Errorf("%s: buy orders may still be open after %s: see hedgehog orders %[1]s --open, and try again", s.Symbol, stopTimeout)

@@ -80,7 +80,7 @@ function finish(symbol: string, book: string): void {
 function stop(symbol: string, book: string): void {
   confirm({
     title: `Stop ${book} on ${symbol}?`,
-    text: "Its buy orders are cancelled. What it holds keeps its sell orders, its stop-loss and other exits.",
+    text: "Its buy orders are cancelled. What it holds keeps its sell orders, its stop-loss and other exits. A script's exit and trail end, and signals no longer sell.",
     action: "Stop",
     danger: true,
     run: async () => {
