@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/node/api"
 )
@@ -129,6 +130,9 @@ func awaitCollecting(t testing.TB, database string) {
 
 // killNode holds the replay after a trade until the node has an open order, and kills the node. It starts it again after it
 // has missed some trades, while as many follow.
+//
+// The exchange must agree that the order is open. A node that is behind may have stored new orders for all lots and sent none, and
+// then rightly waits a minute for each of them.
 func (r *recording) killNode(after, missed int64) {
 	t := r.t
 	t.Helper()
@@ -144,7 +148,8 @@ func (r *recording) killNode(after, missed int64) {
 			return false
 		}
 		open, err := r.node.client.Orders(t.Context(), symbol, true, chunks)
-		if err != nil || len(open) == 0 {
+		actual := r.readJournal().orders
+		if err != nil || !slices.ContainsFunc(open, func(o exchange.Order) bool { return actual[o.ID].status != "FILLED" }) {
 			return false
 		}
 		before, err = r.node.client.Positions(t.Context(), symbol, false)
