@@ -87,12 +87,13 @@ func (e *Error) Error() string {
 }
 
 // Filter returns the name of the filter that the order violates. ok is false for errors
-// of other kinds.
+// of other kinds. Filters that depend on the account, such as MAX_NUM_ALGO_ORDERS, come with CodeOrderRejected.
 func (e *Error) Filter() (name string, ok bool) {
-	if e.Code != CodeFilterFailure {
+	name, ok = strings.CutPrefix(e.Message, filterFailure)
+	if !ok || e.Code != CodeFilterFailure && e.Code != CodeOrderRejected {
 		return "", false
 	}
-	return strings.CutPrefix(e.Message, filterFailure)
+	return name, true
 }
 
 // As converts an error about the API key to an *exchange.KeyError.

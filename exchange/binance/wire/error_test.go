@@ -77,10 +77,20 @@ func TestFilterReturnsTheViolatedFilter(t *testing.T) {
 	}
 	for _, other := range []wire.Error{
 		{Code: wire.CodeFilterFailure, Message: "Invalid quantity."},
-		{Code: wire.CodeOrderRejected, Message: "Filter failure: LOT_SIZE"},
+		{Code: wire.CodeOrderRejected, Message: wire.MessageDuplicate},
+		{Code: wire.CodeUnknown, Message: "Filter failure: LOT_SIZE"},
 	} {
 		if filter, broken := other.Filter(); broken {
 			t.Errorf("%v returns filter %q, want none", &other, filter)
+		}
+	}
+}
+
+func TestFiltersOfTheAccountAreRecognized(t *testing.T) {
+	for _, want := range []string{"MAX_NUM_ALGO_ORDERS", "MAX_NUM_ORDERS", "MAX_POSITION"} {
+		e := wire.Error{Status: 400, Code: -2010, Message: "Filter failure: " + want}
+		if got, ok := e.Filter(); !ok || got != want {
+			t.Errorf("filter %q, %t, want %s", got, ok, want)
 		}
 	}
 }
