@@ -36,7 +36,7 @@ type Client interface {
 // its methods send nothing and fail.
 type Pinger interface {
 	// Ping sends one cheap request that changes nothing. With an API key it is signed, and has the receive window of an
-	// order.
+	// order. If it arrives after that, it returns ErrTooSlow, and the client cancels no stop orders until the next Ping.
 	Ping(ctx context.Context) error
 	// PingStreams returns an error if a stream has lost its connection and has no new one yet. While no trades are
 	// streamed, it opens a test connection about once a minute.

@@ -31,9 +31,9 @@ type Config struct {
 	// Passphrase is what the user has chosen for the key. Only some exchanges have one, such as OKX.
 	Passphrase Secret
 
-	// RecvWindow is how long after its timestamp the exchange accepts a signed request,
-	// from 1 ms to 60 s. If it is too short, requests fail on a slow network. The node's
-	// lease must last longer; see Guard.
+	// RecvWindow is how long after its timestamp the exchange accepts an order or a cancellation,
+	// from 1 ms to 60 s. If it is too short, they fail on a slow network. The node's
+	// lease must last longer; see Guard. Reads have the exchange's normal window.
 	RecvWindow time.Duration
 	// UserAgent is sent with every request.
 	UserAgent string
@@ -43,8 +43,8 @@ type Config struct {
 	// DialTimeout limits the time to connect, including the TLS and websocket handshakes.
 	DialTimeout time.Duration
 	// RequestTimeout limits the time of a REST request up to the end of its response. The
-	// response must also start within two receive windows and a second. Binance has a
-	// timeout of 10 s itself.
+	// response must also start within two receive windows and a second; slow reads get up to 6 s
+	// if that is longer. Binance has a timeout of 10 s itself.
 	RequestTimeout time.Duration
 	// ReadTimeout is how long a websocket may receive nothing before it is closed. Binance
 	// sends a ping every 20 s.

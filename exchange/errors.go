@@ -41,6 +41,8 @@ var (
 	// after its receive window or with a timestamp in the future, and for an order whose
 	// deadline has passed.
 	ErrStaleTimestamp = errors.New("timestamp outside of the receive window")
+	// ErrTooSlow is returned when requests take longer to reach the exchange than the receive window of orders allows.
+	ErrTooSlow = errors.New("the exchange is too slow")
 
 	// ErrUnauthorized is returned when the API key, its permissions or the signature
 	// do not allow the request, and when no key is configured.

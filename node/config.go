@@ -24,6 +24,7 @@ import (
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node/alerts"
 	"hedgehog/node/member"
+	"hedgehog/strategy/trader"
 )
 
 // Config configures a node. Start from DefaultConfig.
@@ -237,6 +238,29 @@ func (c Config) recvWindow() time.Duration {
 		return c.RecvWindow
 	}
 	return member.Profiles()[c.Profile].Lease.RecvWindow
+}
+
+// commitTime is the part of an order's deadline that is meant for its commit.
+const commitTime = 500 * time.Millisecond
+
+// sendTimeout returns how long after the decision the exchange may accept an order. It leaves the order as much time for
+// its way as a cancellation has; otherwise a stop could be cancelled for a sale that is always late. A deadline only shortens
+// the receive window, which the lease must outlast.
+func (c Config) sendTimeout() time.Duration {
+	return max(trader.DefaultSendTimeout, commitTime+c.recvWindow())
+}
+
+// recoverAfter returns trader.RecoverAfter for the deadline of this profile's orders.
+func (c Config) recoverAfter() time.Duration {
+	return trader.RecoverAfter + c.sendTimeout() - trader.DefaultSendTimeout
+}
+
+// slowExchangeAdvice returns what users can do if orders reach the exchange too late.
+func (c Config) slowExchangeAdvice() string {
+	if c.Profile == "wan" {
+		return "run the nodes closer to it"
+	}
+	return "restart all nodes with the profile wan"
 }
 
 // peerAddress returns Peer or its default.

@@ -36,12 +36,12 @@ type Environment struct {
 	// Lease is the timing of leases; zero: that of the profile. Tests run on busy machines, where a lease of
 	// one second can expire at any time.
 	Lease lease.Timing
-	// SendTimeout is how long after the decision an order may be sent; 0: one second, which a busy machine can miss too.
+	// SendTimeout is how long after the decision an order may be sent; 0: that of the profile, which a busy machine can miss too.
 	SendTimeout time.Duration
 	// SignalTimeout is how long a signal waits for a leader; 0: 2.5 seconds, which a busy machine can miss too.
 	SignalTimeout time.Duration
 	// RecoverAfter is how long a cluster that was recovered or restored waits before it trades; 0:
-	// trader.RecoverAfter. Only tests can wait for less: they know that no order is on its way.
+	// a minute more than the deadline of orders. Only tests can wait for less: they know that no order is on its way.
 	RecoverAfter time.Duration
 }
 

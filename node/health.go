@@ -55,9 +55,17 @@ func (n *Node) newMonitor(p probed, changed func()) *health.Monitor {
 		c.Conditions[cluster.FaultKey] = p.watcher.Problem
 	}
 	if p.exchange.pinger != nil {
+		advice := n.config.slowExchangeAdvice()
 		c.Probes = append(c.Probes, health.Probe{
 			Kind: cluster.FaultExchange, Failure: "requests to the exchange fail", Every: probeExchangeEvery,
-			Timeout: link.ResponseTimeout(n.config.recvWindow()), Try: p.request,
+			Timeout: link.ResponseTimeout(n.config.recvWindow()), TimeoutAdvice: "; if the exchange is only slow, " + advice,
+			Try: func(ctx context.Context) error {
+				err := p.request(ctx)
+				if errors.Is(err, exchange.ErrTooSlow) {
+					return fmt.Errorf("%w; %s", err, advice)
+				}
+				return err
+			},
 		}, health.Probe{
 			Kind: cluster.FaultStream, Failure: "a stream of the exchange is not connected", Every: probeStreamsEvery,
 			Timeout: probeStreamsTimeout, Try: p.stream,

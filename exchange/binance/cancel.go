@@ -32,6 +32,9 @@ func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Or
 	if err != nil {
 		return exchange.Order{}, err
 	}
+	if err := c.link.CheckCancel(ref); err != nil {
+		return exchange.Order{}, err
+	}
 	resp, err := c.send(ctx, request{
 		method:  http.MethodDelete,
 		path:    "/api/v3/order",

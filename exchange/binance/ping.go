@@ -16,9 +16,12 @@ func (c *Client) Ping(ctx context.Context) error {
 	r := request{method: http.MethodGet, path: "/api/v3/time", cost: cost{weight: 1, highPriority: true}}
 	if c.sign != nil {
 		r = signedRead("/api/v3/order", url.Values{"symbol": {"BTCUSDT"}, "origClientOrderId": {exchange.PingOrder}}, cost{weight: 4, highPriority: true})
+		r.probe = true
 	}
-	_, err := c.send(ctx, r)
-	return link.IgnoreUnknown(err)
+	return c.link.Ping(ctx, func() (link.Response, error) {
+		resp, err := c.attempt(ctx, r)
+		return resp.Response, err
+	})
 }
 
 // PingStreams implements exchange.Pinger.

@@ -59,3 +59,62 @@ func TestStartedResponseMayTakeLonger(t *testing.T) {
 		}
 	})
 }
+
+// slowTransport delays requests and responses by the same time.
+type slowTransport struct {
+	*http.Transport
+	eachWay time.Duration
+}
+
+func (s *slowTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := exchange.Sleep(r.Context(), s.eachWay); err != nil {
+		return nil, err
+	}
+	resp, err := s.Transport.RoundTrip(r)
+	if err == nil && exchange.Sleep(r.Context(), s.eachWay) != nil {
+		_ = resp.Body.Close()
+		return nil, r.Context().Err()
+	}
+	return resp, err
+}
+
+// use gives a client the transport, and a receive window of 500 ms.
+func (s *slowTransport) use(with *setup) {
+	s.Transport = &http.Transport{DialContext: with.client.Dial, DisableKeepAlives: true}
+	with.client.RecvWindow, with.client.Transport = 500*time.Millisecond, s
+}
+
+func TestReadsWorkWhenOrdersAreTooLate(t *testing.T) {
+	for _, eachWay := range []time.Duration{550 * time.Millisecond, 1100 * time.Millisecond, 2900 * time.Millisecond} {
+		withSimulated(t, (&slowTransport{eachWay: eachWay}).use, func(ctx context.Context, t *testing.T, s *simulated) {
+			if _, err := s.client.PlaceOrder(ctx, limitOrder("late")); err == nil {
+				t.Errorf("%s each way: the order was placed", eachWay)
+			}
+			if open, err := s.client.OpenOrders(ctx, symbol); err != nil || len(open) > 0 {
+				t.Errorf("%s each way: open orders %v, %v; want none", eachWay, open, err)
+			}
+		})
+	}
+}
+
+func TestNoStopIsCancelledWhilePingsAreLate(t *testing.T) {
+	network := &slowTransport{eachWay: 550 * time.Millisecond}
+	withSimulated(t, network.use, func(ctx context.Context, t *testing.T, s *simulated) {
+		if err := s.client.Ping(ctx); !errors.Is(err, exchange.ErrTooSlow) {
+			t.Fatalf("ping: %v, want ErrTooSlow", err)
+		}
+		network.eachWay = 0
+		sends := func(kind exchange.OrderType) bool {
+			before := s.requests(http.MethodDelete, ordersPath)
+			_, _ = s.client.CancelOrder(ctx, exchange.OrderRef{Symbol: symbol, ID: 1, Type: kind})
+			return s.requests(http.MethodDelete, ordersPath) > before
+		}
+		if sends(exchange.StopLoss) || sends(exchange.LimitMaker) || !sends(exchange.Limit) {
+			t.Error("want only the cancellation of a plain limit order to be sent")
+		}
+		s.setClock(2 * time.Second) // a wrong clock is no delay
+		if err := s.client.Ping(ctx); err != nil || !sends(exchange.StopLoss) {
+			t.Errorf("ping: %v; want it to succeed, and stops to be cancelled again", err)
+		}
+	})
+}

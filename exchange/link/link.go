@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,6 +44,9 @@ type Link struct {
 	badFrames rate.Sometimes
 
 	outages outages
+
+	readTimes sync.Map    // by path: how long the latest read has waited for its response
+	tooSlow   atomic.Bool // the latest ping has expired on its way
 
 	stats struct{ requests, connections, badFrames atomic.Int64 }
 }

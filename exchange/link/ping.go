@@ -3,6 +3,7 @@ package link
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -16,12 +17,38 @@ const (
 	dialFailureAge = 5 * time.Second
 )
 
-// IgnoreUnknown returns err, or nil if it is the exchange's answer that an order or its symbol does not exist.
-func IgnoreUnknown(err error) error {
-	if errors.Is(err, exchange.ErrUnknownOrder) || errors.Is(err, exchange.ErrUnknownSymbol) {
-		return nil
+// Ping implements exchange.Pinger.Ping. attempt sends the request once, with the receive window of an order.
+func (l *Link) Ping(ctx context.Context, attempt func() (Response, error)) error {
+	clock := l.Clock.Last()
+	err := l.pingError(attempt())
+	if errors.Is(err, exchange.ErrStaleTimestamp) {
+		if _, err = l.Clock.Replace(ctx, clock); err == nil {
+			err = l.pingError(attempt())
+		}
 	}
+	l.tooSlow.Store(errors.Is(err, exchange.ErrTooSlow))
 	return err
+}
+
+// pingError returns what the outcome of a ping means. A rejected timestamp is due to the clock unless the delay explains it.
+func (l *Link) pingError(resp Response, err error) error {
+	switch took := resp.Received.Sub(resp.Sent); {
+	case errors.Is(err, exchange.ErrUnknownOrder), errors.Is(err, exchange.ErrUnknownSymbol):
+		return nil
+	case errors.Is(err, exchange.ErrStaleTimestamp) && took > l.cfg.RecvWindow:
+		return fmt.Errorf("%w for orders, which must arrive within %s", exchange.ErrTooSlow, l.cfg.RecvWindow)
+	default:
+		return err
+	}
+}
+
+// CheckCancel returns an error if an order is a stop, or can be part of an OCO, while pings arrive too late. The
+// cancellation could arrive in time by chance, but the order that replaces the stop probably would not.
+func (l *Link) CheckCancel(ref exchange.OrderRef) error {
+	if l.tooSlow.Load() && (ref.Type.HasStopPrice() || ref.Type == exchange.LimitMaker) {
+		return fmt.Errorf("not sent, %w to replace a stop", exchange.ErrTooSlow)
+	}
+	return nil
 }
 
 // outages has the streams that have lost their connection and have no new one yet, oldest first.

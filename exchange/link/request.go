@@ -26,6 +26,8 @@ const (
 	defaultMaxBody = 16 << 20
 	// responseGrace is how long a response may take, beyond the time for which the request is valid.
 	responseGrace = time.Second
+	// ReadWindow is the receive window of signed reads, Binance's default. They change nothing, so they need no lease.
+	ReadWindow = 5 * time.Second
 )
 
 // Request is an HTTP request to the REST API.
@@ -70,14 +72,25 @@ func MayHaveExecuted(err error, rejected func(error) bool) bool {
 	return errors.As(err, new(*unansweredError)) || rejected(err)
 }
 
-// ResponseTimeout returns how long a request may take until its response starts. After that it is most likely lost.
-// Waiting longer would delay a takeover, or all orders if the request is for the exchange's time.
+// ResponseTimeout returns how long an order or a cancellation may take until its response starts. After that it is most
+// likely lost.
 func (l *Link) ResponseTimeout() time.Duration {
 	return min(ResponseTimeout(l.cfg.RecvWindow), l.cfg.RequestTimeout)
 }
 
 // ResponseTimeout returns how long a response may take for a request with the receive window.
 func ResponseTimeout(recvWindow time.Duration) time.Duration { return 2*recvWindow + responseGrace }
+
+// timeoutOf returns how long a request may take until its response starts. A read gets twice the time that the previous one
+// of its path took, up to ReadWindow and the grace. Always waiting that long for a lost read would delay a takeover, or all
+// orders if the read is for the exchange's time.
+func (l *Link) timeoutOf(r Request) time.Duration {
+	previous, known := l.readTimes.Load(r.Path)
+	if !known || r.Method != http.MethodGet {
+		return l.ResponseTimeout()
+	}
+	return max(l.ResponseTimeout(), min(2*previous.(time.Duration), ReadWindow+responseGrace))
+}
 
 // Do sends a request once and reads the response, whatever its status is. Errors of the network wrap
 // exchange.ErrUnavailable; they are Unanswered if the exchange may have received the request.
@@ -101,11 +114,15 @@ func (l *Link) Do(ctx context.Context, r Request) (Response, error) {
 	req.Header = l.header()
 	maps.Copy(req.Header, r.Header)
 	l.stats.requests.Add(1)
-	sent := l.cfg.Now()
-	timeout := time.AfterFunc(l.ResponseTimeout(), cancel)
+	sent, limit := l.cfg.Now(), l.timeoutOf(r)
+	timeout := time.AfterFunc(limit, cancel)
 	httpResponse, err := l.http.Do(req)
-	if !timeout.Stop() && errors.Is(err, context.Canceled) {
-		err = fmt.Errorf("the exchange did not answer within %s", l.ResponseTimeout())
+	timedOut := !timeout.Stop() && errors.Is(err, context.Canceled)
+	if timedOut {
+		err = fmt.Errorf("the exchange did not answer within %s", limit.Round(100*time.Millisecond))
+	}
+	if r.Method == http.MethodGet && (err == nil || timedOut) {
+		l.readTimes.Store(r.Path, l.cfg.Now().Sub(sent))
 	}
 	if err != nil {
 		err = fmt.Errorf("%s %s: %w", r.Method, r.Path, withoutURL(err))
@@ -161,7 +178,7 @@ func (l *Link) WithDeadline(ctx context.Context, deadline exchange.Micros) (cont
 }
 
 // Window returns the exchange's time, and for how long after it the exchange may accept a request that is signed now: the
-// receive window, which ends at the deadline at the latest. guarded is the symbol whose order the request places or
+// receive window of orders, which ends at the deadline at the latest. guarded is the symbol whose order the request places or
 // cancels, or empty. For such a request, Config.Guard must allow the window.
 func (l *Link) Window(ctx context.Context, clock exchange.ClockEstimate, guarded string, deadline exchange.Micros) (exchange.Micros, time.Duration, error) {
 	now := l.cfg.Now()

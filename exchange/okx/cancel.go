@@ -21,6 +21,9 @@ func (c *Client) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exchan
 }
 
 func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+	if err := c.link.CheckCancel(ref); err != nil {
+		return exchange.Order{}, err
+	}
 	if v, ok := c.assumeOpen(ref); ok {
 		return c.cancelView(ctx, v)
 	}

@@ -14,10 +14,12 @@ var _ exchange.Pinger = (*Client)(nil)
 func (c *Client) Ping(ctx context.Context) error {
 	r := request{endpoint: getTime}
 	if c.cfg.APIKey != "" {
-		r = request{endpoint: getOrder, params: url.Values{"instId": {"BTC-USDT"}, "clOrdId": {exchange.PingOrder}}}
+		r = request{endpoint: getOrder, params: url.Values{"instId": {"BTC-USDT"}, "clOrdId": {exchange.PingOrder}}, probe: true}
 	}
-	_, err := c.send(ctx, r)
-	return link.IgnoreUnknown(err)
+	return c.link.Ping(ctx, func() (link.Response, error) {
+		resp, err := c.attempt(ctx, r)
+		return resp.Response, err
+	})
 }
 
 // PingStreams implements exchange.Pinger.

@@ -25,6 +25,8 @@ type request struct {
 	symbol string     // of the order; empty: the parameter instId
 	// deadline is the latest time of the exchange's clock at which a POST may be executed; 0: none.
 	deadline exchange.Micros
+	// probe reports whether a read expires as soon as an order would.
+	probe bool
 }
 
 func (r request) instrument() string { return cmp.Or(r.symbol, r.params.Get("instId")) }
@@ -93,7 +95,7 @@ func (c *Client) attempt(ctx context.Context, r request) (resp response, err err
 		}
 		s.timestamp = clock.Exchange(c.cfg.Now())
 	}
-	if r.method == http.MethodPost {
+	if r.method == http.MethodPost || r.probe {
 		now, window, err := c.link.Window(ctx, clock, r.symbol, r.deadline)
 		if err != nil {
 			return response{}, err

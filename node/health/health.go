@@ -31,6 +31,8 @@ type Probe struct {
 	Failure string
 	// Every is the pause after a success, and Timeout how long Try may take.
 	Every, Timeout time.Duration
+	// TimeoutAdvice is appended to the text of a timeout. It can be empty.
+	TimeoutAdvice string
 	// Try tries the operation once. Its calls do not overlap.
 	Try func(context.Context) error
 }
@@ -99,7 +101,7 @@ func (m *Monitor) repeat(ctx context.Context, p Probe) {
 // try runs a probe once and records the result. A probe that ignores its context, as a write to a hanging disk does,
 // fails again with each timeout until it returns.
 func (m *Monitor) try(ctx context.Context, p Probe) error {
-	began, late := m.config.Now(), fmt.Errorf("no answer within %s", p.Timeout)
+	began, late := m.config.Now(), fmt.Errorf("no answer within %s%s", p.Timeout, p.TimeoutAdvice)
 	limited, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	result := make(chan error, 1)
@@ -109,7 +111,7 @@ func (m *Monitor) try(ctx context.Context, p Probe) error {
 	for {
 		select {
 		case err := <-result:
-			if err != nil && limited.Err() != nil {
+			if deadline, _ := limited.Deadline(); err != nil && !time.Now().Before(deadline) {
 				err = late
 			}
 			if ctx.Err() == nil && !errors.Is(err, ErrNoResult) {

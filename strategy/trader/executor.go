@@ -4,14 +4,17 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
-// sendTimeout is the default of Config.SendTimeout.
-const sendTimeout = exchange.Second
+// DefaultSendTimeout is the default of Config.SendTimeout.
+const DefaultSendTimeout = time.Second
+
+const sendTimeout = exchange.Micros(DefaultSendTimeout / time.Microsecond)
 
 // executor takes orders from their creation to their end. It does not decide which orders should exist.
 type executor struct {
