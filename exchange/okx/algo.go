@@ -141,12 +141,15 @@ func (a algo) triggeredLeg(children []order) (index int, known bool) {
 // addChildren gives the triggered leg the state of the orders that were placed for it.
 func (a algo) addChildren(v *view, children []order) {
 	v.parts = children
-	placed, open, canceled := decimal.Zero, len(children) == 0, false
+	placed, open, end := decimal.Zero, len(children) == 0, exchange.Expired
 	for _, child := range children {
 		placed = placed.Add(child.OriginalQuantity)
 		v.ExecutedQuantity, v.QuoteQuantity = v.ExecutedQuantity.Add(child.ExecutedQuantity), v.QuoteQuantity.Add(child.QuoteQuantity)
 		v.UpdateTime = max(v.UpdateTime, child.UpdateTime)
-		open, canceled = open || !child.Status.Done(), canceled || child.Status == exchange.Canceled
+		open = open || !child.Status.Done()
+		if child.Status == exchange.Canceled || child.Status == exchange.ExpiredInMatch {
+			end = child.Status
+		}
 	}
 	if v.OriginalQuantity.IsZero() { // its size is an amount of the quote asset
 		v.OriginalQuantity = placed
@@ -158,10 +161,8 @@ func (a algo) addChildren(v *view, children []order) {
 		v.Status = exchange.PartiallyFilled
 	case v.ExecutedQuantity.IsPositive() && !v.ExecutedQuantity.LessThan(v.OriginalQuantity):
 		v.Status = exchange.Filled
-	case canceled:
-		v.Status = exchange.Canceled
 	default:
-		v.Status = exchange.Expired
+		v.Status = end
 	}
 }
 

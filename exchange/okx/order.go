@@ -52,9 +52,12 @@ func parseOrder(w wire.Order) (order, error) {
 	default:
 		p.check(w.State == wire.StateCanceled || w.State == "mmp_canceled", "state", w.State, "that of an order")
 		o.Status = exchange.Canceled
-		if w.CancelSource == wire.CancelPostOnly {
+		switch {
+		case w.CancelSource == wire.CancelSelfTrade:
+			o.Status = exchange.ExpiredInMatch
+		case w.CancelSource == wire.CancelPostOnly:
 			o.Status, o.ExpiryReason = exchange.Expired, "it would have taken liquidity"
-		} else if o.Type == exchange.Market {
+		case o.Type == exchange.Market:
 			o.Status = exchange.Expired
 		}
 	}

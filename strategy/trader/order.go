@@ -126,3 +126,9 @@ func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decima
 	}
 	return r.QuoteAmount
 }
+
+// isDisplaced reports whether self-trade prevention has ended a limit order of the strategy after it had rested. One that
+// ends at once would only meet the same order again.
+func isDisplaced(o *strategy.Order) bool {
+	return o.Status == exchange.ExpiredInMatch && o.Role() == strategy.RoleStrategy && o.Type.HasPrice() && o.UpdateTime-o.Time >= exchange.Second
+}

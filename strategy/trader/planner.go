@@ -217,6 +217,13 @@ func (pl *planner) revokeBuys() {
 
 // orderEnded continues with a position after one of its orders has ended. It reports whether the order was replaced.
 func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool) {
+	if !pl.retryOrders && isDisplaced(ended) && p.Exit == "" && p.End == 0 { // strategies ask again by themselves
+		if ended.Side == exchange.Sell {
+			ended.Replace = true
+		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, request(ended)) == nil {
+			return true
+		}
+	}
 	if p.Held.LessThan(p.onOrder(nil)) { // a late order has sold the same coins, or a commission was paid with them
 		for i := range p.Orders {
 			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling {

@@ -54,6 +54,9 @@ const AtMarket = "-1"
 // SourceStop is the source of an order that a stop-loss or take-profit has placed.
 const SourceStop = "7"
 
+// CancelSelfTrade is the cancelSource of an order that would have traded with another one of the account.
+const CancelSelfTrade = "32"
+
 // CancelPostOnly is the cancelSource of a post-only order that would have taken liquidity.
 const CancelPostOnly = "31"
 

@@ -133,7 +133,7 @@ func cancelSource(o sim.Order) string {
 	case o.Status == exchange.Canceled:
 		return "1"
 	case o.Status == exchange.ExpiredInMatch:
-		return "32"
+		return wire.CancelSelfTrade
 	case o.Status != exchange.Expired:
 		return ""
 	default:
