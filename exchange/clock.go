@@ -19,9 +19,10 @@ type ClockSample struct {
 // ClockEstimate estimates the exchange's clock from the local clock, with a maximum
 // error. It uses monotonic readings, so changes of the local wall clock do not affect it.
 type ClockEstimate struct {
-	local    time.Time // time of the measurement
-	server   time.Time // the exchange's clock at that time
-	maxError time.Duration
+	local     time.Time // time of the measurement
+	server    time.Time // the exchange's clock at that time
+	maxError  time.Duration
+	roundTrip time.Duration
 }
 
 // EstimateClock returns the estimate with the smallest error among the samples, or the
@@ -32,7 +33,7 @@ func EstimateClock(samples ...ClockSample) ClockEstimate {
 		roundTrip := s.Received.Sub(s.Sent)
 		maxError := roundTrip/2 + s.Resolution/2 + maxDrift(roundTrip)
 		if best.IsZero() || maxError < best.maxError {
-			best = ClockEstimate{local: s.Sent.Add(roundTrip / 2), server: s.Server.Add(s.Resolution / 2), maxError: maxError}
+			best = ClockEstimate{local: s.Sent.Add(roundTrip / 2), server: s.Server.Add(s.Resolution / 2), maxError: maxError, roundTrip: roundTrip}
 		}
 	}
 	return best
@@ -55,6 +56,9 @@ func (e ClockEstimate) Exchange(local time.Time) time.Time {
 func (e ClockEstimate) MaxError(local time.Time) time.Duration {
 	return e.maxError + maxDrift(e.Age(local))
 }
+
+// RoundTrip returns how long the request took on which the estimate rests.
+func (e ClockEstimate) RoundTrip() time.Duration { return e.roundTrip }
 
 // Age returns the time between the measurement and the local time.
 func (e ClockEstimate) Age(local time.Time) time.Duration { return local.Sub(e.local) }

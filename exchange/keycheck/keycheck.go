@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -44,6 +45,7 @@ const (
 	RestrictedLocation = "restricted-location"
 	PassphraseInvalid  = "passphrase-invalid"
 	KeyExpires         = "key-expires"
+	CoinsInEarn        = "coins-in-earn"
 )
 
 const (
@@ -95,6 +97,8 @@ type Client interface {
 type Options struct {
 	// AllowWithdrawals accepts a key that may withdraw, with a warning.
 	AllowWithdrawals bool
+	// WarnOfEarn adds a warning if the account has coins in Binance Earn. Nodes report only those that a position lacks.
+	WarnOfEarn bool
 	// Rights are those of an earlier check. They are used if the exchange does not return the rights.
 	Rights *exchange.KeyRights
 	// Now returns the local time; nil: time.Now.
@@ -135,6 +139,9 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 		r.checkRights(*r.Rights, o.AllowWithdrawals, now)
 	}
 	r.checkAccount()
+	if o.WarnOfEarn {
+		r.checkEarn()
+	}
 	r.checkClock(client.Clock(), now)
 	return r, nil
 }
@@ -194,6 +201,18 @@ func (r *Report) checkAccount() {
 	}
 	if !slices.ContainsFunc(r.Account.Balances, func(b exchange.Balance) bool { return b.Free.Add(b.Locked).IsPositive() }) {
 		r.add(Notice, AccountEmpty, "The account is empty: deposit money before you start trading.")
+	}
+}
+
+func (r *Report) checkEarn() {
+	var assets []string
+	for _, b := range r.Account.Balances {
+		if asset, ok := b.EarnAsset(); ok && b.Free.Add(b.Locked).IsPositive() {
+			assets = append(assets, asset)
+		}
+	}
+	if len(assets) > 0 {
+		r.add(Warning, CoinsInEarn, "The account has %s in Binance Earn, where no order can use them: turn off Auto-Subscribe for all assets that you trade.", strings.Join(assets, ", "))
 	}
 }
 

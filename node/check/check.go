@@ -61,6 +61,8 @@ type Checker struct {
 	traders Traders
 	log     *slog.Logger
 
+	earlierFees sync.Map // by asset
+
 	mu     sync.Mutex      // guards what follows
 	report *audit.Report   // the latest of any node; never changed
 	peers  map[string]peer // by name

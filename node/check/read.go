@@ -43,6 +43,9 @@ func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, error) {
 		return nil, err
 	}
 	if r.Account != nil {
+		if err := c.readFees(ctx, r); err != nil {
+			return nil, err
+		}
 		if err := c.readShared(ctx, r); err != nil {
 			return nil, err
 		}

@@ -34,7 +34,7 @@ func (h bookHost) Balance(ctx context.Context) (free, missing decimal.Decimal, e
 		return free, missing, err
 	}
 	asset := h.market.Symbol.BaseAsset
-	missing = held[asset]
+	missing = held[asset].Sub(exchange.InEarn(account.Balances, asset))
 	for _, b := range account.Balances {
 		if b.Asset == asset {
 			free, missing = b.Free, missing.Sub(b.Free).Sub(b.Locked)

@@ -17,12 +17,18 @@ func checkCoins(r *Reading) (found []Finding) {
 			continue
 		}
 		missing := held[asset].Sub(r.Account.Total(asset))
+		if missing.Sign() > 0 { // fees never make coins available to other orders
+			missing = decimal.Max(decimal.Zero, missing.Sub(r.Fees[asset]))
+		}
 		f := Finding{
 			Kind: Coins, Key: fmt.Sprint("coins ", m.Rules.Name, " ", b.Settings.Book), Symbol: m.Rules.Name, Book: b.Settings.Book, Number: AllPositions,
 			Harmless: !b.hasExits(), Asset: asset,
 		}
-		switch {
-		case m.Rules.FloorQuantity(missing).Sign() > 0:
+		switch short := m.Rules.FloorQuantity(missing).Sign() > 0; {
+		case short && exchange.InEarn(r.Account.Balances, asset).Sign() > 0:
+			f.Reason, f.Amount = fmt.Sprintf("the spot wallet has less %s than the strategies hold, and orders cannot sell the %[1]s in Binance Earn", asset), missing.Neg()
+			f.Advice = "Redeem it and turn off Auto-Subscribe; the positions stay open meanwhile"
+		case short:
 			f.Reason, f.Amount = fmt.Sprintf("the account has less %s than the strategies hold", asset), missing.Neg()
 			f.Advice = "If it was sold, withdrawn or used for fees, buy it back or close the positions; 'hedgehog balance' shows both amounts"
 		case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0:
@@ -34,6 +40,18 @@ func checkCoins(r *Reading) (found []Finding) {
 		found = append(found, f)
 	}
 	return found
+}
+
+// HeldSince returns when the oldest position that holds an asset got its first coins, or 0 if there is none.
+func (r *Reading) HeldSince(asset string) (since exchange.Micros) {
+	for m, b := range r.books() {
+		for _, p := range b.Positions {
+			if m.Rules.BaseAsset == asset && p.Held.Sign() > 0 && (since == 0 || p.Since < since) {
+				since = p.Since
+			}
+		}
+	}
+	return since
 }
 
 // leastHeld returns the least that the books can have held of each asset when the balances were read: the lower of their

@@ -6,9 +6,11 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cluster/lease"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
 	"hedgehog/exchange/keycheck"
@@ -22,7 +24,7 @@ func checkKeyCommand() *cli.Command {
 		Description: "It checks what the API key may do, whether it is restricted to IP addresses, the account, and\n" +
 			"this machine's clock. It places no orders. Set the API key as for a node: HEDGEHOG_API_KEY and\n" +
 			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
-			"starts, and every hour.\n\n" +
+			"starts, and every hour. The command also shows the round trip, and warns of Binance Earn.\n\n" +
 			"The exit code is 1 if the key must not or cannot trade. Binance's demo mode and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
@@ -45,6 +47,8 @@ type keyReport struct {
 	AccountID string              `json:"account_id,omitempty"`
 	Rights    *exchange.KeyRights `json:"rights,omitempty"` // nil: unknown
 	Findings  []keycheck.Finding  `json:"findings"`
+	// RoundTrip is that of the fastest of three requests; 0: not measured.
+	RoundTrip exchange.Micros `json:"round_trip_us,omitempty"`
 }
 
 func runCheckKey(c *cli.Context) error {
@@ -61,13 +65,13 @@ func runCheckKey(c *cli.Context) error {
 		return err
 	}
 	defer client.Close()
-	checked, err := keycheck.Check(c.Context, client, keycheck.Options{AllowWithdrawals: c.Bool("allow-withdrawals")})
+	checked, err := keycheck.Check(c.Context, client, keycheck.Options{AllowWithdrawals: c.Bool("allow-withdrawals"), WarnOfEarn: true})
 	if err != nil {
 		return err
 	}
 	report := keyReport{
 		Exchange: c.String("exchange"), MayTrade: checked.MayTrade(), Rights: checked.Rights,
-		Findings: append([]keycheck.Finding{}, checked.Findings...),
+		Findings: append([]keycheck.Finding{}, checked.Findings...), RoundTrip: exchange.Micros(client.Clock().RoundTrip().Microseconds()),
 	}
 	if checked.Account != nil {
 		report.AccountID = checked.Account.ID
@@ -89,11 +93,28 @@ func (r keyReport) print(w io.Writer) {
 	if r.Rights != nil {
 		command.Row(w, "the key may", rightsText(*r.Rights))
 	}
+	if r.RoundTrip > 0 {
+		command.Row(w, "round trip", roundTripText(time.Duration(r.RoundTrip)*time.Microsecond))
+	}
 	for _, f := range r.Findings {
 		command.Row(w, f.Severity, f.Text)
 	}
 	if len(r.Findings) == 0 {
 		command.Row(w, "result", "no problems found")
+	}
+}
+
+// roundTripText returns a round trip with the profile that it needs. An order has the receive window for one way, so this
+// leaves half of the window for slower requests.
+func roundTripText(d time.Duration) string {
+	text := fmt.Sprintf("%d ms", max(1, d.Milliseconds()))
+	switch {
+	case d > lease.WAN().RecvWindow:
+		return text + "; orders may arrive too late with any profile: use a machine closer to the exchange"
+	case d > lease.LAN().RecvWindow:
+		return text + "; use the profile wan, or orders may arrive too late"
+	default:
+		return text
 	}
 }
 

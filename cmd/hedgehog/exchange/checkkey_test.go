@@ -2,6 +2,7 @@ package exchange_test
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -9,6 +10,8 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 )
+
+var roundTrip = regexp.MustCompile(`(round trip +|"round_trip_us": ?)[1-9]\d*( ms.*)?`)
 
 func TestCheckKey(t *testing.T) {
 	for _, test := range []struct {
@@ -41,7 +44,8 @@ func TestCheckKey(t *testing.T) {
 			if r.Code != test.code || r.Stderr != wantError {
 				t.Errorf("exit code %d, errors %q, want %d, %q", r.Code, r.Stderr, test.code, wantError)
 			}
-			commandtest.CheckGolden(t, test.golden, strings.ReplaceAll(r.Stdout, address, "http://127.0.0.1:9090"))
+			output := roundTrip.ReplaceAllString(r.Stdout, "${1}TIME")
+			commandtest.CheckGolden(t, test.golden, strings.ReplaceAll(output, address, "http://127.0.0.1:9090"))
 		})
 	}
 }
