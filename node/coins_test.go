@@ -108,12 +108,12 @@ func TestCoinsInEarnAreSoldOnceTheyAreRedeemed(t *testing.T) {
 		c.order(exchange.Buy, "XRPUSDT", 100)
 		c.node.mustChange(t, "XRPUSDT", api.Change{Book: "manual", Trading: []byte(`{"trailing_stop":"0.05"}`)})
 		c.route.subscribed.Store(true)
-		c.trade(25, 0.4e8)
+		c.trade(35, 0.4e8)
 		if text := c.problem(); !strings.Contains(text, "Earn") || c.free("XRP").LessThan(decimal.New(199, 0)) {
 			t.Errorf("problem %q with %s XRP, want one that names Earn, and all coins", text, c.free("XRP"))
 		}
 		c.route.subscribed.Store(false)
-		c.trade(15, 0.4e8)
+		c.trade(35, 0.4e8)
 		if text := c.problem(); text != "" || c.free("XRP").GreaterThan(decimal.New(1, 0)) {
 			t.Errorf("problem %q with %s XRP after the redemption, want neither", text, c.free("XRP"))
 		}
@@ -135,7 +135,7 @@ func TestOnlyFeesSinceThePurchaseExplainMissingBNB(t *testing.T) {
 			}
 		}
 		c.node.mustChange(t, "BNBUSDT", api.Change{Book: "manual", Trading: []byte(`{"max_age":"1s"}`)})
-		c.trade(10, 0.5e8)
+		c.trade(20, 0.5e8)
 		if left := c.free("BNB"); left.GreaterThan(decimal.New(1, -2)) {
 			t.Fatalf("the exit has left %s BNB", left)
 		}
@@ -146,7 +146,7 @@ func TestOnlyFeesSinceThePurchaseExplainMissingBNB(t *testing.T) {
 		if _, err := c.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: sale}); err != nil {
 			t.Fatal(err)
 		}
-		if c.trade(20, 0.5e8); c.problem() == "" {
+		if c.trade(35, 0.5e8); c.problem() == "" {
 			t.Error("earlier fees hide the sale of 0.04 BNB")
 		}
 	})
