@@ -54,6 +54,9 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"520b5db", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
 	{"520b5db", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 8:", "the command version is now 8"},
 	{"ba533b9", "n2 POST /propose", "knows versions up to 7:", "knows versions up to 8:", "the command version is now 8"},
+	{"95bd857", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
+	{"520b5db", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
+	{"ba533b9", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 }
 
 const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`

@@ -109,8 +109,8 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 			q.until = min(q.until, e.partialUntil(o))
 		}
 	}
-	if p.HasStop(e.Exits) {
-		q.downTo(p.HighestStop(e.Exits))
+	if e.TrailingStop.Sign() > 0 {
+		q.downTo(e.TrailingStopPrice(p.High))
 	}
 	if e.tracksHigh() {
 		q.highest = q.highest.Min(q.scale.Units(q.scale.Floor(p.High))) // that of a fill can have more places
@@ -123,12 +123,14 @@ func (e exitRules) narrow(q *skipRange, p *position) {
 	}
 }
 
-// narrowToStops narrows q to the trades at which planner.protect changes nothing.
+// narrowToStops narrows q to the trades above the stop-loss at which planner.protect changes nothing.
 func (e exitRules) narrowToStops(q *skipRange, p *position) {
 	if !p.HasStopLoss(e.Exits) {
 		return
 	}
-	if stop := e.stopPrice(p); e.belowBand(stop) {
+	stop := p.StopLoss(e.Exits)
+	q.downTo(stop)
+	if stop = e.symbol.FloorPrice(stop); e.belowBand(stop) {
 		q.downTo(stop.DivRound(e.symbol.Filters.AskMultiplierDown, 2*exchange.UnitPlaces)) // there it fits
 	}
 	if p.filling(e.now) {
