@@ -236,6 +236,7 @@ func TestShutdownAndRemove(t *testing.T) {
 // held returns a position that has bought 1413 XRP and sells them, while a node watches the price.
 func held(book string, number int64) *api.Position {
 	buy := commandtest.NewOrder(7, exchange.Buy, exchange.Filled, "0.0014", "1413", "1413")
+	buy.QuoteQuantity = buy.Price.Mul(buy.ExecutedQuantity)
 	sell := commandtest.NewOrder(8, exchange.Sell, exchange.PartiallyFilled, "0.00141695", "1413", "400")
 	return &api.Position{Protection: &strategy.Protection{State: strategy.ProtectedByNode}, Position: strategy.Position{
 		Symbol: "XRPETH", Book: book, Number: number, Start: commandtest.Noon, Since: commandtest.Noon,
