@@ -60,6 +60,9 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	}
 	t.Cleanup(r.stopAll)
 	r.waitForNodes(len(r.nodes))
+	if p.nodes == 3 {
+		r.waitForVoters("n1", "n2", "n3")
+	}
 	userSends("PATCH /symbols/XRPUSDT", `{"streaming":true}`)(r)
 	waitForStream(t, r.nodes["n1"])
 	time.Sleep(2 * time.Second) // for a price
