@@ -93,6 +93,9 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 		}
 		return fmt.Sprintf("%s %s of %s are in use, and the order needs %s: to allow more, use 'hedgehog basket start' with --budget", r.Used, r.Asset, r.Limit, r.Needed)
 	case RefusedPriceAge:
+		if r.Asset != "" {
+			return fmt.Sprintf("the loss limits lack a current price of %s: nothing is bought with %s until a node has reported one", r.Symbol, r.Asset)
+		}
 		return fmt.Sprintf("the last price of %s is %s old and the limit is %s", r.Symbol, Duration(r.Age), Duration(r.MaxAge))
 	case RefusedDistance:
 		return fmt.Sprintf("the order's price of %s is too far from the last price of %s: the limit is %s %%", r.Price, r.LastPrice, r.Limit.Shift(2))

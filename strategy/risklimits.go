@@ -131,3 +131,6 @@ func (m Money) Label() string {
 		return "NO ACCOUNT"
 	}
 }
+
+// LimitsLosses reports whether there is a loss limit.
+func (l AssetLimits) LimitsLosses() bool { return l.DailyLoss.Sign() > 0 || l.Drawdown.Sign() > 0 }

@@ -7,6 +7,9 @@
 // An Orders publishes the updates of the account's orders on ORDERS:<SYMBOL>. The node runs
 // a single one, because the exchange has one order stream per account.
 //
+// A Price has the latest price of a symbol and its age, for traders, limits, signals and the
+// status. While the stream is quiet or broken, the node's Poller keeps it current.
+//
 // Before it: the exchange client (package exchange/binance, or exchange/sim) calls the
 // Streamer for each trade of the symbol. After it: package bus delivers the trade to the
 // trader, and the history to the collector and the aggregator.

@@ -1,10 +1,6 @@
 package streamer
 
-import (
-	"sync/atomic"
-
-	"hedgehog/exchange"
-)
+import "sync/atomic"
 
 // Stats are the counters of a Streamer since New.
 type Stats struct {
@@ -28,13 +24,8 @@ func (s *Streamer) Stats() Stats {
 	}
 }
 
-// LastTrade returns the last trade that the stream delivered, nil before the first. It is safe for
-// concurrent use.
-func (s *Streamer) LastTrade() *exchange.TradeEvent { return s.stats.latest.Load() }
-
 // stats are the counters behind Stats. They are written by Run and read by any
 // goroutine.
 type stats struct {
 	last, published, backfilled, missing, gaps, connections atomic.Int64
-	latest                                                  atomic.Pointer[exchange.TradeEvent]
 }

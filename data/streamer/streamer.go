@@ -127,7 +127,6 @@ func (s liveSink) Trade(ctx context.Context, t *exchange.TradeEvent) error {
 	if s.config.OnTrade != nil {
 		s.config.OnTrade(t)
 	}
-	s.stats.latest.Store(t)
 	s.queue.Trade(t)
 	return s.events.Publish(ctx, t)
 }

@@ -66,8 +66,12 @@ type SymbolStatus struct {
 	TradesBackfilled int64 `json:"trades_backfilled"`
 	TradesMissing    int64 `json:"trades_missing"` // trades in gaps that could not be filled
 	OpenPositions    int   `json:"open_positions"`
-	// Price of the latest published trade. Missing before the first.
+	// Price of the latest trade, from the stream or polled. Missing until one is known.
 	LastPrice *decimal.Decimal `json:"last_price,omitempty"`
+	// When last_price was last known to be current.
+	PriceTimeUS exchange.Micros `json:"price_time_us,omitempty"`
+	// Since when the stream has been missing trades, or no price could be read. Missing otherwise.
+	SilentSinceUS exchange.Micros `json:"silent_since_us,omitempty"`
 	// Quantity that the open positions hold, in the base asset. invested is its cost in the quote asset. Both are 0
 	// if no trader runs.
 	Held     decimal.Decimal `json:"held"`

@@ -48,10 +48,10 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		s.StreamConnected = stats.Connections > 0
 		s.LastTradeID, s.TradesPublished = stats.LastID, stats.Published
 		s.TradesBackfilled, s.TradesMissing = stats.Backfilled, stats.Missing
-		if latest := streamer.LastTrade(); latest != nil {
-			price := latest.Price.Decimal()
-			s.LastPrice = &price
-		}
+		s.SilentSinceUS = v.price.SilentSince(r.exchangeTime())
+	}
+	if q := v.price.Quote(); q.Price > 0 && len(s.Parts) > 0 {
+		s.LastPrice, s.PriceTimeUS = new(q.Price.Decimal()), q.Time
 	}
 	if books.Recovering {
 		addError("trading begins about a minute after the cluster was recovered, in case the former one still trades")

@@ -16,11 +16,12 @@ import (
 const aggregatorQueue = 128
 
 func (r *Runner) streamPart(symbol string) *part {
-	arrivals := r.metrics.Arrivals()
+	v, arrivals := r.view(symbol), r.metrics.Arrivals()
 	s := streamer.New(streamer.Config{
 		Symbol: symbol,
 		OnTrade: func(t *exchange.TradeEvent) {
 			arrivals.Add(t, r.client.Clock())
+			v.price.Streamed(r.exchangeTime(), t)
 			r.symbols.Traded(symbol, t.TradeTime)
 		},
 		OnConnected: func() { r.takeovers.resumed(symbol, r.config.Now()) },
@@ -28,12 +29,13 @@ func (r *Runner) streamPart(symbol string) *part {
 		OnIDReset:   func(ctx context.Context, newest int64) error { return r.idsRestarted(ctx, symbol, newest) },
 		MaxBackfill: r.config.MaxBackfill,
 	}, r.client, r.bus, r.log)
-	v := r.view(symbol)
+	v.price.Reset()
 	v.streamer.Store(s)
 	v.arrivals.Store(arrivals)
 	return &part{name: partStream, run: s.Run, release: func() {
 		v.streamer.Store(nil)
 		v.arrivals.Store(nil)
+		v.price.Reset()
 	}}
 }
 

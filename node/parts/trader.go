@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-
-	"hedgehog/exchange"
 )
 
 // tradePart returns a part that trades a book under an epoch while the lease covers it.
@@ -42,12 +40,4 @@ func (r *Runner) Traded() []string {
 	}
 	slices.Sort(traded)
 	return traded
-}
-
-// LastTrade returns the latest streamed trade of a symbol, or nil.
-func (r *Runner) LastTrade(symbol string) *exchange.TradeEvent {
-	if s := r.view(symbol).streamer.Load(); s != nil {
-		return s.LastTrade()
-	}
-	return nil
 }

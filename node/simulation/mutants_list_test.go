@@ -297,9 +297,9 @@ var lastingMutants = mutanttest.Mutants{
 		`if report != before && report.Has(audit.Orders, symbol, book) {`,
 		`if report != before && report.Has(audit.Orders, symbol, book) && !MUTANT {`}},
 	"lasting: exits wait for trades": {{"node/trading/price.go",
-		`t.book.Quote(now, price.Time, price.Value)`,
+		`t.book.Quote(now, q.Time, q.Price)`,
 		`if !MUTANT {
-		t.book.Quote(now, price.Time, price.Value)
+		t.book.Quote(now, q.Time, q.Price)
 	}`}},
 	"lasting: locked coins are not reported": {
 		{"strategy/audit/coins.go",

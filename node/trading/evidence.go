@@ -18,8 +18,8 @@ func (e Evidence) Watches() map[string]audit.Watch {
 	for _, symbol := range e.Markets.Traded() {
 		w := audit.Watch{Answered: make(map[string]exchange.Micros), Unverified: e.Books.view(symbol).verifiedIn.Load() != generation}
 		w.Halted, _ = e.Books.node.Symbols.Halted(symbol)
-		if latest := e.Markets.LastTrade(symbol); latest != nil {
-			w.Trade = audit.Price{Value: latest.Price, Time: latest.TradeTime}
+		if q := e.Markets.Quote(symbol); !q.Polled { // the check requests its own prices
+			w.Trade = audit.Price{Value: q.Price, Time: q.Time}
 		}
 		for _, t := range e.Books.view(symbol).running() {
 			w.Answered[t.Status().Book] = t.Answered()
@@ -40,8 +40,8 @@ func (e Evidence) Observe(watches map[string]audit.Watch) {
 	}
 }
 
-// Prompt has all traders answer, and passes them what is new in a report since the one before. Those whose orders differ
-// compare them with the exchange, so nobody has to know that a stream is down.
+// Prompt has all traders answer, and passes them their prices and what is new in a report since the one before. Those
+// whose orders differ compare them with the exchange, so nobody has to know that a stream is down.
 func (e Evidence) Prompt(report, before *audit.Report) {
 	for _, symbol := range e.Markets.Traded() {
 		for _, t := range e.Books.view(symbol).running() {
@@ -52,7 +52,7 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if before.Has(audit.Coins, symbol, book) && !report.Has(audit.Coins, symbol, book) {
 				t.CoinsFreed()
 			}
-			t.Prompt(report.Prices[symbol])
+			t.Prompt(e.Markets.Quote(symbol))
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"hedgehog/cluster"
@@ -13,6 +14,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 // marksPause is the time between two reports of prices and balances. The limits of losses see the
@@ -33,13 +35,16 @@ func NewRisk(books *Books, markets Markets) *Risk {
 }
 
 // ReportMarks reports the latest prices of the symbols that this node trades until ctx ends. One node also
-// reports the balances of the account.
+// reports the balances of the account, and the prices that no other node reports.
 func (r *Risk) ReportMarks(ctx context.Context) error {
+	var urgent sync.WaitGroup
+	defer urgent.Wait()
+	urgent.Go(func() { r.reportAwaited(ctx) })
 	for {
 		if err := exchange.Sleep(ctx, marksPause); err != nil {
 			return err
 		}
-		marks := replicated.MarksChange{Node: r.node.Member.Name(), Time: r.node.exchangeTime(), Prices: r.tradedPrices()}
+		marks := replicated.MarksChange{Node: r.node.Member.Name(), Prices: make(map[string]decimal.Decimal)}
 		if r.node.MayTrade && r.AccountReader() == r.node.Member.Name() {
 			var unread, unpriced error
 			marks.Balances, marks.Held, unread = r.balances(ctx)
@@ -49,10 +54,12 @@ func (r *Risk) ReportMarks(ctx context.Context) error {
 			if !r.node.Member.Version().Before(strategy.V03) {
 				marks.FeePrices, unpriced = r.feePrices(ctx)
 			}
-			if err := errors.Join(unread, unpriced); err != nil {
-				r.node.Log.Debug("balances not read", "error", err)
+			if err := errors.Join(unread, unpriced, r.addUnreported(ctx, marks.Prices)); err != nil {
+				r.node.Log.Debug("balances or prices not read", "error", err)
 			}
 		}
+		marks.Time = r.node.exchangeTime()
+		maps.Copy(marks.Prices, r.tradedPrices())
 		if len(marks.Prices) > 0 || len(marks.Balances) > 0 {
 			if _, err := r.node.Member.Propose(ctx, replicated.Command{Marks: &marks}); err != nil && ctx.Err() == nil {
 				r.node.Log.Warn("prices and balances not reported", "error", err)
@@ -85,15 +92,72 @@ func (r *Risk) ReportHeld(ctx context.Context, symbol string) error {
 	return nil
 }
 
-// tradedPrices returns the latest prices of the symbols with a trader on this node.
+// reportAwaited reports prices as soon as a signal waits for them, until ctx ends. If that fails, the regular report follows.
+func (r *Risk) reportAwaited(ctx context.Context) {
+	for {
+		changed := r.node.Member.Changed()
+		awaited, err := r.node.DB.Replicated.AwaitedPrices(ctx)
+		if len(awaited) > 0 {
+			marks := replicated.MarksChange{Node: r.node.Member.Name(), Time: r.node.exchangeTime(), Prices: r.tradedPrices()}
+			maps.DeleteFunc(marks.Prices, func(symbol string, _ decimal.Decimal) bool { return !slices.Contains(awaited, symbol) })
+			if len(marks.Prices) > 0 {
+				_, err = r.node.Member.Propose(ctx, replicated.Command{Marks: &marks})
+			}
+		}
+		if err != nil && ctx.Err() == nil {
+			r.node.Log.Warn("prices for a signal not reported", "error", err)
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// tradedPrices returns the current prices of the symbols with a trader on this node. A halted symbol keeps its last price.
 func (r *Risk) tradedPrices() map[string]decimal.Decimal {
-	prices := make(map[string]decimal.Decimal)
+	prices, now := make(map[string]decimal.Decimal), r.node.exchangeTime()
 	for _, symbol := range r.markets.Traded() {
-		if latest := r.markets.LastTrade(symbol); latest != nil {
-			prices[symbol] = latest.Price.Decimal()
+		if q := r.markets.Quote(symbol); q.Current(now) || q.Price > 0 && r.halted(symbol) {
+			prices[symbol] = q.Price.Decimal()
 		}
 	}
 	return prices
+}
+
+func (r *Risk) halted(symbol string) bool {
+	reason, _ := r.node.Symbols.Halted(symbol)
+	return reason != ""
+}
+
+// addUnreported adds the prices that loss limits are about to lack, such as those of delisted symbols and of symbols without a node.
+func (r *Risk) addUnreported(ctx context.Context, prices map[string]decimal.Decimal) error {
+	safety, err := r.node.DB.Replicated.RiskState(ctx)
+	if err != nil || len(safety.Limits.Assets) == 0 || r.node.Member.Version().Before(strategy.V06) {
+		return err
+	}
+	symbols, err := r.node.DB.Replicated.SymbolRisks(ctx)
+	now := r.node.exchangeTime()
+	maps.DeleteFunc(symbols, func(_ string, s *risk.Symbol) bool {
+		return !s.NeedsPrice() || now-s.Priced < risk.MaxPriceAge/2 || !safety.Limits.Assets[s.Asset].LimitsLosses()
+	})
+	if len(symbols) == 0 {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, marksPause/2)
+	defer cancel()
+	listed, err := r.node.Client.Prices(ctx)
+	for symbol, s := range symbols {
+		price := listed[symbol]
+		if price.IsZero() && r.halted(symbol) {
+			price = s.Value().DivRound(s.Held, exchange.MaxPlaces)
+		}
+		if price.Sign() > 0 {
+			prices[symbol] = price
+		}
+	}
+	return err
 }
 
 // AccountReader returns the node that reads the account for the whole cluster. It owns a symbol, so it has an

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"hedgehog/data/bus"
+	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/node/member"
 	"hedgehog/node/metrics"
@@ -51,6 +52,6 @@ func (n *Node) exchangeTime() exchange.Micros {
 type Markets interface {
 	// Traded returns the symbols for whose books Books.Trade runs, sorted.
 	Traded() []string
-	// LastTrade returns the latest streamed trade of a symbol, or nil.
-	LastTrade(symbol string) *exchange.TradeEvent
+	// Quote returns the latest price of a symbol.
+	Quote(symbol string) streamer.Quote
 }

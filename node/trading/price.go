@@ -2,17 +2,15 @@ package trading
 
 import (
 	"context"
-	"time"
 
+	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/audit"
 )
 
-// Prompt has the Trader answer, and passes it a price that was requested from the exchange; zero: none. It is safe for
-// concurrent use and does not block.
-func (t *Trader) Prompt(price audit.Price) {
-	t.prompt.Store(&price)
+// Prompt has the Trader answer, and passes it the symbol's latest price. It is safe for concurrent use and does not block.
+func (t *Trader) Prompt(q streamer.Quote) {
+	t.prompt.Store(&q)
 	t.signal()
 }
 
@@ -31,41 +29,37 @@ func (t *Trader) answer() {
 		t.book.CoinsFreed(t.options.Now())
 		t.perform()
 	}
-	price := t.prompt.Swap(nil)
-	if price == nil {
+	q := t.prompt.Swap(nil)
+	if q == nil {
 		return
 	}
 	now := t.options.Now()
-	t.book.Quote(now, price.Time, price.Value)
+	if q.Current(now) {
+		t.takeQuote(now, q)
+	}
 	t.perform()
 	if t.book.HasPrice() {
 		t.answered.Store(int64(now))
 	}
 }
 
-// firstTradeTimeout is how long positions wait for a trade before the latest price is read. Some symbols have none for
-// hours.
-const firstTradeTimeout = 1900 * time.Millisecond
-
-// loadPrice gets the latest price if the book needs it.
-func (t *Trader) loadPrice() {
-	if t.ending || !t.book.NeedsPrice() {
-		return
+// takeQuote passes the book a price that it has not got from the stream.
+func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
+	// Some symbols have no trade for hours. A purchase has to wait until the time of the last one is known.
+	if q.Missed || t.book.NeedsPrice() && (q.Traded != 0 || len(t.book.Positions()) > 0) {
+		t.book.SetPrice(now, q.Traded, q.Price)
 	}
-	symbol := t.book.Market().Symbol.Name
-	t.call(func(ctx context.Context) func() {
-		candles, err := t.exchange.Candles(ctx, symbol, 1, 1)
-		if err != nil {
-			return t.retryLater(ctx, err, "price not read, trying again", t.loadPrice)
+	if q.Polled {
+		t.book.Quote(now, q.Time, q.Price)
+	}
+	if q.Missed {
+		if q.Traded != t.missed {
+			t.missed, t.highs.wanted = q.Traded, true
 		}
-		return func() {
-			for _, c := range candles {
-				if price, ok := exchange.UnitsOf(c.Close); ok {
-					t.book.SetPrice(t.options.Now(), c.StartTime, price)
-				}
-			}
+		if t.book.MissedTrades(now, q.Traded) {
+			t.loadCandles()
 		}
-	})
+	}
 }
 
 // awaitRules reads the symbol's rules again if the book needs that before new settings replace its exits. If they cannot

@@ -360,8 +360,7 @@ func TestNewOwnerOfAQuietSymbolSellsWithoutATrade(t *testing.T) {
 		s := strategy.DefaultSettings("naive")
 		s.Status, f.conditions.Halt = strategy.On, strategy.HaltSell
 		f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		f.poll("0.39", false)
 		if p := f.log.last(t); p.End == 0 || p.Exit != strategy.ExitHalt {
 			t.Errorf("the position was not sold: %+v", p)
 		}

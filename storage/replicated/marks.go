@@ -83,6 +83,9 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			continue
 		}
 		assets[s.Asset].Mark(s, m.Prices[symbol])
+		if !rules.Version.Before(strategy.V06) {
+			s.Priced = m.Time
+		}
 		changed[s.Asset] = true
 		if err := PutRisk(ctx, tx, "symbol", symbol, s); err != nil {
 			return Result{}, err

@@ -205,6 +205,9 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 	if err := beginAsset(ctx, tx, assets, totals.Asset); err != nil {
 		return err
 	}
+	if err := c.checkPrices(ctx, tx, &rules, s); err != nil {
+		return err
+	}
 	r.Refused = rules.Apply(&c.Step, stored, totals, s, assets)
 	if hasPlaces {
 		remainders := !rules.Version.Before(strategy.V05Risk)
@@ -220,6 +223,32 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 		return err
 	}
 	return PutRisk(ctx, tx, "asset", totals.Asset, assets[totals.Asset])
+}
+
+// checkPrices records the age of the step's price in s, and sets rules.Unpriced.
+func (c *StepChange) checkPrices(ctx context.Context, tx sqlite.Tx, rules *risk.Rules, s *risk.Symbol) error {
+	if rules.Version.Before(strategy.V06) {
+		return nil
+	}
+	if s.Priced = max(s.Priced, c.PriceTime); !s.NeedsPrice() {
+		s.Priced = c.Time // new coins have until the next report
+	}
+	if len(c.Orders) == 0 || !rules.Limits.Assets[c.Totals.Asset].LimitsLosses() {
+		return nil
+	}
+	oldest := c.Time - risk.MaxPriceAge
+	old, err := bySymbol[risk.Symbol](ctx, tx, `SELECT symbol, risk FROM symbol_risks
+		WHERE risk ->> 'asset' = ? AND risk ->> 'positions' > 0 AND coalesce(risk ->> 'priced', 0) < ?`, c.Totals.Asset, int64(oldest))
+	if s.Priced >= oldest {
+		delete(old, c.Symbol)
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(old)) {
+		if held := old[symbol]; held.NeedsPrice() {
+			rules.Unpriced = symbol
+			break
+		}
+	}
+	return err
 }
 
 // completeResult adds the reasons for the refused orders.
@@ -298,6 +327,7 @@ func validPosition(p *strategy.Position) error {
 		return invalid("own_stop or own_target", decimal.Min(p.Stop, p.Target), "a price")
 	}
 	return cmp.Or(validText("exit", string(p.Exit)), validNumber("start_time", int64(p.Start), 0), validNumber("held_since", int64(p.Since), 0),
+		validNumber("trailed_since", int64(p.TrailedSince), 0),
 		validNumber("end_time", int64(p.End), 0), validAmounts(amount{"bought", p.Bought}, amount{"cost", p.Cost}, amount{"sold", p.Sold},
 			amount{"income", p.Income}, amount{"held", p.Held}, amount{"withdrawn", p.Withdrawn}, amount{"high", p.High}))
 }

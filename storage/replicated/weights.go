@@ -61,7 +61,7 @@ func (b *Basket) states(ctx context.Context, q sqlite.Querier) (follow.Books, er
 }
 
 // follow lets change, which may be nil, act on the state of a basket with weights, and advances that. It stores the basket,
-// its signals and new tasks, and returns the symbols of these. now is 0 if it is not known.
+// its signals and new tasks, and returns the symbols with new tasks or expired prices. now is 0 if it is not known.
 func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change func(follow.Books)) (tasked []string, err error) {
 	states, err := b.states(ctx, tx)
 	if err != nil {
@@ -72,8 +72,18 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 		return nil, err
 	}
 	s := b.Follow
+	waited := s.NeedsPrices() // then prices do not expire again, or frequent signals could wait forever
 	if change != nil {
 		change(states)
+	}
+	if !waited && s.NeedsPrices() {
+		version, err := clusterVersion(ctx, tx)
+		if err != nil {
+			return nil, err
+		}
+		if !version.Before(strategy.V06) {
+			tasked = s.ExpirePrices(states)
+		}
 	}
 	members := maps.Clone(s.Members) // with those that leave now
 	symbols := slices.Sorted(maps.Keys(members))
@@ -116,6 +126,22 @@ func followAll(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change fu
 		tasked = append(tasked, symbols...)
 	}
 	return tasked, nil
+}
+
+// AwaitedPrices returns the symbols whose prices baskets need for a signal.
+func (db *DB) AwaitedPrices(ctx context.Context) (symbols []string, err error) {
+	all, err := storedBaskets(ctx, db.file)
+	for _, b := range all {
+		if b.Follow == nil || !b.Follow.NeedsPrices() {
+			continue
+		}
+		for symbol, m := range b.Follow.Members {
+			if m.Priced == 0 {
+				symbols = append(symbols, symbol)
+			}
+		}
+	}
+	return symbols, err
 }
 
 // tellWeights passes the prices and the time to a basket with weights.

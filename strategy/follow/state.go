@@ -196,6 +196,26 @@ func (s *State) Mark(symbol string, price decimal.Decimal, at exchange.Micros) {
 	}
 }
 
+// NeedsPrices reports whether a member has yet to compute its order from the basket's value.
+func (s *State) NeedsPrices() bool {
+	for _, m := range s.Members {
+		if (m.Stage == settling || m.Stage == due) && m.Weight.Sign() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// ExpirePrices has orders wait for the next Mark of each symbol with positions, and returns these symbols.
+func (s *State) ExpirePrices(books Books) (symbols []string) {
+	for _, symbol := range s.all() {
+		if books[symbol].Totals.Positions > 0 {
+			s.Members[symbol].Priced, symbols = 0, append(symbols, symbol)
+		}
+	}
+	return symbols
+}
+
 // Recover is called when the cluster continues from old state. The open signals may have been carried out or superseded
 // since, so they end. Nothing is traded until all books have found the orders that the state lacks.
 func (s *State) Recover(books Books) {

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	// ErrNoPrice is returned for requests before the first trade.
+	// ErrNoPrice is returned for requests until the book has a price.
 	ErrNoPrice = errors.New("no trade of the symbol has arrived yet: try again when it is streaming")
 	// ErrEnded is returned for a repeated request whose position has ended. The log has the outcome, or is about to.
 	ErrEnded = errors.New("the position of the request has ended")

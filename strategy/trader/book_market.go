@@ -11,12 +11,24 @@ import (
 )
 
 // feed records where the book's price comes from. While the stream is silent or late, exits follow quotes: prices that were
-// requested from the exchange. The strategy sees only trades.
+// requested from the exchange. The strategy sees only those that stand for missed trades.
 type feed struct {
 	latest  exchange.Trade  // the latest one that was passed to Trade or Skip
 	arrived exchange.Micros // when the latest trade arrived; replayed trades have other times
 	traded  exchange.Micros // the time of the latest trade that was not late
-	quoted  exchange.Micros // the time of the latest quote
+	quoted  exchange.Micros // the time of the latest quote with a new price
+
+	confirmed exchange.Micros // the time of the latest quote
+	missed    exchange.Micros // the time of the latest trade that only a quote has shown
+	expired   exchange.Micros // when candles were last discarded for lack of trades
+}
+
+// streamed returns the time of the stream's latest price.
+func (f *feed) streamed() exchange.Micros {
+	if f.arrived-f.traded > maxDelay {
+		return f.arrived
+	}
+	return f.traded
 }
 
 const (
@@ -24,6 +36,8 @@ const (
 	quoteLag = 4 * exchange.Second
 	// maxDelay is the longest delay of a stream. Older trades are replayed ones, and count from their arrival.
 	maxDelay = exchange.Hour
+	// expireEvery limits how often candles are loaded from an exchange that lacks the current one.
+	expireEvery = 15 * exchange.Second
 )
 
 // Trade takes the next trade. The strategy does not see a trade with a lower id than an earlier one, unless the ids have restarted.
@@ -118,16 +132,31 @@ func (b *Book) SetPrice(now, at exchange.Micros, price exchange.Units) {
 
 // Quote takes a price that the exchange has reported at a time, unless the book's price may be newer.
 func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
-	known := b.feed.traded
-	if b.feed.arrived-known > maxDelay {
-		known = b.feed.arrived
+	if price <= 0 || b.tick == 0 || at <= max(b.feed.streamed()+quoteLag, b.feed.confirmed) {
+		return
 	}
-	if price <= 0 || b.tick == 0 || price == b.tick || at <= max(known+quoteLag, b.feed.quoted) {
+	if b.feed.confirmed = at; price == b.tick {
 		return
 	}
 	b.now, b.tick, b.feed.quoted = now, price, at
 	b.planner.checkExits()
 	b.finish(now)
+}
+
+// MissedTrades follows Quote while the stream misses trades, the latest of them at traded. The strategy decides on the quoted
+// price. When a candle has closed, its series becomes missing, and MissedTrades reports true.
+func (b *Book) MissedTrades(now, traded exchange.Micros) (expired bool) {
+	f := &b.feed
+	if now-f.expired >= expireEvery && b.candles.expire(now-quoteLag) {
+		f.expired, expired = now, true
+	}
+	if traded > f.missed && f.confirmed > f.streamed() {
+		b.now, f.missed = now, traded
+		b.wakeStrategy()
+		b.executor.backoff.expire(now)
+		b.finish(now)
+	}
+	return expired
 }
 
 // Candles returns the candles of the book's strategy.

@@ -55,6 +55,16 @@ func (c *CandleSet) Drop() {
 	}
 }
 
+// expire discards the series whose current candle has closed at a time, and reports whether there were any.
+func (c *CandleSet) expire(at exchange.Micros) (expired bool) {
+	for i, s := range c.series {
+		if s.start != 0 && at >= s.end() {
+			c.series[i], expired = newSeries(s.Series), true
+		}
+	}
+	return expired
+}
+
 // reset changes the series, and keeps the candles of those that it had before.
 func (c *CandleSet) reset(wanted []strategy.Series) {
 	before := c.series

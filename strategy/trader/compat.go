@@ -32,6 +32,7 @@ func (e *env) storedForm(p *strategy.Position) *strategy.Position {
 	}
 	if e.conditions.Version.Before(strategy.V06) {
 		p.RestoredStop = ""
+		p.TrailedSince = 0
 	}
 	return p
 }

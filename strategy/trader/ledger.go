@@ -134,6 +134,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
 	next.RestoredStop = p.RestoredStop
+	next.TrailedSince = p.TrailedSince
 	if !l.followTasks { // tasks never repeat a sale
 		next.SoldLegs = p.soldLegs()
 	}

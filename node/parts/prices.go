@@ -1,0 +1,32 @@
+package parts
+
+import (
+	"hedgehog/data/streamer"
+	"hedgehog/exchange"
+)
+
+// Quote returns the latest price of a symbol that this node streams or trades.
+func (r *Runner) Quote(symbol string) streamer.Quote {
+	v := r.view(symbol)
+	q := v.price.Quote()
+	q.Missed = q.Missed && v.streamer.Load() != nil // a stream that is switched off misses nothing
+	return q
+}
+
+// watched returns the symbols that need prices.
+func (r *Runner) watched() (all []streamer.Watched) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for symbol, v := range r.views {
+		g := r.groups[symbol]
+		if traded := g != nil && g.part(partOrders) != nil; traded || v.streamer.Load() != nil {
+			all = append(all, streamer.Watched{Symbol: symbol, Price: &v.price, Traded: traded})
+		}
+	}
+	return all
+}
+
+// exchangeTime returns the estimated time of the exchange's clock.
+func (r *Runner) exchangeTime() exchange.Micros {
+	return exchange.MicrosOf(r.client.Clock().Exchange(r.config.Now()))
+}

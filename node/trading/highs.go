@@ -1,0 +1,101 @@
+package trading
+
+import (
+	"context"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy/trader"
+)
+
+// highsEvery is the shortest time between two reads of missed highs.
+const highsEvery = 15 * exchange.Second
+
+// missedHighs tracks the search for highs that the book has not seen: before its start, and while the stream missed trades.
+type missedHighs struct {
+	wanted, reading bool
+	asked           exchange.Micros // when the latest read began
+	covered         exchange.Micros // when the latest successful one began
+
+	// found waits for a price from foundAt or later. Beside a new high, an older price would look like a fall.
+	found   []trader.High
+	foundAt exchange.Micros
+}
+
+// followHighs passes missed highs to the book, and reads them when that is due.
+func (t *Trader) followHighs() {
+	h := &t.highs
+	if len(h.found) > 0 && t.book.RaiseHighs(t.options.Now(), h.foundAt, h.found) {
+		h.found = nil
+		t.perform()
+	}
+	if !h.wanted || h.reading || len(h.found) > 0 || t.options.Now()-h.asked < highsEvery {
+		return
+	}
+	h.wanted = false
+	known := t.book.Highs()
+	if len(known) == 0 {
+		return
+	}
+	now, symbol := t.options.Now(), t.book.Market().Symbol.Name
+	for i := range known {
+		known[i].Time = max(known[i].Time, exchange.CandleStart(h.covered-highsEvery, 1))
+	}
+	h.reading, h.asked = true, now
+	t.call(func(ctx context.Context) func() {
+		found, err := readHighs(exchange.WithLowPriority(ctx), t.exchange, symbol, known, now)
+		return func() {
+			h.reading, h.found, h.foundAt = false, found, t.options.Now()
+			if err == nil {
+				h.covered = now
+			} else if ctx.Err() == nil {
+				h.wanted = true
+				t.logger.Warn("highs for trailing stops not read, trying again", "error", err)
+			}
+		}
+	})
+}
+
+// readHighs returns prices that a symbol has reached since the times of the known highs. With an error, it returns those
+// that it has found so far.
+func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.High, now exchange.Micros) (found []trader.High, err error) {
+	const page = 1000
+	since, needsTrades := now, false
+	for _, k := range known {
+		since = min(since, k.Time)
+	}
+	for _, minutes := range []int{1, 15, 1440} {
+		length := exchange.Minutes(minutes)
+		count := int((now-since)/length) + 2
+		candles, err := ex.Candles(ctx, symbol, minutes, min(count, page))
+		if err != nil {
+			return found, err
+		}
+		for _, c := range candles {
+			if c.Volume.Sign() > 0 {
+				found = append(found, trader.High{Time: c.StartTime, Price: c.High})
+			}
+			// Only trades tell whether the high of a position's first candle came after the purchase.
+			needsTrades = needsTrades || minutes == 1 && beginsBelow(known, c.StartTime, c.High)
+		}
+		if count <= page {
+			break
+		}
+	}
+	if !needsTrades {
+		return found, nil
+	}
+	trades, err := ex.TradesFrom(ctx, symbol, 0, exchange.TradePageSize)
+	for i := range trades {
+		found = append(found, trader.High{Time: trades[i].TradeTime - 1, Price: trades[i].Price.Decimal()}) // one at the time of a fill may precede it
+	}
+	return found, err
+}
+
+// beginsBelow reports whether a known high is below a price, and counts from within a minute.
+func beginsBelow(known []trader.High, minute exchange.Micros, price decimal.Decimal) bool {
+	return slices.ContainsFunc(known, func(k trader.High) bool {
+		return minute < k.Time && k.Time < minute+exchange.Minute && k.Price.LessThan(price)
+	})
+}

@@ -1,0 +1,119 @@
+package trading_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hedgehog/data/bus"
+	"hedgehog/data/streamer"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// poll passes the trader a polled price, and waits for all that follows at once.
+func (f *fixture) poll(price string, missed bool) {
+	now := exchange.MicrosOf(time.Now())
+	f.trader.Prompt(streamer.Quote{Price: exchange.MustParseUnits(price), Time: now, Traded: now, Polled: true, Missed: missed})
+	synctest.Wait()
+}
+
+// holding returns a trader that buys once at its first price.
+func holding(t *testing.T) *fixture {
+	return start(t, func(f *fixture) {
+		f.definition = &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyOnce{}, nil }}
+	})
+}
+
+type buyOnce struct{}
+
+func (buyOnce) Decide(in *strategy.Input) (plan strategy.Plan, err error) {
+	if in.Cash.IsZero() {
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Quantity: decimal.New(50, 0)}}
+	}
+	return plan, nil
+}
+
+func TestTrailingStopCountsMissedHighs(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		events []string // prices that the trader gets, or misses (in brackets), and pauses
+		high   string
+		sold   bool
+	}{
+		{"in the minute of the purchase", []string{"trail", "1", "[1.4]", "restart", "1.3"}, "1.4", false},
+		{"beyond the stop", []string{"trail", "1", "2m", "[1.4]", "2m", "restart", "1.2"}, "1.4", true},
+		{"a day ago", []string{"trail", "1", "1h", "[1.4]", "[1.3]", "24h", "restart", "1.3"}, "1.4", false},
+		{"in a gap of the stream", []string{"trail", "1", "2m", "[1.4]", "1.3"}, "1.4", false},
+		{"before the purchase", []string{"trail", "[1.4]", "1", "restart", "1"}, "1", false},
+		{"before the stop was set", []string{"1", "2m", "1.4", "1.1", "trail", "restart", "1.1"}, "1.1", false},
+		{"newer than the book's price", []string{"trail", "1", "restart", "[1]", "1", "[1]", "1", "[1.4]", "2m", "1.39"}, "1.4", false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, s := holding(t), strategy.DefaultSettings("naive")
+				s.Status = strategy.On
+				stop := func() {
+					if err := f.stop(); !errors.Is(err, errStop) {
+						t.Errorf("run: %v", err)
+					}
+				}
+				for _, e := range tt.events {
+					time.Sleep(2 * time.Second)
+					switch pause, err := time.ParseDuration(e); {
+					case err == nil:
+						time.Sleep(pause)
+					case e == "trail":
+						s.TrailingStop = decimal.New(1, -1)
+						if err := f.bus.Publish(t.Context(), bus.Settings("XRPUSDT"), new(s)); err != nil {
+							t.Error(err)
+						}
+					case e == "restart":
+						stop()
+						f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())
+					case e[0] == '[':
+						f.miss(e[1 : len(e)-1])
+					default:
+						f.trade(e)
+					}
+				}
+				stop()
+				if p := f.log.last(t); p.High.String() != tt.high || (p.Exit == strategy.ExitTrailingStop) != tt.sold {
+					t.Errorf("high %s and exit %q, want high %s and sold %t", p.High, p.Exit, tt.high, tt.sold)
+				}
+			})
+		})
+	}
+}
+
+func TestCandlesCloseOnceWithoutAStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var closes []float64
+		f := start(t, func(f *fixture) {
+			f.definition = &strategy.Definition{
+				Series: func(strategy.Params) []strategy.Series { return []strategy.Series{{Minutes: 1, Count: 1}} },
+				New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
+					return watching(func(in *strategy.Input) {
+						if prices := in.Candles[0].Close; in.Event.Kind == strategy.CandleClosed {
+							closes = append(closes, prices[len(prices)-1])
+						}
+					}), nil
+				},
+			}
+		})
+		f.trade("0.4")
+		for _, price := range []string{"0.5", "0.6", "0.7"} {
+			for range 12 {
+				f.miss(price)
+				f.poll(price, true)
+				time.Sleep(5 * time.Second)
+			}
+		}
+		if err := f.stop(); !errors.Is(err, errStop) || !slices.Equal(closes, []float64{0.5, 0.6}) {
+			t.Errorf("candles closed at %v, want 0.5 and 0.6; run: %v", closes, err)
+		}
+	})
+}
