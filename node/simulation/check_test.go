@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -26,6 +27,8 @@ type readings struct {
 	mu   sync.Mutex
 	// count has the requests for orders and prices by what they ask for, and byNode those for orders by their sender.
 	count, byNode map[string]int
+	// polled is when each node has last polled the price of one of its own symbols. Those requests are not the check's.
+	polled map[string]time.Time
 	// fails reports whether a request gets an error. It may be nil.
 	fails func(*http.Request) bool
 }
@@ -39,7 +42,12 @@ func (c *readings) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.count["orders of "+scope]++
 		c.byNode[sender]++
 	case "/api/v3/klines", "/api/v3/ticker/price":
-		if !strings.HasPrefix(r.URL.Query().Get("symbol"), "BNB") { // for the fees
+		switch {
+		case scope == "one" && r.URL.Query().Get("limit") != "1":
+			c.polled[sender] = time.Now()
+		case scope == "all" && time.Since(c.polled[sender]) < 20*time.Millisecond: // the end of that poll
+			delete(c.polled, sender)
+		case !strings.HasPrefix(r.URL.Query().Get("symbol"), "BNB"): // for the fees
 			c.count["price of "+scope]++
 		}
 	}
@@ -76,7 +84,7 @@ func withQuietPositions(t *testing.T, symbols int, test func(m *stopMarket, c *r
 	synctest.Test(t, func(t *testing.T) {
 		m := newStopMarket(t, dir, power, symbols)
 		defer m.end()
-		c := &readings{next: m.venue.handler, count: make(map[string]int), byNode: make(map[string]int)}
+		c := &readings{next: m.venue.handler, count: make(map[string]int), byNode: make(map[string]int), polled: make(map[string]time.Time)}
 		m.venue.handler = c
 		m.buy(symbols)
 		time.Sleep(time.Minute) // until the first daily reconciliation is over
@@ -235,6 +243,40 @@ func TestBookOfADelistedSymbolIsStoppedByANewNode(t *testing.T) {
 		m.must(m.callAPI(m.tb.Context(), owner, http.MethodGet, "/symbols/"+symbol, nil, &s))
 		if by := m.recorder.ownerOf(symbol); s.Books[0].Status != strategy.Off || by != owner.name {
 			t.Errorf("the book is %s at %s, want it off at %s", s.Books[0].Status, by, owner.name)
+		}
+	})
+}
+
+func TestLossLimitNeedsAllPricesButThoseOfDelistedSymbols(t *testing.T) {
+	withQuietPositions(t, 2, func(m *stopMarket, c *readings) {
+		node, other := m.machines[m.names[0]], m.symbols[0]
+		buy := func() error {
+			defer background(func(ctx context.Context) { // a manual book waits for its first trade
+				for exchange.Sleep(ctx, 301*time.Millisecond) == nil {
+					m.trade(m.symbols[1], m.price)
+				}
+			})()
+			return m.callAPI(m.tb.Context(), node, http.MethodPost, "/orders", fields{"symbol": m.symbols[1], "side": "BUY", "spend": "20"}, nil)
+		}
+		m.must(m.retryAPI(node, http.MethodPut, "/limits", fields{"assets": fields{"USDT": fields{"daily_loss": "1000"}}}))
+		c.mu.Lock()
+		c.fails = func(r *http.Request) bool {
+			return r.URL.Path == "/api/v3/ticker/price" || r.URL.Path == "/api/v3/klines" && r.URL.Query().Get("symbol") == other
+		}
+		c.mu.Unlock()
+		time.Sleep(50 * time.Second)
+		if err := buy(); err == nil || !strings.Contains(err.Error(), "lack a current price of "+other) {
+			t.Errorf("purchase without a price of %s: %v", other, err)
+		}
+		c.mu.Lock()
+		c.fails = nil
+		c.mu.Unlock()
+		m.must(m.venue.engine.Delist(other))
+		m.machines[m.recorder.ownerOf(other)].shutdown() // the next owner has never had a price
+		node = m.runningMachines()[0]
+		time.Sleep(time.Minute)
+		if err := buy(); err != nil {
+			t.Errorf("purchase after %s was delisted: %v", other, err)
 		}
 	})
 }

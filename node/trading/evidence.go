@@ -18,9 +18,8 @@ func (e Evidence) Watches() map[string]audit.Watch {
 	for _, symbol := range e.Markets.Traded() {
 		w := audit.Watch{Answered: make(map[string]exchange.Micros), Unverified: e.Books.view(symbol).verifiedIn.Load() != generation}
 		w.Halted, _ = e.Books.node.Symbols.Halted(symbol)
-		if q := e.Markets.Quote(symbol); !q.Polled { // the check requests its own prices
-			w.Trade = audit.Price{Value: q.Price, Time: q.Time}
-		}
+		q := e.Markets.Quote(symbol)
+		w.Trade = audit.Price{Value: q.Price, Time: q.Traded}
 		for _, t := range e.Books.view(symbol).running() {
 			w.Answered[t.Status().Book] = t.Answered()
 		}
