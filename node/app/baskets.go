@@ -108,7 +108,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		}
 		warnings := bs.paymentWarnings(ctx, &before, &after) // before the basket spends its budget
 		started, err := bs.changeBasket(ctx, change)
-		started.Warnings = warnings
+		started.Warnings = append(warnings, started.Warnings...)
 		return started, err
 	}
 	if !exists {
@@ -170,6 +170,11 @@ func (bs *Baskets) changeBasket(ctx context.Context, c replicated.BasketChange) 
 	described, err := bs.describeBaskets(ctx, b)
 	if err != nil {
 		return api.Basket{}, err
+	}
+	for _, symbol := range b.Members {
+		if rules, err := bs.symbols.Rules(symbol); err == nil && !c.Stop {
+			described[0].Warnings = append(described[0].Warnings, bandWarnings(&rules, []strategy.Settings{b.Settings}, nil)...)
+		}
 	}
 	return described[0], nil
 }

@@ -18,6 +18,10 @@ import (
 func TestWhoWatchesThePrice(t *testing.T) {
 	owned := cluster.Assignment{Node: "n1", Incarnation: 7}
 	living := []cluster.Peer{{Name: "n1", Incarnation: 7}, {Name: "n2", Incarnation: 8}}
+	health := map[string]cluster.Health{
+		"n1": {Faults: []cluster.Fault{{Kind: cluster.FaultStream}}},
+		"n2": {Faults: []cluster.Fault{{Kind: cluster.FaultExchange}}},
+	}
 	for _, tt := range []struct {
 		name      string
 		streaming bool
@@ -31,10 +35,11 @@ func TestWhoWatchesThePrice(t *testing.T) {
 		{"nobody without an owner", true, cluster.Assignment{}, living, true, "no node"},
 		{"not a dead owner", true, owned, living[1:], true, "no node"},
 		{"not an owner that has restarted", true, owned, []cluster.Peer{{Name: "n1", Incarnation: 9}}, true, "no node"},
+		{"not an owner whose orders fail", true, cluster.Assignment{Node: "n2", Incarnation: 8}, living, true, "its node cannot send orders"},
 		{"nobody without prices", false, owned, living, true, "streaming is off"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := unwatched(tt.streaming, tt.a, tt.living, tt.quorum); got != tt.want {
+			if got := unwatched(tt.streaming, tt.a, tt.living, health, tt.quorum); got != tt.want {
 				t.Errorf("reason %q, want %q", got, tt.want)
 			}
 		})
