@@ -50,6 +50,7 @@ func TestTrailingStopCountsMissedHighs(t *testing.T) {
 		{"in a gap of the stream", []string{"trail", "1", "2m", "[1.4]", "1.3"}, "1.4", false},
 		{"before the purchase", []string{"trail", "[1.4]", "1", "restart", "1"}, "1", false},
 		{"before the stop was set", []string{"1", "2m", "1.4", "1.1", "trail", "restart", "1.1"}, "1.1", false},
+		{"before it was set without a trader", []string{"1", "2m", "1.4", "1.1", "trail unseen", "restart", "1.1"}, "1.1", false},
 		{"newer than the book's price", []string{"trail", "1", "restart", "[1]", "1", "[1]", "1", "[1.4]", "2m", "1.39"}, "1.4", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -71,6 +72,8 @@ func TestTrailingStopCountsMissedHighs(t *testing.T) {
 						if err := f.bus.Publish(t.Context(), bus.Settings("XRPUSDT"), new(s)); err != nil {
 							t.Error(err)
 						}
+					case e == "trail unseen": // release 0.5 leaves the same position
+						s.TrailingStop = decimal.New(1, -1)
 					case e == "restart":
 						stop()
 						f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())

@@ -3,7 +3,6 @@ package trader
 import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/strategy"
 )
 
 // High is a price that was reached at Time or later.
@@ -15,7 +14,7 @@ type High struct {
 // Highs returns the high of each position with a trailing stop, and the time from which prices count for it.
 func (b *Book) Highs() (highs []High) {
 	for _, p := range b.ledger.positions.open {
-		if b.trails(&b.settings, p) {
+		if b.trails(p) {
 			highs = append(highs, High{max(p.Since, p.TrailedSince), p.High})
 		}
 	}
@@ -30,7 +29,7 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 	}
 	b.now = now
 	for _, p := range b.ledger.positions.open {
-		if !b.trails(&b.settings, p) {
+		if !b.trails(p) {
 			continue
 		}
 		for _, h := range reached {
@@ -45,16 +44,28 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 	return true
 }
 
-// trails reports whether settings give a position a trailing stop.
-func (b *Book) trails(s *strategy.Settings, p *position) bool {
-	return s.TrailingStop.Sign() > 0 && s.ExitsApply(b.conditions) && p.Held.Sign() > 0 && p.Exit == ""
+// trails reports whether a position has a trailing stop.
+func (b *Book) trails(p *position) bool {
+	return b.settings.TrailingStop.Sign() > 0 && b.settings.ExitsApply(b.conditions) && p.Held.Sign() > 0 && p.Exit == ""
 }
 
-// startTrailing records which positions get a trailing stop with the next settings, so that earlier highs never count for it.
-func (b *Book) startTrailing(now exchange.Micros, next *strategy.Settings) {
+// trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.
+// It reports whether the position has changed.
+func (b *Book) trailFrom(p *position, since exchange.Micros) bool {
+	if !b.trails(p) {
+		since = 0
+	} else if p.TrailedSince != 0 {
+		return false
+	}
+	changed := p.TrailedSince != since
+	p.TrailedSince = since
+	return changed
+}
+
+// trailFromNow keeps earlier highs from counting for a trailing stop that is new, or whose start a release before 0.6 has not stored.
+func (b *Book) trailFromNow() {
 	for _, p := range b.ledger.positions.open {
-		if b.trails(next, p) && !b.trails(&b.settings, p) {
-			p.TrailedSince = now
+		if b.trailFrom(p, b.now) {
 			b.ledger.save(p)
 		}
 	}

@@ -62,6 +62,7 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 		}
 	}
 	for _, p := range found {
+		b.trailFrom(p, p.Since)
 		if slices.Contains(b.ledger.positions.open, p) {
 			if b.followTasks { // its basket must not buy again after an exit
 				p.Exit = cmp.Or(p.Exit, p.executedExit())
