@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -31,6 +32,7 @@ func (t *Trader) loadCandles() {
 				return t.retryLater(ctx, err, "candles not read, trying again", func() {
 					delete(t.loading, s)
 					t.loadCandles()
+					t.noteRead(&t.unreadCandles, err)
 					t.setWaiting(fmt.Sprintf("waits for candles of %s, which cannot be read: %v", cmp.Or(s.Symbol, symbol), err))
 				})
 			}
@@ -44,6 +46,34 @@ func (t *Trader) loadCandles() {
 	}
 }
 
+// unreadAfter is how long reads of candles may fail before that counts as a blocked sale.
+const unreadAfter = 30 * exchange.Second
+
+// noteRead records the outcome of a read of candles. b has an error only once they have failed for unreadAfter.
+func (t *Trader) noteRead(b *trader.Blocker, err error) {
+	reported := b.Err != nil
+	if err == nil {
+		*b = trader.Blocker{}
+	} else if b.Since = cmp.Or(b.Since, t.options.Now()); t.options.Now()-b.Since >= unreadAfter {
+		b.Err = fmt.Errorf("its exits need candles, which cannot be read: %w", err)
+	}
+	if reported != (b.Err != nil) {
+		t.publishStatus()
+	}
+}
+
+// blockedSale returns why the book's coins would not be sold as planned. Its Err is nil if they would.
+func (t *Trader) blockedSale() trader.Blocker {
+	if slices.ContainsFunc(t.book.Positions(), func(p *strategy.Position) bool { return p.Held.Sign() > 0 }) {
+		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.unreadCandles, t.highs.unread} {
+			if b.Err != nil {
+				return b
+			}
+		}
+	}
+	return trader.Blocker{}
+}
+
 // followCandles loads the candles of other symbols when one has closed, and notes whether the strategy waits for
 // more candles than the exchange has. While some are being read, that is not known.
 func (t *Trader) followCandles() {
@@ -52,6 +82,7 @@ func (t *Trader) followCandles() {
 	case t.book.Candles().Outdated():
 		t.loadCandles()
 	default:
+		t.noteRead(&t.unreadCandles, nil)
 		t.setWaiting(describeWait(t.book.CandleWait()))
 	}
 }

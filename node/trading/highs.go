@@ -17,6 +17,7 @@ type missedHighs struct {
 	wanted, reading bool
 	asked           exchange.Micros // when the latest read began
 	covered         exchange.Micros // when the latest successful one began
+	unread          trader.Blocker  // see noteRead
 
 	// found waits for a price from foundAt or later. Beside a new high, an older price would look like a fall.
 	found   []trader.High
@@ -36,6 +37,7 @@ func (t *Trader) followHighs() {
 	h.wanted = false
 	known := t.book.Highs()
 	if len(known) == 0 {
+		t.noteRead(&h.unread, nil)
 		return
 	}
 	now, symbol := t.options.Now(), t.book.Market().Symbol.Name
@@ -47,6 +49,7 @@ func (t *Trader) followHighs() {
 		found, err := readHighs(exchange.WithLowPriority(ctx), t.exchange, symbol, known, now)
 		return func() {
 			h.reading, h.found, h.foundAt = false, found, t.options.Now()
+			t.noteRead(&h.unread, err)
 			if err == nil {
 				h.covered = now
 			} else if ctx.Err() == nil {

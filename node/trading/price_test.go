@@ -92,6 +92,36 @@ func TestTrailingStopCountsMissedHighs(t *testing.T) {
 	}
 }
 
+func TestUnreadableCandlesCountAsABlockedSale(t *testing.T) {
+	for _, reader := range []string{"trailing stop", "strategy"} {
+		t.Run(reader, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, s := holding(t), strategy.DefaultSettings("naive")
+				f.trade("1")
+				time.Sleep(5 * time.Second)
+				_ = f.stop()
+				if s.Status = strategy.On; reader == "strategy" {
+					f.definition.Series = func(strategy.Params) []strategy.Series { return []strategy.Series{{Minutes: 1, Count: 1}} }
+				} else {
+					s.TrailingStop = decimal.New(1, -1)
+				}
+				f.client.noCandlesUntil = time.Now().Add(55 * time.Second)
+				f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())
+				for i, want := range []bool{false, true, false} {
+					for range 25 {
+						time.Sleep(time.Second)
+						f.trade("1")
+					}
+					if err := f.trader.Status().BlockedSale.Err; errors.Is(err, exchange.ErrUnavailable) != want {
+						t.Errorf("after %d s: error %v, want one: %t", 25*(i+1), err, want)
+					}
+				}
+				_ = f.stop()
+			})
+		})
+	}
+}
+
 func TestCandlesCloseOnceWithoutAStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var closes []float64

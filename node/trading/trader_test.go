@@ -49,10 +49,15 @@ type slowClient struct {
 	err     error                                        // of the next orders, after they were placed
 	queued  func(context.Context, exchange.OrderRequest) // stands for the rate limiter; may be nil
 	candles *atomic.Int64                                // number of requests for candles
+
+	noCandlesUntil time.Time
 }
 
 func (c slowClient) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	c.candles.Add(1)
+	if time.Now().Before(c.noCandlesUntil) {
+		return nil, exchange.ErrUnavailable
+	}
 	return c.Client.Candles(ctx, symbol, minutes, limit)
 }
 
