@@ -1,11 +1,11 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals matrix seeds mutants soak faults failover bench bench-age bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs matrix seeds mutants soak faults failover bench bench-age bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
-check-computed: format lint vulnerabilities page-check simulate simulate-okx simulate-lasting simulate-signals
+check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs
 check-timed: build race test-all
 	$(MAKE) --jobs 3 check-system
 check-system: faults upgrade-check package-check
@@ -73,7 +73,8 @@ SEEDS   ?= 300
 OKX     ?= false
 LASTING ?= false
 SIGNALS ?= false
-simulate simulate-okx simulate-lasting simulate-signals: bin/simulation.test
+PAIRS   ?= 4
+simulate simulate-okx simulate-lasting simulate-signals simulate-pairs matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
 	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
@@ -92,8 +93,13 @@ simulate-signals:
 	$(SIMULATE) -signals -seeds 3
 	$(SIMULATE) -signals -okx -seeds 3
 
-matrix: bin/simulation.test ## test every protection under every fault; OKX=true as above
-	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx=$(OKX)
+simulate-pairs: ## test protections under two faults, with PAIRS (4) seeds in each protocol
+	$(SIMULATE) -pairs -seeds $(PAIRS)
+	$(SIMULATE) -pairs -okx -seeds $(PAIRS)
+
+matrix: ## test every protection under every fault, in both protocols
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx
 
 seeds: ## run the seeds of make nightly: every kind of simulation in both protocols
 	$(MAKE) simulate OKX=false SEEDS=100
@@ -102,6 +108,7 @@ seeds: ## run the seeds of make nightly: every kind of simulation in both protoc
 	$(MAKE) simulate OKX=true SEEDS=100
 	$(MAKE) simulate OKX=true SEEDS=52 LASTING=true
 	$(MAKE) simulate OKX=true SEEDS=100 SIGNALS=true
+	$(MAKE) simulate-pairs PAIRS=500
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

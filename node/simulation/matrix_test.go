@@ -18,10 +18,11 @@ var (
 	pairs        = flag.Bool("pairs", false, "TestSeeds: test some protections of the matrix under two of its faults")
 )
 
-// TestMatrix tests every protection under every fault. With -logs, it prints the timelines.
+// TestMatrix tests every protection under every fault. Without -row and -fault it tests a sample. With -logs, it prints the
+// timelines.
 func TestMatrix(t *testing.T) {
-	if *chosenFaults == "" {
-		t.Skip("make matrix runs it; docs/reliability.md lists the cells that fail")
+	if *chosenRows == "" && *chosenFaults == "" {
+		*chosenRows, *chosenFaults = "stop-loss|script exit|daily loss", "trade stream dead everywhere"
 	}
 	plans := matrixPlans()
 	if len(plans) == 0 {
