@@ -97,7 +97,7 @@ func pairPlan(seed uint64) matrixPlan {
 }
 
 func TestManualListsTheExcusesOfTheMatrix(t *testing.T) {
-	table := "\n| fault | what cannot act | why | required message |\n|---|---|---|---|\n"
+	table := "\n| fault | what cannot act | why | what you get |\n|---|---|---|---|\n"
 	for _, f := range matrixFaults {
 		e := f.excused
 		if e == nil {
