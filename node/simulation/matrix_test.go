@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 var (
@@ -94,6 +95,21 @@ func pairPlan(seed uint64) matrixPlan {
 		}
 	}
 	return p
+}
+
+func TestWaitAfterARestoreDoesNotRestartWhenTheSymbolMoves(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates minutes")
+	}
+	row := protections[slices.IndexFunc(protections, func(p protection) bool { return p.name == "halt --sell" })]
+	restored := matrixFaults[slices.IndexFunc(matrixFaults, func(f matrixFault) bool { return f.name == "older backup restored" })]
+	moved := matrixFault{name: "owner killed during the wait", begin: func(r *matrixRun) {
+		time.Sleep(45 * time.Second)
+		r.kill(r.owner)
+	}}
+	if failed := runWorld(t, 2, nil, matrixPlan{rows: []protection{row}, columns: []matrixFault{restored, moved}}.run).failure(); failed != "" {
+		t.Error(failed)
+	}
 }
 
 func TestManualListsTheExcusesOfTheMatrix(t *testing.T) {

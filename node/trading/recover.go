@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -15,7 +16,7 @@ import (
 const recoverOrders = 1000
 
 // awaitRecovery waits until a book can be traded after the cluster was recovered from old state.
-func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string, generation int64) error {
+func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string, generation int64, wait time.Duration) error {
 	state, _, err := bs.node.DB.Replicated.Book(ctx, symbol, book)
 	if err != nil {
 		return err
@@ -23,11 +24,11 @@ func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string, generat
 	if !trader.Recovered(state, generation) {
 		return nil
 	}
-	bs.node.Log.Info("waiting before trading, because the cluster was recovered", "symbol", symbol, "book", book, "for", bs.node.RecoverAfter)
+	bs.node.Log.Info("waiting before trading, because the cluster was recovered", "symbol", symbol, "book", book, "for", wait.Round(time.Millisecond))
 	v := bs.view(symbol)
 	v.recovering.Add(1)
 	defer v.recovering.Add(-1)
-	return exchange.Sleep(ctx, bs.node.RecoverAfter)
+	return exchange.Sleep(ctx, wait)
 }
 
 // errFormerClusterTrades is returned while nodes that do not belong to the recovered cluster still trade its books.
@@ -48,6 +49,7 @@ func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange
 	recent := make([]exchange.OrderUpdate, len(orders))
 	for i, o := range orders {
 		if o.Time > began && b.SentBeforeRecovery(o.ClientID) {
+			bs.Settings.restartRecoveryWait()
 			return errFormerClusterTrades
 		}
 		recent[i].Order = o

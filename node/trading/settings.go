@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"hedgehog/data/bus"
 	"hedgehog/storage/replicated"
@@ -33,11 +34,13 @@ type generation struct {
 	number int64
 	ctx    context.Context
 	end    context.CancelFunc
+	// quietSince is when this node learned of the generation, or last saw an earlier one trade.
+	quietSince time.Time
 }
 
 func newGeneration(number int64) generation {
 	ctx, end := context.WithCancel(context.Background())
-	return generation{number, ctx, end}
+	return generation{number, ctx, end, time.Now()}
 }
 
 // generation returns the cluster's generation, and a context that ends with it.
@@ -45,6 +48,20 @@ func (f *SettingsFeed) generation() (int64, context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.current.number, f.current.ctx
+}
+
+// recoveryWaited returns how much of the wait after a recovery has passed. All nodes count it, so that it does not begin again
+// when a symbol moves.
+func (f *SettingsFeed) recoveryWaited() time.Duration {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return min(time.Since(f.current.quietSince), f.node.RecoverAfter)
+}
+
+func (f *SettingsFeed) restartRecoveryWait() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.current.quietSince = time.Now()
 }
 
 func newSettingsFeed(n *Node) *SettingsFeed {

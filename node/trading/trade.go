@@ -115,8 +115,9 @@ func (bs *Books) runTrader(ctx context.Context, v verifier, book string, restart
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	symbol, epoch, began := v.symbol, v.epoch, bs.node.exchangeTime()
-	if err := bs.awaitRecovery(ctx, symbol, book, v.generation); err != nil {
+	symbol, epoch, waited := v.symbol, v.epoch, bs.Settings.recoveryWaited()
+	began := bs.node.exchangeTime() - exchange.Micros(waited.Microseconds())
+	if err := bs.awaitRecovery(ctx, symbol, book, v.generation, bs.node.RecoverAfter-waited); err != nil {
 		return err
 	}
 	sub := bs.node.Bus.Subscribe(bus.Options{Name: "trade " + book + " " + symbol, Capacity: traderQueue},

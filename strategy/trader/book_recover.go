@@ -135,6 +135,9 @@ func (b *Book) dropRestoredStops() {
 func (b *Book) recoverOrder(p *position, o *strategy.Order, u *exchange.OrderUpdate) {
 	o.Order = u.Order
 	b.ledger.applyFills(p, o, u.Fills)
+	if o.ExecutedQuantity.Sign() > 0 && p.Exit == "" {
+		p.Exit = restingExit(o)
+	}
 	b.ledger.save(p)
 	if u.Status.Done() && hasAllFills(o) {
 		b.executor.transition(o, strategy.Closed)

@@ -82,3 +82,18 @@ func TestRecoveryKeepsOnlyAStopAboveThatOfTheSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestRecoveredStopThatHasFilledStartsThePause(t *testing.T) {
+	d := driveDefinition(t, bracketed("1", "0.9", "0", "0"), strategy.BookState{})
+	settings := d.Settings()
+	settings.Pause = strategy.Minute
+	d.Configure(d.now, settings, d.Market())
+	filled := func(side exchange.Side, leg int, kind exchange.OrderType, price string) exchange.OrderUpdate {
+		id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", settings.Book), Side: side, Leg: leg, Attempt: 1}
+		return d.execution(exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: id.String(), Side: side, Type: kind, Quantity: amount("100")}, price)
+	}
+	d.Recover(d.now, []exchange.OrderUpdate{filled(exchange.Buy, 0, exchange.Market, "1"), filled(exchange.Sell, strategy.StopLeg, exchange.StopLoss, "0.9")})
+	if p := d.step().Positions[0]; p.Exit != strategy.ExitStopLoss || d.PausedUntil() != d.now+exchange.Minute {
+		t.Errorf("paused until %d at %d; position %+v", d.PausedUntil(), d.now, p)
+	}
+}
