@@ -47,7 +47,7 @@ var matrixFaults = []matrixFault{
 	}},
 	{name: "script failing", begin: func(r *matrixRun) { r.replaceScripts(func(*cell) string { return failingScript }) }, excused: &excuse{
 		rows: scriptRows, reason: "Only the script knows when to sell.",
-		told: "an alert with the symbol and the error", alert: "SYMBOL.*missing", solved: "(order refused|script.*) SYMBOL",
+		told: "a critical alert with the symbol and the error", alert: "^critical.*SYMBOL.*missing", solved: "not sold SYMBOL",
 	}},
 	{name: "trade stop", begin: (*matrixRun).stopTrading, excused: &excuse{
 		rows: append(slices.Clip(scriptRows), "flat signal"), reason: "You have stopped the strategy that would sell.",

@@ -64,8 +64,9 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 	for _, p := range found {
 		b.trailFrom(p, p.Since)
 		if slices.Contains(b.ledger.positions.open, p) {
-			if b.followTasks { // its basket must not buy again after an exit
-				p.Exit = cmp.Or(p.Exit, p.executedExit())
+			// A basket must not buy again after an exit, and other books pause. For them, only resting orders show the reason.
+			if exit := p.executedExit(); b.followTasks || exit != strategy.ExitManual {
+				p.Exit = cmp.Or(p.Exit, exit)
 			}
 			b.planner.endIfDone(p)
 		}
@@ -135,9 +136,6 @@ func (b *Book) dropRestoredStops() {
 func (b *Book) recoverOrder(p *position, o *strategy.Order, u *exchange.OrderUpdate) {
 	o.Order = u.Order
 	b.ledger.applyFills(p, o, u.Fills)
-	if o.ExecutedQuantity.Sign() > 0 && p.Exit == "" {
-		p.Exit = restingExit(o)
-	}
 	b.ledger.save(p)
 	if u.Status.Done() && hasAllFills(o) {
 		b.executor.transition(o, strategy.Closed)
