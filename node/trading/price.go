@@ -6,7 +6,6 @@ import (
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
 )
 
 // Prompt has the Trader answer, and passes it the symbol's latest price. It is safe for concurrent use and does not block.
@@ -46,10 +45,8 @@ func (t *Trader) answer() {
 
 // takeQuote passes the book a price that it has not got from the stream.
 func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
-	// A manual order cannot wait until polls have shown that the stream misses trades.
-	needed := t.book.NeedsPrice() || q.Polled && t.book.Settings().Strategy == manual.Name
 	// Some symbols have no trade for hours. A purchase has to wait until the time of the last one is known.
-	if q.Missed || needed && (q.Traded != 0 || len(t.book.Positions()) > 0) {
+	if q.Missed || t.book.NeedsPrice() && (q.Traded != 0 || len(t.book.Positions()) > 0) {
 		t.book.SetPrice(now, q.Traded, q.Price)
 	}
 	if q.Polled {
