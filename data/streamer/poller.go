@@ -18,7 +18,7 @@ const (
 	pollTimeout = 6 * time.Second
 	// A round requests the candles of at most maxSingle symbols, or maxFirst new ones, and starts no request for candles after singleFor.
 	maxSingle, maxFirst = 3, 20
-	singleFor           = 2 * exchange.Second
+	singleFor           = 3 * exchange.Second
 	// untradedEvery is the number of rounds between two polls of symbols without a trader.
 	untradedEvery = 8
 	// lookBack is the number of candles in which the latest trade of a new symbol is sought. They fit into one request.
