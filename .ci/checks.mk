@@ -6,9 +6,10 @@
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
 check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs
-check-timed: build race test-all
-	$(MAKE) --jobs 3 check-system
-check-system: faults upgrade-check package-check
+check-timed: build race test-all check-system
+# The fault runner has time limits, so it shares the machine with no other cluster.
+check-system: faults
+	$(MAKE) --jobs 3 upgrade-check package-check
 
 # go tool ignores -trimpath, and would compile the standard library again.
 bin/tools/gotestsum:   TOOL = gotest.tools/gotestsum
