@@ -37,6 +37,7 @@ func (t *Trader) followHighs() {
 	h.wanted = false
 	known := t.book.Highs()
 	if len(known) == 0 {
+		h.wanted = t.book.Undecided()
 		t.noteRead(&h.unread, nil)
 		return
 	}

@@ -92,6 +92,38 @@ func TestTrailingStopCountsMissedHighs(t *testing.T) {
 	}
 }
 
+// peakStop keeps a stop 10 % below the high, as a script does with m.peak.
+type peakStop struct{}
+
+func (peakStop) Decide(in *strategy.Input) (strategy.Plan, error) {
+	plan := strategy.Plan{Wake: strategy.Wake{High: true}}
+	for _, p := range in.Positions {
+		plan.Stops = append(plan.Stops, strategy.Stop{Price: p.High.Mul(decimal.New(9, -1))})
+	}
+	return plan, nil
+}
+
+func TestStrategySeesMissedHighs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, s := holding(t), strategy.DefaultSettings("naive")
+		f.trade("1")
+		time.Sleep(2 * time.Minute)
+		_ = f.stop()
+		f.miss("1.4")
+		s.Status = strategy.On
+		f.definition.New = func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return peakStop{}, nil }
+		f.run(s, f.log.steps[len(f.log.steps)-1].BookState, f.log.last(t).Clone())
+		for range 3 {
+			time.Sleep(time.Second)
+			f.trade("1.3")
+		}
+		_ = f.stop()
+		if p := f.log.last(t); p.Stop.String() != "1.26" {
+			t.Errorf("stop %s, want 1.26", p.Stop)
+		}
+	})
+}
+
 func TestUnreadableCandlesCountAsABlockedSale(t *testing.T) {
 	for _, reader := range []string{"trailing stop", "strategy"} {
 		t.Run(reader, func(t *testing.T) {

@@ -61,7 +61,14 @@ func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Pl
 	buy := p.Last(exchange.Buy, 0)
 	buying := buy.Live() && (r.EntryPrice == 0 || buy.Type == exchange.Market)
 
-	plan.Memory = in.Memory
+	if holds && r.Trail != 0 {
+		seen := now
+		if !search && r.upcoming == nil && held != 0 { // a node can miss candles
+			seen = max(held, r.decided)
+		}
+		plan.Stops = r.raise(seen, now, in.Positions)
+	}
+	r.decided, plan.Memory = now, in.Memory
 	if holds && !buying || r.skipping && in.Event.Kind != strategy.CandleClosed {
 		held = now
 	}
@@ -76,9 +83,6 @@ func (r *Rules) Plan(in *strategy.Input, held exchange.Micros) (plan strategy.Pl
 		}
 	case !holds && now > held && r.buys(now):
 		plan.Orders = r.purchase(now)
-	}
-	if holds && r.Trail != 0 {
-		plan.Stops = r.raise(now, in.Positions)
 	}
 
 	if !search {
@@ -109,15 +113,21 @@ func (r *Rules) purchase(now exchange.Micros) []strategy.TargetOrder {
 
 func hasCoins(p *strategy.Position) bool { return p.Held.Sign() > 0 }
 
-// raise returns new stops for the positions whose stop is below Trail.
-func (r *Rules) raise(now exchange.Micros, positions []*strategy.Position) (stops []strategy.Stop) {
-	lowest := math.Inf(1)
+// raise returns new stops for the positions whose stop is below Trail, now or at one of the latest candles after seen.
+func (r *Rules) raise(seen, now exchange.Micros, positions []*strategy.Position) (stops []strategy.Stop) {
+	lowest, length := math.Inf(1), r.values.sources[0].length
 	for _, p := range positions {
 		if !hasCoins(p) {
 			continue
 		}
-		if r.trailed = p.Stop.InexactFloat64(); r.trails(now) {
-			r.trailed = r.values.At(r.Trail, now)
+		stop := p.Stop.InexactFloat64()
+		r.trailed = stop
+		for closed := now; closed == now || closed > max(seen, p.Since, now-strategy.BlockLength*length); closed -= length {
+			if r.trails(closed) {
+				r.trailed = r.values.At(r.Trail, closed)
+			}
+		}
+		if r.trailed > stop {
 			stops = append(stops, strategy.Stop{Lot: p.Lot, Price: Amount(r.trailed)})
 		}
 		lowest = min(lowest, r.trailed)
@@ -137,7 +147,6 @@ func (r *Rules) reportSkipped(now exchange.Micros) {
 	for closed := r.decided + s.length; r.decided != 0 && closed < now && closed <= s.Time; closed += s.length {
 		r.report(closed, r.values.Lines(closed))
 	}
-	r.decided = now
 }
 
 // buys reports whether Entry holds, and all that its order needs is defined. It does not count if the position would be sold

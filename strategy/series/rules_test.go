@@ -139,6 +139,26 @@ func TestNodesBacktestsAndSearchesTradeByTheRules(t *testing.T) {
 	}
 }
 
+func TestTrailCountsTheCandlesThatANodeHasMissed(t *testing.T) {
+	past := randomPast(1, lastDecision)
+	closes := past.Series(1).Until(after(lastDecision), strategy.Series{Minutes: 1, Count: lastDecision}).Close
+	for now := firstDecision; now <= lastDecision; now += 37 {
+		for _, ago := range []struct{ decided, bought, counted int }{{1, 60, 1}, {40, 60, 40}, {60, 20, 20}, {300, 400, 100}} {
+			want := 0.0
+			for minute := now - ago.counted + 1; minute <= now; minute++ {
+				want = max(want, closes[minute-minute%5-1]-20)
+			}
+			plan, err := series.NewRules(breakout(t, 10), budget).Decide(&strategy.Input{
+				Candles:   []strategy.Candles{withoutFuture(window(past, 1, after(now))), withoutFuture(window(past, 5, after(now)))},
+				Positions: []*strategy.Position{{Held: decimal.New(1, 0), Since: after(now - ago.bought)}}, Memory: after(now - ago.decided),
+			})
+			if err != nil || len(plan.Stops) != 1 || plan.Stops[0].Price.InexactFloat64() != want {
+				t.Errorf("minute %d, %+v: stops %v and error %v, want %v", now, ago, plan.Stops, err, want)
+			}
+		}
+	}
+}
+
 func TestOrdersFollowFromTheResults(t *testing.T) {
 	type results = map[string]float64
 	now := after(10)

@@ -3,6 +3,7 @@ package trader
 import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 )
 
 // High is a price that was reached at Time or later.
@@ -11,37 +12,50 @@ type High struct {
 	Price decimal.Decimal
 }
 
-// Highs returns the high of each position with a trailing stop, and the time from which prices count for it.
+// Highs returns the high of each position with a trailing stop or a strategy that reads it, and the time from which prices count for it.
 func (b *Book) Highs() (highs []High) {
 	for _, p := range b.ledger.positions.open {
-		if b.trails(p) {
+		if b.needsHigh(p) {
 			highs = append(highs, High{max(p.Since, p.TrailedSince), p.High})
 		}
 	}
 	return highs
 }
 
-// RaiseHighs shows the trailing stops prices that the book may have missed. It does nothing and reports false while the
+// RaiseHighs shows the trailing stops and the strategy prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
 func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 	if b.tick == 0 || max(b.feed.streamed(), b.feed.confirmed) < asOf {
 		return false
 	}
 	b.now = now
+	raised := false
 	for _, p := range b.ledger.positions.open {
-		if !b.trails(p) {
+		if !b.needsHigh(p) {
 			continue
 		}
 		for _, h := range reached {
 			if h.Time >= max(p.Since, p.TrailedSince) && h.Price.GreaterThan(p.High) {
-				p.High = h.Price
+				p.High, raised = h.Price, true
 				b.ledger.save(p)
 			}
 		}
 	}
 	b.planner.checkExits()
+	if raised && b.planner.tracksHigh {
+		b.decide(strategy.Timer)
+	}
 	b.finish(now)
 	return true
+}
+
+// Undecided reports whether the strategy has yet to decide about its positions. Until then, Highs may lack some.
+func (b *Book) Undecided() bool {
+	return b.strategy != nil && b.planner.round == 0 && len(b.ledger.positions.open) > 0
+}
+
+func (b *Book) needsHigh(p *position) bool {
+	return b.trails(p) || b.planner.tracksHigh && p.Held.Sign() > 0 && p.Exit == ""
 }
 
 // trails reports whether a position has a trailing stop.
