@@ -217,6 +217,9 @@ func (l *ledger) addRemainder(p *position) {
 		return
 	}
 	cost := p.Invested()
+	if p.Rebought() && l.sellable(p.Held) { // a late purchase, whose stop must not depend on the coins that were sold
+		cost = p.Held.Mul(p.HeldPrice()).Round(exchange.UnitPlaces)
+	}
 	l.state.Remainder, l.state.RemainderCost = l.state.Remainder.Add(p.Held), l.state.RemainderCost.Add(cost)
 	p.Bought, p.Cost, p.Held = p.Bought.Sub(p.Held), p.Cost.Sub(cost), decimal.Zero
 }

@@ -71,3 +71,24 @@ func TestLedgerWritesOffOnlyCoinsMissingInTwoReads(t *testing.T) {
 		}
 	}
 }
+
+func TestLatePurchaseKeepsItsOwnPriceInTheRemainder(t *testing.T) {
+	l := emptyLedger(t)
+	p := l.open(0)
+	fill := func(side exchange.Side, price int64) {
+		l.now += exchange.Minute
+		f := exchange.Fill{Side: side, Price: decimal.New(price, 0), Quantity: decimal.New(100, 0), Time: l.now}
+		p.Orders = append(p.Orders, strategy.Order{State: strategy.Closed, Order: exchange.Order{Side: side, Status: exchange.Filled,
+			ExecutedQuantity: f.Quantity, QuoteQuantity: f.Price.Mul(f.Quantity), Time: l.now, UpdateTime: l.now}})
+		l.applyFills(p, &p.Orders[len(p.Orders)-1], []exchange.Fill{f})
+	}
+	fill(exchange.Buy, 3)
+	fill(exchange.Sell, 2)
+	l.end(p)
+	l.open(0)
+	fill(exchange.Buy, 1)
+	l.settleLate(p)
+	if price := l.state.RemainderPrice(); !price.Equal(one) || p.Profit().String() != "-100" {
+		t.Errorf("the remainder's price is %s and the position's profit %s, want 1 and -100", price, p.Profit())
+	}
+}
