@@ -16,6 +16,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -137,9 +138,24 @@ func (c *cluster) ask(m *member, args ...string) (stdout []byte) {
 		command.Stderr = &stderr
 		var err error
 		stdout, err = command.Output()
-		return err == nil
+		return err == nil || args[0] == "halt" && c.namesOnlyUnsentOrders(stderr.String())
 	})
 	return stdout
+}
+
+// namesOnlyUnsentOrders reports whether halt has taken effect, and warns only of orders that the journal lacks. A killed node
+// can leave these. They could still arrive, so halt has to exit with 1 for an hour.
+func (c *cluster) namesOnlyUnsentOrders(stderr string) bool {
+	c.t.Helper()
+	_, list, _ := strings.Cut(stderr, "trading is halted, but buy orders may still be filled:")
+	unsent := regexp.MustCompile(`(?m)^hedgehog:   \S+ (\S+): (it is not known whether|the exchange does not know it)`).FindAllStringSubmatch(list, -1)
+	for _, e := range c.entries() {
+		if slices.ContainsFunc(unsent, func(m []string) bool { return m[1] == e.ClientOrderID && e.Event != sim.JournalReject }) {
+			return false
+		}
+	}
+	c.t.Logf("halt warns of %d unsent orders", len(unsent))
+	return len(unsent) > 0 && len(unsent) == strings.Count(list, "hedgehog:   ")
 }
 
 // use has a node lead the cluster, and does through it and through another one what needs both.
