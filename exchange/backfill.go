@@ -14,6 +14,9 @@ type TradeHistory interface {
 // TradePageSize is the maximum number of trades in one response of the exchange.
 const TradePageSize = 1000
 
+// MaxStreamDelay is the longest delay of a stream. Older trades are replayed ones, and count from their arrival.
+const MaxStreamDelay = Hour
+
 // TradeRange returns an iterator over the trades of symbol with the ids first to last,
 // both included. If last is zero, it continues to the most recent trade. Trades are
 // requested in pages while the caller iterates. An error, from the exchange or because

@@ -65,15 +65,15 @@ type CandleSource interface {
 	CandlesBefore(ctx context.Context, symbol string, minutes int, before Micros) ([]Candle, error)
 }
 
-// candlePage is the maximum limit of Exchange.Candles.
-const candlePage = 1000
+// CandlePageSize is the maximum limit of Exchange.Candles.
+const CandlePageSize = 1000
 
 // LatestCandles is Exchange.Candles for any limit, and for any length that BaseMinutes can make. It can take several requests.
 func LatestCandles(ctx context.Context, source CandleSource, symbol string, minutes, limit int) ([]Candle, error) {
 	base := BaseMinutes(minutes)
 	needed := limit * (minutes / base) // the current candle has no more than its share, so the first is whole
-	found, err := source.Candles(ctx, symbol, base, min(needed, candlePage))
-	for more := len(found) == candlePage; err == nil && more && len(found) < needed; {
+	found, err := source.Candles(ctx, symbol, base, min(needed, CandlePageSize))
+	for more := len(found) == CandlePageSize; err == nil && more && len(found) < needed; {
 		var earlier []Candle
 		earlier, err = source.CandlesBefore(ctx, symbol, base, found[0].StartTime)
 		found, more = slices.Concat(earlier, found), len(earlier) > 0

@@ -12,8 +12,6 @@ const (
 	quietAfter = 4 * exchange.Second
 	// currentFor is the age up to which a price is current.
 	currentFor = 15 * exchange.Second
-	// replayedAfter is the longest delay of a stream. Older trades are replayed ones, and count from their arrival.
-	replayedAfter = exchange.Hour
 
 	// A stream is silent once it has missed trades for silentAfter. That ends with its next trade, or when it has missed
 	// none for silentFor.
@@ -76,7 +74,7 @@ func (p *Price) Reset() { p.update(func(s *priceState) { *s = priceState{} }) }
 // Streamed takes a trade from the stream. One that arrives late does not replace a newer polled price.
 func (p *Price) Streamed(now exchange.Micros, t *exchange.TradeEvent) {
 	at := t.TradeTime
-	if at > now || now-at > replayedAfter {
+	if at > now || now-at > exchange.MaxStreamDelay {
 		at = now
 	}
 	p.update(func(s *priceState) {

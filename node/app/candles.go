@@ -22,8 +22,6 @@ const (
 	candlesTimeout = 20 * time.Second
 	// maxCandleAnswers is the number of answers that are kept.
 	maxCandleAnswers = 32
-	// candlePage is the maximum limit of exchange.Exchange.Candles.
-	candlePage = 1000
 )
 
 // ExchangeCandles returns the newest candles that the exchange has, oldest first. The last one is not closed.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/data/backtest/chart"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -73,7 +74,7 @@ func (mk *Market) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book 
 	for _, series := range d.Series(params) {
 		found.Minutes = cmp.Or(found.Minutes, series.Minutes)
 		// Each decision needs the candles before it.
-		needed := min(q.Limit*found.Minutes/series.Minutes+strategy.MaxCandles+1, 2*candlePage)
+		needed := min(q.Limit*found.Minutes/series.Minutes+strategy.MaxCandles+1, 2*exchange.CandlePageSize)
 		candles, err := mk.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: cmp.Or(series.Symbol, q.Symbol), Minutes: series.Minutes, Limit: needed})
 		if err != nil {
 			return found, err

@@ -64,7 +64,6 @@ func (t *Trader) followHighs() {
 // readHighs returns prices that a symbol has reached since the times of the known highs. With an error, it returns those
 // that it has found so far.
 func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.High, now exchange.Micros) (found []trader.High, err error) {
-	const page = 1000
 	since, needsTrades := now, false
 	for _, k := range known {
 		since = min(since, k.Time)
@@ -72,7 +71,7 @@ func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.H
 	for _, minutes := range []int{1, 15, 1440} {
 		length := exchange.Minutes(minutes)
 		count := int((now-since)/length) + 2
-		candles, err := ex.Candles(ctx, symbol, minutes, min(count, page))
+		candles, err := ex.Candles(ctx, symbol, minutes, min(count, exchange.CandlePageSize))
 		if err != nil {
 			return found, err
 		}
@@ -83,7 +82,7 @@ func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.H
 			// Only trades tell whether the high of a position's first candle came after the purchase.
 			needsTrades = needsTrades || minutes == 1 && beginsBelow(known, c.StartTime, c.High)
 		}
-		if count <= page {
+		if count <= exchange.CandlePageSize {
 			break
 		}
 	}

@@ -151,11 +151,8 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasRefusalFields():
-		return strategy.V06
-	case c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.RestoredStop != "" }),
-		c.Unclaimed != nil && c.Unclaimed.hasBaskets(),
-		c.Step != nil && slices.ContainsFunc(c.Step.Positions, func(p *strategy.Position) bool { return p != nil && p.TrailedSince != 0 }):
+	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasV06Fields(),
+		c.Unclaimed != nil && c.Unclaimed.hasBaskets():
 		return strategy.V06
 	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
 		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:

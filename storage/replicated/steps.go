@@ -90,9 +90,11 @@ func (c *StepChange) hasTasksOrRenewals() bool {
 	})
 }
 
-// hasRefusalFields reports whether the step has refusals in the form of strategy.V06.
-func (c *StepChange) hasRefusalFields() bool {
-	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool { return p != nil && p.HasRefusalFields() })
+// hasV06Fields reports whether a position of the step uses a field that strategy.V06 added.
+func (c *StepChange) hasV06Fields() bool {
+	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
+		return p != nil && (p.HasRefusalFields() || p.RestoredStop != "" || p.TrailedSince != 0)
+	})
 }
 
 func (c *StepChange) scope() Scope { return Scope{} }

@@ -55,12 +55,12 @@ func (b *Book) Undecided() bool {
 }
 
 func (b *Book) needsHigh(p *position) bool {
-	return b.trails(p) || b.planner.tracksHigh && p.Held.Sign() > 0 && p.Exit == ""
+	return b.trails(p) || b.planner.tracksHigh && p.holding()
 }
 
 // trails reports whether a position has a trailing stop.
 func (b *Book) trails(p *position) bool {
-	return b.settings.TrailingStop.Sign() > 0 && b.settings.ExitsApply(b.conditions) && p.Held.Sign() > 0 && p.Exit == ""
+	return b.settings.TrailingStop.Sign() > 0 && b.settings.ExitsApply(b.conditions) && p.holding()
 }
 
 // trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.

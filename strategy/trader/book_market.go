@@ -25,7 +25,7 @@ type feed struct {
 
 // streamed returns the time of the stream's latest price.
 func (f *feed) streamed() exchange.Micros {
-	if f.arrived-f.traded > maxDelay {
+	if f.arrived-f.traded > exchange.MaxStreamDelay {
 		return f.arrived
 	}
 	return f.traded
@@ -34,8 +34,6 @@ func (f *feed) streamed() exchange.Micros {
 const (
 	// quoteLag is how far a quote can lag behind the trades.
 	quoteLag = 4 * exchange.Second
-	// maxDelay is the longest delay of a stream. Older trades are replayed ones, and count from their arrival.
-	maxDelay = exchange.Hour
 	// expireEvery limits how often candles are loaded from an exchange that lacks the current one.
 	expireEvery = 15 * exchange.Second
 )
@@ -65,7 +63,7 @@ func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
 func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) {
 	previous := b.tick
 	b.in.TradeID, b.tick, b.feed.arrived = t.ID, t.Price, now
-	if t.Time < b.feed.quoted && b.feed.quoted-t.Time <= maxDelay {
+	if t.Time < b.feed.quoted && b.feed.quoted-t.Time <= exchange.MaxStreamDelay {
 		// Exits keep the newer quote. To a trailing stop that it has raised, the late trade would look like a fall.
 		b.now = now
 		b.wakeStrategy()

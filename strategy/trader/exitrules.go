@@ -156,7 +156,7 @@ func (e exitRules) needsCandles(p *position) bool {
 // hitsBoth reports whether prices from low to high reach a stop and a target of a position, and returns its highest stop.
 // Unlike in Position.HighestStop, the stop-loss is rounded as it rests at the exchange.
 func (e exitRules) hitsBoth(p *position, low, high decimal.Decimal) (stop decimal.Decimal, ok bool) {
-	if p.Held.Sign() <= 0 || p.Exit != "" {
+	if !p.holding() {
 		return decimal.Zero, false
 	}
 	if p.HasStopLoss(e.Exits) {

@@ -241,7 +241,7 @@ func (l *ledger) cover(p *position) {
 
 // mergeDust moves the coins of positions that are too small to sell, and the remainder, to the largest position.
 func (l *ledger) mergeDust() {
-	holding := slices.DeleteFunc(slices.Clone(l.positions.open), func(p *position) bool { return p.Exit != "" || p.Held.Sign() <= 0 })
+	holding := slices.DeleteFunc(slices.Clone(l.positions.open), func(p *position) bool { return !p.holding() })
 	var largest *position
 	for _, p := range holding {
 		if !p.busy() && (largest == nil || p.Held.GreaterThan(largest.Held)) {

@@ -38,7 +38,7 @@ func (pl *planner) protect() {
 		})
 	}
 	for _, p := range positions {
-		if p.Exit == "" && p.Held.Sign() > 0 && !p.busy() && !p.filling(pl.now) {
+		if p.holding() && !p.busy() && !p.filling(pl.now) {
 			pl.protectPosition(p)
 		}
 		if p.saleRefused {
