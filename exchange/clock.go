@@ -57,7 +57,7 @@ func (e ClockEstimate) MaxError(local time.Time) time.Duration {
 	return e.maxError + maxDrift(e.Age(local))
 }
 
-// RoundTrip returns how long the request took on which the estimate rests.
+// RoundTrip returns the round-trip time of the request that produced the estimate.
 func (e ClockEstimate) RoundTrip() time.Duration { return e.roundTrip }
 
 // Age returns the time between the measurement and the local time.

@@ -87,7 +87,7 @@ func TestDoctorOutput(t *testing.T) {
 			port("n2", "n3", "TCP 7946", false), port("n2", "n3", "UDP 7946", false),
 		}, []api.Issue{
 			{Severity: api.Warning, Kind: "node down", Node: "n3", Text: "Node n3 has failed: restart it, or remove it with 'hedgehog cluster remove n3'."},
-			{Severity: api.Notice, Kind: "market halted", Symbol: "XRPETH", Text: "XRPETH: trading halted by the exchange. Trading goes on when the exchange resumes it."},
+			{Severity: api.Notice, Kind: "market halted", Symbol: "XRPETH", Text: "XRPETH: trading halted by the exchange. Trading resumes when the exchange reopens the market."},
 		}, program.ExitFailure},
 	} {
 		t.Run(test.golden, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// pollPause is the time between two rounds. It is no divisor of other intervals, because the simulation needs an order.
+	// pollPause is the time between two rounds. The offset avoids ties with other timers, which keeps the simulation deterministic.
 	pollPause = 2*time.Second + 43*time.Microsecond
 	// pollTimeout limits a request.
 	pollTimeout = 6 * time.Second

@@ -39,7 +39,7 @@ func (e Evidence) Observe(watches map[string]audit.Watch) {
 	}
 }
 
-// Prompt has all traders answer, and passes them their prices and what is new in a report since the one before. Those
+// Prompt asks all traders to answer, and passes them their prices and what is new in a report since the one before. Those
 // whose orders differ compare them with the exchange, so nobody has to know that a stream is down.
 func (e Evidence) Prompt(report, before *audit.Report) {
 	for _, symbol := range e.Markets.Traded() {

@@ -8,7 +8,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// Prompt has the Trader answer, and passes it the symbol's latest price. It is safe for concurrent use and does not block.
+// Prompt asks the Trader to answer, and passes it the symbol's latest price. It is safe for concurrent use and does not block.
 func (t *Trader) Prompt(q streamer.Quote) {
 	t.prompt.Store(&q)
 	t.signal()
@@ -43,7 +43,7 @@ func (t *Trader) answer() {
 	}
 }
 
-// takeQuote passes the book a price that it has not got from the stream.
+// takeQuote passes the book a price that it has not received from the stream.
 func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
 	// Some symbols have no trade for hours. A purchase has to wait until the time of the last one is known.
 	if q.Missed || t.book.NeedsPrice() && (q.Traded != 0 || len(t.book.Positions()) > 0) {

@@ -206,7 +206,7 @@ func (s *State) NeedsPrices() bool {
 	return false
 }
 
-// ExpirePrices has orders wait for the next Mark of each symbol with positions, and returns these symbols.
+// ExpirePrices makes orders wait for the next Mark of each symbol with positions, and returns these symbols.
 func (s *State) ExpirePrices(books Books) (symbols []string) {
 	for _, symbol := range s.all() {
 		if books[symbol].Totals.Positions > 0 {

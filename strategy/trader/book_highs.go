@@ -22,7 +22,7 @@ func (b *Book) Highs() (highs []High) {
 	return highs
 }
 
-// RaiseHighs shows the trailing stops and the strategy prices that the book may have missed. It does nothing and reports false while the
+// RaiseHighs raises the highs of positions to prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
 func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 	if b.tick == 0 || max(b.feed.streamed(), b.feed.confirmed) < asOf {

@@ -24,7 +24,8 @@ func checkKeyCommand() *cli.Command {
 		Description: "It checks what the API key may do, whether it is restricted to IP addresses, the account, and\n" +
 			"this machine's clock. It places no orders. Set the API key as for a node: HEDGEHOG_API_KEY and\n" +
 			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
-			"starts, and every hour. The command also shows the round trip, and warns of Binance Earn.\n\n" +
+			"starts, and every hour. The command also shows the round-trip time, and warns about coins in\n" +
+			"Binance Earn.\n\n" +
 			"The exit code is 1 if the key must not or cannot trade. Binance's demo mode and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
