@@ -88,6 +88,7 @@ func (c *testCluster) copyData() (rollBack func() time.Time) {
 	return func() (at time.Time) {
 		c.restartAll(func(name, dir string) {
 			replace(dir, filepath.Join(copies, name))
+			time.Sleep(time.Millisecond) // a stop takes no virtual time, so the last order can have the time of this instant
 			at = time.Now()
 		})
 		return at
@@ -224,8 +225,8 @@ func TestRolledBackNodeFindsALaterOrderOfAKnownPosition(t *testing.T) {
 			open := m.openOrders(t)
 			return open, len(open) == 1
 		})
+		c.stopAll() // before the sale, so that no purchase follows
 		m.trade(t, nextTradeID(m), "0.6")
-		c.stopAll() // as if it had failed before its next purchase
 		if sent := orders.since(time.Unix(0, 0)); len(sent) != 3 {
 			t.Fatalf("orders %+v, want a buy and two sells", sent)
 		}
