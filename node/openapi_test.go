@@ -165,6 +165,7 @@ func (d *apiValidator) checkAnswers(t *testing.T, root access.Secret) {
 		{"POST", "/api/v1/previews", `{"symbol":"XRPUSDT"}`, 200, `"entry":`},
 		{"GET", "/api/v1/trades?symbol=XRPUSDT", "", 200, `"trade_id":5`},
 		{"GET", "/api/v1/candles?symbol=XRPUSDT&minutes=5", "", 200, "["},
+		{"GET", "/api/v1/export?kind=trades", "", 200, "XRPUSDT,5,"},
 		{"POST", "/api/v1/replay", `{"symbol":"XRPUSDT","speed":0}`, 200, `"done":true`},
 		{"GET", "/api/v1/overview", "", 200, "USDT"},
 		{"GET", "/api/v1/account", "", 200, `"money":"simulated"`},

@@ -168,8 +168,8 @@ func quantityValue(c column, d decimal.Decimal, b []byte) (parquet.Value, error)
 	return parquet.FixedLenByteArrayValue(n.FillBytes(b)), nil
 }
 
-// widened reads all rows, and returns the table with 38 digits in the columns whose values need more than they have.
-func (t Table) widened(ctx context.Context) (Table, error) {
+// Widened reads all rows, and returns the table with 38 digits in the columns whose values need more than they have.
+func (t Table) Widened(ctx context.Context) (Table, error) {
 	before, after := make([]int, len(t.columns)), make([]int, len(t.columns)) // the most digits around the point
 	for row, err := range t.rows {
 		if ctx.Err() != nil {

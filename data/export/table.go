@@ -94,7 +94,7 @@ func (t Table) WriteFile(ctx context.Context, path string, replace bool, f Forma
 	if !errors.Is(err, errNoFit) {
 		return err
 	}
-	if t, err = t.widened(ctx); err != nil {
+	if t, err = t.Widened(ctx); err != nil {
 		return err
 	}
 	return ToFile(path, replace, write)

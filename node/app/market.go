@@ -31,6 +31,7 @@ type Market struct {
 
 	candles   *candleCache
 	computing *semaphore.Weighted // of indicators
+	exporting *semaphore.Weighted
 }
 
 // Orders returns the latest known state of orders, newest first. It also returns the nodes that did not answer,

@@ -37,7 +37,7 @@ func (srv *Server) postFile(w http.ResponseWriter, r *http.Request) error {
 	return answer(w, imported, err)
 }
 
-// stallTimeout is how long an upload may pause.
+// stallTimeout is how long an upload or a download may pause.
 const stallTimeout = time.Minute
 
 // steadyBody is the body of a request that may take any time, as long as data keeps arriving.

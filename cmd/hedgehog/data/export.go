@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,21 +16,17 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/export"
-	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/exports"
 	"hedgehog/storage"
-	"hedgehog/storage/market"
-	"hedgehog/storage/sqlite"
 )
-
-// exportKinds are the values of the argument KIND.
-var exportKinds = []string{"trades", "aggtrades", "orders", "fills", "candles", "equity"}
 
 func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "export",
 		Usage:     "export history as CSV or Parquet",
 		ArgsUsage: "KIND [SYMBOL]",
-		Description: "The kinds are " + strings.Join(exportKinds, ", ") + "; equity has the finished positions\n" +
+		Description: "The kinds are " + strings.Join(exports.Kinds, ", ") + "; equity has the finished positions\n" +
 			"with their cumulative profit. Without a symbol all symbols are exported. The file is created\n" +
 			"only when it is complete. Parquet files have exact DECIMAL columns and times in microseconds\n" +
 			"UTC. Examples:\n\n" +
@@ -66,16 +61,15 @@ type exportRequest struct {
 	File   string        `json:"file"` // - for the standard output
 	Rows   int64         `json:"rows"` // exported ones
 
-	period  sqlite.Selection
-	minutes int // 0 for all lengths
+	query   api.ExportQuery
 	replace bool
 }
 
 func exportOf(c *cli.Context) (exportRequest, error) {
-	order := exportRequest{Kind: strings.ToLower(c.Args().First()), File: c.String("output"), minutes: c.Int("minutes"), replace: c.Bool("force")}
+	order := exportRequest{Kind: strings.ToLower(c.Args().First()), File: c.String("output"), replace: c.Bool("force")}
 	switch {
-	case !slices.Contains(exportKinds, order.Kind):
-		return order, command.UsageErrorf(c, "%q: want one of the kinds %s", c.Args().First(), strings.Join(exportKinds, ", "))
+	case !slices.Contains(exports.Kinds, order.Kind):
+		return order, command.UsageErrorf(c, "%q: want one of the kinds %s", c.Args().First(), strings.Join(exports.Kinds, ", "))
 	case c.NArg() > 2:
 		return order, command.UsageErrorf(c, "want a kind and at most one symbol, not %d arguments", c.NArg())
 	case c.NArg() == 2:
@@ -87,9 +81,6 @@ func exportOf(c *cli.Context) (exportRequest, error) {
 	if order.File == "" {
 		return order, command.UsageErrorf(c, "no output given: use --output FILE, or --output - for standard output")
 	}
-	if c.IsSet("minutes") && (order.Kind != "candles" || !slices.Contains(exchange.CandleMinutes[:], order.minutes)) {
-		return order, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440, with the kind candles", order.minutes)
-	}
 	var err error
 	if order.Format, err = formatOf(c, order.File); err != nil {
 		return order, err
@@ -98,8 +89,14 @@ func exportOf(c *cli.Context) (exportRequest, error) {
 		return order, command.UsageErrorf(c, "--output - is for CSV without --json: write to a file instead")
 	}
 	from, to, err := command.Period(c)
-	order.period = sqlite.Selection{Symbol: order.Symbol, From: from, To: to}
-	return order, err
+	if err != nil {
+		return order, err
+	}
+	order.query = api.ExportQuery{Kind: order.Kind, Symbol: order.Symbol, FromUS: from, ToUS: to, Minutes: c.Int("minutes"), Format: string(order.Format)}
+	if err := exports.Check(order.query); err != nil {
+		return order, command.UsageErrorf(c, "--%v", err)
+	}
+	return order, nil
 }
 
 func formatOf(c *cli.Context, file string) (export.Format, error) {
@@ -116,10 +113,13 @@ func formatOf(c *cli.Context, file string) (export.Format, error) {
 
 // writeExport exports the rows and prints how many there were.
 func writeExport(c *cli.Context, db *storage.DB, order exportRequest) error {
+	table, err := exports.Table(c.Context, db, order.query)
+	if err != nil {
+		return err
+	}
 	var rows atomic.Int64
 	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d %s exported", rows.Load(), rowsName(order.Kind)) })
-	var err error
-	if table := order.table(c.Context, db); order.File == "-" {
+	if order.File == "-" {
 		_, err = table.Write(c.Context, c.App.Writer, order.Format, rows.Store)
 	} else {
 		err = table.WriteFile(c.Context, order.File, order.replace, order.Format, rows.Store)
@@ -154,33 +154,5 @@ func rowsName(kind string) string {
 		return "aggregate trades"
 	default:
 		return kind
-	}
-}
-
-// table returns the rows to export. They are read from the database while they are written.
-func (o exportRequest) table(ctx context.Context, db *storage.DB) export.Table {
-	switch o.Kind {
-	case "aggtrades":
-		return export.AggTrades(aggregates(db.Market.SelectAggTrades(ctx, o.period)))
-	case "orders":
-		return export.Orders(db.Market.SelectOrders(ctx, o.period))
-	case "fills":
-		return export.Fills(db.Market.SelectFills(ctx, o.period))
-	case "candles":
-		return export.Candles(db.Market.SelectCandles(ctx, o.period, o.minutes))
-	case "equity":
-		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, o.period))
-	default:
-		return export.Trades(db.Market.SelectTrades(ctx, o.period))
-	}
-}
-
-func aggregates(trades iter.Seq2[market.AggTrade, error]) iter.Seq2[export.AggTrade, error] {
-	return func(yield func(export.AggTrade, error) bool) {
-		for t, err := range trades {
-			if !yield(export.AggTrade(t), err) {
-				return
-			}
-		}
 	}
 }

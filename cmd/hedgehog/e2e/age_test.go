@@ -245,6 +245,7 @@ func (n *agedNode) getAll() {
 	check(n.t, err)
 	values := map[string]string{
 		"symbol": agedSymbols[0], "name": "grid", "id": backtests[0].ID, "currency": "USDT", "topic": "ORDERS:" + agedSymbols[0], "seconds": "1",
+		"kind": "trades",
 	}
 	for _, path := range slices.Sorted(maps.Keys(description.Paths)) {
 		r := description.Paths[path].Get
@@ -260,6 +261,8 @@ func (n *agedNode) getAll() {
 			case p.Required || p.Name == "seconds":
 				base.Set(p.Name, values[p.Name])
 				path = strings.Replace(path, "{"+p.Name+"}", values[p.Name], 1)
+			case path == "/api/v1/export" && p.Name == "from_us": // it has a period in place of a limit
+				base.Set(p.Name, fmt.Sprint(time.Now().Add(-time.Hour).UnixMicro()))
 			case p.Name == "limit":
 				maximum = fmt.Sprint("&limit=", p.Schema.Maximum)
 			case p.Name == "symbol" || p.Schema.Type == "boolean":

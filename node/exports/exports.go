@@ -1,0 +1,67 @@
+// Package exports selects the rows of an export in a node's database, for the command and for the API alike.
+package exports
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"hedgehog/data/export"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
+)
+
+// Kinds are the kinds of rows that can be exported.
+var Kinds = []string{"trades", "aggtrades", "orders", "fills", "candles", "equity"}
+
+// Check returns an error if a query is invalid. The error begins with the name of the parameter.
+func Check(q api.ExportQuery) error {
+	switch {
+	case !slices.Contains(Kinds, q.Kind):
+		return fmt.Errorf("kind %.50q: want one of %s", q.Kind, strings.Join(Kinds, ", "))
+	case q.Symbol != "" && !exchange.ValidSymbolName(q.Symbol):
+		return fmt.Errorf("symbol %.50q: want a name such as XRPUSDT", q.Symbol)
+	case q.ToUS != 0 && q.ToUS <= q.FromUS:
+		return fmt.Errorf("to_us %d: want a time after from_us %d", q.ToUS, q.FromUS)
+	case q.Minutes != 0 && (q.Kind != "candles" || !slices.Contains(exchange.CandleMinutes[:], q.Minutes)):
+		return fmt.Errorf("minutes %d: want 1, 5, 15, 60, 240 or 1440, with the kind candles", q.Minutes)
+	}
+	_, err := export.ParseFormat(q.Format)
+	return err
+}
+
+// Table returns the rows of a valid query. They are read from the database while they are written.
+func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (export.Table, error) {
+	rows := sqlite.Selection{Symbol: q.Symbol, From: q.FromUS, To: q.ToUS}
+	switch q.Kind {
+	case "trades":
+		return export.Trades(db.Market.SelectTrades(ctx, rows)), nil
+	case "aggtrades":
+		return export.AggTrades(aggregates(db.Market.SelectAggTrades(ctx, rows))), nil
+	case "orders":
+		return export.Orders(db.Market.SelectOrders(ctx, rows)), nil
+	case "fills":
+		return export.Fills(db.Market.SelectFills(ctx, rows)), nil
+	case "candles":
+		return export.Candles(db.Market.SelectCandles(ctx, rows, q.Minutes)), nil
+	case "equity":
+		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, rows)), nil
+	default:
+		return export.Table{}, Check(q)
+	}
+}
+
+func aggregates(trades iter.Seq2[market.AggTrade, error]) iter.Seq2[export.AggTrade, error] {
+	return func(yield func(export.AggTrade, error) bool) {
+		for t, err := range trades {
+			if !yield(export.AggTrade(t), err) {
+				return
+			}
+		}
+	}
+}
