@@ -23,6 +23,7 @@ import (
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node/alerts"
+	"hedgehog/node/copies"
 	"hedgehog/node/member"
 	"hedgehog/strategy/trader"
 )
@@ -86,6 +87,8 @@ type Config struct {
 	// KeepTrades is the time after which this node deletes stored trades; 0: never. It is at least
 	// 48 hours, since candles are rebuilt from stored trades.
 	KeepTrades time.Duration
+	// HistoryCopies is the number of nodes that should store each collected trade. It should be the same on all nodes.
+	HistoryCopies int
 	// BackupDir is the directory for backups of the replicated state; empty: none. BackupEvery is the time
 	// between two backups.
 	BackupDir   string
@@ -118,21 +121,22 @@ func DefaultConfig() Config {
 		name = "hedgehog"
 	}
 	return Config{
-		Name:         name,
-		DataDir:      ".hedgehog",
-		Exchange:     registry.Sim,
-		HTTP:         "127.0.0.1:8080",
-		Bind:         "127.0.0.1:0",
-		Secret:       secret,
-		LoopbackOnly: true,
-		Profile:      "lan",
-		MaxBackfill:  500_000,
-		BackupEvery:  time.Minute,
-		Alerts:       alerts.DefaultConfig(),
-		SimSymbols:   []string{"BTCUSDT", "ETHUSDT", "BNBUSDT", "XRPUSDT", "SOLUSDT", "DOGEUSDT", "LTCUSDT", "XRPETH"},
-		SimSeed:      1,
-		Wallet:       paper.DefaultWallet(),
-		Version:      "dev",
+		Name:          name,
+		DataDir:       ".hedgehog",
+		Exchange:      registry.Sim,
+		HTTP:          "127.0.0.1:8080",
+		Bind:          "127.0.0.1:0",
+		Secret:        secret,
+		LoopbackOnly:  true,
+		Profile:       "lan",
+		MaxBackfill:   500_000,
+		HistoryCopies: copies.DefaultCopies,
+		BackupEvery:   time.Minute,
+		Alerts:        alerts.DefaultConfig(),
+		SimSymbols:    []string{"BTCUSDT", "ETHUSDT", "BNBUSDT", "XRPUSDT", "SOLUSDT", "DOGEUSDT", "LTCUSDT", "XRPETH"},
+		SimSeed:       1,
+		Wallet:        paper.DefaultWallet(),
+		Version:       "dev",
 	}
 }
 
@@ -168,6 +172,9 @@ func (c Config) Validate() error {
 	errs = append(errs, c.validateCluster(), c.Alerts.Validate(), sim.CheckSlippage(c.Slippage))
 	if c.MaxBackfill < 1 {
 		errs = append(errs, fmt.Errorf("backfill limit %d: want at least 1 trade", c.MaxBackfill))
+	}
+	if c.HistoryCopies < 1 {
+		errs = append(errs, fmt.Errorf("history copies %d: want at least 1", c.HistoryCopies))
 	}
 	if c.KeepTrades != 0 && c.KeepTrades < leastRetention {
 		errs = append(errs, fmt.Errorf("keep trades %s: want 0 (for ever) or at least %s", c.KeepTrades, leastRetention))

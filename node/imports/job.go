@@ -73,6 +73,8 @@ func (r *Runner) importFile(ctx context.Context, job worker.Job[fileTask, struct
 		return imported.FileResult{}, context.Cause(ctx)
 	}
 	defer r.reading.Release(1)
+	r.files.Add(1)
+	defer r.files.Add(-1)
 	t.Now = r.config.Now()
 	w, err := job.Start(ctx, r.workers, filepath.Base(t.Path), t)
 	if err != nil {

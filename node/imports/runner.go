@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -67,6 +68,7 @@ type Runner struct {
 	started   chan *download      // for Run
 	importing sync.Mutex          // held while a file is uploaded and imported
 	reading   *semaphore.Weighted // each worker holds 1 of maxWorkers
+	files     atomic.Int32        // number of files that are being imported
 
 	mu        sync.Mutex
 	downloads map[string]*download // the latest of each symbol
@@ -103,6 +105,9 @@ func (r *Runner) Pause(ctx context.Context) (resume func(), err error) {
 	}
 	return func() { r.reading.Release(maxWorkers) }, nil
 }
+
+// Importing reports whether a file is being imported.
+func (r *Runner) Importing() bool { return r.files.Load() > 0 }
 
 func (r *Runner) uploadDir() string { return filepath.Join(r.config.DataDir, "upload") }
 

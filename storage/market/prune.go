@@ -68,6 +68,9 @@ func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, erro
 		p.Rows, err = s.countBefore(ctx, db.file, end)
 		return p, err
 	}
+	if err := db.MarkPruned(ctx, s.symbol, s.kind, s.minutes, end); err != nil {
+		return p, err
+	}
 	old := []keys{{all.first, end}}
 	if o.KeepImported {
 		old, err = s.notKept(ctx, db.file, old[0])
@@ -85,6 +88,25 @@ func (db *DB) prune(ctx context.Context, s series, o PruneOptions) (Pruned, erro
 		}
 	}
 	return p, err
+}
+
+// MarkPruned raises the result of PrunedBefore to key. It deletes nothing.
+func (db *DB) MarkPruned(ctx context.Context, symbol, kind string, minutes int, key int64) error {
+	return db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(ctx, `INSERT INTO deleted_history (symbol, kind, minutes, pruned_before) VALUES (?1, ?2, ?3, ?4)
+			ON CONFLICT DO UPDATE SET pruned_before = ?4 WHERE pruned_before < ?4`, symbol, kind, minutes, key)
+		return err
+	})
+}
+
+// PrunedBefore returns the trade id or the candle's start time below which this node has pruned a kind of history, or 0.
+// minutes is the length of the candles, and 0 for trades.
+func (db *DB) PrunedBefore(ctx context.Context, symbol, kind string, minutes int) (key int64, err error) {
+	err = db.file.Row(ctx, "SELECT pruned_before FROM deleted_history WHERE symbol = ? AND kind = ? AND minutes = ?", symbol, kind, minutes).Scan(&key)
+	if err != nil && !sqlite.IsNoRows(err) {
+		return 0, fmt.Errorf("read how far the %s of %s are pruned: %w", kind, symbol, err)
+	}
+	return key, nil
 }
 
 // countBefore returns the number of rows with keys below end.

@@ -1,0 +1,101 @@
+package copies
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/exchange"
+)
+
+// The durations are odd, so that they do not coincide with other timers.
+const (
+	// roundEvery is the time between two rounds of background copies. Each transaction writes whole pages, so rare
+	// rounds write much less than frequent ones.
+	roundEvery = 60_013 * time.Millisecond
+	// settleTime is the delay of a round after a change of the cluster. Changes come in bursts.
+	settleTime = 1009 * time.Millisecond
+	// roundWait limits the time for one kind in a round, so that a large copy does not hold up the other kinds.
+	roundWait = 5 * time.Minute
+)
+
+// Run makes background copies until ctx ends: once a minute, and after each change of members or owners.
+func (c *Copier) Run(ctx context.Context) error {
+	var seen layout
+	for {
+		if err := c.awaitRound(ctx, seen); err != nil {
+			return err
+		}
+		seen = c.layout()
+		c.round(ctx)
+	}
+}
+
+// Wake starts a round of background copies soon. It does not block.
+func (c *Copier) Wake() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (c *Copier) round(ctx context.Context) {
+	for _, name := range slices.Sorted(maps.Keys(c.kinds)) {
+		gaps, err := c.kinds[name].fetchAll(ctx, Want{Kind: name, Wait: roundWait}, true)
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err != nil:
+			c.log.Warn("history not copied, trying again in a minute", "kind", name, "error", err)
+		case len(gaps) > 0:
+			c.log.Debug("history is incomplete", "gaps", len(gaps), "first", gaps[0].String())
+		}
+	}
+}
+
+// awaitRound returns when the next round is due.
+func (c *Copier) awaitRound(ctx context.Context, seen layout) error {
+	timer := time.NewTimer(roundEvery)
+	defer timer.Stop()
+	for {
+		changed := c.cluster.Changed()
+		now := c.layout()
+		if err := exchange.Sleep(ctx, settleTime); err != nil || now.epochs != seen.epochs || !maps.Equal(now.members, seen.members) {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-c.wake:
+			return nil
+		case <-timer.C:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// layout identifies the members and owners of a cluster.
+type layout struct {
+	members map[string]int64 // the start time of each; 0 unless it is alive
+	epochs  uint64           // the sum over all symbols, which grows with each change of an owner
+}
+
+func (c *Copier) layout() layout {
+	l, state := layout{members: make(map[string]int64)}, c.cluster.State()
+	for _, n := range c.cluster.Members() {
+		switch {
+		case state.Removed[n.Name]:
+		case n.State == gossip.Alive:
+			l.members[n.Name] = n.Meta.Started
+		default:
+			l.members[n.Name] = 0
+		}
+	}
+	for _, a := range state.Assignments {
+		l.epochs += a.Epoch
+	}
+	return l
+}

@@ -1,0 +1,115 @@
+package copies
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/node/member"
+)
+
+// The paths at which other nodes call AnswerHoldings and AnswerRead.
+const (
+	HoldingsPath = "/history/holdings"
+	ReadPath     = "/history/read"
+)
+
+const (
+	// maxSymbols is the maximum number of symbols in a HoldingsRequest.
+	maxSymbols = 100
+	// A node has holdingsTimeout to answer a HoldingsRequest, plus timeoutPerSymbol for each symbol.
+	holdingsTimeout  = 2 * time.Second
+	timeoutPerSymbol = 53 * time.Millisecond
+	// readTimeout is how long it has for a ReadRequest.
+	readTimeout = 20 * time.Second
+)
+
+// HoldingsRequest asks a node what it holds of some symbols.
+type HoldingsRequest struct {
+	Want    Want     `json:"want"` // its symbol is ignored
+	Symbols []string `json:"symbols"`
+}
+
+// AnswerHoldings returns this node's holding of each symbol.
+func (c *Copier) AnswerHoldings(ctx context.Context, q HoldingsRequest) (holdings []any, err error) {
+	k, ok := c.kinds[q.Want.Kind]
+	if !ok || len(q.Symbols) > maxSymbols || slices.Contains(q.Symbols, "") {
+		return nil, fmt.Errorf("%.60q of %d symbols: want a kind of history and at most %d names", q.Want.Kind, len(q.Symbols), maxSymbols)
+	}
+	holdings = make([]any, len(q.Symbols))
+	for i, symbol := range q.Symbols {
+		q.Want.Symbol = symbol
+		if err := q.Want.validate(); err != nil {
+			return nil, err
+		}
+		if holdings[i], err = k.answerHolding(ctx, q.Want); err != nil {
+			return nil, err
+		}
+	}
+	return holdings, nil
+}
+
+// ReadRequest asks a node for rows.
+type ReadRequest struct {
+	Kind  string          `json:"kind"`
+	Query json.RawMessage `json:"query"`
+}
+
+// AnswerRead returns the rows that another node copies.
+func (c *Copier) AnswerRead(ctx context.Context, q ReadRequest) (any, error) {
+	k, ok := c.kinds[q.Kind]
+	if !ok {
+		return nil, fmt.Errorf("unknown kind of history %.60q", q.Kind)
+	}
+	return k.answerRead(ctx, q.Query)
+}
+
+// read calls the method read of a kind on another node. The caller must validate the answer.
+func (c *Copier) read(ctx context.Context, node, kind string, query, answer any) error {
+	encoded, err := json.Marshal(query)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	return c.cluster.Post(ctx, node, ReadPath, ReadRequest{kind, encoded}, answer)
+}
+
+// silentNode is a member that has not said what it holds.
+type silentNode struct {
+	name string
+	old  bool // it runs release 0.5 or earlier
+}
+
+func (n silentNode) reason() string {
+	if n.old {
+		return fmt.Sprintf("node %s must be upgraded to share its history", n.name)
+	}
+	return fmt.Sprintf("node %s does not answer", n.name)
+}
+
+// unknownCall reports whether err is the answer of a release that lacks the call.
+func unknownCall(err error) bool {
+	refused, ok := errors.AsType[*member.CallError](err)
+	return ok && refused.Status == http.StatusNotFound
+}
+
+// otherMembers returns the other members that can be asked, and those that cannot.
+func (c *Copier) otherMembers() (living []string, silent []silentNode) {
+	removed := c.cluster.State().Removed
+	for _, n := range c.cluster.Members() {
+		switch {
+		case n.Name == c.cluster.Name() || removed[n.Name]:
+		case n.State == gossip.Alive && n.Refused == nil:
+			living = append(living, n.Name)
+		default:
+			silent = append(silent, silentNode{name: n.Name})
+		}
+	}
+	return living, silent
+}

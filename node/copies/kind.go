@@ -1,0 +1,187 @@
+package copies
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/node/api"
+)
+
+// kind is one kind of history. H describes what a node holds, Q requests rows, and A has them. All three travel as JSON.
+type kind[H, Q, A any] interface {
+	// symbols returns the symbols of which the cluster may have history.
+	symbols(ctx context.Context) ([]string, error)
+	// holding describes what this node has of one symbol. If H has a method validate() error, a node whose holding
+	// fails it counts as silent.
+	holding(ctx context.Context, w Want) (H, error)
+	// read answers another node's Copier.read, with about a megabyte at most.
+	read(ctx context.Context, q Q) (A, error)
+	// fetch stores what this node lacks, and returns what is still missing.
+	fetch(ctx context.Context, s *survey[H]) ([]api.Gap, error)
+	// coverage returns which nodes have which ranges.
+	coverage(ctx context.Context, s *survey[H]) ([]api.Coverage, error)
+}
+
+// survey is what the members hold of one symbol.
+type survey[H any] struct {
+	Want
+	background bool // no reader has asked
+	mine       H
+	peers      map[string]H // by node
+	silent     []silentNode // sorted by name
+	deadline   time.Time    // the end of Want.Wait
+}
+
+// copying returns the context for requests that copy rows. It ends after Want.Wait.
+func (s *survey[H]) copying(ctx context.Context) (context.Context, context.CancelFunc) {
+	if s.Wait <= 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithDeadline(ctx, s.deadline)
+}
+
+// silentGap returns the wanted range as an uncertain gap that names the silent nodes.
+func (s *survey[H]) silentGap() api.Gap {
+	g := api.Gap{Kind: s.Kind, Symbol: s.Symbol, Minutes: s.Minutes, FromUS: s.From, ToUS: s.To, Uncertain: true}
+	var reasons []string
+	for _, n := range s.silent {
+		g.Nodes, reasons = append(g.Nodes, n.name), append(reasons, n.reason())
+	}
+	g.Reason = strings.Join(reasons, "; ")
+	return g
+}
+
+// anyKind is a kind without its type parameters.
+type anyKind interface {
+	answerHolding(ctx context.Context, w Want) (any, error)
+	answerRead(ctx context.Context, query json.RawMessage) (any, error)
+	fetchAll(ctx context.Context, w Want, background bool) ([]api.Gap, error)
+	coverAll(ctx context.Context, w Want) (ranges []api.Coverage, silent []string, err error)
+}
+
+type registered[H, Q, A any] struct {
+	kind[H, Q, A]
+	copier *Copier
+}
+
+func register[H, Q, A any](c *Copier, name string, k kind[H, Q, A]) {
+	c.kinds[name] = registered[H, Q, A]{k, c}
+}
+
+func (k registered[H, Q, A]) answerHolding(ctx context.Context, w Want) (any, error) {
+	return k.holding(ctx, w)
+}
+
+func (k registered[H, Q, A]) answerRead(ctx context.Context, query json.RawMessage) (any, error) {
+	var q Q
+	if err := json.Unmarshal(query, &q); err != nil {
+		return nil, err
+	}
+	return k.read(ctx, q)
+}
+
+func (k registered[H, Q, A]) fetchAll(ctx context.Context, w Want, background bool) (gaps []api.Gap, err error) {
+	err = k.eachSurvey(ctx, w, func(s *survey[H]) error {
+		s.background = background
+		more, err := k.fetch(ctx, s)
+		gaps = append(gaps, more...)
+		return err
+	})
+	return gaps, err
+}
+
+func (k registered[H, Q, A]) coverAll(ctx context.Context, w Want) (ranges []api.Coverage, silent []string, err error) {
+	err = k.eachSurvey(ctx, w, func(s *survey[H]) error {
+		more, err := k.coverage(ctx, s)
+		ranges, silent = append(ranges, more...), s.silentGap().Nodes
+		return err
+	})
+	return ranges, silent, err
+}
+
+// eachSurvey calls visit for each wanted symbol. An error of one symbol does not stop the others.
+func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(*survey[H]) error) error {
+	symbols, err := []string{w.Symbol}, w.validate()
+	if err == nil && w.Symbol == "" {
+		symbols, err = k.symbols(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	var deadline time.Time
+	var errs []error
+	living, silent := k.copier.otherMembers()
+	for batch := range slices.Chunk(symbols, maxSymbols) {
+		holdings, failed := k.askHoldings(ctx, living, HoldingsRequest{w, batch})
+		living = slices.DeleteFunc(living, func(node string) bool { return holdings[node] == nil })
+		silent = append(silent, failed...)
+		slices.SortFunc(silent, func(a, b silentNode) int { return strings.Compare(a.name, b.name) })
+		if deadline.IsZero() { // a node that hangs must not use up the time for copying from the others
+			deadline = time.Now().Add(w.Wait)
+		}
+		for i, symbol := range batch {
+			s := &survey[H]{Want: w, peers: make(map[string]H), silent: silent, deadline: deadline}
+			s.Symbol = symbol
+			for node, all := range holdings {
+				s.peers[node] = all[i]
+			}
+			if s.mine, err = k.holding(ctx, s.Want); err == nil {
+				err = visit(s)
+			}
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			if err != nil {
+				errs = append(errs, fmt.Errorf("%s: %w", symbol, err))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// askHoldings asks nodes in parallel. Each one in holdings has an element for each symbol.
+func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q HoldingsRequest) (holdings map[string][]H, silent []silentNode) {
+	c := k.copier
+	ctx, cancel := context.WithTimeout(ctx, holdingsTimeout+time.Duration(len(q.Symbols))*timeoutPerSymbol)
+	defer cancel()
+	answers, errs := make([][]H, len(nodes)), make([]error, len(nodes))
+	var asking sync.WaitGroup
+	for i, node := range nodes {
+		asking.Go(func() {
+			if errs[i] = c.cluster.Post(ctx, node, HoldingsPath, q, &answers[i]); errs[i] == nil {
+				errs[i] = validateHoldings(answers[i], len(q.Symbols))
+			}
+		})
+	}
+	asking.Wait()
+	holdings = make(map[string][]H)
+	for i, node := range nodes {
+		if errs[i] != nil {
+			c.log.Debug("node did not list its history", "peer", node, "kind", q.Want.Kind, "error", errs[i])
+			silent = append(silent, silentNode{name: node, old: unknownCall(errs[i])})
+			continue
+		}
+		holdings[node] = answers[i]
+	}
+	return holdings, silent
+}
+
+func validateHoldings[H any](holdings []H, symbols int) error {
+	if len(holdings) != symbols {
+		return fmt.Errorf("%d holdings for %d symbols", len(holdings), symbols)
+	}
+	for i := range holdings {
+		if h, ok := any(&holdings[i]).(interface{ validate() error }); ok {
+			if err := h.validate(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
