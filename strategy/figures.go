@@ -11,22 +11,26 @@ import (
 // Commissions are not stored: they are the difference between what the orders have executed and what was booked. That of
 // the sales is left out if a part was withdrawn, because its price is not stored either.
 func (p *Position) Commission() decimal.Decimal {
+	ofBuys, ofSales := p.commissions()
+	return ofBuys.Add(ofSales)
+}
+
+func (p *Position) commissions() (ofBuys, ofSales decimal.Decimal) {
 	bought, spent := p.booked(exchange.Buy)
 	sold, received := p.booked(exchange.Sell)
-	var paid decimal.Decimal
 	switch inBase := p.Bought.Sub(p.Sold).Sub(p.Held); {
 	case p.Renewed && !inBase.IsZero(): // with those of the coins that it has taken over
-		paid = inBase.Mul(p.AveragePrice()).Round(exchange.UnitPlaces)
+		ofBuys = inBase.Mul(p.AveragePrice()).Round(exchange.UnitPlaces)
 	case bought.IsZero():
 	case !inBase.IsZero():
-		paid = inBase.Mul(spent).DivRound(bought, exchange.UnitPlaces)
+		ofBuys = inBase.Mul(spent).DivRound(bought, exchange.UnitPlaces)
 	case bought.Equal(p.Bought): // otherwise the cost has that of a remainder
-		paid = p.Cost.Sub(spent)
+		ofBuys = p.Cost.Sub(spent)
 	}
 	if sold.Equal(p.Sold) {
-		paid = paid.Add(received.Sub(p.Income))
+		ofSales = received.Sub(p.Income)
 	}
-	return paid
+	return ofBuys, ofSales
 }
 
 // booked returns the quantity and the value of the booked fills of one side, before commissions.

@@ -2,7 +2,7 @@
 // analysis tools.
 //
 // A command creates a Table from rows that it reads from the database (Trades, Orders,
-// Fills, Candles, Equity) and writes it. Memory use does not depend on the number of rows:
+// Fills, Candles, Equity, TaxFills) and writes it. Memory use does not depend on the number of rows:
 // CSV holds one row in memory, Parquet one row group.
 //
 // Values are exported exactly as they are stored. CSV files have a header, plain decimals,

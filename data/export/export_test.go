@@ -323,7 +323,7 @@ func TestUnknownFormat(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, f, err)
 		}
 	}
-	if _, err := export.ParseFormat("xlsx"); err == nil || err.Error() != `format "xlsx": want csv or parquet` {
+	if _, err := export.ParseFormat("xlsx"); err == nil || err.Error() != `format "xlsx": want csv or parquet, or for fills koinly or cointracking` {
 		t.Errorf("xlsx: %v", err)
 	}
 }

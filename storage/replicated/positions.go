@@ -156,7 +156,7 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 	if isNew {
 		statement = "INSERT INTO positions (start_time, end_time, finished, settled, profit, position, symbol, book, number) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
 	}
-	n, err := tx.Exec(ctx, statement, int64(p.Start), int64(p.End), isFinished(p), Settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number)
+	n, err := tx.Exec(ctx, statement, int64(p.Start), int64(p.End), p.Finished(), Settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number)
 	switch {
 	case err != nil:
 		return err
@@ -167,8 +167,6 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 	}
 	return nil
 }
-
-func isFinished(p *strategy.Position) bool { return p.End != 0 && p.Bought.Sign() > 0 }
 
 // Settled reports whether the position has ended and its orders cannot change any more.
 func Settled(p *strategy.Position) bool {

@@ -24,7 +24,7 @@ func (s *sums) add(p *strategy.Position, sign int) {
 	factor := decimal.NewFromInt(int64(sign))
 	s.count += sign
 	s.commission = s.commission.Add(p.Commission().Mul(factor))
-	if !isFinished(p) {
+	if !p.Finished() {
 		return
 	}
 	profit := p.Profit()

@@ -1,0 +1,103 @@
+package query
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+)
+
+// printReport is "hedgehog profit" for a period.
+func printReport(c *cli.Context, symbol string) error {
+	zone := command.Zone(c)
+	q := api.ReportQuery{Symbol: symbol, By: strings.ToLower(c.String("by"))}
+	var err error
+	if q.FromUS, q.ToUS, err = command.Period(c); err != nil {
+		return err
+	}
+	if c.IsSet("by") {
+		if !slices.Contains([]string{"day", "week", "month"}, q.By) {
+			return command.UsageErrorf(c, "--by %.50q: want day, week or month", c.String("by"))
+		}
+		if q.Timezone = zoneName(zone); q.Timezone == "" {
+			return command.UsageErrorf(c, "--by needs the name of this machine's time zone: give it as in --timezone Europe/Berlin")
+		}
+	}
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	report, err := node.ProfitReport(c.Context, q)
+	if err != nil {
+		return err
+	}
+	for _, warning := range report.Warnings {
+		fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+	}
+	return command.Print(c, report, func(w io.Writer) { writeReport(w, &report, zone) })
+}
+
+// zoneName returns a name that means the same zone on the node's machine, or "".
+func zoneName(zone *time.Location) string {
+	name := zone.String()
+	if name == "Local" {
+		name, _ = os.Readlink("/etc/localtime")
+	}
+	if _, after, ok := strings.Cut(name, "zoneinfo/"); ok {
+		return after
+	}
+	return name
+}
+
+func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
+	if len(r.Whole.Books) == 0 {
+		fmt.Fprintln(w, "nothing was traded or held in this period")
+		return
+	}
+	fmt.Fprintf(w, "%s to %s, %s\n\n", command.FormatMinute(r.Whole.FromUS, zone), command.FormatMinute(r.Whole.ToUS, zone), r.Money.Label())
+	row := func(cells ...any) {
+		if len(r.Periods) == 0 {
+			cells = cells[1:]
+		}
+		command.Row(w, cells...)
+	}
+	rows := func(name string, p api.ReportPeriod) {
+		if len(p.Books) == len(p.Totals) {
+			p.Totals = nil
+		}
+		for _, b := range slices.Concat(p.Books, p.Totals) {
+			fees := human.Money(b.FeesPaid)
+			if other := api.FormatFees(b.Fees); other != "" {
+				fees += " + " + other
+			}
+			row(name, cmp.Or(b.Symbol, "all"), b.Book, b.Closed, percent(b.WinRate, 0), fees, human.Money(b.Realized), rounded(b.Unrealized),
+				rounded(b.Profit), rounded(b.BuyAndHold), percent(b.PriceChange, 2), b.QuoteAsset)
+		}
+	}
+	row("FROM", "SYMBOL", "STRATEGY", "CLOSED", "WIN RATE", "FEES", "REALIZED", "UNREALIZED", "PROFIT", "BUY AND HOLD", "PRICE CHANGE", "ASSET")
+	for _, p := range r.Periods {
+		rows(p.FromUS.Time().In(zone).Format(time.DateOnly), p)
+	}
+	rows("total", r.Whole)
+	fmt.Fprintln(w)
+	for _, t := range r.Whole.Totals {
+		writeTotal(w, t.QuoteAsset, api.Profit{Realized: t.Realized, Unrealized: t.Unrealized, Fees: t.Fees, FeesValue: t.FeesValue})
+	}
+}
+
+func percent(fraction *decimal.Decimal, places int32) string {
+	if fraction == nil {
+		return "-"
+	}
+	return fraction.Shift(2).StringFixed(places) + " %"
+}

@@ -1,0 +1,121 @@
+package reports
+
+import (
+	"context"
+	"math"
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// book is a book in a report.
+type book struct {
+	api.Profit // as of now
+	running    bool
+	start      exchange.Micros // of the first purchase
+	startPrice decimal.Decimal
+	deleted    int // number of closed positions that are no longer stored
+	spans      []*span
+}
+
+// span is a book's part of a period.
+type span struct {
+	period   int
+	from, to mark
+}
+
+// mark is the state of a book just before a time.
+type mark struct {
+	strategy.Amounts
+	time  exchange.Micros
+	price decimal.Decimal // 0: unknown
+}
+
+func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Position) *book {
+	b := &book{Profit: current, running: settings.Status == strategy.On, start: first.Since, startPrice: first.AveragePrice()}
+	earliest := exchange.Micros(math.MaxInt64)
+	for i := range first.Orders {
+		o := &first.Orders[i]
+		if quantity, value := o.Booked(); o.Side == exchange.Buy && quantity.Sign() > 0 && o.UpdateTime < earliest {
+			b.startPrice, earliest = exchange.AveragePrice(value, quantity), o.UpdateTime
+		}
+	}
+	if settings.Basket { // its members take turns with one budget
+		b.Budget = decimal.Zero
+	}
+	return b
+}
+
+// split sets the spans: the periods from the first purchase until the book has stopped and holds nothing.
+func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bounds []exchange.Micros, now exchange.Micros) {
+	marks, amounts, next := make([]mark, len(bounds)), s.Amounts(), len(bookings)-1
+	for i, t := range slices.Backward(bounds) {
+		for ; t < now && next >= 0 && bookings[next].Time >= t; next-- {
+			amounts = amounts.Sub(bookings[next].Amounts)
+		}
+		marks[i] = mark{Amounts: amounts, time: t}
+		switch {
+		case t < now && t <= b.start:
+			marks[i].price = b.startPrice
+			if s.Deleted == 0 {
+				marks[i].Amounts = strategy.Amounts{}
+			}
+		case t == now && b.LastPrice != nil:
+			marks[i].price = *b.LastPrice
+		case exchange.CandleStart(t, 1) <= b.start: // more recent than the last candle
+			marks[i].price = b.startPrice
+		}
+	}
+	for period := range bounds {
+		from, to := ends(period, len(bounds))
+		started := b.start < bounds[to] || bounds[to] == now
+		tradesLater := len(bookings) > 0 && bookings[len(bookings)-1].Time >= bounds[from]
+		if started && (b.running || tradesLater || !marks[from].Held.IsZero()) {
+			b.spans = append(b.spans, &span{period, marks[from], marks[to]})
+		}
+	}
+}
+
+// findPrices completes the prices of the spans.
+func (b *book) findPrices(ctx context.Context, prices *Prices, now exchange.Micros, deadline time.Time) error {
+	var marks []*mark
+	var times []exchange.Micros
+	for _, s := range b.spans {
+		for _, m := range []*mark{&s.from, &s.to} {
+			if m.price.IsZero() {
+				marks, times = append(marks, m), append(times, m.time)
+			}
+		}
+	}
+	found, err := prices.at(ctx, b.Symbol, times, now, deadline)
+	for _, m := range marks {
+		m.price = found[m.time]
+	}
+	return err
+}
+
+func (b *book) row(s *span) api.PeriodProfit {
+	from, to, change := s.from, s.to, s.to.Sub(s.from.Amounts)
+	row := api.PeriodProfit{
+		Symbol: b.Symbol, Book: b.Book, QuoteAsset: b.QuoteAsset,
+		Realized: change.Realized, FeesPaid: change.Commission, Fees: change.Fees, Closed: change.Closed, Won: change.Won,
+	}
+	if from.hasValue() && to.hasValue() {
+		row.Profit = new(to.Profit(to.price).Sub(from.Profit(from.price)))
+	}
+	if from.price.Sign() > 0 && to.price.Sign() > 0 {
+		rise := to.price.Sub(from.price)
+		row.PriceChange = new(rise.DivRound(from.price, fractionPlaces))
+		if b.Budget.Sign() > 0 {
+			row.BuyAndHold = new(b.Budget.Mul(rise).DivRound(from.price, exchange.UnitPlaces))
+		}
+	}
+	return row
+}
+
+func (m *mark) hasValue() bool { return m.Held.IsZero() || m.price.Sign() > 0 }

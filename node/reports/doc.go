@@ -1,0 +1,6 @@
+// Package reports computes the profit of a period, and prepares fills for tax programs.
+//
+// Profit starts from the current amounts of each book in the replicated state, and undoes its bookings to find the amounts
+// at earlier times. The figures of a period are the difference between its end and its start. So adjacent periods add up, the
+// whole history agrees with the current profit, and every node gets the same result.
+package reports

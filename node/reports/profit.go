@@ -1,0 +1,159 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+)
+
+// fractionPlaces is the number of decimal places of a win rate or a price change.
+const fractionPlaces = 6
+
+// Profit returns the report that q selects. current has the books to report, with their budgets and latest prices. All that
+// has happened is before now.
+func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []api.Profit, q api.ReportQuery, now exchange.Micros) (api.ProfitReport, error) {
+	state, err := db.RiskState(ctx)
+	if err != nil {
+		return api.ProfitReport{}, err
+	}
+	books, bounds, err := readBooks(ctx, db, current, q, now)
+	if err != nil {
+		return api.ProfitReport{}, err
+	}
+	periods := make([]api.ReportPeriod, len(bounds)) // the last one is the whole
+	for i := range periods {
+		from, to := ends(i, len(bounds))
+		periods[i] = api.ReportPeriod{FromUS: bounds[from], ToUS: bounds[to], Books: []api.PeriodProfit{}}
+	}
+	warnings, deadline := []string{}, time.Now().Add(exchangeTimeout)
+	var unpriced []string
+	for _, b := range books {
+		if err := b.findPrices(ctx, prices, now, deadline); err != nil {
+			return api.ProfitReport{}, err
+		}
+		for _, s := range b.spans {
+			row := b.row(s)
+			periods[s.period].Books = append(periods[s.period].Books, row)
+			if row.PriceChange == nil {
+				unpriced = append(unpriced, b.Symbol)
+			}
+		}
+		if b.deleted > 0 {
+			since, err := db.KeptSince(ctx, b.Symbol, b.Book)
+			if err != nil {
+				return api.ProfitReport{}, err
+			}
+			warnings = append(warnings, fmt.Sprintf("%s %s: the report leaves out %s opened before %s UTC, because only the latest %d are kept",
+				b.Symbol, b.Book, human.Count(b.deleted, "closed position"), since.Time().Format(time.DateTime), replicated.KeepPositions))
+		}
+	}
+	if len(unpriced) > 0 {
+		warnings = append(warnings, "some figures are missing because the exchange did not send all prices of "+
+			abridge(slices.Compact(unpriced))+": try again")
+	}
+	for i := range periods {
+		summarize(&periods[i], state.Assets)
+	}
+	report := api.ProfitReport{Money: state.Account.Money, Whole: periods[len(periods)-1], Periods: []api.ReportPeriod{}, Warnings: warnings}
+	if q.By != "" {
+		report.Periods = periods[:len(periods)-1]
+	}
+	return report, nil
+}
+
+// ends returns the indexes of the boundaries of a period. The last period is the whole.
+func ends(period, boundaries int) (from, to int) {
+	if period == boundaries-1 {
+		return 0, period
+	}
+	return period, period + 1
+}
+
+// readBooks returns the books that have bought something, and the boundaries of the periods.
+func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros) ([]*book, []exchange.Micros, error) {
+	var books []*book
+	byName, first := make(map[[2]string]*book), now
+	for _, p := range current {
+		position, err := db.FirstPurchase(ctx, p.Symbol, p.Book)
+		if err != nil {
+			return nil, nil, err
+		}
+		settings, err := db.Settings(ctx, p.Symbol)
+		if err != nil {
+			return nil, nil, err
+		}
+		if position != nil {
+			own, _ := settings.Book(p.Book)
+			b := newBook(p, &own, position)
+			books, byName[[2]string{p.Symbol, p.Book}], first = append(books, b), b, min(first, b.start)
+		}
+	}
+	bounds, err := boundaries(q, first, now)
+	if err != nil {
+		return nil, nil, err
+	}
+	rows := 0
+	err = db.EachStatement(ctx, q.Symbol, bounds[0], func(s replicated.Statement, positions []*strategy.Position) error {
+		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil {
+			b.QuoteAsset, b.deleted = cmp.Or(s.Totals.Asset, b.QuoteAsset), s.Deleted
+			b.split(&s, strategy.Bookings(positions), bounds, now)
+			rows += len(b.spans)
+		}
+		if rows > api.MaxRows {
+			return fmt.Errorf("%w: more than %d rows: choose a shorter period, weeks or months, or one symbol", ErrInvalid, api.MaxRows)
+		}
+		return nil
+	})
+	return books, bounds, err
+}
+
+// summarize adds the totals to a period, and to all its rows the figures that follow from the others.
+func summarize(p *api.ReportPeriod, assets map[string]*risk.Asset) {
+	totals := make(map[string]*api.PeriodProfit)
+	for _, row := range p.Books {
+		t := totals[row.QuoteAsset]
+		if t == nil {
+			row.Symbol, row.Book, row.PriceChange = "", "", nil
+			totals[row.QuoteAsset] = &row
+			continue
+		}
+		t.Profit, t.BuyAndHold = addKnown(t.Profit, row.Profit), addKnown(t.BuyAndHold, row.BuyAndHold)
+		t.Realized, t.FeesPaid, t.Fees = t.Realized.Add(row.Realized), t.FeesPaid.Add(row.FeesPaid), api.AddFees(t.Fees, row.Fees)
+		t.Closed, t.Won = t.Closed+row.Closed, t.Won+row.Won
+	}
+	p.Totals = []api.PeriodProfit{}
+	for _, asset := range slices.Sorted(maps.Keys(totals)) {
+		p.Totals = append(p.Totals, *totals[asset])
+	}
+	for _, rows := range [][]api.PeriodProfit{p.Books, p.Totals} {
+		for i := range rows {
+			row := &rows[i]
+			row.Unrealized = addKnown(row.Profit, new(row.Realized.Neg()))
+			if row.Closed > 0 {
+				row.WinRate = new(decimal.NewFromInt(int64(row.Won)).DivRound(decimal.NewFromInt(int64(row.Closed)), fractionPlaces))
+			}
+			if a := assets[row.QuoteAsset]; a != nil {
+				row.FeesValue = a.ValueOf(row.Fees)
+			}
+		}
+	}
+}
+
+// addKnown returns a + b, or nil if either is unknown.
+func addKnown(a, b *decimal.Decimal) *decimal.Decimal {
+	if a == nil || b == nil {
+		return nil
+	}
+	return new(a.Add(*b))
+}

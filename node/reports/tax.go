@@ -1,0 +1,237 @@
+package reports
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/data/export"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// Notes in rows that may not be taxable.
+const (
+	notePlayMoney      = "PLAY MONEY"
+	noteEarlierAccount = "EARLIER ACCOUNT"
+)
+
+// TaxTable returns the selected fills in the format of a tax program, and warnings that the user must see.
+func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format export.Format) (export.Table, []string, error) {
+	t, err := newTaxExport(ctx, db, s)
+	if err != nil {
+		return export.Table{}, nil, err
+	}
+	warnings, err := t.checkAccounts(ctx)
+	if err != nil {
+		return export.Table{}, nil, err
+	}
+	unstored, err := t.checkStored(ctx)
+	if err != nil {
+		return export.Table{}, nil, err
+	}
+	return export.TaxFills(format, func(yield func(export.TaxFill, error) bool) {
+		for f, err := range db.Market.SelectOrderFills(ctx, s) {
+			if err == nil && t.leavesOut(&f) {
+				continue
+			}
+			if err == nil && t.rules[f.Symbol] == nil {
+				err = fmt.Errorf("the first fill of %s arrived during the export: try again", f.Symbol)
+			}
+			if err != nil {
+				yield(export.TaxFill{}, err)
+				return
+			}
+			if !yield(t.row(&f), nil) {
+				return
+			}
+		}
+	}), append(warnings, unstored...), nil
+}
+
+// taxExport attributes fills to strategies and accounts. Stored fills outlast a change of the account, such as the usual
+// one from paper trading to real money.
+type taxExport struct {
+	db        *storage.DB
+	selection sqlite.Selection
+	account   replicated.Account
+	since     exchange.Micros             // start of trading with the account; 0: not yet
+	books     map[string][]string         // by symbol
+	rules     map[string]*exchange.Symbol // set by checkAccounts
+}
+
+func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*taxExport, error) {
+	state, err := db.Replicated.RiskState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t := &taxExport{db: db, selection: s, account: state.Account, rules: make(map[string]*exchange.Symbol)}
+	if t.since, err = db.Replicated.TradingSince(ctx); err != nil {
+		return nil, err
+	}
+	t.books, err = db.Replicated.BookNames(ctx)
+	return t, err
+}
+
+func (t *taxExport) row(f *market.OrderFill) export.TaxFill {
+	rules := t.rules[f.Symbol]
+	return export.TaxFill{
+		Fill: f.Fill, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset, Exchange: t.account.Exchange,
+		Strategy: t.book(f), Note: t.note(f),
+	}
+}
+
+// book returns the name of the book that placed a fill's order, or "".
+func (t *taxExport) book(f *market.OrderFill) string {
+	id, err := trader.ParseOrderID(f.ClientID)
+	cluster, _, _ := strings.Cut(id.Prefix, "-")
+	for _, book := range t.books[f.Symbol] {
+		if err == nil && trader.SameBook(id.Prefix, trader.Prefix(cluster, 0, f.Symbol, book)) || trader.IsB596399(f.ClientID, book) {
+			return book
+		}
+	}
+	return ""
+}
+
+// clockTolerance allows for the error in a trader's estimate of the exchange's time.
+const clockTolerance = 5 * exchange.Second
+
+func (t *taxExport) note(f *market.OrderFill) string {
+	switch {
+	case isPaper(f):
+		return notePlayMoney
+	case (t.since == 0 || f.Time < t.since-clockTolerance) && t.book(f) != "":
+		return noteEarlierAccount
+	case t.account.Money == strategy.RealMoney || t.account.Money == strategy.NoMoney:
+		return ""
+	default:
+		return notePlayMoney
+	}
+}
+
+func (t *taxExport) leavesOut(f *market.OrderFill) bool {
+	return t.account.Money == strategy.RealMoney && isPaper(f)
+}
+
+// isPaper reports whether a node filled the order itself. The id of such an order is its time in microseconds; those of
+// Binance are far smaller, and those of OKX far larger.
+func isPaper(f *market.OrderFill) bool {
+	age := f.Time - exchange.Micros(f.OrderID)
+	return age > -24*exchange.Hour && age < 5*365*24*exchange.Hour
+}
+
+// checkAccounts returns warnings about fills that are not those of the current, real account. It also reads the symbols' rules.
+func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err error) {
+	leftOut, noted := 0, make(map[string]int)
+	for f, err := range t.db.Market.SelectOrderFills(ctx, t.selection) {
+		switch {
+		case err != nil:
+			return nil, err
+		case t.leavesOut(&f):
+			leftOut++
+		default:
+			noted[t.note(&f)]++
+			t.rules[f.Symbol] = nil
+		}
+	}
+	for symbol := range t.rules {
+		rules, ok, err := t.db.Market.Rules(ctx, symbol)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			return nil, fmt.Errorf("this node does not know the assets of %s: export from a node that ran while the symbol was listed", symbol)
+		}
+		t.rules[symbol] = &rules
+	}
+	warn := func(fills int, format string) {
+		if fills > 0 {
+			warnings = append(warnings, fmt.Sprintf(format, human.Count(fills, "fill")))
+		}
+	}
+	warn(leftOut, "left out %s from earlier trading with play money")
+	warn(noted[notePlayMoney], "the file has %s with play money, marked "+notePlayMoney+": do not use it for a tax return")
+	warn(noted[noteEarlierAccount], "the file has %s from before the current account's first position, marked "+noteEarlierAccount+
+		": if that was a demo or test account, start the export later")
+	if t.account.Money == strategy.NoMoney {
+		warn(noted[""], "the file has %s of an unknown account: check that it traded with real money")
+	}
+	return warnings, nil
+}
+
+// checkStored returns a warning if the books have executed orders whose fills are not stored, as after --no-store.
+func (t *taxExport) checkStored(ctx context.Context) (warnings []string, err error) {
+	var symbols []string
+	var times []exchange.Micros
+	for _, symbol := range slices.Sorted(maps.Keys(t.books)) {
+		if t.selection.Symbol != "" && t.selection.Symbol != symbol {
+			continue
+		}
+		found, err := t.unstoredOrders(ctx, symbol)
+		if err != nil {
+			return nil, err
+		}
+		if len(found) > 0 {
+			symbols, times = append(symbols, symbol), append(times, found...)
+		}
+	}
+	if len(times) == 0 {
+		return nil, nil
+	}
+	return []string{fmt.Sprintf("the file lacks fills of %s of %s between %s and %s UTC: they are stored only while 'hedgehog collect' is on; "+
+		"use the exchange's own export for them", human.Count(len(times), "order"), abridge(symbols),
+		slices.Min(times).Time().Format(time.DateTime), slices.Max(times).Time().Format(time.DateTime))}, nil
+}
+
+// unstoredOrders returns the times of the selected orders of a symbol's books that lack fills.
+func (t *taxExport) unstoredOrders(ctx context.Context, symbol string) (times []exchange.Micros, err error) {
+	s, stored := t.selection, make(map[int64]decimal.Decimal)
+	type execution struct {
+		quantity decimal.Decimal
+		time     exchange.Micros
+	}
+	executed, since := make(map[int64]execution), s.From
+	for p, err := range t.db.Replicated.SelectPositions(ctx, symbol, "", s.From) {
+		if err != nil {
+			return nil, err
+		}
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.ExecutedQuantity.Sign() > 0 && o.UpdateTime >= s.From && (s.To == 0 || o.UpdateTime < s.To) {
+				executed[o.ID], since = execution{o.ExecutedQuantity, o.UpdateTime}, min(since, o.Time)
+			}
+		}
+	}
+	for f, err := range t.db.Market.SelectFills(ctx, sqlite.Selection{Symbol: symbol, From: since, To: s.To}) {
+		if err != nil {
+			return nil, err
+		}
+		if _, ok := executed[f.OrderID]; ok {
+			stored[f.OrderID] = stored[f.OrderID].Add(f.Quantity)
+		}
+	}
+	for id, e := range executed {
+		if stored[id].LessThan(e.quantity) {
+			times = append(times, e.time)
+		}
+	}
+	return times, nil
+}
+
+// abridge lists the first few names.
+func abridge(names []string) string {
+	const shown = 10
+	if len(names) > shown {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}
