@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,25 +21,32 @@ type ExportQuery struct {
 	// Export only rows before this time. 0 means no limit.
 	ToUS exchange.Micros `query:"to_us" default:"0" minimum:"0" maximum:"4611686018427387904"`
 	// Length of the candles in minutes. All lengths by default.
-	Minutes int    `query:"minutes" default:"0" minimum:"0" maximum:"1440"`
-	Format  string `query:"format"` // csv (the default) or parquet
+	Minutes int `query:"minutes" default:"0" minimum:"0" maximum:"1440"`
+	// csv (the default) or parquet. For fills also koinly or cointracking, with warnings as a JSON array in the header Hedgehog-Warnings.
+	Format string `query:"format"`
 	// Send the file even if rows are missing. Otherwise the request fails with status 409.
 	AllowGaps bool `query:"allow_gaps"`
 }
 
+// WarningsHeader has the warnings of an export, as a JSON array of strings.
+const WarningsHeader = "Hedgehog-Warnings"
+
 // Export downloads a file to w. If it returns an error, w may have received a part of the file.
-func (c *Client) Export(ctx context.Context, q ExportQuery, w io.Writer) error {
+func (c *Client) Export(ctx context.Context, q ExportQuery, w io.Writer) (warnings []string, err error) {
 	query, err := url.ParseQuery(EncodeQuery(q))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	response, err := c.send(ctx, http.MethodGet, "/export", query, nil)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	if n, err := io.Copy(w, response.Body); err != nil {
-		return fmt.Errorf("the download from %s failed after %d bytes: %w", c.base.Host, n, err)
+	if text := response.Header.Get(WarningsHeader); text != "" && json.Unmarshal([]byte(text), &warnings) != nil {
+		warnings = []string{text}
 	}
-	return nil
+	if n, err := io.Copy(w, response.Body); err != nil {
+		return nil, fmt.Errorf("the download from %s failed after %d bytes: %w", c.base.Host, n, err)
+	}
+	return warnings, nil
 }

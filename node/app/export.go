@@ -14,6 +14,7 @@ import (
 // ExportFile describes the file of an export.
 type ExportFile struct {
 	Name, ContentType string
+	Warnings          []string
 }
 
 // Export writes a file to the writer that open returns. An error after the call of open means that the file is truncated.
@@ -28,24 +29,24 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 	}
 	defer mk.exporting.Release(1)
 	format := export.Format(q.Format)
-	table, err := exports.Table(ctx, mk.db, q)
+	table, warnings, err := exports.Table(ctx, mk.db, q)
 	if err == nil && format == export.Parquet {
 		table, err = table.Widened(ctx) // a download cannot start again
 	}
 	if err != nil {
 		return err
 	}
-	_, err = table.Write(ctx, open(exportFile(q)), format, nil)
+	_, err = table.Write(ctx, open(exportFile(q, warnings)), format, nil)
 	return err
 }
 
-func exportFile(q api.ExportQuery) ExportFile {
+func exportFile(q api.ExportQuery, warnings []string) ExportFile {
 	name := strings.TrimPrefix(q.Symbol+"-"+q.Kind, "-")
 	if q.Format == string(export.Parquet) {
-		return ExportFile{name + ".parquet", "application/vnd.apache.parquet"}
+		return ExportFile{name + ".parquet", "application/vnd.apache.parquet", warnings}
 	}
 	if q.Format != string(export.CSV) {
 		name += "-" + q.Format
 	}
-	return ExportFile{name + ".csv", "text/csv; charset=utf-8"}
+	return ExportFile{name + ".csv", "text/csv; charset=utf-8", warnings}
 }

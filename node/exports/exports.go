@@ -11,6 +11,7 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/reports"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/storage/sqlite"
@@ -28,6 +29,8 @@ func Check(q api.ExportQuery) error {
 		return fmt.Errorf("symbol %.50q: want a name such as XRPUSDT", q.Symbol)
 	case q.ToUS != 0 && q.ToUS <= q.FromUS:
 		return fmt.Errorf("to_us %d: want a time after from_us %d", q.ToUS, q.FromUS)
+	case export.Format(q.Format).IsTax() && q.Kind != "fills":
+		return fmt.Errorf("format %s is only for the kind fills", q.Format)
 	case q.Minutes != 0 && (q.Kind != "candles" || !slices.Contains(exchange.CandleMinutes[:], q.Minutes)):
 		return fmt.Errorf("minutes %d: want 1, 5, 15, 60, 240 or 1440, with the kind candles", q.Minutes)
 	}
@@ -35,24 +38,27 @@ func Check(q api.ExportQuery) error {
 	return err
 }
 
-// Table returns the rows of a valid query. They are read from the database while they are written.
-func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (export.Table, error) {
+// Table returns the rows of a valid query, and warnings for the user. The rows are read from the database while they are written.
+func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Table, warnings []string, _ error) {
 	rows := sqlite.Selection{Symbol: q.Symbol, From: q.FromUS, To: q.ToUS}
 	switch q.Kind {
 	case "trades":
-		return export.Trades(db.Market.SelectTrades(ctx, rows)), nil
+		return export.Trades(db.Market.SelectTrades(ctx, rows)), nil, nil
 	case "aggtrades":
-		return export.AggTrades(aggregates(db.Market.SelectAggTrades(ctx, rows))), nil
+		return export.AggTrades(aggregates(db.Market.SelectAggTrades(ctx, rows))), nil, nil
 	case "orders":
-		return export.Orders(db.Market.SelectOrders(ctx, rows)), nil
+		return export.Orders(db.Market.SelectOrders(ctx, rows)), nil, nil
 	case "fills":
-		return export.Fills(db.Market.SelectFills(ctx, rows)), nil
+		if format := export.Format(q.Format); format.IsTax() {
+			return reports.TaxTable(ctx, db, rows, format)
+		}
+		return export.Fills(db.Market.SelectFills(ctx, rows)), nil, nil
 	case "candles":
-		return export.Candles(db.Market.SelectCandles(ctx, rows, q.Minutes)), nil
+		return export.Candles(db.Market.SelectCandles(ctx, rows, q.Minutes)), nil, nil
 	case "equity":
-		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, rows)), nil
+		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, rows)), nil, nil
 	default:
-		return export.Table{}, Check(q)
+		return export.Table{}, nil, Check(q)
 	}
 }
 

@@ -59,7 +59,7 @@ type testBook struct {
 
 func (b *testBook) Decide(*strategy.Input) (plan strategy.Plan, err error) {
 	plan, b.plan = b.plan, strategy.Plan{}
-	plan.Wake = strategy.Wake{Above: d("0.00000001")}
+	plan.Wake = strategy.Wake{EveryTrade: true}
 	return plan, nil
 }
 
@@ -83,6 +83,7 @@ func newAccount(t *testing.T, seed uint64, money strategy.Money) *account {
 	a.engine, err = sim.New(config)
 	must(t, err)
 	a.client = sim.NewClient(a.engine, "a", "test")
+	storagetest.Apply(t, a.db, replicated.Command{Seed: []string{"XRPETH", "XRPUSDT"}})
 	a.switchTo(money)
 	a.trade("BNBUSDT", 600e8)
 	a.trade("BNBETH", 2e7)
@@ -124,7 +125,7 @@ func (a *account) addBook(symbol exchange.Symbol, name string) {
 	settings := strategy.DefaultSettings(name)
 	settings.Status, settings.Budget = strategy.On, initial
 	b.Book = trader.New(trader.Config{
-		Definition: &strategy.Definition{Name: name, Renews: true, New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return b, nil }},
+		Definition: &strategy.Definition{Name: name, Tasks: true, New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return b, nil }},
 		Settings:   settings, Market: strategy.Market{Symbol: symbol, Fee: d("0.001")},
 		Prefix: trader.Prefix("abcde", 1, symbol.Name, name), State: strategy.BookState{Symbol: symbol.Name, Book: name},
 	})

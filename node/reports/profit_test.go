@@ -200,7 +200,7 @@ func TestWithoutTheExchangePricesAreStoredOrUnknown(t *testing.T) {
 	q := api.ReportQuery{FromUS: start + 20*step}
 	price := a.priceBefore("XRPUSDT", q.FromUS)
 	storagetest.Write(t, a.db, market.Batch{Candles: []*exchange.Candle{
-		{Symbol: "XRPUSDT", Minutes: 1, StartTime: q.FromUS - exchange.Minute, Open: price, High: price, Low: price, Close: price},
+		{Symbol: "XRPUSDT", Minutes: 1, StartTime: q.FromUS - exchange.Minute, Open: price, High: price, Low: price, Close: price, Volume: d("1"), Trades: 1},
 	}})
 	r, err := a.reportWith(unavailable{}, q)
 	must(t, err)

@@ -29,12 +29,15 @@ func exportCommand() *cli.Command {
 		Description: "The kinds are " + strings.Join(exports.Kinds, ", ") + "; equity has the finished positions\n" +
 			"with their cumulative profit. Without a symbol all symbols are exported. The file is created\n" +
 			"only when it is complete. Parquet files have exact DECIMAL columns and times in microseconds\n" +
-			"UTC. Examples:\n\n" +
+			"UTC.\n\n" +
+			"The formats koinly and cointracking are for these tax programs, and name each fill's strategy. No file\n" +
+			"has been imported into either program yet, so check the balances that they show. Examples:\n\n" +
+			"  hedgehog data export fills --format koinly --from 2026-01-01 --to 2027-01-01 --output koinly.csv\n" +
 			"  hedgehog data export trades XRPUSDT --from 2026-01-01 --output trades.parquet\n" +
 			"  hedgehog data export equity --output - | head",
 		Flags: slices.Concat(command.PeriodFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`, or - for standard output (CSV only)"},
-			&cli.StringFlag{Name: "format", Usage: "write as `FORMAT` csv or parquet", DefaultText: "by the extension of FILE, otherwise csv"},
+			&cli.StringFlag{Name: "format", Usage: "write as `FORMAT` csv or parquet; fills also as koinly or cointracking", DefaultText: "by the extension of FILE, otherwise csv"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists", DisableDefaultText: true},
 			&cli.IntFlag{Name: "minutes", Usage: "only candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", DefaultText: "all lengths"},
 			local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
@@ -85,7 +88,7 @@ func exportOf(c *cli.Context) (exportRequest, error) {
 	if order.Format, err = formatOf(c, order.File); err != nil {
 		return order, err
 	}
-	if order.File == "-" && (order.Format != export.CSV || c.Bool("json")) {
+	if order.File == "-" && (order.Format == export.Parquet || c.Bool("json")) {
 		return order, command.UsageErrorf(c, "--output - is for CSV without --json: write to a file instead")
 	}
 	from, to, err := command.Period(c)
@@ -113,9 +116,12 @@ func formatOf(c *cli.Context, file string) (export.Format, error) {
 
 // writeExport exports the rows and prints how many there were.
 func writeExport(c *cli.Context, db *storage.DB, order exportRequest) error {
-	table, err := exports.Table(c.Context, db, order.query)
+	table, warnings, err := exports.Table(c.Context, db, order.query)
 	if err != nil {
 		return err
+	}
+	for _, warning := range warnings {
+		fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
 	}
 	var rows atomic.Int64
 	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d %s exported", rows.Load(), rowsName(order.Kind)) })

@@ -159,6 +159,7 @@ func TestExportErrors(t *testing.T) {
 		"trades A B --output x":                          "want a kind and at most one symbol, not 3 arguments",
 		"trades xrp+eth --output x":                      `"xrp+eth" is not a symbol`,
 		"trades":                                         "no output given: use --output FILE",
+		"trades --output x --format koinly":              "--format koinly is only for the kind fills",
 		"trades --output x --format x":                   `--format "x": want csv or parquet`,
 		"trades --output - --format parquet":             "--output - is for CSV without --json",
 		"trades --output - --json":                       "--output - is for CSV without --json",
