@@ -17,10 +17,15 @@ type acks struct {
 
 // peerState is what this node knows about a peer from its own requests.
 type peerState struct {
-	ack              // the latest
-	responses uint64 // number of responses, rejections included
-	failing   bool   // the latest request with entries or a snapshot got no response
+	ack                   // the latest
+	responses uint64      // number of responses, rejections included
+	failing   bool        // the latest request with entries or a snapshot got no response
+	failures  uint64      // number of requests without a response, heartbeats included
+	knows     logPosition // what the peer has confirmed since the latest of these
 }
+
+// logPosition is the content of an AppendEntries request without entries.
+type logPosition struct{ term, last, commit uint64 }
 
 // ack is a follower's response to an AppendEntries request.
 type ack struct {
@@ -54,6 +59,26 @@ func (a *acks) record(peer string, answer ack) {
 	}
 	a.peers[peer] = p
 	a.notifyLocked()
+}
+
+// recordFailure notes a request without a response. The peer may have restarted, and lost its commit index.
+func (a *acks) recordFailure(peer string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	p := a.peers[peer]
+	p.failures++
+	p.knows = logPosition{}
+	a.peers[peer] = p
+}
+
+// recordPosition notes that the peer has confirmed a position, unless a request has failed since the state before.
+func (a *acks) recordPosition(peer string, position logPosition, before peerState) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if p := a.peers[peer]; p.failures == before.failures {
+		p.knows = position
+		a.peers[peer] = p
+	}
 }
 
 // setFailing sets peerState.failing, and returns the number of the peer's responses so far.

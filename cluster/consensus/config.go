@@ -24,8 +24,8 @@ type Timing struct {
 	// It must be at most Heartbeat.
 	LeaderLease time.Duration
 	// Commit is how soon an idle leader tells its followers the new commit index. It
-	// bounds how far a follower's state lags behind, at the cost of one message per
-	// follower and interval.
+	// bounds how far a follower's state lags behind. Nothing is sent if the follower
+	// knows the index.
 	Commit time.Duration
 	// RPC is the timeout for dialing a peer and for one request with its response.
 	// Snapshots get this much time for each 256 KiB.

@@ -133,7 +133,7 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 		return nil, errors.Join(err, stores.close())
 	}
 	i := &raftInstance{stores: stores, fsm: fsm, logger: logger, leaderNotices: make(chan bool)}
-	i.transport = newTransport(c.config.Address, c.listener, c.dial, c.config.Timing.RPC, c.acks, logger)
+	i.transport = newTransport(c.config.Address, c.listener, c.dial, c.config.Timing, c.acks, logger)
 	conf := c.config.raftConfig(start, logger)
 	conf.NoSnapshotRestoreOnStart = !restore
 	conf.NotifyCh = i.leaderNotices

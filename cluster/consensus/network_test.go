@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"hedgehog/cluster/consensus"
@@ -16,6 +17,7 @@ import (
 // break or freeze the connections.
 type network struct {
 	networktest.Network
+	requests atomic.Int64 // number of writes by the dialing ends
 
 	mu     sync.Mutex
 	cut    map[[2]string]bool
@@ -92,6 +94,7 @@ func (l *link) Read(p []byte) (int, error) {
 
 func (l *link) Write(p []byte) (int, error) {
 	l.network.wait(l.network.writes, l.from)
+	l.network.requests.Add(1)
 	return l.Conn.Write(p)
 }
 

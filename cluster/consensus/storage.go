@@ -19,6 +19,7 @@ import (
 const (
 	segmentBytes  = 8 << 20 // size of a log file, which is preallocated
 	snapshotsKept = 2
+	cachedEntries = 16 // an idle leader reads its last entry in every Timing.Commit
 )
 
 // stores holds the files of a node's Raft directory.
@@ -115,7 +116,11 @@ func (s *stores) bootstrap(conf *raft.Config, self Server, trans raft.Transport)
 func (s *stores) start(conf *raft.Config, fsm *applier, trans raft.Transport) (_ *raft.Raft, err error) {
 	defer func() { err = wrapCorrupt(s.dir, fsm.withStateMachineErrors(err)) }()
 	defer recoverPanic(&err)()
-	return raft.NewRaft(conf, fsm, s.log, s.log, s.snapshots, trans)
+	cached, err := raft.NewLogCache(cachedEntries, s.log)
+	if err != nil {
+		return nil, err
+	}
+	return raft.NewRaft(conf, fsm, cached, s.log, s.snapshots, trans)
 }
 
 // recoverPanic returns a function to be deferred, which converts a panic to an error.

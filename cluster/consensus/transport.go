@@ -24,6 +24,7 @@ type transport struct {
 	*raft.NetworkTransport
 	stream *streamLayer
 	acks   *acks
+	timing Timing
 	rpcs   chan raft.RPC
 	// heartbeats holds one heartbeat that has been answered, until the library has time for it.
 	heartbeats chan raft.RPC
@@ -34,13 +35,13 @@ type transport struct {
 	checking sync.WaitGroup // the checkInbound goroutine
 }
 
-func newTransport(address string, listener net.Listener, dial Dial, timeout time.Duration, acks *acks, logger hclog.Logger) *transport {
+func newTransport(address string, listener net.Listener, dial Dial, timing Timing, acks *acks, logger hclog.Logger) *transport {
 	stream := newStreamLayer(address, listener, dial)
 	t := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream:  stream,
 			MaxPool: 3, // one each for heartbeats, entries and votes
-			Timeout: timeout,
+			Timeout: timing.RPC,
 			Logger:  logger,
 			// Disable pipelining. If a follower rejects a request while more are being
 			// sent, the pipeline can block forever (hashicorp/raft issue 612). The
@@ -50,6 +51,7 @@ func newTransport(address string, listener net.Listener, dial Dial, timeout time
 		}),
 		stream: stream,
 		acks:   acks,
+		timing: timing,
 		rpcs:   make(chan raft.RPC),
 		ended:  make(chan struct{}),
 
@@ -136,11 +138,25 @@ func (t *transport) Close() error {
 }
 
 // AppendEntries implements raft.Transport. The library also uses it for heartbeats.
+//
+// An idle leader repeats its commit index in every Timing.Commit. If the follower has confirmed the same request before, the
+// transport repeats the response instead. The library counts that as contact, so it requires a recent real response: heartbeats
+// are at most a fifth of Timing.Heartbeat apart. Repeated responses are not recorded in acks, so no lease depends on them.
 func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	peer := serverOf(id, address, false)
+	before, position := t.acks.of(peer.Name), logPosition{req.Term, req.PrevLogEntry, req.LeaderCommitIndex}
+	commitOnly := len(req.Entries) == 0 && !isHeartbeat(req)
+	if commitOnly && before.knows == position && !before.failing && time.Since(before.at) < t.timing.Heartbeat/4 {
+		*resp = raft.AppendEntriesResponse{Term: req.Term, LastLog: before.lastLog, Success: true}
+		return nil
+	}
 	sent := t.acks.nextSeq()
 	err := t.NetworkTransport.AppendEntries(id, dialTarget(id, address), req, resp)
+	if err != nil {
+		t.acks.recordFailure(peer.Name)
+	}
 	if !isHeartbeat(req) {
-		t.replicated(serverOf(id, address, false), req.Term, err)
+		t.replicated(peer, req.Term, err)
 	}
 	if err != nil {
 		return err
@@ -148,8 +164,11 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	var answer ack
 	if resp.Success && resp.Term == req.Term {
 		answer = ack{seq: sent, term: req.Term, lastLog: resp.LastLog, at: time.Now()}
+		if commitOnly {
+			t.acks.recordPosition(peer.Name, position, before)
+		}
 	}
-	t.acks.record(serverOf(id, address, false).Name, answer)
+	t.acks.record(peer.Name, answer)
 	return nil
 }
 

@@ -70,7 +70,7 @@ func (id Identity) dial(ctx context.Context, connect DialFunc, protocol, address
 		_ = raw.Close()
 		return nil, fmt.Errorf("dial %s for %s: %w", address, protocol, err)
 	}
-	return &conn{Conn: secured, remote: remote, secretID: id.secretID}, nil
+	return newConn(secured, remote, id.secretID), nil
 }
 
 // explain adds one of the errors above to the error of a failed handshake.

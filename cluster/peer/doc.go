@@ -13,7 +13,8 @@
 // it: each is a protocol with its own Listener and Dial. The node package creates
 // the Port and runs it. A Port accepts connections of members only, and clients that
 // are silent, slow or send garbage do not delay others. PeerName returns the name of
-// the node at the other end.
+// the node at the other end. Raft and calls send repeated messages as short references, if both
+// nodes support that.
 //
 // A Port can have several identities, each for another secret: while the cluster's secret is
 // replaced, and for guests, who have a join token and can only use the protocol Join. A client

@@ -172,6 +172,11 @@ func secretOf(state tls.ConnectionState) string {
 	return strings.TrimPrefix(chain[len(chain)-1].Subject.CommonName, authorityPrefix)
 }
 
+// protocolOf returns the protocol of a connection, such as Raft.
+func protocolOf(state tls.ConnectionState) string {
+	return strings.TrimSuffix(state.NegotiatedProtocol, dedupSuffix)
+}
+
 // Node returns the node's name.
 func (id Identity) Node() string { return id.node }
 
@@ -189,7 +194,7 @@ func (id Identity) serverConfig(protocols []string) *tls.Config {
 		Certificates:           []tls.Certificate{id.certificate},
 		ClientAuth:             tls.RequireAndVerifyClientCert,
 		ClientCAs:              id.ca,
-		NextProtos:             protocols,
+		NextProtos:             withDedup(protocols...),
 		SessionTicketsDisabled: true, // connections are long-lived
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if state.NegotiatedProtocol == "" {
@@ -209,7 +214,7 @@ func (id Identity) clientConfig(protocol, want string) *tls.Config {
 		Certificates: []tls.Certificate{id.certificate},
 		RootCAs:      id.ca,
 		ServerName:   serverName,
-		NextProtos:   []string{protocol, secretPrefix + id.secretID},
+		NextProtos:   append(withDedup(protocol), secretPrefix+id.secretID),
 		VerifyConnection: func(state tls.ConnectionState) error {
 			node, err := nodeOf(state.PeerCertificates[0])
 			if err != nil {
@@ -218,7 +223,7 @@ func (id Identity) clientConfig(protocol, want string) *tls.Config {
 			if want != "" && node != want {
 				return fmt.Errorf("%w: it is %s, not %s", ErrOtherNode, node, want)
 			}
-			if state.NegotiatedProtocol != protocol {
+			if protocolOf(state) != protocol {
 				return fmt.Errorf("node %s does not support %s", node, protocol)
 			}
 			return nil

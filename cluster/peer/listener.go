@@ -2,7 +2,9 @@ package peer
 
 import (
 	"crypto/tls"
+	"io"
 	"net"
+	"strings"
 	"sync"
 )
 
@@ -75,10 +77,22 @@ func (l *protocolListener) deliver(c *conn) bool {
 // would take a protocol negotiated on that for an HTTP version.
 type conn struct {
 	*tls.Conn
+	stream   io.ReadWriter // Conn, or a dedupStream on it
 	remote   Remote
 	secretID string // of the secret that both ends have used
 	port     *Port  // that tracks it, or nil
 }
+
+func newConn(secured *tls.Conn, remote Remote, secretID string) *conn {
+	c := &conn{Conn: secured, stream: secured, remote: remote, secretID: secretID}
+	if strings.HasSuffix(secured.ConnectionState().NegotiatedProtocol, dedupSuffix) {
+		c.stream = newDedupStream(secured)
+	}
+	return c
+}
+
+func (c *conn) Read(p []byte) (int, error)  { return c.stream.Read(p) }
+func (c *conn) Write(p []byte) (int, error) { return c.stream.Write(p) }
 
 // Close closes the connection.
 func (c *conn) Close() error {

@@ -96,9 +96,9 @@ func (p *Port) handshake(ctx context.Context, raw net.Conn, config *tls.Config) 
 		return nil, "", err
 	}
 	connlimit.Exempt(raw) // the limit is for handshakes only
-	c = &conn{Conn: secured, remote: remote, secretID: secretOf(state)}
+	c = newConn(secured, remote, secretOf(state))
 	if state.NegotiatedProtocol != Join && !p.track(c) {
 		return nil, "", ErrOtherSecret
 	}
-	return c, state.NegotiatedProtocol, nil
+	return c, protocolOf(state), nil
 }
