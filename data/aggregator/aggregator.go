@@ -43,6 +43,9 @@ type Aggregator struct {
 	// MaxGap is the largest number of missing trades that it fetches at once, while the symbol's history waits.
 	// After a larger gap it drops the open candles and begins new ones; see gap. Change it only before Run.
 	MaxGap int64
+	// Fetch, if set, is called before the open candles are rebuilt. It adds the latest trades and candles of other nodes
+	// to the store, as far as it can. The symbol's history waits meanwhile. Change it only before Run.
+	Fetch func(ctx context.Context)
 
 	symbol    string
 	store     Store
@@ -57,6 +60,8 @@ type Aggregator struct {
 	page     []*exchange.TradeEvent // last page fetched from the exchange; see fetchMissing
 	complete []*exchange.Candle     // not published yet
 	gaps     [len(exchange.CandleMinutes)]gap
+	// storedUntil is the end of the latest candle that was stored at the start; 0 if there was none, and after the first gap.
+	storedUntil exchange.Micros
 }
 
 // New returns an Aggregator that receives trades from sub and publishes on b. The

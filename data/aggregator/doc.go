@@ -20,7 +20,8 @@
 // from the exchange. Candles that were published but not stored before a crash are
 // therefore published again.
 //
-// After a takeover, or if more trades are missing than are fetched, the current candles lack
-// trades. They are published all the same. A minute after the end of each, the Aggregator
-// stores the exchange's candle in its place.
+// After a takeover, Aggregator.Fetch first copies these trades from other nodes. If they are not
+// collected, or more are missing than are fetched, the current candles lack trades. They are
+// published all the same. A minute after the end of each, the Aggregator stores the exchange's
+// candle in its place.
 package aggregator

@@ -1,6 +1,7 @@
 package aggregator
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -18,22 +19,30 @@ type gap struct {
 // records can lag behind by seconds.
 const recordsDelay = exchange.Minute
 
+// A former owner of the symbol may not have replaced its last candles yet, and those after them may be lost with its disk. So
+// the first gap begins takeoverMargin before the end of the stored candles, unless these are older than maxTakeover.
+const takeoverMargin, maxTakeover = 5 * exchange.Minute, 12 * exchange.Hour
+
 // addGap records that trades before t are missing, and not only in the candle that contains t
 // if there is an open one.
 func (a *Aggregator) addGap(t *exchange.TradeEvent) {
+	since := t.TradeTime
+	if a.storedUntil != 0 && since-a.storedUntil < maxTakeover {
+		since = min(since, a.storedUntil-takeoverMargin)
+	}
+	a.storedUntil = 0
 	for i, minutes := range exchange.CandleMinutes {
 		g := &a.gaps[i]
 		g.last = exchange.CandleStart(t.TradeTime, minutes)
-		g.due = g.last + exchange.Minutes(minutes) + recordsDelay
-		if open := &a.candles.open[i]; g.first == 0 && open.trades > 0 {
-			g.first = open.start
-		} else if g.first == 0 {
-			g.first = g.last
+		g.first = cmp.Or(g.first, exchange.CandleStart(since, minutes))
+		if open := &a.candles.open[i]; open.trades > 0 {
+			g.first = min(g.first, open.start)
 		}
+		g.due = max(g.first+exchange.Minutes(minutes), t.TradeTime) + recordsDelay
 	}
 }
 
-// replaceCandles stores the exchange's candles of the gaps that have ended before now.
+// replaceCandles stores the exchange's candles of the gaps, as far as they have ended before now.
 func (a *Aggregator) replaceCandles(ctx context.Context, now exchange.Micros) error {
 	for i, minutes := range exchange.CandleMinutes {
 		g := &a.gaps[i]
@@ -50,11 +59,14 @@ func (a *Aggregator) replaceCandles(ctx context.Context, now exchange.Micros) er
 			a.log.Warn("stored candles lack trades, trying again", "minutes", minutes, "first", g.first.Time(), "last", g.last.Time(), "error", err)
 			continue
 		}
-		candles = slices.DeleteFunc(candles, func(c exchange.Candle) bool { return c.StartTime < g.first || c.StartTime > g.last || c.Trades == 0 })
+		end := min(g.last+1, exchange.CandleStart(now-recordsDelay, minutes))
+		candles = slices.DeleteFunc(candles, func(c exchange.Candle) bool { return c.StartTime < g.first || c.StartTime >= end || c.Trades == 0 })
 		if err := a.store.StoreCandles(ctx, a.symbol, candles); err != nil {
 			return err
 		}
-		*g = gap{}
+		if g.first, g.due = end, g.last+exchange.Minutes(minutes)+recordsDelay; end > g.last {
+			*g = gap{}
+		}
 	}
 	return nil
 }

@@ -15,6 +15,9 @@ func (a *Aggregator) restore(ctx context.Context) error {
 	if a.restored {
 		return nil
 	}
+	if a.Fetch != nil {
+		a.Fetch(ctx)
+	}
 	a.candles, a.complete = Candles{}, nil
 	defer func() { a.page = nil }() // only useful for the many gaps between stored trades
 	from, err := a.skipStored(ctx)
@@ -52,6 +55,7 @@ func (a *Aggregator) skipStored(ctx context.Context) (from exchange.Micros, err 
 		if ok {
 			next = c.StartTime + exchange.Minutes(minutes)
 			a.candles.SkipUntil(minutes, next)
+			a.storedUntil = max(a.storedUntil, next)
 		}
 		if i == 0 || next < from {
 			from = next

@@ -28,6 +28,7 @@ func (db *DB) PutCandles(ctx context.Context, candles []exchange.Candle) (writte
 	if err != nil {
 		return 0, fmt.Errorf("write %d candles: %w", len(candles), err)
 	}
+	db.touchBatch(ctx, Batch{Candles: pointers})
 	return written, nil
 }
 
@@ -49,7 +50,7 @@ func WriteCandles(ctx context.Context, tx sqlite.Tx, candles []*exchange.Candle)
 			return compareProgress(&b, &a)
 		})
 		run = slices.CompactFunc(run, func(a, b exchange.UnitCandle) bool { return a.StartTime == b.StartTime })
-		n, err := candleSeries(c.Symbol, c.Minutes).putCandles(ctx, tx, run)
+		n, err := candleSeries(c.Symbol, c.Minutes).putCandles(ctx, tx, run, Supersedes)
 		if err != nil {
 			return 0, fmt.Errorf("%s candles of %s: %w", c.Symbol, human.Count(c.Minutes, "minute"), err)
 		}
@@ -84,8 +85,8 @@ func compareProgress(a, b *exchange.UnitCandle) int {
 }
 
 // putCandles stores valid candles with ascending start times, and returns the number of those that have
-// changed something.
-func (s series) putCandles(ctx context.Context, tx sqlite.Tx, candles []exchange.UnitCandle) (written int64, err error) {
+// changed something. replaces decides between two candles with the same start.
+func (s series) putCandles(ctx context.Context, tx sqlite.Tx, candles []exchange.UnitCandle, replaces func(c, old *exchange.UnitCandle) bool) (written int64, err error) {
 	for len(candles) > 0 {
 		start, n := int64(candles[0].StartTime), 1
 		if len(candles) > 1 {
@@ -103,7 +104,7 @@ func (s series) putCandles(ctx context.Context, tx sqlite.Tx, candles []exchange
 		}
 		changed := n
 		if b.row != 0 && b.last >= start {
-			changed, err = b.merge(ctx, tx, candles[:n])
+			changed, err = b.merge(ctx, tx, candles[:n], replaces)
 		} else {
 			err = s.insertCandles(ctx, tx, b, candles[:n])
 		}
@@ -118,7 +119,7 @@ func (s series) putCandles(ctx context.Context, tx sqlite.Tx, candles []exchange
 
 // merge stores candles that begin within the block and end before the next one. It returns the number of
 // those that have changed something. They replace a damaged block.
-func (b candleBlock) merge(ctx context.Context, tx sqlite.Tx, given []exchange.UnitCandle) (changed int, err error) {
+func (b candleBlock) merge(ctx context.Context, tx sqlite.Tx, given []exchange.UnitCandle, replaces func(c, old *exchange.UnitCandle) bool) (changed int, err error) {
 	stored, err := b.decode(nil)
 	if err != nil {
 		if err := b.deleteImportRecords(ctx, tx, exchange.Micros(b.last+1), b.last+1); err != nil {
@@ -127,12 +128,12 @@ func (b candleBlock) merge(ctx context.Context, tx sqlite.Tx, given []exchange.U
 		return len(given), b.replace(ctx, tx, given)
 	}
 	merged := make([]exchange.UnitCandle, 0, len(stored)+len(given))
-	for _, c := range given {
+	for i, c := range given {
 		for len(stored) > 0 && stored[0].StartTime < c.StartTime {
 			merged, stored = append(merged, stored[0]), stored[1:]
 		}
 		if len(stored) > 0 && stored[0].StartTime == c.StartTime {
-			if compareProgress(&c, &stored[0]) <= 0 {
+			if !replaces(&given[i], &stored[0]) {
 				continue
 			}
 			stored = stored[1:]

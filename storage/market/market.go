@@ -19,6 +19,8 @@ var ErrContradiction = errors.New("differs from stored data")
 type DB struct {
 	file  *sqlite.File
 	group writeGroup
+
+	digests digestCache
 }
 
 // New returns the market data in file.

@@ -29,41 +29,70 @@ const (
 // added or changed.
 func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdate) (orders, fills int64, err error) {
 	for _, u := range updates {
-		n, err := putOrder(ctx, tx, u.Order)
+		latest, n, err := putOrder(ctx, tx, u.Order)
+		orders += n
+		if err == nil && len(u.Fills) > 0 && latest.ClientID == u.ClientID { // or they are from before a reset
+			n, err = putFills(ctx, tx, latest, u.Fills)
+			fills += n
+		}
 		if err != nil {
 			return 0, 0, fmt.Errorf("%s order %d: %w", u.Symbol, u.ID, err)
-		}
-		orders += n
-		for _, f := range u.Fills {
-			n, err := tx.Exec(ctx, insertFill, f.Symbol, f.OrderID, f.TradeID, f.Side, sqlite.AmountText(f.Price), sqlite.AmountText(f.Quantity),
-				sqlite.AmountText(f.Commission), f.CommissionAsset, f.Maker, int64(f.Time))
-			if err != nil {
-				return 0, 0, fmt.Errorf("%s order %d, fill %d: %w", f.Symbol, f.OrderID, f.TradeID, err)
-			}
-			fills += n
 		}
 	}
 	return orders, fills, nil
 }
 
-// putOrder stores o unless the stored order is as recent or newer.
-func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (int64, error) {
+// putOrder stores o unless the stored order is as recent or newer, and returns the order's latest state.
+func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (latest exchange.Order, written int64, err error) {
 	stored, err := scanOrder(tx.Row(ctx, selectOrder, o.Symbol, o.ID))
 	switch {
 	case sqlite.IsNoRows(err):
 	case err != nil:
-		return 0, err
+		return o, 0, err
 	case !o.Supersedes(stored):
-		return 0, nil
+		if stored.Time != 0 || o.Time == 0 {
+			return stored, 0, nil
+		}
+		stored.Time = o.Time
+		o = stored
 	case o.ClientID != stored.ClientID: // after a reset the exchange assigns the same ids to new orders
 		if _, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id = ?", o.Symbol, o.ID); err != nil {
-			return 0, err
+			return o, 0, err
 		}
 	case o.Time == 0: // not every update has the time of acceptance
 		o.Time = stored.Time
 	}
-	return tx.Exec(ctx, upsertOrder, o.Symbol, o.ID, o.ClientID, o.ListID, o.Side, o.Type, o.Status, sqlite.AmountText(o.Price), sqlite.AmountText(o.StopPrice),
+	written, err = tx.Exec(ctx, upsertOrder, o.Symbol, o.ID, o.ClientID, o.ListID, o.Side, o.Type, o.Status, sqlite.AmountText(o.Price), sqlite.AmountText(o.StopPrice),
 		sqlite.AmountText(o.OriginalQuantity), sqlite.AmountText(o.ExecutedQuantity), sqlite.AmountText(o.QuoteQuantity), int64(o.Time), int64(o.UpdateTime))
+	return o, written, err
+}
+
+// putFills stores fills of the order o and returns the number of new ones.
+func putFills(ctx context.Context, tx sqlite.Tx, o exchange.Order, fills []exchange.Fill) (written int64, err error) {
+	if o.Status.Done() {
+		stored, err := QueryFills(ctx, tx, o.Symbol, o.ID)
+		if err != nil {
+			return 0, err
+		}
+		fills = mergeFills(o, stored, fills)
+		for _, f := range stored {
+			if hasTrade(fills, f.TradeID) {
+				continue
+			}
+			if _, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id = ? AND trade_id = ?", o.Symbol, o.ID, f.TradeID); err != nil {
+				return 0, err
+			}
+		}
+	}
+	for _, f := range fills {
+		n, err := tx.Exec(ctx, insertFill, f.Symbol, f.OrderID, f.TradeID, f.Side, sqlite.AmountText(f.Price), sqlite.AmountText(f.Quantity),
+			sqlite.AmountText(f.Commission), f.CommissionAsset, f.Maker, int64(f.Time))
+		if err != nil {
+			return 0, fmt.Errorf("fill %d: %w", f.TradeID, err)
+		}
+		written += n
+	}
+	return written, nil
 }
 
 // OrderFilter selects stored orders. Zero fields select all.

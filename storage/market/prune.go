@@ -130,6 +130,7 @@ func (db *DB) deleteFirst(ctx context.Context, s series, k keys) (n int64, err e
 	deleteFirst := s.deleteFirstTrades
 	if s.kind == KindCandles {
 		deleteFirst = s.deleteFirstCandles
+		defer db.digests.forget(RowSet{s.symbol, s.minutes})
 	}
 	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		for n < rowsPerPrune {

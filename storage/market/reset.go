@@ -29,6 +29,7 @@ func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, er
 
 func (db *DB) deleteOpenOrders(ctx context.Context, symbol string) error {
 	const open = "orders INDEXED BY orders_open WHERE symbol = ? AND status IN ('NEW', 'PENDING_NEW', 'PARTIALLY_FILLED')"
+	defer db.digests.forget(RowSet{Symbol: symbol})
 	return db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		_, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id IN (SELECT order_id FROM "+open+")", symbol, symbol)
 		if err == nil {

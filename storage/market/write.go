@@ -33,6 +33,7 @@ func (db *DB) Write(ctx context.Context, data Batch) (Written, error) {
 	if err != nil {
 		return Written{}, fmt.Errorf("write %d trades, %d order updates, %d candles: %w", len(data.Trades), len(data.Orders), len(data.Candles), err)
 	}
+	db.touchBatch(ctx, data)
 	return w, nil
 }
 
