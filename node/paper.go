@@ -29,7 +29,14 @@ func (n *Node) openPaper(market paper.Market, config exchange.Config, db *storag
 			return nil, err
 		}
 		ended, err := endedOrders(ctx, db, symbol, unsettled)
-		return append(unsettled, ended...), err
+		if err != nil {
+			return nil, err
+		}
+		lost, err := unstoredOrders(ctx, db, symbol, exchange.MicrosOf(n.env.Now())-unstoredFor)
+		lost = slices.DeleteFunc(lost, func(u exchange.OrderUpdate) bool { // the log may have advanced meanwhile
+			return slices.ContainsFunc(unsettled, func(o exchange.OrderUpdate) bool { return o.ClientID == u.ClientID })
+		})
+		return slices.Concat(unsettled, ended, lost), err
 	}
 	return paper.New(c, market, n.log)
 }
@@ -98,4 +105,31 @@ func endedOrders(ctx context.Context, db *storage.DB, symbol string, unsettled [
 		}
 	}
 	return ended, nil
+}
+
+// unstoredFor is how far back a new owner looks for orders that were not copied. Nodes copy them once a minute.
+const unstoredFor = 10 * exchange.Minute
+
+// unstoredOrders returns the orders that have been filled since a time, according to the log, and that this node has not
+// stored. If the former owner's disk is lost, there is no exchange to ask for them.
+func unstoredOrders(ctx context.Context, db *storage.DB, symbol string, since exchange.Micros) (unstored []exchange.OrderUpdate, err error) {
+	var filled []exchange.Order
+	for p, err := range db.Replicated.SelectPositions(ctx, symbol, "", since) {
+		if err != nil {
+			return nil, err
+		}
+		for _, o := range p.Orders {
+			if o.State == strategy.Closed && o.ID != 0 && o.Status.Done() && o.ExecutedQuantity.IsPositive() && o.UpdateTime >= since {
+				filled = append(filled, o.Order)
+			}
+		}
+	}
+	for _, o := range filled {
+		if _, stored, err := db.Market.Order(ctx, symbol, o.ID); err != nil {
+			return nil, err
+		} else if !stored {
+			unstored = append(unstored, exchange.OrderUpdate{Order: o})
+		}
+	}
+	return unstored, nil
 }

@@ -306,3 +306,17 @@ func TestReplayedTradesAreIgnored(t *testing.T) {
 		t.Errorf("%d candles, want 2", len(candles))
 	}
 }
+
+// Without collected trades, the former owner has left a candle that lacks trades, and its later ones are lost.
+func TestNewOwnerReplacesTheLastCandlesOfTheFormerOne(t *testing.T) {
+	var trades []*exchange.TradeEvent
+	for i := range exchange.Micros(20) {
+		trades = append(trades, trade(int64(i), midnight-4*minute+i*minute/2, "10"))
+	}
+	db := openDB(t)
+	store(t, db, []bus.Event{&plainCandles(trades[1:], 1)[0]})
+	store(t, db, aggregate(t, database{db.Market}, history(trades), discardLog(), symbol, trades[11:]))
+	for _, minutes := range []int{1, 15, 1440} {
+		wantCandles(t, storedCandles(t, db, symbol, minutes), plainCandles(trades, int64(minutes)))
+	}
+}

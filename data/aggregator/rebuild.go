@@ -7,8 +7,8 @@ import (
 )
 
 // Rebuild returns the candles, by length, for which trades is provably complete: it has all ids from the last trade before
-// the candle to the first one after it. The trades are in order of id. Rebuild stops after the first one at end or later.
-func Rebuild(trades iter.Seq2[exchange.TradeEvent, error], end exchange.Micros) (map[int][]exchange.UnitCandle, error) {
+// the candle to the first one after it. The trades are in order of id.
+func Rebuild(trades iter.Seq2[exchange.TradeEvent, error]) (map[int][]exchange.UnitCandle, error) {
 	var open Candles
 	var complete []*exchange.Candle
 	next := int64(-1)
@@ -22,9 +22,7 @@ func Rebuild(trades iter.Seq2[exchange.TradeEvent, error], end exchange.Micros) 
 				open.SkipUntil(minutes, exchange.CandleStart(t.TradeTime, minutes)+exchange.Minutes(minutes))
 			}
 		}
-		if complete, next = open.Add(&t, complete), t.ID+1; t.TradeTime >= end {
-			break
-		}
+		complete, next = open.Add(&t, complete), t.ID+1
 	}
 	byLength := make(map[int][]exchange.UnitCandle)
 	for _, c := range complete {

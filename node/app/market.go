@@ -13,7 +13,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/node/parts"
 	"hedgehog/node/symbols"
 	"hedgehog/node/worker"
 	"hedgehog/storage"
@@ -24,7 +23,6 @@ import (
 type Market struct {
 	db      *storage.DB
 	member  *member.Member
-	parts   *parts.Runner
 	workers *worker.Pool
 	symbols *symbols.Registry
 	log     *slog.Logger
@@ -110,11 +108,6 @@ func (mk *Market) endedOrders(ctx context.Context, orders latestOrders, silent [
 		return ended, err
 	})
 	return append(answers, mine), missing, nil
-}
-
-// MissedOrders answers another node that completes its stored orders.
-func (mk *Market) MissedOrders(ctx context.Context, q parts.OrdersRequest) (parts.OrdersAnswer, error) {
-	return mk.parts.MissedOrders(ctx, q)
 }
 
 // Fills merges the fills of all nodes: each has stored those of the symbols it traded.

@@ -33,6 +33,8 @@ type Config struct {
 	KeepTrades time.Duration
 	// Room returns the number of bytes that may be written before the disk's reserve is reached.
 	Room func() int64
+	// Fills asks the exchange for the fills of an order.
+	Fills func(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
 	// Importing reports whether a file is being imported. Its trades may not be marked as imported yet.
 	Importing func() bool
 	Now       func() time.Time
@@ -54,12 +56,16 @@ type Copier struct {
 	cluster Cluster
 	log     *slog.Logger
 	kinds   map[string]anyKind
+	orders  orders
 	wake    chan struct{}
 }
 
 // New returns a Copier.
 func New(config Config, db *storage.DB, members Cluster, client exchange.TradeHistory, log *slog.Logger) *Copier {
 	c := &Copier{config: config, db: db, cluster: members, log: log, kinds: make(map[string]anyKind), wake: make(chan struct{}, 1)}
+	c.orders = newOrders(c)
+	register(c, Orders, c.orders)
+	register(c, Candles, newCandles(c))
 	return c
 }
 

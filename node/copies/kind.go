@@ -35,6 +35,7 @@ type survey[H any] struct {
 	mine       H
 	peers      map[string]H // by node
 	silent     []silentNode // sorted by name
+	asked      time.Time    // before the peers were asked
 	deadline   time.Time    // the end of Want.Wait
 }
 
@@ -118,6 +119,7 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 	var errs []error
 	living, silent := k.copier.otherMembers()
 	for batch := range slices.Chunk(symbols, maxSymbols) {
+		asked := k.copier.config.Now()
 		holdings, failed := k.askHoldings(ctx, living, HoldingsRequest{w, batch})
 		living = slices.DeleteFunc(living, func(node string) bool { return holdings[node] == nil })
 		silent = append(silent, failed...)
@@ -126,7 +128,7 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 			deadline = time.Now().Add(w.Wait)
 		}
 		for i, symbol := range batch {
-			s := &survey[H]{Want: w, peers: make(map[string]H), silent: silent, deadline: deadline}
+			s := &survey[H]{Want: w, peers: make(map[string]H), silent: silent, asked: asked, deadline: deadline}
 			s.Symbol = symbol
 			for node, all := range holdings {
 				s.peers[node] = all[i]

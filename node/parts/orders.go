@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/node/copies"
 	"hedgehog/storage/replicated"
 )
 
@@ -60,14 +61,14 @@ func (r *Runner) catchUp(ctx context.Context, symbol string, second bool, newest
 	if !r.config.SlowOrders {
 		return r.orders.CatchUp(ctx, symbol)
 	}
-	err := r.fetchOrders(ctx, symbol)
+	_, err := r.copies.Fetch(ctx, copies.Want{Kind: copies.Orders, Symbol: symbol, PeersOnly: true, Wait: copyWait})
 	switch {
 	case err != nil:
 	case !second:
 		*newest, err = r.orders.CatchUpSince(ctx, symbol, math.MaxInt64, r.micros())
 	default:
-		if _, err = r.orders.CatchUpSince(ctx, symbol, r.listed.get(symbol), r.micros()); err == nil {
-			r.listed.raise(symbol, *newest)
+		if _, err = r.orders.CatchUpSince(ctx, symbol, r.copies.OrdersListed(symbol), r.micros()); err == nil {
+			r.copies.RaiseOrdersListed(symbol, *newest)
 		}
 	}
 	return err
@@ -108,7 +109,7 @@ func storesOrders(s replicated.Settings, mayTrade bool) bool {
 // ordersConnected is called when the stream of order updates has connected. Some may have been
 // missed before.
 func (r *Runner) ordersConnected() {
-	signal(r.missedOrders)
+	r.copies.Wake()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, symbol := range slices.Sorted(maps.Keys(r.views)) { // the simulation needs an order

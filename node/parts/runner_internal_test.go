@@ -12,5 +12,5 @@ import (
 func newRunner() *Runner {
 	log := slog.New(slog.DiscardHandler)
 	m := member.New(member.Config{Name: "n1"}, member.Environment{Now: time.Now}, nil, log)
-	return New(Config{Now: time.Now}, nil, nil, m, nil, nil, bus.New(), nil, log)
+	return New(Config{Now: time.Now}, nil, nil, m, nil, nil, nil, bus.New(), nil, log)
 }

@@ -2,12 +2,14 @@ package parts
 
 import (
 	"context"
+	"time"
 
 	"hedgehog/data/aggregator"
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
+	"hedgehog/node/copies"
 )
 
 // aggregatorQueue is the number of trades that may wait for an aggregator. It is small to save
@@ -88,8 +90,23 @@ func (r *Runner) collectorConfig() collector.Config {
 func (r *Runner) aggregatePart(symbol string) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partAggregate + " " + symbol, Capacity: aggregatorQueue}, bus.TradeHistory(symbol))
 	a := aggregator.New(symbol, store{r.db}, r.client, r.bus, sub, r.log)
+	a.Fetch = func(ctx context.Context) { r.fetchOpenCandles(ctx, symbol) }
 	if r.config.SlowHistory {
 		a.MaxGap = exchange.TradePageSize
 	}
 	return &part{name: partAggregate, run: a.Run, release: sub.Close}
+}
+
+// copyWait is how long a symbol's new owner copies a kind of history from other nodes before it asks the exchange for the rest.
+const copyWait = 10 * time.Second
+
+// fetchOpenCandles copies what an aggregator continues from: the latest candles, and the trades of the longest open one.
+func (r *Runner) fetchOpenCandles(ctx context.Context, symbol string) {
+	day := exchange.CandleStart(r.exchangeTime()-10*exchange.Minute, 1440) // the former owner may have failed before midnight
+	for _, w := range []copies.Want{{Kind: copies.Candles, From: day - exchange.Day}, {Kind: copies.Trades, From: day}} {
+		w.Symbol, w.PeersOnly, w.Wait = symbol, true, copyWait
+		if _, err := r.copies.Fetch(ctx, w); err != nil && ctx.Err() == nil {
+			r.log.Warn("history not copied, open candles can lack trades", "symbol", symbol, "error", err)
+		}
+	}
 }

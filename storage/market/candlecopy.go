@@ -3,6 +3,7 @@ package market
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"hedgehog/exchange"
@@ -67,11 +68,16 @@ func hashCandle(c *exchange.UnitCandle) uint64 {
 func Supersedes(c, old *exchange.UnitCandle) bool { return compareProgress(c, old) > 0 }
 
 // ReplaceCandles stores candles that were built from complete trades, in order of time. Unlike PutCandles, it also replaces
-// candles with a greater volume. It returns the number of those that were missing or different.
+// candles with a greater volume, unless they may be imported. It returns the number of changes.
 func (db *DB) ReplaceCandles(ctx context.Context, s RowSet, candles []exchange.UnitCandle) (written int64, err error) {
-	differs := func(c, old *exchange.UnitCandle) bool { return hashCandle(c) != hashCandle(old) }
+	replaces := func(c, old *exchange.UnitCandle) bool { return hashCandle(c) != hashCandle(old) }
+	if imported, err := db.HasImported(ctx, s.Symbol, s.Minutes); err != nil {
+		return 0, err
+	} else if imported {
+		replaces = Supersedes
+	}
 	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) (err error) {
-		written, err = candleSeries(s.Symbol, s.Minutes).putCandles(ctx, tx, candles, differs)
+		written, err = candleSeries(s.Symbol, s.Minutes).putCandles(ctx, tx, candles, replaces)
 		return err
 	})
 	if err != nil {
@@ -98,4 +104,29 @@ func (db *DB) CandleImports(ctx context.Context, symbol string) (map[int]exchang
 		return nil, fmt.Errorf("look up imports of %s: %w", symbol, err)
 	}
 	return imports, nil
+}
+
+// CollectedAround returns an iterator over the trades of symbol in [from, to) and their two neighbors, without imported ones.
+func (db *DB) CollectedAround(ctx context.Context, symbol string, from, to exchange.Micros) iter.Seq2[exchange.TradeEvent, error] {
+	return func(yield func(exchange.TradeEvent, error) bool) {
+		var parts []keys
+		first, last, err := db.TradeIDs(ctx, symbol, TradeRange{From: from, To: to})
+		if err == nil {
+			parts, err = tradeSeries(symbol).notKept(ctx, db.file, keys{first - 1, last + 2})
+		}
+		if err != nil {
+			yield(exchange.TradeEvent{}, err)
+			return
+		}
+		for _, part := range parts {
+			for t, err := range db.Trades(ctx, symbol, TradeRange{FromID: part.from}) {
+				if err == nil && t.ID >= part.end {
+					break
+				}
+				if !yield(t, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
 }

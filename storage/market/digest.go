@@ -20,7 +20,8 @@ type RowSet struct {
 
 // Digest summarizes the rows of a period. A candle counts at its start, and an order with its fills when it was accepted.
 type Digest struct {
-	Start exchange.Micros `json:"start"`
+	First exchange.Micros `json:"first"` // time of the first row
+	Last  exchange.Micros `json:"last"`
 	Rows  int64           `json:"rows"`
 	Hash  uint64          `json:"hash"` // the sum of the rows' hashes
 
@@ -34,9 +35,11 @@ const Forever exchange.Micros = math.MaxInt64 / 2 / exchange.Day * exchange.Day
 type digestsByStart map[exchange.Micros]Digest
 
 func (m digestsByStart) add(d Digest, step exchange.Micros) {
-	start := d.Start - d.Start%step
-	sum := m[start]
-	m[start] = Digest{start, sum.Rows + d.Rows, sum.Hash + d.Hash, sum.incomplete + d.incomplete}
+	start := d.First - d.First%step
+	if sum, ok := m[start]; ok {
+		d = Digest{min(sum.First, d.First), max(sum.Last, d.Last), sum.Rows + d.Rows, sum.Hash + d.Hash, sum.incomplete + d.incomplete}
+	}
+	m[start] = d
 }
 
 // Digests divides the rows in [from, to) at the multiples of step, and returns the digests of the periods that have rows, in
@@ -54,7 +57,7 @@ func (db *DB) Digests(ctx context.Context, s RowSet, from, to, step exchange.Mic
 	if err != nil {
 		return nil, fmt.Errorf("summarize the history of %s: %w", s.Symbol, err)
 	}
-	return slices.SortedFunc(maps.Values(sums), func(a, b Digest) int { return cmp.Compare(a.Start, b.Start) }), nil
+	return slices.SortedFunc(maps.Values(sums), func(a, b Digest) int { return cmp.Compare(a.First, b.First) }), nil
 }
 
 func dayOf(t exchange.Micros) exchange.Micros { return t - t%exchange.Day }
@@ -68,7 +71,7 @@ func (db *DB) hashRows(ctx context.Context, s RowSet, from, to exchange.Micros, 
 		return db.hashOrders(ctx, s.Symbol, from, to, visit)
 	}
 	return db.eachIntactCandle(ctx, s, from, to, func(c *exchange.UnitCandle) {
-		visit(Digest{Start: c.StartTime, Rows: 1, Hash: hashCandle(c)})
+		visit(Digest{First: c.StartTime, Last: c.StartTime, Rows: 1, Hash: hashCandle(c)})
 	})
 }
 
@@ -96,7 +99,7 @@ func (db *DB) hashDays(ctx context.Context, s RowSet, from, to exchange.Micros, 
 	delete(c.days, c.read) // an interrupted call has read a part of it
 	err := db.hashRows(ctx, s, c.read, Forever, func(d Digest) {
 		add(d)
-		c.read = dayOf(d.Start)
+		c.read = dayOf(d.First)
 	})
 	if err != nil {
 		return err

@@ -16,11 +16,6 @@ import (
 // acceptedIn selects the orders of a symbol that were accepted in a period.
 const acceptedIn = " WHERE symbol = ?1 AND order_time >= ?2 AND order_time < ?3"
 
-// OrderSymbols returns the symbols that have stored orders, sorted.
-func (db *DB) OrderSymbols(ctx context.Context) ([]string, error) {
-	return db.symbolsIn(ctx, "orders")
-}
-
 // OrdersIn returns the orders of symbol that were accepted in [from, to) with their fills, oldest first.
 func (db *DB) OrdersIn(ctx context.Context, symbol string, from, to exchange.Micros) (updates []*exchange.OrderUpdate, err error) {
 	err = db.file.View(ctx, func(q sqlite.Querier) error {
@@ -53,7 +48,7 @@ func (db *DB) IncompleteOrders(ctx context.Context, symbol string, from, to exch
 		if d.incomplete == 0 {
 			continue
 		}
-		updates, err := db.OrdersIn(ctx, symbol, d.Start, min(to, d.Start+exchange.Day))
+		updates, err := db.OrdersIn(ctx, symbol, d.First, d.Last+1)
 		if err != nil {
 			return nil, err
 		}
@@ -69,8 +64,8 @@ func (db *DB) IncompleteOrders(ctx context.Context, symbol string, from, to exch
 // hashOrders is hashRows for orders. It leaves out their times, which depend on whether they came from a stream or a query.
 func (db *DB) hashOrders(ctx context.Context, symbol string, from, to exchange.Micros, visit func(Digest)) error {
 	return db.file.EachRaw(ctx, func(row []driver.Value) error {
-		id, executed := row[1].(int64), row[3].(string)
-		d := Digest{Start: exchange.Micros(row[0].(int64)), Rows: 1, Hash: mixText(mixText(mix(0, id), row[2].(string)), executed)}
+		at, id, executed := exchange.Micros(row[0].(int64)), row[1].(int64), row[3].(string)
+		d := Digest{First: at, Last: at, Rows: 1, Hash: mixText(mixText(mix(0, id), row[2].(string)), executed)}
 		missing, err := decimal.NewFromString(executed)
 		if err != nil {
 			return err

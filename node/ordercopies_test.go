@@ -1,0 +1,108 @@
+package node_test
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
+	"hedgehog/node"
+	"hedgehog/node/api"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
+)
+
+// waitForOwnRows waits until read finds the wanted rows in a node's own database.
+func (c *testCluster) waitForOwnRows(name string, want []string, read func(*market.DB) ([]string, error)) {
+	c.t.Helper()
+	db, err := storage.OpenReadOnly(c.t.Context(), filepath.Join(c.dirs[name], "hedgehog.db"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer func() { _ = db.Close() }()
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(time.Second) {
+		got, err := read(db.Market)
+		if err == nil && slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+			return
+		}
+		if time.Now().After(deadline) {
+			c.t.Fatalf("%s has\n%v, %v; want\n%v", name, got, err, want)
+		}
+	}
+}
+
+// handXRPTo moves XRPUSDT to a node.
+func (c *testCluster) handXRPTo(name string) {
+	c.t.Helper()
+	waitFor(c.t, name+" to own the symbol", func() (string, bool) {
+		_, err := c.nodes[name].Pin(c.t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: name})
+		return fmt.Sprint(err), err == nil && c.owners()["XRPUSDT"] == name
+	})
+}
+
+func TestFillsOfALostOwnerReachANewNode(t *testing.T) {
+	for _, money := range []string{"exchange", "paper"} {
+		t.Run(money, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				var mu sync.Mutex
+				var journal, ordered []string
+				config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT"))
+				config.OnJournalEntry = func(e sim.JournalEntry) {
+					mu.Lock()
+					defer mu.Unlock()
+					if e.Event == "fill" {
+						journal = append(journal, fmt.Sprint(e.OrderID, e.TradeID, e.Price, e.Quantity, e.Commission))
+					}
+				}
+				m, walk := serveExchange(t, config), sim.DefaultWalk([]string{"XRPUSDT"})
+				walk.PerSecond = 2
+				m.walkWith(t, walk)
+				c := startClusterWith(t, m, func(c *node.Config) {
+					if socket := strings.Replace(m.url, "http", "ws", 1); money == "paper" {
+						c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper", m.url, socket, socket+"/ws-api/v3"
+					}
+				}, "n1", "n2", "n3")
+				c.any().mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+				for i, owner := range []string{"n2", "n3"} {
+					c.handXRPTo(owner)
+					time.Sleep(5 * time.Second) // the copies that follow a move must not get the order
+					quantity := decimal.New(int64(100+i), 0)
+					if _, err := c.nodes[owner].PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Quantity: quantity}); err != nil {
+						t.Fatal(err)
+					}
+					ordered = append(ordered, quantity.String())
+				}
+				c.stop("n3")
+				c.dirs["n4"] = t.TempDir()
+				c.start("n4")
+				mu.Lock()
+				want := slices.Clone(journal)
+				mu.Unlock()
+				describe := func(f exchange.Fill) string {
+					return fmt.Sprint(f.OrderID, f.TradeID, f.Price, f.Quantity, f.Commission)
+				}
+				if money == "paper" {
+					want, describe = ordered, func(f exchange.Fill) string { return f.Quantity.String() }
+				}
+				if len(want) < 2 {
+					t.Fatalf("fills %v, want one of each order", want)
+				}
+				for name := range c.nodes {
+					c.waitForOwnRows(name, want, func(db *market.DB) (rows []string, err error) {
+						fills, err := db.LatestFills(t.Context(), "XRPUSDT", 0, 100)
+						for _, f := range fills {
+							rows = append(rows, describe(f))
+						}
+						return rows, err
+					})
+				}
+			})
+		})
+	}
+}
