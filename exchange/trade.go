@@ -24,4 +24,7 @@ func (t *TradeEvent) Trade() Trade {
 }
 
 // IDRun is the trade ids in [First, End).
-type IDRun struct{ First, End int64 }
+type IDRun struct {
+	First int64 `json:"first"`
+	End   int64 `json:"end"`
+}

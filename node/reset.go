@@ -57,5 +57,8 @@ func Reset(ctx context.Context, dataDir string, confirm func(ResetState) error) 
 	if err := errors.Join(os.RemoveAll(discarded), member.ForgetCluster(dataDir)); err != nil {
 		return err
 	}
+	if err := db.Market.ForgetIDRestarts(ctx); err != nil {
+		return err
+	}
 	return db.Replicated.Clear(ctx)
 }

@@ -77,3 +77,13 @@ func (db *DB) Holdings(ctx context.Context) (map[string]decimal.Decimal, error) 
 	}
 	return held, nil
 }
+
+// Collection returns the cluster's record of a symbol's collected trades. If the exchange has restarted its ids since this
+// node stored its trades, Collection deletes them first.
+func (db *DB) Collection(ctx context.Context, symbol string) (replicated.Collection, error) {
+	c, err := db.Replicated.Collection(ctx, symbol)
+	if err == nil && c.Restarts > 0 {
+		err = db.Market.SetIDRestarts(ctx, symbol, c.Restarts)
+	}
+	return c, err
+}

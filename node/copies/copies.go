@@ -66,6 +66,7 @@ func New(config Config, db *storage.DB, members Cluster, client exchange.TradeHi
 	c.orders = newOrders(c)
 	register(c, Orders, c.orders)
 	register(c, Candles, newCandles(c))
+	register(c, Trades, newTrades(c, client))
 	return c
 }
 

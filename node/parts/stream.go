@@ -55,6 +55,9 @@ func (r *Runner) lastStored(ctx context.Context, symbol string) (int64, bool, er
 	if err != nil {
 		return 0, false, err
 	}
+	if _, err := r.db.Collection(ctx, symbol); err != nil { // deletes trades with outdated ids
+		return 0, false, err
+	}
 	id, known, err := r.db.Market.LastTradeID(ctx, symbol)
 	if err != nil {
 		return 0, false, err

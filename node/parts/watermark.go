@@ -77,6 +77,9 @@ func (r *Runner) newWatermarks() *replicated.WatermarksChange {
 // trades below a watermark again, so they must survive a power failure. It returns
 // the number of symbols that the node still owns.
 func (r *Runner) report(ctx context.Context, change *replicated.WatermarksChange) (owned int, err error) {
+	if err := r.addSkipped(ctx, change); err != nil {
+		return 0, err
+	}
 	if err := r.db.File.Sync(ctx); err != nil {
 		return 0, err
 	}

@@ -7,6 +7,7 @@ package market
 
 import (
 	"errors"
+	"sync"
 
 	"hedgehog/storage/sqlite"
 )
@@ -21,6 +22,7 @@ type DB struct {
 	group writeGroup
 
 	digests digestCache
+	spans   sync.Map // the last result of tradeSpans, by series
 }
 
 // New returns the market data in file.

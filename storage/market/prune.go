@@ -127,6 +127,7 @@ func (s series) countBefore(ctx context.Context, q sqlite.Querier, end int64) (n
 // deleteFirst deletes the first rows with keys in k, about rowsPerPrune at a
 // time, and returns their number.
 func (db *DB) deleteFirst(ctx context.Context, s series, k keys) (n int64, err error) {
+	defer db.spans.Delete(s)
 	deleteFirst := s.deleteFirstTrades
 	if s.kind == KindCandles {
 		deleteFirst = s.deleteFirstCandles

@@ -16,7 +16,12 @@ import (
 func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, err error) {
 	s := tradeSeries(symbol)
 	if err = db.deleteOpenOrders(ctx, symbol); err == nil {
-		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return s.forgetKept(ctx, tx, math.MaxInt64) })
+		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+			if _, err := tx.Exec(ctx, "UPDATE deleted_history SET pruned_before = 0 WHERE symbol = ? AND kind = ?", s.args()...); err != nil {
+				return err
+			}
+			return s.forgetKept(ctx, tx, math.MaxInt64)
+		})
 	}
 	for n := int64(rowsPerPrune); err == nil && n >= rowsPerPrune; trades += n {
 		n, err = db.deleteFirst(ctx, s, keys{0, math.MaxInt64})
@@ -25,6 +30,52 @@ func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, er
 		return trades, fmt.Errorf("delete trades of %s after a reset: %w", symbol, err)
 	}
 	return trades, nil
+}
+
+// SetIDRestarts records how often the exchange has restarted the trade ids of symbol. If the number has risen, it deletes
+// the collected trades, and with them the open orders, as DeleteTrades has done on the symbol's owner. Imports stay.
+func (db *DB) SetIDRestarts(ctx context.Context, symbol string, restarts int64) error {
+	s := tradeSeries(symbol)
+	if stored, err := s.idRestarts(ctx, db.file); err != nil || stored >= restarts {
+		return err
+	}
+	defer db.spans.Delete(s)
+	var deleted int64
+	// In one transaction, since another caller stores new trades as soon as it sees the number.
+	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		raised, err := tx.Exec(ctx, `INSERT INTO deleted_history (symbol, kind, minutes, id_restarts) VALUES (?1, ?2, 0, ?3)
+			ON CONFLICT DO UPDATE SET id_restarts = ?3, pruned_before = 0 WHERE id_restarts < ?3`, s.args(restarts)...)
+		if err != nil || raised == 0 {
+			return err
+		}
+		collected, err := s.notKept(ctx, tx, keys{0, math.MaxInt64})
+		for _, k := range collected {
+			for n := int64(1); err == nil && n > 0; deleted += n {
+				n, err = s.deleteFirstTrades(ctx, tx, k)
+			}
+		}
+		return err
+	})
+	if err == nil && deleted > 0 {
+		err = db.deleteOpenOrders(ctx, symbol)
+	}
+	if err != nil {
+		return fmt.Errorf("delete trades of %s after a reset: %w", symbol, err)
+	}
+	return nil
+}
+
+// ForgetIDRestarts undoes the counts of SetIDRestarts, which are valid in one cluster only.
+func (db *DB) ForgetIDRestarts(ctx context.Context) error {
+	return db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(ctx, "UPDATE deleted_history SET id_restarts = 0")
+		return err
+	})
+}
+
+func (s series) idRestarts(ctx context.Context, q sqlite.Querier) (restarts int64, err error) {
+	err = q.Row(ctx, "SELECT coalesce(max(id_restarts), 0) FROM deleted_history WHERE symbol = ? AND kind = ?", s.args()...).Scan(&restarts)
+	return restarts, err
 }
 
 func (db *DB) deleteOpenOrders(ctx context.Context, symbol string) error {

@@ -38,6 +38,11 @@ func (c *UpgradeChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error)
 			return Result{}, fmt.Errorf("commissions: %w", err)
 		}
 	}
+	if before.Before(strategy.V06) && !c.Version.Before(strategy.V06) {
+		if err := beginCollections(ctx, tx); err != nil {
+			return Result{}, fmt.Errorf("collected ranges: %w", err)
+		}
+	}
 	if err := putDocument(ctx, tx, versionDocument, c); err != nil {
 		return Result{}, err
 	}

@@ -152,7 +152,7 @@ func (c Command) Version() strategy.ClusterVersion {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
 	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasV06Fields(),
-		c.Unclaimed != nil && c.Unclaimed.hasBaskets():
+		c.Unclaimed != nil && c.Unclaimed.hasBaskets(), c.Watermarks != nil && len(c.Watermarks.Skipped) > 0:
 		return strategy.V06
 	case c.Step != nil && (len(c.Step.Receipts) > 0 || c.Step.hasTasksOrRenewals()),
 		c.Signal != nil, c.Secret != nil, c.Basket != nil && c.Basket.Weights != nil:

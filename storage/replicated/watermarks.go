@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 )
 
@@ -17,12 +18,13 @@ import (
 // epoch that Epochs has for it, are skipped. Result.Applied is the number of the others.
 type WatermarksChange struct {
 	// Reset is set after the exchange has restarted its trade ids. Watermarks then has the
-	// ids of its latest trades, and stored watermarks above them are deleted. Nothing else
-	// changes.
+	// ids of its latest trades, and stored watermarks above them are deleted.
 	Reset      bool             `json:"reset,omitempty"`
 	Node       string           `json:"node"`
 	Epochs     map[string]int64 `json:"epochs"` // by symbol, for every symbol in Watermarks
 	Watermarks map[string]int64 `json:"watermarks"`
+	// Skipped has the ids between the old and the new watermark that were not collected; see Collection.
+	Skipped map[string][]exchange.IDRun `json:"skipped,omitempty"`
 }
 
 func (c *WatermarksChange) validate() error {
@@ -38,6 +40,9 @@ func (c *WatermarksChange) validate() error {
 		if err := validNumber("watermark of "+symbol, c.Watermarks[symbol], 0); err != nil {
 			return err
 		}
+		if n := len(c.Skipped[symbol]); n > MaxSkipped {
+			return invalid("skipped runs of "+symbol, n, fmt.Sprint("at most ", MaxSkipped))
+		}
 		if c.Epochs[symbol] == 0 {
 			return invalid("epoch of", symbol, "one for every changed symbol")
 		}
@@ -49,10 +54,9 @@ func (c *WatermarksChange) validate() error {
 func (c *WatermarksChange) scope() Scope { return Scope{} }
 
 func (c *WatermarksChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err error) {
-	change := `INSERT INTO watermarks (symbol, trade_id) VALUES (?, ?)
-		ON CONFLICT DO UPDATE SET trade_id = max(trade_id, excluded.trade_id)`
+	change := c.raise
 	if c.Reset {
-		change = "DELETE FROM watermarks WHERE symbol = ? AND trade_id > ?"
+		change = c.reset
 	}
 	for _, symbol := range slices.Sorted(maps.Keys(c.Watermarks)) {
 		a, err := storedAssignment(ctx, tx, symbol)
@@ -62,12 +66,41 @@ func (c *WatermarksChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, e
 		if a.Node != c.Node || a.Epoch != c.Epochs[symbol] {
 			continue
 		}
-		if _, err := tx.Exec(ctx, change, symbol, c.Watermarks[symbol]); err != nil {
+		if err := change(ctx, tx, symbol); err != nil {
 			return r, fmt.Errorf("watermark of %s: %w", symbol, err)
 		}
 		r.Applied++
 	}
 	return r, nil
+}
+
+func (c *WatermarksChange) raise(ctx context.Context, tx sqlite.Tx, symbol string) error {
+	id := c.Watermarks[symbol]
+	skip := func(runs ...exchange.IDRun) error {
+		return updateCollection(ctx, tx, symbol, func(record *Collection) {
+			record.Skipped = exchange.IDSet{}.With(runs...).Intersect(exchange.IDs(record.End, id+1)).With(record.Skipped...)
+		})
+	}
+	if runs := c.Skipped[symbol]; len(runs) > 0 {
+		if err := skip(runs...); err != nil {
+			return err
+		}
+	}
+	if n, err := tx.Exec(ctx, "UPDATE watermarks SET trade_id = max(trade_id, ?) WHERE symbol = ?", id, symbol); err != nil || n > 0 {
+		return err
+	}
+	if err := skip(exchange.IDRun{End: id + 1}); err != nil { // collecting begins after the first watermark
+		return err
+	}
+	_, err := tx.Exec(ctx, "INSERT INTO watermarks (symbol, trade_id) VALUES (?, ?)", symbol, id)
+	return err
+}
+
+func (c *WatermarksChange) reset(ctx context.Context, tx sqlite.Tx, symbol string) error {
+	if n, err := tx.Exec(ctx, "DELETE FROM watermarks WHERE symbol = ? AND trade_id > ?", symbol, c.Watermarks[symbol]); err != nil || n == 0 {
+		return err
+	}
+	return updateCollection(ctx, tx, symbol, func(record *Collection) { *record = Collection{Restarts: record.Restarts + 1} })
 }
 
 // Watermark returns the trade id up to which the cluster has stored all trades of symbol;

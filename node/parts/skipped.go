@@ -1,0 +1,38 @@
+package parts
+
+import (
+	"context"
+
+	"hedgehog/exchange"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// addSkipped adds the trades between the old and the new watermarks that this node has not stored. Otherwise the cluster
+// would take them for lost, and fetch them.
+func (r *Runner) addSkipped(ctx context.Context, change *replicated.WatermarksChange) error {
+	if r.member.Version().Before(strategy.V06) {
+		return nil
+	}
+	change.Skipped = make(map[string][]exchange.IDRun)
+	for symbol, id := range change.Watermarks {
+		old, known, err := r.db.Replicated.Watermark(ctx, symbol)
+		if err != nil {
+			return err
+		}
+		if !known {
+			continue
+		}
+		skipped, err := r.db.Market.MissingTrades(ctx, symbol, exchange.IDRun{First: old + 1, End: id + 1})
+		if err != nil {
+			return err
+		}
+		if extra := len(skipped) - replicated.MaxSkipped; extra > 0 {
+			skipped = skipped.With(exchange.IDRun{First: skipped[0].First, End: skipped[extra].End})
+		}
+		if len(skipped) > 0 {
+			change.Skipped[symbol] = skipped
+		}
+	}
+	return nil
+}
