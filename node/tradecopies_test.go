@@ -1,0 +1,80 @@
+package node_test
+
+import (
+	"fmt"
+	"testing"
+
+	"hedgehog/node"
+	"hedgehog/node/api"
+)
+
+// With one copy, the trades come from the exchange. With two, they come from the other node.
+func TestCopiesOfTradesAreRestoredAfterARemoval(t *testing.T) {
+	for _, copies := range []int{1, 2} {
+		t.Run(fmt.Sprint(copies), func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				m := newExchange(t)
+				c := startClusterWith(t, m, func(c *node.Config) { c.HistoryCopies, c.MaxBackfill = copies, 5 }, "n1", "n2", "n3")
+				n1 := c.nodes["n1"]
+				moveTo := func(name string) {
+					if _, err := n1.Pin(t.Context(), api.PinRequest{Symbols: []string{"XRPUSDT"}, Node: name}); err != nil {
+						t.Fatal(err)
+					}
+					waitFor(t, "the move to "+name, func() (map[string]string, bool) {
+						owners := c.owners()
+						return owners, owners["XRPUSDT"] == name
+					})
+				}
+				awaitStream := func(connected bool) {
+					waitFor(t, "the stream to start or stop", func() (api.Status, bool) {
+						s, err := c.nodes["n3"].Status(t.Context())
+						return s, err == nil && connected == (len(s.Symbols) == 1 && s.Symbols[0].StreamConnected)
+					})
+				}
+				awaitWatermark := func(id int64) {
+					waitFor(t, "the watermark", func() (storedTrades, bool) {
+						s := readStoredTrades(t, c.dirs["n1"])
+						return s, s.watermark == id
+					})
+				}
+				awaitCopies := func() {
+					waitFor(t, "copies of the trades 5 to 9 and 45 to 49", func() (all []storedTrades, ok bool) {
+						for name := range c.nodes {
+							if s := readStoredTrades(t, c.dirs[name]); s.trades > 0 {
+								if all = append(all, s); s != (storedTrades{trades: 10, first: 5, last: 49, watermark: 49}) {
+									return all, false
+								}
+							}
+						}
+						return all, len(all) == copies
+					})
+				}
+
+				n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+				moveTo("n3")
+				for _, ids := range [][2]int64{{5, 9}, {10, 49}} {
+					n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(false), CollectTrades: ptr(false)})
+					awaitStream(false)
+					if ids[0] == 5 {
+						n1.mustChange(t, "XRPUSDT", collectTrades())
+						awaitStream(true)
+					}
+					for id := ids[0]; id <= ids[1]; id++ {
+						m.trade(t, id, "0.5")
+					}
+					n1.mustChange(t, "XRPUSDT", collectTrades()) // the second time, this backfills only the last five
+					awaitWatermark(ids[1])
+				}
+				moveTo("n1")
+				awaitCopies()
+
+				c.stop("n3")
+				c.waitForNodes(2)
+				if _, err := n1.ChangeNode(t.Context(), "remove", api.NodeRequest{Node: "n3"}); err != nil {
+					t.Fatal(err)
+				}
+				awaitCopies()
+			})
+		})
+	}
+}
