@@ -31,6 +31,15 @@ func TestCopiesOfTradesAreRestoredAfterARemoval(t *testing.T) {
 						return s, err == nil && connected == (len(s.Symbols) == 1 && s.Symbols[0].StreamConnected)
 					})
 				}
+				stopCollecting := func() {
+					n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(false), CollectTrades: ptr(false)})
+					awaitStream(false)
+				}
+				trade := func(first, last int64) {
+					for id := first; id <= last; id++ {
+						m.trade(t, id, "0.5")
+					}
+				}
 				awaitWatermark := func(id int64) {
 					waitFor(t, "the watermark", func() (storedTrades, bool) {
 						s := readStoredTrades(t, c.dirs["n1"])
@@ -50,21 +59,15 @@ func TestCopiesOfTradesAreRestoredAfterARemoval(t *testing.T) {
 					})
 				}
 
-				n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+				n1.mustChange(t, "XRPUSDT", collectTrades())
 				moveTo("n3")
-				for _, ids := range [][2]int64{{5, 9}, {10, 49}} {
-					n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(false), CollectTrades: ptr(false)})
-					awaitStream(false)
-					if ids[0] == 5 {
-						n1.mustChange(t, "XRPUSDT", collectTrades())
-						awaitStream(true)
-					}
-					for id := ids[0]; id <= ids[1]; id++ {
-						m.trade(t, id, "0.5")
-					}
-					n1.mustChange(t, "XRPUSDT", collectTrades()) // the second time, this backfills only the last five
-					awaitWatermark(ids[1])
-				}
+				awaitStream(true)
+				trade(5, 9)
+				awaitWatermark(9)
+				stopCollecting()
+				trade(10, 49)
+				n1.mustChange(t, "XRPUSDT", collectTrades()) // backfills only the last five
+				awaitWatermark(49)
 				moveTo("n1")
 				awaitCopies()
 

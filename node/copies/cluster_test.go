@@ -78,7 +78,7 @@ type testNode struct {
 	name, path                        string
 	db                                *storage.DB
 	dead, hangs, old, full, importing bool
-	// transmit carries the node's answers to ReadPath; may be nil.
+	// transmit carries the node's blocks; may be nil.
 	transmit func([]byte) []byte
 }
 
@@ -193,10 +193,14 @@ func (n *testNode) Post(ctx context.Context, node, path string, body, answer any
 	if err != nil {
 		return err
 	}
-	encoded, err := json.Marshal(result)
-	if to.transmit != nil && path == copies.ReadPath {
-		encoded = to.transmit(encoded)
+	if raw, ok := result.(member.Bytes); ok {
+		if to.transmit != nil {
+			raw = to.transmit(raw)
+		}
+		*answer.(*member.Bytes) = raw
+		return ctx.Err()
 	}
+	encoded, err := json.Marshal(result)
 	return errors.Join(err, ctx.Err(), json.Unmarshal(encoded, answer))
 }
 

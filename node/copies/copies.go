@@ -101,7 +101,7 @@ func (w Want) validate() error {
 func (c *Copier) Fetch(ctx context.Context, w Want) ([]api.Gap, error) {
 	k, ok := c.kinds[w.Kind]
 	if !ok {
-		return nil, nil
+		return nil, fmt.Errorf("unknown kind of history %.60q", w.Kind)
 	}
 	gaps, err := k.fetchAll(ctx, w, false)
 	if err != nil {

@@ -14,6 +14,9 @@ const (
 	// refetchEvery is the time between two requests for trades, after a burst of refetchBurst.
 	refetchEvery = 503 * time.Millisecond
 	refetchBurst = 5
+	// refetchWait is the first part of a round, in which it may ask the exchange. A large loss takes hours, and must not
+	// hold up the copies of other symbols.
+	refetchWait = 30 * time.Second
 	// Trades that the exchange did not have are requested again after these times.
 	readerRetry     = 10 * time.Second
 	backgroundRetry = time.Hour
@@ -34,7 +37,9 @@ func (f *tradeFetch) refetch(ctx, copying context.Context, ids exchange.IDSet) e
 	}
 	retry := readerRetry
 	if f.plan.background {
-		retry = backgroundRetry
+		limited, cancel := context.WithDeadline(copying, f.plan.deadline.Add(refetchWait-roundWait))
+		defer cancel()
+		retry, copying = backgroundRetry, limited
 	}
 	f.mu.Lock()
 	known := f.unavailable[f.plan.Symbol]

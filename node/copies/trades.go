@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/member"
 	"hedgehog/storage/market"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
@@ -92,55 +93,6 @@ func (t *trades) holding(ctx context.Context, w Want) (h tradeHolding, err error
 	return h, err
 }
 
-// blocksQuery asks a node for collected trades.
-type blocksQuery struct {
-	Symbol   string          `json:"symbol"`
-	IDs      exchange.IDRun  `json:"ids"`
-	Restarts int64           `json:"restarts,omitempty"`
-	Since    exchange.Micros `json:"since,omitempty"` // the caller does not keep earlier trades
-}
-
-// blocksAnswer has the first of the trades.
-type blocksAnswer struct {
-	Expired int64               `json:"expired,omitempty"` // trades below this id are left out, since they are before Since
-	Blocks  []market.TradeBlock `json:"blocks"`
-}
-
-func (t *trades) read(ctx context.Context, q blocksQuery) (a blocksAnswer, err error) {
-	if !exchange.ValidSymbolName(q.Symbol) || q.IDs.First < 0 {
-		return a, fmt.Errorf("trades of %.60q from id %d: want a symbol and an id", q.Symbol, q.IDs.First)
-	}
-	h, err := t.holding(ctx, Want{Symbol: q.Symbol, From: q.Since})
-	if err != nil {
-		return a, err
-	}
-	for _, p := range h.Spans {
-		if p.To < q.Since && p.First <= q.IDs.First && q.IDs.First < p.End {
-			a.Expired = min(p.End, q.IDs.End)
-		}
-	}
-	if h.End == 0 || h.Restarts != q.Restarts {
-		return blocksAnswer{}, nil
-	}
-	a.Blocks, err = t.db.Market.TradeBlocks(ctx, q.Symbol, exchange.IDRun{First: max(q.IDs.First, a.Expired), End: q.IDs.End})
-	return a, err
-}
-
-// validate returns an error unless the answer has only the requested ids, in order.
-func (a blocksAnswer) validate(q blocksQuery) error {
-	if a.Expired > q.IDs.End || a.Expired != 0 && q.Since == 0 {
-		return fmt.Errorf("trades before id %d have not expired", a.Expired)
-	}
-	next := max(q.IDs.First, a.Expired)
-	for _, b := range a.Blocks {
-		if b.First < next || b.End > q.IDs.End {
-			return fmt.Errorf("trades %d to %d were not requested", b.First, b.End-1)
-		}
-		next = b.End
-	}
-	return nil
-}
-
 func (t *trades) coverage(_ context.Context, s *survey[tradeHolding]) ([]api.Coverage, error) {
 	return t.plan(s).coverage(), nil
 }
@@ -206,25 +158,26 @@ func (f *tradeFetch) copyFrom(ctx, copying context.Context, node string) error {
 				return err
 			}
 			var a blocksAnswer
-			err := f.Copier.read(copying, node, Trades, q, &a)
+			var data member.Bytes
+			err := f.Copier.read(copying, node, Trades, q, &data)
 			if err == nil {
-				err = a.validate(q)
+				a, err = decodeBlocks(data, q)
 			}
 			if err != nil && copying.Err() != nil {
 				return sourceError(fmt.Sprintf("they have not been copied from node %s yet", node))
 			} else if err != nil {
 				return sourceError(fmt.Sprintf("copying from node %s failed: %v", node, err))
 			}
-			if err := f.expire(ctx, a.Expired); err != nil {
+			if err := f.expire(ctx, a.expired); err != nil {
 				return err
 			}
-			if len(a.Blocks) == 0 {
+			if len(a.blocks) == 0 {
 				break
 			}
-			if err := f.store(ctx, "node "+node, a.Blocks); err != nil {
+			if err := f.store(ctx, "node "+node, a.blocks); err != nil {
 				return err
 			}
-			q.IDs.First, q.Since = a.Blocks[len(a.Blocks)-1].End, 0
+			q.IDs.First, q.Since = a.blocks[len(a.blocks)-1].End, 0
 		}
 	}
 	return nil

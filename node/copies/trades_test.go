@@ -1,7 +1,7 @@
 package copies_test
 
 import (
-	"bytes"
+	"context"
 	"fmt"
 	"slices"
 	"testing"
@@ -137,6 +137,22 @@ func TestOnlyTheWantedPartOfALargeLossIsRequested(t *testing.T) {
 	})
 }
 
+func TestLargeLossIsFetchedInPortions(t *testing.T) {
+	withCluster(t, func(t *testing.T, c *testCluster, n1, _, n3 *testNode) {
+		n3.collect(100, 200)
+		n3.report(replicated.WatermarksChange{}, 99_999)
+		n1.collect(100_000, 100_100)
+		c.nodes = map[string]*testNode{"n1": n1}
+		for range 2 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			_ = n1.Run(ctx)
+			cancel()
+			c.wantRequests(65)
+		}
+		n1.wantStored(100, 100_100)
+	})
+}
+
 func TestPruningStaysLocal(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *testCluster, n1, n2, n3 *testNode) {
 		n1.collect(100, 500)
@@ -240,14 +256,11 @@ func TestNodeOfRelease05IsNamedUntilItIsUpgraded(t *testing.T) {
 func TestDamagedAndInvalidBlocksAreNotStored(t *testing.T) {
 	withCluster(t, func(t *testing.T, c *testCluster, n1, n2, _ *testNode) {
 		n1.collect(100, 200)
-		for _, test := range [][3]string{
-			{`"first":100`, `"first":101`, "the trades from node n1 were rejected"},
-			{`"data":"`, `"data":"AAAA`, "the trades from node n1 were rejected"},
-			{`"end":200`, `"end":201`, "were not requested"},
-			{`"blocks"`, `"expired":150,"blocks"`, "have not expired"},
+		for offset, reason := range map[int]string{
+			0: "have not expired", 8: "from node n1 were rejected", 16: "were not requested", 25: "truncated", 50: "from node n1 were rejected",
 		} {
-			n1.transmit = func(answer []byte) []byte { return bytes.Replace(answer, []byte(test[0]), []byte(test[1]), 1) }
-			n2.fetch(fromPeers, test[2])
+			n1.transmit = func(answer []byte) []byte { answer[offset]++; return answer }
+			n2.fetch(fromPeers, reason)
 		}
 		n1.transmit = nil
 		storagetest.Exec(t, n1.path, "UPDATE trades SET data = zeroblob(50)")

@@ -49,7 +49,10 @@ func (e *CallError) Is(target error) bool {
 	return target == cluster.ErrNotLeader && e.Status == http.StatusMisdirectedRequest
 }
 
-// Post sends body to a path of the named node and decodes the answer, both as JSON.
+// Bytes is an answer that is sent as it is, not as JSON.
+type Bytes []byte
+
+// Post sends body to a path of the named node and decodes the answer, both as JSON, unless answer is a *Bytes.
 func (m *Member) Post(ctx context.Context, node, path string, body, answer any) error {
 	content, err := json.Marshal(body)
 	if err != nil {
@@ -80,7 +83,13 @@ func (m *Member) call(ctx context.Context, method, node, path string, content []
 		}
 		return &CallError{Node: node, Status: response.StatusCode, Reason: p.Error}
 	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, MaxCall)).Decode(answer); err != nil {
+	body := io.LimitReader(response.Body, MaxCall)
+	if raw, ok := answer.(*Bytes); ok {
+		*raw, err = io.ReadAll(body)
+	} else {
+		err = json.NewDecoder(body).Decode(answer)
+	}
+	if err != nil {
 		return fmt.Errorf("answer of %s to %s: %w", node, path, err)
 	}
 	return nil

@@ -21,7 +21,7 @@ var ErrIDsRestarted = errors.New("the exchange has restarted its trade ids")
 // TradeBlock is a compressed block of trades on its way to another database.
 type TradeBlock struct {
 	exchange.IDRun
-	Data []byte `json:"data"`
+	Data []byte
 }
 
 // PackTrades returns the blocks of trades with ascending ids.
