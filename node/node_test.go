@@ -22,6 +22,7 @@ type testExchange struct {
 	engine  *sim.Engine
 	url     string
 	journal string
+	stop    func() // stops the server
 }
 
 // serveExchange starts an exchange that runs until the test ends.
@@ -49,7 +50,7 @@ func serveExchange(t testing.TB, config sim.Config) *testExchange {
 			t.Errorf("close exchange: %v", err)
 		}
 	})
-	return &testExchange{engine: engine, url: "http://" + listener.Addr().String(), journal: config.Journal}
+	return &testExchange{engine: engine, url: "http://" + listener.Addr().String(), journal: config.Journal, stop: cancel}
 }
 
 func discardLog() *slog.Logger { return slog.New(slog.DiscardHandler) }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -136,10 +137,10 @@ func TestReplayReachesWatchersOnly(t *testing.T) {
 	end, err := n.Replay(t.Context(), api.Replay{Symbol: "XRPUSDT", FromUS: 2 * hour, Lockstep: true},
 		func(p api.ReplayProgress) { reports = append(reports, p) })
 	// The replay has all stored trades except the first, also the live ones.
-	if want := (api.ReplayProgress{Symbol: "XRPUSDT", Published: last - 1, AtUS: before.trades[last-1].TradeTime, Done: true}); err != nil || end != want {
+	if want := (api.ReplayProgress{Symbol: "XRPUSDT", Published: last - 1, AtUS: before.trades[last-1].TradeTime, Done: true}); err != nil || !reflect.DeepEqual(end, want) {
 		t.Errorf("%+v, %v; want %+v", end, err, want)
 	}
-	if len(reports) < 2 || reports[0].Done || reports[len(reports)-1] != end {
+	if len(reports) < 2 || reports[0].Done || !reflect.DeepEqual(reports[len(reports)-1], end) {
 		t.Errorf("progress %+v, want at least two reports that end with %+v", reports, end)
 	}
 	for next := int64(2); next <= last; {
@@ -199,7 +200,7 @@ func TestOneReplayPerSymbolAtATime(t *testing.T) {
 		t.Errorf("second replay: status %d %q, want 409", got, err)
 	}
 	s, err := n.Status(t.Context())
-	if want := (api.ReplayProgress{Symbol: "XRPUSDT", Published: 1, AtUS: hour}); err != nil || len(s.Replays) != 1 || s.Replays[0] != want {
+	if want := (api.ReplayProgress{Symbol: "XRPUSDT", Published: 1, AtUS: hour}); err != nil || len(s.Replays) != 1 || !reflect.DeepEqual(s.Replays[0], want) {
 		t.Errorf("status has the replays %+v, %v; want %+v", s.Replays, err, want)
 	}
 	stop() // the node notices it later

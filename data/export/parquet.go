@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"os"
 	"slices"
 	"strings"
 
@@ -54,6 +55,24 @@ func newParquet(w io.Writer, t Table) *parquetEncoder {
 		row:   make(parquet.Row, len(t.columns)),
 		bytes: make([][quantityBytes]byte, len(t.columns)),
 	}
+}
+
+// ParquetRows returns the number of rows in a Parquet file.
+func ParquetRows(path string) (int64, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = f.Close() }()
+	info, err := f.Stat()
+	if err != nil {
+		return 0, err
+	}
+	file, err := parquet.OpenFile(f, info.Size(), parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
+	if err != nil {
+		return 0, fmt.Errorf("%s: %w", path, err)
+	}
+	return file.NumRows(), nil
 }
 
 // orderedGroup is a group whose fields have the order of the table's columns. parquet.Group

@@ -264,6 +264,8 @@ type ReplayProgress struct {
 	AtUS      exchange.Micros `json:"at_us,omitempty"` // time of the last published trade
 	Done      bool            `json:"done"`            // whether all trades have been published
 	Error     string          `json:"error,omitempty"` // why the replay stopped early
+	// History of the cluster that the node lacks and could not fetch.
+	Gaps []Gap `json:"gaps,omitempty"`
 }
 
 // Readiness reports whether a node is ready: GET /readyz, which is not below /api/v1.

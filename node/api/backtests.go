@@ -28,7 +28,7 @@ const (
 	BacktestFailed  BacktestState = "failed"
 )
 
-// BacktestRequest requests a backtest on the trades or candles that the node has stored: POST /backtests and POST /previews.
+// BacktestRequest requests a backtest on stored trades or candles, which the node first fetches from the others: POST /backtests and POST /previews.
 type BacktestRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
 	// Only trades with from_us <= trade time < to_us are used. 0 means no limit.
@@ -74,6 +74,8 @@ type Backtest struct {
 	Progress    float64           `json:"progress"`          // fraction of the trades that has been processed, 0 to 1
 	Error       string            `json:"error,omitempty"`   // why the backtest failed
 	Summary     *BacktestSummary  `json:"summary,omitempty"` // missing until the backtest is done
+	// History of the cluster that the node lacks and could not fetch.
+	Gaps []Gap `json:"gaps,omitempty"`
 }
 
 // BacktestSummary has the key figures of a backtest. Amounts are in the quote asset. Percentages are relative to the
@@ -125,6 +127,8 @@ type BacktestChart struct {
 	Findings []output.Finding `json:"findings"`
 	Printed  output.Log       `json:"printed"` // what a script has printed, up to 200 lines
 	Notes    []string         `json:"notes"`   // where settings, rules and trades are from
+	// History of the cluster that the node lacks and could not fetch.
+	Gaps []Gap `json:"gaps,omitempty"`
 	// Only with compare_live.
 	Live *LiveTrading `json:"live,omitempty"`
 }

@@ -37,7 +37,7 @@ type Client struct {
 	dial    func(ctx context.Context, network, address string) (net.Conn, error) // of websockets
 	token   access.Secret
 	timeout time.Duration // of requests whose response is not streamed
-	missing func(nodes []string)
+	missing func(nodes []string, gaps []Gap)
 }
 
 // NewClient returns a client for the node at the given URL. The scheme may be omitted.
@@ -76,8 +76,8 @@ func (c *Client) SetDial(dial func(ctx context.Context, network, address string)
 }
 
 // OnMissing sets a function that is called when a response is incomplete, with the names
-// of the nodes that did not respond. It must be called before the first request.
-func (c *Client) OnMissing(f func(nodes []string)) { c.missing = f }
+// of the nodes that did not respond, and the gaps of a list. It must be called before the first request.
+func (c *Client) OnMissing(f func(nodes []string, gaps []Gap)) { c.missing = f }
 
 // StatusError is an error response of a node.
 type StatusError struct {
@@ -335,8 +335,13 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 		return err
 	}
 	defer response.Body.Close()
-	if result == nil {
-		return nil
+	gaps, err := headerList[Gap](response, GapsHeader)
+	nodes := strings.FieldsFunc(response.Header.Get(MissingHeader), func(r rune) bool { return r == ',' })
+	if len(nodes)+len(gaps) > 0 && c.missing != nil {
+		c.missing(nodes, gaps)
+	}
+	if err != nil || result == nil {
+		return err
 	}
 	err = json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(result)
 	switch {
@@ -387,9 +392,6 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 		defer response.Body.Close()
 		return nil, statusError(response)
 	}
-	if nodes := response.Header.Get(MissingHeader); nodes != "" && c.missing != nil {
-		c.missing(strings.Split(nodes, ","))
-	}
 	return response, nil
 }
 
@@ -417,7 +419,10 @@ func statusError(response *http.Response) error {
 		e.Message = fmt.Sprintf("the node answers with status %s", response.Status)
 	}
 	// The client uses only the fields and the addresses of its own release.
-	if strings.HasPrefix(e.Message, "body: json: unknown field") || strings.HasPrefix(e.Message, "no such address: POST /api/v1/baskets/") {
+	if slices.ContainsFunc([]string{
+		"body: json: unknown field", "no such address: POST /api/v1/baskets/",
+		"no such address: POST /api/v1/history/fetch", "no such address: GET /api/v1/export", "no such address: GET /api/v1/history/coverage",
+	}, func(prefix string) bool { return strings.HasPrefix(e.Message, prefix) }) {
 		e.Message = "the node is of an earlier release, so upgrade it first: " + e.Message
 	}
 	return e

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -28,25 +27,29 @@ type ExportQuery struct {
 	AllowGaps bool `query:"allow_gaps"`
 }
 
-// WarningsHeader has the warnings of an export, as a JSON array of strings.
-const WarningsHeader = "Hedgehog-Warnings"
+// ExportNotes is what the reader of an exported file should know.
+type ExportNotes struct {
+	Gaps     []Gap    `json:"gaps,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+}
 
 // Export downloads a file to w. If it returns an error, w may have received a part of the file.
-func (c *Client) Export(ctx context.Context, q ExportQuery, w io.Writer) (warnings []string, err error) {
+func (c *Client) Export(ctx context.Context, q ExportQuery, w io.Writer) (notes ExportNotes, err error) {
 	query, err := url.ParseQuery(EncodeQuery(q))
 	if err != nil {
-		return nil, err
+		return notes, err
 	}
 	response, err := c.send(ctx, http.MethodGet, "/export", query, nil)
 	if err != nil {
-		return nil, err
+		return notes, err
 	}
 	defer func() { _ = response.Body.Close() }()
-	if text := response.Header.Get(WarningsHeader); text != "" && json.Unmarshal([]byte(text), &warnings) != nil {
-		warnings = []string{text}
-	}
 	if n, err := io.Copy(w, response.Body); err != nil {
-		return nil, fmt.Errorf("the download from %s failed after %d bytes: %w", c.base.Host, n, err)
+		return notes, fmt.Errorf("the download from %s failed after %d bytes: %w", c.base.Host, n, err)
 	}
-	return warnings, nil
+	if notes.Gaps, err = headerList[Gap](response, GapsHeader); err != nil {
+		return notes, err
+	}
+	notes.Warnings, err = headerList[string](response, WarningsHeader)
+	return notes, err
 }

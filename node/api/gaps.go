@@ -20,6 +20,7 @@ type Gap struct {
 	// It is not known whether the nodes have anything in the range.
 	Uncertain bool   `json:"uncertain,omitempty"`
 	Reason    string `json:"reason"` // why the range could not be fetched; names the nodes
+	Text      string `json:"text"`   // all of this in a sentence
 }
 
 // String describes the gap in a sentence for users.

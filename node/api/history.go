@@ -24,6 +24,8 @@ type History struct {
 	Listed bool `json:"listed"`
 	// Trades, aggregate trades and the candles of each length, as far as there are any.
 	Stored []StoredHistory `json:"stored"`
+	// Trades and candles that only other nodes have. A backtest fetches those of its period.
+	Elsewhere []StoredHistory `json:"elsewhere,omitempty"`
 	// The latest download of the symbol since the node has started.
 	Download *Download `json:"download,omitempty"`
 }

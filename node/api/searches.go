@@ -51,6 +51,8 @@ type SearchResult struct {
 	Luck     *float64 `json:"luck,omitempty"`
 	LuckText string   `json:"luck_text,omitempty"` // the same in words
 	Warnings []string `json:"warnings"`            // reasons to distrust the best settings
+	// History of the cluster that the node lacks and could not fetch.
+	Gaps []Gap `json:"gaps,omitempty"`
 }
 
 // VariedSetting is a setting that a search has varied.

@@ -9,21 +9,32 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/node/api"
 	"hedgehog/node/exports"
+	"hedgehog/storage/replicated"
 )
 
 // ExportFile describes the file of an export.
 type ExportFile struct {
 	Name, ContentType string
-	Warnings          []string
+	api.ExportNotes
 }
 
-// Export writes a file to the writer that open returns. An error after the call of open means that the file is truncated.
+// Export fetches the rows, and writes them to the writer that open returns. After an error, the file is truncated.
 // Exports run one at a time, since each can hold a database connection for as long as its client takes.
-func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(ExportFile) io.Writer) error {
+func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(ExportFile) io.Writer) (err error) {
 	q.Format = cmp.Or(q.Format, string(export.CSV))
 	if err := exports.Check(q); err != nil {
 		return invalid("%v", err)
 	}
+	var file ExportFile
+	if needs, ok := exports.Needs(q); ok {
+		if file.Gaps, err = mk.history.fetch(ctx, needs); err != nil {
+			return err
+		}
+	}
+	if len(file.Gaps) > 0 && !q.AllowGaps {
+		return api.WithGaps(&requestError{replicated.ErrConflict, "the export may be incomplete: try again later, or add allow_gaps=true"}, file.Gaps)
+	}
+	file.Name, file.ContentType = exportName(q, len(file.Gaps) > 0)
 	if err := mk.exporting.Acquire(ctx, 1); err != nil {
 		return err
 	}
@@ -36,17 +47,21 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 	if err != nil {
 		return err
 	}
-	_, err = table.Write(ctx, open(exportFile(q, warnings)), format, nil)
+	file.Warnings = warnings
+	_, err = table.Write(ctx, open(file), format, nil)
 	return err
 }
 
-func exportFile(q api.ExportQuery, warnings []string) ExportFile {
-	name := strings.TrimPrefix(q.Symbol+"-"+q.Kind, "-")
+func exportName(q api.ExportQuery, incomplete bool) (name, contentType string) {
+	name = strings.TrimPrefix(q.Symbol+"-"+q.Kind, "-")
+	extension, contentType := ".csv", "text/csv; charset=utf-8"
 	if q.Format == string(export.Parquet) {
-		return ExportFile{name + ".parquet", "application/vnd.apache.parquet", warnings}
-	}
-	if q.Format != string(export.CSV) {
+		extension, contentType = ".parquet", "application/vnd.apache.parquet"
+	} else if q.Format != string(export.CSV) {
 		name += "-" + q.Format
 	}
-	return ExportFile{name + ".csv", "text/csv; charset=utf-8", warnings}
+	if incomplete {
+		name += "-incomplete"
+	}
+	return name + extension, contentType
 }

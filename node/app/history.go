@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/copies"
 )
 
 // History returns the periods for which this node has trades and candles of a symbol. The exchange need not list it.
@@ -26,7 +28,41 @@ func (rs *Research) History(ctx context.Context, query api.HistoryQuery) (api.Hi
 			FromUS: r.FirstTime, ToUS: r.LastTime + exchange.Minutes(r.Minutes),
 		})
 	}
+	if err == nil && rs.inCluster() {
+		h.Elsewhere, err = rs.elsewhere(ctx, query.Symbol)
+	}
 	return h, err
+}
+
+// inCluster reports whether there are other members.
+func (rs *Research) inCluster() bool { return len(rs.member.State().Members) > 1 }
+
+// elsewhere sums up the trades and candles of a symbol that only other nodes have.
+func (rs *Research) elsewhere(ctx context.Context, symbol string) (all []api.StoredHistory, err error) {
+	coverage, err := rs.history.Coverage(ctx, api.SymbolQuery{Symbol: symbol})
+	own := make(map[int]int64) // number of candles by length
+	for _, r := range coverage.Ranges {
+		if r.Kind == copies.Candles && slices.Contains(r.Nodes, rs.member.Name()) {
+			own[r.Minutes] = r.Count
+		}
+	}
+	for _, r := range coverage.Ranges {
+		if r.Kind == copies.Orders || r.Count <= own[r.Minutes] || len(r.Nodes) == 0 || slices.Contains(r.Nodes, rs.member.Name()) {
+			continue
+		}
+		i := slices.IndexFunc(all, func(h api.StoredHistory) bool { return h.Minutes == r.Minutes })
+		if i < 0 {
+			i, all = len(all), append(all, api.StoredHistory{Kind: r.Kind, Minutes: r.Minutes, FromUS: r.FromUS})
+		}
+		h := &all[i]
+		h.FromUS, h.ToUS = min(h.FromUS, r.FromUS), max(h.ToUS, r.ToUS)
+		if r.Kind == copies.Trades {
+			h.Count += r.Count
+		} else { // a range has all candles of its nodes
+			h.Count = max(h.Count, r.Count-own[r.Minutes])
+		}
+	}
+	return all, err
 }
 
 // StartDownload starts a download of history from the exchange.

@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/copies"
 	"hedgehog/node/member"
 	"hedgehog/node/symbols"
 	"hedgehog/node/worker"
@@ -28,23 +29,23 @@ type Market struct {
 	log     *slog.Logger
 
 	candles   *candleCache
+	history   *History
 	computing *semaphore.Weighted // of indicators
 	exporting *semaphore.Weighted
 }
 
-// Orders returns the latest known state of orders, newest first. It also returns the nodes that did not answer,
-// like the other queries of stored rows.
-func (mk *Market) Orders(ctx context.Context, query api.OrdersQuery) ([]exchange.Order, []string, error) {
+// Orders returns the latest known state of orders, newest first.
+func (mk *Market) Orders(ctx context.Context, query api.OrdersQuery) (l List[exchange.Order], err error) {
 	answers, missing, err := queryNodes(ctx, mk.member, mk.log, queryTimeout, "/api/v1/orders", query, mk.LocalOrders)
 	if err != nil {
-		return nil, nil, err
+		return l, err
 	}
 	latest := make(latestOrders)
 	latest.add(answers)
 	if query.Open && len(answers) > 1 {
 		answers, silent, err := mk.endedOrders(ctx, latest, missing)
 		if err != nil {
-			return nil, nil, err
+			return l, err
 		}
 		latest.add(answers)
 		missing = silent
@@ -58,7 +59,9 @@ func (mk *Market) Orders(ctx context.Context, query api.OrdersQuery) ([]exchange
 	slices.SortFunc(merged, func(a, b exchange.Order) int {
 		return cmp.Or(cmp.Compare(b.Time, a.Time), cmp.Compare(b.ID, a.ID), cmp.Compare(a.Symbol, b.Symbol))
 	})
-	return newestFirst(merged, query.Page, query.Limit, func(o exchange.Order) exchange.Micros { return o.Time }), missing, nil
+	timeOf := func(o exchange.Order) exchange.Micros { return o.Time }
+	gap := api.Gap{Kind: copies.Orders, Symbol: query.Symbol, ToUS: query.UntilUS}
+	return listOf(mk, newestFirst(merged, query.Page, query.Limit, timeOf), query.Limit, timeOf, missing, gap), nil
 }
 
 // EndedOrdersPath is the path at which other nodes call LocalEnded.
@@ -111,12 +114,14 @@ func (mk *Market) endedOrders(ctx context.Context, orders latestOrders, silent [
 }
 
 // Fills merges the fills of all nodes: each has stored those of the symbols it traded.
-func (mk *Market) Fills(ctx context.Context, query api.RowsQuery) ([]exchange.Fill, []string, error) {
+func (mk *Market) Fills(ctx context.Context, query api.RowsQuery) (l List[exchange.Fill], err error) {
 	answers, missing, err := queryNodes(ctx, mk.member, mk.log, queryTimeout, "/api/v1/fills", query, mk.LocalFills)
 	if err != nil {
-		return nil, nil, err
+		return l, err
 	}
-	return newestFirst(mergeFills(answers), query.Page, query.Limit, func(f exchange.Fill) exchange.Micros { return f.Time }), missing, nil
+	timeOf := func(f exchange.Fill) exchange.Micros { return f.Time }
+	gap := api.Gap{Kind: copies.Orders, Symbol: query.Symbol, ToUS: query.UntilUS}
+	return listOf(mk, newestFirst(mergeFills(answers), query.Page, query.Limit, timeOf), query.Limit, timeOf, missing, gap), nil
 }
 
 // mergeFills returns the fills of all nodes, newest first.
@@ -140,24 +145,16 @@ func mergeFills(answers [][]exchange.Fill) []exchange.Fill {
 	return merged
 }
 
-// Trades returns the newest trades that any node has stored, oldest first.
-func (mk *Market) Trades(ctx context.Context, query api.RowsQuery) ([]exchange.TradeEvent, []string, error) {
-	answers, missing, err := queryNodes(ctx, mk.member, mk.log, queryTimeout, "/api/v1/trades", query, mk.LocalTrades)
-	if err != nil {
-		return nil, nil, err
-	}
-	trades := mergeRows(answers, func(t exchange.TradeEvent) int64 { return t.ID })
-	return oldestFirst(trades, query.Page, query.Limit, func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime }), missing, mk.checkFound(ctx, query.Symbol, len(trades))
-}
-
 // Candles returns the newest candles that any node has stored, oldest first.
-func (mk *Market) Candles(ctx context.Context, query api.CandlesQuery) ([]exchange.Candle, []string, error) {
+func (mk *Market) Candles(ctx context.Context, query api.CandlesQuery) (l List[exchange.Candle], err error) {
 	answers, missing, err := queryNodes(ctx, mk.member, mk.log, queryTimeout, "/api/v1/candles", query, mk.LocalCandles)
 	if err != nil {
-		return nil, nil, err
+		return l, err
 	}
 	candles := mergeCandles(answers)
-	return oldestFirst(candles, query.Page, query.Limit, func(c exchange.Candle) exchange.Micros { return c.StartTime }), missing, mk.checkFound(ctx, query.Symbol, len(candles))
+	timeOf := func(c exchange.Candle) exchange.Micros { return c.StartTime }
+	gap := api.Gap{Kind: copies.Candles, Symbol: query.Symbol, Minutes: query.Minutes, ToUS: query.UntilUS}
+	return listOf(mk, oldestFirst(candles, query.Page, query.Limit, timeOf), query.Limit, timeOf, missing, gap), mk.checkFound(ctx, query.Symbol, len(candles))
 }
 
 // mergeCandles returns the candles of all nodes, oldest first. If nodes have different candles for

@@ -18,6 +18,7 @@ import (
 // Research runs the backtests, searches and checks of scripts of this node, and gets past trades and candles for them.
 type Research struct {
 	db        *storage.DB
+	history   *History
 	member    *member.Member
 	symbols   *symbols.Registry
 	workers   *worker.Pool

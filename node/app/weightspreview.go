@@ -33,7 +33,7 @@ func (rs *Research) PreviewWeights(ctx context.Context, request api.WeightsPrevi
 		source := &setup.Parts[i].Source
 		first, last, _, err := rs.db.Market.CandlePeriod(ctx, source.Symbol, source.Minutes)
 		if source.Missing != nil || err == nil && last-max(first, r.From) < exchange.Day {
-			return api.WeightsPreview{Missing: source.Symbol, Curve: []api.ValuePoint{}, Notes: []string{}}, nil
+			return api.WeightsPreview{Missing: source.Symbol, Curve: []api.ValuePoint{}, Notes: append([]string{}, setup.GapNotes()...)}, nil
 		}
 		if err != nil {
 			return api.WeightsPreview{}, err
@@ -70,7 +70,7 @@ func (rs *Research) weightsRequest(ctx context.Context, request *api.WeightsPrev
 	}
 	r = load.Request{
 		Options: load.Options{From: request.FromUS, Candles: true, AllowHoles: true}, Symbols: state.Symbols(), Weights: b,
-		Strategies: []load.Strategy{{Change: request.Trading}}, Rules: new(exchange.ExchangeInfo),
+		Strategies: []load.Strategy{{Change: request.Trading}}, Rules: new(exchange.ExchangeInfo), Fetch: rs.history.fetch,
 	}
 	for _, symbol := range r.Symbols {
 		rules, err := rs.symbols.Rules(symbol)

@@ -101,7 +101,7 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 
 // record runs the backtest of a task and returns its chart. adjust can add hooks.
 func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*backtest.Config)) (api.BacktestChart, error) {
-	out := api.BacktestChart{Findings: []output.Finding{}, Printed: *output.NewLog(maxPrinted)}
+	out := api.BacktestChart{Findings: []output.Finding{}, Printed: *output.NewLog(maxPrinted), Gaps: t.Setup.Gaps}
 	var recorder chart.Recorder
 	reports := rate.Sometimes{Interval: 200 * time.Millisecond}
 	b, err := t.Setup.Start(ctx, env.DB, load.Hooks{
@@ -126,7 +126,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	if b.CompareLive {
 		compared, err := b.Compare(ctx)
 		if err != nil {
-			return out, addAdvice(err)
+			return out, t.addAdvice(err)
 		}
 		c := &compared[0]
 		out.Result = c.Repeated
@@ -137,7 +137,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	} else {
 		all, err := b.Run(ctx)
 		if err != nil {
-			return out, addAdvice(err)
+			return out, t.addAdvice(err)
 		}
 		out.Result = all.Results[0]
 	}
@@ -151,9 +151,9 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 }
 
 // addAdvice adds to the error of a backtest what the user can do about it.
-func addAdvice(err error) error {
+func (t *Task) addAdvice(err error) error {
 	if hole, ok := errors.AsType[*backtest.HoleError](err); ok {
-		return fmt.Errorf("%w: allow holes, or download the trades of %s for that period", err, hole.Symbol)
+		return api.WithGaps(fmt.Errorf("%w: allow holes, or download the trades of %s for that period", err, hole.Symbol), t.Setup.Gaps)
 	}
 	return err
 }

@@ -91,7 +91,7 @@ func (r *Runner) Add(t Task) (api.Backtest, error) {
 	j := &job{task: t, state: api.BacktestResult{Backtest: api.Backtest{
 		ID: strconv.FormatInt(int64(r.last), 36), Name: t.Name, Symbol: p.Symbol.Name, FromUS: t.Setup.From, ToUS: t.Setup.To, CreatedUS: r.last,
 		AllowHoles: t.Setup.AllowHoles, Candles: t.Setup.Candles, CompareLive: t.Setup.CompareLive, State: api.BacktestWaiting, Settings: p.Settings,
-		Slippage: t.Setup.Slippage,
+		Slippage: t.Setup.Slippage, Gaps: t.Setup.Gaps,
 	}}}
 	if p.Script != nil {
 		j.state.Source = p.Script.Source

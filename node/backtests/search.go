@@ -63,13 +63,13 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 	}
 	report, err := runStudy(ctx, study, env.Report)
 	if err != nil {
-		return api.SearchResult{}, addAdvice(err)
+		return api.SearchResult{}, t.addAdvice(err)
 	}
 	result := searchResult(report, config.Parameters)
 	if warning := t.part().Source.Warning(); warning != "" {
 		result.Warnings = append(result.Warnings, warning)
 	}
-	result.Warnings = t.Setup.WithOrigin(result.Warnings)
+	result.Warnings, result.Gaps = t.Setup.WithOrigin(append(t.Setup.GapNotes(), result.Warnings...)), t.Setup.Gaps
 	return result, nil
 }
 

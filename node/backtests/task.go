@@ -3,6 +3,7 @@ package backtests
 import (
 	"fmt"
 
+	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 )
 
@@ -22,9 +23,9 @@ func (t *Task) CheckTrades() error {
 	case missing == nil:
 		return nil
 	case missing.Candles:
-		return ErrNoCandles
+		return api.WithGaps(ErrNoCandles, t.Setup.Gaps)
 	default:
-		return ErrNoTrades
+		return api.WithGaps(ErrNoTrades, t.Setup.Gaps)
 	}
 }
 

@@ -34,7 +34,7 @@ func runWeights(ctx context.Context, env worker.Env[struct{}], s load.Setup) (ou
 	for _, f := range p.Flaws {
 		out.Notes = append(out.Notes, "This result is meaningless: "+f.Message+".")
 	}
-	out.Notes = s.WithOrigin(out.Notes)
+	out.Notes = s.WithOrigin(append(out.Notes, s.GapNotes()...))
 	for _, point := range p.Curve {
 		out.Curve = append(out.Curve, api.ValuePoint{TimeUS: point.Time, Value: point.Equity.InexactFloat64()})
 	}

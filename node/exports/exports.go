@@ -11,6 +11,7 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/copies"
 	"hedgehog/node/reports"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
@@ -36,6 +37,17 @@ func Check(q api.ExportQuery) error {
 	}
 	_, err := export.ParseFormat(q.Format)
 	return err
+}
+
+// Needs returns the history to fetch before an export. There is none for aggregate trades, which nodes do not share, and
+// for positions, which are replicated.
+func Needs(q api.ExportQuery) (r api.FetchRequest, ok bool) {
+	r = api.FetchRequest{Minutes: q.Minutes, FromUS: q.FromUS, ToUS: q.ToUS}
+	if q.Symbol != "" {
+		r.Symbols = []string{q.Symbol}
+	}
+	r.Kind, ok = map[string]string{"trades": copies.Trades, "candles": copies.Candles, "orders": copies.Orders, "fills": copies.Orders}[q.Kind]
+	return r, ok
 }
 
 // Table returns the rows of a valid query, and warnings for the user. The rows are read from the database while they are written.

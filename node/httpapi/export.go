@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json"
 	"io"
 	"mime"
 	"net/http"
@@ -25,9 +24,8 @@ func (srv *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 	err := srv.app.Market.Export(r.Context(), q, func(f app.ExportFile) io.Writer {
 		w.Header().Set("Content-Type", f.ContentType)
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": f.Name}))
-		if text, err := json.Marshal(f.Warnings); err == nil && len(f.Warnings) > 0 {
-			w.Header().Set(api.WarningsHeader, string(text))
-		}
+		setListHeader(w, api.GapsHeader, api.ReportedGaps(f.Gaps, headerGaps))
+		setListHeader(w, api.WarningsHeader, f.Warnings)
 		return body
 	})
 	if err != nil && body.started {

@@ -13,6 +13,9 @@ import (
 func (srv *Server) historyEndpoints() []endpoint {
 	return []endpoint{
 		{"GET /api/v1/history", access.Read, "Get the periods for which this node has trades and candles of a symbol", query(srv.app.Research.History)},
+		{"GET /api/v1/history/coverage", access.Read, "List which nodes have which ranges of the cluster's history", query(srv.app.History.Coverage)},
+		{"POST /api/v1/history/fetch", access.Read, "Copy the cluster's history that this node lacks, and stream the progress; closing the connection stops it",
+			custom(srv.postFetch).takes(api.FetchRequest{}).gives(api.FetchProgress{}).as(jsonLines).means("Lines of JSON, each a FetchProgress.")},
 		{"POST /api/v1/history/downloads", access.Trade, "Start a download of trades or candles from the exchange of this node", send(srv.app.Research.StartDownload).
 			means("The download has started.").fails(404, 409)},
 		{"GET /api/v1/history/downloads/{symbol}", access.Read, "Get the latest download of a symbol on this node", getNamed(srv.app.Research.Download).named(symbolName).fails(404)},

@@ -61,7 +61,8 @@ whole cluster unless stated otherwise. The command line and the web page use the
 Times are microseconds since the Unix epoch. Amounts are decimal numbers as strings.
 Responses may gain new fields; requests with unknown fields are rejected. If nodes do not
 respond, the response lacks their data and lists their names in the header
-Hedgehog-Missing, separated by commas.
+Hedgehog-Missing, separated by commas. If a list or an export lacks history, the header Hedgehog-Gaps has a
+list of HistoryGaps as JSON.
 
 ` + "`x-role`" + ` is the role that a path requires: none, read, trade or admin. Each role includes
 the ones before it. If no tokens exist, anyone on the node's machine has the role admin.

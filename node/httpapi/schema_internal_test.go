@@ -11,6 +11,7 @@ import (
 	"hedgehog/data/backtest/compare"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 	"hedgehog/strategy/script"
@@ -46,6 +47,8 @@ type schemas struct {
 
 // names has the types whose schemas have another name, and the types without fields that have a schema of their own.
 var names = map[reflect.Type]string{
+	reflect.TypeFor[api.Gap]():           "HistoryGap",
+	reflect.TypeFor[api.Coverage]():      "HistoryRange",
 	reflect.TypeFor[decimal.Decimal]():   "Decimal",
 	reflect.TypeFor[exchange.Units]():    "Decimal",
 	reflect.TypeFor[exchange.Micros]():   "Micros",

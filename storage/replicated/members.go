@@ -150,3 +150,8 @@ func scanMember(row sqlite.Scanner) (m Member, err error) {
 	err = row.Scan(&m.Name, &m.Zone, &m.Weight, &m.Draining, &m.Address, &m.Joined)
 	return m, err
 }
+
+// MemberNames returns the names of the cluster's members, sorted.
+func (db *DB) MemberNames(ctx context.Context) ([]string, error) {
+	return sqlite.Collect(ctx, db.file, sqlite.ScanText, "SELECT name FROM members ORDER BY name")
+}

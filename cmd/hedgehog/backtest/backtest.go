@@ -13,8 +13,10 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
+	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 )
 
@@ -65,7 +67,7 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "svg", Usage: "write a picture of the price and the first 1000 orders of each symbol and strategy to `FILE`"},
 			&cli.BoolFlag{Name: "csv", Usage: "print the result as CSV: a header and a line for each symbol and strategy", DisableDefaultText: true},
 			compareFlag(),
-			command.TimezoneFlag(), command.JSONFlag(),
+			command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: runBacktest,
 	}
@@ -151,6 +153,11 @@ func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *c
 	return result, withAdvice(c, r, b.Parts, err)
 }
 
+// incomplete adds the history that could not be fetched to a JSON document.
+type incomplete struct {
+	Gaps []api.Gap `json:"gaps,omitempty"`
+}
+
 // printResult prints the result in the format that the flags select.
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
 	if c.Bool("json") || c.Bool("csv") {
@@ -169,8 +176,16 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 	case c.Bool("csv"):
 		return report.PortfolioCSV(c.App.Writer, result.Portfolio)
 	case r.Single():
-		return command.Print(c, first, func(w io.Writer) { writeResult(w, first, b.Parts[0].Symbol, result.notes, command.Zone(c)) })
+		document := struct {
+			backtest.Result
+			incomplete
+		}{first, incomplete{b.Gaps}}
+		return command.Print(c, document, func(w io.Writer) { writeResult(w, first, b.Parts[0].Symbol, result.notes, command.Zone(c)) })
 	default:
-		return command.Print(c, result.Portfolio, func(w io.Writer) { writePortfolio(w, result.Portfolio, result.notes, command.Zone(c)) })
+		document := struct {
+			backtest.Portfolio
+			incomplete
+		}{result.Portfolio, incomplete{b.Gaps}}
+		return command.Print(c, document, func(w io.Writer) { writePortfolio(w, result.Portfolio, result.notes, command.Zone(c)) })
 	}
 }

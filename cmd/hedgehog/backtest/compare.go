@@ -16,11 +16,12 @@ func compareFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of each strategy, and name the first decision that differs", DisableDefaultText: true}
 }
 
-// comparison is the result for one of several books.
+// comparison is the result for one book. It names the book only if there are several.
 type comparison struct {
-	Symbol string `json:"symbol"`
-	Book   string `json:"book"`
+	Symbol string `json:"symbol,omitempty"`
+	Book   string `json:"book,omitempty"`
 	compare.Result
+	incomplete
 }
 
 // compareLive repeats the live trading of each book as a backtest, and prints the first decision that differs.
@@ -41,11 +42,12 @@ func compareLive(c *cli.Context, r *load.Request, b *load.Backtest) error {
 		return withAdvice(c, r, b.Parts, err)
 	}
 	if len(results) == 1 {
-		return command.Print(c, results[0], func(w io.Writer) { writeComparison(w, results[0], command.Zone(c)) })
+		only := comparison{Result: results[0], incomplete: incomplete{b.Gaps}}
+		return command.Print(c, only, func(w io.Writer) { writeComparison(w, results[0], command.Zone(c)) })
 	}
 	all := make([]comparison, len(results))
 	for i, result := range results {
-		all[i] = comparison{b.Parts[i].Symbol.Name, b.Parts[i].Settings.Book, result}
+		all[i] = comparison{b.Parts[i].Symbol.Name, b.Parts[i].Settings.Book, result, incomplete{b.Gaps}}
 	}
 	return command.Print(c, all, func(w io.Writer) {
 		for _, one := range all {

@@ -161,7 +161,7 @@ func runOptimize(c *cli.Context) (err error) {
 	}
 	noteRounding(c.App.ErrWriter, b.Parts)
 	o.Source = settingsSource(&b.Parts[0])
-	o.generated = b.Generated
+	o.generated, o.Gaps = b.Generated, b.Gaps
 	return o.print(c, s.top)
 }
 

@@ -30,6 +30,7 @@ type outcome struct {
 	// Choices has the names of the values of the parameters that are choices.
 	Choices choices `json:"choices,omitempty"`
 	optimize.Report
+	incomplete
 	generated bool // the prices are generated
 }
 

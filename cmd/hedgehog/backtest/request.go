@@ -12,6 +12,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/strategy/basket"
@@ -205,10 +206,29 @@ func closeDatabase(db *storage.DB) error {
 // optimize keeps. Only a script can exceed it.
 const maxMemory = 1 << 30
 
+// open is load.Open. If a node runs on the data directory, it first fetches the history that the directory lacks.
+func open(c *cli.Context, db *storage.DB, r load.Request) (load.Setup, error) {
+	if len(r.Files) > 0 {
+		return load.Open(c.Context, db, r)
+	}
+	cluster, err := local.OpenCluster(c, db)
+	if err != nil {
+		return load.Setup{}, err
+	}
+	r.Fetch = cluster.Fetch
+	setup, err := load.Open(c.Context, db, r)
+	if err == nil && cluster.Node != nil && len(cluster.Others) > 0 {
+		_ = setup.Validate(c.Context) // Setup.Start returns the same error
+		err = setup.FetchWarmUp(c.Context, db, cluster.Fetch)
+	}
+	command.Warn(c, api.GapTexts(setup.Gaps)...)
+	return setup, err
+}
+
 // start returns the backtest of a request, and prints what the user should know about its data. memory is the size of the
 // trades that are kept, in bytes. Scripts run in this process.
 func start(c *cli.Context, db *storage.DB, r *load.Request, memory int64, hooks load.Hooks) (*load.Backtest, error) {
-	setup, err := load.Open(c.Context, db, *r)
+	setup, err := open(c, db, *r)
 	if err != nil {
 		return nil, withAdvice(c, r, nil, err)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -103,11 +104,15 @@ func ClientAt(c *cli.Context, address string) (*api.Client, error) {
 	if token != "" && node.IsPlaintext() {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the token is sent to %s unencrypted; use an https address\n", exchange.RedactURL(address))
 	}
-	last := ""
-	node.OnMissing(func(nodes []string) {
-		if missing := strings.Join(nodes, ", "); missing != last {
-			fmt.Fprintf(c.App.ErrWriter, "warning: no answer from %s; the output lacks their data\n", missing)
-			last = missing
+	var last []string
+	node.OnMissing(func(nodes []string, gaps []api.Gap) {
+		warnings := api.GapTexts(gaps)
+		if len(gaps) == 0 {
+			warnings = []string{fmt.Sprintf("no answer from %s; the output lacks their data", strings.Join(nodes, ", "))}
+		}
+		if !slices.Equal(warnings, last) {
+			Warn(c, warnings...)
+			last = warnings
 		}
 	})
 	return node, nil

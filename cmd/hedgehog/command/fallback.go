@@ -62,7 +62,7 @@ func (f *fallback) dialOther(ctx context.Context, network, usual string, down er
 		addresses[0], addresses[i] = addresses[i], addresses[0]
 	}
 	for _, address := range addresses {
-		session, err := identify(ctx, address)
+		session, err := Identify(ctx, address)
 		if err != nil || session.ClusterID != f.cluster {
 			continue
 		}
@@ -79,8 +79,8 @@ func (f *fallback) dialOther(ctx context.Context, network, usual string, down er
 	return nil, down
 }
 
-// identify asks the node at an address for its name and its cluster. It sends no token.
-func identify(ctx context.Context, address string) (api.Session, error) {
+// Identify asks the node at an address for its name and its cluster. It sends no token.
+func Identify(ctx context.Context, address string) (api.Session, error) {
 	node, err := api.NewClient(address)
 	if err != nil {
 		return api.Session{}, err

@@ -1,8 +1,8 @@
 package data
 
 import (
+	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,7 +18,6 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/node/api"
 	"hedgehog/node/exports"
-	"hedgehog/storage"
 )
 
 func exportCommand() *cli.Command {
@@ -30,9 +29,12 @@ func exportCommand() *cli.Command {
 			"with their cumulative profit. Without a symbol all symbols are exported. The file is created\n" +
 			"only when it is complete. Parquet files have exact DECIMAL columns and times in microseconds\n" +
 			"UTC.\n\n" +
+			"A running node first fetches what it lacks from the other nodes and the exchange. A warning\n" +
+			"names each range that is still missing.\n\n" +
 			"The formats koinly and cointracking are for these tax programs, and name each fill's strategy. No file\n" +
 			"has been imported into either program yet, so check the balances that they show. Examples:\n\n" +
 			"  hedgehog data export fills --format koinly --from 2026-01-01 --to 2027-01-01 --output koinly.csv\n" +
+			"  hedgehog data export fills --node https://bot.example.com --output fills.csv\n" +
 			"  hedgehog data export trades XRPUSDT --from 2026-01-01 --output trades.parquet\n" +
 			"  hedgehog data export equity --output - | head",
 		Flags: slices.Concat(command.PeriodFlags(), []cli.Flag{
@@ -40,18 +42,18 @@ func exportCommand() *cli.Command {
 			&cli.StringFlag{Name: "format", Usage: "write as `FORMAT` csv or parquet; fills also as koinly or cointracking", DefaultText: "by the extension of FILE, otherwise csv"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists", DisableDefaultText: true},
 			&cli.IntFlag{Name: "minutes", Usage: "only candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", DefaultText: "all lengths"},
-			local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
+			sourceNodeFlag(), command.TokenFlag(), local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: func(c *cli.Context) error {
 			order, err := exportOf(c)
 			if err != nil {
 				return err
 			}
-			db, err := local.OpenDatabaseToRead(c)
-			if err != nil {
-				return err
+			write := order.readDirectory
+			if c.IsSet("node") {
+				write = order.download
 			}
-			return errors.Join(writeExport(c, db, order), db.Close())
+			return order.report(c, write(c))
 		},
 	}
 }
@@ -63,6 +65,7 @@ type exportRequest struct {
 	Format export.Format `json:"format"`
 	File   string        `json:"file"` // - for the standard output
 	Rows   int64         `json:"rows"` // exported ones
+	api.ExportNotes
 
 	query   api.ExportQuery
 	replace bool
@@ -114,41 +117,109 @@ func formatOf(c *cli.Context, file string) (export.Format, error) {
 	return f, nil
 }
 
-// writeExport exports the rows and prints how many there were.
-func writeExport(c *cli.Context, db *storage.DB, order exportRequest) error {
-	table, warnings, err := exports.Table(c.Context, db, order.query)
+// readDirectory exports the rows of the data directory, after its node has fetched what it lacks.
+func (o *exportRequest) readDirectory(c *cli.Context) (err error) {
+	db, err := local.OpenDatabaseToRead(c)
+	if errors.Is(err, local.ErrNoDatabase) {
+		return fmt.Errorf("%w, or a running node with --node", err)
+	}
 	if err != nil {
 		return err
 	}
-	for _, warning := range warnings {
-		fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
-	}
-	var rows atomic.Int64
-	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d %s exported", rows.Load(), rowsName(order.Kind)) })
-	if order.File == "-" {
-		_, err = table.Write(c.Context, c.App.Writer, order.Format, rows.Store)
-	} else {
-		err = table.WriteFile(c.Context, order.File, order.replace, order.Format, rows.Store)
-	}
-	stop()
-	order.Rows = rows.Load()
-	switch {
-	case errors.Is(err, context.Canceled) && c.Context.Err() != nil:
-		return fmt.Errorf("interrupted after %d %s: the output is incomplete, start again", order.Rows, rowsName(order.Kind))
-	case errors.Is(err, export.ErrExists):
-		return fmt.Errorf("%w: choose another with --output, or overwrite it with --force", err)
-	case err != nil:
+	defer func() { err = errors.Join(err, db.Close()) }()
+	cluster, err := local.OpenCluster(c, db)
+	if err != nil {
 		return err
 	}
-	if order.Rows == 0 {
-		fmt.Fprintf(c.App.ErrWriter, "warning: there are no such %s; hedgehog data list shows what is stored\n", rowsName(order.Kind))
+	if needs, ok := exports.Needs(o.query); ok {
+		if o.Gaps, err = cluster.Fetch(c.Context, needs); err != nil {
+			return err
+		}
 	}
-	if order.File == "-" {
+	table, warnings, err := exports.Table(c.Context, db, o.query)
+	if err != nil {
+		return err
+	}
+	o.Warnings = warnings
+	if o.Kind == "equity" && cluster.Offline != nil && len(cluster.Others) > 0 {
+		o.Warnings = append(o.Warnings, "the latest positions may be missing: "+cluster.Unasked())
+	}
+	var rows atomic.Int64
+	defer command.ShowProgress(c, func() string { return fmt.Sprintf("%d %s exported", rows.Load(), rowsName(o.Kind)) })()
+	if o.File == "-" {
+		_, err = table.Write(c.Context, c.App.Writer, o.Format, rows.Store)
+	} else {
+		err = table.WriteFile(c.Context, o.File, o.replace, o.Format, rows.Store)
+	}
+	if o.Rows = rows.Load(); err != nil && c.Context.Err() != nil {
+		return fmt.Errorf("interrupted after %d %s: the output is incomplete, start again", o.Rows, rowsName(o.Kind))
+	}
+	return err
+}
+
+// download gets the file from the node of --node.
+func (o *exportRequest) download(c *cli.Context) error {
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	var received counter
+	write := func(w io.Writer) (err error) {
+		if needs, ok := exports.Needs(o.query); ok { // the export would fetch too, but without progress
+			if _, err := command.Fetch(c, node, needs); err != nil {
+				return err
+			}
+		}
+		defer command.ShowProgress(c, func() string { return fmt.Sprintf("%.1f MB downloaded", float64(received.bytes.Load())/1e6) })()
+		o.query.AllowGaps = true
+		if o.ExportNotes, err = node.Export(c.Context, o.query, io.MultiWriter(w, &received)); err != nil && c.Context.Err() != nil {
+			return errors.New("interrupted: the output is incomplete, start again")
+		}
+		return err
+	}
+	if o.File == "-" {
+		err = write(c.App.Writer)
+	} else {
+		err = export.ToFile(o.File, o.replace, write)
+	}
+	if o.Rows = received.lines - 1; err == nil && o.Format == export.Parquet {
+		o.Rows, err = export.ParquetRows(o.File)
+	}
+	return err
+}
+
+// counter counts what is written to it.
+type counter struct {
+	bytes atomic.Int64
+	lines int64
+}
+
+func (n *counter) Write(p []byte) (int, error) {
+	n.bytes.Add(int64(len(p)))
+	n.lines += int64(bytes.Count(p, []byte{'\n'}))
+	return len(p), nil
+}
+
+// report prints the outcome of an export that has ended with err.
+func (o *exportRequest) report(c *cli.Context, err error) error {
+	if errors.Is(err, export.ErrExists) {
+		return fmt.Errorf("%w: choose another with --output, or overwrite it with --force", err)
+	}
+	if err != nil {
+		return err
+	}
+	command.Warn(c, append(api.GapTexts(o.Gaps), o.Warnings...)...)
+	if o.Rows == 0 && len(o.Gaps) == 0 {
+		command.Warn(c, fmt.Sprintf("there are no such %s; hedgehog data list shows what is stored", rowsName(o.Kind)))
+	}
+	if o.File == "-" {
 		return nil
 	}
-	return command.Print(c, order, func(w io.Writer) {
-		fmt.Fprintf(w, "%d %s exported to %s\n", order.Rows, rowsName(order.Kind), order.File)
-	})
+	summary := fmt.Sprintf("%d %s exported to %s", o.Rows, rowsName(o.Kind), o.File)
+	if len(o.Gaps) > 0 {
+		summary += ", which may be incomplete"
+	}
+	return command.Print(c, o, func(w io.Writer) { _, _ = fmt.Fprintln(w, summary) })
 }
 
 // rowsName returns the name of the rows of a kind.

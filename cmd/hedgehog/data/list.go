@@ -1,15 +1,19 @@
 package data
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 )
@@ -24,26 +28,87 @@ func listCommand() *cli.Command {
 		ArgsUsage: "[SYMBOL]",
 		Description: "The trades, aggregate trades and candles of a symbol, or of all symbols: how many, the\n" +
 			"period, and gaps. A gap in the ids of trades means that trades are missing, which hedgehog\n" +
-			"data fill downloads. A gap between candles can be a period without trades. Example:\n\n" +
-			"  hedgehog data list XRPETH",
-		Flags: []cli.Flag{local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
-		Action: func(c *cli.Context) (err error) {
+			"data fill downloads. A gap between candles can be a period without trades.\n\n" +
+			"For a running member of a cluster, a second table shows which nodes have a copy of each range.\n" +
+			"--copies and --node show only that, also as JSON. Examples:\n\n" +
+			"  hedgehog data list XRPETH\n" +
+			"  hedgehog data list --copies --json",
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "copies", Usage: "show only which nodes have which ranges; needs a running node", DisableDefaultText: true},
+			sourceNodeFlag(), command.TokenFlag(), local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
+		},
+		Action: func(c *cli.Context) error {
 			symbol, err := command.OptionalSymbol(c)
 			if err != nil {
 				return err
 			}
-			db, err := local.OpenDatabaseToRead(c)
+			if !c.IsSet("node") {
+				return listDirectory(c, symbol)
+			}
+			node, err := command.Client(c)
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, db.Close()) }()
-			ranges, err := ranges(c, db, symbol)
-			if err != nil {
-				return err
-			}
-			return command.Print(c, ranges, func(w io.Writer) { writeRanges(w, ranges, command.Zone(c)) })
+			return listCopies(c, node, symbol, "")
 		},
 	}
+}
+
+// listDirectory prints the history in the data directory, and the copies in its cluster.
+func listDirectory(c *cli.Context, symbol string) (err error) {
+	db, err := local.OpenDatabaseToRead(c)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	cluster, err := local.OpenCluster(c, db)
+	switch {
+	case err != nil:
+		return err
+	case c.Bool("copies") && cluster.Offline != nil:
+		return fmt.Errorf("--copies: %w", cluster.Offline)
+	case c.Bool("copies"):
+		return listCopies(c, cluster.Node, symbol, "")
+	}
+	ranges, err := ranges(c, db, symbol)
+	if err != nil {
+		return err
+	}
+	if err := command.Print(c, ranges, func(w io.Writer) { writeRanges(w, ranges, command.Zone(c)) }); err != nil || len(cluster.Others) == 0 {
+		return err
+	}
+	if cluster.Offline == nil && !c.Bool("json") {
+		cluster.Offline = listCopies(c, cluster.Node, symbol, "\ncopies in the cluster:\n")
+	}
+	if cluster.Offline != nil {
+		command.Warn(c, cluster.Unasked())
+	}
+	return nil
+}
+
+// listCopies prints which nodes have which ranges, after a title.
+func listCopies(c *cli.Context, node *api.Client, symbol, title string) error {
+	coverage, err := node.Coverage(c.Context, symbol)
+	if err != nil {
+		return err
+	}
+	if len(coverage.Silent) > 0 {
+		command.Warn(c, fmt.Sprintf("the copies on %s are not listed: a node must be running and upgraded to report them", strings.Join(coverage.Silent, ", ")))
+	}
+	bound := func(t exchange.Micros) string {
+		if t == 0 {
+			return "-"
+		}
+		return command.FormatTime(t, command.Zone(c))
+	}
+	return command.Print(c, coverage, func(w io.Writer) {
+		_, _ = fmt.Fprint(w, title)
+		command.Row(w, "SYMBOL", "KIND", "COUNT", "FROM", "TO", "IDS", "COPIES", "NODES")
+		for _, r := range coverage.Ranges {
+			command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Count, bound(r.FromUS), bound(r.ToUS), idsText(r.FirstID, r.LastID),
+				len(r.Nodes), cmp.Or(strings.Join(r.Nodes, ", "), "missing"))
+		}
+	})
 }
 
 // ranges returns the stored history of the symbol, or of all symbols if it is empty.

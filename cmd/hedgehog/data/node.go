@@ -31,6 +31,11 @@ func nodeFlag() cli.Flag {
 	return &cli.StringFlag{Name: "node", Usage: "let the running node at `URL` store the history", DefaultText: "write to --data-dir"}
 }
 
+// sourceNodeFlag is nodeFlag for commands that read.
+func sourceNodeFlag() cli.Flag {
+	return &cli.StringFlag{Name: "node", Usage: "ask the running node at `URL`", DefaultText: "read --data-dir"}
+}
+
 // openOrAdviseNode opens the database for writing. If it is in use, the error names the flag for a running node.
 func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
 	db, err := local.OpenOrCreateDatabase(c)

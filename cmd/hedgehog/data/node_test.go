@@ -1,6 +1,7 @@
 package data_test
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -34,5 +35,21 @@ func TestRunningNodeDownloadsAndImports(t *testing.T) {
 	}
 	if list := programtest.MustRun(t, "data", "list", "--data-dir", dir); strings.Count(list, "candles 60m") != 3 {
 		t.Errorf("stored:\n%s", list)
+	}
+
+	// A download is the same file as an export from the directory.
+	for _, name := range []string{"candles.csv", "candles.parquet"} {
+		var files []string
+		for flag, value := range map[string]string{"--data-dir": dir, "--node": url} {
+			path := filepath.Join(t.TempDir(), name)
+			r := programtest.Run(t.Context(), "data", "export", "candles", "XRPUSDT", flag, value, "--output", path)
+			content, err := os.ReadFile(path)
+			if files = append(files, string(content)); err != nil || r.Stdout != "48 candles exported to "+path+"\n" {
+				t.Errorf("export with %s: %+v, %v", flag, r, err)
+			}
+		}
+		if files[0] != files[1] {
+			t.Errorf("%s differs:\n%q\n%q", name, files[0], files[1])
+		}
 	}
 }

@@ -21,7 +21,7 @@ func replayCommand() *cli.Command {
 		Name:      "replay",
 		Usage:     "replay stored trades on a running node",
 		ArgsUsage: "SYMBOL",
-		Description: "The node publishes trades from its database on the topic TRADE_EVENTS:SYMBOL, marked as\n" +
+		Description: "The node publishes the cluster's stored trades on the topic TRADE_EVENTS:SYMBOL, marked as\n" +
 			"replayed. They are not traded on, stored or aggregated again. Interrupting the command stops\n" +
 			"the replay. Examples:\n\n" +
 			"  hedgehog data replay XRPUSDT --from 2026-01-01 --to 2026-01-02 --speed 60\n" +
@@ -58,11 +58,16 @@ func replayOf(c *cli.Context) (what api.Replay, err error) {
 // replay runs the replay and prints its progress.
 func replay(c *cli.Context, node *api.Client, what api.Replay) error {
 	var now atomic.Pointer[api.ReplayProgress]
-	now.Store(&api.ReplayProgress{})
-	stop := command.ShowProgress(c, func() string { return progressText(*now.Load(), command.Zone(c)) })
+	stop := command.ShowProgress(c, func() string {
+		if now.Load() == nil {
+			return "fetching missing trades"
+		}
+		return progressText(*now.Load(), command.Zone(c))
+	})
 	defer stop()
 	last, err := node.Replay(c.Context, what, func(progress api.ReplayProgress) { now.Store(&progress) })
 	stop()
+	command.Warn(c, api.GapTexts(last.Gaps)...)
 	if errors.Is(err, context.Canceled) && last.Published > 0 {
 		return replayInterrupted(last, command.Zone(c))
 	}

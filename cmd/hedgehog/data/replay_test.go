@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +29,7 @@ func TestReplay(t *testing.T) {
 	}
 	var last api.ReplayProgress
 	text := programtest.MustRun(t, "data", "replay", "XRPETH", "--from", "2019-10-11", "--to", "2019-10-12", "--speed", "max", "--json")
-	if err := json.Unmarshal([]byte(text), &last); err != nil || last != (api.ReplayProgress{Symbol: "XRPETH", Published: 7, AtUS: commandtest.Noon, Done: true}) {
+	if err := json.Unmarshal([]byte(text), &last); err != nil || !reflect.DeepEqual(last, api.ReplayProgress{Symbol: "XRPETH", Published: 7, AtUS: commandtest.Noon, Done: true}) {
 		t.Errorf("printed %s: %+v, %v", text, last, err)
 	}
 	programtest.MustRun(t, "data", "replay", "XRPETH", "--speed", "lockstep")

@@ -67,7 +67,7 @@ func (e *examination) checkVersions(status api.ClusterStatus) {
 // checkPorts has all nodes try the ports of the others.
 func (e *examination) checkPorts(ctx context.Context, status api.ClusterStatus) {
 	var silent []string
-	e.node.OnMissing(func(nodes []string) { silent = nodes })
+	e.node.OnMissing(func(nodes []string, _ []api.Gap) { silent = nodes })
 	ports, err := e.node.Ports(ctx)
 	if err != nil {
 		e.problem("ports", "%v", err)

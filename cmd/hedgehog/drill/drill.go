@@ -79,7 +79,7 @@ func run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	node.OnMissing(func([]string) {}) // of course one does not answer
+	node.OnMissing(nil) // of course one does not answer
 	d := drill{context: c, node: node}
 	if err := d.prepare(c.Context); err != nil {
 		return err

@@ -143,8 +143,8 @@ func (s *soak) copyDir(from, to string) {
 	}
 }
 
-// destroy empties the data directory of a node that is down. History is not replicated, so the trades, orders and fills in
-// its database count as stored from now on. Nothing else may be missing.
+// destroy empties the data directory of a node that is down. For the checks of the databases, its trades, orders and fills
+// still count as stored. checkHistory requires the living nodes to have them.
 func (s *soak) destroy(name string) {
 	s.t.Helper()
 	m := s.c.members[name]

@@ -32,7 +32,7 @@ var (
 // Each round has four parts: a storm of overlapping faults, the recovery of the cluster, a single kill
 // -9, after which the failover is measured, and a node's loss of its data or of the exchange. Even the shortest
 // run has each kind of loss. At the end the test checks the data that the exchange and the nodes have stored,
-// that the replicas are equal, and that the books match the account.
+// that the replicas are equal, that the books match the account, and that every node exports the whole history.
 func TestSoak(t *testing.T) {
 	if *soakTime == 0 {
 		t.Skip("make soak and make faults run it")
@@ -61,6 +61,7 @@ func TestSoak(t *testing.T) {
 	s.startAll()
 	s.setLimits()
 	s.c.trade()
+	s.collecting = time.Now()
 	s.operator = newOperator(s)
 	s.takeSamples()
 	stopWatching := s.c.watchReplicas()
@@ -80,18 +81,19 @@ func TestSoak(t *testing.T) {
 
 // soak is a run of the soak test.
 type soak struct {
-	t        *testing.T
-	c        *cluster
-	lan      *lan
-	names    []string // node names, by node number
-	seed     uint64
-	planner  *planner
-	operator *operator
-	market   environment // of the exchange
-	args     []string    // of the exchange
-	began    time.Time
-	disk     string   // the directory of the node with the small disk
-	copy     dataCopy // for the next rollback
+	t          *testing.T
+	c          *cluster
+	lan        *lan
+	names      []string // node names, by node number
+	seed       uint64
+	planner    *planner
+	operator   *operator
+	market     environment // of the exchange
+	args       []string    // of the exchange
+	began      time.Time
+	collecting time.Time // since when all symbols are collected
+	disk       string    // the directory of the node with the small disk
+	copy       dataCopy  // for the next rollback
 	report
 }
 
@@ -313,6 +315,7 @@ func (s *soak) finish(stopWatching func()) {
 	s.takeSamples()
 	s.c.checkOrders()
 	s.reconcile()
+	s.checkHistory(s.collecting)
 	index, rows := s.c.compareReplicas()
 	s.t.Logf("compared %d rows of each replica at index %d", rows, index)
 	stopWatching()

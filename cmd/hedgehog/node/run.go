@@ -76,11 +76,17 @@ func run(c *cli.Context) error {
 		if err := reserved.ports.Write(config.DataDir); err != nil {
 			log.Error("ports not stored; the node may have others after a restart", "error", err)
 		}
+		withdraw, err := local.Announce(config.DataDir, config.Name, apiURL(config, localAddress(n).String()))
+		if err != nil {
+			log.Error("address not stored; commands that read the data directory cannot fetch history", "error", err)
+		}
+		defer withdraw()
 		release()
 		_, _ = fmt.Fprint(c.App.Writer, describeChoices(c, config, dirGiven)+describeJoin(c, config, n))
 		if config.HTTPCert == "" && portOf(config.HTTP) != 0 {
 			rememberNode(ctx, n, config.DataDir, log)
 		}
+		<-ctx.Done()
 	})
 	err = n.Run(c.Context)
 	stop(err)
@@ -161,13 +167,19 @@ func withAdvice(c *cli.Context, config node.Config, n *node.Node, err error) err
 		"for a separate cluster, give the node its own --http and --data-dir", err, address)
 }
 
+// localAddress returns the address at which this machine reaches the API of a running node.
+func localAddress(n *node.Node) netip.AddrPort {
+	address := n.Address().AddrPort()
+	if address.Addr().IsUnspecified() {
+		return netip.AddrPortFrom(netip.MustParseAddr(local.LoopbackHost), address.Port())
+	}
+	return netip.AddrPortFrom(address.Addr().Unmap(), address.Port())
+}
+
 // rememberNode tells the user's commands that the node answers for its cluster. It returns when ctx ends. If the cause is
 // that the node is in the wrong cluster, commands go back to the former one.
 func rememberNode(ctx context.Context, n *node.Node, dataDir string, log *slog.Logger) {
-	address := n.Address().AddrPort()
-	if address.Addr().IsUnspecified() {
-		address = netip.AddrPortFrom(netip.MustParseAddr(local.LoopbackHost), address.Port())
-	}
+	address := localAddress(n)
 	former := command.RememberedCluster(address.String())
 	defer func() {
 		if <-ctx.Done(); errors.Is(context.Cause(ctx), gossip.ErrOtherCluster) {

@@ -33,6 +33,9 @@ type Request struct {
 	// Replayed says that the stored prices are not generated, even if they are from a simulated exchange.
 	Replayed bool
 
+	// Fetch is called before the database is read. It may be nil.
+	Fetch Fetch
+
 	// Files have the trades or candles of the Symbols. Without files, they are read from the database.
 	Files       []string
 	FileOptions dump.Options

@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 )
@@ -22,6 +23,8 @@ type Setup struct {
 	Weights *backtest.Weights // nil unless they are a basket with weights
 	// Generated says that the prices are generated, as far as that is known.
 	Generated bool
+	// Gaps is the history that could not be fetched.
+	Gaps []api.Gap
 }
 
 // Part is a symbol with a strategy.
@@ -32,6 +35,8 @@ type Part struct {
 	Chosen   strategy.Chosen  // parameters that Settings lacks, since only the script knows their numbers
 	FromBook bool             // the settings are those of a book, not the defaults
 	Changed  bool             // the request has changed them
+
+	series []strategy.Series // that the strategy reads; set by Setup.config
 }
 
 // repeats reports whether two parts have the same strategy and settings.
@@ -53,6 +58,9 @@ type Market struct {
 // parameters of strategies: Setup.Validate and Setup.Start do. A period without trades is no error yet; see Source.Missing.
 func Open(ctx context.Context, db *storage.DB, r Request) (Setup, error) {
 	s := Setup{Options: r.Options, Weights: r.Weights}
+	if err := s.fetchPeriod(ctx, &r); err != nil {
+		return Setup{}, err
+	}
 	var markets []Market
 	var err error
 	if r.Basket != nil {
@@ -133,13 +141,15 @@ func (s *Setup) config(p *Part, d *strategy.Definition) (c backtest.Config, err 
 	if err := c.Validate(); err != nil {
 		return c, err
 	}
-	c.Settings.Params, err = d.Complete(c.Settings.Params)
+	if c.Settings.Params, err = d.Complete(c.Settings.Params); err == nil {
+		p.series = c.Series()
+	}
 	return c, err
 }
 
 // Notes returns sentences about what the backtest of a part assumes, for the reader of its result.
 func (s *Setup) Notes(p *Part) []string {
-	var notes []string
+	notes := s.GapNotes()
 	if warning := p.Source.Warning(); warning != "" {
 		notes = append(notes, warning)
 	}

@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, Limits, ManualOrder, Order, Overview, Plan,
+  Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
   SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest,
 } from "./api.gen";
@@ -21,6 +21,8 @@ export class Refusal extends Error {
 export interface Answer<T> {
   data: T;
   missing: string[];
+  /** The history that a list lacks. */
+  gaps: HistoryGap[];
 }
 
 /** All addresses are relative to the page, which a proxy can serve in a sub-path. */
@@ -45,7 +47,8 @@ export async function call<T>(method: string, path: string, body?: unknown, sign
   if (!response.ok) throw new Refusal(response.status, reason(response, text));
   const missing = response.headers.get("Hedgehog-Missing")?.split(",").filter(Boolean) ?? [];
   try {
-    return { data: (text === "" ? undefined : parseJSON(text)) as T, missing };
+    const gaps = JSON.parse(response.headers.get("Hedgehog-Gaps") ?? "[]") as HistoryGap[];
+    return { data: (text === "" ? undefined : parseJSON(text)) as T, missing, gaps };
   } catch {
     throw new Refusal(response.status, "invalid answer from the node");
   }

@@ -28,6 +28,24 @@ const previewing = (more) => (w) => {
 
 export const steps = [
   [
+    "a backtest names the history that it lacks, and offers shorter candles",
+    () =>
+      within(
+        (w) => {
+          previewing(() => ({ flaws }))(w);
+          const complete = w.changes;
+          const gaps = [{ text: "candles of XRPUSDT may be missing: node n3 does not answer" }];
+          w.changes = (...request) => [200, { ...complete(...request)[1], gaps }];
+        },
+        async (page) => {
+          await page.getByText("Candles of XRPUSDT may be missing: node n3 does not answer.").waitFor();
+          await page.getByRole("button", { name: /^Download 15/ }).waitFor();
+          await sound(page, "an incomplete backtest");
+        },
+        { at: "#/strategies/grid" },
+      ),
+  ],
+  [
     "a meaningless result has no figures, nor has it beside the start",
     () =>
       within(

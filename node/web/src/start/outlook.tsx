@@ -13,6 +13,8 @@ import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
 import { certaintyOf } from "../workbench/caveats";
 import { Flaws } from "../workbench/figures";
+import { Gaps } from "../workbench/gaps";
+import { available } from "../workbench/history";
 import { useLoaded } from "../workbench/load";
 import { preview } from "../workbench/requests";
 import { byHand, curvesOf, stopOf, testDays, testedOn } from "./plan";
@@ -36,7 +38,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
     again: (h) => (h?.download?.state === "running" ? 500 : 0),
   });
   const known = history.data?.symbol === symbol ? history.data : null;
-  const on = known && known.download?.state !== "running" ? testedOn(known.stored) : null;
+  const on = known && known.download?.state !== "running" ? testedOn(available(known)) : null;
   const request: BacktestRequest = {
     symbol,
     ...on,
@@ -56,6 +58,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
       <h3>
         With these settings <span class="count">{chart && periodName(chart.result.from, chart.result.to)}</span>
       </h3>
+      <Gaps gaps={chart?.gaps} />
       {chart?.result.flaws ? (
         <Flaws flaws={chart.result.flaws} title="The backtest is meaningless" />
       ) : chart ? (

@@ -45,7 +45,9 @@ export class Feed {
   readonly profits = signal<Profit[]>([]);
   /** Whether the orders, positions and fills have been loaded. */
   readonly loaded = signal(false);
-  readonly missing = signal<string[]>([]);
+  /** What the lists of orders and fills lack, and that of trades. */
+  readonly orderGaps = signal<string[]>([]);
+  readonly tradeGaps = signal<string[]>([]);
   readonly error = signal("");
   /** Why the exchange's candles are missing, or "". */
   readonly chartError = signal("");
@@ -148,7 +150,7 @@ export class Feed {
         if (this.heard.has(key)) loaded.set(key, withExits(p, loaded.get(key)));
       this.positions.value = loaded;
       this.addFills(fills.data);
-      this.missing.value = [...new Set([...orders.missing, ...fills.missing, ...positions.missing])];
+      this.orderGaps.value = (fills.gaps.length > 0 ? fills : orders).gaps.map((g) => g.text);
       this.error.value = "";
       this.loaded.value = true;
       for (const o of orders.data) this.updateDecimals(o.price);
@@ -165,6 +167,7 @@ export class Feed {
       api.trades(this.symbol, 500),
     ]);
     if (minutes !== this.minutes || this.cleanups.length === 0) return;
+    this.tradeGaps.value = trades.gaps.map((g) => g.text);
     for (const t of trades.data) this.updateDecimals(t.price);
     const own = bars(stored.data, ofMinute?.data ?? [], trades.data, minutes);
     const newest = this.trades.value[0]?.trade_id ?? 0;

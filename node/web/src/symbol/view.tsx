@@ -58,7 +58,8 @@ function Problems({ feed }: { feed: Feed }) {
       (p) => p.last_error && `${p.name} restarted ${count(p.restarts, "time")}, last error: ${p.last_error}`,
     ),
     s && s.trades_missing > 0 && `${count(s.trades_missing, "trade")} of the market could not be loaded`,
-    feed.missing.value.length > 0 && `no answer from ${feed.missing.value.join(", ")}: orders and fills can be missing`,
+    ...feed.orderGaps.value,
+    ...feed.tradeGaps.value,
   ].filter((text): text is string => Boolean(text));
   if (problems.length === 0) return null;
   return (

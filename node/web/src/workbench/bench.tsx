@@ -2,12 +2,14 @@
 
 import { useEffect } from "preact/hooks";
 import { strategyPath } from "../route";
+import { lengths } from "../series";
 import { may } from "../store";
 import { Button, Empty, Loading, Tabs } from "../ui";
 import { Actions, keep } from "./actions";
 import { Chooser } from "./chooser";
 import { Comparison } from "./comparison";
 import { Data, DownloadButton, DownloadState } from "./data";
+import { Fetching } from "./gaps";
 import { requestFor } from "./history";
 import { KeptList, useKeptList } from "./kept";
 import { LiveTrading } from "./live";
@@ -155,10 +157,13 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
           {retry}
         </Empty>
       );
-    return reason ? <Empty title={reason} /> : <Loading />;
+    return reason ? <Empty title={reason} /> : <Fetching before={history.known} />;
   };
   const content = instead();
   if (content || !preview.data) return <section class="panel grow">{content}</section>;
+  // The longest candles that fit the timeframe and are shorter than the stored ones.
+  const stored = Math.max(...market.rows.map((r) => r.minutes ?? 0));
+  const shorter = lengths.filter((m) => t.minutes % m === 0 && m < stored).at(-1) ?? 0;
   const problem = (reason || error) && (
     <p class="strip problem" role={error ? "alert" : "status"}>
       <span>
@@ -177,6 +182,13 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
         <>
           {download}
           {problem}
+          {t.minutes > 0 && !problem && preview.data.result.flaws?.some((f) => f.kind === "long_candles") && (
+            <div class="strip">
+              <DownloadButton history={history} request={requestFor(setup, shorter)}>
+                Download {kindName(shorter)}
+              </DownloadButton>
+            </div>
+          )}
         </>
       }
     />

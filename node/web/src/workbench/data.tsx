@@ -28,6 +28,12 @@ export function Data({ market: { setup, history }, minutes }: { market: Market; 
         ) : (
           <Loading />
         )}
+        {known?.elsewhere && (
+          <Notice>
+            Other nodes have {known.elsewhere.map((r) => `${whole(r.count)} more ${kindName(r.minutes)}`).join(", ")}. A
+            backtest fetches those of its period.
+          </Notice>
+        )}
       </section>
       <Section title="Download" count="from the exchange" class="fixed">
         <div class="padded">

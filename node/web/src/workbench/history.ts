@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { DownloadRequest } from "../api.gen";
+import type { DownloadRequest, History as Stored } from "../api.gen";
 import { dayUS } from "../format";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
@@ -10,10 +10,13 @@ import type { Setup } from "./saved";
 
 export type History = ReturnType<typeof useHistory>;
 
+/** Returns the history that a backtest can use: that of the node, and that which it would fetch. */
+export const available = (h: Stored | null) => [...(h?.stored ?? []), ...(h?.elsewhere ?? [])];
+
 /** Returns what the node has of a symbol, and follows its latest download. */
 export function useHistory(symbol: string) {
   const history = useLoaded(symbol, () => api.history(symbol), {
-    again: (h) => (h?.stored.length && h.download?.state !== "running" ? 0 : 5000),
+    again: (h) => (available(h).length > 0 && h?.download?.state !== "running" ? 0 : 5000),
   });
   const known = history.busy || history.error ? null : history.data;
   const latest = known?.download;

@@ -7,6 +7,7 @@ import { backtestPath } from "../route";
 import { notice } from "../store";
 import { Badge, Button, Change, confirm, Empty, Loading, Nothing, Notice, Table } from "../ui";
 import { Meaningless } from "./figures";
+import { gapsText } from "./gaps";
 import { type Loaded, useLoaded } from "./load";
 import * as requests from "./requests";
 import { covered, periodText, settingText, whole } from "./words";
@@ -102,6 +103,12 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
                 <>
                   <Change fraction={Number(b.summary.profit_percent) / 100} />{" "}
                   <small class="dim share">{gain(b.summary.profit, assetsOf(b.symbol)[1])}</small>
+                  {b.gaps && (
+                    <small class="warn" title={gapsText(b.gaps)}>
+                      {" "}
+                      incomplete
+                    </small>
+                  )}
                 </>
               ) : (
                 <Progress backtest={b} />

@@ -5,11 +5,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import * as api from "../api";
 import { sentence } from "../format";
 import { pauseOf } from "../prices";
-import { pageOf, symbolPath } from "../route";
-import { cluster, may, session, symbols } from "../store";
-import { Empty, Gain, Icon, Loading, Menu, State, SymbolName } from "../ui";
+import { symbolPath } from "../route";
+import { may } from "../store";
+import { Empty, Gain, Icon, Menu, State, SymbolName } from "../ui";
 import { booksOf, type PlacedBook } from "./catalog";
 import { DownloadState } from "./data";
+import { Fetching } from "./gaps";
 import { useHistory } from "./history";
 import { warmupOf } from "./liveplan";
 import { useLoaded } from "./load";
@@ -124,7 +125,6 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
         above={
           <>
             {head}
-            <Elsewhere symbol={symbol} />
             {state === "failed" && download}
             {problem}
           </>
@@ -140,34 +140,14 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
   return (
     <section class="panel grow">
       {head}
-      <Elsewhere symbol={symbol} />
       {error ? (
         <Empty title={warmup && state === "running" ? "Downloading the candles" : "No comparison yet"}>
           <p class="soft">{warmup ? sentence(lacking) : `${sentence(error)} This is tried again every few seconds.`}</p>
           {download}
         </Empty>
       ) : (
-        <Loading />
+        <Fetching before={history.known} />
       )}
     </section>
-  );
-}
-
-/** Names the node that has the trades of a symbol, if that is not this one. */
-function Elsewhere({ symbol }: { symbol: string }) {
-  const owner = symbols.value?.find((s) => s.symbol === symbol)?.node;
-  if (!owner || owner === session.value?.node) return null;
-  const address = cluster.value?.nodes.find((n) => n.name === owner)?.http;
-  return (
-    <p class="strip problem">
-      <span>
-        {owner} trades {symbol} and stores its trades, so its page has the complete comparison.
-      </span>
-      {address && (
-        <a class="link end" href={pageOf(address)}>
-          Open it on {owner}
-        </a>
-      )}
-    </p>
   );
 }

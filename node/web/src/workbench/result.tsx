@@ -6,6 +6,7 @@ import type { BacktestChart, ChartTrade, Result } from "../api.gen";
 import { Compared } from "./compared";
 import { ProfitPanel } from "./curves";
 import { CaveatLine, CertaintyLine, Figures, Flaws } from "./figures";
+import { Gaps } from "./gaps";
 import { Lists, numberOf } from "./positions";
 import { type Focus, PriceChart } from "./pricechart";
 import { decimalsOf } from "./series";
@@ -42,6 +43,7 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
     <>
       <section class="panel grow market">
         {above}
+        <Gaps gaps={chart.gaps} />
         <div class={`outcome${dimmed}`} aria-busy={busy}>
           {r.flaws ? (
             <Flaws flaws={r.flaws} />

@@ -5,7 +5,7 @@ import type { BacktestRequest, Param, Strategy } from "../api.gen";
 import { type Draft, draftOf, faultOf, faultsOf } from "../draft";
 import { may, say, status } from "../store";
 import { nameOf } from "./catalog";
-import { useHistory } from "./history";
+import { available, useHistory } from "./history";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
 import { type Changes, readDraft, readSetup, type Setup, slippage, writeDraft, writeSetup } from "./saved";
@@ -158,7 +158,7 @@ function useMarket() {
   const [first] = useState(() => status.peek()?.symbols?.[0]?.symbol ?? "BTCUSDT");
   const setup = { ...chosen, symbol: chosen.symbol || first };
   const history = useHistory(setup.symbol);
-  const stored = history.known?.stored ?? [];
+  const stored = available(history.known);
   const data = setup.data || (stored.length > 0 && !stored.some((s) => s.kind === "candles") ? "trades" : "candles");
   const set = (part: Partial<Setup>) => {
     setChosen({ ...setup, ...part });
