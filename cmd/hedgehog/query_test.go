@@ -37,6 +37,18 @@ func busyStatus() api.Status {
 	return s
 }
 
+func profitReport() api.ProfitReport {
+	d := decimal.RequireFromString
+	total := api.PeriodProfit{QuoteAsset: "USDT", Profit: new(d("-10")), Realized: d("20"), Unrealized: new(d("-30")), FeesPaid: d("1.5"),
+		Fees: map[string]decimal.Decimal{"BNB": d("0.002")}, FeesValue: d("1.2"), Closed: 3, Won: 2, WinRate: new(d("0.666667"))}
+	grid := total
+	grid.Symbol, grid.Book, grid.PriceChange, grid.BuyAndHold = "BTCUSDT", "grid", new(d("-0.0425")), new(d("-42.5"))
+	idle := api.PeriodProfit{Symbol: "XRPUSDT", Book: "manual", QuoteAsset: "USDT", Profit: new(d("0")), Unrealized: new(d("0"))}
+	return api.ProfitReport{Money: strategy.Paper, Whole: api.ReportPeriod{
+		FromUS: commandtest.Noon, ToUS: commandtest.Noon + 12*exchange.Hour, Books: []api.PeriodProfit{grid, idle}, Totals: []api.PeriodProfit{total},
+	}}
+}
+
 func TestOutputOfQueries(t *testing.T) {
 	node := commandtest.NewNode(t)
 	buy := commandtest.NewOrder(7, exchange.Buy, exchange.Filled, "0.00141271", "1415", "1415")
@@ -65,6 +77,10 @@ func TestOutputOfQueries(t *testing.T) {
 	node.Answers["/api/v1/profit?symbol=LTCUSDT"] = []api.Profit{
 		paid("LTCTRY", "TRY", "0.01", "0"), paid("LTCUSDT", "USDT", "0.02", "12"), paid("XRPUSDT", "USDT", "0.03", "18"),
 	}
+	report := profitReport()
+	node.Answers["/api/v1/profit/report?from_us=1570795200000000&to_us=1570838400000000"] = report
+	report.Periods = []api.ReportPeriod{report.Whole}
+	node.Answers["/api/v1/profit/report?by=day&timezone=Pacific%2FAuckland"] = report
 	node.Answers["/api/v1/profit?symbol=BNBBTC"] = []api.Profit{}
 	node.Answers["/api/v1/candles?limit=20&minutes=15&symbol=XRPETH"] = []exchange.Candle{
 		{Symbol: "XRPETH", Minutes: 15, StartTime: commandtest.Noon, Open: decimal.RequireFromString("0.00144908"), High: decimal.RequireFromString("0.00147"), Low: decimal.RequireFromString("0.00144908"), Close: decimal.RequireFromString("0.0014677"), Volume: decimal.RequireFromString("309181"), Trades: 763},
@@ -116,6 +132,8 @@ func TestOutputOfQueries(t *testing.T) {
 		{golden: "fills_none", args: "fills XRPETH --limit 1"},
 		{golden: "profit", args: "profit"},
 		{golden: "profit_fees", args: "profit LTCUSDT"},
+		{golden: "profit_period", args: "profit --from 2019-10-11T12:00 --to 2019-10-12"},
+		{golden: "profit_days", args: "profit --by day --timezone Pacific/Auckland"},
 		{golden: "profit_none", args: "profit BNBBTC"},
 		{golden: "candles", args: "candles XRPETH --minutes 15"},
 		{golden: "candles_none", args: "candles XRPETH"},

@@ -43,6 +43,7 @@ type account struct {
 	engine  *sim.Engine
 	client  *sim.Client
 	now     exchange.Micros
+	budget  decimal.Decimal // of each book in reports
 	books   []*testBook
 	trades  map[string][]exchange.Trade
 	updates []*exchange.OrderUpdate
@@ -68,7 +69,7 @@ var initial = d("1000000")
 
 // newAccount trades on symbols with two quote assets. With an odd seed, the fees of the second half are paid in BNB.
 func newAccount(t *testing.T, seed uint64, money strategy.Money) *account {
-	a := &account{T: t, db: storagetest.New(t), now: start, trades: make(map[string][]exchange.Trade)}
+	a := &account{T: t, db: storagetest.New(t), now: start, budget: d("1000"), trades: make(map[string][]exchange.Trade)}
 	var symbols []exchange.Symbol
 	for _, name := range []string{"XRPUSDT", "XRPETH", "BNBUSDT", "BNBETH"} {
 		s, err := sim.SymbolFor(name)

@@ -19,6 +19,7 @@ type book struct {
 	running    bool
 	start      exchange.Micros // of the first purchase
 	startPrice decimal.Decimal
+	startCoins decimal.Decimal
 	deleted    int // number of closed positions that are no longer stored
 	spans      []*span
 }
@@ -37,12 +38,15 @@ type mark struct {
 }
 
 func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Position) *book {
-	b := &book{Profit: current, running: settings.Status == strategy.On, start: first.Since, startPrice: first.AveragePrice()}
+	b := &book{
+		Profit: current, running: settings.Status == strategy.On,
+		start: first.Since, startPrice: first.AveragePrice(), startCoins: first.Bought,
+	}
 	earliest := exchange.Micros(math.MaxInt64)
 	for i := range first.Orders {
 		o := &first.Orders[i]
 		if quantity, value := o.Booked(); o.Side == exchange.Buy && quantity.Sign() > 0 && o.UpdateTime < earliest {
-			b.startPrice, earliest = exchange.AveragePrice(value, quantity), o.UpdateTime
+			b.startPrice, b.startCoins, earliest = exchange.AveragePrice(value, quantity), quantity, o.UpdateTime
 		}
 	}
 	if settings.Basket { // its members take turns with one budget
@@ -111,8 +115,13 @@ func (b *book) row(s *span) api.PeriodProfit {
 	if from.price.Sign() > 0 && to.price.Sign() > 0 {
 		rise := to.price.Sub(from.price)
 		row.PriceChange = new(rise.DivRound(from.price, fractionPlaces))
-		if b.Budget.Sign() > 0 {
+		switch {
+		case b.Budget.Sign() > 0:
 			row.BuyAndHold = new(b.Budget.Mul(rise).DivRound(from.price, exchange.UnitPlaces))
+		case from.time <= b.start:
+			row.BuyAndHold = new(b.startCoins.Mul(rise))
+		default:
+			row.BuyAndHold = new(from.Held.Mul(rise))
 		}
 	}
 	return row

@@ -33,7 +33,7 @@ func (a *account) priceBefore(symbol string, at exchange.Micros) (price decimal.
 func (a *account) reportWith(source exchange.CandleSource, q api.ReportQuery) (api.ProfitReport, error) {
 	var current []api.Profit
 	for _, b := range a.books {
-		current = append(current, api.Profit{Symbol: b.symbol.Name, Book: b.state.Book, Budget: d("1000"), LastPrice: new(a.priceBefore(b.symbol.Name, a.now))})
+		current = append(current, api.Profit{Symbol: b.symbol.Name, Book: b.state.Book, Budget: a.budget, LastPrice: new(a.priceBefore(b.symbol.Name, a.now))})
 	}
 	return reports.Profit(a.Context(), a.db.Replicated, reports.NewPrices(source, a.db.Market), current, q, a.now)
 }
@@ -139,9 +139,25 @@ func TestProfitIsWhatTheFillsDidToTheBalances(t *testing.T) {
 				near("profit", *row.Profit, after.Sub(before), tolerance)
 				fees = fees.Sub(feesBefore)
 				near("fees", row.FeesPaid, fees, fees.Mul(d("0.1"))) // those in XRP count at the position's average price
+				if row.Closed > 0 {
+					near("win rate", row.WinRate.Mul(decimal.New(int64(row.Closed), 0)), decimal.New(int64(row.Won), 0), d("0.0001"))
+				}
 				near("BNB", row.Fees["BNB"], bnb, decimal.Zero)
 				near("buy-and-hold", *row.BuyAndHold, d("1000").Div(first).Mul(last).Sub(d("1000")), d("0.00000001"))
 			}
+		}
+	}
+}
+
+func TestBookWithoutBudgetIsComparedWithKeepingItsCoins(t *testing.T) {
+	a := newAccount(t, 0, strategy.RealMoney)
+	a.budget = decimal.Zero
+	first := a.books[0].fills[0]
+	rise := a.priceBefore("XRPETH", a.now).Sub(first.Price)
+	for from, coins := range map[exchange.Micros]decimal.Decimal{0: first.Quantity, start + step: first.Quantity.Sub(first.Commission)} {
+		got := a.report(api.ReportQuery{FromUS: from}).Whole.Books[0].BuyAndHold
+		if want := coins.Mul(rise); !got.Round(6).Equal(want.Round(6)) {
+			t.Errorf("from %d: buy-and-hold %s, want %s", from, got, want)
 		}
 	}
 }

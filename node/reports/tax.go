@@ -169,7 +169,7 @@ func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err e
 	return warnings, nil
 }
 
-// checkStored returns a warning if the books have executed orders whose fills are not stored, as after --no-store.
+// checkStored returns a warning if the books have executed orders whose fills are not stored, as after a restore.
 func (t *taxExport) checkStored(ctx context.Context) (warnings []string, err error) {
 	var symbols []string
 	var times []exchange.Micros
@@ -188,8 +188,8 @@ func (t *taxExport) checkStored(ctx context.Context) (warnings []string, err err
 	if len(times) == 0 {
 		return nil, nil
 	}
-	return []string{fmt.Sprintf("the file lacks fills of %s of %s between %s and %s UTC: they are stored only while 'hedgehog collect' is on; "+
-		"use the exchange's own export for them", human.Count(len(times), "order"), abridge(symbols),
+	return []string{fmt.Sprintf("the file lacks fills of %s of %s between %s and %s UTC: export again, and if they are still missing, "+
+		"take them from the exchange's own export", human.Count(len(times), "order"), abridge(symbols),
 		slices.Min(times).Time().Format(time.DateTime), slices.Max(times).Time().Format(time.DateTime))}, nil
 }
 

@@ -114,7 +114,7 @@ func TestPlayMoneyIsMarkedOrLeftOut(t *testing.T) {
 	}
 }
 
-func TestTaxExportNamesFillsThatWereNeverStored(t *testing.T) {
+func TestTaxExportNamesFillsThatAreNotStored(t *testing.T) {
 	a := newAccount(t, 0, strategy.RealMoney)
 	a.updates = a.updates[1:]
 	a.storeFills()

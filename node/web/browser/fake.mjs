@@ -247,7 +247,7 @@ export async function play(page, w) {
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
       "/history": { symbol, listed: true, stored: w.stored ?? [], download: w.download && { symbol, ...w.download } }, "/scripts/reference": [],
       "/trading/events": w.tradingEvents, "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
-      "/baskets/core/signals": w.signals,
+      "/baskets/core/signals": w.signals, "/profit/report": w.profitReport,
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);
   });

@@ -5,11 +5,12 @@
 import { run, selected } from "./lib.mjs";
 import { steps as cluster } from "./states/cluster.mjs";
 import { steps as overview } from "./states/overview.mjs";
+import { steps as reports } from "./states/reports.mjs";
 import { steps as shell } from "./states/shell.mjs";
 import { steps as start } from "./states/start.mjs";
 import { steps as symbol } from "./states/symbol.mjs";
 import { browser } from "./states/within.mjs";
 import { steps as workbench } from "./states/workbench.mjs";
 
-await run(selected({ shell, overview, symbol, start, workbench, cluster }), { independent: true });
+await run(selected({ shell, overview, symbol, start, workbench, cluster, reports }), { independent: true });
 await browser.close();

@@ -2,7 +2,7 @@
 
 import type {
   Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
-  Position, PositionFill, Profit, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
+  Position, PositionFill, Profit, ProfitReport, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
   SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest,
 } from "./api.gen";
 import { parseJSON } from "./json";
@@ -28,7 +28,7 @@ export interface Answer<T> {
 /** All addresses are relative to the page, which a proxy can serve in a sub-path. */
 export const base = "api/v1";
 
-export async function call<T>(method: string, path: string, body?: unknown, signal: AbortSignal | null = null): Promise<Answer<T>> {
+async function send(method: string, path: string, body: unknown, signal: AbortSignal | null): Promise<Response> {
   const request: RequestInit = { method, credentials: "same-origin", signal };
   if (body instanceof Blob) {
     request.body = body;
@@ -43,8 +43,13 @@ export async function call<T>(method: string, path: string, body?: unknown, sign
   } catch {
     throw new Refusal(0, "the node does not answer");
   }
+  if (!response.ok) throw new Refusal(response.status, reason(response, await response.text()));
+  return response;
+}
+
+export async function call<T>(method: string, path: string, body?: unknown, signal: AbortSignal | null = null): Promise<Answer<T>> {
+  const response = await send(method, path, body, signal);
   const text = await response.text();
-  if (!response.ok) throw new Refusal(response.status, reason(response, text));
   const missing = response.headers.get("Hedgehog-Missing")?.split(",").filter(Boolean) ?? [];
   try {
     const gaps = JSON.parse(response.headers.get("Hedgehog-Gaps") ?? "[]") as HistoryGap[];
@@ -143,6 +148,22 @@ export const tickers = () => call<Ticker[]>("GET", "/exchange/tickers").then(dat
 export const rates = (currency: string) => call<Rates>("GET", "/exchange/rates" + query({ currency })).then(data);
 export const profits = () => call<Profit[]>("GET", "/profit").then(data);
 export const profitsOf = (symbol: string) => call<Profit[]>("GET", "/profit" + query({ symbol })).then(data);
+
+/** A period in microseconds. 0 means no limit. */
+export type Period = { from_us: number; to_us: number };
+export const profitReport = (q: Period & { by?: string; timezone: string }, signal: AbortSignal) =>
+  call<ProfitReport>("GET", `/profit/report${query(q)}`, undefined, signal).then(data);
+
+/** Fetches a file with fills. Its warnings include the gaps. */
+export async function exportFills(period: Period, format: string, signal: AbortSignal) {
+  const response = await send("GET", `/export${query({ kind: "fills", ...period, format, allow_gaps: true })}`, undefined, signal);
+  const list = <T>(header: string): T[] => JSON.parse(response.headers.get(header) ?? "[]");
+  return {
+    name: response.headers.get("Content-Disposition")?.match(/filename="?([^";]+)/)?.[1] ?? "fills.csv",
+    content: await response.blob(),
+    warnings: [...list<HistoryGap>("Hedgehog-Gaps").map((gap) => gap.text), ...list<string>("Hedgehog-Warnings")],
+  };
+}
 
 export const assign = (r: AssignRequest, dryRun: boolean) =>
   call<Plan>("POST", "/cluster/assign", { ...r, dry_run: dryRun }).then(data);

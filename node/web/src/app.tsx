@@ -9,6 +9,7 @@ import { Top } from "./frame/top";
 import { lazy } from "./lazy";
 import { Login } from "./login";
 import { OverviewView } from "./overview";
+import { ReportsView } from "./reports/view";
 import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
 import { SymbolView } from "./symbol/view";
@@ -40,6 +41,9 @@ function viewOf(r: Route) {
 
     case "activity":
       return { layout: "activity", content: <ActivityView /> };
+
+    case "reports":
+      return { layout: "reports", content: <ReportsView /> };
 
     case "nowhere":
       return { layout: "", content: <Nowhere /> };

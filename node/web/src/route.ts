@@ -6,6 +6,7 @@ export type Route =
   | { view: "symbol"; symbol: string }
   | { view: "symbols" }
   | { view: "activity" }
+  | { view: "reports" }
   | { view: "strategies" }
   | { view: "strategy"; id: string }
   | { view: "backtests" }
@@ -31,6 +32,7 @@ export function parseRoute(hash: string): Route {
     case "cluster":
     case "symbols":
     case "activity":
+    case "reports":
     case "strategies":
     case "backtests":
       return { view: first };

@@ -1,0 +1,73 @@
+// The steps of the view Reports, with a fake node.
+
+import { readFileSync } from "node:fs";
+import { check, overflow } from "../lib.mjs";
+import { fits, within } from "./within.mjs";
+
+const [from_us, to_us] = [Date.UTC(2026, 2, 1) * 1000, Date.UTC(2026, 3, 1) * 1000];
+
+function change(w) {
+  const total = {
+    quote_asset: "USDT",
+    profit: "-7.5",
+    realized: "12.5",
+    unrealized: "-20",
+    fees_paid: "1.25",
+    fees: { BNB: "0.002" },
+    closed: 4,
+    won: 3,
+    win_rate: "0.75",
+    price_change: null,
+    buy_and_hold: null,
+  };
+  const whole = { from_us, to_us, books: [{ ...total, symbol: "XRPUSDT", book: "grid" }], totals: [total] };
+  w.profitReport = { money: "paper", whole, periods: [whole], warnings: ["some figures are missing"] };
+}
+
+/** Clicks a button, and returns the name and the content of the file that the browser saves. */
+async function download(page, name) {
+  const [file] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name, exact: true }).click(),
+  ]);
+  return `${file.suggestedFilename()}\n${readFileSync(await file.path(), "utf8")}`;
+}
+
+export const steps = [
+  fits("reports", "#/reports", "Some figures are missing.", { change }),
+  [
+    "the report and the fills of the chosen days are downloaded, after their warnings",
+    () =>
+      within(
+        change,
+        async (page) => {
+          const period = `from_us=${from_us}&to_us=${to_us}`;
+          await page.route("**/api/v1/export?*", (route) => {
+            const { search } = new URL(route.request().url());
+            const headers = {
+              "Content-Disposition": "attachment; filename=fills.csv",
+              "Hedgehog-Gaps": '[{"text":"node n3 does not answer"}]',
+              "Hedgehog-Warnings": '["the file has play money"]',
+            };
+            return route.fulfill({ body: search, headers });
+          });
+          await page.getByLabel("First day").fill("2026-03-01");
+          await Promise.all([
+            page.waitForResponse((r) => r.url().includes(period)),
+            page.getByLabel("Last day").fill("2026-03-31"),
+          ]);
+          const report = await download(page, "Report");
+          check(report.endsWith("Z,XRPUSDT,grid,USDT,-7.5,12.5,-20,1.25,4,3,0.75,,,0.002 BNB,paper\n"), report);
+
+          await page.getByRole("button", { name: "Fills for tax…" }).click();
+          await page.getByLabel("Format").selectOption("cointracking");
+          await page.getByText("Node n3 does not answer.").waitFor();
+          await page.getByText("The file has play money.").waitFor();
+          check((await overflow(page)) <= 0, "the dialog is too wide");
+          const fills = await download(page, "Download anyway");
+          check(fills === `fills.csv\n?kind=fills&${period}&format=cointracking&allow_gaps=true`, fills);
+        },
+        { at: "#/reports" },
+      ),
+  ],
+];

@@ -1,0 +1,63 @@
+// The periods that a report offers, its rows, and its CSV file.
+
+import type { PeriodProfit, ReportPeriod } from "../api.gen";
+
+export const presets = ["This week", "Last week", "This month", "Last month", "This year", "Last year", "All time"];
+
+/** Adds days to a date such as 2026-06-15. */
+export function addDays(date: string, days: number): string {
+  return new Date(Date.parse(date) + days * 86_400_000).toJSON()?.slice(0, 10) ?? "";
+}
+
+/** Returns the first and the last day of a preset. An empty one means no limit. */
+export function daysOf(preset: string, today: string): [string, string] {
+  const [which, unit] = preset.split(" ");
+  const startOf = (date: string) => {
+    if (unit === "week") return addDays(date, -((new Date(date).getUTCDay() + 6) % 7));
+    return unit === "month" ? `${date.slice(0, 7)}-01` : `${date.slice(0, 4)}-01-01`;
+  };
+  if (which === "All") return ["", ""];
+  const before = addDays(startOf(today), -1);
+  return which === "This" ? [startOf(today), ""] : [startOf(before), before];
+}
+
+export type Row = PeriodProfit & Pick<ReportPeriod, "from_us" | "to_us">;
+
+export function rowsOf(periods: ReportPeriod[]): Row[] {
+  return periods.flatMap(({ from_us, to_us, books }) => books.map((b) => ({ ...b, from_us, to_us })));
+}
+
+/** Formats the fees in other assets: 0.05 BNB. */
+export function otherFees(p: PeriodProfit): string {
+  return Object.entries(p.fees ?? {})
+    .map(([asset, paid]) => `${paid} ${asset}`)
+    .join(" + ");
+}
+
+const columns = [
+  "symbol",
+  "book",
+  "quote_asset",
+  "profit",
+  "realized",
+  "unrealized",
+  "fees_paid",
+  "closed",
+  "won",
+  "win_rate",
+  "price_change",
+  "buy_and_hold",
+] as const;
+
+/** Returns rows as CSV with exact values. money is the account's kind of money. */
+export function csvOf(rows: Row[], money: string): string {
+  const time = (us: number) => new Date(us / 1000).toJSON();
+  const lines = rows.map((r) => [time(r.from_us), time(r.to_us), ...columns.map((c) => r[c]), otherFees(r), money]);
+  return [["from", "to", ...columns, "other_fees", "money"], ...lines].map((l) => `${l.map(cell).join()}\n`).join("");
+}
+
+/** Escapes a value, so that a spreadsheet neither splits it nor takes it for a formula. */
+function cell(value: unknown): string {
+  const text = String(value ?? "").replace(/^(?!-[\d.]+$)[-=+@']/, "'$&");
+  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}

@@ -1,0 +1,169 @@
+// The view Reports: each strategy's profit in a period, compared with buy-and-hold, and downloads.
+
+import "./reports.css";
+import { useState } from "preact/hooks";
+import * as api from "../api";
+import type { PeriodProfit } from "../api.gen";
+import { date, day, fixed, money, sentence } from "../format";
+import {
+  Button,
+  Change,
+  type Column,
+  Figure,
+  Gain,
+  Input,
+  Loading,
+  Money,
+  Nothing,
+  Notice,
+  openDialog,
+  Select,
+  SymbolName,
+  Table,
+} from "../ui";
+import { parseWallTime, zone } from "../zone";
+import { FillsDialog, save } from "./download";
+import { useOutcome } from "./outcome";
+import { addDays, csvOf, daysOf, otherFees, presets, type Row, rowsOf } from "./rows";
+
+const midnight = (date: string) => (date ? Math.max(1, parseWallTime(`${date}T00:00`) * 1000) : 0);
+
+export function ReportsView() {
+  const today = day(Date.now() * 1000);
+  const [preset, setPreset] = useState("This month");
+  const [custom, setCustom] = useState<[string, string]>(["", ""]);
+  const [by, setBy] = useState("");
+  const [first, last] = preset ? daysOf(preset, today) : custom;
+  const setDays = (...days: [string, string]) => {
+    setPreset("");
+    setCustom(days);
+  };
+  const period = { from_us: midnight(first), to_us: midnight(addDays(last, 1)) };
+  const { answer: report, error } = useOutcome(
+    (signal) => api.profitReport({ ...period, timezone: zone, ...(by && { by }) }, signal),
+    `${first} ${last} ${by}`,
+  );
+  const rows = report ? rowsOf(by ? report.periods : [report.whole]) : [];
+  const saveReport = () =>
+    save(
+      `profit-${day(rows[0]!.from_us)}-${last || today}.csv`,
+      new Blob([csvOf(rows, report!.money)], { type: "text/csv" }),
+    );
+  const label = `From ${first || "the beginning"} through ${last || "today"} (${zone}).`;
+  return (
+    <section class="panel" aria-label="Reports">
+      <div class="head filters">
+        <h1>Reports</h1>
+        <Button class="end" icon="download" disabled={rows.length === 0} onClick={saveReport}>
+          Report
+        </Button>
+        <Button icon="download" onClick={() => openDialog(() => <FillsDialog period={period} label={label} />)}>
+          Fills for tax…
+        </Button>
+      </div>
+      <div class="report-period">
+        <Select label="Period" value={preset} set={setPreset}>
+          {presets.map((p) => (
+            <option key={p}>{p}</option>
+          ))}
+          <option value="" disabled>
+            Custom
+          </option>
+        </Select>
+        <Select label="Split by" value={by} set={setBy}>
+          <option value="">Nothing</option>
+          <option value="day">Day</option>
+          <option value="week">Week</option>
+          <option value="month">Month</option>
+        </Select>
+        <Input label="First day" type="date" value={first} set={(d) => setDays(d, last)} />
+        <Input label="Last day" type="date" value={last} set={(d) => setDays(first, d)} />
+      </div>
+      {(error ? [error] : report?.warnings)?.map((text) => (
+        <Notice key={text} tone={error ? "danger" : "warn"} alert>
+          {sentence(text)}
+        </Notice>
+      ))}
+      {!report && !error && <Loading />}
+      {report?.whole.totals.map((t) => (
+        <Total key={t.quote_asset} total={t} />
+      ))}
+      {report && (
+        <Table
+          caption="Profit by strategy"
+          columns={by ? columns : columns.slice(1)}
+          rows={rows}
+          id={(r) => `${r.from_us} ${r.symbol} ${r.book}`}
+          empty="Nothing was traded or held in this period."
+        />
+      )}
+      <p class="strip">
+        Profit is the realized profit plus the change of the unrealized profit, after fees. Fees in other assets, such
+        as BNB, are not deducted. Buy and hold invests the whole budget.
+      </p>
+    </section>
+  );
+}
+
+type GainField = "profit" | "realized" | "unrealized" | "buy_and_hold";
+
+function gainOf(p: PeriodProfit, field: GainField, unit = false) {
+  const amount = p[field];
+  return amount === null ? <Nothing /> : <Gain amount={amount} asset={p.quote_asset} unit={unit} />;
+}
+
+const winRate = (p: PeriodProfit) => (p.win_rate === null ? <Nothing /> : `${fixed(100 * Number(p.win_rate), 0)}%`);
+
+const fees = (p: PeriodProfit) => (
+  <>
+    <Money amount={p.fees_paid} asset={p.quote_asset} />
+    {p.fees && ` + ${otherFees(p)}`}
+  </>
+);
+
+function Total({ total }: { total: PeriodProfit }) {
+  return (
+    <dl class="figures">
+      <Figure name="Profit" class="lead">
+        {gainOf(total, "profit", true)}
+      </Figure>
+      <Figure name="Buy and hold">{gainOf(total, "buy_and_hold")}</Figure>
+      <Figure name="Win rate">{winRate(total)}</Figure>
+      <Figure name="Fees">
+        {fees(total)}
+        {total.fees_value && <span class="dim"> ({money(total.fees_value, total.quote_asset)})</span>}
+      </Figure>
+    </dl>
+  );
+}
+
+function gainColumn(head: string, field: GainField): Column<Row> {
+  return { head, end: true, sort: (r) => Number(r[field]), cell: (r) => gainOf(r, field) };
+}
+
+const columns: Column<Row>[] = [
+  { head: "From", sort: (r) => r.from_us, cell: (r) => date(r.from_us) },
+  {
+    head: "Strategy",
+    main: true,
+    sort: (r) => `${r.symbol} ${r.book}`,
+    cell: (r) => (
+      <>
+        <SymbolName symbol={r.symbol!} quote={r.quote_asset} link /> <span class="report-book">{r.book}</span>
+      </>
+    ),
+  },
+  gainColumn("Profit", "profit"),
+  gainColumn("Buy and hold", "buy_and_hold"),
+  {
+    head: "Price change",
+    end: true,
+    sort: (r) => Number(r.price_change),
+    cell: (r) => <Change fraction={r.price_change === null ? null : Number(r.price_change)} />,
+  },
+  gainColumn("Realized", "realized"),
+  gainColumn("Unrealized", "unrealized"),
+  { head: "Fees", end: true, sort: (r) => Number(r.fees_paid), cell: fees },
+  { head: "Closed", end: true, sort: (r) => r.closed, cell: (r) => r.closed },
+  { head: "Win rate", end: true, sort: (r) => Number(r.win_rate), cell: winRate },
+];
