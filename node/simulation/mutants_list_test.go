@@ -240,7 +240,13 @@ var mutants = mutanttest.Mutants{
 	if MUTANT {
 		sync = func(context.Context) error { return nil }
 	}
-	if err := sync(ctx); err != nil {`}},
+	if err := sync(ctx); err != nil {`},
+		{"node/copies/refetch.go", // which would repair the loss
+			`retry := readerRetry`,
+			`if MUTANT {
+		return nil
+	}
+	retry := readerRetry`}},
 	"first trades stored before the cluster knows": {{"node/parts/watermark.go",
 		`limited, cancel := context.WithTimeout(ctx, watermarkTimeout)`,
 		`if MUTANT {
