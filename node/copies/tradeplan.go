@@ -231,7 +231,9 @@ func (p *tradePlan) gaps(missing exchange.IDSet, failures map[string]string) (ga
 	for _, run := range missing {
 		ids := exchange.IDSet{run}
 		g := api.Gap{Kind: Trades, Symbol: p.Symbol, FirstID: run.First, LastID: run.End - 1, Uncertain: len(ids.Intersect(known)) == 0}
-		g.FromUS, g.ToUS = p.period(run)
+		if g.FromUS, g.ToUS = p.period(run); g.Uncertain && g.FromUS == 0 {
+			g.FirstID, g.LastID = 0, 0 // it is not known when collecting began
+		}
 		var reasons []string
 		for _, node := range slices.Sorted(maps.Keys(p.peers)) {
 			if len(ids.Intersect(p.held[node])) == 0 {
