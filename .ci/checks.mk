@@ -1,7 +1,7 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs matrix seeds mutants soak faults failover bench bench-age bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs matrix seeds mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -141,6 +141,12 @@ bench: ## measure; BENCH=regexp chooses
 # AGED=directory keeps the generated data directories (1.5 GB), and uses them again.
 bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB
 	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
+
+# In a network namespace of its own, the loopback device counts only the benchmark's packets.
+COST ?= Writes|Traffic|Signal
+bench-cost: bin/e2e.test bin/hedgehog-ba533b9 ## measure disk writes, idle traffic and signals beside release 0.5 (Linux); COST=regexp chooses
+	unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - \
+		bin/e2e.test -test.run '^$$' -test.bench '^BenchmarkCost($(COST))' -test.benchtime 1x -released $(abspath bin/hedgehog-ba533b9)
 
 PYTHON ?= bin/peers/bin/python
 bench-peers: build ## measure scripts beside vectorbt and release 0.4, RUNS (3) times each

@@ -6,12 +6,14 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
@@ -49,7 +51,9 @@ func collectTrades() api.Change { return api.Change{Streaming: ptr(true), Collec
 func TestTradesUpToTheWatermarkSurviveAPowerLoss(t *testing.T) {
 	dir := t.TempDir()
 	disk := storagetest.NewDisk(t, dir)
-	m := newActiveExchange(t, "XRPUSDT")
+	m, walk := newExchange(t), sim.DefaultWalk([]string{"XRPUSDT"})
+	walk.PerSecond = 150 // enough for a watermark each second
+	m.walkWith(t, walk)
 	n := startNode(t, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
 	n.mustChange(t, "XRPUSDT", collectTrades())
 	var watermark int64
@@ -72,6 +76,49 @@ func TestTradesUpToTheWatermarkSurviveAPowerLoss(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+func TestTradesAndWatermarksAreWrittenInBatches(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var reports atomic.Int64
+		_, env := withBlockingConsensus(t, func(c replicated.Command) bool {
+			if c.Watermarks != nil {
+				reports.Add(1)
+			}
+			return false
+		})
+		m, dir := newExchange(t), t.TempDir()
+		n := startNodeIn(t, env, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
+		n.mustChange(t, "XRPUSDT", collectTrades())
+		waitForStream(t, n)
+		var id int64
+		trade := func(count int, pause time.Duration) storedTrades {
+			for range count {
+				id++
+				m.trade(t, id, "0.5")
+			}
+			time.Sleep(pause)
+			return readStoredTrades(t, dir)
+		}
+		writes := make(map[int64]bool)
+		for range 30 {
+			s := trade(1, time.Second)
+			if writes[s.last] = true; s.last < id-6 || s.watermark < id-21 || s.watermark > s.last {
+				t.Fatalf("stored %+v of %d trades, at one a second", s, id)
+			}
+		}
+		if len(writes) > 10 || reports.Load() > 3 {
+			t.Errorf("%d writes and %d watermarks for 30 trades, want at most 10 and 3", len(writes), reports.Load())
+		}
+		if s := trade(200, 2*time.Second); s.watermark <= id-100 || s.watermark > s.last {
+			t.Errorf("stored %+v after a burst up to trade %d", s, id)
+		}
+		trade(3, 100*time.Millisecond)
+		n.mustChange(t, "XRPUSDT", api.Change{CollectTrades: ptr(false)})
+		if s := trade(0, 500*time.Millisecond); s.trades != id {
+			t.Errorf("stored %+v after the collector has stopped, want %d trades", s, id)
+		}
+	})
 }
 
 // blockingConsensus blocks the proposal of some commands until release is closed.

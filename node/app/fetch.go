@@ -35,6 +35,7 @@ func (h *History) Fetch(ctx context.Context, r api.FetchRequest, copied func(row
 		}
 		gaps = append(gaps, more...)
 	}
+	_ = h.db.Flush(ctx, "") // collectors report the error
 	return api.ReportedGaps(gaps, maxGaps), nil
 }
 

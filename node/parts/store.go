@@ -24,6 +24,20 @@ func (s store) Write(ctx context.Context, b collector.Batch) error {
 	return err
 }
 
+// bufferedStore is the store of a symbol's collector. Runner.ReportWatermarks flushes its trades.
+type bufferedStore struct {
+	store
+	symbol string
+}
+
+// Write implements collector.Store.
+func (s bufferedStore) Write(ctx context.Context, b collector.Batch) error {
+	if len(b.Others) > 0 {
+		return s.store.Write(ctx, b)
+	}
+	return s.db.Market.WriteBuffered(ctx, s.symbol, market.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
+}
+
 // LastCandle implements aggregator.Store.
 func (s store) LastCandle(ctx context.Context, symbol string, minutes int) (exchange.Candle, bool, error) {
 	return s.db.Market.LastCandle(ctx, symbol, minutes)

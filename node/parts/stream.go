@@ -79,9 +79,16 @@ func (r *Runner) collectPart(symbol string, topics []bus.Topic) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partCollect + " " + symbol}, topics...)
 	config := r.collectorConfig()
 	config.BeforeFirstTrade = func(ctx context.Context, first int64) error { return r.beginCollecting(ctx, symbol, first) }
-	c := collector.New(config, sub, r.config.Store(store{r.db}), r.log)
+	c := collector.New(config, sub, r.config.Store(bufferedStore{store{r.db}, symbol}), r.log)
 	r.view(symbol).collector.Store(c)
-	return &part{name: partCollect, run: c.Run, release: sub.Close}
+	return &part{name: partCollect, run: c.Run, release: func() {
+		sub.Close()
+		ctx, cancel := context.WithTimeout(context.Background(), config.Grace)
+		defer cancel()
+		if err := r.db.Market.Flush(ctx, symbol); err != nil {
+			r.log.Error("latest trades not stored", "symbol", symbol, "error", err)
+		}
+	}}
 }
 
 func (r *Runner) collectorConfig() collector.Config {

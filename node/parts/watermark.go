@@ -14,9 +14,15 @@ import (
 )
 
 const (
-	// watermarkEvery is the time between two reports of how far trades are stored. A new
+	// watermarkEvery is the shortest time between two reports of how far trades are stored. A new
 	// owner fetches again what was stored after the last one.
 	watermarkEvery = time.Second
+	// Every node writes about 20 KB for a report. So it waits for maxWatermarkAge, unless a symbol has
+	// maxWatermarkLag new trades, which any exchange returns in one request.
+	maxWatermarkAge = 20 * time.Second
+	maxWatermarkLag = 100
+	// flushEvery is the longest time that collected trades wait in memory.
+	flushEvery = 5 * time.Second
 	// watermarkTimeout is how long the first trades of a symbol wait in memory for the
 	// cluster to know its watermark. It is longer than an election. Without a majority the
 	// trades are stored after it nevertheless.
@@ -26,12 +32,13 @@ const (
 	watermarkPause = 47 * time.Millisecond
 )
 
-// ReportWatermarks commits the highest stored trade id of each symbol of the node, once a second
+// ReportWatermarks regularly writes buffered trades, and commits the highest stored trade id of each symbol of the node,
 // until ctx ends.
 func (r *Runner) ReportWatermarks(ctx context.Context) error {
 	ticker := time.NewTicker(watermarkEvery)
 	defer ticker.Stop()
 	reported := make(map[string]int64)
+	var sinceFlush, sinceReport time.Duration
 	for {
 		select {
 		case <-ticker.C:
@@ -39,7 +46,13 @@ func (r *Runner) ReportWatermarks(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 		change := r.watermarks(reported)
-		if len(change.Watermarks) == 0 {
+		sinceFlush, sinceReport = sinceFlush+watermarkEvery, sinceReport+watermarkEvery
+		due := len(change.Watermarks) > 0 && (sinceReport >= maxWatermarkAge || r.urgent(change, reported))
+		if due || sinceFlush >= flushEvery {
+			r.flush(ctx, change)
+			sinceFlush = 0
+		}
+		if !due || len(change.Watermarks) == 0 {
 			continue
 		}
 		if _, err := r.report(ctx, change); err != nil {
@@ -47,7 +60,29 @@ func (r *Runner) ReportWatermarks(ctx context.Context) error {
 			continue
 		}
 		maps.Copy(reported, change.Watermarks)
+		sinceReport = 0
 	}
+}
+
+// urgent reports whether a symbol's watermark must not wait for maxWatermarkAge. A new owner has to
+// fetch the trades after it within the backfill limit.
+func (r *Runner) urgent(change *replicated.WatermarksChange, reported map[string]int64) bool {
+	for symbol, id := range change.Watermarks {
+		last, known := reported[symbol]
+		if !known || id < last || id-last >= min(maxWatermarkLag, r.config.MaxBackfill/10) {
+			return true
+		}
+	}
+	return false
+}
+
+// flush writes all buffered trades, and removes the symbols for which that fails from change. Their collectors
+// get the error with the next trade, and report it.
+func (r *Runner) flush(ctx context.Context, change *replicated.WatermarksChange) {
+	if r.db.Market.Flush(ctx, "") == nil {
+		return
+	}
+	maps.DeleteFunc(change.Watermarks, func(symbol string, _ int64) bool { return r.db.Market.Buffered(symbol) })
 }
 
 // watermarks returns the watermarks that differ from the reported ones. They can be lower,

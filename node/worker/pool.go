@@ -23,6 +23,9 @@ const (
 
 // Pool starts the workers of a node, and limits all processes that requests start. Its methods are safe for concurrent use.
 type Pool struct {
+	// BeforeStart is called before a worker starts, to write what it must find in the database. It may be nil.
+	BeforeStart func(context.Context)
+
 	database  string
 	slots     map[string]chan struct{} // by job, with a value for each worker
 	scripts   chan struct{}            // with a value for each ReserveScript
@@ -98,6 +101,9 @@ func (p *Pool) start(ctx context.Context, name, subject string, in []byte) (*pro
 	if spare < minMemory {
 		release()
 		return nil, &BusyError{name, fmt.Sprintf("it has %d MB of memory to spare, and needs %d MB", spare>>20, minMemory>>20)}
+	}
+	if p.BeforeStart != nil {
+		p.BeforeStart(ctx)
 	}
 	r := request{Job: name, Database: p.database, Memory: min(job.Memory, spare), In: in}
 	started, err := startProcess(ctx, r, subject, job.Time, release)

@@ -97,14 +97,19 @@ func (db *DB) writeWaiting(ctx context.Context) {
 	if len(batches) == 0 {
 		return // another call has stored them
 	}
-	if db.writeBatches(ctx, batches) != nil && len(batches) > 1 {
-		for _, b := range batches { // an invalid one must not hold up the others
-			_ = db.writeBatches(ctx, []*groupedBatch{b})
-		}
-	}
+	db.writeIndependent(ctx, batches)
 	if len(batches) > 1 {
 		end := time.Now()
 		db.group.next = end.Add(min(4*end.Sub(start), maxGroupPause))
+	}
+}
+
+// writeIndependent is writeBatches, but a batch that fails does not hold up the others.
+func (db *DB) writeIndependent(ctx context.Context, batches []*groupedBatch) {
+	if db.writeBatches(ctx, batches) != nil && len(batches) > 1 {
+		for _, b := range batches {
+			_ = db.writeBatches(ctx, []*groupedBatch{b})
+		}
 	}
 }
 

@@ -27,6 +27,7 @@ type Inventory struct {
 
 // Inventory describes the stored trades of symbol. Spans are split at the given times, unless the block there is damaged.
 func (db *DB) Inventory(ctx context.Context, symbol string, splits ...exchange.Micros) (inv Inventory, err error) {
+	db.flushToRead(ctx, symbol)
 	s := tradeSeries(symbol)
 	err = db.file.View(ctx, func(q sqlite.Querier) error {
 		spans, err := db.tradeSpans(ctx, q, s)
@@ -59,8 +60,19 @@ func (db *DB) Inventory(ctx context.Context, symbol string, splits ...exchange.M
 	return inv, nil
 }
 
-// MissingTrades returns those of the ids that are not stored. It reads a row for each block with some of them.
+// MissingTrades returns those of the ids that are not stored. It reads a row for each block with some of them. It flushes
+// only if some are not in the file, because each report of watermarks calls it for all symbols.
 func (db *DB) MissingTrades(ctx context.Context, symbol string, ids exchange.IDRun) (exchange.IDSet, error) {
+	if missing, err := db.missingInFile(ctx, symbol, ids); err != nil || len(missing) == 0 {
+		return missing, err
+	}
+	if err := db.Flush(ctx, symbol); err != nil {
+		return nil, err
+	}
+	return db.missingInFile(ctx, symbol, ids)
+}
+
+func (db *DB) missingInFile(ctx context.Context, symbol string, ids exchange.IDRun) (exchange.IDSet, error) {
 	spans, err := tradeSeries(symbol).appendSpans(ctx, db.file, nil, ids)
 	if err != nil {
 		return nil, fmt.Errorf("find missing trades of %s: %w", symbol, err)

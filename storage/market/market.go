@@ -9,6 +9,7 @@ import (
 	"errors"
 	"sync"
 
+	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 )
 
@@ -18,8 +19,9 @@ var ErrContradiction = errors.New("differs from stored data")
 
 // DB is the market data in a database file.
 type DB struct {
-	file  *sqlite.File
-	group writeGroup
+	file   *sqlite.File
+	group  writeGroup
+	buffer tradeBuffer
 
 	digests digestCache
 	spans   sync.Map // the last result of tradeSpans, by series
@@ -27,5 +29,8 @@ type DB struct {
 
 // New returns the market data in file.
 func New(file *sqlite.File) *DB {
-	return &DB{file: file, group: writeGroup{lead: make(chan struct{}, 1)}}
+	return &DB{
+		file: file, group: writeGroup{lead: make(chan struct{}, 1)},
+		buffer: tradeBuffer{trades: make(map[string][]*exchange.TradeEvent), writable: make(map[string]bool)},
+	}
 }

@@ -36,6 +36,7 @@ type Pruned struct {
 // collecting continues from there. It uses many transactions and deletes the oldest rows
 // first, so it can be interrupted. The file does not shrink; SQLite reuses the free space.
 func (db *DB) Prune(ctx context.Context, symbol string, o PruneOptions) ([]Pruned, error) {
+	db.flushToRead(ctx, symbol)
 	var all []Pruned
 	for _, s := range allSeries(symbol) {
 		if s.kind == KindCandles && !o.Candles {

@@ -42,6 +42,7 @@ type Hole struct {
 // of each length, without those that have no rows. It decodes only blocks in which candles
 // are missing.
 func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
+	db.flushToRead(ctx, symbol)
 	var all []Range
 	for _, s := range allSeries(symbol) {
 		r, err := db.readRange(ctx, s)
@@ -57,6 +58,7 @@ func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 
 // Extents is like Ranges, but does not look for the holes, and so reads only the ends of the history.
 func (db *DB) Extents(ctx context.Context, symbol string) (all []Range, err error) {
+	db.flushToRead(ctx, symbol)
 	err = db.file.View(ctx, func(q sqlite.Querier) error {
 		for _, s := range allSeries(symbol) {
 			r := Range{Symbol: s.symbol, Kind: s.kind, Minutes: s.minutes}
@@ -88,6 +90,7 @@ func (db *DB) Extents(ctx context.Context, symbol string) (all []Range, err erro
 // TradePeriod returns the times of the first and the last stored trade of symbol. If there are
 // no trades, it returns those of the aggregate trades, or 0 and 0 if there are none either.
 func (db *DB) TradePeriod(ctx context.Context, symbol string) (first, last exchange.Micros, err error) {
+	db.flushToRead(ctx, symbol)
 	for _, s := range []series{tradeSeries(symbol), aggTradeSeries(symbol)} {
 		all, ok, err := s.extent(ctx, db.file)
 		if err != nil {

@@ -14,6 +14,9 @@ import (
 // Like Prune it uses many transactions and deletes the oldest trades first. It returns the
 // number of deleted trades.
 func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, err error) {
+	if err := db.Flush(ctx, symbol); err != nil { // or old trades would be written afterwards
+		return 0, err
+	}
 	s := tradeSeries(symbol)
 	if err = db.deleteOpenOrders(ctx, symbol); err == nil {
 		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
@@ -37,6 +40,9 @@ func (db *DB) DeleteTrades(ctx context.Context, symbol string) (trades int64, er
 func (db *DB) SetIDRestarts(ctx context.Context, symbol string, restarts int64) error {
 	s := tradeSeries(symbol)
 	if stored, err := s.idRestarts(ctx, db.file); err != nil || stored >= restarts {
+		return err
+	}
+	if err := db.Flush(ctx, symbol); err != nil {
 		return err
 	}
 	defer db.spans.Delete(s)

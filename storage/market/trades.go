@@ -34,6 +34,7 @@ func (db *DB) PutAggTrades(ctx context.Context, symbol string, agg []exchange.Ag
 }
 
 func (db *DB) importTrades(ctx context.Context, s series, t tradeList) (written int64, err error) {
+	db.flushToRead(ctx, s.symbol)
 	for i := 1; i < len(t.trades) && err == nil; i++ {
 		if t.trades[i].ID <= t.trades[i-1].ID {
 			err = fmt.Errorf("id %d after %d: ids must be ascending", t.trades[i].ID, t.trades[i-1].ID)
@@ -133,13 +134,14 @@ func joinable(count int) int64 { return int64(min(max(2*count, minBlock), MaxTra
 // database.
 func (s series) validate(t tradeList) error {
 	for i := range t.trades {
-		trade := &t.trades[i]
-		if trade.Price <= 0 || trade.Quantity <= 0 || trade.Time <= 0 || t.parts != nil && (t.parts[i].first < 0 || t.parts[i].last < t.parts[i].first) {
+		if !validTrade(t.trades[i]) || t.parts != nil && (t.parts[i].first < 0 || t.parts[i].last < t.parts[i].first) {
 			return fmt.Errorf("%w: %s", sqlite.ErrInvalid, s.describe(t, i))
 		}
 	}
 	return nil
 }
+
+func validTrade(t exchange.Trade) bool { return t.Price > 0 && t.Quantity > 0 && t.Time > 0 }
 
 // insert stores trades with consecutive ids, none of which is stored, and joins them with the
 // block before, if there is one.
@@ -242,6 +244,7 @@ func (s series) describe(t tradeList, i int) string {
 // LastTradeID returns the highest stored trade id of symbol; ok is false if no trades are
 // stored.
 func (db *DB) LastTradeID(ctx context.Context, symbol string) (id int64, ok bool, err error) {
+	db.flushToRead(ctx, symbol)
 	var last sql.NullInt64
 	err = db.file.Row(ctx, "SELECT max(last_id) FROM trades WHERE symbol = ? AND kind = ?", symbol, KindTrades).Scan(&last)
 	if err != nil {
@@ -253,6 +256,7 @@ func (db *DB) LastTradeID(ctx context.Context, symbol string) (id int64, ok bool
 // LastTradeBefore returns the id of the last stored trade of symbol before the given time;
 // ok is false if there is none.
 func (db *DB) LastTradeBefore(ctx context.Context, symbol string, at exchange.Micros) (id int64, ok bool, err error) {
+	db.flushToRead(ctx, symbol)
 	s := tradeSeries(symbol)
 	all, ok, err := s.extent(ctx, db.file)
 	if err == nil && ok {
@@ -278,6 +282,7 @@ type TradeStats struct {
 
 // TradeStats counts the stored trades of symbol.
 func (db *DB) TradeStats(ctx context.Context, symbol string) (TradeStats, error) {
+	db.flushToRead(ctx, symbol)
 	var s TradeStats
 	err := db.file.Row(ctx, `SELECT coalesce(sum(last_id - first_id + 1), 0), coalesce(min(first_id), 0), coalesce(max(last_id), 0)
 		FROM trades WHERE symbol = ? AND kind = ?`, symbol, KindTrades).Scan(&s.Count, &s.FirstID, &s.LastID)
@@ -356,6 +361,7 @@ func (db *DB) readTrades(ctx context.Context, s series, r TradeRange, batch func
 // stops and returns it unchanged. It holds no connection while visit runs. Blocks can be
 // joined meanwhile, so it continues by id.
 func (db *DB) eachBlock(ctx context.Context, s series, r TradeRange, visit func(b block, from, end int64) error) error {
+	db.flushToRead(ctx, s.symbol)
 	next, end, err := db.keyRange(ctx, s, r)
 	for err == nil && next < end {
 		var b block
@@ -401,6 +407,7 @@ func (db *DB) AggTradeIDs(ctx context.Context, symbol string, r TradeRange) (fir
 }
 
 func (db *DB) tradeIDs(ctx context.Context, s series, r TradeRange) (first, last int64, err error) {
+	db.flushToRead(ctx, s.symbol)
 	all, ok, err := s.extent(ctx, db.file)
 	if err == nil {
 		first, last, err = db.keyRange(ctx, s, r)

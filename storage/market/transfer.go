@@ -47,6 +47,7 @@ func (b block) transfer() TradeBlock {
 // TradeBlocks returns the first of the collected trades with the given ids, about half a megabyte at most. It leaves out
 // imported trades and damaged blocks, and decodes only blocks that it has to cut.
 func (db *DB) TradeBlocks(ctx context.Context, symbol string, ids exchange.IDRun) (blocks []TradeBlock, err error) {
+	db.flushToRead(ctx, symbol)
 	s, size := tradeSeries(symbol), 0
 	err = db.file.View(ctx, func(q sqlite.Querier) error {
 		parts, err := s.notKept(ctx, q, keys{ids.First, ids.End})

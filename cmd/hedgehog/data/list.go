@@ -70,7 +70,7 @@ func listDirectory(c *cli.Context, symbol string) (err error) {
 	case c.Bool("copies"):
 		return listCopies(c, cluster.Node, symbol, "")
 	}
-	ranges, err := ranges(c, db, symbol)
+	ranges, err := ranges(c, db, cluster.Node, symbol)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func listCopies(c *cli.Context, node *api.Client, symbol, title string) error {
 }
 
 // ranges returns the stored history of the symbol, or of all symbols if it is empty.
-func ranges(c *cli.Context, db *storage.DB, symbol string) ([]market.Range, error) {
+func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]market.Range, error) {
 	symbols := []string{symbol}
 	if symbol == "" {
 		var err error
@@ -126,6 +126,11 @@ func ranges(c *cli.Context, db *storage.DB, symbol string) ([]market.Range, erro
 	all := []market.Range{}
 	for i, symbol := range symbols {
 		done.Set(float64(i) / float64(len(symbols)))
+		if node != nil { // the query makes a running node write its buffered trades
+			if _, err := node.History(c.Context, symbol); err != nil {
+				node = nil // the file is at most five seconds behind
+			}
+		}
 		ranges, err := db.Market.Ranges(c.Context, symbol)
 		if err != nil {
 			return nil, err

@@ -27,9 +27,14 @@ func startSignals(t testing.TB) *cluster {
 	t.Helper()
 	c := openMarket(t, simulatedSymbols[:3])
 	c.startCluster("n1", "n2", "n3")
+	c.startModel()
+	return c
+}
+
+func (c *cluster) startModel() {
+	c.t.Helper()
 	c.command("basket", "start", "model", "--budget", "1000", "--symbols", "BTC,ETH,BNB")
 	c.awaitTraders(c.symbols, time.Time{})
-	return c
 }
 
 // halfIn returns a signal that holds half of the value in a symbol, and nothing else.
@@ -142,22 +147,27 @@ func TestSignalIsExecutedOnceWhenTheLeaderIsKilled(t *testing.T) {
 	}
 }
 
+// timeSignal sends the signal with index n, and returns the time until the exchange has its order.
+func (c *cluster) timeSignal(n int) time.Duration {
+	s := api.Signal{RequestID: fmt.Sprint(n), Symbol: c.symbols[n/6%3], Position: []string{"long", "flat"}[n%2]}
+	sent := time.Now()
+	c.send(c.running()[n%3], s, n+1)
+	time.Sleep(100 * time.Millisecond) // asking for the fate would take the processor from the nodes
+	c.awaitFate(n + 1)
+	orders := c.accepted()
+	if len(orders) != n+1 {
+		c.t.Fatalf("%d orders for %d signals", len(orders), n+1)
+	}
+	return orders[n].Time.Time().Sub(sent)
+}
+
 // BenchmarkSignal measures the time from the request of a signal to its order at the exchange. The signals go to each of
 // three nodes in turn, and buy and sell each of three symbols.
 func BenchmarkSignal(b *testing.B) {
 	c := startSignals(b)
 	var delays []time.Duration
 	for n := 0; b.Loop(); n++ {
-		s := api.Signal{RequestID: fmt.Sprint(n), Symbol: c.symbols[n/6%3], Position: []string{"long", "flat"}[n%2]}
-		sent := time.Now()
-		c.send(c.running()[n%3], s, n+1)
-		time.Sleep(100 * time.Millisecond) // asking for the fate would take the processor from the nodes
-		c.awaitFate(n + 1)
-		orders := c.accepted()
-		if len(orders) != n+1 {
-			b.Fatalf("%d orders for %d signals", len(orders), n+1)
-		}
-		delays = append(delays, orders[n].Time.Time().Sub(sent))
+		delays = append(delays, c.timeSignal(n))
 	}
 	slices.Sort(delays)
 	median := delays[len(delays)/2]

@@ -1,0 +1,150 @@
+package e2e_test
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/node/api"
+)
+
+const (
+	// costWarmUp is the time for the work that follows a start. costPeriod includes the close of a candle.
+	costWarmUp = 10 * time.Second
+	costPeriod = time.Minute
+	// costSignals is the number of signals that each cluster gets.
+	costSignals = 120
+)
+
+// comparedPrograms returns the environments of this program and of the release.
+func comparedPrograms(b *testing.B) [2]environment {
+	if *releasedProgram == "" {
+		b.Skip("make bench-cost runs it, with the program of a release")
+	}
+	return [2]environment{{}, runs(*releasedProgram)}
+}
+
+// startCompared starts three nodes with the default profile.
+func (c *cluster) startCompared(at environment) {
+	c.profile = "lan"
+	c.placeNode = func(m *member) { m.bind, m.at = commandtest.NodeAddress(c.t), at }
+	c.startCluster("n1", "n2", "n3")
+}
+
+// reportRatio reports a figure of this program and of the release, and fails if their ratio is above the limit.
+func reportRatio(b *testing.B, unit string, figures [2]float64, limit float64) {
+	ratio := figures[0] / figures[1]
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(figures[0], unit)
+	b.ReportMetric(figures[1], "released-"+unit)
+	b.ReportMetric(ratio, "ratio")
+	if ratio > limit {
+		b.Errorf("%.2f %s, and %.2f in the release: the ratio is %.3f, want at most %.3f", figures[0], unit, figures[1], ratio, limit)
+	}
+}
+
+// procCounter returns the number after a label in a file of /proc.
+func procCounter(b *testing.B, path, label string) (n float64) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		b.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(text), label)
+	if _, err := fmt.Sscan(rest, &n); err != nil {
+		b.Fatalf("%s in %s: %v", label, path, err)
+	}
+	return n
+}
+
+// measureAndStop returns the growth of a byte counter in GB a day, and stops the cluster.
+func (c *cluster) measureAndStop(counter func() float64) float64 {
+	time.Sleep(costWarmUp)
+	began, before := time.Now(), counter()
+	time.Sleep(costPeriod)
+	daily := (counter() - before) / 1e9 * 24 / time.Since(began).Hours()
+	c.awaitMembers(3)
+	for _, m := range c.running() {
+		c.kill(m.name)
+	}
+	return daily
+}
+
+// BenchmarkCostWrites measures what a node writes to its disk, on average. The cluster trades, collects and aggregates ten
+// symbols with a trade a second each. Its orders are too far from the price to fill.
+func BenchmarkCostWrites(b *testing.B) {
+	var symbols []string
+	for i := range 10 {
+		symbols = append(symbols, fmt.Sprintf("S%dUSDT", i))
+	}
+	var daily [2]float64
+	for i, at := range comparedPrograms(b) {
+		c := openMarket(b, symbols, "--rate", "1", "--prices", "realistic")
+		c.startCompared(at)
+		c.command(append(strings.Fields("trade start --budget 100 --set chunks=2 --set buy_down_interval=0.05"), symbols...)...)
+		c.awaitTrading(symbols...)
+		daily[i] = c.measureAndStop(func() (mean float64) {
+			for _, m := range c.running() {
+				mean += procCounter(b, fmt.Sprintf("/proc/%d/io", m.command.Process.Pid), "\nwrite_bytes:") / 3
+			}
+			return mean
+		})
+		if daily[i] == 0 {
+			b.Fatal("no writes were counted: set TMPDIR to a directory on a disk")
+		}
+	}
+	reportRatio(b, "GB/day", daily, 1.0/5)
+}
+
+// BenchmarkCostTraffic measures all packets of three nodes without symbols, with their headers. That includes the health probes
+// of the exchange.
+func BenchmarkCostTraffic(b *testing.B) {
+	programs := comparedPrograms(b)
+	devices, err := net.Interfaces()
+	if err != nil || slices.ContainsFunc(devices, func(d net.Interface) bool { return d.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
+		b.Skip("make bench-cost runs it, in a network namespace without other traffic")
+	}
+	var daily [2]float64
+	for i, at := range programs {
+		c := openMarket(b, simulatedSymbols)
+		c.startCompared(at)
+		daily[i] = c.measureAndStop(func() float64 { return procCounter(b, "/proc/net/dev", " lo:") })
+	}
+	reportRatio(b, "GB/day", daily, 1.0/3)
+}
+
+// BenchmarkCostSignal is BenchmarkSignal for symbols that a follower owns, which learns of a signal later than the leader.
+// The two clusters get their signals in turn.
+func BenchmarkCostSignal(b *testing.B) {
+	var clusters [2]*cluster
+	var owners [2]string
+	for i, at := range comparedPrograms(b) {
+		c := openMarket(b, simulatedSymbols[:3])
+		c.startCompared(at)
+		clusters[i], owners[i] = c, c.others(c.leader())[0]
+		if _, err := c.any().client.Pin(b.Context(), api.PinRequest{Symbols: c.symbols, Node: owners[i]}); err != nil {
+			b.Fatal(err)
+		}
+		c.startModel()
+	}
+	time.Sleep(costWarmUp)
+	var delays [2][]time.Duration
+	for n := range costSignals {
+		for i, c := range clusters {
+			delays[i] = append(delays[i], c.timeSignal(n))
+		}
+	}
+	var medians [2]float64
+	for i, c := range clusters {
+		if c.leader() == owners[i] || len(symbolsOf(c.owners(), owners[i])) != len(c.symbols) {
+			b.Fatalf("%s has become the leader or lost symbols: repeat this on a quiet machine", owners[i])
+		}
+		slices.Sort(delays[i])
+		medians[i] = delays[i][costSignals/2].Seconds() * 1000
+	}
+	reportRatio(b, "median-ms", medians, 1.1) // Raft's timers are random, so equal programs differ by a few percent
+}
