@@ -71,12 +71,12 @@ func (p *Port) handle(ctx context.Context, raw net.Conn, config *tls.Config) {
 	if err == nil {
 		return
 	}
-	_ = raw.Close()
 	if ctx.Err() == nil {
 		p.rejectionLog.Do(func() {
 			p.log.Warn("peer connection rejected", "remote", raw.RemoteAddr().String(), "error", explain(err))
 		})
 	}
+	_ = raw.Close() // last, so that the log has the reason when the client fails
 }
 
 func (p *Port) handshake(ctx context.Context, raw net.Conn, config *tls.Config) (c *conn, protocol string, err error) {
