@@ -20,6 +20,9 @@ const (
 	WarningsHeader = "Hedgehog-Warnings" // a list of sentences about an export
 )
 
+// MaxHeaderGaps is the maximum number of gaps in GapsHeader. Proxies allow about 4 KB for all headers.
+const MaxHeaderGaps = 4
+
 // FetchRequest asks a node to copy the history that it lacks from other nodes and the exchange: POST /history/fetch.
 type FetchRequest struct {
 	Kind    string          `json:"kind" enum:"trades,candles,orders"` // orders include their fills
@@ -118,7 +121,7 @@ func spanning(gaps []Gap) Gap {
 func GapTexts(gaps []Gap) (texts []string) {
 	for i, g := range gaps {
 		if i == 10 {
-			return append(texts, fmt.Sprintf("further gaps: %d", len(gaps)-i))
+			return append(texts, fmt.Sprintf("further gaps: %d; choose one symbol or a shorter period to see them", len(gaps)-i))
 		}
 		texts = append(texts, g.String())
 	}

@@ -24,7 +24,7 @@ func (srv *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 	err := srv.app.Market.Export(r.Context(), q, func(f app.ExportFile) io.Writer {
 		w.Header().Set("Content-Type", f.ContentType)
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": f.Name}))
-		setListHeader(w, api.GapsHeader, api.ReportedGaps(f.Gaps, headerGaps))
+		setListHeader(w, api.GapsHeader, api.ReportedGaps(f.Gaps, api.MaxHeaderGaps))
 		setListHeader(w, api.WarningsHeader, f.Warnings)
 		return body
 	})

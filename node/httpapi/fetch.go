@@ -14,12 +14,8 @@ import (
 	"hedgehog/node/app"
 )
 
-const (
-	// fetchReportEvery is the time between two reports of a fetch's progress.
-	fetchReportEvery = 250 * time.Millisecond
-	// headerGaps is the maximum number of gaps in a header. Proxies allow about 4 KB for all headers.
-	headerGaps = 4
-)
+// fetchReportEvery is the time between two reports of a fetch's progress.
+const fetchReportEvery = 250 * time.Millisecond
 
 // postFetch reports the progress of a fetch, one JSON object a line. The fetch ends when the client leaves.
 func (srv *Server) postFetch(w http.ResponseWriter, r *http.Request) error {
@@ -62,7 +58,7 @@ func queryList[Q, T any](do func(context.Context, Q) (app.List[T], error)) call 
 	return custom(func(w http.ResponseWriter, r *http.Request) error {
 		return queryAll(func(ctx context.Context, q Q) ([]T, []string, error) {
 			l, err := do(ctx, q)
-			setListHeader(w, api.GapsHeader, api.ReportedGaps(l.Gaps, headerGaps))
+			setListHeader(w, api.GapsHeader, api.ReportedGaps(l.Gaps, api.MaxHeaderGaps))
 			return l.Rows, l.Silent, err
 		}).handle(w, r)
 	}).asks(*new(Q)).gives([]T{})

@@ -126,6 +126,22 @@ func TestBrokenOrInterruptedDownloadCreatesNoFile(t *testing.T) {
 	}
 }
 
+func TestDownloadNamesMoreGapsThanItsHeader(t *testing.T) {
+	var gaps []api.Gap
+	for id := range int64(7) {
+		gaps = append(gaps, api.Gap{Kind: "trades", FirstID: 10 * id, LastID: 10*id + 1})
+	}
+	mux, url := fakeMember(t, t.TempDir(), "n1", answering(api.FetchProgress{Done: true, Gaps: gaps}))
+	mux.HandleFunc("GET /api/v1/export", func(w http.ResponseWriter, _ *http.Request) {
+		header, _ := json.Marshal(api.ReportedGaps(gaps, api.MaxHeaderGaps))
+		w.Header().Set(api.GapsHeader, string(header))
+		_, _ = fmt.Fprintln(w, "symbol")
+	})
+	if r := programtest.Run(t.Context(), "data", "export", "trades", "--output", "-", "--node", url); strings.Count(r.Stderr, "(ids ") != len(gaps) {
+		t.Errorf("%+v, want %d gaps", r, len(gaps))
+	}
+}
+
 func TestListShowsCopies(t *testing.T) {
 	dir := memberDirectory(t)
 	mux, url := fakeMember(t, dir, "n1", http.NotFound)

@@ -165,8 +165,9 @@ func (o *exportRequest) download(c *cli.Context) error {
 	}
 	var received counter
 	write := func(w io.Writer) (err error) {
+		var gaps []api.Gap
 		if needs, ok := exports.Needs(o.query); ok { // the export would fetch too, but without progress
-			if _, err := command.Fetch(c, node, needs); err != nil {
+			if gaps, err = command.Fetch(c, node, needs); err != nil {
 				return err
 			}
 		}
@@ -174,6 +175,9 @@ func (o *exportRequest) download(c *cli.Context) error {
 		o.query.AllowGaps = true
 		if o.ExportNotes, err = node.Export(c.Context, o.query, io.MultiWriter(w, &received)); err != nil && c.Context.Err() != nil {
 			return errors.New("interrupted: the output is incomplete, start again")
+		}
+		if len(o.Gaps) == api.MaxHeaderGaps && len(gaps) > len(o.Gaps) {
+			o.Gaps = gaps
 		}
 		return err
 	}
