@@ -79,6 +79,7 @@ func TestFillsOfALostOwnerReachANewNode(t *testing.T) {
 					ordered = append(ordered, quantity.String())
 				}
 				c.stop("n3")
+				c.handXRPTo("n1")
 				c.dirs["n4"] = t.TempDir()
 				c.start("n4")
 				mu.Lock()
@@ -105,4 +106,49 @@ func TestFillsOfALostOwnerReachANewNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCandlesOfEveryLengthAreCompleteAfterMovesAndAFailover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		day := time.Now().Truncate(24 * time.Hour)
+		midnight := day.Add(24 * time.Hour)
+		time.Sleep(time.Until(midnight) - 40*time.Second)
+		m := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
+		c := startCluster(t, m, "n1", "n2", "n3")
+		c.any().mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true), Aggregating: ptr(true), CollectTrades: ptr(true), CollectOHLC: ptr(true)})
+		var id int64
+		trade := func(price string) {
+			id++
+			now := exchange.MicrosOf(time.Now())
+			if err := m.engine.Trade(exchange.TradeEvent{Symbol: "XRPUSDT", ID: id, Price: exchange.MustParseUnits(price), Quantity: 1e8, TradeTime: now}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for i, owner := range []string{"n2", "n3", "n2"} {
+			c.handXRPTo(owner)
+			waitForStream(t, c.nodes[owner])
+			trade([]string{"0.5", "0.52", "0.48"}[i])
+			time.Sleep(3 * time.Second)
+		}
+		c.stop("n2")
+		trade("0.51")
+		c.handXRPTo("n1")
+		time.Sleep(time.Until(midnight))
+		trade("0.5") // the last one, so the aggregator never asks the exchange for its candles
+		for _, name := range []string{"n1", "n2", "n3"} {
+			if name == "n2" {
+				c.start(name) // which also starts a round of copies
+			}
+			c.waitForOwnRows(name, slices.Repeat([]string{"0.5 0.52 0.48 0.51 4 4"}, len(exchange.CandleMinutes)), func(db *market.DB) (rows []string, err error) {
+				for _, minutes := range exchange.CandleMinutes {
+					k, _, err := db.LastCandle(t.Context(), "XRPUSDT", minutes)
+					if err != nil {
+						return nil, err
+					}
+					rows = append(rows, fmt.Sprint(k.Open, k.High, k.Low, k.Close, k.Volume, k.Trades))
+				}
+				return rows, nil
+			})
+		}
+	})
 }
