@@ -52,11 +52,6 @@ type rowsAnswer struct {
 	Candles []market.PackedCandles  `json:"candles,omitempty"`
 }
 
-// notCopied is a failure that causes a gap rather than an error. Its text is the gap's reason.
-type notCopied string
-
-func (e notCopied) Error() string { return string(e) }
-
 // comparer has what the kinds orders and candles share.
 type comparer struct {
 	c    *Copier
@@ -154,9 +149,9 @@ func (t *transfer) run(ctx context.Context, p period, theirs market.Digest) ([]a
 	if err == nil {
 		err = t.compare(ctx, p, 0, mine, theirs)
 	}
-	reason, ok := errors.AsType[notCopied](err)
+	reason, ok := errors.AsType[sourceError](err)
 	if err != nil && ctx.Err() != nil {
-		reason = notCopied(fmt.Sprintf("copying them from node %s has not finished", t.node))
+		reason = sourceError(fmt.Sprintf("they have not been copied from node %s yet", t.node))
 	} else if !ok {
 		return nil, err
 	}
@@ -222,7 +217,7 @@ func (t *transfer) compareParts(ctx context.Context, p period, level int, whole 
 
 func (t *transfer) copyRows(ctx context.Context, p period) error {
 	if t.c.config.Room() <= 0 {
-		return notCopied(fmt.Sprintf("the disk of node %s is too full to copy them from %s", t.c.cluster.Name(), t.node))
+		return sourceError(fmt.Sprintf("the disk of node %s is nearly full", t.c.cluster.Name()))
 	}
 	a, err := t.ask(ctx, rowsQuery{period: p})
 	if err != nil {
@@ -235,13 +230,13 @@ func (t *transfer) copyRows(ctx context.Context, p period) error {
 
 func (t *transfer) ask(ctx context.Context, q rowsQuery) (a rowsAnswer, err error) {
 	if err := t.c.read(ctx, t.node, t.kind, q, &a); err != nil {
-		return a, notCopied(fmt.Sprintf("node %s did not send them: %v", t.node, err))
+		return a, sourceError(fmt.Sprintf("node %s did not send them: %v", t.node, err))
 	}
 	return a, nil
 }
 
 func (t *transfer) invalid(err error) error {
-	return notCopied(fmt.Sprintf("node %s sent invalid data: %v", t.node, err))
+	return sourceError(fmt.Sprintf("node %s sent invalid data: %v", t.node, err))
 }
 
 // copyFromPeers calls from with each node that has answered, first the symbol's owner, whose rows are the latest. It adds a gap

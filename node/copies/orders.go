@@ -110,7 +110,7 @@ func (k orders) fetchFills(ctx context.Context, s *survey[heldOrders]) ([]api.Ga
 	}
 	asking, cancel := s.copying(exchange.WithLowPriority(ctx))
 	defer cancel()
-	reason := "neither the nodes nor the exchange have all fills"
+	reason := "no node has all fills, and neither has the exchange"
 	for _, o := range slices.Backward(incomplete) {
 		fills, err := k.c.config.Fills(asking, s.Symbol, o.ID)
 		if err != nil && !errors.Is(err, exchange.ErrUnknownOrder) {

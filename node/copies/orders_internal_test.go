@@ -132,7 +132,7 @@ func TestOrdersThatCannotBeCopiedAreAGap(t *testing.T) {
 	withTwoNodes(t, func(t *testing.T, a, b *rowsNode) {
 		a.putOrders(filledOrder(1))
 		b.full = true
-		b.wantGap(Want{Kind: Orders}, "the disk of node b is too full")
+		b.wantGap(Want{Kind: Orders}, "the disk of node b is nearly full")
 		b.wantFills()
 		b.full, a.down = false, true
 		b.wantGap(Want{Kind: Orders, To: firstDay + exchange.Day}, "node a does not answer")
