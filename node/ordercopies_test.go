@@ -132,12 +132,15 @@ func TestCandlesOfEveryLengthAreCompleteAfterMovesAndAFailover(t *testing.T) {
 		}
 		c.stop("n2")
 		trade("0.51")
+		c.handXRPTo("n3")
+		c.start("n2")
+		c.waitForNodes(3)
 		c.handXRPTo("n1")
 		time.Sleep(time.Until(midnight))
 		trade("0.5") // the last one, so the aggregator never asks the exchange for its candles
 		for _, name := range []string{"n1", "n2", "n3"} {
 			if name == "n2" {
-				c.start(name) // which also starts a round of copies
+				c.handXRPTo(name) // which starts a round of copies
 			}
 			c.waitForOwnRows(name, slices.Repeat([]string{"0.5 0.52 0.48 0.51 4 4"}, len(exchange.CandleMinutes)), func(db *market.DB) (rows []string, err error) {
 				for _, minutes := range exchange.CandleMinutes {

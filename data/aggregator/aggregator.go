@@ -44,8 +44,8 @@ type Aggregator struct {
 	// After a larger gap it drops the open candles and begins new ones; see gap. Change it only before Run.
 	MaxGap int64
 	// Fetch, if set, is called before the open candles are rebuilt. It adds the latest trades and candles of other nodes
-	// to the store, as far as it can. The symbol's history waits meanwhile. Change it only before Run.
-	Fetch func(ctx context.Context)
+	// to the store, and reports whether some may be missing. The symbol's history waits meanwhile. Change it only before Run.
+	Fetch func(ctx context.Context) (missing bool)
 
 	symbol    string
 	store     Store
@@ -62,6 +62,7 @@ type Aggregator struct {
 	gaps     [len(exchange.CandleMinutes)]gap
 	// storedUntil is the end of the latest candle that was stored at the start; 0 if there was none, and after the first gap.
 	storedUntil exchange.Micros
+	unfetched   bool // Fetch has reported missing rows
 }
 
 // New returns an Aggregator that receives trades from sub and publishes on b. The

@@ -13,6 +13,8 @@ import (
 type gap struct {
 	first, last exchange.Micros // start times
 	due         exchange.Micros // when to ask the exchange for them
+	// early is set if it is also asked as soon as the last one ends, because much of that may be on another node.
+	early bool
 }
 
 // recordsDelay is how long after the end of a candle the exchange is asked for it. Its
@@ -34,6 +36,7 @@ func (a *Aggregator) addGap(t *exchange.TradeEvent) {
 	for i, minutes := range exchange.CandleMinutes {
 		g := &a.gaps[i]
 		g.last = exchange.CandleStart(t.TradeTime, minutes)
+		g.early = a.unfetched
 		g.first = cmp.Or(g.first, exchange.CandleStart(since, minutes))
 		if open := &a.candles.open[i]; open.trades > 0 {
 			g.first = min(g.first, open.start)
@@ -46,9 +49,11 @@ func (a *Aggregator) addGap(t *exchange.TradeEvent) {
 func (a *Aggregator) replaceCandles(ctx context.Context, now exchange.Micros) error {
 	for i, minutes := range exchange.CandleMinutes {
 		g := &a.gaps[i]
-		if g.first == 0 || now < g.due {
+		early := g.early && now >= g.last+exchange.Minutes(minutes)
+		if g.first == 0 || now < g.due && !early {
 			continue
 		}
+		g.early = g.early && !early
 		g.due = now + recordsDelay                                    // after an error
 		count := min((now-g.first)/exchange.Minutes(minutes)+2, 1000) // with the current one
 		candles, err := a.exchange.Candles(exchange.WithLowPriority(ctx), a.symbol, minutes, int(count))
@@ -59,12 +64,13 @@ func (a *Aggregator) replaceCandles(ctx context.Context, now exchange.Micros) er
 			a.log.Warn("stored candles lack trades, trying again", "minutes", minutes, "first", g.first.Time(), "last", g.last.Time(), "error", err)
 			continue
 		}
-		end := min(g.last+1, exchange.CandleStart(now-recordsDelay, minutes))
+		end := min(g.last+1, exchange.CandleStart(now, minutes))
 		candles = slices.DeleteFunc(candles, func(c exchange.Candle) bool { return c.StartTime < g.first || c.StartTime >= end || c.Trades == 0 })
 		if err := a.store.StoreCandles(ctx, a.symbol, candles); err != nil {
 			return err
 		}
-		if g.first, g.due = end, g.last+exchange.Minutes(minutes)+recordsDelay; end > g.last {
+		g.first, g.due = max(g.first, exchange.CandleStart(now-recordsDelay, minutes)), g.last+exchange.Minutes(minutes)+recordsDelay
+		if g.first > g.last {
 			*g = gap{}
 		}
 	}

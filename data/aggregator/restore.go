@@ -16,7 +16,7 @@ func (a *Aggregator) restore(ctx context.Context) error {
 		return nil
 	}
 	if a.Fetch != nil {
-		a.Fetch(ctx)
+		a.unfetched = a.Fetch(ctx)
 	}
 	a.candles, a.complete = Candles{}, nil
 	defer func() { a.page = nil }() // only useful for the many gaps between stored trades

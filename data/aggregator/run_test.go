@@ -161,3 +161,18 @@ func TestRunFailsOnEventOfAnotherType(t *testing.T) {
 		t.Errorf("run: %v, want an error that names the type and the topic", err)
 	}
 }
+
+func TestCandleIsCompleteAtItsEndIfTheFormerOwnerDoesNotAnswer(t *testing.T) {
+	trades, db := history{trade(1, midnight, "10"), trade(2, midnight+second, "11"), trade(3, midnight+minute, "12")}, openDB(t)
+	p := newRestartable(t, database{db.Market}, trades, 100)
+	p.Fetch = func(context.Context) bool { return true }
+	p.publish(t, trades[1])
+	p.publish(t, trades[2])
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- p.Run(ctx) }()
+	p.lengths(t, 1)
+	cancel()
+	<-ended
+	wantCandles(t, storedCandles(t, db, symbol, 1), plainCandles(trades, 1))
+}

@@ -117,7 +117,7 @@ type tradeFetch struct {
 	horizon exchange.Micros // earlier trades are not copied, since this node would delete them
 }
 
-// sourceError is the failure of one source of trades. It causes a gap, and its text is the reason.
+// sourceError is the failure of one source of history. It causes a gap, and its text is the reason.
 type sourceError string
 
 func (e sourceError) Error() string { return string(e) }

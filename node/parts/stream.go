@@ -100,7 +100,7 @@ func (r *Runner) collectorConfig() collector.Config {
 func (r *Runner) aggregatePart(symbol string) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partAggregate + " " + symbol, Capacity: aggregatorQueue}, bus.TradeHistory(symbol))
 	a := aggregator.New(symbol, store{r.db}, r.client, r.bus, sub, r.log)
-	a.Fetch = func(ctx context.Context) { r.fetchOpenCandles(ctx, symbol) }
+	a.Fetch = func(ctx context.Context) bool { return r.fetchOpenCandles(ctx, symbol) }
 	if r.config.SlowHistory {
 		a.MaxGap = exchange.TradePageSize
 	}
@@ -110,13 +110,17 @@ func (r *Runner) aggregatePart(symbol string) *part {
 // copyWait is how long a symbol's new owner copies a kind of history from other nodes before it asks the exchange for the rest.
 const copyWait = 10 * time.Second
 
-// fetchOpenCandles copies what an aggregator continues from: the latest candles, and the trades of the longest open one.
-func (r *Runner) fetchOpenCandles(ctx context.Context, symbol string) {
+// fetchOpenCandles copies what an aggregator continues from: the latest candles, and the trades of the longest open one. It
+// reports whether some may be missing.
+func (r *Runner) fetchOpenCandles(ctx context.Context, symbol string) (missing bool) {
 	day := exchange.CandleStart(r.exchangeTime()-10*exchange.Minute, 1440) // the former owner may have failed before midnight
 	for _, w := range []copies.Want{{Kind: copies.Candles, From: day - exchange.Day}, {Kind: copies.Trades, From: day}} {
 		w.Symbol, w.PeersOnly, w.Wait = symbol, true, copyWait
-		if _, err := r.copies.Fetch(ctx, w); err != nil && ctx.Err() == nil {
+		gaps, err := r.copies.Fetch(ctx, w)
+		missing = missing || err != nil || len(gaps) > 0
+		if err != nil && ctx.Err() == nil {
 			r.log.Warn("history not copied, open candles can lack trades", "symbol", symbol, "error", err)
 		}
 	}
+	return missing
 }

@@ -177,7 +177,7 @@ var firstRuns = map[string]seedRun{
 	"receive window ends after the deadline":                {"-aimed", 14},
 	"new life goes on under the old one's epoch":            {"-aimed", 15},
 	"new owner does not ask for the open orders":            {"-busy", 2},
-	"orders of the former owner not stored":                 {"-aimed", 13},
+	"orders of the former owner not stored":                 {"-busy", 2},
 	"traders are not told that their book is stopped":       {"-busy", 4},
 	"places for stops that other books free stay taken":     {"-busy", 1},
 	"batch dropped when its write fails":                    {"-busy", 4},
