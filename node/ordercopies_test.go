@@ -63,6 +63,12 @@ func TestFillsOfALostOwnerReachANewNode(t *testing.T) {
 				m, walk := serveExchange(t, config), sim.DefaultWalk([]string{"XRPUSDT"})
 				walk.PerSecond = 2
 				m.walkWith(t, walk)
+				waitFor(t, "a fill that no node sees in its order stream", func() (string, bool) {
+					_, err := sim.NewClient(m.engine, "hedgehog", "test").PlaceOrder(t.Context(), exchange.OrderRequest{
+						Symbol: "XRPUSDT", ClientID: "unseen", Side: exchange.Buy, Type: exchange.Market, Quantity: decimal.New(50, 0),
+					})
+					return fmt.Sprint(err), err == nil
+				})
 				c := startClusterWith(t, m, func(c *node.Config) {
 					if socket := strings.Replace(m.url, "http", "ws", 1); money == "paper" {
 						c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper", m.url, socket, socket+"/ws-api/v3"

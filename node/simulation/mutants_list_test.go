@@ -192,7 +192,9 @@ var mutants = mutanttest.Mutants{
 	// Stored orders.
 	"orders of the former owner not stored": {{"node/parts/orders.go",
 		`if v.completeIn.Load() != epoch {`,
-		`if v.completeIn.Load() != epoch && !MUTANT {`}},
+		`if v.completeIn.Load() != epoch && !MUTANT {`}, {"node/copies/compare.go", // or the other nodes supply them
+		`if mine.Hash == theirs.Hash || harmless {`,
+		`if mine.Hash == theirs.Hash || harmless || MUTANT {`}},
 	"first answer about past orders believed": {{"node/parts/orders.go",
 		`again = time.After(databaseLag)`,
 		`if !MUTANT {
