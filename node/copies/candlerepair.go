@@ -131,5 +131,9 @@ func (k candles) rebuild(ctx context.Context, d symbolDay, lengths []market.Rang
 // build returns the candles within [from, to), by length, of which this node has collected or copied all trades. Imported
 // trades can be from another exchange.
 func (k candles) build(ctx context.Context, symbol string, from, to exchange.Micros) (map[int][]exchange.UnitCandle, error) {
-	return aggregator.Rebuild(k.c.db.Market.CollectedAround(ctx, symbol, from, to))
+	first, last, err := k.c.db.Market.TradeIDs(ctx, symbol, market.TradeRange{From: from, To: to})
+	if err != nil {
+		return nil, err
+	}
+	return aggregator.Rebuild(k.c.db.Market.CollectedTrades(ctx, symbol, exchange.IDRun{First: first - 1, End: last + 2})) // with both neighbors
 }

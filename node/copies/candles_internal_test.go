@@ -64,9 +64,6 @@ func TestNodesCompleteEachOthersCandles(t *testing.T) {
 			n.wantCandles(rightCandles(15, 0, 4000))
 		}
 		b.wantNoReads()
-		if ranges, _, err := b.Coverage(t.Context(), "A"); err != nil || len(ranges) != 1 || ranges[0].Count != 4000 || len(ranges[0].Nodes) != 2 {
-			t.Errorf("coverage %+v, %v; want 4000 candles on both nodes", ranges, err)
-		}
 
 		if _, err := b.db.Market.Prune(t.Context(), "A", market.PruneOptions{Before: early[1000].StartTime, Candles: true}); err != nil {
 			t.Fatal(err)
@@ -130,5 +127,20 @@ func TestImportedCandlesStayOnTheirNode(t *testing.T) {
 		b.write(market.Batch{Candles: rightCandles(60, 48, 1)})
 		b.round(t.Context())
 		b.wantCandles(rightCandles(60, 48, 2))
+	})
+}
+
+func TestCoverageOfALaggingCopyHasNoOverlap(t *testing.T) {
+	withTwoNodes(t, func(t *testing.T, a, b *rowsNode) {
+		a.write(market.Batch{Candles: rightCandles(1, 0, 10)})
+		b.write(market.Batch{Candles: rightCandles(1, 0, 7)})
+		ranges, _, err := b.Coverage(t.Context(), "A")
+		var got []string
+		for _, r := range ranges {
+			got = append(got, fmt.Sprint(r.FromUS.Time().UTC().Minute(), r.ToUS.Time().UTC().Minute(), r.Count, r.Nodes))
+		}
+		if want := []string{"0 6 7 [a b]", "7 9 3 [a]"}; err != nil || !slices.Equal(got, want) {
+			t.Errorf("coverage %q, %v; want %q", got, err, want)
+		}
 	})
 }

@@ -282,7 +282,8 @@ func copyFromPeers[H any](ctx context.Context, k *comparer, s *survey[H], from f
 	return gaps, nil
 }
 
-// cover returns a range for each version of a set, with the nodes that have exactly these rows.
+// cover returns a range for each version of a set, with the nodes that have these rows. Copies lag behind, so a version
+// that begins like another and has more and later rows counts as that one and a range after it.
 func (k *comparer) cover(set market.RowSet, digests map[string]market.Digest) (ranges []api.Coverage) {
 	for _, node := range slices.Sorted(maps.Keys(digests)) {
 		d := digests[node]
@@ -290,6 +291,16 @@ func (k *comparer) cover(set market.RowSet, digests map[string]market.Digest) (r
 			ranges[i].Nodes = append(ranges[i].Nodes, node)
 		} else if d.Rows > 0 {
 			ranges = append(ranges, api.Coverage{Kind: k.kind, Symbol: set.Symbol, Minutes: set.Minutes, FromUS: d.First, ToUS: d.Last, Count: d.Rows, Nodes: []string{node}})
+		}
+	}
+	slices.SortStableFunc(ranges, func(a, b api.Coverage) int {
+		return cmp.Or(cmp.Compare(a.FromUS, b.FromUS), cmp.Compare(a.ToUS, b.ToUS))
+	})
+	for i := len(ranges) - 1; i > 0; i-- {
+		if short, long := &ranges[i-1], &ranges[i]; short.FromUS == long.FromUS && short.ToUS < long.ToUS && short.Count < long.Count {
+			long.FromUS, long.Count = short.ToUS+max(exchange.Minutes(set.Minutes), 1), long.Count-short.Count
+			short.Nodes = append(short.Nodes, long.Nodes...)
+			slices.Sort(short.Nodes)
 		}
 	}
 	return ranges

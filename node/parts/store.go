@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"math"
 
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
@@ -105,4 +106,31 @@ func (s store) StoredOrder(ctx context.Context, symbol string, id int64) (exchan
 		filled = filled.Add(f.Quantity)
 	}
 	return o, filled, true, nil
+}
+
+// collectedStore is an aggregator.Store without imported trades. These can be from another exchange, and candles reach every node.
+type collectedStore struct{ store }
+
+// LastTradeBefore implements aggregator.Store.
+func (s collectedStore) LastTradeBefore(ctx context.Context, symbol string, at exchange.Micros) (int64, bool, error) {
+	id, ok, err := s.store.LastTradeBefore(ctx, symbol, at)
+	if !ok {
+		return 0, false, err
+	}
+	for range s.db.Market.CollectedTrades(ctx, symbol, exchange.IDRun{First: id, End: id + 1}) {
+		return id, true, nil // also if its block is damaged
+	}
+	return 0, false, nil
+}
+
+// TradesSince implements aggregator.Store.
+func (s collectedStore) TradesSince(ctx context.Context, symbol string, from exchange.Micros) iter.Seq2[exchange.TradeEvent, error] {
+	before, ok, err := s.store.LastTradeBefore(ctx, symbol, from)
+	if err != nil {
+		return func(yield func(exchange.TradeEvent, error) bool) { yield(exchange.TradeEvent{}, err) }
+	}
+	if !ok {
+		before = -1
+	}
+	return s.db.Market.CollectedTrades(ctx, symbol, exchange.IDRun{First: before + 1, End: math.MaxInt64})
 }

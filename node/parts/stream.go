@@ -99,7 +99,11 @@ func (r *Runner) collectorConfig() collector.Config {
 
 func (r *Runner) aggregatePart(symbol string) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partAggregate + " " + symbol, Capacity: aggregatorQueue}, bus.TradeHistory(symbol))
-	a := aggregator.New(symbol, store{r.db}, r.client, r.bus, sub, r.log)
+	var stored aggregator.Store = store{r.db}
+	if len(r.member.State().Members) > 1 { // a single node also builds the candles of imported trades
+		stored = collectedStore{store{r.db}}
+	}
+	a := aggregator.New(symbol, stored, r.client, r.bus, sub, r.log)
 	a.Fetch = func(ctx context.Context) bool { return r.fetchOpenCandles(ctx, symbol) }
 	if r.config.SlowHistory {
 		a.MaxGap = exchange.TradePageSize

@@ -106,14 +106,10 @@ func (db *DB) CandleImports(ctx context.Context, symbol string) (map[int]exchang
 	return imports, nil
 }
 
-// CollectedAround returns an iterator over the trades of symbol in [from, to) and their two neighbors, without imported ones.
-func (db *DB) CollectedAround(ctx context.Context, symbol string, from, to exchange.Micros) iter.Seq2[exchange.TradeEvent, error] {
+// CollectedTrades returns an iterator over the trades of symbol with these ids, without imported ones.
+func (db *DB) CollectedTrades(ctx context.Context, symbol string, ids exchange.IDRun) iter.Seq2[exchange.TradeEvent, error] {
 	return func(yield func(exchange.TradeEvent, error) bool) {
-		var parts []keys
-		first, last, err := db.TradeIDs(ctx, symbol, TradeRange{From: from, To: to})
-		if err == nil {
-			parts, err = tradeSeries(symbol).notKept(ctx, db.file, keys{first - 1, last + 2})
-		}
+		parts, err := tradeSeries(symbol).notKept(ctx, db.file, keys{ids.First, ids.End})
 		if err != nil {
 			yield(exchange.TradeEvent{}, err)
 			return
