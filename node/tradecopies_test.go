@@ -1,11 +1,16 @@
 package node_test
 
 import (
+	"errors"
 	"fmt"
+	"path/filepath"
 	"testing"
+	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/storage"
 )
 
 // With one copy, the trades come from the exchange. With two, they come from the other node.
@@ -80,4 +85,43 @@ func TestCopiesOfTradesAreRestoredAfterARemoval(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The stream continues after the highest stored id, also if that is an imported one.
+func TestImportAfterTheWatermarkLeavesNoHole(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m, dir := newExchange(t), t.TempDir()
+		configure := func(c *node.Config) { c.Exchange, c.DataDir, c.MaxBackfill = m.url, dir, 10 }
+		awaitStored := func(trades, watermark int64) {
+			waitFor(t, fmt.Sprint(trades, " trades"), func() (storedTrades, bool) {
+				s := readStoredTrades(t, dir)
+				return s, s.trades == trades && s.watermark == watermark
+			})
+		}
+		n := startNode(t, configure)
+		n.mustChange(t, "XRPUSDT", collectTrades())
+		waitFor(t, "the stream", func() (api.Status, bool) {
+			s, err := n.Status(t.Context())
+			return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].StreamConnected
+		})
+		m.trade(t, 5, "0.5")
+		awaitStored(1, 5)
+		if err := n.stop(); err != nil {
+			t.Fatal(err)
+		}
+		for id := int64(6); id <= 30; id++ {
+			m.trade(t, id, "0.5")
+		}
+		db, err := storage.Open(t.Context(), filepath.Join(dir, "hedgehog.db"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = db.Market.PutTrades(t.Context(), "XRPUSDT", []exchange.Trade{{ID: 29, Price: 1, Quantity: 1, Time: exchange.MicrosOf(m.engine.Now())}})
+		if err := errors.Join(err, db.Market.KeepTrades(t.Context(), "XRPUSDT", exchange.IDRun{First: 29, End: 30}), db.Close()); err != nil {
+			t.Fatal(err)
+		}
+		startNode(t, configure)
+		time.Sleep(time.Minute) // until the next round of copies
+		awaitStored(11, 30)     // 5, and 21 to 30 as without the import
+	})
 }

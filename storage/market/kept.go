@@ -25,6 +25,11 @@ func (db *DB) KeepTrades(ctx context.Context, symbol string, ids exchange.IDRun)
 	return nil
 }
 
+// ImportedTrades returns the ids of the imported and downloaded trades of symbol.
+func (db *DB) ImportedTrades(ctx context.Context, symbol string) (exchange.IDSet, error) {
+	return tradeSeries(symbol).kept(ctx, db.file)
+}
+
 // kept returns the ids of imported and downloaded trades, in order.
 func (s series) kept(ctx context.Context, q sqlite.Querier) ([]exchange.IDRun, error) {
 	return sqlite.Collect(ctx, q, func(row sqlite.Scanner) (r exchange.IDRun, err error) {

@@ -24,7 +24,8 @@ func pruneCommand() *cli.Command {
 		Description: "It deletes trades and aggregate trades older than --keep or --before, of a symbol or of all\n" +
 			"symbols, without asking; try --dry-run first. The newest row of each kind is always kept, so\n" +
 			"that collecting can continue from it. The database file does not shrink, but its free space\n" +
-			"is used again. Examples:\n\n" +
+			"is used again. Other nodes of a cluster keep their copies, and an export or backtest of the\n" +
+			"period fetches them again. Examples:\n\n" +
 			"  hedgehog data prune --keep 90d --dry-run\n" +
 			"  hedgehog data prune XRPETH --before 2019-10-01",
 		Flags: []cli.Flag{
