@@ -52,8 +52,8 @@ func TestEveryNodeGivesTheSameReport(t *testing.T) {
 		}
 		for name, n := range c.nodes {
 			var file strings.Builder
-			notes, err := n.Export(t.Context(), api.ExportQuery{Kind: "fills", Format: "koinly"}, &file)
-			if err != nil || len(notes.Warnings) != 1 || strings.Count(file.String(), ",PLAY MONEY: naive,") != 1 {
+			notes, err := n.Export(t.Context(), api.ExportQuery{Kind: "fills", Format: "cointracking"}, &file)
+			if err != nil || len(notes.Warnings) != 1 || strings.Count(file.String(), ",simulated,naive,PLAY MONEY: ") != 1 {
 				t.Errorf("%s: tax export %q, %+v, %v; want the purchase, with a warning", name, &file, notes, err)
 			}
 		}

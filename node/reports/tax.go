@@ -75,6 +75,9 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 	if err != nil {
 		return nil, err
 	}
+	if state.Account.Money == strategy.Simulated { // its name can be just "url"
+		state.Account.Exchange = "simulated"
+	}
 	t := &taxExport{db: db, selection: s, account: state.Account, rules: make(map[string]*exchange.Symbol)}
 	if t.since, err = db.Replicated.TradingSince(ctx); err != nil {
 		return nil, err

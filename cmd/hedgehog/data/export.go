@@ -220,6 +220,9 @@ func (o *exportRequest) report(c *cli.Context, err error) error {
 		return nil
 	}
 	summary := fmt.Sprintf("%d %s exported to %s", o.Rows, rowsName(o.Kind), o.File)
+	if o.Format.IsTax() { // a fee can have a row of its own
+		summary = fmt.Sprintf("%d rows exported to %s", o.Rows, o.File)
+	}
 	if len(o.Gaps) > 0 {
 		summary += ", which may be incomplete"
 	}
