@@ -105,6 +105,15 @@ func (p *Position) appendBookings(all []Booking, own purchase) []Booking {
 	if bought.IsZero() && !p.Renewed && p.Start < p.Since { // adopted coins
 		all = append(all, Booking{p.Since, Amounts{Cash: p.Cost.Neg(), Held: p.Bought}})
 	}
+	// If only one side has paid in the symbol's assets, as when the BNB ran out, the other fees belong to the other side.
+	exempt, charged := exchange.Side(""), spent.Add(received)
+	switch {
+	case spent.IsZero() || received.IsZero() || own.commission.IsZero() == saleFee.IsZero():
+	case saleFee.IsZero():
+		exempt, charged = exchange.Buy, received
+	default:
+		exempt, charged = exchange.Sell, spent
+	}
 	// After the orders, rest has withdrawals and rounding differences.
 	rest := Booking{max(p.Start, p.Since), Amounts{
 		Cash: p.Income.Sub(cost), Held: bought.Sub(own.baseFee).Sub(p.Sold), Realized: p.Profit().Add(p.Invested()),
@@ -127,9 +136,11 @@ func (p *Position) appendBookings(all []Booking, own purchase) []Booking {
 			b.Commission = prorate(saleFee, value, received)
 			b.Cash, b.Held, b.Realized = value.Sub(b.Commission), quantity.Neg(), p.Realized(o)
 		}
-		b.Fees = maps.Clone(p.Fees)
-		for asset, paid := range p.Fees {
-			b.Fees[asset] = prorate(paid, value, spent.Add(received))
+		if o.Side != exempt {
+			b.Fees = maps.Clone(p.Fees)
+		}
+		for asset, paid := range b.Fees {
+			b.Fees[asset] = prorate(paid, value, charged)
 		}
 		all, rest = append(all, b), Booking{max(rest.Time, b.Time), rest.Sub(b.Amounts)}
 	}

@@ -29,6 +29,11 @@ func TestBookings(t *testing.T) {
 				Fees: map[string]decimal.Decimal{"BNB": n(3)}, Orders: []strategy.Order{buy, order(3, exchange.Sell, 4, 50)}},
 			map[exchange.Micros]string{2: "-100 10 0 0 2 0 0", 3: "50 -4 10 0 1 0 0"},
 		},
+		"the BNB ran out before the sale": {
+			strategy.Position{Start: 1, Since: 2, Bought: n(10), Cost: n(100), Sold: n(4), Income: n(49), Held: n(6),
+				Fees: map[string]decimal.Decimal{"BNB": n(3)}, Orders: []strategy.Order{buy, order(3, exchange.Sell, 4, 50)}},
+			map[exchange.Micros]string{2: "-100 10 0 0 3 0 0", 3: "49 -4 9 1 0 0 0"},
+		},
 		"withdrawn": {
 			strategy.Position{Start: 1, Since: 2, End: 9, Bought: n(10), Cost: n(100), Sold: n(10), Withdrawn: n(10), Income: n(80), Orders: []strategy.Order{buy}},
 			map[exchange.Micros]string{2: "-100 10 0 0 0 0 0", 9: "80 -10 -20 0 0 1 0"},

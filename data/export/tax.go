@@ -111,7 +111,7 @@ func (f *TaxFill) noted(text string) string {
 	if f.Note == "" {
 		return text
 	}
-	return strings.TrimSpace(f.Note + ": " + text)
+	return strings.TrimSuffix(f.Note+": "+text, ": ")
 }
 
 // coins is an amount of an asset. The zero value makes two empty cells.

@@ -38,7 +38,7 @@ func boundaries(q api.ReportQuery, first, now exchange.Micros) ([]exchange.Micro
 			break
 		}
 		if bounds = append(bounds, next); len(bounds) > maxPeriods {
-			return nil, fmt.Errorf("%w: more than %d %ss: choose a shorter period", ErrInvalid, maxPeriods, q.By)
+			return nil, fmt.Errorf("%w: more than %d %ss: choose a shorter period, or report by month", ErrInvalid, maxPeriods, q.By)
 		}
 	}
 	return append(bounds, to), nil

@@ -114,6 +114,9 @@ func formatOf(c *cli.Context, file string) (export.Format, error) {
 	if err != nil {
 		return "", command.UsageErrorf(c, "--%v", err)
 	}
+	if f.IsTax() && strings.EqualFold(filepath.Ext(file), ".parquet") {
+		return "", command.UsageErrorf(c, "--format %s writes CSV: choose a file name that ends in .csv", f)
+	}
 	return f, nil
 }
 

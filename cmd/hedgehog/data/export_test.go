@@ -154,12 +154,13 @@ func TestInterruptedExportCreatesNoFile(t *testing.T) {
 
 func TestExportErrors(t *testing.T) {
 	for args, want := range map[string]string{
-		"":                                               `"": want one of the kinds trades, aggtrades, orders, fills, candles, equity`,
-		"trade --output x":                               `"trade": want one of the kinds`,
-		"trades A B --output x":                          "want a kind and at most one symbol, not 3 arguments",
-		"trades xrp+eth --output x":                      `"xrp+eth" is not a symbol`,
-		"trades":                                         "no output given: use --output FILE",
-		"trades --output x --format koinly":              "--format koinly is only for the kind fills",
+		"":                                  `"": want one of the kinds trades, aggtrades, orders, fills, candles, equity`,
+		"trade --output x":                  `"trade": want one of the kinds`,
+		"trades A B --output x":             "want a kind and at most one symbol, not 3 arguments",
+		"trades xrp+eth --output x":         `"xrp+eth" is not a symbol`,
+		"trades":                            "no output given: use --output FILE",
+		"trades --output x --format koinly": "--format koinly is only for the kind fills",
+		"fills --output x.parquet --format koinly":       "--format koinly writes CSV",
 		"trades --output x --format x":                   `--format "x": want csv or parquet`,
 		"trades --output - --format parquet":             "--output - is for CSV without --json",
 		"trades --output - --json":                       "--output - is for CSV without --json",

@@ -64,7 +64,8 @@ func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
 		fmt.Fprintln(w, "nothing was traded or held in this period")
 		return
 	}
-	fmt.Fprintf(w, "%s to %s, %s\n\n", command.FormatMinute(r.Whole.FromUS, zone), command.FormatMinute(r.Whole.ToUS, zone), r.Money.Label())
+	const layout = time.DateTime + " MST"
+	fmt.Fprintf(w, "%s to %s, %s\n\n", r.Whole.FromUS.Time().In(zone).Format(layout), r.Whole.ToUS.Time().In(zone).Format(layout), r.Money.Label())
 	row := func(cells ...any) {
 		if len(r.Periods) == 0 {
 			cells = cells[1:]
