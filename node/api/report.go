@@ -54,7 +54,7 @@ type PeriodProfit struct {
 	FeesPaid decimal.Decimal `json:"fees_paid"`
 	// Fees in other assets, such as BNB, by asset. They are not deducted from profit.
 	Fees map[string]decimal.Decimal `json:"fees,omitempty"`
-	// Value of fees at the latest prices. Missing if there are none, or if a price is not known.
+	// Value of fees at the prices of the period's end. Missing if there are none, or if a price is not known.
 	FeesValue decimal.Decimal `json:"fees_value,omitzero"`
 	// Number of positions that were closed in the period. won is the number of those with a profit.
 	Closed int `json:"closed"`

@@ -69,7 +69,7 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 	if q.By != "" {
 		report.Periods = periods[:len(periods)-1]
 	}
-	return report, nil
+	return report, prices.valueFees(ctx, periods, now, deadline)
 }
 
 // ends returns the indexes of the boundaries of a period. The last period is the whole.
