@@ -40,14 +40,12 @@ func (rs *Research) inCluster() bool { return len(rs.member.State().Members) > 1
 // elsewhere sums up the trades and candles of a symbol that only other nodes have.
 func (rs *Research) elsewhere(ctx context.Context, symbol string) (all []api.StoredHistory, err error) {
 	coverage, err := rs.history.Coverage(ctx, api.SymbolQuery{Symbol: symbol})
-	own := make(map[int]int64) // number of candles by length
+	own := func(r api.Coverage) bool { return slices.Contains(r.Nodes, rs.member.Name()) }
 	for _, r := range coverage.Ranges {
-		if r.Kind == copies.Candles && slices.Contains(r.Nodes, rs.member.Name()) {
-			own[r.Minutes] = r.Count
-		}
-	}
-	for _, r := range coverage.Ranges {
-		if r.Kind == copies.Orders || r.Count <= own[r.Minutes] || len(r.Nodes) == 0 || slices.Contains(r.Nodes, rs.member.Name()) {
+		otherVersion := r.Kind == copies.Candles && slices.ContainsFunc(coverage.Ranges, func(o api.Coverage) bool {
+			return own(o) && o.Minutes == r.Minutes && o.FromUS <= r.FromUS && r.ToUS <= o.ToUS
+		})
+		if r.Kind == copies.Orders || len(r.Nodes) == 0 || own(r) || otherVersion {
 			continue
 		}
 		i := slices.IndexFunc(all, func(h api.StoredHistory) bool { return h.Minutes == r.Minutes })
@@ -55,12 +53,7 @@ func (rs *Research) elsewhere(ctx context.Context, symbol string) (all []api.Sto
 			i, all = len(all), append(all, api.StoredHistory{Kind: r.Kind, Minutes: r.Minutes, FromUS: r.FromUS})
 		}
 		h := &all[i]
-		h.FromUS, h.ToUS = min(h.FromUS, r.FromUS), max(h.ToUS, r.ToUS)
-		if r.Kind == copies.Trades {
-			h.Count += r.Count
-		} else { // a range has all candles of its nodes
-			h.Count = max(h.Count, r.Count-own[r.Minutes])
-		}
+		h.Count, h.FromUS, h.ToUS = h.Count+r.Count, min(h.FromUS, r.FromUS), max(h.ToUS, r.ToUS)
 	}
 	return all, err
 }
