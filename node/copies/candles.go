@@ -129,12 +129,12 @@ func (k candles) copyFrom(ctx context.Context, s *survey[heldCandles], node stri
 			continue
 		}
 		p := periodOf(s.Want, minutes)
-		if s.background {
+		if s.background || s.SkipPruned {
 			pruned, err := k.c.db.Market.PrunedBefore(context.WithoutCancel(ctx), s.Symbol, market.KindCandles, minutes)
 			if err != nil {
 				return nil, err
 			}
-			p.From = exchange.Micros(pruned)
+			p.From = max(p.From, min(exchange.Micros(pruned), p.To))
 		}
 		if held.Imported {
 			p.From = max(p.From, min(held.First, p.To))

@@ -80,6 +80,8 @@ type Want struct {
 	Last    int             `json:"last,omitempty"`    // only this number of the newest rows; 0: all
 	// PeersOnly forbids requests to the exchange.
 	PeersOnly bool `json:"-"`
+	// SkipPruned leaves out what this node has pruned. It is for fetches that no user has asked for.
+	SkipPruned bool `json:"-"`
 	// Wait limits the time for copying. What is left after it is a gap. 0: no limit.
 	Wait time.Duration `json:"-"`
 	// Copied is called with the number of rows after each write; may be nil.

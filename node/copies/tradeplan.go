@@ -146,6 +146,9 @@ func (p *tradePlan) wanted() exchange.IDSet {
 		ids = ids.With(p.mayHold(n.name)...)
 	}
 	first, end := int64(0), int64(math.MaxInt64)
+	if p.SkipPruned {
+		first = p.mine.Pruned
+	}
 	for _, span := range p.spans {
 		if span.To < p.From {
 			first = max(first, span.End)

@@ -160,6 +160,7 @@ func TestPruningStaysLocal(t *testing.T) {
 		n1.prune(300)
 		n1.restart(2, 0)
 		c.background()
+		n1.fetch(copies.Want{SkipPruned: true}) // as a new owner does
 		n1.wantStored(300, 500)
 		c.wantCopies(100, 500, 2)
 

@@ -119,7 +119,7 @@ const copyWait = 10 * time.Second
 func (r *Runner) fetchOpenCandles(ctx context.Context, symbol string) (missing bool) {
 	day := exchange.CandleStart(r.exchangeTime()-10*exchange.Minute, 1440) // the former owner may have failed before midnight
 	for _, w := range []copies.Want{{Kind: copies.Candles, From: day - exchange.Day}, {Kind: copies.Trades, From: day}} {
-		w.Symbol, w.PeersOnly, w.Wait = symbol, true, copyWait
+		w.Symbol, w.PeersOnly, w.SkipPruned, w.Wait = symbol, true, true, copyWait
 		gaps, err := r.copies.Fetch(ctx, w)
 		missing = missing || err != nil || len(gaps) > 0
 		if err != nil && ctx.Err() == nil {
