@@ -27,8 +27,8 @@ type dayState struct {
 const anyMissing = -1
 
 // repair rebuilds the stored candles of the days in p that disagree with this node's trades, where those are complete. It
-// also fills holes between them. A day is checked again only after a change.
-func (k candles) repair(ctx context.Context, p period) error {
+// also fills holes between them, and with latest also after them. A day is checked again only after a change.
+func (k candles) repair(ctx context.Context, p period, latest bool) error {
 	db := k.c.db.Market
 	extents, err := db.Extents(ctx, p.Symbol)
 	if err != nil || len(extents) == 0 || extents[0].Kind != market.KindTrades || k.c.config.Importing() || k.c.config.Room() <= 0 {
@@ -38,7 +38,10 @@ func (k candles) repair(ctx context.Context, p period) error {
 	lengths := slices.DeleteFunc(extents, func(r market.Range) bool { return r.Kind != market.KindCandles })
 	from, to := exchange.CandleStart(max(p.From, trades.FirstTime), 1440), exchange.CandleStart(min(p.To-1, trades.LastTime), 1440)+exchange.Day
 	hashes := make(map[exchange.Micros]uint64)
-	for _, r := range lengths {
+	for i, r := range lengths {
+		if latest {
+			lengths[i].LastTime = max(r.LastTime, trades.LastTime)
+		}
 		days, err := db.Digests(ctx, market.RowSet{Symbol: p.Symbol, Minutes: r.Minutes}, from, to, exchange.Day)
 		if err != nil {
 			return err
@@ -46,6 +49,9 @@ func (k candles) repair(ctx context.Context, p period) error {
 		for _, d := range days {
 			hashes[exchange.CandleStart(d.First, 1440)] += d.Hash
 		}
+	}
+	if latest {
+		hashes[to-exchange.Day]++ // an earlier check has ended at the last candle
 	}
 	for _, day := range slices.Sorted(maps.Keys(hashes)) {
 		key := symbolDay{p.Symbol, day}
@@ -105,8 +111,7 @@ func (k candles) countsAgree(ctx context.Context, lengths []market.Range, from, 
 	return true, nil
 }
 
-// rebuild builds a day's candles from its trades. It adds none before the first stored one, which would undo pruning, or after
-// the last one, where the aggregator continues.
+// rebuild builds a day's candles from its trades. It adds none outside of lengths, so it does not undo pruning.
 func (k candles) rebuild(ctx context.Context, d symbolDay, lengths []market.Range) error {
 	built, err := k.build(ctx, d.symbol, d.day, d.day+exchange.Day)
 	if err != nil {

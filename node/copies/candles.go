@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -112,9 +113,15 @@ func (k candles) fetch(ctx context.Context, s *survey[heldCandles]) (gaps []api.
 	if err != nil || s.background && !repairDue {
 		return gaps, err
 	}
+	// After a pause in collecting, the missed trades are stored at once, but no candle until the next one ends.
+	set, err := k.c.db.Replicated.Settings(ctx, s.Symbol)
+	if err != nil && !errors.Is(err, replicated.ErrUnknownSymbol) {
+		return nil, err
+	}
+	latest := !s.background && !s.PeersOnly && set.Aggregating && set.Collecting.OHLC
 	limited, cancel := s.copying(ctx)
 	defer cancel()
-	if err := k.repair(limited, periodOf(s.Want, 0)); limited.Err() == nil {
+	if err := k.repair(limited, periodOf(s.Want, 0), latest); limited.Err() == nil {
 		return gaps, err
 	}
 	return gaps, nil // the next check continues

@@ -144,3 +144,16 @@ func TestCoverageOfALaggingCopyHasNoOverlap(t *testing.T) {
 		}
 	})
 }
+
+func TestCandlesAfterAPauseInCollectingAreBuiltForReaders(t *testing.T) {
+	withTwoNodes(t, func(t *testing.T, a, _ *rowsNode) {
+		a.write(market.Batch{Trades: risingTrades(0, 6), Candles: rightCandles(1, 0, 3)})
+		k := newCandles(a.Copier)
+		for i, want := range []int{3, 5} {
+			if err := k.repair(t.Context(), periodOf(Want{Symbol: "A"}, 0), i == 1); err != nil {
+				t.Fatal(err)
+			}
+			a.wantCandles(rightCandles(1, 0, want))
+		}
+	})
+}
