@@ -78,7 +78,7 @@ func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bound
 	for period := range bounds {
 		from, to := ends(period, len(bounds))
 		started := b.start < bounds[to] || bounds[to] == now
-		tradesLater := len(bookings) > 0 && bookings[len(bookings)-1].Time >= bounds[from]
+		tradesLater := b.start >= bounds[from] || len(bookings) > 0 && bookings[len(bookings)-1].Time >= bounds[from]
 		if started && (b.running || tradesLater || !marks[from].Held.IsZero()) {
 			b.spans = append(b.spans, &span{period, marks[from], marks[to]})
 		}

@@ -103,8 +103,14 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 	if err != nil {
 		return nil, nil, err
 	}
+	since := func(s replicated.Statement) exchange.Micros {
+		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil && bounds[0] <= b.start && s.Deleted == 0 {
+			return bounds[1] // the book starts from zero, so the first period needs no positions
+		}
+		return bounds[0]
+	}
 	rows := 0
-	err = db.EachStatement(ctx, q.Symbol, bounds[0], func(s replicated.Statement, positions []*strategy.Position) error {
+	err = db.EachStatement(ctx, q.Symbol, since, func(s replicated.Statement, positions []*strategy.Position) error {
 		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil {
 			b.QuoteAsset, b.deleted = cmp.Or(s.Totals.Asset, b.QuoteAsset), s.Deleted
 			b.split(&s, strategy.Bookings(positions), bounds, now)

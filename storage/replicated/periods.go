@@ -20,7 +20,7 @@ func (s *Statement) Amounts() strategy.Amounts {
 // EachStatement calls visit with the statement of each book of symbol, or of all symbols if it is empty, and with its positions
 // that are open or have ended since a time, sorted by number. It reads all at the same moment, so visit must not block or use
 // the database. If visit returns an error, EachStatement stops and returns it.
-func (db *DB) EachStatement(ctx context.Context, symbol string, since exchange.Micros, visit func(Statement, []*strategy.Position) error) error {
+func (db *DB) EachStatement(ctx context.Context, symbol string, since func(Statement) exchange.Micros, visit func(Statement, []*strategy.Position) error) error {
 	return db.file.View(ctx, func(q sqlite.Querier) error {
 		all, err := readStatements(ctx, q, symbol)
 		if err != nil {
@@ -29,7 +29,7 @@ func (db *DB) EachStatement(ctx context.Context, symbol string, since exchange.M
 		for _, s := range all {
 			numbers := "SELECT number" + fromEnded(s.Symbol) + " AND book = ?2"
 			positions, err := sqlite.Collect(ctx, q, scanPosition, selectPositions+" WHERE symbol = ?1 AND book = ?2 AND number IN ("+
-				numbers+" AND end_time = 0 UNION ALL "+numbers+" AND end_time >= ?3) ORDER BY number", s.Symbol, s.Book, int64(since))
+				numbers+" AND end_time = 0 UNION ALL "+numbers+" AND end_time >= ?3) ORDER BY number", s.Symbol, s.Book, int64(since(s)))
 			if err != nil {
 				return fmt.Errorf("read positions of book %s of %s: %w", s.Book, s.Symbol, err)
 			}
