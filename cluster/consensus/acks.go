@@ -11,6 +11,7 @@ import (
 type acks struct {
 	mu      sync.Mutex
 	seq     uint64
+	awaited uint64 // the latest result of await
 	peers   map[string]peerState
 	changed chan struct{} // closed and replaced at each change
 }
@@ -45,6 +46,23 @@ func (a *acks) nextSeq() uint64 {
 	defer a.mu.Unlock()
 	a.seq++
 	return a.seq
+}
+
+// await is nextSeq for a caller that waits for responses to later requests.
+func (a *acks) await() uint64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.seq++
+	a.awaited = a.seq
+	a.notifyLocked()
+	return a.seq
+}
+
+// isAwaited reports whether the peer has yet to acknowledge a request after the latest await.
+func (a *acks) isAwaited(peer string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.peers[peer].seq < a.awaited
 }
 
 // record counts a peer's response, and stores its ack unless one to a later request was recorded before. A rejection

@@ -13,9 +13,23 @@ func TestAnIdleLeaderSendsOnlyHeartbeats(t *testing.T) {
 		time.Sleep(time.Second)
 		network.requests.Store(0)
 		time.Sleep(time.Second)
-		most := 2 * int64(time.Second/(testTiming().Heartbeat/10))
+		most := 2 * int64(time.Second/(testTiming().Heartbeat/5)+1)
 		if got := network.requests.Load(); got > most {
 			t.Errorf("%d requests in a second, want at most %d", got, most)
+		}
+	})
+}
+
+func TestAnIdleLeaderIsVerifiedWithoutDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, nodes := newCluster(t, 3)
+		time.Sleep(time.Second)
+		for pause := time.Duration(0); pause < testTiming().Heartbeat/4; pause += time.Millisecond {
+			time.Sleep(pause)
+			began := time.Now()
+			if err := nodes[0].VerifyLeader(timeout(t)); err != nil || time.Since(began) > 0 {
+				t.Errorf("%v after the previous one, a verification took %v: %v", pause, time.Since(began), err)
+			}
 		}
 	})
 }

@@ -150,6 +150,9 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 		*resp = raft.AppendEntriesResponse{Term: req.Term, LastLog: before.lastLog, Success: true}
 		return nil
 	}
+	if isHeartbeat(req) && before.term == req.Term {
+		t.pace(peer.Name, before.at)
+	}
 	sent := t.acks.nextSeq()
 	err := t.NetworkTransport.AppendEntries(id, dialTarget(id, address), req, resp)
 	if err != nil {
@@ -170,6 +173,22 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 	}
 	t.acks.record(peer.Name, answer)
 	return nil
+}
+
+// pace delays a heartbeat until a fifth of Timing.Heartbeat after the peer's last response, which is the longest of the
+// library's random pauses. VerifyLeader ends the delay.
+func (t *transport) pace(peer string, last time.Time) {
+	due := time.NewTimer(t.timing.Heartbeat/5 - time.Since(last))
+	defer due.Stop()
+	for changed := t.acks.watch(); !t.acks.isAwaited(peer); changed = t.acks.watch() {
+		select {
+		case <-changed:
+		case <-due.C:
+			return
+		case <-t.ended:
+			return
+		}
+	}
 }
 
 func isHeartbeat(req *raft.AppendEntriesRequest) bool {

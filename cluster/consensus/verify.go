@@ -89,7 +89,7 @@ func (c *Consensus) verifyOnce(ctx context.Context, r *raft.Raft) error {
 	if !began.Leading {
 		return c.notLeader(r)
 	}
-	mark := c.acks.nextSeq()
+	mark := c.acks.await()
 	// This makes the library send a heartbeat to every peer now. Its own result is
 	// ignored, because it also counts older responses (see the package documentation).
 	r.VerifyLeader()
