@@ -33,6 +33,8 @@ type Environment struct {
 	DiskSpace func(dir string) (free, total int64, err error)
 	// DiskCheckEvery is the time between two calls of DiskSpace.
 	DiskCheckEvery time.Duration
+	// WatermarkAge is parts.Config.WatermarkAge.
+	WatermarkAge time.Duration
 	// Lease is the timing of leases; zero: that of the profile. Tests run on busy machines, where a lease of
 	// one second can expire at any time.
 	Lease lease.Timing

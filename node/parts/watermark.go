@@ -1,6 +1,7 @@
 package parts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,7 +48,7 @@ func (r *Runner) ReportWatermarks(ctx context.Context) error {
 		}
 		change := r.watermarks(reported)
 		sinceFlush, sinceReport = sinceFlush+watermarkEvery, sinceReport+watermarkEvery
-		due := len(change.Watermarks) > 0 && (sinceReport >= maxWatermarkAge || r.urgent(change, reported))
+		due := len(change.Watermarks) > 0 && (sinceReport >= cmp.Or(r.config.WatermarkAge, maxWatermarkAge) || r.urgent(change, reported))
 		if due || sinceFlush >= flushEvery {
 			r.flush(ctx, change)
 			sinceFlush = 0

@@ -144,7 +144,12 @@ func peerAddress(m *machine) string   { return m.ip.String() + ":7001" }
 // environment connects the node to the simulation instead of the operating system.
 func (inc *incarnation) environment() node.Environment {
 	w, m := inc.machine.w, inc.machine
+	var watermarkAge time.Duration
+	if w.seed%4 >= 2 { // as with busy symbols, so that faults often follow a report
+		watermarkAge = time.Second
+	}
 	return node.Environment{
+		WatermarkAge: watermarkAge,
 		Environment: member.Environment{
 			Now: m.now,
 			OpenPort: func(context.Context, member.Config, time.Time, *slog.Logger) (member.Port, error) {
