@@ -173,6 +173,8 @@ func TestCandleIsCompleteAtItsEndIfTheFormerOwnerDoesNotAnswer(t *testing.T) {
 	go func() { ended <- p.Run(ctx) }()
 	p.lengths(t, 1)
 	cancel()
-	<-ended
+	if err := <-ended; !errors.Is(err, context.Canceled) {
+		t.Errorf("run: %v, want it to end with its context", err)
+	}
 	wantCandles(t, storedCandles(t, db, symbol, 1), plainCandles(trades, 1))
 }

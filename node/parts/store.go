@@ -2,6 +2,7 @@ package parts
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
 )
 
 // store adapts the database to the interfaces of the parts, and their types to its rows.
@@ -117,8 +119,11 @@ func (s collectedStore) LastTradeBefore(ctx context.Context, symbol string, at e
 	if !ok {
 		return 0, false, err
 	}
-	for range s.db.Market.CollectedTrades(ctx, symbol, exchange.IDRun{First: id, End: id + 1}) {
-		return id, true, nil // also if its block is damaged
+	for _, err := range s.db.Market.CollectedTrades(ctx, symbol, exchange.IDRun{First: id, End: id + 1}) {
+		if errors.Is(err, sqlite.ErrCorrupt) { // only the id is needed
+			err = nil
+		}
+		return id, err == nil, err
 	}
 	return 0, false, nil
 }
