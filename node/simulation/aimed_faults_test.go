@@ -184,25 +184,28 @@ func (f *faultInjector) updatesAreMissed(meanwhile func()) {
 	time.Sleep(silence + lag)
 }
 
-// collectorsCrash kills two owners of the last symbol, whose missing trades no aggregator fetches. The first could not report
-// which trades it has stored, and at the start of a run has never done so. The second could not store its last ones.
+// collectorsCrash crashes three owners of the last symbol, whose missing trades no aggregator fetches. The first could not report
+// which trades it has stored, and at the start of a run has never done so. The second could not store its last ones. The
+// third loses power before another node has copied what it has reported.
 func (f *faultInjector) collectorsCrash() {
 	w := f.w
 	owner := func() *machine { return w.machines[w.recorder.ownerOf(w.symbols[len(w.symbols)-1])] }
-	killAfter := func(m *machine, d time.Duration) {
+	crashAfter := func(m *machine, d time.Duration, how string) {
 		time.Sleep(d)
-		m.crash(killed)
+		m.crash(how)
 		time.Sleep(2 * timing.Lease)
 		m.start()
 		time.Sleep(timing.Lease)
 	}
 	m := owner()
 	f.cutLinks(timing.Lease, "disconnected from the other nodes", m, 0, func(other string) bool { return other != venueName })
-	killAfter(m, timing.Lease/2)
+	crashAfter(m, timing.Lease/2, killed)
 	m = owner()
 	w.logf("the disk of %s is full", m.name)
 	f.diskFault(3*timing.Lease, m, func() { m.full = true }, func() { m.full = false })
-	killAfter(m, 2*timing.Lease)
+	crashAfter(m, 2*timing.Lease, killed)
+	time.Sleep(aimBound) // for the copies that follow a change of members
+	crashAfter(owner(), aimBound, powerCut)
 }
 
 // turnOnAsStopEnds turns the books of a symbol on while their owner reports that they have stopped.
