@@ -56,7 +56,7 @@ func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Po
 }
 
 // split sets the spans: the periods from the first purchase until the book has stopped and holds nothing.
-func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bounds []exchange.Micros, now exchange.Micros) {
+func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bounds []exchange.Micros, now exchange.Micros, fromZero bool) {
 	marks, amounts, next := make([]mark, len(bounds)), s.Amounts(), len(bookings)-1
 	for i, t := range slices.Backward(bounds) {
 		for ; t < now && next >= 0 && bookings[next].Time >= t; next-- {
@@ -66,7 +66,7 @@ func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bound
 		switch {
 		case t < now && t <= b.start:
 			marks[i].price = b.startPrice
-			if s.Deleted == 0 {
+			if fromZero {
 				marks[i].Amounts = strategy.Amounts{}
 			}
 		case t == now && b.LastPrice != nil:

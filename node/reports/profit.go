@@ -54,8 +54,12 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 			if err != nil {
 				return api.ProfitReport{}, err
 			}
-			warnings = append(warnings, fmt.Sprintf("%s %s: the report leaves out %s opened before %s UTC, because only the latest %d are kept",
-				b.Symbol, b.Book, human.Count(b.deleted, "closed position"), since.Time().Format(time.DateTime), replicated.KeepPositions))
+			subject := "the report leaves"
+			if isWholeHistory(q) {
+				subject = "closed, win rate, fees and buy-and-hold leave"
+			}
+			warnings = append(warnings, fmt.Sprintf("%s %s: %s out %s opened before %s UTC, because only the latest %d are kept",
+				b.Symbol, b.Book, subject, human.Count(b.deleted, "closed position"), since.Time().Format(time.DateTime), replicated.KeepPositions))
 		}
 	}
 	if len(unpriced) > 0 {
@@ -104,8 +108,8 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 		return nil, nil, err
 	}
 	since := func(s replicated.Statement) exchange.Micros {
-		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil && bounds[0] <= b.start && s.Deleted == 0 {
-			return bounds[1] // the book starts from zero, so the first period needs no positions
+		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil && bounds[0] <= b.start && startsFromZero(&s, q) {
+			return bounds[1] // the first period needs no positions
 		}
 		return bounds[0]
 	}
@@ -113,7 +117,7 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 	err = db.EachStatement(ctx, q.Symbol, since, func(s replicated.Statement, positions []*strategy.Position) error {
 		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil {
 			b.QuoteAsset, b.deleted = cmp.Or(s.Totals.Asset, b.QuoteAsset), s.Deleted
-			b.split(&s, strategy.Bookings(positions), bounds, now)
+			b.split(&s, strategy.Bookings(positions), bounds, now, startsFromZero(&s, q))
 			rows += len(b.spans)
 		}
 		if rows > api.MaxRows {
@@ -122,6 +126,14 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 		return nil
 	})
 	return books, bounds, err
+}
+
+func isWholeHistory(q api.ReportQuery) bool { return q.FromUS == 0 && q.ToUS == 0 && q.By == "" }
+
+// startsFromZero reports whether a book counts as empty before its first stored purchase. The profit of deleted positions has
+// no time, so only the whole history can include it.
+func startsFromZero(s *replicated.Statement, q api.ReportQuery) bool {
+	return s.Deleted == 0 || isWholeHistory(q)
 }
 
 // summarize adds the totals to a period, and to all its rows the figures that follow from the others.

@@ -247,8 +247,26 @@ func TestDeletedPositionsAreNamed(t *testing.T) {
 		_, err := tx.Exec(t.Context(), "UPDATE book_states SET deleted_count = 7 WHERE symbol = 'XRPETH'")
 		return err
 	}))
-	r, err := a.reportWith(a.client, api.ReportQuery{})
+	r, err := a.reportWith(a.client, api.ReportQuery{By: "month"})
 	if want := "XRPETH one: the report leaves out 7 closed positions opened before 2026-03-20"; err != nil || len(r.Warnings) != 1 || !strings.HasPrefix(r.Warnings[0], want) {
 		t.Errorf("warnings %q, %v; want %q", r.Warnings, err, want)
+	}
+}
+
+func TestWholeHistoryIncludesTheProfitOfDeletedPositions(t *testing.T) {
+	a := newAccount(t, 0, strategy.RealMoney)
+	want := a.report(api.ReportQuery{}).Whole.Totals[0]
+	must(t, a.db.File.Update(t.Context(), sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		n, err := tx.Exec(t.Context(), `DELETE FROM positions WHERE symbol = 'XRPETH' AND end_time > 0
+			AND number < (SELECT max(number) / 2 FROM positions WHERE symbol = 'XRPETH')`)
+		if err == nil {
+			_, err = tx.Exec(t.Context(), "UPDATE book_states SET deleted_count = ? WHERE symbol = 'XRPETH'", n)
+		}
+		return err
+	}))
+	r, err := a.reportWith(a.client, api.ReportQuery{})
+	must(t, err)
+	if got := r.Whole.Totals[0]; !got.Profit.Equal(*want.Profit) || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "buy-and-hold leave out") {
+		t.Errorf("profit %s and warnings %q, want %s as before and one warning", got.Profit, r.Warnings, want.Profit)
 	}
 }
