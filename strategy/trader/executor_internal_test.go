@@ -73,3 +73,14 @@ func TestUnexpectedTransitionIsMadeButFailsTests(t *testing.T) {
 	}()
 	x.transition(o, strategy.Open)
 }
+
+func TestBuyOrdersThatCannotBeSentTogetherCountAsOneFailure(t *testing.T) {
+	x, p, o := sentOrder(t)
+	x.retryOrders = true
+	for range 5 {
+		x.rejected(p, o, errors.New("no lease"))
+	}
+	if delay := x.backoff.nextEnd() - x.now; delay != exchange.Second || len(x.blockers) != 1 {
+		t.Errorf("delay of %d µs and blockers %q, want one second and one blocker", delay, x.blockers)
+	}
+}

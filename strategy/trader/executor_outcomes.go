@@ -64,6 +64,8 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case filter != nil && filter.Filter == "MAX_NUM_ALGO_ORDERS", // another book took the slot, so the node watches the stop
 		o.Pair != "" && errors.Is(err, exchange.ErrPriceReached): // the limit order alone will sell at once
 		x.backoff.fail(op, x.now)
+	case op.Purpose == Buying && x.retryOrders && !errors.Is(err, exchange.ErrOrderRejected) && x.backoff.waits(op, x.now):
+		x.block(op, err) // orders that fail together, for example without a lease, are one attempt
 	default:
 		x.fail(op, err)
 	}
