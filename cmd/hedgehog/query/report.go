@@ -41,9 +41,7 @@ func printReport(c *cli.Context, symbol string) error {
 	if err != nil {
 		return err
 	}
-	for _, warning := range report.Warnings {
-		fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
-	}
+	command.Warn(c, report.Warnings...)
 	return command.Print(c, report, func(w io.Writer) { writeReport(w, &report, zone) })
 }
 
