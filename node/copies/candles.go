@@ -176,7 +176,7 @@ func (k candles) copyFrom(ctx context.Context, s *survey[heldCandles], node stri
 	return gaps, k.store(ctx, s, pending)
 }
 
-// choose returns those of another node's candles that are missing here, or more complete than the stored ones. A candle that
+// choose returns the received candles that are missing here, or more complete than the stored ones. A candle that
 // may be imported replaces none, and where this node has all trades of a candle, these decide.
 func (k candles) choose(ctx context.Context, set market.RowSet, given []exchange.UnitCandle, imported bool) (chosen []exchange.Candle, err error) {
 	stored, err := k.c.db.Market.IntactCandles(ctx, set, given[0].StartTime, given[len(given)-1].StartTime+1)
@@ -201,7 +201,7 @@ func (k candles) choose(ctx context.Context, set market.RowSet, given []exchange
 	return chosen, nil
 }
 
-// candleAt returns the one of the sorted candles with this start, or nil.
+// candleAt returns the candle with the given start time, or nil.
 func candleAt(sorted []exchange.UnitCandle, start exchange.Micros) *exchange.UnitCandle {
 	i, ok := slices.BinarySearchFunc(sorted, start, func(c exchange.UnitCandle, t exchange.Micros) int { return cmp.Compare(c.StartTime, t) })
 	if !ok {

@@ -13,8 +13,8 @@ import (
 	"hedgehog/node/api"
 )
 
-// kind is one kind of history. H describes what a node holds, Q requests rows, and A has them. They travel as
-// JSON, unless A is member.Bytes.
+// kind is one kind of history. H describes what a node stores, Q is a request for rows, and A is the response. They are
+// encoded as JSON, unless A is member.Bytes.
 type kind[H, Q, A any] interface {
 	// symbols returns the symbols of which the cluster may have history.
 	symbols(ctx context.Context) ([]string, error)

@@ -117,7 +117,7 @@ func (k orders) fetchFills(ctx context.Context, s *survey[heldOrders]) ([]api.Ga
 			reason = fmt.Sprintf("no node has all fills, and the exchange did not send them: %v", err)
 			break
 		}
-		// After a reset of the exchange, the id is that of a later order.
+		// After a reset of the exchange, the id may belong to a later order.
 		fills = slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Time > o.UpdateTime+exchange.Minute })
 		if _, err := k.store(ctx, s.Want, []*exchange.OrderUpdate{{Order: o, Fills: fills}}); err != nil {
 			return nil, err

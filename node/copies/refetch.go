@@ -22,7 +22,7 @@ const (
 	backgroundRetry = time.Hour
 )
 
-const errNotAtExchange = sourceError("the exchange no longer has them")
+const errNotAtExchange = sourceError("they are no longer available from the exchange")
 
 // unavailableTrades are trades that the exchange did not have.
 type unavailableTrades struct {

@@ -220,7 +220,7 @@ func (p *tradePlan) place(have, candidates []string) []string {
 	return have
 }
 
-// refetchable returns those of the missing trades that the exchange may be asked for.
+// refetchable returns the missing trades that may be requested from the exchange.
 func (p *tradePlan) refetchable(missing exchange.IDSet, failures map[string]string) exchange.IDSet {
 	if p.PeersOnly || p.background && len(failures) > 0 { // the next round tries the node again
 		return nil
@@ -273,7 +273,7 @@ func (p *tradePlan) gaps(missing exchange.IDSet, failures map[string]string) (ga
 }
 
 func (p *tradePlan) coverage() (ranges []api.Coverage) {
-	// A download over a collected period marks its trades as imported. They are not shared, but this node has them.
+	// Downloading a collected period marks its trades as imported. They are no longer shared, but still count as stored here.
 	known, held := p.known(), maps.Clone(p.held)
 	held[p.self] = p.mine.stored.Intersect(known)
 	for _, run := range segments(known, held) {

@@ -109,7 +109,7 @@ func TestTradesOfALostDiskAreNamedAndComeFromTheExchange(t *testing.T) {
 		n1.wantStored(150, 2600, 5000, 5200)
 		n2.wantStored(150, 2600, 5000, 5200)
 		c.wantRequests(4)
-		n1.fetch(everything, "(ids 100 to 149) are missing: no node has a copy; the exchange no longer has them")
+		n1.fetch(everything, "(ids 100 to 149) are missing: no node has a copy; they are no longer available from the exchange")
 	})
 }
 

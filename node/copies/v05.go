@@ -18,7 +18,7 @@ const sharedOrders = 1000
 // OrdersRequest says what a node has stored of a symbol's orders, by their ids.
 type OrdersRequest struct {
 	Symbol   string  `json:"symbol"`
-	Complete []int64 `json:"complete"` // those of its latest orders that have ended, with all their fills
+	Complete []int64 `json:"complete"` // recent orders that have ended and whose fills are all stored
 	Open     []int64 `json:"open"`     // of any age
 }
 
@@ -29,7 +29,7 @@ type OrdersAnswer struct {
 	ListedUntil exchange.Micros `json:"listed_until"`
 }
 
-// AnswerMissedOrders answers a node of release 0.5 with this node's latest orders that the other has not complete, and the older ones
+// AnswerMissedOrders answers a node of release 0.5 with this node's latest orders that the caller lacks in full or in part, and the older ones
 // that are open there.
 func (c *Copier) AnswerMissedOrders(ctx context.Context, q OrdersRequest) (OrdersAnswer, error) {
 	if !exchange.ValidSymbolName(q.Symbol) || max(len(q.Complete), len(q.Open)) > sharedOrders {

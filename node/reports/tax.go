@@ -133,7 +133,7 @@ func isPaper(f *market.OrderFill) bool {
 	return age > -24*exchange.Hour && age < 5*365*24*exchange.Hour
 }
 
-// checkAccounts returns warnings about fills that are not those of the current, real account. It also reads the symbols' rules.
+// checkAccounts returns warnings about fills that do not belong to the current, real account. It also reads the symbols' rules.
 func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err error) {
 	leftOut, noted := 0, make(map[string]int)
 	for f, err := range t.db.Market.SelectOrderFills(ctx, t.selection) {

@@ -152,7 +152,7 @@ func (c *cluster) timeSignal(n int) time.Duration {
 	s := api.Signal{RequestID: fmt.Sprint(n), Symbol: c.symbols[n/6%3], Position: []string{"long", "flat"}[n%2]}
 	sent := time.Now()
 	c.send(c.running()[n%3], s, n+1)
-	time.Sleep(100 * time.Millisecond) // asking for the fate would take the processor from the nodes
+	time.Sleep(100 * time.Millisecond) // polling the signal's status would compete with the nodes for CPU time
 	c.awaitFate(n + 1)
 	orders := c.accepted()
 	if len(orders) != n+1 {

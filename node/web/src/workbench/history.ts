@@ -10,7 +10,7 @@ import type { Setup } from "./saved";
 
 export type History = ReturnType<typeof useHistory>;
 
-/** Returns the history that a backtest can use: that of the node, and that which it would fetch. */
+/** Returns the history available to a backtest: stored on this node or on other nodes. */
 export const available = (h: Stored | null) => [...(h?.stored ?? []), ...(h?.elsewhere ?? [])];
 
 /** Returns what the node has of a symbol, and follows its latest download. */
