@@ -29,6 +29,8 @@ const (
 	V05 ClusterVersion = 7
 	// V06 is the version of release 0.6. Nodes verify each other's identity and state, and refusals are stored as values.
 	V06 ClusterVersion = 8
+	// V07 is the version of release 0.7.
+	V07 ClusterVersion = 9
 )
 
 // Before reports whether v is older than other, which is one of the constants.
