@@ -18,7 +18,7 @@ import (
 var record = flag.String("record", "", "record the answers of this release in testdata/released/`NAME`.txt")
 
 // corrections are deliberate changes of answers, such as that of a wrong result. Each replaces a text in the
-// answers of one release to the calls that begin with call.
+// answers of one release, or of all if it is empty, to the calls that begin with call.
 var corrections = []struct{ release, call, was, is, reason string }{
 	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 9:", "the command version is now 9"},
 	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
