@@ -69,7 +69,7 @@ FUZZREQUESTS ?= 300x
 fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@.ci/fuzz $(FUZZTIME) $(FUZZREQUESTS)
 
-# Whole clusters on a virtual clock and network; docs/reliability.md.
+# Whole clusters on a virtual clock and network; docs/design/reliability.md.
 SEEDS   ?= 300
 OKX     ?= false
 LASTING ?= false

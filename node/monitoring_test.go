@@ -155,7 +155,7 @@ func TestDashboardAlertsAndDocumentationMatchTheMetrics(t *testing.T) {
 var documented = regexp.MustCompile("(?m)^\\| `(hedgehog_[a-z_]+)` \\| (\\w+) \\| ([a-z, ]*)\\| (.+) \\|$")
 
 func checkDocumentation(t *testing.T, families scrape) {
-	page, err := os.ReadFile("../docs/metrics.md")
+	page, err := os.ReadFile("../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

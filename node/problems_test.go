@@ -202,13 +202,13 @@ func TestEveryKindOfProblemHasACase(t *testing.T) {
 			tested = append(tested, m[1])
 		}
 	}
-	declared, manual := declaredKinds(t), readText(t, "../docs/troubleshooting.md")
+	declared, manual := declaredKinds(t), readText(t, "../docs/operations/troubleshooting.md")
 	for _, kind := range declared {
 		if !slices.Contains(tested, kind) {
 			t.Errorf("no test causes the problem %q: add a row to problemCases", kind)
 		}
 		if !strings.Contains(manual, "\n| `"+kind+"` |") {
-			t.Errorf("docs/troubleshooting.md does not explain the problem %q", kind)
+			t.Errorf("docs/operations/troubleshooting.md does not explain the problem %q", kind)
 		}
 	}
 	for _, kind := range tested {

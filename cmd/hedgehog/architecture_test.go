@@ -13,7 +13,7 @@ var sourceMention = regexp.MustCompile("`([\\w/]+\\.go)`(?:,\\s+`(?:\\w+\\.)?(\\
 
 // A file without a directory is beside the one that was named before it.
 func TestArchitectureNamesFilesAndFunctionsThatExist(t *testing.T) {
-	page := read(t, "docs/architecture.md")
+	page := read(t, "docs/design/architecture.md")
 	paths, rest, _ := strings.Cut(page, "## Packages")
 	mentions := sourceMention.FindAllStringSubmatch(paths, -1)
 	if len(mentions) < 40 {

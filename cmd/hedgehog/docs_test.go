@@ -66,7 +66,7 @@ func TestLinksToTheManualWorkAndEveryPageHasOne(t *testing.T) {
 		}
 		for _, target := range links(t, name) {
 			file, anchor, _ := strings.Cut(target, "#")
-			linked[file] = linked[file] || name == "README.md"
+			linked[file] = linked[file] || name == "docs/README.md"
 			if _, err := fs.Stat(repository, file); err != nil {
 				t.Errorf("%s refers to %s, which does not exist", name, file)
 			} else if anchor != "" && !slices.Contains(anchors(read(t, file)), anchor) {
@@ -78,13 +78,13 @@ func TestLinksToTheManualWorkAndEveryPageHasOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages, _ := fs.Glob(repository, "docs/*.md") // the pattern is valid
+	pages, _ := fs.Glob(repository, "docs/*/*.md") // the pattern is valid
 	if len(pages) == 0 {
 		t.Error("no pages found")
 	}
 	for _, page := range pages {
 		if !linked[page] {
-			t.Errorf("README.md does not list %s", page)
+			t.Errorf("docs/README.md does not list %s", page)
 		}
 	}
 }

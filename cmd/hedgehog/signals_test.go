@@ -78,7 +78,7 @@ func inDirectoryWithCandles(t *testing.T) (files []string) {
 }
 
 func TestBacktestsOfTheManualOnWeights(t *testing.T) {
-	commands := commandsIn(read(t, "docs/weights.md"), "backtest")
+	commands := commandsIn(read(t, "docs/trading/portfolios.md"), "backtest")
 	var text string
 	t.Run("run", func(t *testing.T) {
 		files := inDirectoryWithCandles(t)
@@ -92,7 +92,7 @@ func TestBacktestsOfTheManualOnWeights(t *testing.T) {
 }
 
 func TestRotationOfTheManual(t *testing.T) {
-	page := read(t, "docs/signals.md")
+	page := read(t, "docs/trading/webhooks.md")
 	inDirectoryWithCandles(t)
 	python(t, page, 1)
 	r := programtest.Run(t.Context(), append(commandsIn(page, "backtest")[0], "--json")...)
@@ -126,7 +126,7 @@ func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 
 func TestMessagesOfTheManualAreSignals(t *testing.T) {
 	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat")
-	messages := messageLine.FindAllStringSubmatch(read(t, "docs/signals.md"), -1)
+	messages := messageLine.FindAllStringSubmatch(read(t, "docs/trading/webhooks.md"), -1)
 	for _, m := range messages {
 		if _, err := api.ReadSignal([]byte(filled.Replace(m[1]))); err != nil {
 			t.Errorf("%s: %v", m[1], err)
@@ -194,7 +194,7 @@ func TestCommandsAndProgramOfTheManualOnSignals(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it runs a node and Python")
 	}
-	page, weights := read(t, "docs/signals.md"), read(t, "docs/weights.md")
+	page, weights := read(t, "docs/trading/webhooks.md"), read(t, "docs/trading/portfolios.md")
 	programtest.MustRun(t, append([]string{"data", "import", "--data-dir", "data"}, inDirectoryWithCandles(t)[:2]...)...)
 	apiURL, signalURL := startPatientNode(t)
 	t.Setenv("HEDGEHOG_NODE", apiURL)

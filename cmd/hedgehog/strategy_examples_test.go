@@ -16,7 +16,7 @@ import (
 	"hedgehog/strategy/script"
 )
 
-const documentation, directory = "../../docs/strategies/", "../../strategy/script/examples/"
+const directory = "../../strategy/script/examples/"
 
 // The examples of release 0.4 have no errors, and trade on two days as they did with decide.
 func TestStrategyExamples(t *testing.T) {

@@ -121,15 +121,12 @@ func TestDocumentedScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes half a minute with the race detector")
 	}
-	for _, page := range []string{"scripts.md", "freqtrade.md"} {
-		text, err := os.ReadFile(documentation + page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		blocks := strings.Split(string(text), "```python\n")[1:]
+	const tutorial = "docs/strategies/script-tutorial.md"
+	for page, want := range map[string]int{tutorial: 1, "docs/reference/script-language.md": 2, "docs/start/from-freqtrade.md": 2} {
+		blocks := strings.Split(read(t, page), "```python\n")[1:]
 		for i, block := range blocks {
 			source, _, _ := strings.Cut(block, "```")
-			if page == "scripts.md" && i == 0 && source != examples.First {
+			if page == tutorial && i == 0 && source != examples.First {
 				t.Errorf("the first script is\n%s\nwant\n%s", source, examples.First)
 			}
 			if !strings.Contains(source, "timeframe") { // a part of a script
@@ -141,8 +138,8 @@ func TestDocumentedScripts(t *testing.T) {
 			}
 			programtest.MustRun(t, "strategy", "check", path)
 		}
-		if len(blocks) < 2 {
-			t.Errorf("%s has %d scripts, want at least 2", page, len(blocks))
+		if len(blocks) < want {
+			t.Errorf("%s has %d scripts, want at least %d", page, len(blocks), want)
 		}
 	}
 }

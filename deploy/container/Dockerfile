@@ -2,7 +2,7 @@
 #
 #   docker build --tag hedgehog --file deploy/container/Dockerfile .
 #
-# docs/install.md says how to run it.
+# docs/start/install.md says how to run it.
 
 FROM golang:1.26 AS program
 WORKDIR /hedgehog

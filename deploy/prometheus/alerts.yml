@@ -6,7 +6,7 @@
 #
 # Each cluster has a job of its own, whose name begins with hedgehog.
 #
-# docs/metrics.md describes the metrics.
+# docs/reference/metrics.md describes the metrics.
 
 groups:
   - name: hedgehog-cluster

@@ -73,7 +73,7 @@ func (c Config) Validate() error {
 	}
 	for i, u := range c.URLs {
 		if serviceName(u) == "" {
-			errs = append(errs, fmt.Errorf("alert URL %d: want one of a known service, such as discord://TOKEN@ID; docs/alerts.md has more", i+1))
+			errs = append(errs, fmt.Errorf("alert URL %d: want one of a known service, such as discord://TOKEN@ID; docs/operations/alerts.md has more", i+1))
 		}
 	}
 	if u, err := url.Parse(string(c.HeartbeatURL)); c.HeartbeatURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {

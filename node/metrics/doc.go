@@ -6,6 +6,6 @@
 // trades. The node reports them by calling methods, none of which blocks.
 //
 // A node exports per-symbol metrics only for symbols that it owns, so sums over all nodes
-// count nothing twice. docs/metrics.md lists all metrics, and a test compares it with what a
+// count nothing twice. docs/reference/metrics.md lists all metrics, and a test compares it with what a
 // node exports.
 package metrics

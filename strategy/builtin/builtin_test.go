@@ -151,7 +151,7 @@ func TestFindListsTheNames(t *testing.T) {
 func TestDocumentation(t *testing.T) {
 	for _, d := range builtin.Definitions() {
 		t.Run(d.Name, func(t *testing.T) {
-			wantLines(t, "README.md", fmt.Sprintf("| [%s](%[1]s.md) | %s |", d.Name, d.Summary))
+			wantLines(t, "built-ins.md", fmt.Sprintf("| [%s](%[1]s.md) | %s |", d.Name, d.Summary))
 			table := []string{"| parameter | default | meaning |", "|---|---|---|"}
 			for _, p := range d.Params {
 				table = append(table, fmt.Sprintf("| `%s` | %s | %s |", p.Name, p.StartValue(), p.Help))

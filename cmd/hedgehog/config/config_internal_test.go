@@ -46,7 +46,7 @@ func TestReferenceIsUpToDate(t *testing.T) {
 			row("", code("--"+s.name), strings.Join(variables, ", "), initial, strings.ReplaceAll(documented.GetUsage(), "`", ""))
 		}
 	}
-	commandtest.CheckGenerated(t, "../../../docs/configuration.md", "settings", table.String())
+	commandtest.CheckGenerated(t, "../../../docs/reference/configuration.md", "settings", table.String())
 }
 
 // FuzzParse checks that every document is parsed or refused, and that accepted values can be written

@@ -7,5 +7,5 @@
 // applies the file before a command runs.
 //
 // The settings, their descriptions and defaults come from the flags alone: a new flag of a node that
-// has an environment variable is also a key of the file and a row in docs/configuration.md.
+// has an environment variable is also a key of the file and a row in docs/reference/configuration.md.
 package config

@@ -17,5 +17,5 @@
 //
 // # Differences from OKX
 //
-// They are listed in docs/simulated-exchange.md.
+// They are listed in docs/reference/simulated-exchange.md.
 package okxserver
