@@ -161,6 +161,27 @@ func (l *layout) missing() (names []string) {
 	return names
 }
 
+// lacksOnlyVolume reports whether l has all columns of candles except the volume.
+func (l *layout) lacksOnlyVolume() bool {
+	return slices.Equal(l.missing(), []string{roleNames[colVolume]})
+}
+
+// isKnownColumn reports whether a normalized name has a role.
+func isKnownColumn(name string) bool {
+	return slices.ContainsFunc(headerNames[:], func(known []string) bool { return slices.Contains(known, name) })
+}
+
+// mayHaveVolume reports whether a row has a number that can be the volume under another normalized name.
+func mayHaveVolume(names, cells []string) bool {
+	for i, cell := range cells {
+		unclear := i >= len(names) || !isKnownColumn(names[i]) || slices.Contains(headerNames[colQuantity], names[i])
+		if unclear && (isBlank(cell) || strings.ContainsAny(cell, "0123456789")) {
+			return true
+		}
+	}
+	return false
+}
+
 // closestLayout returns the layout of the kind that fits the normalized names best, and the number of
 // needed columns that it has.
 func closestLayout(names []string) (best layout, found int) {
@@ -211,12 +232,12 @@ func ParseColumns(text string) ([]string, error) {
 	}
 	names := normalize(columns)
 	for i, name := range names {
-		if name != "" && !slices.ContainsFunc(headerNames[:], func(known []string) bool { return slices.Contains(known, name) }) {
+		if name != "" && !isKnownColumn(name) {
 			return nil, fmt.Errorf("there is no column %.40q: want %s, or - for one that is not needed", columns[i], listColumns(roleNames[:colClock]))
 		}
 	}
 	l, _ := closestLayout(names)
-	if missing := l.missing(); missing != nil {
+	if missing := l.missing(); missing != nil && !l.lacksOnlyVolume() {
 		return nil, fmt.Errorf("%s also need %s", l.kind.plain(), listColumns(missing))
 	}
 	return columns, l.checkUnique(names)
@@ -268,7 +289,7 @@ func layoutByForm(cells []string, named fileName) (l layout, ok bool) {
 		l = layoutOf(Trades, oldOKXHeader)
 	case len(cells) == clockedCandles.width && isClock(cells[1]):
 		l = clockedCandles
-	case hasTurnover(cells), len(cells) == 7 && metaTraderDate.MatchString(cells[0]):
+	case hasTurnover(cells), isKuCoinCandle(cells), len(cells) == 7 && metaTraderDate.MatchString(cells[0]):
 		l = plainCandles
 	case isCountedCandle(cells):
 		l = countedCandles

@@ -8,7 +8,7 @@
 // read in two ways, Open returns an error that names the option that decides.
 //
 // Files without a header have the columns of the exchange's archive, or the first six of its candles (see
-// layoutByForm for those of other exchanges and MetaTrader):
+// layoutByForm for those of other exchanges and MetaTrader, and priceorder.go for other price orders):
 //
 //   - trades: id, price, quantity, quote quantity, time, buyer is maker, best match;
 //   - aggregate trades: id, price, quantity, first trade id, last trade id, time, buyer is

@@ -317,7 +317,7 @@ func TestAmbiguousFilesNameTheOptionThatDecides(t *testing.T) {
 func TestFilesThatCannotBeReadSayWhy(t *testing.T) {
 	for want, text := range map[string]string{
 		"no table of trades or candles":        "<html>\n<h1>Not found</h1>\n",
-		"no column for volume":                 "date,open,high,low,close\n2024-01-01,2,3,1,2\n",
+		"no column for volume":                 "date,open,high,low,close,amount\n2024-01-01,2,3,1,2,7\n",
 		`header "date,open,high,low,close,MA"`: strings.Replace(plainCandles, "volume", "MA", 1),
 		"a candle begins at 23:59:59":          ohlcv("2024-01-01 23:59:59", "2024-01-02 23:59:59"),
 		"two columns are named":                "date,open,high,low,close,volume,close\n2024-01-01,2,3,1,2,1,3\n",

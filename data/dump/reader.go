@@ -68,6 +68,18 @@ func (r *Reader) Zone() *time.Location {
 	return r.zone
 }
 
+// Assumption returns a note for the user if the volume is missing or an unusual column order was inferred, or else "".
+func (r *Reader) Assumption() string {
+	switch {
+	case r.reordered:
+		return "columns read as " + r.columns() + " (--columns)"
+	case r.kind == Klines && !r.has(colVolume):
+		return "no volume column: rules and indicators that use the volume are meaningless"
+	default:
+		return ""
+	}
+}
+
 // Progress returns the fraction of the file that has been read, from 0 to 1.
 func (r *Reader) Progress() float64 {
 	if r.textShare != nil {

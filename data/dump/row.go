@@ -319,9 +319,13 @@ func nearlyEqual(a, b *exchange.Candle) bool {
 }
 
 // volume returns the volume of a candle and its number of trades. That is 1 if the file does not have it. A candle
-// whose price has moved had trades, even if the file has no volume for it, as often at Yahoo. It gets the smallest volume.
+// whose price has moved had trades, even if the file has no volume for it, as often at Yahoo. It gets the smallest volume,
+// as do all candles in a file without that column.
 func (w *row) volume(moved bool) (volume decimal.Decimal, trades int64) {
 	text, power := cutMagnitude(w.text(colVolume))
+	if !w.has(colVolume) {
+		text, moved = "0", true
+	}
 	volume, ok := parseNumber(text, w.sign)
 	if !ok {
 		w.fail(colVolume, "want a decimal number of 0 or more")

@@ -33,6 +33,8 @@ type form struct {
 	newestFirst bool // the rows must be turned around
 	localTimes  bool // the times have no zone
 	timestamps  bool // the first time is a whole number
+	unnamed     bool // the layout follows from the form of the rows
+	reordered   bool // the prices are not in the usual order
 }
 
 // survey finds the form of a file from its first rows.
@@ -75,7 +77,7 @@ func (s *survey) run() error {
 	})
 	s.findDirection()
 	if s.kind == Klines {
-		return s.findInterval()
+		return cmp.Or(s.findPriceOrder(), s.findInterval())
 	}
 	return nil
 }
@@ -189,7 +191,10 @@ func (s *survey) findLayout() error {
 	}
 	names := normalize(header)
 	s.layout = s.layoutOfHeader(names, typical)
-	missing := s.missing()
+	missing, noVolume := s.missing(), s.lacksOnlyVolume()
+	if noVolume && (s.opts.Columns != nil || !mayHaveVolume(names, typical)) {
+		missing = nil
+	}
 	switch {
 	case missing == nil && s.opts.Columns != nil && s.width != s.filled && s.width != slices.Max(widths):
 		return fmt.Errorf("--columns names %d columns, but the rows have %d, as in %.200q: write - for those that are not needed", s.width, s.filled, s.join(typical))
@@ -204,13 +209,16 @@ func (s *survey) findLayout() error {
 	kind := s.kind
 	known, err := s.layoutWithoutNames(typical)
 	switch {
-	case header != nil && !(known && s.confirms(names)):
-		return fmt.Errorf("the header %.200q has no column for %s, which %s need; if they have other names, %s", s.join(header), listColumns(missing), kind.plain(), nameColumns)
-	case header != nil:
+	case header != nil && known && s.confirms(names):
 		return nil
+	case noVolume:
+		return fmt.Errorf("the header %.200q has no column for volume, but another column may hold it: %s, with - for each that is not needed", s.join(header), nameColumns)
+	case header != nil:
+		return fmt.Errorf("the header %.200q has no column for %s, which %s need; if they have other names, %s", s.join(header), listColumns(missing), kind.plain(), nameColumns)
 	case !known && err == nil:
 		return fmt.Errorf("there is no header, and the %d columns of %.200q are not those of the exchange's trades or candles: %s", len(typical), s.join(typical), nameColumns)
 	}
+	s.unnamed = true
 	return err
 }
 

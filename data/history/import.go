@@ -245,6 +245,7 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 	}
 	f.leftOut.ReusedID += result.LeftOut.ReusedID
 	result.LeftOut, result.Rounded = f.leftOut, f.rounded
+	result.Assumption = f.assumed
 	if f.zone != nil {
 		result.Zone = f.zone.String()
 	}

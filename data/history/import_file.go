@@ -32,6 +32,7 @@ type importFile struct {
 	sum     [sha256.Size]byte
 	name    dump.Name      // of the first row
 	zone    *time.Location // in which times without a zone were read; nil: there are none
+	assumed string         // see dump.Reader.Assumption
 	leftOut imported.LeftOut
 	rounded int64 // rows with rounded prices
 	skipped bool  // it was imported before
@@ -87,7 +88,7 @@ func (f *importFile) read(ctx context.Context, store ImportStore) {
 		f.err = err
 		return
 	}
-	f.name, f.zone = r.Name(), r.Zone()
+	f.name, f.zone, f.assumed = r.Name(), r.Zone(), r.Assumption()
 	if f.err = f.checkZone(ctx); f.err == nil {
 		f.err = f.send(ctx, r)
 	}

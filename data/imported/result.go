@@ -23,6 +23,8 @@ type FileResult struct {
 	// Zone is the zone in which times were read because the file has none for them.
 	Zone    string  `json:"zone,omitempty"`
 	LeftOut LeftOut `json:"left_out,omitzero"`
+	// Assumption is a note on a missing volume or an inferred column order.
+	Assumption string `json:"assumption,omitempty"`
 	// Skipped is set if the file was imported before.
 	Skipped bool `json:"skipped,omitempty"`
 	// Error is the reason why the file was not imported completely; empty: it was.
@@ -52,6 +54,9 @@ func (r FileResult) Note() string {
 	}
 	if r.Zone != "" {
 		notes = append(notes, "times read as "+r.Zone+" (--timezone)")
+	}
+	if r.Assumption != "" {
+		notes = append(notes, r.Assumption)
 	}
 	if r.Error != "" {
 		notes = append(notes, "incomplete, see the error")

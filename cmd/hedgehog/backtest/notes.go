@@ -58,6 +58,9 @@ func inform(w io.Writer, s *load.Setup) {
 			continue
 		}
 		for _, f := range p.Source.Files {
+			if f.Assumption != "" {
+				fmt.Fprintf(w, "note: %s: %s\n", f.Path, f.Assumption)
+			}
 			if f.Zone != "" {
 				fmt.Fprintf(w, "note: the times of %s have no zone, and are read as %s; --timezone gives another\n", f.Path, f.Zone)
 			}

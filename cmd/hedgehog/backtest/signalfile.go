@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"time"
 
 	"hedgehog/data/dump"
@@ -46,11 +48,13 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 	return all, nil
 }
 
-// parseSignals parses a message in each line, or a table with a row of weights for each signal. Times without a zone are read
-// as those of candles, so that no signal trades before it was known.
+// parseSignals parses JSON messages, in lines or an array, or a table with a row of weights for each signal. Times without a zone
+// are read as those of candles, so that no signal trades before it was known.
 func parseSignals(ctx context.Context, text []byte, opts dump.Options) (all []api.Signal, err error) {
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		all, err = parseSignalLines(text, cmp.Or(opts.Zone, time.UTC))
+	} else if messageArray.Match(text) {
+		all, err = parseSignalArray(text, cmp.Or(opts.Zone, time.UTC))
 	} else if len(bytes.TrimSpace(text)) > 0 {
 		all, err = parseSignalTable(ctx, text, opts)
 	}
@@ -66,16 +70,39 @@ func parseSignalLines(text []byte, zone *time.Location) (all []api.Signal, err e
 		if n++; len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		s, err := api.ReadSignalIn(line, zone)
-		if err == nil && s.Time.IsZero() {
-			err = errors.New(`a past signal needs a "time"`)
-		}
+		s, err := parseSignal(line, zone)
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", n, err)
 		}
 		all = append(all, s)
 	}
 	return all, nil
+}
+
+// messageArray matches a JSON array that begins with a message. Other arrays are tables, such as [{"time": …, "BTC": 1}].
+var messageArray = regexp.MustCompile(`(?im)^\s*\[\s*\{[^}]*"(weights?|symbol|ticker|(tv_)?instrument|strategy_info)"\s*:`)
+
+func parseSignalArray(text []byte, zone *time.Location) (all []api.Signal, err error) {
+	var messages []json.RawMessage
+	if err := json.Unmarshal(text, &messages); err != nil {
+		return nil, fmt.Errorf("invalid JSON array: %w", err)
+	}
+	for i, message := range messages {
+		s, err := parseSignal(message, zone)
+		if err != nil {
+			return nil, fmt.Errorf("signal %d: %w", i+1, err)
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+func parseSignal(message []byte, zone *time.Location) (api.Signal, error) {
+	s, err := api.ReadSignalIn(message, zone)
+	if err == nil && s.Time.IsZero() {
+		err = errors.New(`a past signal needs a "time"`)
+	}
+	return s, err
 }
 
 func parseSignalTable(ctx context.Context, text []byte, opts dump.Options) (all []api.Signal, err error) {

@@ -26,7 +26,14 @@ var signalFiles = []struct {
 	{"semicolons", "sep=;\nDate;BTC;ETH\n01.03.2026;0,125;12,5%\n", dump.Options{}, "03-01 00:00 map[BTC:0.125 ETH:0.125]; "},
 	{"tabs", "time\tBTC\n3/1/2026\t1\n3/15/2026\t0\n", dump.Options{}, "03-01 00:00 map[BTC:1]; 03-15 00:00 map[BTC:0]; "},
 	{"given order", "time,BTC\n3/1/2026,1\n", dump.Options{Dates: dump.MonthFirst}, "03-01 00:00 map[BTC:1]; "},
+	{"time last", "BTC,ETH,time\n,1,2026-03-01\n", dump.Options{}, "03-01 00:00 map[ETH:1]; "},
+	{"time last, with an index", ",BTC,time\n0,1,2026-03-01\n", dump.Options{}, "03-01 00:00 map[BTC:1]; "},
+	{"coin named TIME", ",BTC,TIME\n2026-03-01,0,1\n", dump.Options{}, "03-01 00:00 map[BTC:0 TIME:1]; "},
+	{"array", `[{"time":"2026-03-01 12:00","symbol":"BTC","weight":1}, {"time":"2026-03-02","weights":{"ETH":1}}]`, newYork, "03-01 17:00 map[]BTC 1; 03-02 00:00 map[ETH:1]; "},
+	{"array of rows", `[{"time":"2026-03-01","BTC":1}]`, dump.Options{}, "03-01 00:00 map[BTC:1]; "},
 
+	{"array without a time", `[{"time":"2026-03-01","weights":{}}, {"request_id":"a","weights":{}}]`, dump.Options{}, `signal 2: a past signal needs a "time"`},
+	{"incomplete array", `[{"time":"2026-03-01","weights":{}},`, dump.Options{}, "invalid JSON array"},
 	{"unclear order", "time,BTC\n3/1/2026,1\n", dump.Options{}, "--dates day-first"},
 	{"empty row", "time,BTC,ETH\n2026-03-01,1,0\n2026-03-02,,\n", dump.Options{}, "line 3: no weights"},
 	{"line without a time", `{"time":"2026-03-01","weights":{}}` + "\n" + `{"request_id":"a","weights":{}}`, dump.Options{}, `line 2: a past signal needs a "time"`},
@@ -43,7 +50,11 @@ func TestFilesOfSignals(t *testing.T) {
 		all, err := parseSignals(t.Context(), []byte(tt.text), tt.opts)
 		got := ""
 		for _, s := range all {
-			got += fmt.Sprint(s.Time.Format("01-02 15:04 "), s.Weights, "; ")
+			got += fmt.Sprint(s.Time.Format("01-02 15:04 "), s.Weights)
+			if s.Symbol != "" {
+				got += fmt.Sprint(s.Symbol, " ", s.Weight)
+			}
+			got += "; "
 		}
 		if err == nil && got != tt.want || err != nil && !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %q, %v; want %q", tt.name, got, err, tt.want)
