@@ -263,12 +263,13 @@ func TestOrderArrivesAfterLatency(t *testing.T) {
 	trades := []exchange.Trade{
 		{ID: 1, Time: 1e15, Price: 5000e4, Quantity: 1e8},
 		{ID: 2, Time: 1e15 + second/2, Price: 4990e4, Quantity: 1e8}, // the order has not arrived
-		{ID: 3, Time: 1e15 + second, Price: 4980e4, Quantity: 1e8},   // now it has
-		{ID: 4, Time: 1e15 + 9*second, Price: 4980e4, Quantity: 1e8},
+		{ID: 3, Time: 1e15 + second - 1, Price: 5000e4, Quantity: 1e8},
+		{ID: 4, Time: 1e15 + second, Price: 4980e4, Quantity: 1e8}, // now it has
+		{ID: 5, Time: 1e15 + 9*second, Price: 4980e4, Quantity: 1e8},
 	}
 	got := mustRun(t, c, backtest.Memory(trades))
-	if len(got.fills) != 1 || got.fills[0].TradeID != 3 {
-		t.Errorf("fills %+v, want one by trade 3", got.fills)
+	if len(got.fills) != 1 || got.fills[0].TradeID != 4 {
+		t.Errorf("fills %+v, want one by trade 4", got.fills)
 	}
 	if len(got.orders) != 2 || got.orders[0].Time != 1e15+second || got.orders[1].Time != 1e15+2*second {
 		t.Errorf("orders %+v, want the buy accepted after 1 s and the sell after 2 s", got.orders)

@@ -100,6 +100,7 @@ func TestOrderLimitCountsUnfilledOrders(t *testing.T) {
 				s.mustPlace(ctx, t, fmt.Sprint("filled-", i))
 			}
 			s.trade(t, "0.61")
+			s.trade(t, "0.6")
 		}, 5},
 		{"4 cancelled orders", func(ctx context.Context, t *testing.T, s *simulated) {
 			for i := range 4 {
@@ -159,6 +160,7 @@ func TestOrdersOfADayAreLimitedByTheExchange(t *testing.T) {
 	withSimulated(t, limited(weightLimit, day), func(ctx context.Context, t *testing.T, s *simulated) {
 		place3(ctx, t, s)
 		s.trade(t, "0.61")
+		s.trade(t, "0.6")
 		s.mustPlace(ctx, t, "after-fills")
 	})
 	withSimulated(t, limited(weightLimit, day), func(ctx context.Context, t *testing.T, s *simulated) {

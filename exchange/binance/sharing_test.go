@@ -121,6 +121,7 @@ func TestClientsThatShareLimitsDoNotExceedThem(t *testing.T) {
 			for range intervals - 1 { // orders that fill give their count back
 				time.Sleep(300 * time.Millisecond)
 				s.trade(t, "0.61")
+				s.trade(t, "0.6")
 				time.Sleep(9700 * time.Millisecond)
 			}
 			running.Wait()

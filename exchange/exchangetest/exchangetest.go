@@ -80,6 +80,7 @@ func Run(t *testing.T, open func(t *testing.T) Fixture) {
 		{"fills an order when a trade has a better price", fillsWhenTradedThrough},
 		{"deducts the commission from the received asset", deductsCommission},
 		{"fills a market order at once", fillsMarketOrders},
+		{"fills a marketable limit order at the market price", fillsMarketableLimits},
 		{"computes the quantity of a market order for a quote amount", fillsQuoteAmounts},
 		{"expires a market order without liquidity", expiresMarketOrders},
 		{"rejects market orders that violate a filter", rejectsMarketOrdersByFilter},

@@ -68,23 +68,23 @@ func placesOCO(ctx context.Context, t *testing.T, f Fixture) {
 
 func endsOCO(ctx context.Context, t *testing.T, f Fixture) {
 	for _, c := range []struct {
-		name         string
-		side         exchange.Side
-		trade        string
-		above, below exchange.Status
-		base, quote  string // balances afterwards
+		name          string
+		side          exchange.Side
+		target, trade string
+		above, below  exchange.Status
+		base, quote   string // balances afterwards
 	}{
-		{"the target of a sell", exchange.Sell, "0.61", exchange.Filled, exchange.Expired, "900", "1059.94"},
-		{"the stop of a sell", exchange.Sell, "0.39", exchange.Expired, exchange.Filled, "800", "1098.901"},
-		{"the stop of a buy", exchange.Buy, "0.61", exchange.Filled, exchange.Expired, "899.9", "1037.901"},
-		{"the target of a buy", exchange.Buy, "0.39", exchange.Expired, exchange.Filled, "999.8", "997.901"},
+		{"the target of a sell", exchange.Sell, "0.6", "0.61", exchange.Filled, exchange.Expired, "900", "1059.94"},
+		{"the stop of a sell", exchange.Sell, "", "0.39", exchange.Expired, exchange.Filled, "800", "1098.901"},
+		{"the stop of a buy", exchange.Buy, "", "0.61", exchange.Filled, exchange.Expired, "899.9", "1037.901"},
+		{"the target of a buy", exchange.Buy, "0.4", "0.39", exchange.Expired, exchange.Filled, "999.8", "997.901"},
 	} {
 		f.Trade("0.5", "1000")
 		above, below := f.mustPlaceOCO(ctx, t, f.oco("pair", c.side, "100")) // the ids can be used again
-		f.Trade(c.trade, "1000")
-		if f.OKX {
-			f.Trade(c.trade, "1000") // the first one has only placed the target
+		if f.OKX && c.target != "" {
+			f.Trade(c.target, "1000") // places the target, which then rests
 		}
+		f.Trade(c.trade, "1000")
 		if got := f.state(ctx, t, above.ID).Status; got != c.above {
 			t.Errorf("%s: the order above is %s, want %s", c.name, got, c.above)
 		}

@@ -45,6 +45,31 @@ func fillsMarketOrders(ctx context.Context, t *testing.T, f Fixture) {
 	}
 }
 
+func fillsMarketableLimits(ctx context.Context, t *testing.T, f Fixture) {
+	for _, c := range []struct {
+		order         exchange.OrderRequest
+		market, quote string // the fill's price, and the balance afterwards
+	}{
+		{f.stop("buy", exchange.Buy, exchange.Limit, "0", "0.51", "100"), "0.5", "950"},
+		{f.stop("sell", exchange.Sell, exchange.Limit, "0", "0.49", "100"), "0.5", "999.95"},
+		{f.stop("buy-stop", exchange.Buy, exchange.StopLossLimit, "0.55", "0.56", "100"), "0.55", "944.95"},
+		{f.stop("sell-stop", exchange.Sell, exchange.StopLossLimit, "0.45", "0.44", "100"), "0.45", "989.905"},
+	} {
+		f.Trade("0.5", "1000")
+		placed := f.mustPlace(ctx, t, c.order)
+		if c.order.Type.HasStopPrice() {
+			f.Trade(c.market, "1000")
+		}
+		if o := f.state(ctx, t, placed.ID); o.Status != exchange.Filled || !o.Price.Equal(c.order.Price) {
+			t.Errorf("%s: %+v", c.order.ClientID, o)
+		}
+		if fills, err := f.Exchange.Fills(ctx, f.Symbol.Name, placed.ID); err != nil || len(fills) != 1 || fills[0].Maker || !fills[0].Price.Equal(dec(c.market)) {
+			t.Errorf("%s: fills %+v, %v, want one as taker at %s", c.order.ClientID, fills, err, c.market)
+		}
+		f.wantBalance(ctx, t, "USDT", c.quote, "0")
+	}
+}
+
 func fillsQuoteAmounts(ctx context.Context, t *testing.T, f Fixture) {
 	f.Trade("0.3", "1000")
 	for _, side := range []exchange.Side{exchange.Buy, exchange.Sell} {

@@ -57,10 +57,10 @@ func triggersStopLimits(ctx context.Context, t *testing.T, f Fixture) {
 		kind                        exchange.OrderType
 		stop, price, trigger, cross string
 	}{
-		{exchange.Sell, exchange.StopLossLimit, "0.45", "0.44", "0.45", "0.4401"},
-		{exchange.Buy, exchange.StopLossLimit, "0.55", "0.56", "0.55", "0.5599"},
-		{exchange.Sell, exchange.TakeProfitLimit, "0.55", "0.56", "0.57", "0.5601"},
-		{exchange.Buy, exchange.TakeProfitLimit, "0.45", "0.44", "0.43", "0.4399"},
+		{exchange.Sell, exchange.StopLossLimit, "0.45", "0.44", "0.43", "0.4401"},
+		{exchange.Buy, exchange.StopLossLimit, "0.55", "0.56", "0.57", "0.5599"},
+		{exchange.Sell, exchange.TakeProfitLimit, "0.55", "0.56", "0.55", "0.5601"},
+		{exchange.Buy, exchange.TakeProfitLimit, "0.45", "0.44", "0.45", "0.4399"},
 	} {
 		name := fmt.Sprint(c.kind, "-", c.side)
 		f.Trade("0.5", "1000")

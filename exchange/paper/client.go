@@ -59,6 +59,7 @@ type book struct {
 	epoch  uint64        // to which the orders belong; 0: they are not loaded
 	last   int64         // id of the last trade that was matched; 0: none
 	retry  time.Time     // when to use the book again after an error
+	priced time.Time     // when updatePrice last asked the market
 }
 
 // New returns a Client that trades on m.
@@ -172,7 +173,7 @@ const logDelay = 2 * exchange.Second
 // load replaces the orders of a book by those of Config.Orders, and matches them with the trades since
 // their latest change.
 func (c *Client) load(ctx context.Context, b *book) error {
-	b.epoch, b.last = 0, 0
+	b.epoch, b.last, b.priced = 0, 0, time.Time{}
 	if err := c.engine.Forget(b.symbol); err != nil || c.config.Orders == nil {
 		return err
 	}

@@ -2,8 +2,8 @@
 //
 // A Client takes its market data from a Market and keeps the orders itself, in a sim.Engine. It fills
 // them with the trades that pass through StreamTrades, after the caller has seen them. An order rests
-// until a trade that happened after it was accepted goes strictly through its price. A market order gets the
-// price of the last trade.
+// until a trade that happened after it was accepted goes strictly through its price. A market order or a
+// marketable limit order gets the price of the last trade.
 //
 // # Clusters
 //

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"hedgehog/exchange"
 )
@@ -89,17 +90,35 @@ func (c *Client) matchMissed(ctx context.Context, b *book, t *exchange.TradeEven
 	return nil
 }
 
-// maxPriceAge is the maximum age of the price that a market order gets without a request for newer trades. The
+// maxPriceAge is the maximum age of the price that a taker gets without a request for newer trades. The
 // stream may be interrupted.
 const maxPriceAge = 10 * exchange.Second
 
-// updatePrice matches the trades that were missed, if the last one is older than maxPriceAge.
+// updatePrice matches the trades that were missed, if the last one is older than maxPriceAge. It asks at most once a
+// second, because a grid places many orders at once.
 func (c *Client) updatePrice(ctx context.Context, b *book) error {
 	_, _, last, err := c.engine.AveragePrice(b.symbol)
-	if err != nil || exchange.MicrosOf(c.now())-last <= maxPriceAge {
+	if err != nil || exchange.MicrosOf(c.now())-last <= maxPriceAge || c.config.Now().Sub(b.priced) < time.Second {
 		return err
 	}
-	return c.matchMissed(ctx, b, nil)
+	if b.last == 0 { // the node has just taken over the symbol
+		err = c.matchNewest(ctx, b)
+	} else {
+		err = c.matchMissed(ctx, b, nil)
+	}
+	if err == nil {
+		b.priced = c.config.Now()
+	}
+	return err
+}
+
+// matchNewest matches the market's newest trade, if there is one.
+func (c *Client) matchNewest(ctx context.Context, b *book) error {
+	newest, err := c.TradesFrom(ctx, b.symbol, 0, 1)
+	if err != nil || len(newest) == 0 {
+		return err
+	}
+	return c.trade(b, &newest[0])
 }
 
 // trade matches a trade.

@@ -21,7 +21,7 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 		return exchange.OrderUpdate{}, err
 	}
 	defer release()
-	if o.Type == exchange.Market {
+	if o.Type == exchange.Market || o.Type == exchange.Limit {
 		if err := c.updatePrice(ctx, b); err != nil {
 			c.pause(ctx, b)
 			return exchange.OrderUpdate{}, fmt.Errorf("%w: the latest price of %s could not be read: %w", exchange.ErrUnavailable, o.Symbol, err)

@@ -302,6 +302,7 @@ func TestOrdersAreNotFilledByEarlierTrades(t *testing.T) {
 	l.move("first")
 	first := l.node(t, m, "first")
 	m.trade(t, "0.3", "1")
+	m.trade(t, "0.5", "1")
 	time.Sleep(time.Millisecond) // the time of an order is later than that of the trade
 	l.orders = []exchange.OrderUpdate{mustPlace(t, first, limit("buy", exchange.Buy, "0.4"))}
 	m.trade(t, "0.5", "1")
@@ -365,6 +366,29 @@ func TestMarketOrdersGetTheLatestPriceAfterAnInterruption(t *testing.T) {
 			t.Errorf("fills %+v, want one at 0.4", sell.Fills)
 		}
 		<-s.sink.seen
+	})
+}
+
+func TestMarketableLimitOrdersThroughAFailover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, l := newMarket(t), new(cluster)
+		first, second := l.node(t, m, "first"), l.node(t, m, "second")
+		l.move("first")
+		m.trade(t, "0.5", "1") // no stream delivers the trades
+		taker := mustPlace(t, first, limit("taker", exchange.Buy, "0.55"))
+		m.trade(t, "0.6", "1")
+		time.Sleep(time.Minute)
+		maker := mustPlace(t, first, limit("maker", exchange.Buy, "0.55")) // marketable only at the stale price
+		l.orders = []exchange.OrderUpdate{{Order: taker.Order}, maker}
+		time.Sleep(time.Second)
+		m.trade(t, "0.4", "1")
+		l.move("second")
+		for id, want := range map[int64]string{taker.ID: "0.5", maker.ID: "0.55"} {
+			fills, err := second.Fills(t.Context(), taker.Symbol, id)
+			if err != nil || len(fills) != 1 || fills[0].Price.String() != want || fills[0].Maker != (id == maker.ID) {
+				t.Errorf("fills %+v, %v, want one at %s", fills, err, want)
+			}
+		}
 	})
 }
 

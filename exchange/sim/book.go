@@ -14,6 +14,9 @@ type book struct {
 	// priority: the order with the best price first and, at the same price, the oldest.
 	bids, asks []*order
 	stops      []*order // that wait for their stop price, oldest first
+	// takers are the limit orders that have been marketable ever since they became executable. Only Config.PartialFills
+	// leaves such an order open. Snapshots omit this list.
+	takers []*order
 }
 
 // match is the quantity that a trade fills of one order.

@@ -31,8 +31,8 @@ func TestConcurrentAccountsHaveCorrectBalances(t *testing.T) {
 		streams.Go(func() error { return l.StreamTrades(ctx, symbol, streamed[i]) })
 		work.Go(func() error { return buyAndCancel(ctx, l, orders) })
 	}
-	for range 500 {
-		mustTrade(t, e, "0.495")
+	for range 250 {
+		mustTrade(t, e, "0.495", "0.5")
 	}
 	if err := work.Wait(); err != nil {
 		t.Error(err)
@@ -62,8 +62,14 @@ func TestConcurrentAccountsHaveCorrectBalances(t *testing.T) {
 			t.Errorf("account %d has %d orders, want %d", i, len(all), orders)
 		}
 		name := fmt.Sprint("account-", i)
+		cost := bought.Mul(dec("0.5"))
+		for _, f := range e.Fills(name, symbol, sim.FillQuery{}) {
+			if !f.Maker {
+				cost = cost.Sub(f.Quantity.Mul(dec("0.005")))
+			}
+		}
 		wantBalance(t, e, name, "XRP", dec("1000").Add(bought).String(), "0")
-		wantBalance(t, e, name, "USDT", dec("1000").Sub(bought.Mul(dec("0.5"))).String(), "0")
+		wantBalance(t, e, name, "USDT", dec("1000").Sub(cost).String(), "0")
 	}
 }
 

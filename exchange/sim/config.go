@@ -20,8 +20,7 @@ type Config struct {
 	// CarryCommission adds what rounding takes from a commission to the next one of that symbol and side, so that they add
 	// up to the rate. It is for a single account without a DataDir.
 	CarryCommission bool
-	// Slippage is the fraction by which market orders and triggered stops without a limit fill
-	// worse than the latest trade.
+	// Slippage is the fraction by which takers fill worse than the latest trade, up to their limit price.
 	Slippage decimal.Decimal
 	// PartialFills limits fills to the quantity of the trade. If false, orders fill
 	// completely.
@@ -44,7 +43,7 @@ type Config struct {
 	// KeepOrders is the number of orders kept for each account and symbol; open orders
 	// are always kept. KeepFills is the number of fills.
 	KeepOrders, KeepFills int
-	// ForgetImmediate neither keeps, journals nor reports orders that are executed when they are placed: Place returns all
+	// ForgetImmediate neither keeps, journals nor reports orders that end when they are placed: Place returns all
 	// about them. That saves a backtest most of their cost. It cannot be used with a DataDir.
 	ForgetImmediate bool
 	// DataDir is the directory for the state, which one process at a time may use. If

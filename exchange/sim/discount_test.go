@@ -26,7 +26,7 @@ func TestCommissionsArePaidInBNBWhileThereIsEnough(t *testing.T) {
 			through = "0.6"
 		}
 		id := mustPlace(t, e, request(alice, "", side, price, "100")).ID
-		mustTrade(t, e, through)
+		mustTrade(t, e, through, price)
 		fills := e.Fills(alice, symbol, sim.FillQuery{OrderID: id})
 		if len(fills) != 1 {
 			t.Fatalf("fills %v, want one", fills)

@@ -16,17 +16,20 @@
 // A limit order rests until a trade goes strictly through its price: below that of a buy,
 // above that of a sell. Then it fills completely, at its own price and as maker. With
 // Config.PartialFills, the orders share the quantity of the trade in
-// price-time priority instead. Orders never match each other: an order priced through
-// the market also waits for the next trade.
+// price-time priority instead. Orders never match each other.
+//
+// A limit order is marketable if the last trade is already through its price. It fills at once, at the price of that trade
+// and as taker. With Config.PartialFills, its remainder takes the following trades at their prices, and rests from the first
+// one that is not through its price.
 //
 // A market order fills at once, at the price of the last trade and as taker. It expires if
 // there was no trade yet. With Config.PartialFills it gets at most the quantity of that
 // trade, and the rest expires. Limit orders that are immediate or cancel, or fill or kill, fill in
 // the same way if that price is as good as theirs.
 //
-// A stop order is triggered by a trade at its stop price or beyond. It then fills as a
-// market order at the price of this trade, or rests as a limit order from the next trade
-// on. A buy without a limit price locks what it costs at its stop price. If the price has
+// A stop order is triggered by a trade at its stop price or beyond. It then becomes a
+// market or limit order, for which this trade is the last
+// one. A buy without a limit price locks what it costs at its stop price. If the price has
 // jumped so far that the account cannot pay for the order, the order expires.
 //
 // The two orders of an OCO lock the higher of their two amounts. When one of them is

@@ -37,13 +37,18 @@ func TestOrderRestsUntilATradeGoesStrictlyThroughItsPrice(t *testing.T) {
 	}
 }
 
-func TestOrderPricedThroughMarketWaitsForNextTrade(t *testing.T) {
-	e := mustOpen(t, testConfig(t))
+func TestMarketableOrderTakesUntilThePriceReachesItsLimit(t *testing.T) {
+	cfg := testConfig(t)
+	cfg.PartialFills = true
+	e := mustOpen(t, cfg)
 	mustTrade(t, e, "0.5")
 	o := mustPlace(t, e, request(alice, "a", exchange.Buy, "0.6", "100"))
-	wantOrder(t, e, alice, o.ID, exchange.New, "0")
-	mustTrade(t, e, "0.5")
-	wantOrder(t, e, alice, o.ID, exchange.Filled, "100")
+	wantOrder(t, e, alice, o.ID, exchange.PartiallyFilled, "10")
+	wantBalance(t, e, alice, "USDT", "941", "54")
+	mustTrade(t, e, "0.55")
+	wantBalance(t, e, alice, "USDT", "941.5", "48")
+	mustTrade(t, e, "0.6", "0.5") // it rests now, and pays its limit
+	wantBalance(t, e, alice, "USDT", "941.5", "42")
 }
 
 func TestBuyFillsAtItsLimitAndPaysCommissionInTheBaseAsset(t *testing.T) {

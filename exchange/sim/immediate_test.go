@@ -25,7 +25,7 @@ func TestOrdersThatMustFillAtOnceNeverRest(t *testing.T) {
 		{"a sell at the last price", exchange.Sell, "0.5", sim.ImmediateOrCancel, exchange.Expired, sim.UnfilledIOC, "30", "1014.985"},
 		{"a sell above it", exchange.Sell, "0.5001", sim.ImmediateOrCancel, exchange.Expired, sim.UnfilledIOC, "0", "1000"},
 		{"less than all", exchange.Buy, "0.6", sim.FillOrKill, exchange.Expired, sim.UnfilledFOK, "0", "1000"},
-		{"good till cancelled", exchange.Buy, "0.6", sim.GoodTillCancelled, exchange.New, "", "0", "940"},
+		{"good till cancelled", exchange.Buy, "0.5", sim.GoodTillCancelled, exchange.New, "", "0", "950"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := testConfig(t)
@@ -43,7 +43,7 @@ func TestOrdersThatMustFillAtOnceNeverRest(t *testing.T) {
 			}
 			locked := "0"
 			if c.status == exchange.New {
-				locked = "60"
+				locked = "50"
 			}
 			wantBalance(t, e, alice, "USDT", c.usdt, locked)
 			if open := e.OpenOrders(alice, ""); len(open) == 1 != (c.status == exchange.New) {

@@ -77,7 +77,7 @@ func TestRestartDropsIncompleteLineOfJournal(t *testing.T) {
 	if got := readFile(t, cfg.Journal); got != before {
 		t.Errorf("after the restart:\n%s\nbefore:\n%s", got, before)
 	}
-	mustPlace(t, e, request(alice, "next", exchange.Buy, "0.5", "20"))
+	mustPlace(t, e, request(alice, "next", exchange.Buy, "0.3", "20"))
 	mustTradeOf(t, e, "0.61", "50") // fills an earlier order, whose user agent is still known
 	lines := readJournal(t, cfg.Journal)[strings.Count(before, "\n"):]
 	if len(lines) != 2 || lines[0].ClientID != "next" || lines[1].ClientID != "rests" || lines[1].Agent != "test/1" {

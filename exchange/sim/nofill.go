@@ -64,6 +64,7 @@ func (e *Engine) AddTrades(symbol string, trades []exchange.Trade) error {
 	}
 	if len(trades) > 0 {
 		m.average.add(trades...)
+		m.book.takers = nil
 	}
 	e.counts.Trades += int64(len(trades))
 	return nil

@@ -164,7 +164,7 @@ func TestUnfilledOrderLimitCountsDownWithFills(t *testing.T) {
 	mustPlace(t, e, best)
 	mustTrade(t, e, "0.55") // fills only bob's order
 	want(3, 10)
-	mustTrade(t, e, "0.45") // the first fill of each of ten orders subtracts five, but not below zero
+	mustTrade(t, e, "0.45", "0.5") // the first fill of each of ten orders subtracts five, but not below zero
 	want(0, 0)
 	now.advance(24 * time.Hour)
 	if err := place(); err != nil {
@@ -181,13 +181,13 @@ func TestOldClosedOrdersAndFillsAreDeleted(t *testing.T) {
 	resting := mustPlace(t, e, request(alice, "rest", exchange.Buy, "0.2", "25"))
 	for i := range 40 {
 		mustPlace(t, e, request(alice, fmt.Sprint("a-", i), exchange.Buy, "0.5", "10"))
-		mustTrade(t, e, "0.49")
+		mustTrade(t, e, "0.49", "0.5")
 	}
 	orders := e.AllOrders(alice, symbol, sim.OrderQuery{})
 	if len(orders) != 5 || orders[0].ID != resting.ID || orders[len(orders)-1].ClientID != "a-39" {
 		t.Errorf("%d orders kept, first %d, last %q", len(orders), orders[0].ID, orders[len(orders)-1].ClientID)
 	}
-	if fills := e.Fills(alice, symbol, sim.FillQuery{}); len(fills) != 5 || fills[len(fills)-1].TradeID != 40 {
+	if fills := e.Fills(alice, symbol, sim.FillQuery{}); len(fills) != 5 || fills[len(fills)-1].TradeID != 79 {
 		t.Errorf("%d fills kept", len(fills))
 	}
 	_, err := e.Order(alice, exchange.OrderRef{Symbol: symbol, ClientID: "a-0"})
@@ -205,8 +205,8 @@ func TestOrdersAndFillsArePaged(t *testing.T) {
 	e := mustOpen(t, cfg)
 	start := exchange.MicrosOf(now.Now())
 	for i := range 10 {
-		mustPlace(t, e, request(alice, fmt.Sprint("a-", i), exchange.Buy, "0.5", "10"))
 		mustTrade(t, e, "0.49")
+		mustPlace(t, e, request(alice, fmt.Sprint("a-", i), exchange.Buy, "0.5", "10"))
 		now.advance(time.Second)
 	}
 	second := func(n int) exchange.Micros { return start + exchange.Micros(n)*1_000_000 }
@@ -237,7 +237,7 @@ func TestOrdersAndFillsArePaged(t *testing.T) {
 	if n := len(e.AllOrders(alice, "XRPETH", sim.OrderQuery{})) + len(e.Fills(bob, symbol, sim.FillQuery{})); n != 0 {
 		t.Errorf("%d orders and fills, want none", n)
 	}
-	open := mustPlace(t, e, request(alice, "open", exchange.Buy, "0.5", "10"))
+	open := mustPlace(t, e, request(alice, "open", exchange.Buy, "0.4", "20"))
 	for _, in := range []string{symbol, ""} {
 		if got := e.OpenOrders(alice, in); len(got) != 1 || got[0].ID != open.ID {
 			t.Errorf("open orders in %q: %+v", in, got)

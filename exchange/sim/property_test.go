@@ -36,6 +36,8 @@ type model struct {
 	tradeID int64
 	fills   []exchange.Fill
 	ids     int
+	price   decimal.Decimal // of the last trade
+	rested  map[int64]bool  // the executable orders whose limit the market has not been through at some time
 }
 
 var accounts = []string{alice, bob}
@@ -52,7 +54,7 @@ func newModel(t *rapid.T) *model {
 	cfg.Balances = map[string]decimal.Decimal{"XRP": dec("1000"), "USDT": dec("1000")}
 	cfg.PartialFills = rapid.Bool().Draw(t, "partial fills")
 	cfg.ShareTrades = true
-	m := &model{partial: cfg.PartialFills}
+	m := &model{partial: cfg.PartialFills, rested: make(map[int64]bool)}
 	if m.engine, err = sim.New(cfg); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +137,7 @@ func (m *model) trade(t *rapid.T) {
 	}
 	price, quantity := trade.Price.Decimal(), trade.Quantity.Decimal()
 	before := m.open()
-	m.fills = nil
+	m.fills, m.price = nil, price
 	m.tradeID++
 	if err := m.engine.Trade(trade); err != nil {
 		t.Fatal(err)
@@ -157,7 +159,7 @@ func (m *model) trade(t *rapid.T) {
 }
 
 // checkFills checks the fills of the limit orders on one side: they follow price-time priority, each order but the
-// last is filled completely and at its own price, and with partial fills all fills together do not exceed the
+// last is filled completely, each that has rested as maker at its own price, and with partial fills all fills together do not exceed the
 // quantity of the trade.
 func (m *model) checkFills(t *rapid.T, side exchange.Side, before []sim.Order, price, quantity decimal.Decimal) {
 	queue := slices.DeleteFunc(slices.Clone(before), func(o sim.Order) bool { return o.Side != side || o.WorkingTime == 0 })
@@ -168,13 +170,15 @@ func (m *model) checkFills(t *rapid.T, side exchange.Side, before []sim.Order, p
 		}
 		return cmp.Or(c, cmp.Compare(a.ID, b.ID))
 	})
-	fills := slices.DeleteFunc(slices.Clone(m.fills), func(f exchange.Fill) bool { return f.Side != side || !f.Maker })
+	fills := slices.DeleteFunc(slices.Clone(m.fills), func(f exchange.Fill) bool {
+		return f.Side != side || slices.ContainsFunc(before, func(o sim.Order) bool { return o.ID == f.OrderID && o.WorkingTime == 0 })
+	})
 	for i, f := range fills {
 		o := queue[i]
 		if f.OrderID != o.ID {
 			t.Fatalf("fill %d is of order %d, want %d", i, f.OrderID, o.ID)
 		}
-		if !f.Price.Equal(o.Price) || side == exchange.Buy && !price.LessThan(f.Price) || side == exchange.Sell && !price.GreaterThan(f.Price) {
+		if f.Maker != m.rested[o.ID] || f.Maker && !f.Price.Equal(o.Price) || !m.through(o) {
 			t.Fatalf("trade at %s fills order %d of limit %s at %s", price, o.ID, o.Price, f.Price)
 		}
 		left := o.OriginalQuantity.Sub(o.ExecutedQuantity)
@@ -200,6 +204,14 @@ func (m *model) checkFills(t *rapid.T, side exchange.Side, before []sim.Order, p
 	}
 }
 
+// through reports whether the last trade was through the order's limit price.
+func (m *model) through(o sim.Order) bool {
+	if o.Side == exchange.Buy {
+		return m.price.Sign() > 0 && m.price.LessThan(o.Price)
+	}
+	return m.price.GreaterThan(o.Price)
+}
+
 func (m *model) open() []sim.Order {
 	var open []sim.Order
 	for _, account := range accounts {
@@ -210,6 +222,15 @@ func (m *model) open() []sim.Order {
 
 // check compares the balances of every account with the sum of its orders and fills.
 func (m *model) check(t *rapid.T) {
+	for _, o := range m.open() {
+		switch {
+		case o.WorkingTime == 0:
+		case !m.through(o):
+			m.rested[o.ID] = true
+		case !m.partial:
+			t.Fatalf("%+v is open at the price %s", o, m.price)
+		}
+	}
 	for _, account := range accounts {
 		free := map[string]decimal.Decimal{"XRP": dec("1000"), "USDT": dec("1000")}
 		locked := make(map[string]decimal.Decimal)

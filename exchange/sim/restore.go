@@ -64,7 +64,7 @@ func (e *Engine) Restore(account string, u exchange.OrderUpdate) error {
 	fills := u.Fills
 	if missing.Sign() > 0 {
 		price := exchange.AveragePrice(cost, missing)
-		made := e.state.fill(nil, e.state.markets[o.Symbol], &o, -1, price, missing, u.Type != exchange.Market, u.UpdateTime)[0]
+		made := e.state.fill(nil, e.state.markets[o.Symbol], &o, -1, price, missing, !o.marketable(price), u.UpdateTime)[0]
 		fills = append(fills[:len(fills):len(fills)], *made.Fill)
 	}
 	ledger := e.state.account(account).ledger(m.rules.Name)

@@ -32,10 +32,11 @@ func Slipped(side exchange.Side, price, slippage decimal.Decimal) decimal.Decima
 	return price.Sub(worse)
 }
 
-// takerPrice returns the price of an order that takes a trade at the given price. One with a limit has no slippage.
+// takerPrice returns the price of an order that takes a trade at the given price. Slippage ends at its limit price.
 func (s *state) takerPrice(o *Order, price decimal.Decimal) decimal.Decimal {
-	if o.Type.HasPrice() {
-		return price
+	price = Slipped(o.Side, price, s.cfg.Slippage)
+	if o.Type.HasPrice() && !o.crossedBy(price) {
+		return o.Price
 	}
-	return Slipped(o.Side, price, s.cfg.Slippage)
+	return price
 }

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -195,6 +196,7 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 	trade := t.Trade()
 	m.history.add(trade)
 	m.average.add(trade)
+	m.book.takers = slices.DeleteFunc(m.book.takers, func(o *order) bool { return o.Status.Done() || !o.marketable(t.Price.Decimal()) })
 	return nil
 }
 
@@ -218,6 +220,9 @@ func (s *state) applyChange(r *record, c *change) {
 		o.market.book.remove(o)
 		o.Order = c.Order
 		o.market.book.add(o)
+	}
+	if m := o.market; s.cfg.PartialFills && c.Execution == ExecutionNew && !o.Immediate() && o.marketable(m.average.last.Price.Decimal()) {
+		m.book.takers = append(m.book.takers, o)
 	}
 	a := o.account
 	a.lock(lockedAsset(&o.market.rules, o.Side), o.lockedWithOther().Sub(before))

@@ -50,7 +50,7 @@ func TestStopOrderWorksOnceTriggered(t *testing.T) {
 		"status":"NEW","timeInForce":"GTC","type":"STOP_LOSS_LIMIT","side":"SELL","selfTradePreventionMode":"NONE",
 		"stopPrice":"0.00120000","icebergQty":"0.00000000","time":1748779200000,"updateTime":1748779200000,"isWorking":%v,"workingTime":%d}`
 	sameJSON(t, f.signed(t, "GET", "/api/v3/order", "symbol=XRPETH&orderId=1").body, fmt.Sprintf(state, false, -1))
-	f.trade(t, 6, "0.0012", "1000", true)
+	f.trade(t, 6, "0.0011", "1000", true)
 	sameJSON(t, f.signed(t, "GET", "/api/v3/order", "symbol=XRPETH&orderId=1").body, fmt.Sprintf(state, true, 1748779200000))
 	if got, want := fmt.Sprint(c.reports(2)), "[s NEW NEW false s NEW NEW true]"; got != want {
 		t.Errorf("reports %s, want %s", got, want)

@@ -108,7 +108,7 @@ func executionOf(r *sim.Report, unit timeUnit) executionJSON {
 		e.LastQuantity, e.LastPrice, e.LastQuote = fixed{f.Quantity}, fixed{f.Price}, fixed{f.Price.Mul(f.Quantity)}
 		e.Commission, e.CommissionAsset = fixed{f.Commission}, &f.CommissionAsset
 		e.TradeID, e.Maker = f.TradeID, f.Maker
-		e.Working = e.Working && f.Maker // what a taker leaves expires
+		e.Working = e.Working && !o.Immediate() // its remainder expires
 	}
 	return e
 }
