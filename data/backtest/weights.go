@@ -189,7 +189,7 @@ func (f *follower) look(now exchange.Micros) {
 // advance has the basket give its next tasks, and collects its new signals.
 func (f *follower) advance(now exchange.Micros) {
 	if len(f.state.Open) > 0 {
-		f.state.Advance(now, f.books)
+		f.state.Advance(now, f.books, 0)
 	}
 	for _, r := range f.state.TakeChanged() {
 		if r.Number > int64(len(f.records)) {

@@ -71,19 +71,17 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 	if err != nil {
 		return nil, err
 	}
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return nil, err
+	}
 	s := b.Follow
 	waited := s.NeedsPrices() // then prices do not expire again, or frequent signals could wait forever
 	if change != nil {
 		change(states)
 	}
-	if !waited && s.NeedsPrices() {
-		version, err := clusterVersion(ctx, tx)
-		if err != nil {
-			return nil, err
-		}
-		if !version.Before(strategy.V06) {
-			tasked = s.ExpirePrices(states)
-		}
+	if !waited && s.NeedsPrices() && !version.Before(strategy.V06) {
+		tasked = s.ExpirePrices(states)
 	}
 	members := maps.Clone(s.Members) // with those that leave now
 	symbols := slices.Sorted(maps.Keys(members))
@@ -94,7 +92,7 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 		}
 		s.SetStatus(symbol, status, states)
 	}
-	s.Advance(now, states)
+	s.Advance(now, states, version)
 	for _, symbol := range symbols {
 		if book, exists := books[symbol]; exists && book.Task.Number != members[symbol].Task.Number {
 			if err := b.putBook(ctx, tx, symbol, book.Status); err != nil {

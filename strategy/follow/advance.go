@@ -42,7 +42,7 @@ func (s *State) begin(r *Record, symbols []string, books Books) {
 			w.Outcome = cmp.Or(w.Outcome, Superseded)
 			w.Record.note("by signal %d", r.Number)
 		}
-		m.Signal, m.Since, m.Behind = r.Number, r.Received, false
+		m.Signal, m.Since, m.Behind, m.Awaits = r.Number, r.Received, false, 0
 		if m.isFinished(b) {
 			m.Stage = due
 			s.credit(symbol, b)
@@ -95,7 +95,7 @@ func (s *State) credit(symbol string, b strategy.BookState) {
 // rest ends a member's work for its signal.
 func (s *State) rest(symbol string, b strategy.BookState) {
 	m := s.Members[symbol]
-	m.Stage, m.Signal = idle, 0
+	m.Stage, m.Signal, m.Awaits = idle, 0, 0
 	s.credit(symbol, b)
 }
 
@@ -123,13 +123,13 @@ func (s *State) expire(symbol string, now exchange.Micros, books Books) {
 
 // Advance gives the books their next tasks: sales first, and then purchases with the cash that is there. Signals for which
 // nothing is left to do get their fates, and dropped symbols that are sold leave.
-func (s *State) Advance(now exchange.Micros, books Books) {
+func (s *State) Advance(now exchange.Micros, books Books, version strategy.ClusterVersion) {
 	symbols := s.all()
 	for _, symbol := range symbols {
 		s.collect(symbol, books)
 	}
 	if !s.isRecovering() {
-		s.plan(symbols, now, books)
+		s.plan(symbols, now, books, version)
 	}
 	for _, symbol := range symbols {
 		if m := s.Members[symbol]; m.Leaving() && m.Stage == idle && books[symbol].Totals.Positions == 0 {
@@ -149,6 +149,10 @@ func (s *State) collect(symbol string, books Books) {
 			m.Stage = due
 			s.credit(symbol, b)
 		case selling, buying:
+			if m.Awaits > 0 && m.Status == strategy.On {
+				m.Stage = wanting
+				break
+			}
 			if b.Totals.Held.Equal(m.Held) {
 				s.note(m, "%s: the difference is too small for the exchange", symbol)
 			}
@@ -173,10 +177,10 @@ func (s *State) collect(symbol string, books Books) {
 	s.rest(symbol, b)
 }
 
-// plan has the members that are due sell, and divides the cash when no sale is awaited any more.
-func (s *State) plan(symbols []string, now exchange.Micros, books Books) {
+// plan has the members that are due sell, and divides the cash once all sales are done or overdue.
+func (s *State) plan(symbols []string, now exchange.Micros, books Books, version strategy.ClusterVersion) {
 	cash, value := s.Value(books)
-	priced, waits := s.isPriced(now, books), false
+	priced, waits, sales := s.isPriced(now, books), false, 0
 	var buyers []string
 	for _, symbol := range symbols {
 		m, b := s.Members[symbol], books[symbol]
@@ -192,14 +196,22 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books) {
 		case buying:
 			promised = decimal.Max(promised, b.Totals.Cash.Sub(m.Task.Cash))
 		case settling, due, selling:
-			waits = waits || !late
+			waits, sales = waits || !late, sales+1
 		case idle, ending:
 		}
 		cash = cash.Sub(promised)
 	}
-	if !waits {
-		s.grant(buyers, cash, value, books)
+	if waits {
+		return
 	}
+	if version.Before(strategy.V07) {
+		sales = 0 // the proceeds of overdue sales stay in cash
+	}
+	buyers = slices.DeleteFunc(buyers, func(symbol string) bool {
+		awaits := s.Members[symbol].Awaits
+		return awaits > 0 && sales >= awaits
+	})
+	s.grant(buyers, cash, value, sales, books)
 }
 
 // choose has a member that is due sell, wait for cash, or rest.
@@ -221,8 +233,9 @@ func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookStat
 	}
 }
 
-// grant divides the cash among the members that hold too little, in proportion to what they lack.
-func (s *State) grant(buyers []string, cash, value decimal.Decimal, books Books) {
+// grant divides the cash among the members that hold too little, in proportion to what they lack. overdue is the number of
+// sales that can still bring more.
+func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int, books Books) {
 	lacks := make(map[string]decimal.Decimal)
 	for _, symbol := range buyers {
 		lacks[symbol] = decimal.Max(decimal.Zero, s.Members[symbol].excess(books[symbol].Totals.Held, value).Neg())
@@ -230,15 +243,17 @@ func (s *State) grant(buyers []string, cash, value decimal.Decimal, books Books)
 	total, cash := sum(lacks), decimal.Max(decimal.Zero, cash)
 	for _, symbol := range buyers {
 		m, b, spend := s.Members[symbol], books[symbol], lacks[symbol].RoundFloor(exchange.UnitPlaces)
+		m.Awaits = 0
 		if total.GreaterThan(cash) {
+			m.Awaits = overdue
 			spend, _ = lacks[symbol].Mul(cash).QuoRem(total, exchange.UnitPlaces)
 		}
-		if spend.LessThan(lacks[symbol].Mul(mostly).RoundFloor(2)) {
+		if m.Awaits == 0 && spend.LessThan(lacks[symbol].Mul(mostly).RoundFloor(2)) {
 			s.note(m, "%s: there was cash for %s of %s", symbol, spend.Round(2), lacks[symbol].Round(2))
 		}
 		if spend.Sign() > 0 {
 			s.assign(m, buying, strategy.Task{Side: exchange.Buy, Cash: b.Totals.Cash.Sub(spend)}, b)
-		} else {
+		} else if m.Awaits == 0 {
 			s.rest(symbol, b)
 		}
 	}

@@ -19,6 +19,8 @@
 //	wanting   it waits for the sales of the others, and then
 //	buying    its book spends a part of the cash that is really there
 //
+// If a sale is overdue, buyers spend the available cash. If that is too little, they return to wanting until the sale is done.
+//
 // # Invariants
 //
 // Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only

@@ -64,6 +64,8 @@ type Member struct {
 	Since  exchange.Micros `json:"since,omitempty"`
 	Stage  stage           `json:"stage,omitempty"`
 	Task   strategy.Task   `json:"task"`
+	// Awaits is the number of overdue sales when it was granted less cash than it needs. It buys again once there are fewer.
+	Awaits int `json:"awaits,omitempty"`
 	// For is the number of the signal for which its book has traded since it held Held. While it is settling, that is an
 	// earlier one than Signal.
 	For  int64           `json:"for,omitempty"`
@@ -248,7 +250,7 @@ func (s *State) endAll(reason string, books Books) {
 	s.Open = nil
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		m.Signal, m.For = 0, 0
+		m.Signal, m.For, m.Awaits = 0, 0, 0
 		s.assign(m, ending, strategy.Task{}, books[symbol])
 	}
 }

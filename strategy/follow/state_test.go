@@ -23,6 +23,7 @@ type basket struct {
 	*follow.State
 	t       *testing.T
 	now     exchange.Micros
+	version strategy.ClusterVersion
 	books   follow.Books
 	prices  map[string]decimal.Decimal
 	records []follow.Record // by number, from 1
@@ -69,7 +70,7 @@ func (b *basket) change(c follow.Change, budget string) {
 // advance also stores the state and reads it again, as the log does.
 func (b *basket) advance() {
 	b.t.Helper()
-	b.Advance(b.now, b.books)
+	b.Advance(b.now, b.books, b.version)
 	for _, r := range b.TakeChanged() {
 		if r.Number > int64(len(b.records)) {
 			b.records = append(b.records, *r)
@@ -192,16 +193,69 @@ func TestSalesComeFirst(t *testing.T) {
 	b.wantRecord(2, "A=-40 B=0.9", "")
 }
 
-func TestBuyersWaitTwoMinutesForAStuckSale(t *testing.T) {
+// stuck returns a basket that has waited two minutes for the sale of A, and now spends its cash on B.
+func stuck(t *testing.T, version strategy.ClusterVersion) *basket {
 	b := start(t, follow.Change{Symbols: []string{"B"}, Weights: weights("A=0.6")})
+	b.version = version
 	b.work("A")
 	b.send(0, "A=0 B=1")
 	b.wait(2 * exchange.Minute)
 	b.wantTasks("A sells to 0")
 	b.wait(exchange.Second)
 	b.wantTasks("A sells to 0, B buys for 400")
+	return b
+}
+
+func TestOverdueSaleStaysInCashBeforeV07(t *testing.T) {
+	b := stuck(t, strategy.V06)
 	b.work("A", "B")
 	b.wantRecord(2, "A=-60 B=4", "B: there was cash for 400 of 1000")
+	b.wantFates("start:done done")
+}
+
+func TestRotationBuysOnceItsSaleIsDone(t *testing.T) {
+	for _, order := range [][2]string{{"A", "B"}, {"B", "A"}} {
+		b := stuck(t, strategy.V07)
+		b.work(order[0])
+		b.wait(exchange.Hour)
+		b.work(order[1])
+		b.wantTasks("B buys for 600")
+		b.wantFates("start:done accepted")
+		b.work("B")
+		b.wantFates("start:done done")
+		b.wantRecord(2, "A=-60 B=10", "")
+	}
+}
+
+func TestEachOverdueSalePaysForAPurchase(t *testing.T) {
+	b := holding(t, follow.Change{Symbols: []string{"C"}})
+	b.prices["C"] = d("1")
+	b.send(0, "A=0 B=0 C=1")
+	b.wait(exchange.Hour)
+	b.work("A")
+	b.wantTasks("B sells to 0, C buys for 600")
+	b.work("C")
+	b.wait(exchange.Hour)
+	b.wantTasks("B sells to 0")
+	b.work("B", "C")
+	b.wantRecord(2, "A=-60 B=-4 C=1000", "")
+}
+
+func TestWaitForAnOverdueSaleEnds(t *testing.T) {
+	for want, end := range map[string]func(*basket){
+		"expired":                   func(b *basket) { b.BuyTimeout = strategy.Duration(time.Minute) },
+		"superseded":                func(b *basket) { b.SetStatus("B", strategy.Shutdown, b.books) },
+		"superseded done":           func(b *basket) { b.send(0, "B=0.4") },
+		"superseded stop_loss:done": func(b *basket) { b.stopLoss("B") },
+	} {
+		b := stuck(t, strategy.V07)
+		b.work("B")
+		end(b)
+		b.wait(exchange.Second)
+		b.work("A")
+		b.wantTasks("")
+		b.wantFates("start:done " + want)
+	}
 }
 
 func TestOrdersWaitForRecentPrices(t *testing.T) {
