@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the files of a release in DIR. For each PLATFORM, such as linux/amd64, that is an archive
-# with the program, its manual pages and completions; for Linux also a Debian package.
+# with the program, the manual, man pages and completions; for Linux also a Debian package.
 #
 #   deploy/release.sh DIR PLATFORM...
 #
@@ -31,7 +31,10 @@ for platform in "$@"; do
   os=${platform%/*} arch=${platform#*/}
   name=hedgehog-$version-$os-$arch
   MAKEFLAGS="" make --silent install BIN="$work/$platform/hedgehog" RUN="$work/$here/hedgehog" DESTDIR="$work" PREFIX="/$name" >&2
-  install -D -m 644 -t "$work/$name/share/doc/hedgehog" LICENSE README.md
+  install -D -m 644 -t "$work/$name/share/doc/hedgehog" LICENSE README.md CHANGELOG.md CONTRIBUTING.md
+  find docs strategy/script/examples/*.star -type f | while read -r file; do
+    install -D -m 644 "$file" "$work/$name/share/doc/hedgehog/$file"
+  done
   tar --directory "$work" --create --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner "$name" |
     gzip -9n >"$out/$name.tar.gz"
   if [ "$os" = linux ]; then

@@ -7,9 +7,9 @@ maintainer: Hedgehog contributors <hedgehog@localhost>
 license: Apache-2.0
 description: |
   trading bot that keeps trading when a server dies
-  Hedgehog trades on Binance's spot market, also with play money. Several
-  nodes form a cluster: when one dies, the others take over its symbols and
-  open orders within seconds.
+  Hedgehog trades spot markets at Binance and OKX, also with play money.
+  Several nodes form a cluster: when one dies, the others take over its symbols
+  and open orders within seconds.
 depends:
   - ca-certificates
   - systemd | systemd-standalone-sysusers | systemd-sysusers
@@ -21,6 +21,7 @@ contents:
   - {src: "${ROOT}/share/bash-completion/completions/hedgehog", dst: /usr/share/bash-completion/completions/hedgehog, expand: true}
   - {src: "${ROOT}/share/zsh/site-functions/_hedgehog", dst: /usr/share/zsh/vendor-completions/_hedgehog, expand: true}
   - {src: "${ROOT}/share/fish/vendor_completions.d/hedgehog.fish", dst: /usr/share/fish/vendor_completions.d/hedgehog.fish, expand: true}
+  - {src: "${ROOT}/share/doc/hedgehog", dst: /usr/share/doc/hedgehog, type: tree, expand: true}
   - {src: LICENSE, dst: /usr/share/doc/hedgehog/copyright}
   - {src: deploy/systemd/hedgehog.service, dst: /usr/lib/systemd/system/hedgehog.service}
   - {src: deploy/systemd/hedgehog.sysusers, dst: /usr/lib/sysusers.d/hedgehog.conf}
