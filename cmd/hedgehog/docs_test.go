@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path"
@@ -40,8 +41,8 @@ func anchors(page string) (all []string) {
 // links returns what a file refers to, as paths in the repository with anchors: the links of a page of the manual,
 // and the pages that code, help, messages and the web page mention.
 func links(t *testing.T, name string) (targets []string) {
-	switch path.Ext(name) {
-	case ".go", ".ts", ".tsx", ".sh", ".yml", ".yaml", ".service":
+	switch cmp.Or(path.Ext(name), path.Base(name)) {
+	case "Makefile", "Dockerfile", ".go", ".ts", ".tsx", ".mjs", ".star", ".sql", ".sh", ".mk", ".yml", ".yaml", ".service":
 		return mention.FindAllString(read(t, name), -1)
 	case ".md":
 		for _, link := range markdownLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(read(t, name), ""), -1) {
@@ -61,7 +62,8 @@ func TestLinksToTheManualWorkAndEveryPageHasOne(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if entry.IsDir() && name != "." && (name[0] == '.' || slices.Contains([]string{"bin", "dist", "node_modules"}, entry.Name())) {
+		hidden := name[0] == '.' && name != "." && name != ".ci"
+		if entry.IsDir() && (hidden || slices.Contains([]string{"bin", "dist", "node_modules"}, entry.Name())) {
 			return fs.SkipDir
 		}
 		for _, target := range links(t, name) {
