@@ -44,8 +44,13 @@ func (c Conditions) Allow(needs string) error {
 	return fmt.Errorf("the script uses %s, which release 0.4 does not have: upgrade all nodes first, with 'hedgehog cluster upgrade'", needs)
 }
 
-// AllowStrategy calls Allow for each feature that a strategy uses. Parameters that are not given have their defaults.
+// AllowStrategy returns an error if some node lacks a feature that a strategy uses. Parameters that are not given have their defaults.
 func (c Conditions) AllowStrategy(d *Definition, given Params) error {
+	if c.Version.Before(V07) && d.NeedsV07 != nil {
+		if needs := d.NeedsV07(); needs != "" {
+			return fmt.Errorf("the script uses %s, which release 0.6 does not have: upgrade all nodes first, with 'hedgehog cluster upgrade'", needs)
+		}
+	}
 	if !c.Version.Before(V05Scripts) || d.Needs == nil { // Needs runs the script
 		return nil
 	}

@@ -44,6 +44,7 @@ type program struct {
 	exits   bool   // see maySetExits
 	needs   string // see needsOf
 	fields  bool   // m has the laterFields
+	decides bool   // it defines decide
 	// plain is the script as it is written, or nil if it has the names of series or no decide. A script that works without
 	// series stays as it is, whatever the names of its variables.
 	plain     *starlark.Program
@@ -56,7 +57,8 @@ func compile(name, source string) (*program, error) {
 	p := &program{file: name + ".star", source: source}
 	p.rewritten = sync.OnceValues(p.rewrite)
 	tree, plain, err := starlark.SourceProgramOptions(options, p.file, source, func(name string) bool { return slices.Contains(predeclared, name) })
-	if err == nil && slices.ContainsFunc(tree.Module.(*resolve.Module).Globals, func(b *resolve.Binding) bool { return b.First.Name == "decide" }) {
+	p.decides = tree != nil && slices.ContainsFunc(tree.Module.(*resolve.Module).Globals, func(b *resolve.Binding) bool { return b.First.Name == "decide" })
+	if err == nil && p.decides {
 		p.plain = plain
 	} else if _, err := p.rewritten(); err != nil {
 		return nil, p.explain(err)

@@ -20,7 +20,7 @@ func TestEveryNameHasHelp(t *testing.T) {
 			names = append(names, name)
 		}
 	}
-	for prefix, value := range map[string]starlark.HasAttrs{"m.": &market{later: true}, "ta.": newIndicators(), "math.": starmath.Module} {
+	for prefix, value := range map[string]starlark.HasAttrs{"m.": &market{later: true}, "position.": openPosition{}, "ta.": newIndicators(), "math.": starmath.Module} {
 		for _, name := range value.AttrNames() {
 			names = append(names, prefix+name)
 		}

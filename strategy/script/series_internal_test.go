@@ -94,6 +94,9 @@ var formulas = []string{
 	"(ta.ema(close).shift(3) - close.shift(200)).shift(7)", "ta.sum(where(crossed_above(close, ta.ema(close, 5)), 1, 0), 40)",
 	"max(abs(-close), 100, open)", "where(not close > open or volume == 0, high, low)", "bars_since(close > ta.max(high, 30).shift())",
 	"value_when(hour in [12, 20], close).shift(2) + weekday", "ta.ema(ta.ln(volume))",
+	"scan(lambda p, x: p + x, ta.mom(close), start = 0).shift(3)", "scan(lambda p, x: (p + p.shift(1) + x) / 3, long.close, start = long.open) - close",
+	"ta.sma(scan(lambda p, a, b: where(a > b, p + 1, 0), close, long.close, start = 0), 5)", "fill(ta.pivotlow(low), close)",
+	"value_when(defined(ta.pivothigh(high, 3, 2)), high.shift(2))", "ta.bbands(close, 20, sample = True)",
 	"ta.vwap(long.high, long.low, long.close, long.volume)", "ta.ema(long.close).shift(1) - close", "ta.ema(close - ta.rsi(long.close)).shift(9)", "(close > ta.sma(long.low, 3)).shift(40)",
 }
 
@@ -151,6 +154,20 @@ func TestValuesOfSeries(t *testing.T) {
 		"value_when(close < 3, close * 2)":    {nan, 4, 4, 4, 2, 2, 2},
 		"hour * 10 + weekday":                 {115, 115, 115, 115, 115, 115, 115},
 		"long.high + close":                   {nan, nan, nan, nan, 7, 9, 14},
+
+		"defined(6 / (close - 2))":               {1, 0, 0, 1, 1, 1, 1},
+		"fill(6 / (close - 2), -close)":          {3, -2, -2, 1.5, -6, 6, 1},
+		"not fill(close > close.shift(), False)": {1, 1, 1, 0, 1, 0, 0},
+		"ta.pivothigh(close, 2, 2)":              {nan, nan, nan, nan, nan, 6, nan},
+		"ta.pivotlow(close, 1, 1)":               {nan, nan, nan, 2, nan, 1, nan},
+
+		"scan(lambda p, x: p + x, close, start = 10)":                     {14, 16, 18, 24, 25, 28, 36},
+		"scan(lambda p, x: p + 6 / (x - 2), close, start = 0)":            {3, nan, nan, 4.5, -1.5, 4.5, 5.5},
+		"scan(min, close, start = close)":                                 {4, 2, 2, 2, 1, 1, 1},
+		"scan(lambda p: p + p.shift(), start = 1)":                        {nan, 2, 3, 5, 8, 13, 21},
+		"scan(lambda p: close > 3 or p and close > 1, start = False)":     {1, 1, 1, 1, 0, 0, 1},
+		"scan(lambda p: p + scan(lambda q: q + 1, start = 0), start = 0)": {1, 3, 6, 10, 15, 21, 28},
+		"scan(lambda p, x: p + x, long.high, start = 0) + close":          {nan, nan, nan, nan, 7, 9, 14},
 	} {
 		r := loadSource(t, fmt.Sprintf(plotted, formula))
 		if r.Error != "" {

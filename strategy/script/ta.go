@@ -57,7 +57,12 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 	}
 	var given [series.MaxColumns + series.MaxNumbers]starlark.Value
 	copy(given[:], args)
+	var sample starlark.Value = starlark.False
 	for _, pair := range kwargs {
+		if pair[0] == starlark.String("sample") && hasSample(i.Name) {
+			sample = pair[1]
+			continue
+		}
 		at := slices.Index(i.Params, string(pair[0].(starlark.String)))
 		if at < 0 || given[at] != nil {
 			return nil, fmt.Errorf("%s: unexpected %s: want %s", i.name, pair[0], strings.Join(i.Params, ", "))
@@ -65,6 +70,9 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		given[at] = pair[1]
 	}
 	numbers, err := i.numbers(given[:])
+	if err == nil && sample != starlark.False {
+		numbers, err = i.ofSample(numbers, sample)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +131,7 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 	from.price = from.price && i.Price
 	tuple := make(starlark.Tuple, len(results))
 	for r, values := range results {
-		c := &column{values: latest(values, length), source: from}
+		c := &column{values: latest(values, length), source: from, computed: strings.HasPrefix(i.Name, "pivot")}
 		if widened {
 			c.window = values
 		}
@@ -227,6 +235,26 @@ func (i *indicator) numbers(given []starlark.Value) (_ series.Numbers, err error
 		}
 		if err != nil {
 			return numbers, fmt.Errorf("%s: %s: %w", i.name, i.Params[at], err)
+		}
+	}
+	return numbers, nil
+}
+
+// hasSample reports whether a function of ta takes the named argument sample.
+func hasSample(name string) bool { return name == "bbands" || name == "stddev" }
+
+// ofSample returns the numbers of a call with sample = True. The sample deviation is a multiple of the population's.
+func (i *indicator) ofSample(numbers series.Numbers, sample starlark.Value) (series.Numbers, error) {
+	period := numbers[0]
+	switch {
+	case sample != starlark.True:
+		return numbers, fmt.Errorf("%s: sample: got %s: want True or False", i.name, sample.Type())
+	case period < 2:
+		return numbers, fmt.Errorf("%s: timeperiod: 1: want 2 or more with sample = True", i.name)
+	}
+	for at, name := range i.Params[i.Columns:] {
+		if strings.HasPrefix(name, "nbdev") {
+			numbers[at] *= math.Sqrt(period / (period - 1))
 		}
 	}
 	return numbers, nil

@@ -44,7 +44,7 @@ func TestFunctionsOfTA(t *testing.T) {
 			}
 			for _, r := range results {
 				values := r.(*column).values
-				undefined := slices.Contains([]string{"acos", "asin"}, name)
+				undefined := slices.Contains([]string{"acos", "asin", "pivothigh", "pivotlow"}, name)
 				if len(values) != length || math.IsNaN(values[length-1]) && !undefined && (name != "vwap" || length > 1) {
 					t.Errorf("%s of %d: %d values, %v", name, length, len(values), r)
 				}

@@ -31,7 +31,7 @@ type column struct {
 	window   []float64
 	origin   origin // of the window
 	source   source
-	computed bool // by an operator, so that it can have gaps
+	computed bool // by an operator or as pivots, so that it can have gaps
 }
 
 // source says what the numbers of a column are, for charts.

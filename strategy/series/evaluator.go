@@ -17,6 +17,9 @@ type Evaluator struct {
 	sources []source // by Series
 	nodes   []state
 	lines   []strategy.Indicator
+
+	held      holding
+	dependent []Ref // the nodes that depend on it
 }
 
 // source has the candles of a Series. They can go beyond the present, to the end of its block.
@@ -34,7 +37,16 @@ type state struct {
 	known    bool
 	values   []float64 // for the latest candles of its source
 	space    []float64
-	shared   func() *strategy.PastColumn // of a call in a search; it returns nil if there is no room
+	steps    []float64                   // the values within its scan
+	shared   func() *strategy.PastColumn // of a call or a scan in a search; it returns nil if there is no room
+}
+
+// results returns the number of results of a call or a scan.
+func (s *state) results() int {
+	if s.function == nil {
+		return 1
+	}
+	return s.function.Results
 }
 
 // whole is state.earlier of a node that is needed for the whole window.
@@ -50,9 +62,9 @@ func NewEvaluator(g *Graph) *Evaluator {
 	for at := len(g.Nodes) - 1; at > 0; at-- {
 		n, s := &g.Nodes[at], &e.nodes[at]
 		switch {
-		case g.Entry == 0 || n.Op == BarsSince || n.Op == ValueWhen:
+		case g.Entry == 0 || n.Op == BarsSince || n.Op == ValueWhen || n.Scan != 0:
 			s.earlier = whole
-		case n.Op == call: // few different numbers, so that trials can share results
+		case n.Op == call || n.Op == scan: // few different numbers, so that trials can share results
 			rounded := 4
 			for rounded < s.earlier {
 				rounded *= 4
@@ -60,7 +72,10 @@ func NewEvaluator(g *Graph) *Evaluator {
 			s.earlier = min(rounded, whole)
 		}
 		earlier := min(s.earlier+n.Lookback, whole)
-		if n.Op == call {
+		if n.Position {
+			e.dependent = append(e.dependent, Ref(at))
+		}
+		if n.Op == call || n.Op == scan {
 			earlier, s.function = whole, Functions()[n.Function]
 		}
 		for _, arg := range n.args() {
@@ -129,8 +144,8 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 		for _, arg := range n.args() {
 			text = append(text, sums[arg][:]...)
 		}
-		if sums[at] = sha256.Sum256(text); n.Op == call && s.sources == 1<<series {
-			size := s.function.Results * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
+		if sums[at] = sha256.Sum256(text); (n.Op == call || n.Op == scan) && !n.Position && s.sources == 1<<series {
+			size := s.results() * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
 			s.shared = sync.OnceValue(func() *strategy.PastColumn { return past.Column(key{sums[at], s.earlier}, size) }) // none if it is only plotted
 		}
 	}
@@ -200,8 +215,8 @@ func (e *Evaluator) compute(node Ref) {
 	switch n.Op {
 	case Open, High, Low, Close, Volume:
 		s.values = [...][]float64{c.Open, c.High, c.Low, c.Close, c.Volume}[slices.Index(Columns, n.Op)]
-	case call:
-		if all := length * s.function.Results; c.past != nil && s.shared != nil && s.shared() != nil {
+	case call, scan:
+		if all := length * s.results(); c.past != nil && s.shared != nil && s.shared() != nil {
 			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.call(to, n, s.function) })
 		} else {
 			e.call(s.own(all), n, s.function)
@@ -234,6 +249,10 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 		for i := range to {
 			to[i] = float64(((first + exchange.Micros(i)*c.length).Time().UTC().Weekday() + 6) % 7)
 		}
+	case PositionEntry, PositionProfit, PositionAge:
+		e.held.fill(to, n.Op, c)
+	case previous: // outside of its scan
+		rightAlign(to, nil)
 	case shift:
 		x := e.latest(n.Args[0], min(len(to)+n.Lookback, len(c.Close)))
 		rightAlign(to, x[:max(len(x)-n.Lookback, 0)])
@@ -254,8 +273,12 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 	}
 }
 
-// call computes the latest values of each result of a function. It begins where all arguments are defined.
+// call computes the latest values of a scan, or of each result of a function. A function begins where all arguments are defined.
 func (e *Evaluator) call(to []float64, n *Node, f *Function) {
+	if n.Op == scan {
+		rightAlign(to, e.scan(n, len(e.sources[n.Source].Close)))
+		return
+	}
 	length, window := len(to)/f.Results, len(e.sources[n.Source].Close)
 	real, first := make([][]float64, f.Columns), 0
 	for at, arg := range n.args() {

@@ -38,6 +38,7 @@ var functions = map[string]struct {
 	"cosh":                {talib.Cosh, "real", "The hyperbolic cosine of each value."},
 	"dema":                {talib.Dema, "real timeperiod=30", "Double exponential moving average, which lags less than ema."},
 	"div":                 {talib.Div, "real0 real1", "The quotients of two series."},
+	"dmi":                 {ta.DMI, "high low close timeperiod=14 adxperiod=14", "Directional movement: returns plus_di, minus_di and adx."},
 	"donchian":            {ta.Donchian, "high low timeperiod=20", "Donchian channel: returns upper, middle and lower, the highest high and the lowest low with those of the latest candle."},
 	"dx":                  {talib.Dx, "high low close timeperiod=14", "Directional movement index: the strength of a trend before adx smooths it."},
 	"ema":                 {talib.Ema, "real timeperiod=30", "Exponential moving average, in which recent values count more."},
@@ -82,6 +83,8 @@ var functions = map[string]struct {
 	"mult":                {talib.Mult, "real0 real1", "The products of two series."},
 	"natr":                {ta.NATR, "high low close timeperiod=14", "The average true range as a percentage of the close."},
 	"obv":                 {talib.Obv, "real volume", "On-balance volume, which adds the volume of rising candles and subtracts that of falling ones."},
+	"pivothigh":           {ta.PivotHigh, "real left=5 right=5", "The value of a peak at the candle that confirms it, right candles later, and undefined elsewhere."},
+	"pivotlow":            {ta.PivotLow, "real left=5 right=5", "The value of a trough at the candle that confirms it, right candles later, and undefined elsewhere."},
 	"plus_di":             {talib.PlusDI, "high low close timeperiod=14", "Plus directional indicator: the strength of rising prices, from 0 to 100."},
 	"plus_dm":             {talib.PlusDM, "high low timeperiod=14", "Plus directional movement: how far the highs have risen, smoothed."},
 	"ppo":                 {talib.Ppo, "real fastperiod=12 slowperiod=26 matype=0", "Percentage price oscillator: a fast minus a slow moving average, as a percentage of the slow one."},
@@ -122,8 +125,8 @@ var functions = map[string]struct {
 }
 
 // oscillators are the functions whose arguments need ta.Enlarge.
-var oscillators = strings.Fields("adx adxr bop cmo dx minus_di plus_di rsi stochrsi stochrsi_tv")
+var oscillators = strings.Fields("adx adxr bop cmo dmi dx minus_di plus_di rsi stochrsi stochrsi_tv")
 
 // priceFunctions are the functions whose results are prices if their arguments are.
 var priceFunctions = strings.Fields("avgprice bbands dema ema ht_trendline kama linearreg linearreg_intercept ma mama mavp max medprice midpoint midprice min minmax " +
-	"sar sma t3 tema trima tsf typprice wclprice wma donchian heikinashi hma ichimoku keltner supertrend vwap")
+	"sar sma t3 tema trima tsf typprice wclprice wma donchian heikinashi hma ichimoku keltner pivothigh pivotlow supertrend vwap")

@@ -44,6 +44,8 @@ const (
 	Where     Op = "where"
 	BarsSince Op = "bars_since"
 	ValueWhen Op = "value_when"
+	Defined   Op = "defined"
+	Fill      Op = "fill"
 )
 
 const (
@@ -52,15 +54,18 @@ const (
 	align    Op = "align"  // the value of the latest longer candle that has closed
 	call     Op = "call"   // all results of a function, one after the other
 	result   Op = "result" // one of these
+	scan     Op = "scan"   // its arguments are the step, the start and the previous value
+	previous Op = "previous"
 )
 
 var signatures = map[Op]string{
 	Add: "nnn", Subtract: "nnn", Multiply: "nnn", Divide: "nnn", Remainder: "nnn", Min: "nnn", Max: "nnn", Abs: "nn",
 	Less: "nnc", AtMost: "nnc", Greater: "nnc", AtLeast: "nnc", Equal: "nnc", Unequal: "nnc",
-	And: "ccc", Or: "ccc", Not: "cc", Where: "cnnn", BarsSince: "cn", ValueWhen: "cnn",
+	And: "ccc", Or: "ccc", Not: "cc", Where: "cnnn", BarsSince: "cn", ValueWhen: "cnn", Defined: "ac", Fill: "aaa",
 }
 
-// Signature has a letter for each argument of an operator and for its result: c for a condition, n for a number.
+// Signature has a letter for each argument of an operator and for its result: c for a condition, n for a number, a for
+// either, like the first argument.
 func (op Op) Signature() string { return signatures[op] }
 
 var undefined = math.NaN()
@@ -106,6 +111,10 @@ func (op Op) Apply(to, x, y, z []float64) {
 		each(to, x, y, func(x, y float64) float64 { return known(either(x == 1, y == 1), x+y == 0) })
 	case Not:
 		each(to, x, x, func(x, _ float64) float64 { return 1 - x })
+	case Defined:
+		each(to, x, x, func(x, _ float64) float64 { return float64(bit(!math.IsNaN(x))) })
+	case Fill:
+		each(to, x, y, fill)
 	case Where:
 		for i := range to {
 			to[i] = choose(x[i], y[i], z[i])
@@ -136,6 +145,17 @@ func each(to, x, y []float64, f func(x, y float64) float64) {
 	for i := range to {
 		to[i] = f(x[i], y[i])
 	}
+}
+
+// noise is the greatest distance of two numbers that count as equal, in units of the last place: less than 1e-12 of their size.
+const noise = 4096
+
+// snap returns y, or x if they differ only by rounding errors.
+func snap(y, x float64) float64 {
+	if math.Float64bits(x)-math.Float64bits(y)+noise <= 2*noise {
+		return x
+	}
+	return y
 }
 
 // known returns the value of a condition that holds, fails, or neither. It has no branch, since no processor can predict prices.

@@ -132,3 +132,42 @@ func means(values []float64, period int) []float64 {
 	}
 	return results
 }
+
+// DMI returns the directional indicators and the ADX, which is smoothed over a period of its own.
+func DMI(high, low, closes []float64, period, adxPeriod int) (plus, minus, adx []float64) {
+	plus, minus, adx = talib.PlusDI(high, low, closes, period), talib.MinusDI(high, low, closes, period), make([]float64, len(closes))
+	average, dx := 0.0, 0.0
+	for i := period; i < len(closes); i++ {
+		if period == 1 { // the library returns fractions
+			plus[i], minus[i] = float64(100*plus[i]), float64(100*minus[i])
+		}
+		if sum := plus[i] + minus[i]; sum > 0 {
+			dx = 100 * math.Abs(plus[i]-minus[i]) / sum
+		}
+		count := min(i-period+1, adxPeriod) // Wilder's average begins as a plain one
+		if average += (dx - average) / float64(count); count == adxPeriod {
+			adx[i] = average
+		}
+	}
+	return plus, minus, adx
+}
+
+// PivotHigh returns each value that is at least as high as the left values before it, and higher than the right ones after it. The
+// result is at the last of these, when it becomes known. The other results are NaN.
+func PivotHigh(values []float64, left, right int) []float64 { return pivots(values, left, right, 1) }
+
+// PivotLow is like PivotHigh for the lowest values.
+func PivotLow(values []float64, left, right int) []float64 { return pivots(values, left, right, -1) }
+
+func pivots(values []float64, left, right int, sign float64) []float64 {
+	results := make([]float64, len(values))
+	for i := left; i+right < len(values); i++ {
+		peak := sign * values[i]
+		results[i+right] = values[i]
+		if slices.ContainsFunc(values[i+1:i+1+right], func(v float64) bool { return sign*v >= peak }) ||
+			slices.ContainsFunc(values[i-left:i], func(v float64) bool { return sign*v > peak }) {
+			results[i+right] = math.NaN()
+		}
+	}
+	return results
+}

@@ -103,7 +103,7 @@ func checkScaled(tb testing.TB, title string, got, want [][]float64, factor floa
 
 // powers has the functions by the powers of the factors of prices and volumes with which their results grow.
 var powers = map[[2]float64]string{
-	{0, 0}: "adx adxr aroon aroonosc beta bop cci cmo correl div dx ht_dcperiod ht_dcphase ht_sine ht_trendmode maxindex mfi minindex minmaxindex " +
+	{0, 0}: "adx adxr aroon aroonosc beta bop cci cmo correl div dmi dx ht_dcperiod ht_dcphase ht_sine ht_trendmode maxindex mfi minindex minmaxindex " +
 		"minus_di natr plus_di ppo roc rocp rocr rocr100 rsi stoch stochf stochrsi stochrsi_tv trix ultosc willr",
 	{1, 0}: strings.Join(namesOf(func(f *series.Function) bool { return f.Price }), " ") +
 		" add apo atr ht_phasor linearreg_slope macd macdext macdfix minus_dm mom plus_dm sarext stddev sub sum trange",

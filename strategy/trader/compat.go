@@ -75,3 +75,11 @@ func parseB596399(clientID, bookPrefix string, l *ledger) OrderID {
 	}
 	return id
 }
+
+// dependsOnUpgrade reports whether a change of the cluster's version can change what the book may do.
+func (b *Book) dependsOnUpgrade(from, to strategy.ClusterVersion) bool {
+	if from.Before(strategy.V05) || to.Before(strategy.V05) {
+		return from != to
+	}
+	return from.Before(strategy.V07) != to.Before(strategy.V07) && b.definition.NeedsV07 != nil && b.definition.NeedsV07() != ""
+}

@@ -1,0 +1,100 @@
+package series
+
+import (
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// The series of the open position. They begin with the latest candle that had closed at the purchase, whose profit and age are 0.
+// They are undefined before it, and while nothing is held.
+const (
+	PositionEntry  Op = "position.entry"  // the average purchase price
+	PositionProfit Op = "position.profit" // close / entry - 1
+	PositionAge    Op = "position.age"    // the number of candles that have closed since the first fill
+)
+
+// Position returns one of the position's series.
+func (b *Builder) Position(op Op) Ref {
+	n := Node{Op: op, Position: true}
+	if op == PositionEntry {
+		n.Level = 1
+	}
+	return b.add(n)
+}
+
+// holding is all that series know about the position. The zero value is none.
+type holding struct {
+	entry float64
+	since exchange.Micros
+}
+
+// holdingOf returns all lots as one position.
+func holdingOf(positions []*strategy.Position) (h holding) {
+	total := 0.0
+	for _, p := range positions {
+		if !hasCoins(p) {
+			continue
+		}
+		if total == 0 || p.Since < h.since {
+			h.since = p.Since
+		}
+		held := p.Held.InexactFloat64()
+		total += held
+		h.entry += float64((entryPrice(p) - h.entry) * (held / total))
+	}
+	return h
+}
+
+// entryPrice returns the average price of the coins that a position holds. It prefers the fills of its only buy order, since the
+// position's own average moves when it takes over a remainder, which can happen between decisions.
+func entryPrice(p *strategy.Position) float64 {
+	buys := 0
+	for i := range p.Orders {
+		buys += bit(p.Orders[i].Side == exchange.Buy && p.Orders[i].ExecutedQuantity.Sign() > 0)
+	}
+	if o := p.Last(exchange.Buy, 0); buys == 1 && !p.Renewed && o != nil && o.QuoteQuantity.Sign() > 0 {
+		return o.QuoteQuantity.InexactFloat64() / o.ExecutedQuantity.InexactFloat64()
+	}
+	if p.Rebought() {
+		return p.HeldPrice().InexactFloat64()
+	}
+	return p.Cost.InexactFloat64() / p.Bought.InexactFloat64()
+}
+
+// hold sets the position. Only the nodes that depend on it are computed again.
+func (e *Evaluator) hold(h holding) {
+	if h == e.held {
+		return
+	}
+	e.held = h
+	for _, node := range e.dependent {
+		e.nodes[node].known = false
+	}
+}
+
+// fill computes one of the position's series for the latest candles of c.
+func (h holding) fill(to []float64, op Op, c *source) {
+	age, count := c.after(h.since), 0 // at the last candle; number of defined values
+	if h != (holding{}) {
+		count = min(age+1, len(to))
+	}
+	rightAlign(to[:len(to)-count], nil)
+	to = to[len(to)-count:]
+	switch op {
+	case PositionEntry:
+		for i := range to {
+			to[i] = h.entry
+		}
+	case PositionAge:
+		for i := range to {
+			to[i] = float64(age - count + 1 + i)
+		}
+	default:
+		for i, price := range c.Close[len(c.Close)-count:] {
+			to[i] = (price - snap(h.entry, price)) / h.entry
+		}
+		if count > age { // that close was before the purchase
+			to[0] = 0
+		}
+	}
+}
