@@ -48,6 +48,8 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"95bd857", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
 	{"520b5db", "", `high, help=\"\")`, `high, help=\"\", choices=None)`, "a parameter can be a choice"},
 	{"520b5db", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
+	{"", "", "nbdevdn=2, matype=0)", "nbdevdn=2, matype=0, sample=False)", "a new argument"},
+	{"", "", "timeperiod=5, nbdev=1)", "timeperiod=5, nbdev=1, sample=False)", "a new argument"},
 	{"95bd857", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"520b5db", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},

@@ -131,6 +131,20 @@ func TestOwnExitsWaitForTheUpgrade(t *testing.T) {
 	}
 }
 
+func TestScriptWaitsForTheUpgradeFromRelease06(t *testing.T) {
+	definition := bracketed("1", "0", "0", "0")
+	definition.NeedsV07 = func() string { return "scan" }
+	d := driveDefinition(t, definition, strategy.BookState{})
+	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V06})
+	d.trade(1, "1")
+	d.want()
+	if got := d.Blockers().String(); !strings.Contains(got, "the script uses scan") {
+		t.Errorf("problem %q, want one that names scan", got)
+	}
+	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V07})
+	d.want("commit", "send 0-0-b0-1")
+}
+
 func TestRecoveryKeepsAStopThatTheLogHasLost(t *testing.T) {
 	definition := bracketed("1", "0.9", "0", "0")
 	definition.OwnExits = func() bool { return true }
