@@ -3,6 +3,7 @@ package backtest
 import (
 	"maps"
 	"math"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -14,6 +15,7 @@ import (
 type riskLimits struct {
 	*sharedRisk
 	state strategy.BookState // of the latest step
+	step  strategy.Step      // reused by each commit
 }
 
 // sharedRisk is the state that all runs with the same wallet share.
@@ -74,22 +76,25 @@ func (l *sharedRisk) mark(now exchange.Micros) {
 
 // commit returns the positions that have changed since the previous call. It refuses the orders that exceed
 // a limit. A book that is refused a place in its basket waits for one.
-func (r *run) commit() ([]*strategy.Position, error) {
+func (r *run) commit() []*strategy.Position {
 	l := r.limits
 	if l == nil {
-		return r.book.Changed(), nil
+		return r.book.Changed()
 	}
-	step, err := r.book.Step()
-	if err != nil {
-		return nil, err
+	step := &l.step
+	r.book.BorrowStep(step)
+	for i, p := range step.Positions {
+		if len(step.Orders) > 0 && slices.ContainsFunc(p.Orders, isPendingBuy) { // the limits may void it
+			step.Positions[i] = p.Clone()
+		}
 	}
 	if r.member != nil {
 		l.rules.Basket = r.member.places.used(r)
 	}
 	if f := r.follower; f != nil {
-		l.rules.Tasks, l.rules.Floor = true, f.state.Step(&step, f.books)
+		l.rules.Tasks, l.rules.Floor = true, f.state.Step(step, f.books)
 	}
-	refused := l.rules.Apply(&step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
+	refused := l.rules.Apply(step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
 	r.book.Refused(refused)
 	for _, reason := range refused {
 		if reason.Kind == risk.BasketFull && r.member != nil {
@@ -105,5 +110,9 @@ func (r *run) commit() ([]*strategy.Position, error) {
 		f.books[step.Symbol] = step.BookState
 		f.advance(r.now)
 	}
-	return step.Positions, nil
+	return step.Positions
+}
+
+func isPendingBuy(o strategy.Order) bool {
+	return o.Side == exchange.Buy && o.State == strategy.Pending
 }

@@ -43,9 +43,10 @@ type Config struct {
 	// KeepOrders is the number of orders kept for each account and symbol; open orders
 	// are always kept. KeepFills is the number of fills.
 	KeepOrders, KeepFills int
-	// ForgetImmediate neither keeps, journals nor reports orders that end when they are placed: Place returns all
-	// about them. That saves a backtest most of their cost. It cannot be used with a DataDir.
-	ForgetImmediate bool
+	// Lean omits work that a backtest does not need: past trades and klines, balances in reports, and the syntax check of
+	// orders. Orders that end when they are placed are neither kept, journaled nor reported: Place returns all about
+	// them. It cannot be used with a DataDir.
+	Lean bool
 	// DataDir is the directory for the state, which one process at a time may use. If
 	// empty, the state is kept in memory only.
 	DataDir string

@@ -194,7 +194,9 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 		return fmt.Errorf("trade %d: symbol %q is not known", t.ID, t.Symbol)
 	}
 	trade := t.Trade()
-	m.history.add(trade)
+	if !s.cfg.Lean {
+		m.history.add(trade)
+	}
 	m.average.add(trade)
 	m.book.takers = slices.DeleteFunc(m.book.takers, func(o *order) bool { return o.Status.Done() || !o.marketable(t.Price.Decimal()) })
 	return nil

@@ -143,7 +143,7 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 			r.Update.Fills = []exchange.Fill{*c.Fill}
 		}
 		rest := changes[i+1:]
-		if !slices.ContainsFunc(rest, func(c change) bool { return e.state.orders[c.Order.ID].account == o.account }) {
+		if !e.cfg.Lean && !slices.ContainsFunc(rest, func(c change) bool { return e.state.orders[c.Order.ID].account == o.account }) {
 			rules := &o.market.rules
 			assets := []string{rules.BaseAsset, rules.QuoteAsset}
 			if e.payInBNB && !slices.Contains(assets, bnb) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -15,7 +16,7 @@ type CandleSet struct {
 	past     *strategy.Past          // see Config.Past
 	upcoming func() []exchange.Trade // see Config.Upcoming
 
-	// upcomingInputs reuses these buffers.
+	// upcomingInputs and lastUpcoming reuse these buffers.
 	inputs []strategy.Input
 	views  []strategy.Candles // of all inputs
 }
@@ -98,9 +99,7 @@ func (c *CandleSet) addAll(trades []exchange.Trade) {
 			s.add(&trades[len(trades)-1])
 			continue
 		}
-		for i := range trades {
-			s.add(&trades[i])
-		}
+		s.addAll(trades)
 	}
 }
 
@@ -196,6 +195,29 @@ func (c *CandleSet) upcomingInputs(n int, price exchange.Units) []strategy.Input
 	return inputs
 }
 
+// lastUpcoming is upcomingInputs for a strategy.Skipper. It returns one input, in which each series ends n candles of the
+// first series later, or with its block or the known trades.
+func (c *CandleSet) lastUpcoming(n int) []strategy.Input {
+	trades := c.upcoming()
+	if len(c.series) == 0 || len(trades) == 0 {
+		return nil
+	}
+	trades = trades[:min(len(trades), maxUpcoming)]
+	last := min(c.series[0].start+exchange.Micros(n)*c.series[0].length, trades[len(trades)-1].Time)
+	c.views = c.views[:0]
+	for _, s := range c.series {
+		if s.Symbol != "" {
+			return nil // its next candles are unknown
+		}
+		ahead, end := s.copy(), min(last, s.BlockEnd(s.start))
+		ahead.addAll(trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= end })])
+		ahead.closeUntil(end)
+		c.views = append(c.views, ahead.view())
+	}
+	c.inputs = append(c.inputs[:0], strategy.Input{Candles: c.views})
+	return c.inputs
+}
+
 // CandleBuilder builds the candles of one length from past trades, as a book does.
 type CandleBuilder struct{ series *series }
 
@@ -207,11 +229,7 @@ func NewCandleBuilder(minutes int) CandleBuilder {
 }
 
 // Add adds the next trades.
-func (b CandleBuilder) Add(trades []exchange.Trade) {
-	for i := range trades {
-		b.series.add(&trades[i])
-	}
-}
+func (b CandleBuilder) Add(trades []exchange.Trade) { b.series.addAll(trades) }
 
 // Closed returns all candles but the current one. Their Time is 0 before the first trade.
 func (b CandleBuilder) Closed() strategy.Candles { return b.series.from(0) }

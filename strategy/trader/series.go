@@ -69,6 +69,20 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	return closed
 }
 
+// addAll adds trades. Those within a candle that has begun take a faster loop than add.
+func (s *series) addAll(trades []exchange.Trade) {
+	for i := 0; i < len(trades); {
+		s.add(&trades[i])
+		high, low, last, end := s.highest, s.lowest, s.at, s.end()
+		for i++; i < len(trades) && trades[i].Time < end && (trades[i].Price | high | low).Plain(); i++ {
+			last = trades[i].Price
+			high, low = max(high, last), min(low, last)
+			s.traded.Add(trades[i].Quantity)
+		}
+		s.highest, s.lowest, s.at = high, low, last
+	}
+}
+
 // closeUntil closes the candles that have ended at a time.
 func (s *series) closeUntil(now exchange.Micros) {
 	for now >= s.start+s.length {
