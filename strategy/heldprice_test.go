@@ -41,7 +41,7 @@ func TestExitsFollowThePriceOfWhatIsHeld(t *testing.T) {
 			}})
 		}
 		exits := &strategy.Exits{StopLoss: decimal.New(1, -1), TakeProfit: decimal.New(1, -1)}
-		if stop, target := p.StopLoss(exits), p.TakeProfit(exits); !stop.Equal(decimal.New(9*c.want, -1)) || !target.Equal(decimal.New(11*c.want, -1)) {
+		if stop, target := p.StopLoss(exits), p.TakeProfit(exits, 0); !stop.Equal(decimal.New(9*c.want, -1)) || !target.Equal(decimal.New(11*c.want, -1)) {
 			t.Errorf("%s: stop %s and target %s, want them 10 %% from %d", name, stop, target, c.want)
 		}
 	}

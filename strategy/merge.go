@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"reflect"
 
 	"hedgehog/exchange/decimal"
 )
@@ -20,7 +21,7 @@ const maxChange = 16 << 10
 //
 // Params are merged by name; null restores a parameter's default. If the strategy changes, and not only
 // its version, the parameters of the old one are dropped. The name of a book cannot change. Merge returns an
-// error for unknown fields, and if the result is not valid.
+// error for unknown fields, and if the result is not valid. script_exits is replaced as a whole, and null removes it.
 func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	if len(change) > maxChange {
 		return Settings{}, fmt.Errorf("change of settings with %d bytes: want at most %d", len(change), maxChange)
@@ -33,6 +34,9 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 		Params map[string]*decimal.Decimal `json:"params"` // takes precedence over Settings.Params
 		Basket json.RawMessage             `json:"basket"` // and this over Settings.Basket
 		Task   json.RawMessage             `json:"task"`
+		Fixed  *decimal.Decimal            `json:"take_profit"`
+		Table  *ProfitTable                `json:"take_profit_table"`
+		Script json.RawMessage             `json:"script_exits"`
 	}{Settings: s}
 	d := json.NewDecoder(bytes.NewReader(change))
 	d.DisallowUnknownFields()
@@ -52,10 +56,19 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 		return Settings{}, errors.New("task: only a basket sets it")
 	}
 	after := merged.Settings
+	after.setTakeProfit(merged.Fixed, merged.Table)
+	declared := s.ScriptExits
+	if merged.Script != nil {
+		declared = nil // s keeps its own
+		if err := json.Unmarshal(merged.Script, &declared); err != nil {
+			return Settings{}, fmt.Errorf("script_exits: %w", err)
+		}
+	}
+	after = after.WithScriptExits(declared)
 	if after.Status == On {
 		after.Reason = ""
 	}
-	if after.Status == On || after.Exits != s.Exits || namesPriceExit(change) {
+	if after.Status == On || !reflect.DeepEqual(after.Exits, s.Exits) || namesPriceExit(change) {
 		after.ExitsOff = false
 	}
 	after.Params = make(Params)
@@ -72,12 +85,27 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	return after, after.Validate()
 }
 
+// setTakeProfit sets the forms of the take-profit that are not nil. One alone replaces the other, except for an empty table.
+func (e *Exits) setTakeProfit(fixed *decimal.Decimal, table *ProfitTable) {
+	if fixed != nil {
+		e.TakeProfit, e.TakeProfitTable = *fixed, nil
+	}
+	if table != nil {
+		if e.TakeProfitTable = *table; fixed == nil && len(*table) > 0 {
+			e.TakeProfit = decimal.Zero
+		}
+	}
+}
+
 // namesPriceExit reports whether a valid change has a stop-loss, a trailing stop or a take-profit, which may be the present one.
 func namesPriceExit(change json.RawMessage) bool {
 	var named struct {
 		StopLoss     *decimal.Decimal `json:"stop_loss"`
 		TrailingStop *decimal.Decimal `json:"trailing_stop"`
 		TakeProfit   *decimal.Decimal `json:"take_profit"`
+		TrailingFrom *decimal.Decimal `json:"trailing_from"`
+		Table        *ProfitTable     `json:"take_profit_table"`
 	}
-	return json.Unmarshal(change, &named) == nil && cmp.Or(named.StopLoss, named.TrailingStop, named.TakeProfit) != nil
+	return json.Unmarshal(change, &named) == nil &&
+		(cmp.Or(named.StopLoss, named.TrailingStop, named.TakeProfit, named.TrailingFrom) != nil || named.Table != nil)
 }

@@ -42,7 +42,7 @@ func TestOwnStopCountsAsProtection(t *testing.T) {
 	}
 	want("", strategy.ProtectedByNode)
 	want("no node", strategy.Unprotected)
-	if stop, target := p.Bracket(&s, strategy.Conditions{}, &rules); stop.String() != "90" || target.String() != "120" {
+	if stop, target := p.Bracket(&s, strategy.Conditions{}, &rules, 0); stop.String() != "90" || target.String() != "120" {
 		t.Errorf("stop %s and target %s, want 90 and 120", stop, target)
 	}
 	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: p.Stop}}}

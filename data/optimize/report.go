@@ -120,7 +120,7 @@ func perDay(f *Figures, span exchange.Micros) decimal.Decimal {
 // Varied returns the names of the settings that differ between trials.
 func (r *Report) Varied() []string {
 	var names []string
-	for _, name := range Names(&r.Base) {
+	for _, name := range allNames(&r.Base) {
 		base := value(&r.Base, name)
 		if slices.ContainsFunc(r.Windows, func(w WindowReport) bool {
 			return slices.ContainsFunc(w.Trials, func(t Trial) bool { return !value(&t.Settings, name).Equal(base) })

@@ -54,10 +54,11 @@ type key struct {
 
 func keyOf(window int, s strategy.Settings) key {
 	var settings strings.Builder
-	for _, name := range Names(&s) {
+	for _, name := range allNames(&s) {
 		settings.WriteString(value(&s, name).String())
 		settings.WriteByte(' ')
 	}
+	fmt.Fprint(&settings, s.Exits) // allNames lacks the take-profit table, and exits that share a name with a parameter
 	return key{window, settings.String()}
 }
 
@@ -134,7 +135,9 @@ func (s *Study) propose(trials *[]Trial) []proposal {
 	for window, search := range s.searches {
 		for _, n := range search.next(s.observed[window]) {
 			p := proposal{window: window, combination: n, settings: space(s.config.Parameters).settings(s.config.Backtest.Settings, n)}
-			p.invalid = s.validate(p.settings) != nil
+			var err error
+			p.settings, err = s.config.Backtest.Definition.WithExits(p.settings)
+			p.invalid = err != nil || s.validate(p.settings) != nil
 			proposals = append(proposals, p)
 			if k := keyOf(window, p.settings); !planned[k] && !p.invalid {
 				planned[k] = true

@@ -79,7 +79,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, err
 	}
-	if c.Trading, err = bs.settings.NumberChoices(ctx, c.Trading, before.Settings); err != nil {
+	if c.Trading, err = bs.settings.ResolveChange(ctx, c.Trading, before.Settings); err != nil {
 		return api.Basket{}, err
 	}
 	if !exists && c.Quote == nil {

@@ -29,6 +29,9 @@ func (st *Settings) warnings(ctx context.Context, symbols []replicated.Settings)
 	all, scripts := make([][]string, len(symbols)), make(map[string]scriptNotes)
 	for i, s := range symbols {
 		for _, b := range s.Books {
+			if warning := b.Warning(); warning != "" {
+				all[i] = append(all[i], fmt.Sprintf("%s, %s: %s.", s.Symbol, b.Book, warning))
+			}
 			if b.Status != strategy.On {
 				continue
 			}
@@ -144,7 +147,8 @@ func bandWarnings(rules *exchange.Symbol, books []strategy.Settings, scripts map
 			warnings = append(warnings, fmt.Sprintf("%s: the exchange accepts stop orders at most %s%% below the price. While a stop of %s is lower, only the node watches it, so it does not sell while no node runs. To avoid that, set a --stop-loss below %[2]s%%.",
 				rules.Name, below.Shift(2), b.Book))
 		}
-		if above.Sign() > 0 && b.TakeProfit.GreaterThan(above) {
+		tooHigh := func(s strategy.ProfitStep) bool { return s.Profit.GreaterThan(above) }
+		if above.Sign() > 0 && (b.TakeProfit.GreaterThan(above) || slices.ContainsFunc(b.TakeProfitTable, tooHigh)) {
 			warnings = append(warnings, fmt.Sprintf("%s: the exchange accepts sell orders at most %s%% above the price, so the node watches the take-profit of %s. It does not sell while no node runs.",
 				rules.Name, above.Shift(2), b.Book))
 		}

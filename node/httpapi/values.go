@@ -73,6 +73,10 @@ func converters(symbol converter) map[string]converter {
 			n, err := human.ParseFraction(text)
 			return n.String(), err
 		},
+		"table": func(text string) (string, error) {
+			t, err := strategy.ParseProfitTable(text)
+			return t.String(), err
+		},
 		"duration": func(text string) (string, error) {
 			d, err := human.ParseDuration(text)
 			return human.Duration(d), err

@@ -62,6 +62,8 @@ func TestFieldsOfRequestsSayHowTheyAreParsed(t *testing.T) {
 			want := []string{""}
 			switch {
 			case jsonName(f) == "-":
+			case f.Type == reflect.TypeFor[strategy.ProfitTable]():
+				want = []string{"table"}
 			case content == reflect.TypeFor[decimal.Decimal](), content == reflect.TypeFor[exchange.Units]():
 				want = []string{"number", "fraction"}
 			case content == reflect.TypeFor[strategy.Duration]():

@@ -151,6 +151,8 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):
+		return strategy.V07
 	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasV06Fields(),
 		c.Unclaimed != nil && c.Unclaimed.hasBaskets(), c.Watermarks != nil && len(c.Watermarks.Skipped) > 0:
 		return strategy.V06

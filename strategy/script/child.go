@@ -63,8 +63,9 @@ type response struct {
 	Series   []strategy.Series
 	Rules    *series.Graph // nil: the script has decide
 	Needs    string        // see strategy.Definition.Needs
-	OwnExits bool          // see strategy.Definition.OwnExits
-	Fields   bool          // the script uses the laterFields of m
+	Exits    *strategy.ScriptExits
+	OwnExits bool // see strategy.Definition.OwnExits
+	Fields   bool // the script uses the laterFields of m
 
 	Error string
 	Fault bool
@@ -120,7 +121,7 @@ func (c *interpreter) respond(r *request) *response {
 	if r.Load {
 		i, err := c.program.load(c.ctx, r.Params)
 		a := &response{Summary: c.program.summary, Params: i.params, Log: i.log, Needs: c.program.needs, Fields: c.program.fields,
-			OwnExits: c.program.exits}
+			OwnExits: c.program.exits, Exits: i.exits}
 		if err != nil {
 			a.Error, a.Fault = err.Error(), errors.Is(err, strategy.ErrFault)
 			return a

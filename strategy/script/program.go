@@ -34,7 +34,7 @@ const (
 var options = &syntax.FileOptions{Set: true, While: true, TopLevelControl: true, GlobalReassign: true}
 
 // predeclared are the names that scripts have besides those of Starlark.
-var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell", "round", "sum"}
+var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell", "round", "sum", "exits"}
 
 // program is a compiled script. It is safe for concurrent use.
 type program struct {
@@ -80,9 +80,10 @@ type instance struct {
 	program *program
 	given   map[string]float64
 	params  []strategy.Param
-	series  []*candles        // the first is that of timeframe and warmup
-	ready   bool              // the top level of the script has run
-	decide  starlark.Callable // nil: it has entry and exit
+	exits   *strategy.ScriptExits // nil: it has not called exits
+	series  []*candles            // the first is that of timeframe and warmup
+	ready   bool                  // the top level of the script has run
+	decide  starlark.Callable     // nil: it has entry and exit
 	thread  *starlark.Thread
 	log     []string
 	orders  []order // of the latest decision
@@ -132,6 +133,7 @@ func (i *instance) load(ctx context.Context, compiled *starlark.Program) error {
 		"buy":     starlark.NewBuiltin("buy", newOrder),
 		"sell":    starlark.NewBuiltin("sell", newOrder),
 		"round":   starlark.NewBuiltin("round", round),
+		"exits":   starlark.NewBuiltin("exits", i.declareExits),
 		"sum":     starlark.NewBuiltin("sum", sum),
 	}
 	if i.builder != nil {

@@ -95,7 +95,7 @@ func (b *Book) recoverExits(p *position, recent []exchange.OrderUpdate) {
 				p.RestoredStop = strategy.StopKept
 			}
 			p.Stop, actual.Stop = o.StopPrice, o.StopPrice
-		case own && o.Role() == strategy.RoleTakeProfit && (!actual.HasTakeProfit(exits) || o.Price.LessThan(actual.TakeProfit(exits))):
+		case own && o.Role() == strategy.RoleTakeProfit && (!actual.HasTakeProfit(exits, o.Time) || o.Price.LessThan(actual.TakeProfit(exits, o.Time))):
 			p.Target = o.Price
 		}
 	}

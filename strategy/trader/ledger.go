@@ -180,6 +180,9 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 
 func (l *ledger) apply(p *position, f *exchange.Fill) {
 	symbol, totals := &l.market.Symbol, &l.state.Totals
+	if exits := &l.settings.Exits; f.Side == exchange.Buy && exits.TrailingFrom.Sign() > 0 && exits.TrailingStop.Sign() > 0 {
+		p.restartHigh(exits, f)
+	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
 	p.changed, p.lastFill = true, l.now
 	if asset := f.CommissionAsset; !f.Commission.IsZero() && asset != symbol.BaseAsset && asset != symbol.QuoteAsset {

@@ -93,7 +93,7 @@ func (pl *planner) abandon(p *position) {
 
 // WatchesRemainder reports whether a book needs a trader for its remainder: it is sellable at cost, and a stop or halt applies.
 func WatchesRemainder(state *strategy.BookState, s *strategy.Settings, c strategy.Conditions, rules *exchange.Symbol) bool {
-	return (c.Halt == strategy.HaltSell || s.HasStop() && s.ExitsApply(c)) &&
+	return (c.Halt == strategy.HaltSell || s.HasStop() && (s.TrailingFrom.IsZero() || s.StopLoss.Sign() > 0) && s.ExitsApply(c)) &&
 		!state.RemainderCost.LessThan(rules.Filters.MinNotional) && rules.Sellable(state.Remainder, state.RemainderPrice())
 }
 

@@ -65,7 +65,7 @@ func (pl *planner) protectPosition(p *position) {
 		}
 	}
 	exits, symbol := &pl.settings.Exits, &pl.market.Symbol
-	if !p.HasTakeProfit(exits) && !p.HasStopLoss(exits) {
+	if !pl.exits().hasTakeProfit(p) && !p.HasStopLoss(exits) {
 		return
 	}
 	unsold := p.unsold(nil)
@@ -78,7 +78,7 @@ func (pl *planner) protectPosition(p *position) {
 		if symbol.FloorQuantity(unsold.Add(pl.ledger.state.Remainder)).GreaterThan(quantity) {
 			pl.ledger.takeRemainder(p) // before the order does, since it changes the average price
 		}
-		pl.place(p, &strategy.TargetOrder{Lot: p.Lot, Leg: strategy.ProfitLeg, Side: exchange.Sell, Price: p.TakeProfit(exits)})
+		pl.place(p, &strategy.TargetOrder{Lot: p.Lot, Leg: strategy.ProfitLeg, Side: exchange.Sell, Price: pl.exits().takeProfit(p)})
 	case pl.mayPlaceStop(p, quantity):
 		pl.addStop(p, strategy.StopLeg, quantity)
 	}
@@ -94,7 +94,10 @@ func (pl *planner) isProtected(p *position, o *strategy.Order) bool {
 		if pl.sellable(p.unsold(nil)) { // more was bought
 			return pl.mustStay(p, o, p.unsold(o))
 		}
-	case o.Role() == strategy.RoleTakeProfit && (!p.HasTakeProfit(rules.Exits) || !o.Price.Equal(rules.targetPrice(p))):
+		if pl.stepAddsTarget(p, o) {
+			return false
+		}
+	case o.Role() == strategy.RoleTakeProfit && (!rules.hasTakeProfit(p) || !o.Price.Equal(rules.targetPrice(p))) && !pl.stepWaits(p, o):
 		return false
 	default:
 		if stop = p.order(o.Pair); !stop.Live() {
@@ -106,6 +109,27 @@ func (pl *planner) isProtected(p *position, o *strategy.Order) bool {
 		return !pl.mayMove(p, stop)
 	}
 	return p.HasStopLoss(rules.Exits) && stop.StopPrice.Equal(rules.stopPrice(p)) || pl.mustStay(p, stop, stop.Unsold())
+}
+
+// stepWaits reports whether an OCO stays at a higher step of the take-profit table, because its stop could not be placed again
+// at once. The node watches the lower target meanwhile.
+func (pl *planner) stepWaits(p *position, limit *strategy.Order) bool {
+	rules := pl.exits()
+	return len(rules.TakeProfitTable) > 0 && p.order(limit.Pair).Live() && !pl.mayRenewStop(p, limit) &&
+		rules.hasTakeProfit(p) && limit.Price.GreaterThan(rules.targetPrice(p))
+}
+
+// stepAddsTarget reports whether a plain stop order can become an OCO, because the take-profit table has reached a new step
+// since it was placed. There was no step before, or its target was outside the exchange's price band.
+func (pl *planner) stepAddsTarget(p *position, stop *strategy.Order) bool {
+	step := pl.settings.TakeProfitTable.Step(pl.exits().tableTime() - p.Since)
+	return step != nil && step.Age > 0 && stop.SendBy-pl.executor.sendTimeout < p.Since+step.Age.Micros() &&
+		pl.mayRenewStop(p, stop) && pl.mayRestTarget(p, stop.Unsold())
+}
+
+// mayRenewStop reports whether a new stop order could follow at once if a sell order were cancelled.
+func (pl *planner) mayRenewStop(p *position, o *strategy.Order) bool {
+	return pl.executor.allCommitted() && !pl.leaving && !pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) && pl.acceptsStop(p, o.Unsold())
 }
 
 // mustStay reports whether an outdated stop order stays because the exchange would refuse its successor for a quantity. One above
@@ -130,7 +154,7 @@ func (pl *planner) mayMove(p *position, o *strategy.Order) bool {
 // watches it, and the stop-loss rests alone.
 func (pl *planner) mayRestTarget(p *position, quantity decimal.Decimal) bool {
 	switch exits := &pl.settings.Exits; {
-	case !p.HasTakeProfit(exits):
+	case !pl.exits().hasTakeProfit(p):
 		return false
 	case p.Target.IsZero() && !p.HasStopLoss(exits):
 		return true // no stop depends on it, so a refusal is reported and retried

@@ -190,7 +190,7 @@ func percent(share decimal.Decimal) string { return share.Shift(2).StringFixed(2
 // writeTrialsCSV writes all trials, ordered by window and rank, with a header.
 func writeTrialsCSV(w io.Writer, r optimize.Report, named choices) error {
 	out := human.NewCSVWriter(w)
-	names := optimize.Names(&r.Base)
+	names := optimize.Names(&r.Base, r.Varied()...)
 	head := append([]string{"window", "rank"}, names...)
 	head = append(head, "score")
 	for _, f := range figuresOf(&optimize.Trial{}) {

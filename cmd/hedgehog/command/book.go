@@ -132,10 +132,11 @@ func FormatSettings(b strategy.Settings, params Params) string {
 // FormatExits formats the exits that a book has, and why it was stopped.
 func FormatExits(b strategy.Settings) (texts []string) {
 	for _, e := range []struct{ name, value string }{
-		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"take_profit", human.Percent(b.TakeProfit)},
+		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"trailing_from", human.Percent(b.TrailingFrom)},
+		{"take_profit", human.Percent(b.TakeProfit)}, {"take_profit", b.TakeProfitTable.Percent()},
 		{"max_age", b.MaxAge.String()}, {"buy_timeout", b.BuyTimeout.String()},
 	} {
-		if e.value != "0 %" && e.value != "0s" {
+		if e.value != "" && e.value != "0 %" && e.value != "0s" {
 			texts = append(texts, e.name+" "+e.value)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -110,10 +111,21 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		}
 		command.Row(w, "stop_loss", b.StopLoss)
 		command.Row(w, "trailing_stop", b.TrailingStop)
-		command.Row(w, "take_profit", b.TakeProfit)
+		if !b.TrailingFrom.IsZero() {
+			command.Row(w, "trailing_from", b.TrailingFrom)
+		}
+		if len(b.TakeProfitTable) > 0 {
+			command.Row(w, "take_profit", b.TakeProfitTable.Percent())
+		} else {
+			command.Row(w, "take_profit", b.TakeProfit)
+		}
 		command.Row(w, "max_age", b.MaxAge)
 		command.Row(w, "pause", b.Pause)
 		command.Row(w, "buy_timeout", b.BuyTimeout)
+		if b.ScriptExits != nil {
+			declared := command.FormatExits(strategy.Settings{}.WithScriptExits(b.ScriptExits))
+			command.Row(w, "script_exits", len(declared), "apply unless you set another value than 0: "+strings.Join(declared, ", "))
+		}
 		if b.ExitsOff {
 			command.Row(w, "exits", "off", "until the strategy is started, or turned on with --exits on")
 		}

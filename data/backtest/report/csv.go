@@ -20,23 +20,24 @@ const csvTime = "2006-01-02T15:04:05.000000Z"
 // those of the settings. Figures that are null in JSON are empty. Open positions are summarized by their
 // number, total cost and total value.
 func CSV(w io.Writer, r backtest.Result) error {
-	return writeRecords(w, [][]field{record(&r, paramNames([]backtest.Result{r}))})
+	return writeRecords(w, [][]field{record(&r, paramNames([]backtest.Result{r}), r.Settings.NeedsV07())})
 }
 
 // PortfolioCSV is CSV with a record for each result, and a last one for the whole portfolio, whose symbol is "all" and whose
 // budget is the wallet. There is a column for each parameter of any strategy. What a record does not have is empty.
 func PortfolioCSV(w io.Writer, p backtest.Portfolio) error {
 	params := paramNames(p.Results)
+	allExits := slices.ContainsFunc(p.Results, func(r backtest.Result) bool { return r.Settings.NeedsV07() })
 	all := backtest.Result{Symbol: "all", From: p.From, To: p.To, Performance: p.Performance, Flaws: p.Flaws}
 	all.Settings.Budget = p.Wallet
 	var records [][]field
 	for i := range p.Results {
 		r := &p.Results[i]
-		records = append(records, record(r, params))
+		records = append(records, record(r, params, allExits))
 		all.Refused, all.BothHit, all.Reduced = all.Refused+r.Refused, all.BothHit+r.BothHit, all.Reduced+r.Reduced
 		all.Open, all.RemainderCost = append(all.Open, r.Open...), all.RemainderCost.Add(r.RemainderCost)
 	}
-	return writeRecords(w, append(records, record(&all, params)))
+	return writeRecords(w, append(records, record(&all, params, allExits)))
 }
 
 // paramNames returns the names of the parameters of the results' strategies, each once.
@@ -56,7 +57,8 @@ func paramNames(results []backtest.Result) []string {
 type field struct{ name, value string }
 
 // record returns the fields of a result, with the given parameters. A result without a definition is the sum of others.
-func record(r *backtest.Result, params []string) []field {
+// Without allExits, it has the columns of release 0.6.
+func record(r *backtest.Result, params []string, allExits bool) []field {
 	own := func(value string) string { // for what does not add up
 		if r.Definition == nil {
 			return ""
@@ -85,7 +87,9 @@ func record(r *backtest.Result, params []string) []field {
 		fields = append(fields, f)
 	}
 	for _, e := range exits(r.Settings.Exits) {
-		fields = append(fields, field{e.name, own(e.value.String())})
+		if allExits || e.name != "trailing_from" && e.name != "take_profit_table" {
+			fields = append(fields, field{e.name, own(e.value.String())})
+		}
 	}
 	return append(fields, []field{
 		{"commission", own(r.Commission.String())},

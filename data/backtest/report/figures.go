@@ -225,7 +225,10 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		if fraction, ok := e.value.(decimal.Decimal); ok {
 			f.Share = human.Percent(fraction)
 		}
-		disabled := f.Value == "0" || f.Value == "0s" || e.name == "pause" && len(figures) == none
+		if table, ok := e.value.(strategy.ProfitTable); ok && len(table) > 0 {
+			f.Value, f.Note = human.Count(len(table), "step"), table.Percent()+" "+f.Note
+		}
+		disabled := f.Value == "" || f.Value == "0" || f.Value == "0s" || e.name == "pause" && len(figures) == none
 		if !disabled {
 			figures = append(figures, f)
 		}
@@ -244,7 +247,9 @@ func exits(e strategy.Exits) []exit {
 	return []exit{
 		{"stop_loss", e.StopLoss, "below the average price to sell at"},
 		{"trailing_stop", e.TrailingStop, "below the highest price to sell at"},
+		{"trailing_from", e.TrailingFrom, "above the average price to start the trailing stop at"},
 		{"take_profit", e.TakeProfit, "above the average price to sell at"},
+		{"take_profit_table", e.TakeProfitTable, "above the average price, by age"},
 		{"max_age", e.MaxAge, "until a position is sold"},
 		{"pause", e.Pause, "without buying after one of these exits"},
 		{"buy_timeout", e.BuyTimeout, "until an unfilled buy order is cancelled"},

@@ -9,7 +9,7 @@ import { lengths } from "./series";
 export interface Field {
   name: string;
   help: string;
-  unit: Param["unit"] | "duration";
+  unit: Param["unit"] | "duration" | "table";
   default: string;
   initial?: string;
   low?: string;
@@ -63,8 +63,24 @@ export function numberOf(text: string, fraction = false): string | null {
   return isDecimal(digits) ? digits : null;
 }
 
+/** Returns the age and the profit of each row in a take-profit table such as 0m=7%,90m=2%. An invalid profit is null. */
+const rowsOf = (table: string) =>
+  table.split(",").map((row) => {
+    const [age = "", profit = ""] = row.split("=");
+    return { age, profit: numberOf(profit, true) };
+  });
+
+const isDuration = (text: string) => /^(0|([\d_.]+ ?[a-z]+ ?)+)$/i.test(text);
+
+/** Returns a take-profit table with percentages, or the text itself if it is no table. */
+function tableText(text: string): string {
+  const rows = rowsOf(text).map(({ age, profit }) => profit !== null && `${age}=${trim(multiply(profit, "100"))}%`);
+  return rows.every(Boolean) ? rows.join(", ") : text;
+}
+
 /** Formats the text of a field, with a fraction as a percentage and minutes as the length of a candle. */
 export function shown(f: Field, text: string): string {
+  if (f.unit === "table") return tableText(text) || "off";
   const n = numberOf(text, true);
   if (n === null) return text;
   if (f.choices) return f.choices[Number(n)] ?? text;
@@ -82,7 +98,7 @@ export function labelOf(f: Field): string {
   return f.low === undefined ? words[0]!.toUpperCase() + words.slice(1) : words;
 }
 
-const zero = (text: string) => /^0s?$/.test(text);
+const zero = (text: string) => /^(0s?)?$/.test(text);
 
 /** Reports whether a field is off at 0. Its input is empty then. */
 export const optional = (f: Field): boolean => f.low === undefined && zero(f.default);
@@ -90,6 +106,7 @@ export const optional = (f: Field): boolean => f.low === undefined && zero(f.def
 /** Returns what an input shows for the text of a field: 5 for the fraction 0.05, and 1 000 for 1000. */
 export function inputOf(f: Field, text: string): string {
   if (optional(f) && zero(text)) return "";
+  if (f.unit === "table") return tableText(text);
   const n = numberOf(text, true);
   if (n === null) return text.replace(/%$/, "");
   return group(f.unit === "fraction" ? trim(multiply(n, "100")) : n);
@@ -99,6 +116,7 @@ export function inputOf(f: Field, text: string): string {
 export function textOf(f: Field, input: string): string {
   const text = input.replace(/\s/g, "").replace("−", "-");
   if (text === "") return optional(f) ? f.default : "";
+  if (f.unit === "table") return text.replace(/(=[\d.]+)(?=,|$)/g, "$1%");
   return f.unit === "fraction" ? text.replace(/%?$/, "%") : text;
 }
 
@@ -107,7 +125,11 @@ export const rangeOf = (f: Field): string => `${shown(f, f.low ?? "")} to ${show
 
 /** Returns what a field needs in place of a text, or "" if that is valid. The node does the remaining checks. */
 export function wantOf(f: Field, text: string): string {
-  if (f.unit === "duration") return /^(0|([\d_.]+ ?[a-z]+ ?)+)$/i.test(text) ? "" : "a duration such as 10m, 12h or 3d";
+  if (f.unit === "duration") return isDuration(text) ? "" : "a duration such as 10m, 12h or 3d";
+  if (f.unit === "table") {
+    const valid = rowsOf(text).every((r) => isDuration(r.age) && r.profit !== null);
+    return text === "" || valid ? "" : "ages with percentages, such as 0m=7%, 90m=2%";
+  }
   const n = numberOf(text, f.unit === "fraction");
   if (n === null) return f.unit === "fraction" ? "a percentage such as 1%" : "a number such as 0.01";
   const inRange = (f.low === undefined || compare(n, f.low) >= 0) && (f.high === undefined || compare(n, f.high) <= 0);

@@ -143,6 +143,17 @@ describe("a draft of a book", () => {
     expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "5%" } })).toHaveLength(1);
   });
 
+  test("takes a take-profit table, and shows it in percent", () => {
+    const d = draftOf(grid, book);
+    const typed = (table: string) => ({ ...d, common: { ...d.common, take_profit_table: table } });
+    expect(faultsOf(grid, typed("0m=7%,90m=0.02"))).toEqual([]);
+    expect(changesOf(grid, book, typed("0m=7%,90m=0.02"))).toEqual({
+      trading: { take_profit_table: "0m=7%,90m=0.02" },
+      list: ["take_profit_table off → 0m=7%, 90m=2%"],
+    });
+    for (const wrong of ["7%", "90=2%", "0m=7%,"]) expect(faultsOf(grid, typed(wrong))).toHaveLength(1);
+  });
+
   test("reports values that are out of range or not a number", () => {
     const d = draftOf(grid);
     expect(faultsOf(grid, d)).toEqual([]);

@@ -96,7 +96,7 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected }: F
       }}
       unit={f.unit === "fraction" ? "%" : unit}
       placeholder={optional(f) ? "Off" : ""}
-      decimal={f.unit !== "duration"}
+      decimal={f.unit !== "duration" && f.unit !== "table"}
     />
   );
 }
@@ -140,6 +140,7 @@ interface BookProps {
 }
 
 const rare = exits.filter((f) => f.name === "pause" || f.name === "buy_timeout");
+const advanced = exits.filter((f) => f.name === "trailing_from" || f.name === "take_profit_table");
 
 /** The inputs for the strategy, budget, parameters and exits of a draft. */
 export function BookFields(p: BookProps) {
@@ -159,6 +160,8 @@ export function BookFields(p: BookProps) {
   const [focused, setFocused] = useState("");
   const explained = strategy.params.find((f) => f.name === focused);
   const [unfolded, setUnfolded] = useState(false);
+  const [advancedOpen, setAdvancedOpen] = useState(advanced.some((f) => draft.common[f.name] !== f.default));
+  const advancedFaulty = advanced.some((f) => wantOf(f, draft.common[f.name] ?? "") || p.rejected?.name === f.name);
   const faulty = rare.some((f) => wantOf(f, draft.common[f.name]!) || p.rejected?.name === f.name);
   return (
     <>
@@ -189,13 +192,24 @@ export function BookFields(p: BookProps) {
       </h3>
       <div class="settings short">
         {exits
-          .filter((f) => !rare.includes(f))
+          .filter((f) => !rare.includes(f) && !advanced.includes(f))
           .map((f) => (
             <div key={f.name} title={sentence(f.help)}>
               {input("common", f, { help: "" })}
             </div>
           ))}
       </div>
+      <details
+        class="rare"
+        open={advancedOpen || advancedFaulty}
+        onToggle={(e) => setAdvancedOpen(e.currentTarget.open)}
+      >
+        <summary class="sign soft">
+          <Icon name="right" />
+          Exits by profit and age
+        </summary>
+        <div class="fields">{advanced.map((f) => input("common", f))}</div>
+      </details>
       <details
         class="rare"
         open={unfolded || faulty || p.nameMatters}

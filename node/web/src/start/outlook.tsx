@@ -195,7 +195,7 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
 
 /** Says what the stop-loss costs. The chart of the backtest, if there is one, tells the fee and a script's own stops. */
 function Loss({ draft, quote, chart }: { draft: Draft; quote: string; chart: BacktestChart | null }) {
-  const [stop, budget] = [stopOf(draft), numberOf(draft.common.budget ?? "")];
+  const [stop, budget] = [stopOf(draft, chart?.result.settings.script_exits), numberOf(draft.common.budget ?? "")];
   if (stop === null && chart && setsStops(chart)) {
     return (
       <Notice icon="shield" title="The script sets its own stops">

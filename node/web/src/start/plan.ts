@@ -1,7 +1,7 @@
 // What the dialog that starts a strategy proposes and predicts.
 
 import type { UTCTimestamp } from "lightweight-charts";
-import type { Account, BacktestChart, BacktestRequest, Book, StoredHistory, Strategy } from "../api.gen";
+import type { Account, BacktestChart, BacktestRequest, Book, ScriptExits, StoredHistory, Strategy } from "../api.gen";
 import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
 import { dayUS } from "../format";
@@ -40,8 +40,12 @@ export function withMoney(verb: string, money: Account["money"]): string {
 }
 
 /** Returns the fraction by which a new position falls before an exit sells it, or null if none does. */
-export function stopOf(d: Draft): string | null {
-  const stops = ["stop_loss", "trailing_stop"].map((name) => numberOf(d.common[name] ?? "", true) ?? "0");
+export function stopOf(d: Draft, declared?: ScriptExits): string | null {
+  const value = (name: "stop_loss" | "trailing_stop" | "trailing_from") => {
+    const typed = numberOf(d.common[name] ?? "", true) ?? "0";
+    return sign(typed) === 0 ? (declared?.[name] ?? "0") : typed;
+  };
+  const stops = [value("stop_loss"), sign(value("trailing_from")) > 0 ? "0" : value("trailing_stop")];
   return stops.filter((s) => sign(s) > 0).sort(compare)[0] ?? null;
 }
 

@@ -3,7 +3,7 @@
 import type { Book } from "../api.gen";
 import { settingText } from "./words";
 
-const ignored = new Set(["book", "strategy", "status", "reason", "params"]);
+const ignored = new Set(["book", "strategy", "status", "reason", "params", "script_exits"]);
 
 /** Returns, for each book, the settings that are not the same in all books, such as "levels 20". */
 export function differences(books: Book[]): string[][] {

@@ -11,7 +11,7 @@ import { useLoaded } from "./load";
 import { Lists } from "./positions";
 import * as requests from "./requests";
 import { ResultView } from "./result";
-import { commonOf, readDraft, writeDraft, writeSetup } from "./saved";
+import { commonOf, ownCommonOf, readDraft, writeDraft, writeSetup } from "./saved";
 import { Editor } from "./script";
 import { tab } from "./tab";
 import { Waiting } from "./waiting";
@@ -150,7 +150,7 @@ function reopen(b: Run): void {
       from: b.from_us,
       to: b.to_us,
       data: b.candles ? "candles" : "trades",
-      common: commonOf(b.settings),
+      common: ownCommonOf(b.settings),
       slippage: b.slippage ?? "0",
     });
     tab.value = null;

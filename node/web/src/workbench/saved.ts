@@ -105,3 +105,9 @@ export const writeLatest = (id: string) => store("strategy", id);
 /** Returns the text of a book's budget and of each of its exits. */
 export const commonOf = (b: Book) =>
   Object.fromEntries([budget, ...exits].map((f) => [f.name, String(b[f.name as keyof Book] ?? f.default)]));
+
+/** Is commonOf without the exits that come from the script, which must not apply to other strategies. */
+export function ownCommonOf(b: Book): Record<string, string> {
+  const declared: Record<string, string> = { ...b.script_exits };
+  return Object.fromEntries(Object.entries(commonOf(b)).filter(([name, text]) => text !== declared[name]));
+}

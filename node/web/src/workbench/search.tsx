@@ -58,8 +58,8 @@ function useKept<T>(key: string, initial: T): [T, (value: T) => void] {
 }
 
 export function Search({ request, params, draft, apply }: Props) {
-  const fields: Field[] = [...params, ...exits.filter((f) => f.unit === "fraction")];
   const isParam = (name: string) => params.some((p) => p.name === name);
+  const fields: Field[] = [...params, ...exits.filter((f) => f.unit === "fraction" && !isParam(f.name))];
   const present = (name: string) => (isParam(name) ? draft.params : draft.common)[name] ?? "";
   // Both have only what the user has changed, so the rest follows the script and the sliders.
   const [ticked, setTicked] = useKept<Record<string, boolean>>(`${draft.book} ticked`, {});

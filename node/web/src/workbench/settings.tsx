@@ -61,7 +61,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           {active.length === 0 && (
             <span>
               {" "}
-              <span class="dim">No exits</span>
+              <span class="dim">{/^\s*exits\(/m.test(t.source ?? "") ? "The script's exits" : "No exits"}</span>
             </span>
           )}
           {t.request.slippage && (

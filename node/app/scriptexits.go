@@ -1,0 +1,91 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// ResolveChange implements start.Checker.
+func (st *Settings) ResolveChange(ctx context.Context, change json.RawMessage, books ...strategy.Settings) (json.RawMessage, error) {
+	change, err := st.numberChoices(ctx, change, books...)
+	if err != nil || len(change) == 0 {
+		return change, err
+	}
+	change = withField(change, "script_exits", nil) // clients may send back the settings that they have read
+	merged := make([]strategy.Settings, len(books))
+	var declared []json.RawMessage
+	changed := false
+	for i, before := range books {
+		if merged[i], err = before.Merge(change); err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrSettings, err)
+		}
+		exits, err := st.scriptExits(ctx, before, merged[i])
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrSettings, err)
+		}
+		encoded, _ := json.Marshal(exits) // its fields cannot fail
+		declared, changed = append(declared, encoded), changed || exits != before.ScriptExits
+	}
+	if changed {
+		if slices.ContainsFunc(declared, func(d json.RawMessage) bool { return !bytes.Equal(d, declared[0]) }) {
+			return nil, fmt.Errorf("%w: its strategies declare different exits: choose one with --book", ErrSettings)
+		}
+		return withField(change, "script_exits", declared[0]), nil
+	}
+	if !slices.ContainsFunc(slices.Concat(books, merged), strategy.Settings.NeedsV07) {
+		// Forms send empty fields, too, which nodes of release 0.6 would refuse.
+		change = withField(withField(change, "trailing_from", nil), "take_profit_table", nil)
+	}
+	return change, nil
+}
+
+// scriptExits returns the exits that a book's strategy declares after a change. It runs a script only for a start or new
+// parameters, so that a broken one cannot keep the user from stopping it or changing its exits.
+func (st *Settings) scriptExits(ctx context.Context, before, after strategy.Settings) (*strategy.ScriptExits, error) {
+	starts := before.Status == strategy.Off && after.Status == strategy.On
+	_, version := strategy.SplitID(before.Strategy) // 0 in a new book
+	if version > 0 && !starts && after.Strategy == before.Strategy && maps.EqualFunc(after.Params, before.Params, decimal.Decimal.Equal) {
+		return before.ScriptExits, nil
+	}
+	if _, isScript, err := st.db.Replicated.Script(ctx, after.Strategy); err != nil || !isScript {
+		return nil, err
+	}
+	definition, closeStrategy, err := findStrategy(ctx, st.workers, st.db.Replicated, after.Strategy)
+	if err != nil {
+		return nil, err
+	}
+	defer closeStrategy()
+	if definition.Exits == nil {
+		return nil, nil
+	}
+	params, err := definition.Complete(after.Params)
+	if err != nil {
+		return nil, err
+	}
+	return definition.Exits(params)
+}
+
+// withField returns a JSON object with a new value for a field; nil removes it. If there is nothing to do, the bytes stay the same.
+func withField(object json.RawMessage, name string, value json.RawMessage) json.RawMessage {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(object, &fields) != nil || fields == nil {
+		return object
+	}
+	count := len(fields)
+	maps.DeleteFunc(fields, func(key string, _ json.RawMessage) bool { return strings.EqualFold(key, name) })
+	if value != nil {
+		fields[name] = value
+	} else if len(fields) == count {
+		return object
+	}
+	object, _ = json.Marshal(fields) // all values are valid JSON
+	return object
+}
