@@ -99,6 +99,9 @@ func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 		}
 		s := &c.Settings
 		s.StopLoss, s.TrailingStop, s.TakeProfit = fraction("stop-loss"), fraction("trailing stop"), fraction("take-profit")
+		if s.TrailingFrom = fraction("trailing from"); s.TakeProfit.IsZero() {
+			s.TakeProfitTable, _ = strategy.ParseProfitTable(rapid.SampledFrom([]string{"", "", "0m=1%,150s=0.3%,20m=0", "3m=0.2%,9m=1%"}).Draw(rt, "table"))
+		}
 		s.MaxAge, s.Pause = strategy.Duration(minutes("age")), strategy.Duration(minutes("pause"))
 		if c.Definition.Series != nil {
 			s.Budget = d(rapid.SampledFrom([]string{"1000", "1000", "5.1", "3000"}).Draw(rt, "budget")) // dust, and more than a trade has

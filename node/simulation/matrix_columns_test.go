@@ -114,7 +114,7 @@ func (r *matrixRun) restore() {
 func (r *matrixRun) replaceScripts(source func(*cell) string) {
 	for _, c := range r.cells {
 		if !c.portfolio {
-			c.change(fields{"strategy": r.addScript(source(c))})
+			c.change(fields{"strategy": r.addScript(source(c) + c.exits)})
 		}
 	}
 }

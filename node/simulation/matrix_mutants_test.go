@@ -36,6 +36,11 @@ var matrixMutants = mutanttest.Mutants{
 	}
 	if h.Level == strategy.NotHalted {`}},
 
+	"matrix: take-profit table":  never("strategy/exits.go", `e.TakeProfitTable.Step(now-p.Since) != nil`),
+	"matrix: resting table step": never("strategy/scriptexits.go", `if follows(s.TakeProfit, old.TakeProfit)`),
+	"matrix: trailing from a profit": {{"strategy/exits.go", `high.LessThan(p.priceAtProfit(e.TrailingFrom))`,
+		`(MUTANT || high.LessThan(p.priceAtProfit(e.TrailingFrom)))`}},
+
 	"matrix: drawdown, buy orders stay open": {{"node/trading/conditions.go",
 		`if halt == strategy.NotHalted && c.lost[symbol] &&`,
 		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/trading/standing.go",

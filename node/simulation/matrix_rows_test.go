@@ -11,6 +11,7 @@ type protection struct {
 
 	script      string // buys the coins; holdScript by default
 	replacement string // the script's next version; the same rules by default
+	exits       string // the last line of all its versions
 	portfolio   bool   // a portfolio buys the coins instead
 	settings    fields // of the book
 	limits      fields // of the cluster
@@ -88,6 +89,13 @@ var protections = []protection{
 		due: func(f *facts) bool { return f.price <= 0.95*f.high }},
 	{name: "take-profit", settings: fields{"take_profit": "0.05"}, prices: pricePath{trigger: 106}, rests: true,
 		due: func(f *facts) bool { return f.price >= 1.05*f.average }},
+	{name: "take-profit table", settings: fields{"take_profit_table": "0s=20%,45s=5%", "stop_loss": "0.08"}, prices: pricePath{trigger: 106},
+		due: func(f *facts) bool { return f.now-f.opened >= 45*time.Second-clockError && f.price >= 1.05*f.average }},
+	{name: "resting table step", exits: `exits(take_profit = {"0s": 0.2, "1s": 0.05}, stop_loss = 0.08)`, prices: pricePath{trigger: 106}, rests: true,
+		due: func(f *facts) bool { return f.price >= 1.05*f.average }},
+	{name: "trailing from a profit", exits: "exits(trailing_stop = 0.05, trailing_from = 0.08, stop_loss = 0.08)", prices: peak,
+		prepare: func(c *cell) { c.move(94) }, // a stop that trails from the start would sell here
+		due:     func(f *facts) bool { return f.high >= 1.08*f.average && f.price <= 0.95*f.high }},
 	{name: "max age", settings: fields{"max_age": "45s", "stop_loss": "0.08"},
 		due: func(f *facts) bool { return f.now-f.opened >= 45*time.Second-clockError }},
 	{name: "script stop", script: holdScript + "stop = close * 0.95\n", replacement: holdScript, prices: drop, due: belowStop, rests: true},

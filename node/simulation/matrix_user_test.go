@@ -39,7 +39,7 @@ func (c *cell) start() {
 		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: "1"}, "trading": settings}, nil)
 		return
 	}
-	maps.Copy(settings, fields{"budget": "1000", "status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript))})
+	maps.Copy(settings, fields{"budget": "1000", "status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript) + c.exits)})
 	c.change(settings)
 }
 

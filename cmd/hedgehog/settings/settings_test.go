@@ -34,6 +34,7 @@ func TestChangeHasOnlyGivenSettings(t *testing.T) {
 		{"--strategy mine --set average=ema --set width=true", `{"params":{"average":"ema","width":"true"},"strategy":"mine"}`},
 		{"--strategy grid --set levels=20 --set width=5% --set lower=default", `{"params":{"levels":"20","lower":null,"width":"0.05"},"strategy":"grid"}`},
 		{"--stop-loss 5% --trailing-stop 0.02 --take-profit 300%", `{"stop_loss":"0.05","take_profit":"3","trailing_stop":"0.02"}`},
+		{"--take-profit 90m=2%,0m=7% --trailing-from 6%", `{"take_profit_table":"0s=0.07,1h30m=0.02","trailing_from":"0.06"}`},
 		{"--budget 1_000 --stop-loss .5% --max-age 2w --pause 15min", `{"budget":"1000","max_age":"14d","pause":"15m","stop_loss":"0.005"}`},
 		{"--max-age 3d --pause 1h30m --buy-timeout 0", `{"buy_timeout":"0s","max_age":"3d","pause":"1h30m"}`},
 	} {

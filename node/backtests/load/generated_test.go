@@ -91,7 +91,7 @@ func TestExamplesLoseAboutTheirFees(t *testing.T) {
 		db := withPast(t, seed, from)
 		for _, example := range examples.All() {
 			if !slices.Contains([]string{"cross", "breakout", "bollinger", "btc_filter", "rotation"}, example.Name) {
-				continue // all twelve would take too long
+				continue // all of them would take too long
 			}
 			r := request("ETHUSDT")
 			r.From, r.Candles, r.Strategies = from, true, []load.Strategy{{Name: example.Name, Source: &example.Source}}
