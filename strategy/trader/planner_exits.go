@@ -46,6 +46,7 @@ func (pl *planner) trigger(p *position, rules *exitRules) bool {
 	}
 	if p.Exit = rules.due(p); p.Exit != "" {
 		pl.executor.backoff.reset(Operation{p.Lot, Selling}) // a rejected order of the strategy must not delay the exit
+		p.exitWaits = p.Exit == strategy.ExitTakeProfit && len(rules.TakeProfitTable) > 0
 		pl.ledger.save(p)
 		pl.ledger.pause()
 	}
@@ -54,7 +55,8 @@ func (pl *planner) trigger(p *position, rules *exitRules) bool {
 
 // exit cancels the orders of a position, and then sells its coins at the market price. Stop orders stay while no sale can follow.
 func (pl *planner) exit(p *position) {
-	keepStops := pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) || pl.executor.checkMarket(exchange.Sell) != nil
+	p.exitWaits = p.exitWaits && !pl.executor.allCommitted()
+	keepStops := p.exitWaits || pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) || pl.executor.checkMarket(exchange.Sell) != nil
 	for i := range p.Orders {
 		o := &p.Orders[i]
 		if stays := keepStops && (o.Type.HasStopPrice() || o.Pair != ""); !stays && o.Role() != strategy.RoleExit {

@@ -41,6 +41,9 @@ func (pl *planner) protect() {
 		if p.holding() && !p.busy() && !p.filling(pl.now) {
 			pl.protectPosition(p)
 		}
+		if p.exitWaits && p.has(isLiveStop) {
+			pl.exit(p)
+		}
 		if p.saleRefused {
 			pl.putStopBack(p)
 		}
@@ -129,7 +132,7 @@ func (pl *planner) stepAddsTarget(p *position, stop *strategy.Order) bool {
 
 // mayRenewStop reports whether a new stop order could follow at once if a sell order were cancelled.
 func (pl *planner) mayRenewStop(p *position, o *strategy.Order) bool {
-	return pl.executor.allCommitted() && !pl.leaving && !pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) && pl.acceptsStop(p, o.Unsold())
+	return !pl.leaving && pl.executor.allCommitted() && !pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) && pl.acceptsStop(p, o.Unsold())
 }
 
 // mustStay reports whether an outdated stop order stays because the exchange would refuse its successor for a quantity. One above
