@@ -83,7 +83,7 @@ const (
 func (c *Candles) Between(first, last exchange.Micros, minutes int) Candles {
 	length := exchange.Minutes(minutes)
 	index := func(t exchange.Micros) int {
-		return len(c.Close) - int((c.Time-exchange.CandleStart(t, minutes))/length)
+		return max(len(c.Close)-int((c.Time-exchange.CandleStart(t, minutes))/length), 0) // a partial first candle is missing
 	}
 	start, longest := index(first), max(maxGapCandles, int(maxGap/length))
 	from := start

@@ -21,7 +21,7 @@ func (h History) before(first exchange.Trade, minutes int) (trader.CandleBuilder
 	if h == nil {
 		return b, nil
 	}
-	from := exchange.CandleStart(first.Time, minutes) - exchange.Minutes(strategy.MaxCandles*minutes)
+	from := exchange.CandleStart(first.Time, minutes) - exchange.Minutes((strategy.MaxCandles+1)*minutes) // the first may look partial
 	var price exchange.Units
 	for trades, err := range h(minutes, max(from, 0), first.Time) {
 		if err != nil {

@@ -1,7 +1,6 @@
 package script
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -172,13 +171,21 @@ func (i *instance) finish(globals starlark.StringDict) (err error) {
 	if i.decide == nil {
 		most = strategy.FullWindow // with more, the window would begin with another candle at each decision
 	}
-	if warmup, given := globals["warmup"]; given {
+	warmup, given := globals["warmup"]
+	if main.automatic = !given; given {
 		if main.Count, err = starlark.AsInt32(warmup); err != nil || main.Count < least || main.Count > strategy.MaxCandles {
 			return fmt.Errorf("warmup %.50s: want the number of candles that the script needs, %d to %d", warmup.String(), least, strategy.MaxCandles)
 		}
 	}
 	for at, s := range i.series {
-		if s.Count = cmp.Or(s.Count, max(defaultWarmup, needed[at])); s.Count < needed[at] {
+		switch {
+		case !s.automatic:
+		case given && i.decide == nil && (s.Symbol == "" || !i.graph.Remembers(at, needed[at])): // another symbol's count is its window
+			s.Count = max(s.Count, needed[at], 1)
+		default:
+			s.Count = max(s.Count, needed[at], defaultWarmup)
+		}
+		if s.Count < needed[at] {
 			return fmt.Errorf("%s: count %d, but its series need %d: raise it, or leave it out", s, s.Count, needed[at])
 		}
 		if s.Symbol == "" {
@@ -221,8 +228,6 @@ func (i *instance) candles(_ *starlark.Thread, b *starlark.Builtin, args starlar
 	switch {
 	case i.ready:
 		return nil, errors.New("candles: call it at the top of the script, not in decide")
-	case len(i.series) > maxSeries:
-		return nil, fmt.Errorf("candles: a script can have %d series", maxSeries)
 	case s.Count < 1 && s.Count != unset || s.Count > strategy.MaxCandles:
 		return nil, fmt.Errorf("candles: count %d: want 1 to %d", s.Count, strategy.MaxCandles)
 	case s.Symbol != "" && !exchange.ValidSymbolName(s.Symbol):
@@ -231,7 +236,17 @@ func (i *instance) candles(_ *starlark.Thread, b *starlark.Builtin, args starlar
 	if s.Minutes, err = minutes(timeframe); err != nil {
 		return nil, fmt.Errorf("candles: timeframe %w", err)
 	}
-	s.Count = max(s.Count, 0) // finish sets one that is missing
+	s.Count, s.automatic = max(s.Count, 0), s.Count == unset // finish sets one that is missing
+	for _, known := range i.series[1:] {
+		// In decide, the count is the length of the lists.
+		if known.Symbol == s.Symbol && known.Minutes == s.Minutes && (known.Count == s.Count || !i.program.decides) && i.builder != nil {
+			known.Count, known.automatic = max(known.Count, s.Count), known.automatic || s.automatic
+			return known, nil
+		}
+	}
+	if len(i.series) > maxSeries {
+		return nil, fmt.Errorf("candles: a script can have %d series", maxSeries)
+	}
 	if i.series = append(i.series, s); i.builder != nil {
 		i.builder.Series = append(i.builder.Series, s.Series)
 	}

@@ -194,6 +194,10 @@ func TestWarmupIsWhatSeriesNeed(t *testing.T) {
 		"b = candles(5, symbol = 'BTCUSDT')\nentry = b.low > ta.sma(b.high, 300)": "[{ 1 200} {BTCUSDT 5 300}]",
 		"b = candles(5)\nentry = ta.sma(close - b.low.shift(250), 11) > 0":        "[{ 1 200} { 5 253}]",
 		"b = candles(5)\na = ta.sma(b.close, 300)\ndef decide(m): pass":           "[{ 1 200} { 5 300}]",
+
+		"warmup = 2\nentry = ta.sma(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 9}]",
+		"warmup = 2\nentry = ta.ema(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 200}]",
+		"warmup = 2\na = candles(5).low - candles(5).high\ndef decide(m): pass": "[{ 1 2} { 5 200}]",
 	} {
 		if r := loadSource(t, source+"\nexit = False"); fmt.Sprint(r.Series) != want {
 			t.Errorf("%s:\n%v %s, want %s", source, r.Series, r.Error, want)

@@ -96,8 +96,9 @@ type candles struct {
 	owner *instance
 	index int // among the series of its owner
 	strategy.Series
-	kept [columns][]float64 // a few more than are needed
-	time exchange.Micros    // when the latest candle closed
+	automatic bool               // the script has left the count out
+	kept      [columns][]float64 // a few more than are needed
+	time      exchange.Micros    // when the latest candle closed
 }
 
 func (s *candles) String() string {

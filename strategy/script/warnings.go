@@ -1,7 +1,6 @@
 package script
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -18,57 +17,7 @@ func Warnings(s strategy.Script) []output.Finding {
 	if err != nil {
 		return nil
 	}
-	return slices.Concat(unusedNames(tree, strings.Split(s.Source, "\n")), longPeriods(tree), salesWithoutLot(tree), habit.Doubts(s.Source))
-}
-
-// longestPeriods has the indicators that never forget a value. With a longer period, the first candle of their window still
-// counts for several percent.
-var longestPeriods = map[string]int64{"ema": 300, "dema": 300, "tema": 300, "t3": 300, "trix": 300, "keltner": 300,
-	"rsi": 200, "atr": 200, "natr": 200, "adx": 200, "supertrend": 200}
-
-// longPeriods returns warnings about periods above longestPeriods. It knows numbers, the defaults of parameters, and variables that
-// have one of these.
-func longPeriods(tree *syntax.File) (warnings []output.Finding) {
-	variables := make(map[string]int64)
-	var value func(e syntax.Expr) int64
-	value = func(e syntax.Expr) (n int64) {
-		switch e := e.(type) {
-		case *syntax.Literal:
-			n, _ = e.Value.(int64)
-		case *syntax.Ident:
-			n = variables[e.Name]
-		case *syntax.BinaryExpr:
-			if e.Op == syntax.EQ {
-				n = value(e.Y)
-			}
-		case *syntax.CallExpr:
-			if isName(e.Fn, "param") && len(e.Args) > 1 {
-				n = value(e.Args[1])
-			}
-		}
-		return n
-	}
-	syntax.Walk(tree, func(n syntax.Node) bool {
-		switch n := n.(type) {
-		case *syntax.AssignStmt:
-			if name, ok := n.LHS.(*syntax.Ident); ok {
-				variables[name.Name] = value(n.RHS)
-			}
-		case *syntax.CallExpr:
-			f, ok := n.Fn.(*syntax.DotExpr)
-			if !ok || !isName(f.X, "ta") {
-				break
-			}
-			most := longestPeriods[strings.ToLower(f.Name.Name)]
-			if most > 0 && len(warnings) < habit.MaxWarnings && slices.ContainsFunc(n.Args, func(arg syntax.Expr) bool { return value(arg) > most }) {
-				warnings = append(warnings, output.Finding{Line: int(f.Dot.Line), Severity: output.Warning, Message: fmt.Sprintf(
-					"with a period above %d, ta.%s depends on where its 900 to 999 candles begin, so it differs from that of a chart and jumps every 100 candles: "+
-						`use a shorter period with longer candles, such as those of candles("4h")`, most, f.Name.Name)})
-			}
-		}
-		return true
-	})
-	return warnings
+	return slices.Concat(unusedNames(tree, strings.Split(s.Source, "\n")), windowWarnings(tree), salesWithoutLot(tree), habit.Doubts(s.Source))
 }
 
 // SetsStops reports whether the text of a script gives positions a stop of their own.

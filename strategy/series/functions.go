@@ -30,7 +30,7 @@ var functions = map[string]struct {
 	"bbands":              {ta.BBands, "real timeperiod=5 nbdevup=2 nbdevdn=2 matype=0", "Bollinger bands: returns upper, middle and lower, an average plus and minus standard deviations."},
 	"beta":                {talib.Beta, "real0 real1 timeperiod=5", "How strongly the changes of the second series follow those of the first."},
 	"bop":                 {talib.Bop, "open high low close", "Balance of power: close minus open, divided by high minus low."},
-	"cci":                 {talib.Cci, "high low close timeperiod=14", "Commodity channel index: the distance of the price from its average, mostly from -100 to 100."},
+	"cci":                 {ta.CCI, "high low close timeperiod=14", "Commodity channel index: the distance of the price from its average, mostly from -100 to 100."},
 	"ceil":                {talib.Ceil, "real", "Each value rounded up."},
 	"cmo":                 {talib.Cmo, "real timeperiod=14", "Chande momentum oscillator: gains minus losses as a percentage of both, from -100 to 100."},
 	"correl":              {ta.Correl, "real0 real1 timeperiod=30", "The correlation of two series, from -1 to 1."},
@@ -58,10 +58,10 @@ var functions = map[string]struct {
 	"linearreg":           {talib.LinearReg, "real timeperiod=14", "The end of the straight line that fits the period best."},
 	"linearreg_angle":     {talib.LinearRegAngle, "real timeperiod=14", "The angle of the straight line that fits the period best, in degrees."},
 	"linearreg_intercept": {talib.LinearRegIntercept, "real timeperiod=14", "The start of the straight line that fits the period best."},
-	"linearreg_slope":     {talib.LinearRegSlope, "real timeperiod=14", "The rise per candle of the straight line that fits the period best."},
+	"linearreg_slope":     {ta.Slope, "real timeperiod=14", "The rise per candle of the straight line that fits the period best."},
 	"ln":                  {talib.Ln, "real", "The natural logarithm of each value."},
 	"log10":               {talib.Log10, "real", "The logarithm to the base 10 of each value."},
-	"ma":                  {talib.Ma, "real timeperiod=30 matype=0", "A moving average by matype: 0 sma, 1 ema, 2 wma, 3 dema, 4 tema, 5 trima, 6 kama, 7 mama, 8 t3."},
+	"ma":                  {ta.MA, "real timeperiod=30 matype=0", "A moving average by matype: 0 sma, 1 ema, 2 wma, 3 dema, 4 tema, 5 trima, 6 kama, 7 mama, 8 t3."},
 	"macd":                {talib.Macd, "real fastperiod=12 slowperiod=26 signalperiod=9", "Returns macd, signal and histogram: a fast minus a slow ema, the ema of that, and their difference."},
 	"macdext":             {talib.MacdExt, "real fastperiod=12 fastmatype=0 slowperiod=26 slowmatype=0 signalperiod=9 signalmatype=0", "Like macd, with the kinds of averages that ma has."},
 	"macdfix":             {talib.MacdFix, "real signalperiod=9", "Like macd, with the periods 12 and 26."},
@@ -97,7 +97,7 @@ var functions = map[string]struct {
 	"sarext":              {talib.SarExt, "high low startvalue=0 offsetonreverse=0 accelerationinitlong=0.02 accelerationlong=0.02 accelerationmaxlong=0.2 accelerationinitshort=0.02 accelerationshort=0.02 accelerationmaxshort=0.2", "Like sar, with settings for each side, and negative while it is above the price."},
 	"sin":                 {talib.Sin, "real", "The sine of each value."},
 	"sinh":                {talib.Sinh, "real", "The hyperbolic sine of each value."},
-	"sma":                 {talib.Sma, "real timeperiod=30", "Simple moving average: the mean of the period."},
+	"sma":                 {ta.SMA, "real timeperiod=30", "Simple moving average: the mean of the period."},
 	"sqrt":                {talib.Sqrt, "real", "The square root of each value."},
 	"stddev":              {ta.StdDev, "real timeperiod=5 nbdev=1", "The standard deviation of the period, times nbdev."},
 	"stoch":               {talib.Stoch, "high low close fastk_period=5 slowk_period=3 slowk_matype=0 slowd_period=3 slowd_matype=0", "Stochastic oscillator: returns slow k and d, the place of the close in the recent range from 0 to 100."},
@@ -105,24 +105,28 @@ var functions = map[string]struct {
 	"stochrsi":            {talib.StochRsi, "real timeperiod=14 fastk_period=5 fastd_period=3 fastd_matype=0", "The fast stochastic oscillator of the rsi: returns k and d."},
 	"stochrsi_tv":         {ta.StochRSI, "real timeperiod=14 stochperiod=14 kperiod=3 dperiod=3", "The stochastic rsi as TradingView defines it: returns the smoothed k and its average d, from 0 to 100."},
 	"sub":                 {talib.Sub, "real0 real1", "The differences of two series."},
-	"sum":                 {talib.Sum, "real timeperiod=30", "The sum of the period."},
+	"sum":                 {ta.Sum, "real timeperiod=30", "The sum of the period."},
 	"supertrend":          {ta.Supertrend, "high low close timeperiod=10 multiplier=3", "A line that trails the price by average true ranges: the trend is up while the close is above it."},
 	"t3":                  {talib.T3, "real timeperiod=5 vfactor=0.7", "Tillson's moving average, which is smooth and lags little."},
 	"tan":                 {talib.Tan, "real", "The tangent of each value."},
 	"tanh":                {talib.Tanh, "real", "The hyperbolic tangent of each value."},
 	"tema":                {talib.Tema, "real timeperiod=30", "Triple exponential moving average, which lags less than dema."},
 	"trange":              {talib.TRange, "high low close", "True range: high minus low, extended to the previous close."},
-	"trima":               {talib.Trima, "real timeperiod=30", "Triangular moving average, in which the middle of the period counts most."},
+	"trima":               {ta.Trima, "real timeperiod=30", "Triangular moving average, in which the middle of the period counts most."},
 	"trix":                {talib.Trix, "real timeperiod=30", "The change per candle of an ema that is smoothed three times, in percent."},
 	"tsf":                 {talib.Tsf, "real timeperiod=14", "Time series forecast: the next value of the straight line that fits the period best."},
 	"typprice":            {talib.TypPrice, "high low close", "The mean of high, low and close."},
 	"ultosc":              {talib.UltOsc, "high low close timeperiod1=7 timeperiod2=14 timeperiod3=28", "Ultimate oscillator: the buying pressure over three periods, from 0 to 100."},
-	"var":                 {talib.Var, "real timeperiod=5", "The variance of the period."},
+	"var":                 {ta.Var, "real timeperiod=5", "The variance of the period."},
 	"vwap":                {ta.VWAP, "high low close volume session=None", "The average price of the day (UTC) by volume, or that since the series session last changed."},
 	"wclprice":            {talib.WclPrice, "high low close", "The mean of high, low and twice the close."},
 	"willr":               {talib.WillR, "high low close timeperiod=14", "Williams %R: the place of the close in the recent range, from -100 to 0."},
-	"wma":                 {talib.Wma, "real timeperiod=30", "Weighted moving average, whose weights rise evenly to the latest value."},
+	"wma":                 {ta.WMA, "real timeperiod=30", "Weighted moving average, whose weights rise evenly to the latest value."},
 }
+
+// rolling are functions whose results depend only on the values of their period.
+var rolling = strings.Fields("aroon aroonosc avgprice beta cci correl donchian hma ichimoku linearreg linearreg_slope ln max medprice mfi midpoint midprice " +
+	"min minmax mom pivothigh pivotlow roc rocp rocr sma stddev sum trange trima typprice var willr wma")
 
 // oscillators are the functions whose arguments need ta.Enlarge.
 var oscillators = strings.Fields("adx adxr bop cmo dmi dx minus_di plus_di rsi stochrsi stochrsi_tv")

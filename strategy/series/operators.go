@@ -71,7 +71,7 @@ func (op Op) Signature() string { return signatures[op] }
 var undefined = math.NaN()
 
 // Apply computes an operator for each candle. Its arguments are as long as to, or nil if it does not have them. What depends
-// on an undefined value is undefined.
+// on an undefined value is undefined. Comparisons and differences ignore rounding noise.
 //
 // Each operator has a loop of its own, so that the compiler cannot fuse a multiplication with an addition, which would round
 // differently on some processors.
@@ -80,7 +80,7 @@ func (op Op) Apply(to, x, y, z []float64) {
 	case Add:
 		each(to, x, y, func(x, y float64) float64 { return x + y })
 	case Subtract:
-		each(to, x, y, func(x, y float64) float64 { return x - y })
+		each(to, x, y, func(x, y float64) float64 { return x - snap(y, x) })
 	case Multiply:
 		each(to, x, y, func(x, y float64) float64 { return x * y })
 	case Divide:
@@ -98,13 +98,13 @@ func (op Op) Apply(to, x, y, z []float64) {
 	case AtMost:
 		AtLeast.Apply(to, y, x, nil)
 	case Greater:
-		each(to, x, y, func(x, y float64) float64 { return known(x > y, x <= y) })
+		each(to, x, y, func(x, y float64) float64 { y = snap(y, x); return known(x > y, x <= y) })
 	case AtLeast:
-		each(to, x, y, func(x, y float64) float64 { return known(x >= y, x < y) })
+		each(to, x, y, func(x, y float64) float64 { y = snap(y, x); return known(x >= y, x < y) })
 	case Equal:
-		each(to, x, y, func(x, y float64) float64 { return known(x == y, either(x < y, x > y)) })
+		each(to, x, y, func(x, y float64) float64 { y = snap(y, x); return known(x == y, either(x < y, x > y)) })
 	case Unequal:
-		each(to, x, y, func(x, y float64) float64 { return known(either(x < y, x > y), x == y) })
+		each(to, x, y, func(x, y float64) float64 { y = snap(y, x); return known(either(x < y, x > y), x == y) })
 	case And:
 		each(to, x, y, func(x, y float64) float64 { return known(x+y == 2, either(x == 0, y == 0)) })
 	case Or:

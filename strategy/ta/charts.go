@@ -95,11 +95,11 @@ func delay(values []float64, n int) []float64 { return slices.Concat(make([]floa
 
 // HMA returns Hull's moving average. Half of the period and its square root are rounded down.
 func HMA(values []float64, period int) []float64 {
-	half, whole := talib.Wma(values, max(period/2, 1)), talib.Wma(values, period)
+	half, whole := WMA(values, max(period/2, 1)), WMA(values, period)
 	for i := range half {
 		half[i] += half[i] - whole[i]
 	}
-	return delay(talib.Wma(half[period-1:], int(math.Sqrt(float64(period)))), period-1)
+	return delay(WMA(half[period-1:], int(math.Sqrt(float64(period)))), period-1)
 }
 
 // StochRSI returns the stochastic RSI as TradingView defines it: k is an average of the RSI's place in its recent range, and d

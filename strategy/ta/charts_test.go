@@ -155,3 +155,30 @@ func TestIndicatorsAgreeWithTheirDefinitions(t *testing.T) {
 		}
 	}
 }
+
+func TestDMIAgreesWithItsDefinition(t *testing.T) {
+	m := randomCandles(1)
+	h, l, c := lineOf(m["high"]), lineOf(m["low"]), lineOf(m["close"])
+	atr := line(func(i int) float64 { return max(h(i), c(i-1)) - min(l(i), c(i-1)) }).wilder(9)
+	directional := func(move, opposite line) line {
+		average := line(func(i int) float64 {
+			if move(i) <= max(opposite(i), 0) {
+				return 0
+			}
+			return move(i)
+		}).wilder(9)
+		return func(i int) float64 { return 100 * average(i) / atr(i) }
+	}
+	up, down := h.plus(-1, h.shift(1)), l.shift(1).plus(-1, l)
+	plus, minus := directional(up, down), directional(down, up)
+	adx := line(func(i int) float64 { return 100 * math.Abs(plus(i)-minus(i)) / (plus(i) + minus(i)) }).wilder(5)
+	got := m.call(t, "dmi", 9, 5)
+	for r, want := range []line{plus, minus, adx} {
+		for i := 200; i < 400; i++ { // TA-Lib's averages begin differently
+			if !(math.Abs(got[r][i]-want(i)) < 1e-6) {
+				t.Fatalf("result %d has %v for candle %d, want %v", r, got[r][i], i, want(i))
+			}
+		}
+	}
+	checkScaled(t, "adx", m.call(t, "dmi")[2:], m.call(t, "adx"), 1)
+}

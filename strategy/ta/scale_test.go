@@ -222,9 +222,13 @@ func TestCorrectedIndicatorsKeepTheirBitsAtOrdinaryPrices(t *testing.T) {
 	for seed, price := range []float64{0.5, 3, 2500, 90_000} {
 		m := randomCandles(uint64(seed)).standingStill(100, 160).times(price, 1000)
 		upper, middle, lower := talib.BBands(m["close"], 5, 2, 2, talib.SMA)
+		deviation := talib.StdDev(m["close"], 5, 1)
+		for i, still := 103, m["close"][99]; i < 160; i++ { // here the library has rounding noise
+			upper[i], middle[i], lower[i], deviation[i] = still, still, still, 0
+		}
 		for name, want := range map[string][][]float64{
 			"bbands": {upper, middle, lower},
-			"stddev": {talib.StdDev(m["close"], 5, 1)},
+			"stddev": {deviation},
 			"correl": {talib.Correl(m["close"], m["open"], 30)},
 			"mfi":    {talib.Mfi(m["high"], m["low"], m["close"], m["volume"], 14)},
 			"natr":   {talib.Natr(m["high"], m["low"], m["close"], 14)},

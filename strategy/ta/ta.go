@@ -49,12 +49,12 @@ func StdDev(values []float64, period int, times float64) []float64 {
 			results[i] = math.Sqrt(covariance(x, x)) * times
 		}
 	}
-	return results
+	return exactIfFlat(results, values, period, 0)
 }
 
 // BBands returns Bollinger bands, which are up and down standard deviations away from a moving average.
 func BBands(values []float64, period int, up, down float64, average talib.MaType) (upper, middle, lower []float64) {
-	upper, middle, lower = StdDev(values, period, 1), talib.Ma(values, period, average), make([]float64, len(values))
+	upper, middle, lower = StdDev(values, period, 1), MA(values, period, average), make([]float64, len(values))
 	for i, deviation := range upper {
 		upper[i], lower[i] = middle[i]+deviation*up, middle[i]-deviation*down
 	}

@@ -156,6 +156,9 @@ func (c *CandleSet) wait(now exchange.Micros) (wait CandleWait) {
 			continue
 		}
 		start := cmp.Or(s.start, exchange.CandleStart(now, s.Minutes))
+		if s.partial {
+			start += s.length
+		}
 		if until := start + exchange.Micros(s.Count-len(s.close))*s.length; until > wait.Until {
 			wait = CandleWait{s.Series, until}
 		}

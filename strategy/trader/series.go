@@ -24,6 +24,7 @@ type series struct {
 	start                      exchange.Micros // of the current candle; 0 before the first trade
 	first, highest, lowest, at exchange.Units  // prices of the current candle
 	traded                     exchange.Volume // of the current candle
+	partial                    bool            // the trades have begun within the current candle, so it does not count
 }
 
 func newSeries(s strategy.Series) *series {
@@ -51,6 +52,7 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	}
 	if s.start == 0 {
 		s.begin(exchange.CandleStart(t.Time, s.Minutes), t.Price)
+		s.partial = t.Time-s.start >= max(exchange.Minute, s.length/100) // a whole candle's first trade is a little late, too
 	}
 	if s.past != nil {
 		if closed = t.Time >= s.end(); closed {
@@ -86,7 +88,10 @@ func (s *series) addAll(trades []exchange.Trade) {
 // closeUntil closes the candles that have ended at a time.
 func (s *series) closeUntil(now exchange.Micros) {
 	for now >= s.start+s.length {
-		s.append(s.first.Float(), s.highest.Float(), s.lowest.Float(), s.at.Float(), s.traded.Float())
+		if !s.partial {
+			s.append(s.first.Float(), s.highest.Float(), s.lowest.Float(), s.at.Float(), s.traded.Float())
+		}
+		s.partial = false
 		s.begin(s.start+s.length, s.at) // one without trades has the previous close as its prices
 	}
 }
@@ -126,6 +131,7 @@ func (s *series) load(candles []exchange.Candle) bool {
 		return false
 	}
 	s.loadClosed(candles[:len(candles)-1], Never)
+	s.partial = false
 	units := func(d decimal.Decimal) exchange.Units {
 		u, _ := exchange.UnitsOf(d) // the exchange's prices fit
 		return u
