@@ -64,8 +64,7 @@ func TestCheckFindsBiases(t *testing.T) {
 			"warning: line 2: it depends on the length of its warm-up: with warmup = 60 instead of 30, 47 of 500 decisions are different; raise warmup until this warning disappears\n"},
 		{"return buy(spend = 10) if m.close[0] > m.close[1] else sell()",
 			"warning: line 4: [0] is the oldest candle here, and [-1] the latest; write: return buy(spend = 10) if m.close[-1] > m.close[-2] else sell()\n"},
-		{"pass\nstoploss = -0.01", "warning: line 5: stoploss has no effect: start the strategy with --stop-loss 1%, or set it in the script; " +
-			"write: return buy(spend = m.budget, stop = m.price * 0.99)\n"},
+		{"pass\nstoploss = -0.01", "warning: line 5: stoploss has no effect: put all exits into one call; write: exits(stop_loss = 0.01)\n"},
 		{"return buy(spend = 10, stop = 0.05)", "warning: on made-up prices, the first position was bought at 51464 with a stop at 0.05: a stop is a price, not a distance, as in close - 2 * atr\n"},
 		{"return buy(spend = 10) if ta.ema(m.close, 28)[-1] < m.price else sell()", ""},
 		{"return buy(spend = 10) if ta.sma(m.close, 28)[-1] < m.price else sell()", ""},

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"hedgehog/strategy"
 	"hedgehog/strategy/series"
 )
 
@@ -31,25 +30,12 @@ func power(e *Error, g []string) string {
 
 func elementary(e *Error, g []string) string {
 	switch {
-	case e.Decide && strings.HasPrefix(g[0], "np") && g[1] != "log10":
+	case e.Decide && !strings.HasPrefix(g[0], "math") && g[1] != "log10":
 		return "math." + g[1] + "("
 	case g[1] == "log":
 		return "ta.ln("
 	default:
 		return "ta." + g[1] + "("
-	}
-}
-
-func rolling(_ *Error, g []string) string {
-	call := fmt.Sprintf("ta.%s(%s, %s)", cmp.Or(map[string]string{"mean": "sma", "std": "stddev"}[g[3]], g[3]), g[1], g[2])
-	sample := fmt.Sprintf("%s / (%[1]s - 1)", enclosed(g[2])) // pandas divides by one less than the period
-	switch g[3] {
-	case "std":
-		return "(" + call + " * math.sqrt(" + sample + "))"
-	case "var":
-		return "(" + call + " * " + sample + ")"
-	default:
-		return call
 	}
 }
 
@@ -91,39 +77,12 @@ func ofSource(e *Error, g []string) string {
 	return "ta." + g[1] + "(" + args + g[3] + ")" + g[4]
 }
 
-// parabolic corrects Pine's ta.sar(start, increment, maximum). TA-Lib begins with the increment.
-func parabolic(e *Error, g []string) string {
-	if g[1] != g[2] || strings.HasSuffix(g[1], "close") {
-		return g[0]
-	}
-	return either("ta.sar(high, low, $2, $3)", "ta.sar(m.high, m.low, $2, $3)")(e, g)
-}
-
-func weekday(_ *Error, g []string) string {
+func weekday(e *Error, g []string) string {
 	day := slices.Index(strings.Fields("mon tues wednes thurs fri satur sun"), g[2])
 	if day < 0 {
 		return g[0]
 	}
-	return fmt.Sprintf("weekday %s %d", g[1], day)
-}
-
-var column = regexp.MustCompile(`(^|[^.\w])(open|high|low|close|volume)\b`)
-
-// security corrects Pine's request.security(symbol, timeframe, expression) if the expression names its columns.
-func security(e *Error, g []string) string {
-	minutes, err := strconv.Atoi(g[2])
-	if err != nil {
-		minutes = map[string]int{"D": 1440, "1D": 1440, "W": 10080, "1W": 10080}[g[2]]
-	}
-	if e.Decide || !slices.Contains(strategy.Timeframes[:], minutes) || len(column.FindAllString(g[3], 2)) != 1 {
-		return g[0]
-	}
-	call := fmt.Sprintf("candles(%q", strategy.TimeframeName(minutes))
-	if !strings.HasPrefix(g[1], "syminfo") {
-		symbol := strings.Trim(g[1], `"'`)
-		call += fmt.Sprintf(", symbol = %q", symbol[strings.Index(symbol, ":")+1:])
-	}
-	return enclosed(column.ReplaceAllString(g[3], "${1}"+strings.ReplaceAll(call, "$", "$$")+").$2"))
+	return either("weekday.shift(1) $1 ", "weekday[-2] $1 ")(e, g) + strconv.Itoa(day)
 }
 
 // renamed corrects the call of a function of Pine.
@@ -132,24 +91,15 @@ func renamed(_ *Error, g []string) string {
 	if columns := map[string]string{"highest": "high", "lowest": "low", "wpr": "high, low, close"}[g[1]]; columns != "" && len(args) == 1 {
 		args = []string{columns, args[0]}
 	}
-	if g[1] == "valuewhen" && len(args) == 3 { // an earlier occurrence is what the latest was one candle before this one
-		n, _ := strconv.Atoi(args[2])
-		for ; n > 0 && n < 4; n-- {
-			args[1], args[2] = fmt.Sprintf("value_when(%s, %s).shift(1)", args[0], args[1]), "0"
-		}
-	}
-	if len(args) == 3 && args[2] == "0" { // the occurrence, or the offset
-		args = args[:2]
-	}
 	name := map[string]string{"highest": "ta.max", "lowest": "ta.min", "stdev": "ta.stddev", "barssince": "bars_since",
 		"valuewhen": "value_when", "linreg": "ta.linearreg", "wpr": "ta.willr"}[g[1]]
-	return name + "(" + strings.Join(args, ", ") + ")"
+	return name + "(" + strings.Join(args[:min(len(args), 2)], ", ") + ")"
 }
 
 // withColumns returns the beginning of the call of an indicator with the columns that it needs, and the rest in the second group.
 func withColumns(e *Error, g []string) string {
 	f := series.Functions()[strings.ToLower(g[1])]
-	if f == nil {
+	if f == nil || f.Params[0] == "real0" {
 		return g[0]
 	}
 	var columns []string
@@ -183,36 +133,44 @@ func arguments(list string, names ...string) map[string]string {
 }
 
 func freqtradeParameter(_ *Error, g []string) string {
-	if g[2] == "Categorical" {
-		args := arguments(g[3], "categories")
-		return param(g[1], args["default"], "", "", args["categories"])
-	}
 	args := arguments(g[3], "low", "high")
-	return param(g[1], args["default"], args["low"], args["high"], "")
+	if g[2] == "Categorical" {
+		args = arguments(g[3], "categories")
+	}
+	return param(g[1], args["default"], args["low"], args["high"], args["categories"], g[2] != "Int") + ")"
 }
 
 func pineInput(_ *Error, g []string) string {
-	args := arguments(g[2], "defval")
-	return param(g[1], args["defval"], args["minval"], args["maxval"], args["options"])
+	args := arguments(g[3], "defval", "title")
+	line := param(g[1], args["defval"], args["minval"], args["maxval"], args["options"], g[2] == "float")
+	if args["title"] != "" {
+		line += ", help = " + args["title"]
+	}
+	return line + ")"
 }
 
-// param returns the line that declares a parameter. A range that is missing ends at half the default, or at twice that.
-func param(variable, standard, low, high, choices string) string {
+// param returns a parameter's declaration without the closing parenthesis. A missing bound is half or twice the default.
+// A default that param cannot take is omitted, so that keepsArguments rejects the line.
+func param(variable, standard, low, high, choices string, fractional bool) string {
 	line := fmt.Sprintf("%s = param(%q, ", variable, strings.ToLower(variable))
 	f, err := strconv.ParseFloat(standard, 64)
 	switch {
 	case strings.EqualFold(standard, "true") || strings.EqualFold(standard, "false"):
-		return line + capital(nil, []string{standard}) + ")"
-	case err != nil && choices != "":
-		return line + standard + ", choices = " + choices + ")"
-	case err != nil: // a series
-		return variable + " = " + standard
+		return line + capital(nil, []string{standard})
+	case err != nil && standard != "" && choices != "":
+		return line + standard + ", choices = " + choices
+	case err != nil:
+		return ""
 	}
 	half := f / 2
-	if !strings.Contains(standard, ".") {
+	switch {
+	case strings.ContainsAny(standard, ".eE"):
+	case fractional:
+		standard += ".0"
+	default:
 		half = float64(int(half))
 	}
-	return line + fmt.Sprintf("%s, low = %s, high = %s)", standard, cmp.Or(low, fmt.Sprint(min(half, 2*f))), cmp.Or(high, fmt.Sprint(max(half, 2*f))))
+	return line + fmt.Sprintf("%s, low = %s, high = %s", standard, cmp.Or(low, fmt.Sprint(min(half, 2*f))), cmp.Or(high, fmt.Sprint(max(half, 2*f))))
 }
 
 func plot(_ *Error, g []string) string {
@@ -220,21 +178,19 @@ func plot(_ *Error, g []string) string {
 	return fmt.Sprintf("plot(%s, %s)", args["series"], cmp.Or(args["title"], args["name"], fmt.Sprintf("%.30q", args["series"])))
 }
 
-// indexToShift corrects x[1] of Pine and x[-2] of Python.
-func indexToShift(_ *Error, g []string) string {
-	n, _ := strconv.Atoi(g[1])
-	if n = max(n, -n-1); n == 0 {
-		return ""
-	}
-	return fmt.Sprintf(".shift(%d)", n)
-}
-
-func shiftToIndex(e *Error, g []string) string {
-	if !e.Decide {
+// indexToShift corrects Pine's x[1] and Python's x[-2] where x is known to be a series: it is a column, or the error points at it.
+func indexToShift(e *Error, g []string) string {
+	n, err := strconv.Atoi(g[2])
+	switch n = max(n, -n-1); {
+	case g[1] == "" && !e.pointed:
 		return g[0]
+	case err != nil:
+		return g[1] + ".shift(" + g[2] + ")"
+	case n == 0:
+		return g[1]
+	default:
+		return fmt.Sprintf("%s.shift(%d)", g[1], n)
 	}
-	n, _ := strconv.Atoi(cmp.Or(g[1], "1"))
-	return fmt.Sprintf("[%d]", -n-1)
 }
 
 var plainOperand = lazily(`^OPERAND$`)
@@ -291,70 +247,4 @@ func latestValues(e *Error, line string) string {
 		return code[:at[2]] + element(code[at[2]:at[3]], -1) + code[at[3]:]
 	}
 	return latest(left, types[1], leftTerm()) + types[2] + latest(right, types[3], rightTerm())
-}
-
-var (
-	field     = regexp.MustCompile(`\{([^{}:]*)(?::([^{}]*))?\}`)
-	directive = regexp.MustCompile(`%([-+ ,\d.]*[a-z%])`)
-	precision = regexp.MustCompile(`\.(\d+)([f%])`)
-)
-
-// formatted returns the directive and its value for a format of Python such as .2f.
-func formatted(value, format string) (string, string) {
-	switch g := precision.FindStringSubmatch(format); {
-	case g == nil:
-		return "%s", value
-	case g[2] == "%":
-		return "%s%%", fmt.Sprintf("round(100 * (%s), %s)", value, g[1])
-	default:
-		return "%s", fmt.Sprintf("round(%s, %s)", value, g[1])
-	}
-}
-
-// interpolation returns the code that fills a text with values.
-func interpolation(text string, values []string) string {
-	switch len(values) {
-	case 0:
-		return strings.ReplaceAll(text, "%%", "%")
-	case 1:
-		return text + " % " + values[0]
-	default:
-		return text + " % (" + strings.Join(values, ", ") + ")"
-	}
-}
-
-func fString(_ *Error, g []string) string { return fillFields(g[1], nil) }
-
-func formatMethod(_ *Error, g []string) string { return fillFields(g[1], split(g[2])) }
-
-// fillFields corrects a text with fields in braces. Those without a name take the given values in turn.
-func fillFields(text string, given []string) string {
-	var values []string
-	text = field.ReplaceAllStringFunc(strings.ReplaceAll(text, "%", "%%"), func(found string) string {
-		g := field.FindStringSubmatch(found)
-		if g[1] == "" && len(values) < len(given) {
-			g[1] = given[len(values)]
-		}
-		directive, value := formatted(g[1], g[2])
-		values = append(values, enclosed(value))
-		return directive
-	})
-	return interpolation(text, values)
-}
-
-func percentFormat(_ *Error, g []string) string {
-	given := []string{g[2]}
-	if strings.HasPrefix(g[2], "(") && strings.HasSuffix(g[2], ")") && len(split(g[2][1:len(g[2])-1])) > 1 {
-		given = split(g[2][1 : len(g[2])-1])
-	}
-	var values []string
-	text := directive.ReplaceAllStringFunc(g[1], func(found string) string {
-		if found == "%%" || len(values) == len(given) {
-			return found
-		}
-		directive, value := formatted(given[len(values)], found)
-		values = append(values, value)
-		return directive
-	})
-	return interpolation(text, values)
 }

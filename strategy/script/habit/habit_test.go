@@ -45,25 +45,18 @@ func TestWarningsOfOneKindAreLimited(t *testing.T) {
 	}
 }
 
-func TestUnusedExitsAreConvertedToPrices(t *testing.T) {
-	for percent := 1; percent < 100; percent++ {
-		for _, value := range []string{fmt.Sprint(percent), fmt.Sprintf("0.%02d", percent), fmt.Sprintf("-0.%02d", percent)} {
-			below, above := float64(100-percent)/100, float64(100+percent)/100
-			for _, test := range []struct {
-				name       string
-				decide     bool
-				flag, line string
-			}{
-				{"stop_loss", false, "stop-loss", fmt.Sprint("stop = close * ", below)},
-				{"takeProfit", false, "take-profit", fmt.Sprint("target = close * ", above)},
-				{"TP", true, "take-profit", fmt.Sprint("return buy(spend = m.budget, target = m.price * ", above, ")")},
-				{"trailing_stop", true, "trailing-stop", fmt.Sprint("return sell(stop = m.peak * ", below, ")")},
-			} {
-				got := habit.Unused(test.name, value, test.decide)
-				if !strings.Contains(got, fmt.Sprintf("--%s %d%%,", test.flag, percent)) || !strings.HasSuffix(got, "; write: "+test.line) {
-					t.Fatalf("%s = %s: %s; want --%s %d%% and %s", test.name, value, got, test.flag, percent, test.line)
-				}
-			}
+func TestUnusedExitsAreRewrittenOnlyIfTheUnitIsClear(t *testing.T) {
+	for _, tt := range [][3]string{
+		{"sl", "2", "stop_loss = FRACTION"},
+		{"stop_price", "0.5", "stop = PRICE"},
+		{"takeProfit", "2 * atr", "target = PRICE"},
+		{"minimal_roi", `{"0": 0.1, "60": -1}`, "max_age"},
+		{"trailing_stop", "True", "trailing_from"},
+		{"trailing_stop_positive", "0.02", "trailing_from"},
+		{"trailing_stop_positive_offset", "0.06", "trailing_from"},
+	} {
+		if got := habit.Unused(tt[0], tt[1], false); !strings.Contains(got, tt[2]) || strings.Contains(got, "write:") {
+			t.Errorf("%s = %s: %q, want an explanation with %q", tt[0], tt[1], got, tt[2])
 		}
 	}
 }
