@@ -120,7 +120,7 @@ func (r *run) noteFailedSale(err error) {
 // Limit orders and exits can fill at the time of the purchase, too, but only because the price has moved.
 func (r *run) countInstant(changed []*strategy.Position) {
 	for _, p := range changed {
-		if p.End == 0 || p.End-p.Since > exchange.Micros(r.config.Latency.Microseconds()) || p.Exit != "" || p.Sold.IsZero() {
+		if p.End == 0 || p.End-p.Since > r.config.latency() || p.Exit != "" || p.Sold.IsZero() {
 			continue
 		}
 		if p.Orders[len(p.Orders)-1].Type == exchange.Market {
@@ -197,7 +197,7 @@ func (c *Config) shortTimes() string {
 		time strategy.Duration
 	}{{"max age", c.Settings.MaxAge}, {"buy timeout", c.Settings.BuyTimeout}} {
 		if s.time > 0 && s.time.Micros() < exchange.Minutes(c.CandleMinutes) {
-			return fmt.Sprintf("the %s is %s, but there are only candles of %s, so the price at that time is invented: get shorter candles or trades, or set a longer %[1]s",
+			return fmt.Sprintf("the %s is %s, but there are only candles of %s, so it lasts until the next open: get shorter candles or trades, or set a longer %[1]s",
 				s.name, s.time, human.Count(c.CandleMinutes, "minute"))
 		}
 	}
@@ -210,7 +210,7 @@ func (c *Config) unevenAge() string {
 	if length == 0 || age < length || age%length == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the max age of %s ends within a candle of %s, where the price is estimated: choose a whole number of candles",
+	return fmt.Sprintf("the max age of %s ends within a candle of %s, so it lasts until the next open: choose a whole number of candles",
 		c.Settings.MaxAge, human.Count(c.CandleMinutes, "minute"))
 }
 

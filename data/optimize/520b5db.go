@@ -11,10 +11,15 @@ import (
 // had the tick and the step of the first trades. Windows could divide a candle.
 const coldVersion = 4
 
-// Continues reports whether a study with the definition d repeats one of release 520b5db. If so, it changes the markets of
-// d so that new trials are computed as the stored ones were. They need the windows of old.
+// Continues reports whether a study with the definition d repeats one of an earlier release whose results still stand. For
+// release 520b5db, it then changes the markets of d so that new trials are computed as the stored ones were.
 func (d *Definition) Continues(old Definition, markets []Market) bool {
-	if old.Version != coldVersion || len(old.Others) != len(d.Others) || !slices.Equal(aligned(old.Windows, markets), d.Windows) {
+	switch {
+	case old.outdated():
+		return false
+	case old.Version == v06Version:
+		return d.sameAs(old)
+	case old.Version != coldVersion, len(old.Others) != len(d.Others):
 		return false
 	}
 	then := append([]MarketDefinition{old.MarketDefinition}, old.Others...)
@@ -26,11 +31,8 @@ func (d *Definition) Continues(old Definition, markets []Market) bool {
 		now[i].History = ""
 	}
 	same := *d
-	same.Version, same.MarketDefinition, same.Others = coldVersion, now[0], slices.Clip(now[1:])
-	same.Windows = old.Windows
-	a, errA := same.JSON()
-	b, errB := old.JSON()
-	if errA != nil || errB != nil || a != b {
+	same.MarketDefinition, same.Others = now[0], slices.Clip(now[1:])
+	if !same.sameAs(old) {
 		return false
 	}
 	for i := range markets {
@@ -46,6 +48,9 @@ func wasGuessed(f *exchange.Filters) bool {
 
 // Warnings returns what the reader of a study must know if an earlier release has begun it.
 func (d *Definition) Warnings() []string {
+	if d.outdated() {
+		return []string{"an earlier release computed this study, and backtests have been corrected since: run the optimization again, with a new --name or none"}
+	}
 	if d.Version > coldVersion {
 		return nil
 	}

@@ -66,7 +66,7 @@ func TestWindowsDividedCandles(t *testing.T) {
 	if old.Version, old.Windows = 4, divided[:2]; now.Continues(old, all) {
 		t.Error("a study with other windows goes on")
 	}
-	if old.Windows = divided; !now.Continues(old, all) {
-		t.Error("a study of version 4 that divides candles does not go on")
+	if old.Windows = divided; now.Continues(old, all) {
+		t.Error("a study of version 4 on candles goes on, although their rules have changed")
 	}
 }

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -106,6 +107,9 @@ func (r *Report) warn(window int) {
 	}
 	if w.Base != nil && len(w.Base.Out.Flaws) == 0 && best.Out.ProfitShare.LessThan(w.Base.Out.ProfitShare) {
 		warn("out of sample the best settings performed worse than the current ones")
+	}
+	if tight := cmp.Or(best.In.TightExit, best.Out.TightExit); tight != "" {
+		warn("in the best settings, %s", tight)
 	}
 	if best.In.Cycles < minCycles {
 		warn("the best settings closed only %s in sample: too few to rule out luck", human.Count(best.In.Cycles, "position"))

@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"cmp"
+
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -20,6 +22,8 @@ type Trial struct {
 type Figures struct {
 	// Flaws make the other figures meaningless. A trial with any in sample ranks last.
 	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+	// TightExit warns that an exit is too close for the candles.
+	TightExit string `json:"tight_exit,omitempty"`
 
 	From             exchange.Micros `json:"from"` // time of the first trade
 	To               exchange.Micros `json:"to"`   // time of the last trade
@@ -50,6 +54,7 @@ func figuresOf(all *backtest.Performance, results []backtest.Result) Figures {
 	}
 	for i := range results {
 		r := &results[i]
+		f.TightExit = cmp.Or(f.TightExit, r.TightExit)
 		f.From, f.To = min(f.From, r.From), max(f.To, r.To)
 		f.Trades, f.Refused, f.Exposure = f.Trades+r.Trades, f.Refused+r.Refused, f.Exposure.Add(r.Exposure)
 	}

@@ -40,6 +40,9 @@ const (
 
 // Trade takes the next trade. The strategy does not see a trade with a lower id than an earlier one, unless the ids have restarted.
 func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
+	if b.estimate.minutes > 0 {
+		b.beginEstimated(now, t.Time)
+	}
 	if t.Time > b.feed.latest.Time {
 		if t.ID < b.feed.latest.ID {
 			b.in.TradeID = -1 // a repeated trade would be older, so the ids have restarted

@@ -76,7 +76,7 @@ func (l *ledger) addReceipt(r strategy.Receipt) {
 // pause starts the period after an exit in which nothing is bought.
 func (l *ledger) pause() {
 	if l.settings.Pause > 0 && l.pauseAfterExit {
-		l.state.PausedUntil = l.now + l.settings.Pause.Micros()
+		l.state.PausedUntil = l.estimate.deadline(l.now + l.settings.Pause.Micros())
 	}
 }
 

@@ -18,6 +18,7 @@ type planner struct {
 
 	round      int  // counts the plans
 	waiting    bool // a part of the latest plan waits for the outcome of an order
+	deferred   bool // a part of it waits for the next candle; see waitsForOpen
 	tracksHigh bool // Wake.High of the latest plan; it stays while the strategy cannot decide
 }
 
@@ -28,7 +29,7 @@ func (pl *planner) apply(targets []strategy.TargetOrder) {
 		slices.SortStableFunc(targets, byLot)
 	}
 	pl.round++
-	pl.waiting = false
+	pl.waiting, pl.deferred = false, false
 	pl.executor.backoff.expire(pl.now)
 	for len(targets) > 0 {
 		n := 1
@@ -111,6 +112,9 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
 		t.Side == exchange.Buy && (last.Done() || !pl.executor.mayBuy()),
 		t.Side == exchange.Sell && p.hasSold(t, symbol):
+		return
+	case pl.waitsForOpen(t):
+		pl.deferred = true
 		return
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}

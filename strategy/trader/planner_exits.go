@@ -10,7 +10,8 @@ import (
 
 // exits returns the exit rules at the current price and time.
 func (pl *planner) exits() exitRules {
-	return exitRules{Exits: &pl.settings.Exits, halt: pl.conditions.Halt, symbol: &pl.market.Symbol, price: pl.price, now: pl.now, high: pl.tracksHigh}
+	return exitRules{Exits: &pl.settings.Exits, halt: pl.conditions.Halt, symbol: &pl.market.Symbol, price: pl.price, now: pl.now, high: pl.tracksHigh,
+		estimate: pl.estimate}
 }
 
 // checkExits closes the positions whose exit has triggered, and cancels buy orders that have timed out.
@@ -24,7 +25,7 @@ func (pl *planner) checkExits() {
 		switch p := pl.ledger.positions.open[i]; {
 		case !active && p.Exit == "":
 		case p.Held.Sign() <= 0:
-			if timeout := pl.settings.BuyTimeout; timeout > 0 && pl.now >= p.Start+timeout.Micros() {
+			if timeout := pl.settings.BuyTimeout; timeout > 0 && pl.now >= pl.estimate.deadline(p.Start+timeout.Micros()) {
 				pl.executor.cancelBuys(p)
 			}
 		case p.Exit != "" || pl.trigger(p, &rules):

@@ -125,8 +125,8 @@ func (pl *planner) stepWaits(p *position, limit *strategy.Order) bool {
 // stepAddsTarget reports whether a plain stop order can become an OCO, because the take-profit table has reached a new step
 // since it was placed. There was no step before, or its target was outside the exchange's price band.
 func (pl *planner) stepAddsTarget(p *position, stop *strategy.Order) bool {
-	step := pl.settings.TakeProfitTable.Step(pl.exits().tableTime() - p.Since)
-	return step != nil && step.Age > 0 && stop.SendBy-pl.executor.sendTimeout < p.Since+step.Age.Micros() &&
+	step := pl.settings.TakeProfitTable.Step(pl.exits().tableTime(p) - p.Since)
+	return step != nil && step.Age > 0 && stop.SendBy-pl.executor.sendTimeout < pl.estimate.deadline(p.Since+step.Age.Micros()) &&
 		pl.mayRenewStop(p, stop) && pl.mayRestTarget(p, stop.Unsold())
 }
 

@@ -49,6 +49,9 @@ func chooseStudy(ctx context.Context, db *storage.DB, name string, d optimize.De
 		if own, err := old.Name(); err == nil && s.Name == cmp.Or(name, own) && d.Continues(old, markets) {
 			return s.Name, old, nil
 		}
+		if s.Name == name && old.Version < d.Version {
+			return "", d, fmt.Errorf("study %s is from an earlier release, and its trials cannot be compared with these: give it another --name, or none", name)
+		}
 	}
 	if name == "" {
 		name, err = d.Name()

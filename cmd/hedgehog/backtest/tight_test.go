@@ -1,0 +1,26 @@
+package backtest_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/data/backtest"
+)
+
+// The single prices of this walk give -455.81, and its candles gave 257.96.
+func TestATightTrailingStopEarnedOnARandomWalk(t *testing.T) {
+	const walk = " AAAUSDT --strategy always.star --file walk.csv --symbol AAAUSDT --commission 0.1% --pause 0s --trailing-stop 0.3% "
+	var r backtest.Result
+	commandtest.MustDecode(t, inCase(t, "trailing-stop", "backtest"+walk+"--json"), &r)
+	if r.Profit.Sign() >= 0 || !strings.Contains(r.Warning, "the trailing stop of 0.3 % is tight") {
+		t.Errorf("profit %s with the warning %q, want a loss and one about the trailing stop", r.Profit, r.Warning)
+	}
+	dir := t.TempDir()
+	for _, trials := range []string{"new", "stored"} {
+		got := inCase(t, "trailing-stop", "optimize"+walk+"--param trailing_stop=0.002,0.003", "--data-dir", dir)
+		if !strings.Contains(got, "in the best settings, the trailing stop of") {
+			t.Errorf("no warning with %s trials: %s", trials, got)
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package backtest_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// ohlc is the open, high, low and close of a candle.
+type ohlc [4]exchange.Units
+
+// fiveMinutes runs a script without fees on a flat candle at 100, and then on the given ones.
+func fiveMinutes(t *testing.T, source string, exits strategy.Exits, latency time.Duration, prices ...ohlc) outcome {
+	t.Helper()
+	var candles []exchange.UnitCandle
+	for i, p := range slices.Concat([]ohlc{{100, 100, 100, 100}}, prices) {
+		candles = append(candles, exchange.UnitCandle{StartTime: walkEpoch + exchange.Minutes(5*(i-1)),
+			Open: p[0] * 1e8, High: p[1] * 1e8, Low: p[2] * 1e8, Close: p[3] * 1e8, Volume: 1e11})
+	}
+	c := newFairCase(t, localScript(t, "five", "timeframe = \"5m\"\nwarmup = 1\n"+source)).Config
+	c.Settings.Exits, c.Latency = exits, latency
+	return mustRun(t, c, backtest.Memory(backtest.AppendCandles(nil, 1, 5, candles)))
+}
+
+const alwaysBuy = "entry = close > 0\nexit = False\n"
+
+func TestThePathInsideACandleTimesNothing(t *testing.T) {
+	const minute = strategy.Duration(time.Minute)
+	flat, trailing := ohlc{100, 100, 100, 100}, strategy.Exits{TrailingStop: d("0.03"), StopLoss: d("0.05"), Pause: 60 * minute}
+	const again = "def decide(m):\n    if not m.held:\n        return buy(spend = m.budget)"
+	for _, tt := range []struct {
+		name, source string
+		exits        strategy.Exits
+		candles      []ohlc
+		want         string // fills, with the index of their candle
+	}{
+		{"the low meets the stop of the open", alwaysBuy, trailing, []ohlc{flat, {100, 110, 90, 99}, flat}, "0 BUY 100, 1 SELL 97"},
+		{"a close below the raised stop sells at the open", alwaysBuy, trailing, []ohlc{{100, 110, 99, 105}, {108, 109, 108, 109}}, "0 BUY 100, 1 SELL 108"},
+		{"a close above it does not", alwaysBuy, trailing, []ohlc{{100, 102, 98, 99}, flat, {100, 100, 90, 90}}, "0 BUY 100, 2 SELL 98.94"},
+		{"the open raises the stop at once", alwaysBuy, trailing, []ohlc{flat, {110, 112, 100, 101}}, "0 BUY 100, 1 SELL 106.7"},
+		{"a pause ends at an open", alwaysBuy, strategy.Exits{StopLoss: d("0.03"), Pause: 10 * minute},
+			[]ohlc{flat, {100, 100, 90, 100}, flat, {100, 101, 92, 100}, flat}, "0 BUY 100, 1 SELL 97, 4 BUY 100"},
+		{"a purchase after a stop waits for the open", again, strategy.Exits{StopLoss: d("0.03")}, []ohlc{{100, 100, 90, 100}, flat}, "0 BUY 100, 0 SELL 97, 1 BUY 100"},
+		{"the max age ends at an open", alwaysBuy, strategy.Exits{MaxAge: 6 * minute}, []ohlc{flat, {100, 110, 98, 99}, {99, 99, 99, 99}}, "0 BUY 100, 2 SELL 99"},
+		{"a table's step begins at an open", alwaysBuy, strategy.Exits{TakeProfitTable: profitTable(t, "0m=20%,6m=1%")},
+			[]ohlc{flat, {100, 110, 98, 99}, {99, 105, 99, 105}}, "0 BUY 100, 2 SELL 101"},
+		{"a trailing stop starts at a close", alwaysBuy, strategy.Exits{TrailingStop: d("0.01"), TrailingFrom: d("0.05")},
+			[]ohlc{{100, 110, 90, 95}, {96, 96, 96, 96}}, "0 BUY 100, 1 SELL 96"},
+		{"the buy timeout ends at an open", alwaysBuy + "entry_price = close - 5", strategy.Exits{BuyTimeout: minute}, []ohlc{{100, 101, 90, 91}}, "0 BUY 95"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			result := fiveMinutes(t, tt.source, tt.exits, 0, tt.candles...)
+			var fills []string
+			for _, f := range result.fills {
+				fills = append(fills, fmt.Sprintf("%d %s %s", (f.Time-walkEpoch)/exchange.Minutes(5), f.Side, f.Price))
+			}
+			if got := strings.Join(fills, ", "); got != tt.want || tt.exits.BuyTimeout > 0 && result.Orders != 1 {
+				t.Errorf("fills %q of %d orders, want %q", got, result.Orders, tt.want)
+			}
+		})
+	}
+}
+
+func TestLatencyMovesNoOrderToACandlesLow(t *testing.T) {
+	got := fiveMinutes(t, alwaysBuy, strategy.Exits{TrailingStop: d("0.03")}, time.Second, append(slices.Repeat([]ohlc{{100, 100, 100, 100}}, 5), ohlc{100, 100, 90, 100})...)
+	if !got.Profit.Equal(d("-30")) || !strings.Contains(got.Warning, "latency") {
+		t.Errorf("profit %s with the warning %q, want -30 and one about the latency", got.Profit, got.Warning)
+	}
+}
+
+func TestTightExitsCauseAWarning(t *testing.T) {
+	candles := append(slices.Repeat([]ohlc{{99, 100, 98, 99}}, 600), ohlc{50, 50, 49, 50})
+	for want, exits := range map[string]strategy.Exits{
+		"the trailing stop of 0.3 % is tight for candles of 5 minutes, which span 2 % on average": {TrailingStop: d("0.003")},
+		"the take-profit of 1 % is tight": {TakeProfit: d("0.01"), StopLoss: d("0.1")},
+		"the stop-loss of 1.9 % is tight": {StopLoss: d("0.019")},
+		"":                                {TrailingStop: d("0.021")},
+	} {
+		if got := fiveMinutes(t, alwaysBuy, exits, 0, candles...).Warning; !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("warning %q, want %q", got, want)
+		}
+	}
+}

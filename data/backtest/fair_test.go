@@ -1,0 +1,300 @@
+package backtest_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/examples"
+)
+
+var (
+	walkSeed  = flag.Uint64("walk-seed", 1, "seed of the walks and combinations in TestNothingEarnsOnARandomWalk")
+	walkMixes = flag.Int("walk-mixes", 32, "number of random combinations in TestNothingEarnsOnARandomWalk")
+)
+
+const (
+	// A walk starts at 500 and moves by one tick of 0.01, 4,096 times in a candle.
+	walkStart, walkTick exchange.Units = 500e8, 1e6
+	walkSteps                          = 4096
+	candleDeviation                    = 0.00128 // of a candle's return: 64 ticks
+
+	detectedBias = 0.0002 // per position
+	power        = 0.9    // chance to detect that bias in one case
+	falseAlarm   = 0.01   // chance that fair backtests fail in any of the cases
+)
+
+// On a fair random walk without fees, the expected profit of every strategy is zero. A backtest that shows more knows the future.
+func TestNothingEarnsOnARandomWalk(t *testing.T) {
+	cases := fairCases(t)
+	quantile := func(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) }
+	critical := quantile(1 - falseAlarm/float64(2*len(cases))) // Bonferroni's correction, for both sides
+	own, others := newWalk(1), newWalk(2)
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			var sum earnings
+			c.Candles = others.otherSymbols(c.length)
+			for from := 0; sum.buys < 500 || sum.standardError() > detectedBias/(critical+quantile(power)); from += c.length {
+				if from > 3e6 {
+					t.Fatalf("%d purchases in %d candles are too few to detect a bias: give it parameters in fairCases", sum.buys, from)
+				}
+				sum.add(t, c.Config, own.candles(c.start, from, c.length, c.CandleMinutes))
+			}
+			mean, margin, allowed := sum.profit/sum.spent, critical*sum.standardError(), sum.passed/sum.spent
+			if c.cautious() {
+				allowed += candleDeviation / 2
+			}
+			t.Logf("%+.4f %% ± %.4f %% in %d purchases", 100*mean, 100*margin, sum.buys)
+			if mean > margin || mean < -margin-allowed {
+				t.Errorf("a position earns %+.4f %%, want %+.4f %% to %+.4f %%", 100*mean, -100*(margin+allowed), 100*margin)
+			}
+		})
+	}
+}
+
+// fairCase is a strategy with its exits.
+type fairCase struct {
+	backtest.Config
+	name                     string
+	length                   int            // of each walk, in candles
+	start                    exchange.Units // its first price
+	limitEntry, stop, target bool           // which orders it has
+}
+
+// cautious reports whether one of the manual's cautious rules applies: a stop counts before a target, and the price does not
+// swing between a limit entry and its target more often than the candle proves.
+func (c *fairCase) cautious() bool { return c.target && (c.stop || c.limitEntry) }
+
+// newFairCase returns a case with the shortest periods, since short positions show a bias soonest. params are NAME=VALUE.
+func newFairCase(t *testing.T, definition *strategy.Definition, params ...string) fairCase {
+	c := fairCase{Config: config(t, "LTCUSDT", "1000", params...), name: strings.Join(append([]string{definition.Name}, params...), ","), length: 2000, start: walkStart}
+	c.Definition, c.Settings.Strategy = definition, definition.Name
+	c.Commission, c.LargeAccount, c.NoCurve = decimal.Zero, true, true
+	for _, p := range definition.Params {
+		if _, set := c.Settings.Params[p.Name]; !set && p.Unit == strategy.Count {
+			c.Settings.Params[p.Name] = p.Low
+		}
+	}
+	var err error
+	if c.Settings.Params, err = definition.Complete(c.Settings.Params); err != nil {
+		t.Fatal(err)
+	}
+	if c.CandleMinutes = c.Timeframe(); c.CandleMinutes == 0 { // it trades by limit orders, which a long walk leaves behind
+		c.CandleMinutes, c.length, c.limitEntry, c.target = 15, 10, true, true
+	}
+	return c
+}
+
+func localScript(t *testing.T, name, source string) *strategy.Definition {
+	t.Helper()
+	definition, err := script.Local(t.Context(), strategy.Script{Name: name, Source: source}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return definition
+}
+
+// fairCases returns the built-in strategies, the gallery, and random combinations of entries, exits and pauses.
+func fairCases(t *testing.T) (all []fairCase) {
+	params := map[string][]string{ // distances that a candle can span, and frequent signals
+		"dca": {"deviation=0.001", "profit_target=0.001"}, "grid": {"width=0.001"}, "naive": {"chunks=2", "profit_target=0.001"},
+		"bollinger": {"least=0", "width=1"}, "dip": {"level=50", "profit=0.01", "loss=0.005"}, "rsi2": {"oversold=30"}, "supertrend": {"factor=1"},
+	}
+	var entries []fairCase
+	for _, definition := range builtin.Definitions() {
+		c := newFairCase(t, definition, params[definition.Name]...)
+		if all = append(all, c); c.limitEntry {
+			entries = append(entries, c)
+		}
+	}
+	for _, s := range examples.All() {
+		c := newFairCase(t, localScript(t, s.Name, s.Source), params[s.Name]...)
+		c.noteOrders(s.Source)
+		if s.Name == "dip" { // its own exits take dozens of candles
+			c.Settings.MaxAge = strategy.Duration(3 * time.Hour)
+		}
+		all = append(all, c)
+	}
+	for i := range all {
+		if !all[i].limitEntry { // it holds for many candles; half the volatility needs a quarter of the positions
+			all[i].start *= 2
+		}
+	}
+	for _, s := range [][2]string{
+		{"market", "entry = close > 0\nexit = close < low.shift(1)"},
+		{"limit", "entry = close > 0\nexit = close < low.shift(1)\nentry_price = close * 0.9995"},
+		{"trail", "entry = close > open\nexit = False\ntrail = low * 0.9998"},
+		{"position", "entry = close > 0\nexit = position.profit > 0.0005 or position.age >= 3 or low < position.entry * 0.999\nentry_price = close * 0.9998"},
+		{"again", "def decide(m):\n    if m.close[-1] < m.low[-2]:\n        return sell()\n    if not m.held:\n        return buy(spend = m.budget)"},
+	} {
+		c := newFairCase(t, localScript(t, s[0], "timeframe = \"15m\"\nwarmup = 2\n"+s[1]))
+		c.noteOrders(s[1])
+		c.length = 50
+		entries = append(entries, c)
+	}
+	random := rand.New(rand.NewPCG(*walkSeed, 0))
+	for i := range *walkMixes {
+		all = append(all, entries[i%len(entries)].withExits(t, random))
+	}
+	return all
+}
+
+// noteOrders notes which orders a script has.
+func (c *fairCase) noteOrders(source string) {
+	has := func(name string) bool { return strings.Contains(source, "\n"+name+" =") }
+	c.limitEntry, c.stop, c.target = has("entry_price"), has("stop") || has("trail"), has("target") || has("exit_price")
+}
+
+// withExits returns the case with random exits. Most of them are closer than a candle's range, or end within a candle.
+func (c fairCase) withExits(t *testing.T, random *rand.Rand) fairCase {
+	draw := func(name string, values ...string) string {
+		if random.IntN(5) >= 2 {
+			return "0"
+		}
+		value := values[random.IntN(len(values))]
+		c.name += fmt.Sprintf(",%s=%s", name, value)
+		return value
+	}
+	distance := func(name string) decimal.Decimal { return d(draw(name, "0.0003", "0.001", "0.002")) }
+	minutes := func(name string) strategy.Duration {
+		return strategy.Duration(time.Duration(d(draw(name, "3", "10", "15", "18", "37")).IntPart()) * time.Minute)
+	}
+	e := &c.Settings.Exits
+	e.StopLoss, e.TrailingStop, e.TakeProfit = distance("stop"), distance("trailing"), distance("target")
+	e.MaxAge, e.BuyTimeout, e.Pause = minutes("age"), minutes("timeout"), minutes("pause")
+	if e.TrailingStop.Sign() > 0 {
+		e.TrailingFrom = distance("from")
+	}
+	if e.TakeProfit.IsZero() {
+		if table := draw("table", "0m=0.5%,3m=0.03%", "0m=0.2%,15m=0.1%,35m=0%", "18m=0%"); table != "0" {
+			e.TakeProfitTable, c.target = profitTable(t, table), true
+		}
+	}
+	c.Latency, _ = time.ParseDuration(draw("latency", "1s"))
+	c.stop, c.target = c.stop || e.HasStop(), c.target || e.TakeProfit.Sign() > 0
+	return c
+}
+
+func profitTable(t *testing.T, text string) strategy.ProfitTable {
+	t.Helper()
+	table, err := strategy.ParseProfitTable(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return table
+}
+
+// earnings sums up backtests from their fills, in the quote asset.
+type earnings struct {
+	buys          int
+	spent, profit float64
+	squares       float64 // of each candle's profit; in a fair game these are uncorrelated, so this is the variance of the sum
+	passed        float64 // a tick for each resting order, which fills only when the price has passed it
+	trades        []exchange.Trade
+}
+
+func (e *earnings) standardError() float64 { return math.Sqrt(e.squares) / e.spent }
+
+// add runs a backtest. Open positions count at the last price.
+func (e *earnings) add(t *testing.T, c backtest.Config, candles []exchange.UnitCandle) {
+	var cash, held, equity float64
+	e.trades = backtest.AppendCandles(e.trades[:0], 1, c.CandleMinutes, candles)
+	closeUntil := func(at exchange.Micros) {
+		for ; len(candles) > 0 && candles[0].StartTime+exchange.Minutes(c.CandleMinutes) <= at; candles = candles[1:] {
+			change := cash + held*candles[0].Close.Float() - equity
+			equity, e.squares = equity+change, e.squares+change*change
+		}
+	}
+	c.Fill = func(f exchange.Fill) error {
+		closeUntil(f.Time)
+		quantity, price := f.Quantity.RoughFloat64(), f.Price.RoughFloat64()
+		if f.Maker {
+			e.passed += quantity * walkTick.Float()
+		}
+		if f.Side == exchange.Buy {
+			e.buys, e.spent = e.buys+1, e.spent+quantity*price
+		} else {
+			quantity = -quantity
+		}
+		cash, held = cash-quantity*price, held+quantity
+		return nil
+	}
+	if _, err := backtest.Run(t.Context(), c, backtest.Memory(e.trades)); err != nil {
+		t.Fatal(err)
+	}
+	closeUntil(math.MaxInt64)
+	e.profit += equity
+}
+
+// move is a part of a walk, in ticks from its start.
+type move struct{ low, high, end int16 }
+
+func (m move) then(next move) move {
+	return move{min(m.low, m.end+next.low), max(m.high, m.end+next.high), m.end + next.end}
+}
+
+// fairWalk is an endless walk in which each random bit is a tick up or down.
+type fairWalk struct {
+	random *rand.PCG
+	bits   [1 << 16]move // the move for each 16 bits
+	moves  []move        // one for each candle
+}
+
+func newWalk(stream uint64) *fairWalk {
+	w := &fairWalk{random: rand.NewPCG(*walkSeed, stream)}
+	for i := range w.bits {
+		for bit := range 16 {
+			step := int16(i>>bit&1*2 - 1)
+			w.bits[i] = w.bits[i].then(move{step, step, step})
+		}
+	}
+	return w
+}
+
+// candles returns n candles, which start at a price and at walkEpoch.
+func (w *fairWalk) candles(start exchange.Units, from, n, minutes int) []exchange.UnitCandle {
+	for len(w.moves) < from+n {
+		var m move
+		for range walkSteps / 64 {
+			r := w.random.Uint64()
+			m = m.then(w.bits[uint16(r)]).then(w.bits[uint16(r>>16)]).then(w.bits[uint16(r>>32)]).then(w.bits[r>>48])
+		}
+		w.moves = append(w.moves, m)
+	}
+	candles, open := make([]exchange.UnitCandle, n), start
+	for i, m := range w.moves[from : from+n] {
+		at := func(ticks int16) exchange.Units { return open + exchange.Units(ticks)*walkTick }
+		candles[i] = exchange.UnitCandle{StartTime: walkEpoch + exchange.Minutes(i*minutes),
+			Open: open, Low: at(m.low), High: at(m.high), Close: at(m.end), Volume: exchange.Units(m.high-m.low) * 1e8}
+		open = at(m.end)
+	}
+	return candles
+}
+
+const walkEpoch exchange.Micros = 1704067200_000_000
+
+// otherSymbols returns a Config.Candles for backtests of up to n candles. All other symbols follow this walk.
+func (w *fairWalk) otherSymbols(n int) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
+	var all []exchange.Candle
+	return func(_ context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
+		if all == nil {
+			for _, c := range w.candles(walkStart, 0, strategy.MaxCandles+n, s.Minutes) {
+				c.StartTime -= exchange.Minutes(strategy.MaxCandles * s.Minutes)
+				all = append(all, c.Candle(s.Symbol, s.Minutes))
+			}
+		}
+		end := strategy.MaxCandles + int((before-walkEpoch)/exchange.Minutes(s.Minutes))
+		return all[end-s.Count : end], nil
+	}
+}

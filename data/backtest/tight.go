@@ -1,0 +1,55 @@
+package backtest
+
+import (
+	"fmt"
+	"math"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+)
+
+// ranges estimates the average distance from a candle's low to its high. The more candles there are, the more it skips.
+type ranges struct {
+	next    int     // index of the next trade to read in the next batch, less one
+	first   float64 // the extreme that was read of the current candle, or 0
+	sum     float64 // of the ranges, as fractions of the price
+	candles int
+}
+
+// add reads the next batch of trades from AppendCandles.
+func (r *ranges) add(batch []exchange.Trade) {
+	for r.next+1 < len(batch) {
+		price := batch[r.next+1].Price.Float()
+		if r.first == 0 {
+			r.first = price
+			r.next++
+			continue
+		}
+		n := 1 + r.candles/128 // for which this candle stands
+		r.sum += float64(n) * math.Abs(price-r.first) / max(price, r.first)
+		r.first, r.candles, r.next = 0, r.candles+n, r.next+4*n-1
+	}
+	r.next -= len(batch)
+}
+
+// tightExit returns a warning if an exit is closer than the average candle's range, or "".
+func (r *run) tightExit() string {
+	if r.feed.ranges.candles == 0 || r.cycles.finished == 0 {
+		return ""
+	}
+	exits, average := r.book.Settings().Exits, r.feed.ranges.sum/float64(r.feed.ranges.candles)
+	if len(exits.TakeProfitTable) > 0 { // its later steps are meant to be close
+		exits.TakeProfit = exits.TakeProfitTable[0].Profit
+	}
+	for _, e := range []struct {
+		name     string
+		distance decimal.Decimal
+	}{{"trailing stop", exits.TrailingStop}, {"take-profit", exits.TakeProfit}, {"stop-loss", exits.StopLoss}} {
+		if e.distance.Sign() > 0 && e.distance.RoughFloat64() < average {
+			return fmt.Sprintf("the %s of %s %% is tight for candles of %s, which span %.3g %% on average, so live results can be very different: "+
+				"test it on shorter candles or trades", e.name, e.distance.Shift(2), human.Count(r.config.CandleMinutes, "minute"), 100*average)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,35 @@
+package optimize_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/data/optimize"
+)
+
+func TestAStudyOfRelease06ContinuesOnlyIfItsResultsStand(t *testing.T) {
+	for _, tt := range []struct {
+		now  optimize.Definition
+		want bool
+	}{
+		{optimize.Definition{Strategy: "grid"}, true},
+		{optimize.Definition{Strategy: "dca"}, true},
+		{optimize.Definition{Strategy: "dca", Slippage: d("0.02")}, false},
+		{optimize.Definition{Strategy: "trend"}, false},
+		{optimize.Definition{Strategy: "grid", Source: "digest"}, false},
+		{optimize.Definition{Strategy: "grid", Latency: 1}, false},
+		{optimize.Definition{Strategy: "grid", PartialFills: true}, false},
+		{optimize.Definition{Strategy: "grid", MarketDefinition: optimize.MarketDefinition{CandleMinutes: 1}}, false},
+		{optimize.Definition{Strategy: "grid", Others: []optimize.MarketDefinition{{CandleMinutes: 1}}}, false},
+	} {
+		old := tt.now
+		old.Version, tt.now.Version = 5, 6
+		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
+		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want || tt.now.Warnings() != nil {
+			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())
+		}
+		if old.Digest = "other trades"; tt.now.Continues(old, nil) {
+			t.Errorf("%+v continues with other trades", old)
+		}
+	}
+}
