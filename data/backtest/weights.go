@@ -206,6 +206,9 @@ func (f *follower) handOut(ctx context.Context, now exchange.Micros, runs []*run
 		if settings.Task.Number == task.Number || r.feed.current.Time < f.latest {
 			continue
 		}
+		if minutes := r.config.CandleMinutes; minutes > 0 && task.Side == exchange.Buy && exchange.CandleStart(r.feed.current.Time, minutes) < now {
+			continue // a sale has ended within the candle: wait for the next open
+		}
 		settings.Task, r.now = task, max(r.now, now)
 		r.queue = append(r.queue, event{change: func() { r.book.Configure(r.now, settings, r.book.Market()) }})
 		if err := r.deliver(ctx); err != nil {

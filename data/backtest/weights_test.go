@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -177,5 +178,34 @@ func TestSymbolWhoseTradesEndHoldsUpNoOther(t *testing.T) {
 	w.add(t, "ETHUSDT", exchange.Day, 100)
 	if _, fates := w.run(t); fates != "start:done calendar:done calendar:done calendar:done" || len(w.fills) != 3 {
 		t.Errorf("fates %s, fills %+v", fates, w.fills)
+	}
+}
+
+// The order of a candle's low and high is invented, and its open is stale by then.
+func TestPurchaseAfterASaleWithinACandleWaitsForTheOpen(t *testing.T) {
+	w := weighted{budget: "1000"}
+	for _, symbol := range []string{"BTCUSDT", "ETHUSDT"} {
+		var trades []exchange.Trade
+		for hour, volume := range []string{"1000", "20", "1000", "1000"} { // the sale of 10 takes the open and the low
+			trades = backtest.AppendCandle(trades, int64(len(trades)+1), &exchange.Candle{
+				StartTime: firstDay + exchange.Micros(hour)*exchange.Hour, Minutes: 60,
+				Open: d("100"), High: d("110"), Low: d("90"), Close: d("100"), Volume: d(volume),
+			})
+		}
+		task := w.add(t, symbol, 0)
+		task.Trades, task.Config.CandleMinutes, task.Config.PartialFills = backtest.Memory(trades), 60, true
+	}
+	w.signal(0, "BTCUSDT", "1")
+	w.signal(exchange.Hour, "BTCUSDT", "0")
+	w.signal(exchange.Hour, "ETHUSDT", "1")
+	w.run(t)
+	var bought []string
+	for _, f := range w.fills {
+		if f.Symbol == "ETHUSDT" {
+			bought = append(bought, fmt.Sprint(f.Time.Time().UTC().Format("15:04 "), f.Price))
+		}
+	}
+	if got := strings.Join(slices.Compact(bought), ", "); got != "02:00 100" {
+		t.Errorf("bought at %s, want 02:00 100", got)
 	}
 }
