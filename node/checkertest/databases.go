@@ -148,7 +148,7 @@ func (c *Checker) checkOrders(s *symbolState, data storedData, settled exchange.
 // matches reports whether the stored order equals the exchange's.
 func (c *Checker) matches(o *order, row exchange.Order) bool {
 	return row.ClientID == o.ClientOrderID && row.Side == o.Side && c.sameStatus(row.Status, o.status) && row.Price.Equal(o.Price) &&
-		c.sameQuantity(row.OriginalQuantity, o) && row.ExecutedQuantity.Equal(o.executed) && row.QuoteQuantity.Equal(o.quote)
+		c.sameQuantity(row.OriginalQuantity, o) && row.ExecutedQuantity.Equal(o.executed) && c.sameValue(row.QuoteQuantity, o)
 }
 
 // checkFills checks that the stored fills of an order are those in the journal.

@@ -66,3 +66,9 @@ func (c *Checker) sameStatus(stored, actual exchange.Status) bool {
 func (c *Checker) sameQuantity(stored decimal.Decimal, o *order) bool {
 	return stored.Equal(o.Quantity) || c.cfg.OKX && o.Type == exchange.Market && o.Side == exchange.Buy && stored.Equal(o.executed)
 }
+
+// sameValue reports whether a stored quote quantity matches an order's fills. OKX reports only their average price, rounded
+// to 16 decimal places.
+func (c *Checker) sameValue(stored decimal.Decimal, o *order) bool {
+	return stored.Equal(o.quote) || c.cfg.OKX && o.executed.Sign() > 0 && stored.Equal(o.quote.DivRound(o.executed, 16).Mul(o.executed))
+}

@@ -146,7 +146,7 @@ func (c *Checker) checkStoredOrder(o *order, p *strategy.Position) {
 		state = strategy.Closed
 	}
 	if k.Side != o.Side || k.Type != o.Type || !k.Price.Equal(o.Price) || !c.sameQuantity(k.OriginalQuantity, o) ||
-		k.State != state || !c.sameStatus(k.Status, o.status) || !k.ExecutedQuantity.Equal(o.executed) || !k.QuoteQuantity.Equal(o.quote) {
+		k.State != state || !c.sameStatus(k.Status, o.status) || !k.ExecutedQuantity.Equal(o.executed) || !c.sameValue(k.QuoteQuantity, o) {
 		c.violate(PositionsKnown, o.Symbol, "position %d in the log has %s as %s: %s %s %s at %s %s, %s executed for %s; it is %s, %s executed for %s", p.Number, describe(o.JournalEntry),
 			k.State, k.Side, k.Type, k.OriginalQuantity, k.Price, k.Status, k.ExecutedQuantity, k.QuoteQuantity, o.status, o.executed, o.quote)
 	}

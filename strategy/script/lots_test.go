@@ -55,7 +55,7 @@ func TestExitAndTrailApplyToAllLots(t *testing.T) {
 	}
 }
 
-// 10 coins at 1 are left, and 10 are bought at 2. Leg 100 renews the position, and buys 20 more.
+// 10 coins at 1 are left, and 10 are bought at 2. Leg 100 renews the position, and buys 20 more at the market price, 1.99.
 func TestEntryIsThePriceOfWhatIsHeld(t *testing.T) {
 	_, got := tradeBy(t, `
 def decide(m):
@@ -63,7 +63,7 @@ def decide(m):
     return {0: buy(quantity = 50), 50: sell(quantity = 40, price = 1.9), 10: buy(quantity = 10, price = 2, leg = 1),
             20: buy(quantity = 20, price = 2, leg = 100)}.get(m.held)
 `, "1 1 1  1 1 1  2 2 1.99  1.99 1.99 1.99  1.99 1.99")
-	if want := []string{"0.0 None", "50.0 1.0", "10.0 1.0", "20.0 1.5", "40.0 1.75"}; !slices.Equal(got, want) {
+	if want := []string{"0.0 None", "50.0 1.0", "10.0 1.0", "20.0 1.5", "40.0 1.7449999999999999"}; !slices.Equal(got, want) {
 		t.Errorf("printed %q, want %q", got, want)
 	}
 }

@@ -51,8 +51,8 @@ func (v venue) probe(tb testing.TB) string {
 	_, body = v.signed("GET", "/api/v3/allOrders", "symbol=XRPUSDT")
 	json.Unmarshal(body, &all)
 	result := fmt.Sprintf("%d %d %s, %d orders", status, placed.Code, placed.Status, len(all))
-	for _, symbol := range []string{"BNBUSDT", "XRPUSDT"} {
-		trade := exchange.TradeEvent{Symbol: symbol, ID: time.Now().UnixMicro(), Price: exchange.MustParseUnits("0.5"), Quantity: exchange.MustParseUnits("1"), TradeTime: exchange.MicrosOf(time.Now())}
+	for i, t := range []struct{ symbol, price string }{{"BNBUSDT", "0.5"}, {"XRPUSDT", "0.5"}, {"XRPUSDT", "0.5001"}} { // the next order rests
+		trade := exchange.TradeEvent{Symbol: t.symbol, ID: time.Now().UnixMicro() + int64(i), Price: exchange.MustParseUnits(t.price), Quantity: exchange.MustParseUnits("1"), TradeTime: exchange.MicrosOf(time.Now())}
 		if err := v.engine.Trade(trade); err != nil {
 			tb.Fatal(err)
 		}
