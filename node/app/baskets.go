@@ -18,6 +18,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/manual"
 )
 
@@ -79,7 +80,11 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, err
 	}
-	if c.Trading, err = bs.settings.ResolveChange(ctx, c.Trading, before.Settings); err != nil {
+	book := before.Settings
+	if c.HasWeights() {
+		book.Strategy = follow.Name // not a script with the basket's name
+	}
+	if c.Trading, err = bs.settings.ResolveChange(ctx, c.Trading, book); err != nil {
 		return api.Basket{}, err
 	}
 	if !exists && c.Quote == nil {

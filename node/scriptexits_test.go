@@ -1,0 +1,63 @@
+package node_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/node/api"
+)
+
+// wantExitOrders lets the symbol trade at 100, and checks the limit and stop prices of the orders at the exchange.
+func (r *restorable) wantExitOrders(want string) {
+	r.t.Helper()
+	r.tradeBoth()
+	var prices []string
+	for _, o := range r.engine.OpenOrders("hedgehog", "LTCUSDT") {
+		prices = append(prices, o.Price.Add(o.StopPrice).String())
+	}
+	if slices.Sort(prices); strings.Join(prices, " ") != want {
+		r.t.Fatalf("orders at %s, want %s", prices, want)
+	}
+}
+
+func (r *restorable) addScriptWith(exits string) {
+	r.t.Helper()
+	body, _ := json.Marshal(api.NewScript{Name: "mine", Source: "timeframe, warmup, entry, exit = 1, 1, True, False\nloss = param('loss', 0.05, 0, 1)\n" + exits})
+	r.call("POST /strategies", string(body), nil)
+}
+
+func TestExitsOfAScriptFollowItsParametersAndVersions(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.addScriptWith(`exits(stop_loss = loss, take_profit = {"0m": 0.2, "1h": 0})`)
+		r.addScriptWith(`exits(take_profit = 0.3)`)
+		time.Sleep(2 * time.Minute)
+		for _, step := range []struct{ change, want string }{
+			{`{"status":"on","strategy":"mine@1","stop_loss":"0","take_profit_table":""}`, "120 95"},
+			{`{"params":{"loss":"0.04"}}`, "120 96"},
+			{`{"stop_loss":"2%","take_profit_table":"0 min=15%, 2h=1%"}`, "115 98"},
+			{`{"params":{"loss":"0.03"}}`, "115 98"},
+			{`{"stop_loss":"0","take_profit":"0","script_exits":null}`, "120 97"},
+			{`{"strategy":"mine"}`, "130"},
+		} {
+			r.call("PATCH /symbols/LTCUSDT", `{"book":"mine","trading":`+step.change+`}`, nil)
+			r.wantExitOrders(step.want)
+		}
+	})
+}
+
+func TestTableOfAPortfolioContinuesAfterARestore(t *testing.T) {
+	withRestorable(t, func(r *restorable) {
+		r.addScriptWith("exits(stop_loss = loss)") // it only shares the portfolio's name
+		r.call("POST /baskets/mine/start", `{"weights":{"LTC":"1"},"trading":{"budget":"1000","take_profit_table":"0m=20%,4m=10%"}}`, nil)
+		r.wantExitOrders("120")
+		r.backUp()
+		r.restore()
+		time.Sleep(time.Minute)
+		r.wantExitOrders("120")
+		time.Sleep(90 * time.Second)
+		r.wantExitOrders("110")
+	})
+}
