@@ -63,7 +63,7 @@ func (a fractionArg) Unpack(v starlark.Value) error {
 	if err != nil {
 		return fmt.Errorf("got %.50s, want a fraction such as 0.05 (5 %%)", v.String())
 	}
-	*a.to = series.Amount(f)
+	*a.to = series.Amount(f).Round(8) // without the noise of float arithmetic
 	return nil
 }
 
