@@ -54,9 +54,9 @@ var habits = []habit{
 	{"has no .isnan|undefined: (np|pd|na)", `\b(?:(?:math|np)\.isnan|pd\.isna|na)\((ARGUMENT)\)`, either("(not defined($1))", `(str($1) == "nan")`), otherName},
 
 	// freqtrade and pandas
-	{"", `\bstrategy\.short\b|["'](?:enter|exit)_short["']`, nil, noShorts},
+	{"", `\bstrategy\.(?:short\b|entry\(TEXT, *(?:long *= *)?false\b)|["'](?:enter|exit)_short["']`, nil, noShorts},
 	{"", `FRAME\[["'](?:(?:entry|exit)(?:_price)?|stop|target|trail|size)["']\]`, nil, noFrame + ", and a series with this name would affect orders: rename the column"},
-	{"", `\bta\.\w+\(FRAME,.*\bprices? *=`, nil, ownSeries + ", as in ta.ema(high, 5)"},
+	{"", `\bta\.\w+\(FRAME,.*\bprices? *=`, nil, ownSeries + ", as in ta.ema(high, PERIOD)"},
 	{"", `\bqtpylib\.typical_price\(FRAME\)`, either("ta.typprice(high, low, close)", "ta.typprice(m.high, m.low, m.close)"), otherName},
 	{"", `FRAME\.loc\[ *(ARGUMENT), *["'](?:enter_long|buy)["'] *\] *= *1$`, to("entry = $1"), setOnce},
 	{"", `FRAME\.loc\[ *(ARGUMENT), *["'](?:exit_long|sell)["'] *\] *= *1$`, to("exit = $1"), setOnce},
@@ -110,7 +110,7 @@ var habits = []habit{
 	{"", `\[?(\w+) *, *(\w+)\]? *= *ta\.supertrend\(([\w.]+), *([\w.]+)\)`, to("$1 = ta.supertrend(high, low, close, $4, $3); $2 = where(close > $1, -1, 1)"), oneLine},
 	{`ta\.\w+: \w+: (got|is a) (int|float)`, `\bta\.(atr|natr|adx|cci|willr|mfi|donchian|keltner)\((?:(?:m\.)?close, *)?([\w.]+\))`, withColumns, ownSeries + ", beginning with high and low"},
 	{`ta\.\w+: real: is a int`, `\bta\.(\w+)\((\d+\))`, withColumns, ownSeries},
-	{"", `\bdayofweek\b.*\bhour\b|\bhour\b.*\bdayofweek\b`, nil, openingDay + "; the same holds for hour"},
+	{"", `\bdayofweek\b.*\bhour\b|\bhour\b.*\bdayofweek\b|\.dt\.\w`, nil, openingDay + "; the same holds for hour"},
 	{"", `\bdayofweek *([=!]=) *dayofweek\.(\w+)day\b`, weekday, openingDay},
 	{"undefined: hl2", `\bhl2\b`, to("ta.medprice(high, low)"), otherName},
 	{"undefined: hlc3", `\bhlc3\b`, to("ta.typprice(high, low, close)"), otherName},
@@ -149,6 +149,7 @@ var explanations = []habit{
 	{"", `\bta\.pivot(?:high|low)\(\d`, nil, ownSeries + ", as in ta.pivothigh(high, 5, 5)"},
 	{"", `\bta\.sar\([\d.]`, nil, "use ta.sar(high, low, increment, maximum), or ta.sarext if the start differs from the increment"},
 	{"", `\bta\.kc\(`, nil, "the closest is upper, middle, lower = ta.keltner(high, low, close, 20, 2), whose range is an atr, which is smoother"},
+	{"", `\bfixnan\(|\.ffill\(|\.fillna\(method`, nil, "value_when(defined(x), x) keeps the latest defined value"},
 	{"", `\.fillna\(`, nil, "fill(x, 0) replaces undefined values"},
 	{"", `\.(?:rolling|ewm)\(|\.(?:mean|max|min|sum|std)\(\)`, nil, noMethods + ": ta.sma, ta.ema, ta.max, ta.min, ta.sum and ta.stddev take a series and a period"},
 	{"", `\b(?:qtpylib|pta)\.`, nil, "the indicators are in ta, with TA-Lib's names and defaults, which can differ from this library's"},

@@ -49,7 +49,7 @@ func unusedExit(name, value, meant string, decide bool) string {
 	case name == "minimal_roi" && roiTable().MatchString(value):
 		return oneCall + "; " + beforeFees + write + "exits(take_profit = " + roiMinutes().ReplaceAllString(value, `"${1}m"`) + ")"
 	case name == "minimal_roi":
-		return `: use a table such as exits(take_profit = {"0m": 0.05, "60m": 0.01}), and max_age for a row with -1; ` + beforeFees
+		return `: use exits(take_profit = TABLE) with a unit in each age, such as "60m", and give the age of a row with -1 as max_age; ` + beforeFees
 	case decide:
 		return fmt.Sprintf(": use exits(%s = FRACTION), or return buy(…, %s = PRICE)", argument, meant)
 	default:
