@@ -24,8 +24,11 @@ func (s *survey) findPriceOrder() error {
 	if !s.unnamed || s.width-s.at[colTime] > 7 || s.has(colClock) {
 		return nil
 	}
-	usual, _ := s.fit(s.layout)
+	usual, closeFirst := s.fit(s.swapped())
 	var ambiguous error
+	if closeFirst && usual >= 10 { // yfinance's order; fewer candles can look like it by chance
+		ambiguous = s.errAmbiguous()
+	}
 	for _, order := range otherOrders {
 		l := s.withOrder(order)
 		valid, continuous := s.fit(l)
@@ -39,11 +42,21 @@ func (s *survey) findPriceOrder() error {
 			s.layout, s.reordered = l, true
 			return nil
 		}
-		swapped := l
-		swapped.at[colOpen], swapped.at[colClose] = l.at[colClose], l.at[colOpen]
-		ambiguous = fmt.Errorf("there is no header, and the column order is ambiguous: choose --columns %s or --columns %s", l.columns(), swapped.columns())
+		ambiguous = l.errAmbiguous()
 	}
 	return ambiguous
+}
+
+// swapped returns a copy of l with open and close swapped.
+func (l *layout) swapped() layout {
+	other := *l
+	other.at[colOpen], other.at[colClose] = l.at[colClose], l.at[colOpen]
+	return other
+}
+
+func (l *layout) errAmbiguous() error {
+	other := l.swapped()
+	return fmt.Errorf("there is no header, and the column order is ambiguous: choose --columns %s or --columns %s", l.columns(), other.columns())
 }
 
 // withOrder returns a copy of l with the prices in the given order, and without a trade count.

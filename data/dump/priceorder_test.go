@@ -45,14 +45,16 @@ func TestPriceOrderIsFoundWithoutHeader(t *testing.T) {
 }
 
 func TestAmbiguousPriceOrderIsRefused(t *testing.T) {
-	const want = "ambiguous: choose --columns time,open,close,high,low,volume or --columns time,close,open,high,low,volume"
-	for name, text := range map[string]string{
-		"one candle":    "1704067200,100,102,103,99,10",
-		"equal candles": "1704067200,100,102,103,99,10\n1704070800,100,102,103,99,10",
-		"close first":   strings.Join(walk(1, "%d,%[5]d,%[2]d,%d,%d,%[6]d"), "\n"),
+	const both = "ambiguous: choose --columns time,open,close,high,low,volume or --columns time,close,open,high,low,volume"
+	for name, c := range map[string]struct{ text, want string }{
+		"one candle":    {"1704067200,100,102,103,99,10", both},
+		"equal candles": {"1704067200,100,102,103,99,10\n1704070800,100,102,103,99,10", both},
+		"close first":   {strings.Join(walk(1, "%d,%[5]d,%[2]d,%d,%d,%[6]d"), "\n"), both},
+		"yfinance":      {strings.Join(walk(1, "%d,%[5]d,%[3]d,%d,%[2]d,%[6]d"), "\n"), "or --columns time,close,high,low,open,volume"},
+		"five columns":  {"1704067200,100,103,99,102", "use --columns time,open,high,low,close"},
 	} {
-		if _, err := newReader(t, "BTCUSDT-1h.csv", text, dump.Options{}); !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s: error %v, want %q", name, err, want)
+		if _, err := newReader(t, "BTCUSDT-1h.csv", c.text, dump.Options{}); !strings.HasSuffix(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: error %v, want %q", name, err, c.want)
 		}
 	}
 }

@@ -215,6 +215,8 @@ func (s *survey) findLayout() error {
 		return fmt.Errorf("the header %.200q has no column for volume, but another column may hold it: %s, with - for each that is not needed", s.join(header), nameColumns)
 	case header != nil:
 		return fmt.Errorf("the header %.200q has no column for %s, which %s need; if they have other names, %s", s.join(header), listColumns(missing), kind.plain(), nameColumns)
+	case !known && err == nil && len(typical) == 5:
+		return fmt.Errorf("there is no header, and the 5 columns of %.200q are ambiguous: for candles with their start time and no volume, use --columns time,open,high,low,close", s.join(typical))
 	case !known && err == nil:
 		return fmt.Errorf("there is no header, and the %d columns of %.200q are not those of the exchange's trades or candles: %s", len(typical), s.join(typical), nameColumns)
 	}
