@@ -52,6 +52,8 @@ func TestThePathInsideACandleTimesNothing(t *testing.T) {
 			[]ohlc{flat, {100, 110, 98, 99}, {99, 105, 99, 105}}, "0 BUY 100, 2 SELL 101"},
 		{"a trailing stop starts at a close", alwaysBuy, strategy.Exits{TrailingStop: d("0.01"), TrailingFrom: d("0.05")},
 			[]ohlc{{100, 110, 90, 95}, {96, 96, 96, 96}}, "0 BUY 100, 1 SELL 96"},
+		{"a stop after a sale begins at an open", breakEven, strategy.Exits{Pause: 60 * minute},
+			[]ohlc{{100, 102, 98, 99}, {99, 99, 99, 99}}, "0 BUY 100, 0 SELL 100.25, 1 SELL 99"},
 		{"the buy timeout ends at an open", alwaysBuy + "entry_price = close - 5", strategy.Exits{BuyTimeout: minute}, []ohlc{{100, 101, 90, 91}}, "0 BUY 95"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -71,6 +73,16 @@ func TestLatencyMovesNoOrderToACandlesLow(t *testing.T) {
 	got := fiveMinutes(t, alwaysBuy, strategy.Exits{TrailingStop: d("0.03")}, time.Second, append(slices.Repeat([]ohlc{{100, 100, 100, 100}}, 5), ohlc{100, 100, 90, 100})...)
 	if !got.Profit.Equal(d("-30")) || !strings.Contains(got.Warning, "latency") {
 		t.Errorf("profit %s with the warning %q, want -30 and one about the latency", got.Profit, got.Warning)
+	}
+}
+
+func TestAPurchaseThatOnlyThePathAvoidsCausesAWarning(t *testing.T) {
+	const either = "def decide(m):\n    if m.held:\n        return [sell(price = 101), buy(spend = 500, price = 95, leg = 1)]\n" +
+		"    if m.price == 100:\n        return buy(spend = 100)"
+	for low, want := range map[exchange.Units]bool{94: true, 96: false} {
+		if got := fiveMinutes(t, either, strategy.Exits{}, 0, ohlc{100, 102, low, 97}).Warning; strings.Contains(got, "1 buy order") != want {
+			t.Errorf("low %d: warning %q", low, got)
+		}
 	}
 }
 

@@ -143,12 +143,23 @@ func fairCases(t *testing.T) (all []fairCase) {
 		c.length = 50
 		entries = append(entries, c)
 	}
+	c := newFairCase(t, localScript(t, "even", "timeframe = \"15m\"\nwarmup = 2\n"+breakEven))
+	c.length, c.Settings.Exits = 50, strategy.Exits{MaxAge: strategy.Duration(15 * time.Minute)}
+	all = append(all, c)
 	random := rand.New(rand.NewPCG(*walkSeed, 0))
 	for i := range *walkMixes {
 		all = append(all, entries[i%len(entries)].withExits(t, random))
 	}
 	return all
 }
+
+// breakEven sells a part at a profit, and then raises its stop.
+const breakEven = `def decide(m):
+    if not m.held:
+        return buy(spend = 1000)
+    if m.held * m.entry > 950:
+        return sell(quantity = m.held / 10, price = m.entry + 0.25, leg = 1)
+    return sell(stop = m.entry + 0.125)`
 
 // noteOrders notes which orders a script has.
 func (c *fairCase) noteOrders(source string) {

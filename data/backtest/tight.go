@@ -33,7 +33,24 @@ func (r *ranges) add(batch []exchange.Trade) {
 	r.next -= len(batch)
 }
 
-// tightExit returns a warning if an exit is closer than the average candle's range, or "".
+// noteCanceled counts a buy order that is cancelled on the way to a falling candle's high, although its low would fill it.
+// Only the invented path has spared the strategy that purchase.
+func (r *run) noteCanceled(o *exchange.Order) {
+	if r.path.minutes == 0 || o.Side != exchange.Buy {
+		return
+	}
+	start, rest := exchange.CandleStart(r.now, r.path.minutes), r.feed.rest()
+	for _, t := range rest[:min(len(rest), 2)] {
+		if start < r.now && r.now < t.Time && t.Time == start+exchange.Minutes(r.path.minutes)/2 && t.Price.Decimal().LessThan(o.Price) {
+			r.path.spared++
+		}
+	}
+}
+
+// From one spared purchase in sparedShare positions on, a result has a warning.
+const sparedShare = 50
+
+// tightExit returns a warning if an exit is too close for the candles, or "".
 func (r *run) tightExit() string {
 	if r.feed.ranges.candles == 0 || r.cycles.finished == 0 {
 		return ""
@@ -50,6 +67,10 @@ func (r *run) tightExit() string {
 			return fmt.Sprintf("the %s of %s %% is tight for candles of %s, which span %.3g %% on average, so live results can be very different: "+
 				"test it on shorter candles or trades", e.name, e.distance.Shift(2), human.Count(r.config.CandleMinutes, "minute"), 100*average)
 		}
+	}
+	if r.path.spared*sparedShare >= r.cycles.finished {
+		return fmt.Sprintf("sales cancelled %s that the same candle may have filled first, so the profit can be far too high: "+
+			"test on shorter candles or trades", human.Count(r.path.spared, "buy order"))
 	}
 	return ""
 }

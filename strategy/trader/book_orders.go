@@ -74,7 +74,7 @@ const maxFillAge = 2 * exchange.Second
 func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
 	for i := range fills {
 		f := &fills[i]
-		b.estimate.filled = true
+		b.estimate.filled, b.estimate.sold = true, f.Side == exchange.Sell
 		if f.TradeID <= b.in.TradeID || b.in.TradeID == 0 && now-f.Time > maxFillAge {
 			continue
 		}

@@ -2,6 +2,7 @@ package trader
 
 import (
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -12,6 +13,7 @@ type estimate struct {
 	minutes  int             // length of the candles
 	nextOpen exchange.Micros // the end of the latest trade's candle; 0 if that trade is the open
 	filled   bool            // the latest trade has filled an order
+	sold     bool            // that was a sell order
 }
 
 // deadline returns when a waiting time ends: with candles, at the first open from t on.
@@ -30,7 +32,7 @@ func (e *estimate) holdsBack(p *position) bool { return e.nextOpen != 0 && p.hig
 func (b *Book) beginEstimated(now, traded exchange.Micros) {
 	e := &b.estimate
 	closed := e.nextOpen
-	e.nextOpen, e.filled = 0, false
+	e.nextOpen, e.filled, e.sold = 0, false, false
 	if start := exchange.CandleStart(traded, e.minutes); b.feed.latest.Time >= start {
 		e.nextOpen = start + exchange.Minutes(e.minutes)
 		return
@@ -42,6 +44,16 @@ func (b *Book) beginEstimated(now, traded exchange.Micros) {
 			return
 		}
 	}
+}
+
+// deferStop keeps a stop that follows a sale inside a candle for the next open, and reports whether it has done so. The
+// invented path would rise on to the high without ever turning back to that stop.
+func (e *estimate) deferStop(p *position, price decimal.Decimal) bool {
+	if e.nextOpen == 0 || !e.sold && p.stopFrom != e.nextOpen || !price.GreaterThan(p.Stop) {
+		return false
+	}
+	p.nextStop, p.stopFrom = decimal.Max(p.nextStop, price), e.nextOpen
+	return true
 }
 
 // waitsForOpen reports whether a target would buy at once at an invented price. The price of a fill is real, but

@@ -42,6 +42,10 @@ func (pl *planner) trigger(p *position, rules *exitRules) bool {
 			pl.executor.cancel(o) // strategies wait for the end of a buy order before they sell its coins
 		}
 	}
+	if p.stopFrom != 0 && pl.now >= p.stopFrom {
+		p.stopFrom = 0
+		pl.raiseStop(p, p.nextStop)
+	}
 	if rules.trackHigh(p) {
 		pl.ledger.save(p)
 	}
@@ -174,7 +178,7 @@ func (pl *planner) raiseStops(stops []strategy.Stop) (raised bool) {
 		return false
 	}
 	for _, s := range stops {
-		if p := pl.ledger.positions.ofLot(s.Lot); p != nil && p.Exit == "" && pl.raiseStop(p, s.Price) {
+		if p := pl.ledger.positions.ofLot(s.Lot); p != nil && p.Exit == "" && !pl.estimate.deferStop(p, s.Price) && pl.raiseStop(p, s.Price) {
 			raised = true
 		}
 	}
