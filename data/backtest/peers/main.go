@@ -58,7 +58,8 @@ func (b *bench) run() (err error) {
 			return err
 		}
 	}
-	return nil
+	fmt.Println("the bands with a take-profit table and position.profit, beside the plain bands, for a million orders")
+	return b.measurePerOrder(ctx)
 }
 
 // usage is what a run has used.

@@ -38,12 +38,14 @@ type param struct {
 	values []string
 }
 
+// When a stop has sold, Hedgehog can buy at the end of the same candle. vectorbt has one order for each candle.
+var bands = task{"a search of 1,000 settings for Bollinger bands with RSI and a stop, on the same candles", "bands", 15, "0.001",
+	[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)}, {"risk", strings.Fields("1 1.5 2 3 4")}}, 0.5}
+
 var tasks = []task{
 	{"a search of 1,000 settings for two averages, on a year of 15-minute candles", "averages", 15, "0.001",
 		[]param{{"fast", steps(5, 1, 25)}, {"slow", steps(30, 3, 40)}}, 0.99},
-	// When a stop has sold, Hedgehog can buy at the end of the same candle. vectorbt has one order for each candle.
-	{"a search of 1,000 settings for Bollinger bands with RSI and a stop, on the same candles", "bands", 15, "0.001",
-		[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)}, {"risk", strings.Fields("1 1.5 2 3 4")}}, 0.5},
+	bands,
 	// A fee would use up the budget within weeks.
 	{"one backtest of two averages, on a year of one-minute candles", "averages", 1, "0",
 		[]param{{"fast", []string{"12"}}, {"slow", []string{"26"}}}, 1},
@@ -136,19 +138,14 @@ func (t task) command(backtest []string, run int) []string {
 // prepare imports the candles of a task with a program, and returns its command for a backtest of the first setting with a
 // script. It checks that the backtest agrees with the orders of vectorbt in sample.
 func (b *bench) prepare(ctx context.Context, t task, program, script string, want []order) ([]string, error) {
-	data, err := os.MkdirTemp(b.dir, "data")
+	backtest, err := b.importCandles(ctx, t, program, script)
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := execute(ctx, program, "data", "import", "--data-dir", data, b.candles(t)); err != nil {
-		return nil, err
-	}
-	backtest := []string{program, "backtest", "BTCUSDT", "--data-dir", data, "--candles", "--strategy", filepath.Join(b.dir, script+".star"),
-		"--budget", strconv.Itoa(budget), "--commission", t.fee, "--pause", "0s", "--set", fmt.Sprint("minutes=", t.minutes)}
 	for _, p := range t.params {
 		backtest = append(backtest, "--set", p.name+"="+p.values[0])
 	}
-	fills, end := filepath.Join(data, "fills.csv"), start.Add(time.Duration(t.inSample()*t.minutes)*time.Minute)
+	fills, end := filepath.Join(b.dir, "fills.csv"), start.Add(time.Duration(t.inSample()*t.minutes)*time.Minute)
 	if _, _, err := execute(ctx, slices.Concat(backtest, []string{"--fills", fills, "--to", end.Format(time.RFC3339)})...); err != nil {
 		return nil, err
 	}
@@ -157,6 +154,19 @@ func (b *bench) prepare(ctx context.Context, t task, program, script string, wan
 		return nil, err
 	}
 	return backtest, comparePositions(script+".star", got, want, t.common)
+}
+
+// importCandles imports a task's candles into a new data directory, and returns the command that backtests a script on them.
+func (b *bench) importCandles(ctx context.Context, t task, program, script string) ([]string, error) {
+	data, err := os.MkdirTemp(b.dir, "data")
+	if err != nil {
+		return nil, err
+	}
+	if _, _, err := execute(ctx, program, "data", "import", "--data-dir", data, b.candles(t)); err != nil {
+		return nil, err
+	}
+	return []string{program, "backtest", "BTCUSDT", "--data-dir", data, "--candles", "--strategy", filepath.Join(b.dir, script+".star"),
+		"--budget", strconv.Itoa(budget), "--commission", t.fee, "--pause", "0s", "--set", fmt.Sprint("minutes=", t.minutes)}, nil
 }
 
 // output is what vectorbt_run.py prints.
