@@ -12,6 +12,7 @@ import (
 type Past struct {
 	load   func(minutes int) Candles
 	memory atomic.Int64 // number of bytes that indicators may still use
+	floor  int64        // the part of it that PopularColumn leaves to Column
 
 	mu     sync.Mutex
 	series map[int]*PastSeries // by the length of a candle in minutes
@@ -20,7 +21,7 @@ type Past struct {
 // NewPast returns a Past. load returns all candles of a length that have closed in the period, after its
 // history. Indicators use about the given number of bytes. Those that do not fit are computed again by each backtest.
 func NewPast(load func(minutes int) Candles, memory int64) *Past {
-	p := &Past{load: load, series: make(map[int]*PastSeries)}
+	p := &Past{load: load, floor: memory * 3 / 4, series: make(map[int]*PastSeries)}
 	p.memory.Store(memory)
 	return p
 }
@@ -31,7 +32,8 @@ func (p *Past) Series(minutes int) *PastSeries {
 	defer p.mu.Unlock()
 	s := p.series[minutes]
 	if s == nil {
-		s = &PastSeries{past: p, all: p.load(minutes), minutes: minutes, length: exchange.Minutes(minutes), columns: make(map[any]*PastColumn)}
+		s = &PastSeries{past: p, all: p.load(minutes), minutes: minutes, length: exchange.Minutes(minutes), columns: make(map[any]*PastColumn),
+			requests: make(map[any]int)}
 		s.first = int(s.all.Time/s.length) - len(s.all.Close)
 		p.series[minutes] = s
 	}
@@ -46,8 +48,9 @@ type PastSeries struct {
 	all     Candles
 	first   int // number of the first candle since 1970
 
-	mu      sync.Mutex
-	columns map[any]*PastColumn
+	mu       sync.Mutex
+	columns  map[any]*PastColumn
+	requests map[any]int // calls of PopularColumn, by key
 }
 
 // PastColumn has the results of a function, block after block. A block is computed when it is first needed.
@@ -125,6 +128,22 @@ func (s *PastSeries) Column(key any, size int) *PastColumn {
 		s.columns[key] = c
 	}
 	return c
+}
+
+// PopularColumn is Column for cheap results. It returns nil until enough backtests have asked for the key to repay the
+// memory, of which it uses only the first quarter.
+func (s *PastSeries) PopularColumn(key any, size int) *PastColumn {
+	const minRequests, maxKeys = 8, 10_000
+	s.mu.Lock()
+	c, requests := s.columns[key], s.requests[key]+1
+	if len(s.requests) < maxKeys {
+		s.requests[key] = requests
+	}
+	s.mu.Unlock()
+	if c != nil || requests < minRequests || s.past.memory.Load() <= s.past.floor {
+		return c
+	}
+	return s.Column(key, size)
 }
 
 // Shared returns the n results of a column for the block with the candle that closes at a time. It calls compute to fill them in

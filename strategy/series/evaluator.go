@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/ta"
 )
 
 // Evaluator computes the nodes of a graph when they are needed, and keeps their values until their candles change.
@@ -38,10 +39,10 @@ type state struct {
 	values   []float64 // for the latest candles of its source
 	space    []float64
 	steps    []float64                   // the values within its scan
-	shared   func() *strategy.PastColumn // of a call or a scan in a search; it returns nil if there is no room
+	shared   func() *strategy.PastColumn // in an optimization; it returns nil if there is no room
 }
 
-// results returns the number of results of a call or a scan.
+// results returns the number of results of a node.
 func (s *state) results() int {
 	if s.function == nil {
 		return 1
@@ -126,7 +127,7 @@ func (e *Evaluator) set(series int, c strategy.Candles, past *strategy.PastSerie
 	}
 }
 
-// share finds the places for the results of the calls that depend only on one Series. Equal calls of other graphs have the
+// share finds the places for the results of the nodes that depend only on one Series. Equal nodes of other graphs have the
 // same places.
 func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 	type key struct {
@@ -144,9 +145,13 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 		for _, arg := range n.args() {
 			text = append(text, sums[arg][:]...)
 		}
-		if sums[at] = sha256.Sum256(text); (n.Op == call || n.Op == scan) && !n.Position && s.sources == 1<<series {
+		if sums[at] = sha256.Sum256(text); n.Scan == 0 && !n.Position && s.sources == 1<<series {
 			size := s.results() * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
-			s.shared = sync.OnceValue(func() *strategy.PastColumn { return past.Column(key{sums[at], s.earlier}, size) }) // none if it is only plotted
+			column := past.PopularColumn
+			if n.Op == call || n.Op == scan {
+				column = past.Column
+			}
+			s.shared = sync.OnceValue(func() *strategy.PastColumn { return column(key{sums[at], s.earlier}, size) }) // none if it is only plotted
 		}
 	}
 }
@@ -215,18 +220,16 @@ func (e *Evaluator) compute(node Ref) {
 	switch n.Op {
 	case Open, High, Low, Close, Volume:
 		s.values = [...][]float64{c.Open, c.High, c.Low, c.Close, c.Volume}[slices.Index(Columns, n.Op)]
-	case call, scan:
-		if all := length * s.results(); c.past != nil && s.shared != nil && s.shared() != nil {
-			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.call(to, n, s.function) })
-		} else {
-			e.call(s.own(all), n, s.function)
-		}
 	case result:
 		e.compute(n.Args[0])
 		each := e.length(n.Args[0])
 		s.values = e.nodes[n.Args[0]].values[int(n.Numbers[0])*each:][:each]
 	default:
-		e.fill(s.own(length), n, c)
+		if all := length * s.results(); c.past != nil && s.shared != nil && s.shared() != nil {
+			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.fill(to, n, c) })
+		} else {
+			e.fill(s.own(all), n, c)
+		}
 	}
 }
 
@@ -241,6 +244,10 @@ func (s *state) own(n int) []float64 {
 func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 	first := c.Time - exchange.Micros(len(to)-1)*c.length // when the candle of to[0] closed
 	switch n.Op {
+	case call:
+		e.call(to, n, Functions()[n.Function])
+	case scan:
+		rightAlign(to, e.scan(n, len(c.Close)))
 	case Hour:
 		for i := range to {
 			to[i] = float64((first + exchange.Micros(i)*c.length).Time().UTC().Hour())
@@ -275,10 +282,6 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 
 // call computes the latest values of a scan, or of each result of a function. A function begins where all arguments are defined.
 func (e *Evaluator) call(to []float64, n *Node, f *Function) {
-	if n.Op == scan {
-		rightAlign(to, e.scan(n, len(e.sources[n.Source].Close)))
-		return
-	}
 	length, window := len(to)/f.Results, len(e.sources[n.Source].Close)
 	real, first := make([][]float64, f.Columns), 0
 	for at, arg := range n.args() {
@@ -287,6 +290,10 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 			real[at], begins = WithoutGaps(real[at])
 			first = max(first, begins)
 		}
+	}
+	if n.Function == "ema" && window-first > n.Lookback+length { // the most common indicator, without an allocation
+		ta.LastEma(to, real[0][first:], int(n.Numbers[0]))
+		return
 	}
 	var results [][]float64
 	if window-first > n.Lookback {

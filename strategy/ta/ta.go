@@ -125,3 +125,19 @@ func HtDcPhase(values []float64) []float64 {
 	const lookback = 63
 	return slices.Concat(make([]float64, lookback), talib.HtDcPhase(values))[:len(values)]
 }
+
+// LastEma fills to with the last results of talib.Ema. It needs at least period + len(to) values.
+func LastEma(to, values []float64, period int) {
+	average, weight, earlier := 0.0, 2/float64(period+1), len(values)-len(to)
+	for _, v := range values[:period] {
+		average += v
+	}
+	average /= float64(period)
+	for _, v := range values[period:earlier] {
+		average = (v-average)*weight + average
+	}
+	for i, v := range values[earlier:] {
+		average = (v-average)*weight + average
+		to[i] = average
+	}
+}

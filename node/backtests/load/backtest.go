@@ -120,7 +120,8 @@ func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Conf
 	if source.Missing != nil {
 		return source.Missing
 	}
-	if len(source.Files) == 0 && runtime.GOMAXPROCS(0) > 1 { // the readers of files read ahead themselves
+	// File readers read ahead themselves. Candles take about as long to hand over as to read.
+	if len(source.Files) == 0 && source.Minutes == 0 && runtime.GOMAXPROCS(0) > 1 {
 		trades = readAhead(trades)
 	}
 	b.Tasks = append(b.Tasks, backtest.Task{Config: config, Trades: trades})
