@@ -187,3 +187,20 @@ func TestNewSeriesWaitForTheUpgradeFromRelease06(t *testing.T) {
 		}
 	}
 }
+
+func TestRoundingNoiseDoesNotMoveAPriceByATick(t *testing.T) {
+	const source = "timeframe, warmup = 1, 20\nentry, exit = close < open, True\nexit_price = position.entry * 1.09 / 1.09\n"
+	orders := ordersEverywhere(t, source+"exits(max_age = '2m')", walk(400))
+	checked := 0
+	for i, o := range orders {
+		if o.Type != exchange.Limit {
+			continue
+		}
+		if checked++; !o.Price.Mul(orders[i-1].ExecutedQuantity).Equal(orders[i-1].QuoteQuantity) {
+			t.Fatalf("a sell order at %s after a purchase at %v", o.Price, fillPrice(orders[i-1]))
+		}
+	}
+	if checked < 5 {
+		t.Errorf("only %d limit orders", checked)
+	}
+}
