@@ -48,9 +48,9 @@ async function clean(what) {
 }
 
 async function keep(name) {
-  await button("Keep").click();
+  await button("Save result").click();
   await dialog.getByLabel("Name").fill(name);
-  await button("Keep", dialog).click();
+  await button("Save result", dialog).click();
   await page.getByRole("checkbox", { name: `Compare ${name}`, disabled: false }).waitFor();
 }
 
@@ -136,7 +136,7 @@ await run([
     async () => {
       await editor.press("Control+End");
       await page.keyboard.insertText("?");
-      await page.getByText("This result is old.").waitFor();
+      await page.getByText("This result is out of date.").waitFor();
       await page.locator(".outcome.dimmed").getByText("Profit after fees").waitFor();
       await clean("an old result");
       await page.keyboard.press("Backspace");
@@ -173,9 +173,9 @@ await run([
   [
     "a search finds settings, which the sliders take",
     async () => {
-      await tab("Search");
+      await tab("Optimize");
       for (const name of ["fast steps", "slow steps"]) await page.getByLabel(name).fill("2");
-      await button("Search").click();
+      await button("Optimize").click();
       const best = page
         .getByRole("grid", { name: "Out of sample" })
         .getByRole("button", { name: "with fast 9, slow 10" });
@@ -195,8 +195,8 @@ await run([
       await button("Start with play money", dialog).click();
       await page.getByRole("table", { name: "Live positions" }).getByRole("row").nth(1).waitFor();
       await page.getByRole("tab", { name: "In the backtest" }).waitFor();
-      for (const name of ["Live profit", "Backtest's profit"]) await page.getByText(name, { exact: true }).waitFor();
-      await page.getByText("Compared are the time, side, price and quantity of the orders").waitFor();
+      for (const name of ["Live profit", "Backtest profit"]) await page.getByText(name, { exact: true }).waitFor();
+      await page.getByText("Orders are compared by time, side, price and quantity").waitFor();
       const [book] = (await answer("/symbols/XRPUSDT")).books;
       const got = [book.strategy, book.status, book.budget, book.stop_loss, book.params.fast].join();
       check(got === "always-in@1,on,100,0.2,9", got);

@@ -41,7 +41,7 @@ async function send(method: string, path: string, body: unknown, signal: AbortSi
   try {
     response = await fetch(base + path, request);
   } catch {
-    throw new Refusal(0, "the node does not answer");
+    throw new Refusal(0, "the node is not responding");
   }
   if (!response.ok) throw new Refusal(response.status, reason(response, await response.text()));
   return response;
@@ -55,7 +55,7 @@ export async function call<T>(method: string, path: string, body?: unknown, sign
     const gaps = JSON.parse(response.headers.get("Hedgehog-Gaps") ?? "[]") as HistoryGap[];
     return { data: (text === "" ? undefined : parseJSON(text)) as T, missing, gaps };
   } catch {
-    throw new Refusal(response.status, "invalid answer from the node");
+    throw new Refusal(response.status, "invalid response from the node");
   }
 }
 
@@ -66,7 +66,7 @@ function reason(response: Response, text: string): string {
   } catch {
     // The response does not come from a node.
   }
-  return `the node answers with ${response.status} ${response.statusText}`.trim();
+  return `the node responded with ${response.status} ${response.statusText}`.trim();
 }
 
 export const query = (values: Record<string, string | number | boolean>) =>

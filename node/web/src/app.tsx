@@ -115,7 +115,11 @@ function Messages() {
         )}
       </div>
       <span class="unseen" role="status">
-        {{ cut: "Connection lost. The data may be old.", live: "Connected.", connecting: "" }[connection.value.is]}
+        {
+          { cut: "Connection lost. The data may be out of date.", live: "Connected.", connecting: "" }[
+            connection.value.is
+          ]
+        }
       </span>
     </>
   );

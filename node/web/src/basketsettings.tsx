@@ -34,8 +34,8 @@ export function stopBasket(b: Basket): void {
   confirm({
     title: `Finish basket ${name}?`,
     text: hasWeights(b)
-      ? "It buys no more and keeps what it holds. Exits, and signals that lower a weight, still sell."
-      : "It buys no more and sells what it holds as planned. It stops when its last position is closed.",
+      ? "It stops buying and keeps its positions. Exits, and signals that lower a weight, still sell."
+      : "It stops buying, and runs until its positions have closed as planned.",
     action: "Finish",
     run: async () => {
       await api.stopBasket(name);
@@ -47,12 +47,12 @@ export function stopBasket(b: Basket): void {
 /** Asks for confirmation, and then shuts down the book of a basket in a symbol, which is no member from then on. */
 export function leaveOut(symbol: string, name: string): void {
   confirm({
-    title: `Leave ${symbol} out of basket ${name}?`,
-    text: "The basket buys no more of it and sells what it holds as planned. To take it back, remove it from Without in the basket's settings.",
-    action: "Leave out",
+    title: `Exclude ${symbol} from basket ${name}?`,
+    text: "The basket stops buying it and closes its positions as planned. To undo this, remove it from Exclude in the basket's settings.",
+    action: "Exclude",
     run: async () => {
       await api.change(symbol, { book: name, trading: { status: "shutdown" } });
-      return `${symbol} is left out of basket ${name}`;
+      return `${symbol} is excluded from basket ${name}`;
     },
   });
 }
@@ -83,7 +83,7 @@ function ruleChange(before: Rule, after: Rule): BasketChange {
   );
 }
 
-const countFault = (text: string) => (/^\s*[1-9]\d{0,5}\s*$/.test(text) ? "" : "Enter a whole number from 1.");
+const countFault = (text: string) => (/^\s*[1-9]\d{0,5}\s*$/.test(text) ? "" : "Enter a whole number of 1 or more.");
 
 function BasketForm({
   all,
@@ -102,7 +102,11 @@ function BasketForm({
   const strategy = strategies.find((s) => s.name === draft.strategy)!;
   const taken = !basket && all.some((b) => b.name === draft.book);
   const nameFault =
-    draft.book === "" ? "Enter a name." : taken ? `There is a basket ${draft.book} already: choose another name.` : "";
+    draft.book === ""
+      ? "Enter a name."
+      : taken
+        ? `A basket named ${draft.book} already exists: choose another name.`
+        : "";
   const change = {
     // A new basket gets the quote asset that the form shows. The node's default depends on the account.
     ...ruleChange(basket ? ruleOf(basket) : { ...ruleOf(), quote: "" }, rule),
@@ -121,24 +125,24 @@ function BasketForm({
         {...field("top")}
       />
       <Input
-        label="Places"
-        help="How many of them may be bought at a time. Each gets an equal share of the budget."
+        label="Slots"
+        help="How many can be held at once. Each gets an equal share of the budget."
         decimal
         error={countFault(rule.hold)}
         {...field("hold")}
       />
-      <Input label="Quote asset" help="Of the members and the budget." {...field("quote")} />
+      <Input label="Quote asset" help="The currency for members and budget." {...field("quote")} />
       <Input
-        label="Without"
+        label="Exclude"
         help="Assets or symbols that are never members, such as WBTC, PAXG."
         {...field("without")}
       />
-      {on && <Notice>Saving also chooses the members again.</Notice>}
+      {on && <Notice>Saving also reselects the members.</Notice>}
     </>
   );
   return (
     <DialogForm
-      title={on ? `Settings of basket ${basket.name}` : basket ? `Start basket ${basket.name}` : "Start a basket"}
+      title={on ? `Settings for basket ${basket.name}` : basket ? `Start basket ${basket.name}` : "Start a basket"}
       action={on ? "Save" : withMoney("Start", overview.value?.account.money ?? "")}
       ready={faultsOf(strategy, draft).length === 0 && !nameFault && !countFault(rule.top) && !countFault(rule.hold)}
       outlook={members}
@@ -158,7 +162,7 @@ function BasketForm({
           !basket && (
             <Input
               label="Name"
-              help="Of the basket."
+              help="Identifies the basket."
               error={nameFault}
               value={draft.book}
               set={(name) => setDraft({ ...draft, book: name.trim() })}

@@ -19,7 +19,7 @@ export interface Field {
 
 export const budget: Field = {
   name: "budget",
-  help: "the most that all positions together may cost, in the quote asset",
+  help: "maximum total cost of open positions, in the quote asset",
   unit: "number",
   default: "1000",
 };
@@ -94,7 +94,7 @@ export function optionsOf(f: Field): string[] | null {
 
 /** Returns the name of a field in a form. Parameters, which have a range, keep the lower case of their script. */
 export function labelOf(f: Field): string {
-  const words = f.name === "minutes" ? "candle length" : f.name.replace("stop_loss", "stop-loss").replace(/_/g, " ");
+  const words = f.name === "minutes" ? "timeframe" : f.name.replace("stop_loss", "stop-loss").replace(/_/g, " ");
   return f.low === undefined ? words[0]!.toUpperCase() + words.slice(1) : words;
 }
 
@@ -139,7 +139,7 @@ export function wantOf(f: Field, text: string): string {
 /** Returns the error in the text of a field, with its name, or "" if it is valid. */
 export function faultOf(f: Field, text: string): string {
   const want = wantOf(f, text);
-  return want && `${f.name} ${want === rangeOf(f) ? shown(f, text) : `"${text}"`}: want ${want}`;
+  return want && `${f.name} ${want === rangeOf(f) ? shown(f, text) : `"${text}"`}: enter ${want}`;
 }
 
 /** An error of the node that is about one field. */

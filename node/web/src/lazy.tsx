@@ -19,7 +19,7 @@ export function lazy<P extends object>(load: () => Promise<ComponentType<P>>): C
     if (Loaded === "failed")
       return (
         <Notice tone="danger" alert>
-          This part of the page could not be loaded, perhaps because the node was upgraded. Load the page again.
+          This part of the web UI could not be loaded, perhaps because the node was upgraded. Reload the page.
         </Notice>
       );
     return Loaded ? <Loaded {...props} /> : <Loading />;

@@ -15,7 +15,7 @@ export function Login() {
     setError("");
     try {
       const s = await api.login(token.trim());
-      if (s.role === "none") throw new Error("this token gives no access");
+      if (s.role === "none") throw new Error("invalid token");
       setToken("");
       enter(s);
     } catch (e) {
@@ -45,7 +45,7 @@ export function Login() {
       </Button>
       <small class="dim">
         {first
-          ? "The cluster has no tokens yet. Without one, this page works only on the node's own machine. To create the first token, run there:"
+          ? "The cluster has no tokens yet. Without one, the web UI works only on the node's own machine. To create the first token, run there:"
           : "An admin of this cluster can create a token for you:"}
       </small>
       <code class="soft">hedgehog token create NAME --role {first ? "admin" : "read"}</code>

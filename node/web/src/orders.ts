@@ -1,8 +1,8 @@
 // Orders and positions, from API responses and from live events, which can arrive in any order.
 
+import type { Order, Position } from "./api.gen";
 import { add, compare, multiply, sign, subtract } from "./decimal";
 import { span } from "./format";
-import type { Order, Position } from "./api.gen";
 
 const ranks: Record<string, number> = { PENDING_NEW: 1, NEW: 2, PARTIALLY_FILLED: 3 };
 
@@ -45,7 +45,7 @@ export const exitNames: Record<NonNullable<Position["exit"]>, string> = {
   trailing_stop: "trailing stop",
   take_profit: "take-profit",
   max_age: "maximum age",
-  manual: "by hand",
+  manual: "manual",
   halt: "halt",
 };
 

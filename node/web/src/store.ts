@@ -88,7 +88,7 @@ async function meet(): Promise<void> {
   try {
     enter(await api.session());
   } catch {
-    live.start(); // shows that the node does not answer, and retries
+    live.start(); // shows that the node is not responding, and retries
   }
 }
 

@@ -76,7 +76,7 @@ test("times of another day are shown with their date", () => {
   expect(day(noon.getTime() * 1000)).toBe("2026-06-15");
 });
 
-test("candle lengths and counts are formatted", () => {
+test("timeframes and counts are formatted", () => {
   expect([1, 5, 15, 60, 240, 1440].map(lengthName)).toEqual(["1m", "5m", "15m", "1h", "4h", "1d"]);
   expect(plain(count(1, "symbol"))).toBe("1 symbol");
   expect(plain(count(2, "symbol"))).toBe("2 symbols");

@@ -61,7 +61,7 @@ test("problems are listed with the worst first", () => {
   expect(titles(known({ level: "halt", issues: [{ severity: "critical", kind: "halted" }] }))).toEqual([
     "danger: Trading is halted",
   ]);
-  expect(titles(known({ current: false }))).toEqual(["warn: The current state is not known"]);
+  expect(titles(known({ current: false }))).toEqual(["warn: The current state is unknown"]);
   expect(titles(known({ unprotected: 2, issues, all: nodes("alive", "failed", "alive") }))).toEqual([
     "danger: 2 positions unprotected",
     "danger: Critical",

@@ -158,9 +158,9 @@ describe("a draft of a book", () => {
     const d = draftOf(grid);
     expect(faultsOf(grid, d)).toEqual([]);
     expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "1,5", pause: "soon" }, params: { levels: "1", width: "0.1" } })).toEqual([
-      'budget "1,5": want a number such as 0.01',
-      'pause "soon": want a duration such as 10m, 12h or 3d',
-      "levels 1: want 2 to 100",
+      'budget "1,5": enter a number such as 0.01',
+      'pause "soon": enter a duration such as 10m, 12h or 3d',
+      "levels 1: enter 2 to 100",
     ]);
   });
 });

@@ -18,9 +18,9 @@ test("the usual values are around the present one, within the limits", () => {
 
 test("a wrong range is explained", () => {
   const f = field("count", "2", "200");
-  expect(valuesOf(f, { low: "1", high: "9", steps: "3" })).toBe("x 1: want 2 to 200");
-  expect(valuesOf(f, { low: "9", high: "9", steps: "3" })).toBe("x: want a start below the end");
-  expect(valuesOf(f, { low: "2", high: "9", steps: "21" })).toBe("x: want 2 to 20 steps");
+  expect(valuesOf(f, { low: "1", high: "9", steps: "3" })).toBe("x 1: enter 2 to 200");
+  expect(valuesOf(f, { low: "9", high: "9", steps: "3" })).toBe("x: the start must be below the end");
+  expect(valuesOf(f, { low: "2", high: "9", steps: "21" })).toBe("x: enter 2 to 20 steps");
 });
 
 test("a cell has the best trial with its two values", () => {

@@ -58,7 +58,7 @@ test("equal orders are not called equal results", () => {
   const { title, text } = verdictOf(live(12, { other_fills: 3, later_orders: 40 }));
   expect(title).toMatch(/^The 12\scompared orders are the same$/);
   expect(text).toMatch(
-    /orders from 1 Jan 1970 00:00 to 1 Jan 1970 01:00\. Of the same orders, 3 got another fill.* 40\slater orders are not compared/,
+    /quantity, from 1 Jan 1970 00:00 to 1 Jan 1970 01:00\. Of the same orders, 3 filled differently.* 40\slater orders are not compared/,
   );
 });
 

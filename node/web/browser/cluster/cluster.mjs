@@ -19,7 +19,7 @@ const others = Object.keys(nodes).filter((n) => n !== "n1");
 
 /** Chooses an item in the menu of a node or a symbol. */
 async function choose(of, name) {
-  await page.getByRole("button", { name: `Actions of ${of}` }).click();
+  await page.getByRole("button", { name: `Actions for ${of}` }).click();
   await page.getByRole("menuitem", { name }).click();
 }
 

@@ -18,7 +18,7 @@ export const steps = [
       await go("#/");
       await page
         .getByRole("banner")
-        .getByText(/Simulated|Lively/)
+        .getByText(/Simulated/)
         .first()
         .waitFor();
       await page.locator("[data-profit]").getByText("USDT").waitFor();
@@ -82,9 +82,9 @@ export const steps = [
       await dialog.waitFor({ state: "detached" });
       await close.waitFor({ state: "detached" });
       await page.getByRole("tab", { name: "Closed" }).click();
-      await page.getByRole("row", { name: new RegExp(`^${symbol} manual #${position.number} .*by hand`) }).waitFor();
+      await page.getByRole("row", { name: new RegExp(`^${symbol} manual #${position.number} .*manual`) }).waitFor();
       await page.getByRole("button", { name: "Orders", exact: true }).click();
-      await activity.getByText(new RegExp(`Sold ${short(symbol)} at .* by hand`)).waitFor();
+      await activity.getByText(new RegExp(`Sold ${short(symbol)} at .* manual`)).waitFor();
     },
   ],
   [

@@ -51,7 +51,7 @@ export const steps = [
       await field.fill(tokens.admin);
       await page.getByRole("button", { name: "Log in" }).click();
       await page.locator("[data-node=n1]").waitFor();
-      await page.getByRole("button", { name: "Actions of n1" }).click();
+      await page.getByRole("button", { name: "Actions for n1" }).click();
       check(await page.getByRole("menuitem", { name: /^Drain/ }).isEnabled(), "an admin may not drain");
       check((await page.evaluate(() => document.cookie)) === "", "scripts may read the cookie");
       const paths = (await context.cookies()).map((c) => c.path).join();
@@ -72,13 +72,13 @@ export const steps = [
     },
   ],
   [
-    "a token with the role read cannot change anything",
+    "a token with the read role cannot change anything",
     async () => {
       const second = await open(browser, { url, expected: [/status of 40[13]/, /HTTP Authentication failed/] });
       await second.page.goto(`${url}#/symbols/${off}`);
       await second.page.getByLabel("Token").fill(await command("/token/read"));
       await second.page.getByRole("button", { name: "Log in" }).click();
-      const settings = second.page.getByRole("button", { name: "Settings of naive" });
+      const settings = second.page.getByRole("button", { name: "Settings for naive" });
       await settings.waitFor();
       check(await settings.isDisabled(), "a reader may change settings");
       const status = await second.page.evaluate(

@@ -58,12 +58,12 @@ export const steps = [
   [
     "a setting is changed",
     async () => {
-      await page.getByRole("button", { name: "Settings of naive" }).click();
+      await page.getByRole("button", { name: "Settings for naive" }).click();
       await dialog.getByRole("textbox", { name: "Budget" }).fill("1500.5");
       await dialog.getByRole("button", { name: "Save 1 change" }).click();
       await dialog.waitFor({ state: "detached" });
       await until("the node to have the budget", async () => (await naive()).budget === "1500.5");
-      await page.getByRole("button", { name: "Settings of naive" }).click();
+      await page.getByRole("button", { name: "Settings for naive" }).click();
       await dialog.getByRole("textbox", { name: "Budget" }).fill("-1");
       await dialog.getByRole("button", { name: "Save 1 change" }).click();
       await dialog.locator(".invalid + small").getByText("Want more than 0").waitFor();

@@ -144,7 +144,7 @@ export const steps = [
           w.changes = () => [200, { moves: [{ symbol: "XRPUSDT", from: "n2", to: "n3" }] }];
         },
         async (page, w) => {
-          const actions = page.getByRole("button", { name: "Actions of n2" });
+          const actions = page.getByRole("button", { name: "Actions for n2" });
           const drain = async () => {
             await actions.press("Enter");
             await page.getByRole("menuitem", { name: /^Drain/ }).press("Enter");

@@ -106,7 +106,7 @@ export const steps = [
             .getByRole("row", { name: /^XRPETH/ })
             .getByText("+20.00")
             .waitFor();
-          await panel.getByText("No price of XRPETH").waitFor();
+          await panel.getByText("No price for XRPETH").waitFor();
           await panel.getByText("Before fees of 7.38 USDT").waitFor();
           for (const name of ["Open positions 1", "Closed 14", "Buy orders 1"])
             await page.getByRole("tab", { name }).waitFor();
@@ -122,7 +122,7 @@ export const steps = [
           await sound(page, "balances");
           await page.keyboard.press("Escape");
           await page.getByRole("button", { name: "Preferences" }).click();
-          await page.getByLabel("Currency of the total").selectOption("EUR");
+          await page.getByLabel("Display currency").selectOption("EUR");
           await page.reload();
           await total.getByText("+9\u202f876.39 EUR").waitFor();
           await page.getByText("Without ETH: the exchange has given no price in EUR.").waitFor();
@@ -152,7 +152,7 @@ export const steps = [
           await sound(page, "problems");
           await page.keyboard.press("Escape");
           await health.getByRole("button", { name: "1 unprotected" }).click();
-          await page.getByText("Only those that no stop-loss protects").waitFor();
+          await page.getByText("Only positions without stop-loss protection").waitFor();
           await page
             .getByRole("table", { name: "Open positions" })
             .getByRole("img", { name: /no node/ })
@@ -261,7 +261,7 @@ export const steps = [
             const sent = JSON.stringify(await submit(page, w, button));
             check(sent === want, sent);
           };
-          await choose(page, "Actions of naive on XRPUSDT", "Finish");
+          await choose(page, "Actions for naive on XRPUSDT", "Finish");
           await sends("Finish", '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"status":"shutdown"}}]');
           await page.getByRole("row", { name: /^XRPUSDT naive #2 .* 43.50 0.4350 0.4133 0.4420 .*−0.29/ }).waitFor();
           await page.getByRole("button", { name: "Close position naive 2 of XRPUSDT" }).click();
@@ -310,10 +310,10 @@ export const steps = [
       within(addBasket, async (page) => {
         const table = strategiesOf(page);
         const dialog = page.getByRole("dialog");
-        await table.getByRole("row", { name: /basket trend .*2 of 2 places taken.*\+13\.50\s?\+1\.4%/ }).waitFor();
+        await table.getByRole("row", { name: /basket trend .*2 of 2 slots used.*\+13\.50\s?\+1\.4%/ }).waitFor();
         check((await table.getByRole("link", { name: "ADAUSDT" }).count()) === 0, "a member has a row of its own");
         await page.getByRole("button", { name: "Top 2" }).click();
-        await table.getByRole("row", { name: /^ADAUSDT.*Needs a place/ }).waitFor();
+        await table.getByRole("row", { name: /^ADAUSDT.*Needs a slot/ }).waitFor();
         await table.getByRole("row", { name: /^SOLUSDT.*\+15\.50/ }).waitFor();
         await page.getByRole("button", { name: "Top 2" }).click();
         await page.getByRole("button", { name: "Search the strategies" }).click();
@@ -321,7 +321,7 @@ export const steps = [
         await table.getByRole("link", { name: "ADAUSDT" }).waitFor();
         await page.getByRole("searchbox").fill("");
         await page.getByRole("button", { name: "2 of 2" }).click();
-        await dialog.getByText(/999\.20 of 1.000\.00 USDT.*Next choice: .*\d\d:\d\d/).waitFor();
+        await dialog.getByText(/999\.20 of 1.000\.00 USDT.*Next selection: .*\d\d:\d\d/).waitFor();
         await dialog.getByRole("row", { name: /9 DOTUSDT.*Leaving not among the top 2/ }).waitFor();
         await dialog.getByLabel("Search the other symbols").fill("usdc/usdt");
         await dialog.getByText("price moved less than 2 %").waitFor();
@@ -335,7 +335,7 @@ export const steps = [
       within(addBasket, async (page, w) => {
         const dialog = page.getByRole("dialog");
         await page.getByRole("button", { name: "Start a basket" }).click();
-        await dialog.getByText("There is a basket trend already").waitFor();
+        await dialog.getByText("A basket named trend already exists").waitFor();
         await dialog.getByLabel(/^Name/).fill("wide");
         await dialog.getByLabel(/^Members/).fill("50");
         await sound(page, "a new basket");
@@ -347,16 +347,16 @@ export const steps = [
             body.trading.budget === "1000",
           `${path} ${JSON.stringify(body)}`,
         );
-        await choose(page, "Actions of basket trend", "Finish");
+        await choose(page, "Actions for basket trend", "Finish");
         check((await submit(page, w, "Finish"))[1] === "/baskets/trend/stop", "the basket is not stopped");
         await page.getByRole("button", { name: "Top 2" }).click();
         await strategiesOf(page).getByRole("link", { name: "ADAUSDT" }).click();
-        await page.getByRole("button", { name: "Settings of trend" }).click();
+        await page.getByRole("button", { name: "Settings for trend" }).click();
         check(
           (await dialog.getByLabel(/^Budget/).inputValue()) === "1\u202f000",
           "the budget is not that of the whole basket",
         );
-        await dialog.getByLabel(/^Without/).fill("WBTC, paxg");
+        await dialog.getByLabel(/^Exclude/).fill("WBTC, paxg");
         const change = JSON.stringify(await submit(page, w, "Save"));
         check(change === '["POST","/baskets/trend/start",{"without":["WBTC","PAXG"],"trading":{}}]', change);
       }),
@@ -371,7 +371,7 @@ export const steps = [
         await dialog.getByLabel(/^Weights/).fill("BTC=60%, ETH=50%");
         await dialog.getByText("Enter at most 100% in all.").waitFor();
         await dialog.getByLabel(/^Weights/).fill("btc=70%, sol=30%");
-        await dialog.getByText("No history of SOLUSDT yet").waitFor();
+        await dialog.getByText("No history for SOLUSDT yet").waitFor();
         await dialog.getByLabel(/^Weights/).fill("btc=70%");
         await dialog.getByText("+12.5%").waitFor();
         await sound(page, "a new portfolio");
@@ -382,9 +382,9 @@ export const steps = [
         await page.getByRole("button", { name: "Weights and signals" }).click();
         await dialog.getByRole("row", { name: /SOL.*60\.0%.*61\.2%/ }).waitFor();
         await dialog.getByText("The weights would add up to 120 %").waitFor();
-        await dialog.getByRole("button", { name: "New address for alerts" }).click();
+        await dialog.getByRole("button", { name: "New webhook URL" }).click();
         await dialog.getByRole("button", { name: "Replace the secret" }).click();
-        const address = await dialog.getByRole("textbox", { name: "Address for the alert" }).inputValue();
+        const address = await dialog.getByRole("textbox", { name: "Webhook URL" }).inputValue();
         check(/^https:.*:8443\/signals\/core\/hh_new$/.test(address), address);
         await sound(page, "the weights of a portfolio");
         await dialog.getByRole("button", { name: "Settings…" }).click();

@@ -25,7 +25,7 @@ export const steps = [
           await page.getByRole("alert").getByText("no such token").waitFor();
           await field.fill("hh_good");
           await field.press("Enter");
-          await page.getByText("Logged in as desk with the role trade").waitFor();
+          await page.getByText("Logged in as desk with the trade role").waitFor();
           await page.getByRole("heading", { name: "n2" }).waitFor();
           await page.getByRole("button", { name: "Preferences" }).click();
           await page.getByRole("button", { name: "Log out" }).click();
@@ -59,11 +59,11 @@ export const steps = [
           const stop = page.getByRole("menuitem", { name: /^Stop now/ });
           await stop.waitFor();
           check(await stop.isDisabled(), "a reader may stop");
-          check((await stop.getAttribute("title")).includes("needs the role trade"), "no reason is given");
-          await page.getByText("with the role read: changes need the role trade or admin").waitFor();
+          check((await stop.getAttribute("title")).includes("needs the trade role"), "no reason is given");
+          await page.getByText("with the read role: changes need the trade or admin role").waitFor();
           check((await page.getByRole("button", { name: "Halt trading" }).count()) === 0, "a reader may halt trading");
           await page.goto(`${url}#/cluster`);
-          await page.getByRole("button", { name: "Actions of n2" }).click();
+          await page.getByRole("button", { name: "Actions for n2" }).click();
           const drain = page.getByRole("menuitem", { name: /^Drain/ });
           await drain.waitFor();
           check(await drain.isDisabled(), "a reader may drain");
@@ -79,7 +79,7 @@ export const steps = [
           w.session = { ...w.session, access: "session", role: "read", name: "guest", tokens: true };
         },
         async (page, w) => {
-          await page.getByText("Logged in as guest with the role read").waitFor();
+          await page.getByText("Logged in as guest with the read role").waitFor();
           w.session = { ...w.session, access: "none", role: "none", name: "" };
           w.sockets.at(-1).close({ code: 1008 });
           await page.getByLabel("Token").waitFor();
@@ -209,7 +209,7 @@ export const steps = [
           w.cluster.nodes[1].state = "failed";
         },
         async (page) => {
-          await page.getByRole("banner").getByText("Lively prices · demo only").waitFor();
+          await page.getByRole("banner").getByText("Simulated prices · demo only").waitFor();
           await page.getByRole("link", { name: "2 of 3 nodes" }).waitFor();
           await page.setViewportSize(phone);
           await sound(page, "top bar");
@@ -247,7 +247,7 @@ export const steps = [
             .waitFor();
           check((await page.getByRole("link", { name: "XRPETH" }).count()) === 0, "an inactive symbol is listed");
           await page.getByRole("searchbox").fill("xrp/eth");
-          const actions = page.getByRole("button", { name: "Actions of XRPETH" });
+          const actions = page.getByRole("button", { name: "Actions for XRPETH" });
           await actions.press("Enter");
           await sound(page, "menu");
           await page.keyboard.press("Escape");
@@ -283,7 +283,7 @@ export const steps = [
           await sound(page, "sell everything");
           check(w.overview.account.halt.level === "halt", "sold without a confirmation");
           await dialog.getByRole("button", { name: "Sell everything" }).click();
-          await banner.getByText("all positions are to be sold").waitFor();
+          await banner.getByText("all positions are being sold").waitFor();
           await banner.getByRole("button", { name: "Resume" }).click();
           check(w.overview.account.halt.level === "sell", "resumed without a confirmation");
           await dialog.getByRole("button", { name: "Resume" }).click();
@@ -338,7 +338,7 @@ export const steps = [
           await page.getByRole("link", { name: "Activity", exact: true }).click();
           await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
           await page.getByRole("link", { name: "Symbols", exact: true }).click();
-          await page.getByRole("button", { name: "Actions of XRPUSDT" }).click();
+          await page.getByRole("button", { name: "Actions for XRPUSDT" }).click();
           await page.getByRole("menuitem", { name: /^Data/ }).click();
           await page.getByRole("dialog").waitFor();
           await page.goBack();

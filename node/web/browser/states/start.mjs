@@ -52,7 +52,7 @@ export const steps = [
       within(
         () => {},
         async (page, w) => {
-          await page.getByRole("button", { name: "Settings of naive" }).click();
+          await page.getByRole("button", { name: "Settings for naive" }).click();
           const dialog = dialogOf(page);
           const save = dialog.getByRole("button", { name: "Save 1 change" });
           await field(page, "Budget").fill("ten");
@@ -171,7 +171,7 @@ export const steps = [
         async (page, w) => {
           const stopping = '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"status":"stopping"}}]';
           await choose(page, "Stop naive", "Stop now");
-          await dialogOf(page).getByText("keeps its sell orders").waitFor();
+          await dialogOf(page).getByText("keep their sell orders").waitFor();
           const sent = await submit(page, w, "Stop");
           check(sent === stopping, `sent ${sent}`);
           w.changed = [];

@@ -195,7 +195,7 @@ export const steps = [
           await page.getByText("4h", { exact: true }).click();
           await page.getByText("Only stored candles are shown: the exchange has not sent").waitFor();
           await tab(page, "Strategies");
-          await page.getByRole("button", { name: "Settings of naive" }).waitFor();
+          await page.getByRole("button", { name: "Settings for naive" }).waitFor();
           const height = await page.evaluate(() => document.documentElement.scrollHeight);
           check(height <= phone.height, `the view is ${height} pixels high`);
           await tab(page, "Market trades");

@@ -57,7 +57,7 @@ export const steps = [
           check((await figures.count()) === 0, `figures: ${await figures.allTextContents()}`);
           await sound(page, "a meaningless result");
           await page.getByRole("button", { name: "Start…" }).click();
-          await page.getByRole("dialog").getByText("The backtest is meaningless").waitFor();
+          await page.getByRole("dialog").getByText("The backtest is invalid").waitFor();
           check((await figures.count()) === 0, `figures: ${await figures.allTextContents()}`);
         },
         { at: "#/strategies/grid" },
@@ -71,7 +71,7 @@ export const steps = [
           w.backtests[0].summary.flaws = flaws;
         },
         async (page) => {
-          const row = page.getByRole("row").filter({ hasText: "Meaningless" });
+          const row = page.getByRole("row").filter({ hasText: "Invalid" });
           check(await row.getByRole("checkbox").isDisabled(), "it can be compared");
           check(!/[+−][\d.]+%/.test(await row.textContent()), await row.textContent());
         },
@@ -94,15 +94,15 @@ export const steps = [
             trials: [trial("1", figures("5")), trial("2", figures("239", { flaws }))],
             warnings: [],
           };
-          await page.getByRole("tab", { name: "Search" }).click();
-          const search = page.getByRole("form", { name: "Search for settings" }).locator("[type=submit]");
+          await page.getByRole("tab", { name: "Optimize" }).click();
+          const search = page.getByRole("form", { name: "Optimization settings" }).locator("[type=submit]");
           w.changes = () => [200, { id: "s1", state: "done", trials: 2, done: 2, result }];
           await search.click();
-          await page.getByText("Meaningless", { exact: true }).first().waitFor();
+          await page.getByText("Invalid", { exact: true }).first().waitFor();
           check((await page.getByText("239").count()) === 0, "the profit of a meaningless trial is shown");
           result.flaws = flaws;
           await search.click();
-          await page.getByText("The result of the best settings is meaningless").waitFor();
+          await page.getByText("The best settings have an invalid result").waitFor();
           check((await page.getByText("+5.0").count()) === 0, "a profit is shown");
         },
         { at: "#/strategies/naive", expected: [/status of 404.*\/searches$/] },
@@ -123,13 +123,13 @@ export const steps = [
           await page.getByText("profit −4.1% to +21.7%, max drawdown 3.2% to 11.9%").waitFor();
           await page.getByRole("button", { name: "Change the budget" }).click();
           await page.getByRole("textbox", { name: "Slippage" }).fill("0.05");
-          await page.getByText("gone at a slippage of about 0.12%").waitFor();
+          await page.getByText("Break-even slippage: about 0.12%").waitFor();
           await page.reload();
           await page.getByText("Slippage 0.05%").waitFor();
-          await page.getByText("gone at a slippage of about 0.12%").waitFor();
+          await page.getByText("Break-even slippage: about 0.12%").waitFor();
           await sound(page, "a result with slippage");
           await page.getByRole("button", { name: "Start…" }).click();
-          await page.getByRole("dialog").getByText("gone at a slippage of about 0.12%").waitFor();
+          await page.getByRole("dialog").getByText("Break-even slippage: about 0.12%").waitFor();
         },
         { at: "#/strategies/grid" },
       ),
@@ -288,8 +288,8 @@ export const steps = [
           check((await editor.textContent()) === "warmup = 9", await editor.textContent());
           await page.getByRole("link", { name: "naive on XRPUSDT" }).waitFor();
           await page.getByRole("tab", { name: "Backtest" }).click();
-          for (const name of ["Keep", "Save", "Start…"])
-            check(await page.getByRole("button", { name }).isDisabled(), `${name} is enabled`);
+          for (const name of ["Save result", "Save", "Start…"])
+            check(await page.getByRole("button", { name, exact: true }).isDisabled(), `${name} is enabled`);
           check(w.changed.length === 0, JSON.stringify(w.changed));
         },
         { at: "#/strategies/cross.star" },

@@ -102,7 +102,7 @@ function MoveForm({ symbol: s }: { symbol: ClusterSymbol }) {
         {nodes.map((n) => (
           <option key={n.name} value={n.name} disabled={n.draining}>
             {n.name}
-            {n.name === s.node ? " (has it now)" : ""}
+            {n.name === s.node ? " (current)" : ""}
             {n.draining ? " (draining)" : ""}
           </option>
         ))}

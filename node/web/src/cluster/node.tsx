@@ -26,7 +26,7 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
           {alive ? `up ${age(n.uptime_seconds)}` : <Down node={n} />}
         </small>
         <span class="end" />
-        {items.length > 0 && <Menu label={`Actions of ${n.name}`} items={items} />}
+        {items.length > 0 && <Menu label={`Actions for ${n.name}`} items={items} />}
       </div>
       <div class="row">
         <Badge tone={n.name === leaderOf(c) ? "accent" : "plain"}>

@@ -91,7 +91,7 @@ function Events() {
   const found = events.value.filter((e) => words(e).toLowerCase().includes(sought)).slice(0, listed);
   return (
     <Section title="Events" class="events" extra={<Search label="Search the events" value={search} set={setSearch} />}>
-      <Scroll label="Events of the cluster" class="long">
+      <Scroll label="Cluster events" class="long">
         <div role="log" aria-label="Latest events">
           <ol class="feed">
             {found.map((e) => (

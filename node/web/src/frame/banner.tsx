@@ -15,7 +15,7 @@ export function Banner() {
   if (cluster.value?.quorum === false) {
     return (
       <Alarm id="quorum" icon="warn" title="No quorum.">
-        Nothing is traded until most nodes answer again. Orders at the exchange stay in place.
+        Trading is suspended until a majority of nodes responds. Orders at the exchange stay in place.
       </Alarm>
     );
   }
@@ -64,8 +64,8 @@ function Halted({ halt: h }: { halt: Halt }) {
       buttons={buttons}
     >
       {h.level === "sell"
-        ? "Nothing is bought, and all positions are to be sold at the market price."
-        : "Nothing is bought, and open buy orders are cancelled. Stop-losses and sell orders stay active."}
+        ? "Buying has stopped, and all positions are being sold at the market price."
+        : "Buying has stopped, and open buy orders are cancelled. Stop-losses and sell orders stay active."}
     </Alarm>
   );
 }

@@ -16,7 +16,7 @@ export function Footer({ loggedOut }: { loggedOut: boolean }) {
         </span>
       )}
       {is === "live" && missing.value.length > 0 && (
-        <span class="warn">No answer from {missing.value.join(", ")}: some data is missing or old</span>
+        <span class="warn">No answer from {missing.value.join(", ")}: some data is missing or out of date</span>
       )}
       <Access />
       <Clock />
@@ -43,8 +43,8 @@ export function Attribution() {
 }
 
 const limits = {
-  read: ": changes need the role trade or admin",
-  trade: ": changes of the cluster need the role admin",
+  read: ": changes need the trade or admin role",
+  trade: ": cluster changes need the admin role",
   admin: "",
 };
 
@@ -55,7 +55,7 @@ export function Access() {
   if (s.access !== "open")
     return (
       <span>
-        Logged in as {s.name || "a token"} with the role {s.role}
+        Logged in as {s.name || "a token"} with the {s.role} role
         {limits[s.role]}
       </span>
     );
@@ -74,7 +74,7 @@ function RequireLogin() {
     <DialogForm title="Require a login">
       <p>Anyone on the node's machine can control the bot. To require a login, create the first token there:</p>
       <code>hedgehog token create NAME --role admin</code>
-      <p class="soft">The page and the commands then ask for a token.</p>
+      <p class="soft">The web UI and the commands then ask for a token.</p>
     </DialogForm>
   );
 }

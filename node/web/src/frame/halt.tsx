@@ -15,13 +15,13 @@ async function changeHalt(level: Halt["level"]): Promise<string> {
     if (document.activeElement === document.body)
       document.querySelector<HTMLElement>("[data-banner], .top .halt")?.focus();
   });
-  return level === "" ? "Trading is allowed again" : "Trading is halted";
+  return level === "" ? "Trading has resumed" : "Trading is halted";
 }
 
 /** Halts trading with one click. */
 export function HaltButton() {
   if (!may("trade") || overview.value?.account.halt.level !== "") return null;
-  const halt = () => changeHalt("halt").then(say, (e: Error) => say(`Trading may not be halted: ${e.message}`, true));
+  const halt = () => changeHalt("halt").then(say, (e: Error) => say(`The halt may have failed: ${e.message}`, true));
   return (
     <Button kind="danger" class="halt" icon="halt" label="Halt trading" onClick={halt}>
       Halt
@@ -43,7 +43,7 @@ export function sellEverything(): void {
 export function resume(): void {
   confirm({
     title: "Resume trading?",
-    text: "Strategies buy again. The loss limits count from now on.",
+    text: "Strategies buy again. The loss limits are reset.",
     note: <MoneyBadge />,
     action: "Resume",
     run: () => changeHalt(""),

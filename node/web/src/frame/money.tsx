@@ -17,7 +17,7 @@ export function MoneyBadge() {
   if (account.prices === "lively") {
     return (
       <Badge tone="warn">
-        <span class="wide">Lively prices · demo only</span>
+        <span class="wide">Simulated prices · demo only</span>
         <span class="narrow">Demo</span>
       </Badge>
     );

@@ -56,7 +56,7 @@ function Currency() {
     ...(rates?.currencies ?? []),
   ]);
   return (
-    <Select label="Currency of the total" value={currency.value} set={chooseCurrency}>
+    <Select label="Display currency" value={currency.value} set={chooseCurrency}>
       {[...all].sort().map((c) => (
         <option key={c}>{c}</option>
       ))}

@@ -26,7 +26,7 @@ function Balances() {
       ) : (
         <div class="panel">
           <Table<Balance>
-            caption="Balances of the account"
+            caption="Account balances"
             dense
             rows={balances}
             id={(b) => b.asset}
@@ -35,7 +35,7 @@ function Balances() {
               { head: "Asset", main: true, cell: (b) => <b>{b.asset}</b> },
               { head: "Free", end: true, cell: (b) => <Money amount={b.free} asset={b.asset} /> },
               { head: "In orders", end: true, cell: (b) => <Money amount={b.locked} asset={b.asset} /> },
-              { head: "Of positions", end: true, cell: (b) => quantity(b.books) },
+              { head: "In positions", end: true, cell: (b) => quantity(b.books) },
             ]}
           />
         </div>
@@ -47,7 +47,7 @@ function Balances() {
           </h3>
           <div class="panel">
             <Table<AssetSum>
-              caption="The money in each quote asset"
+              caption="Totals by quote asset"
               dense
               rows={traded}
               id={(a) => a.asset}

@@ -11,9 +11,9 @@ import { Button, type Column, DialogForm, Nothing, openDialog, Search, SymbolNam
 import { baskets } from "./data";
 
 export const memberStates: Record<BasketMember["state"], string> = {
-  open: "Has a place",
+  open: "Has a slot",
   ready: "Ready",
-  waiting: "Needs a place",
+  waiting: "Needs a slot",
   leaving: "Leaving",
   stopped: "Stopped",
   failed: "Failed",
@@ -56,7 +56,7 @@ function Buttons({ basket }: { basket: Basket }) {
 function nextChoice(b: Basket): string {
   if (!b.next_choice_us) return "";
   const due = b.choosing || b.next_choice_us <= now.value * 1000;
-  return due ? "The members are being chosen." : `Next choice: ${stamp(b.next_choice_us, now.value)}.`;
+  return due ? "The members are being chosen." : `Next selection: ${stamp(b.next_choice_us, now.value)}.`;
 }
 
 function Members({ basket: b }: { basket: Basket }) {
@@ -76,7 +76,7 @@ function Members({ basket: b }: { basket: Basket }) {
     <>
       <p class="soft">
         The top {b.top} in {b.quote} by volume{b.without.length > 0 && `, without ${b.without.join(", ")}`}. {b.open} of{" "}
-        {count(b.hold, "place")} are taken, and each may cost {money(b.book.budget, b.quote)} {b.quote}.{" "}
+        {count(b.hold, "slot")} are used, and each may cost {money(b.book.budget, b.quote)} {b.quote}.{" "}
         {money(b.used, b.quote)} of {money(b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
       </p>
       <div class="panel candidates">
@@ -92,7 +92,7 @@ function Members({ basket: b }: { basket: Basket }) {
       {b.others.length > 0 && (
         <div class="panel candidates">
           <div class="head">
-            <h3>Not in it</h3>
+            <h3>Not included</h3>
             <span class="count">{b.others.length}</span>
             <span class="end" />
             <Search label="Search the other symbols" value={text} set={setText} />

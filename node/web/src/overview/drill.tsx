@@ -57,7 +57,7 @@ function DrillForm() {
           Test although real money is traded
         </Check>
       )}
-      {node === own && <Notice tone="warn">This page comes from {node}, and will lose its connection.</Notice>}
+      {node === own && <Notice tone="warn">This web UI is served by {node}, and will lose its connection.</Notice>}
     </DialogForm>
   );
 }

@@ -108,7 +108,7 @@ function Problems() {
       {problems.map((p) => (
         <Told key={p.title + p.text} verdict={p} />
       ))}
-      {problems.length === 0 && <p class="dim">None is left.</p>}
+      {problems.length === 0 && <p class="dim">No problems remain.</p>}
     </DialogForm>
   );
 }
@@ -118,10 +118,10 @@ function AddNodes() {
     <DialogForm title="Add nodes">
       <p>With three nodes on three machines, trading continues when one of them fails.</p>
       <p>
-        Run <code>hedgehog cluster invite</code> on the machine of this node. It prints a command with a token. Install
+        Run <code>hedgehog cluster invite</code> on this node's machine. It prints a command with a token. Install
         Hedgehog on each new machine, and run that command there.
       </p>
-      <p class="soft">The page "Three servers" of the manual has all steps.</p>
+      <p class="soft">See "Three servers" in the manual for all steps.</p>
     </DialogForm>
   );
 }

@@ -60,7 +60,7 @@ export function Positions() {
       </div>
       {shown.value === "exposed" && (
         <p class="strip filter">
-          Only those that no stop-loss protects.
+          Only positions without stop-loss protection.
           <button
             type="button"
             class="link"
@@ -112,7 +112,7 @@ function BuyOrders({ buys }: { buys: Buy[] }) {
       dense
       rows={buys}
       id={(b) => b.order.client_order_id}
-      empty="No order waits to buy"
+      empty="No open buy orders"
       columns={[
         ...nameColumns((b: Buy) => b.position, waiting),
         { head: "Age", end: true, wide: true, cell: (b) => <span class="soft">{waiting(b)}</span> },

@@ -80,7 +80,7 @@ export function Strategies() {
           rows={sought?.trim() ? search(rows, sought) : rows.flatMap(unfold)}
           id={(r) => r.key}
           mark={(r) => (r.within ? "within" : "")}
-          empty="No strategy has such a symbol or name"
+          empty="No matching strategies"
           columns={columns(unfolded, toggle)}
         />
       )}
@@ -244,7 +244,7 @@ function Day({ row: r }: { row: Row }) {
     return (
       <button type="button" class="link" onClick={() => showMembers(r.name)}>
         {hasWeights(r.basket) ? "Weights" : `${r.basket.open} of ${r.basket.hold}`}
-        <span class="wide">{hasWeights(r.basket) ? " and signals" : " places taken"}</span>
+        <span class="wide">{hasWeights(r.basket) ? " and signals" : " slots used"}</span>
       </button>
     );
   }
@@ -331,16 +331,16 @@ function Actions({ row: r }: { row: Row }) {
   const on = r.basket.status === "on";
   return (
     <Menu
-      label={`Actions of basket ${r.name}`}
+      label={`Actions for basket ${r.name}`}
       class={small}
       items={[
         hasWeights(r.basket)
-          ? { name: "Weights", help: "Shares, signals, and the address for alerts", run: () => showMembers(r.name) }
-          : { name: "Members", help: "Who is in, and why others are not", run: () => showMembers(r.name) },
+          ? { name: "Weights", help: "Allocation, signals and webhook URL", run: () => showMembers(r.name) }
+          : { name: "Members", help: "Included and excluded symbols", run: () => showMembers(r.name) },
         { name: on ? "Settings…" : "Start…", need: "trade", run: () => changeBasket(r.name) },
         on && {
           name: "Finish",
-          help: hasWeights(r.basket) ? "Buy no more, keep the coins" : "Buy no more, sell as planned",
+          help: hasWeights(r.basket) ? "Stop buying, keep the coins" : "Stop buying, sell as planned",
           need: "trade",
           run: () => stopBasket(r.basket),
         },
@@ -353,5 +353,5 @@ function StrategyMenu({ row: r, class: classes }: { row: StrategyRow; class: str
   const items = r.book
     ? strategyItems(r.symbol, r.book, r.sum.holding)
     : [{ name: "Start…", need: "trade" as const, run: () => startStrategy({ symbol: r.symbol, book: r.name }) }];
-  return <Menu label={`Actions of ${r.name} on ${r.symbol}`} class={classes} items={items} />;
+  return <Menu label={`Actions for ${r.name} on ${r.symbol}`} class={classes} items={items} />;
 }

@@ -91,7 +91,7 @@ export function caveats(assets: AssetSum[], t: Total, currency: string, format: 
   ];
   return [
     t.without.length > 0 && `Without ${t.without.join(", ")}: the exchange has given no price in ${currency}.`,
-    unpriced.length > 0 && `No price of ${unpriced.join(", ")}: its positions count at their cost.`,
+    unpriced.length > 0 && `No price for ${unpriced.join(", ")}: its positions are valued at cost.`,
     fees.length > 0 && `Before fees of ${fees.join(" and ")} that were paid in other assets.`,
   ].filter((text) => text !== false);
 }

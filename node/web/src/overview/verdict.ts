@@ -52,7 +52,7 @@ function nodeDown(n: ClusterNode, k: Known): Verdict {
     return {
       tone: "warn",
       title: `${n.name} does not answer.`,
-      text: "The page lacks its data. If it has failed, other nodes take over its symbols.",
+      text: "Its data is missing here. If it has failed, other nodes take over its symbols.",
     };
   }
   const story =
@@ -76,7 +76,7 @@ function noQuorum({ cluster, missing }: Known): Verdict {
   const why =
     needed > 0
       ? `${down} of ${nodes.length} nodes ${down === 1 ? "does" : "do"} not answer. Restart ${needed === 1 ? "one" : needed}.`
-      : "The nodes have no leader. If that lasts, run 'hedgehog doctor'.";
+      : "The nodes have no leader. If this persists, run 'hedgehog doctor'.";
   return { tone: "danger", title: "Nothing is traded", text: `${why} Orders at the exchange stay in place.` };
 }
 
@@ -107,8 +107,8 @@ export function problemsOf(k: Known): Verdict[] {
   if (!k.current)
     all.push({
       tone: "warn",
-      title: "The current state is not known",
-      text: `${k.cluster.node} does not answer. What you see may be old.`,
+      title: "The current state is unknown",
+      text: `${k.cluster.node} does not answer. The data may be out of date.`,
     });
   if (!k.cluster.quorum) all.push(noQuorum(k));
   // The node reports them only after a minute.
@@ -116,7 +116,7 @@ export function problemsOf(k: Known): Verdict[] {
     all.push({
       tone: "danger",
       title: `${count(unprotected, "position")} unprotected`,
-      text: "A stop-loss is set, but nobody watches it. If that lasts, close the position.",
+      text: "A stop-loss is set, but no node is watching it. If this persists, close the position.",
     });
   }
   all.push(...reported("critical"));

@@ -65,8 +65,8 @@ export function faultsOf(d: Draft): Partial<Draft> {
   else if (compare(sum(Object.values(weights)), "1") > 0) faults.weights = "Enter at most 100% in all.";
   else if (listOf(`${d.weights} ${d.symbols}`).length === 0) faults.weights = "Enter weights, or symbols for signals.";
   for (const key of ["drift", "stop"] as const) if (fractionOf(d[key]) === null) faults[key] = "Enter 0 to below 100.";
-  if (add === null || sign(add) < 0) faults.add = "Enter a number from 0.";
-  else if (sign(add) > 0 && d.every === "never") faults.add = "Choose when, with Calendar.";
+  if (add === null || sign(add) < 0) faults.add = "Enter 0 or more.";
+  else if (sign(add) > 0 && d.every === "never") faults.add = "Choose a schedule for deposits.";
   return faults;
 }
 

@@ -30,7 +30,7 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
   const faults = faultsOf(draft);
   const valid = Object.keys(faults).length === 0;
   const taken = !basket && all.some((b) => b.name === name);
-  const nameFault = name === "" ? "Enter a name." : taken ? `There is a basket ${name} already.` : "";
+  const nameFault = name === "" ? "Enter a name." : taken ? `A basket named ${name} already exists.` : "";
   const field = (key: keyof Draft) => ({
     value: draft[key],
     error: faults[key],
@@ -40,7 +40,7 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
   const quote = draft.quote.trim().toUpperCase();
   return (
     <DialogForm
-      title={on ? `Settings of portfolio ${name}` : basket ? `Start portfolio ${name}` : "Start a portfolio"}
+      title={on ? `Settings for portfolio ${name}` : basket ? `Start portfolio ${name}` : "Start a portfolio"}
       action={on ? "Save" : withMoney("Start", overview.value?.account.money ?? "")}
       ready={valid && !nameFault}
       outlook={<Outlook draft={draft} valid={valid} quote={quote} />}
@@ -51,24 +51,24 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
       }}
     >
       {!basket && <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />}
-      <Input label="Budget" help="The money that you put in." unit={quote} decimal {...field("budget")} />
+      <Input label="Budget" help="The initial investment." unit={quote} decimal {...field("budget")} />
       <Input
         label="Weights"
-        help={basket ? "A change rebalances at once." : "Shares of the value. The rest is cash."}
+        help={basket ? "A change rebalances at once." : "The target allocation. The rest is cash."}
         {...field("weights")}
       />
       <Input label="Symbols" help="Others that signals may name, such as SOL, XRP." {...field("symbols")} />
       <Input label="Drift" help="Rebalance when a share is this far off." unit="%" decimal {...field("drift")} />
-      <Select label="Calendar" help="Rebalance at midnight UTC." {...field("every")}>
+      <Select label="Schedule" help="Rebalance at midnight UTC." {...field("every")}>
         {["never", "day", "week", "month", "quarter"].map((period) => (
           <option key={period} value={period}>
             {period === "never" ? "Never" : `Every ${period}`}
           </option>
         ))}
       </Select>
-      <Input label="Add" help="Put in this much at these times." unit={quote} decimal {...field("add")} />
+      <Input label="Deposit" help="Added at each scheduled rebalance." unit={quote} decimal {...field("add")} />
       <Input label="Stop-loss" help="Sells a symbol, and sets its weight to 0." unit="%" decimal {...field("stop")} />
-      {!basket && <Input label="Quote asset" help="Of the budget and the cash." {...field("quote")} />}
+      {!basket && <Input label="Quote asset" help="The currency for budget and cash." {...field("quote")} />}
     </DialogForm>
   );
 }
@@ -133,10 +133,10 @@ function Backtest({ result: r, quote, old }: { result: WeightsPreview; quote: st
   return (
     <div class="backtest" aria-busy={old}>
       <div class="chart">
-        <div ref={place} data-chart role="img" aria-label="The value of the portfolio over time" />
+        <div ref={place} data-chart role="img" aria-label="Portfolio value over time" />
       </div>
       <dl class="pairs">
-        <dt>Put in</dt>
+        <dt>Deposited</dt>
         <dd>
           {rough(r.put_in, quote)} {quote}
         </dd>
@@ -151,7 +151,7 @@ function Backtest({ result: r, quote, old }: { result: WeightsPreview; quote: st
         <dt>Orders</dt>
         <dd>{fixed(r.orders, 0)}</dd>
       </dl>
-      <small class="dim">{r.notes.join(" ") || "A backtest. The past does not promise a profit."}</small>
+      <small class="dim">{r.notes.join(" ") || "A backtest. Past results do not guarantee a profit."}</small>
     </div>
   );
 }

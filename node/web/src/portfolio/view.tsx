@@ -38,7 +38,7 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
       <p class="soft">
         It is worth {money(b.value ?? "0", b.quote)} {b.quote}, of which {money(b.cash ?? "0", b.quote)} are cash.{" "}
         {b.drift && `It rebalances at a drift of ${percent(b.drift)}. `}
-        {b.next_rebalance_us && `Next by the calendar: ${stamp(b.next_rebalance_us, now.value)}.`}
+        {b.next_rebalance_us && `Next scheduled rebalance: ${stamp(b.next_rebalance_us, now.value)}.`}
       </p>
       <div class="panel candidates">
         <Table<BasketMember>
@@ -72,7 +72,7 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
               { head: "Received", main: true, cell: (r) => stamp(r.received_us, now.value) },
               { head: "From", wide: true, cell: (r) => r.source.replace("_", " ") },
               { head: "Weights", class: "prose", cell: (r) => list(r.weights, inPercent) || "flat" },
-              { head: "Fate", class: "prose", cell: fate },
+              { head: "Status", class: "prose", cell: fate },
             ]}
           />
         ) : signals.error ? (
@@ -103,11 +103,11 @@ function Alerts({ basket: b }: { basket: Basket }) {
     const address = `${made.tls ? "https" : "http"}://${location.hostname}:${port}/signals/${b.name}/${made.secret}`;
     return (
       <>
-        <Copy label="Address for the alert" text={address} />
-        <Copy label="Message of the alert" text={message} />
+        <Copy label="Webhook URL" text={address} />
+        <Copy label="Alert message" text={message} />
         <Notice tone={made.port ? "plain" : "warn"}>
-          {!made.port && "This node has no port for signals: start it with --signal-http. "}
-          The secret is shown only now. Use the host's name by which the sender reaches this node, and check that your
+          {!made.port && "This node has no webhook port: start it with --signal-http. "}
+          The secret is shown only now. Use the host name at which the sender reaches this node, and check that your
           service's terms allow automated trading.
         </Notice>
       </>
@@ -115,7 +115,7 @@ function Alerts({ basket: b }: { basket: Basket }) {
   }
   return (
     <>
-      {asking && <Notice tone="warn">Alerts and programs with the present secret will be refused.</Notice>}
+      {asking && <Notice tone="warn">Alerts and programs that use the current secret will be rejected.</Notice>}
       {error && (
         <Notice tone="danger" alert>
           {error}
@@ -123,7 +123,7 @@ function Alerts({ basket: b }: { basket: Basket }) {
       )}
       <div class="row">
         <Button need="admin" onClick={b.has_secret && !asking ? () => setAsking(true) : make}>
-          {asking ? "Replace the secret" : "New address for alerts"}
+          {asking ? "Replace the secret" : "New webhook URL"}
         </Button>
       </div>
     </>

@@ -20,7 +20,7 @@ export function stopItems(symbol: string, { book, status }: Book, holding: numbe
   return [
     status === "on" && {
       name: "Finish",
-      help: "Buy no more, sell as planned",
+      help: "Stop buying, sell as planned",
       need: "trade",
       run: () => finish(symbol, book),
     },
@@ -46,7 +46,7 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
     return [
       { name: "Basket settings…", need: "trade", run: () => changeBasket(b.book) },
       b.status === "on" &&
-        b.strategy !== "follow" && { name: "Leave out…", need: "trade", run: () => leaveOut(symbol, b.book) },
+        b.strategy !== "follow" && { name: "Exclude…", need: "trade", run: () => leaveOut(symbol, b.book) },
     ];
   }
   return [
@@ -68,7 +68,7 @@ export function backtest(symbol: string, b: Book): void {
 function finish(symbol: string, book: string): void {
   confirm({
     title: `Finish ${book} on ${symbol}?`,
-    text: "It buys no more and sells what it holds as planned. It stops when its last position is closed.",
+    text: "It stops buying, and runs until its positions have closed as planned.",
     action: "Finish",
     run: async () => {
       await api.change(symbol, { book, trading: { status: "shutdown" } });
@@ -80,7 +80,7 @@ function finish(symbol: string, book: string): void {
 function stop(symbol: string, book: string): void {
   confirm({
     title: `Stop ${book} on ${symbol}?`,
-    text: "Its buy orders are cancelled. What it holds keeps its sell orders, its stop-loss and other exits. A script's exit and trail end, and signals no longer sell.",
+    text: "Its buy orders are cancelled. Its positions keep their sell orders, stop-loss and other exits. A script's exit and trail end, and signals no longer sell.",
     action: "Stop",
     danger: true,
     run: async () => {
@@ -103,7 +103,7 @@ function stopAndSell(symbol: string, book: string, running: boolean): void {
       const failures: string[] = [];
       for (const p of held) await api.closePosition(p).catch((e: Error) => failures.push(`#${p.number}: ${e.message}`));
       if (failures.length > 0)
-        throw new Error(`${book} buys no more, but these positions are not sold: ${failures.join("; ")}`);
+        throw new Error(`${book} has stopped buying, but these positions are not sold: ${failures.join("; ")}`);
       return `${book} on ${symbol} sells ${count(held.length, "position")}`;
     },
   });

@@ -169,7 +169,7 @@ export function BookFields(p: BookProps) {
         <StrategyField {...p} strategy={strategy} />
         {p.beside}
       </div>
-      {input("common", budget, { unit: quote, help: `The most that its positions may cost together.${free}` })}
+      {input("common", budget, { unit: quote, help: `The maximum total cost of its positions.${free}` })}
       {strategy.params.length > 0 && (
         <>
           <h3>Settings</h3>

@@ -45,7 +45,7 @@ function open({ symbol, book, trial }: Options, start: boolean): void {
   const first = async () => (status.value?.symbols?.[0] ?? preferred(await api.settings()))?.symbol ?? "BTCUSDT";
   openDialog(() => (
     <Loaded
-      title={start ? "Start a strategy" : `Settings of ${book}`}
+      title={start ? "Start a strategy" : `Settings for ${book}`}
       load={async () => api.setting(symbol || (await first()))}
     >
       {(settings, all) => {
@@ -120,7 +120,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         label="Name"
         value={name}
         set={(text) => setName(text.trim())}
-        help="Tells it from the symbol's other strategies."
+        help="Distinguishes it from the symbol's other strategies."
         error={nameError}
       />
       {trial ? (
@@ -138,7 +138,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   );
   return (
     <DialogForm
-      title={!start ? `Settings of ${name}` : book ? `Start ${name}` : "Start a strategy"}
+      title={!start ? `Settings for ${name}` : book ? `Start ${name}` : "Start a strategy"}
       action={
         start
           ? withMoney("Start", overview.value?.account.money ?? "")

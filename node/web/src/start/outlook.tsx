@@ -60,7 +60,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
       </h3>
       <Gaps gaps={chart?.gaps} />
       {chart?.result.flaws ? (
-        <Flaws flaws={chart.result.flaws} title="The backtest is meaningless" />
+        <Flaws flaws={chart.result.flaws} title="The backtest is invalid" />
       ) : chart ? (
         <Backtest chart={chart} old={test.busy || !valid} />
       ) : error ? (
@@ -114,7 +114,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   return (
     <div class="backtest" aria-busy={old}>
       <div class="chart">
-        <div ref={place} data-chart role="img" aria-label="The profit over time, beside that of buying and holding" />
+        <div ref={place} data-chart role="img" aria-label="Profit over time, compared with buy and hold" />
       </div>
       <dl class="pairs">
         <dt>Profit after fees</dt>
@@ -136,7 +136,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
         </dd>
       </dl>
       {certainty && <small class="dim">{certainty}</small>}
-      <small class="dim">{sentence(chart.notes[0] ?? "A backtest. The past does not promise a profit.")}</small>
+      <small class="dim">{sentence(chart.notes[0] ?? "A backtest. Past results do not guarantee a profit.")}</small>
       {r.warning && <small class="warn">{sentence(r.warning)}</small>}
     </div>
   );
@@ -171,7 +171,7 @@ export function NoHistory({
   };
   const error = refused || download?.error;
   return (
-    <Empty title={`No history of ${symbol} yet`}>
+    <Empty title={`No history for ${symbol} yet`}>
       <small class="dim">
         {listed ? "With it, you see how these settings would have done." : "Import it from files in the workbench."}
       </small>

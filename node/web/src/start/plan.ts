@@ -14,7 +14,7 @@ export function strategyOf(book: Book, all: Strategy[]): Strategy {
   return (
     all.find((s) => s.name === book.strategy) ?? {
       name: book.strategy,
-      summary: byHand(book) ? "Orders by hand" : "",
+      summary: byHand(book) ? "Manual orders" : "",
       params: [],
     }
   );

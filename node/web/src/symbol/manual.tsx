@@ -30,7 +30,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
   const ready = (amount !== "" || !buys) && faultOf(amount) === "" && faultOf(price) === "";
   const what = buys
     ? `buy ${symbol} for ${amount} ${quote}`
-    : `sell ${amount === "" ? "all that was bought by hand" : `${amount} ${base}`} on ${symbol}`;
+    : `sell ${amount === "" ? "all manual holdings" : `${amount} ${base}`} on ${symbol}`;
   return (
     <DialogForm
       title={`${verb} ${symbol}`}
@@ -57,7 +57,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
       <Input
         label={buys ? "Amount" : "Quantity"}
         unit={buys ? quote : base}
-        placeholder={buys ? "" : "All that was bought by hand"}
+        placeholder={buys ? "" : "All manual holdings"}
         help={step && `The quantity is a multiple of ${step} ${base}.`}
         decimal
         value={amount}

@@ -56,13 +56,7 @@ export function Market({ feed, books, decimals }: { feed: Feed; books: Book[]; d
       onKeyDown={(e) => e.key === "Escape" && !e.defaultPrevented && setFull(false)}
     >
       <div class="head ruled">
-        <Choice<number>
-          legend="Length of the candles"
-          options={lengths}
-          name={lengthName}
-          chosen={minutes}
-          choose={choose}
-        />
+        <Choice<number> legend="Timeframe" options={lengths} name={lengthName} chosen={minutes} choose={choose} />
         <i class="divider wide" />
         <Popover
           label="Indicators"
@@ -110,7 +104,7 @@ export function Market({ feed, books, decimals }: { feed: Feed; books: Book[]; d
         <Button
           kind="quiet"
           icon={full ? "x" : "full"}
-          label={full ? "Leave the full screen" : "Full screen"}
+          label={full ? "Exit full screen" : "Full screen"}
           onClick={() => setFull(!full)}
         />
       </div>
@@ -150,7 +144,7 @@ function IndicatorNotes({
         .filter((b) => b.indicators.length > 0 && b.minutes !== minutes)
         .map((b) => (
           <small class="dim" key={b.book}>
-            {b.book} decides on other candles.{" "}
+            {b.book} uses another timeframe.{" "}
             <Button small onClick={() => choose(b.minutes)}>
               Show {lengthName(b.minutes)}
             </Button>

@@ -247,9 +247,9 @@ function Fills({ feed, decimals }: Props) {
 
 /** The output of the scripts that trade the symbol, latest first. */
 function Log({ lines }: { lines: LogLine[] }) {
-  if (lines.length === 0) return <p class="empty dim">What a script prints appears here.</p>;
+  if (lines.length === 0) return <p class="empty dim">Script output appears here.</p>;
   return (
-    <Scroll label="Output of scripts">
+    <Scroll label="Script output">
       <ol class="output">
         {lines.toReversed().map((l, i) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: lines have no identity

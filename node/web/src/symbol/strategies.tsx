@@ -124,7 +124,7 @@ function Buttons({ symbol, book: b, holding }: { symbol: string; book: Book; hol
   const settings = () => (b.basket ? changeBasket(b.book) : changeStrategy(symbol, b.book));
   return (
     <div class="row">
-      <Button small need="trade" label={`Settings of ${b.book}`} onClick={settings}>
+      <Button small need="trade" label={`Settings for ${b.book}`} onClick={settings}>
         Settings
       </Button>
       {!byHand(b) && (

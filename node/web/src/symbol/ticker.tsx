@@ -26,7 +26,7 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
   const extreme = (of: string, beyond: number) => (last && Math.sign(Number(last) - Number(of)) === beyond ? last : of);
   const start = () => startStrategy({ symbol });
   const rare: (MenuItem | false)[] = [
-    { name: "Data…", help: "What is streamed and stored", need: "trade", run: () => changeData(symbol) },
+    { name: "Data…", help: "Streaming and storage", need: "trade", run: () => changeData(symbol) },
     owner !== undefined && { name: "Move…", help: "To another node", need: "admin", run: () => move(owner) },
   ];
   return (

@@ -227,11 +227,11 @@ function Actions({ symbol }: { symbol: string }) {
   const movable = assigned !== undefined && (cluster.value?.nodes.length ?? 0) > 1;
   return (
     <Menu
-      label={`Actions of ${symbol}`}
+      label={`Actions for ${symbol}`}
       class="button quiet square small"
       items={[
         { name: "Start a strategy…", need: "trade", run: () => startStrategy({ symbol }) },
-        { name: "Data…", help: "What is streamed and stored", need: "trade", run: () => changeData(symbol) },
+        { name: "Data…", help: "Streaming and storage", need: "trade", run: () => changeData(symbol) },
         movable && { name: "Move…", help: "Run it on another node", need: "admin", run: () => move(assigned) },
       ]}
     />

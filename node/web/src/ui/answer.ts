@@ -13,7 +13,7 @@ export function useAnswer<T>(ask: () => Promise<T>, ...on: unknown[]): T | null 
     void ask().then(
       (a) => current && setAnswer(a),
       () => undefined,
-    ); // the banner shows that the node does not answer
+    ); // the banner shows that the node is not responding
     return () => {
       current = false;
     };

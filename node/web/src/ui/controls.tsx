@@ -6,7 +6,7 @@ import { Icon, type IconName } from "./icon";
 
 /** Returns why the user may not do what needs a role, or undefined if the user may. */
 export function refusal(need: Role = "none"): string | undefined {
-  return may(need) ? undefined : `needs the role ${need}; yours is ${role.value}`;
+  return may(need) ? undefined : `needs the ${need} role; yours is ${role.value}`;
 }
 
 interface ButtonProps {

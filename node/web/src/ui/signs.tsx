@@ -108,7 +108,7 @@ const protections = {
   node: ["soft", "eye", "Node", "a node watches the price"],
   closing: ["soft", "move", "Closing", "it is being sold"],
   none: ["warn", "none", "No stop-loss", "none is set"],
-  unprotected: ["danger", "warn", "Unprotected", "a stop-loss is set, but nobody watches"],
+  unprotected: ["danger", "warn", "Unprotected", "a stop-loss is set, but no node is watching it"],
 } as const;
 
 /** Who would sell a position at its stop-loss. */

@@ -73,7 +73,7 @@ function start(t: Trial, started: (id: string) => void): void {
 function discard(t: Trial): void {
   confirm({
     title: `Discard the draft of ${t.name}?`,
-    text: "Your changes are only in this browser. Kept backtests keep their copy of the script.",
+    text: "Your changes are only in this browser. Saved backtests keep their copy of the script.",
     action: "Discard",
     danger: true,
     run: async () => {
@@ -90,7 +90,7 @@ function discard(t: Trial): void {
 function remove(id: string): void {
   confirm({
     title: `Remove ${id}?`,
-    text: "This version is deleted from the cluster. That works only if no symbol has it.",
+    text: "This version is deleted from the cluster. No symbol may be using it.",
     action: "Remove",
     danger: true,
     run: async () => {
@@ -111,15 +111,15 @@ function KeepForm({ trial: t, done }: { trial: Trial; done: () => void }) {
   const [name, setName] = useState("");
   return (
     <DialogForm
-      title="Keep this backtest"
-      action="Keep"
+      title="Save this backtest"
+      action="Save result"
       run={async () => {
         await requests.startBacktest({ ...t.request, name: name.trim() });
         done();
-        return "The backtest is kept";
+        return "The backtest is saved";
       }}
     >
-      <p>The node keeps it with its script, settings and period. It gets a link, and you can compare it with others.</p>
+      <p>The node saves it with its script, settings and period. It gets a link, and you can compare it with others.</p>
       <Input
         label="Name"
         value={name}

@@ -26,7 +26,7 @@ import { kindName } from "./words";
 export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefined }) {
   const t = useTrial(subject);
   const list = useKeptList();
-  const open = kept ? "Kept" : tab.value?.name === t.name ? tab.value.tab : may("trade") ? "Backtest" : "Kept";
+  const open = kept ? "Saved" : tab.value?.name === t.name ? tab.value.tab : may("trade") ? "Backtest" : "Saved";
   const show = (to: Tab, id = t.id) => {
     tab.value = { name: t.name, tab: to };
     if (kept) location.hash = strategyPath(id);
@@ -47,7 +47,7 @@ export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefin
           </div>
           <Script trial={t} />
         </section>
-        <Settings trial={t} search={() => show("Search")} />
+        <Settings trial={t} search={() => show("Optimize")} />
       </div>
       <div class="stack">
         <div class="head bar">
@@ -55,23 +55,23 @@ export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefin
             label="Results"
             chosen={open}
             choose={(to) => show(to)}
-            tabs={tabs.map((id) => ({ id, name: id, count: (id === "Kept" && list.data?.length) || undefined }))}
+            tabs={tabs.map((id) => ({ id, name: id, count: (id === "Saved" && list.data?.length) || undefined }))}
           />
           <span class="end" />
-          {open !== "Kept" && open !== "Live" && <MarketChoice market={t.market} />}
+          {open !== "Saved" && open !== "Live" && <MarketChoice market={t.market} />}
           {open === "Backtest" && (
             <Button
               kind="quiet"
               need="trade"
               disabled={!t.valid || t.market.rows.length === 0}
-              onClick={() => keep(t, () => show("Kept"))}
+              onClick={() => keep(t, () => show("Saved"))}
             >
-              Keep
+              Save result
             </Button>
           )}
         </div>
         {open === "Backtest" && <Outcome trial={t} showData={() => show("Data")} />}
-        {open === "Search" && (
+        {open === "Optimize" && (
           <Search
             request={t.request}
             params={t.strategy.params}
@@ -82,7 +82,7 @@ export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefin
             }}
           />
         )}
-        {open === "Kept" && (kept?.length ? <Comparison key={kept.join()} ids={kept} /> : <KeptList list={list} />)}
+        {open === "Saved" && (kept?.length ? <Comparison key={kept.join()} ids={kept} /> : <KeptList list={list} />)}
         {open === "Live" && <LiveTrading name={t.name} />}
         {open === "Data" && <Data market={t.market} minutes={t.minutes} />}
       </div>
@@ -112,13 +112,13 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
   const instead = () => {
     if (!may("trade"))
       return (
-        <Empty title="A backtest needs the role trade">
-          <p class="soft">You can read the kept ones.</p>
+        <Empty title="A backtest needs the trade role">
+          <p class="soft">You can view saved backtests.</p>
         </Empty>
       );
     if (history.error)
       return (
-        <Empty title={`No history of ${setup.symbol}`}>
+        <Empty title={`No history for ${setup.symbol}`}>
           <p class="soft" role="alert">
             {history.error}
           </p>
@@ -126,7 +126,7 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
       );
     if (!history.known) return <Loading />;
     // A download stays in view until it ends, even if its first rows are stored.
-    if (state === "running") return <Empty title={`Downloading the history of ${setup.symbol}`}>{download}</Empty>;
+    if (state === "running") return <Empty title={`Downloading history for ${setup.symbol}`}>{download}</Empty>;
     if (market.rows.length === 0) {
       return (
         <Empty title={`This node has no ${market.data} of ${setup.symbol} yet`}>
@@ -167,7 +167,7 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
   const problem = (reason || error) && (
     <p class="strip problem" role={error ? "alert" : "status"}>
       <span>
-        <b class="warn">This result is old.</b> {reason || error}
+        <b class="warn">This result is out of date.</b> {reason || error}
       </span>
       {error && retry}
     </p>

@@ -30,8 +30,8 @@ export function certaintyOf(r: Result): string {
     const [least, most] = [drawdown.low, drawdown.high].map((n) => part(Number(n)));
     all.push(`In 90% of resampled runs: profit ${low} to ${high}, max drawdown ${least} to ${most}.`);
   }
-  if (r.break_even_slippage) all.push(`The profit is gone at a slippage of ${breakEven(r.break_even_slippage)}.`);
-  else if (r.taker_volume && Number(r.profit) > 0) all.push("Slippage takes nothing: only limit orders have filled.");
+  if (r.break_even_slippage) all.push(`Break-even slippage: ${breakEven(r.break_even_slippage)}.`);
+  else if (r.taker_volume && Number(r.profit) > 0) all.push("Slippage has no effect: only limit orders filled.");
   return all.join(" ");
 }
 

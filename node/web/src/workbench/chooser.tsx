@@ -153,7 +153,7 @@ function NewForm() {
   const [begin, setBegin] = useState<(typeof beginnings)[number]>(beginnings[0]);
   const name = scriptName(text);
   const taken = versions(name).length > 0 || drafts().includes(name);
-  const fault = taken ? `There is a strategy ${name} already: choose another name` : nameFault(name);
+  const fault = taken ? `A strategy named ${name} already exists: choose another name` : nameFault(name);
   return (
     <DialogForm
       title="New strategy"
@@ -168,7 +168,7 @@ function NewForm() {
       <NameInput text={text} set={setText} fault={fault} help="Only this browser has the draft until you save it." />
       <div class="field">
         <span>Begin with</span>
-        <Choice legend="Begin with" options={beginnings} name={(b) => b} chosen={begin} choose={setBegin} />
+        <Choice legend="Start from" options={beginnings} name={(b) => b} chosen={begin} choose={setBegin} />
       </div>
     </DialogForm>
   );

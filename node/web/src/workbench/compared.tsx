@@ -17,7 +17,7 @@ export function Compared({ result: r, live }: { result: Result; live: LiveTradin
         <Figure name="Live profit" class="lead">
           {live.profit === undefined ? <Nothing /> : <Gain amount={live.profit} asset={quote} unit />}
         </Figure>
-        <Figure name="Backtest's profit" class="lead">
+        <Figure name="Backtest profit" class="lead">
           <Gain amount={r.profit} asset={quote} unit />
         </Figure>
         <Figure name="Same orders">{whole(c.same)}</Figure>

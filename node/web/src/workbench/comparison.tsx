@@ -22,7 +22,7 @@ export function Comparison({ ids }: { ids: string[] }) {
   );
   const back = (
     <a class="link end fixed" href="#/backtests">
-      All kept
+      All saved
     </a>
   );
   if (!runs) {
@@ -32,7 +32,7 @@ export function Comparison({ ids }: { ids: string[] }) {
           {error}
         </p>
         <a class="button" href="#/backtests">
-          All kept
+          All saved
         </a>
       </Empty>
     );
@@ -68,7 +68,7 @@ export function Comparison({ ids }: { ids: string[] }) {
           {rows.map(({ b, key, name }) => (
             <li key={b.id}>
               {key} {name}
-              {!b.chart && ": an earlier release has kept no chart"}
+              {!b.chart && ": saved by an earlier release, without a chart"}
             </li>
           ))}
         </ul>

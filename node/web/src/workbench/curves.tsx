@@ -68,8 +68,8 @@ export function ProfitPanel({ chart: data, pick }: { chart: BacktestChart; pick:
             </>
           }
           items={[
-            { name: "Profit", help: "Beside buying and holding", run: () => setDrawdown(false) },
-            { name: "Drawdown", help: "The fall from the highest value so far", run: () => setDrawdown(true) },
+            { name: "Profit", help: "Compared with buy and hold", run: () => setDrawdown(false) },
+            { name: "Drawdown", help: "The decline from the peak", run: () => setDrawdown(true) },
           ]}
         />
         {!drawdown && (

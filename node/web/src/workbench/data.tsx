@@ -31,16 +31,14 @@ export function Data({ market: { setup, history }, minutes }: { market: Market; 
         {known?.elsewhere && (
           <Notice>
             Other nodes have {known.elsewhere.map((r) => `${whole(r.count)} more ${kindName(r.minutes)}`).join(", ")}. A
-            backtest fetches those of its period.
+            backtest fetches the period that it needs.
           </Notice>
         )}
       </section>
       <Section title="Download" count="from the exchange" class="fixed">
         <div class="padded">
           {known?.listed === false ? (
-            <Notice>
-              The exchange of this node does not list {setup.symbol}, so its history can only come from files.
-            </Notice>
+            <Notice>This node's exchange does not list {setup.symbol}, so its history can only come from files.</Notice>
           ) : (
             <div class="line">
               <Select label="What to download" value={String(request.minutes)} set={(text) => choose(Number(text))}>
@@ -59,7 +57,7 @@ export function Data({ market: { setup, history }, minutes }: { market: Market; 
         </div>
       </Section>
       <Section title="Files" count="your own history" class="grow">
-        <Scroll label="Import of files" class="padded">
+        <Scroll label="File import" class="padded">
           <Files imported={history.reload} />
         </Scroll>
       </Section>
@@ -73,7 +71,7 @@ function Stored({ symbol, rows }: { symbol: string; rows: StoredHistory[] }) {
       caption={`The history of ${symbol} on this node`}
       rows={rows}
       id={(r) => `${r.kind} ${r.minutes}`}
-      empty={`This node has no history of ${symbol} yet.`}
+      empty={`This node has no history for ${symbol} yet.`}
       columns={[
         {
           head: "On this node",
@@ -141,7 +139,7 @@ export function DownloadState({ history: { download: d, start, cancel } }: { his
       <div role="status">
         <Notice
           icon={d.state === "done" ? "check" : "info"}
-          title={`${d.state === "done" ? "Downloaded" : "Canceled after"} ${rows}`}
+          title={`${d.state === "done" ? "Downloaded" : "Cancelled after"} ${rows}`}
         >
           {notes}
         </Notice>

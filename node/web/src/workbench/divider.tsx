@@ -22,7 +22,7 @@ export function Divider() {
       ref={element}
       class="between"
       tabIndex={0}
-      aria-label="Width of the editor"
+      aria-label="Editor width"
       aria-orientation="vertical"
       aria-valuemin={widths.least}
       aria-valuemax={widths.most}

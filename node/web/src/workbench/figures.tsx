@@ -7,7 +7,7 @@ import { caveatsOf, certaintyOf } from "./caveats";
 import { part, placesFor, ratio, whole } from "./words";
 
 /** What makes a result meaningless. No figures may stand beside it. */
-export function Flaws({ flaws, title = "This result is meaningless" }: { flaws: Flaw[]; title?: string }) {
+export function Flaws({ flaws, title = "This result is invalid" }: { flaws: Flaw[]; title?: string }) {
   return (
     <Notice tone="danger" title={title} alert>
       {flaws.map((f) => sentence(f.message)).join(" ")}
@@ -16,10 +16,10 @@ export function Flaws({ flaws, title = "This result is meaningless" }: { flaws: 
 }
 
 /** Takes the place of a profit in a table. */
-export function Meaningless({ flaws }: { flaws: Flaw[] }) {
+export function Invalid({ flaws }: { flaws: Flaw[] }) {
   return (
     <span title={flaws.map((f) => sentence(f.message)).join(" ")}>
-      <Badge tone="warn">Meaningless</Badge>
+      <Badge tone="warn">Invalid</Badge>
     </span>
   );
 }
@@ -92,8 +92,8 @@ function RealPrices() {
         <code>hedgehog node --exchange paper --data-dir paper</code>
       </p>
       <p>
-        Open the page that it names, and copy the script into a new strategy there. On a machine that runs another node,
-        it needs other ports: see <code>hedgehog node --help</code>.
+        Open its web UI, and copy the script into a new strategy there. On a machine that runs another node, it needs
+        other ports: see <code>hedgehog node --help</code>.
       </p>
     </DialogForm>
   );

@@ -30,7 +30,7 @@ interface Upload {
 async function upload(file: File, options: Record<string, string>): Promise<Upload> {
   try {
     // Browsers do not show the answer if the node refuses a file before its end.
-    if (file.size > maxFile) throw new Error("the file is larger than 1 GB: compress or divide it");
+    if (file.size > maxFile) throw new Error("the file is larger than 1 GB: compress or split it");
     const r = await call<ImportedFile>(
       "POST",
       `/history/files${query({ ...options, timezone: options.timezone || zone, name: file.name })}`,
@@ -89,7 +89,7 @@ export function Files({ imported }: { imported: () => void }) {
         ))}
       </ul>
       <details open={failed.length > 0}>
-        <summary class="soft">If a file can be read in two ways</summary>
+        <summary class="soft">Options for ambiguous files</summary>
         <div class="options">
           {Object.entries(flags).map(([name, example]) => (
             <Input

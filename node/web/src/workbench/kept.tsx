@@ -6,7 +6,7 @@ import { assetsOf, gain, moment } from "../format";
 import { backtestPath } from "../route";
 import { notice } from "../store";
 import { Badge, Button, Change, confirm, Empty, Loading, Nothing, Notice, Table } from "../ui";
-import { Meaningless } from "./figures";
+import { Invalid } from "./figures";
 import { gapsText } from "./gaps";
 import { type Loaded, useLoaded } from "./load";
 import * as requests from "./requests";
@@ -43,8 +43,8 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
   const choose = (id: string, on: boolean) =>
     setChosen(on ? [...compared, id] : compared.filter((other) => other !== id));
   const none = (
-    <Empty title="This node keeps no backtests">
-      <p class="soft">Keep a result that you want to compare or show to others.</p>
+    <Empty title="No saved backtests on this node">
+      <p class="soft">Save a result to compare or share it.</p>
     </Empty>
   );
   return (
@@ -55,7 +55,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
         </Notice>
       )}
       <Table<Backtest>
-        caption="Kept backtests, latest first"
+        caption="Saved backtests, latest first"
         rows={list ?? []}
         id={(b) => b.id}
         mark={(b) => (compared.includes(b.id) ? "chosen" : "")}
@@ -98,7 +98,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
             end: true,
             cell: (b) =>
               b.summary?.flaws ? (
-                <Meaningless flaws={b.summary.flaws} />
+                <Invalid flaws={b.summary.flaws} />
               ) : b.summary ? (
                 <>
                   <Change fraction={Number(b.summary.profit_percent) / 100} />{" "}
@@ -115,7 +115,7 @@ export function KeptList({ list: { data: list, error } }: { list: Loaded<Backtes
               ),
             sort: (b) => Number(figuresOf(b)?.profit_percent ?? -Infinity),
           },
-          { head: "Kept", wide: true, class: "apart", cell: (b) => <time class="dim">{moment(b.created_us)}</time> },
+          { head: "Saved", wide: true, class: "apart", cell: (b) => <time class="dim">{moment(b.created_us)}</time> },
           {
             head: "",
             cell: (b) => (

@@ -35,13 +35,13 @@ export function KeptView({ id }: { id: string }) {
   const { data: b, error } = useLoaded(id, () => loadRun(id), { again: (run) => (run && !ended(run) ? 500 : 0) });
   const all = (
     <a class="button fixed" href="#/backtests">
-      All kept
+      All saved
     </a>
   );
   if (!b || error)
     return (
-      <Waiting title="Kept backtest" error={error}>
-        <p class="soft">Each node keeps its own backtests.</p>
+      <Waiting title="Saved backtest" error={error}>
+        <p class="soft">Each node stores its own backtests.</p>
         {all}
       </Waiting>
     );
@@ -51,7 +51,7 @@ export function KeptView({ id }: { id: string }) {
         <section class="panel grow">
           <div class="head ruled">
             <h1 class="title cut">{labelOf(b)}</h1>
-            <Badge>Kept</Badge>
+            <Badge>Saved</Badge>
             <Button kind="primary" class="end" need="trade" onClick={() => reopen(b)}>
               Continue from here
             </Button>
@@ -97,7 +97,7 @@ function Outcome({ run: b }: { run: Run }) {
   if (!b.result) {
     return (
       <section class="panel grow">
-        <Empty title={b.error ? "The backtest failed" : "The backtest is under way"}>
+        <Empty title={b.error ? "The backtest failed" : "The backtest is running"}>
           {b.error ? (
             <p class="soft" role="alert">
               {b.error}
@@ -120,7 +120,7 @@ function Outcome({ run: b }: { run: Run }) {
           class="report"
           sandbox="allow-scripts"
           src={requests.reportPath(b.id)}
-          title={`Report of the backtest of ${b.symbol}`}
+          title={`Backtest report for ${b.symbol}`}
         />
         <CaveatLine result={result} notes={none} />
       </section>

@@ -26,7 +26,7 @@ export function LiveTrading({ name }: { name: string }) {
   if (!book) {
     return (
       <section class="panel grow">
-        <Empty title={`No symbol has ${name} yet`}>
+        <Empty title={`No symbol trades ${name} yet`}>
           <p class="soft">After a start, its positions appear here, beside a backtest of the same time.</p>
         </Empty>
       </section>
@@ -60,7 +60,7 @@ export function LiveTrading({ name }: { name: string }) {
   return (
     <section class="panel grow">
       {head}
-      <Empty title="The comparison runs a backtest, which needs the role trade" />
+      <Empty title="The comparison runs a backtest, which needs the trade role" />
     </section>
   );
 }
@@ -113,7 +113,7 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
     const problem = error && (
       <p class="strip problem" role="status">
         <span>
-          <b class="warn">This comparison is old.</b> {sentence(error)}
+          <b class="warn">This comparison is out of date.</b> {sentence(error)}
         </span>
       </p>
     );

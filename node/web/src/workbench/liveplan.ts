@@ -32,8 +32,8 @@ export function verdictOf({ comparison: c, other_fills: fills, later_orders: lat
         ? "The compared order is the same"
         : `The ${count(c.same, "compared order")} are the same`;
   const text = [
-    `Compared are the time, side, price and quantity of the orders from ${moment(c.from)} to ${moment(c.to)}.`,
-    fills && `Of the same orders, ${fills} got another fill, so the profits can differ.`,
+    `Orders are compared by time, side, price and quantity, from ${moment(c.from)} to ${moment(c.to)}.`,
+    fills && `Of the same orders, ${fills} filled differently, so the profits can differ.`,
     later && `${count(later, "later order")} ${later === 1 ? "is" : "are"} not compared, and not in the live profit.`,
     differs && "An order can differ after a late fill, an outage, or changed settings.",
   ];

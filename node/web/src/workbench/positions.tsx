@@ -201,7 +201,7 @@ function Sums({
 }
 
 function Output({ log }: { log: ScriptLog | undefined }) {
-  if (!log?.lines.length) return <p class="empty dim">What a script prints appears here.</p>;
+  if (!log?.lines.length) return <p class="empty dim">Script output appears here.</p>;
   return (
     <Scroll label="Printed by the script" class="padded">
       <pre>{log.lines.join("\n")}</pre>

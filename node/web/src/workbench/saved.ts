@@ -28,7 +28,7 @@ export interface Setup {
 
 export const slippage: Field = {
   name: "slippage",
-  help: "how much worse market orders and stops fill in backtests and searches, such as 0.05%",
+  help: "how much worse market orders and stops fill in backtests and optimizations, such as 0.05%",
   unit: "fraction",
   default: "0",
 };

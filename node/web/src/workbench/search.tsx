@@ -25,7 +25,7 @@ interface Props {
 
 const objectives = {
   profit: "Profit",
-  drawdown_adjusted: "Profit for its drawdown",
+  drawdown_adjusted: "Profit / drawdown",
   sharpe: "Sharpe ratio",
   sortino: "Sortino ratio",
   calmar: "Calmar ratio",
@@ -100,7 +100,7 @@ export function Search({ request, params, draft, apply }: Props) {
   const running = job?.state === "running";
   return (
     <>
-      <form class="panel fixed" aria-label="Search for settings" onSubmit={submit}>
+      <form class="panel fixed" aria-label="Optimization settings" onSubmit={submit}>
         <div class="ranges">
           {rows.map(({ field, range, on }) => (
             <RangeRow
@@ -127,11 +127,11 @@ export function Search({ request, params, draft, apply }: Props) {
             ))}
           </Select>
           <Input
-            label="Trials at most"
+            label="Max trials"
             decimal
             value={trials}
             set={setTrials}
-            error={enough ? "" : `Want 1 to ${whole(maxTrials)}.`}
+            error={enough ? "" : `Enter 1 to ${whole(maxTrials)}.`}
           />
           <Button
             large
@@ -140,7 +140,7 @@ export function Search({ request, params, draft, apply }: Props) {
             need="trade"
             disabled={running || chosen.length === 0 || faults.length > 0 || !enough}
           >
-            Search
+            Optimize
           </Button>
           {faults.length === 0 && enough && (
             <span class="dim plan">{plan(chosen.length, combinations, Number(trials))}</span>
@@ -154,20 +154,20 @@ export function Search({ request, params, draft, apply }: Props) {
           </Notice>
         )}
         {job?.result && searched !== subject && (
-          <Notice>This search was not started with the present script, symbol and period.</Notice>
+          <Notice>The script, symbol or period has changed since this optimization.</Notice>
         )}
         {running ? (
-          <Empty title={`Searching on ${job.symbol}`}>
+          <Empty title={`Optimizing on ${job.symbol}`}>
             <div class="progress">
               <progress
                 max={job.trials || 1}
                 {...(job.trials > 0 && { value: job.done })}
-                aria-label="Progress of the search"
+                aria-label="Optimization progress"
               />
               <span class="soft num">
                 {job.trials > 0 ? `${job.done} of ${job.trials} trials` : "Reading the history"}
               </span>
-              <Button small need="trade" label="Cancel the search" onClick={cancel}>
+              <Button small need="trade" label="Cancel the optimization" onClick={cancel}>
                 Cancel
               </Button>
             </div>
@@ -175,10 +175,9 @@ export function Search({ request, params, draft, apply }: Props) {
         ) : job?.result ? (
           <Outcome key={job.id} result={job.result} fields={fields} present={present} use={use} />
         ) : (
-          <Empty title="Search for better settings">
+          <Empty title="Optimize the settings">
             <p class="soft">
-              The search tries them on the first part of the period. The rest shows how they do on prices that it has
-              not seen.
+              Settings are optimized on the first part of the period, and tested out of sample on the rest.
             </p>
           </Empty>
         )}
@@ -228,7 +227,7 @@ function RangeRow({
       </Check>
       {on &&
         (f.unit === "minutes" || f.choices ? (
-          <span class="dim">{f.choices ? "all choices" : "all lengths"}</span>
+          <span class="dim">{f.choices ? "all choices" : "all timeframes"}</span>
         ) : (
           <>
             {input("low", "from")}

@@ -40,8 +40,8 @@ export function valuesOf(f: Field, r: Range): string[] | string {
   const fault = faultOf(f, r.low) || faultOf(f, r.high);
   if (fault) return fault;
   const [low, high, steps] = [numberOf(r.low, true)!, numberOf(r.high, true)!, Number(r.steps)];
-  if (compare(low, high) >= 0) return `${f.name}: want a start below the end`;
-  if (!Number.isInteger(steps) || steps < 2 || steps > maxSteps) return `${f.name}: want 2 to ${maxSteps} steps`;
+  if (compare(low, high) >= 0) return `${f.name}: the start must be below the end`;
+  if (!Number.isInteger(steps) || steps < 2 || steps > maxSteps) return `${f.name}: enter 2 to ${maxSteps} steps`;
   const step = (Number(high) - Number(low)) / (steps - 1);
   const places = f.unit === "count" ? 0 : Math.min(maxPlaces(f), Math.max(0, 1 - Math.floor(Math.log10(step))));
   const between = Array.from({ length: steps - 2 }, (_, i) => round((Number(low) + (i + 1) * step).toPrecision(12), places));

@@ -7,7 +7,7 @@ import { type Field, numberOf, shown } from "../draft";
 import { fixed, nothing, signed } from "../format";
 import { Badge, Button, Change, Figure, Notice, Scroll, Select, Table } from "../ui";
 import { brief, isGenerated } from "./caveats";
-import { Flaws, Meaningless } from "./figures";
+import { Flaws, Invalid } from "./figures";
 import { grid } from "./searchplan";
 import { breakEven, periodText, settingName } from "./words";
 
@@ -24,7 +24,7 @@ function Profit({ percent }: { percent: string }) {
 }
 
 function TrialProfit({ figures: f }: { figures: TrialFigures }) {
-  return f.flaws ? <Meaningless flaws={f.flaws} /> : <Profit percent={f.profit_percent} />;
+  return f.flaws ? <Invalid flaws={f.flaws} /> : <Profit percent={f.profit_percent} />;
 }
 
 export function Outcome({ result: r, fields, present, use }: Props) {
@@ -32,7 +32,7 @@ export function Outcome({ result: r, fields, present, use }: Props) {
   if (r.flaws) {
     return (
       <div class="padded">
-        <Flaws flaws={r.flaws} title="The result of the best settings is meaningless" />
+        <Flaws flaws={r.flaws} title="The best settings have an invalid result" />
       </div>
     );
   }
@@ -60,17 +60,17 @@ export function Outcome({ result: r, fields, present, use }: Props) {
   const generated = r.warnings.find(isGenerated);
   const warnings = r.warnings.filter((w) => w !== generated);
   return (
-    <Scroll label="Result of the search" class="found">
+    <Scroll label="Optimization result" class="found">
       <div role="status">
         <dl class="figures">
           <Figure name="The best settings, in sample" class="lead">
             <Profit percent={best.in_sample.profit_percent} />
           </Figure>
-          <Figure name="Out of sample, which the search has not seen" class="lead">
+          <Figure name="Out of sample (unseen data)" class="lead">
             <Profit percent={best.out_of_sample.profit_percent} />
           </Figure>
           {best.out_of_sample.break_even_slippage && (
-            <Figure name="Gone at a slippage of">{breakEven(best.out_of_sample.break_even_slippage)}</Figure>
+            <Figure name="Break-even slippage">{breakEven(best.out_of_sample.break_even_slippage)}</Figure>
           )}
           <Figure name="Trials">{r.trials.length}</Figure>
         </dl>
@@ -111,7 +111,7 @@ export function Outcome({ result: r, fields, present, use }: Props) {
             class: "wrap",
             cell: (t) => (
               <>
-                {describe(t)} {t.base && <Badge>Before the search</Badge>}
+                {describe(t)} {t.base && <Badge>Original settings</Badge>}
               </>
             ),
           },
@@ -201,7 +201,7 @@ function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, us
     };
     if (!t || t[part].flaws)
       return (
-        <button {...focus} aria-disabled="true" aria-label={t ? "meaningless" : "not tried"}>
+        <button {...focus} aria-disabled="true" aria-label={t ? "invalid" : "not tried"}>
           ·
         </button>
       );

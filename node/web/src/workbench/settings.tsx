@@ -27,7 +27,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
         </button>
       )}
       <button type="button" class="link" onClick={search}>
-        Search for better ones
+        Find better settings
       </button>
     </>
   );

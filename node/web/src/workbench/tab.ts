@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 
-export const tabs = ["Backtest", "Search", "Kept", "Live", "Data"] as const;
+export const tabs = ["Backtest", "Optimize", "Saved", "Live", "Data"] as const;
 export type Tab = (typeof tabs)[number];
 
 /** The tab that the user has chosen, with the name of the strategy. It stays when another version opens. */

@@ -132,7 +132,7 @@ function useChanges(id: string, original: string | undefined): [Changes, (how: (
     latest.current = tidy(how(latest.current));
     setChanges(latest.current);
     if (!writeDraft(id, latest.current))
-      say("This browser does not keep the draft: save the strategy before you leave", true);
+      say("This browser cannot store the draft: save the strategy before you leave", true);
   };
   return [changes, change];
 }

@@ -48,7 +48,7 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   trailing_stop: "Trailing stop",
   take_profit: "Take profit",
   max_age: "Max age",
-  manual: "By hand",
+  manual: "Manual",
   halt: "Halt",
 };
 
@@ -57,7 +57,7 @@ const fieldOf = (name: string) => [budget, ...exits, slippage].find((f) => f.nam
 /** Returns the label of a setting, of which only the name is known. A parameter has the name that its script uses. */
 export function settingName(name: string): string {
   const f = fieldOf(name);
-  return f ? labelOf(f) : name === "minutes" ? "candle length" : name;
+  return f ? labelOf(f) : name === "minutes" ? "timeframe" : name;
 }
 
 /** Formats the value of a setting, of which only the name is known. */
