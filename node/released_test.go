@@ -50,6 +50,8 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"520b5db", "", "its value, a whole number if default, low and high are.", "its value: a number from low to high, one of the texts in choices, or True or False.", "the same"},
 	{"", "", "nbdevdn=2, matype=0)", "nbdevdn=2, matype=0, sample=False)", "a new argument"},
 	{"", "", "timeperiod=5, nbdev=1)", "timeperiod=5, nbdev=1, sample=False)", "a new argument"},
+	{"", "trade POST /api/v1/orders", `\"manual\" of XRPUSDT: no trader of the book runs on this node: look at 'hedgehog status'`,
+		"XRPUSDT: a manual sale sells only manually bought coins, and there are none", "the true reason, without a wait"},
 	{"95bd857", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"520b5db", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},

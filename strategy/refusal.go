@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 )
 
 // The kinds of refusals. They are stored, start each message and label a metric, so they never change.
@@ -72,7 +73,11 @@ func (r *Refusal) message(v ClusterVersion) string {
 	if r.Text != "" {
 		return r.Text
 	}
-	return r.Kind + ": " + r.sentence(v)
+	shown := *r
+	if !v.Before(V06) {
+		shown.Used, shown.Needed, shown.Free = human.RoundMoney(r.Used), human.RoundMoney(r.Needed), human.RoundMoney(r.Free)
+	}
+	return r.Kind + ": " + shown.sentence(v)
 }
 
 // sentence explains the refusal. Clusters before V06 store the result, so a new wording must leave theirs unchanged.

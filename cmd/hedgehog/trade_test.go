@@ -196,6 +196,36 @@ func TestStopWaitsAndSaysWhatItLeaves(t *testing.T) {
 	}
 }
 
+func TestStopSellsOnlyThePositionsOfItsStrategy(t *testing.T) {
+	node := commandtest.NewNode(t)
+	t.Setenv("HEDGEHOG_NODE", node.URL)
+	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "grid")
+	sold := held("grid", 3)
+	sold.BaseAsset, sold.Sold, sold.Held, sold.End = "XRP", sold.Bought, decimal.Zero, commandtest.Noon
+	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = []*api.Position{held("grid", 3), held("naive", 8)}
+	node.Answers["POST /api/v1/positions/close"] = held("grid", 3)
+	node.Answers["/api/v1/positions?id=XRPETH%2Fgrid%2F3"] = commandtest.InTurn([]*api.Position{held("grid", 3)}, []*api.Position{sold})
+	node.Changes = nil
+	if said, want := programtest.MustRun(t, "trade", "stop", "XRPETH", "--book", "grid", "--sell"), "XRPETH: trading is off for grid\nXRPETH: sold 1013 XRP\n"; said != want {
+		t.Errorf("says %q, want %q", said, want)
+	}
+	if c := node.Changes; len(c) != 2 || !strings.Contains(c[0], "stopping") || !strings.Contains(c[1], `"book":"grid","number":3`) {
+		t.Errorf("changes %q, want the stop and then one sale", c)
+	}
+}
+
+func TestProfitEndsWithTheConvertedTotal(t *testing.T) {
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/profit?symbol="] = []api.Profit{
+		{Symbol: "XRPETH", QuoteAsset: "ETH", Unrealized: new(decimal.New(123, -5))},
+		{Symbol: "XRPUSDT", QuoteAsset: "USDT", Realized: decimal.New(15481, -2), Unrealized: new(decimal.Decimal)},
+	}
+	node.Answers["/api/v1/exchange/rates?currency=USDT"] = api.Rates{Prices: map[string]decimal.Decimal{"USDT": decimal.New(1, 0), "ETH": decimal.New(4317, 0)}}
+	if said, want := programtest.MustRun(t, "profit", "--node", node.URL), "all assets together: 160.12 USDT at current rates\n"; !strings.HasSuffix(said, want) {
+		t.Errorf("says %q, want %q at the end", said, want)
+	}
+}
+
 func TestExitsAreTurnedOnAgain(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
@@ -272,6 +302,7 @@ func TestTradeOutput(t *testing.T) {
 	ended.Protection, stopped.Protection.State = nil, strategy.ProtectedByExchange
 	full, buying := held("grid", 3), &api.Position{Position: strategy.Position{Symbol: "XRPETH", Book: "naive", Number: 3, Start: commandtest.Noon}}
 	full.Protection.Reason, buying.Protection = "all 5 stops are in use", &strategy.Protection{State: strategy.NoStopLoss}
+	full.Unrealized = new(decimal.New(-1013, -5))
 	node.Answers["/api/v1/positions?all=true&limit=10000&symbol=XRPETH"] = []*api.Position{ended, stopped, full, held("naive", 2), buying}
 	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{}
 	settings := node.Settings["XRPETH"]

@@ -58,12 +58,17 @@ func ParseFraction(text string) (decimal.Decimal, error) {
 func Percent(fraction decimal.Decimal) string { return fraction.Shift(2).String() + " %" }
 
 // Money formats an amount of money with two decimals, or with three significant digits if it is small.
-func Money(d decimal.Decimal) string {
+func Money(d decimal.Decimal) string { return d.StringFixed(moneyPlaces(d)) }
+
+// RoundMoney rounds an amount as Money does.
+func RoundMoney(d decimal.Decimal) decimal.Decimal { return d.Round(moneyPlaces(d)) }
+
+func moneyPlaces(d decimal.Decimal) int32 {
 	places := int32(2)
 	for limit := decimal.New(1, 0); !d.IsZero() && places < exchange.UnitPlaces && d.Abs().LessThan(limit); places++ {
 		limit = limit.Shift(-1)
 	}
-	return d.StringFixed(places)
+	return places
 }
 
 // Count formats a number with a noun whose plural ends in s: "1 minute", "15 minutes".

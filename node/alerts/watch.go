@@ -155,7 +155,7 @@ func (s Summary) feesSince(a api.AssetOverview) string {
 
 // profitLine describes the profit of an asset.
 func profitLine(a api.AssetOverview) string {
-	line := fmt.Sprintf("%s: %s since midnight UTC, %s realized, %s unrealized", a.Asset, signed(a.Day), signed(a.Realized), signed(a.Unrealized))
+	line := fmt.Sprintf("%s: %s since midnight UTC, %s realized, %s unrealized", a.Asset, signed(a.ProfitToday()), signed(a.Realized), signed(a.Unrealized))
 	for _, asset := range slices.Sorted(maps.Keys(a.Fees)) {
 		line += fmt.Sprintf(", fees %s %s", amount(a.Fees[asset]), asset)
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -57,7 +58,10 @@ type AssetOverview struct {
 	Asset      string          `json:"asset"`
 	Realized   decimal.Decimal `json:"realized"`   // profit of what was sold
 	Unrealized decimal.Decimal `json:"unrealized"` // profit of what is held, at the latest prices
-	Day        decimal.Decimal `json:"day"`        // change of realized and unrealized profit since midnight UTC
+	// Change of realized and unrealized profit since midnight UTC.
+	Today *decimal.Decimal `json:"today,omitempty"`
+	// The profit that the daily loss limit counts: since midnight UTC, or since trading was resumed, if that is later.
+	Day decimal.Decimal `json:"day"`
 	// Commissions that were paid in other assets, such as BNB, by asset. realized and unrealized do not include them; day
 	// and drawdown do, at their latest prices.
 	Fees     map[string]decimal.Decimal `json:"fees,omitempty"`
@@ -74,6 +78,9 @@ type AssetOverview struct {
 	// "drawdown". Missing if there is none.
 	LossLimit string `json:"loss_limit,omitempty"`
 }
+
+// ProfitToday returns Today, or Day if the node is of release 0.6 or earlier.
+func (a AssetOverview) ProfitToday() decimal.Decimal { return *cmp.Or(a.Today, &a.Day) }
 
 // Severity says how urgent an Issue is.
 type Severity string

@@ -80,6 +80,8 @@ type SymbolStatus struct {
 	Commission *exchange.Commission `json:"commission,omitempty"`
 	// Why a strategy does not trade as planned, with its book.
 	TradingError string `json:"trading_error,omitempty"`
+	// The parts of trading_error that concern one strategy, by book.
+	BookErrors map[string]string `json:"book_errors,omitempty"`
 	// A sentence for each strategy that waits for candles, with its book and the time at which it begins.
 	Waiting []string `json:"waiting,omitempty"`
 	// The strategies that open no position after an exit, by book, with the end of that pause.

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"hedgehog/data/backtest/chart"
@@ -40,6 +41,26 @@ type Rates struct {
 	Prices map[string]decimal.Decimal `json:"prices"`
 	// The currencies to choose from, sorted: the quote assets of the exchange, and BTC if it is listed.
 	Currencies []string `json:"currencies"`
+}
+
+// TotalCurrency returns the default currency of a total of the assets, which must not be empty.
+func TotalCurrency(assets []string) string {
+	if slices.Contains(assets, "USDT") {
+		return "USDT"
+	}
+	return slices.Min(assets)
+}
+
+// Total converts amounts by asset and adds them up. known is false if a price is missing.
+func (r Rates) Total(amounts map[string]decimal.Decimal) (total decimal.Decimal, known bool) {
+	for asset, amount := range amounts {
+		price, priced := r.Prices[asset]
+		if !priced {
+			return decimal.Zero, false
+		}
+		total = total.Add(amount.Mul(price))
+	}
+	return total, true
 }
 
 // Ticker has the price of a symbol and its last 24 hours: GET /exchange/tickers.

@@ -15,6 +15,13 @@ type Position struct {
 	strategy.Position
 	// The asset that the position holds. Empty if the node has never received the symbol's exchange info.
 	BaseAsset string `json:"base_asset,omitempty"`
+	// Average fill price of the purchases, before fees. After a sale and another purchase, it is the average price of the coins
+	// held. Missing before the first fill, and in the answers to requests that change the position.
+	BoughtAt decimal.Decimal `json:"bought_at,omitzero"`
+	// Average fill price of the sales, before fees. Missing like bought_at.
+	SoldAt decimal.Decimal `json:"sold_at,omitzero"`
+	// Value of held minus its cost, at a price that can be some seconds old. Missing if it holds nothing, or no price is known.
+	Unrealized *decimal.Decimal `json:"unrealized,omitempty"`
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`

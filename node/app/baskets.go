@@ -111,10 +111,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		if err := bs.checkWeights(ctx, &before, &after); err != nil {
 			return api.Basket{}, err
 		}
-		warnings := bs.paymentWarnings(ctx, &before, &after) // before the basket spends its budget
-		started, err := bs.changeBasket(ctx, change)
-		started.Warnings = append(warnings, started.Warnings...)
-		return started, err
+		return bs.startWithWarnings(ctx, change, &before, &after)
 	}
 	if !exists {
 		if change.Trading, err = bs.settings.complete(before.Settings, c.Trading); err != nil {
@@ -127,7 +124,18 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 			return api.Basket{}, err
 		}
 	}
-	return bs.changeBasket(ctx, change)
+	return bs.startWithWarnings(ctx, change, &before, &after)
+}
+
+// startWithWarnings commits a change. It reads the account first, before the basket spends its budget.
+func (bs *Baskets) startWithWarnings(ctx context.Context, c replicated.BasketChange, before *replicated.BasketState, after *replicated.Basket) (api.Basket, error) {
+	warnings := bs.settings.basketBudgetWarnings(ctx, &before.Basket, after, c.Weights)
+	if after.Follow != nil {
+		warnings = append(warnings, bs.paymentWarnings(ctx, before, after)...)
+	}
+	started, err := bs.changeBasket(ctx, c)
+	started.Warnings = append(warnings, started.Warnings...)
+	return started, err
 }
 
 // paymentWarnings returns a warning if the account cannot cover a savings plan's next payment. That is no error, since the
@@ -264,19 +272,11 @@ func (bs *Baskets) issues(ctx context.Context) ([]api.Issue, error) {
 	return issues, err
 }
 
-// signalIssues returns the problems of the baskets' signals. A signal that waits names the one of others that causes it.
-func (bs *Baskets) signalIssues(ctx context.Context, others []api.Issue) (issues []api.Issue, err error) {
+// signalIssues returns the problems of the baskets' signals. A signal that waits names its cause.
+func (bs *Baskets) signalIssues(ctx context.Context, others []api.Issue, symbols []api.SymbolStatus) (issues []api.Issue, err error) {
 	all, err := bs.db.Baskets(ctx)
 	if err != nil {
 		return nil, err
-	}
-	why := func(symbol string) string {
-		for _, i := range others {
-			if i.Symbol == symbol || i.Kind == issueHalted || i.Kind == issueLimit || i.Kind == issueRealMoney {
-				return i.Text
-			}
-		}
-		return ""
 	}
 	for i := range all {
 		if b := &all[i]; b.Follow != nil {
@@ -284,10 +284,32 @@ func (bs *Baskets) signalIssues(ctx context.Context, others []api.Issue) (issues
 			if err != nil {
 				return nil, err
 			}
+			why := func(symbol string) string { return signalBlocker(&b.Basket, symbol, others, symbols) }
 			issues = append(issues, baskets.SignalIssues(b.Name(), b.Follow, latest, bs.exchangeTime(), why)...)
 		}
 	}
 	return issues, nil
+}
+
+// signalBlocker returns a sentence that says why a portfolio does not trade a symbol, or "". The problems of other strategies
+// and quote assets do not count.
+func signalBlocker(b *replicated.Basket, symbol string, issues []api.Issue, symbols []api.SymbolStatus) string {
+	var ofBooks map[string]string // nil if the owner is of release 0.6 or earlier
+	if at := slices.IndexFunc(symbols, func(s api.SymbolStatus) bool { return s.Symbol == symbol }); at >= 0 {
+		ofBooks = symbols[at].BookErrors
+	}
+	for _, i := range issues {
+		switch {
+		case i.Kind == issueHalted, i.Kind == issueRealMoney, i.Kind == issueLimit && i.Symbol == b.Quote && i.Severity == api.Critical:
+			return i.Text
+		case i.Symbol != symbol:
+		case i.Kind == issueOrder && ofBooks[b.Name()] != "":
+			return fmt.Sprintf("Its %s order is blocked: %s.", symbol, strings.TrimSuffix(ofBooks[b.Name()], "."))
+		case i.Kind == issueOrder && ofBooks == nil, i.Kind == issueMarket, i.Kind == issueSilent, i.Kind == issueUnassigned:
+			return i.Text
+		}
+	}
+	return ""
 }
 
 // exchangeTime returns the estimated time of the exchange's clock.

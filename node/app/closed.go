@@ -45,9 +45,16 @@ func (ps *Positions) closedPositions(ctx context.Context, q api.PositionsQuery) 
 	}
 	positions := make([]*api.Position, len(stored))
 	for i, p := range stored {
-		positions[i] = &api.Position{Position: *p, BaseAsset: rules[p.Symbol].BaseAsset}
+		positions[i] = describePosition(p, rules[p.Symbol])
 	}
 	return positions, nil
+}
+
+// describePosition returns a position with the figures that need no current price.
+func describePosition(p *strategy.Position, rules *exchange.Symbol) *api.Position {
+	described := &api.Position{Position: *p, BaseAsset: rules.BaseAsset}
+	described.BoughtAt, described.SoldAt = p.FillPrices()
+	return described
 }
 
 // Fills returns what the orders of positions have bought and sold, newest first. Unlike Market.Fills, it needs no other

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/check"
 	"hedgehog/node/member"
@@ -75,21 +76,38 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore,
 				lostStopIssues(open, markets))...)),
 	}
-	ofSignals, err := ov.baskets.signalIssues(ctx, o.Issues)
+	ofSignals, err := ov.baskets.signalIssues(ctx, o.Issues, symbols)
 	if err != nil {
 		return api.Overview{}, err
 	}
 	o.Issues = sortIssues(append(o.Issues, ofSignals...))
+	midnight, err := ov.profitsAtMidnight(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
 	exposed := buyingUnprotected(open, markets)
 	for name, a := range safety.Assets {
 		asset := assetOverview(name, a)
 		asset.BuyingUnprotected = exposed[name]
+		asset.Today = new(asset.Realized.Add(asset.Unrealized).Sub(midnight[name]))
 		o.Assets = append(o.Assets, asset)
 	}
 	slices.SortFunc(o.Assets, func(a, b api.AssetOverview) int {
 		return cmp.Or(b.Invested.Cmp(a.Invested), strings.Compare(a.Asset, b.Asset))
 	})
 	return o, nil
+}
+
+// profitsAtMidnight returns each asset's recorded profit at the start of the UTC day. risk.Asset.Midnight would not do: a
+// resume resets it.
+func (ov *Overview) profitsAtMidnight(ctx context.Context) (map[string]decimal.Decimal, error) {
+	now := exchange.MicrosOf(ov.now())
+	points, err := ov.db.Equity(ctx, replicated.EquityFilter{Until: now - now%exchange.Day, Limit: 1})
+	profits := make(map[string]decimal.Decimal)
+	for _, p := range points {
+		profits[p.Asset] = p.Realized.Add(p.Unrealized)
+	}
+	return profits, err
 }
 
 // updatePrices brings the sums of the assets up to the present and the symbols' latest prices. Those in the

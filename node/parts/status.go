@@ -29,9 +29,16 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		s.Parts = g.status()
 	}
 	addError := func(text string) { s.TradingError = strings.TrimPrefix(s.TradingError+"; "+text, "; ") }
+	addBookError := func(book, text string) {
+		addError(book + ": " + text)
+		if s.BookErrors == nil {
+			s.BookErrors = make(map[string]string)
+		}
+		s.BookErrors[book] = strings.TrimPrefix(s.BookErrors[book]+"; "+text, "; ")
+	}
 	for _, b := range stored.Books {
 		if b.Reason != "" {
-			addError(b.Book + ": " + b.Reason)
+			addBookError(b.Book, b.Reason)
 		}
 	}
 	if v == nil {
@@ -58,7 +65,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	}
 	for _, book := range books.Traders {
 		if len(book.Blockers) > 0 {
-			addError(book.Book + ": " + book.Blockers.String())
+			addBookError(book.Book, book.Blockers.String())
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)

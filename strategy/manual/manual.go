@@ -108,14 +108,14 @@ func (m manual) check(in *strategy.Input, o order) (order, error) {
 	return o, m.symbol.CheckOrder(r, exchange.MarketState{AveragePrice: in.Price})
 }
 
-// errNothingToSell is returned if the book does not hold what a user wants to sell.
-var errNothingToSell = errors.New("the orders by hand hold nothing that is not being sold already: close a position of another strategy with 'hedgehog position close'")
+// ErrNotHeld is returned if the book does not hold the coins that a user wants to sell.
+var ErrNotHeld = errors.New("a manual sale sells only manually bought coins")
 
 // sell sells from the oldest positions first. Without a quantity, it leaves what is too little to be sold.
 func (m manual) sell(in *strategy.Input, orders []order, r *strategy.Request) ([]order, error) {
 	left := r.Quantity
 	sold := decimal.Zero
-	nothing := errNothingToSell
+	nothing := fmt.Errorf("%w, and all are sold or in sell orders", ErrNotHeld)
 	for _, p := range in.Positions {
 		quantity := m.symbol.FloorQuantity(p.Held.Sub(selling(p)))
 		if r.Quantity.Sign() > 0 {
@@ -152,7 +152,7 @@ func (m manual) sell(in *strategy.Input, orders []order, r *strategy.Request) ([
 	case sold.IsZero():
 		return nil, nothing
 	case left.Sign() > 0:
-		return nil, fmt.Errorf("the orders by hand hold only %s %s that is not being sold already", sold, m.symbol.BaseAsset)
+		return nil, fmt.Errorf("%w, and only %s %s are not in sell orders", ErrNotHeld, sold, m.symbol.BaseAsset)
 	}
 	return orders, nil
 }

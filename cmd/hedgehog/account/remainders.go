@@ -19,7 +19,7 @@ var remainderTimeout = 10 * time.Second
 
 // awaitAllSold waits until the books hold nothing that can be sold, and returns the sales. open are the positions, and
 // before the books when the halt began, if they are known.
-func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []api.Profit) ([]sale, error) {
+func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []api.Profit) ([]Sale, error) {
 	if err := awaitSold(c, node, open); err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []a
 			return err
 		}
 		if books, open = latest, add(open, positions); slices.ContainsFunc(books, func(b api.Profit) bool {
-			given := slices.ContainsFunc(awaited, func(s sale) bool { return s.Symbol == b.Symbol && s.Left.Sign() > 0 })
+			given := slices.ContainsFunc(awaited, func(s Sale) bool { return s.Symbol == b.Symbol && s.Left.Sign() > 0 })
 			return !given && canSell(&b)
 		}) {
 			return errWaiting
@@ -65,12 +65,12 @@ func canSell(b *api.Profit) bool { return b.MinSale.Sign() > 0 && !b.Held.LessTh
 
 // withRemainders returns the sales of positions with what the books have held and hold beside them. It leaves out the
 // symbols that have had nothing but dust.
-func withRemainders(all []sale, before, after []api.Profit) []sale {
+func withRemainders(all []Sale, before, after []api.Profit) []Sale {
 	hadPositions := len(all)
 	for _, b := range after {
 		saleOf(&all, b.Symbol, b.BaseAsset)
 	}
-	var result []sale
+	var result []Sale
 	for i, s := range all {
 		had, _, _ := heldOf(before, s.Symbol)
 		held, minSale, sellable := heldOf(after, s.Symbol)

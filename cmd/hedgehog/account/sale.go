@@ -28,8 +28,8 @@ const saleTimeout = 2 * time.Minute
 // usualSale is the time after which commands ask why a sale takes so long.
 const usualSale = time.Second
 
-// sale is what has become of coins that were to be sold, in the base asset.
-type sale struct {
+// Sale is what has become of coins that were to be sold, in the base asset.
+type Sale struct {
 	Symbol  string          `json:"symbol"`
 	Asset   string          `json:"asset"`
 	Sold    decimal.Decimal `json:"sold"`
@@ -42,12 +42,12 @@ type sale struct {
 	Reason    string          `json:"reason,omitempty"` // why Left is not sold
 }
 
-func (s sale) isEmpty() bool {
+func (s Sale) isEmpty() bool {
 	return s.Sold.IsZero() && s.Missing.IsZero() && s.Left.IsZero() && s.Dust.IsZero()
 }
 
 // String returns the sale as a sentence: "sold 916.5 XRP; 20 XRP were not on the account".
-func (s sale) String() string {
+func (s Sale) String() string {
 	texts := []string{fmt.Sprintf("sold %s %s", s.Sold, s.Asset)}
 	if s.Sold.Sign() <= 0 {
 		texts[0] = "nothing was sold"
@@ -69,7 +69,7 @@ func (s sale) String() string {
 }
 
 // errLeft returns an error if something is left of the sales.
-func errLeft(all []sale) error {
+func errLeft(all []Sale) error {
 	var errs []error
 	for _, s := range all {
 		if s.Left.Sign() > 0 {
@@ -95,7 +95,7 @@ func readMarkets(ctx context.Context, node *api.Client) markets {
 func (m markets) isHalted(symbol string) bool { return m[symbol].Halted != "" }
 
 // explain sets the reasons that the sales lack.
-func explain(ctx context.Context, node *api.Client, all []sale) {
+func explain(ctx context.Context, node *api.Client, all []Sale) {
 	if errLeft(all) == nil {
 		return
 	}
@@ -245,8 +245,8 @@ func awaitSold(c *cli.Context, node *api.Client, positions []*followed) error {
 
 // sales adds up what was sold of the positions, by symbol. left returns what is still to be sold of one. What they
 // have passed on to the remainders of their books counts as dust: a trader does that only if it cannot sell it.
-func sales(positions []*followed, left func(*followed) decimal.Decimal) []sale {
-	var all []sale
+func sales(positions []*followed, left func(*followed) decimal.Decimal) []Sale {
+	var all []Sale
 	for _, f := range positions {
 		s := saleOf(&all, f.before.Symbol, f.latest.BaseAsset)
 		gone, missing := f.latest.Sold.Sub(f.before.Sold), f.latest.Withdrawn.Sub(f.before.Withdrawn)
@@ -263,11 +263,11 @@ func sales(positions []*followed, left func(*followed) decimal.Decimal) []sale {
 }
 
 // saleOf returns the sale of a symbol in a list, to which it adds one if necessary.
-func saleOf(all *[]sale, symbol, asset string) *sale {
-	i := slices.IndexFunc(*all, func(s sale) bool { return s.Symbol == symbol })
+func saleOf(all *[]Sale, symbol, asset string) *Sale {
+	i := slices.IndexFunc(*all, func(s Sale) bool { return s.Symbol == symbol })
 	if i < 0 {
 		i = len(*all)
-		*all = append(*all, sale{Symbol: symbol, Asset: cmp.Or(asset, "coins")})
+		*all = append(*all, Sale{Symbol: symbol, Asset: cmp.Or(asset, "coins")})
 	}
 	return &(*all)[i]
 }
@@ -279,7 +279,30 @@ func printSale(c *cli.Context, node *api.Client, name string, positions []*follo
 	explain(c.Context, node, all)
 	document := struct {
 		*api.Position
-		Sale sale `json:"sale"`
+		Sale Sale `json:"sale"`
 	}{positions[0].latest, all[0]}
 	return errors.Join(command.Print(c, document, func(w io.Writer) { fmt.Fprintf(w, "%s: %s\n", name, all[0]) }), errLeft(all))
+}
+
+// SellPositions sells positions at the market price, and waits. It returns the sales by symbol, and an error if more than
+// dust is left.
+func SellPositions(c *cli.Context, node *api.Client, positions []*api.Position) ([]Sale, error) {
+	const look = "hedgehog trade positions --all"
+	var closing []*followed
+	var failed error
+	for _, p := range positions {
+		f := &followed{p, p}
+		// One of its own orders may have sold it meanwhile.
+		if _, err := node.ClosePosition(c.Context, requestOf(p)); err != nil && (f.read(c.Context, node) != nil || f.held().Sign() > 0) {
+			failed = errors.Join(failed, fmt.Errorf("sell %s: %w", requestOf(p), err))
+		} else {
+			closing = append(closing, f)
+		}
+	}
+	if err := awaitSold(c, node, closing); err != nil {
+		return nil, orInterrupted(c, errors.Join(failed, fmt.Errorf("the sale was ordered, but its result is unknown: %w; check with: %s", err, look)), look)
+	}
+	all := sales(closing, (*followed).held)
+	explain(c.Context, node, all)
+	return all, orInterrupted(c, errors.Join(failed, errLeft(all)), look)
 }

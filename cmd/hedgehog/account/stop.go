@@ -33,7 +33,7 @@ type halted struct {
 	api.Account
 	Canceled int              `json:"canceled_orders"` // number of buy orders
 	Open     []strategy.Order `json:"open_orders"`     // buy orders that may still be filled
-	Sales    []sale           `json:"sales,omitempty"`
+	Sales    []Sale           `json:"sales,omitempty"`
 	// Unclaimed is what a restore has left without a book. Its cancelled and open buy orders are part of the above.
 	Unclaimed api.Unclaimed `json:"unclaimed,omitzero"`
 }

@@ -184,9 +184,7 @@ func PositionID(p *strategy.Position) string {
 // FormatStage says what a position is doing, or how it has ended.
 func FormatStage(p *strategy.Position) string {
 	unknown := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State == strategy.Unknown })
-	does := func(side exchange.Side) bool {
-		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == side && o.Live() && o.Type != exchange.StopLoss })
-	}
+	buys := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Buy && o.Live() })
 	exit := strings.NewReplacer("stop_loss", "stop-loss", "_", " ").Replace(string(p.Exit))
 	if p.Exit == strategy.ExitManual {
 		exit = "hand"
@@ -204,17 +202,22 @@ func FormatStage(p *strategy.Position) string {
 		return "closing by " + exit
 	case unknown:
 		return "checking an order"
-	case held && does(exchange.Sell):
+	case held && slices.ContainsFunc(p.Orders, isSelling):
 		return "selling"
-	case held && does(exchange.Buy):
+	case held && buys:
 		return "buying more"
 	case held:
 		return "holding"
-	case does(exchange.Buy):
+	case buys:
 		return "buying"
 	default:
 		return "waiting"
 	}
+}
+
+// isSelling reports whether an order is selling now, rather than waiting for its price.
+func isSelling(o strategy.Order) bool {
+	return o.Side == exchange.Sell && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)
 }
 
 // FormatProtection says who sells a position when the price falls to its stop-loss: "exchange",

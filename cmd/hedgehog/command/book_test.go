@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -24,5 +26,14 @@ func TestFormatProtection(t *testing.T) {
 	}
 	if got := command.FormatProtection(&strategy.Protection{State: strategy.NoStopLoss}, now); got != "-" {
 		t.Errorf("without a stop-loss: %q", got)
+	}
+}
+
+func TestPositionWithARestingSellOrderIsHolding(t *testing.T) {
+	for kind, want := range map[exchange.OrderType]string{exchange.Limit: "holding", exchange.StopLoss: "holding", exchange.Market: "selling"} {
+		sale := strategy.Order{Order: exchange.Order{Side: exchange.Sell, Type: kind, Status: exchange.New}, State: strategy.Open}
+		if got := command.FormatStage(&strategy.Position{Held: decimal.New(1, 0), Orders: []strategy.Order{sale}}); got != want {
+			t.Errorf("with a %s order: %q, want %q", kind, got, want)
+		}
 	}
 }

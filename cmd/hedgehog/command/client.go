@@ -45,11 +45,11 @@ func Limit(c *cli.Context) (int, error) {
 }
 
 // Client returns a client of the node that the flags name. If they name none and the default node is down, the
-// client uses another node of its cluster on this machine, and says so.
+// client uses another node of its cluster on this machine, and says so. HEDGEHOG_NODE only changes the default.
 func Client(c *cli.Context) (*api.Client, error) {
 	address := NodeAddress(c)
 	node, err := ClientAt(c, address)
-	if err == nil && address == "" {
+	if err == nil && (address == "" || address == Getenv(c, "HEDGEHOG_NODE") && isRemembered(node.Address())) {
 		useFallback(node, c.App.ErrWriter)
 	}
 	return node, err

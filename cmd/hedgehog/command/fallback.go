@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -35,6 +36,9 @@ func useFallback(node *api.Client, notes io.Writer) {
 }
 
 func (f *fallback) dial(ctx context.Context, network, usual string) (net.Conn, error) {
+	if strings.TrimSuffix(f.direct.Address(), "/") != "http://"+usual { // api.Client.At has chosen another node
+		return new(net.Dialer).DialContext(ctx, network, usual)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.current != "" && f.current != usual {

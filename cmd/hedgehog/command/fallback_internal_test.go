@@ -3,6 +3,7 @@ package command
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -10,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/urfave/cli/v2"
 
 	"hedgehog/node/api"
 )
@@ -97,6 +100,31 @@ func TestCommandUsesAnotherNodeWhileTheDefaultOneIsDown(t *testing.T) {
 	c.Close()
 	if _, err := sendChange(t, a); !errors.Is(err, api.ErrUnreachable) {
 		t.Errorf("without any node: %v", err)
+	}
+}
+
+func TestNodeFromTheEnvironmentFailsOverButNotFromTheFlag(t *testing.T) {
+	newUser(t)
+	a, b := newMember(t, "a", "ours"), newMember(t, "b", "ours")
+	a.rememberAs(t, "ours")
+	b.rememberAs(t, "ours")
+	a.Close()
+	halt := func(args ...string) error {
+		app := &cli.App{Flags: ClientFlags(), ErrWriter: io.Discard, Action: func(c *cli.Context) error {
+			node, err := Client(c)
+			if err == nil {
+				_, err = node.Halt(c.Context, api.Halt{})
+			}
+			return err
+		}}
+		return app.RunContext(t.Context(), append([]string{"halt"}, args...))
+	}
+	if err := halt("--node", a.URL); !errors.Is(err, api.ErrUnreachable) {
+		t.Errorf("with --node: %v", err)
+	}
+	t.Setenv("HEDGEHOG_NODE", a.URL)
+	if err := halt(); err != nil || !slices.Equal(b.received(), []string{"POST /api/v1/halt"}) {
+		t.Errorf("%v; the other node has received %q", err, b.received())
 	}
 }
 

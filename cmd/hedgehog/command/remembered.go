@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"hedgehog/storage/atomicfile"
 )
@@ -45,6 +46,12 @@ func RememberedCluster(address string) string {
 	}
 	id, _ := ReadText(filepath.Join(dir, address))
 	return string(id)
+}
+
+// isRemembered reports whether the URL is the plain HTTP address of a remembered node.
+func isRemembered(url string) bool {
+	address, err := netip.ParseAddrPort(strings.TrimSuffix(strings.TrimPrefix(url, "http://"), "/"))
+	return err == nil && RememberedCluster(address.String()) != ""
 }
 
 // rememberedNodes returns the addresses at which a cluster was last seen, sorted.

@@ -3,8 +3,10 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -41,6 +43,28 @@ func lockWorkingDirectory(c *cli.Context) (unlock func()) {
 		return nil
 	})
 	return func() { _ = dir.Close() }
+}
+
+// checkConfiguredDirectory returns an error if the configuration file names a data directory that this user may not write to or
+// create, as the Debian package's does for all but its service. access is syscall.Access.
+func checkConfiguredDirectory(file command.ConfigFile, dir string, access func(path string, mode uint32) error) error {
+	const write = 2
+	if s, set := file.Settings["HEDGEHOG_DATA_DIR"]; !set || s.Value != dir {
+		return nil
+	}
+	err := access(dir, write)
+	if errors.Is(err, os.ErrNotExist) {
+		err = access(filepath.Dir(dir), write)
+	}
+	if !errors.Is(err, os.ErrPermission) {
+		return nil
+	}
+	advice := "change data-dir there, or the directory's owner"
+	if file.Path == command.DefaultConfigFile {
+		advice = "that file configures the system service; to start it: sudo systemctl enable --now hedgehog\n" +
+			"for a personal node on the simulated exchange, ignore the file: export " + command.ConfigVariable + "= && hedgehog node"
+	}
+	return fmt.Errorf("you have no permission to write to the data directory %s, which %s sets\n%s", dir, file.Path, advice)
 }
 
 // chooseDirectory gives a joining node a data directory that is named after it, if the default one belongs to another node.

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -24,6 +25,9 @@ import (
 
 // run chooses the node's data directory and ports, and runs it.
 func run(c *cli.Context) error {
+	if err := checkConfiguredDirectory(command.LoadedConfigFile(c), c.String("data-dir"), syscall.Access); err != nil {
+		return err
+	}
 	var reserved reservation
 	unlock := lockWorkingDirectory(c)
 	release := sync.OnceFunc(func() {

@@ -104,7 +104,7 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 			"  hedgehog trade positions\n" +
 			"  hedgehog trade stop XRPUSDT\n\n" +
 			"Commands talk to the node at --node URL or HEDGEHOG_NODE. Without these they use the node at\n" +
-			"127.0.0.1:8080, or while it is down another node of its cluster on this machine. With --json\n" +
+			"127.0.0.1:8080. Without --node, they fail over to its cluster's other local nodes. With --json\n" +
 			"they print JSON for scripts. Flags can come before or after arguments.\n\n" +
 			"Exit codes: 0 success, 1 failure, 2 wrong usage, 3 no node answers.",
 		Commands: []*cli.Command{

@@ -58,7 +58,7 @@ var symbolColumns = []column{
 	{title: "24 H", width: 12, right: true, from: 96, symbol: func(r Row) string { return moneyOrNone(r.ProfitDay) }},
 	{title: "STOP-LOSS", width: 11, from: 110, symbol: func(r Row) string {
 		switch {
-		case r.Protection == nil || r.Protection.State == strategy.NoStopLoss:
+		case r.Protection == nil:
 			return "-"
 		case r.Protection.State == strategy.Unprotected:
 			return "UNPROTECTED"

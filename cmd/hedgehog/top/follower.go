@@ -41,6 +41,8 @@ type (
 	strategiesMsg []api.Strategy
 	// overviewMsg has the money and the issues of the cluster.
 	overviewMsg api.Overview
+	// ratesMsg has the rates for the total profit of several quote assets.
+	ratesMsg api.Rates
 	// positionsMsg has the open positions.
 	positionsMsg []*api.Position
 )
@@ -247,11 +249,28 @@ func (f *follower) pollMoney(ctx context.Context, client *api.Client) {
 			profits = nil
 		}
 		f.send(profitsMsg(profits))
+		f.pollRates(ctx, client, overview.Assets)
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// pollRates reads the rates if there are several assets. The node may have to ask the exchange, which must not delay the rest.
+func (f *follower) pollRates(ctx context.Context, client *api.Client, assets []api.AssetOverview) {
+	if len(assets) < 2 {
+		return
+	}
+	names := make([]string, len(assets))
+	for i := range assets {
+		names[i] = assets[i].Asset
+	}
+	ctx, cancel := context.WithTimeout(ctx, f.timing.profits)
+	defer cancel()
+	if rates, err := client.Rates(ctx, api.TotalCurrency(names)); err == nil {
+		f.send(ratesMsg(rates))
 	}
 }
 

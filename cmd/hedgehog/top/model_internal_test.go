@@ -511,6 +511,31 @@ func TestProfitNamesFeesInOtherAssets(t *testing.T) {
 	}
 }
 
+func TestProfitOfSeveralAssetsIsConvertedAndCountsFromMidnight(t *testing.T) {
+	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
+		{Asset: "USDT", Realized: decimal.New(150, 0), Today: new(decimal.New(50, 0)), Day: decimal.New(4, 0)},
+		{Asset: "ETH", Unrealized: decimal.New(2, -3), Today: new(decimal.New(1, -3))},
+	}}}
+	s.apply(ratesMsg{Currency: "USDT", Prices: map[string]decimal.Decimal{"USDT": decimal.New(1, 0), "ETH": decimal.New(4000, 0)}})
+	if got, want := s.earned(), "158.00 USDT (today 54.00) = 150.00 USDT (today 50.00) + 0.00200 ETH (today 0.00100)"; got != want {
+		t.Errorf("profit %q, want %q", got, want)
+	}
+}
+
+func TestCoinsWithoutAStopLossAreWorseThanProtectedOnes(t *testing.T) {
+	position := func(symbol string, held int64, state strategy.ProtectionState) *api.Position {
+		return &api.Position{Position: strategy.Position{Symbol: symbol, Held: decimal.New(held, 0)}, Protection: &strategy.Protection{State: state}}
+	}
+	var s state
+	s.apply(positionsMsg{
+		position("ETHUSDT", 1, strategy.ProtectedByExchange), position("ETHUSDT", 1, strategy.NoStopLoss),
+		position("BTCUSDT", 1, strategy.ProtectedByExchange), position("BTCUSDT", 0, strategy.NoStopLoss), // only a buy order
+	})
+	if eth, btc := s.protection["ETHUSDT"].State, s.protection["BTCUSDT"].State; eth != strategy.NoStopLoss || btc != strategy.ProtectedByExchange {
+		t.Errorf("ETH has %s and BTC %s, want none and exchange", eth, btc)
+	}
+}
+
 func TestNoNodeLeadsWithoutAQuorum(t *testing.T) {
 	s, c := newState(nowhere, time.UTC), toptest.Cluster()
 	c.Quorum = false

@@ -42,6 +42,7 @@ type state struct {
 	owners   []api.ClusterSymbol
 	status   *api.Status   // nil if unknown
 	overview *api.Overview // nil if unknown
+	rates    api.Rates     // empty if unknown
 	missing  []string      // nodes whose data status lacks
 	events   []api.ClusterEvent
 	prices   map[string]decimal.Decimal
@@ -91,13 +92,16 @@ func (s *state) apply(what any) {
 		maps.Copy(s.prices, what)
 	case overviewMsg:
 		s.overview = (*api.Overview)(&what)
+	case ratesMsg:
+		s.rates = api.Rates(what)
 	case positionsMsg:
 		s.protection, s.holding = make(map[string]*strategy.Protection), make(map[string]int)
 		for _, p := range what {
-			if p.Held.Sign() > 0 {
-				s.holding[p.Symbol]++
+			if p.Held.Sign() <= 0 {
+				continue
 			}
-			if known := s.protection[p.Symbol]; p.Protection != nil && (known == nil || risk(p.Protection) > risk(known)) {
+			s.holding[p.Symbol]++
+			if known := s.protection[p.Symbol]; p.Protection != nil && (known == nil || isWorse(p.Protection, known)) {
 				s.protection[p.Symbol] = p.Protection
 			}
 		}
@@ -133,11 +137,10 @@ func add(a, b *decimal.Decimal) *decimal.Decimal {
 	return new(a.Add(*b))
 }
 
-// risk is higher for positions that are protected worse.
-func risk(p *strategy.Protection) int {
-	return slices.Index([]strategy.ProtectionState{
-		strategy.NoStopLoss, strategy.ProtectedByExchange, strategy.ProtectedByNode, strategy.Closing, strategy.Unprotected,
-	}, p.State)
+// isWorse reports whether a protects less than b.
+func isWorse(a, b *strategy.Protection) bool {
+	order := strategy.WorstProtectionFirst()
+	return slices.Index(order, a.State) < slices.Index(order, b.State)
 }
 
 // applyFrame applies a frame of a node's live stream.
@@ -369,10 +372,17 @@ func (r Row) findProblem(now exchange.Micros) string {
 }
 
 // earned returns the profit by quote asset, unrealized profit included: "8.30 USDT before fees of 0.01 BNB (today 1.50)".
+// With several assets, their converted total comes first.
 func (s *state) earned() string {
 	var texts []string
+	profits, todays := make(map[string]decimal.Decimal), make(map[string]decimal.Decimal)
 	for _, a := range s.overview.Assets {
-		texts = append(texts, fmt.Sprintf("%s %s%s (today %s)", human.Money(a.Realized.Add(a.Unrealized)), clean(a.Asset), clean(api.LessFees(a.Fees)), human.Money(a.Day)))
+		profits[a.Asset], todays[a.Asset] = a.Realized.Add(a.Unrealized), a.ProfitToday()
+		texts = append(texts, fmt.Sprintf("%s %s%s (today %s)", human.Money(profits[a.Asset]), clean(a.Asset), clean(api.LessFees(a.Fees)), human.Money(todays[a.Asset])))
+	}
+	if total, known := s.rates.Total(profits); known && len(texts) > 1 {
+		today, _ := s.rates.Total(todays)
+		return fmt.Sprintf("%s %s (today %s) = %s", human.Money(total), clean(s.rates.Currency), human.Money(today), strings.Join(texts, " + "))
 	}
 	return strings.Join(texts, ", ")
 }

@@ -78,8 +78,11 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		profit := "-"
 		if p.End != 0 {
 			profit = human.Money(p.Profit())
+		} else if p.Unrealized != nil {
+			profit = human.Money(*p.Unrealized) + " unrealized"
 		}
-		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, exchange.RoundPrice(p.HeldPrice()),
+		boughtAt, _ := p.FillPrices()
+		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, boughtAt,
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))
 	}
 }

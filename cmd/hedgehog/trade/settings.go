@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/start"
 	"hedgehog/strategy"
@@ -107,17 +108,17 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 			if !given {
 				value = p.Default
 			}
-			command.Row(w, p.Name, p.Text(value), p.Help)
+			command.Row(w, p.Name, p.Format(value), p.Help)
 		}
-		command.Row(w, "stop_loss", b.StopLoss)
-		command.Row(w, "trailing_stop", b.TrailingStop)
+		command.Row(w, "stop_loss", human.Percent(b.StopLoss))
+		command.Row(w, "trailing_stop", human.Percent(b.TrailingStop))
 		if !b.TrailingFrom.IsZero() {
-			command.Row(w, "trailing_from", b.TrailingFrom)
+			command.Row(w, "trailing_from", human.Percent(b.TrailingFrom))
 		}
 		if len(b.TakeProfitTable) > 0 {
 			command.Row(w, "take_profit", b.TakeProfitTable.Percent())
 		} else {
-			command.Row(w, "take_profit", b.TakeProfit)
+			command.Row(w, "take_profit", human.Percent(b.TakeProfit))
 		}
 		command.Row(w, "max_age", b.MaxAge)
 		command.Row(w, "pause", b.Pause)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/account"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -27,10 +28,14 @@ func stopCommand() *cli.Command {
 		ArgsUsage: patternArgs,
 		Description: "It waits until the buy orders are cancelled, and shows the positions that are left. These keep their sell\n" +
 			"orders, stop-losses and other exits, but a script's exit and trail end, and signals no longer sell them.\n" +
-			"To sell them as the strategy would: hedgehog trade shutdown. Examples:\n\n" +
+			"To sell them as the strategy would: hedgehog trade shutdown.\n\n" +
+			"--sell sells them at the market price and waits; without --book, that includes manually bought coins.\n" +
+			"The exit code is 1 if more than dust is left. Examples:\n\n" +
 			"  hedgehog trade stop XRPUSDT\n" +
+			"  hedgehog trade stop XRPUSDT --book dca --sell\n" +
 			"  hedgehog trade stop '*USDT' --book grid",
-		Flags: command.ClientFlags(bookFlag(allBooks)),
+		Flags: command.ClientFlags(bookFlag(allBooks),
+			&cli.BoolFlag{Name: "sell", Usage: "also sell the positions at the market price", DisableDefaultText: true}),
 		Action: func(c *cli.Context) error {
 			node, symbols, err := selectSymbols(c, withBook(c))
 			if err != nil {
@@ -41,7 +46,9 @@ func stopCommand() *cli.Command {
 			if len(changed) == 0 {
 				return failed
 			}
-			printWarnings(c, changed)
+			if !c.Bool("sell") { // the warnings are about the positions that stay
+				printWarnings(c, changed)
+			}
 			progress := command.ShowProgress(c, func() string { return "waiting until the buy orders are cancelled" })
 			err = awaitOff(c.Context, node, changed, book)
 			progress()
@@ -52,10 +59,11 @@ func stopCommand() *cli.Command {
 			if err != nil {
 				return errors.Join(failed, err)
 			}
+			if c.Bool("sell") {
+				return errors.Join(sellStopped(c, node, changed, left), failed)
+			}
 			return errors.Join(command.Print(c, changed, func(w io.Writer) {
-				for _, s := range changed {
-					fmt.Fprintf(w, "%s: trading is off%s\n", s.Symbol, only(book))
-				}
+				writeStopped(w, changed, book)
 				if len(left) > 0 {
 					fmt.Fprintln(w, "\nThese positions are left, with their sell orders and exits:")
 					writePositions(w, left, command.Zone(c))
@@ -63,6 +71,30 @@ func stopCommand() *cli.Command {
 			}), failed)
 		},
 	}
+}
+
+func writeStopped(w io.Writer, stopped []api.Settings, book string) {
+	for _, s := range stopped {
+		_, _ = fmt.Fprintf(w, "%s: trading is off%s\n", s.Symbol, only(book))
+	}
+}
+
+// sellStopped sells the positions of stopped books, and prints the result.
+func sellStopped(c *cli.Context, node *api.Client, stopped []api.Settings, positions []*api.Position) error {
+	sales, err := account.SellPositions(c, node, positions)
+	document := struct {
+		Settings []api.Settings `json:"settings"`
+		Sales    []account.Sale `json:"sales"`
+	}{stopped, append([]account.Sale{}, sales...)}
+	return errors.Join(command.Print(c, document, func(w io.Writer) {
+		writeStopped(w, stopped, c.String("book"))
+		for _, s := range sales {
+			_, _ = fmt.Fprintf(w, "%s: %s\n", s.Symbol, s)
+		}
+		if len(sales) == 0 && err == nil {
+			_, _ = fmt.Fprintln(w, "there was nothing to sell")
+		}
+	}), err)
 }
 
 // only returns an addition to a sentence that is only about the named book.

@@ -108,11 +108,12 @@ export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);
 export const change = (symbol: string, what: Change) =>
   call<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what).then(data);
-/** Starts a book of a symbol. */
-export async function start(symbol: string, what: Omit<StartRequest, "symbols">): Promise<void> {
-  const { failed } = await call<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what }).then(data);
+/** Starts a book of a symbol, and returns the warnings. */
+export async function start(symbol: string, what: Omit<StartRequest, "symbols">): Promise<string[] | undefined> {
+  const { failed, settings } = await call<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what }).then(data);
   const [why] = Object.values(failed);
   if (why) throw new Error(why);
+  return settings?.[0]?.warnings;
 }
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
 

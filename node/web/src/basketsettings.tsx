@@ -148,8 +148,8 @@ function BasketForm({
       outlook={members}
       note={<MoneyBadge />}
       run={async () => {
-        await api.startBasket(draft.book, change);
-        return `Basket ${draft.book} is choosing its members`;
+        const { warnings } = await api.startBasket(draft.book, change);
+        return { text: `Basket ${draft.book} is choosing its members`, warnings };
       }}
     >
       <BookFields

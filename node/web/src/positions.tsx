@@ -19,7 +19,8 @@ export const quoteOf = ({ symbol, base_asset: base }: Position) =>
   base && symbol.startsWith(base) ? symbol.slice(base.length).replace(/^-/, "") : assetsOf(symbol)[1];
 
 const id = (p: Position) => `${p.symbol} ${p.book} ${p.number}`;
-const entryOf = (p: Position) => Number(p.cost) / Number(p.bought);
+// A live event lacks the fill prices, which are loaded a moment later.
+const entryOf = (p: Position) => Number(p.bought_at ?? Number(p.cost) / Number(p.bought));
 const ageOf = (p: Position) => age(now.value / 1000 - (p.held_since || p.start_time) / 1e6);
 const priceText = (p: Position, price: number | string) => fixed(Number(price), decimalsOf(p.symbol, String(price)));
 
@@ -202,7 +203,7 @@ export function ClosedPositions({ positions, ofSymbol = false }: Props) {
         },
         { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={p.cost} /> },
         { head: "Bought at", end: true, wide: true, cell: (p) => priceText(p, entryOf(p)) },
-        { head: "Sold at", end: true, cell: (p) => priceText(p, Number(p.income) / Number(p.sold)) },
+        { head: "Sold at", end: true, cell: (p) => (p.sold_at ? priceText(p, p.sold_at) : <Nothing />) },
         { head: "Exit", wide: true, class: "apart", cell: (p) => soft(closedBy(p)) },
         {
           head: "Profit",

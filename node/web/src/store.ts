@@ -136,7 +136,7 @@ export function say(text: string, bad = false): void {
   notice.value = shown;
   setTimeout(() => {
     if (notice.value === shown) notice.value = null;
-  }, bad ? 12_000 : 5000);
+  }, bad ? Math.max(12_000, 80 * text.length) : 5000);
 }
 
 /** Starts the timers and listeners of the page. */

@@ -14,7 +14,7 @@ import { share } from "../src/format";
 import { curveOf } from "../src/overview/curve";
 import { usesOf } from "../src/overview/meters";
 import { type BasketRow, rowsOf, search } from "../src/overview/rows";
-import { assetSum, assetSums, caveats, today, totalOf } from "../src/overview/total";
+import { assetSum, assetSums, caveats, totalOf } from "../src/overview/total";
 import { atPrice, freeToInvest, sumOf } from "../src/profit";
 import { gaugeAt } from "../src/ui/gauge";
 
@@ -236,14 +236,9 @@ test.each([
   expect(share(part, whole)).toBe(`${want}%`);
 });
 
-test("today counts from midnight, whenever the limits of losses were reset", () => {
-  const point = (asset: string, hour: number, realized: string) => ({
-    asset,
-    time_us: hour * 3600e6,
-    realized,
-    unrealized: "1",
-  });
-  const recorded = [point("USDT", 22, "5"), point("USDT", 24, "9"), point("ETH", 23, "1"), point("USDT", 25, "70")];
-  expect(Number(today("100", recorded, { USDT: "1", ETH: "20" }, 30 * 3600))).toBe(50);
-  expect(Number(today("-21.89", recorded, { USDT: "1" }, 23 * 3600))).toBe(-21.89);
+test("today counts from midnight, whenever the loss limits were reset", () => {
+  const sums = [asset("USDT", { today: "30", day: "4" }), asset("ETH", { today: "1", day: "0" })].map((a) =>
+    assetSum(a, [], []),
+  );
+  expect(Number(totalOf(sums, { USDT: "1", ETH: "20" }).today)).toBe(50);
 });

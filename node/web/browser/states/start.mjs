@@ -47,6 +47,25 @@ const previewUntil = (to) => ({
 
 export const steps = [
   [
+    "budget warnings, the holders of coins and the fill price of a sale are shown",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await page.getByRole("button", { name: "Settings for naive" }).click();
+          await field(page, "Budget").fill("7000");
+          w.changes = () => [200, { warnings: ["The budget of <b>7000</b> USDT exceeds the budget limit."] }];
+          await submit(page, w, "Save 1 change");
+          await page.getByText("Warning: The budget of <b>7000</b> USDT exceeds").waitFor();
+          await page.getByRole("tab", { name: /^Closed/ }).click();
+          await page.getByRole("table", { name: "Closed positions" }).getByText("0.4319").waitFor();
+          await page.getByRole("button", { name: "Sell XRPUSDT" }).click();
+          await dialogOf(page).getByText("there are none. naive holds 100 XRP").waitFor();
+        },
+        { at },
+      ),
+  ],
+  [
     "a changed setting is validated and sent, and an error of the node is shown below its field",
     () =>
       within(

@@ -14,7 +14,7 @@ import { Change, Choice, Gain, Loading, Money, Nothing } from "../ui";
 import { showBalances } from "./balances";
 import { curveOf, type Point } from "./curve";
 import { assets, equity, rates } from "./data";
-import { caveats, type Total, today, totalOf } from "./total";
+import { caveats, type Total, totalOf } from "./total";
 
 const ranges = [1, 7, 30, 365] as const; // days
 
@@ -27,7 +27,6 @@ export function ProfitPanel() {
   const total = all && prices && totalOf(all, prices);
   const seconds = Math.floor(now.value / 1000);
   const points = total && recorded && curveOf(recorded, prices, seconds - days * 86_400, seconds, Number(total.profit));
-  const day = total && recorded ? today(total.profit, recorded, prices, seconds) : undefined;
   const lacking = total ? caveats(all, total, asset, (amount) => money(amount, asset)) : [];
   return (
     <section class="panel profit" aria-label="Profit">
@@ -37,12 +36,7 @@ export function ProfitPanel() {
           {recorded?.[0] && <span class="count">since {date(recorded[0].time_us)}</span>}
         </div>
         {total ? (
-          <Summary
-            total={total}
-            day={day}
-            asset={asset}
-            spent={(all.find((a) => a.asset === asset) ?? all[0])?.asset ?? asset}
-          />
+          <Summary total={total} asset={asset} spent={(all.find((a) => a.asset === asset) ?? all[0])?.asset ?? asset} />
         ) : (
           <Loading />
         )}
@@ -74,12 +68,10 @@ export function ProfitPanel() {
 
 function Summary({
   total: t,
-  day,
   asset,
   spent,
 }: {
   total: Total;
-  day: string | undefined;
   asset: string;
   /** The asset whose free money is shown. Others are not added, since strategies cannot spend one for another. */
   spent: string;
@@ -100,7 +92,9 @@ function Summary({
       )}
       <dl class="pairs">
         <dt title="Since midnight UTC">Today</dt>
-        <dd>{day === undefined ? <Nothing /> : <Gain amount={day} asset={asset} />}</dd>
+        <dd>
+          <Gain amount={t.today} asset={asset} />
+        </dd>
         <dt>Realized</dt>
         <dd>
           <Gain amount={t.realized} asset={asset} />

@@ -1,6 +1,7 @@
 // The rows of the table of strategies. Together they have the whole profit.
 
 import type { Basket, Book, Position, Profit, Protection, SymbolStatus } from "../api.gen";
+import { worstProtectionFirst } from "../api.gen";
 import { sign } from "../decimal";
 import { belongsTo, type Sum, sumOf } from "../profit";
 
@@ -28,12 +29,10 @@ export interface BasketRow extends Common {
 
 export type Row = StrategyRow | BasketRow;
 
-const worstFirst: Protection["state"][] = ["unprotected", "none", "node", "closing", "exchange"];
-
 function worst(all: (Protection | undefined)[]): Protection | undefined {
   return all
     .filter((p) => p !== undefined)
-    .sort((a, b) => worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state))[0];
+    .sort((a, b) => worstProtectionFirst.indexOf(a.state) - worstProtectionFirst.indexOf(b.state))[0];
 }
 
 const keyOf = (of: { symbol: string; book: string }) => `${of.symbol} ${of.book}`;

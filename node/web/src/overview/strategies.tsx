@@ -262,7 +262,8 @@ function Day({ row: r }: { row: Row }) {
 function RowState({ row: r }: { row: Line }) {
   const member = memberOf(r);
   const of = "symbol" in r ? statuses.value.get(r.symbol) : undefined;
-  const problem = ("symbol" in r && r.book?.reason) || of?.halted || of?.trading_error;
+  const problem =
+    ("symbol" in r && r.book?.reason) || of?.halted || (of?.book_errors ? of.book_errors[r.name] : of?.trading_error);
   return (
     <span class="row">
       {member && member.state !== "open" && member.state !== "ready" ? (

@@ -1,6 +1,6 @@
 // The money in all quote assets as one sum.
 
-import type { AssetOverview, Basket, EquityPoint, Overview, Profit, SymbolStatus } from "../api.gen";
+import type { AssetOverview, Basket, Overview, Profit, SymbolStatus } from "../api.gen";
 import { add, multiply, sign, subtract, sum } from "../decimal";
 import { assetsOf } from "../format";
 import { belongsTo, type Sum, sumOf } from "../profit";
@@ -8,7 +8,9 @@ import { belongsTo, type Sum, sumOf } from "../profit";
 /** The money in a quote asset. */
 export interface AssetSum extends Sum {
   asset: string;
-  /** The change of the profit since midnight UTC, or since the limits of losses were reset. */
+  /** The change of the profit since midnight UTC. */
+  today: string;
+  /** The profit that the daily loss limit counts, which a resume resets. */
   day: string;
   /** How far the profit is below its highest. */
   drawdown: string;
@@ -25,6 +27,7 @@ export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[])
   return {
     ...s,
     asset: a.asset,
+    today: add(a.today ?? a.day, since),
     day: add(a.day, since),
     drawdown: sign(drawdown) > 0 ? drawdown : "0",
     feesPaid: own.every((p) => p.fees_paid !== undefined) ? sum(own.map((p) => p.fees_paid!)) : undefined,
@@ -53,7 +56,7 @@ export function assetSums(o: Overview, profits: Profit[], baskets: Basket[], act
 
 /** The money in all assets, in one currency. */
 export interface Total
-  extends Pick<AssetSum, "profit" | "realized" | "unrealized" | "budget" | "feesValue" | "feesPaid"> {
+  extends Pick<AssetSum, "profit" | "today" | "realized" | "unrealized" | "budget" | "feesValue" | "feesPaid"> {
   /** The assets without a rate, which are left out. */
   without: string[];
 }
@@ -66,6 +69,7 @@ export function totalOf(assets: AssetSum[], rates: Record<string, string>): Tota
     rated.every((a) => amount(a) !== undefined) ? all((a) => amount(a)!) : undefined;
   return {
     profit: all((a) => a.profit),
+    today: all((a) => a.today),
     realized: all((a) => a.realized),
     unrealized: all((a) => a.unrealized),
     budget: all((a) => a.budget),
@@ -73,13 +77,6 @@ export function totalOf(assets: AssetSum[], rates: Record<string, string>): Tota
     feesPaid: known((a) => a.feesPaid && add(a.feesPaid, a.feesValue)),
     without: assets.filter((a) => !rates[a.asset]).map((a) => a.asset),
   };
-}
-
-/** Returns the change of a total profit since the last points, oldest first, that were recorded by midnight UTC. */
-export function today(profit: string, recorded: EquityPoint[], rates: Record<string, string>, seconds: number): string {
-  const midnight = (seconds - (seconds % 86_400)) * 1e6;
-  const last = new Map(recorded.filter((p) => p.time_us <= midnight && rates[p.asset]).map((p) => [p.asset, p]));
-  return subtract(profit, sum([...last.values()].map((p) => multiply(add(p.realized, p.unrealized), rates[p.asset]!))));
 }
 
 /** Returns what the total lacks, in short sentences. format formats an amount of its currency. */

@@ -46,8 +46,8 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
       outlook={<Outlook draft={draft} valid={valid} quote={quote} />}
       note={<MoneyBadge />}
       run={async () => {
-        await api.startBasket(name, changeOf(draft, basket && draftOf(basket)));
-        return on ? `Portfolio ${name} is saved` : `Portfolio ${name} has started`;
+        const { warnings } = await api.startBasket(name, changeOf(draft, basket && draftOf(basket)));
+        return { text: on ? `Portfolio ${name} is saved` : `Portfolio ${name} has started`, warnings };
       }}
     >
       {!basket && <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />}

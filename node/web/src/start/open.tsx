@@ -95,18 +95,18 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
 
   const send = async () => {
     if (!start) {
-      await api.change(symbol, { book: name, trading });
-      return `${symbol}: ${list.join("; ")}`;
+      const { warnings } = await api.change(symbol, { book: name, trading });
+      return { text: `${symbol}: ${list.join("; ")}`, warnings };
     }
     if (trial) {
       const id = (await trial.unsaved?.save()) ?? strategy.name;
       // The comparison with a backtest needs the stored trades.
-      await api.start(symbol, { store: true, book: name, trading: { ...trading, strategy: id } });
+      const warnings = await api.start(symbol, { store: true, book: name, trading: { ...trading, strategy: id } });
       await trial.started(id, symbol);
-      return `${id} trades ${symbol}`;
+      return { text: `${id} trades ${symbol}`, warnings };
     }
-    await api.start(symbol, { book: name, trading, ...(!keep && { store: false }) });
-    return `${name} trades ${symbol}`;
+    const warnings = await api.start(symbol, { book: name, trading, ...(!keep && { store: false }) });
+    return { text: `${name} trades ${symbol}`, warnings };
   };
   const reject = (e: Error): never => {
     const found = rejectionOf(draft, e.message);

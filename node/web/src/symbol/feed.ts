@@ -21,11 +21,17 @@ const eventsPause = 300;
 
 export const fillKey = (f: Fill): string => `${f.order_id} ${f.trade_id}`;
 
-/** Returns a position with the protection, stop and target of another version of it, if it is open. */
+/** Returns a position with the fill prices of another version of it, and its protection, stop and target if it is open. */
 function withExits(p: Position, from: Position | undefined): Position {
-  if (!open(p) || !from) return p;
-  return {
+  if (!from) return p;
+  const priced = {
     ...p,
+    bought_at: from.bought_at,
+    sold_at: from.sold === p.sold ? from.sold_at : undefined,
+  } as Position;
+  if (!open(p)) return priced;
+  return {
+    ...priced,
     protection: from.protection,
     stop_price: from.stop_price,
     target_price: from.target_price,
@@ -205,10 +211,11 @@ export class Feed {
     }
   }
 
-  /** Loads the protection, stop and target of the open positions, which live events do not say. */
+  /** Loads the positions' protection, stop, target and fill prices, which live events lack. */
   private async loadProtection(): Promise<void> {
     try {
-      const { data } = await api.positions(this.symbol, false);
+      const ended = [...this.positions.value.values()].some((p) => !open(p) && !p.sold_at && Number(p.sold) > 0);
+      const { data } = await api.positions(this.symbol, ended);
       if (this.cleanups.length === 0) return;
       const known = new Map(this.positions.value);
       for (const p of data) {

@@ -7,7 +7,7 @@ import { sign } from "../decimal";
 import { numberOf } from "../draft";
 import { quantity } from "../format";
 import { MoneyBadge } from "../frame/money";
-import { assets, statuses } from "../prices";
+import { assets, profits, statuses } from "../prices";
 import { withMoney } from "../start/plan";
 import { moneyName, overview } from "../store";
 import { confirm, DialogForm, Input, Notice, openDialog } from "../ui";
@@ -54,6 +54,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
         return `Ordered: position ${p.book} #${p.number} of ${symbol}`;
       }}
     >
+      {!buys && <Holders symbol={symbol} />}
       <Input
         label={buys ? "Amount" : "Quantity"}
         unit={buys ? quote : base}
@@ -80,6 +81,20 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
         </Notice>
       )}
     </DialogForm>
+  );
+}
+
+/** Says who holds a symbol's coins, since a manual sale cannot sell those of strategies. */
+function Holders({ symbol }: { symbol: string }) {
+  if (!profits.value) return null;
+  const holding = profits.value.filter((p) => p.symbol === symbol && p.holding > 0);
+  const own = holding.find((p) => p.book === "manual");
+  const others = holding.filter((p) => p !== own).map((p) => `${p.book} holds ${quantity(p.held)} ${p.base_asset}`);
+  return (
+    <Notice tone={own ? "plain" : "warn"}>
+      This sells only manually bought coins: {own ? `${quantity(own.held)} ${own.base_asset}` : "there are none"}.
+      {others.length > 0 && ` ${others.join(", ")}. To sell these, close their positions.`}
+    </Notice>
   );
 }
 

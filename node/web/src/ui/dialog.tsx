@@ -51,7 +51,7 @@ interface FormProps {
   kind?: "primary" | "danger";
   ready?: boolean;
   /** Called on submit. The returned text is shown as a notice; the message of an error is shown in the dialog. */
-  run?: () => Promise<string>;
+  run?: () => Promise<string | { text: string; warnings: string[] | undefined }>;
   /** The consequences, at the right of the form. */
   outlook?: ComponentChildren;
   /** What stands at the left of the buttons. */
@@ -71,7 +71,9 @@ export function DialogForm({ title, action, kind = "primary", ready = true, run,
     try {
       const done = await run();
       closeDialog();
-      say(done);
+      if (typeof done === "string") say(done);
+      else if (done.warnings?.length) say(`${done.text}. Warning: ${done.warnings.join(" ")}`, true);
+      else say(done.text);
     } catch (e) {
       setError((e as Error).message);
       setBusy(false);
