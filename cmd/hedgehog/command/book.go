@@ -185,6 +185,11 @@ func PositionID(p *strategy.Position) string {
 func FormatStage(p *strategy.Position) string {
 	unknown := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State == strategy.Unknown })
 	buys := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Buy && o.Live() })
+	fills := func(side exchange.Side) bool { // rather than waiting for a price
+		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
+			return o.Side == side && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)
+		})
+	}
 	exit := strings.NewReplacer("stop_loss", "stop-loss", "_", " ").Replace(string(p.Exit))
 	if p.Exit == strategy.ExitManual {
 		exit = "hand"
@@ -202,9 +207,9 @@ func FormatStage(p *strategy.Position) string {
 		return "closing by " + exit
 	case unknown:
 		return "checking an order"
-	case held && slices.ContainsFunc(p.Orders, isSelling):
+	case held && fills(exchange.Sell):
 		return "selling"
-	case held && buys:
+	case held && fills(exchange.Buy):
 		return "buying more"
 	case held:
 		return "holding"
@@ -213,11 +218,6 @@ func FormatStage(p *strategy.Position) string {
 	default:
 		return "waiting"
 	}
-}
-
-// isSelling reports whether an order is selling now, rather than waiting for its price.
-func isSelling(o strategy.Order) bool {
-	return o.Side == exchange.Sell && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)
 }
 
 // FormatProtection says who sells a position when the price falls to its stop-loss: "exchange",

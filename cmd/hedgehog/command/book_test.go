@@ -29,10 +29,11 @@ func TestFormatProtection(t *testing.T) {
 	}
 }
 
-func TestPositionWithARestingSellOrderIsHolding(t *testing.T) {
+func TestPositionWithRestingOrdersIsHolding(t *testing.T) {
 	for kind, want := range map[exchange.OrderType]string{exchange.Limit: "holding", exchange.StopLoss: "holding", exchange.Market: "selling"} {
 		sale := strategy.Order{Order: exchange.Order{Side: exchange.Sell, Type: kind, Status: exchange.New}, State: strategy.Open}
-		if got := command.FormatStage(&strategy.Position{Held: decimal.New(1, 0), Orders: []strategy.Order{sale}}); got != want {
+		buy := strategy.Order{Order: exchange.Order{Side: exchange.Buy, Type: exchange.Limit, Status: exchange.New}, State: strategy.Open}
+		if got := command.FormatStage(&strategy.Position{Held: decimal.New(1, 0), Orders: []strategy.Order{sale, buy}}); got != want {
 			t.Errorf("with a %s order: %q, want %q", kind, got, want)
 		}
 	}
