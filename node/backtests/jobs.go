@@ -124,6 +124,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	adjust(config)
 	b.Tasks[0].Trades = recorder.Watch(*config, b.Tasks[0].Trades)
 	if b.CompareLive {
+		recorder.LiveStart = b.Live[0][0].Start
 		compared, err := b.Compare(ctx)
 		if err != nil {
 			return out, t.addAdvice(err)

@@ -14,6 +14,10 @@ import (
 // Recorder records the chart of one backtest. Its methods Decided, Skipped and Position are the hooks of the backtest's Config,
 // Print is that of a script, and the backtest reads its trades through Watch. Its zero value is ready for Print.
 type Recorder struct {
+	// LiveStart is when the live trading began that the backtest repeats, or 0. The equity curves omit the warm-up before it.
+	LiveStart  exchange.Micros
+	startPrice exchange.Units // at LiveStart
+
 	series    series
 	timeframe int // of the strategy, in minutes; 0: it needs no candles
 	exits     strategy.Exits
@@ -38,6 +42,9 @@ func (r *Recorder) Watch(config backtest.Config, trades backtest.Trades) backtes
 	r.series.Minutes, r.exits, r.open = max(r.timeframe, config.CandleMinutes, 1), config.Settings.Exits, make(map[int64]*record)
 	return func(yield func([]exchange.Trade, error) bool) {
 		for batch, err := range trades {
+			for i := 0; i < len(batch) && (batch[i].Time <= r.LiveStart || r.startPrice == 0); i++ {
+				r.startPrice = batch[i].Price
+			}
 			if r.series.addTrades(batch); !yield(batch, err) {
 				return
 			}
@@ -148,7 +155,13 @@ func (r *Recorder) Chart(result backtest.Result) Chart {
 	for i, v := range c.Candles.Volume {
 		c.Candles.Volume[i] = sevenDigits(v)
 	}
-	for _, p := range result.Curve {
+	for i, p := range result.Curve {
+		if r.LiveStart != 0 {
+			if i+1 < len(result.Curve) && result.Curve[i+1].Time <= r.LiveStart {
+				continue
+			}
+			c.Equity.BuyAndHold = append(c.Equity.BuyAndHold, result.Settings.Budget.InexactFloat64()*p.Close.Float()/r.startPrice.Float())
+		}
 		c.Equity.Time = append(c.Equity.Time, p.Time)
 		c.Equity.Value = append(c.Equity.Value, p.Equity.Round(exchange.UnitPlaces).InexactFloat64())
 		c.Equity.Drawdown = append(c.Equity.Drawdown, p.Drawdown.InexactFloat64())

@@ -94,7 +94,8 @@ export function optionsOf(f: Field): string[] | null {
 
 /** Returns the name of a field in a form. Parameters, which have a range, keep the lower case of their script. */
 export function labelOf(f: Field): string {
-  const words = f.name === "minutes" ? "timeframe" : f.name.replace("stop_loss", "stop-loss").replace(/_/g, " ");
+  const words =
+    f.name === "minutes" ? "timeframe" : f.name.replace(/^(stop|take)_(loss|profit)/, "$1-$2").replace(/_/g, " ");
   return f.low === undefined ? words[0]!.toUpperCase() + words.slice(1) : words;
 }
 

@@ -62,3 +62,11 @@ test("the curves are the profit of the strategy, and of holding for its budget",
   expect(profit.map((p) => p.value)).toEqual([1, -2]);
   expect(hold.map((p) => p.value)).toEqual([50, -50]);
 });
+
+test("a comparison with live trading brings its own buy-and-hold curve", () => {
+  const { hold } = curvesOf({
+    result: { settings: { budget: "100" }, first_price: "10", last_price: "5" },
+    equity: { time_us: [0, 120e6], value: [101, 98], buy_and_hold: [100, 103] },
+  } as BacktestChart);
+  expect(hold.map((p) => p.value)).toEqual([0, 3]);
+});

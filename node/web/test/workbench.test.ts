@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
-import type { BacktestChart, ChartCandles, ComparedOrder, LiveTrading, Result } from "../src/api.gen";
+import type { BacktestChart, ChartCandles, ComparedOrder, History, LiveTrading, Result } from "../src/api.gen";
 import { nameFault, scriptName } from "../src/workbench/catalog";
 import { caveatsOf } from "../src/workbench/caveats";
+import { missingHistory } from "../src/workbench/history";
 import { verdictOf, warmupOf } from "../src/workbench/liveplan";
+import type { Setup } from "../src/workbench/saved";
 import { aligned, decimalsOf } from "../src/workbench/series";
 
 test.each([
@@ -78,4 +80,23 @@ test("compared curves have the same times, and values only in their own period",
   expect(a).toEqual([{ time: 0, value: 0 }, { time: 1, value: 50 }, { time: 2 }]);
   expect(none).toEqual([]);
   expect(b).toEqual([{ time: 0 }, { time: 1, value: 0 }, { time: 2, value: -50 }]);
+});
+
+test("the offered download fixes the backtest", () => {
+  const day = 86_400e6;
+  const setup = { symbol: "XRPUSDT", from: 0, to: 1000 * day } as Setup;
+  const candles = (minutes: number, from: number) => ({ minutes, from_us: from * day, to_us: 1000 * day });
+  const offer = (minutes: number, from: number, flawed: boolean, more = {}) => {
+    const known = { listed: true, stored: [candles(1, 999.9), candles(15, from), candles(60, 999.9)], ...more };
+    const result = { from: from * day, to: 1000 * day, flaws: flawed ? [{ kind: "long_candles" }] : undefined };
+    const r = missingHistory(setup, minutes, known as History, result as Result);
+    return r && [r.minutes, r.from_us / day];
+  };
+  expect(offer(15, 910, false)).toBeNull();
+  expect(offer(15, 999, false)).toEqual([15, 635]);
+  expect(offer(1440, 910, false)).toEqual([1440, 635]);
+  expect(offer(15, 999, false, { listed: false })).toBeNull();
+  expect(offer(15, 999, false, { download: { state: "done", minutes: 15, from_us: 635 * day } })).toBeNull();
+  expect(offer(5, 100, true)).toEqual([5, 100]); // a year would lose to the longer history
+  expect(offer(15, 910, true)).toEqual([5, 910]); // the script also reads shorter candles
 });

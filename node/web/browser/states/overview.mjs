@@ -305,6 +305,26 @@ export const steps = [
       }),
   ],
   [
+    "many strategies leave room for five positions during a halt, and a phone shows that they scroll",
+    () =>
+      within(
+        (w) => enlarge(w, 16),
+        async (page) => {
+          await page.getByRole("button", { name: "Halt trading" }).click();
+          await page.getByRole("button", { name: "Resume…" }).waitFor();
+          const fifth = await page.getByRole("table", { name: "Open positions" }).getByRole("row").nth(5).boundingBox();
+          const panel = await page.locator("#positions").boundingBox();
+          check(fifth.y + fifth.height <= panel.y + panel.height, "the fifth position is hidden");
+          check((await heightOf(page)) <= 900, `the page is ${await heightOf(page)} pixels high`);
+          await page.setViewportSize(phone);
+          const list = page.getByRole("group", { name: "Strategies" });
+          await list.getByText("Scroll for more").waitFor();
+          await list.evaluate((e) => e.scrollTo(0, e.scrollHeight));
+          await list.getByText("Scroll for more").waitFor({ state: "detached" });
+        },
+      ),
+  ],
+  [
     "a basket is one row, which opens to its members and to why others are not in",
     () =>
       within(addBasket, async (page) => {
@@ -374,6 +394,7 @@ export const steps = [
         await dialog.getByText("No history for SOLUSDT yet").waitFor();
         await dialog.getByLabel(/^Weights/).fill("btc=70%");
         await dialog.getByText("+12.5%").waitFor();
+        await dialog.getByText("812 USDT available").waitFor();
         await sound(page, "a new portfolio");
         await submit(page, w, "Start with play money");
         const [, , body] = w.changed.find(([, path]) => path === "/baskets/portfolio/start");

@@ -105,7 +105,7 @@ export const steps = [
           const dialog = dialogOf(page);
           const go = dialog.getByRole("button", { name: "Start with play money" });
           await dialog.getByText("Buys when the price rises").waitFor(); // the only one that the symbol does not have yet
-          await dialog.getByText("812 USDT are free").waitFor();
+          await dialog.getByText("812 USDT available").waitFor();
           await choose(page, "Strategy: trend", "grid");
           await dialog.getByText("Name, pause and buy timeout").click();
           check((await field(page, "Name").inputValue()) === "grid-2", "the proposed name is not free");

@@ -46,6 +46,27 @@ export const steps = [
       ),
   ],
   [
+    "a backtest on too little history, or on none, offers a download",
+    () =>
+      within(
+        previewing(() => ({ from: Date.now() * 1000 - 900e6, to: Date.now() * 1000 })),
+        async (page, w) => {
+          await page.getByText("Too little history").waitFor();
+          const download = page.getByRole("button", { name: "Download 15m candles" });
+          await download.click();
+          const sent = () => w.changed.find(([, path]) => path === "/history/downloads")?.[2];
+          await until("the request", sent);
+          check(sent().to_us - sent().from_us === 365 * day, JSON.stringify(sent()));
+          await page.getByRole("button", { name: "Period:" }).click();
+          for (const name of ["First day", "Last day"]) await page.getByLabel(name).fill("2023-05-01");
+          await page.getByRole("button", { name: "Use these days" }).click();
+          await page.getByText(/no candles of \w+ in this period/).waitFor();
+          await download.waitFor();
+        },
+        { at: "#/strategies/grid" },
+      ),
+  ],
+  [
     "a meaningless result has no figures, nor has it beside the start",
     () =>
       within(

@@ -7,13 +7,16 @@ import type { Basket, WeightsPreview } from "../api.gen";
 import { plain, token, useChart } from "../chart";
 import { change, dayUS, fixed, rough, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
-import { Loaded } from "../start/fields";
+import { freeToInvest } from "../profit";
+import { availableText, Loaded } from "../start/fields";
 import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
 import { withMoney } from "../start/plan";
 import { overview } from "../store";
-import { Change, DialogForm, Input, Loading, Notice, openDialog, Select } from "../ui";
+import { Change, DialogForm, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
 import { useLoaded } from "../workbench/load";
 import { changeOf, type Draft, draftOf, faultsOf } from "./draft";
+
+const schedules = { never: "Never", day: "Daily", week: "Weekly", month: "Monthly", quarter: "Quarterly" };
 
 /** Opens the form for a new portfolio. */
 export function startPortfolio(): void {
@@ -38,6 +41,7 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
   });
   const on = basket?.status === "on";
   const quote = draft.quote.trim().toUpperCase();
+  const free = freeToInvest(quote, overview.value, useAnswer(api.balances));
   return (
     <DialogForm
       title={on ? `Settings for portfolio ${name}` : basket ? `Start portfolio ${name}` : "Start a portfolio"}
@@ -50,25 +54,41 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
         return { text: on ? `Portfolio ${name} is saved` : `Portfolio ${name} has started`, warnings };
       }}
     >
-      {!basket && <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />}
-      <Input label="Budget" help="The initial investment." unit={quote} decimal {...field("budget")} />
+      {!basket && (
+        <div class="fields">
+          <Input label="Name" error={nameFault} value={name} set={(text) => setName(text.trim())} />
+          <Input label="Quote asset" {...field("quote")} />
+        </div>
+      )}
+      <Input
+        label="Budget"
+        help={`The initial investment.${availableText(free, quote)}`}
+        unit={quote}
+        decimal
+        {...field("budget")}
+      />
       <Input
         label="Weights"
         help={basket ? "A change rebalances at once." : "The target allocation. The rest is cash."}
         {...field("weights")}
       />
-      <Input label="Symbols" help="Others that signals may name, such as SOL, XRP." {...field("symbols")} />
-      <Input label="Drift" help="Rebalance when a share is this far off." unit="%" decimal {...field("drift")} />
-      <Select label="Schedule" help="Rebalance at midnight UTC." {...field("every")}>
-        {["never", "day", "week", "month", "quarter"].map((period) => (
-          <option key={period} value={period}>
-            {period === "never" ? "Never" : `Every ${period}`}
-          </option>
-        ))}
-      </Select>
-      <Input label="Deposit" help="Added at each scheduled rebalance." unit={quote} decimal {...field("add")} />
-      <Input label="Stop-loss" help="Sells a symbol, and sets its weight to 0." unit="%" decimal {...field("stop")} />
-      {!basket && <Input label="Quote asset" help="The currency for budget and cash." {...field("quote")} />}
+      <h3>Rebalancing</h3>
+      <div class="fields">
+        <Input label="Drift" help="Allowed weight deviation." unit="%" decimal {...field("drift")} />
+        <Select label="Schedule" help="At midnight UTC." {...field("every")}>
+          {Object.entries(schedules).map(([period, label]) => (
+            <option key={period} value={period}>
+              {label}
+            </option>
+          ))}
+        </Select>
+        <Input label="Deposit" help="Added on schedule." unit={quote} decimal {...field("add")} />
+      </div>
+      <h3>Exits and signals</h3>
+      <div class="fields">
+        <Input label="Stop-loss" help="Sells a symbol, and sets its weight to 0." unit="%" decimal {...field("stop")} />
+        <Input label="Symbols" help="Others for signals, such as SOL, XRP." {...field("symbols")} />
+      </div>
     </DialogForm>
   );
 }

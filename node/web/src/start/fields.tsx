@@ -71,7 +71,7 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected }: F
   const want = wantOf(f, text);
   const common = {
     label: labelOf(f),
-    help: help ?? sentence(f.help),
+    help: help ?? sentence(f.help.replace("this fraction", "this percentage")),
     error: want ? `Enter ${want}.` : rejected && sentence(rejected),
   };
   const options = optionsOf(f);
@@ -139,6 +139,10 @@ interface BookProps {
   nameMatters?: boolean;
 }
 
+/** Returns the sentence that follows a budget's help, or "" if the amount is unknown. */
+export const availableText = (free: string | undefined, quote: string) =>
+  free === undefined ? "" : ` ${rough(free, quote)} ${quote} available.`;
+
 const rare = exits.filter((f) => f.name === "pause" || f.name === "buy_timeout");
 const advanced = exits.filter((f) => f.name === "trailing_from" || f.name === "take_profit_table");
 
@@ -156,7 +160,6 @@ export function BookFields(p: BookProps) {
       {...more}
     />
   );
-  const free = p.free === undefined ? "" : ` ${rough(p.free, quote)} ${quote} are free.`;
   const [focused, setFocused] = useState("");
   const explained = strategy.params.find((f) => f.name === focused);
   const [unfolded, setUnfolded] = useState(false);
@@ -169,7 +172,10 @@ export function BookFields(p: BookProps) {
         <StrategyField {...p} strategy={strategy} />
         {p.beside}
       </div>
-      {input("common", budget, { unit: quote, help: `The maximum total cost of its positions.${free}` })}
+      {input("common", budget, {
+        unit: quote,
+        help: `The maximum total cost of its positions.${availableText(p.free, quote)}`,
+      })}
       {strategy.params.length > 0 && (
         <>
           <h3>Settings</h3>
@@ -206,9 +212,9 @@ export function BookFields(p: BookProps) {
       >
         <summary class="sign soft">
           <Icon name="right" />
-          Exits by profit and age
+          Trailing start and take-profit table
         </summary>
-        <div class="fields">{advanced.map((f) => input("common", f))}</div>
+        <div class="stack">{advanced.map((f) => input("common", f))}</div>
       </details>
       <details
         class="rare"

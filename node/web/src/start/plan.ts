@@ -80,8 +80,10 @@ export function curvesOf({ result, equity, candles }: BacktestChart) {
   // A value is that at the end of its interval.
   const close = (i: number) =>
     candles.close[Math.ceil(((equity.time_us[i + 1] ?? Infinity) - candles.from_us) / 60e6 / candles.minutes) - 1];
+  const held = (i: number) =>
+    equity.buy_and_hold?.[i] ?? (budget * (close(i) ?? Number(result.last_price))) / Number(result.first_price);
   return {
     profit: curve((i) => equity.value[i]! - budget),
-    hold: curve((i) => budget * ((close(i) ?? Number(result.last_price)) / Number(result.first_price) - 1)),
+    hold: curve((i) => held(i) - budget),
   };
 }

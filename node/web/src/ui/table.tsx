@@ -77,6 +77,31 @@ function classOf<T>(c: Column<T>): string {
   return [c.end && "r", c.wide && "wide", c.head === "" && "actions", c.class].filter(Boolean).join(" ");
 }
 
+/** Shows on phones, which hide scrollbars, that the parent element has more rows below. */
+function ScrollHint() {
+  const end = useRef<HTMLDivElement>(null);
+  const [more, setMore] = useState(false);
+  useLayoutEffect(() => {
+    if (!end.current) return undefined;
+    const observer = new IntersectionObserver((entries) => setMore(!entries.at(-1)?.isIntersecting), {
+      root: end.current.parentElement,
+      rootMargin: "8px 100%",
+    });
+    observer.observe(end.current);
+    return () => observer.disconnect();
+  }, []);
+  return (
+    <>
+      <div ref={end} />
+      {more && (
+        <div class="scroll-hint narrow" aria-hidden="true">
+          <span>Scroll for more ↓</span>
+        </div>
+      )}
+    </>
+  );
+}
+
 /** A table that fills the rest of its panel and scrolls in it. */
 export function Table<T>({ caption, columns, rows, id, empty, mark, choose, dense, page = Infinity }: TableProps<T>) {
   const [by, setBy] = useState<{ head: string; down: boolean } | null>(null);
@@ -138,6 +163,7 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, choose, dens
           {spacer(length - to)}
         </tbody>
       </table>
+      <ScrollHint />
       {length < rows.length && (
         <div class="strip">
           <Button small kind="quiet" onClick={() => setAll(true)}>

@@ -2,7 +2,6 @@
 
 import { useEffect } from "preact/hooks";
 import { strategyPath } from "../route";
-import { lengths } from "../series";
 import { may } from "../store";
 import { Button, Empty, Loading, Tabs } from "../ui";
 import { Actions, keep } from "./actions";
@@ -10,7 +9,7 @@ import { Chooser } from "./chooser";
 import { Comparison } from "./comparison";
 import { Data, DownloadButton, DownloadState } from "./data";
 import { Fetching } from "./gaps";
-import { requestFor } from "./history";
+import { missingHistory, requestFor } from "./history";
 import { KeptList, useKeptList } from "./kept";
 import { LiveTrading } from "./live";
 import { MarketChoice } from "./market";
@@ -20,7 +19,7 @@ import { Search } from "./search";
 import { Settings } from "./settings";
 import { type Tab, tab, tabs } from "./tab";
 import { type Subject, type Trial, useTrial } from "./trial";
-import { kindName } from "./words";
+import { kindName, periodText } from "./words";
 
 /** kept is set if the address is that of kept backtests. It has the ids of those to compare. */
 export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefined }) {
@@ -127,9 +126,10 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
     if (!history.known) return <Loading />;
     // A download stays in view until it ends, even if its first rows are stored.
     if (state === "running") return <Empty title={`Downloading history for ${setup.symbol}`}>{download}</Empty>;
-    if (market.rows.length === 0) {
+    if (!market.rows.some((r) => r.to_us >= setup.from && r.from_us < (setup.to || Infinity))) {
+      const when = market.rows.length > 0 ? "in this period" : "yet";
       return (
-        <Empty title={`This node has no ${market.data} of ${setup.symbol} yet`}>
+        <Empty title={`This node has no ${market.data} of ${setup.symbol} ${when}`}>
           <p class="soft">
             {history.known.listed
               ? "Download them, or drop files onto the page."
@@ -161,9 +161,8 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
   };
   const content = instead();
   if (content || !preview.data) return <section class="panel grow">{content}</section>;
-  // The longest candles that fit the timeframe and are shorter than the stored ones.
-  const stored = Math.max(...market.rows.map((r) => r.minutes ?? 0));
-  const shorter = lengths.filter((m) => t.minutes % m === 0 && m < stored).at(-1) ?? 0;
+  const { result } = preview.data;
+  const missing = history.known && !preview.busy && missingHistory(setup, t.minutes, history.known, result);
   const problem = (reason || error) && (
     <p class="strip problem" role={error ? "alert" : "status"}>
       <span>
@@ -174,7 +173,7 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
   );
   return (
     <ResultView
-      result={preview.data.result}
+      result={result}
       chart={preview.data}
       busy={preview.busy}
       stale={Boolean(problem)}
@@ -182,10 +181,15 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
         <>
           {download}
           {problem}
-          {t.minutes > 0 && !problem && preview.data.result.flaws?.some((f) => f.kind === "long_candles") && (
-            <div class="strip">
-              <DownloadButton history={history} request={requestFor(setup, shorter)}>
-                Download {kindName(shorter)}
+          {missing && !problem && (
+            <div class="strip problem">
+              <span>
+                {result.flaws?.some((f) => f.kind === "long_candles")
+                  ? "This strategy needs a shorter timeframe than is stored."
+                  : `Too little history: this backtest covers only ${periodText(result.from, result.to)}.`}
+              </span>
+              <DownloadButton history={history} request={missing}>
+                Download {kindName(missing.minutes)}
               </DownloadButton>
             </div>
           )}

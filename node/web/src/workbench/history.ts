@@ -2,8 +2,9 @@
 
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { DownloadRequest, History as Stored } from "../api.gen";
+import type { DownloadRequest, Result, History as Stored } from "../api.gen";
 import { dayUS } from "../format";
+import { lengths } from "../series";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
 import type { Setup } from "./saved";
@@ -51,4 +52,28 @@ export function useHistory(symbol: string) {
 export function requestFor({ symbol, from, to }: Setup, minutes: number): DownloadRequest & { to_us: number } {
   const end = Math.min(to || Infinity, Date.now() * 1000);
   return { symbol, minutes, from_us: from || end - (minutes === 0 ? 7 : 365) * dayUS, to_us: end };
+}
+
+/** A backtest on fewer candles, or on less than a day, says little about a strategy. */
+const minCandles = 500;
+
+/**
+ * Returns the download that would make a backtest valid or long enough, or null. minutes is the strategy's timeframe, or 0
+ * for trades.
+ */
+export function missingHistory(setup: Setup, minutes: number, known: Stored, r: Result): DownloadRequest | null {
+  const wanted = requestFor(setup, minutes);
+  const candleUS = minutes * 60e6;
+  const startsLate = r.from - wanted.from_us > Math.max(dayUS, candleUS);
+  const short = startsLate && (setup.from > 0 || r.to - r.from < Math.max(dayUS, minCandles * candleUS));
+  if (minutes > 0 && r.flaws?.some((f) => f.kind === "long_candles")) {
+    // The node uses the shortest candles that cover the most time, so the new ones must start as early as the old ones.
+    const covering = available(known).filter((s) => s.from_us <= r.from && s.to_us >= r.to - dayUS);
+    const used = Math.min(...covering.map((s) => s.minutes || Infinity));
+    const shorter = requestFor(setup, lengths.filter((m) => minutes % m === 0 && m < used).at(-1) ?? 0);
+    return short || !shorter.minutes ? shorter : { ...shorter, from_us: r.from - (r.from % dayUS) };
+  }
+  const d = known.download;
+  const exhausted = d?.state === "done" && !d.minutes === !minutes && d.from_us <= wanted.from_us;
+  return short && known.listed && !exhausted ? wanted : null;
 }

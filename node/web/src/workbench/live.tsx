@@ -7,12 +7,12 @@ import { sentence } from "../format";
 import { pauseOf } from "../prices";
 import { symbolPath } from "../route";
 import { may } from "../store";
-import { Empty, Gain, Icon, Menu, State, SymbolName } from "../ui";
+import { Empty, Gain, Icon, Menu, Notice, Scroll, State, SymbolName } from "../ui";
 import { booksOf, type PlacedBook } from "./catalog";
 import { DownloadState } from "./data";
 import { Fetching } from "./gaps";
 import { useHistory } from "./history";
-import { warmupOf } from "./liveplan";
+import { hasNoOrders, warmupOf } from "./liveplan";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
 import { ResultView } from "./result";
@@ -132,6 +132,17 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
       />
     );
   }
+  if (hasNoOrders(error))
+    return (
+      <section class="panel grow">
+        {head}
+        <Scroll label="Current decision" class="form">
+          <Notice title="No orders to compare yet">
+            The comparison with a backtest starts with this version's first position.
+          </Notice>
+        </Scroll>
+      </section>
+    );
   const lacking =
     history.refusal ||
     (state === "done"
@@ -142,7 +153,7 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
       {head}
       {error ? (
         <Empty title={warmup && state === "running" ? "Downloading the candles" : "No comparison yet"}>
-          <p class="soft">{warmup ? sentence(lacking) : `${sentence(error)} This is tried again every few seconds.`}</p>
+          <p class="soft">{warmup ? sentence(lacking) : `${sentence(error)} Retrying every few seconds.`}</p>
           {download}
         </Empty>
       ) : (

@@ -19,6 +19,9 @@ export function warmupOf(error: string, chart: BacktestChart | null): Warmup | n
   return chart?.indicators.length ? { minutes: chart.candles.minutes, from_us: chart.candles.from_us } : null;
 }
 
+/** Reports whether the node's error says that the strategy has not opened a position yet. */
+export const hasNoOrders = (error: string) => error.includes("nothing to compare");
+
 /** Returns in words which orders were compared, and how they differ. */
 export function verdictOf({ comparison: c, other_fills: fills, later_orders: later }: LiveTrading): {
   title: string;

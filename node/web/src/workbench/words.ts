@@ -46,7 +46,7 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   strategy: "Strategy",
   stop_loss: "Stop-loss",
   trailing_stop: "Trailing stop",
-  take_profit: "Take profit",
+  take_profit: "Take-profit",
   max_age: "Max age",
   manual: "Manual",
   halt: "Halt",
