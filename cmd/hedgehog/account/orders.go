@@ -146,8 +146,8 @@ func printPosition(c *cli.Context, answer *api.Position) error {
 func PositionCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "position",
-		Usage:       "close a position, or claim coins after a restore",
-		Description: "To list the positions: hedgehog trade positions",
+		Usage:       "list and close positions, or claim coins after a restore",
+		Description: "A position lasts from its first buy order to its last sell order. Other bots call it a trade.",
 		Subcommands: []*cli.Command{{
 			Name:      "close",
 			Usage:     "sell what a position holds at the market price",
@@ -189,8 +189,8 @@ func PositionCommand() *cli.Command {
 func OrderCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "order",
-		Usage:       "cancel an order",
-		Description: "To list the open orders: hedgehog orders --open",
+		Usage:       "list and cancel orders",
+		Description: "To place an order, use hedgehog buy or hedgehog sell.",
 		Subcommands: []*cli.Command{{
 			Name:      "cancel",
 			Usage:     "cancel an open order",

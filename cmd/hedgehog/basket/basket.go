@@ -24,6 +24,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:      "basket",
+		Aliases:   []string{"portfolio"},
 		Usage:     "trade several symbols with one budget: the most active ones, or by weights",
 		ArgsUsage: "[NAME]",
 		Description: "It shows the baskets: their members, the places and the budget in use, who waits for a place, and why\n" +
@@ -32,7 +33,18 @@ func Command() *cli.Command {
 			"  hedgehog basket\n" +
 			"  hedgehog basket trend",
 		Flags:       command.ClientFlags(),
-		Subcommands: []*cli.Command{startCommand(), stopCommand(), secretCommand()},
+		Subcommands: []*cli.Command{listCommand(), startCommand(), stopCommand(), secretCommand()},
+		Action:      show,
+	}
+}
+
+func listCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "list",
+		Usage:       "list baskets and portfolios",
+		ArgsUsage:   "[NAME]",
+		Description: "Same as hedgehog basket without a subcommand. Example:\n\n  hedgehog basket list",
+		Flags:       command.ClientFlags(),
 		Action:      show,
 	}
 }
@@ -49,7 +61,11 @@ func show(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if name := c.Args().First(); c.Args().Present() {
+	name, named := c.Args().First(), c.Args().Present()
+	if !named && c.Command.Name == "list" && slices.ContainsFunc(all, func(b api.Basket) bool { return b.Name == "list" }) {
+		name, named = "list", true // as in releases without this subcommand
+	}
+	if named {
 		if all = slices.DeleteFunc(all, func(b api.Basket) bool { return b.Name != name }); len(all) == 0 {
 			return fmt.Errorf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)
 		}
@@ -63,7 +79,7 @@ func show(c *cli.Context) error {
 				fmt.Fprintln(w)
 			}
 			writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
-			writeOthers(w, b, c.Args().Present())
+			writeOthers(w, b, named)
 		}
 	})
 }

@@ -14,7 +14,7 @@ import (
 // NoArguments returns a usage error if there are arguments.
 func NoArguments(c *cli.Context) error {
 	if c.Args().Present() {
-		return UsageErrorf(c, "unexpected argument %q", c.Args().First())
+		return UsageErrorf(c, "unexpected argument %q%s", c.Args().First(), DidYouMean(synonym(c)))
 	}
 	return nil
 }

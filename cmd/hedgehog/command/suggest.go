@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -34,54 +35,96 @@ var Synonyms = map[string]string{
 	"test-pairlist":        "basket",
 	"webserver":            "node",
 
-	"run":   "node",
-	"serve": "node",
-	"start": "trade start",
-	"stop":  "trade stop",
+	"cluster list": "cluster nodes",
+	"node list":    "cluster nodes",
+	"node status":  "status",
+	"pause":        "halt",
+	"run":          "node",
+	"serve":        "node",
+	"start":        "trade start",
+	"stop":         "trade stop",
+	"trade pause":  "trade stop",
+	"unpause":      "resume",
 }
+
+// flagSynonyms are flags that users try, with the flag that does the same here.
+var flagSynonyms = map[string]string{"fee": "commission", "since": "from"}
 
 // UnknownCommand returns the usage error for a first argument that is none of the commands. It suggests what was
 // probably meant, and nothing if no command is close.
 func UnknownCommand(c *cli.Context, commands []*cli.Command) error {
-	name := c.Args().First()
-	return UsageErrorf(c, "unknown command %q%s", name, DidYouMean(suggest(strings.ToLower(name), commands, c.App.Commands)))
+	suggestion := cmp.Or(synonym(c), suggest(guess(c), commands, c.App.Commands))
+	return UsageErrorf(c, "unknown command %q%s", c.Args().First(), DidYouMean(suggestion))
+}
+
+// guess returns the first argument as a command name.
+func guess(c *cli.Context) string {
+	if name := strings.ToLower(c.Args().First()); name != "ls" {
+		return name
+	}
+	return "list"
+}
+
+// synonym looks up the current command and its first argument in Synonyms. It returns a command line, or "".
+func synonym(c *cli.Context) string {
+	if line := Synonyms[strings.TrimPrefix(c.Command.HelpName+" "+guess(c), "hedgehog ")]; line != "" {
+		return "hedgehog " + line
+	}
+	return ""
 }
 
 // suggest returns the command that a name stands for: one of commands by its name, or any of all by its whole line.
 func suggest(name string, commands, all []*cli.Command) string {
-	atRoot := slices.Equal(commands, all)
-	if synonym := Synonyms[name]; synonym != "" && atRoot {
-		return "hedgehog " + synonym
-	}
-	similar, similarity := mostSimilar(name, commands)
-	switch exact := named(name, all, "hedgehog"); {
-	case similarity == 1:
-		return similar
-	case len(exact) > 0 && len(exact) <= 3:
-		return strings.Join(exact, " or ")
-	default:
-		return similar
-	}
-}
-
-// minSimilarity is the least Jaro-Winkler similarity of a typing error to the right word.
-const minSimilarity = 0.84
-
-// mostSimilar returns the name of the command of which name is a typing error, or "".
-func mostSimilar(name string, commands []*cli.Command) (similar string, similarity float64) {
-	similarity = minSimilarity
+	var names []string
 	for _, c := range commands {
-		if s := smetrics.JaroWinkler(name, c.Name, 0.7, 4); s > similarity && !c.Hidden {
-			similar, similarity = c.Name, s
+		if !c.Hidden {
+			names = append(names, c.Names()...)
 		}
 	}
-	return similar, similarity
+	if exact := named(name, all, "hedgehog"); len(exact) > 0 && len(exact) <= 3 && !slices.Contains(names, name) {
+		return strings.Join(exact, " or ")
+	}
+	return closest(name, names)
+}
+
+// SuggestFlag returns the flag, with dashes, that the unknown name probably stands for, or "".
+func SuggestFlag(c *cli.Command, name string) string {
+	var names []string
+	for _, f := range c.VisibleFlags() {
+		names = append(names, f.Names()[0])
+	}
+	if found := closest(cmp.Or(flagSynonyms[name], strings.ToLower(name)), names); found != "" {
+		return "--" + found
+	}
+	return ""
+}
+
+// closest returns the name that is one typo away from word, or else the only one that word abbreviates, or "".
+func closest(word string, names []string) (found string) {
+	if len(word) < 3 {
+		return ""
+	}
+	// A missing or extra letter costs 1; a wrong letter or a swapped pair costs 2.
+	limit := min(2, len(word)/2)
+	var longer []string
+	for _, name := range names {
+		if cost := smetrics.WagnerFischer(word, name, 1, 1, 2); cost <= limit && len(name) >= 2*cost {
+			found, limit = name, cost-1
+		}
+		if strings.HasPrefix(name, word) {
+			longer = append(longer, name)
+		}
+	}
+	if found == "" && len(longer) == 1 {
+		return longer[0]
+	}
+	return found
 }
 
 // named returns the lines of the commands and subcommands that have a name.
 func named(name string, commands []*cli.Command, line string) (lines []string) {
 	for _, c := range commands {
-		if c.Name == name {
+		if c.HasName(name) {
 			lines = append(lines, line+" "+name)
 		}
 		lines = append(lines, named(name, c.Subcommands, line+" "+c.Name)...)

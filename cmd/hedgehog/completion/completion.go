@@ -119,8 +119,10 @@ func (c completer) those(prefix string, words ...string) []Candidate {
 func (c completer) commands(commands []*cli.Command) []Candidate {
 	var found []Candidate
 	for _, sub := range commands {
-		if !sub.Hidden && strings.HasPrefix(sub.Name, c.current) {
-			found = append(found, Candidate{sub.Name, sub.Usage})
+		for _, name := range sub.Names() {
+			if !sub.Hidden && strings.HasPrefix(name, c.current) {
+				found = append(found, Candidate{name, sub.Usage})
+			}
 		}
 	}
 	return found
@@ -156,7 +158,9 @@ func (c completer) flag(flags []cli.Flag, word, prefix string) []Candidate {
 		return c.symbols(prefix)
 	case "EXCHANGE":
 		return c.those(prefix, registry.Names()...)
-	case "LENGTH":
+	case "TIMEFRAME":
+		return c.those(prefix, "1m", "5m", "15m", "1h", "4h", "1d")
+	case "MINUTES":
 		return c.those(prefix, "1", "5", "15", "60", "240", "1440")
 	case "LEVEL":
 		return c.those(prefix, "debug", "info", "warn", "error")

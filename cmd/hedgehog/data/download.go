@@ -32,11 +32,13 @@ func downloadCommand() *cli.Command {
 			"--quote downloads the candles of all symbols of a quote asset, delisted ones too, for the\n" +
 			"backtest of a basket. It takes whole months, and daily candles from 30 days earlier. Examples:\n\n" +
 			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15\n" +
-			"  hedgehog data download --quote USDT --kind klines --minutes 1440 --from 2025-01-01\n" +
+			"  hedgehog data download XRPUSDT --timeframe 15m --from 2025-01-01\n" +
+			"  hedgehog data download --quote USDT --timeframe 1d --from 2025-01-01\n" +
 			"  hedgehog data download XRP-USDT --exchange okx --from 2026-01-01",
 		Flags: append(command.PeriodFlags(),
 			&cli.StringFlag{Name: "kind", Usage: "download `KIND` trades, aggTrades or klines", Value: dump.Trades.String()},
-			&cli.IntFlag{Name: "minutes", Usage: "klines of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
+			command.TimeframeFlag("download"),
+			&cli.IntFlag{Name: "minutes", Usage: "the timeframe in `MINUTES`: 1, 5, 15, 60, 240 or 1440", Value: 1},
 			&cli.StringFlag{Name: "quote", Usage: "instead of one symbol, download the klines of all with the quote `ASSET`"},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
 			exchangeFlag(), restURLFlag(), local.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(),
@@ -93,7 +95,7 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 		return config, command.UsageErrorf(c, "no start given: use --from, such as --from 2026-01-01")
 	}
 	kinds := []dump.Kind{dump.Trades, dump.AggTrades, dump.Klines}
-	kind := slices.IndexFunc(kinds, func(k dump.Kind) bool { return k.String() == c.String("kind") })
+	kind := slices.IndexFunc(kinds, func(k dump.Kind) bool { return k.String() == downloadKind(c) })
 	if kind < 0 {
 		return config, command.UsageErrorf(c, "--kind %q: want trades, aggTrades or klines", c.String("kind"))
 	}
@@ -105,13 +107,18 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 	if config.To == 0 {
 		config.To = now
 	}
-	config.Minutes = c.Int("minutes")
+	if c.IsSet("timeframe") && config.Kind != dump.Klines {
+		return config, command.UsageErrorf(c, "--timeframe downloads candles: leave out --kind %s", config.Kind)
+	}
+	if config.Minutes, err = command.Minutes(c); err != nil {
+		return config, err
+	}
 	if config.Kind == dump.Klines && !slices.Contains(exchange.CandleMinutes[:], config.Minutes) {
 		return config, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440", config.Minutes)
 	}
 	config.BaseURL, config.UserAgent = c.String("base-url"), userAgent(c)
 	if config.OKX = c.String("exchange") == okx; config.OKX && config.Kind != dump.Trades {
-		return config, command.UsageErrorf(c, "--kind %s: only trades can be downloaded from OKX", config.Kind)
+		return config, command.UsageErrorf(c, "only trades can be downloaded from OKX: leave out --kind and --timeframe")
 	}
 	if config.OKX && !c.IsSet("base-url") {
 		config.BaseURL = history.ArchiveOfOKX
@@ -126,6 +133,14 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 	return config, nil
 }
 
+// downloadKind returns the value of --kind, whose default is klines with --timeframe.
+func downloadKind(c *cli.Context) string {
+	if c.IsSet("timeframe") && !c.IsSet("kind") {
+		return dump.Klines.String()
+	}
+	return c.String("kind")
+}
+
 // symbolOrQuote returns the symbol to download, or the asset of --quote, which stands for its symbols until they are known.
 func symbolOrQuote(c *cli.Context) (string, error) {
 	switch quote := strings.ToUpper(c.String("quote")); {
@@ -135,7 +150,7 @@ func symbolOrQuote(c *cli.Context) (string, error) {
 		return "", command.UsageErrorf(c, "want a symbol or --quote, not both")
 	case !exchange.ValidSymbolName(quote):
 		return "", command.UsageErrorf(c, "--quote %.50q: want an asset such as USDT", c.String("quote"))
-	case c.String("kind") != dump.Klines.String() || c.String("exchange") != binance:
+	case downloadKind(c) != dump.Klines.String() || c.String("exchange") != binance:
 		return "", command.UsageErrorf(c, "--quote downloads only candles of Binance: use --kind klines --minutes 1440")
 	default:
 		return quote, nil

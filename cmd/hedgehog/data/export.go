@@ -25,7 +25,7 @@ func exportCommand() *cli.Command {
 		Name:      "export",
 		Usage:     "export history as CSV or Parquet",
 		ArgsUsage: "KIND [SYMBOL]",
-		Description: "The kinds are " + strings.Join(exports.Kinds, ", ") + "; equity has the finished positions\n" +
+		Description: "The kinds are " + strings.Join(exports.Kinds, ", ") + "; equity, or positions, lists closed positions\n" +
 			"with their cumulative profit. Without a symbol all symbols are exported. The file is created\n" +
 			"only when it is complete. Parquet files have exact DECIMAL columns and times in microseconds\n" +
 			"UTC.\n\n" +
@@ -36,12 +36,13 @@ func exportCommand() *cli.Command {
 			"  hedgehog data export fills --format koinly --from 2026-01-01 --to 2027-01-01 --output koinly.csv\n" +
 			"  hedgehog data export fills --node https://bot.example.com --output fills.csv\n" +
 			"  hedgehog data export trades XRPUSDT --from 2026-01-01 --output trades.parquet\n" +
-			"  hedgehog data export equity --output - | head",
+			"  hedgehog data export positions --output - | head",
 		Flags: slices.Concat(command.PeriodFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write to `FILE`, or - for standard output (CSV only)"},
 			&cli.StringFlag{Name: "format", Usage: "write as `FORMAT` csv or parquet; fills also as koinly or cointracking", DefaultText: "by the extension of FILE, otherwise csv"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite FILE if it exists", DisableDefaultText: true},
-			&cli.IntFlag{Name: "minutes", Usage: "only candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", DefaultText: "all lengths"},
+			command.TimeframeFlag("export only"),
+			&cli.IntFlag{Name: "minutes", Usage: "the timeframe in `MINUTES`: 1, 5, 15, 60, 240 or 1440", DefaultText: "all timeframes"},
 			sourceNodeFlag(), command.TokenFlag(), local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: func(c *cli.Context) error {
@@ -73,6 +74,9 @@ type exportRequest struct {
 
 func exportOf(c *cli.Context) (exportRequest, error) {
 	order := exportRequest{Kind: strings.ToLower(c.Args().First()), File: c.String("output"), replace: c.Bool("force")}
+	if order.Kind == "positions" {
+		order.Kind = "equity"
+	}
 	switch {
 	case !slices.Contains(exports.Kinds, order.Kind):
 		return order, command.UsageErrorf(c, "%q: want one of the kinds %s", c.Args().First(), strings.Join(exports.Kinds, ", "))
@@ -98,7 +102,14 @@ func exportOf(c *cli.Context) (exportRequest, error) {
 	if err != nil {
 		return order, err
 	}
-	order.query = api.ExportQuery{Kind: order.Kind, Symbol: order.Symbol, FromUS: from, ToUS: to, Minutes: c.Int("minutes"), Format: string(order.Format)}
+	minutes, err := command.Minutes(c)
+	if err != nil {
+		return order, err
+	}
+	if c.IsSet("timeframe") && order.Kind != "candles" {
+		return order, command.UsageErrorf(c, "--timeframe is only for the kind candles")
+	}
+	order.query = api.ExportQuery{Kind: order.Kind, Symbol: order.Symbol, FromUS: from, ToUS: to, Minutes: minutes, Format: string(order.Format)}
 	if err := exports.Check(order.query); err != nil {
 		return order, command.UsageErrorf(c, "--%v", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -107,53 +108,12 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 			"127.0.0.1:8080. Without --node, they fail over to its cluster's other local nodes. With --json\n" +
 			"they print JSON for scripts. Flags can come before or after arguments.\n\n" +
 			"Exit codes: 0 success, 1 failure, 2 wrong usage, 3 no node answers.",
-		Commands: []*cli.Command{
-			node.Command(),
-			config.Command(),
-			exchange.Command(),
-			query.StatusCommand(),
-			doctor.Command(),
-			trade.StreamCommand(),
-			trade.AggregateCommand(),
-			trade.CollectCommand(),
-			trade.Command(),
-			basket.Command(),
-			basket.SignalCommand(),
-			account.HaltCommand(),
-			account.ResumeCommand(),
-			account.LimitsCommand(),
-			account.BalanceCommand(),
-			account.ReconcileCommand(),
-			account.BuyCommand(),
-			account.SellCommand(),
-			account.PositionCommand(),
-			account.OrderCommand(),
-			strategy.Command(),
-			query.ProfitCommand(),
-			query.OrdersCommand(),
-			query.FillsCommand(),
-			query.TradesCommand(),
-			query.CandlesCommand(),
-			data.Command(),
-			backtest.Command(),
-			backtest.OptimizeCommand(),
-			query.WatchCommand(),
-			top.Command(),
-			cluster.Command(),
-			drill.Command(),
-			join.Command(),
-			restore.Command(),
-			token.Command(),
-			alerts.Command(),
-			man.Command(),
-			completion.Command(),
-			completion.CandidatesCommand(),
-			versionCommand(),
-		},
-		Action:          rootAction,
-		OnUsageError:    flagError,
-		ExitErrHandler:  func(*cli.Context, error) {}, // Run handles errors
-		HideHelpCommand: true,                         // arrange handles "help COMMAND"
+		Commands:              allCommands(),
+		CustomAppHelpTemplate: appHelp,
+		Action:                rootAction,
+		OnUsageError:          flagError,
+		ExitErrHandler:        func(*cli.Context, error) {}, // Run handles errors
+		HideHelpCommand:       true,                         // arrange handles "help COMMAND"
 		// Names of files can contain commas. Flags that have lists use command.List.
 		DisableSliceFlagSeparator: true,
 		Writer:                    stdout,
@@ -165,6 +125,68 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 		setDefaults(c)
 	}
 	return app
+}
+
+// allCommands returns the top-level commands, in the order of the help.
+func allCommands() []*cli.Command {
+	return slices.Concat(
+		group("Trading",
+			trade.Command(),
+			basket.Command(),
+			basket.SignalCommand(),
+			account.BuyCommand(),
+			account.SellCommand(),
+			withList(account.PositionCommand(), trade.PositionsCommand(), "trade positions"),
+			withList(account.OrderCommand(), query.OrdersCommand(), "orders"),
+		),
+		group("Safety",
+			account.HaltCommand(),
+			account.ResumeCommand(),
+			account.LimitsCommand(),
+			account.ReconcileCommand(),
+		),
+		group("Results",
+			query.StatusCommand(),
+			top.Command(),
+			query.ProfitCommand(),
+			account.BalanceCommand(),
+			renamed(trade.PositionsCommand(), "trade positions", "positions"),
+			query.OrdersCommand(),
+			query.FillsCommand(),
+		),
+		group("Research",
+			strategy.Command(),
+			backtest.Command(),
+			backtest.OptimizeCommand(),
+		),
+		group("Market data",
+			data.Command(),
+			trade.StreamCommand(),
+			trade.CollectCommand(),
+			trade.AggregateCommand(),
+			query.TradesCommand(),
+			query.CandlesCommand(),
+			query.WatchCommand(),
+		),
+		group("Servers",
+			node.Command(),
+			config.Command(),
+			cluster.Command(),
+			join.Command(),
+			doctor.Command(),
+			drill.Command(),
+			restore.Command(),
+			token.Command(),
+			alerts.Command(),
+		),
+		group("Other",
+			exchange.Command(),
+			man.Command(),
+			completion.Command(),
+			completion.CandidatesCommand(),
+			versionCommand(),
+		),
+	)
 }
 
 // setDefaults sets the fields that all commands have in common, in c and its subcommands.

@@ -13,10 +13,10 @@ func flagError(c *cli.Context, err error, _ bool) error {
 	text := err.Error()
 	if name, unknown := strings.CutPrefix(text, "flag provided but not defined: -"); unknown {
 		text = "unknown flag --" + strings.TrimPrefix(name, "-")
-		if len(c.Command.Subcommands) > 0 {
+		if suggestion := command.SuggestFlag(c.Command, name); suggestion != "" {
+			text += command.DidYouMean(suggestion)
+		} else if len(c.Command.Subcommands) > 0 {
 			text += ": flags go after the command that they belong to"
-		} else {
-			text += command.DidYouMean(cli.SuggestFlag(c.Command.Flags, name, false))
 		}
 	} else {
 		text = strings.Replace(text, "flag -", "flag --", 1)

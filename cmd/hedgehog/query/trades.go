@@ -15,11 +15,12 @@ import (
 // TradesCommand returns "hedgehog trades".
 func TradesCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "trades",
-		Usage:       "show the latest trades of a symbol on the exchange",
-		ArgsUsage:   "SYMBOL",
-		Description: "The newest stored trades, oldest first. Example:\n\n  hedgehog trades XRPUSDT --limit 5",
-		Flags:       command.ClientFlags(command.PageFlags(20)...),
+		Name:      "trades",
+		Usage:     "show the latest trades of a symbol on the exchange",
+		ArgsUsage: "SYMBOL",
+		Description: "The newest stored market trades, oldest first. For your own trades, use hedgehog positions --all\n" +
+			"or hedgehog fills. Example:\n\n  hedgehog trades XRPUSDT --limit 5",
+		Flags: command.ClientFlags(command.PageFlags(20)...),
 		Action: rows[exchange.TradeEvent]{
 			symbol: command.RequireSymbol,
 			time:   func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime },
@@ -43,15 +44,19 @@ func CandlesCommand() *cli.Command {
 		Name:        "candles",
 		Usage:       "show the candles of a symbol",
 		ArgsUsage:   "SYMBOL",
-		Description: "The newest stored candles, oldest first. Example:\n\n  hedgehog candles XRPUSDT --minutes 15",
+		Description: "The newest stored candles, oldest first. Example:\n\n  hedgehog candles XRPUSDT --timeframe 15m",
 		Flags: command.ClientFlags(command.PageFlags(20,
-			&cli.IntFlag{Name: "minutes", Usage: "candles of `LENGTH` 1, 5, 15, 60, 240 or 1440 minutes", Value: 1},
+			command.TimeframeFlag("show"),
+			&cli.IntFlag{Name: "minutes", Usage: "the timeframe in `MINUTES`: 1, 5, 15, 60, 240 or 1440", Value: 1},
 		)...),
 		Action: rows[exchange.Candle]{
 			symbol: command.RequireSymbol,
 			time:   func(k exchange.Candle) exchange.Micros { return k.StartTime },
 			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Candle, error) {
-				minutes := c.Int("minutes")
+				minutes, err := command.Minutes(c)
+				if err != nil {
+					return nil, err
+				}
 				if !slices.Contains(exchange.CandleMinutes[:], minutes) {
 					return nil, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440", minutes)
 				}

@@ -14,7 +14,8 @@ import (
 	"hedgehog/node/api"
 )
 
-func positionsCommand() *cli.Command {
+// PositionsCommand returns "hedgehog trade positions".
+func PositionsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "positions",
 		Usage:     "show positions",

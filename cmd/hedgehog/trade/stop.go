@@ -140,7 +140,7 @@ func positionsOf(ctx context.Context, node *api.Client, symbols []api.Settings, 
 
 func shutdownCommand() *cli.Command {
 	return changeCommand(change{
-		name: "shutdown", usage: "finish: buy nothing more, and stop when the last position is sold", needsBook: true,
+		name: "shutdown", aliases: []string{"finish"}, usage: "buy nothing more, and stop when the last position is sold", needsBook: true,
 		example: "hedgehog trade shutdown XRPUSDT",
 		flags:   []cli.Flag{bookFlag(allBooks)},
 		to: func(c *cli.Context) (api.Change, error) {

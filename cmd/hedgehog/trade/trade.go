@@ -33,7 +33,7 @@ func Command() *cli.Command {
 				cells: func(s api.Settings, params command.Params) []any { return []any{command.FormatBooks(s.Books, params)} }}),
 			settingsCommand(),
 			removeCommand(),
-			positionsCommand(),
+			PositionsCommand(),
 			allowRealMoneyCommand(),
 		},
 	}
