@@ -212,7 +212,7 @@ func TestOrderThatWaitsForATraderFollowsItsSymbol(t *testing.T) {
 		if _, err := n1.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Spend: decimal.New(100, 0)}); err != nil {
 			t.Error(err)
 		}
-		if err := <-sold; err == nil || strings.Contains(err.Error(), "no trader") {
+		if err := <-sold; err == nil || strings.Contains(err.Error(), "not running on this node") {
 			t.Errorf("sale of too much: %v, want the refusal of the new owner", err)
 		}
 	})

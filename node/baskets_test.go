@@ -89,7 +89,7 @@ func TestBasketThatCouldNotTradeIsRefused(t *testing.T) {
 	for _, tt := range []struct{ name, trading, quote, want string }{
 		{"trend", `{}`, "USDT", "needs a budget"},
 		{"top", `{"budget":"1000"}`, "USDT", `"top"`},
-		{"manual", `{"budget":"1000"}`, "USDT", "orders by hand"},
+		{"manual", `{"budget":"1000"}`, "USDT", "manual orders"},
 		{"trend", `{"budget":"1000","params":{"color":"1"}}`, "USDT", `no parameter "color"`},
 		{"trend", `{"budget":"10"}`, "USDT", "divided by --hold 5"},
 		{"trend", `{"budget":"1000000000"}`, "USDT", "the account has only"},

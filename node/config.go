@@ -177,11 +177,11 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("history copies %d: want at least 1", c.HistoryCopies))
 	}
 	if c.KeepTrades != 0 && c.KeepTrades < leastRetention {
-		errs = append(errs, fmt.Errorf("keep trades %s: want 0 (for ever) or at least %s", c.KeepTrades, leastRetention))
+		errs = append(errs, fmt.Errorf("keep trades %s: want 0 (forever) or at least %s", c.KeepTrades, leastRetention))
 	}
 	for _, s := range c.SimSymbols {
 		if !exchange.ValidSymbolName(s) {
-			errs = append(errs, fmt.Errorf("simulated symbol %q is not a symbol's name", s))
+			errs = append(errs, fmt.Errorf("simulated symbol %q is not a valid symbol", s))
 		}
 	}
 	if _, err := exchange.ParsePriceKind(string(c.SimPrices)); err != nil && c.SimPrices != "" {
@@ -211,7 +211,7 @@ func (c Config) validateCluster() error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s address %q: want HOST:PORT", name, address))
 		} else if c.LoopbackOnly && !isLoopback(host) {
-			errs = append(errs, fmt.Errorf("%s address %q: without a cluster secret a node keeps to this machine: prepare it for others with 'hedgehog cluster init' or 'hedgehog join'", name, address))
+			errs = append(errs, fmt.Errorf("%s address %q: without a cluster secret a node accepts only local connections: prepare it for others with 'hedgehog cluster init' or 'hedgehog join'", name, address))
 		}
 	}
 	for _, address := range c.Join {

@@ -62,6 +62,22 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"95bd857", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 	{"520b5db", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 	{"ba533b9", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
+	{"", "", "no such search", "no such optimization", "wording"},
+	{"", "", "there is no basket \\\"top\\\" with weights", "there is no portfolio \\\"top\\\"", "wording"},
+	{"", "", "Basket model has refused", "Portfolio model has refused", "wording"},
+	{"", "", "log in on the page", "log in to the web UI", "wording"},
+	{"", "", "requests from pages of other sites", "cross-site requests", "wording"},
+	{"", "", "is not a symbol's name", "is not a valid symbol", "wording"},
+	{"", "", "a repetition is recognized", "duplicates are detected", "wording"},
+	{"", "", "is no service of systemd, which would start it again", "is not a systemd service, so it would not restart", "wording"},
+	{"", "", "or another program will", "or another program will restart it", "wording"},
+	{"", "", "naive belongs to Hedgehog", "naive is built in", "wording"},
+	{"", "", "no trader of the book runs on this node", "the strategy is not running on this node", "wording"},
+	{"", "", ": look at 'hedgehog", ": check 'hedgehog", "wording"},
+	{"", "", "The length of a candle, which", "The candle timeframe, which", "wording"},
+	{"", "", "length of a candle", "timeframe in minutes", "wording"},
+	{"", "", "another length or symbol", "another timeframe or symbol", "wording"},
+	{"", "", "is there again at the next call", "persists between calls", "wording"},
 }
 
 const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`

@@ -59,7 +59,7 @@ type Restoration struct {
 // those of the former one, so that it adopts them, but have a later generation.
 func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 	if !nodeName.MatchString(c.Name) {
-		return r, fmt.Errorf("%q is not a node's name", c.Name)
+		return r, fmt.Errorf("%q is not a valid node name", c.Name)
 	}
 	database := filepath.Base(Config{}.databasePath())
 	// SQLite would apply the write-ahead log of an earlier database to the restored one.

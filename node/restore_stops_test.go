@@ -118,7 +118,7 @@ func TestFlatSignalForAStoppedSymbolWarns(t *testing.T) {
 		time.Sleep(time.Second)
 		r.wantProblem("basket", "", "")
 		r.call("POST /baskets/model/signals", `{"request_id":"out","weights":{}}`, nil)
-		r.wantProblem("basket", api.Warning, "LTCUSDT has the weight 0")
+		r.wantProblem("basket", api.Warning, "LTCUSDT has weight 0")
 		r.call("POST /baskets/model/start", `{}`, nil)
 		r.tradeBoth()
 		r.wantHeld("0")

@@ -152,7 +152,7 @@ func TestInvalidSearchesAreRefusedOrFail(t *testing.T) {
 		`"vary":["chunks"],"objective":"luck"`:  "400 objective",
 		`"vary":["chunks"],"split":"1"`:         "400 split 1",
 		`"vary":["chunks"],"split":"1e-999"`:    "400 split",
-		`"vary":["chunks"],"compare_live":true`: "400 a search cannot",
+		`"vary":["chunks"],"compare_live":true`: "400 an optimization cannot",
 		`"vary":["chunks"]`:                     "404 this node has no trades",
 	} {
 		status, text := d.request(t, http.MethodPost, "/api/v1/searches", `{"symbol":"XRPUSDT",`+fields+`}`)

@@ -113,3 +113,11 @@ func (v ClusterVersion) drawdownEnd() string {
 	}
 	return v.resumeAdvice()
 }
+
+// slots returns the word for a basket's slots in a refusal. Clusters before V06 store it.
+func (v ClusterVersion) slots() string {
+	if v.Before(V06) {
+		return "places"
+	}
+	return "slots"
+}

@@ -73,7 +73,7 @@ func (p Param) Check(v decimal.Decimal) error {
 	case p.Unit == Count && !v.IsInteger():
 		return fmt.Errorf("%s %s: want a whole number", p.Name, v)
 	case p.Unit == Minutes && !slices.Contains(exchange.CandleMinutes[:], int(v.IntPart())):
-		return fmt.Errorf("%s %s: want the length of a candle, one of %d", p.Name, v, exchange.CandleMinutes)
+		return fmt.Errorf("%s %s: want a timeframe in minutes, one of %d", p.Name, v, exchange.CandleMinutes)
 	default:
 		return nil
 	}

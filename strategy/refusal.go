@@ -33,7 +33,7 @@ const (
 )
 
 // Resume names the command that ends a halt or a loss limit, for messages.
-const Resume = "'hedgehog resume', which resets the limits of losses"
+const Resume = "'hedgehog resume', which resets the loss limits"
 
 // Refusal is the reason why the risk rules reject a buy order. Each kind sets only the fields that its message needs. Copies of
 // an order share their Refusal, so it must not be modified.
@@ -91,7 +91,7 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 		if r.Weights {
 			return "the basket no longer wants this purchase"
 		}
-		return fmt.Sprintf("%d of %d places and %s of %s %s are in use", r.Count, r.MaxCount, r.Used, r.Limit, r.Asset)
+		return fmt.Sprintf("%d of %d %s and %s of %s %s are in use", r.Count, r.MaxCount, v.slots(), r.Used, r.Limit, r.Asset)
 	case RefusedBasketBudget:
 		if r.Weights {
 			return fmt.Sprintf("the order needs %s %s, more than the basket has set aside", r.Needed, r.Asset)

@@ -47,7 +47,7 @@ func explain(address string, err error) error {
 	var lookup *net.DNSError
 	switch {
 	case errors.Is(err, peer.ErrOtherSecret):
-		return fmt.Errorf("%s does not know this token: it has expired, was used or has a typing error. For a new one, run 'hedgehog cluster invite' there", address)
+		return fmt.Errorf("%s does not know this token: it has expired, was used or has a typo. For a new one, run 'hedgehog cluster invite' there", address)
 	case errors.Is(err, peer.ErrNoTLS):
 		return fmt.Errorf("another program answers at %s: check the address after the @ of the token", address)
 	case errors.As(err, &lookup):

@@ -58,7 +58,7 @@ func ParseSecret(text string) (Secret, error) {
 	}
 	s := Secret(raw[:secretBytes])
 	if s.checksum() != [checksumBytes]byte(raw[secretBytes:]) {
-		return Secret{}, fmt.Errorf("%w: its checksum is wrong, so it has a typing error", ErrBadSecret)
+		return Secret{}, fmt.Errorf("%w: its checksum is wrong, so it has a typo", ErrBadSecret)
 	}
 	if s == (Secret{}) {
 		return Secret{}, fmt.Errorf("%w: it is all zeros", ErrBadSecret)

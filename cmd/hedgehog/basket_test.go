@@ -41,6 +41,7 @@ func TestBasketShowsWhoWaitsAndWhoIsNotIn(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Answers["/api/v1/baskets"] = []api.Basket{trendBasket()}
 	commandtest.CheckGolden(t, "basket/all", programtest.MustRun(t, "basket", "--node", node.URL))
+	commandtest.CheckGolden(t, "basket/all", programtest.MustRun(t, "portfolio", "list", "--node", node.URL))
 	commandtest.CheckGolden(t, "basket/one", programtest.MustRun(t, "basket", "trend", "--node", node.URL))
 	if got := programtest.MustRun(t, "basket", "--json", "--node", node.URL); !strings.Contains(got, `"state": "waiting"`) {
 		t.Errorf("JSON: %s", got)
@@ -84,7 +85,7 @@ func TestStatusShowsBaskets(t *testing.T) {
 	node, b := commandtest.NewNode(t), trendBasket()
 	node.Answers["/api/v1/baskets"] = []api.Basket{b}
 	node.Status = []api.Status{{Symbols: []api.SymbolStatus{{Settings: api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{b.Book}}}}}}
-	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend trading, 2 of 2 places") {
+	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend trading, 2 of 2 slots") {
 		t.Errorf("status: %s", said)
 	}
 }

@@ -113,7 +113,7 @@ func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--drift 5%":                        "--weights BTC=60%,ETH=40% or --symbols",
 		"--symbols BTC":                     "nothing would be bought",
-		"--weights BTC=60% --strategy grid": "--strategy is not for a basket with weights",
+		"--weights BTC=60% --strategy grid": "--strategy does not apply to a portfolio",
 		"--weights BTC=60%,ETH=50%":         "add up to 110 %",
 		"--weights BTC=60% --add 5":         "--every day",
 		"--weights BTC=60% --hold 0":        "--hold",

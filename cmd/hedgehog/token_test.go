@@ -125,8 +125,8 @@ func TestCommandsSendTheirToken(t *testing.T) {
 		"two":                    {file: good, direct: token.Text(), fails: "use one"},
 		"a file that is missing": {file: filepath.Join(dir, "none"), fails: "no such file"},
 		"a file for all to read": {file: file("exposed", token.Text(), 0o644), fails: "chmod 600"},
-		"a file of other things": {file: file("other", "password", 0o600), fails: "holds no token"},
-		"no token at all":        {direct: "password", fails: "holds no token"},
+		"a file of other things": {file: file("other", "password", 0o600), fails: "contains no token"},
+		"no token at all":        {direct: "password", fails: "contains no token"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("HEDGEHOG_TOKEN_FILE", tt.file)

@@ -254,7 +254,7 @@ func TestShutdownAndRemove(t *testing.T) {
 		"XRPETH: grid, naive will buy nothing more, and stop when the last position is sold\n"; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
-	programtest.MustRun(t, "trade", "shutdown", "XRPETH", "--book", "grid")
+	programtest.MustRun(t, "trade", "finish", "XRPETH", "--book", "grid")
 	programtest.MustRun(t, "trade", "remove", "XRPETH", "--book", "grid")
 	want := []string{`XRPETH {"trading":{"status":"shutdown"}}`, `XRPETH {"book":"grid","trading":{"status":"shutdown"}}`, `XRPETH {"book":"grid","remove_book":true}`}
 	if !slices.Equal(node.Changes, want) {
@@ -316,6 +316,8 @@ func TestTradeOutput(t *testing.T) {
 		golden, args string
 		settings     api.Settings
 	}{
+		{golden: "positions", args: "positions XRPETH --all", settings: active},
+		{golden: "positions", args: "position list XRPETH --all", settings: active},
 		{golden: "positions", args: "trade positions XRPETH --all", settings: active},
 		{golden: "positions_none", args: "trade positions"},
 		{golden: "settings", args: "trade settings XRPETH", settings: active},

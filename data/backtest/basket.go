@@ -25,7 +25,7 @@ type Basket struct {
 // of the first day's members.
 func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Task) (Portfolio, error) {
 	if b.Hold < 1 || len(b.Days) == 0 {
-		return Portfolio{}, errors.New("backtest: a basket needs places and days")
+		return Portfolio{}, errors.New("backtest: a basket needs slots and days")
 	}
 	tasks = slices.Clone(tasks)
 	all := &places{limits: risk.Basket{Hold: b.Hold, Budget: b.Budget}, rule: &b.Selection}

@@ -106,7 +106,7 @@ func distinct(signals []follow.Signal) (all []follow.Signal, err error) {
 		case !repeated:
 			all, seen[s.ID] = append(all, s), s
 		case first.Whole != s.Whole || !maps.EqualFunc(first.Weights, s.Weights, decimal.Decimal.Equal):
-			return nil, fmt.Errorf("two signals with other weights have the request_id %s: give each its own", s.ID)
+			return nil, fmt.Errorf("two signals with different weights have the request_id %s: give each its own", s.ID)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b follow.Signal) int { return cmp.Compare(a.Time, b.Time) })

@@ -68,7 +68,7 @@ func ParseTopic(s string) (Topic, error) {
 	case !found || !slices.Contains(Kinds(), kind):
 		return "", fmt.Errorf("topic %q: want KIND:SYMBOL with one of the kinds %s", s, strings.Join(Kinds(), ", "))
 	case !exchange.ValidSymbolName(symbol):
-		return "", fmt.Errorf("topic %q: %q is not a symbol's name", s, symbol)
+		return "", fmt.Errorf("topic %q: %q is not a valid symbol", s, symbol)
 	}
 	return Topic(s), nil
 }

@@ -86,13 +86,13 @@ func (s *survey) findInterval() (err error) {
 	length := s.measure(claimed, starts, lengths)
 	switch minutes, unsupported := ParseInterval(formatLength(length)); {
 	case length == 0:
-		return errors.New("the length of the candles is not known: give it with --interval, such as --interval 1h")
+		return errors.New("the timeframe is unknown: give it with --interval, such as --interval 1h")
 	case unsupported != nil:
 		return fmt.Errorf("it has candles of %s: %w", formatLength(length), unsupported)
 	case claimed != 0 && claimed != length && s.opts.Minutes != 0:
 		return fmt.Errorf("it has candles of %s, not of %s: correct --interval", formatLength(length), formatLength(claimed))
 	case claimed != 0 && claimed != length:
-		return fmt.Errorf("its name says %s, but its times are those of candles of %s: say which is right with --interval", formatLength(claimed), formatLength(length))
+		return fmt.Errorf("its name says %s, but its timestamps imply %s: specify which is right with --interval", formatLength(claimed), formatLength(length))
 	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool { return t%length == 0 || t%exchange.Minute != 0 && s.has(colEnd) }):
 		// Whole days of the archive are off the minute. They have ends, and their rows are left out.
 		return fmt.Errorf("a candle begins at %s, but those of %s are counted from midnight UTC; if the times are local, give their zone with --timezone",

@@ -74,7 +74,7 @@ func (r *Reader) Assumption() string {
 	case r.reordered:
 		return "columns read as " + r.columns() + " (--columns)"
 	case r.kind == Klines && !r.has(colVolume):
-		return "no volume column: rules and indicators that use the volume are meaningless"
+		return "no volume column: rules and indicators that use the volume give invalid results"
 	default:
 		return ""
 	}

@@ -246,7 +246,7 @@ func (w row) asTrade() (t exchange.AggTrade, err error) {
 	case t.ID == w.order.next-1:
 		w.leaveOut(&w.leftOut.ReusedID)
 	case t.ID <= 1 && t.Time > w.order.lastTime:
-		w.fail(colID, "the previous one is %d: if the ids begin anew each day, keep each day in a file of its own", w.order.next-1)
+		w.fail(colID, "the previous one is %d: if the ids restart each day, keep each day in a file of its own", w.order.next-1)
 	default:
 		w.fail(colID, "the previous one is %d: sort the rows by id", w.order.next-1)
 	}

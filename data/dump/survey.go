@@ -302,7 +302,7 @@ func (s *survey) findSymbol() (err error) {
 			return fmt.Errorf("line %d: symbol %.60q: %w", s.firstLine, text, err)
 		}
 	case s.named.futures:
-		return errors.New("by its name it has prices of futures, which differ from those of the spot market: to use them anyway, give them a symbol of their own, such as --symbol BTCPERPUSDT")
+		return errors.New("its name suggests futures prices, which differ from spot prices: to use them anyway, give them a symbol of their own, such as --symbol BTCPERPUSDT")
 	default:
 		if s.name.Symbol = cmp.Or(s.named.symbol, s.symbolAbove()); s.name.Symbol == "" {
 			return fmt.Errorf("%w: give it with --symbol, or begin the file's name with it, as in BTCUSDT-1h.csv", ErrNoSymbol)
@@ -340,7 +340,7 @@ func (s *survey) findSign() error {
 		}
 	}
 	if votes == 0 && unclear != "" {
-		return fmt.Errorf("%s can be a fraction or thousands: choose the decimal sign with --decimal point or --decimal comma", unclear)
+		return fmt.Errorf("%s can be a fraction or thousands: choose the decimal separator with --decimal point or --decimal comma", unclear)
 	}
 	if votes < 0 {
 		s.sign = ','

@@ -97,7 +97,7 @@ func midnight(t time.Time) time.Time {
 func (s series) validate() error {
 	switch {
 	case !exchange.ValidSymbolName(s.symbol):
-		return fmt.Errorf("config field Symbol %q: not a symbol's name", s.symbol)
+		return fmt.Errorf("config field Symbol %q: not a valid symbol", s.symbol)
 	case s.kind > dump.Klines:
 		return fmt.Errorf("config field Kind %d: want %s, %s or %s", s.kind, dump.Trades, dump.AggTrades, dump.Klines)
 	case s.kind == dump.Klines && intervals[s.minutes] == "":

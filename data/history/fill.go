@@ -107,7 +107,7 @@ func DefaultFill(symbol string) FillConfig {
 func (c FillConfig) Validate() error {
 	switch {
 	case !exchange.ValidSymbolName(c.Symbol):
-		return fmt.Errorf("config field Symbol %q: not a symbol's name", c.Symbol)
+		return fmt.Errorf("config field Symbol %q: not a valid symbol", c.Symbol)
 	case c.From < 0 || c.To < 0 || c.To != 0 && c.To <= c.From:
 		return fmt.Errorf("config field To %d: want a time after From %d", c.To, c.From)
 	}

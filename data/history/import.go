@@ -220,7 +220,7 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 		for _, p := range c.parts {
 			if _, known := first[p.name]; !known {
 				if symbols[p.name.Symbol] = true; m.cfg.MaxSymbols > 0 && len(symbols) > m.cfg.MaxSymbols {
-					return fmt.Errorf("%s: the file has more than %d symbols: divide it, or choose one with --symbol", f.path, m.cfg.MaxSymbols)
+					return fmt.Errorf("%s: the file has more than %d symbols: split it, or choose one with --symbol", f.path, m.cfg.MaxSymbols)
 				}
 				first[p.name] = p.time(0)
 				addContent(result, p.name)
@@ -231,7 +231,7 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 				err = f.recordIDs(ctx, m.store, p)
 			}
 			if errors.Is(err, ErrContradiction) && len(p.trades) > 0 && p.trades[0].ID <= 1 {
-				return fmt.Errorf("import %s: %w: its ids begin at %d, as those of stored trades do. Files whose ids begin anew, such as Bybit's daily ones, "+
+				return fmt.Errorf("import %s: %w: its ids begin at %d, as those of stored trades do. Files whose ids restart, such as Bybit's daily ones, "+
 					"cannot be stored together: give them to hedgehog backtest or optimize with --file", f.path, ErrContradiction, p.trades[0].ID)
 			}
 			if err != nil {

@@ -125,7 +125,7 @@ func (f *importFile) checkTimes(c chunk) error {
 				}
 				advice := "check the file's times and the clock of this machine"
 				if f.zone != nil {
-					advice = "the times are probably those of another zone, so check --timezone"
+					advice = "the times are probably in another time zone, so check --timezone"
 				}
 				return fmt.Errorf("import %s: the %s of %s is in the future: %s", f.path, row, at.Time().Format("2006-01-02 15:04 MST"), advice)
 			}
@@ -145,7 +145,7 @@ func (f *importFile) nameDecides() bool {
 // send sends the rows of r to f.chunks.
 func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 	if r.FuturesAsSpot() {
-		return fmt.Errorf("%s: by its name it has prices of futures, which must not replace those of %s in the spot market: "+
+		return fmt.Errorf("%s: its name suggests futures prices, which must not replace the spot prices of %s: "+
 			"give them a symbol with PERP, SWAP or FUT in it, such as --symbol BTCPERPUSDT, or use the file with hedgehog backtest --file", f.path, f.name.Symbol)
 	}
 	for found, empty := false, false; ; {

@@ -245,7 +245,7 @@ func TestInvalidFileDoesNotStopTheImport(t *testing.T) {
 		"wrong checksum":           {"XRPETH-trades-1.csv", whole, strings.Repeat("0", 64) + "  XRPETH-trades-1.csv", "wrong checksum", 0},
 		"checksum of another file": {"XRPETH-trades-1.csv", whole, strings.Repeat("0", 64) + "  XRPETH-trades-2.csv", "wrong checksum", 0},
 		"a truncated zip":          {"XRPETH-trades-1.zip", mustZipOf(t, whole)[:5000], "", "not a valid zip file", 0},
-		"a zip bomb":               {"XRPETH-trades-1.zip", mustZipOf(t, bytes.Repeat([]byte{'0'}, 8<<20)), "", "unpacks to too much", 0},
+		"a zip bomb":               {"XRPETH-trades-1.zip", mustZipOf(t, bytes.Repeat([]byte{'0'}, 8<<20)), "", "too large when unpacked", 0},
 		"an empty file":            {"XRPETH-trades-1.csv", nil, "", "the file has no rows", 0},
 		"only a header":            {"XRPETH-trades-1.csv", []byte("id,price,qty,quote_qty,time,is_buyer_maker\n"), "", "the file has no rows", 0},
 		"a name without symbol":    {"trades.csv", whole, "", "give it with --symbol", 0},
@@ -511,7 +511,7 @@ func TestFuturesAreNotStoredAsTheSpotMarket(t *testing.T) {
 		if len(store.candles) > 0 {
 			got = store.candles[0].Symbol
 		}
-		if got != c.want || c.want == "" && (err == nil || !strings.Contains(err.Error(), "prices of futures")) {
+		if got != c.want || c.want == "" && (err == nil || !strings.Contains(err.Error(), "futures prices")) {
 			t.Errorf("%s as %q: stored %q with the error %v, want %q", c.file, c.symbol, got, err, c.want)
 		}
 	}

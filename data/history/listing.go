@@ -64,7 +64,7 @@ func (a *archiveClient) listingPage(ctx context.Context, address string) (page l
 		return page, err
 	}
 	if err := xml.Unmarshal(text, &page); err != nil {
-		return page, fmt.Errorf("the answer is no listing: %w", err)
+		return page, fmt.Errorf("the response is not a listing: %w", err)
 	}
 	return page, nil
 }

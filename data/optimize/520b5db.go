@@ -49,11 +49,11 @@ func wasGuessed(f *exchange.Filters) bool {
 // Warnings returns what the reader of a study must know if an earlier release has begun it.
 func (d *Definition) Warnings() []string {
 	if d.outdated() {
-		return []string{"an earlier release computed this study, and backtests have been corrected since: run the optimization again, with a new --name or none"}
+		return []string{"an earlier release computed this optimization, and backtests have been corrected since: run the optimization again, with a new --name or none"}
 	}
 	if d.Version > coldVersion {
 		return nil
 	}
-	return []string{"an earlier release began this study, so its trials start without the candles before each part, keep the rules of that time, " +
-		"are not checked for meaningless results, and can lack later corrections: run the search with a new --name to compute all trials again"}
+	return []string{"an earlier release began this optimization, so its trials start without the candles before each part, keep the rules of that time, " +
+		"are not checked for invalid results, and can lack later corrections: run it with a new --name to compute all trials again"}
 }

@@ -95,7 +95,7 @@ func (r *Report) warn(window int) {
 		}
 	}
 	if i := slices.IndexFunc(w.Trials, func(t Trial) bool { return len(t.In.Flaws) > 0 }); i > 0 {
-		warn("the results of %d of %d trials are meaningless, and rank last; in the first, %s", len(w.Trials)-i, len(w.Trials), w.Trials[i].In.Flaws[0].Message)
+		warn("the results of %d of %d trials are invalid, and rank last; in the first, %s", len(w.Trials)-i, len(w.Trials), w.Trials[i].In.Flaws[0].Message)
 	}
 	if r.Objective.Score(&best.In) == nil {
 		warn("the objective has no value for any trial, so their order means nothing: cagr, sharpe, sortino and calmar need 30 days in sample")

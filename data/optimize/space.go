@@ -50,7 +50,7 @@ func ParseParameter(d *strategy.Definition, text string) (Parameter, error) {
 			return Parameter{}, fmt.Errorf("%.50q: %s %s: want whole numbers", text, name, v)
 		}
 		if seen[v.String()] {
-			return Parameter{}, fmt.Errorf("%.50q: the value %s is there twice", text, v)
+			return Parameter{}, fmt.Errorf("%.50q: the value %s is given twice", text, v)
 		}
 		seen[v.String()] = true
 	}
@@ -200,7 +200,7 @@ func (s space) validate(d *strategy.Definition, base strategy.Settings) error {
 	var errs []error
 	for i, p := range s {
 		if slices.ContainsFunc(s[:i], func(q Parameter) bool { return q.Name == p.Name }) {
-			errs = append(errs, fmt.Errorf("parameter %s is there twice", p.Name))
+			errs = append(errs, fmt.Errorf("parameter %s is given twice", p.Name))
 		}
 		if len(p.Values) == 0 {
 			errs = append(errs, fmt.Errorf("parameter %s has no values", p.Name))

@@ -17,7 +17,7 @@ import (
 )
 
 // ErrMemory is returned when trades exceed the memory limit.
-var ErrMemory = errors.New("the trades need more memory than they may have")
+var ErrMemory = errors.New("the trades exceed the memory limit")
 
 const (
 	// tradeBytes is the size of a trade in memory, in bytes.

@@ -36,7 +36,7 @@ type Config struct {
 func (c Config) Validate() error {
 	switch {
 	case !exchange.ValidSymbolName(c.Symbol):
-		return fmt.Errorf("symbol %q is not a symbol's name", c.Symbol)
+		return fmt.Errorf("symbol %q is not a valid symbol", c.Symbol)
 	case c.To != 0 && c.To <= c.From:
 		return fmt.Errorf("to %s: want a time after from %s", c.To.Time(), c.From.Time())
 	case c.Speed != 0 && !(c.Speed >= 0.001 && c.Speed <= 1e6): // nor NaN

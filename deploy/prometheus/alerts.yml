@@ -31,7 +31,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost the quorum"
-          description: The node cannot reach a majority of the voters. It places no orders and accepts no changes until it can. If voters are lost for good, see hedgehog cluster recover --help.
+          description: The node cannot reach a majority of the voters. It places no orders and accepts no changes until it can. If voters are permanently lost, see hedgehog cluster recover --help.
       - alert: HedgehogNoLeader
         expr: sum by (job) (hedgehog_raft_leader) == 0
         for: 30s

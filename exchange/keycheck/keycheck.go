@@ -132,7 +132,7 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 	case o.Rights != nil:
 		r.Rights = o.Rights
 	default:
-		r.add(Warning, RightsUnknown, "The rights of the API key are unknown, so make sure at the exchange that it may not withdraw: %v.", err)
+		r.add(Warning, RightsUnknown, "The API key's permissions are unknown, so make sure at the exchange that it may not withdraw: %v.", err)
 	}
 	now := o.Now()
 	if r.Rights != nil {
@@ -191,7 +191,7 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 		r.add(Notice, KeyExpires, "The exchange deletes the API key when it has not been used for %d days: restrict it to IP addresses, then it does not expire.", rights.ExpiresUnused/(24*time.Hour))
 	}
 	if !rights.IPRestricted {
-		r.add(Warning, AnyAddress, "The API key can be used from any IP address: restrict it to those of your nodes at the exchange.")
+		r.add(Warning, AnyAddress, "The API key can be used from any IP address: restrict it to your nodes' addresses at the exchange.")
 	}
 }
 

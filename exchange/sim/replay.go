@@ -55,7 +55,7 @@ func DefaultReplay(symbol string) ReplayConfig {
 func (c ReplayConfig) Validate() error {
 	switch {
 	case !exchange.ValidSymbolName(c.Symbol):
-		return fmt.Errorf("config field Symbol %q: not a symbol's name", c.Symbol)
+		return fmt.Errorf("config field Symbol %q: not a valid symbol", c.Symbol)
 	case !(c.Speed >= 0 && c.Speed <= 1e6):
 		return fmt.Errorf("config field Speed %v: want a factor from 0 (as fast as possible) to 1,000,000", c.Speed)
 	case c.Lockstep && c.Speed != 0:

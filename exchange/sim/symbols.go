@@ -87,7 +87,7 @@ func SymbolOfTrades(name string, trades []exchange.Trade) (exchange.Symbol, erro
 
 func newSymbol(name string, tick, step decimal.Decimal) (exchange.Symbol, error) {
 	if !exchange.ValidSymbolName(name) {
-		return exchange.Symbol{}, fmt.Errorf("%q is not a symbol's name", name)
+		return exchange.Symbol{}, fmt.Errorf("%q is not a valid symbol", name)
 	}
 	if base, quote, ok := exchange.SplitSymbol(name); ok && minNotionals[quote] != "" {
 		five, fifth := decimal.New(5, 0), decimal.New(2, -1)

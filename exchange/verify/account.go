@@ -54,7 +54,7 @@ func commission(ctx context.Context, s *session) error {
 		return err
 	}
 	if err := c.Validate(); err != nil || c.Symbol != s.symbol.Name {
-		s.differ("valid commission rates of "+s.symbol.Name, "rates of %q, %s", c.Symbol, result(err))
+		s.differ("valid fee rates of "+s.symbol.Name, "rates of %q, %s", c.Symbol, result(err))
 	}
 	return nil
 }

@@ -60,9 +60,9 @@ func stopWithoutCoins(ctx context.Context, s *session) error {
 		case err != nil:
 			return err
 		case len(orders) == 0:
-			s.result.Note = fmt.Sprintf("it fails with code %s and sells nothing, so orders by hand must not lock the coins of positions", a.FailCode)
+			s.result.Note = fmt.Sprintf("it fails with code %s and sells nothing, so manual orders must not lock the coins of positions", a.FailCode)
 		default:
-			s.result.Note = fmt.Sprintf("it sells %s of %s, so orders by hand must not lock the coins of positions", orders[0].Size, quantity)
+			s.result.Note = fmt.Sprintf("it sells %s of %s, so manual orders must not lock the coins of positions", orders[0].Size, quantity)
 		}
 		return nil
 	})

@@ -96,7 +96,7 @@ func ReadFile(path string) (Secret, error) {
 	}
 	text := string(bytes.TrimSpace(human.DecodeText(content)))
 	if !LooksLikeToken(text) {
-		return "", fmt.Errorf("%s holds no token: tokens start with %s", path, tokenPrefix)
+		return "", fmt.Errorf("%s contains no token: tokens start with %s", path, tokenPrefix)
 	}
 	return Secret(text), nil
 }

@@ -87,7 +87,7 @@ func (f *fallback) send(ctx context.Context, text string) error {
 	var sending sync.WaitGroup
 	for i, s := range f.services {
 		if time.Now().Before(f.paused[i]) {
-			errs[i] = fmt.Errorf("%s has asked for a pause", s.name)
+			errs[i] = fmt.Errorf("%s is rate limiting messages", s.name)
 			continue
 		}
 		sending.Go(func() {

@@ -31,7 +31,7 @@ func Test(ctx context.Context, c Config) []Result {
 	if c.HeartbeatURL != "" {
 		services = append(services, &service{"heartbeat", func(ctx context.Context, _ string) error { return get(ctx, client, c.HeartbeatURL) }})
 	}
-	text := strategy.NoMoney.Label() + "\nThis is a test message of hedgehog alerts test, which uses no account."
+	text := strategy.NoMoney.Label() + "\nThis is a test message from hedgehog alerts test, which uses no account."
 	results := make([]Result, len(services))
 	var sending sync.WaitGroup
 	for i, s := range services {

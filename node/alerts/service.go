@@ -109,7 +109,7 @@ func (s shoutrrrSender) send(ctx context.Context, text string) error {
 	select {
 	case <-s.idle:
 	case <-ctx.Done():
-		return errors.New("the service has not answered the message before")
+		return errors.New("the service has not answered the previous message")
 	}
 	result := make(chan error, 1)
 	go func() {

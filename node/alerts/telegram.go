@@ -126,7 +126,7 @@ func (t telegram) call(ctx context.Context, method string, parameters, result an
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, t.url+"/bot"+string(t.token)+"/"+method, bytes.NewReader(body))
 	if err != nil {
-		return errors.New("invalid URL or token of Telegram")
+		return errors.New("invalid Telegram URL or token")
 	}
 	request.Header.Set("Content-Type", "application/json")
 	response, err := t.client.Do(request)

@@ -423,7 +423,7 @@ func statusError(response *http.Response) error {
 		"body: json: unknown field", "no such address: POST /api/v1/baskets/", "no such address: GET /api/v1/profit/report",
 		"no such address: POST /api/v1/history/fetch", "no such address: GET /api/v1/export", "no such address: GET /api/v1/history/coverage",
 	}, func(prefix string) bool { return strings.HasPrefix(e.Message, prefix) }) {
-		e.Message = "the node is of an earlier release, so upgrade it first: " + e.Message
+		e.Message = "the node runs an earlier release, so upgrade it first: " + e.Message
 	}
 	return e
 }

@@ -92,7 +92,7 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 	if err := json.Unmarshal(human.DecodeText(body), &m); err != nil {
 		const example = `want JSON such as {"time": "2026-03-01T12:00:00Z", "weights": {"BTC": 0.5}}`
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			return Signal{}, fmt.Errorf("%s is no object: %s", cmp.Or(wrong.Field, "the message"), example)
+			return Signal{}, fmt.Errorf("%s is not an object: %s", cmp.Or(wrong.Field, "the message"), example)
 		}
 		return Signal{}, fmt.Errorf("%w: %s", err, example)
 	}
@@ -111,7 +111,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 			return Signal{}, fmt.Errorf("time %.40q: %w", at, err)
 		}
 	} else if s.RequestID == "" {
-		return Signal{}, errors.New(`a signal needs a "request_id" or a "time", so that a repetition is recognized`)
+		return Signal{}, errors.New(`a signal needs a "request_id" or a "time", so that duplicates are detected`)
 	}
 	ofAction := map[string]scalar{"enter_long": Long, "exit_long": "flat"}[strings.ToLower(string(m.Action))]
 	position := cmp.Or(m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position, ofAction)

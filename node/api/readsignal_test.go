@@ -45,7 +45,7 @@ var signalMessages = []struct{ name, message, want string }{
 	{"weights and symbol", `{` + noon + `,"weights":{},"symbol":"BTC"}`, "not both"},
 	{"weight and position", `{` + noon + `,"symbol":"BTC","weight":1,"position":"flat"}`, "not both"},
 	{"misspelled weights", `{` + noon + `,"wieghts":{"BTC":1}}`, `want "weights"`},
-	{"list", `{` + noon + `,"weights":[1]}`, "weights is no object"},
+	{"list", `{` + noon + `,"weights":[1]}`, "weights is not an object"},
 	{"text", `SYMBOL=BTCUSDT;SIGNAL=BUY`, "want JSON"},
 	{"two messages", `{"request_id":"a","weights":{}}{}`, "want JSON"},
 	{"too long", `{"request_id":"a","weights":{}}` + strings.Repeat(" ", api.MaxSignal), "at most 16384 bytes"},

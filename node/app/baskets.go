@@ -154,7 +154,7 @@ func (bs *Baskets) paymentWarnings(ctx context.Context, before *replicated.Baske
 	if left = left.Sub(deposit); !known || !add.GreaterThan(left) {
 		return nil
 	}
-	return []string{fmt.Sprintf("--add %s is more than the %s %s that the account has left: deposit the rest before the next payment, or choose a lower --add. Otherwise basket %s counts cash that does not exist.",
+	return []string{fmt.Sprintf("--add %s is more than the %s %s that the account has left: deposit the rest before the next payment, or choose a lower --add. Otherwise portfolio %s counts cash that does not exist.",
 		add, left.Round(8), after.Quote, after.Name())}
 }
 
@@ -202,7 +202,7 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 		return errNoAccount
 	}
 	if b.Name() == manual.Name || b.Settings.Strategy == manual.Name {
-		return fmt.Errorf("%w: %s is for orders by hand: choose another name and strategy", ErrSettings, manual.Name)
+		return fmt.Errorf("%w: %s is reserved for manual orders: choose another name and strategy", ErrSettings, manual.Name)
 	}
 	definition, closeStrategy, err := findStrategy(ctx, bs.settings.workers, bs.db, b.Settings.Strategy)
 	if err == nil {

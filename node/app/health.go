@@ -69,7 +69,7 @@ func healthIssues(node string, h cluster.Health) []api.Issue {
 		case cluster.FaultDatabase:
 			add(api.Critical, issueDatabase, "Node %s cannot store market data: %s. Healthier nodes take over, if there are any. Check its disk.")
 		case cluster.FaultDisk:
-			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading goes on. Make room on the disk.")
+			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading continues. Free up disk space.")
 		case cluster.FaultUnstable:
 			add(api.Warning, issueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
 		case cluster.FaultAccount, cluster.FaultKey:

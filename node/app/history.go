@@ -14,7 +14,7 @@ import (
 // History returns the periods for which this node has trades and candles of a symbol. The exchange need not list it.
 func (rs *Research) History(ctx context.Context, query api.HistoryQuery) (api.History, error) {
 	if !exchange.ValidSymbolName(query.Symbol) {
-		return api.History{}, invalid("symbol %.50q is not a symbol's name", query.Symbol)
+		return api.History{}, invalid("symbol %.50q is not a valid symbol", query.Symbol)
 	}
 	_, unlisted := rs.symbols.Rules(query.Symbol)
 	h := api.History{Symbol: query.Symbol, Listed: unlisted == nil, Stored: []api.StoredHistory{}}

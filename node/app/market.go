@@ -102,7 +102,7 @@ func (mk *Market) endedOrders(ctx context.Context, orders latestOrders, silent [
 	}
 	answers, missing = askPeers(ctx, mk.member, mk.log, queryTimeout, EndedOrdersPath, func(ctx context.Context, node string) (ended []exchange.Order, err error) {
 		if slices.Contains(silent, node) {
-			return nil, errors.New("no answer to the query before")
+			return nil, errors.New("no answer to the previous query")
 		}
 		err = mk.member.Post(ctx, node, EndedOrdersPath, open, &ended)
 		if refused, ok := errors.AsType[*member.CallError](err); ok && refused.Status == http.StatusNotFound {

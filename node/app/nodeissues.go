@@ -27,7 +27,7 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	started := now.Sub(ov.started) > startupTime
 	if !quorum && started {
 		add(api.Critical, issueNoLeader, "", "No majority of the voters can be reached, so no node trades: start the missing ones, "+
-			"and run 'hedgehog doctor' if that does not help. If their data is lost for good, see 'hedgehog cluster recover --help'.")
+			"and run 'hedgehog doctor' if that does not help. If their data is permanently lost, see 'hedgehog cluster recover --help'.")
 	}
 	for _, name := range missing {
 		add(api.Warning, issueNode, name, "Node %s does not answer: run 'hedgehog doctor' there.", name)

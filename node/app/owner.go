@@ -33,7 +33,7 @@ func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path s
 	defer cancel()
 	switch owner := awaitOwner(ctx, m, symbol); {
 	case owner == "":
-		return answer, fmt.Errorf("%w %s: look at 'hedgehog cluster status'", errNoOwner, symbol)
+		return answer, fmt.Errorf("%w %s: check 'hedgehog cluster status'", errNoOwner, symbol)
 	case owner == m.Name():
 		answer, err = do(ctx)
 		if errors.Is(err, trading.ErrNoTrader) && ctx.Err() == nil && m.State().Assignments[symbol].Node != owner { // nothing was done
@@ -56,7 +56,7 @@ func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path s
 
 // unknownOutcome returns the answer to a request that may have been carried out.
 func unknownOutcome(err error) error {
-	return &requestError{ErrUnknownOutcome, fmt.Sprintf("the outcome is unknown: look at 'hedgehog trade positions' and 'hedgehog orders' before you try again (%v)", err)}
+	return &requestError{ErrUnknownOutcome, fmt.Sprintf("the outcome is unknown: check 'hedgehog trade positions' and 'hedgehog orders' before you try again (%v)", err)}
 }
 
 // isUnavailable reports whether the owner has neither confirmed nor rejected a request.

@@ -34,7 +34,7 @@ func (rs *Research) StartSearch(ctx context.Context, request api.SearchRequest) 
 	case t.Split.IsNegative() || t.Split.GreaterThanOrEqual(decimal.New(1, 0)):
 		return api.Search{}, invalid("split %s: want a part of the period between 0 and 1, such as 0.7", t.Split)
 	case request.CompareLive:
-		return api.Search{}, invalid("a search cannot have compare_live")
+		return api.Search{}, invalid("an optimization cannot have compare_live")
 	}
 	if t.Task, err = rs.backtestTask(ctx, request.BacktestRequest); err != nil {
 		return api.Search{}, err

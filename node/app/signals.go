@@ -23,7 +23,7 @@ const (
 )
 
 // errSignalUnknown is returned if a signal could not be committed in time.
-var errSignalUnknown = &requestError{member.ErrNotReady, "the cluster has no leader, so the signal may not be stored: send the same again, to any node"}
+var errSignalUnknown = &requestError{member.ErrNotReady, "the cluster has no leader, so the signal may not be stored: send the same request again, to any node"}
 
 // Signal stores a result of api.ReadSignal in the replicated log. It does not wait for the exchange. For a signal that is
 // refused, it returns replicated.ErrConflict.
@@ -88,7 +88,7 @@ func (bs *Baskets) commit(ctx context.Context, c replicated.Command) (replicated
 func (bs *Baskets) withWeights(ctx context.Context, name string) (replicated.Basket, error) {
 	b, _, err := bs.db.Basket(ctx, name)
 	if err == nil && b.Follow == nil {
-		err = &requestError{ErrNotFound, fmt.Sprintf("there is no basket %.50q with weights: start one with 'hedgehog basket start' and --symbols or --weights", name)}
+		err = &requestError{ErrNotFound, fmt.Sprintf("there is no portfolio %.50q: start one with 'hedgehog basket start' and --symbols or --weights", name)}
 	}
 	return b, err
 }
@@ -150,7 +150,7 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 	case !bs.mayTrade && before.Follow == nil:
 		return errNoAccount
 	case after.Name() == manual.Name:
-		return fmt.Errorf("%w: %s is for orders by hand: choose another name", ErrSettings, manual.Name)
+		return fmt.Errorf("%w: %s is reserved for manual orders: choose another name", ErrSettings, manual.Name)
 	}
 	for _, symbol := range after.Members {
 		if before.Follow != nil && before.Follow.Members[symbol] != nil {
@@ -164,7 +164,7 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 			return err
 		}
 		if rules.QuoteAsset != after.Quote {
-			return fmt.Errorf("%w: %s is traded in %s, and the basket in %s: choose another symbol, or --quote %[3]s", ErrSettings, symbol, rules.QuoteAsset, after.Quote)
+			return fmt.Errorf("%w: %s is traded in %s, and the portfolio in %s: choose another symbol, or --quote %[3]s", ErrSettings, symbol, rules.QuoteAsset, after.Quote)
 		}
 	}
 	return bs.checkBudget(ctx, before, after)

@@ -28,7 +28,7 @@ func (r *Runner) Report(id string) (*os.File, error) {
 
 // Chart returns the chart of a backtest, as Preview does. Its errors are those of Report.
 func (r *Runner) Chart(id string) ([]byte, error) {
-	file, err := r.open(id, r.chartPath, "the backtest is of an earlier release, or its file has been deleted; run it again")
+	file, err := r.open(id, r.chartPath, "the backtest is from an earlier release, or its file has been deleted; run it again")
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 const keptSearches = 5
 
 // ErrNoSearch is returned when no search has the given id.
-var ErrNoSearch = errors.New("no such search")
+var ErrNoSearch = errors.New("no such optimization")
 
 // errStopped is the cause with which searches end when the node stops.
 var errStopped = errors.New("the node stops")

@@ -32,7 +32,7 @@ func runWeights(ctx context.Context, env worker.Env[struct{}], s load.Setup) (ou
 		MaxDrawdownShare: p.MaxDrawdownShare, Orders: p.Orders, Notes: []string{},
 	}
 	for _, f := range p.Flaws {
-		out.Notes = append(out.Notes, "This result is meaningless: "+f.Message+".")
+		out.Notes = append(out.Notes, "This result is invalid: "+f.Message+".")
 	}
 	out.Notes = s.WithOrigin(append(out.Notes, s.GapNotes()...))
 	for _, point := range p.Curve {

@@ -132,7 +132,7 @@ func Issues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue)
 		}
 	}
 	for _, symbol := range leftUnsold(b, now) {
-		add(symbol, 0, "%s has the weight 0 in basket %s, but is not sold because it is stopped: close its position, or use 'hedgehog basket start %[2]s'.", symbol, b.Name())
+		add(symbol, 0, "%s has weight 0 in portfolio %s, but is not sold because it is stopped: close its position, or use 'hedgehog basket start %[2]s'.", symbol, b.Name())
 	}
 	return issues
 }

@@ -44,12 +44,12 @@ func SignalIssues(name string, s *follow.State, latest []follow.Record, now exch
 		r := &latest[i]
 		switch exit := strategy.ExitReason(r.Source); {
 		case r.Fate == follow.Refused && now-r.Received < reportFor:
-			add(api.Warning, RefusedKind, r.Received, "Basket %s has refused signal %d: %s.", name, r.Number, r.Reason)
+			add(api.Warning, RefusedKind, r.Received, "Portfolio %s has refused signal %d: %s.", name, r.Number, r.Reason)
 		// A restore ends signals of any age. The basket lacks their weights until the next one.
 		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
-			add(api.Warning, ExpiredKind, 0, "Signal %d of basket %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
+			add(api.Warning, ExpiredKind, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
 		case r.Own() && isAutomatic(exit) && now-r.Received < reportFor:
-			add(api.Notice, ExitKind, r.Received, "Basket %s has closed %s (%s). It buys it again only after a new signal or new weights.",
+			add(api.Notice, ExitKind, r.Received, "Portfolio %s has closed %s (%s). It buys it again only after a new signal or new weights.",
 				name, strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", "), strings.ReplaceAll(r.Source, "_", " "))
 		}
 	}
@@ -66,7 +66,7 @@ func SignalIssues(name string, s *follow.State, latest []follow.Record, now exch
 				}
 			}
 		}
-		add(api.Warning, WaitingKind, w.Record.Received, "Signal %d of basket %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
+		add(api.Warning, WaitingKind, w.Record.Received, "Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
 	}
 	return issues
 }

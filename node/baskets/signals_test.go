@@ -19,7 +19,7 @@ func TestSignalIssues(t *testing.T) {
 			Signal: follow.Signal{ID: id, Source: source, Weights: map[string]decimal.Decimal{"BTCUSDT": {}}}}
 	}
 	done, refused := record("a", "secret", follow.Done, 0), record("b", "secret", follow.Refused, exchange.Minute)
-	const isRefused = "signal refused: Basket model has refused signal 7: a reason."
+	const isRefused = "signal refused: Portfolio model has refused signal 7: a reason."
 	for _, tt := range []struct {
 		name   string
 		latest []follow.Record
@@ -28,13 +28,13 @@ func TestSignalIssues(t *testing.T) {
 		{"refused, though a later one is done", []follow.Record{done, refused}, isRefused},
 		{"refused long ago", []follow.Record{record("b", "secret", follow.Refused, exchange.Hour)}, ""},
 		{"many refused", slices.Repeat([]follow.Record{refused}, 9), strings.Repeat(isRefused, 5)},
-		{"expired after a long wait", []follow.Record{done, record("c", "secret", follow.Expired, 150*exchange.Minute)}, "signal expired: Signal 7 of basket model has expired: a reason. Send a new one if you still want it."},
-		{"expired by a restore", []follow.Record{record("c", "secret", follow.Expired, exchange.Day)}, "signal expired: Signal 7 of basket model has expired: a reason. Send a new one if you still want it."},
+		{"expired after a long wait", []follow.Record{done, record("c", "secret", follow.Expired, 150*exchange.Minute)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
+		{"expired by a restore", []follow.Record{record("c", "secret", follow.Expired, exchange.Day)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired long before another", []follow.Record{done, record("c", "secret", follow.Expired, exchange.Day)}, ""},
-		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Basket model has closed BTCUSDT (stop loss). It buys it again only after a new signal or new weights."},
+		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Portfolio model has closed BTCUSDT (stop loss). It buys it again only after a new signal or new weights."},
 		{"closed by hand", []follow.Record{record("#7", "manual", follow.Done, 0)}, ""},
 		{"just accepted", []follow.Record{record("d", "secret", follow.Accepted, exchange.Minute)}, ""},
-		{"waiting", []follow.Record{record("d", "secret", follow.Accepted, 2*exchange.Minute)}, "signal waits: Signal 7 of basket model still waits for BTCUSDT. No money for BTCUSDT."},
+		{"waiting", []follow.Record{record("d", "secret", follow.Accepted, 2*exchange.Minute)}, "signal waits: Signal 7 for portfolio model still waits for BTCUSDT. No money for BTCUSDT."},
 	} {
 		s := &follow.State{Rule: follow.Rule{BuyTimeout: 120 * strategy.Minute}, Members: map[string]*follow.Member{"BTCUSDT": {Signal: 7}, "ETHUSDT": {}}}
 		if r := &tt.latest[0]; r.Fate == follow.Accepted {

@@ -29,7 +29,7 @@ func valueOf(b *replicated.BasketState) (cash, value decimal.Decimal) {
 // CheckWithdrawal returns an error if an amount is to be taken out of a basket with weights that is worth less.
 func CheckWithdrawal(b *replicated.BasketState, amount decimal.Decimal) error {
 	if _, value := valueOf(b); amount.Sign() > 0 && amount.GreaterThan(value) {
-		return fmt.Errorf("that takes out %s %s, and the basket is worth only %s: to sell everything, use 'hedgehog signal %s flat'",
+		return fmt.Errorf("that withdraws %s %s, but the portfolio is worth only %s: to sell everything, use 'hedgehog signal %s flat'",
 			amount, b.Quote, human.Money(value), b.Name())
 	}
 	return nil

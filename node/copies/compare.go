@@ -107,7 +107,7 @@ func (k *comparer) read(ctx context.Context, q rowsQuery) (a rowsAnswer, err err
 	db, level := k.c.db.Market, slices.Index(steps, q.Step)
 	switch {
 	case !exchange.ValidSymbolName(q.Symbol), q.Minutes != 0 && !slices.Contains(exchange.CandleMinutes[:], q.Minutes):
-		return a, fmt.Errorf("invalid symbol %.60q or candle length %d", q.Symbol, q.Minutes)
+		return a, fmt.Errorf("invalid symbol %.60q or timeframe %d", q.Symbol, q.Minutes)
 	case q.From < 0, q.From > q.To, q.To > market.Forever, q.Step != 0 && level < 0, level > 0 && q.To-q.From > steps[level-1]:
 		return a, fmt.Errorf("invalid period from %d to %d in steps of %d", q.From, q.To, q.Step)
 	case q.Step != 0:

@@ -30,11 +30,11 @@ func (f *liveConnections) add(c access.Caller) (release func(), err error) {
 	defer f.mu.Unlock()
 	if c.Kind != access.Local && f.byToken[c.Name] >= maxLiveConnectionsPerToken {
 		return nil, &requestError{status: http.StatusTooManyRequests, reason: fmt.Sprintf(
-			"token %s has %d live connections to this node, the most that one token may have: close pages or commands that use it, or create another token", c.Name, maxLiveConnectionsPerToken)}
+			"token %s has %d live connections to this node, the limit per token: close browser tabs or commands that use it, or create another token", c.Name, maxLiveConnectionsPerToken)}
 	}
 	if f.all >= maxLiveConnections {
 		return nil, &requestError{status: http.StatusServiceUnavailable, reason: fmt.Sprintf(
-			"this node has %d live connections, the most that it may have: close some pages or commands, or use another node", maxLiveConnections)}
+			"this node has %d live connections, which is its limit: close some browser tabs or commands, or use another node", maxLiveConnections)}
 	}
 	if f.byToken == nil {
 		f.byToken = make(map[string]int)

@@ -19,7 +19,7 @@ func (srv *Server) historyEndpoints() []endpoint {
 		{"POST /api/v1/history/downloads", access.Trade, "Start a download of trades or candles from the exchange of this node", send(srv.app.Research.StartDownload).
 			means("The download has started.").fails(404, 409)},
 		{"GET /api/v1/history/downloads/{symbol}", access.Read, "Get the latest download of a symbol on this node", getNamed(srv.app.Research.Download).named(symbolName).fails(404)},
-		{"DELETE /api/v1/history/downloads/{symbol}", access.Trade, "Cancel the download of a symbol; what it has stored stays",
+		{"DELETE /api/v1/history/downloads/{symbol}", access.Trade, "Cancel the download of a symbol; downloaded data is kept",
 			remove(srv.app.Research.CancelDownload).named(symbolName).fails(404)},
 		{"POST /api/v1/history/files", access.Trade, "Import a file of trades or candles, of up to 1 GB, on this node; closing the connection stops the import",
 			custom(srv.postFile).asks(api.FileQuery{}).takesFile().gives(api.ImportedFile{}).fails(409).

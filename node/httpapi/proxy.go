@@ -33,7 +33,7 @@ func cookiePath(r *http.Request) (string, error) {
 	case q.Path == "":
 		return "/", nil
 	case !validCookiePath.MatchString(q.Path):
-		return "", badRequest("path %.50q: want that of the page, such as /bot1/", q.Path)
+		return "", badRequest("path %.50q: want the web UI's path, such as /bot1/", q.Path)
 	default:
 		return q.Path, nil
 	}

@@ -27,9 +27,9 @@ const (
 // No error of the port repeats a part of the address, which can have the secret at any place.
 var (
 	errNoSignalPath = &requestError{status: http.StatusNotFound, reason: "this port serves only POST /signals/NAME/SECRET, or POST /signals/NAME with the secret as a bearer token"}
-	errNoSignalPort = &requestError{status: http.StatusNotFound, reason: "this is the port of the API: send signals with a secret to that of --signal-http"}
-	errWrongSecret  = &requestError{status: http.StatusUnauthorized, reason: "there is no basket with this name and secret: 'hedgehog basket secret NAME' makes a new secret"}
-	errSignalRate   = &requestError{status: http.StatusTooManyRequests, reason: fmt.Sprintf("too many signals for this basket: want at most %d a minute", signalsPerMinute)}
+	errNoSignalPort = &requestError{status: http.StatusNotFound, reason: "this is the API port: send webhook signals to the --signal-http port"}
+	errWrongSecret  = &requestError{status: http.StatusUnauthorized, reason: "there is no portfolio with this name and secret: 'hedgehog basket secret NAME' makes a new secret"}
+	errSignalRate   = &requestError{status: http.StatusTooManyRequests, reason: fmt.Sprintf("too many signals for this portfolio: want at most %d a minute", signalsPerMinute)}
 )
 
 // RunSignals serves nothing but signals with the secret of a basket on the listener, until ctx ends.

@@ -96,7 +96,7 @@ func (r *Runner) Start(request api.DownloadRequest) (api.Download, error) {
 func (r *Runner) validate(request api.DownloadRequest) error {
 	switch earliest := r.config.Now().AddDate(-maxYears, 0, 0); {
 	case !exchange.ValidSymbolName(request.Symbol):
-		return fmt.Errorf("%w: symbol %.50q is not a symbol's name", ErrInvalid, request.Symbol)
+		return fmt.Errorf("%w: symbol %.50q is not a valid symbol", ErrInvalid, request.Symbol)
 	case request.Minutes != 0 && !slices.Contains(exchange.CandleMinutes[:], request.Minutes):
 		return fmt.Errorf("%w: minutes %d: want one of %v, or none for trades", ErrInvalid, request.Minutes, exchange.CandleMinutes)
 	case request.FromUS <= 0 || request.FromUS < exchange.MicrosOf(earliest) || request.FromUS >= r.now():

@@ -280,7 +280,7 @@ func TestInvalidDownloadsAreRefused(t *testing.T) {
 	t.Parallel()
 	f, from := start(t, ""), ago(time.Hour)
 	for request, want := range map[api.DownloadRequest]string{
-		{Symbol: "../x", FromUS: from}:                "is not a symbol's name",
+		{Symbol: "../x", FromUS: from}:                "is not a valid symbol",
 		{Symbol: "NOPE", FromUS: from}:                "unknown symbol",
 		{Symbol: "XRPUSDT", FromUS: from, Minutes: 7}: "minutes 7",
 		{Symbol: "XRPUSDT"}:                           "from_us 0",

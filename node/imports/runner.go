@@ -117,9 +117,9 @@ func (r *Runner) now() exchange.Micros { return exchange.MicrosOf(r.config.Now()
 func (r *Runner) checkDisk(size int64) error {
 	switch room := r.config.Room(); {
 	case room <= 0:
-		return fmt.Errorf("%w: the disk of %s is nearly full, and the rest is reserved for trading: make room on it", ErrBusy, r.config.DataDir)
+		return fmt.Errorf("%w: the disk of %s is nearly full, and the rest is reserved for trading: free up space", ErrBusy, r.config.DataDir)
 	case room <= size:
-		return fmt.Errorf("%w: the file has %d MB, and the disk of %s has %d MB to spare: make room on it, or compress the file", ErrBusy, size>>20, r.config.DataDir, room>>20)
+		return fmt.Errorf("%w: the file has %d MB, and the disk of %s has %d MB to spare: free up space, or compress the file", ErrBusy, size>>20, r.config.DataDir, room>>20)
 	default:
 		return nil
 	}

@@ -21,7 +21,7 @@ type Store struct {
 // checkRoom returns ErrBusy if the disk has only its reserve left.
 func (s Store) checkRoom() error {
 	if s.Room != nil && s.Room() <= 0 {
-		return fmt.Errorf("%w: the disk of the data directory is nearly full, and the rest is reserved for trading: make room on it", ErrBusy)
+		return fmt.Errorf("%w: the disk of the data directory is nearly full, and the rest is reserved for trading: free up space", ErrBusy)
 	}
 	return nil
 }

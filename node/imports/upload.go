@@ -72,7 +72,7 @@ func checkName(name string) error {
 
 func (r *Runner) checkSize(size int64) error {
 	if size > r.config.MaxFile {
-		return fmt.Errorf("%w: the file is larger than %d MB: compress or divide it", ErrInvalid, r.config.MaxFile>>20)
+		return fmt.Errorf("%w: the file is larger than %d MB: compress or split it", ErrInvalid, r.config.MaxFile>>20)
 	}
 	return nil
 }
@@ -133,7 +133,7 @@ func (s *checkedStore) PutTrades(ctx context.Context, symbol string, trades []ex
 // compare returns an error if the exchange has not had the trade's id yet. For the first trade of a symbol, it also
 // asks whether the exchange has other values for it.
 func (s *checkedStore) compare(ctx context.Context, symbol string, t exchange.Trade) error {
-	foreign := fmt.Errorf("the trades of %s are not those of this node's exchange, and must not be mixed with them: import them on a node of their exchange, or under another name with --symbol", symbol)
+	foreign := fmt.Errorf("the trades of %s are not from this node's exchange, and must not be mixed with its data: import them on a node of their exchange, or under another name with --symbol", symbol)
 	newest, known := s.newest[symbol]
 	if !known {
 		latest, err := s.runner.exchange.TradesFrom(ctx, symbol, 0, 1)

@@ -128,7 +128,7 @@ func founderOf(nodes []gossip.Member, expect int) string {
 func (m *Member) Waiting() string {
 	if id, _ := m.Cluster(); id != "" {
 		return "it waits for the cluster's leader, which needs a majority of the voters: start the missing ones, " +
-			"or see 'hedgehog cluster recover --help' if they are lost for good"
+			"or see 'hedgehog cluster recover --help' if they are permanently lost"
 	}
 	var names []string
 	for _, n := range m.livingNodes() {
@@ -174,7 +174,7 @@ func (m *Member) join(ctx context.Context) error {
 		m.log.Warn("no member of the cluster found yet", "error", err)
 		return nil
 	case errors.Is(err, gossip.ErrNoGossip):
-		return fmt.Errorf("%w: --join needs a node's gossip address, not that of its API; 'hedgehog cluster nodes' shows it", err)
+		return fmt.Errorf("%w: --join needs a node's gossip address, not its API address; 'hedgehog cluster nodes' shows it", err)
 	case errors.Is(err, gossip.ErrNameTaken):
 		return fmt.Errorf("%w: choose another with --name", err)
 	case errors.Is(err, gossip.ErrOtherCluster) && m.isUnused():

@@ -81,7 +81,7 @@ func (bs *Books) Status(symbol string) SymbolStatus {
 }
 
 // ErrNoTrader is returned if no trader of a book runs on this node.
-var ErrNoTrader = errors.New("no trader of the book runs on this node: look at 'hedgehog status'")
+var ErrNoTrader = errors.New("the strategy is not running on this node: check 'hedgehog status'")
 
 // traderPause is the time between two looks for a trader that is starting.
 const traderPause = 23 * time.Millisecond

@@ -45,7 +45,7 @@ func (t *Trader) Do(ctx context.Context, do func(b *trader.Book, now exchange.Mi
 }
 
 // errNotPlaced is the reason if the Book has none, such as after a halt.
-var errNotPlaced = errors.New("the order was not placed: look at 'hedgehog status' and try again")
+var errNotPlaced = errors.New("the order was not placed: check 'hedgehog status' and try again")
 
 // answerPause is the time between two looks for the exchange's answer.
 const answerPause = 19 * time.Millisecond

@@ -18,8 +18,8 @@ func TestRefusalsAreStoredAsTextUntilTheUpgrade(t *testing.T) {
 	storagetest.Apply(t, db, replicated.Command{Halt: &replicated.Halt{Level: strategy.HaltBuying, By: "test", Time: 1}})
 	forms := []struct {
 		cluster, command strategy.ClusterVersion
-		stored           string
-	}{{strategy.V05, strategy.V02, text}, {strategy.V06, strategy.V06, `"refused":{"kind":"halted"}`}}
+		stored, shown    string
+	}{{strategy.V05, strategy.V02, text, text}, {strategy.V06, strategy.V06, `"refused":{"kind":"halted"}`, strings.Replace(text, "limits of losses", "loss limits", 1)}}
 	for i, tt := range forms {
 		n := int64(i)
 		storagetest.Apply(t, db, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: tt.cluster}})
@@ -32,8 +32,8 @@ func TestRefusalsAreStoredAsTextUntilTheUpgrade(t *testing.T) {
 		if data := string(storagetest.Entry(t, 1, next).Data); !strings.Contains(data, tt.stored) || next.Version() != tt.command {
 			t.Errorf("command %s, want version %d with %s", data, tt.command, tt.stored)
 		}
-		if got := storagetest.JSON(t, next.Step.Positions); !strings.Contains(got, text) {
-			t.Errorf("the trader publishes %s, want %s", got, text)
+		if got := storagetest.JSON(t, next.Step.Positions); !strings.Contains(got, tt.shown) {
+			t.Errorf("the trader publishes %s, want %s", got, tt.shown)
 		}
 		mustStep(t, db, *next.Step)
 	}
@@ -51,8 +51,8 @@ func TestRefusalsAreStoredAsTextUntilTheUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := storagetest.JSON(t, p); !strings.Contains(got, text) || p.Orders[0].Refused.Kind != risk.Halted {
-			t.Errorf("read %s of kind %q, want %s", got, p.Orders[0].Refused.Kind, text)
+		if got := storagetest.JSON(t, p); !strings.Contains(got, tt.shown) || p.Orders[0].Refused.Kind != risk.Halted {
+			t.Errorf("read %s of kind %q, want %s", got, p.Orders[0].Refused.Kind, tt.shown)
 		}
 	}
 }

@@ -65,7 +65,7 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 func basketWithWeights(ctx context.Context, q sqlite.Querier, name string) (Basket, error) {
 	b, _, err := document[Basket](ctx, q, basketDocument+name)
 	if err == nil && b.Follow == nil {
-		err = fmt.Errorf("%w: there is no basket %s with weights", ErrConflict, name)
+		err = fmt.Errorf("%w: there is no portfolio %s", ErrConflict, name)
 	}
 	return b, err
 }

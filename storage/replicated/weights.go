@@ -21,11 +21,11 @@ import (
 func (c *BasketChange) mergeWeights(b *Basket, before *Basket) (err error) {
 	switch {
 	case before.Follow == nil && before.Revision > 0:
-		return fmt.Errorf("basket %s trades the most active symbols: give one with weights another name", b.Name())
+		return fmt.Errorf("basket %s trades the most active symbols: give the portfolio another name", b.Name())
 	case c.Top != nil || c.Without != nil || c.Minutes != nil:
-		return errors.New("a basket with weights has the symbols of --weights and --symbols: leave out --top and --without")
+		return errors.New("a portfolio has the symbols of --weights and --symbols: leave out --top and --without")
 	case b.Settings.Strategy != follow.Name || len(b.Settings.Params) > 0:
-		return errors.New("a basket with weights has no strategy and no parameters: leave them out")
+		return errors.New("a portfolio has no strategy and no parameters: leave them out")
 	case before.Follow != nil && b.Quote != before.Quote:
 		return fmt.Errorf("basket %s trades in %s: start one with another name", b.Name(), before.Quote)
 	}

@@ -215,7 +215,7 @@ func TestKindOfABasketCannotChange(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	top.refuses(top.signal("a", "A", "1"), "no basket grid with weights")
+	top.refuses(top.signal("a", "A", "1"), "no portfolio grid")
 }
 
 func TestScriptDoesNotHideTheStrategyOfWeights(t *testing.T) {

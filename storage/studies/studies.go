@@ -14,9 +14,9 @@ import (
 
 var (
 	// ErrUnknownStudy is returned when no study has the given name.
-	ErrUnknownStudy = errors.New("no such study")
+	ErrUnknownStudy = errors.New("no such optimization")
 	// ErrConflict is returned by Put when the name belongs to another study.
-	ErrConflict = errors.New("the study exists already, with other trades or conditions")
+	ErrConflict = errors.New("the optimization already exists, with different trades or conditions")
 )
 
 // DB is the studies in a database file.
@@ -64,7 +64,7 @@ func (db *DB) Put(ctx context.Context, s Study) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("write study %s: %w", s.Name, err)
+		return fmt.Errorf("write optimization %s: %w", s.Name, err)
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (db *DB) Get(ctx context.Context, name string) (Study, error) {
 		err = ErrUnknownStudy
 	}
 	if err != nil {
-		return Study{}, fmt.Errorf("study %s: %w", name, err)
+		return Study{}, fmt.Errorf("optimization %s: %w", name, err)
 	}
 	return s, nil
 }
@@ -93,7 +93,7 @@ func (db *DB) Get(ctx context.Context, name string) (Study, error) {
 func (db *DB) All(ctx context.Context) ([]Study, error) {
 	all, err := sqlite.Collect(ctx, db.file, scanStudy, selectStudies+" ORDER BY name")
 	if err != nil {
-		return nil, fmt.Errorf("read studies: %w", err)
+		return nil, fmt.Errorf("read optimizations: %w", err)
 	}
 	return all, nil
 }
@@ -111,7 +111,7 @@ func (db *DB) PutTrial(ctx context.Context, study string, t Trial) error {
 		})
 	}
 	if err != nil {
-		return fmt.Errorf("write trial of study %s: %w", study, err)
+		return fmt.Errorf("write trial of optimization %s: %w", study, err)
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (db *DB) Trials(ctx context.Context, study string) ([]Trial, error) {
 		return t, err
 	}, "SELECT window, settings, in_sample, out_of_sample FROM trials WHERE study = ? ORDER BY window, settings", study)
 	if err != nil {
-		return nil, fmt.Errorf("read trials of study %s: %w", study, err)
+		return nil, fmt.Errorf("read trials of optimization %s: %w", study, err)
 	}
 	return all, nil
 }

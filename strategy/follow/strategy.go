@@ -14,7 +14,7 @@ const Name = "follow"
 // Definition defines the strategy of the books of a basket with weights.
 var Definition = strategy.Definition{
 	Name:    Name,
-	Summary: "Holds the weights of a basket, which you or signals set",
+	Summary: "Holds a portfolio at the weights that you or signals set",
 	New:     func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) { return &follower{m.Symbol}, nil },
 	Tasks:   true,
 	Renews:  true,

@@ -35,7 +35,7 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	case err != nil:
 		return nil, err
 	case !b.definition.Requests:
-		return nil, fmt.Errorf("%s has the strategy %s, which places no orders by hand", b.settings.Book, b.definition.Name)
+		return nil, fmt.Errorf("%s has the strategy %s, which places no manual orders", b.settings.Book, b.definition.Name)
 	case b.tick == 0:
 		return nil, ErrNoPrice
 	case receipt != nil:
@@ -152,7 +152,7 @@ func (b *Book) Adopt(now, bought exchange.Micros, quantity, cost decimal.Decimal
 		lot = p.Lot + 1
 	}
 	if b.tick != 0 && !b.market.Symbol.Sellable(quantity, b.tick.Decimal()) { // a quiet symbol may have no price for a long time
-		return nil, fmt.Errorf("%s %s are too little for an order", quantity, b.market.Symbol.BaseAsset)
+		return nil, fmt.Errorf("%s %s are below the minimum order", quantity, b.market.Symbol.BaseAsset)
 	}
 	p := b.ledger.adopt(lot, bought, quantity, cost)
 	b.planner.checkExits()

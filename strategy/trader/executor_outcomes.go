@@ -154,7 +154,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 			x.backoff.reset(op) // partial fills are progress
 			x.blockers.clear(op)
 		}
-		x.fail(op, fmt.Errorf("order %s was ended by the exchange or by hand: %s", o.ClientID, o.End()))
+		x.fail(op, fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End()))
 	}
 	x.end(p, o, strategy.Closed)
 }

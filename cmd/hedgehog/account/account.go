@@ -50,9 +50,9 @@ func ReconcileCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "reconcile",
 		Usage: "compare positions and orders with the exchange account",
-		Description: "It runs the check that the cluster makes every five seconds, and changes nothing. If it finds\n" +
-			"something, it waits up to 15 seconds to see whether that lasts. The exit code is 1 if a difference\n" +
-			"needs your attention. Deposits and other differences that do not are listed too. Example:\n\n" +
+		Description: "It runs the reconciliation that the cluster does every five seconds, and changes nothing. If it finds\n" +
+			"something, it waits up to 15 seconds to see whether it persists. The exit code is 1 if a difference\n" +
+			"needs your attention. Harmless differences, such as deposits, are listed too. Example:\n\n" +
 			"  hedgehog reconcile",
 		Flags: command.ClientFlags(),
 		Action: func(c *cli.Context) error {

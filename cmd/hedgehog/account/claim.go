@@ -11,22 +11,22 @@ import (
 	"hedgehog/node/api"
 )
 
-const lostCoins = "A restored cluster does not know what a strategy has bought that was started after the backup. hedgehog status\n" +
+const lostCoins = "A restored cluster does not know the purchases of strategies that were started after the backup. hedgehog status\n" +
 	"reports such coins as \"coins differ\". "
 
 func adoptCommand() *cli.Command {
-	return claimCommand("adopt", "make a position of coins that a restore has left without a strategy",
+	return claimCommand("adopt", "create a position from coins that no strategy holds after a restore",
 		"This command moves them to the symbol's strategy \"manual\", at their cost,\n"+
-			"and cancels the open orders of the lost strategy, also its stop-losses. The exits of \"manual\" apply at once.\n"+
+			"and cancels the lost strategy's open orders, including its stop-losses. The exits of \"manual\" apply at once.\n"+
 			"Example:\n\n"+
 			"  hedgehog position adopt XRPUSDT\n"+
 			"  hedgehog trade settings XRPUSDT --book manual --stop-loss 5%", (*api.Client).AdoptCoins)
 }
 
 func releaseCommand() *cli.Command {
-	return claimCommand("release", "keep coins that a restore has left without a strategy as your own",
+	return claimCommand("release", "stop managing coins that no strategy holds after a restore",
 		"After this command, Hedgehog neither reports nor sells them. It\n"+
-			"cancels the open orders of the lost strategy, also its stop-losses. Example:\n\n"+
+			"cancels the lost strategy's open orders, including its stop-losses. Example:\n\n"+
 			"  hedgehog position release XRPUSDT", (*api.Client).ReleaseCoins)
 }
 
@@ -58,10 +58,10 @@ func writeClaim(w io.Writer, c *api.Claim) {
 	case c.Quantity.IsZero():
 		fmt.Fprintf(w, "%s: no coins are left\n", c.Symbol)
 	default:
-		fmt.Fprintf(w, "%s: %s %s are your own now\n", c.Symbol, c.Quantity, c.BaseAsset)
+		fmt.Fprintf(w, "%s: released %s %s; Hedgehog no longer manages them\n", c.Symbol, c.Quantity, c.BaseAsset)
 	}
 	if c.Missing.Sign() > 0 {
-		fmt.Fprintf(w, "%s %s were not on the account\n", c.Missing, c.BaseAsset)
+		fmt.Fprintf(w, "%s %s were missing from the account\n", c.Missing, c.BaseAsset)
 	}
 	if c.Canceled > 0 {
 		fmt.Fprintf(w, "orders cancelled: %d\n", c.Canceled)

@@ -20,8 +20,8 @@ func HaltCommand() *cli.Command {
 		Usage: "stop buying in the whole cluster at once",
 		Description: "Within one second no node opens or enlarges a position, and all open buy orders are cancelled. The\n" +
 			"command waits for that. Positions keep their sell orders, stop-losses and other exits. It lasts until\n" +
-			"hedgehog resume, also after restarts. With --sell it says what was sold, missing and left, and the exit\n" +
-			"code is 1 if more is left than what is too little for an order, such as coins that a restore has left\n" +
+			"hedgehog resume, even across restarts. With --sell it says what was sold, missing and left, and the exit\n" +
+			"code is 1 if more than dust is left, such as coins that a restore has left\n" +
 			"without a strategy. It is always 1 while a buy order may still be open. Examples:\n\n" +
 			"  hedgehog halt --reason 'news about the exchange'\n" +
 			"  hedgehog halt --sell",
@@ -49,8 +49,8 @@ func ResumeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "resume",
 		Usage: "allow trading again after hedgehog halt",
-		Description: "Symbols continue with their settings. The limits of daily loss and drawdown count from now on, so it also\n" +
-			"ends their stop. Example:\n\n  hedgehog resume",
+		Description: "Symbols continue with their settings. It also resets the daily loss and drawdown limits, so they no longer\n" +
+			"block buying. Example:\n\n  hedgehog resume",
 		Flags:  command.ClientFlags(command.YesFlag()),
 		Action: func(c *cli.Context) error { return changeHalt(c, api.Halt{}) },
 	}
@@ -72,7 +72,7 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 	node.SetTimeout(haltTimeout)
 	question := map[strategy.HaltLevel]string{
 		strategy.HaltSell:  "This sells all positions at the market price.",
-		strategy.NotHalted: "This allows trading again, and resets the limits of losses.",
+		strategy.NotHalted: "This allows trading again, and resets the loss limits.",
 	}[halt.Level]
 	if question != "" && !c.Bool("yes") {
 		account, err := node.Account(c.Context)

@@ -48,7 +48,7 @@ func TestSellWhatTheAccountHas(t *testing.T) {
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "sell", "XRPUSDT", "--quantity", positions[0].Held.Floor().String()), program.ExitFailure,
 		"to sell what is there, use 'hedgehog sell XRPUSDT'")
 	says := programtest.MustRun(t, "sell", "XRPUSDT")
-	if !regexp.MustCompile(`^XRPUSDT: sold \d{3,4}(\.\d)? XRP; 20 XRP were not on the account(; 0\.\d+ XRP are too little for an order)?\n$`).MatchString(says) {
+	if !regexp.MustCompile(`^XRPUSDT: sold \d{3,4}(\.\d)? XRP; 20 XRP were missing from the account(; 0\.\d+ XRP are below the minimum order)?\n$`).MatchString(says) {
 		t.Errorf("says %q", says)
 	}
 }
@@ -57,7 +57,7 @@ func TestHaltCancelsTheOrdersOfAGrid(t *testing.T) {
 	startNode(t)
 	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--strategy", "grid", "--budget", "500", "--set", "levels=20", "--stop-loss", "20%")
 	warning := ""
-	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(warning, "without any node, "); {
+	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(warning, "if all nodes fail, "); {
 		if warning = programtest.MustRun(t, "status"); time.Now().After(deadline) {
 			t.Fatalf("no warning of buy orders without a stop-loss in\n%s", warning)
 		}

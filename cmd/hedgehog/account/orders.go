@@ -21,7 +21,7 @@ import (
 
 // BuyCommand returns "hedgehog buy".
 func BuyCommand() *cli.Command {
-	return orderCommand(exchange.Buy, "buy by hand",
+	return orderCommand(exchange.Buy, "place a manual buy order",
 		"It buys at the market price, or at a limit price with --price. The position belongs to the symbol's\n"+
 			"strategy \"manual\", which never buys by itself. The risk limits apply. Examples:\n\n"+
 			"  hedgehog buy XRPUSDT --spend 100\n"+
@@ -32,7 +32,7 @@ func BuyCommand() *cli.Command {
 
 // SellCommand returns "hedgehog sell".
 func SellCommand() *cli.Command {
-	return orderCommand(exchange.Sell, "sell what was bought by hand",
+	return orderCommand(exchange.Sell, "sell manual holdings; for a strategy's coins, see position close",
 		"It sells at the market price, or at a limit price with --price. To sell the position of a strategy:\n"+
 			"hedgehog position close. Examples:\n\n"+
 			"  hedgehog sell XRPUSDT\n"+
@@ -122,7 +122,7 @@ func sellNow(c *cli.Context, node *api.Client, order api.ManualOrder) error {
 		return known && left(f).IsZero()
 	})
 	if err != nil {
-		return orInterrupted(c, fmt.Errorf("ordered, but what was sold is not known: %w; to look: %s", err, look), look)
+		return orInterrupted(c, fmt.Errorf("the order was placed, but its result is unknown: %w; check with: %s", err, look), look)
 	}
 	return printSale(c, node, order.Symbol, positions, left)
 }
@@ -132,7 +132,7 @@ func printPosition(c *cli.Context, answer *api.Position) error {
 	p := &answer.Position
 	return command.Print(c, answer, func(w io.Writer) {
 		if answer.Duplicate && c.IsSet("request-id") {
-			fmt.Fprint(w, "ordered before, and not again: ")
+			fmt.Fprint(w, "duplicate request, no new order: ")
 		}
 		fmt.Fprintf(w, "%s: %s, holds %s", command.PositionID(p), command.FormatStage(p), p.Held)
 		if orders := command.FormatOrders(p); orders != "-" {
@@ -150,11 +150,11 @@ func PositionCommand() *cli.Command {
 		Description: "A position lasts from its first buy order to its last sell order. Other bots call it a trade.",
 		Subcommands: []*cli.Command{{
 			Name:      "close",
-			Usage:     "sell what a position holds at the market price",
+			Usage:     "sell a position at the market price",
 			ArgsUsage: "POSITION",
 			Description: "POSITION is as hedgehog trade positions shows it. Its strategy continues and can open a new one; to\n" +
 				"prevent that, first use hedgehog trade shutdown. The command waits, and says what was sold, missing and left.\n" +
-				"The exit code is 1 if more is left than what is too little for an order. Example:\n\n" +
+				"The exit code is 1 if more than dust is left. Example:\n\n" +
 				"  hedgehog position close XRPUSDT/grid/3",
 			Flags: command.ClientFlags(),
 			Action: func(c *cli.Context) error {
@@ -177,7 +177,7 @@ func PositionCommand() *cli.Command {
 				}
 				positions := follow([]*api.Position{before}, &closing)
 				if err := awaitSold(c, node, positions); err != nil {
-					return orInterrupted(c, fmt.Errorf("ordered, but what was sold is not known: %w; to look: %s", err, look), look)
+					return orInterrupted(c, fmt.Errorf("the order was placed, but its result is unknown: %w; check with: %s", err, look), look)
 				}
 				return printSale(c, node, request.String(), positions, (*followed).held)
 			},

@@ -24,7 +24,7 @@ func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []a
 		return nil, err
 	}
 	awaited := sales(open, (*followed).held)
-	stop := command.ShowProgress(c, func() string { return "waiting for remainders to be sold" })
+	stop := command.ShowProgress(c, func() string { return "waiting for dust to be sold" })
 	defer stop()
 	var books []api.Profit
 	errWaiting := errors.New("waiting")

@@ -57,15 +57,15 @@ func TestHaltReportsRemainders(t *testing.T) {
 		before, after []api.Profit
 		says, fails   string
 	}{
-		{"dust", []api.Position{ended("999.5")}, books("1000"), books("0.5"), "XRPETH: sold 999.5 XRP; 0.5 XRP are too little for an order\n", ""},
+		{"dust", []api.Position{ended("999.5")}, books("1000"), books("0.5"), "XRPETH: sold 999.5 XRP; 0.5 XRP are below the minimum order\n", ""},
 		{"old dust", nil, books("0.5"), books("0.5"), "buy orders cancelled: 0\n", ""},
 		{"sold", nil, books("60"), books("0"), "XRPETH: sold 60 XRP\n", ""},
 		{"not sold", []api.Position{ended("0")}, books("1000"), books("1000"),
-			"XRPETH: nothing was sold; 1000 XRP are left in remainders of ended positions\n", "XRPETH: 1000 XRP are not sold: no sale has succeeded in time"},
+			"XRPETH: nothing was sold; 1000 XRP are left in the dust of closed positions\n", "XRPETH: 1000 XRP are not sold: no sale has succeeded in time"},
 		{"enough only together", nil, books("6", "7"), books("6", "7"),
-			"XRPETH: nothing was sold; 13 XRP are left in remainders of ended positions\n", "each strategy has too little for an order"},
+			"XRPETH: nothing was sold; 13 XRP are left in the dust of closed positions\n", "each strategy has too little for an order"},
 		{"earlier release", nil, former, former,
-			"XRPETH: nothing was sold; 60 XRP are left in remainders of ended positions\n", "does not know whether that is enough"},
+			"XRPETH: nothing was sold; 60 XRP are left in the dust of closed positions\n", "does not know whether that is enough"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if tt.name == "not sold" {
@@ -108,7 +108,7 @@ func TestClosedPositionReportsWhatWasTooLittle(t *testing.T) {
 	node := newNode(t)
 	node.Answers["POST /api/v1/positions/close"] = state("0", "0")
 	node.Answers[thePosition] = commandtest.InTurn([]api.Position{state("0", "0")}, []api.Position{ended("0")})
-	const want = "XRPETH/manual/3: nothing was sold; 1000 XRP are too little for an order\n"
+	const want = "XRPETH/manual/3: nothing was sold; 1000 XRP are below the minimum order\n"
 	if says := programtest.MustRun(t, "position", "close", "XRPETH/manual/3"); says != want {
 		t.Errorf("says %q, want %q", says, want)
 	}
@@ -117,7 +117,7 @@ func TestClosedPositionReportsWhatWasTooLittle(t *testing.T) {
 func TestHaltThatCannotReadTheBooksClaimsNothing(t *testing.T) {
 	account.SetRemainderTimeout(t, 200*time.Millisecond)
 	delete(sellingNode(t).Answers, allBooks)
-	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "halt", "--sell", "--yes"), program.ExitFailure, "trading is halted, but what is left is not known")
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "halt", "--sell", "--yes"), program.ExitFailure, "trading is halted, but the remaining positions are unknown")
 }
 
 func TestInterruptedHaltGoesOn(t *testing.T) {
@@ -129,5 +129,5 @@ func TestInterruptedHaltGoesOn(t *testing.T) {
 		}
 		return books("60")
 	}
-	programtest.CheckFailure(t, programtest.Run(ctx, "halt", "--sell", "--yes"), program.ExitFailure, "interrupted, but the cluster goes on; to look: hedgehog trade positions")
+	programtest.CheckFailure(t, programtest.Run(ctx, "halt", "--sell", "--yes"), program.ExitFailure, "interrupted; the operation continues. Check with: hedgehog trade positions")
 }

@@ -53,17 +53,17 @@ func (s Sale) String() string {
 		texts[0] = "nothing was sold"
 	}
 	if s.Missing.Sign() > 0 {
-		texts = append(texts, fmt.Sprintf("%s %s were not on the account", s.Missing, s.Asset))
+		texts = append(texts, fmt.Sprintf("%s %s were missing from the account", s.Missing, s.Asset))
 	}
 	if s.Left.Sign() > 0 {
 		where := slices.Clone(s.Positions)
 		if s.Remainder.Sign() > 0 {
-			where = append(where, "remainders of ended positions")
+			where = append(where, "the dust of closed positions")
 		}
 		texts = append(texts, fmt.Sprintf("%s %s are left in %s", s.Left, s.Asset, strings.Join(where, ", ")))
 	}
 	if s.Dust.Sign() > 0 {
-		texts = append(texts, fmt.Sprintf("%s %s are too little for an order", s.Dust, s.Asset))
+		texts = append(texts, fmt.Sprintf("%s %s are below the minimum order", s.Dust, s.Asset))
 	}
 	return strings.Join(texts, "; ")
 }
@@ -110,7 +110,7 @@ func explain(ctx context.Context, node *api.Client, all []Sale) {
 			reason = "no node runs the symbol"
 		}
 		if len(s.Positions) > 0 {
-			reason += "; the cluster goes on trying"
+			reason += "; the cluster keeps trying"
 		}
 		all[i].Reason = reason + ": see hedgehog status"
 	}
@@ -122,7 +122,7 @@ func orInterrupted(c *cli.Context, err error, look string) error {
 	if c.Context.Err() == nil {
 		return err
 	}
-	return errors.New("interrupted, but the cluster goes on; to look: " + look)
+	return errors.New("interrupted; the operation continues. Check with: " + look)
 }
 
 // followed is a position whose orders a command waits for.

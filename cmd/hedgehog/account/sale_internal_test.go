@@ -12,7 +12,7 @@ func TestWhatIsLeftIsAFailure(t *testing.T) {
 		t.Errorf("nothing is left, and the error is %v", err)
 	}
 	xrp.Left, xrp.Positions, xrp.Reason = decimal.New(165, -1), []string{"XRPUSDT/grid/3"}, "no node runs the symbol"
-	if got, want := xrp.String(), "sold 900 XRP; 20 XRP were not on the account; 16.5 XRP are left in XRPUSDT/grid/3"; got != want {
+	if got, want := xrp.String(), "sold 900 XRP; 20 XRP were missing from the account; 16.5 XRP are left in XRPUSDT/grid/3"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	const want = "XRPUSDT: 16.5 XRP are not sold: no node runs the symbol"

@@ -51,16 +51,16 @@ func TestSalesAreReported(t *testing.T) {
 		{"all", "position close xrpeth/manual/3", closing, []api.Position{state("0", "0"), closing, state("1000", "0")},
 			"XRPETH/manual/3: sold 1000 XRP\n"},
 		{"less than the strategies hold", "position close XRPETH/manual/3", closing, []api.Position{state("0", "0"), state("1000", "20")},
-			"XRPETH/manual/3: sold 980 XRP; 20 XRP were not on the account\n"},
+			"XRPETH/manual/3: sold 980 XRP; 20 XRP were missing from the account\n"},
 		{"after an earlier sale", "position close XRPETH/manual/3", closing, []api.Position{state("300", "0"), state("1000", "20")},
-			"XRPETH/manual/3: sold 680 XRP; 20 XRP were not on the account\n"},
+			"XRPETH/manual/3: sold 680 XRP; 20 XRP were missing from the account\n"},
 		{"by hand", "sell XRPETH", state("0", "0", sell), []api.Position{state("0", "0"), state("0", "0", sell), state("1000", "0")},
 			"XRPETH: sold 1000 XRP\n"},
-		{"repeated after a purchase", "sell XRPETH --request-id s0", earlier, nil, "ordered before, and not again: XRPETH/manual/2: closed, holds 0\n"},
+		{"repeated after a purchase", "sell XRPETH --request-id s0", earlier, nil, "duplicate request, no new order: XRPETH/manual/2: closed, holds 0\n"},
 		{"a part by hand", "sell XRPETH --quantity 400", state("400", "0", part), []api.Position{state("400", "0", part)},
 			"XRPETH: sold 400 XRP\n"},
 		{"by hand, less than the strategies hold", "sell XRPETH", closing, []api.Position{closing, state("1000", "20")},
-			"XRPETH: sold 980 XRP; 20 XRP were not on the account\n"},
+			"XRPETH: sold 980 XRP; 20 XRP were missing from the account\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			node := newNode(t)
@@ -108,7 +108,7 @@ func TestInterruptedSaleGoesOn(t *testing.T) {
 		return []api.Position{closing}
 	}
 	programtest.CheckFailure(t, programtest.Run(ctx, "position", "close", "XRPETH/manual/3"), program.ExitFailure,
-		"interrupted, but the cluster goes on; to look: hedgehog trade positions XRPETH --all")
+		"interrupted; the operation continues. Check with: hedgehog trade positions XRPETH --all")
 }
 
 func TestHaltReportsOrdersAndSales(t *testing.T) {

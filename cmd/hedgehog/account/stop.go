@@ -68,7 +68,7 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	cancel()
 	account, err := node.Halt(c.Context, halt)
 	if err != nil && c.Context.Err() != nil {
-		return errors.New("interrupted, and trading may not be halted; to look: hedgehog status")
+		return errors.New("interrupted, and trading may not be halted; check with: hedgehog status")
 	}
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	}
 	if err != nil {
 		const look = "hedgehog trade positions"
-		return orInterrupted(c, fmt.Errorf("trading is halted, but what is left is not known: %w; to look: %s", err, look), look)
+		return orInterrupted(c, fmt.Errorf("trading is halted, but the remaining positions are unknown: %w; check with: %s", err, look), look)
 	}
 	for _, f := range buying {
 		result.addOrders(f)
@@ -132,7 +132,7 @@ func haltUnclaimed(ctx context.Context, node *api.Client) (api.Unclaimed, error)
 	if refused, ok := errors.AsType[*api.StatusError](err); err == nil || ok && refused.Status == http.StatusNotFound {
 		return u, nil
 	}
-	return u, fmt.Errorf("trading is halted, but it is not known whether a restore has left buy orders without a strategy: %w; to look: hedgehog status", err)
+	return u, fmt.Errorf("trading is halted, but it is not known whether a restore has left buy orders without a strategy: %w; check with: hedgehog status", err)
 }
 
 // addUnclaimed adds what a restore has left without a book. It returns an error for all that the halt has not reached.
@@ -197,7 +197,7 @@ func (h *halted) write(w io.Writer, zone *time.Location) {
 	if len(h.Open) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\nThese buy orders may still be filled. The cluster goes on cancelling them:")
+	fmt.Fprintln(w, "\nThese buy orders may still be filled. The cluster keeps trying to cancel them:")
 	command.Row(w, "SYMBOL", "ORDER", "QUANTITY", "PRICE", "STATE")
 	for i := range h.Open {
 		o := &h.Open[i]

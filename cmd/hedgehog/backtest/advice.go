@@ -61,7 +61,7 @@ func withAdvice(c *cli.Context, r *load.Request, parts []load.Part, err error) e
 func holeAdvice(r *load.Request, symbol string, aggregate bool) string {
 	switch {
 	case len(r.Files) > 0:
-		return ": give the dump that has them with --file too"
+		return ": add the dump that contains them with --file"
 	case aggregate:
 		return ", which are ids of aggregate trades: fetch them with hedgehog data download " + symbol + " --kind aggTrades --from DATE --to DATE"
 	default:

@@ -24,7 +24,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:      "backtest",
-		Usage:     "test a strategy on past trades",
+		Usage:     "test a strategy on historical market data",
 		ArgsUsage: "[SYMBOL…]",
 		Description: "It runs the trader and the simulated exchange on stored trades, or on dumps of the exchange\n" +
 			"(--file). The same trades and settings always give the same result. It starts with the settings of\n" +
@@ -44,16 +44,16 @@ func Command() *cli.Command {
 			"With --top or --hold instead of symbols, it tests a basket: each day it chooses the most active\n" +
 			"symbols, which share --budget. That needs the daily candles of all symbols (hedgehog data download\n" +
 			"--quote USDT). Members are traded on their stored trades, or else on their shortest candles.\n\n" +
-			"With --weights or --symbols, it tests a basket with weights, as hedgehog basket start runs it.\n" +
-			"With candles, that decides at a close and trades at the next open.\n\n" +
-			"A strategy buys with what its losses have left of the budget. With a larger --wallet it spends\n" +
+			"With --weights or --symbols, it tests a portfolio, as hedgehog basket start runs it.\n" +
+			"With candles, it decides at a close and trades at the next open.\n\n" +
+			"A strategy can spend its budget minus its losses. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
-			"What makes a result meaningless stands before it: candles that are too long for the strategy,\n" +
-			"a jump of the price, errors of a script, refused sales, or positions that last no time.\n\n" +
+			"An invalid result is preceded by the reasons: candles that are too long for the strategy,\n" +
+			"a price jump, script errors, refused sales, or positions that close instantly.\n\n" +
 			"The result lists the latest closed positions with their times, prices, reason and profit.\n" +
-			"--json and --positions have all of them.\n" +
+			"--json and --positions include all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
-			"--fills a line time,side,price,quantity,commission,asset for each fill, without headers.\n" +
+			"--fills a line time,side,price,quantity,fee,asset for each fill, without headers.\n" +
 			"With several symbols or strategies, or a basket, each line ends with symbol,strategy.\n" +
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),

@@ -416,7 +416,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --exchange-info " + elsewhere + " --file " + dump, program.ExitFailure, "--exchange-info: open " + elsewhere},
 		{"XRPETH --exchange-info " + dump + " --file " + dump, program.ExitFailure, "--exchange-info: " + dump + ": "},
 		{"XRPETH --orders /nowhere/at/all.csv --file " + dump, program.ExitFailure, "open /nowhere/at/all.csv.partial: no such file or directory"},
-		{"XRPETH --file " + holeDump, program.ExitFailure, "backtest XRPETH: trades 501 to 510 of XRPETH are missing (10): give the dump that has them with --file too, or continue with --allow-holes"},
+		{"XRPETH --file " + holeDump, program.ExitFailure, "backtest XRPETH: trades 501 to 510 of XRPETH are missing (10): add the dump that contains them with --file, or continue with --allow-holes"},
 		{"XRPETH --data-dir " + holeDir, program.ExitFailure, "backtest XRPETH: trades 501 to 510 of XRPETH are missing (10): fetch them with hedgehog data fill XRPETH, or continue with --allow-holes"},
 		{"XRPETH --data-dir " + emptyDir, program.ExitFailure, "there are no trades of XRPETH in the database of " + emptyDir + ": fetch them with hedgehog data download XRPETH --from DATE --to DATE, or name dumps with --file"},
 		{"XRPETH --from 2020-01-01 --data-dir " + dir, program.ExitFailure, "there are no trades of XRPETH in this period; those in the database of " + dir + " are from 2019-10-11T12:00:00Z to 2019-10-11T14:46:30Z: choose another with --from and --to, or fetch them with hedgehog data download"},
@@ -440,7 +440,7 @@ func TestBacktestErrors(t *testing.T) {
 func TestUnknownParameterListsTheOthers(t *testing.T) {
 	r := programtest.Run(t.Context(), "backtest", "XRPETH", "--strategy", "trend", "--set", "quick=3", "--file", commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(10)))
 	const want = `hedgehog: strategy trend has no parameter "quick": want one of
-hedgehog:   minutes: length of a candle
+hedgehog:   minutes: timeframe in minutes
 hedgehog:   fast: period of the fast exponential moving average, in candles
 hedgehog:   slow: period of the slow exponential moving average, in candles
 hedgehog: see hedgehog backtest --help

@@ -13,7 +13,7 @@ import (
 )
 
 func compareFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "compare-live", Usage: "repeat the trading of each strategy, and name the first decision that differs", DisableDefaultText: true}
+	return &cli.BoolFlag{Name: "compare-live", Usage: "replay each strategy's live trading, and show the first decision that differs", DisableDefaultText: true}
 }
 
 // comparison is the result for one book. It names the book only if there are several.

@@ -17,7 +17,7 @@ import (
 
 const (
 	flawsDir    = "testdata/cases/flaws/"
-	meaningless = "This result is meaningless"
+	meaningless = "This result is invalid"
 )
 
 // quarterHours returns a file with 400 candles of 15 minutes at random prices.
@@ -92,8 +92,8 @@ func TestMeaninglessTrialsRankLast(t *testing.T) {
 	if len(best.Flaws) > 0 || len(last.Flaws) == 0 || last.Cycles <= best.Cycles || len(report.Flaws) > 0 || !strings.Contains(report.Warnings[0], "1 of 2 trials") {
 		t.Errorf("want the trial with invented candles last despite its score, and a warning: %+v", report)
 	}
-	if r := programtest.Run(t.Context(), append(args, "minutes=1,5")...); !strings.HasPrefix(r.Stdout, meaningless) || strings.Count(r.Stdout, "meaningless: long_candles") != 2 {
-		t.Errorf("if all trials are meaningless, want that first and in each row:\n%s%s", r.Stderr, r.Stdout)
+	if r := programtest.Run(t.Context(), append(args, "minutes=1,5")...); !strings.HasPrefix(r.Stdout, meaningless) || strings.Count(r.Stdout, "invalid: long_candles") != 2 {
+		t.Errorf("if all trials are invalid, want that first and in each row:\n%s%s", r.Stderr, r.Stdout)
 	}
 }
 

@@ -116,7 +116,7 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 			add(fmt.Sprintf("Rules of %s: %s.", p.Symbol.Name, p.DescribeRules(rulesSource[p.RulesFrom])))
 		}
 		if p.Source.Aggregate {
-			add("The trades are aggregate trades: what one order took at one price counts as one.")
+			add("The trades are aggregate trades: an order's fills at one price count as one trade.")
 		}
 		add(b.Notes(p)...)
 	}

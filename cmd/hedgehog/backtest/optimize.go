@@ -27,7 +27,7 @@ import (
 func OptimizeCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "optimize",
-		Usage:     "search for the best settings of a strategy on past trades",
+		Usage:     "find a strategy's best settings on historical market data",
 		ArgsUsage: "SYMBOL…",
 		Description: "It backtests combinations of settings. The period is split in two: settings are ranked by\n" +
 			"their result in the first part (in sample), and the result in the second part (out of sample)\n" +
@@ -36,8 +36,8 @@ func OptimizeCommand() *cli.Command {
 			"With several symbols, each trial trades all of them with the same settings and a budget for\n" +
 			"each, in the period in which all have trades.\n\n" +
 			objectiveHelp() + "\n\n" +
-			"Completed trials are stored as a study beside the database. If the command is interrupted,\n" +
-			"run it again to continue. All trials of a study have the same trades, rules and costs.\n" +
+			"Completed trials are saved next to the database. If the command is interrupted,\n" +
+			"run it again to continue. All trials of an optimization use the same trades, rules and costs.\n" +
 			"Examples:\n\n" +
 			"  hedgehog optimize XRPETH --param profit_target=0.0005:0.01:20 --param chunks=1,3,5\n" +
 			"  hedgehog optimize XRPETH --strategy trend --param fast --param slow --param stop_loss --method tpe\n" +
@@ -54,7 +54,7 @@ func OptimizeCommand() *cli.Command {
 			&cli.IntFlag{Name: "walk-forward", Usage: "split the period into `K` windows", Value: 1},
 			&cli.IntFlag{Name: "jobs", Usage: "run `N` backtests in parallel", DefaultText: "one per core"},
 			&cli.StringFlag{Name: "memory", Usage: "use at most `SIZE` of memory for trades, 40 bytes each, and indicators", Value: "4GiB"},
-			&cli.StringFlag{Name: "name", Usage: "store the trials in the study `NAME`", DefaultText: "derived from symbol, trades, rules and costs"},
+			&cli.StringFlag{Name: "name", Usage: "save the optimization as `NAME`", DefaultText: "derived from symbol, trades, rules and costs"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
 			candlesFlag(),
 		}, tradeFlags(), setupFlags(), command.ClientFlags(csvFlag())),

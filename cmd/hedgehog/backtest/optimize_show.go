@@ -24,8 +24,8 @@ import (
 func listCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "list",
-		Usage:       "list the studies",
-		Description: "The studies in the data directory, with the number of their trials. Example:\n\n  hedgehog optimize list",
+		Usage:       "list saved optimizations",
+		Description: "The saved optimizations in the data directory, with their trial counts. Example:\n\n  hedgehog optimize list",
 		Flags:       []cli.Flag{local.DataDirFlag(), command.TimezoneFlag(), command.JSONFlag()},
 		Action: func(c *cli.Context) (err error) {
 			if err := command.NoArguments(c); err != nil {
@@ -59,7 +59,7 @@ type studyEntry struct {
 }
 
 func writeStudies(w io.Writer, studies []studyEntry, zone *time.Location) {
-	command.Row(w, "STUDY", "SYMBOL", "OBJECTIVE", "TRIALS", "LAST RUN")
+	command.Row(w, "NAME", "SYMBOL", "OBJECTIVE", "TRIALS", "LAST RUN")
 	for _, s := range studies {
 		command.Row(w, s.Name, s.Symbol, s.Objective, s.Trials, command.FormatTime(s.Changed, zone))
 	}
@@ -68,8 +68,8 @@ func writeStudies(w io.Writer, studies []studyEntry, zone *time.Location) {
 func showCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "show",
-		Usage:     "show the results of a study",
-		ArgsUsage: "STUDY",
+		Usage:     "show the results of a saved optimization",
+		ArgsUsage: "NAME",
 		Description: "It includes the trials of runs that were interrupted.\n\n" + objectiveHelp() + " Example:\n\n" +
 			"  hedgehog optimize show XRPETH-1f2e3d4c --top 3",
 		Flags: []cli.Flag{
@@ -81,7 +81,7 @@ func showCommand() *cli.Command {
 			name := c.Args().First()
 			switch {
 			case c.NArg() != 1:
-				return command.UsageErrorf(c, "no study given: hedgehog optimize list lists them")
+				return command.UsageErrorf(c, "no optimization given: hedgehog optimize list lists them")
 			case !validStudy(name):
 				return wrongStudy(c, name)
 			case c.Int("top") < 1:
@@ -113,7 +113,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	var definition optimize.Definition
 	var base strategy.Settings
 	if err := errors.Join(json.Unmarshal([]byte(study.Definition), &definition), json.Unmarshal([]byte(study.Base), &base)); err != nil {
-		return nil, fmt.Errorf("study %s: %w", name, err)
+		return nil, fmt.Errorf("optimization %s: %w", name, err)
 	}
 	objective := optimize.Objective(study.Objective)
 	if c.IsSet("objective") {

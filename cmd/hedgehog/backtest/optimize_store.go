@@ -25,7 +25,7 @@ const studiesFile = "studies.db"
 // openStudies opens the database of studies for reading.
 func openStudies(c *cli.Context) (*storage.DB, error) {
 	return local.OpenFileToRead(c, studiesFile,
-		fmt.Errorf("there are no studies in %s: hedgehog optimize SYMBOL --param NAME=LOW:HIGH:STEPS creates one, or choose another directory with --data-dir", c.String("data-dir")))
+		fmt.Errorf("there are no saved optimizations in %s: hedgehog optimize SYMBOL --param NAME=LOW:HIGH:STEPS creates one, or choose another directory with --data-dir", c.String("data-dir")))
 }
 
 // studyStore implements optimize.Store for a study in the database.
@@ -50,7 +50,7 @@ func chooseStudy(ctx context.Context, db *storage.DB, name string, d optimize.De
 			return s.Name, old, nil
 		}
 		if s.Name == name && old.Version < d.Version {
-			return "", d, fmt.Errorf("study %s is from an earlier release, and its trials cannot be compared with these: give it another --name, or none", name)
+			return "", d, fmt.Errorf("optimization %s is from an earlier release, and its trials cannot be compared with these: give it another --name, or none", name)
 		}
 	}
 	if name == "" {
@@ -88,7 +88,7 @@ func (s studyStore) Trials(ctx context.Context) ([]optimize.Trial, error) {
 	for i, t := range stored {
 		trials[i] = optimize.Trial{Window: t.Window, Settings: t.Settings}
 		if err := errors.Join(json.Unmarshal([]byte(t.In), &trials[i].In), json.Unmarshal([]byte(t.Out), &trials[i].Out)); err != nil {
-			return nil, fmt.Errorf("trial %d of study %s: %w", i, s.name, err)
+			return nil, fmt.Errorf("trial %d of optimization %s: %w", i, s.name, err)
 		}
 	}
 	return trials, nil
@@ -112,5 +112,5 @@ func validStudy(name string) bool {
 }
 
 func wrongStudy(c *cli.Context, name string) error {
-	return command.UsageErrorf(c, "%q is no study's name: want 1 to 64 letters, digits, '.', '_' or '-', the first a letter or digit", name)
+	return command.UsageErrorf(c, "invalid optimization name %q: want 1 to 64 letters, digits, '.', '_' or '-', the first a letter or digit", name)
 }

@@ -108,9 +108,9 @@ func TestListAndShowStudies(t *testing.T) {
 		t.Errorf("shown\n%s\nthe run printed\n%s", same, windows)
 	}
 	programtest.CheckFailure(t, programtest.Run(t.Context(), "optimize", "show", "yours", "--data-dir", dir), program.ExitFailure,
-		"study yours: no such study: hedgehog optimize list lists them")
+		"optimization yours: no such optimization: hedgehog optimize list lists them")
 	r := programtest.Run(t.Context(), "optimize", "XRPUSDT", "--data-dir", dir, "--param", "chunks=1,2", "--name", "mine", "--split", "0.5")
-	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "with other trades or conditions: give it another --name, or none") {
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "with different trades or conditions: give it another --name, or none") {
 		t.Errorf("the same name for other windows: exit code %d, %q", r.Code, r.Stderr)
 	}
 }
@@ -148,7 +148,7 @@ func TestStudiesAreLocked(t *testing.T) {
 func TestListWithoutStudies(t *testing.T) {
 	dir := newPast(t, 10)
 	r := programtest.Run(t.Context(), "optimize", "list", "--data-dir", dir)
-	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "there are no studies in "+dir+": hedgehog optimize SYMBOL --param") {
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "there are no saved optimizations in "+dir+": hedgehog optimize SYMBOL --param") {
 		t.Errorf("%+v", r)
 	}
 }
@@ -202,7 +202,7 @@ func TestOptimizeErrors(t *testing.T) {
 		{"--param chunks=1,2 --jobs 0", "jobs 0: want 1 to 1024" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --trials 5", "--trials and --seed need --method random or tpe" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --memory 4", `--memory "4": want a size such as 500MiB or 4GiB` + usage, program.ExitUsage},
-		{"--param chunks=1,2 --name a/b", `"a/b" is no study's name: want 1 to 64 letters, digits, '.', '_' or '-', the first a letter or digit` + usage, program.ExitUsage},
+		{"--param chunks=1,2 --name a/b", `invalid optimization name "a/b": want 1 to 64 letters, digits, '.', '_' or '-', the first a letter or digit` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --top 0", "--top 0: want 1 or more" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --walk-forward 90", "too few trades for these windows: window 2 of 90 has none in its first part (XRPUSDT): choose a longer period, or fewer windows with --walk-forward", program.ExitFailure},
 	} {
@@ -213,7 +213,7 @@ func TestOptimizeErrors(t *testing.T) {
 			programtest.CheckFailure(t, r, test.code, test.want)
 		})
 	}
-	programtest.CheckFailure(t, programtest.Run(t.Context(), "optimize", "show"), program.ExitUsage, "no study given: hedgehog optimize list lists them; see hedgehog optimize show --help")
+	programtest.CheckFailure(t, programtest.Run(t.Context(), "optimize", "show"), program.ExitUsage, "no optimization given: hedgehog optimize list lists them; see hedgehog optimize show --help")
 }
 
 func TestOptimizeMemoryLimit(t *testing.T) {

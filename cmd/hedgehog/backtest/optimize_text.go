@@ -59,8 +59,8 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 		for _, window := range o.Windows {
 			trials += len(window.Trials)
 		}
-		fmt.Fprintf(w, "study %s: %s on %s of %s, %d of them from earlier runs\n", o.Study, human.Count(trials, "trial"), human.Count(o.Trades, "trade"), o.Symbol, o.Kept)
-		fmt.Fprintf(w, "present settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
+		fmt.Fprintf(w, "optimization %s: %s on %s of %s, %d of them from earlier runs\n", o.Study, human.Count(trials, "trial"), human.Count(o.Trades, "trade"), o.Symbol, o.Kept)
+		fmt.Fprintf(w, "current settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
 		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 			fmt.Fprintf(w, "score: %s\n", o.Objective)
 		}
@@ -132,7 +132,7 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 		for range varied {
 			cells = append(cells, "")
 		}
-		command.Row(w, append(cells, "", percent(t.In.BuyAndHoldShare), "", "", percent(t.Out.BuyAndHoldShare), "", "", "buying and holding")...)
+		command.Row(w, append(cells, "", percent(t.In.BuyAndHoldShare), "", "", percent(t.Out.BuyAndHoldShare), "", "", "buy and hold")...)
 	}
 }
 
@@ -140,12 +140,12 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 func trialNotes(t *optimize.Trial, present bool) string {
 	var notes []string
 	if present {
-		notes = append(notes, "present settings")
+		notes = append(notes, "current settings")
 	}
 	if len(t.In.Flaws) > 0 {
-		notes = append(notes, "meaningless: "+backtest.FlawKinds(t.In.Flaws))
+		notes = append(notes, "invalid: "+backtest.FlawKinds(t.In.Flaws))
 	} else if len(t.Out.Flaws) > 0 {
-		notes = append(notes, "meaningless out of sample: "+backtest.FlawKinds(t.Out.Flaws))
+		notes = append(notes, "invalid out of sample: "+backtest.FlawKinds(t.Out.Flaws))
 	}
 	return strings.Join(notes, "; ")
 }
@@ -169,7 +169,7 @@ func textOr(d *decimal.Decimal, none string) string {
 // writeSum writes the out-of-sample result of all windows.
 func (o *outcome) writeSum(w io.Writer) {
 	best, base, hold := o.OutOfSample()
-	fmt.Fprintf(w, "\nout of sample, of the budget: best settings %s, present ones %s, buying and holding %s", percent(best), percent(base), percent(hold))
+	fmt.Fprintf(w, "\nout of sample, of the budget: best settings %s, current settings %s, buy and hold %s", percent(best), percent(base), percent(hold))
 	if len(o.Windows) > 1 {
 		fmt.Fprintf(w, " (the sum of %d windows)", len(o.Windows))
 	}
@@ -179,7 +179,7 @@ func (o *outcome) writeSum(w io.Writer) {
 			fmt.Fprintf(w, "window %d: %s\n", i+1, text)
 		}
 		if len(window.Trials) > 0 && window.Trials[0].Out.BreakEvenSlippage != nil {
-			fmt.Fprintf(w, "window %d: out of sample, the profit of the best settings is gone at a slippage of %s\n", i+1, report.SlippageText(*window.Trials[0].Out.BreakEvenSlippage))
+			fmt.Fprintf(w, "window %d: out of sample, the best settings have a break-even slippage of %s\n", i+1, report.SlippageText(*window.Trials[0].Out.BreakEvenSlippage))
 		}
 	}
 }

@@ -20,7 +20,7 @@ func writeFlaws(w io.Writer, flaws []backtest.Flaw) {
 	if len(flaws) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "This result is meaningless:")
+	fmt.Fprintln(w, "This result is invalid:")
 	for _, f := range flaws {
 		fmt.Fprintf(w, "- %s\n", f.Message)
 	}

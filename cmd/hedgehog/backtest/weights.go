@@ -22,7 +22,7 @@ import (
 // weightFlags returns the flags of which any makes the backtest that of a basket with weights.
 func weightFlags() []cli.Flag {
 	return append(basket.WeightFlags(),
-		&cli.StringFlag{Name: "signals", Usage: "send the basket the signals in `FILE`: JSON lines with a time, or CSV with the header time,BTC,ETH"})
+		&cli.StringFlag{Name: "signals", Usage: "send the portfolio the signals in `FILE`: JSON lines with a time, or CSV with the header time,BTC,ETH"})
 }
 
 func hasWeights(c *cli.Context) bool {
@@ -33,12 +33,12 @@ func hasWeights(c *cli.Context) bool {
 func checkWeightFlags(c *cli.Context) error {
 	for _, name := range []string{"strategy", "set", "book", "top", "without", "wallet", "compare-live"} {
 		if c.IsSet(name) {
-			return command.UsageErrorf(c, "--%s is not for a basket with weights, which has only --budget, its weights and its exits", name)
+			return command.UsageErrorf(c, "--%s does not apply to a portfolio, which has only --budget, its weights and its exits", name)
 		}
 	}
 	switch {
 	case c.NArg() > 0 || !c.IsSet("weights") && !c.IsSet("symbols"):
-		return command.UsageErrorf(c, "name the symbols of a basket with weights only with --weights BTC=60%%,ETH=40%% or --symbols BTC,ETH")
+		return command.UsageErrorf(c, "name the symbols of a portfolio only with --weights BTC=60%%,ETH=40%% or --symbols BTC,ETH")
 	case !c.IsSet("weights") && !c.IsSet("signals"):
 		return command.UsageErrorf(c, "nothing would be bought: give --weights, or past signals with --signals FILE")
 	default:

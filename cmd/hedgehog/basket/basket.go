@@ -25,11 +25,11 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:      "basket",
 		Aliases:   []string{"portfolio"},
-		Usage:     "trade several symbols with one budget: the most active ones, or by weights",
+		Usage:     "trade the most active symbols with one budget, or hold a portfolio",
 		ArgsUsage: "[NAME]",
-		Description: "It shows the baskets: their members, the places and the budget in use, who waits for a place, and why\n" +
-			"other symbols are not in. With a name, it lists all of these. A basket with weights has these beside the\n" +
-			"shares that its symbols have. Examples:\n\n" +
+		Description: "It shows the baskets: their members, the slots and budget in use, which members wait for a slot, and why\n" +
+			"other symbols are excluded. With a name, it lists every excluded symbol. For a portfolio, it shows the target\n" +
+			"and actual weights. Examples:\n\n" +
 			"  hedgehog basket\n" +
 			"  hedgehog basket trend",
 		Flags:       command.ClientFlags(),
@@ -87,16 +87,16 @@ func show(c *cli.Context) error {
 func startCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "start",
-		Usage:     "start a basket, or change it",
+		Usage:     "start or change a basket or portfolio",
 		ArgsUsage: "NAME",
 		Description: "The members are the symbols with the highest volume of the last 7 days, without stable coins, leveraged\n" +
 			"tokens and new symbols. They are chosen now and after each midnight UTC. At most --hold of them have a\n" +
 			"position or a buy order at a time, and each may cost --budget divided by --hold.\n\n" +
 			"The strategy is the one called NAME, unless --strategy names another.\n\n" +
-			"With --weights or --symbols, the basket has no strategy. It holds shares of its value in the symbols that\n" +
-			"these name, as --weights and 'hedgehog signal' set them. Its budget is the money put in: raise it to\n" +
+			"With --weights or --symbols, it starts a portfolio, which has no strategy. It holds those symbols at the\n" +
+			"target weights set by --weights or 'hedgehog signal'. Its budget is the money put in: raise it to\n" +
 			"deposit, and lower it to withdraw. A symbol that is dropped from both lists is sold.\n\n" +
-			"A basket that exists keeps the settings that are not given. Examples:\n\n" +
+			"An existing basket keeps any settings that you leave out. Examples:\n\n" +
 			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
 			"  hedgehog basket start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
@@ -218,7 +218,7 @@ func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
 		return nil
 	}
 	defer command.ShowProgress(c, func() string { return "reading the daily candles of all symbols" })()
-	pending := errors.New("its members are not chosen yet: the leader goes on trying, and its log says why")
+	pending := errors.New("its members are not chosen yet: the leader keeps trying, and its log says why")
 	err := command.Poll(c.Context, choiceTimeout, func(ctx context.Context) error {
 		all, err := node.Baskets(ctx)
 		for _, latest := range all {
@@ -242,9 +242,9 @@ func stopCommand() *cli.Command {
 		Name:      "stop",
 		Usage:     "buy nothing more; positions end as usual",
 		ArgsUsage: "NAME",
-		Description: "Open buy orders are cancelled. The strategy and the exits go on selling, and the basket is off when its\n" +
+		Description: "Open buy orders are cancelled. The strategy and the exits keep selling, and the basket is off when its\n" +
 			"last position has ended. To sell one at once: hedgehog position close.\n\n" +
-			"A basket with weights keeps its coins, and takes only signals that lower a weight. Example:\n\n" +
+			"A portfolio keeps its coins, and takes only signals that lower a weight. Example:\n\n" +
 			"  hedgehog basket stop trend",
 		Flags: command.ClientFlags(),
 		Action: func(c *cli.Context) error {

@@ -26,12 +26,12 @@ import (
 func SignalCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "signal",
-		Usage:     "tell a basket with weights what to hold, or list its signals",
+		Usage:     "set a portfolio's weights, or list its signals",
 		ArgsUsage: "NAME [WEIGHTS]",
-		Description: "Weights are shares of the basket's value. With a list of them, the other symbols are sold and the rest is\n" +
-			"cash. With one asset and long, flat or a share, only that is traded; long is 100% divided by --hold of the\n" +
-			"basket. The command ends when the cluster has stored the signal, before its orders are placed. Without\n" +
-			"weights, it lists the latest signals with what has become of them. Examples:\n\n" +
+		Description: "Weights are shares of the portfolio's value. With a list of them, the other symbols are sold and the rest is\n" +
+			"cash. With one asset and long, flat or a share, only that is traded; long is 100% divided by the portfolio's\n" +
+			"--hold. The command ends when the cluster has stored the signal, before its orders are placed. Without\n" +
+			"weights, it lists the latest signals with their status. Examples:\n\n" +
 			"  hedgehog signal model BTC=50% SOL=30%\n" +
 			"  hedgehog signal model BTC long\n" +
 			"  hedgehog signal model BTC 25% --request-id 2026-03-01\n" +
@@ -43,7 +43,7 @@ func SignalCommand() *cli.Command {
 		),
 		Action: func(c *cli.Context) error {
 			if c.Args().First() == "" {
-				return command.UsageErrorf(c, "want the name of a basket, such as model")
+				return command.UsageErrorf(c, "want a portfolio name, such as model")
 			}
 			if c.NArg() == 1 {
 				return listSignals(c)
@@ -73,7 +73,7 @@ func listSignals(c *cli.Context) error {
 			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s BTC=50%%\n", c.Args().First())
 			return
 		}
-		command.Row(w, "NUMBER", "RECEIVED", "FROM", "WEIGHTS", "TRADED", "FATE")
+		command.Row(w, "NUMBER", "RECEIVED", "FROM", "WEIGHTS", "TRADED", "STATUS")
 		for _, r := range all {
 			command.Row(w, r.Number, r.Received.Time().In(command.Zone(c)).Format(time.DateTime), r.Source, formatWeights(r), cmp.Or(formatTraded(r), "-"), formatFate(r))
 		}
@@ -187,10 +187,10 @@ func formatFate(r follow.Record) string {
 func secretCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "secret",
-		Usage:     "replace the secret that can only send signals to a basket, and print it",
+		Usage:     "replace and print a portfolio's webhook secret",
 		ArgsUsage: "NAME",
-		Description: "The secret is for programs and alerts that should have no token. It is printed only this once, and the\n" +
-			"former one stops working. Example:\n\n" +
+		Description: "The secret lets programs and TradingView alerts send signals, and nothing else. It is printed once, and\n" +
+			"the old one stops working. Example:\n\n" +
 			"  hedgehog basket secret model",
 		Flags: command.ClientFlags(),
 		Action: func(c *cli.Context) error {

@@ -19,11 +19,11 @@ import (
 // WeightFlags returns the flags that RequestedWeights reads, other than --max-delay.
 func WeightFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "weights", Usage: "hold these `SHARES` of the basket's value, such as BTC=60%,ETH=40%; the rest is cash"},
-		&cli.StringSliceFlag{Name: "symbols", Usage: "hold what signals say of these `ASSETS`, such as BTC,ETH,SOL"},
+		&cli.StringSliceFlag{Name: "weights", Usage: "hold these `SHARES` of the portfolio's value, such as BTC=60%,ETH=40%; the rest is cash"},
+		&cli.StringSliceFlag{Name: "symbols", Usage: "let signals set the weights of these `ASSETS`, such as BTC,ETH,SOL"},
 		&cli.StringFlag{Name: "drift", Usage: "rebalance when a share is off its weight by `PERCENT` of the value, such as 5%"},
 		&cli.StringFlag{Name: "every", Usage: "rebalance every `PERIOD`: day, week, month, quarter or never; at midnight UTC"},
-		&cli.StringFlag{Name: "add", Usage: "put in `AMOUNT` of the quote asset at the times of --every"},
+		&cli.StringFlag{Name: "add", Usage: "deposit `AMOUNT` of the quote asset on the --every schedule"},
 	}
 }
 

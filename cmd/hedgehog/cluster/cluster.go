@@ -24,7 +24,7 @@ func Command() *cli.Command {
 		Description: "Each assigned symbol is owned by one node of the cluster. The owner runs what you have started\n" +
 			"for the symbol: its stream, storage, candles and strategies. If a node fails, others take over\n" +
 			"its symbols. Any node answers these commands.\n\n" +
-			"To try it on one machine, start each node in a terminal of its own:\n\n" +
+			"To try it on one machine, start each node in its own terminal:\n\n" +
 			"  hedgehog node --name a\n" +
 			"  hedgehog node --name b --join 127.0.0.1:7946\n" +
 			"  hedgehog node --name c --join 127.0.0.1:7946\n\n" +

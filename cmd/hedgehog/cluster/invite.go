@@ -15,7 +15,7 @@ import (
 func inviteCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "invite",
-		Usage: "create a token with which other machines can join",
+		Usage: "create a join token for other machines",
 		Description: "It prints the commands for the other machine. The token is valid for an hour. It gives\n" +
 			"access to the whole cluster: send it only to people who may administer it. Example:\n\n" +
 			"  hedgehog cluster invite",

@@ -52,7 +52,7 @@ func undrainCommand() *cli.Command {
 
 func removeCommand() *cli.Command {
 	return nodeChangeCommand(nodeChange{
-		name: "remove", usage: "remove a node from the cluster for good",
+		name: "remove", usage: "permanently remove a node from the cluster",
 		description: "Its symbols move to the other nodes. A node with that name cannot join until\n" +
 			"hedgehog cluster readmit, or hedgehog join with a new token. Example:\n\n" +
 			"  hedgehog cluster remove n3",

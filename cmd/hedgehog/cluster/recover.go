@@ -16,7 +16,7 @@ func recoverCommand() *cli.Command {
 	usual := node.DefaultConfig()
 	return &cli.Command{
 		Name:  "recover",
-		Usage: "rebuild a cluster that has lost its quorum for good",
+		Usage: "rebuild a cluster that has permanently lost its quorum",
 		Description: "If more than half of the voters are lost with their data, the cluster cannot change anything\n" +
 			"any more. This command makes one stopped node the only member, with the assignments,\n" +
 			"settings and positions in its data directory.\n\n" +

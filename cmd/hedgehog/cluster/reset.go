@@ -18,7 +18,7 @@ func resetCommand() *cli.Command {
 		Name:  "reset",
 		Usage: "discard a stopped node's copy of the cluster's state, so that it can join again",
 		Description: "Use it when a node says so: its state differs from the majority's, the cluster was recovered or\n" +
-			"restored without it, or it has founded a second cluster. The node loses its copy of the settings,\n" +
+			"restored without it, or it has created a second cluster. The node loses its copy of the settings,\n" +
 			"positions and tokens, and gets the cluster's when it joins again. Its trades, candles, orders,\n" +
 			"backups and secret stay. Never reset the only node that has the state. Example:\n\n" +
 			"  hedgehog cluster reset --data-dir /var/lib/hedgehog",

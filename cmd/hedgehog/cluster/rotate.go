@@ -19,7 +19,7 @@ func rotateSecretCommand() *cli.Command {
 		Description: "All nodes that are up get the new secret, while they continue to trade. Nodes that are down\n" +
 			"have to join again with a token from hedgehog cluster invite; the command names them. Open\n" +
 			"tokens become invalid. From then on the nodes use the secret in their data directories\n" +
-			"instead of --secret-file. To keep a machine out for good, stop it, then:\n\n" +
+			"instead of --secret-file. To keep a machine out permanently, stop it, then:\n\n" +
 			"  hedgehog cluster remove n3\n" +
 			"  hedgehog cluster rotate-secret\n\n" +
 			"Also revoke the access tokens and the API key of the exchange that it had.",

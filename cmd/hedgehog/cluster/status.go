@@ -111,7 +111,7 @@ func writeCluster(w io.Writer, now snapshot) {
 	command.Row(w, "symbols", ownership(now.Symbols))
 	if !s.Quorum {
 		fmt.Fprintln(w, "\nWithout a quorum there is no trading, and nothing can be changed. Both resume when enough\n"+
-			"voters are back. If they are lost for good: hedgehog cluster recover --help")
+			"voters are back. If they are permanently lost: hedgehog cluster recover --help")
 	}
 	fmt.Fprintln(w)
 	command.Row(w, "NODE", "STATE", "ROLE", "VERSION", "UPTIME", "SYMBOLS")

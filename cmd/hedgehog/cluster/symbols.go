@@ -72,7 +72,7 @@ func eventsCommand() *cli.Command {
 			events, err := node.ClusterEvents(c.Context, limit, page)
 			return events, func(w io.Writer) {
 				if len(events) == 0 && page != (api.Page{}) {
-					fmt.Fprintln(w, "there are no older ones")
+					fmt.Fprintln(w, "there are no older entries")
 					return
 				}
 				if writeEvents(w, events, command.Zone(c)); len(events) == limit {

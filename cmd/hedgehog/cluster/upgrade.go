@@ -29,17 +29,17 @@ const (
 func upgradeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "upgrade",
-		Usage: "install a new version on one node after the other, without a pause in trading",
+		Usage: "do a rolling upgrade, without a pause in trading",
 		Description: "For each node that has another version, the leader last, the command moves its symbols to the\n" +
 			"other nodes, says what to install there, waits until the node is back with the new version, and\n" +
 			"gives it symbols again. You install the new version yourself, while the command waits.\n\n" +
 			"It refuses to begin while a node is down, and to stop a node that the quorum needs. You can\n" +
 			"interrupt it at any time: run it again to continue. With --json it prints one event a line.\n\n" +
-			"The new version is that of this program. To run the command with the old one, use --to. Examples:\n\n" +
+			"The default target is this program's version. To run the command with the old one, use --to. Examples:\n\n" +
 			"  hedgehog cluster upgrade\n" +
 			"  hedgehog cluster upgrade --to 1.3.0 --yes",
 		Flags: command.ClientFlags(
-			&cli.StringFlag{Name: "to", Usage: "the new `VERSION`", DefaultText: "that of this program"},
+			&cli.StringFlag{Name: "to", Usage: "the new `VERSION`", DefaultText: "this program's version"},
 			command.YesFlag()),
 		Action: func(c *cli.Context) error {
 			if err := command.NoArguments(c); err != nil {

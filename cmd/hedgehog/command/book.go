@@ -94,7 +94,7 @@ func FormatBooks(books []strategy.Settings, params Params) string {
 // "grid trading, budget 500, levels 20, stop_loss 5 %".
 func FormatBook(b strategy.Settings, params Params) string {
 	if follow.Is(&b) {
-		return strings.Join(append([]string{b.Book + " " + FormatState(b.Status), "in a basket with weights"}, FormatExits(b)...), ", ")
+		return strings.Join(append([]string{b.Book + " " + FormatState(b.Status), "in a portfolio"}, FormatExits(b)...), ", ")
 	}
 	if b.Basket {
 		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, FormatState(b.Status), FormatSettings(b, params))
@@ -113,7 +113,7 @@ func FormatBasket(b api.Basket) string {
 		return fmt.Sprintf("%s %s, worth %s %s of which %s are cash, profit %s%s", b.Name, FormatState(state),
 			human.Money(*b.Value), b.Quote, human.Money(*b.Cash), human.Money(b.Profit), api.LessFees(b.Fees))
 	}
-	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "place"),
+	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "slot"),
 		human.Money(b.Used), b.Budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
 }
 

@@ -140,7 +140,7 @@ func clientToken(c *cli.Context) (access.Secret, error) {
 			return "", fmt.Errorf("--token-file: %w", err)
 		}
 	case text != "" && !access.LooksLikeToken(text.Text()):
-		return "", fmt.Errorf("%s holds no token: tokens begin with hh_", tokenVariable)
+		return "", fmt.Errorf("%s contains no token: tokens begin with hh_", tokenVariable)
 	}
 	return text, nil
 }

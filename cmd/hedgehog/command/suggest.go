@@ -88,12 +88,12 @@ func suggest(name string, commands, all []*cli.Command) string {
 }
 
 // SuggestFlag returns the flag, with dashes, that the unknown name probably stands for, or "".
-func SuggestFlag(c *cli.Command, name string) string {
+func SuggestFlag(flags []cli.Flag, name string) string {
 	var names []string
-	for _, f := range c.VisibleFlags() {
+	for _, f := range flags {
 		names = append(names, f.Names()[0])
 	}
-	if found := closest(cmp.Or(flagSynonyms[name], strings.ToLower(name)), names); found != "" {
+	if found := closest(cmp.Or(flagSynonyms[name], strings.ReplaceAll(strings.ToLower(name), "_", "-")), names); found != "" {
 		return "--" + found
 	}
 	return ""

@@ -162,6 +162,8 @@ complete -p hedgehog >/dev/null || exit 1
 compopt() { echo "$2"; }
 try() { COMP_LINE=$1; COMP_POINT=${#1}; COMPREPLY=(); _hedgehog hedgehog; printf '%s\n' "${COMPREPLY[@]}"; }
 `, []going{
+		{"hedgehog trade fi", "finish"},
+		{"hedgehog candles --timeframe 4", "4h"},
 		{"hedgehog trade sh", "shutdown"},
 		{"hedgehog trade start ", "BNBBTC XRPETH"},
 		{"hedgehog trade start --js", "--json"},

@@ -20,10 +20,10 @@ import (
 
 func checkCommand() *cli.Command {
 	return &cli.Command{
-		Name: "check", Usage: "find mistakes in a configuration file", ArgsUsage: "[FILE]",
+		Name: "check", Usage: "validate a configuration file", ArgsUsage: "[FILE]",
 		Description: "It lists everything that a node would refuse, and settings that have no effect. Environment\n" +
 			"variables count as they do for a node. The exit code is 1 if there are mistakes. Without a file\n" +
-			"it checks that of HEDGEHOG_CONFIG, or else " + command.DefaultConfigFile + " and the " + defaultFile + "\n" +
+			"it checks the one in HEDGEHOG_CONFIG, or else " + command.DefaultConfigFile + " and the " + defaultFile + "\n" +
 			"that hedgehog config new writes in this directory. Examples:\n\n" +
 			"  hedgehog config check\n" +
 			"  hedgehog config check okx.yaml",

@@ -18,7 +18,7 @@ func Command() *cli.Command {
 			"  api-key-file: /etc/hedgehog/api-key\n" +
 			"  api-secret-file: /etc/hedgehog/api-secret\n" +
 			"  join: [192.0.2.1:7946, 192.0.2.3:7946]\n\n" +
-			"Environment variables replace the settings of the file, and flags replace both. Other commands\n" +
+			"Environment variables override the file, and flags override both. Other commands\n" +
 			"read the file of HEDGEHOG_CONFIG too, for example to find the node. Examples:\n\n" +
 			"  hedgehog config new hedgehog.yaml\n" +
 			"  hedgehog config check hedgehog.yaml\n" +

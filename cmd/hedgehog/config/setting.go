@@ -123,5 +123,5 @@ func find(all []setting, name string) (setting, error) {
 			return setting{}, fmt.Errorf("%s can only be given as a flag: --%[1]s", name)
 		}
 	}
-	return setting{}, fmt.Errorf("unknown key %.50q%s", name, command.DidYouMean(strings.TrimLeft(cli.SuggestFlag(flags, name, true), "-")))
+	return setting{}, fmt.Errorf("unknown key %.50q%s", name, command.DidYouMean(strings.TrimLeft(command.SuggestFlag(flags, name), "-")))
 }

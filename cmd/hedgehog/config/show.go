@@ -31,9 +31,9 @@ type inForce struct {
 
 func showCommand() *cli.Command {
 	return &cli.Command{
-		Name: "show", Usage: "show the settings in force and where they come from",
-		Description: "It takes the flags of hedgehog node, and shows what a node would use with them: flags replace\n" +
-			"environment variables, and these replace the configuration file. Secrets are hidden. Examples:\n\n" +
+		Name: "show", Usage: "show the effective settings and where they come from",
+		Description: "It takes the flags of hedgehog node, and shows what a node would use with them: flags override\n" +
+			"environment variables, which override the configuration file. Secrets are hidden. Examples:\n\n" +
 			"  hedgehog config show\n" +
 			"  hedgehog config show --config hedgehog.yaml --exchange paper --json",
 		Flags: showFlags(),

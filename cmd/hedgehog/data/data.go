@@ -6,7 +6,7 @@ import "github.com/urfave/cli/v2"
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "data",
-		Usage: "import, show, replay and export history",
+		Usage: "download, import, list, replay and export market data",
 		Description: "These commands open the database of a node in --data-dir. While the node is running, list\n" +
 			"and export work, but import, download, fill and prune do not. Only replay needs a running\n" +
 			"node.",

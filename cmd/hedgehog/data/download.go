@@ -22,7 +22,7 @@ import (
 func downloadCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "download",
-		Usage:     "download the history of a symbol",
+		Usage:     "download a symbol's market data",
 		ArgsUsage: "[SYMBOL]",
 		Description: "It downloads the exchange's public dumps, verifies their checksums and imports them. Recent\n" +
 			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n\n" +
@@ -151,7 +151,7 @@ func symbolOrQuote(c *cli.Context) (string, error) {
 	case !exchange.ValidSymbolName(quote):
 		return "", command.UsageErrorf(c, "--quote %.50q: want an asset such as USDT", c.String("quote"))
 	case downloadKind(c) != dump.Klines.String() || c.String("exchange") != binance:
-		return "", command.UsageErrorf(c, "--quote downloads only candles of Binance: use --kind klines --minutes 1440")
+		return "", command.UsageErrorf(c, "--quote downloads only Binance candles: use --timeframe 1d")
 	default:
 		return quote, nil
 	}

@@ -74,6 +74,6 @@ func TestDownloadOfAllSymbolsOfAQuoteAsset(t *testing.T) {
 		t.Errorf("without a listing: %+v", r)
 	}
 	programtest.CheckFailureContains(t, download(dir, listed, "--quote", "EUR"), program.ExitFailure, "no symbol has this quote asset")
-	programtest.CheckFailureContains(t, download(dir, listed, "--kind", "trades"), program.ExitUsage, "use --kind klines")
+	programtest.CheckFailureContains(t, download(dir, listed, "--kind", "trades"), program.ExitUsage, "use --timeframe 1d")
 	programtest.CheckFailureContains(t, download(dir, listed, "XRPUSDT"), program.ExitUsage, "not both")
 }

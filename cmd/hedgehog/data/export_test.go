@@ -65,6 +65,7 @@ func TestExportSelectsRows(t *testing.T) {
 		{"fills XRPETH", "3"},
 		{"candles", "1"},
 		{"candles --minutes 1", "1"},
+		{"candles --timeframe 1m", "1"},
 	} {
 		lines := strings.Split(strings.TrimSpace(programtest.MustRun(t, append([]string{"data", "export"}, strings.Fields(test.args+" --output -")...)...)), "\n")
 		var got []string
@@ -109,6 +110,9 @@ func TestEmptyExportPrintsAWarning(t *testing.T) {
 	r := programtest.Run(t.Context(), "data", "export", "equity", "--data-dir", dir, "--output", path)
 	if r.Code != program.ExitOK || r.Stdout != "0 finished positions exported to "+path+"\n" || !strings.HasPrefix(r.Stderr, "warning: there are no such finished positions") {
 		t.Errorf("%+v", r)
+	}
+	if alias := programtest.Run(t.Context(), "data", "export", "positions", "--data-dir", dir, "--output", path, "--force"); alias.Stdout != r.Stdout {
+		t.Errorf("positions: %+v, want the same as for equity", alias)
 	}
 	r = programtest.Run(t.Context(), "data", "export", "equity", "--data-dir", filepath.Join(dir, "elsewhere"), "--output", path)
 	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "there is no database in") {

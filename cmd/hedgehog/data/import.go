@@ -29,7 +29,7 @@ func importCommand() *cli.Command {
 			"candles of Kraken, Yahoo, CoinMarketCap, Investing.com, MetaTrader, CryptoDataDownload,\n" +
 			"TradingView, ccxt, pandas or a spreadsheet: CSV or JSON, also as .zip or .gz,\n" +
 			"feather and Parquet. Columns are found by their names. The symbol comes from a column or from the\n" +
-			"file's name. Times without a zone are in that of --timezone. If a file can be read in two ways,\n" +
+			"file's name. Times without a zone are read in --timezone. If a file can be read in two ways,\n" +
 			"the error names the flag that decides. A checksum next to a file (FILE.CHECKSUM) is verified first.\n\n" +
 			"Files can overlap, and importing one again changes nothing. If the command is interrupted, run\n" +
 			"it again to continue. If a file is invalid or has nothing to store, the rows before the error\n" +

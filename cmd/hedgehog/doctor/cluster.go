@@ -39,7 +39,7 @@ func (e *examination) checkNode(ctx context.Context) (status api.ClusterStatus, 
 			alive++
 		}
 	}
-	e.ok("node", "%s runs, living nodes in its cluster: %d", status.Node, alive)
+	e.ok("node", "%s is running; live nodes in its cluster: %d", status.Node, alive)
 	return status, true
 }
 

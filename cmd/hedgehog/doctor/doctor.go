@@ -47,7 +47,7 @@ type examination struct {
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "doctor",
-		Usage: "find out what is wrong with this machine and its cluster",
+		Usage: "diagnose problems with this machine and its cluster",
 		Description: "Run it on the machine of a node, with the settings of the node: it reads the same configuration\n" +
 			"file, environment and flags. It checks the settings, the data directory, secret files, free disk\n" +
 			"space, the exchange, the clock and the API key. If the node runs, it also checks the ports between\n" +

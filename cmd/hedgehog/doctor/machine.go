@@ -91,7 +91,7 @@ func (e *examination) checkDataDir() {
 	}
 	for _, f := range files {
 		if own, err := f.Info(); err == nil && owner(own) != owner(info) {
-			e.problem("data directory", "%s belongs to another user than its directory, so the node may not write it: chown --recursive --reference=%s %[2]s", filepath.Join(dir, f.Name()), dir)
+			e.problem("data directory", "%s has a different owner than its directory, so the node may not write it: chown --recursive --reference=%s %[2]s", filepath.Join(dir, f.Name()), dir)
 			return
 		}
 	}

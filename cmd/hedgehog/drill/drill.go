@@ -98,7 +98,7 @@ func run(c *cli.Context) error {
 		return err
 	}
 	if r := d.report; r.MissingTrades+r.DuplicateOrders > 0 || r.UnknownOrders != nil && *r.UnknownOrders > 0 {
-		return errors.New("the cluster has not kept its promise: please report it with the logs of all nodes")
+		return errors.New("the drill found missing trades or unexpected orders: please report it with the logs of all nodes")
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func TestDrillKillsANodeAndFindsNothingMissing(t *testing.T) {
 	c.awaitBalance(3)
 
 	o := run(t, "drill", "n2", "--yes", "--node", c.members["n1"].url)
-	if want := "hedgehog: not possible now: n2 is no service of systemd, which would start it again: use --restart-by-hand if you or another program will\n"; o.code != 1 || o.stderr != want {
+	if want := "hedgehog: not possible now: n2 is not a systemd service, so it would not restart: use --restart-by-hand if you or another program will restart it\n"; o.code != 1 || o.stderr != want {
 		t.Errorf("without systemd: exit code %d, errors %q, want %q", o.code, o.stderr, want)
 	}
 

@@ -73,7 +73,7 @@ var faults = []fault{
 	}},
 	{"price-range", "30s", "expire new orders at once as outside of the price range, on and off", expire(exchange.Expired)},
 	{"self-trade", "30s", "expire new orders at once by self-trade prevention, on and off", expire(exchange.ExpiredInMatch)},
-	{"bnb-fees", "30s", "take commissions in BNB if the account has it (--balance BNB=10), on and off", func(ctx context.Context, v venue, period time.Duration) error {
+	{"bnb-fees", "30s", "charge fees in BNB if the account has it (--balance BNB=10), on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
 			v.engine.PayCommissionsInBNB(on)
 			return nil

@@ -30,7 +30,7 @@ func verifyCommand() *cli.Command {
 			"API key. SYMBOL is " + defaultSymbol + " unless you choose another one. At OKX it is BTC in a quote asset that\n" +
 			"the account may trade in.\n\n" +
 			"With --orders it also checks the account. It places small buy orders far below the market\n" +
-			"price, and cancels them at once, also when you interrupt it. Nothing is bought. Set the API\n" +
+			"price, and cancels them at once, even if you interrupt it. Nothing is bought. Set the API\n" +
 			"key as for a node: HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET.\n\n" +
 			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks ten questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +

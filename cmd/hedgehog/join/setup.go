@@ -35,7 +35,7 @@ func setupFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "data-dir", Usage: "the node's data directory `DIR`", Value: defaults.DataDir, EnvVars: []string{"HEDGEHOG_DATA_DIR"}},
 		&cli.StringFlag{Name: "name", Usage: "the node's `NAME`, unique in its cluster", Value: defaults.Name, DefaultText: "the host's name", EnvVars: []string{"HEDGEHOG_NAME"}},
-		&cli.StringFlag{Name: "address", Usage: "the `HOST` or HOST:PORT at which the other machines reach this one", DefaultText: "found out, port 7946"},
+		&cli.StringFlag{Name: "address", Usage: "the `HOST` or HOST:PORT at which the other machines reach this one", DefaultText: "detected, port 7946"},
 	}
 }
 

@@ -18,7 +18,7 @@ func Command() *cli.Command {
 		Name:      "man",
 		Usage:     "print manual pages",
 		ArgsUsage: "[COMMAND]",
-		Description: "It prints the page of a command, or of the program. With --dir it writes all pages to files.\n" +
+		Description: "It prints the man page for a command, or for the program. With --dir it writes all pages to files.\n" +
 			"Examples:\n\n" +
 			"  hedgehog man trade | man -l -\n" +
 			"  hedgehog man --dir ~/.local/share/man/man1",
@@ -35,7 +35,9 @@ func Command() *cli.Command {
 				return command.UsageErrorf(c, "want one command, not %d", c.NArg())
 			}
 			name := c.App.Name
-			if c.Args().Present() {
+			if chosen := c.App.Command(c.Args().First()); chosen != nil {
+				name += "-" + chosen.Name // the argument may be an alias
+			} else if c.Args().Present() {
 				name += "-" + c.Args().First()
 			}
 			for _, page := range pages {

@@ -20,7 +20,7 @@ func AlertFlags() []cli.Flag {
 		&cli.StringFlag{Name: "alert-quiet", Usage: "hold back alerts during `HOURS` such as 22:00-07:00, except critical ones", EnvVars: env("ALERT_QUIET")},
 		&cli.BoolFlag{Name: "alert-quiet-critical", Usage: "hold back critical alerts too", DisableDefaultText: true, EnvVars: env("ALERT_QUIET_CRITICAL")},
 		&cli.StringFlag{Name: "alert-summary", Usage: "send a summary of the profit every day at `TIME` such as 08:00", DefaultText: "never", EnvVars: env("ALERT_SUMMARY")},
-		&cli.StringFlag{Name: "alert-timezone", Usage: "the `ZONE` of these times, such as Europe/Berlin", DefaultText: "that of the machine", EnvVars: env("ALERT_TIMEZONE")},
+		&cli.StringFlag{Name: "alert-timezone", Usage: "the `ZONE` of these times, such as Europe/Berlin", DefaultText: "the machine's time zone", EnvVars: env("ALERT_TIMEZONE")},
 	}
 }
 

@@ -19,10 +19,10 @@ func clusterFlags(defaults node.Config) []cli.Flag {
 	env := func(name string) []string { return []string{"HEDGEHOG_" + name} }
 	return []cli.Flag{
 		&cli.StringFlag{Name: "bind", Usage: "gossip with other nodes at `HOST:PORT`", Value: local.Loopback(defaultGossipPort), DefaultText: local.Loopback(defaultGossipPort) + " if it is free", EnvVars: env("BIND")},
-		&cli.StringFlag{Name: "peer", Usage: "talk to other nodes (TLS) at `HOST:PORT`", DefaultText: "the port after that of --bind", EnvVars: env("PEER")},
+		&cli.StringFlag{Name: "peer", Usage: "talk to other nodes (TLS) at `HOST:PORT`", DefaultText: "the --bind port plus 1", EnvVars: env("PEER")},
 		&cli.StringFlag{Name: "advertise", Usage: "the `HOST:PORT` at which other nodes reach --bind, for example behind NAT", DefaultText: "--bind; for 0.0.0.0, the address that reaches --join", EnvVars: env("ADVERTISE")},
 		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster of the node with --bind `HOST:PORT`; can be repeated, one must answer", EnvVars: env("JOIN")},
-		&cli.Uint64Flag{Name: "bootstrap-expect", Usage: "found a cluster when `N` nodes without one have met through --join, which may include this node", DefaultText: "a node without --join founds one", EnvVars: env("BOOTSTRAP_EXPECT")},
+		&cli.Uint64Flag{Name: "bootstrap-expect", Usage: "create a cluster when `N` nodes without one have met through --join, which may include this node", DefaultText: "a node without --join creates one", EnvVars: env("BOOTSTRAP_EXPECT")},
 		&cli.StringFlag{Name: "secret-file", Usage: "read the cluster's secret from `FILE`", DefaultText: "a secret for your nodes on this machine", EnvVars: env("SECRET_FILE")},
 		&cli.StringFlag{Name: "profile", Usage: "set timeouts for the network between the nodes: `PROFILE` local (one machine), lan or wan", Value: defaults.Profile, EnvVars: env("PROFILE")},
 		&cli.StringFlag{Name: "zone", Usage: "the node is in `ZONE`, whose nodes can fail together; symbols are spread over zones", EnvVars: env("ZONE")},

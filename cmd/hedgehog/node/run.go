@@ -25,6 +25,9 @@ import (
 
 // run chooses the node's data directory and ports, and runs it.
 func run(c *cli.Context) error {
+	if err := command.NoArguments(c); err != nil {
+		return err
+	}
 	if err := checkConfiguredDirectory(command.LoadedConfigFile(c), c.String("data-dir"), syscall.Access); err != nil {
 		return err
 	}
@@ -104,7 +107,7 @@ func describeChoices(c *cli.Context, config node.Config, dirGiven bool) string {
 		lines += fmt.Sprintf("  data directory  %s\n", config.DataDir)
 	}
 	if !c.IsSet("http") && portOf(config.HTTP) != defaultHTTPPort {
-		lines += fmt.Sprintf("  API and page    %s\n", apiURL(config, config.HTTP))
+		lines += fmt.Sprintf("  API and web UI  %s\n", apiURL(config, config.HTTP))
 	}
 	if !c.IsSet("bind") && portOf(config.Bind) != defaultGossipPort {
 		lines += fmt.Sprintf("  gossip          %s\n", config.Bind)
@@ -121,7 +124,7 @@ func describeJoin(c *cli.Context, config node.Config, n *node.Node) string {
 	if !config.LoopbackOnly || c.IsSet("join") {
 		return ""
 	}
-	return fmt.Sprintf("\nNode %s serves its page at %s. To add a node, run this in another terminal:\n\n  %s\n\n",
+	return fmt.Sprintf("\nNode %s serves the web UI at %s. To add a node, run this in another terminal:\n\n  %s\n\n",
 		config.Name, apiURL(config, n.Address().String()), joinCommand(c, config, n.Gossip()))
 }
 

@@ -43,7 +43,7 @@ func FillsCommand() *cli.Command {
 		Name:        "fills",
 		Usage:       "show the fills of a symbol's orders",
 		ArgsUsage:   "SYMBOL",
-		Description: "The newest stored fills, newest first, with their commissions. Example:\n\n  hedgehog fills XRPUSDT --limit 5",
+		Description: "The newest stored fills, newest first, with their fees. Example:\n\n  hedgehog fills XRPUSDT --limit 5",
 		Flags:       command.ClientFlags(command.PageFlags(50)...),
 		Action: rows[exchange.Fill]{
 			symbol: command.RequireSymbol,
@@ -54,7 +54,7 @@ func FillsCommand() *cli.Command {
 			none: func(symbol string) string {
 				return fmt.Sprintf("no fills found; to see open orders: hedgehog orders %s --open", symbol)
 			},
-			header: []any{"TIME", "SIDE", "PRICE", "QUANTITY", "COMMISSION", "ORDER", "TRADE"},
+			header: []any{"TIME", "SIDE", "PRICE", "QUANTITY", "FEE", "ORDER", "TRADE"},
 			cells: func(f exchange.Fill, zone *time.Location) []any {
 				return []any{command.FormatTime(f.Time, zone), f.Side, f.Price, f.Quantity, f.Commission.String() + " " + f.CommissionAsset, f.OrderID, f.TradeID}
 			},

@@ -49,7 +49,7 @@ func (r rows[T]) print(c *cli.Context) error {
 			fmt.Fprintln(w, r.none(symbol))
 			return
 		case len(found) == 0:
-			fmt.Fprintln(w, "there are no older ones")
+			fmt.Fprintln(w, "there are no older entries")
 			return
 		}
 		command.Row(w, r.header...)

@@ -22,10 +22,10 @@ import (
 func StatusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
-		Usage: "show the state of a node, and what is wrong",
+		Usage: "show a node's status and current problems",
 		Description: "It begins with the kind of money that the cluster trades with, and current problems.\n" +
 			"With --wait it waits until the node is connected to its exchange, which is useful in scripts\n" +
-			"that start a node. With --json it also shows the commission rates of each traded symbol.\n" +
+			"that start a node. With --json it also shows the fee rates of each traded symbol.\n" +
 			"Example:\n\n" +
 			"  hedgehog status --wait 30s",
 		Flags: command.ClientFlags(&cli.DurationFlag{Name: "wait", Usage: "wait up to `TIME` until the node is ready", DefaultText: "do not wait"},
@@ -143,7 +143,7 @@ func writeOverview(w io.Writer, o api.Overview) {
 	}
 	for _, a := range o.Assets {
 		if a.BuyingUnprotected.Sign() > 0 {
-			command.Row(w, api.Warning, fmt.Sprintf("without any node, %s %s could be bought without a stop-loss", strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00"), a.Asset))
+			command.Row(w, api.Warning, fmt.Sprintf("if all nodes fail, %s %s could be bought without a stop-loss", strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00"), a.Asset))
 		}
 	}
 	if text := command.FormatProtectionCount(o.Protection); text != "" {

@@ -16,7 +16,7 @@ import (
 func TradesCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "trades",
-		Usage:     "show the latest trades of a symbol on the exchange",
+		Usage:     "show a symbol's latest market trades; for your own, see positions",
 		ArgsUsage: "SYMBOL",
 		Description: "The newest stored market trades, oldest first. For your own trades, use hedgehog positions --all\n" +
 			"or hedgehog fills. Example:\n\n  hedgehog trades XRPUSDT --limit 5",
@@ -63,7 +63,7 @@ func CandlesCommand() *cli.Command {
 				return node.CandlesPage(c.Context, symbol, minutes, limit, page)
 			},
 			none: func(symbol string) string {
-				return fmt.Sprintf("no candle of this length has closed and been stored; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)
+				return fmt.Sprintf("no closed candles are stored for this timeframe; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)
 			},
 			header: []any{"START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES"},
 			cells: func(k exchange.Candle, zone *time.Location) []any {

@@ -26,7 +26,7 @@ func Command() *cli.Command {
 			"strategies, positions, profits, limits and access tokens of the cluster. This command creates\n" +
 			"the data directory of a new cluster's first node from a backup, or from the latest one in DIR.\n" +
 			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n\n" +
-			"1. Stop all nodes of the old cluster, for good. Otherwise both clusters trade the same positions.\n" +
+			"1. Stop all nodes of the old cluster permanently. Otherwise both clusters trade the same positions.\n" +
 			"   If a majority of the nodes still has its data, start these instead: you need no backup.\n" +
 			"2. Run the command without --yes: it checks the backup completely and changes nothing.\n" +
 			"3. Run it with --yes, and follow the steps that it prints.\n\n" +
@@ -95,7 +95,7 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	fmt.Fprintln(w)
 	if !r.Restored {
 		fmt.Fprintf(w, "The backup is complete. Nothing changed yet.\n"+
-			"Stop all nodes of the old cluster for good: otherwise both clusters trade the same positions.\n"+
+			"Stop all nodes of the old cluster permanently: otherwise both clusters trade the same positions.\n"+
 			"Then run the command with --yes, which creates node %s in %s.\n", r.Node, r.DataDir)
 		return
 	}

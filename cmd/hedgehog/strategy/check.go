@@ -16,7 +16,7 @@ import (
 
 func checkCommand() *cli.Command {
 	return &cli.Command{
-		Name: "check", Usage: "find the errors in a strategy of your own", ArgsUsage: "FILE",
+		Name: "check", Usage: "check a strategy script for errors", ArgsUsage: "FILE",
 		Description: "It names the position of each error and says how to fix it. If there is none, it runs the strategy on\n" +
 			"500 candles that rise and fall, and shows the first 20 different lines that the strategy prints. It warns about\n" +
 			"names that have no effect, and about decisions that depend on the date or on the length of the warm-up, which make\n" +

@@ -231,12 +231,12 @@ func changeSettings(symbol string, change api.Change, done string) action {
 // askHalt asks whether to halt the cluster, or to resume if it is halted.
 func (m *model) askHalt() {
 	if m.overview == nil || m.overview.Account.Halt.Level == strategy.NotHalted {
-		m.ask(question{text: "Halt? Nothing more is bought, and buy orders are cancelled. Exits go on.",
+		m.ask(question{text: "Halt? Nothing more is bought, and buy orders are cancelled. Exits stay active.",
 			options: []option{{key: "y", text: "yes", do: changeHalt(strategy.HaltBuying, "trading is halted; press h to resume")}}})
 		return
 	}
 	// Another key than for the halt, so that repeating those keys in a hurry does not undo it.
-	m.ask(question{text: "Trading is halted. Resume, and reset the limits of losses?",
+	m.ask(question{text: "Trading is halted. Resume, and reset the loss limits?",
 		options: []option{{key: "r", text: "resume", do: changeHalt(strategy.NotHalted, "trading is allowed")}}})
 }
 

@@ -303,9 +303,9 @@ func (m *model) helpView() []string {
 		lines = append(lines, "  "+fit(k[0], 10, false)+"  "+k[1])
 	}
 	lines = append(lines, "", "POS counts the positions that hold coins. PROFIT is realized and unrealized,",
-		"after fees in the quote asset, 24 H that of closed positions, TRADES/S the",
-		"average of five seconds, STOP-LOSS who acts on it for the position that is",
-		"protected worst. The total also has symbols that are not listed any more.",
+		"after fees in the quote asset. 24 H counts closed positions. TRADES/S is a",
+		"five-second average. STOP-LOSS shows who enforces it for the least protected",
+		"position. The total includes symbols that are no longer listed.",
 		"! marks a problem: select the symbol to read it. If the node stops answering,",
 		"another node is used.")
 	return m.withFooter(lines, "", "? back  q quit")

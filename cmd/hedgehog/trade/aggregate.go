@@ -15,7 +15,7 @@ func AggregateCommand() *cli.Command {
 		Usage:       "build candles from the trades of symbols",
 		Description: "Candles of 1, 5, 15, 60, 240 and 1440 minutes are built from the streamed trades.\nTo store them use hedgehog collect start SYMBOL --topic ohlc.",
 		Subcommands: []*cli.Command{
-			changeCommand(change{name: "start", usage: "start building candles, also after restarts",
+			changeCommand(change{name: "start", usage: "start building candles; persists across restarts",
 				example: "hedgehog aggregate start XRPUSDT", to: on(true), done: always("building candles is on")}),
 			changeCommand(change{name: "stop", usage: "stop building candles",
 				example: "hedgehog aggregate stop XRPUSDT", to: on(false), done: always("building candles is off")}),

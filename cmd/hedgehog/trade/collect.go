@@ -23,7 +23,7 @@ func CollectCommand() *cli.Command {
 		Usage:       "store trades, orders and candles of symbols",
 		Description: "Trades, the bot's own orders and candles are stored in the node's database.",
 		Subcommands: []*cli.Command{
-			changeCommand(change{name: "start", usage: "start storing data, also after restarts",
+			changeCommand(change{name: "start", usage: "start storing data; persists across restarts",
 				example: "hedgehog collect start XRPUSDT\n  hedgehog collect start XRPUSDT --topic trade_events --topic ohlc",
 				flags:   topics(), to: collecting(true), done: collected}),
 			changeCommand(change{name: "stop", usage: "stop storing data",

@@ -22,7 +22,7 @@ func PositionsCommand() *cli.Command {
 		ArgsUsage: "[SYMBOL]",
 		Description: "The open positions of a symbol, or of all. STOP-LOSS says who sells a position when the price falls: an\n" +
 			"order at the exchange, or a node that watches the price. To sell one: hedgehog position close.\n" +
-			"--limit, --until and --skip choose among the closed positions of --all, by the time of their end. Example:\n\n" +
+			"--limit, --until and --skip choose among the closed positions of --all, by closing time. Example:\n\n" +
 			"  hedgehog trade positions XRPUSDT --all",
 		Flags: command.ClientFlags(command.PageFlags(api.MaxRows, &cli.BoolFlag{Name: "all", Usage: "closed positions too", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
@@ -63,7 +63,7 @@ func writePage(w io.Writer, positions []*api.Position, page api.Page, limit int,
 	case page == api.Page{}:
 		fmt.Fprintln(w, "there are no positions; to start trading: hedgehog trade start SYMBOL")
 	default:
-		fmt.Fprintln(w, "there are no older ones")
+		fmt.Fprintln(w, "there are no older entries")
 	}
 	ended := slices.DeleteFunc(slices.Clone(positions), func(p *api.Position) bool { return p.End == 0 })
 	if len(ended) > 0 && (len(ended) == limit || len(positions) >= api.MaxRows) {

@@ -22,7 +22,7 @@ func settingsCommand() *cli.Command {
 		Name:      "settings",
 		Usage:     "show or change how a symbol is traded",
 		ArgsUsage: "SYMBOL",
-		Description: "Without flags it shows the settings. With flags it changes those, also while the symbol is traded.\n" +
+		Description: "Without flags it shows the settings. With flags it changes those, even while the symbol is traded.\n" +
 			"To see what the parameters of a strategy mean: hedgehog strategy show. Examples:\n\n" +
 			"  hedgehog trade settings XRPUSDT\n" +
 			"  hedgehog trade settings XRPUSDT --budget 200 --set profit_target=0.003 --stop-loss 10%",
@@ -125,7 +125,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		command.Row(w, "buy_timeout", b.BuyTimeout)
 		if b.ScriptExits != nil {
 			declared := command.FormatExits(strategy.Settings{}.WithScriptExits(b.ScriptExits))
-			command.Row(w, "script_exits", len(declared), "apply unless you set another value than 0: "+strings.Join(declared, ", "))
+			command.Row(w, "script_exits", len(declared), "apply unless you set a value other than 0: "+strings.Join(declared, ", "))
 		}
 		if b.ExitsOff {
 			command.Row(w, "exits", "off", "until the strategy is started, or turned on with --exits on")

@@ -21,10 +21,10 @@ import (
 func startCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "start",
-		Usage:     "start trading, also after restarts",
+		Usage:     "start trading; persists across restarts",
 		ArgsUsage: patternArgs,
 		Description: "It also starts streaming the symbols' trades. Without --strategy and --book it starts the symbol's\n" +
-			"only strategy, or " + builtin.Default + " if there is none. The strategy manual, for orders by hand, does\n" +
+			"only strategy, or " + builtin.Default + " if there is none. The strategy manual, for manual orders, does\n" +
 			"not count.\n\n" +
 			"With a symbol's first strategy, its trades, orders and candles are stored too, for charts and\n" +
 			"backtests. Later starts leave that as it is; hedgehog collect changes it.\n\n" +
@@ -61,7 +61,7 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 	if refused, ok := errors.AsType[*api.StatusError](err); ok && refused.Status == http.StatusNotFound {
 		started, err = start.Symbols(c.Context, node, request) // the node is of release 520b5db or earlier
 		if request.DryRun {
-			fmt.Fprintln(c.App.ErrWriter, "note: the node is of an earlier release, so this dry run checks neither the parameters nor the account")
+			fmt.Fprintln(c.App.ErrWriter, "note: the node runs an earlier release, so this dry run checks neither the parameters nor the account")
 		}
 	}
 	if err != nil {

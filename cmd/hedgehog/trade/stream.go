@@ -15,7 +15,7 @@ func StreamCommand() *cli.Command {
 		Usage:       "stream the trades of symbols",
 		Description: "A node receives the trades of a streamed symbol as they happen. Trading, collecting and\ncandles need them.",
 		Subcommands: []*cli.Command{
-			changeCommand(change{name: "start", usage: "start streaming trades, also after restarts",
+			changeCommand(change{name: "start", usage: "start streaming trades; persists across restarts",
 				example: "hedgehog stream start XRPUSDT BTCUSDT", to: on(true), done: always("streaming is on")}),
 			changeCommand(change{name: "stop", usage: "stop streaming trades",
 				example: "hedgehog stream stop XRPUSDT", to: on(false), done: always("streaming is off")}),

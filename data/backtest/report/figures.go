@@ -26,7 +26,7 @@ func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []F
 	figures = append(figures, certainty(&r.Performance, r.Slippage)...)
 	figures = append(figures,
 		Figure{"exposure", "", percent(r.Exposure), "of the budget was spent, on average over time"},
-		Figure{"time in market", "", percent(r.TimeInMarket), "of the time something was held"})
+		Figure{"time in market", "", percent(r.TimeInMarket), "of the time a position was open"})
 	figures = append(figures, closed(&r.Performance, symbol.QuoteAsset)...)
 	figures = append(figures, assumptions(r.BothHit, r.Reduced)...)
 	if r.Refused > 0 {
@@ -38,7 +38,7 @@ func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []F
 	change := r.LastPrice.Sub(r.FirstPrice).DivRound(r.FirstPrice, 8)
 	figures = append(figures,
 		Figure{"price", r.LastPrice.String() + " " + symbol.QuoteAsset, percent(change), "at first " + r.FirstPrice.String()},
-		Figure{Name: "trades", Value: strconv.FormatInt(r.Trades, 10)})
+		Figure{Name: "price ticks", Value: strconv.FormatInt(r.Trades, 10)})
 	if r.Missing > 0 {
 		figures = append(figures, Figure{"missing trades", strconv.FormatInt(r.Missing, 10), "", "skipped"})
 	}
@@ -82,7 +82,7 @@ func basket(b *backtest.Basket) []Figure {
 	return []Figure{
 		{"symbols", strconv.Itoa(b.Candidates), "", fmt.Sprintf("had daily candles; %d of them were delisted", b.Delisted)},
 		{"members", strconv.Itoa(len(b.Members())), "", fmt.Sprintf("in all; %d times one joined after the first day", joined)},
-		{"places", strconv.Itoa(b.Hold), "", "share a budget of " + b.Budget.String() + " " + b.Quote},
+		{"slots", strconv.Itoa(b.Hold), "", "share a budget of " + b.Budget.String() + " " + b.Quote},
 	}
 }
 
@@ -106,7 +106,7 @@ func assumptions(bothHit, reduced int) []Figure {
 		figures = append(figures, Figure{"stop or target", strconv.Itoa(bothHit), "", "candles have reached both, and the stop counted"})
 	}
 	if reduced > 0 {
-		figures = append(figures, Figure{"reduced orders", strconv.Itoa(reduced), "", "bought for what losses had left of the budget"})
+		figures = append(figures, Figure{"reduced orders", strconv.Itoa(reduced), "", "limited to the budget minus losses"})
 	}
 	return figures
 }
@@ -131,9 +131,9 @@ func certainty(p *backtest.Performance, slippage decimal.Decimal) []Figure {
 	figures := []Figure{{"slippage", "", human.Percent(slippage), "there is no profit to lose"}}
 	switch {
 	case p.BreakEvenSlippage != nil:
-		figures[0].Note = "the profit is gone at " + SlippageText(*p.BreakEvenSlippage)
+		figures[0].Note = "break-even slippage: " + SlippageText(*p.BreakEvenSlippage)
 	case p.Profit.Sign() > 0:
-		figures[0].Note = "cannot take the profit: only limit orders have filled"
+		figures[0].Note = "no effect: only resting limit orders have filled"
 	}
 	if r := p.Resampled; r != nil {
 		figures = append(figures, Figure{"resampled", "", "", fmt.Sprintf("profit %s to %s, max drawdown %s to %s, in 90 %% of runs",
@@ -245,10 +245,10 @@ type exit struct {
 
 func exits(e strategy.Exits) []exit {
 	return []exit{
-		{"stop_loss", e.StopLoss, "below the average price to sell at"},
-		{"trailing_stop", e.TrailingStop, "below the highest price to sell at"},
-		{"trailing_from", e.TrailingFrom, "above the average price to start the trailing stop at"},
-		{"take_profit", e.TakeProfit, "above the average price to sell at"},
+		{"stop_loss", e.StopLoss, "below the average price"},
+		{"trailing_stop", e.TrailingStop, "below the highest price"},
+		{"trailing_from", e.TrailingFrom, "profit at which the trailing stop starts"},
+		{"take_profit", e.TakeProfit, "above the average price"},
 		{"take_profit_table", e.TakeProfitTable, "above the average price, by age"},
 		{"max_age", e.MaxAge, "until a position is sold"},
 		{"pause", e.Pause, "without buying after one of these exits"},

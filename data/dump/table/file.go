@@ -60,7 +60,7 @@ func Open(ctx context.Context, content io.ReaderAt, size int64, name string) (*F
 	return f, nil
 }
 
-var errWorkbook = errors.New("it is a spreadsheet's workbook: save the sheet as CSV")
+var errWorkbook = errors.New("it is a spreadsheet workbook: save the sheet as CSV")
 
 // Rows returns the rows from the first one on.
 func (f *File) Rows() Rows { return f.rows }

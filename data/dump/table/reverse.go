@@ -34,7 +34,7 @@ func Reverse(ctx context.Context, rows Rows) Rows {
 			}
 			if size >= blockSize {
 				if err := stack.push(block); err != nil {
-					return fmt.Errorf("turn the rows around in a temporary file (TMPDIR chooses the directory): %w", err)
+					return fmt.Errorf("reverse the rows in a temporary file (TMPDIR chooses the directory): %w", err)
 				}
 				block, size = block[:0], 0
 			}

@@ -30,7 +30,7 @@ func Sort(ctx context.Context, rows Rows, key func(cells []string) int64) Rows {
 			p := packed{line: row.Line, cells: strings.Join(row.Cells, separator)}
 			p.key = key(row.Cells)
 			if size += 40 + len(p.cells); size > maxSorted {
-				return fmt.Errorf("it has too many rows to sort them in %d MB: divide it", maxSorted>>20)
+				return fmt.Errorf("it has too many rows to sort them in %d MB: split it", maxSorted>>20)
 			}
 			all = append(all, p)
 		}

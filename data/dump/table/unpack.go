@@ -26,7 +26,7 @@ const (
 )
 
 // ErrTooLarge is returned for a file that unpacks to more than any real table.
-var ErrTooLarge = errors.New("it unpacks to too much")
+var ErrTooLarge = errors.New("it is too large when unpacked")
 
 // stream is the unpacked content of a file.
 type stream struct {
