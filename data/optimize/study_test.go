@@ -319,7 +319,7 @@ func TestInvalidConfig(t *testing.T) {
 		"parameter chunks 1.5: want a whole number": func(c *optimize.Config) {
 			c.Parameters[0] = optimize.Parameter{Name: "chunks", Values: []decimal.Decimal{d("1.5")}}
 		},
-		"parameter profit_target is there": func(c *optimize.Config) { c.Parameters = append(c.Parameters, c.Parameters[0]) },
+		"parameter profit_target is given twice": func(c *optimize.Config) { c.Parameters = append(c.Parameters, c.Parameters[0]) },
 		"parameter profit_target has no":   func(c *optimize.Config) { c.Parameters[0].Values = nil },
 		"no parameter to vary":             func(c *optimize.Config) { c.Parameters = nil },
 		`method "guess"`:                   func(c *optimize.Config) { c.Method = "guess" },
