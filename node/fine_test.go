@@ -16,9 +16,10 @@ import (
 	"hedgehog/strategy"
 )
 
-// olderGossip shows all members as nodes of release 520b5db, until they are upgraded.
+// olderGossip shows all members as nodes of an older release, until they are upgraded.
 type olderGossip struct {
 	member.Gossip
+	version  strategy.ClusterVersion
 	upgraded *atomic.Bool
 }
 
@@ -26,7 +27,7 @@ func (g olderGossip) Members() []gossip.Member {
 	members := slices.Clone(g.Gossip.Members())
 	for i := range members {
 		if !g.upgraded.Load() {
-			members[i].Meta.Commands = int(strategy.V03)
+			members[i].Meta.Commands = int(g.version)
 		}
 	}
 	return members
@@ -40,7 +41,7 @@ func TestSymbolsWithMoreThanEightPlacesWaitForTheUpgrade(t *testing.T) {
 	open := env.OpenGossip
 	env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
 		g, err := open(c, log)
-		return olderGossip{g, &upgraded}, err
+		return olderGossip{g, strategy.V03, &upgraded}, err
 	}
 	web := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "BABYDOGEUSDT")))
 	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = "okx+" + web.URL })

@@ -196,6 +196,7 @@ func (d *apiValidator) checkAnswers(t *testing.T, root access.Secret) {
 		{"POST", "/api/v1/tokens", `{"name":"bot","role":"trade","expires_us":9000000000000000}`, 200, "hh_"},
 		{"GET", "/api/v1/tokens", "", 200, "bot"},
 		{"DELETE", "/api/v1/tokens/bot", "", 204, ""},
+		{"GET", "/api/v1/audit", "", 200, `"action":"halt"`},
 		{"GET", "/api/v1/openapi.yaml", "", 200, "openapi:"},
 		{"GET", "/healthz", "", 200, "alive"},
 		{"GET", "/readyz", "", 200, "ready"},

@@ -30,6 +30,7 @@ func TestSecretOnlySendsSignalsToItsBasket(t *testing.T) {
 	t.Parallel()
 	m := newActiveExchange(t, "BTCUSDT")
 	n := startNode(t, func(c *node.Config) { c.Exchange, c.SignalHTTP = m.url, "127.0.0.1:0" })
+	n.waitForAuditLog(t)
 	for _, name := range []string{"model", "other"} {
 		if _, err := n.StartBasket(t.Context(), name, api.BasketChange{Symbols: []string{"BTC"}, Trading: []byte(`{"budget":"100"}`)}); err != nil {
 			t.Fatal(err)
@@ -92,6 +93,9 @@ func TestSecretOnlySendsSignalsToItsBasket(t *testing.T) {
 	}
 	if o, err := n.Overview(t.Context()); err != nil || !slices.ContainsFunc(o.Issues, func(i api.Issue) bool { return i.Kind == "signal refused" }) {
 		t.Errorf("issues %+v, %v; want the refused signal", o.Issues, err)
+	}
+	if log := newAuditor(t, n).log("by=webhook"); len(log) != 2 || log[0].Lines[0] != "model: request_id b, status refused" {
+		t.Errorf("audit log %+v, want the signals a and b", log)
 	}
 
 	admin, err := n.CreateToken(t.Context(), api.NewToken{Name: "root", Role: "admin"}) // it ends local access

@@ -43,4 +43,10 @@ func TestNodeIsControlledFromTelegram(t *testing.T) {
 	question := await("/yes_")
 	telegram.Write(42, strings.Fields(question[strings.Index(question, "/yes_"):])[0])
 	await("Trading is not halted")
+	programtest.MustRun(t, "halt", "--reason", "a\nb")
+	for by, want := range map[string]string{"telegram": "(Telegram)  resume  level halt → none", "cli": `(CLI)  halt    level halt, reason "a\nb"`} {
+		if log := programtest.MustRun(t, "logs", "--by", by, "--since", "1h", "halt"); !strings.Contains(log, want) {
+			t.Errorf("audit log without %q:\n%s", want, log)
+		}
+	}
 }

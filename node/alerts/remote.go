@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"hedgehog/storage/auditlog"
 )
 
 const (
@@ -128,7 +130,8 @@ func (r *remote) receive(ctx context.Context, u update, acting *errgroup.Group) 
 		r.log.Info("command from Telegram", "command", c.name, "arguments", c.arguments, "chat", chat, "by", c.by)
 		limited, cancel := context.WithTimeout(ctx, actTimeout)
 		defer cancel()
-		text, err := r.act(limited, c)
+		author := auditlog.Author{Channel: auditlog.Telegram, User: strings.TrimPrefix(c.by, "Telegram user ")}
+		text, err := r.act(auditlog.WithAuthor(limited, author), c)
 		if err != nil {
 			text = "/" + c.name + " failed: " + err.Error()
 		}

@@ -55,12 +55,16 @@ type MadeToken struct {
 // before the first request.
 func (c *Client) SetToken(token access.Secret) { c.token = token }
 
-// credentials returns the headers that authenticate the client.
+// credentials returns the headers that identify the client.
 func (c *Client) credentials() http.Header {
-	if c.token == "" {
-		return nil
+	h := make(http.Header)
+	if c.token != "" {
+		h.Set("Authorization", "Bearer "+c.token.Text())
 	}
-	return http.Header{"Authorization": {"Bearer " + c.token.Text()}}
+	if c.agent != "" {
+		h.Set("User-Agent", c.agent)
+	}
+	return h
 }
 
 // IsPlaintext reports whether the client sends its requests, and so its token,

@@ -36,6 +36,7 @@ type Client struct {
 	http    *http.Client
 	dial    func(ctx context.Context, network, address string) (net.Conn, error) // of websockets
 	token   access.Secret
+	agent   string
 	timeout time.Duration // of requests whose response is not streamed
 	missing func(nodes []string, gaps []Gap)
 }

@@ -63,12 +63,18 @@ func (ps *Positions) Fills(ctx context.Context, q api.PositionFillsQuery) ([]api
 	if err := checkSymbol(ctx, ps.symbols, q.Symbol); err != nil {
 		return nil, err
 	}
+	words, err := parseSearch(q.Search)
+	if err != nil {
+		return nil, err
+	}
 	// The open ones are read first, so that one which ends meanwhile is not missed.
 	open, err := ps.db.OpenPositions(ctx, q.Symbol)
 	if err != nil {
 		return nil, err
 	}
-	closed, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{Symbol: q.Symbol, Book: q.Book, FinishedOnly: true, Until: q.UntilUS, Limit: q.Skip + q.Limit})
+	closed, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{
+		Symbol: q.Symbol, Book: q.Book, FinishedOnly: true, Until: q.UntilUS, Limit: q.Skip + q.Limit,
+	}, words.positionWords()...)
 	if err == nil && q.UntilUS != 0 {
 		var later []*strategy.Position
 		later, err = ps.db.FinishedAfter(ctx, q.Symbol, q.Book, q.UntilUS)
@@ -89,6 +95,7 @@ func (ps *Positions) Fills(ctx context.Context, q api.PositionFillsQuery) ([]api
 			fills = append(fills, fillsOf(p, rules[p.Symbol])...)
 		}
 	}
+	fills = slices.DeleteFunc(fills, func(f api.PositionFill) bool { return !words.findsFill(f) })
 	slices.SortFunc(fills, func(a, b api.PositionFill) int {
 		return cmp.Or(cmp.Compare(b.TimeUS, a.TimeUS), cmp.Compare(b.ClientID, a.ClientID))
 	})

@@ -7,6 +7,7 @@ import (
 	"hedgehog/node/access"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/storage/auditlog"
 )
 
 // HasSecret reports whether a secret is that of a basket. Its errors contain neither the name nor the secret.
@@ -23,5 +24,5 @@ func (bs *Baskets) HasSecret(ctx context.Context, name string, secret access.Sec
 
 // SignalWithSecret is Signal for a sender for whom HasSecret is true.
 func (bs *Baskets) SignalWithSecret(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
-	return bs.signal(ctx, name, "secret", s)
+	return bs.signal(auditlog.WithAuthor(ctx, auditlog.Author{Channel: auditlog.Webhook}), name, "secret", s)
 }

@@ -10,6 +10,7 @@ import (
 	"hedgehog/node/access"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"
 )
 
@@ -74,6 +75,7 @@ func (ts *Tokens) Revoke(ctx context.Context, name string) error {
 // RevokeAll revokes all access tokens, for operators who have lost the last one. An operator
 // who can start a node has the cluster's secret, and so full access anyway.
 func (ts *Tokens) RevokeAll(ctx context.Context) error {
+	ctx = auditlog.WithAuthor(ctx, auditlog.Author{Channel: auditlog.CLI})
 	result, err := ts.member.Propose(ctx, replicated.Command{Token: &replicated.TokenChange{Revoke: true, By: "--revoke-tokens on " + ts.member.Name()}})
 	switch {
 	case err == nil:

@@ -38,7 +38,7 @@ func typeOf[T any]() reflect.Type {
 
 // get answers with what do returns.
 func get[A any](do func(context.Context) (A, error)) call {
-	return send(func(ctx context.Context, _ none) (A, error) { return do(ctx) })
+	return send(noBody(do))
 }
 
 // getAll is get for a method that asks all nodes. It also returns those that did not answer.

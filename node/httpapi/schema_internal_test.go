@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
+	"hedgehog/storage/auditlog"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 	"hedgehog/strategy/script"
@@ -59,6 +60,9 @@ var names = map[reflect.Type]string{
 	reflect.TypeFor[strategy.Settings](): "Book",
 	reflect.TypeFor[strategy.Order]():    "PositionOrder",
 	reflect.TypeFor[follow.Record]():     "SignalRecord",
+
+	reflect.TypeFor[auditlog.Change](): "AuditChange",
+	reflect.TypeFor[auditlog.Field]():  "AuditField",
 
 	reflect.TypeFor[chart.Candles]():    "ChartCandles",
 	reflect.TypeFor[chart.Candle]():     "ChartCandle",

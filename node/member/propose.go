@@ -14,6 +14,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
+	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -80,18 +81,29 @@ const proposePause = 47 * time.Millisecond
 
 // Propose commits a command through the leader, wherever that is, and returns its result.
 // It tries again while there is no leader or the outcome of an attempt is unknown, until
-// ctx ends. The command takes effect at most once.
+// ctx ends. The command takes effect at most once. If ctx has an author, the audit log records its effect.
 func (m *Member) Propose(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 	if err := m.checkKnown(c.Version()); err != nil {
 		return replicated.Result{}, err // an older leader could not say so
+	}
+	audited := c.Auditable()
+	if audited {
+		c.Audit = m.audit(ctx)
 	}
 	key, err := m.idempotencyKey(c)
 	if err != nil {
 		return replicated.Result{}, err
 	}
 	c.ProposalID = key
+	if c.Audit != nil && c.Audit.Request == "" {
+		c.Audit.Request = auditlog.RequestFrom(ctx).ID(key)
+	}
 	for {
 		result, err := m.proposeOnce(ctx, c)
+		if audited && c.Audit != nil && errors.Is(err, replicated.ErrOlderPeer) { // a new leader has not applied the upgrade yet
+			c.Audit = nil
+			continue
+		}
 		if err == nil || !Retryable(err) {
 			return result, err
 		}

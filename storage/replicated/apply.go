@@ -108,7 +108,7 @@ func applyCommand(ctx context.Context, tx sqlite.Tx, e Entry, c Command, change 
 	if _, err := tx.Exec(ctx, "SAVEPOINT command"); err != nil {
 		return Result{}, err
 	}
-	result, err := applyOnce(ctx, tx, e.Index, c.ProposalID, change)
+	result, err := applyOnce(ctx, tx, e.Index, c.ProposalID, change, c.Audit)
 	if err != nil {
 		commandErr := sqlite.Classify(err)
 		if !isCommandError(commandErr) {
@@ -131,7 +131,7 @@ func isCommandError(err error) bool {
 }
 
 // applyOnce makes the change, or only returns its result if the proposal was applied before.
-func applyOnce(ctx context.Context, tx sqlite.Tx, index uint64, proposal string, change change) (Result, error) {
+func applyOnce(ctx context.Context, tx sqlite.Tx, index uint64, proposal string, change change, audit *Audit) (Result, error) {
 	r, before, err := storedResult(ctx, tx, proposal)
 	if err != nil {
 		return Result{}, err
@@ -142,7 +142,7 @@ func applyOnce(ctx context.Context, tx sqlite.Tx, index uint64, proposal string,
 		}
 		return r, nil
 	}
-	if r, err = change.apply(ctx, tx); err != nil {
+	if r, err = applyAudited(ctx, tx, change, audit); err != nil {
 		return Result{}, err
 	}
 	return r, storeResult(ctx, tx, index, proposal, r)

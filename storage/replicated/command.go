@@ -27,7 +27,7 @@ const (
 )
 
 // Command is a change of the replicated state. Exactly one field must be set besides
-// ProposalID and Term. The type of each field is in a file with its validation and its effect.
+// ProposalID, Term and Audit. The type of each field is in a file with its validation and its effect.
 type Command struct {
 	// ProposalID is an idempotency key, chosen by the proposer. Of several commands with the
 	// same key, only the first that succeeds takes effect; the others return its Result. A
@@ -37,6 +37,8 @@ type Command struct {
 	// Term is the Raft term in which the leader decided on the command. If it is committed
 	// in another term, the command fails with ErrConflict. 0: any term.
 	Term uint64 `json:"term,omitempty"`
+	// Audit records the command in the audit log. It can also be the only field.
+	Audit *Audit `json:"audit,omitempty"`
 
 	Seed       []string          `json:"seed,omitempty"` // creates settings of new symbols; see seedChange
 	Settings   *SettingsChange   `json:"settings,omitempty"`
@@ -103,6 +105,9 @@ func (c Command) changes() (set []change) {
 			set = append(set, field.change)
 		}
 	}
+	if len(set) == 0 && c.Audit != nil {
+		return []change{c.Audit}
+	}
 	return set
 }
 
@@ -151,6 +156,8 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Audit != nil:
+		return strategy.V07
 	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):
 		return strategy.V07
 	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasV06Fields(),

@@ -99,11 +99,22 @@ type EndedFilter struct {
 	Limit        int
 }
 
+// PositionWord is a part of a position's symbol or book, in lower case and without hyphens and underscores.
+type PositionWord struct {
+	Text   string
+	InExit bool // it may be a part of the exit reason instead, which is slower to search
+}
+
 // EndedPositions returns the selected positions, those that have ended last first. Of those of a book, only the latest are stored.
-func (db *DB) EndedPositions(ctx context.Context, f EndedFilter) ([]*strategy.Position, error) {
-	positions, err := sqlite.Collect(ctx, db.file, scanPosition, "SELECT position"+fromEnded(f.Symbol)+`
-		AND ?2 IN ('', book) AND finished >= ?3 AND end_time BETWEEN 1 AND ?4 ORDER BY end_time DESC, symbol, book, number DESC LIMIT ?5 OFFSET ?6`,
-		f.Symbol, f.Book, f.FinishedOnly, cmp.Or(int64(f.Until), math.MaxInt64), f.Limit, f.Skip)
+// A position must have all the words.
+func (db *DB) EndedPositions(ctx context.Context, f EndedFilter, words ...PositionWord) ([]*strategy.Position, error) {
+	from, args := fromEnded(f.Symbol), []any{f.Symbol, f.Book, f.FinishedOnly, cmp.Or(int64(f.Until), math.MaxInt64), f.Limit, f.Skip}
+	for _, w := range words {
+		args = append(args, w.InExit, w.Text)
+		from += fmt.Sprintf(" AND instr(replace(replace(lower(concat_ws(' ', symbol, book, iif(?%d, position ->> 'exit', ''))), '-', ''), '_', ''), ?%d)", len(args)-1, len(args))
+	}
+	positions, err := sqlite.Collect(ctx, db.file, scanPosition, "SELECT position"+from+`
+		AND ?2 IN ('', book) AND finished >= ?3 AND end_time BETWEEN 1 AND ?4 ORDER BY end_time DESC, symbol, book, number DESC LIMIT ?5 OFFSET ?6`, args...)
 	if err != nil {
 		return nil, fmt.Errorf("read the latest positions of %s: %w", f.Symbol, err)
 	}

@@ -40,6 +40,7 @@ var replicatedTables = [...]table{
 	{"symbol_risks", []string{"symbol", "risk"}, "symbol"},
 	{"asset_risks", []string{"asset", "risk"}, "asset"},
 	{"equity", []string{"asset", "sample_time", "realized", "unrealized"}, "asset, sample_time"},
+	{"audit_log", []string{"number", "request", "kind", "written", "entry_time", "entry"}, "number"}, // empty before V07
 }
 
 // eachRow calls yield with each replicated row, table by table in order of the key. A row

@@ -101,6 +101,7 @@ func ClientAt(c *cli.Context, address string) (*api.Client, error) {
 		return nil, err
 	}
 	node.SetToken(token)
+	node.SetUserAgent(api.CLIAgent)
 	if token != "" && node.IsPlaintext() {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the token is sent to %s unencrypted; use an https address\n", exchange.RedactURL(address))
 	}

@@ -3,6 +3,7 @@ package e2e_test
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 	"testing"
 )
 
@@ -48,6 +49,9 @@ func TestDrillKillsANodeAndFindsNothingMissing(t *testing.T) {
 		t.Errorf("report %s", &stdout)
 	}
 	t.Logf("%s", &stdout)
+	if log := run(t, "log", "drill", "--node", c.members["n1"].url).stdout; strings.Count(log, "drill") != 2 || strings.Count(log, "refused") != 1 {
+		t.Errorf("audit log without a refused and a successful drill:\n%s", log)
+	}
 	c.awaitTrading(c.symbols...)
 	c.finish()
 }

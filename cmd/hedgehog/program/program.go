@@ -153,6 +153,7 @@ func allCommands() []*cli.Command {
 			renamed(trade.PositionsCommand(), "trade positions", "positions"),
 			query.OrdersCommand(),
 			query.FillsCommand(),
+			query.LogCommand(),
 		),
 		group("Research",
 			strategy.Command(),

@@ -108,6 +108,10 @@ export function world() {
       { time_us: us() - 120e6, kind: "member", node: "n3", text: "is alive" },
       { time_us: us() - 130e6, kind: "leader", node: "n1", text: "leads term 4" },
     ],
+    audit: [
+      { number: 2, time_us: us() - 300e6, action: "halt", by: "@bob (Telegram)", lines: ['level halt, reason "<img src=x onerror=alert(1)>"'] },
+      { number: 1, time_us: us() - 900e6, action: "trade settings", by: "alice (CLI)", lines: ["LTCUSDT grid: stop_loss 5% → 0%"] },
+    ],
     tradingEvents: [{ time_us: us() - 600e6, kind: "finishing", symbol: "ETHUSDT", book: "naive" }],
     profits: [
       profit("BTCUSDT", { profit: "0.1", realized: "0.1", buy_orders: 2, buying: "34.5" }),
@@ -230,7 +234,9 @@ export async function play(page, w) {
     w.asked.push(path);
     if (path === "/backtests/b1/report") return route.fulfill({ body: w.report, contentType: "text/html" });
     if (path.startsWith("/symbols/")) return answer(w.settings.find((s) => path.endsWith(s.symbol)) ?? { error: "unknown" });
-    const { symbol, currency, minutes, limit, all, closed, since_us } = Object.fromEntries(new URL(request.url()).searchParams);
+    const { symbol, currency, minutes, limit, all, closed, since_us, search } = Object.fromEntries(new URL(request.url()).searchParams);
+    if (search) return answer(w.found?.[`${path} ${search}`] ?? []);
+    if (path === "/audit") return answer(w.audit);
     if (path === "/exchange/rates") return answer({ currency, prices: w.rates[currency], currencies: Object.keys(w.rates) });
     if (path === "/exchange/candles") {
       const candles = w.exchangeCandles(Number(minutes), Number(limit));

@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
+  Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, ProfitReport, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
   SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest,
 } from "./api.gen";
@@ -137,7 +137,8 @@ export const positions = (symbol: string, all: boolean) => call<Position[]>("GET
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
 export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
-export const positionFills = (limit: number) => call<PositionFill[]>("GET", `/positions/fills${query({ limit })}`).then(data);
+export const positionFills = (limit: number, search = "") => call<PositionFill[]>("GET", `/positions/fills${query({ limit, search })}`).then(data);
+export const auditLog = (limit: number, search: string, kind: string) => call<AuditEntry[]>("GET", `/audit${query({ limit, search, kind })}`).then(data);
 export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));

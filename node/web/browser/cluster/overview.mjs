@@ -40,7 +40,7 @@ export const steps = [
       const bought = (list) =>
         list
           .getByRole("listitem")
-          .filter({ hasText: `Bought ${short(symbol)} at` })
+          .filter({ hasText: new RegExp(`Bought ([\\d.,]+ )?${short(symbol)} at`) })
           .filter({ hasText: "manual" });
       position = await buy(symbol);
       await bought(page).waitFor();

@@ -20,6 +20,11 @@ export const steps = [
       await go("#/activity");
       await page.getByRole("button", { name: "Cluster", exact: true }).click();
       for (const text of ["Trading halted", "Trading resumed"]) await page.getByRole("list").getByText(text).waitFor();
+      await page.getByRole("button", { name: "Changes", exact: true }).click();
+      await page
+        .getByText(/Resume by .*\(web UI\).*level halt → none/)
+        .first()
+        .waitFor();
     },
   ],
   [

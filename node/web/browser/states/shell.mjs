@@ -223,7 +223,7 @@ export const steps = [
       within(
         () => {},
         async (page) => {
-          const [move, sale] = [page.getByText("n2 took over"), page.getByText("Sold XRP").first()];
+          const [move, sale] = [page.getByText("n2 took over"), page.getByText(/Sold [\d.]+ XRP/).first()];
           await move.waitFor();
           await sale.waitFor();
           await page.getByRole("button", { name: "Orders" }).click();
@@ -234,6 +234,24 @@ export const steps = [
           await sale.waitFor({ state: "detached" });
         },
         { at: "#/events" },
+      ),
+  ],
+  [
+    "the activity shows who changed what as text, and finds older fills",
+    () =>
+      within(
+        (w) => {
+          w.found = { "/positions/fills dip": [{ ...w.positionFills[0], book: "dip", quantity: "77" }] };
+        },
+        async (page) => {
+          await page.getByRole("button", { name: "Changes" }).click();
+          await page.getByText(/by alice \(CLI\).*stop_loss 5% → 0%/).waitFor();
+          await page.getByText("<img src=x onerror=alert(1)>").waitFor();
+          await page.getByRole("button", { name: "All" }).click();
+          await page.getByRole("searchbox").fill("dip");
+          await page.getByText("Bought 77 XRP").waitFor();
+        },
+        { at: "#/activity" },
       ),
   ],
   [

@@ -1,6 +1,6 @@
-// What has happened, as one list: the fills of orders, halts, starts and stops, and the events of the cluster.
+// What has happened, as one list: fills, changes by users, halts, starts and stops, and the events of the cluster.
 
-import type { ClusterEvent, PositionFill, TradingEvent } from "../api.gen";
+import type { AuditEntry, ClusterEvent, PositionFill, TradingEvent } from "../api.gen";
 
 /** An event in the words of the page: "n1 took over" and its symbols. */
 export interface Happening {
@@ -15,6 +15,7 @@ export interface Happening {
 
 export type Entry = { key: string; time_us: number } & (
   | { kind: "orders"; fill: PositionFill }
+  | { kind: "changes"; change: AuditEntry }
   | ({ kind: "cluster" } & Happening)
 );
 
@@ -69,8 +70,27 @@ function grouped(happenings: (Happening & { time_us: number })[]): Entry[] {
   );
 }
 
-/** Returns fills and events as one list, newest first. */
-export function entriesOf(fills: PositionFill[], events: ClusterEvent[], trading: TradingEvent[] = []): Entry[] {
+/** How far the times of an event and its audit entry can be apart, in microseconds. */
+const sameMoment = 3e6;
+
+/** Reports whether one of the audit entries already describes an event. */
+export function isRecorded({ time_us, symbol, book }: TradingEvent, log: AuditEntry[]): boolean {
+  const describes = ({ action, changes }: AuditEntry) =>
+    symbol
+      ? changes?.some(
+          (c) => c.name === book && c.symbols?.includes(symbol) && c.fields?.some((f) => f.name === "status"),
+        )
+      : action === "halt" || action === "resume";
+  return log.some((e) => Math.abs(e.time_us - time_us) < sameMoment && describes(e));
+}
+
+/** Returns fills, events and audit entries as one list, newest first. */
+export function entriesOf(
+  fills: PositionFill[],
+  events: ClusterEvent[],
+  trading: TradingEvent[] = [],
+  log: AuditEntry[] = [],
+): Entry[] {
   const orders = fills.map(
     (fill): Entry => ({ key: fill.client_order_id, time_us: fill.time_us, kind: "orders", fill }),
   );
@@ -78,16 +98,15 @@ export function entriesOf(fills: PositionFill[], events: ClusterEvent[], trading
     ...events.map((e) => ({ ...happening(e), time_us: e.time_us })),
     ...trading.map((e) => ({ ...tradingHappening(e), time_us: e.time_us })),
   ]);
-  return [...orders, ...others].sort((a, b) => b.time_us - a.time_us);
+  const recorded = log.map(
+    (change): Entry => ({ key: `change ${change.number}`, time_us: change.time_us, kind: "changes", change }),
+  );
+  return [...orders, ...recorded, ...others].sort((a, b) => b.time_us - a.time_us);
 }
 
-/** Reports whether an entry has all the words of a search, in any case. */
-export function matches(e: Entry, search: string): boolean {
-  const parts =
-    e.kind === "cluster"
-      ? [e.lead, ...e.symbols, e.book, e.rest]
-      : [e.fill.side === "BUY" ? "bought" : "sold", e.fill.symbol, e.fill.book, e.fill.exit?.replace("_", "-")];
-  const text = parts.join(" ").toLowerCase();
+/** Reports whether an event has all the words of a search, in any case. */
+export function matches(e: Happening, search: string): boolean {
+  const text = [e.lead, ...e.symbols, e.book, e.rest].join(" ").toLowerCase();
   return search
     .toLowerCase()
     .split(/\s+/)

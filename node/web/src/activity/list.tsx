@@ -3,7 +3,7 @@
 import { computed } from "@preact/signals";
 import { Fragment } from "preact";
 import * as api from "../api";
-import type { PositionFill } from "../api.gen";
+import type { AuditEntry, PositionFill } from "../api.gen";
 import { multiply } from "../decimal";
 import { count, date, day, fixed, minute, moment, quantity } from "../format";
 import { exitNames } from "../orders";
@@ -16,7 +16,7 @@ import { Gain, Icon, Loading } from "../ui";
 import { type Entry, entriesOf, type Happening } from "./entries";
 
 const fills = polled(() => api.positionFills(200));
-const trading = polled(() => api.tradingEvents(500));
+export const trading = polled(() => api.tradingEvents(500));
 
 /** The latest fills and events, newest first; null until the first are known. */
 export const activity = computed(() =>
@@ -28,15 +28,17 @@ interface ListProps {
   label: string;
   /** What to say if there are no entries. */
   empty: string;
+  /** Adds quantities and strategies to fills, and wraps long rows. */
+  detailed?: boolean;
 }
 
 /** Lists entries, with the date above those of earlier days. It scrolls in its panel. */
-export function ActivityList({ entries, label, empty }: ListProps) {
+export function ActivityList({ entries, label, empty, detailed = false }: ListProps) {
   if (!entries) return <Loading />;
   if (entries.length === 0) return <p class="empty dim">{empty}</p>;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the arrow keys scroll it
-    <ol class="feed scroll" tabIndex={0} aria-label={label}>
+    <ol class={detailed ? "feed detailed scroll" : "feed scroll"} tabIndex={0} aria-label={label}>
       {entries.map((e, i) => (
         <Fragment key={e.key}>
           {day(e.time_us) !== day(entries[i - 1]?.time_us ?? Date.now() * 1000) && (
@@ -44,7 +46,9 @@ export function ActivityList({ entries, label, empty }: ListProps) {
           )}
           <li>
             <time title={moment(e.time_us)}>{minute(e.time_us)}</time>
-            {e.kind === "orders" ? <Filled fill={e.fill} /> : <Happened {...e} />}
+            {e.kind === "orders" && <Filled fill={e.fill} detailed={detailed} />}
+            {e.kind === "changes" && <Changed {...e.change} />}
+            {e.kind === "cluster" && <Happened {...e} />}
           </li>
         </Fragment>
       ))}
@@ -52,7 +56,23 @@ export function ActivityList({ entries, label, empty }: ListProps) {
   );
 }
 
-function Filled({ fill: f }: { fill: PositionFill }) {
+function Changed({ action, by, lines }: AuditEntry) {
+  return (
+    <>
+      <Icon name={action === "halt" ? "halt" : "list"} class={action === "halt" ? "danger" : "accent"} />
+      <p>
+        <b>{action.charAt(0).toUpperCase() + action.slice(1)}</b> by {by}
+        {lines.map((line) => (
+          <span key={line} class="changed">
+            {line}
+          </span>
+        ))}
+      </p>
+    </>
+  );
+}
+
+function Filled({ fill: f, detailed }: { fill: PositionFill; detailed: boolean }) {
   const buys = f.side === "BUY";
   return (
     <>
@@ -60,11 +80,13 @@ function Filled({ fill: f }: { fill: PositionFill }) {
       <p title={`${quantity(f.quantity)} ${f.base_asset ?? ""}, ${f.book} #${f.position}`}>
         <a class="subject" href={symbolPath(f.symbol)}>
           <b>
-            {buys ? "Bought" : "Sold"} {shortName(f.symbol)}
+            {buys ? "Bought" : "Sold"} {detailed && `${quantity(f.quantity)} `}
+            {shortName(f.symbol)}
           </b>
         </a>{" "}
         at <FillPrice fill={f} />
         {f.exit && <span class="dim"> · {exitNames[f.exit]}</span>}
+        {detailed && f.profit !== undefined && <span class="dim"> · {f.book}</span>}
       </p>
       {f.profit === undefined ? (
         <span class="dim">{f.book}</span>

@@ -1,0 +1,123 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"hedgehog/exchange/human"
+	"hedgehog/node/access"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/storage/auditlog"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// Audit reads the audit log, and records the actions that no replicated command describes.
+type Audit struct {
+	db     *replicated.DB
+	member *member.Member
+}
+
+// List returns entries of the audit log, newest first. It needs no other node.
+func (au *Audit) List(ctx context.Context, q api.AuditQuery) ([]api.AuditEntry, error) {
+	kinds, err := visibleKinds(q.Kind, access.CallerFrom(ctx).Role)
+	if err != nil {
+		return nil, err
+	}
+	words, err := parseSearch(q.Search)
+	if err != nil {
+		return nil, err
+	}
+	if !au.member.AllKnow(strategy.V07) {
+		return nil, &requestError{replicated.ErrOlderPeer, "the audit log begins when all nodes run release 0.7 or later: use 'hedgehog cluster upgrade'"}
+	}
+	entries := []api.AuditEntry{}
+	for row, err := range au.db.AuditLog(ctx, kinds, q.SinceUS, q.UntilUS) {
+		if err != nil {
+			return nil, err
+		}
+		e := api.AuditEntry{Number: row.Number, Entry: row.Entry, By: row.By(), Lines: row.Lines()}
+		if q.By != "" && !strings.EqualFold(q.By, e.User) && !strings.EqualFold(q.By, string(e.Channel)) || !words.findsEntry(&e) {
+			continue
+		}
+		if entries = append(entries, e); len(entries) == q.Skip+q.Limit {
+			break
+		}
+	}
+	return entries[min(q.Skip, len(entries)):], nil
+}
+
+// visibleKinds returns the kinds in a list, or all if it is empty. Like the list of tokens, their entries are for admins.
+func visibleKinds(list string, role access.Role) ([]auditlog.Kind, error) {
+	var kinds []auditlog.Kind
+	for _, name := range human.SplitList(list) {
+		kind := auditlog.Kind(human.Keyword(name))
+		if !slices.Contains(auditlog.Kinds(), kind) {
+			return nil, invalid("kind %.40q: want one of %v", name, auditlog.Kinds())
+		}
+		kinds = append(kinds, kind)
+	}
+	if kinds == nil {
+		kinds = auditlog.Kinds()
+	}
+	return slices.DeleteFunc(kinds, func(k auditlog.Kind) bool { return k == auditlog.Access && !role.Allows(access.Admin) }), nil
+}
+
+// Recorded wraps an action outside of the replicated state. Unless it is refused or a dry run, it leaves one entry with the
+// fields of its request, which therefore must have no secret.
+func Recorded[R, A any](au *Audit, kind auditlog.Kind, action string, do func(context.Context, R) (A, error)) func(context.Context, R) (A, error) {
+	return func(ctx context.Context, request R) (answer A, err error) {
+		fields, err := auditlog.Flatten(request)
+		if err != nil {
+			return answer, err
+		}
+		answer, err = do(auditlog.WithoutAuthor(ctx), request)
+		e := auditlog.Entry{Kind: kind, Action: action}
+		switch {
+		case fields["dry_run"] == "true":
+			return answer, err
+		case err == nil:
+			if !addResult(fields, answer) {
+				return answer, nil
+			}
+		case isUnavailable(err) || ctx.Err() != nil:
+			e.Outcome = auditlog.Unknown
+		default:
+			return answer, err
+		}
+		object, id := auditlog.Object{Symbol: fields["symbol"], Name: fields["book"]}, ""
+		if fields["request_id"] != "" {
+			id = fmt.Sprint(action, " ", object.Symbol, " ", fields["request_id"])
+		}
+		delete(fields, "symbol")
+		delete(fields, "book")
+		if c := object.Change(nil, fields); len(c.Symbols)+len(c.Fields) > 0 {
+			e.Changes = []auditlog.Change{c}
+		}
+		au.member.Record(ctx, id, e)
+		return answer, err
+	}
+}
+
+// addResult adds the result of an action to the fields of its request, and reports whether it has done anything.
+func addResult(fields map[string]string, answer any) bool {
+	switch a := answer.(type) {
+	case api.Position:
+		delete(fields, "number")
+		fields["position"] = "#" + strconv.FormatInt(a.Number, 10)
+	case api.Claim:
+		fields["quantity"] = a.Quantity.String()
+	case api.Unclaimed:
+		canceled := 0
+		for _, s := range a.Symbols {
+			canceled += s.Canceled
+		}
+		fields["canceled_orders"] = strconv.Itoa(canceled)
+		return canceled > 0
+	}
+	return true
+}

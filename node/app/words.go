@@ -1,0 +1,70 @@
+package app
+
+import (
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// maxWords is the maximum number of words in a search.
+const maxWords = 10
+
+// words are the normalized words of a text search. A row must contain all of them.
+type words []string
+
+var separators = strings.NewReplacer("-", "", "_", "", "/", "")
+
+// normalize lets "btc/usdt" find BTCUSDT, and "stop-loss" stop_loss.
+func normalize(text string) string { return separators.Replace(strings.ToLower(text)) }
+
+func parseSearch(text string) (words, error) {
+	w := strings.Fields(normalize(text))
+	if len(w) > maxWords {
+		return nil, invalid("search with %d words: want at most %d", len(w), maxWords)
+	}
+	return w, nil
+}
+
+func (w words) finds(texts ...string) bool {
+	text := normalize(strings.Join(texts, " "))
+	return !slices.ContainsFunc(w, func(word string) bool { return !strings.Contains(text, word) })
+}
+
+func (w words) findsEntry(e *api.AuditEntry) bool {
+	texts := append([]string{e.By, e.Action}, e.Lines...)
+	for _, c := range e.Changes {
+		texts = append(texts, c.Symbols...)
+	}
+	return w.finds(texts...)
+}
+
+var sideWords = map[exchange.Side]string{exchange.Buy: "bought buy", exchange.Sell: "sold sell"}
+
+var exitReasons = []strategy.ExitReason{
+	strategy.ExitStopLoss, strategy.ExitTrailingStop, strategy.ExitTakeProfit, strategy.ExitMaxAge, strategy.ExitManual, strategy.ExitHalt,
+}
+
+// findsFill matches a side only as a whole word: "sol" means the coin.
+func (w words) findsFill(f api.PositionFill) bool {
+	others := slices.DeleteFunc(slices.Clone(w), func(word string) bool { return namesSide(word, f.Side) })
+	return others.finds(f.Symbol, f.Book, string(f.Exit))
+}
+
+func namesSide(word string, side exchange.Side) bool {
+	return slices.Contains(strings.Fields(sideWords[side]), word)
+}
+
+// positionWords selects the positions among whose fills findsFill can succeed.
+func (w words) positionWords() (selected []replicated.PositionWord) {
+	for _, word := range w {
+		if !namesSide(word, exchange.Buy) && !namesSide(word, exchange.Sell) {
+			inExit := slices.ContainsFunc(exitReasons, func(e strategy.ExitReason) bool { return words{word}.finds(string(e)) })
+			selected = append(selected, replicated.PositionWord{Text: word, InExit: inExit})
+		}
+	}
+	return selected
+}
