@@ -189,18 +189,18 @@ func TestNewSeriesWaitForTheUpgradeFromRelease06(t *testing.T) {
 }
 
 func TestRoundingNoiseDoesNotMoveAPriceByATick(t *testing.T) {
-	const source = "timeframe, warmup = 1, 20\nentry, exit = close < open, True\nexit_price = position.entry * 1.09 / 1.09\n"
-	orders := ordersEverywhere(t, source+"exits(max_age = '2m')", walk(400))
+	const source = "timeframe, warmup = 1, 20\nentry, exit = close < open, position.age >= 9\n"
+	orders := ordersEverywhere(t, source+"trail = where(position.profit > 0.005, position.entry * (0.3 / (0.1 * 3)), 0)", walk(400))
 	checked := 0
 	for i, o := range orders {
-		if o.Type != exchange.Limit {
+		if o.StopPrice.IsZero() {
 			continue
 		}
-		if checked++; !o.Price.Mul(orders[i-1].ExecutedQuantity).Equal(orders[i-1].QuoteQuantity) {
-			t.Fatalf("a sell order at %s after a purchase at %v", o.Price, fillPrice(orders[i-1]))
+		if checked++; !o.StopPrice.Mul(orders[i-1].ExecutedQuantity).Equal(orders[i-1].QuoteQuantity) {
+			t.Fatalf("a break-even stop at %s after a purchase at %v", o.StopPrice, fillPrice(orders[i-1]))
 		}
 	}
 	if checked < 5 {
-		t.Errorf("only %d limit orders", checked)
+		t.Errorf("only %d stop orders", checked)
 	}
 }
