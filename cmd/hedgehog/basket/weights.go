@@ -104,7 +104,7 @@ func parseWeight(text string) (_ decimal.Decimal, ok bool) {
 
 // writeWeights is writeBasket for a basket with weights.
 func writeWeights(w io.Writer, b api.Basket, zone *time.Location) {
-	command.Row(w, "basket", command.FormatBasket(b))
+	command.Row(w, "portfolio", command.FormatBasket(b))
 	money := fmt.Sprintf("%s %s", b.Budget, b.Quote)
 	if b.Added.Sign() > 0 {
 		money += fmt.Sprintf(", and %s added since", b.Added)

@@ -58,6 +58,7 @@ func page(app *cli.App, c *cli.Command) string {
 		w.synopsis(full+" "+sub.Name, sub)
 	}
 	w.section("DESCRIPTION")
+	w.aliases(c)
 	w.description(c.Description)
 	if itself {
 		w.options("OPTIONS", c.VisibleFlags())
@@ -66,6 +67,7 @@ func page(app *cli.App, c *cli.Command) string {
 		w.section(strings.ToUpper(full + " " + sub.Name))
 		w.linef("%s.", escape(strings.ToUpper(sub.Usage[:1])+sub.Usage[1:]))
 		w.linef(".PP")
+		w.aliases(sub)
 		w.description(sub.Description)
 		w.options("", sub.VisibleFlags())
 	}
@@ -105,6 +107,12 @@ func (w *writer) synopsis(full string, c *cli.Command) {
 	}
 	if c.ArgsUsage != "" {
 		w.linef(".I %s", escape(c.ArgsUsage))
+	}
+}
+
+func (w *writer) aliases(c *cli.Command) {
+	if len(c.Aliases) > 0 {
+		w.linef("Alias: %s.\n.PP", escape(strings.Join(c.Aliases, ", ")))
 	}
 }
 

@@ -78,7 +78,11 @@ func StatusCommand() *cli.Command {
 			return command.Print(c, document, func(w io.Writer) {
 				writeOverview(w, overview)
 				for _, b := range baskets {
-					command.Row(w, "basket", command.FormatBasket(b))
+					kind := "basket"
+					if b.Cash != nil {
+						kind = "portfolio"
+					}
+					command.Row(w, kind, command.FormatBasket(b))
 				}
 				writeNode(w, status)
 				writeSymbols(w, status.Symbols, open, !slices.ContainsFunc(overview.Issues, api.Issue.NoQuorum), command.Zone(c))
