@@ -32,18 +32,28 @@ type Baskets struct {
 	books    *trading.Books
 	client   exchange.Client
 	settings *Settings
+	why      *Why
 	log      *slog.Logger
 
 	signalTimeout time.Duration
 }
 
-// List returns all baskets. It needs no other node.
+// List returns all baskets.
 func (bs *Baskets) List(ctx context.Context) ([]api.Basket, error) {
 	stored, err := bs.db.Baskets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return bs.describeBaskets(ctx, stored...)
+	all, err := bs.describeBaskets(ctx, stored...)
+	for i := range all {
+		blocked := bs.why.blockedMembers(ctx, &stored[i].Basket)
+		for j := range all[i].Members {
+			if m := &all[i].Members[j]; blocked[m.Symbol] != "" && (m.State == api.MemberReady || m.State == api.MemberOpen) {
+				m.State, m.Reason = api.MemberBlocked, blocked[m.Symbol]
+			}
+		}
+	}
+	return all, err
 }
 
 func (bs *Baskets) describeBaskets(ctx context.Context, stored ...replicated.BasketState) ([]api.Basket, error) {

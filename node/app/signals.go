@@ -3,6 +3,9 @@ package app
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -105,12 +108,21 @@ func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string
 	}}
 }
 
-// Signals returns the latest signals of a basket, newest first. It needs no other node.
+// Signals returns the latest signals of a basket, newest first. The reason of an open one names its blockers.
 func (bs *Baskets) Signals(ctx context.Context, name string, q api.SignalsQuery) ([]follow.Record, error) {
-	if _, err := bs.withWeights(ctx, name); err != nil {
+	b, err := bs.withWeights(ctx, name)
+	if err != nil {
 		return nil, err
 	}
 	all, err := bs.db.Signals(ctx, name, q.Limit)
+	blocked := bs.why.blockedMembers(ctx, &b)
+	for _, symbol := range slices.Sorted(maps.Keys(blocked)) {
+		for i := range all {
+			if r := &all[i]; r.Number == b.Follow.Members[symbol].Signal && r.Fate == follow.Accepted {
+				r.Reason = strings.TrimPrefix(fmt.Sprintf("%s; %s is blocked: %s", r.Reason, symbol, blocked[symbol]), "; ")
+			}
+		}
+	}
 	return append([]follow.Record{}, all...), err
 }
 

@@ -131,3 +131,11 @@ func (r *Runner) Metrics(symbol string) metrics.Symbol {
 	}
 	return s
 }
+
+// TraderError returns the error that caused the latest restart of a book's trader, or "".
+func TraderError(s *api.SymbolStatus, book string) string {
+	if i := slices.IndexFunc(s.Parts, func(p api.PartStatus) bool { return p.Name == tradePartName(book) }); i >= 0 {
+		return s.Parts[i].LastError
+	}
+	return ""
+}

@@ -160,6 +160,8 @@ func (c Command) Version() strategy.ClusterVersion {
 		return strategy.V07
 	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):
 		return strategy.V07
+	case c.Step != nil && c.Step.hasDecisions():
+		return strategy.V07
 	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasV06Fields(),
 		c.Unclaimed != nil && c.Unclaimed.hasBaskets(), c.Watermarks != nil && len(c.Watermarks.Skipped) > 0:
 		return strategy.V06

@@ -97,6 +97,11 @@ func (c *StepChange) hasV06Fields() bool {
 	})
 }
 
+// hasDecisions reports whether a position of the step has a stored decision, which needs strategy.V07.
+func (c *StepChange) hasDecisions() bool {
+	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool { return p != nil && (p.EntryDecision != nil || p.ExitDecision != nil) })
+}
+
 func (c *StepChange) scope() Scope { return Scope{} }
 
 // checkOwner returns ErrConflict unless a symbol is assigned to a node in an epoch.
@@ -318,6 +323,9 @@ func validPosition(p *strategy.Position) error {
 	}
 	if err := validAmounts(amount{"own_stop", p.Stop}, amount{"own_target", p.Target}); err != nil {
 		return err
+	}
+	if err := cmp.Or(p.EntryDecision.Validate(), p.ExitDecision.Validate()); err != nil {
+		return asInvalid(err)
 	}
 	if len(p.SoldLegs) > strategy.MaxLeg+1 || p.FirstLeg < 0 {
 		return invalid("first_leg", p.FirstLeg, "0 or more, and no sold leg twice")

@@ -92,3 +92,16 @@ func (s *dca) Decide(in *strategy.Input) (strategy.Plan, error) {
 	}
 	return strategy.Plan{Orders: orders}, nil
 }
+
+// Explain implements strategy.Explainer.
+func (s *dca) Explain(in *strategy.Input, _ strategy.Plan) strategy.Explanation {
+	p := in.Position(0)
+	if p == nil || p.Bought.IsZero() {
+		first := strategy.AmountTerm("first purchase", s.first)
+		first.Detail = "a cycle starts whenever nothing is held"
+		return strategy.Explanation{Entry: []strategy.Term{first}}
+	}
+	return strategy.Explanation{Exit: []strategy.Term{
+		strategy.AmountTerm("average price", p.AveragePrice()), strategy.AmountTerm("with profit_target", p.AveragePrice().Mul(s.target)),
+	}}
+}

@@ -20,6 +20,10 @@ type formula struct {
 	opaque
 	builder *builder
 	node    series.Ref
+
+	// Only conditions have these, for their labels.
+	at       location
+	operands []starlark.Value
 }
 
 func (f *formula) condition() bool { return f.builder.Nodes[f.node].Condition }

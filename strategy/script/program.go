@@ -48,6 +48,7 @@ type program struct {
 	// series stays as it is, whatever the names of its variables.
 	plain     *starlark.Program
 	rewritten func() (*starlark.Program, error) // for series
+	sourceMap func() *sourceMap                 // for labels
 	lesson    atomic.Pointer[lesson]            // for the latest error
 }
 
@@ -55,6 +56,7 @@ type program struct {
 func compile(name, source string) (*program, error) {
 	p := &program{file: name + ".star", source: source}
 	p.rewritten = sync.OnceValues(p.rewrite)
+	p.sourceMap = sync.OnceValue(p.mapSource)
 	tree, plain, err := starlark.SourceProgramOptions(options, p.file, source, func(name string) bool { return slices.Contains(predeclared, name) })
 	p.decides = tree != nil && slices.ContainsFunc(tree.Module.(*resolve.Module).Globals, func(b *resolve.Binding) bool { return b.First.Name == "decide" })
 	if err == nil && p.decides {

@@ -138,7 +138,10 @@ func (b *builder) among(x, list starlark.Value) (starlark.Value, error) {
 		}
 		found, err = b.apply(series.Or, found, e)
 	}
-	return found, err
+	if err != nil {
+		return nil, err
+	}
+	return b.value(found.(*formula).node, x)
 }
 
 // maxAmong is the maximum length of the list of among, whose work does not count as steps.

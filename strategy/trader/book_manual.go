@@ -110,6 +110,7 @@ func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 	default:
 		if p.Exit == "" {
 			p.Exit = strategy.ExitManual
+			b.explainExit(p)
 			b.executor.backoff.reset(Operation{p.Lot, Selling})
 			b.ledger.save(p)
 		}

@@ -55,6 +55,9 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 			p = b.recoverPosition(id, u.Time, recent)
 		}
 		p.Orders = append(p.Orders, strategy.Order{Leg: id.Leg, Attempt: id.Attempt, State: strategy.Open, SendBy: u.Time})
+		if u.Side == exchange.Sell && p.Exit == "" {
+			p.ExitDecision = nil // it explains an earlier order
+		}
 		b.recoverOrder(p, &p.Orders[len(p.Orders)-1], &u)
 		slices.SortStableFunc(p.Orders, func(a, b strategy.Order) int { return cmp.Compare(a.Time, b.Time) })
 		if !slices.Contains(found, p) {

@@ -34,6 +34,9 @@ func (e *env) storedForm(p *strategy.Position) *strategy.Position {
 		p.RestoredStop = ""
 		p.TrailedSince = 0
 	}
+	if e.conditions.Version.Before(strategy.V07) {
+		p.EntryDecision, p.ExitDecision = nil, nil
+	}
 	return p
 }
 

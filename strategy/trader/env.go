@@ -21,8 +21,9 @@ type env struct {
 	tick       exchange.Units  // the price of the latest trade or quote; 0: none yet
 	price      decimal.Decimal // tick at the latest syncPrice; skipped trades save the conversion
 	estimate   estimate
-	leaving    bool // see Book.Leave
-	rulesStale bool // see Book.AwaitRules
+	latest     *explained // nil without Config.Explain
+	leaving    bool       // see Book.Leave
+	rulesStale bool       // see Book.AwaitRules
 }
 
 // policy is how manual books and the books of weighted baskets differ from others.

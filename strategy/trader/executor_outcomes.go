@@ -96,6 +96,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	}
 	if o.ExecutedQuantity.Sign() > 0 && p.Exit == "" {
 		p.Exit = restingExit(o)
+		x.explainRestingExit(p, o)
 	}
 	switch {
 	case !o.Status.Done():

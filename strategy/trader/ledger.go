@@ -135,6 +135,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
 	next.RestoredStop = p.RestoredStop
 	next.TrailedSince = p.TrailedSince
+	next.EntryDecision = p.EntryDecision
 	if !l.followTasks { // tasks never repeat a sale
 		next.SoldLegs = p.soldLegs()
 	}

@@ -131,6 +131,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		return
 	}
 	if locking != nil {
+		pl.explainOrder(p, t)
 		pl.unlock(p, t, r)
 		return
 	}
@@ -142,9 +143,11 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case err != nil:
 		pl.executor.fail(op, err)
 	case t.Side == exchange.Sell:
+		pl.explainOrder(p, t)
 		pl.pair(p)
 	default:
 		pl.setOwnExits(p, t)
+		pl.explainOrder(p, t)
 	}
 }
 

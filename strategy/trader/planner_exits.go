@@ -52,6 +52,7 @@ func (pl *planner) trigger(p *position, rules *exitRules) bool {
 	if p.Exit = rules.due(p); p.Exit != "" {
 		pl.executor.backoff.reset(Operation{p.Lot, Selling}) // a rejected order of the strategy must not delay the exit
 		p.exitWaits = p.Exit == strategy.ExitTakeProfit && len(rules.TakeProfitTable) > 0
+		pl.explainExit(p)
 		pl.ledger.save(p)
 		pl.ledger.pause()
 	}
@@ -95,6 +96,7 @@ func (pl *planner) abandon(p *position) {
 		pl.ledger.withdraw(p, p.Held, price)
 	}
 	p.Exit = strategy.ExitManual
+	pl.explainExit(p)
 	pl.ledger.end(p)
 }
 
@@ -129,6 +131,7 @@ func (pl *planner) sellRemainder() {
 	p := pl.ledger.openHeld(lot)
 	p.Exit = exit
 	pl.ledger.takeRemainder(p)
+	pl.explainExit(p)
 	pl.ledger.pause()
 	pl.exit(p)
 }

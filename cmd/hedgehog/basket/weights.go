@@ -118,7 +118,7 @@ func writeWeights(w io.Writer, b api.Basket, zone *time.Location) {
 	command.Row(w, "SYMBOL", "WEIGHT", "SHARE", "HELD", "PROFIT", "STATE")
 	for _, m := range b.Members {
 		if m.Weight != nil && m.Share != nil {
-			command.Row(w, m.Symbol, human.Percent(*m.Weight), human.Percent(*m.Share), m.Held, human.Money(m.Profit), m.State)
+			command.Row(w, m.Symbol, human.Percent(*m.Weight), human.Percent(*m.Share), m.Held, human.Money(m.Profit), strings.TrimSuffix(string(m.State)+": "+m.Reason, ": "))
 		}
 	}
 }

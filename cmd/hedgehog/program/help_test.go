@@ -27,7 +27,7 @@ func TestHelpGroupsTheCommands(t *testing.T) {
 	const want = `
 Trading: trade basket/portfolio signal buy sell position order
 Safety: halt resume limits reconcile
-Results: status top profit balance positions orders fills log/logs
+Results: status top why profit balance positions orders fills log/logs
 Research: strategy backtest optimize
 Market data: data stream collect aggregate trades candles watch
 Servers: node config cluster join doctor drill restore token alerts

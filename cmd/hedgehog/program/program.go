@@ -148,6 +148,7 @@ func allCommands() []*cli.Command {
 		group("Results",
 			query.StatusCommand(),
 			top.Command(),
+			query.WhyCommand(),
 			query.ProfitCommand(),
 			account.BalanceCommand(),
 			renamed(trade.PositionsCommand(), "trade positions", "positions"),

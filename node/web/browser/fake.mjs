@@ -246,6 +246,7 @@ export async function play(page, w) {
     if (path === "/exchange/tickers") return answer(w.status.symbols.map((s) => tickerOf(s.symbol)));
     if (path === "/positions") return answer(w.positions.filter((p) => all === "true" || Boolean(p.end_time) === (closed === "true")));
     if (path === "/equity") return answer(w.equity.filter((p) => p.time_us >= Number(since_us)));
+    if (path === "/why") return answer(w.why ?? { time_us: 0, books: [] });
     if (path === "/indicators") return answer(w.indicators);
     const answers = {
       "/symbols": w.settings, "/strategies": w.strategies, "/orders": w.orders, "/fills": w.fills, "/positions/fills": w.positionFills, "/trades": w.trades,

@@ -9,8 +9,9 @@ import { steps as reports } from "./states/reports.mjs";
 import { steps as shell } from "./states/shell.mjs";
 import { steps as start } from "./states/start.mjs";
 import { steps as symbol } from "./states/symbol.mjs";
+import { steps as why } from "./states/why.mjs";
 import { browser } from "./states/within.mjs";
 import { steps as workbench } from "./states/workbench.mjs";
 
-await run(selected({ shell, overview, symbol, start, workbench, cluster, reports }), { independent: true });
+await run(selected({ shell, overview, symbol, why, start, workbench, cluster, reports }), { independent: true });
 await browser.close();

@@ -3,7 +3,7 @@
 import type {
   Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, ProfitReport, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
-  SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest,
+  SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest, Why,
 } from "./api.gen";
 import { parseJSON } from "./json";
 
@@ -120,6 +120,7 @@ export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data
 export const history = (symbol: string) => call<History>("GET", `/history${query({ symbol })}`).then(data);
 export const download = (r: DownloadRequest) => call<Download>("POST", "/history/downloads", r).then(data);
 
+export const why = (name: string) => call<Why>("GET", `/why${query({ name })}`).then(data);
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
 export const startBasket = (name: string, what: BasketChange) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what).then(data);
 export const stopBasket = (name: string) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`).then(data);

@@ -8,6 +8,7 @@ import { decimalsOf, priceOf } from "./prices";
 import { currency, now } from "./store";
 import { closePosition } from "./symbol/manual";
 import { Button, type Column, Gain, Gauge, Icon, Money, Nothing, Protected, SymbolName, Table } from "./ui";
+import { showPosition } from "./why";
 
 interface Props {
   positions: Position[];
@@ -24,9 +25,19 @@ const entryOf = (p: Position) => Number(p.bought_at ?? Number(p.cost) / Number(p
 const ageOf = (p: Position) => age(now.value / 1000 - (p.held_since || p.start_time) / 1e6);
 const priceText = (p: Position, price: number | string) => fixed(Number(price), decimalsOf(p.symbol, String(price)));
 
+/** Makes a click on a row show the position's decisions, unless it hits a link or a button. */
+const explained = {
+  mark: () => "explained",
+  choose: (p: Position, e: Event) => (e.target as Element).closest("a, button") ?? showPosition(p),
+};
+
 /** Returns the columns that name a position. On a phone, detail is in their second line. */
 export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => string, ofSymbol = false): Column<T>[] {
-  const number = (row: T) => <span class="dim">#{of(row).number}</span>;
+  const number = (row: T) => (
+    <button type="button" class="dim" title="Why it bought and sold" onClick={() => showPosition(of(row))}>
+      #{of(row).number}
+    </button>
+  );
   if (ofSymbol) {
     const cell = (row: T) => (
       <>
@@ -169,6 +180,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       dense
       rows={positions}
       id={id}
+      {...explained}
       empty="No open positions"
       columns={columns.filter((c) => c !== false)}
     />
@@ -190,6 +202,7 @@ export function ClosedPositions({ positions, ofSymbol = false }: Props) {
       dense
       rows={positions}
       id={id}
+      {...explained}
       empty="No closed positions yet"
       columns={[
         ...nameColumns((p: Position) => p, ended, ofSymbol),

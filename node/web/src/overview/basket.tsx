@@ -8,12 +8,14 @@ import { hasWeights } from "../portfolio/draft";
 import { Portfolio } from "../portfolio/view";
 import { now } from "../store";
 import { Button, type Column, DialogForm, Nothing, openDialog, Search, SymbolName, Table } from "../ui";
+import { showWhy } from "../why";
 import { baskets } from "./data";
 
 export const memberStates: Record<BasketMember["state"], string> = {
   open: "Has a slot",
   ready: "Ready",
   waiting: "Needs a slot",
+  blocked: "Blocked",
   leaving: "Leaving",
   stopped: "Stopped",
   failed: "Failed",
@@ -43,6 +45,9 @@ function Buttons({ basket }: { basket: Basket }) {
     <>
       <Button large need="trade" onClick={() => changeBasket(name)}>
         {status === "on" ? "Settings…" : "Start…"}
+      </Button>
+      <Button large onClick={() => showWhy(name)}>
+        Why?
       </Button>
       {status === "on" && (
         <Button large need="trade" onClick={() => stopBasket(basket)}>

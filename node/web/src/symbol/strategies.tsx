@@ -1,7 +1,7 @@
 // The strategies of a symbol, each with its state, money, settings and buttons.
 
 import * as api from "../api";
-import type { Book, Position, Profit, Strategy } from "../api.gen";
+import type { Book, Position, Profit, Strategy, Why } from "../api.gen";
 import { changeBasket } from "../basketsettings";
 import { sign } from "../decimal";
 import { fixed, gain, rough, sentence, share } from "../format";
@@ -12,12 +12,14 @@ import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
 import { byHand, strategyOf } from "../start/plan";
 import { Badge, Button, Empty, Gain, Icon, Loading, Menu, Meter, State, useAnswer } from "../ui";
+import { useWhy, WhyLine } from "../why";
 import type { Feed } from "./feed";
 import { settingsText, stopText } from "./words";
 
 export function Strategies({ feed, books }: { feed: Feed; books: Book[] }) {
   const { symbol } = feed;
   const all = useAnswer(api.strategies, books.map((b) => b.strategy).join());
+  const why = useWhy(books.length > 0 ? symbol : undefined);
   if (!feed.loaded.value && feed.error.value === "") return <Loading />;
   if (books.length === 0) {
     return (
@@ -42,6 +44,7 @@ export function Strategies({ feed, books }: { feed: Feed; books: Book[] }) {
           key={b.book}
           symbol={symbol}
           book={b}
+          why={why}
           strategy={strategyOf(b, all ?? [])}
           profit={profits.find((p) => p.book === b.book)}
           held={held.filter((p) => p.book === b.book)}
@@ -59,13 +62,14 @@ export function Strategies({ feed, books }: { feed: Feed; books: Book[] }) {
 interface CardProps {
   symbol: string;
   book: Book;
+  why: Why | string | null;
   strategy: Strategy;
   profit: Profit | undefined;
   /** Its positions that hold something. */
   held: Position[];
 }
 
-function Card({ symbol, book: b, strategy, profit: p, held }: CardProps) {
+function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const quote = assets(symbol)[1];
   const total = p && sumOf([p]);
   const part = (amount = "0") => Number(amount) / Number(b.budget);
@@ -89,6 +93,7 @@ function Card({ symbol, book: b, strategy, profit: p, held }: CardProps) {
         )}
       </div>
       {b.reason && <small class="warn">{sentence(b.reason)}</small>}
+      {!byHand(b) && <WhyLine why={why} symbol={symbol} book={b.book} />}
       <div class="limits">
         <span class="dim">Invested</span>
         {sign(b.budget) > 0 ? <Meter used={part(p?.invested)} pending={part(p?.buying)} /> : <span />}

@@ -33,7 +33,7 @@ interface TableProps<T> {
   /** Returns the classes of a row, such as "chosen". */
   mark?: (row: T) => string;
   /** Called on a click in a row. For the keyboard, a cell needs a link or a button that does the same. */
-  choose?: (row: T) => void;
+  choose?: (row: T, click: Event) => void;
   dense?: boolean;
   /** The number of rows to show until the user asks for all. */
   page?: number;
@@ -146,7 +146,7 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, choose, dens
         <tbody ref={body}>
           {spacer(from)}
           {inOrder.slice(from, to).map((row, i) => (
-            <tr key={id(row)} class={mark?.(row)} aria-rowindex={from + i + 2} onClick={choose && (() => choose(row))}>
+            <tr key={id(row)} class={mark?.(row)} aria-rowindex={from + i + 2} onClick={choose && ((e) => choose(row, e))}>
               {columns.map((c) =>
                 c.main ? (
                   <th key={c.head} scope="row" class={classOf(c)}>

@@ -89,7 +89,7 @@ function Positions({ title, list, omitted, quote, decimals, selected, pick }: Po
   const rows = list.map((p, i) => ({ p, number: omitted + i + 1 })).reverse();
   const sold = (p: Listed) => (p.open ? <Nothing /> : priceText(p.exit_price, decimals));
   return (
-    <Table
+    <Table<{ p: Listed; number: number }>
       dense
       caption={title}
       rows={rows}

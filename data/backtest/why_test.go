@@ -1,0 +1,112 @@
+package backtest_test
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/strategy"
+	"hedgehog/strategy/script/examples"
+	"hedgehog/strategy/trader"
+)
+
+// Each text of an explanation is plotted in a backtest, so the test also proves that the value belongs to that text.
+func TestLiveExplanationsEqualTheBacktest(t *testing.T) {
+	const candles = 1100 // the indicators' window moves on
+	own, others := newWalk(1), newWalk(2)
+	comparison := regexp.MustCompile(`^(.+) [<>=]=? (.+)$|^crossed_above\((.+), (\w+)\)$`)
+	for _, s := range examples.All() {
+		t.Run(s.Name, func(t *testing.T) {
+			c := newFairCase(t, localScript(t, s.Name, s.Source)).Config
+			c.Candles = others.otherSymbols(candles)
+			trades := backtest.AppendCandles(nil, 1, c.CandleMinutes, own.candles(walkStart, 0, candles, c.CandleMinutes))
+			lines := plotted(t, c, trades)
+			check := func(expression, shown string, closed exchange.Micros) {
+				if lines[expression] == nil {
+					with, series := c, expression
+					if shown == "true" || shown == "false" { // plot takes no plain True
+						series = "close > 0 and (" + expression + ")"
+					}
+					with.Definition = localScript(t, s.Name, fmt.Sprintf("%s\nplot(%s, 'term')", s.Source, series))
+					lines[expression] = plotted(t, with, trades)["term"]
+				}
+				got, err := strconv.ParseFloat(strings.NewReplacer("true", "1", "false", "0", "undefined", "NaN").Replace(shown), 64)
+				want, ok := lines[expression][closed]
+				if err != nil || !ok || math.IsNaN(got) != math.IsNaN(want) || math.Abs(got-want) > 5.1e-7*math.Abs(want) {
+					t.Fatalf("%s at %v is %q, but %v (%t) in the backtest", expression, closed, shown, want, ok)
+				}
+			}
+			decisions := explainLive(t, c, trades)
+			if len(decisions) < candles/2 || len(decisions[0].Terms) < 3 {
+				t.Fatalf("%d decisions, or too few terms", len(decisions))
+			}
+			for _, d := range decisions[1:] {
+				for _, term := range d.Terms {
+					check(term.Text, term.Value, d.Candle)
+					m := comparison.FindStringSubmatch(term.Text)
+					if m == nil || strings.Contains(term.Text, " or ") || strings.Contains(term.Text, " and ") {
+						continue
+					}
+					for back, detail := range strings.Split(term.Detail, "; previous candle: ") {
+						values, closed := strings.Split(detail, " "), d.Candle-exchange.Minutes(back*c.CandleMinutes)
+						if check(m[1]+m[3], values[0], closed); len(values) > 1 {
+							check(m[2]+m[4], values[2], closed)
+						}
+					}
+				}
+			}
+		})
+	}
+}
+
+// plotted returns the lines of a backtest, by name and by the candle's close.
+func plotted(t *testing.T, c backtest.Config, trades []exchange.Trade) map[string]map[exchange.Micros]float64 {
+	lines := make(map[string]map[exchange.Micros]float64)
+	c.Skipped = func(closed exchange.Micros, all []strategy.Indicator) {
+		for _, line := range all {
+			if lines[line.Name] == nil {
+				lines[line.Name] = make(map[exchange.Micros]float64)
+			}
+			lines[line.Name][closed] = line.Values[0]
+		}
+	}
+	c.Decided = func(in *strategy.Input, all []strategy.Indicator, _ error) { c.Skipped(in.Candles[0].Time, all) }
+	if _, err := backtest.Run(t.Context(), c, backtest.Memory(trades)); err != nil {
+		t.Fatal(err)
+	}
+	return lines
+}
+
+// explainLive passes the trades to a halted book one by one, as a node does, and returns its decision for each candle.
+func explainLive(t *testing.T, c backtest.Config, trades []exchange.Trade) (all []*strategy.Decision) {
+	symbol, err := sim.SymbolFor("LTCUSDT")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Settings.Status = strategy.On
+	b := trader.New(trader.Config{Definition: c.Definition, Settings: c.Settings, Market: strategy.Market{Symbol: symbol},
+		Conditions: strategy.Conditions{Halt: strategy.HaltBuying}, Explain: true})
+	if err := b.Start(trades[0].Time); err != nil {
+		t.Fatal(err)
+	}
+	for _, trade := range trades {
+		b.Trade(trade.Time, trade)
+		for _, s := range b.Candles().Missing() {
+			if s.Symbol != "" {
+				candles, _ := c.Candles(t.Context(), s, trade.Time) // a walk cannot fail
+				b.LoadCandles(trade.Time, s, candles)
+			}
+		}
+		if d := b.Why(trade.Time).Decision; d != nil {
+			all = append(all, d)
+		}
+	}
+	return slices.CompactFunc(all, func(a, b *strategy.Decision) bool { return a.Candle == b.Candle })
+}

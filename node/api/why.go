@@ -1,0 +1,171 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// WhyQuery selects the strategies to explain: GET /why.
+type WhyQuery struct {
+	// A symbol, or the name of a basket, a portfolio or a running strategy.
+	Name string `query:"name" needed:"true" example:"XRPUSDT"`
+}
+
+// Why explains the current state of strategies: GET /why.
+type Why struct {
+	TimeUS exchange.Micros `json:"time_us"` // by the exchange's clock
+	// Missing unless the query names a basket or a portfolio.
+	Basket *BasketWhy `json:"basket,omitempty"`
+	Books  []BookWhy  `json:"books"` // sorted by symbol and name
+}
+
+// BasketWhy explains a basket or a portfolio as a whole.
+type BasketWhy struct {
+	Name   string       `json:"name"`
+	Status BasketStatus `json:"status"`
+	// Each text completes "waits for".
+	Waiting []string `json:"waiting,omitempty"`
+	// When it next selects members or rebalances by the calendar. Missing if it does neither.
+	NextDecisionUS exchange.Micros `json:"next_decision_us,omitempty"`
+}
+
+// BookWhy explains one strategy in one symbol.
+type BookWhy struct {
+	Symbol   string             `json:"symbol"`
+	Book     string             `json:"book"`
+	State    WhyState           `json:"state"`
+	Blockers []strategy.Blocker `json:"blockers,omitempty"`
+	// Each text completes "waits for".
+	Waiting []string `json:"waiting,omitempty"`
+	// The last decision. Missing until the symbol's current owner has made one.
+	Decision *strategy.Decision `json:"decision,omitempty"`
+	// When the next candle closes or an order is retried. A candle closes with the first trade from then on. Missing if
+	// only prices and fills cause decisions.
+	NextDecisionUS exchange.Micros `json:"next_decision_us,omitempty"`
+	// The newest position that holds coins, and the last closed one. Missing unless the query names a symbol.
+	Positions []PositionWhy `json:"positions,omitempty"`
+}
+
+// PositionWhy has the stored decisions of a position.
+type PositionWhy struct {
+	Number int64 `json:"number"`
+	// Missing if it was not recorded.
+	EntryDecision *strategy.Decision `json:"entry_decision,omitempty"`
+	// Also missing until the position is closed or an exit has triggered.
+	ExitDecision *strategy.Decision `json:"exit_decision,omitempty"`
+}
+
+// WhyState summarizes the state of a strategy.
+type WhyState string
+
+// The states of a strategy.
+const (
+	WhyWaiting WhyState = "waiting" // it holds nothing
+	WhyHolding WhyState = "holding" // it holds coins
+	WhyBlocked WhyState = "blocked" // see blockers
+	WhyStopped WhyState = "stopped" // it opens no positions until it is started
+	WhyUnknown WhyState = "unknown" // the symbol's owner has not answered
+)
+
+// Why explains the strategies of a symbol, a basket or a portfolio.
+func (c *Client) Why(ctx context.Context, name string) (Why, error) {
+	return get[Why](ctx, c, "/why", url.Values{"name": {name}})
+}
+
+// Text returns the explanation for terminals and chats. Tabs separate the columns of terms.
+func (w *Why) Text(zone *time.Location) string {
+	t := whyText{now: w.TimeUS, zone: zone}
+	if b := w.Basket; b != nil {
+		t.line(0, fmt.Sprintf("%s is %s%s", b.Name, b.Status, t.next(b.NextDecisionUS, "; its next decision is due")))
+		t.waiting(b.Waiting)
+	}
+	for _, b := range w.Books {
+		if w.Basket != nil || w.Books[0].Symbol != w.Books[len(w.Books)-1].Symbol {
+			b.Book += " in " + b.Symbol
+		}
+		if t.Len() > 0 {
+			t.line(0)
+		}
+		t.book(&b)
+	}
+	return t.String()
+}
+
+type whyText struct {
+	strings.Builder
+	now  exchange.Micros
+	zone *time.Location
+}
+
+// line writes one line, whatever the cells contain.
+func (t *whyText) line(depth int, cells ...string) {
+	for i, cell := range cells {
+		cells[i] = strings.Join(strings.Fields(cell), " ")
+	}
+	t.WriteString(strings.Repeat("  ", max(depth, 0)) + strings.Join(cells, "\t") + "\n")
+}
+
+// time omits today's date.
+func (t *whyText) time(at exchange.Micros) string {
+	return strings.TrimPrefix(at.Time().In(t.zone).Format(time.DateTime+" MST"), t.now.Time().In(t.zone).Format(time.DateOnly+" "))
+}
+
+func (t *whyText) next(at exchange.Micros, overdue string) string {
+	switch {
+	case at == 0:
+		return ""
+	case at <= t.now:
+		return overdue
+	default:
+		return "; next decision at " + t.time(at)
+	}
+}
+
+func (t *whyText) waiting(all []string) {
+	for _, text := range all {
+		t.line(1, "waits for "+text)
+	}
+}
+
+func (t *whyText) book(b *BookWhy) {
+	state, label := string(b.State), "blocked: "
+	if b.State == WhyUnknown {
+		state, label = "in an unknown state", ""
+	}
+	t.line(0, b.Book+" is "+state+t.next(b.NextDecisionUS, "; next decision at the next trade"))
+	for _, blocker := range b.Blockers {
+		if blocker.Until != 0 {
+			blocker.Text += " until " + t.time(blocker.Until)
+		}
+		t.line(1, label+blocker.Text)
+	}
+	t.waiting(b.Waiting)
+	t.decision("last decision", b.Decision)
+	for _, p := range b.Positions {
+		t.decision(fmt.Sprintf("position %d, entry", p.Number), p.EntryDecision)
+		t.decision(fmt.Sprintf("position %d, exit", p.Number), p.ExitDecision)
+	}
+}
+
+func (t *whyText) decision(title string, d *strategy.Decision) {
+	if d == nil {
+		return
+	}
+	candle := ""
+	if d.Candle != 0 && d.Time-d.Candle >= exchange.Minute {
+		candle = ", candle closed at " + t.time(d.Candle)
+	}
+	t.line(1, fmt.Sprintf("%s at %s (price %s%s): %s", title, t.time(d.Time), d.Price, candle, d.Action))
+	if d.Note != "" {
+		t.line(2, "note: "+d.Note)
+	}
+	for _, term := range d.Terms {
+		t.line(2+min(term.Depth, strategy.MaxTermDepth), term.Text, term.Value, term.Detail)
+	}
+}

@@ -1,0 +1,64 @@
+package baskets
+
+import (
+	"fmt"
+
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+)
+
+// Why explains a basket or a portfolio as a whole.
+func Why(b *replicated.BasketState) *api.BasketWhy {
+	d := Describe(b, nil, nil)
+	w := &api.BasketWhy{Name: d.Name, Status: d.Status}
+	add := func(format string, args ...any) { w.Waiting = append(w.Waiting, fmt.Sprintf(format, args...)) }
+	if b.On() {
+		w.NextDecisionUS = max(d.NextChoiceUS, d.NextRebalanceUS)
+	}
+	switch {
+	case !b.On():
+		add("a start: 'hedgehog basket start %s'", d.Name)
+	case b.Follow != nil && len(b.Follow.Open) > 0:
+		for _, work := range b.Follow.Open {
+			add("the orders of signal %d", work.Record.Number)
+		}
+	case b.Follow != nil:
+		add("%s", triggers(b))
+	case d.Choosing || len(b.Members) == 0:
+		add("the selection of its members")
+	case d.Full:
+		add("a position to close: %d of %d slots and %s of %s %s are in use", d.Open, d.Hold, human.Money(d.Used), human.Money(d.Budget), d.Quote)
+	default:
+		add("its members to buy: %d of %d slots are free", d.Hold-d.Open, d.Hold)
+	}
+	return w
+}
+
+// MemberWaiting completes "waits for" for each symbol of a running portfolio. It returns nil for other baskets.
+func MemberWaiting(b *replicated.BasketState) map[string]string {
+	if b.Follow == nil || !b.On() {
+		return nil
+	}
+	waiting := make(map[string]string)
+	for _, m := range Describe(b, nil, nil).Members {
+		text := triggers(b)
+		if own := b.Follow.Members[m.Symbol]; own != nil && own.Waiting() != "" {
+			text = own.Waiting()
+		}
+		waiting[m.Symbol] = fmt.Sprintf("%s; share %s, target weight %s", text, human.Percent(*m.Share), human.Percent(*m.Weight))
+	}
+	return waiting
+}
+
+// triggers lists the events that make a portfolio trade.
+func triggers(b *replicated.BasketState) string {
+	text := "a signal"
+	if b.Follow.Drift.Sign() > 0 {
+		text += " or a drift of " + human.Percent(b.Follow.Drift)
+	}
+	if b.Follow.Every != "" {
+		text += " or the next " + b.Follow.Every
+	}
+	return text
+}

@@ -1,0 +1,136 @@
+// Why a strategy waits, and why a position was bought and sold.
+
+import { useMemo } from "preact/hooks";
+import * as api from "../api";
+import type { BookWhy, Decision, Position, Term, Why } from "../api.gen";
+import { clock, day, moment, price, sentence } from "../format";
+import { polled } from "../polled";
+import { decimalsOf } from "../prices";
+import { now } from "../store";
+import { DialogForm, Loading, Notice, openDialog } from "../ui";
+import "./why.css";
+
+/** Returns the current explanation for a symbol or a basket, an error message, or null while it loads. */
+export function useWhy(name: string | undefined): Why | string | null {
+  const why = useMemo(() => polled(async () => (name ? api.why(name).catch((e: Error) => e.message) : null)), [name]);
+  return why.value;
+}
+
+const time = (us: number) => (day(us) === day(now.value * 1000) ? clock(us) : moment(us));
+
+/** One line with a strategy's first blocker or next event, and a button for the details. */
+export function WhyLine({ why, symbol, book }: { why: Why | string | null; symbol: string; book: string }) {
+  const b = typeof why === "string" ? undefined : why?.books.find((one) => one.book === book);
+  const text = b?.blockers?.[0]?.text ?? (b?.waiting && `waits for ${b.waiting[0]}`);
+  return (
+    <div class="row why-line">
+      <small class={b?.state === "blocked" ? "warn" : "dim"} title={text}>
+        {text && b?.state !== "stopped" && sentence(text)}
+      </small>
+      <button type="button" class="link end" aria-label={`Why? Explain ${book}`} onClick={() => showWhy(symbol, book)}>
+        Why?
+      </button>
+    </div>
+  );
+}
+
+/** Opens the explanation for a basket, or for one strategy in a symbol. */
+export function showWhy(name: string, book?: string): void {
+  openDialog(() => (
+    <DialogForm title={book ? `Why? ${book} on ${name}` : `Why? ${name}`}>
+      <Strategies name={name} book={book} />
+    </DialogForm>
+  ));
+}
+
+function Strategies({ name, book }: { name: string; book: string | undefined }) {
+  const why = useWhy(name);
+  if (why === null) return <Loading />;
+  if (typeof why === "string") return <Notice tone="danger">{why}</Notice>;
+  const next = (us: number | undefined, overdue: string) =>
+    us && <small>next decision {us > why.time_us ? `at ${time(us)}` : overdue}</small>;
+  return (
+    <>
+      {why.basket && (
+        <section class="why">
+          <h3>
+            {name} is {why.basket.status} {next(why.basket.next_decision_us, "now")}
+          </h3>
+          <Waiting texts={why.basket.waiting} />
+        </section>
+      )}
+      {why.books
+        .filter((b) => !book || b.book === book)
+        .map((b) => (
+          <section class="why" key={b.symbol}>
+            <h3>
+              {book ?? b.symbol} is {b.state === "unknown" ? "in an unknown state" : b.state}{" "}
+              {next(b.next_decision_us, "at the next trade")}
+            </h3>
+            <Blockers of={b} />
+            <Waiting texts={b.waiting} />
+            {b.decision && <Decided title="Last decision" symbol={b.symbol} decision={b.decision} />}
+          </section>
+        ))}
+    </>
+  );
+}
+
+function Blockers({ of: b }: { of: BookWhy }) {
+  return b.blockers?.map(({ text, until_us }) => (
+    <Notice key={text} tone="warn">
+      {sentence(until_us ? `${text} until ${time(until_us)}` : text)}
+    </Notice>
+  ));
+}
+
+function Waiting({ texts }: { texts: string[] | undefined }) {
+  return texts?.map((text) => (
+    <p key={text} class="soft">
+      Waits for {text}.
+    </p>
+  ));
+}
+
+/** Opens the stored decisions of a position. */
+export function showPosition(p: Position): void {
+  const part = (title: string, d: Decision | undefined, missing: string) => (
+    <section class="why">
+      {d ? <Decided title={title} symbol={p.symbol} decision={d} /> : <p class="dim">{missing}</p>}
+    </section>
+  );
+  openDialog(() => (
+    <DialogForm title={`${p.book} #${p.number} on ${p.symbol}`}>
+      {part("Why it bought", p.entry_decision, "No entry decision was recorded.")}
+      {p.end_time || p.exit
+        ? part("Why it sold", p.exit_decision, "No exit decision was recorded.")
+        : part("Latest sell order", p.exit_decision, "The position is still open.")}
+    </DialogForm>
+  ));
+}
+
+function Decided({ title, symbol, decision: d }: { title: string; symbol: string; decision: Decision }) {
+  return (
+    <>
+      <h3>
+        {title}{" "}
+        <small>
+          {time(d.time_us)} · price {price(d.price, decimalsOf(symbol))}
+          {d.candle_us && ` · candle closed at ${time(d.candle_us)}`}
+        </small>
+      </h3>
+      <p>{sentence(d.action)}</p>
+      {d.note && <Notice tone="warn">{sentence(d.note)}</Notice>}
+      {d.terms && <ul aria-label={`${title}: conditions`}>{d.terms.map(term)}</ul>}
+    </>
+  );
+}
+
+function term(t: Term, index: number) {
+  return (
+    <li key={index} style={{ "--depth": t.depth ?? 0 }}>
+      <code>{t.text}</code> <b class={t.value === "true" ? "up" : t.value === "false" ? "down" : "num"}>{t.value}</b>{" "}
+      {t.detail && <small class="soft">{t.detail}</small>}
+    </li>
+  );
+}

@@ -1,0 +1,30 @@
+package replicated_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+func TestStoredDecisionsAreBoundedAndNeedV07(t *testing.T) {
+	for _, d := range []strategy.Decision{
+		{Action: strings.Repeat("ü", strategy.MaxTermText)},
+		{Terms: make([]strategy.Term, strategy.MaxTerms+1)},
+		{Terms: []strategy.Term{{Depth: strategy.MaxTermDepth + 1}}},
+		{Terms: []strategy.Term{{Detail: "\xff"}}},
+	} {
+		p := &strategy.Position{Symbol: "XRPUSDT", Book: "grid", ExitDecision: &d}
+		state := strategy.BookState{Symbol: p.Symbol, Book: p.Book, Epoch: 1, Revision: 1, NextNumber: 1, Totals: strategy.Totals{Asset: "USDT"}}
+		c := replicated.Command{Step: &replicated.StepChange{Node: "n1", Step: strategy.Step{BookState: state, Positions: []*strategy.Position{p}}}}
+		if _, err := c.Encode(); !errors.Is(err, replicated.ErrInvalid) {
+			t.Errorf("%+v: %v, want ErrInvalid", d, err)
+		}
+		p.ExitDecision = d.Bounded()
+		if _, err := c.Encode(); err != nil || c.Version() != strategy.V07 {
+			t.Errorf("%+v: %v, version %d", p.ExitDecision, err, c.Version())
+		}
+	}
+}

@@ -1,0 +1,261 @@
+package trader
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+)
+
+// Why is a book's account of its state. It omits the causes that the cluster knows, such as a halt or the book's status.
+type Why struct {
+	Decision *strategy.Decision // the latest one; nil: there is none
+	Blockers []strategy.Blocker
+	Waiting  []string        // each completes "waits for"
+	Next     exchange.Micros // when the strategy decides next; 0: that depends on prices and fills
+}
+
+// explained is the latest decision of a book with Config.Explain.
+type explained struct {
+	strategy.Explanation
+	time, candle exchange.Micros
+	price        decimal.Decimal
+	close        float64 // of the candle
+}
+
+// staleAfter is the age from which a decision mentions that its signal is old.
+const staleAfter = exchange.Minute
+
+// explain records the decision that has just been made.
+func (b *Book) explain(plan strategy.Plan) {
+	*b.latest = explained{time: b.now, price: b.price}
+	if len(b.in.Candles) > 0 {
+		c := &b.in.Candles[0]
+		b.latest.candle, b.latest.close = c.Time, c.Close[len(c.Close)-1]
+		b.latest.time = max(b.now, c.Time) // the estimate of the exchange's clock can lag
+	}
+	if s, ok := b.strategy.(strategy.Explainer); ok {
+		b.latest.Explanation = s.Explain(&b.in, plan)
+	}
+}
+
+// decision returns the decision for some of its orders and terms.
+func (e *explained) decision(orders []strategy.TargetOrder, symbol *exchange.Symbol, terms ...[]strategy.Term) strategy.Decision {
+	d := strategy.Decision{Time: e.time, Price: e.price, Candle: e.candle, Action: describeOrders(orders, symbol), Terms: slices.Concat(terms...)}
+	atMarket := slices.ContainsFunc(orders, func(t strategy.TargetOrder) bool { return !t.Keep && t.Price.IsZero() })
+	if atMarket && e.candle != 0 && e.time-e.candle >= staleAfter {
+		age := e.time.Time().Sub(e.candle.Time()).Truncate(time.Minute)
+		d.Note = fmt.Sprintf("the signal was %s old: it used the last close, %s, not the price %s", human.Duration(age), strategy.FormatValue(e.close), e.price)
+	}
+	return d
+}
+
+func describeOrders(orders []strategy.TargetOrder, symbol *exchange.Symbol) string {
+	var parts []string
+	for _, side := range [...]exchange.Side{exchange.Buy, exchange.Sell} {
+		own := slices.DeleteFunc(slices.Clone(orders), func(t strategy.TargetOrder) bool { return t.Side != side })
+		switch verb := strings.ToLower(string(side)); {
+		case len(own) == 0:
+		case len(own) > 1:
+			parts = append(parts, human.Count(len(own), verb+" order"))
+		case own[0].Keep:
+			parts = append(parts, "keep the "+verb+" order")
+		case own[0].Price.IsZero():
+			parts = append(parts, verb+" at the market price")
+		default:
+			parts = append(parts, fmt.Sprintf("%s at a limit of %s", verb, symbol.LimitPrice(side, own[0].Price)))
+		}
+	}
+	if len(parts) == 0 {
+		return "no new order"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// keepsDecisions reports whether positions store their entry and exit decisions.
+func (e *env) keepsDecisions() bool {
+	return e.latest != nil && !e.conditions.Version.Before(strategy.V07)
+}
+
+// explainedLots is the number of lots that store terms. A step that changes all 1,000 lots of a script must fit into the log.
+const explainedLots = 100
+
+// explainOrder stores the latest decision in a position for which it has caused an order.
+func (e *env) explainOrder(p *position, t *strategy.TargetOrder) {
+	if !e.keepsDecisions() || t.Role() != strategy.RoleStrategy {
+		return
+	}
+	l, orders := *e.latest, []strategy.TargetOrder{*t}
+	if p.Lot >= explainedLots {
+		l.Explanation = strategy.Explanation{}
+	}
+	if t.Side == exchange.Sell {
+		p.ExitDecision = l.decision(orders, &e.market.Symbol, l.Exit, l.Common).Bounded()
+	} else if p.Since == 0 {
+		p.EntryDecision = l.decision(orders, &e.market.Symbol, l.Entry, l.Common).Bounded()
+	}
+}
+
+// explainExit stores the reason for p.Exit, which the node has just set.
+func (e *env) explainExit(p *position) {
+	if !e.keepsDecisions() {
+		return
+	}
+	d, exits := strategy.Decision{Time: e.now, Price: e.tick.Decimal()}, &e.settings.Exits
+	reached := func(name string, level decimal.Decimal) {
+		if d.Action = "the price reached the " + name; level.Sign() > 0 {
+			d.Terms = []strategy.Term{strategy.AmountTerm(name, level)}
+		}
+	}
+	switch p.Exit {
+	case strategy.ExitStopLoss:
+		reached("stop-loss", p.StopLoss(exits))
+	case strategy.ExitTrailingStop:
+		reached("trailing stop", p.TrailingStop(exits, p.High))
+		d.Terms = append(d.Terms, strategy.AmountTerm("highest price", p.High))
+	case strategy.ExitTakeProfit:
+		reached("take-profit", p.TakeProfit(exits, e.now))
+	case strategy.ExitMaxAge:
+		d.Action = fmt.Sprintf("the position reached its maximum age of %s", exits.MaxAge)
+	case strategy.ExitManual:
+		d.Action = "a user closed the position"
+	case strategy.ExitHalt:
+		d.Action = "a halt sold all positions"
+	}
+	p.ExitDecision = d.Bounded()
+}
+
+// explainRestingExit stores that the exchange has executed a stop-loss or a take-profit, possibly while no node was running.
+func (e *env) explainRestingExit(p *position, o *strategy.Order) {
+	if !e.keepsDecisions() || p.Exit == "" || o.ExecutedQuantity.Sign() <= 0 {
+		return
+	}
+	level := strategy.AmountTerm("take-profit", o.Price)
+	if o.Type.HasStopPrice() {
+		level = strategy.AmountTerm("stop-loss", o.StopPrice)
+	}
+	p.ExitDecision = strategy.Decision{Time: max(o.UpdateTime, o.Time), Price: exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity),
+		Action: "the " + level.Text + " order was filled at the exchange", Terms: []strategy.Term{level}}.Bounded()
+}
+
+// Why explains the state of a book with Config.Explain. It changes nothing.
+func (b *Book) Why(now exchange.Micros) Why {
+	w := Why{Blockers: b.explainBlockers(now)}
+	if l := b.latest; l != nil && l.time != 0 && b.strategy != nil {
+		w.Decision = new(l.decision(b.plan.orders, &b.market.Symbol, l.Entry, l.Exit, l.Common))
+		if l.Waiting != "" && !b.plan.failed {
+			w.Waiting = []string{l.Waiting}
+		}
+	}
+	w.Waiting = slices.Concat(w.Waiting, b.awaitedOrders(exchange.Buy), b.awaitedOrders(exchange.Sell), b.awaitedExits(now))
+	if b.strategy != nil && len(b.candles.Missing()) == 0 {
+		if next := min(b.nextTimer(), b.candles.nextClose(0)); next != Never {
+			w.Next = next
+		}
+	}
+	return w
+}
+
+func (b *Book) explainBlockers(now exchange.Micros) (all []strategy.Blocker) {
+	add := func(kind strategy.BlockerKind, until exchange.Micros, text string) {
+		all = append(all, strategy.Blocker{Kind: kind, Text: text, Until: until})
+	}
+	var seen [Protecting + 1]bool // the lots of a grid fail alike
+	for _, blocker := range slices.Backward(b.Blockers()) {
+		if !seen[blocker.Purpose] {
+			seen[blocker.Purpose], all = true, append(all, blocker.Explain())
+		}
+	}
+	unknown := func(p *position) bool {
+		return p.has(func(o *strategy.Order) bool { return o.State == strategy.Unknown })
+	}
+	if slices.ContainsFunc(b.ledger.positions.open, unknown) {
+		add(strategy.BlockedOrder, 0, "the exchange has not confirmed an order; its position waits for the outcome")
+	}
+	if b.strategy == nil {
+		return all
+	}
+	if b.leaving {
+		add(strategy.BlockedNode, 0, "its node is shutting down")
+	}
+	if until := b.PausedUntil(); now < until {
+		add(strategy.BlockedPause, until, "buying is paused after an exit")
+	}
+	if b.conditions.BasketFull && len(b.ledger.positions.open) == 0 {
+		add(strategy.BlockedSlot, 0, "its basket has no free slot or budget")
+	}
+	if b.tick == 0 {
+		add(strategy.BlockedPrice, 0, "no trade has arrived since the strategy started on this node")
+	}
+	return all
+}
+
+// Explain returns the blocker as users see it.
+func (b Blocker) Explain() strategy.Blocker {
+	e := strategy.Blocker{Kind: strategy.BlockedOrder, Text: Blockers{b}.String()}
+	switch b.Purpose {
+	case Configuring, Deciding:
+		e.Kind = strategy.BlockedStrategy
+	case Buying:
+		e.Text = "cannot buy: " + e.Text
+	case Selling:
+		e.Text = "cannot sell: " + e.Text
+	case Protecting:
+	}
+	if _, refused := errors.AsType[*strategy.Refusal](b.Err); refused {
+		e.Kind = strategy.BlockedLimit
+	}
+	return e
+}
+
+// awaitedOrders describes the strategy's open limit orders of one side, if there are any.
+func (b *Book) awaitedOrders(side exchange.Side) []string {
+	var prices []decimal.Decimal
+	for _, p := range b.ledger.positions.open {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.State == strategy.Open && o.Side == side && o.Role() == strategy.RoleStrategy && o.Price.Sign() > 0 {
+				prices = append(prices, o.Price)
+			}
+		}
+	}
+	slices.SortFunc(prices, decimal.Decimal.Cmp)
+	switch verb := strings.ToLower(string(side)); len(prices) {
+	case 0:
+		return nil
+	case 1:
+		return []string{fmt.Sprintf("its %s order at %s to fill", verb, prices[0])}
+	default:
+		return []string{fmt.Sprintf("%d %s orders from %s to %s to fill", len(prices), verb, prices[0], prices[len(prices)-1])}
+	}
+}
+
+// awaitedExits describes the nearest exit of each kind.
+func (b *Book) awaitedExits(now exchange.Micros) (waiting []string) {
+	exits, oldest := &b.settings.Exits, Never
+	var stop, target decimal.Decimal
+	for _, p := range b.ledger.positions.open {
+		if !p.holding() || p.Exit != "" || !b.settings.ExitsApply(b.conditions) {
+			continue
+		}
+		stop, oldest = decimal.Max(stop, p.HighestStop(exits)), min(oldest, p.Since)
+		if price := p.TakeProfit(exits, now); price.Sign() > 0 && (target.IsZero() || price.LessThan(target)) {
+			target = price
+		}
+	}
+	if target.Sign() > 0 {
+		waiting = append(waiting, fmt.Sprintf("the take-profit at %s", b.market.Symbol.LimitPrice(exchange.Sell, target)))
+	}
+	if stop.Sign() > 0 {
+		waiting = append(waiting, fmt.Sprintf("the stop at %s", b.market.Symbol.FloorPrice(stop)))
+	}
+	if exits.MaxAge > 0 && oldest != Never {
+		waiting = append(waiting, fmt.Sprintf("the maximum age of %s", exits.MaxAge))
+	}
+	return waiting
+}
