@@ -99,6 +99,12 @@ export function labelOf(f: Field): string {
   return f.low === undefined ? words[0]!.toUpperCase() + words.slice(1) : words;
 }
 
+/** Returns the budget and exits with one changed. A fixed take-profit and a table replace each other. */
+export function withCommon(common: Draft["common"], name: string, text: string): Draft["common"] {
+  const replaced = name.startsWith("take_profit") && !zero(text) && { take_profit: "0", take_profit_table: "" };
+  return { ...common, ...replaced, [name]: text };
+}
+
 const zero = (text: string) => /^(0s?)?$/.test(text);
 
 /** Reports whether a field is off at 0. Its input is empty then. */

@@ -94,6 +94,31 @@ export const steps = [
       ),
   ],
   [
+    "a take-profit table replaces the fixed take-profit, and is sent with the trailing start",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await start(page);
+          await field(page, "Take-profit").first().fill("3");
+          await field(page, "Trailing stop").fill("2");
+          await dialogOf(page).getByText("Trailing start and take-profit table").click();
+          await field(page, "Trailing from").fill("6");
+          await field(page, "Take-profit table").fill("7");
+          await dialogOf(page).getByText("Enter ages with percentages").waitFor();
+          await field(page, "Take-profit table").fill("0m=7%, 90m=2%");
+          check((await field(page, "Take-profit").first().inputValue()) === "", "the fixed take-profit is still set");
+          w.changes = () => [200, { failed: {} }];
+          const [, , { trading: t }] = JSON.parse(await submit(page, w, "Start with play money"));
+          check(
+            t.take_profit === "0" && /^0m=7%, ?90m=2%$/.test(t.take_profit_table) && t.trailing_from === "6%",
+            JSON.stringify(t),
+          );
+        },
+        { at },
+      ),
+  ],
+  [
     "a strategy is added with its parameters and exits, and removed",
     () =>
       within(

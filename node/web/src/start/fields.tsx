@@ -19,6 +19,7 @@ import {
   shown,
   textOf,
   wantOf,
+  withCommon,
 } from "../draft";
 import { rough, sentence } from "../format";
 import { DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
@@ -155,7 +156,12 @@ export function BookFields(p: BookProps) {
       key={f.name}
       field={f}
       text={draft[part][f.name]!}
-      set={(text) => set({ ...draft, [part]: { ...draft[part], [f.name]: text } })}
+      set={(text) =>
+        set({
+          ...draft,
+          [part]: part === "common" ? withCommon(draft.common, f.name, text) : { ...draft.params, [f.name]: text },
+        })
+      }
       rejected={p.rejected?.name === f.name ? p.rejected.why : undefined}
       {...more}
     />

@@ -3,7 +3,7 @@
 import { useId } from "preact/hooks";
 import type { Param } from "../api.gen";
 import { compare } from "../decimal";
-import { budget, exits, numberOf, optionsOf, shown } from "../draft";
+import { budget, exits, numberOf, optionsOf, shown, withCommon } from "../draft";
 import { assetsOf, rough } from "../format";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
@@ -81,7 +81,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
                     field={f}
                     text={common[f.name]!}
                     unit={f === budget ? quote : ""}
-                    set={(text) => t.market.set({ common: { ...common, [f.name]: text } })}
+                    set={(text) => t.market.set({ common: withCommon(common, f.name, text) })}
                   />
                 ))}
                 <FieldInput
