@@ -43,6 +43,28 @@ async function shows(page, ...texts) {
 
 export const steps = [
   [
+    "before the first order, the Live tab explains why the strategy waits",
+    () =>
+      within(
+        (w) => {
+          const book = { symbol: "XRPUSDT", book: "naive" };
+          w.strategies = w.strategies.map((s) => ({ ...s, books: [{ ...book, status: "on" }] }));
+          w.why = { time_us, books: [{ ...book, state: "waiting", decision }] };
+          w.changes = () => [400, { error: "there is nothing to compare" }];
+        },
+        async (page) => {
+          await page.getByRole("tab", { name: "Live" }).click();
+          for (const text of ["No orders to compare yet", "naive is waiting", markup])
+            await page.getByText(text).waitFor();
+          for (const size of [desktop, phone]) {
+            await page.setViewportSize(size);
+            await sound(page, `${size.width} wide`);
+          }
+        },
+        { at: "#/strategies/naive", expected: [/status of 400.*previews$/] },
+      ),
+  ],
+  [
     "a strategy shows its blocker, and its conditions with their values",
     () =>
       within(

@@ -38,12 +38,13 @@ export function WhyLine({ why, symbol, book }: { why: Why | string | null; symbo
 export function showWhy(name: string, book?: string): void {
   openDialog(() => (
     <DialogForm title={book ? `Why? ${book} on ${name}` : `Why? ${name}`}>
-      <Strategies name={name} book={book} />
+      <Explanation name={name} book={book} />
     </DialogForm>
   ));
 }
 
-function Strategies({ name, book }: { name: string; book: string | undefined }) {
+/** The current state and last decision of a basket's members, or of one strategy in a symbol. */
+export function Explanation({ name, book }: { name: string; book: string | undefined }) {
   const why = useWhy(name);
   if (why === null) return <Loading />;
   if (typeof why === "string") return <Notice tone="danger">{why}</Notice>;

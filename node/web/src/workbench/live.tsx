@@ -8,6 +8,7 @@ import { pauseOf } from "../prices";
 import { symbolPath } from "../route";
 import { may } from "../store";
 import { Empty, Gain, Icon, Menu, Notice, Scroll, State, SymbolName } from "../ui";
+import { Explanation } from "../why";
 import { booksOf, type PlacedBook } from "./catalog";
 import { DownloadState } from "./data";
 import { Fetching } from "./gaps";
@@ -140,6 +141,7 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
           <Notice title="No orders to compare yet">
             The comparison with a backtest starts with this version's first position.
           </Notice>
+          <Explanation name={symbol} book={book} />
         </Scroll>
       </section>
     );
