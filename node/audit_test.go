@@ -52,7 +52,7 @@ var (
 		{"POST /orders", "", auditedOrder, ""},
 		{"POST /orders", "", auditedOrder, ""},
 		{"POST /positions/close", "", `{"symbol":"XRPUSDT","book":"manual","number":$number}`, `^position close: XRPUSDT manual: position #\d+$`},
-		{"POST /orders", "", `{"symbol":"XRPUSDT","side":"BUY","quantity":"100","price":"0.3"}`, "^manual order: XRPUSDT: .*price 0.3, quantity 100, side BUY$"},
+		{"POST /orders", "", `{"symbol":"XRPUSDT","side":"BUY","quantity":"100","price":"0.2"}`, "^manual order: XRPUSDT: .*price 0.2, quantity 100, side BUY$"},
 		{"POST /orders/cancel", "", `{"symbol":"XRPUSDT","client_order_id":"$client_order_id"}`, `^order cancel: XRPUSDT: client_order_id \S+$`},
 		{"POST /baskets/{name}/start", "core", `{"symbols":["BTC"],"trading":{"budget":"100"}}`, "^basket start: core: budget 100, .*symbols BTCUSDT"},
 		{"POST /baskets/{name}/secret", "core", "", "^basket secret: core$"},

@@ -236,6 +236,7 @@ var replicated = [...]struct{ table, key string }{
 	{"members", "name"}, {"removed_members", "name"}, {"cluster_symbols", "symbol"}, {"assignments", "symbol"},
 	{"watermarks", "symbol"}, {"proposals", "log_index"}, {"tokens", "name"}, {"commissions", "symbol"},
 	{"scripts", "name, version"}, {"documents", "name"}, {"symbol_risks", "symbol"}, {"asset_risks", "asset"}, {"equity", "asset, sample_time"},
+	{"audit_log", "number"},
 }
 
 func (db *Database) readState(ctx context.Context, tx *sql.Tx) error {
@@ -249,7 +250,7 @@ func (db *Database) readState(ctx context.Context, tx *sql.Tx) error {
 			db.State = append(db.State, r.table+": "+row)
 			return err
 		})
-		if err != nil {
+		if err != nil && !strings.Contains(err.Error(), "no such table: audit_log") { // releases up to 0.6 lack it
 			return err
 		}
 	}
