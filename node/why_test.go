@@ -22,7 +22,7 @@ func (r *problemRun) awaitWhy(name, pattern string) api.Why {
 				text = fmt.Sprintf("[%s] %s", b.Kind, text)
 			}
 		}
-		if want.MatchString(text) {
+		if err == nil && want.MatchString(text) {
 			return w
 		}
 		if time.Now().After(deadline) {
@@ -76,6 +76,7 @@ func TestWhyNamesEachBlocker(t *testing.T) {
 func TestWhyExplainsBuiltInStrategies(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{})
+		r.awaitWhy("XRPUSDT", "^no strategy trades")
 		for book, want := range map[string]string{
 			"dca":   `^dca is holding\n.*waits for 5 buy orders from 0.434 to 0.495.*its sell order at 0.50`,
 			"grid":  `^grid is waiting\n.*a price above 0.5 .*5 buy orders from 0.45 to 0.49.*level distance\t0.01`,

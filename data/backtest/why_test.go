@@ -13,8 +13,10 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
+	"hedgehog/strategy/reversion"
 	"hedgehog/strategy/script/examples"
 	"hedgehog/strategy/trader"
+	"hedgehog/strategy/trend"
 )
 
 // Each text of an explanation is plotted in a backtest, so the test also proves that the value belongs to that text.
@@ -109,4 +111,17 @@ func explainLive(t *testing.T, c backtest.Config, trades []exchange.Trade) (all 
 		}
 	}
 	return slices.CompactFunc(all, func(a, b *strategy.Decision) bool { return a.Candle == b.Candle })
+}
+
+func TestBuiltInStrategiesExplainTheirIndicators(t *testing.T) {
+	walk := newWalk(1)
+	for line, definition := range map[string]*strategy.Definition{"fast average": &trend.Definition, "RSI": &reversion.Definition} {
+		c := newFairCase(t, definition).Config
+		trades := backtest.AppendCandles(nil, 1, c.CandleMinutes, walk.candles(walkStart, 0, 50, c.CandleMinutes))
+		d, values := explainLive(t, c, trades)[5], plotted(t, c, trades)[line]
+		want := fmt.Sprintf(`^%s crosses .*: %.7g [<>] .*; previous candle: %.7g `, line, values[d.Candle], values[d.Candle-exchange.Minutes(c.CandleMinutes)])
+		if got := d.Terms[1].Text + ": " + d.Terms[1].Detail; !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
 }

@@ -80,6 +80,9 @@ func (c *Client) Why(ctx context.Context, name string) (Why, error) {
 
 // Text returns the explanation for terminals and chats. Tabs separate the columns of terms.
 func (w *Why) Text(zone *time.Location) string {
+	if w.Basket == nil && len(w.Books) == 0 {
+		return "no strategy trades this symbol; to start one: hedgehog trade start SYMBOL\n"
+	}
 	t := whyText{now: w.TimeUS, zone: zone}
 	if b := w.Basket; b != nil {
 		t.line(0, fmt.Sprintf("%s is %s%s", b.Name, b.Status, t.next(b.NextDecisionUS, "; its next decision is due")))

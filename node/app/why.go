@@ -49,7 +49,7 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 		}
 	}
 	if len(selected) == 0 && w.Basket == nil {
-		return api.Why{}, &requestError{ErrNotFound, fmt.Sprintf("%.50q is not a traded symbol, a running strategy, a basket or a portfolio: 'hedgehog status' lists them", q.Name)}
+		return api.Why{}, &requestError{ErrNotFound, fmt.Sprintf("%.50q is not a known symbol, a running strategy, a basket or a portfolio: 'hedgehog status' lists them", q.Name)}
 	}
 	if w.Books, err = y.explain(ctx, q, selected); err != nil {
 		return api.Why{}, err
@@ -70,7 +70,7 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 func (y *Why) find(ctx context.Context, name string) (selected []replicated.Settings, bySymbol bool, err error) {
 	all, err := y.db.AllSettings(ctx)
 	index := func(symbol string) int {
-		return slices.IndexFunc(all, func(s replicated.Settings) bool { return s.Symbol == symbol && len(s.Books) > 0 })
+		return slices.IndexFunc(all, func(s replicated.Settings) bool { return s.Symbol == symbol })
 	}
 	for _, s := range all {
 		if book, ok := s.Book(name); ok {
