@@ -81,8 +81,8 @@ export const steps = [
       await page.getByRole("button", { name: "Start naive" }).waitFor();
       await go("#/activity");
       await page.getByRole("searchbox").fill(off);
-      for (const text of ["was started", "is finishing"])
-        await page.getByText(`${off.replace("USDT", "")} naive ${text}`).waitFor();
+      for (const text of ["status on(,|$)", "status on → (shutdown|finishing)"])
+        await page.getByText(new RegExp(`${off} naive: .*${text}`)).waitFor();
     },
   ],
   [
