@@ -146,7 +146,12 @@ export function Table<T>({ caption, columns, rows, id, empty, mark, choose, dens
         <tbody ref={body}>
           {spacer(from)}
           {inOrder.slice(from, to).map((row, i) => (
-            <tr key={id(row)} class={mark?.(row)} aria-rowindex={from + i + 2} onClick={choose && ((e) => choose(row, e))}>
+            <tr
+              key={id(row)}
+              class={mark?.(row)}
+              aria-rowindex={from + i + 2}
+              onClick={choose && ((e) => choose(row, e))}
+            >
               {columns.map((c) =>
                 c.main ? (
                   <th key={c.head} scope="row" class={classOf(c)}>
