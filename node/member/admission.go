@@ -45,6 +45,15 @@ func judge(mine peer.Claims, version strategy.ClusterVersion, theirs *peer.Claim
 	}
 }
 
+// judgeSeen is judge for a node in gossip, whose metadata also tells whether it can apply the cluster's commands.
+func judgeSeen(mine peer.Claims, version strategy.ClusterVersion, n gossip.Member) error {
+	theirs := claimsOf(n)
+	if theirs != nil && n.Meta.Commands < int(version) {
+		return errOlderRelease
+	}
+	return judge(mine, version, theirs)
+}
+
 // claims returns what this node states about itself.
 func (m *Member) claims() peer.Claims {
 	id := m.identity.Load()

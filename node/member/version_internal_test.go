@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/gossip"
+	"hedgehog/cluster/peer"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -53,5 +54,22 @@ func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 				t.Errorf("got %v, want an error about %q", err, test.older)
 			}
 		})
+	}
+}
+
+func TestNodesThatCannotApplyTheLogAreNotAdmitted(t *testing.T) {
+	for _, test := range []struct {
+		node, cluster strategy.ClusterVersion
+		want          error
+	}{
+		{strategy.V05, strategy.V07, errOlderRelease},
+		{strategy.V06, strategy.V07, errOlderRelease},
+		{strategy.V06, strategy.V06, nil},
+		{strategy.V07, strategy.V06, nil},
+	} {
+		node := gossip.Member{Meta: gossip.Meta{Commands: int(test.node)}}
+		if err := judgeSeen(peer.Claims{}, test.cluster, node); !errors.Is(err, test.want) {
+			t.Errorf("a node of version %d in a cluster of version %d: %v, want %v", test.node, test.cluster, err, test.want)
+		}
 	}
 }
