@@ -63,13 +63,13 @@ func DefaultConfig() Config {
 func (c Config) Validate() error {
 	var errs []error
 	if c.TelegramToken == "" && len(c.TelegramChats) > 0 {
-		errs = append(errs, errors.New("Telegram chats are set without a bot token: set HEDGEHOG_TELEGRAM_TOKEN to the token of your bot"))
+		errs = append(errs, errors.New("the Telegram chats are set without a bot token: set HEDGEHOG_TELEGRAM_TOKEN to the token of your bot"))
 	}
 	if strings.ContainsAny(string(c.TelegramToken), "/?# \n") || c.TelegramToken != "" && !strings.Contains(string(c.TelegramToken), ":") {
-		errs = append(errs, errors.New("Telegram bot token: want one like 123456:ABC-DEF, as BotFather shows it"))
+		errs = append(errs, errors.New("invalid Telegram bot token: want one like 123456:ABC-DEF, as BotFather shows it"))
 	}
 	if !isSecureURL(c.TelegramURL) {
-		errs = append(errs, errors.New("Telegram URL: want one like https://api.telegram.org; without TLS (http) only on this machine"))
+		errs = append(errs, errors.New("invalid Telegram URL: want one like https://api.telegram.org; without TLS (http) only on this machine"))
 	}
 	for i, u := range c.URLs {
 		if serviceName(u) == "" {
