@@ -258,6 +258,9 @@ func TestAuditLogHasOneEntryForEachRequest(t *testing.T) {
 		if tokens, halts := a.log("search=token"), a.log("kind=safety"); len(tokens) != 0 || len(halts) != 4 {
 			t.Errorf("a reader sees %+v and %+v, want only the latter", tokens, halts)
 		}
+		if status, body := a.send(http.MethodGet, "/audit?kind=access", ""); status != http.StatusForbidden || !strings.Contains(body, "role admin") {
+			t.Errorf("a reader who asks for the kind access gets %d %s, want a refusal", status, body)
+		}
 	})
 }
 

@@ -64,7 +64,11 @@ func visibleKinds(list string, role access.Role) ([]auditlog.Kind, error) {
 	if kinds == nil {
 		kinds = auditlog.Kinds()
 	}
-	return slices.DeleteFunc(kinds, func(k auditlog.Kind) bool { return k == auditlog.Access && !role.Allows(access.Admin) }), nil
+	kinds = slices.DeleteFunc(kinds, func(k auditlog.Kind) bool { return k == auditlog.Access && !role.Allows(access.Admin) })
+	if len(kinds) == 0 {
+		return nil, &requestError{member.ErrForbidden, "the kind access needs the role admin"}
+	}
+	return kinds, nil
 }
 
 // Recorded wraps an action outside of the replicated state. Unless it is refused or a dry run, it leaves one entry with the

@@ -76,6 +76,9 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		err = errors.New("interrupted")
 	}
+	if refusal, ok := errors.AsType[*api.StatusError](err); ok && predates07(refusal.Message) {
+		err = fmt.Errorf("the node runs an earlier release, so upgrade it first: %w", err)
+	}
 	for _, s := range command.LoadedConfigFile(&cli.Context{App: app}).Settings {
 		given = append(given, s.Value)
 	}
@@ -91,6 +94,11 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	default:
 		return ExitFailure
 	}
+}
+
+// predates07 reports whether a node's refusal means that it lacks a route or setting from release 0.7.
+func predates07(refusal string) bool {
+	return refusal == "no such address: GET /api/v1/why" || strings.Contains(refusal, "change of settings: json: unknown field")
 }
 
 // NewApp returns the command line with all commands.

@@ -3,6 +3,7 @@ package query
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,7 +11,9 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
+	"hedgehog/storage/auditlog"
 )
 
 // LogCommand returns "hedgehog log".
@@ -48,7 +51,12 @@ func readLog(c *cli.Context, node *api.Client, search string, limit int, page ap
 	if age, ok := command.ParseAge(c.String("since")); ok {
 		q.SinceUS = max(0, exchange.MicrosOf(time.Now().Add(-age)))
 	} else if q.SinceUS, err = command.Time(c, "since"); err != nil {
-		return nil, err
+		return nil, command.UsageErrorf(c, "--since %.50q: want a time such as 2026-03-01, or an age such as 12h", c.String("since"))
+	}
+	for _, name := range human.SplitList(q.Kind) {
+		if !slices.Contains(auditlog.Kinds(), auditlog.Kind(human.Keyword(name))) {
+			return nil, command.UsageErrorf(c, "--kind %.40q: want one of %v", name, auditlog.Kinds())
+		}
 	}
 	entries, err = node.AuditLog(c.Context, q)
 	if refusal, ok := errors.AsType[*api.StatusError](err); ok && refusal.Status == http.StatusNotFound {

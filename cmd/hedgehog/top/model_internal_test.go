@@ -574,3 +574,16 @@ func TestSymbolIsPausedIfAllItsStrategiesAre(t *testing.T) {
 		t.Errorf("state %q, want %q", got, want)
 	}
 }
+
+func TestRowWithHoldingsShowsThePriceBehindItsProfit(t *testing.T) {
+	for held, want := range map[int64]string{0: "0.6", 100: "0.5"} {
+		s := state{prices: pricesMsg{"XRPUSDT": decimal.New(6, -1)}}
+		profits := toptest.Profits()
+		profits[0].Held = decimal.New(held, 0)
+		s.apply(profitsMsg(profits))
+		row := Row{Symbol: "XRPUSDT"}
+		if s.addFigures(&row); row.Price.String() != want {
+			t.Errorf("%d held: price %s, want %s", held, row.Price, want)
+		}
+	}
+}

@@ -122,7 +122,7 @@ func (s *state) apply(what any) {
 			}
 			if sum, ok := s.profits[p.Symbol]; ok {
 				p.Realized, p.ProfitDay = p.Realized.Add(sum.Realized), p.ProfitDay.Add(sum.ProfitDay)
-				p.Unrealized = add(p.Unrealized, sum.Unrealized)
+				p.Held, p.Unrealized = p.Held.Add(sum.Held), add(p.Unrealized, sum.Unrealized)
 			}
 			s.profits[p.Symbol] = p
 		}
@@ -230,7 +230,7 @@ type Row struct {
 	// Assigned is false for symbols that have something switched on but are not assigned to
 	// the cluster.
 	Assigned bool `json:"assigned"`
-	// Price is the latest price, nil if unknown.
+	// Price is the latest price, nil if unknown. While coins are held, it is the price behind Unrealized.
 	Price *decimal.Decimal `json:"price"`
 	// TradesPerSecond is the average of up to five seconds, nil if unknown.
 	TradesPerSecond *float64 `json:"trades_per_second"`
@@ -310,7 +310,7 @@ func (s *state) addFigures(row *Row) {
 	if s.holding != nil {
 		row.holding = new(s.holding[row.Symbol])
 	}
-	if price, ok := s.prices[row.Symbol]; ok {
+	if price, ok := s.prices[row.Symbol]; ok && (row.Price == nil || s.profits[row.Symbol].Held.IsZero()) {
 		row.Price = &price
 	}
 }

@@ -1,6 +1,7 @@
 package trade
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -50,16 +51,38 @@ func PositionsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return command.Print(c, positions, func(w io.Writer) { writePage(w, positions, page, limit, command.Zone(c)) })
+			revalue(c.Context, node, symbol, positions)
+			return command.Print(c, positions, func(w io.Writer) { writePage(w, positions, c.Bool("all"), page, limit, command.Zone(c)) })
 		},
 	}
 }
 
+// revalue values holdings at the prices that "profit" and "top" use, which come from the symbols' owners. A node lists
+// positions without asking other nodes, so its own prices may be some seconds old. They remain if the request fails.
+func revalue(ctx context.Context, node *api.Client, symbol string, positions []*api.Position) {
+	if !slices.ContainsFunc(positions, func(p *api.Position) bool { return p.Unrealized != nil }) {
+		return
+	}
+	node.OnMissing(nil) // the list is complete even if a node is down
+	profits, err := node.Profit(ctx, symbol)
+	if err != nil {
+		return
+	}
+	for _, p := range positions {
+		i := slices.IndexFunc(profits, func(b api.Profit) bool { return b.Symbol == p.Symbol && b.LastPrice != nil })
+		if i >= 0 && p.Unrealized != nil {
+			p.Unrealized = new(p.Held.Mul(*profits[i].LastPrice).Sub(p.Invested()))
+		}
+	}
+}
+
 // writePage writes positions, and how to get older ones if there may be some.
-func writePage(w io.Writer, positions []*api.Position, page api.Page, limit int, zone *time.Location) {
+func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, limit int, zone *time.Location) {
 	switch {
 	case len(positions) > 0:
 		writePositions(w, positions, zone)
+	case !all:
+		fmt.Fprintln(w, "there are no open positions; --all shows closed ones; to start trading: hedgehog trade start SYMBOL")
 	case page == api.Page{}:
 		fmt.Fprintln(w, "there are no positions; to start trading: hedgehog trade start SYMBOL")
 	default:
