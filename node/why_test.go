@@ -78,7 +78,7 @@ func TestWhyExplainsBuiltInStrategies(t *testing.T) {
 		r := startProblemRun(t, problemCase{})
 		r.awaitWhy("XRPUSDT", "^no strategy trades")
 		for book, want := range map[string]string{
-			"dca":   `^dca is holding\n.*waits for 5 buy orders from 0.434 to 0.495.*its sell order at 0.50`,
+			"dca":   `^dca is holding\n.*waits for 5 buy orders from 0.434 to 0.495.*its sell order at 0.50.*with profit_target\t0.505\t.*with fees\t0.506`,
 			"grid":  `^grid is waiting\n.*a price above 0.5 .*5 buy orders from 0.45 to 0.49.*level distance\t0.01`,
 			"naive": `^naive is waiting\n.*a price below 0.4995 .*its buy order at 0.4999`,
 		} {
@@ -86,7 +86,7 @@ func TestWhyExplainsBuiltInStrategies(t *testing.T) {
 			r.awaitWhy(book, want)
 		}
 		userBuys(r)
-		r.awaitWhy("xrp/usdt", `dca is.*grid is.*manual is holding\n  waits for manual orders.*naive is`)
+		r.awaitWhy("xrp/usdt", `dca is.*first purchase in USDT.*grid is.*manual is holding\n  waits for manual orders.*naive is`)
 		userSends("POST /baskets/trend/start", `{"top":1,"hold":1,"trading":{"budget":"100"}}`)(r)
 		r.awaitWhy("trend", `trend is on.*selection of its members`)
 		r.request("GET /why?name=nothing", "", http.StatusNotFound)
@@ -99,7 +99,7 @@ func TestBlockedPortfolioNamesItsOwnOrder(t *testing.T) {
 		withPortfolio.run(r)
 		r.awaitWhy("core", `^core is on\n  waits for a signal\n`)
 		steps{userSends("PUT /limits", `{"assets":{"USDT":{"budget":"10"}}}`), userSets("a", `"strategy":"dca","status":"on","budget":"1000"`), userGoesLong}.run(r)
-		r.awaitWhy("core", `core in XRPUSDT is blocked.*cannot buy: budget.*its purchase \(signal \d\); share 0 %, target weight 100 %`)
+		r.awaitWhy("core", `every running member is blocked.*core in XRPUSDT is blocked.*cannot buy: budget.*its purchase \(signal \d\); share 0 %, target weight 100 %`)
 		own := regexp.MustCompile(`^[^;]*cannot buy: budget[^;]*needs 100\b`)
 		baskets, err := r.nodes["n1"].Baskets(t.Context())
 		r.must(err)
@@ -143,4 +143,19 @@ func TestPositionKeepsItsDecisionsThroughFailovers(t *testing.T) {
 			t.Errorf("entry %+v, was %+v", kept, bought)
 		}
 	})
+}
+
+func TestWhyOmitsWaitsThatCannotLeadToAPurchase(t *testing.T) {
+	for name, block := range map[string]step{"halt": userHalts, "limit": userSends("PUT /limits", `{"assets":{"USDT":{"budget":"1"}}}`)} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := startProblemRun(t, problemCase{})
+				block(r)
+				for _, book := range []string{"naive", "grid"} {
+					userSets(book, `"status":"on","budget":"1000"`)(r)
+					r.awaitWhy(book, `is blocked[^\n]*\n(  blocked: [^\n]*\n)+  last decision`)
+				}
+			})
+		})
+	}
 }

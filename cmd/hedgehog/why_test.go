@@ -35,3 +35,12 @@ func TestWhyAlignsConditionsAndKeepsTextAsText(t *testing.T) {
 	}
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "why"), program.ExitUsage, "name one symbol")
 }
+
+func TestWhySelectsOneBook(t *testing.T) {
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/why?name=ETHUSDT"] = api.Why{Books: []api.BookWhy{{Book: "dip", State: api.WhyWaiting}, {Book: "mine", State: api.WhyHolding}}}
+	if got := programtest.MustRun(t, "why", "ETHUSDT", "--book", "mine", "--node", node.URL); got != "mine is holding\n" {
+		t.Errorf("got %q", got)
+	}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "why", "ETHUSDT", "--book", "other", "--node", node.URL), 1, `no strategy "other"`)
+}

@@ -63,7 +63,24 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 			return api.Why{}, err
 		}
 	}
+	noteIdleMembers(&w)
 	return w, nil
+}
+
+// noteIdleMembers corrects the summary of a running basket or portfolio if none of its members can buy.
+func noteIdleMembers(w *api.Why) {
+	count := make(map[api.WhyState]int)
+	for _, b := range w.Books {
+		count[b.State]++
+	}
+	if w.Basket == nil || w.Basket.Status != api.BasketOn || count[api.WhyBlocked]+count[api.WhyStopped] < len(w.Books) {
+		return
+	}
+	if count[api.WhyBlocked] > 0 {
+		w.Basket.Waiting, w.Basket.NextDecisionUS = []string{"its blockers to clear: every running member is blocked"}, 0
+	} else if count[api.WhyStopped] > 0 && len(w.Basket.Waiting) > 0 {
+		w.Basket.Waiting[0] += "; all its members are stopped"
+	}
 }
 
 // find returns the books with a name, grouped by symbol, or else the symbol with that name.

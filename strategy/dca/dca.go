@@ -97,11 +97,13 @@ func (s *dca) Decide(in *strategy.Input) (strategy.Plan, error) {
 func (s *dca) Explain(in *strategy.Input, _ strategy.Plan) strategy.Explanation {
 	p := in.Position(0)
 	if p == nil || p.Bought.IsZero() {
-		first := strategy.AmountTerm("first purchase", s.first)
+		first := strategy.AmountTerm("first purchase in "+s.market.Symbol.QuoteAsset, s.first)
 		first.Detail = "a cycle starts whenever nothing is held"
 		return strategy.Explanation{Entry: []strategy.Term{first}}
 	}
+	target := p.AveragePrice().Mul(s.target)
 	return strategy.Explanation{Exit: []strategy.Term{
-		strategy.AmountTerm("average price", p.AveragePrice()), strategy.AmountTerm("with profit_target", p.AveragePrice().Mul(s.target)),
+		strategy.AmountTerm("average price", p.AveragePrice()), strategy.AmountTerm("with profit_target", target),
+		strategy.AmountTerm("with fees", s.market.MinSellPrice(target)),
 	}}
 }

@@ -149,7 +149,7 @@ func (b *Book) Why(now exchange.Micros) Why {
 	w := Why{Blockers: b.explainBlockers(now)}
 	if l := b.latest; l != nil && l.time != 0 && b.strategy != nil {
 		w.Decision = new(l.decision(b.plan.orders, &b.market.Symbol, l.Entry, l.Exit, l.Common))
-		if l.Waiting != "" && !b.plan.failed {
+		if l.Waiting != "" && !b.plan.failed && !b.entryBlocked(now) {
 			w.Waiting = []string{l.Waiting}
 		}
 	}
@@ -160,6 +160,15 @@ func (b *Book) Why(now exchange.Micros) Why {
 		}
 	}
 	return w
+}
+
+// entryBlocked reports whether the book holds nothing and cannot buy, so that no signal or price would lead to an order.
+func (b *Book) entryBlocked(now exchange.Micros) bool {
+	if slices.ContainsFunc(b.ledger.positions.open, (*position).holding) {
+		return false
+	}
+	halted := b.conditions.Halt != strategy.NotHalted
+	return halted || now < b.PausedUntil() || slices.ContainsFunc(b.Blockers(), func(c Blocker) bool { return c.Purpose == Buying })
 }
 
 func (b *Book) explainBlockers(now exchange.Micros) (all []strategy.Blocker) {
@@ -238,7 +247,7 @@ func (b *Book) awaitedOrders(side exchange.Side) []string {
 // awaitedExits describes the nearest exit of each kind.
 func (b *Book) awaitedExits(now exchange.Micros) (waiting []string) {
 	exits, oldest := &b.settings.Exits, Never
-	var stop, target decimal.Decimal
+	var stop, target, trailFrom decimal.Decimal
 	for _, p := range b.ledger.positions.open {
 		if !p.holding() || p.Exit != "" || !b.settings.ExitsApply(b.conditions) {
 			continue
@@ -247,12 +256,20 @@ func (b *Book) awaitedExits(now exchange.Micros) (waiting []string) {
 		if price := p.TakeProfit(exits, now); price.Sign() > 0 && (target.IsZero() || price.LessThan(target)) {
 			target = price
 		}
+		if exits.TrailingStop.Sign() > 0 && exits.TrailingFrom.Sign() > 0 && p.TrailingStop(exits, p.High).IsZero() {
+			if price := p.HeldPrice().Add(p.HeldPrice().Mul(exits.TrailingFrom)); trailFrom.IsZero() || price.LessThan(trailFrom) {
+				trailFrom = price
+			}
+		}
 	}
 	if target.Sign() > 0 {
 		waiting = append(waiting, fmt.Sprintf("the take-profit at %s", b.market.Symbol.LimitPrice(exchange.Sell, target)))
 	}
 	if stop.Sign() > 0 {
 		waiting = append(waiting, fmt.Sprintf("the stop at %s", b.market.Symbol.FloorPrice(stop)))
+	}
+	if trailFrom.Sign() > 0 {
+		waiting = append(waiting, fmt.Sprintf("a price of %s to start the trailing stop", b.market.Symbol.LimitPrice(exchange.Sell, trailFrom)))
 	}
 	if exits.MaxAge > 0 && oldest != Never {
 		waiting = append(waiting, fmt.Sprintf("the maximum age of %s", exits.MaxAge))

@@ -103,3 +103,19 @@ func TestDecisionsAreStoredFromV07(t *testing.T) {
 		}
 	}
 }
+
+func TestWhyNamesThePriceThatStartsTheTrailingStop(t *testing.T) {
+	exits := strategy.Exits{TrailingStop: d("0.1"), TrailingFrom: d("0.5")}
+	for price, want := range map[string]string{"1.49": "[a price of 1.5 to start the trailing stop]", "1.5": "[the stop at 1.35]"} {
+		d := driveDefinition(t, bracketed("1", "0", "0", "0"), strategy.BookState{})
+		d.set(func(s *strategy.Settings) { s.Exits = exits })
+		d.trade(1, "1")
+		d.drain()
+		d.filled("0-0-b0-1")
+		d.drain()
+		d.trade(3, price)
+		if got := fmt.Sprint(d.Why(d.now).Waiting); got != want {
+			t.Errorf("at %s: %s, want %s", price, got, want)
+		}
+	}
+}
