@@ -18,10 +18,10 @@ func TestConfigErrorsNameTheFieldAndNoSecret(t *testing.T) {
 		want   string
 		change func(*alerts.Config)
 	}{
-		{"Telegram chats are set without a bot token", func(c *alerts.Config) { c.TelegramChats = []int64{1} }},
-		{"Telegram bot token", func(c *alerts.Config) { c.TelegramToken = "planted" }},
-		{"Telegram bot token", func(c *alerts.Config) { c.TelegramToken = "1:planted\n" }},
-		{"Telegram URL", func(c *alerts.Config) { c.TelegramURL = "http://planted.example" }},
+		{"the Telegram chats are set without a bot token", func(c *alerts.Config) { c.TelegramChats = []int64{1} }},
+		{"invalid Telegram bot token", func(c *alerts.Config) { c.TelegramToken = "planted" }},
+		{"invalid Telegram bot token", func(c *alerts.Config) { c.TelegramToken = "1:planted\n" }},
+		{"invalid Telegram URL", func(c *alerts.Config) { c.TelegramURL = "http://planted.example" }},
 		{"alert URL 1", func(c *alerts.Config) { c.URLs = []exchange.Secret{"planted://x"} }},
 		{"alert URL 1", func(c *alerts.Config) { c.URLs = []exchange.Secret{"12:planted"} }},
 		{"heartbeat URL", func(c *alerts.Config) { c.HeartbeatURL = "hc-ping.com/planted" }},
