@@ -14,7 +14,7 @@ type refusals struct {
 	last  string // the reason that was counted last
 
 	latest   trader.Blocker // without Err if it no longer counts
-	previous string         // the reason after the previous event
+	previous string         // the failure's key after the previous event
 }
 
 // observe takes the book's blockers.
@@ -44,8 +44,9 @@ func (f *refusals) endEvent(blockers trader.Blockers, expired string) {
 	}
 	if b.Err == nil {
 		f.previous = ""
-	} else if reason := b.Err.Error(); reason != f.previous {
-		if f.previous = reason; b.Purpose != trader.Deciding && (expired == "" || !strings.Contains(reason, expired)) {
+	} else if key := b.Key(); key != f.previous {
+		reason := b.Err.Error()
+		if f.previous = key; b.Purpose != trader.Deciding && (expired == "" || !strings.Contains(reason, expired)) {
 			f.count, f.last = f.count+1, reason
 		}
 	}

@@ -39,8 +39,9 @@ func TestCatchUpSinceReadsOnlyWhatTheStoreLacks(t *testing.T) {
 	const orders, now = 400, exchange.Micros(500 * exchange.Second)
 	a, l := slowAccount{newAccount(t, symbol)}, newMemoryStore()
 	for id := int64(1); id <= orders; id++ {
+		a.trade(2*id-1, "0.5") // so that the order rests
 		u := a.buy(symbol, "0.4")
-		a.trade(id, "0.3")
+		a.trade(2*id, "0.3")
 		switch id {
 		case 5: // is stored as open
 		case 6:

@@ -8,7 +8,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -161,8 +160,7 @@ func (x *executor) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) er
 			return nil
 		}
 	}
-	return fmt.Errorf("budget: %s %s of %s are in use, and the order needs %s: %w",
-		human.RoundMoney(used), x.market.Symbol.QuoteAsset, human.RoundMoney(budget), human.RoundMoney(cost), exchange.ErrOrderRejected)
+	return &budgetError{x.market.Symbol.QuoteAsset, used, budget, cost}
 }
 
 // affordable returns how much of an amount a purchase can spend. Once the account has not covered one, that is at most the

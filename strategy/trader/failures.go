@@ -1,11 +1,15 @@
 package trader
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -180,4 +184,28 @@ func (s *backoff) nextEnd() exchange.Micros {
 		}
 	}
 	return next
+}
+
+// budgetError is the error of a buy order that exceeds the book's budget.
+type budgetError struct {
+	asset              string
+	used, budget, cost decimal.Decimal
+}
+
+func (e *budgetError) Error() string {
+	return fmt.Sprintf("budget: %s %s of %s are in use, and the order needs %s: %v",
+		human.RoundMoney(e.used), e.asset, human.RoundMoney(e.budget), human.RoundMoney(e.cost), e.Unwrap())
+}
+
+func (e *budgetError) Unwrap() error { return exchange.ErrOrderRejected }
+
+// Key tells failures apart. Their messages do not, because the amounts in them are rounded.
+func (b Blocker) Key() string {
+	if e, ok := errors.AsType[*budgetError](b.Err); ok {
+		return fmt.Sprint(b.Err, e.used, e.cost)
+	}
+	if r, ok := errors.AsType[*strategy.Refusal](b.Err); ok {
+		return fmt.Sprint(b.Err, r.For(strategy.V05)) // that version's text has the exact amounts
+	}
+	return b.Err.Error()
 }

@@ -275,6 +275,9 @@ func (n *agedNode) getAll() {
 				}
 			}
 		}
+		if path == "/api/v1/why" { // the name must be a symbol's or a running strategy's
+			base.Set("name", agedSymbols[0])
+		}
 		for _, o := range options {
 			if address := path + "?" + base.Encode() + o; maximum == "" {
 				n.getLittle(address)

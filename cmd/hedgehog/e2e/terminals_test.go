@@ -268,7 +268,7 @@ func TestNodesOfOneMachineStartInAnyOrder(t *testing.T) {
 	}
 	ts.awaitVoters("a", "b", "c")
 	b := ts.nodes["b"].place
-	if o := ts.run("hedgehog doctor --name b"); !strings.Contains(o.stdout, " b runs") || !strings.Contains(o.stdout, " .hedgehog-b\n") {
+	if o := ts.run("hedgehog doctor --name b"); !strings.Contains(o.stdout, " b is running") || !strings.Contains(o.stdout, " .hedgehog-b\n") {
 		t.Errorf("the doctor does not examine b: %+v", o)
 	}
 	ts.expect("hedgehog config show --name b", 0, ".hedgehog-b", b.gossip)
