@@ -25,6 +25,8 @@ const completeWithin = 5 * time.Minute
 // backtest, although disks have been wiped. The cluster has been collecting since the given time, and trades no more.
 func (s *soak) checkHistory(since time.Time) {
 	s.t.Helper()
+	// A run of under two minutes may not contain a whole candle yet.
+	s.superviseUntil(since.Add(time.Second).Truncate(time.Minute).Add(2*time.Minute + 2*time.Second))
 	began, rows := time.Now(), make(map[string]int)
 	from, to := exchange.MicrosOf(since.Truncate(time.Second).Add(time.Second)), exchange.MicrosOf(began.Truncate(time.Second).Add(-time.Second))
 	for _, listed := range s.c.verifier.symbols {
