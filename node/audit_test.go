@@ -259,7 +259,7 @@ func TestAuditLogHasOneEntryForEachRequest(t *testing.T) {
 			t.Errorf("a reader sees %+v and %+v, want only the latter", tokens, halts)
 		}
 		if status, body := a.send(http.MethodGet, "/audit?kind=access", ""); status != http.StatusForbidden || !strings.Contains(body, "role admin") {
-			t.Errorf("a reader who asks for the kind access gets %d %s, want a refusal", status, body)
+			t.Errorf("kind=access with a read token: got %d %s, want a refusal", status, body)
 		}
 	})
 }

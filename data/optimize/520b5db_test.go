@@ -67,6 +67,6 @@ func TestWindowsDividedCandles(t *testing.T) {
 		t.Error("a study with other windows goes on")
 	}
 	if old.Windows = divided; now.Continues(old, all) {
-		t.Error("a study of version 4 on candles goes on, although their rules have changed")
+		t.Error("a version 4 study on candles was resumed, although the candle rules have changed")
 	}
 }

@@ -1,4 +1,4 @@
-// Package auditlog defines the entries of the audit log, which records who has changed what. It does no I/O.
+// Package auditlog defines audit log entries, which record each change and its author. It does no I/O.
 //
 // The API, the webhook port and the Telegram bot name the author in a request's context (WithAuthor). Every replicated
 // command that is proposed with this context carries the author. Each node compares the state before and after such a

@@ -17,7 +17,7 @@ func inviteCommand() *cli.Command {
 		Name:  "invite",
 		Usage: "create a join token for other machines",
 		Description: "It prints the commands for the other machine. The token is valid for an hour. It gives\n" +
-			"access to the whole cluster: send it only to people who may administer it. Example:\n\n" +
+			"access to the whole cluster: send it only to its administrators. Example:\n\n" +
 			"  hedgehog cluster invite",
 		Flags: command.ClientFlags(&cli.IntFlag{Name: "uses", Usage: "let `N` machines join with the token", Value: 1}),
 		Action: func(c *cli.Context) error {

@@ -20,7 +20,7 @@ func recoverCommand() *cli.Command {
 		Description: "If more than half of the voters are lost with their data, the cluster cannot change anything\n" +
 			"any more. This command makes one stopped node the only member, with the assignments,\n" +
 			"settings and positions in its data directory.\n\n" +
-			"Changes that had not reached that node are lost. Orders are not: the exchange has them.\n\n" +
+			"Changes that had not reached that node are lost. Orders are recovered from the exchange.\n\n" +
 			"1. Stop all nodes. Otherwise two nodes could trade the same symbol.\n" +
 			"2. Run the command without --yes on each node: it changes nothing and shows the latest\n" +
 			"change that the node has. Choose the node with the highest number.\n" +
