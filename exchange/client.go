@@ -11,6 +11,7 @@ import (
 // connects when its methods are called.
 type Client interface {
 	Exchange
+	BillSource
 	// KeyRights returns what the API key may do, or ErrNotSupported if the exchange does not report it.
 	KeyRights(ctx context.Context) (KeyRights, error)
 	// LowestSale returns the lowest price at which the exchange executes sell orders of the symbol at the

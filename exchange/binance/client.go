@@ -182,3 +182,8 @@ func (c *Client) TradesFrom(ctx context.Context, symbol string, fromID int64, li
 	}
 	return trades, nil
 }
+
+// Bills implements exchange.BillSource. The client trades only spot.
+func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
+	return nil, 0, exchange.ErrNotSupported
+}

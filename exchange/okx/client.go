@@ -104,3 +104,8 @@ func (c *Client) sampleClock(ctx context.Context) (exchange.ClockSample, error) 
 
 // now returns the estimated time of the exchange's clock.
 func (c *Client) now() exchange.Micros { return exchange.MicrosOf(c.link.Clock.Now()) }
+
+// Bills implements exchange.BillSource. The client trades only spot.
+func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
+	return nil, 0, exchange.ErrNotSupported
+}

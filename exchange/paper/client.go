@@ -229,3 +229,8 @@ func (c *Client) LowestSale(context.Context, string) (decimal.Decimal, error) {
 func (c *Client) KeyRights(context.Context) (exchange.KeyRights, error) {
 	return exchange.KeyRights{}, exchange.ErrNotSupported
 }
+
+// Bills implements exchange.BillSource. The client trades only spot.
+func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
+	return nil, 0, exchange.ErrNotSupported
+}

@@ -278,3 +278,8 @@ func (c *Client) check(ctx context.Context, symbol string, symbolNeeded bool) er
 	_, err := c.engine.market(symbol)
 	return err
 }
+
+// Bills implements exchange.BillSource. The client trades only spot.
+func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
+	return nil, 0, exchange.ErrNotSupported
+}
