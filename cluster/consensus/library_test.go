@@ -2,6 +2,7 @@ package consensus_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -110,6 +111,27 @@ func TestAFollowerThatIsBackGetsASnapshotAtOnce(t *testing.T) {
 		nodes[1].fsm.waitFor(t, want)
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("the follower caught up after %v", took)
+		}
+	})
+}
+
+// After a successful request, the library reads the follower's record without its lock. The race detector finds that if a
+// request to the former address succeeds.
+func TestAFollowerThatIsReachableChangesItsAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, nodes := newCluster(t, 2)
+		network.mu.Lock()
+		network.gossip = true
+		network.mu.Unlock()
+		want := []consensus.Server{nodes[0].server(true), nodes[1].server(true)}
+		for i := range 5 {
+			want[1].Address = fmt.Sprintf("moved:%d", i+1)
+			if err := nodes[0].SetServers(timeout(t), want); err != nil {
+				t.Fatal(err)
+			}
+			if got := nodes[1].Servers(); !slices.Equal(got, want) {
+				t.Fatalf("the follower has the members %v, want %v", got, want)
+			}
 		}
 	})
 }

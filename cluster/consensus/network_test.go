@@ -28,6 +28,7 @@ type network struct {
 
 	directories map[string]string // by node
 	created     int               // number of nodes
+	gossip      bool              // whether nodes dial the current address instead of the configured one
 }
 
 // link is a connection from one node to another.
@@ -55,6 +56,9 @@ func (n *network) dial(from string) consensus.Dial {
 		n.mu.Lock()
 		directory := n.directories[to]
 		broken, at, frozen := n.cut[pair(from, to)], n.at[to], n.reads[to] != nil
+		if n.gossip {
+			address = at
+		}
 		n.mu.Unlock()
 		if broken || frozen {
 			return nil, errors.New("the link is cut")

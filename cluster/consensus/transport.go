@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"slices"
@@ -172,7 +173,20 @@ func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, 
 		}
 	}
 	t.acks.record(peer.Name, answer)
+	if len(req.Entries) > 0 && t.hasMoved(id, address) {
+		return errMoved
+	}
 	return nil
+}
+
+// errMoved makes the library repeat a request with the peer's new address. After a success it would read the peer's
+// record without a lock, while its main loop replaces that record.
+var errMoved = errors.New("the member's address has changed; retrying")
+
+// hasMoved reports whether the latest configuration has another address for a server.
+func (t *transport) hasMoved(id raft.ServerID, address raft.ServerAddress) bool {
+	r := t.raft.Load()
+	return r != nil && slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == id && s.Address != address })
 }
 
 // pace delays a heartbeat until a fifth of Timing.Heartbeat after the peer's last response, which is the longest of the
