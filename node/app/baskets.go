@@ -168,16 +168,21 @@ func (bs *Baskets) paymentWarnings(ctx context.Context, before *replicated.Baske
 		add, left.Round(8), after.Quote, after.Name())}
 }
 
-// Stop stops a basket's purchases. Its positions end as usual.
+// Stop stops a basket's purchases. Its positions end as usual. If a member was running, the result has the status stopping,
+// however quickly its trader reacts.
 func (bs *Baskets) Stop(ctx context.Context, name string) (api.Basket, error) {
-	_, exists, err := bs.storedBasket(ctx, name)
+	before, exists, err := bs.storedBasket(ctx, name)
 	if err != nil {
 		return api.Basket{}, err
 	}
 	if !exists {
 		return api.Basket{}, &requestError{ErrNotFound, fmt.Sprintf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)}
 	}
-	return bs.changeBasket(ctx, replicated.BasketChange{Name: name, Stop: true})
+	stopped, err := bs.changeBasket(ctx, replicated.BasketChange{Name: name, Stop: true})
+	if err == nil && before.On() && len(before.Members) > 0 {
+		stopped.Status = api.BasketStopping
+	}
+	return stopped, err
 }
 
 func (bs *Baskets) changeBasket(ctx context.Context, c replicated.BasketChange) (api.Basket, error) {
