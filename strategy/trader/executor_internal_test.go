@@ -74,6 +74,18 @@ func TestUnexpectedTransitionIsMadeButFailsTests(t *testing.T) {
 	x.transition(o, strategy.Open)
 }
 
+func TestBuyOrdersThatAreCancelledTogetherCountAsOneFailure(t *testing.T) {
+	x, p, o := sentOrder(t)
+	x.retryOrders = true
+	for range 5 {
+		o.State, o.Status = strategy.Open, exchange.Canceled
+		x.close(p, o)
+	}
+	if delay := x.backoff.nextEnd() - x.now; delay != exchange.Second || len(x.blockers) != 1 {
+		t.Errorf("delay of %d µs and blockers %q, want one second and one blocker", delay, x.blockers)
+	}
+}
+
 func TestBuyOrdersThatCannotBeSentTogetherCountAsOneFailure(t *testing.T) {
 	x, p, o := sentOrder(t)
 	x.retryOrders = true

@@ -64,8 +64,8 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case filter != nil && filter.Filter == "MAX_NUM_ALGO_ORDERS", // another book took the slot, so the node watches the stop
 		o.Pair != "" && errors.Is(err, exchange.ErrPriceReached): // the limit order alone will sell at once
 		x.backoff.fail(op, x.now)
-	case op.Purpose == Buying && x.retryOrders && !errors.Is(err, exchange.ErrOrderRejected) && x.backoff.waits(op, x.now):
-		x.block(op, err) // orders that fail together, for example without a lease, are one attempt
+	case !errors.Is(err, exchange.ErrOrderRejected):
+		x.failTogether(op, err)
 	default:
 		x.fail(op, err)
 	}
@@ -79,6 +79,15 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 		x.balance.request(x.now, x.ledger.markShort(p))
 	case x.retryOrders:
 		x.underfunded = true
+	}
+}
+
+// failTogether is fail for a cause that hits several buy orders at once, such as a lost lease. They count as one attempt.
+func (x *executor) failTogether(op Operation, err error) {
+	if op.Purpose == Buying && x.retryOrders && x.backoff.waits(op, x.now) {
+		x.block(op, err)
+	} else {
+		x.fail(op, err)
 	}
 }
 
@@ -155,7 +164,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 			x.backoff.reset(op) // partial fills are progress
 			x.blockers.clear(op)
 		}
-		x.fail(op, fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End()))
+		x.failTogether(op, fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End()))
 	}
 	x.end(p, o, strategy.Closed)
 }
