@@ -13,6 +13,8 @@ import (
 type Amounts struct {
 	Cash       decimal.Decimal            // see Totals
 	Held       decimal.Decimal            // in the base asset
+	Offset     decimal.Decimal            // see Totals
+	Funding    decimal.Decimal            // part of Cash and Realized
 	Realized   decimal.Decimal            // profit of sales
 	Commission decimal.Decimal            // see Position.Commission
 	Fees       map[string]decimal.Decimal // in other assets; a map is never changed
@@ -24,6 +26,7 @@ type Amounts struct {
 func (a Amounts) Sub(b Amounts) Amounts {
 	a.Cash, a.Held, a.Realized = a.Cash.Sub(b.Cash), a.Held.Sub(b.Held), a.Realized.Sub(b.Realized)
 	a.Commission, a.Closed, a.Won = a.Commission.Sub(b.Commission), a.Closed-b.Closed, a.Won-b.Won
+	a.Offset, a.Funding = a.Offset.Sub(b.Offset), a.Funding.Sub(b.Funding)
 	if len(b.Fees) > 0 {
 		fees := make(map[string]decimal.Decimal)
 		maps.Copy(fees, a.Fees)
@@ -38,7 +41,9 @@ func (a Amounts) Sub(b Amounts) Amounts {
 }
 
 // Profit returns the realized and unrealized profit at a price.
-func (a Amounts) Profit(price decimal.Decimal) decimal.Decimal { return a.Cash.Add(a.Held.Mul(price)) }
+func (a Amounts) Profit(price decimal.Decimal) decimal.Decimal {
+	return a.Cash.Add(a.Held.Mul(price)).Add(a.Offset)
+}
 
 // Finished reports whether the position has ended, and had bought something.
 func (p *Position) Finished() bool { return p.End != 0 && p.Bought.Sign() > 0 }
@@ -54,6 +59,7 @@ type Booking struct {
 //
 // Positions keep neither single fills nor their fees. So an order counts at its last update, and a position's fees are
 // divided among its orders by value. Coins that move between positions stay in the book, and have no booking.
+// Funding counts at the position's latest fill.
 func Bookings(positions []*Position) (all []Booking) {
 	type renewal struct {
 		lot int
@@ -61,6 +67,10 @@ func Bookings(positions []*Position) (all []Booking) {
 	}
 	carried := make(map[renewal]purchase)
 	for _, p := range slices.Backward(positions) {
+		if p.Perpetual() {
+			all = p.appendContractBookings(all)
+			continue
+		}
 		end := renewal{p.Lot, p.End}
 		own, inherited := p.purchases(carried[end])
 		delete(carried, end)
@@ -147,7 +157,43 @@ func (p *Position) appendBookings(all []Booking, own purchase) []Booking {
 	if p.End != 0 && (rest.Time > p.End || !sold.Equal(p.Sold)) {
 		rest.Time = p.End
 	}
-	all = append(all, rest)
+	return p.appendEnd(append(all, rest))
+}
+
+func (p *Position) appendContractBookings(all []Booking) []Booking {
+	opened, entryValue := p.booked(exchange.Buy)
+	_, exitValue := p.booked(exchange.Sell)
+	entryFee, exitFee := p.commissions()
+	rest := Booking{p.Since, Amounts{Cash: p.Profit(), Held: p.Signed(p.Held), Offset: p.Offset(), Funding: p.Funding,
+		Realized: p.Profit().Add(p.Invested()), Commission: entryFee.Add(exitFee)}}
+	if opened.IsZero() {
+		return all
+	}
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		quantity, value := o.Booked()
+		if quantity.IsZero() {
+			continue
+		}
+		b, notional := Booking{Time: max(o.UpdateTime, p.Since)}, value
+		if p.End != 0 {
+			b.Time = min(b.Time, p.End)
+		}
+		if o.Intent() == exchange.Buy {
+			b.Commission = prorate(entryFee, value, entryValue)
+		} else {
+			b.Commission, b.Realized = prorate(exitFee, value, exitValue), p.Realized(o)
+			quantity, value, notional = quantity.Neg(), value.Neg(), prorate(entryValue, quantity, opened).Neg()
+		}
+		b.Held, b.Offset = p.Signed(quantity), exchange.Margin(notional, p.Leverage).Sub(p.Signed(notional))
+		b.Cash = p.Signed(value).Add(b.Offset).Add(b.Commission).Neg()
+		all, rest = append(all, b), Booking{max(rest.Time, b.Time), rest.Sub(b.Amounts)}
+	}
+	rest.Time = min(rest.Time, cmp.Or(p.End, rest.Time))
+	return p.appendEnd(append(all, rest))
+}
+
+func (p *Position) appendEnd(all []Booking) []Booking {
 	if p.Finished() {
 		all = append(all, Booking{p.End, Amounts{Closed: 1, Won: max(0, p.Profit().Sign())}})
 	}

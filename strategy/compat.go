@@ -29,7 +29,7 @@ const (
 	V05 ClusterVersion = 7
 	// V06 is the version of release 0.6. Nodes verify each other's identity and state, and refusals are stored as values.
 	V06 ClusterVersion = 8
-	// V07 is the version of release 0.7. It adds take-profit tables, trailing stops that start at a profit, and script functions.
+	// V07 is the version of release 0.7. It adds perpetuals, take-profit tables, trailing stops that start at a profit, and script functions.
 	V07 ClusterVersion = 9
 )
 
@@ -66,7 +66,7 @@ func (c Conditions) AllowStrategy(d *Definition, given Params) error {
 
 // NeedsV07 reports whether the settings use a field that V07 added.
 func (s Settings) NeedsV07() bool {
-	return !s.TrailingFrom.IsZero() || len(s.TakeProfitTable) > 0 || s.ScriptExits != nil
+	return !s.TrailingFrom.IsZero() || len(s.TakeProfitTable) > 0 || s.ScriptExits != nil || s.Leverage != 0
 }
 
 // ChangeNeedsV07 reports whether a change for Settings.Merge names a field that V07 added, with any value.
@@ -75,8 +75,10 @@ func ChangeNeedsV07(change json.RawMessage) bool {
 		TrailingFrom    json.RawMessage `json:"trailing_from"`
 		TakeProfitTable json.RawMessage `json:"take_profit_table"`
 		ScriptExits     json.RawMessage `json:"script_exits"`
+		Leverage        json.RawMessage `json:"leverage"`
 	}
-	return json.Unmarshal(change, &named) == nil && (named.TrailingFrom != nil || named.TakeProfitTable != nil || named.ScriptExits != nil)
+	return json.Unmarshal(change, &named) == nil &&
+		(named.TrailingFrom != nil || named.TakeProfitTable != nil || named.ScriptExits != nil || named.Leverage != nil)
 }
 
 // For returns the refusal as a cluster of a version has it. Before V06, that is only its kind and the message of that version.

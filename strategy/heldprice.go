@@ -44,7 +44,7 @@ func (p *Position) HeldPrice() decimal.Decimal {
 
 // Rebought reports whether the position holds coins, and has bought some after a sale.
 func (p *Position) Rebought() bool {
-	if p.Sold.Sign() <= 0 || p.Held.Sign() <= 0 {
+	if p.Sold.Sign() <= 0 || p.Held.Sign() <= 0 || p.Perpetual() {
 		return false
 	}
 	firstSale, lastPurchase := exchange.Micros(math.MaxInt64), exchange.Micros(0)

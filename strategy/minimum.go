@@ -3,6 +3,7 @@ package strategy
 import (
 	"fmt"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
 
@@ -19,6 +20,14 @@ func (m Market) CheckBudget(parts decimal.Decimal) error {
 		return nil
 	}
 	f := &m.Symbol.Filters
+	if m.Symbol.Perpetual() { // exits have no minimum value
+		value := decimal.Max(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price)).Add(f.StepSize).Mul(m.Price)
+		if budget := exchange.Margin(value, m.Leverage).Add(value.Mul(m.Fee)).Mul(parts); m.Budget.LessThan(budget) {
+			return fmt.Errorf("budget %s: an entry with leverage %d is too small for the exchange: want a budget of at least %s",
+				m.Budget, max(m.Leverage, 1), roundUp(budget))
+		}
+		return nil
+	}
 	quantity := decimal.Max(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price.Mul(fallen)))
 	// Both orders are rounded down to the step.
 	quantity = quantity.Div(one.Sub(m.Fee)).Add(f.StepSize.Mul(decimal.New(2, 0)))

@@ -10,6 +10,7 @@ const (
 	RoleStop                   // a resting stop-loss
 	RoleTakeProfit             // a resting take-profit
 	RolePairedStop             // the stop-loss in the OCO of a limit order
+	RoleForced                 // see ForcedLeg
 )
 
 // Role returns the purpose of the order.
@@ -28,6 +29,8 @@ func roleOf(leg int) Role {
 		return RoleStop
 	case leg == ProfitLeg:
 		return RoleTakeProfit
+	case leg == ForcedLeg:
+		return RoleForced
 	default:
 		return RolePairedStop
 	}

@@ -38,8 +38,8 @@ var matrixMutants = mutanttest.Mutants{
 
 	"matrix: take-profit table":  never("strategy/exits.go", `e.TakeProfitTable.Step(now-p.Since) != nil`),
 	"matrix: resting table step": never("strategy/scriptexits.go", `if follows(s.TakeProfit, old.TakeProfit)`),
-	"matrix: trailing from a profit": {{"strategy/exits.go", `high.LessThan(p.priceAtProfit(e.TrailingFrom))`,
-		`(MUTANT || high.LessThan(p.priceAtProfit(e.TrailingFrom)))`}},
+	"matrix: trailing from a profit": {{"strategy/exits.go", `p.Better(p.PriceAtProfit(e.TrailingFrom), high)`,
+		`(MUTANT || p.Better(p.PriceAtProfit(e.TrailingFrom), high))`}},
 
 	"matrix: drawdown, buy orders stay open": {{"node/trading/conditions.go",
 		`if halt == strategy.NotHalted && c.lost[symbol] &&`,

@@ -109,6 +109,9 @@ func Format(p strategy.Plan) string {
 	var parts []string
 	for _, o := range p.Orders {
 		text := fmt.Sprintf("%d.%d %s", o.Lot, o.Leg, strings.ToLower(string(o.Side)))
+		if o.Short {
+			text += " short"
+		}
 		switch {
 		case o.Keep:
 			text += " keep"

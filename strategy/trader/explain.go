@@ -127,6 +127,10 @@ func (e *env) explainExit(p *position) {
 		d.Action = "a user closed the position"
 	case strategy.ExitHalt:
 		d.Action = "a halt sold all positions"
+	case strategy.ExitLiquidation:
+		d.Action = "the exchange liquidated the position"
+	case strategy.ExitExchange:
+		d.Action = "the position was changed at the exchange"
 	}
 	p.ExitDecision = d.Bounded()
 }
