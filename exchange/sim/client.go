@@ -279,7 +279,11 @@ func (c *Client) check(ctx context.Context, symbol string, symbolNeeded bool) er
 	return err
 }
 
-// Bills implements exchange.BillSource. The client trades only spot.
-func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
-	return nil, 0, exchange.ErrNotSupported
+// Bills implements exchange.BillSource. Funding is settled only by Engine.Fund, which must be called on time.
+func (c *Client) Bills(ctx context.Context, symbol string, after exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
+	if err := c.check(ctx, symbol, true); err != nil {
+		return nil, 0, err
+	}
+	until := c.engine.micros() - 1
+	return c.engine.Bills(c.account, symbol, after), until, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Commission returns the commission rates for a symbol, which are the same for all accounts.
@@ -11,17 +12,26 @@ import (
 func (e *Engine) Commission(symbol string) (exchange.Commission, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if _, err := e.market(symbol); err != nil {
+	m, err := e.market(symbol)
+	if err != nil {
 		return exchange.Commission{}, err
 	}
 	c := exchange.Commission{
 		Symbol:   symbol,
-		Standard: exchange.CommissionRates{Maker: e.cfg.Commission, Taker: e.cfg.Commission},
+		Standard: exchange.CommissionRates{Maker: e.state.fee(m), Taker: e.state.fee(m)},
 	}
-	if e.payInBNB {
+	if e.payInBNB && !m.perpetual {
 		c.DiscountAsset, c.DiscountFactor = bnb, discountFactor
 	}
 	return c, nil
+}
+
+// fee returns the fee rate in a market.
+func (s *state) fee(m *market) decimal.Decimal {
+	if m.perpetual {
+		return s.cfg.PerpetualCommission
+	}
+	return s.cfg.Commission
 }
 
 // Commission implements exchange.Exchange.

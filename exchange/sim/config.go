@@ -17,6 +17,8 @@ type Config struct {
 	// Commission is the fee of every fill as a fraction of the amount received: 0.001
 	// is 0.1 %.
 	Commission decimal.Decimal
+	// PerpetualCommission replaces Commission for perpetuals. It is a fraction of a fill's value, paid in the quote asset.
+	PerpetualCommission decimal.Decimal
 	// CarryCommission adds what rounding takes from a commission to the next one of that symbol and side, so that they add
 	// up to the rate. It is for a single account without a DataDir.
 	CarryCommission bool
@@ -33,7 +35,7 @@ type Config struct {
 	// AnyBalance accepts orders whatever the balances are, which can fall below 0.
 	AnyBalance bool
 	// LateTrades tells that trades can arrive late. Each then fills only orders that were accepted before it
-	// happened.
+	// happened. A perpetual's stop fills at the trade's time, since that decides which funding is due.
 	LateTrades bool
 	// OrderIDsFromTime makes the ids of orders times in microseconds, so that engines that take
 	// turns never use the same id. Otherwise they count from 1.
@@ -79,6 +81,8 @@ func DefaultConfig(info exchange.ExchangeInfo) Config {
 		KeepFills:  5000,   // at 300 bytes
 		Now:        time.Now,
 		Log:        slog.New(slog.DiscardHandler),
+
+		PerpetualCommission: exchange.DefaultPerpetualFee,
 	}
 }
 
@@ -86,6 +90,9 @@ func DefaultConfig(info exchange.ExchangeInfo) Config {
 func (c Config) Validate() error {
 	if c.Commission.IsNegative() || c.Commission.GreaterThanOrEqual(decimal.New(1, 0)) {
 		return fmt.Errorf("config field Commission %s: want at least 0 and less than 1", c.Commission)
+	}
+	if c.PerpetualCommission.IsNegative() || c.PerpetualCommission.GreaterThanOrEqual(decimal.New(1, 0)) {
+		return fmt.Errorf("config field PerpetualCommission %s: want at least 0 and less than 1", c.PerpetualCommission)
 	}
 	if err := CheckSlippage(c.Slippage); err != nil {
 		return err

@@ -28,7 +28,7 @@ func (e *Engine) discount(account string, changes []change) {
 	}
 	spent := e.spentBNB(account, changes)
 	for _, c := range changes {
-		if c.Fill == nil {
+		if c.Fill == nil || exchange.IsPerpetual(c.Order.Symbol) {
 			continue
 		}
 		name := e.accountOf(c.Order.ID, account)

@@ -35,6 +35,12 @@
 // The two orders of an OCO lock the higher of their two amounts. When one of them is
 // triggered or has its first fill, the other expires.
 //
+// # Perpetuals
+//
+// An account has one Position in each perpetual, with isolated margin. Market orders open it, and reduce-only market
+// orders and stop-losses close it. They lock nothing, and the margin is not part of the balances. A trade liquidates
+// positions before it triggers stops. The caller settles funding, with NextFunding and Engine.Fund.
+//
 // # Ordering
 //
 // All events of an Engine have one order. A trade is delivered to the listeners of its

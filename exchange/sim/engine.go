@@ -231,6 +231,11 @@ func (e *Engine) trade(t exchange.TradeEvent) error {
 	if t.EventTime == 0 {
 		t.EventTime = now
 	}
+	for _, a := range m.holders {
+		if _, err := e.liquidate(a, m, t.Trade()); err != nil {
+			return err
+		}
+	}
 	r := &record{Kind: kindTrade, Trade: &t, Changes: e.state.match(&t, now)}
 	e.discount("", r.Changes)
 	if err := e.commit(r); err != nil {

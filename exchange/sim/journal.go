@@ -36,6 +36,11 @@ type JournalEntry struct {
 	Code            wire.Code          `json:"code,omitempty"` // reason of a reject
 	Account         string             `json:"account"`
 	UserAgent       string             `json:"user_agent"` // of the request; for a fill, that of its order
+
+	// Only for perpetuals.
+	Leverage   int             `json:"leverage,omitempty"`
+	ReduceOnly bool            `json:"reduce_only,omitempty"`
+	Funding    decimal.Decimal `json:"funding,omitzero"` // received; negative if paid
 }
 
 // JournalEvent is the kind of a JournalEntry.
@@ -49,6 +54,9 @@ const (
 	JournalCancel  JournalEvent = "cancel"  // order cancelled
 	JournalExpire  JournalEvent = "expire"  // order ended by the exchange
 	JournalReject  JournalEvent = "reject"  // order rejected
+
+	JournalFunding     JournalEvent = "funding"     // funding paid or received
+	JournalLiquidation JournalEvent = "liquidation" // position closed at its bankruptcy price
 )
 
 // openJournal opens the journal for appending. last are the journal lines of the last change in
@@ -96,6 +104,9 @@ func completeJournal(f *appendFile, lines []byte) error {
 
 // journalEntries returns the journal entries of a record. It must be called before apply.
 func (s *state) journalEntries(r *record) []JournalEntry {
+	if r.Kind == kindBill {
+		return billEntries(r)
+	}
 	if len(r.Changes) == 0 {
 		return nil
 	}
@@ -113,7 +124,7 @@ func (s *state) journalEntries(r *record) []JournalEntry {
 			}
 		}
 		entry := orderEntry(event, account, userAgent, c.Order.Order, c.Order.UpdateTime)
-		entry.Tag = c.Order.Tag
+		entry.Tag, entry.Leverage, entry.ReduceOnly = c.Order.Tag, int(c.Order.Leverage), c.Order.ReduceOnly
 		if c.Fill != nil {
 			entry.Price, entry.Quantity, entry.TradeID = c.Fill.Price, c.Fill.Quantity, c.Fill.TradeID
 			entry.Commission, entry.CommissionAsset = c.Fill.Commission, c.Fill.CommissionAsset
@@ -172,6 +183,7 @@ func (e *Engine) journalReject(r PlaceRequest, rejected *wire.Error) {
 	o.Status = exchange.Rejected
 	entry := orderEntry(JournalReject, r.Account, r.UserAgent, o.Order, o.Time)
 	entry.Code, entry.Tag = rejected.Code, r.Terms.Tag
+	entry.Leverage, entry.ReduceOnly = r.Order.Leverage, r.Order.ReduceOnly
 	entries := []JournalEntry{entry}
 	if err := e.writeJournal(entries); err != nil {
 		e.cfg.Log.Error("rejected order not journalled", "symbol", r.Order.Symbol, "client_order_id", r.Order.ClientID, "error", err)

@@ -9,8 +9,8 @@ import (
 )
 
 // NoFillRange returns the range of prices, from low to high inclusive, at which a trade of the
-// symbol fills or triggers no open order. It is valid until an order is placed, filled or cancelled.
-// If there is no such price, low is higher than high.
+// symbol fills or triggers no open order, and liquidates no position. It is valid until the next bill, or until an
+// order is placed, filled or cancelled. If there is no such price, low is higher than high.
 func (e *Engine) NoFillRange(symbol string) (low, high exchange.Units, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -31,6 +31,13 @@ func (e *Engine) NoFillRange(symbol string) (low, high exchange.Units, err error
 			from = max(from, s.Floor(o.StopPrice)+1)
 		} else {
 			to = min(to, s.Ceil(o.StopPrice)-1)
+		}
+	}
+	for _, a := range m.holders {
+		if p := &a.ledger(symbol).position; p.Size.IsPositive() {
+			from = max(from, s.Floor(p.priceAt(MaintenanceRate))+1)
+		} else if p.Size.IsNegative() {
+			to = min(to, s.Ceil(p.priceAt(MaintenanceRate))-1)
 		}
 	}
 	return s.Units(from), s.Units(to), nil

@@ -60,6 +60,9 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 	if rejected != nil {
 		return orders, rejected
 	}
+	if m.perpetual {
+		return orders, errPerpetualType
+	}
 	a := e.state.account(r.Account)
 	var checked []exchange.OrderRequest
 	for i, o := range []*exchange.OrderRequest{&r.OCO.Above, &r.OCO.Below} {

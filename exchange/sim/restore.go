@@ -6,7 +6,7 @@ import (
 	"hedgehog/exchange"
 )
 
-// Forget deletes the trades and orders of a symbol, for Restore. Balances stay as they are, so it is
+// Forget deletes the trades, orders and positions of a symbol, for Restore. Balances stay as they are, so it is
 // meant for an Engine with AnyBalance.
 func (e *Engine) Forget(symbol string) error {
 	e.mu.Lock()
@@ -35,6 +35,14 @@ func (e *Engine) Forget(symbol string) error {
 	return nil
 }
 
+// RestorePosition sets an account's position in a perpetual to the state that it had in another Engine. It must include
+// the fills of restored orders.
+func (e *Engine) RestorePosition(account, symbol string, p Position) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.state.apply(&record{Kind: kindPosition, Account: account, Symbol: symbol, Position: &p})
+}
+
 // Restore adds an order of an account in the state that it had in another Engine, without a report. An
 // order without an id gets one. If u lacks fills, one with the average price takes their place. An open
 // order with a stop price waits for it, even if it was triggered before.
@@ -50,7 +58,7 @@ func (e *Engine) Restore(account string, u exchange.OrderUpdate) error {
 	}
 	o := Order{Order: u.Order, WorkingTime: u.Time}
 	if u.Type.HasStopPrice() {
-		o.WorkingTime = 0
+		o.WorkingTime, o.ReduceOnly = 0, m.perpetual
 	}
 	if err := e.state.apply(&record{Kind: kindOrder, Account: account, Order: &o}); err != nil {
 		return fmt.Errorf("restore order %s: %w", u.ClientID, err)

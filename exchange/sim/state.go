@@ -39,6 +39,9 @@ type market struct {
 	average average
 	maximum decimal.Decimal // see Engine.SetMarketMaximum
 
+	perpetual bool
+	holders   []*account // that have had a position in the perpetual
+
 	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom.
 	taken     decimal.Decimal
 	takenFrom int64
@@ -49,7 +52,7 @@ type market struct {
 
 func newMarket(rules exchange.Symbol, listed bool, keep int) *market {
 	window := exchange.Minutes(rules.Filters.AvgPriceMinutes)
-	return &market{rules: rules, listed: listed, history: history{keep: keep}, average: average{window: window}}
+	return &market{rules: rules, listed: listed, perpetual: rules.Perpetual(), history: history{keep: keep}, average: average{window: window}}
 }
 
 // The kinds of records, with the fields that they use. The first three are changes, the others
@@ -63,6 +66,10 @@ const (
 	kindAccount = "account" // Account, Balances, Counts
 	kindOrder   = "order"   // Account, Order, UserAgent
 	kindFill    = "fill"    // Account, Fills
+
+	// Only for perpetuals. A bill is a change.
+	kindBill     = "bill"     // Account, Symbol, Bills
+	kindPosition = "position" // Account, Symbol, Bills, Position
 )
 
 // record is one line of the state log.
@@ -74,6 +81,8 @@ type record struct {
 	Changes   []change             `json:"changes,omitempty"`
 	Order     *Order               `json:"order,omitempty"`
 	Fills     []exchange.Fill      `json:"fills,omitempty"`
+	Bills     []exchange.Bill      `json:"bills,omitempty"`
+	Position  *Position            `json:"position,omitempty"`
 
 	Version         int                `json:"version,omitempty"`
 	LastOrderID     int64              `json:"last_order_id,omitempty"`
@@ -133,6 +142,8 @@ func (s *state) apply(r *record) error {
 		return s.applyChanges(r)
 	case kindOrder:
 		return s.restoreOrder(r)
+	case kindBill, kindPosition:
+		return s.applyBills(r)
 	case kindFill:
 		for _, f := range r.Fills {
 			s.account(r.Account).ledger(f.Symbol).addFill(f, s.cfg.KeepFills)
@@ -229,7 +240,7 @@ func (s *state) applyChange(r *record, c *change) {
 	a := o.account
 	a.lock(lockedAsset(&o.market.rules, o.Side), o.lockedWithOther().Sub(before))
 	if c.Fill != nil {
-		s.settle(a, o.market, c.Fill)
+		s.settle(a, o.market, &o.Order, c.Fill)
 		a.ledger(o.Symbol).addFill(*c.Fill, s.cfg.KeepFills)
 	}
 	if o.Status.Done() {
@@ -239,9 +250,14 @@ func (s *state) applyChange(r *record, c *change) {
 }
 
 // settle books a fill on the account and on its trade.
-func (s *state) settle(a *account, m *market, f *exchange.Fill) {
+func (s *state) settle(a *account, m *market, o *Order, f *exchange.Fill) {
 	if s.cfg.ShareTrades {
 		m.taken, m.takenFrom = m.takenOf(f.TradeID).Add(f.Quantity), f.TradeID
+	}
+	if m.perpetual {
+		b := a.balance(m.rules.QuoteAsset)
+		b.Free = b.Free.Add(m.position(a).settle(f, int(o.Leverage)))
+		return
 	}
 	a.settle(&m.rules, f)
 }

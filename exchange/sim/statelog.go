@@ -189,6 +189,9 @@ func (s *state) snapshot(write func(record) error) error {
 			for fills := range slices.Chunk(ledgers[symbol].fills, 100) {
 				records = append(records, record{Kind: kindFill, Account: name, Fills: fills})
 			}
+			if l := ledgers[symbol]; len(l.position.History) > 0 {
+				records = append(records, record{Kind: kindPosition, Account: name, Symbol: symbol, Position: &l.position, Bills: l.bills})
+			}
 		}
 	}
 	for _, r := range records {

@@ -33,9 +33,9 @@ var knownSymbols = map[string]symbolDefaults{
 	"BABYDOGEUSDT": {tickSize: "0.000000000001", step: "10000000", start: "0.000000004321", lots: 100_000},
 }
 
-// defaultsOf returns the defaults of a well-known symbol, whose name may have OKX's dash.
+// defaultsOf returns the defaults of a well-known symbol, whose name may have OKX's dash. A perpetual shares them.
 func defaultsOf(name string) (d symbolDefaults, known bool) {
-	d, known = knownSymbols[strings.Replace(name, "-", "", 1)]
+	d, known = knownSymbols[strings.Replace(strings.TrimSuffix(name, exchange.PerpetualSuffix), "-", "", 1)]
 	return d, known
 }
 

@@ -1,0 +1,161 @@
+package sim
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
+)
+
+// MaintenanceRate is the fraction of its value at or below which a position's equity causes its liquidation.
+var MaintenanceRate = decimal.New(2, -2)
+
+const (
+	pricePlaces = 2 * exchange.UnitPlaces // of prices and values that result from a division
+	keepSizes   = 1000                    // entries of Position.History
+)
+
+// Position is an account's position in a perpetual, in one-way mode with isolated margin. The zero value is flat.
+type Position struct {
+	Size     decimal.Decimal `json:"size"`     // in the base asset; negative if short
+	Notional decimal.Decimal `json:"notional"` // value at the entry price; never negative
+	Funding  decimal.Decimal `json:"funding"`  // received; it stays in the margin until the position is flat
+	Leverage int             `json:"leverage"`
+	Since    exchange.Micros `json:"since"` // time of the first fill
+	// History lists the latest sizes, oldest first. It includes earlier positions, since a funding rate can be late.
+	History []SizeChange `json:"history"`
+	// Billed holds the ids of the latest bills.
+	Billed exchange.BillCursor `json:"billed"`
+}
+
+// SizeChange is a position's size after a fill.
+type SizeChange struct {
+	Time exchange.Micros `json:"time"`
+	Size decimal.Decimal `json:"size"`
+}
+
+// Position returns an account's position in a perpetual.
+func (e *Engine) Position(account, symbol string) Position {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	p := e.state.account(account).ledger(symbol).position
+	p.History = slices.Clone(p.History)
+	return p
+}
+
+// position returns an account's position for a change, and registers the account for liquidations.
+func (m *market) position(a *account) *Position {
+	if !slices.Contains(m.holders, a) {
+		m.holders = append(m.holders, a)
+	}
+	return &a.ledger(m.rules.Name).position
+}
+
+// SizeBefore returns the size just before a time.
+func (p *Position) SizeBefore(at exchange.Micros) decimal.Decimal {
+	for _, c := range slices.Backward(p.History) {
+		if c.Time < at {
+			return c.Size
+		}
+	}
+	return decimal.Zero
+}
+
+// offset returns the equity at a price of 0. Equity is margin, funding and unrealized profit: offset + size × price.
+func (p *Position) offset() decimal.Decimal {
+	margin := exchange.Margin(p.Notional, p.Leverage).Add(p.Funding)
+	if p.Size.IsNegative() {
+		return margin.Add(p.Notional)
+	}
+	return margin.Sub(p.Notional)
+}
+
+// priceAt returns the price at which an open position's equity is a fraction of its value, rounded toward more equity.
+func (p *Position) priceAt(fraction decimal.Decimal) decimal.Decimal {
+	price, rest := p.offset().QuoRem(p.Size.Abs().Mul(fraction).Sub(p.Size), pricePlaces)
+	if p.Size.IsPositive() && !rest.IsZero() {
+		return price.Add(decimal.New(1, -pricePlaces))
+	}
+	return price
+}
+
+// reducible returns the quantity that an order on a side can close.
+func (p *Position) reducible(side exchange.Side) decimal.Decimal {
+	if p.Size.IsNegative() != (side == exchange.Buy) {
+		return decimal.Zero
+	}
+	return p.Size.Abs()
+}
+
+// settle books a fill, and returns the change in the free balance. The leverage matters only if the position is flat.
+func (p *Position) settle(f *exchange.Fill, leverage int) decimal.Decimal {
+	before, size := p.offset(), f.Quantity
+	if f.Side == exchange.Sell {
+		size = size.Neg()
+	}
+	if p.Size.IsZero() {
+		p.Leverage, p.Since = leverage, f.Time
+	}
+	switch held := p.reducible(f.Side); {
+	case held.IsZero():
+		p.Notional = p.Notional.Add(f.Quantity.Mul(f.Price))
+	case f.Quantity.LessThan(held):
+		p.Notional = p.Notional.Sub(p.Notional.Mul(f.Quantity).DivRound(held, pricePlaces))
+	default:
+		p.Notional, p.Funding = decimal.Zero, decimal.Zero
+	}
+	p.Size = p.Size.Add(size)
+	p.History = trim(append(p.History, SizeChange{f.Time, p.Size}), keepSizes)
+	// At the fill's price, only the fee changes the sum of balance and equity.
+	return before.Sub(p.offset()).Sub(size.Mul(f.Price)).Sub(f.Commission)
+}
+
+// Rejections of orders for perpetuals. Callers get errReduceOnly as exchange.ErrNoPosition.
+var (
+	errReduceOnly    = refusal(wire.CodeOrderRejected, "ReduceOnly Order is rejected.")
+	errPerpetualType = refusal(wire.CodeInvalidOrderType, "A perpetual accepts only market orders and reduce-only stop-losses.")
+)
+
+// acceptPerpetual sets the terms of a new order for a perpetual, or returns the reason to reject it.
+func (e *Engine) acceptPerpetual(a *account, m *market, o *Order, r *exchange.OrderRequest) *wire.Error {
+	p, last := &a.ledger(o.Symbol).position, m.average.last.Price.Decimal()
+	o.Leverage, o.ReduceOnly = int16(r.Leverage), r.ReduceOnly
+	switch {
+	case o.Type != exchange.Market && (o.Type != exchange.StopLoss || !o.ReduceOnly):
+		return errPerpetualType
+	case o.ReduceOnly && p.reducible(o.Side).LessThan(o.OriginalQuantity):
+		return errReduceOnly
+	case o.ReduceOnly:
+		return checkImmediate(o, last)
+	case r.Leverage < 1 || exchange.Margin(decimal.New(1, 0), r.Leverage).LessThanOrEqual(MaintenanceRate):
+		return refusal(wire.CodeInvalidParameter, "Leverage is not valid.")
+	case !p.Size.IsZero() && (p.Leverage != r.Leverage || p.reducible(o.Side).IsPositive()):
+		return refusal(wire.CodeOrderRejected, "The open position has another direction or leverage.")
+	}
+	value := o.OriginalQuantity.Mul(e.state.takerPrice(o, last))
+	fee := value.Mul(e.cfg.PerpetualCommission).Truncate(exchange.UnitPlaces)
+	if !e.covers(a, m.rules.QuoteAsset, exchange.Margin(value, r.Leverage).Add(fee)) {
+		return refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)
+	}
+	return nil
+}
+
+// reduce appends the changes of a triggered reduce-only stop. It closes at most the quantity that the earlier changes leave.
+func (s *state) reduce(changes []change, o *order, available liquidity, now exchange.Micros) []change {
+	left := o.account.ledger(o.Symbol).position.reducible(o.Side)
+	for i := range changes {
+		if f := changes[i].Fill; f != nil && s.orders[f.OrderID].account == o.account {
+			left = left.Sub(f.Quantity)
+		}
+	}
+	if !left.IsPositive() {
+		return append(changes, expired(o.Order, NoPosition, now))
+	}
+	if available.quantity.IsNegative() || left.LessThan(available.quantity) {
+		available.quantity = left
+	}
+	working := o.Order
+	working.WorkingTime, working.UpdateTime = now, now
+	return s.take(append(changes, change{Execution: ExecutionNew, Order: working}), o.market, &working, available, now)
+}
