@@ -89,6 +89,8 @@ type layout struct {
 	okx bool
 	// exact reports whether symbols use the exchange's own spelling, so that hyphens are kept, and amounts have no noise.
 	exact bool
+	// perpetual reports whether the symbols in the rows are perpetuals, even without the suffix.
+	perpetual bool
 }
 
 func (l *layout) has(r role) bool { return l.at[r] >= 0 }
@@ -130,11 +132,7 @@ func layoutOf(kind Kind, names []string) layout {
 		l.at[r] = -1
 	}
 	for _, r := range slices.Concat(rolesOf[kind].needed, rolesOf[kind].optional) {
-		for _, name := range headerNames[r] {
-			if l.at[r] = slices.Index(names, name); l.has(r) {
-				break
-			}
-		}
+		l.at[r] = findColumn(names, headerNames[r])
 	}
 	begins := func(header []string) bool { return slices.Equal(names[:min(len(names), len(header))], header) }
 	switch {
@@ -149,6 +147,16 @@ func layoutOf(kind Kind, names []string) layout {
 	}
 	l.side = l.has(colMaker) && strings.HasSuffix(names[l.at[colMaker]], "side")
 	return l
+}
+
+// findColumn returns the index in names of the first candidate that is among them, or -1.
+func findColumn(names, candidates []string) int {
+	for _, name := range candidates {
+		if i := slices.Index(names, name); i >= 0 {
+			return i
+		}
+	}
+	return -1
 }
 
 // missing returns the names of the needed columns that l lacks.

@@ -23,5 +23,5 @@
 // Trades in the form of the archive are parsed without splitting their lines and without
 // allocating (trade.go), and by Reader.Batches on all cores. Any other line takes the general way.
 //
-// Verify compares a file with the checksum that the exchange publishes.
+// ReadFunding reads the funding rates of perpetuals. Verify compares a file with the checksum that the exchange publishes.
 package dump

@@ -280,7 +280,7 @@ func TestAmbiguousFilesNameTheOptionThatDecides(t *testing.T) {
 		want             string // the beginning of what is read with opts
 	}{
 		"no symbol":         {"prices.csv", plainCandles, "--symbol", dump.Options{Symbol: "BTCUSDT"}, twoCandles},
-		"futures":           {"BTC_USDT_USDT-1h-futures.json", plainCandles, "--symbol", dump.Options{Symbol: "BTCUSDT"}, twoCandles},
+		"futures":           {"BTC_USDT-1h-futures.json", plainCandles, "--symbol", dump.Options{Symbol: "BTCUSDT"}, twoCandles},
 		"zip of another":    {"BTCUSDT-1h.zip", string(mustZip(t, []byte(plainCandles))), "--symbol", dump.Options{Symbol: "BTCUSDT"}, twoCandles},
 		"one candle":        {"BTCUSDT.csv", "1705186800,40000,40300,39900,40200.5,1100.5", "--interval", dump.Options{Minutes: 60}, first},
 		"hours named days":  {"BTCUSDT-1d.csv", plainCandles, "--interval", dump.Options{Minutes: 60}, twoCandles},

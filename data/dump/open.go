@@ -72,7 +72,9 @@ func newReader(ctx context.Context, content io.ReaderAt, size int64, file string
 	}
 	outer, inner := parseFileName(file), parseFileName(f.Name)
 	s := &survey{file: f, named: outer.with(inner), opts: opts}
-	if err := s.run(); err != nil {
+	if err := s.run(); err != nil && s.named.funding {
+		return nil, errFunding
+	} else if err != nil {
 		return nil, cmp.Or(s.readErr, err)
 	}
 	if outer.symbol != "" && outer.symbol != s.named.symbol && opts.Symbol == "" && !s.has(colSymbol) {

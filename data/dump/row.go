@@ -195,6 +195,9 @@ func (l *layout) symbol(text string) (string, error) {
 		return strings.Clone(text), nil
 	case l.okx && strings.Contains(text, "-"):
 		return "", errors.New("want a symbol of the spot market, such as BTC-USDT")
+	case l.perpetual:
+		symbol, err := parseSymbol(text)
+		return asPerpetual(symbol), err
 	default:
 		return parseSymbol(text)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hedgehog/data/dump/table"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 )
 
@@ -22,6 +23,11 @@ const (
 
 // ErrNoSymbol is returned for a file that has a symbol neither in a column nor in its name.
 var ErrNoSymbol = errors.New("the symbol is not known")
+
+var (
+	errFunding    = errors.New("its name suggests funding rates: use it with a perpetual, such as BTCUSDT.P")
+	errMarkPrices = errors.New("it has mark or index prices, which Hedgehog does not use: leave it out, and use the traded prices")
+)
 
 // form is what a Reader knows about a file before it reads the rows.
 type form struct {
@@ -54,6 +60,14 @@ type survey struct {
 func (s *survey) run() error {
 	s.separator, s.sign, s.dates, s.zone = s.file.Separator(), '.', s.opts.Dates, cmp.Or(s.opts.Zone, time.UTC)
 	s.layout = archiveLayouts[s.named.kind]
+	if s.opts.Symbol == "" || exchange.IsPerpetual(s.opts.Symbol) { // under another symbol, any prices can be read
+		switch {
+		case s.named.mark:
+			return errMarkPrices
+		case s.named.funding:
+			return errFunding
+		}
+	}
 	s.takeSample()
 	if err := checkMarketData(normalize(slices.Concat(s.above...))); err != nil {
 		return err
@@ -61,7 +75,7 @@ func (s *survey) run() error {
 	if len(s.sample) == 0 {
 		return cmp.Or(s.readErr, s.checkEmpty())
 	}
-	for _, step := range []func() error{s.findLayout, s.findSymbol, s.findSign, s.findDateOrder} {
+	for _, step := range []func() error{s.findLayout, s.findSymbol, s.checkPerpetual, s.findSign, s.findDateOrder} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -167,7 +181,7 @@ func (s *survey) checkEmpty() error {
 	if header != nil {
 		s.layout, _ = closestLayout(normalize(header))
 	}
-	if s.name = (Name{Symbol: cmp.Or(s.opts.Symbol, s.named.symbol), Kind: s.kind}); s.name.Symbol == "" {
+	if s.name = (Name{Symbol: cmp.Or(s.opts.Symbol, s.named.fullSymbol()), Kind: s.kind}); s.name.Symbol == "" {
 		return errors.New("the file has no rows")
 	}
 	return nil
@@ -228,13 +242,7 @@ func (s *survey) findLayout() error {
 // that depend on the content, of which typical is a row.
 func (s *survey) layoutOfHeader(names, typical []string) layout {
 	l, _ := closestLayout(names)
-	if clock := slices.Index(names, "time"); clock >= 0 && clock < len(typical) && !l.has(colClock) && l.has(colTime) && names[l.at[colTime]] == "date" {
-		if isClock(typical[clock]) {
-			l.at[colClock] = clock
-		} else if !strings.Contains(l.cell(typical, colTime), ":") {
-			l.at[colTime] = clock
-		}
-	}
+	l.findClock(names, typical)
 	if l.kind == Klines && !l.has(colVolume) { // "Volume BTC" and "Volume USDT"
 		symbol, _ := parseSymbol(l.cell(typical, colSymbol))
 		symbol = strings.ToLower(cmp.Or(symbol, s.opts.Symbol, s.named.symbol))
@@ -249,6 +257,17 @@ func (s *survey) layoutOfHeader(names, typical []string) layout {
 		l.at[colVolume] = ticks
 	}
 	return l
+}
+
+// findClock decides from a typical row how to read a column "time" beside a column "date".
+func (l *layout) findClock(names, typical []string) {
+	if clock := slices.Index(names, "time"); clock >= 0 && clock < len(typical) && !l.has(colClock) && l.has(colTime) && names[l.at[colTime]] == "date" {
+		if isClock(typical[clock]) {
+			l.at[colClock] = clock
+		} else if !strings.Contains(l.cell(typical, colTime), ":") {
+			l.at[colTime] = clock
+		}
+	}
 }
 
 // layoutWithoutNames sets s.layout from the form of the rows, and reports whether they have a known one. It
@@ -286,6 +305,7 @@ func (s *survey) layoutWithoutNames(typical []string) (known bool, err error) {
 
 // findSymbol sets the symbol of s.name.
 func (s *survey) findSymbol() (err error) {
+	s.perpetual = s.named.futures && !s.exact && exchange.IsPerpetual(cmp.Or(s.opts.Symbol, s.named.fullSymbol()))
 	switch {
 	case s.oldOKX():
 		if s.name.Symbol = s.named.okxSymbol; s.opts.Symbol != "" && !SameSymbol(s.opts.Symbol, s.name.Symbol) {
@@ -301,12 +321,28 @@ func (s *survey) findSymbol() (err error) {
 		if s.name.Symbol, err = s.symbol(text); err != nil {
 			return fmt.Errorf("line %d: symbol %.60q: %w", s.firstLine, text, err)
 		}
-	case s.named.futures:
-		return errors.New("its name suggests futures prices, which differ from spot prices: to use them anyway, give them a symbol of their own, such as --symbol BTCPERPUSDT")
+	case s.named.futures && !s.perpetual:
+		return errors.New("its name suggests futures prices, which differ from spot prices: name their perpetual, such as --symbol BTCUSDT.P")
 	default:
-		if s.name.Symbol = cmp.Or(s.named.symbol, s.symbolAbove()); s.name.Symbol == "" {
+		if s.name.Symbol = cmp.Or(s.named.fullSymbol(), s.symbolAbove()); s.name.Symbol == "" {
 			return fmt.Errorf("%w: give it with --symbol, or begin the file's name with it, as in BTCUSDT-1h.csv", ErrNoSymbol)
 		}
+	}
+	return nil
+}
+
+// checkPerpetual refuses files that would be misread as a perpetual's trades or candles. Binance names its mark price files
+// like the traded prices, but their candles have a count without a volume.
+func (s *survey) checkPerpetual() error {
+	nonzero := func(r role) bool {
+		return slices.ContainsFunc(s.sample, func(cells []string) bool { return strings.Trim(s.cell(cells, r), "0.,") != "" })
+	}
+	switch {
+	case !exchange.IsPerpetual(s.name.Symbol):
+	case s.okx:
+		return errors.New("OKX's futures files count contracts and cannot be read: use hedgehog data download --node with a node on paper-okx")
+	case s.has(colVolume) && !nonzero(colVolume) && nonzero(colTrades):
+		return errMarkPrices
 	}
 	return nil
 }

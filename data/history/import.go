@@ -30,6 +30,7 @@ type ImportStore interface {
 	PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error)
 	PutAggTrades(ctx context.Context, symbol string, trades []exchange.AggTrade) (int64, error)
 	PutCandles(ctx context.Context, candles []exchange.Candle) (int64, error)
+	PutFundingRates(ctx context.Context, symbol string, rates []exchange.FundingRate) (int64, error)
 	// Imported reports whether the dump with this name and SHA-256 was imported completely.
 	// It must be safe to call while Put methods run.
 	Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error)
@@ -249,7 +250,7 @@ func (m *Importer) storeFile(ctx context.Context, f *importFile, result *importe
 	if f.zone != nil {
 		result.Zone = f.zone.String()
 	}
-	if f.err != nil || f.skipped {
+	if f.err != nil || f.skipped || f.name.Kind == dump.Funding { // funding files are small, and always read again
 		return f.err
 	}
 	return f.record(ctx, m.store, first)

@@ -24,6 +24,7 @@ type part struct {
 	trades  []exchange.Trade
 	agg     []exchange.AggTrade
 	candles []exchange.Candle
+	rates   []exchange.FundingRate
 }
 
 // readChunk reads the next rows. If it returns an error, the chunk has the rows before it.
@@ -91,7 +92,7 @@ func (c *chunk) part(name dump.Name) *part {
 	return c.parts[len(c.parts)-1]
 }
 
-func (p *part) rows() int64 { return int64(len(p.trades) + len(p.agg) + len(p.candles)) }
+func (p *part) rows() int64 { return int64(len(p.trades) + len(p.agg) + len(p.candles) + len(p.rates)) }
 
 // time returns the time of the row with an index.
 func (p *part) time(i int) exchange.Micros {
@@ -100,6 +101,8 @@ func (p *part) time(i int) exchange.Micros {
 		return p.agg[i].Time
 	case dump.Klines:
 		return p.candles[i].StartTime
+	case dump.Funding:
+		return p.rates[i].Time
 	default:
 		return p.trades[i].Time
 	}
@@ -112,6 +115,8 @@ func (p *part) store(ctx context.Context, store ImportStore) (int64, error) {
 		return p.storeAggTrades(ctx, store)
 	case dump.Klines:
 		return store.PutCandles(ctx, p.candles)
+	case dump.Funding:
+		return store.PutFundingRates(ctx, p.name.Symbol, p.rates)
 	default:
 		return store.PutTrades(ctx, p.name.Symbol, p.trades)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,6 +84,10 @@ func (f *importFile) read(ctx context.Context, store ImportStore) {
 	if f.err = dump.VerifyPacking(ctx, f.path); f.err != nil {
 		return
 	}
+	if f.named.Kind == dump.Funding && (f.opts.Symbol == "" || exchange.IsPerpetual(f.opts.Symbol)) {
+		f.err = f.sendFunding(ctx)
+		return
+	}
 	r, err := dump.Open(ctx, f.path, f.opts)
 	if err != nil {
 		f.err = err
@@ -122,6 +127,8 @@ func (f *importFile) checkTimes(c chunk) error {
 				row := "trade"
 				if p.name.Kind == dump.Klines {
 					row = "candle"
+				} else if p.rates != nil {
+					row = "funding rate"
 				}
 				advice := "check the file's times and the clock of this machine"
 				if f.zone != nil {
@@ -146,21 +153,14 @@ func (f *importFile) nameDecides() bool {
 func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 	if r.FuturesAsSpot() {
 		return fmt.Errorf("%s: its name suggests futures prices, which must not replace the spot prices of %s: "+
-			"give them a symbol with PERP, SWAP or FUT in it, such as --symbol BTCPERPUSDT, or use the file with hedgehog backtest --file", f.path, f.name.Symbol)
+			"name their perpetual, such as --symbol BTCUSDT.P, or use the file with hedgehog backtest --file", f.path, f.name.Symbol)
 	}
 	for found, empty := false, false; ; {
 		c, err := readChunk(r, f.batch)
-		if err := f.checkTimes(c); err != nil {
+		if err := f.sendChunk(ctx, c); err != nil {
 			return err
 		}
 		found, empty = found || len(c.parts) > 0, empty || c.empty > 0
-		select {
-		case f.chunks <- c:
-		case <-f.stopped:
-			return errStopped
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
 		switch left := r.LeftOut(); {
 		case err == nil:
 		case err != io.EOF:
@@ -178,6 +178,38 @@ func (f *importFile) send(ctx context.Context, r *dump.Reader) error {
 		default:
 			return fmt.Errorf("%s: nothing is stored: %s", f.path, strings.Join(left.Notes(), ", "))
 		}
+	}
+}
+
+// sendFunding sends the rates of a funding file to f.chunks.
+func (f *importFile) sendFunding(ctx context.Context) error {
+	content, err := dump.ReadFunding(ctx, f.path, f.opts)
+	if err != nil {
+		return err
+	}
+	if content.Symbol == "" {
+		return fmt.Errorf("%s: %w: give it with --symbol, such as --symbol BTCUSDT.P", f.path, dump.ErrNoSymbol)
+	}
+	f.name, f.zone = dump.Name{Symbol: content.Symbol, Kind: dump.Funding}, content.Zone
+	c := chunk{share: 1}
+	for rates := range slices.Chunk(content.Rates, f.batch) {
+		c.parts = append(c.parts, &part{name: f.name, rates: rates})
+	}
+	return f.sendChunk(ctx, c)
+}
+
+// sendChunk sends c to f.chunks, unless a row is in the future.
+func (f *importFile) sendChunk(ctx context.Context, c chunk) error {
+	if err := f.checkTimes(c); err != nil {
+		return err
+	}
+	select {
+	case f.chunks <- c:
+		return nil
+	case <-f.stopped:
+		return errStopped
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }
 

@@ -33,6 +33,7 @@ type archiveStore struct {
 	trades   map[string]map[int64]exchange.Trade
 	agg      []exchange.AggTrade
 	candles  []exchange.Candle
+	rates    map[string][]exchange.FundingRate
 	imported []history.ImportedDump
 	ids      []int64 // limits of the recorded trades, which are not in imported
 	order    []int64 // first id of every PutTrades
@@ -41,7 +42,7 @@ type archiveStore struct {
 }
 
 func newArchiveStore() *archiveStore {
-	return &archiveStore{trades: make(map[string]map[int64]exchange.Trade)}
+	return &archiveStore{trades: make(map[string]map[int64]exchange.Trade), rates: make(map[string][]exchange.FundingRate)}
 }
 
 func (s *archiveStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (written int64, err error) {
@@ -85,6 +86,13 @@ func (s *archiveStore) PutCandles(_ context.Context, candles []exchange.Candle) 
 	defer s.mu.Unlock()
 	s.candles = append(s.candles, candles...)
 	return int64(len(candles)), nil
+}
+
+func (s *archiveStore) PutFundingRates(_ context.Context, symbol string, rates []exchange.FundingRate) (int64, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.rates[symbol] = append(s.rates[symbol], rates...)
+	return int64(len(rates)), nil
 }
 
 func (s *archiveStore) Imported(_ context.Context, name string, sum [sha256.Size]byte) (bool, error) {
@@ -492,7 +500,15 @@ func TestFuturesAreNotStoredAsTheSpotMarket(t *testing.T) {
 	)
 	for _, c := range []struct{ file, text, symbol, want string }{ // want is empty if the file is refused
 		{"ETH-USDT-SWAP-1m.csv", plain, "", ""},
-		{"BINANCE_ETHUSDT.P, 1.csv", plain, "", ""},
+		{"BINANCE_ETHUSDT.P, 1.csv", plain, "", "ETHUSDT.P"},
+		{"BINANCE_ETHUSDT.P, 1.csv", plain, "ETHUSDT", ""},
+		{"ETH_USDT_USDT-1m-futures.csv", plain, "", "ETHUSDT.P"},
+		{"ETH_USD_ETH-1m-futures.csv", plain, "", ""},
+		{"ETHUSDT-1m-2019-10.csv", plain, "ETHUSDT.P", "ETHUSDT.P"},
+		{"ETHUSDT_perpetual.csv", strings.ReplaceAll(column, "S", "ETH/USDT"), "ETHUSDT.P", "ETHUSDT.P"},
+		{"ETHPERPUSDT-1m.csv", plain, "", "ETHPERPUSDT"},
+		{"ETH_USDT_USDT-1m-futures.csv", plain, "ETHPERPUSDT", "ETHPERPUSDT"},
+		{"ETH_USDT_USDT-1m-mark.csv", plain, "ETHPERPUSDT", "ETHPERPUSDT"},
 		{"ETHUSD_250328-1m-2025-01.csv", plain, "", ""},
 		{"ETH_USDT_USDT-1m-futures.csv", plain, "ETHUSDT", ""},
 		{"ETHUSDT_perpetual.csv", strings.ReplaceAll(column, "S", "ETH/USDT"), "", ""},

@@ -52,6 +52,7 @@ type write struct {
 	Trades    []exchange.Trade
 	AggTrades []exchange.AggTrade
 	Candles   []exchange.Candle
+	Rates     []exchange.FundingRate
 	Dump      *history.ImportedDump
 }
 
@@ -110,6 +111,8 @@ func (w write) apply(ctx context.Context, store history.ImportStore) (written in
 		return store.PutTrades(ctx, w.Symbol, w.Trades)
 	case w.AggTrades != nil:
 		return store.PutAggTrades(ctx, w.Symbol, w.AggTrades)
+	case w.Rates != nil:
+		return store.PutFundingRates(ctx, w.Symbol, w.Rates)
 	case w.Dump != nil:
 		return 0, store.PutImported(ctx, *w.Dump)
 	default:
@@ -155,6 +158,10 @@ func (s nodeStore) PutAggTrades(_ context.Context, symbol string, trades []excha
 
 func (s nodeStore) PutCandles(_ context.Context, candles []exchange.Candle) (int64, error) {
 	return s.put(write{Candles: candles})
+}
+
+func (s nodeStore) PutFundingRates(_ context.Context, symbol string, rates []exchange.FundingRate) (int64, error) {
+	return s.put(write{Symbol: symbol, Rates: rates})
 }
 
 func (s nodeStore) PutImported(_ context.Context, d history.ImportedDump) error {

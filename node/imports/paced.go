@@ -35,6 +35,10 @@ func (s *pacedStore) PutCandles(ctx context.Context, candles []exchange.Candle) 
 	return s.put(ctx, func() (int64, error) { return s.Store.PutCandles(ctx, candles) })
 }
 
+func (s *pacedStore) PutFundingRates(ctx context.Context, symbol string, rates []exchange.FundingRate) (int64, error) {
+	return s.put(ctx, func() (int64, error) { return s.Store.PutFundingRates(ctx, symbol, rates) })
+}
+
 // KeepTrades waits for the end of a Pause, since a deletion that has begun does not know the ids.
 func (s *pacedStore) KeepTrades(ctx context.Context, symbol string, ids exchange.IDRun) error {
 	if s.runner.reading.Acquire(ctx, 1) != nil {

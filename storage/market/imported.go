@@ -16,6 +16,7 @@ const (
 	KindTrades    = "trades"
 	KindAggTrades = "aggTrades"
 	KindCandles   = "candles"
+	KindFunding   = "funding" // not in ImportedDump
 )
 
 // ImportedDump is a dump file that was imported completely, or trades of one that are stored.

@@ -1,4 +1,4 @@
-// Package market stores the market data of one node: trades, candles, trading rules, and the
+// Package market stores the market data of one node: trades, candles, funding rates, trading rules, and the
 // account's orders and fills.
 //
 // Trades and candles are stored in compressed blocks with a checksum, up to 8,192 trades or 2,048

@@ -15,7 +15,7 @@ const rowsPerPrune = 20_000
 // PruneOptions configure Prune.
 type PruneOptions struct {
 	Before  exchange.Micros  // delete rows that are older than this
-	Candles bool             // delete candles too, not only trades and aggregate trades
+	Candles bool             // delete candles and funding rates too, not only trades and aggregate trades
 	DryRun  bool             // count rows but delete nothing
 	Deleted func(rows int64) // called after each transaction; may be nil
 	// KeepImported keeps the trades of imported files and of KeepTrades. It cannot be combined with Candles or DryRun.
@@ -26,13 +26,13 @@ type PruneOptions struct {
 // delete in a dry run.
 type Pruned struct {
 	Symbol  string          `json:"symbol"`
-	Kind    string          `json:"kind"`              // KindTrades, KindAggTrades or KindCandles
+	Kind    string          `json:"kind"`              // KindTrades, KindAggTrades, KindCandles or KindFunding
 	Minutes int             `json:"minutes,omitempty"` // length of the candles
 	Rows    int64           `json:"rows"`
 	From    exchange.Micros `json:"from"` // time of the oldest row
 }
 
-// Prune deletes old history of symbol. It always keeps the latest row of each kind, because
+// Prune deletes old history of symbol. It always keeps the latest trade and candles, because
 // collecting continues from there. It uses many transactions and deletes the oldest rows
 // first, so it can be interrupted. The file does not shrink; SQLite reuses the free space.
 func (db *DB) Prune(ctx context.Context, symbol string, o PruneOptions) ([]Pruned, error) {
@@ -48,6 +48,13 @@ func (db *DB) Prune(ctx context.Context, symbol string, o PruneOptions) ([]Prune
 		}
 		if err != nil {
 			return all, fmt.Errorf("prune %s of %s: %w", s.kind, symbol, err)
+		}
+	}
+	if o.Candles {
+		if p, err := db.pruneFunding(ctx, symbol, o); err != nil {
+			return all, fmt.Errorf("prune funding rates of %s: %w", symbol, err)
+		} else if p.Rows > 0 {
+			all = append(all, p)
 		}
 	}
 	return all, nil

@@ -16,7 +16,7 @@ const maxHoles = 100
 // Range describes the stored rows of one kind of history of a symbol.
 type Range struct {
 	Symbol    string          `json:"symbol"`
-	Kind      string          `json:"kind"`              // KindTrades, KindAggTrades or KindCandles
+	Kind      string          `json:"kind"`              // KindTrades, KindAggTrades, KindCandles or KindFunding
 	Minutes   int             `json:"minutes,omitempty"` // length of the candles
 	Count     int64           `json:"count"`
 	FirstID   int64           `json:"first_id,omitempty"` // 0 for candles
@@ -38,8 +38,8 @@ type Hole struct {
 	Before  exchange.Micros `json:"before"` // time of the first row after the hole
 }
 
-// Ranges describes the stored history of symbol: trades, aggregate trades and the candles
-// of each length, without those that have no rows. It decodes only blocks in which candles
+// Ranges describes the stored history of symbol: trades, aggregate trades, the candles
+// of each length and funding rates, without those that have no rows. It decodes only blocks in which candles
 // are missing.
 func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 	db.flushToRead(ctx, symbol)
@@ -53,10 +53,14 @@ func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 			all = append(all, r)
 		}
 	}
-	return all, nil
+	r, err := db.fundingRange(ctx, symbol)
+	if r.Count > 0 {
+		all = append(all, r)
+	}
+	return all, err
 }
 
-// Extents is like Ranges, but does not look for the holes, and so reads only the ends of the history.
+// Extents is like Ranges for trades and candles, but does not look for the holes, and so reads only the ends of the history.
 func (db *DB) Extents(ctx context.Context, symbol string) (all []Range, err error) {
 	db.flushToRead(ctx, symbol)
 	err = db.file.View(ctx, func(q sqlite.Querier) error {
@@ -103,11 +107,11 @@ func (db *DB) TradePeriod(ctx context.Context, symbol string) (first, last excha
 	return 0, 0, nil
 }
 
-// HistorySymbols returns the symbols that have stored trades, aggregate trades or candles,
+// HistorySymbols returns the symbols that have stored trades, aggregate trades, candles or funding rates,
 // sorted.
 func (db *DB) HistorySymbols(ctx context.Context) ([]string, error) {
 	all := make(map[string]bool)
-	for _, table := range []string{"trades", "candle_blocks"} {
+	for _, table := range []string{"trades", "candle_blocks", "funding_rates"} {
 		symbols, err := db.symbolsIn(ctx, table)
 		if err != nil {
 			return nil, fmt.Errorf("symbols with history: %w", err)
@@ -137,7 +141,7 @@ func (db *DB) readRange(ctx context.Context, s series) (Range, error) {
 		if r.Count == 0 {
 			r.FirstID, r.FirstTime = p.first, p.firstTime
 		} else if p.first > last.last+s.step {
-			r.addHole(s, last, p)
+			r.addHole(s.holeBetween(last, p))
 		}
 		r.Count += count
 		r.LastID, r.LastTime, last = p.last, p.lastTime, p
@@ -179,12 +183,16 @@ func (db *DB) eachCandleRun(ctx context.Context, s series, visit func(p span, co
 		FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 ORDER BY first_time`, s.args(s.step)...)
 }
 
-// addHole counts the hole between two spans, and lists it unless the list is full.
-func (r *Range) addHole(s series, before, after span) {
+func (s series) holeBetween(before, after span) Hole {
 	h := Hole{Missing: (after.first-before.last)/s.step - 1, After: before.lastTime, Before: after.firstTime}
 	if s.kind != KindCandles {
 		h.FirstID, h.LastID = before.last+1, after.first-1
 	}
+	return h
+}
+
+// addHole counts a hole, and lists it unless the list is full.
+func (r *Range) addHole(h Hole) {
 	r.HoleCount++
 	r.Missing += h.Missing
 	if len(r.Holes) < maxHoles {

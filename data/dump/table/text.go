@@ -55,7 +55,7 @@ func (f *File) findTextFormat() error {
 	if text = strings.ReplaceAll(text, "\r", "\n"); jsonStart.MatchString(text) {
 		f.rows = rowsOf(f.readJSON)
 	} else {
-		f.rows, f.text.separator = rowsOf(f.readText), findSeparator(text)
+		f.rows, f.text.separator = rowsOf(f.readText), findSeparator(text, 4)
 	}
 	return nil
 }
@@ -91,15 +91,15 @@ func findEncoding(head []byte) encoding.Encoding {
 
 var quoted = regexp.MustCompile(`"[^"\n]*"`)
 
-// findSeparator returns the character that divides most lines of text into several cells. Commas
+// findSeparator returns the character that divides most lines of text into at least that many cells. Commas
 // and spaces come last, because they also occur within numbers and times.
-func findSeparator(text string) rune {
+func findSeparator(text string, cells int) rune {
 	const separators = "\t;|, "
 	var lines [len(separators)]int
 	most := 0
 	for line := range strings.Lines(quoted.ReplaceAllString(text, "")) {
 		for i := range separators {
-			if strings.Count(line, separators[i:i+1]) >= 3 {
+			if strings.Count(line, separators[i:i+1]) >= cells-1 {
 				lines[i]++
 				most = max(most, lines[i])
 				break
@@ -126,6 +126,16 @@ func (f *File) SeparateLikeHeader() error {
 	if i := bytes.IndexAny(head, "\t;|,"); i >= 0 {
 		f.text.separator = rune(head[i])
 	}
+	return err
+}
+
+// SeparateFewColumns finds the separator of a text file again, for a table that may have only two columns.
+func (f *File) SeparateFewColumns() error {
+	if f.text.separator == 0 {
+		return nil
+	}
+	head, err := f.head()
+	f.text.separator = findSeparator(string(head), 2)
 	return err
 }
 

@@ -14,3 +14,11 @@ CREATE TABLE audit_log (
 CREATE INDEX audit_log_by_request ON audit_log (request);
 CREATE INDEX audit_log_by_kind ON audit_log (kind, written);
 CREATE INDEX audit_log_by_time ON audit_log (entry_time);
+
+-- The funding rates of perpetuals. Like other market data, they are not replicated.
+CREATE TABLE funding_rates (
+    symbol       TEXT    NOT NULL CHECK (symbol <> ''),
+    funding_time INTEGER NOT NULL,
+    rate         TEXT    NOT NULL, -- a fraction; long positions pay a positive one
+    PRIMARY KEY (symbol, funding_time)
+) STRICT, WITHOUT ROWID;
