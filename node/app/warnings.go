@@ -39,6 +39,9 @@ func (st *Settings) warnings(ctx context.Context, symbols []replicated.Settings)
 				scripts[b.Strategy] = st.scriptNotes(ctx, b.Strategy)
 			}
 			all[i] = append(all[i], scripts[b.Strategy].warnings...)
+			if warning := script.ShortWarning(s.Symbol); warning != "" && scripts[b.Strategy].shorts {
+				all[i] = append(all[i], fmt.Sprintf("%s, %s: %s.", s.Symbol, b.Book, warning))
+			}
 		}
 		all[i] = slices.Concat(all[i], st.marketLimitWarnings(s, scripts, prices), st.lost.warnings(ctx, s))
 		if rules, err := st.symbols.Rules(s.Symbol); err == nil {
@@ -87,6 +90,7 @@ func endsWithStop(b *strategy.Settings) string {
 type scriptNotes struct {
 	warnings []string
 	stops    bool // it sets stops of its own
+	shorts   bool // it uses sell_short
 }
 
 func (st *Settings) scriptNotes(ctx context.Context, id string) (notes scriptNotes) {
@@ -97,7 +101,7 @@ func (st *Settings) scriptNotes(ctx context.Context, id string) (notes scriptNot
 	for _, warning := range script.Warnings(s) {
 		notes.warnings = append(notes.warnings, fmt.Sprintf("%s, %s", id, warning))
 	}
-	notes.stops = script.SetsStops(s)
+	notes.stops, notes.shorts = script.SetsStops(s), script.SellsShort(s.Source)
 	return notes
 }
 

@@ -58,3 +58,28 @@ func TestBuyLimitMustBeBelowTheSellLimit(t *testing.T) {
 		t.Errorf("error %v, want one that names both values", err)
 	}
 }
+
+func TestPerpetualIsTradedInBothDirections(t *testing.T) {
+	market := strategytest.Market("0.5")
+	market.Symbol.Name += exchange.PerpetualSuffix
+	for _, tt := range []struct {
+		prices []float64
+		short  bool // it has a short position
+		plan   string
+	}{
+		{[]float64{0.49, 0.55}, false, "0.0 buy short market for 1000"},
+		{[]float64{0.49, 0.55, 0.56}, false, ""},
+		{[]float64{0.51, 0.45}, false, "0.0 buy market for 1000"},
+		{[]float64{0.49, 0.55, 0.53}, true, ""},
+		{[]float64{0.49, 0.55, 0.45}, true, "0.0 sell short market"},
+	} {
+		in := strategy.Input{Candles: []strategy.Candles{{Close: strategytest.Closes(0.5, 30, tt.prices...), Time: 2000}}}
+		if tt.short {
+			in.Positions = []*strategy.Position{{Terms: strategy.Terms{Short: true, Leverage: 1}, Held: strategytest.D("100")}}
+		}
+		s := strategytest.New(t, &reversion.Definition, market, "period=3")
+		if got := strategytest.Format(strategytest.Decide(t, s, in)); got != tt.plan {
+			t.Errorf("%+v: plan %q", tt, got)
+		}
+	}
+}

@@ -100,7 +100,7 @@ func (p *program) teach(pos syntax.Position, message string) error {
 	}
 	line := lines[pos.Line-1]
 	indented := strings.TrimLeft(line, " \t") != line
-	e := habit.Error{Message: message, Line: line, Column: int(pos.Col), Decide: indented && strings.Contains(p.source, "def decide(")}
+	e := habit.Error{Message: message, Source: p.source, Line: line, Column: int(pos.Col), Decide: indented && strings.Contains(p.source, "def decide(")}
 	known := p.lesson.Load()
 	if known == nil || known.Error != e {
 		known = &lesson{e, habit.Advice(e)}

@@ -37,6 +37,7 @@ type Host struct {
 	local   bool          // run the script in this process
 	program *program      // of a local script, once it is compiled
 	rules   bool          // see HasRules
+	shorts  bool          // see HasShortRules
 	graphs  *graphs
 
 	mu      sync.Mutex
@@ -76,6 +77,7 @@ func (h *Host) inspect() error {
 	}
 	h.script.Summary, h.script.Params = r.Summary, r.Params
 	h.rules = r.Rules != nil
+	h.shorts = h.rules && r.Rules.Short.Entry != 0
 	if l, ok := h.child.(*local); ok {
 		h.program = l.program
 	}
@@ -130,6 +132,9 @@ func (h *Host) Script() strategy.Script { return h.script }
 
 // HasRules reports whether a script that Open has inspected has entry and exit in place of decide.
 func (h *Host) HasRules() bool { return h.rules }
+
+// HasShortRules reports whether a script that Open has inspected calls sell_short with its default parameters.
+func (h *Host) HasShortRules() bool { return h.shorts }
 
 // Close ends the child and waits for its end.
 func (h *Host) Close() {

@@ -90,18 +90,23 @@ const maxLabels = strategy.MaxTerms - 8
 type labeler struct {
 	*sourceMap
 	nodes  []series.Node
-	exit   bool
 	labels []series.Label
 }
 
 // label adds the labels of a result with the value v to the graph.
-func (b *builder) label(name string, node series.Ref, v starlark.Value, exit bool) {
-	l := labeler{sourceMap: b.owner.program.sourceMap(), nodes: b.Nodes, exit: exit}
+func (b *builder) label(name string, node series.Ref, v starlark.Value, exit, short bool) {
+	if short {
+		name = "short " + name
+	}
+	l := labeler{sourceMap: b.owner.program.sourceMap(), nodes: b.Nodes}
 	l.add(0, name, nil, node, v)
 	if len(l.labels) > maxLabels {
-		l.labels = append(l.labels[:maxLabels], series.Label{Text: "… (more conditions)", Depth: 1, Exit: exit})
+		l.labels = append(l.labels[:maxLabels], series.Label{Text: "… (more conditions)", Depth: 1})
 	}
-	b.Labels = append(b.Labels, l.labels...)
+	for _, label := range l.labels {
+		label.Exit, label.Short = exit, short
+		b.Labels = append(b.Labels, label)
+	}
 }
 
 // add adds a label for a value, followed by its parts. written is the expression that has the text, or nil.
@@ -110,7 +115,7 @@ func (l *labeler) add(depth int, text string, written syntax.Expr, node series.R
 	if isFormula {
 		node = f.node // before it was aligned with other candles
 	}
-	l.labels = append(l.labels, series.Label{Text: text, Depth: depth, Node: node, Exit: l.exit})
+	l.labels = append(l.labels, series.Label{Text: text, Depth: depth, Node: node})
 	if !isFormula || depth == strategy.MaxTermDepth {
 		return
 	}

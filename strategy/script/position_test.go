@@ -32,19 +32,27 @@ func (create failingOver) Decide(in *strategy.Input) (strategy.Plan, error) {
 	return s.Decide(&restored)
 }
 
-// ordersEverywhere returns the orders of a backtest. An optimization must have the same, and so must nodes that keep failing over.
+// ordersEverywhere returns the orders of a backtest. An optimization must have the same, and so must nodes, even if they keep failing over.
 func ordersEverywhere(t *testing.T, source string, trades []exchange.Trade) (orders []exchange.Order) {
 	t.Helper()
 	var want []string
-	for _, user := range []string{"backtest", "optimization", "failover"} {
+	for _, user := range []string{"backtest", "optimization", "node", "failover"} {
 		d := local(t, source)
 		if create := d.New; user == "failover" {
 			d.New = func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 				return failingOver(func() (strategy.Strategy, error) { return create(m, p) }), nil
 			}
+		} else if user == "node" { // it knows no future, so it skips nothing
+			d.New = func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
+				s, err := create(m, p)
+				return struct{ strategy.Strategy }{s}, err
+			}
 		}
 		var got []string
 		c := backtestOf(t, d)
+		if script.SellsShort(source) {
+			c.Symbol = perpetual(c.Symbol)
+		}
 		c.Settings.Params, c.Settings.Pause, c.LargeAccount, orders = nil, 0, true, nil
 		c.Order = func(o exchange.Order) error {
 			orders, got = append(orders, o), append(got, fmt.Sprint(o.Time, o.Side, o.Type, o.Status, o.Price, o.StopPrice, o.QuoteQuantity))
@@ -172,6 +180,7 @@ func TestNewSeriesWaitForTheUpgradeFromRelease06(t *testing.T) {
 		"fill = fill(close, 0)":                        "fill",
 		"def decide(m): print(defined(1))":             "defined",
 		"if param('a', False): ta.DMI(high, low, low)": "ta.dmi",
+		"sell_short(close < open, False)":              "sell_short",
 		"ta.pivotlow(low)":                             "ta.pivotlow",
 		"ta.bbands(close, sample = True)":              "ta.bbands(sample = …)",
 

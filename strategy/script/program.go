@@ -65,7 +65,7 @@ func compile(name, source string) (*program, error) {
 		return nil, p.explain(err)
 	}
 	p.needs, p.fields = needsOf(tree)
-	p.exits = maySetExits(tree)
+	p.exits = maySetExits(tree) || SellsShort(source)
 	if len(tree.Stmts) > 0 {
 		if s, ok := tree.Stmts[0].(*syntax.ExprStmt); ok {
 			if text, ok := s.X.(*syntax.Literal); ok && text.Token == syntax.STRING {
@@ -155,7 +155,7 @@ func (i *instance) load(ctx context.Context, compiled *starlark.Program) error {
 // finish reads what the top level has set.
 func (i *instance) finish(globals starlark.StringDict) (err error) {
 	i.decide, _ = globals["decide"].(starlark.Callable)
-	if i.decide == nil && (i.builder == nil || globals["entry"] == nil) {
+	if i.decide == nil && (i.builder == nil || globals["entry"] == nil && i.builder.Short.Entry == 0) {
 		return errors.New("it has no function decide and no entry: add a line such as entry = close > ta.sma(close, 50), " +
 			"or def decide(m):, which returns buy(…), sell() or None")
 	}

@@ -9,7 +9,21 @@ import (
 )
 
 // rules is the strategy of a script with entry and exit. It needs neither Starlark nor the child.
-type rules struct{ *series.Rules }
+type rules struct {
+	*series.Rules
+	warning string
+}
+
+func newRules(g *series.Graph, m strategy.Market) *rules {
+	r := &rules{Rules: series.NewRules(g, m)}
+	if g.Short.Entry != 0 {
+		r.warning = ShortWarning(m.Symbol.Name)
+	}
+	return r
+}
+
+// Warning says which rules do not apply in the market, or returns "".
+func (r *rules) Warning() string { return r.warning }
 
 // rulesMemory is the memory of series.Rules as a dictionary, since another version of the script can get it as m.memory.
 type rulesMemory struct {

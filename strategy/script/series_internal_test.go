@@ -176,7 +176,7 @@ func TestValuesOfSeries(t *testing.T) {
 		var got []float64
 		for n := range closes {
 			_, in := inputsAt(past, r.Rules, n+1)
-			plan, _ := series.NewRules(r.Rules, decimal.Zero).Decide(in)
+			plan, _ := series.NewRules(r.Rules, strategy.Market{}).Decide(in)
 			got = append(got, plan.Indicators[0].Values[0])
 		}
 		if fmt.Sprint(got) != fmt.Sprint(want) {
@@ -312,8 +312,8 @@ func FuzzGraph(f *testing.F) {
 		t.Log(source)
 		checkBlocks(t, past, r.Rules, []int{n, n + 1, n + 5, n + 60, n + 101})
 		search, live := inputsAt(past, r.Rules, n)
-		a, _ := series.NewRules(r.Rules, decimal.New(1, 0)).Decide(search)
-		b, _ := series.NewRules(r.Rules, decimal.New(1, 0)).Decide(live)
+		a, _ := series.NewRules(r.Rules, strategy.Market{Budget: decimal.New(1, 0)}).Decide(search)
+		b, _ := series.NewRules(r.Rules, strategy.Market{Budget: decimal.New(1, 0)}).Decide(live)
 		if len(a.Orders) != len(b.Orders) {
 			t.Fatalf("orders %v in a search, %v in a node", a.Orders, b.Orders)
 		}

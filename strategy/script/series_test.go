@@ -260,6 +260,9 @@ func TestExamplesTrade(t *testing.T) {
 	for _, s := range examples.All() {
 		c := backtestOf(t, local(t, s.Source))
 		c.Settings.Params, c.LargeAccount = nil, true
+		if script.SellsShort(s.Source) {
+			c.Symbol = perpetual(c.Symbol)
+		}
 		c.Candles = func(_ context.Context, s strategy.Series, before exchange.Micros) (all []exchange.Candle, _ error) {
 			for n := s.Count; n > 0; n-- {
 				at := exchange.CandleStart(before, s.Minutes) - exchange.Minutes(n*s.Minutes)

@@ -27,12 +27,13 @@ func SetsStops(s strategy.Script) (found bool) {
 		return false
 	}
 	decide := hasDecide(tree)
-	syntax.Walk(tree, func(n syntax.Node) bool {
+	walkResolved(s.Source, func(n syntax.Node) bool {
 		switch n := n.(type) {
 		case *syntax.AssignStmt:
 			found = found || !decide && (isName(n.LHS, "stop") || isName(n.LHS, "trail"))
 		case *syntax.CallExpr:
 			found = found || (isName(n.Fn, "buy") || isName(n.Fn, "sell")) && hasArgument(n, "stop")
+			found = found || isPredeclared(n.Fn, "sell_short") && (hasArgument(n, "stop") || hasArgument(n, "trail"))
 		}
 		return true
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -17,51 +18,91 @@ type Label struct {
 	Depth int  // see strategy.Term
 	Node  Ref  // none: the text stands alone
 	Exit  bool // it belongs to a result that closes a position
+	Short bool // it belongs to Graph.Short
 }
 
-// Explain implements strategy.Explainer.
-func (r *Rules) Explain(in *strategy.Input, plan strategy.Plan) strategy.Explanation {
+// Explain implements strategy.Explainer. It shows the direction of the order or the position, and otherwise both.
+func (r *Rules) Explain(in *strategy.Input, plan strategy.Plan) (e strategy.Explanation) {
 	now, holds := in.Candles[0].Time, slices.ContainsFunc(in.Positions, hasCoins)
-	e := strategy.Explanation{Exit: r.terms(now, true)}
-	if len(plan.Orders) == 0 {
-		e.Waiting = r.waiting(in, holds)
+	directions := []bool{r.direction.Short}
+	switch {
+	case len(plan.Orders) > 0:
+	case holds:
+		e.Waiting = r.awaitedExit(now)
+	default:
+		if e.Waiting = r.awaitedEntry(now, in.Price); r.shorts {
+			directions = []bool{false, true}
+		}
 	}
-	if !holds {
-		r.assumePurchase(now, in.Price)
-		defer r.values.hold(holding{})
+	held := r.values.held
+	for _, short := range directions {
+		r.turn(short)
+		e.Exit = append(e.Exit, r.terms(now, true)...)
+		if !holds {
+			r.assumePurchase(now, in.Price)
+		}
+		e.Entry = append(e.Entry, r.terms(now, false)...)
+		r.values.hold(held)
 	}
-	e.Entry = r.terms(now, false)
 	return e
 }
 
-// waiting says why a decision has placed no order.
-func (r *Rules) waiting(in *strategy.Input, holds bool) string {
-	switch now := in.Candles[0].Time; {
-	case holds && r.values.At(r.Exit, now) != 1:
+// awaitedExit says why a decision has not closed the position.
+func (r *Rules) awaitedExit(now exchange.Micros) string {
+	switch {
+	case r.Exit == 0:
+		return ""
+	case r.values.At(r.Exit, now) != 1:
 		if r.values.graph.Nodes[r.Exit].Op == constant {
 			return ""
 		}
-		return "exit to become true"
-	case holds && r.tooEarly(now):
-		return "the first candle that closes after the purchase"
-	case holds:
+		return r.either("exit", "short exit") + " to become true"
+	case r.tooEarly(now):
+		return "the first candle that closes after the " + r.either("purchase", "short sale")
+	default:
 		return "exit_price to be a positive number"
-	case r.values.At(r.Entry, now) != 1:
+	}
+}
+
+// awaitedEntry says why a decision has not opened a position.
+func (r *Rules) awaitedEntry(now exchange.Micros, price decimal.Decimal) string {
+	long, short := r.entries(now)
+	onlyShort := r.values.graph.Exit == 0
+	switch r.turn(short); {
+	case onlyShort && !r.shorts:
+		return "nothing: the script only sells short, which needs a perpetual"
+	case onlyShort && !short:
+		return "short entry to become true"
+	case long && short:
+		return "entry or short entry to become false: nothing opens while both are true"
+	case !long && !r.shorts:
 		return "entry to become true"
+	case !long && !short:
+		return "entry or short entry to become true"
 	case r.ExitPrice == 0 && r.sells(now):
-		return "exit to become false: it would sell the purchase at once"
-	case !r.buys(now, in.Price):
+		return r.either("exit to become false: it would sell the purchase at once", "short exit to become false: it would close the position at once")
+	case !r.buys(now, price):
 		return "positive numbers for the order's prices and size"
+	case r.shorts:
+		return "the next candle: a position was closed in this one"
 	default:
 		return "the next candle: it does not buy again in the candle of a sale"
 	}
 }
 
-// terms returns the values of the entry or exit labels.
+// either returns the text for the selected direction.
+func (r *Rules) either(long, short string) string {
+	if r.direction.Short {
+		return short
+	}
+	return long
+}
+
+// terms returns the values of the selected direction's entry or exit labels.
 func (r *Rules) terms(now exchange.Micros, exit bool) (terms []strategy.Term) {
 	g := r.values.graph
 	for i, l := range g.Labels {
-		if l.Exit != exit {
+		if l.Exit != exit || l.Short != r.direction.Short {
 			continue
 		}
 		t := strategy.Term{Depth: l.Depth, Text: l.Text}

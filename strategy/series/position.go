@@ -8,8 +8,8 @@ import (
 // The series of the open position. They begin with the latest candle that had closed at the purchase, whose profit and age are 0.
 // They are undefined before it, and while nothing is held.
 const (
-	PositionEntry  Op = "position.entry"  // the average purchase price
-	PositionProfit Op = "position.profit" // close / entry - 1
+	PositionEntry  Op = "position.entry"  // the average entry price
+	PositionProfit Op = "position.profit" // close / entry - 1, negated for a short position
 	PositionAge    Op = "position.age"    // the number of candles that have closed since the first fill
 )
 
@@ -26,6 +26,7 @@ func (b *Builder) Position(op Op) Ref {
 type holding struct {
 	entry float64
 	since exchange.Micros
+	short bool
 }
 
 // holdingOf returns all lots as one position.
@@ -36,7 +37,7 @@ func holdingOf(positions []*strategy.Position) (h holding) {
 			continue
 		}
 		if total == 0 || p.Since < h.since {
-			h.since = p.Since
+			h.since, h.short = p.Since, p.Short
 		}
 		held := p.Held.InexactFloat64()
 		total += held
@@ -48,6 +49,9 @@ func holdingOf(positions []*strategy.Position) (h holding) {
 // entryPrice returns the average price of the coins that a position holds. It prefers the fills of its only buy order, since the
 // position's own average moves when it takes over a remainder, which can happen between decisions.
 func entryPrice(p *strategy.Position) float64 {
+	if p.Perpetual() {
+		return p.HeldPrice().InexactFloat64()
+	}
 	buys := 0
 	for i := range p.Orders {
 		buys += bit(p.Orders[i].Side == exchange.Buy && p.Orders[i].ExecutedQuantity.Sign() > 0)
@@ -91,7 +95,11 @@ func (h holding) fill(to []float64, op Op, c *source) {
 		}
 	default:
 		for i, price := range c.Close[len(c.Close)-count:] {
-			to[i] = (price - snap(h.entry, price)) / h.entry
+			bought, sold := snap(h.entry, price), price
+			if h.short {
+				bought, sold = sold, bought
+			}
+			to[i] = (sold - bought) / h.entry
 		}
 		if count > age { // that close was before the purchase
 			to[0] = 0

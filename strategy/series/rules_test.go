@@ -14,7 +14,7 @@ import (
 	"hedgehog/strategy/series"
 )
 
-var budget = decimal.New(1000, 0)
+var spot = strategy.Market{Budget: decimal.New(1000, 0)}
 
 // The minutes of randomPast in which the breakout trades. They span several blocks.
 const firstDecision, lastDecision = 1000, 1750
@@ -103,7 +103,7 @@ func TestNodesBacktestsAndSearchesTradeByTheRules(t *testing.T) {
 			}
 			for _, user := range []string{"node", "backtest", "search"} {
 				title := fmt.Sprintf("seed %d, period %d, %s", seed, period, user)
-				r, input, present, decisions := series.NewRules(breakout(t, period), budget), live, 0, 0
+				r, input, present, decisions := series.NewRules(breakout(t, period), spot), live, 0, 0
 				lines := make(map[exchange.Micros]float64)
 				switch user {
 				case "search":
@@ -148,7 +148,7 @@ func TestTrailCountsTheCandlesThatANodeHasMissed(t *testing.T) {
 			for minute := now - ago.counted + 1; minute <= now; minute++ {
 				want = max(want, closes[minute-minute%5-1]-20)
 			}
-			plan, err := series.NewRules(breakout(t, 10), budget).Decide(&strategy.Input{
+			plan, err := series.NewRules(breakout(t, 10), spot).Decide(&strategy.Input{
 				Candles:   []strategy.Candles{withoutFuture(window(past, 1, after(now))), withoutFuture(window(past, 5, after(now)))},
 				Positions: []*strategy.Position{{Held: decimal.New(1, 0), Since: after(now - ago.bought)}}, Memory: after(now - ago.decided),
 			})
@@ -198,7 +198,7 @@ func TestOrdersFollowFromTheResults(t *testing.T) {
 		if test.position != nil {
 			in.Positions = []*strategy.Position{test.position}
 		}
-		plan, err := series.NewRules(mustFinish(t, b), budget).Decide(&in)
+		plan, err := series.NewRules(mustFinish(t, b), spot).Decide(&in)
 		got := ""
 		for _, o := range plan.Orders {
 			if o.Keep {

@@ -64,6 +64,8 @@ func describeOrders(orders []strategy.TargetOrder, symbol *exchange.Symbol) stri
 		case len(own) == 0:
 		case len(own) > 1:
 			parts = append(parts, human.Count(len(own), verb+" order"))
+		case own[0].Short:
+			parts = append(parts, describeShort(&own[0]))
 		case own[0].Keep:
 			parts = append(parts, "keep the "+verb+" order")
 		case own[0].Price.IsZero():
@@ -76,6 +78,17 @@ func describeOrders(orders []strategy.TargetOrder, symbol *exchange.Symbol) stri
 		return "no new order"
 	}
 	return strings.Join(parts, ", ")
+}
+
+func describeShort(t *strategy.TargetOrder) string {
+	switch {
+	case t.Side == exchange.Sell:
+		return "buy to cover at the market price"
+	case t.Keep:
+		return "keep the short sale order"
+	default:
+		return "sell short at the market price"
+	}
 }
 
 // keepsDecisions reports whether positions store their entry and exit decisions.
@@ -92,6 +105,7 @@ func (e *env) explainOrder(p *position, t *strategy.TargetOrder) {
 		return
 	}
 	l, orders := *e.latest, []strategy.TargetOrder{*t}
+	orders[0].Short = p.Short // a plan needs it only for an entry
 	if p.Lot >= explainedLots {
 		l.Explanation = strategy.Explanation{}
 	}

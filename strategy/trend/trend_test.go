@@ -67,3 +67,29 @@ func TestSlowAverageMustBeSlower(t *testing.T) {
 		t.Errorf("error %v, want one that names both values", err)
 	}
 }
+
+func TestPerpetualIsTradedInBothDirections(t *testing.T) {
+	market := strategytest.Market("0.5")
+	market.Symbol.Name += exchange.PerpetualSuffix
+	for _, tt := range []struct {
+		prices []float64
+		short  bool // it has a short position
+		plan   string
+	}{
+		{falls, false, "0.0 buy short market for 1000"},
+		{weak, false, ""},
+		{flat, false, ""},
+		{rises, false, "0.0 buy market for 1000"},
+		{weak, true, ""},
+		{risen, true, "0.0 sell short market"},
+	} {
+		in := strategy.Input{Candles: []strategy.Candles{{Close: strategytest.Closes(0.5, 25, tt.prices...), Time: 2000}}}
+		if tt.short {
+			in.Positions = []*strategy.Position{{Terms: strategy.Terms{Short: true, Leverage: 1}, Held: strategytest.D("100")}}
+		}
+		s := strategytest.New(t, &trend.Definition, market, "fast=2", "slow=5")
+		if got := strategytest.Format(strategytest.Decide(t, s, in)); got != tt.plan {
+			t.Errorf("%+v: plan %q", tt, got)
+		}
+	}
+}

@@ -20,6 +20,7 @@ import (
 // Error is an error of a script.
 type Error struct {
 	Message string
+	Source  string // the whole script
 	Line    string // of the source
 	Column  int    // in characters, from 1
 	Decide  bool   // the line is in decide, or in a function that it calls, so that series are lists
@@ -104,6 +105,9 @@ func Advice(e Error) string {
 		return recursive
 	}
 	why, line := "", withoutComment(e.Line)
+	if pineOrder().MatchString(line) && goesShort().MatchString(e.Source) { // one line does not tell which position it closes
+		return pineReversal
+	}
 	if fixed := latestValues(&e, line); fixed != line {
 		why, line = "there is a value for each candle, and [-1] is the latest", fixed
 	}
@@ -168,6 +172,8 @@ func (h compiled) apply(e *Error, line string) (_ string, ok bool) {
 
 var (
 	indicatorCall = lazily(`\bta\.(\w+)\(`)
+	pineOrder     = lazily(`\bstrategy\.(?:entry|order|close|close_all|short)\b`)
+	goesShort     = lazily(`(?i)\bsell_short\(|\bstrategy\.(?:short\b|entry\(TEXT, *(?:long *= *)?false\b|close\( *["'][^"']*(?:short|sell))`)
 	token         = lazily(`TEXT|\d*\.\d+|\w+|[()]`)
 	keyword       = lazily(`([(,]) *\w+ *=([^=])`)
 	// dispensable matches the only arguments that a rewrite may omit. Its groups are the text around them.

@@ -64,7 +64,8 @@ func TestUnusedExitsAreRewrittenOnlyIfTheUnitIsClear(t *testing.T) {
 func TestUnusedNamesOfOtherPrograms(t *testing.T) {
 	for name, want := range map[string]string{
 		"longCondition": "; write: entry = x", "sell_signal": "; write: exit = x", "interval": "; write: timeframe = x",
-		"stake_amount": "--budget", "can_short": "can only sell what it has bought",
+		"stake_amount": "--budget", "can_short": "trade a perpetual", "short_exit": "trade a perpetual",
+		"shortStop": "which are prices", "Leverage": "ROI by the leverage",
 	} {
 		if got := habit.Unused(name, "x", false); !strings.HasPrefix(got, name+" has no effect") || !strings.HasSuffix(got, want) {
 			t.Errorf("%s: %q, want it to end with %q", name, got, want)

@@ -8,7 +8,8 @@ const (
 	noOrders      = setOnce + "; entry_price and exit_price are limit prices, and size is a share of the budget"
 	setOnce       = "set entry and exit once, and join several conditions with or"
 	positionNames = "series have position.entry, position.profit and position.age, and decide has m.entry and m.held"
-	noShorts      = "there are no short positions: a strategy can only sell what it has bought"
+	shortRules    = "entry and exit are for long positions; for short ones, call sell_short(entry = CONDITION, exit = CONDITION) once, and trade a perpetual"
+	pineReversal  = shortRules + "; an entry closes nothing, so to reverse as Pine does, add each entry to the opposite exit"
 	noFormats     = `there are no f-strings, and a format has no width or precision: use % and round, as in "price %s" % round(x, 2)`
 	parameter     = `param declares a number, a choice of words or a switch, as in param("width", 2.0, low = 0.5, high = 4.0)`
 	recursive     = "a series that uses its previous value needs scan, as in scan(lambda previous, x: max(previous, x), close, start = 0), or value_when"
@@ -54,7 +55,7 @@ var habits = []habit{
 	{"has no .isnan|undefined: (np|pd|na)", `\b(?:(?:math|np)\.isnan|pd\.isna|na)\((ARGUMENT)\)`, either("(not defined($1))", `(str($1) == "nan")`), otherName},
 
 	// freqtrade and pandas
-	{"", `\bstrategy\.(?:short\b|entry\(TEXT, *(?:long *= *)?false\b)|["'](?:enter|exit)_short["']`, nil, noShorts},
+	{"", `["'](?:enter|exit)_short["']`, nil, shortRules},
 	{"", `FRAME\[["'](?:(?:entry|exit)(?:_price)?|stop|target|trail|size)["']\]`, nil, noFrame + ", and a series with this name would affect orders: rename the column"},
 	{"", `\bta\.\w+\(FRAME,.*\bprices? *=`, nil, ownSeries + ", as in ta.ema(high, PERIOD)"},
 	{"", `\bqtpylib\.typical_price\(FRAME\)`, either("ta.typprice(high, low, close)", "ta.typprice(m.high, m.low, m.close)"), otherName},
@@ -137,6 +138,7 @@ var explanations = []habit{
 	{`undefined: n[az]\b`, `^`, nil, "defined(x) tests for a value, and fill(x, 0) replaces undefined ones"},
 	{"undefined: dayofweek", `^`, nil, openingDay},
 	{"", `\bstrategy\.exit\(`, nil, "stop = PRICE and target = PRICE are read once, at the entry, and trail = PRICE follows a rising price; " +
+		"for a short position, pass them to sell_short; " +
 		"for fractions of the entry price, use exits(stop_loss = 0.05, take_profit = 0.1)"},
 	{"", `\bstrategy\.(?:position_|opentrades|openprofit)`, nil, positionNames},
 	{`undefined: (current_profit|trade)\b`, `^`, nil, positionNames},

@@ -77,9 +77,14 @@ const seriesScript = "timeframe = \"1h\"\nentry, exit, n, up = False, False, 9, 
 
 func TestLinesWithoutAnEquivalentAreExplained(t *testing.T) {
 	for _, tt := range [][2]string{
-		{`strategy.entry("Down", strategy.short, when = up)`, "no short positions"},
-		{`dataframe.loc[up, "enter_short"] = 1`, "no short positions"},
-		{`strategy.entry("Down", false, when = up)`, "no short positions"},
+		{`strategy.entry("Down", strategy.short, when = up)`, "the opposite exit"},
+		{`dataframe.loc[up, "enter_short"] = 1`, "sell_short("},
+		{`dataframe.loc[up, "exit_short"] = 1`, "sell_short("},
+		{`strategy.close("Short", when = up)`, "sell_short("},
+		{`sell_short(up, False); strategy.close_all(when = up)`, "sell_short("},
+		{"strategy.close('A', when = up)\nstrategy.entry('A', strategy.short)", "sell_short("},
+		{"strategy.entry('Up', strategy.long, when = up)\nsell_short(not up, False)", "the opposite exit"},
+		{`strategy.entry("Down", false, when = up)`, "the opposite exit"},
 		{`x = dataframe["date"].dt.dayofweek == 0`, "weekday.shift(1)"},
 		{`x = fixnan(ta.pivotlow(low, 3, 3))`, "value_when(defined(x), x)"},
 		{`strategy.entry("Up", strategy.long, limit = close, when = close > open)`, "entry_price"},

@@ -31,7 +31,11 @@ func Unused(name, value string, decide bool) string {
 	case "budget":
 		return warning + ": start the strategy with --budget"
 	case "short":
-		return warning + ": " + noShorts
+		return warning + ": " + shortRules
+	case "shortprice":
+		return warning + ": pass it to sell_short as stop, target or trail, which are prices"
+	case "leverage":
+		return warning + ": trade a perpetual with --leverage; exits are fractions of the price, so divide freqtrade's stoploss and ROI by the leverage"
 	default:
 		return warning + ": nothing reads it, so use it or remove it"
 	}
@@ -75,7 +79,9 @@ var meanings = func() map[string]string {
 		"warmup":     "startupcandlecount",
 		"timeframe":  "tickerinterval interval",
 		"budget":     "stakeamount initialcapital",
-		"short":      "canshort entershort exitshort shortcondition leverage",
+		"short":      "canshort entershort exitshort shortcondition entryshort shortentry shortexit shortsignal",
+		"shortprice": "shortstop shorttarget shorttrail",
+		"leverage":   "leverage",
 	} {
 		for name := range strings.FieldsSeq(names) {
 			all[name] = meant
