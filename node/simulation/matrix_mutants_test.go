@@ -25,7 +25,7 @@ var matrixMutants = mutanttest.Mutants{
 	if MUTANT {
 		t.Stop = decimal.Zero
 	}`}},
-	"matrix: trailing stop": never("strategy/trader/exitrules.go", `!e.price.GreaterThan(p.TrailingStop(e.Exits, e.trailedHigh(p)))`),
+	"matrix: trailing stop": never("strategy/trader/exitrules.go", `p.Stopped(e.price, p.TrailingStop(e.Exits, e.trailedHigh(p)))`),
 	"matrix: max age":       never("strategy/trader/exitrules.go", `e.now >= e.estimate.deadline(p.Since+e.MaxAge.Micros())`),
 	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.halt == strategy.HaltSell`),
 	"matrix: script trail":  never("strategy/series/rules.go", `r.value(r.Trail, now) > r.trailed`),

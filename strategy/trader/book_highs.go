@@ -10,13 +10,14 @@ import (
 type High struct {
 	Time  exchange.Micros
 	Price decimal.Decimal
+	Short bool // it is a low, for a short position
 }
 
 // Highs returns the high of each position with a trailing stop or a strategy that reads it, and the time from which prices count for it.
 func (b *Book) Highs() (highs []High) {
 	for _, p := range b.ledger.positions.open {
 		if b.needsHigh(p) {
-			highs = append(highs, High{max(p.Since, p.TrailedSince), p.High})
+			highs = append(highs, High{max(p.Since, p.TrailedSince), p.High, p.Short})
 		}
 	}
 	return highs
@@ -35,7 +36,7 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 			continue
 		}
 		for _, h := range reached {
-			if h.Time >= max(p.Since, p.TrailedSince) && h.Price.GreaterThan(p.High) {
+			if h.Time >= max(p.Since, p.TrailedSince) && p.Better(h.Price, p.High) {
 				p.High, raised = h.Price, true
 				b.ledger.save(p)
 			}
@@ -60,7 +61,7 @@ func (b *Book) needsHigh(p *position) bool {
 
 // trails reports whether a position has a trailing stop.
 func (b *Book) trails(p *position) bool {
-	return b.settings.TrailingStop.Sign() > 0 && b.settings.ExitsApply(b.conditions) && p.holding()
+	return b.settings.TrailingStop.Sign() > 0 && b.exitsApply() && p.holding()
 }
 
 // trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.

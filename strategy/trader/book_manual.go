@@ -34,6 +34,8 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	switch {
 	case err != nil:
 		return nil, err
+	case b.perpetual && b.definition.Requests:
+		return nil, b.definition.CheckMarket(&b.market.Symbol, &b.settings)
 	case !b.definition.Requests:
 		return nil, fmt.Errorf("%s has the strategy %s, which places no manual orders", b.settings.Book, b.definition.Name)
 	case b.tick == 0:
@@ -145,6 +147,9 @@ func IsAdopted(p *strategy.Position, bought exchange.Micros) bool {
 // cost, and its exits apply from now on. bought is when they were bought: a second call with that time has no effect.
 func (b *Book) Adopt(now, bought exchange.Micros, quantity, cost decimal.Decimal) (*strategy.Position, error) {
 	b.now = now
+	if b.perpetual {
+		return nil, fmt.Errorf("%s is a perpetual and holds no coins: adopt them in a spot symbol", b.market.Symbol.Name)
+	}
 	lot := 0
 	for _, p := range b.Positions() {
 		if IsAdopted(p, bought) {

@@ -196,7 +196,7 @@ func (b *Book) HitsBoth(low, high decimal.Decimal) (stop decimal.Decimal, ok boo
 // SkipRange returns which trades change nothing: those at a price from low to high, before until. If there are none, low is above high.
 func (b *Book) SkipRange() (low, high exchange.Units, until exchange.Micros) {
 	q := b.nextSkipRange()
-	return q.low, q.high.Min(q.highest), q.until
+	return q.low.Max(q.lowest), q.high.Min(q.highest), q.until
 }
 
 // OrderRange returns the prices between which a trade places and cancels no order.

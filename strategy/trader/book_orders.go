@@ -74,7 +74,7 @@ const maxFillAge = 2 * exchange.Second
 func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
 	for i := range fills {
 		f := &fills[i]
-		b.estimate.filled, b.estimate.sold = true, f.Side == exchange.Sell
+		b.estimate.filled, b.estimate.sold = true, f.Side == exchange.Sell && !b.perpetual // contracts are not sold in parts
 		if f.TradeID <= b.in.TradeID || b.in.TradeID == 0 && now-f.Time > maxFillAge {
 			continue
 		}
@@ -91,6 +91,11 @@ func (b *Book) orderEnded(p *position, o *strategy.Order) {
 	o = &b.lastEnded
 	replaced, canceled := b.planner.orderEnded(p, o), o.Status != exchange.Filled && o.Type != exchange.Market
 	switch closed := o.State == strategy.Closed; {
+	case p.Perpetual() && p.Since != 0 && p.Held.IsZero(): // its stop outlives its last fill, and the strategy waits for both
+		if p.End != 0 {
+			b.lastEnded = *p.lastExecuted()
+			b.decideOn(strategy.Event{Kind: strategy.OrderDone, Position: &p.Position, Order: o})
+		}
 	case closed && canceled && !replaced && !b.retryOrders: // an order that the user has cancelled at the exchange stays cancelled
 		b.decideOn(strategy.Event{Kind: strategy.Withdrawn, Position: &p.Position, Order: o})
 	case closed && o.ExecutedQuantity.Sign() > 0:

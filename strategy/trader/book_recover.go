@@ -53,9 +53,10 @@ func (b *Book) Recover(now exchange.Micros, recent []exchange.OrderUpdate) {
 			continue // it has ended, or an earlier recovery has dealt with it
 		} else if p == nil {
 			p = b.recoverPosition(id, u.Time, recent)
+			p.Terms = b.terms(id.Side != u.Side) // orders do not show their leverage
 		}
-		p.Orders = append(p.Orders, strategy.Order{Leg: id.Leg, Attempt: id.Attempt, State: strategy.Open, SendBy: u.Time})
-		if u.Side == exchange.Sell && p.Exit == "" {
+		p.Orders = append(p.Orders, strategy.Order{Terms: p.Terms, Leg: id.Leg, Attempt: id.Attempt, State: strategy.Open, SendBy: u.Time})
+		if id.Side == exchange.Sell && p.Exit == "" {
 			p.ExitDecision = nil // it explains an earlier order
 		}
 		b.recoverOrder(p, &p.Orders[len(p.Orders)-1], &u)
@@ -91,7 +92,7 @@ func (b *Book) recoverExits(p *position, recent []exchange.OrderUpdate) {
 	for i := range recent {
 		switch u, o := &recent[i], p.order(recent[i].ClientID); {
 		case o == nil || u.Status.Done():
-		case o.Type.HasStopPrice() && o.StopPrice.GreaterThan(actual.StopLoss(exits)):
+		case o.Type.HasStopPrice() && (p.Better(o.StopPrice, actual.StopLoss(exits)) || actual.StopLoss(exits).IsZero()):
 			if own {
 				p.RestoredStop = ""
 			} else if p.Stop.IsZero() { // otherwise an earlier script has set one, which no setting may remove

@@ -13,8 +13,8 @@ import (
 
 var errNoRenewal = errors.New("buy: release 0.4 has no leg above 99: upgrade all nodes first, with 'hedgehog cluster upgrade'")
 
-// canRenew reports whether all nodes can read renewed positions.
-func (e *env) canRenew() bool { return !e.conditions.Version.Before(strategy.V05) }
+// canRenew reports whether all nodes can read renewed positions. Contracts are never renewed.
+func (e *env) canRenew() bool { return !e.conditions.Version.Before(strategy.V05) && !e.perpetual }
 
 // allowOwnExits returns an error unless all nodes know stops and targets that strategies set.
 func (e *env) allowOwnExits() error { return e.conditions.Allow("a stop or a target of its own") }

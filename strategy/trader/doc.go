@@ -38,4 +38,11 @@
 // A position ends when it has no live order and holds less than the exchange would sell. The rest becomes the book's
 // remainder, which the next sell order includes, so the books agree with the account exactly. The remainder counts towards the
 // budget and has a stop of its own. It is negative if a late order has sold more than its position held.
+//
+// # Perpetuals
+//
+// A perpetual's book has at most one position, and no remainder. "Buy" and "sell" mean an order's intent, to open or to close,
+// and "high" the best price: only executor.add converts an intent to the exchange's side. Entries and exits are market orders, and
+// closing orders are reduce-only. Only the stop rests. It stays until the position is flat, and the position ends once it is cancelled.
+// Funding and liquidations arrive as bills; see Book.Bill.
 package trader

@@ -22,6 +22,8 @@ type env struct {
 	price      decimal.Decimal // tick at the latest syncPrice; skipped trades save the conversion
 	estimate   estimate
 	latest     *explained // nil without Config.Explain
+	perpetual  bool       // the symbol is one
+	lateBills  bool       // see Config.LateBills
 	leaving    bool       // see Book.Leave
 	rulesStale bool       // see Book.AwaitRules
 }
@@ -39,6 +41,17 @@ func policyOf(d *strategy.Definition) policy {
 }
 
 func (e *env) syncPrice() { e.price = e.tick.Decimal() }
+
+// terms returns the terms of a new position.
+func (e *env) terms(short bool) strategy.Terms {
+	if !e.perpetual {
+		return strategy.Terms{}
+	}
+	return strategy.Terms{Short: short, Leverage: max(e.settings.Leverage, 1)}
+}
+
+// exitsApply is Settings.ExitsApply, except that nothing turns off a margin stop.
+func (e *env) exitsApply() bool { return e.perpetual || e.settings.ExitsApply(e.conditions) }
 
 // sellable reports whether the exchange accepts a sale of the quantity at the current price.
 func (e *env) sellable(quantity decimal.Decimal) bool {

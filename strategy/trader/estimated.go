@@ -38,7 +38,7 @@ func (b *Book) beginEstimated(now, traded exchange.Micros) {
 		return
 	}
 	for _, p := range b.ledger.positions.open {
-		if closed != 0 && p.highFrom == closed && !b.tick.Decimal().GreaterThan(p.TrailingStop(&b.settings.Exits, p.High)) {
+		if closed != 0 && p.highFrom == closed && p.Stopped(b.tick.Decimal(), p.TrailingStop(&b.settings.Exits, p.High)) {
 			b.now, b.skip = now, skipRange{} // the open must not be skipped
 			b.planner.checkExits()
 			return

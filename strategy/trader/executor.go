@@ -97,32 +97,51 @@ func (x *executor) mayBuy() bool {
 }
 
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
+// r.Side is its intent.
 func (x *executor) add(p *position, leg int, r exchange.OrderRequest) error {
 	if err := x.checkMarket(r.Side); err != nil {
 		return err
 	}
 	id := p.nextID(x.prefix, r.Side, leg)
 	r.ClientID = id.String()
+	setTerms(&r, p.Terms, r.Side)
 	if err := x.fitBudget(&r, decimal.Zero); err != nil {
 		return err
 	}
+	spend := marketSpend(&r, x.price)
+	r.Side = p.Mirror(id.Side)
 	if err := x.checkFilters(r); err != nil {
 		return err
 	}
-	if r.Side == exchange.Sell && !r.Type.HasStopPrice() && p.unsold(nil).LessThan(r.Quantity) { // it includes the remainder
+	if id.Side == exchange.Sell && !r.Type.HasStopPrice() && p.unsold(nil).LessThan(r.Quantity) { // it includes the remainder
 		x.ledger.takeRemainder(p)
 	}
-	p.dropReplaced(r.Side, leg)
+	p.dropReplaced(id.Side, leg)
 	p.Orders = append(p.Orders, strategy.Order{
 		Order: exchange.Order{
 			Symbol: r.Symbol, ClientID: r.ClientID, ListID: exchange.NoList, Side: r.Side, Type: r.Type,
 			Price: r.Price, StopPrice: r.StopPrice, OriginalQuantity: r.Quantity, Time: x.now,
 		},
-		Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: marketSpend(&r, x.price), SendBy: x.now + x.sendTimeout,
+		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout,
 	})
 	x.planned = append(x.planned, r.ClientID)
 	x.ledger.save(p)
 	return nil
+}
+
+// force books a fill that no order of the position has caused, and returns the closed order that records it.
+func (x *executor) force(p *position, f *exchange.Fill) *strategy.Order {
+	id := p.nextID(x.prefix, p.Mirror(f.Side), strategy.ForcedLeg)
+	p.Orders = append(p.Orders, strategy.Order{
+		Order: exchange.Order{
+			Symbol: p.Symbol, ID: f.OrderID, ClientID: id.String(), ListID: exchange.NoList, Side: f.Side, Type: exchange.Market, Status: exchange.Filled,
+			OriginalQuantity: f.Quantity, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Price.Mul(f.Quantity), Time: f.Time, UpdateTime: f.Time,
+		},
+		Terms: p.Terms, Leg: id.Leg, Attempt: id.Attempt, State: strategy.Closed, SendBy: f.Time,
+	})
+	x.ledger.apply(p, f)
+	x.ledger.save(p)
+	return &p.Orders[len(p.Orders)-1]
 }
 
 // checkMarket returns an error if the exchange accepts no order of a side now.
@@ -211,7 +230,7 @@ func (x *executor) allCommitted() bool { return !x.ledger.changed && !x.committi
 
 // send sends a committed order, or voids it. It reports whether the order has ended.
 func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
-	op := ordering(p.Lot, o.Side)
+	op := ordering(p.Lot, o.Intent())
 	switch {
 	case o.State != strategy.Pending, isPairedStop(o): // the stop of an OCO goes with its limit order
 		return false
@@ -221,7 +240,7 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 	case o.Refused != nil:
 		x.fail(op, o.Refused)
 		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
-	case o.Canceling, x.now >= o.SendBy, o.Side == exchange.Buy && !x.mayBuy():
+	case o.Canceling, x.now >= o.SendBy, o.Intent() == exchange.Buy && !x.mayBuy():
 	default:
 		a := Action{Kind: Send, Order: request(o)}
 		if other := p.order(o.Pair); other != nil {
@@ -252,7 +271,7 @@ func (x *executor) cancel(o *strategy.Order) bool {
 
 func (x *executor) cancelBuys(p *position) {
 	for i := range p.Orders {
-		if p.Orders[i].Side == exchange.Buy {
+		if p.Orders[i].Intent() == exchange.Buy {
 			x.cancel(&p.Orders[i])
 		}
 	}
@@ -263,7 +282,7 @@ func (x *executor) cancelBuys(p *position) {
 func (x *executor) revoke(p *position, refusals map[string]*strategy.Refusal) (canceled []string) {
 	var last *strategy.Refusal
 	for i := range p.Orders {
-		if o := &p.Orders[i]; refusals[o.ClientID] != nil && o.Side == exchange.Buy && x.cancel(o) {
+		if o := &p.Orders[i]; refusals[o.ClientID] != nil && o.Intent() == exchange.Buy && x.cancel(o) {
 			last, canceled = refusals[o.ClientID], append(canceled, o.ClientID)
 		}
 	}

@@ -14,6 +14,8 @@ const (
 	fillsDelay = 2 * exchange.Second
 	// halvingDelay is the delay before a rejected sale is retried at half the size.
 	halvingDelay = exchange.Second / 4
+	// quietFailures is how often a reduce-only order may find no position before that is reported.
+	quietFailures = 2
 )
 
 var (
@@ -31,11 +33,29 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 		}
 		return false
 	}
-	if !x.halve(p, o, err) {
+	switch {
+	case errors.Is(err, exchange.ErrNoPosition), isStandby(o):
+		x.reduceFailed(p, o, err, errors.Is(err, exchange.ErrNoPosition))
+	case !x.halve(p, o, err):
 		x.rejected(p, o, err)
 	}
 	x.void(p, o)
 	return true
+}
+
+// reduceFailed delays the retry of a reduce-only order; a stop never delays an exit. If the position may be gone, the first failures
+// are not reported, since a bill or another order's fill usually explains them.
+func (x *executor) reduceFailed(p *position, o *strategy.Order, err error, mayBeGone bool) {
+	op := Operation{p.Lot, Selling}
+	if o.Type.HasStopPrice() {
+		op.Purpose = Protecting
+	}
+	if mayBeGone && x.backoff.failures[op].count < quietFailures {
+		x.backoff.fail(op, x.now)
+	} else {
+		x.fail(op, err)
+	}
+	x.backoff.shorten(op, x.now+firstDelay<<delayDoublings)
 }
 
 // halve limits the next market sale to half the size of a rejected one, since exchanges have unpublished size limits. If no
@@ -56,7 +76,7 @@ func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 
 // rejected records why an order was certainly not accepted.
 func (x *executor) rejected(p *position, o *strategy.Order, err error) {
-	op := ordering(p.Lot, o.Side)
+	op := ordering(p.Lot, o.Intent())
 	if errors.Is(err, exchange.ErrOrderRejected) && (o.Type.HasStopPrice() || o.Pair != "") {
 		op.Purpose = Protecting // the next limit order is placed without a stop-loss
 	}
@@ -75,8 +95,10 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case isRefusal(err) && o.Type.HasStopPrice(): // a retry replaces no limit order, and the price band moves
 		x.backoff.shorten(stop, x.now+firstDelay<<delayDoublings)
 	case !errors.Is(err, exchange.ErrInsufficientBalance):
-	case o.Side == exchange.Sell:
-		x.balance.request(x.now, x.ledger.markShort(p))
+	case o.Intent() == exchange.Sell:
+		if !p.Perpetual() { // contracts are not in the balance, and are never written off
+			x.balance.request(x.now, x.ledger.markShort(p))
+		}
 	case x.retryOrders:
 		x.underfunded = true
 	}
@@ -122,7 +144,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 
 // accepted handles an order that is open at the exchange.
 func (x *executor) accepted(p *position, o *strategy.Order) {
-	if op := ordering(p.Lot, o.Side); o.State != strategy.Open {
+	if op := ordering(p.Lot, o.Intent()); o.State != strategy.Open {
 		x.transition(o, strategy.Open)
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
 			x.backoff.delay(op, 0)
@@ -137,7 +159,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 	}
 	x.calls.end(o.ClientID, Query, Fills)
 	switch {
-	case o.Canceling, p.End != 0, p.Last(o.Side, o.Leg) != o: // a late order is no longer needed
+	case o.Canceling, p.End != 0, p.Last(o.Intent(), o.Leg) != o && !isStandby(o): // a late order is no longer needed
 		o.Canceling = true
 		x.calls.request(Cancel, o.ClientID, x.now)
 	case !hasAllFills(o):
@@ -150,7 +172,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 	if x.OnClose != nil {
 		x.OnClose(&exchange.OrderUpdate{Order: o.Order, Fills: o.Fills})
 	}
-	switch op, other := ordering(p.Lot, o.Side), p.order(o.Pair); {
+	switch op, other := ordering(p.Lot, o.Intent()), p.order(o.Pair); {
 	case o.Status == exchange.Filled:
 		if isMarketSale(o) && !p.maxSale.IsZero() {
 			p.maxSale = p.maxSale.Mul(saleGrowth).Truncate(exchange.UnitPlaces)
@@ -164,7 +186,12 @@ func (x *executor) close(p *position, o *strategy.Order) {
 			x.backoff.reset(op) // partial fills are progress
 			x.blockers.clear(op)
 		}
-		x.failTogether(op, fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End()))
+		err := fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End())
+		if p.Perpetual() && op.Purpose == Selling {
+			x.reduceFailed(p, o, err, o.Status == exchange.Expired)
+		} else {
+			x.failTogether(op, err)
+		}
 	}
 	x.end(p, o, strategy.Closed)
 }
@@ -181,7 +208,7 @@ func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState
 	x.transition(o, state)
 	x.ledger.save(p)
 	if x.retryOrders && isUnfilled(o) {
-		x.backoff.countUnfilled(o.Side, x.now)
+		x.backoff.countUnfilled(o.Intent(), x.now)
 	}
 }
 

@@ -129,10 +129,14 @@ func (e *env) explainExit(p *position) {
 	}
 	switch p.Exit {
 	case strategy.ExitStopLoss:
-		reached("stop-loss", p.StopLoss(exits))
+		reached(stopName(p, p.StopLoss(exits)), p.StopLoss(exits))
 	case strategy.ExitTrailingStop:
 		reached("trailing stop", p.TrailingStop(exits, p.High))
-		d.Terms = append(d.Terms, strategy.AmountTerm("highest price", p.High))
+		best := "highest price"
+		if p.Short {
+			best = "lowest price"
+		}
+		d.Terms = append(d.Terms, strategy.AmountTerm(best, p.High))
 	case strategy.ExitTakeProfit:
 		reached("take-profit", p.TakeProfit(exits, e.now))
 	case strategy.ExitMaxAge:
@@ -149,6 +153,14 @@ func (e *env) explainExit(p *position) {
 	p.ExitDecision = d.Bounded()
 }
 
+// stopName returns the name of the position's stop at a price.
+func stopName(p *position, price decimal.Decimal) string {
+	if p.Stopped(price, p.MarginStop) {
+		return "margin stop"
+	}
+	return "stop-loss"
+}
+
 // explainRestingExit stores that the exchange has executed a stop-loss or a take-profit, possibly while no node was running.
 func (e *env) explainRestingExit(p *position, o *strategy.Order) {
 	if !e.keepsDecisions() || p.Exit == "" || o.ExecutedQuantity.Sign() <= 0 {
@@ -156,7 +168,7 @@ func (e *env) explainRestingExit(p *position, o *strategy.Order) {
 	}
 	level := strategy.AmountTerm("take-profit", o.Price)
 	if o.Type.HasStopPrice() {
-		level = strategy.AmountTerm("stop-loss", o.StopPrice)
+		level = strategy.AmountTerm(stopName(p, o.StopPrice), o.StopPrice)
 	}
 	p.ExitDecision = strategy.Decision{Time: max(o.UpdateTime, o.Time), Price: exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity),
 		Action: "the " + level.Text + " order was filled at the exchange", Terms: []strategy.Term{level}}.Bounded()
@@ -246,7 +258,7 @@ func (b *Book) awaitedOrders(side exchange.Side) []string {
 	var prices []decimal.Decimal
 	for _, p := range b.ledger.positions.open {
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.State == strategy.Open && o.Side == side && o.Role() == strategy.RoleStrategy && o.Price.Sign() > 0 {
+			if o := &p.Orders[i]; o.State == strategy.Open && o.Intent() == side && o.Role() == strategy.RoleStrategy && o.Price.Sign() > 0 {
 				prices = append(prices, o.Price)
 			}
 		}
@@ -266,28 +278,32 @@ func (b *Book) awaitedOrders(side exchange.Side) []string {
 func (b *Book) awaitedExits(now exchange.Micros) (waiting []string) {
 	exits, oldest := &b.settings.Exits, Never
 	var stop, target, trailFrom decimal.Decimal
+	terms, symbol, name := strategy.Terms{}, &b.market.Symbol, "stop"
 	for _, p := range b.ledger.positions.open {
-		if !p.holding() || p.Exit != "" || !b.settings.ExitsApply(b.conditions) {
+		if !p.holding() || p.Exit != "" || !b.exitsApply() {
 			continue
 		}
 		stop, oldest = decimal.Max(stop, p.HighestStop(exits)), min(oldest, p.Since)
+		if terms = p.Terms; p.Stopped(stop, p.MarginStop) { // a perpetual has only this position
+			name = "margin stop"
+		}
 		if price := p.TakeProfit(exits, now); price.Sign() > 0 && (target.IsZero() || price.LessThan(target)) {
 			target = price
 		}
 		if exits.TrailingStop.Sign() > 0 && exits.TrailingFrom.Sign() > 0 && p.TrailingStop(exits, p.High).IsZero() {
-			if price := p.HeldPrice().Add(p.HeldPrice().Mul(exits.TrailingFrom)); trailFrom.IsZero() || price.LessThan(trailFrom) {
+			if price := p.PriceAtProfit(exits.TrailingFrom); trailFrom.IsZero() || price.LessThan(trailFrom) {
 				trailFrom = price
 			}
 		}
 	}
 	if target.Sign() > 0 {
-		waiting = append(waiting, fmt.Sprintf("the take-profit at %s", b.market.Symbol.LimitPrice(exchange.Sell, target)))
+		waiting = append(waiting, fmt.Sprintf("the take-profit at %s", terms.RoundTarget(symbol, target)))
 	}
 	if stop.Sign() > 0 {
-		waiting = append(waiting, fmt.Sprintf("the stop at %s", b.market.Symbol.FloorPrice(stop)))
+		waiting = append(waiting, fmt.Sprintf("the %s at %s", name, terms.RoundStop(symbol, stop)))
 	}
 	if trailFrom.Sign() > 0 {
-		waiting = append(waiting, fmt.Sprintf("a price of %s to start the trailing stop", b.market.Symbol.LimitPrice(exchange.Sell, trailFrom)))
+		waiting = append(waiting, fmt.Sprintf("a price of %s to start the trailing stop", terms.RoundTarget(symbol, trailFrom)))
 	}
 	if exits.MaxAge > 0 && oldest != Never {
 		waiting = append(waiting, fmt.Sprintf("the maximum age of %s", exits.MaxAge))

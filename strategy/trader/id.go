@@ -16,7 +16,7 @@ type OrderID struct {
 	Prefix  string
 	Number  int64 // of the position
 	Lot     int
-	Side    exchange.Side
+	Side    exchange.Side // see strategy.Order.Intent
 	Leg     int
 	Attempt int
 }

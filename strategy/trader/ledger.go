@@ -47,7 +47,7 @@ func (l *ledger) flush() bool {
 // saveHighs requests a commit of new highs, for the next owner.
 func (l *ledger) saveHighs() {
 	for _, p := range l.positions.open {
-		if p.High.GreaterThan(p.storedHigh) {
+		if p.Better(p.High, p.storedHigh) {
 			l.save(p)
 		}
 	}
@@ -148,7 +148,11 @@ func (l *ledger) end(p *position) {
 	p.End = l.now
 	l.ends++
 	l.save(p)
-	l.addRemainder(p)
+	if p.Perpetual() {
+		p.Unbilled = l.lateBills && p.Since != 0
+	} else {
+		l.addRemainder(p)
+	}
 	l.positions.move(p)
 }
 
@@ -159,7 +163,11 @@ func (l *ledger) settleLate(p *position) {
 		l.addRemainder(p)
 		return
 	}
-	p.End = 0
+	l.reopen(p)
+}
+
+func (l *ledger) reopen(p *position) {
+	p.End, p.Unbilled = 0, false
 	l.save(p)
 	l.positions.move(p)
 }
@@ -181,11 +189,12 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 
 func (l *ledger) apply(p *position, f *exchange.Fill) {
 	symbol, totals := &l.market.Symbol, &l.state.Totals
-	if exits := &l.settings.Exits; f.Side == exchange.Buy && exits.TrailingFrom.Sign() > 0 && exits.TrailingStop.Sign() > 0 {
+	if exits := &l.settings.Exits; p.Mirror(f.Side) == exchange.Buy && exits.TrailingFrom.Sign() > 0 && exits.TrailingStop.Sign() > 0 {
 		p.restartHigh(exits, f)
 	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
 	p.changed, p.lastFill = true, l.now
+	p.Unbilled = p.End != 0 && p.Perpetual() && l.lateBills // a late order
 	if asset := f.CommissionAsset; !f.Commission.IsZero() && asset != symbol.BaseAsset && asset != symbol.QuoteAsset {
 		fees := make(map[string]decimal.Decimal) // earlier steps share the old map
 		maps.Copy(fees, totals.Fees)
@@ -194,17 +203,46 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 	}
 }
 
+// passBill moves a cursor past a bill.
+func (l *ledger) passBill(bill *exchange.Bill) {
+	if l.changed = true; bill.Fill == nil {
+		l.state.LastFunding = bill.ID
+	} else {
+		l.state.LastForced = bill.ID
+	}
+}
+
+func (l *ledger) fund(p *position, amount decimal.Decimal) {
+	totals := &l.state.Totals
+	totals.Cash, totals.Funding = totals.Cash.Add(amount), totals.Funding.Add(amount)
+	p.Fund(amount, &l.market.Symbol)
+	l.save(p)
+}
+
+// settleBilled clears Unbilled for the positions that have been flat since a time.
+func (l *ledger) settleBilled(since exchange.Micros) {
+	for _, p := range l.positions.ended {
+		if p.Unbilled && max(p.End, p.lastFill) <= since && p.Held.IsZero() {
+			p.Unbilled = false
+			l.save(p)
+		}
+	}
+}
+
 // updateTotals recomputes the totals from the positions. Cash and fees are always up to date.
 func (l *ledger) updateTotals() {
 	t := &l.state.Totals
 	t.Asset, t.Positions = l.market.Symbol.QuoteAsset, len(l.positions.open)
-	t.Held, t.Invested, t.Buying = l.state.Remainder, l.state.RemainderCost, decimal.Zero
+	t.Held, t.Invested, t.Buying, t.Offset = l.state.Remainder, l.state.RemainderCost, decimal.Zero, decimal.Zero
 	if l.settings.Basket {
 		t.Used = l.usedBudget()
 	}
 	for p := range l.positions.all {
 		if !p.Held.IsZero() {
-			t.Held, t.Invested = t.Held.Add(p.Held), t.Invested.Add(p.Invested())
+			t.Held, t.Invested = t.Held.Add(p.Signed(p.Held)), t.Invested.Add(p.Invested())
+		}
+		if p.Perpetual() {
+			t.Offset = t.Offset.Add(p.Offset())
 		}
 		t.Buying = t.Buying.Add(p.unspent())
 	}

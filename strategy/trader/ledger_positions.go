@@ -150,7 +150,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 	for _, p := range s.open {
 		taken := p.Cost
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Side == exchange.Buy {
+			if o := &p.Orders[i]; o.Intent() == exchange.Buy {
 				taken = taken.Sub(o.QuoteQuantity)
 			}
 		}
@@ -168,7 +168,7 @@ const lateSaleFor = 2 * giveUpAfter
 func (s *positionSet) lateSales(now exchange.Micros) (quantity decimal.Decimal) {
 	for p := range s.all {
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Side == exchange.Sell && o.State == strategy.Missing && now < o.SendBy+lateSaleFor {
+			if o := &p.Orders[i]; o.Intent() == exchange.Sell && o.State == strategy.Missing && now < o.SendBy+lateSaleFor {
 				quantity = quantity.Add(o.OriginalQuantity)
 			}
 		}

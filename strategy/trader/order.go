@@ -26,18 +26,23 @@ func inFlight(o *strategy.Order) bool {
 	return o.State == strategy.Pending || o.State == strategy.Unknown
 }
 
-func isLiveSale(o *strategy.Order) bool   { return o.Side == exchange.Sell && o.Live() }
+func isLiveSale(o *strategy.Order) bool   { return o.Intent() == exchange.Sell && o.Live() }
 func isLiveStop(o *strategy.Order) bool   { return o.Type.HasStopPrice() && o.Live() }
 func isPlainStop(o *strategy.Order) bool  { return isLiveStop(o) && o.Pair == "" }
 func isPairedStop(o *strategy.Order) bool { return o.Type.HasStopPrice() && o.Pair != "" }
 
 func isMarketSale(o *strategy.Order) bool {
-	return o.Side == exchange.Sell && o.Type == exchange.Market
+	return o.Intent() == exchange.Sell && o.Type == exchange.Market
+}
+
+// isStandby reports whether o is a reduce-only stop without a fill. Other exits can be placed beside it.
+func isStandby(o *strategy.Order) bool {
+	return o.Perpetual() && o.Type.HasStopPrice() && o.ExecutedQuantity.IsZero()
 }
 
 // locks reports whether o is a resting exit that must be cancelled before the target can be placed.
 func locks(o *strategy.Order, t *strategy.TargetOrder) bool {
-	if t.Side != exchange.Sell || !o.Live() || o.Leg == t.Leg {
+	if t.Side != exchange.Sell || !o.Live() || o.Leg == t.Leg || o.Perpetual() {
 		return false
 	}
 	return o.Role() == strategy.RoleStop && o.Pair == "" || o.Role() == strategy.RoleTakeProfit
@@ -45,7 +50,7 @@ func locks(o *strategy.Order, t *strategy.TargetOrder) bool {
 
 // isUnfilled reports whether an ended order counts towards maxUnfilled. Rejected sales do not: their position backs off.
 func isUnfilled(o *strategy.Order) bool {
-	exempt := o.Side == exchange.Sell && o.State != strategy.Closed || LostSlot(o)
+	exempt := o.Intent() == exchange.Sell && o.State != strategy.Closed || LostSlot(o)
 	return o.ExecutedQuantity.Sign() <= 0 && o.Role() == strategy.RoleStrategy && !exempt
 }
 
@@ -79,7 +84,17 @@ func request(o *strategy.Order) exchange.OrderRequest {
 	if r.Quantity.IsZero() {
 		r.QuoteAmount = o.Spend
 	}
+	setTerms(&r, o.Terms, o.Intent())
 	return r
+}
+
+// setTerms gives a perpetual's entry its leverage, and makes its exits reduce-only.
+func setTerms(r *exchange.OrderRequest, terms strategy.Terms, intent exchange.Side) {
+	if intent == exchange.Buy {
+		r.Leverage = terms.Leverage
+	} else {
+		r.ReduceOnly = terms.Perpetual()
+	}
 }
 
 // tooSmall reports whether an order is below the exchange's minimum at the price.
@@ -122,7 +137,7 @@ func orderCost(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal 
 // other orders.
 func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
 	if r.Side == exchange.Buy && r.Type == exchange.Market && r.QuoteAmount.IsZero() {
-		return price.Mul(r.Quantity)
+		return exchange.Margin(price.Mul(r.Quantity), r.Leverage)
 	}
 	return r.QuoteAmount
 }

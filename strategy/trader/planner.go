@@ -56,11 +56,13 @@ func buys(t strategy.TargetOrder) bool { return t.Side == exchange.Buy }
 // open opens a position for the targets of a free lot, if one of them buys.
 func (pl *planner) open(targets []strategy.TargetOrder) {
 	noSlot := pl.conditions.BasketFull && len(pl.ledger.positions.open) == 0
-	if noSlot || !pl.executor.mayBuy() || !slices.ContainsFunc(targets, buys) {
+	entry := slices.IndexFunc(targets, buys)
+	if noSlot || !pl.executor.mayBuy() || entry < 0 {
 		return
 	}
 	p := pl.ledger.open(targets[0].Lot)
 	p.round, p.FirstLeg = pl.round, firstLeg(targets)
+	p.Terms = pl.terms(targets[entry].Short)
 	for i := range targets {
 		if targets[i].Side == exchange.Buy {
 			pl.place(p, &targets[i])
@@ -88,7 +90,7 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 		if keepsStop := o.Pair != "" && !pl.canReplace(); keepsStop || !o.Live() || o.Role() != strategy.RoleStrategy {
 			continue
 		}
-		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Side && t.Leg == o.Leg && p.owns(&t) })
+		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Intent() && t.Leg == o.Leg && p.owns(&t) })
 		if at < 0 || !targets[at].Keep && !pl.matches(p, o, &targets[at]) {
 			pl.executor.cancel(o)
 			pl.waiting = true
@@ -111,7 +113,11 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		return
 	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
 		t.Side == exchange.Buy && (last.Done() || !pl.executor.mayBuy()),
+		t.Side == exchange.Buy && (t.Short != p.Short || p.Perpetual() && !pl.mayEnter(p)),
 		t.Side == exchange.Sell && p.hasSold(t, symbol):
+		return
+	case p.Perpetual() && (t.Lot != 0 || !t.Price.IsZero()):
+		pl.executor.fail(op, errPerpetualPlan)
 		return
 	case pl.waitsForOpen(t):
 		pl.deferred = true
@@ -127,6 +133,9 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	}
 	locking := p.lockingExit(t)
 	pl.size(&r, p, t, locking)
+	if p.Perpetual() && t.Spend.Sign() > 0 && r.Quantity.IsZero() {
+		pl.executor.fail(op, fmt.Errorf("%w: the margin is too small for the step size %s: raise the budget", exchange.ErrOrderRejected, symbol.Filters.StepSize))
+	}
 	if empty := r.Quantity.Sign() <= 0 && r.QuoteAmount.Sign() <= 0; empty || last != nil && tooSmall(&r, symbol, pl.price) {
 		return
 	}
@@ -174,6 +183,8 @@ func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.Targe
 		r.Quantity = symbol.FloorQuantity(decimal.Min(t.Quantity.Sub(quantity), p.unsold(except)))
 	case t.Quantity.Sign() > 0:
 		r.Quantity = symbol.FloorQuantity(t.Quantity.Sub(quantity))
+	case p.Perpetual():
+		r.Quantity = symbol.Leveraged(spend, pl.price, pl.market.Fee, p.Leverage)
 	case r.Type == exchange.Market:
 		r.QuoteAmount = spend.RoundFloor(int32(symbol.QuoteAssetPrecision))
 	default:
@@ -194,9 +205,9 @@ func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrd
 	case t.Side == exchange.Sell && t.Quantity.IsZero(): // it may include a remainder
 		return !o.Unsold().LessThan(pl.market.Symbol.FloorQuantity(p.unsold(o)))
 	}
-	r := exchange.OrderRequest{Side: o.Side, Type: o.Type, Price: o.Price}
+	r := exchange.OrderRequest{Side: o.Intent(), Type: o.Type, Price: o.Price}
 	pl.size(&r, p, t, o)
-	if o.Side == exchange.Buy && r.Quantity.GreaterThan(o.OriginalQuantity) { // it stays smaller while money is short
+	if o.Intent() == exchange.Buy && r.Quantity.GreaterThan(o.OriginalQuantity) { // it stays smaller while money is short
 		fitted := r
 		return pl.executor.underfunded || pl.executor.fitBudget(&fitted, o.Price.Mul(o.OriginalQuantity)) == nil && fitted.Quantity.LessThan(r.Quantity)
 	}
@@ -225,7 +236,7 @@ func (pl *planner) revokeBuys() {
 // orderEnded continues with a position after one of its orders has ended. It reports whether the order was replaced.
 func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool) {
 	if !pl.retryOrders && isDisplaced(ended) && p.Exit == "" && p.End == 0 { // strategies ask again by themselves
-		if ended.Side == exchange.Sell {
+		if ended.Intent() == exchange.Sell {
 			ended.Replace = true
 		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, request(ended)) == nil {
 			return true
@@ -233,7 +244,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 	}
 	if p.Held.LessThan(p.onOrder(nil)) { // a late order has sold the same coins, or a commission was paid with them
 		for i := range p.Orders {
-			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling {
+			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling && !isStandby(o) {
 				o.Replace = o.Role() == strategy.RoleStrategy && o.Type.HasPrice()
 				pl.executor.cancel(o)
 			}
@@ -247,6 +258,10 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 
 // endIfDone ends a position that has no live order and nothing to sell.
 func (pl *planner) endIfDone(p *position) {
+	if p.Perpetual() {
+		pl.endIfFlat(p)
+		return
+	}
 	if p.End != 0 {
 		pl.ledger.settleLate(p)
 		return

@@ -20,7 +20,7 @@ func (pl *planner) checkExits() {
 		return
 	}
 	pl.syncPrice()
-	rules, active := pl.exits(), pl.settings.ExitsApply(pl.conditions) || pl.conditions.Halt == strategy.HaltSell
+	rules, active := pl.exits(), pl.exitsApply() || pl.conditions.Halt == strategy.HaltSell
 	for i := len(pl.ledger.positions.open) - 1; i >= 0; i-- { // backwards, since one may end
 		switch p := pl.ledger.positions.open[i]; {
 		case !active && p.Exit == "":
@@ -65,12 +65,12 @@ func (pl *planner) exit(p *position) {
 	keepStops := p.exitWaits || pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) || pl.executor.checkMarket(exchange.Sell) != nil
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if stays := keepStops && (o.Type.HasStopPrice() || o.Pair != ""); !stays && o.Role() != strategy.RoleExit {
+		if stays := keepStops && (o.Type.HasStopPrice() || o.Pair != ""); !stays && !isStandby(o) && o.Role() != strategy.RoleExit {
 			pl.executor.cancel(o)
 		}
 	}
 	pl.ledger.cover(p)
-	if p.live() {
+	if p.has(func(o *strategy.Order) bool { return o.Live() && !isStandby(o) }) || pl.superseded(p) {
 		return
 	}
 	if !pl.sellable(p.Held.Sub(p.short.quantity)) {
@@ -92,7 +92,11 @@ func (pl *planner) abandon(p *position) {
 	if pl.tick == 0 {
 		price = p.AveragePrice()
 	}
-	if p.Held.Sign() > 0 {
+	switch {
+	case p.Held.Sign() <= 0:
+	case p.Perpetual():
+		pl.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Price: price, Quantity: p.Held, Time: pl.now})
+	default:
 		pl.ledger.withdraw(p, p.Held, price)
 	}
 	p.Exit = strategy.ExitManual
@@ -170,7 +174,7 @@ func (pl *planner) setOwnExits(p *position, t *strategy.TargetOrder) {
 		pl.raiseStop(p, t.Stop)
 	}
 	if t.Target.Sign() > 0 {
-		p.Target = pl.market.Symbol.LimitPrice(exchange.Sell, t.Target)
+		p.Target = p.RoundTarget(&pl.market.Symbol, t.Target)
 	}
 }
 
@@ -189,7 +193,7 @@ func (pl *planner) raiseStops(stops []strategy.Stop) (raised bool) {
 }
 
 func (pl *planner) raiseStop(p *position, price decimal.Decimal) bool {
-	if price = pl.market.Symbol.FloorPrice(price); !price.GreaterThan(p.Stop) {
+	if price = p.RoundStop(&pl.market.Symbol, price); p.Tighter(p.Stop, price).Equal(p.Stop) {
 		return false
 	}
 	p.Stop, p.RestoredStop = price, ""

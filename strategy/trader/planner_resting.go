@@ -24,7 +24,7 @@ const (
 // protect updates the resting exits. The exchange has few slots for stop orders in a symbol; the highest stops get them.
 func (pl *planner) protect() {
 	positions, exits := pl.ledger.positions.open, &pl.settings.Exits
-	if pl.tick == 0 || len(positions) == 0 || !pl.settings.ExitsApply(pl.conditions) || !pl.canReplace() {
+	if pl.tick == 0 || len(positions) == 0 || !pl.exitsApply() || !pl.canReplace() {
 		return
 	}
 	free := pl.executor.freeStops()
@@ -38,6 +38,10 @@ func (pl *planner) protect() {
 		})
 	}
 	for _, p := range positions {
+		if p.Perpetual() {
+			pl.protectContracts(p)
+			continue
+		}
 		if p.holding() && !p.busy() && !p.filling(pl.now) {
 			pl.protectPosition(p)
 		}
@@ -177,7 +181,7 @@ func (pl *planner) acceptsStop(p *position, quantity decimal.Decimal) bool {
 		return false
 	}
 	stop := pl.exits().stopPrice(p)
-	return pl.price.GreaterThan(stop) && !pl.exits().belowBand(stop) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, stop)
+	return p.Better(pl.price, stop) && !pl.exits().belowBand(stop) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, stop)
 }
 
 // addStop adds a stop order, and reports whether that has succeeded.
@@ -220,9 +224,9 @@ func (pl *planner) replace(p *position, o *strategy.Order) bool {
 	if !pl.market.Symbol.Sellable(quantity, o.Price) {
 		return false
 	}
-	r := exchange.OrderRequest{Symbol: p.Symbol, Side: o.Side, Type: exchange.Limit, Price: o.Price, Quantity: quantity}
+	r := exchange.OrderRequest{Symbol: p.Symbol, Side: o.Intent(), Type: exchange.Limit, Price: o.Price, Quantity: quantity}
 	if err := pl.executor.add(p, o.Leg, r); err != nil {
-		pl.executor.fail(ordering(p.Lot, o.Side), err)
+		pl.executor.fail(ordering(p.Lot, o.Intent()), err)
 	} else {
 		pl.pair(p)
 	}
