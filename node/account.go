@@ -43,7 +43,11 @@ func playMoney(ctx context.Context, db *storage.DB, wallet map[string]decimal.De
 	if safety.Account.Wallet != nil {
 		wallet = safety.Account.Wallet
 	}
-	symbols, err := db.Replicated.SymbolRisks(ctx)
+	held, err := db.Holdings(ctx)
+	if err != nil {
+		return nil, err
+	}
+	margins, err := db.Replicated.Margins(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -56,16 +60,10 @@ func playMoney(ctx context.Context, db *storage.DB, wallet map[string]decimal.De
 		add(asset, amount, decimal.Zero)
 	}
 	for asset, a := range safety.Assets {
-		add(asset, a.Cash.Sub(a.Buying), a.Buying)
+		add(asset, a.Cash.Sub(a.Buying).Sub(margins[asset].Funding), a.Buying)
 	}
-	for name, s := range symbols {
-		rules, known, err := db.Market.Rules(ctx, name)
-		if err != nil {
-			return nil, err
-		}
-		if known {
-			add(rules.BaseAsset, s.Held, decimal.Zero)
-		}
+	for asset, quantity := range held {
+		add(asset, quantity, decimal.Zero)
 	}
 	return slices.SortedFunc(maps.Values(balances), func(a, b exchange.Balance) int { return strings.Compare(a.Asset, b.Asset) }), nil
 }

@@ -59,7 +59,7 @@ func partsOf(f *sqlite.File, err error) (*DB, error) {
 // Close closes the file. It must not be called before all other methods have returned.
 func (db *DB) Close() error { return db.File.Close() }
 
-// Holdings returns what all books hold, by base asset.
+// Holdings returns the coins that all books hold, by base asset. Perpetual contracts are not coins.
 func (db *DB) Holdings(ctx context.Context) (map[string]decimal.Decimal, error) {
 	symbols, err := db.Replicated.SymbolRisks(ctx)
 	if err != nil {
@@ -71,7 +71,7 @@ func (db *DB) Holdings(ctx context.Context) (map[string]decimal.Decimal, error) 
 		if err != nil {
 			return nil, err
 		}
-		if known {
+		if known && !rules.Perpetual() {
 			held[rules.BaseAsset] = held[rules.BaseAsset].Add(s.Held)
 		}
 	}

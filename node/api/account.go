@@ -148,7 +148,9 @@ type Balance struct {
 	Asset  string          `json:"asset"`
 	Free   decimal.Decimal `json:"free"`
 	Locked decimal.Decimal `json:"locked"` // amount in open orders
-	Books  decimal.Decimal `json:"books"`  // quantity that the positions hold
+	Books  decimal.Decimal `json:"books"`  // quantity that the spot positions hold
+	// Isolated margin of perpetual positions, including their funding. It is in neither free nor locked.
+	Margin decimal.Decimal `json:"margin,omitzero"`
 }
 
 // Difference is a difference between the account and the positions and orders: POST /reconcile.

@@ -73,7 +73,7 @@ type SymbolStatus struct {
 	// Since when the stream has been missing trades, or no price could be read. Missing otherwise.
 	SilentSinceUS exchange.Micros `json:"silent_since_us,omitempty"`
 	// Quantity that the open positions hold, in the base asset. invested is its cost in the quote asset. Both are 0
-	// if no trader runs.
+	// if no trader runs. held is negative for a short position.
 	Held     decimal.Decimal `json:"held"`
 	Invested decimal.Decimal `json:"invested"`
 	// Commission rates of the account. Missing until the symbol is traded.

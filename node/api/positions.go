@@ -18,16 +18,20 @@ type Position struct {
 	// Average fill price of the purchases, before fees. After a sale and another purchase, it is the average price of the coins
 	// held. Missing before the first fill, and in the answers to requests that change the position.
 	BoughtAt decimal.Decimal `json:"bought_at,omitzero"`
-	// Average fill price of the sales, before fees. Missing like bought_at.
+	// Average fill price of the sales, before fees. Missing like bought_at. For a short position, bought_at is the entry
+	// price and sold_at the exit price.
 	SoldAt decimal.Decimal `json:"sold_at,omitzero"`
-	// Value of held minus its cost, at a price that can be some seconds old. Missing if it holds nothing, or no price is known.
+	// Value of held minus its cost, at the last_price of GET /profit. With id or buying, or if the symbol's node is slow, the
+	// price can be some seconds older. Missing if it holds nothing, or no price is known.
 	Unrealized *decimal.Decimal `json:"unrealized,omitempty"`
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`
-	// The highest price at which a stop-loss or a trailing stop sells. Missing if there is none, or if protection is missing.
+	// The price at which the tightest stop closes the position. Missing if there is none, or if protection is missing.
 	StopPrice decimal.Decimal `json:"stop_price,omitzero"`
-	// The lowest price at which a limit order or the take-profit sells. Missing if there is none, or if protection is missing.
+	// The wider stop that margin_stop has replaced. Missing if there is none, or if protection is missing.
+	ReplacedStop decimal.Decimal `json:"replaced_stop,omitzero"`
+	// The nearest price at which a limit order or the take-profit closes it. Missing if there is none, or if protection is missing.
 	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
 	// Whether this answers the repetition of an order by hand that has ended or is open. Nothing was placed.
 	Duplicate bool `json:"duplicate,omitempty"`
@@ -43,10 +47,11 @@ type PositionFill struct {
 	TimeUS   exchange.Micros `json:"time_us"`  // when the order last changed
 	Price    decimal.Decimal `json:"price"`    // average
 	Quantity decimal.Decimal `json:"quantity"` // in the base asset
+	strategy.Terms
 	// base_asset and quote_asset are missing if the node has never received the symbol's exchange info.
 	BaseAsset  string `json:"base_asset,omitempty"`
 	QuoteAsset string `json:"quote_asset,omitempty"`
-	// What a sale has realized, in the quote asset, after commissions. Missing for purchases.
+	// What an exit has realized, in the quote asset, after commissions. Missing for entries.
 	Profit *decimal.Decimal `json:"profit,omitempty"`
 	// What has sold. Missing for the orders of the strategy.
 	Exit strategy.ExitReason `json:"exit,omitempty"`

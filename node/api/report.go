@@ -52,6 +52,8 @@ type PeriodProfit struct {
 	Unrealized *decimal.Decimal `json:"unrealized"`
 	// Fees in the base and the quote asset. They are already deducted from profit.
 	FeesPaid decimal.Decimal `json:"fees_paid"`
+	// Funding received in perpetuals, negative if paid. realized includes it.
+	Funding decimal.Decimal `json:"funding,omitzero"`
 	// Fees in other assets, such as BNB, by asset. They are not deducted from profit.
 	Fees map[string]decimal.Decimal `json:"fees,omitempty"`
 	// Value of fees at the prices of the period's end. Missing if there are none, or if a price is not known.

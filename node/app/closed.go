@@ -111,10 +111,10 @@ func fillsOf(p *strategy.Position, rules *exchange.Symbol) (fills []api.Position
 			continue
 		}
 		f := api.PositionFill{
-			Symbol: p.Symbol, Book: p.Book, Position: p.Number, ClientID: o.ClientID, Side: o.Side, TimeUS: o.UpdateTime,
+			Symbol: p.Symbol, Book: p.Book, Position: p.Number, ClientID: o.ClientID, Side: o.Side, Terms: p.Terms, TimeUS: o.UpdateTime,
 			Price: exchange.AveragePrice(value, quantity), Quantity: quantity, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset,
 		}
-		if o.Side == exchange.Sell {
+		if o.Intent() == exchange.Sell {
 			f.Profit = new(p.Realized(o))
 		}
 		if o.Role() != strategy.RoleStrategy {

@@ -46,7 +46,13 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		return api.Overview{}, err
 	}
 	symbols := mergeStatus(statuses).Symbols
-	if err := ov.updatePrices(ctx, safety.Assets, symbols); err != nil {
+	risks, err := ov.db.SymbolRisks(ctx)
+	if err != nil {
+		return api.Overview{}, err
+	}
+	ov.updatePrices(safety.Assets, risks, symbols)
+	liquidations, err := ov.liquidationIssues(ctx, risks)
+	if err != nil {
 		return api.Overview{}, err
 	}
 	open, markets, err := ov.positions.openPositions(ctx)
@@ -74,7 +80,7 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		Account: apiAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open),
 		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),
 			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore,
-				lostStopIssues(open, markets))...)),
+				lostStopIssues(open, markets), liquidations)...)),
 	}
 	ofSignals, err := ov.baskets.signalIssues(ctx, o.Issues, symbols)
 	if err != nil {
@@ -112,11 +118,7 @@ func (ov *Overview) profitsAtMidnight(ctx context.Context) (map[string]decimal.D
 
 // updatePrices brings the sums of the assets up to the present and the symbols' latest prices. Those in the
 // replicated state are some seconds old.
-func (ov *Overview) updatePrices(ctx context.Context, assets map[string]*risk.Asset, symbols []api.SymbolStatus) error {
-	risks, err := ov.db.SymbolRisks(ctx)
-	if err != nil {
-		return err
-	}
+func (ov *Overview) updatePrices(assets map[string]*risk.Asset, risks map[string]*risk.Symbol, symbols []api.SymbolStatus) {
 	now := exchange.MicrosOf(ov.now())
 	for _, a := range assets {
 		a.Advance(now)
@@ -129,7 +131,6 @@ func (ov *Overview) updatePrices(ctx context.Context, assets map[string]*risk.As
 	for _, a := range assets {
 		a.Advance(now)
 	}
-	return nil
 }
 
 func assetOverview(name string, a *risk.Asset) api.AssetOverview {

@@ -48,7 +48,7 @@ type markets struct {
 	currencies []string                               // see api.Rates
 }
 
-// newMarkets leaves out halted symbols, whose prices can be years old.
+// newMarkets leaves out perpetuals, and halted symbols, whose prices can be years old.
 func newMarkets(listed []exchange.Symbol) markets {
 	m := markets{pairs: make(map[string]map[string]*exchange.Symbol), currencies: []string{}}
 	link := func(from, to string, s *exchange.Symbol) {
@@ -58,7 +58,7 @@ func newMarkets(listed []exchange.Symbol) markets {
 		m.pairs[from][to] = s
 	}
 	for i := range listed {
-		if s := &listed[i]; s.Halted() == "" || s.Status == exchange.StatusRestricted {
+		if s := &listed[i]; !s.Perpetual() && (s.Halted() == "" || s.Status == exchange.StatusRestricted) {
 			link(s.BaseAsset, s.QuoteAsset, s)
 			link(s.QuoteAsset, s.BaseAsset, s)
 			m.currencies = append(m.currencies, s.QuoteAsset)

@@ -42,7 +42,9 @@ func (st *Settings) ResolveChange(ctx context.Context, change json.RawMessage, b
 	}
 	if !slices.ContainsFunc(slices.Concat(books, merged), strategy.Settings.NeedsV07) {
 		// Forms send empty fields, too, which nodes of release 0.6 would refuse.
-		change = withField(withField(change, "trailing_from", nil), "take_profit_table", nil)
+		for _, name := range []string{"trailing_from", "take_profit_table", "leverage"} {
+			change = withField(change, name, nil)
+		}
 	}
 	return change, nil
 }

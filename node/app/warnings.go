@@ -174,11 +174,12 @@ func (st *Settings) marketLimitWarnings(s replicated.Settings, scripts map[strin
 		}
 	}
 	for _, b := range s.Books {
+		most := exchange.Margin(most, b.Leverage) // the budget is margin
 		if b.Status != strategy.On || most.IsZero() || !b.Budget.GreaterThan(most) {
 			continue
 		}
 		then := "Larger purchases at the market price are refused, and the node sells a larger position in parts."
-		if b.StopLoss.IsPositive() || scripts[b.Strategy].stops {
+		if !rules.Perpetual() && (b.StopLoss.IsPositive() || scripts[b.Strategy].stops) {
 			then = "A larger position has no stop-loss at the exchange: the node watches its stop and sells in parts, so it is not protected while no node runs."
 		}
 		warnings = append(warnings, fmt.Sprintf("%s: the budget of %s, %s %s, is above the exchange's limit for one market order, about %s %s. %s To avoid that, keep positions smaller, such as with a lower --budget.",

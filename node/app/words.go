@@ -46,6 +46,7 @@ var sideWords = map[exchange.Side]string{exchange.Buy: "bought buy", exchange.Se
 
 var exitReasons = []strategy.ExitReason{
 	strategy.ExitStopLoss, strategy.ExitTrailingStop, strategy.ExitTakeProfit, strategy.ExitMaxAge, strategy.ExitManual, strategy.ExitHalt,
+	strategy.ExitLiquidation, strategy.ExitExchange,
 }
 
 // findsFill matches a side only as a whole word: "sol" means the coin.

@@ -45,7 +45,7 @@ func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Po
 	earliest := exchange.Micros(math.MaxInt64)
 	for i := range first.Orders {
 		o := &first.Orders[i]
-		if quantity, value := o.Booked(); o.Side == exchange.Buy && quantity.Sign() > 0 && o.UpdateTime < earliest {
+		if quantity, value := o.Booked(); o.Intent() == exchange.Buy && quantity.Sign() > 0 && o.UpdateTime < earliest {
 			b.startPrice, b.startCoins, earliest = exchange.AveragePrice(value, quantity), quantity, o.UpdateTime
 		}
 	}
@@ -107,7 +107,7 @@ func (b *book) row(s *span) api.PeriodProfit {
 	from, to, change := s.from, s.to, s.to.Sub(s.from.Amounts)
 	row := api.PeriodProfit{
 		Symbol: b.Symbol, Book: b.Book, QuoteAsset: b.QuoteAsset,
-		Realized: change.Realized, FeesPaid: change.Commission, Fees: change.Fees, Closed: change.Closed, Won: change.Won,
+		Realized: change.Realized, FeesPaid: change.Commission, Fees: change.Fees, Funding: change.Funding, Closed: change.Closed, Won: change.Won,
 	}
 	if from.hasValue() && to.hasValue() {
 		row.Profit = new(to.Profit(to.price).Sub(from.Profit(from.price)))
@@ -121,7 +121,7 @@ func (b *book) row(s *span) api.PeriodProfit {
 		case from.time <= b.start:
 			row.BuyAndHold = new(b.startCoins.Mul(rise))
 		default:
-			row.BuyAndHold = new(from.Held.Mul(rise))
+			row.BuyAndHold = new(from.Held.Abs().Mul(rise))
 		}
 	}
 	return row

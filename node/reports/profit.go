@@ -148,7 +148,7 @@ func summarize(p *api.ReportPeriod, assets map[string]*risk.Asset) {
 		}
 		t.Profit, t.BuyAndHold = addKnown(t.Profit, row.Profit), addKnown(t.BuyAndHold, row.BuyAndHold)
 		t.Realized, t.FeesPaid, t.Fees = t.Realized.Add(row.Realized), t.FeesPaid.Add(row.FeesPaid), api.AddFees(t.Fees, row.Fees)
-		t.Closed, t.Won = t.Closed+row.Closed, t.Won+row.Won
+		t.Closed, t.Won, t.Funding = t.Closed+row.Closed, t.Won+row.Won, t.Funding.Add(row.Funding)
 	}
 	p.Totals = []api.PeriodProfit{}
 	for _, asset := range slices.Sorted(maps.Keys(totals)) {

@@ -123,7 +123,7 @@ func (t *taxExport) note(f *market.OrderFill) string {
 }
 
 func (t *taxExport) leavesOut(f *market.OrderFill) bool {
-	return t.account.Money == strategy.RealMoney && isPaper(f)
+	return exchange.IsPerpetual(f.Symbol) || t.account.Money == strategy.RealMoney && isPaper(f)
 }
 
 // isPaper reports whether a node filled the order itself. The id of such an order is its time in microseconds; those of
@@ -135,11 +135,13 @@ func isPaper(f *market.OrderFill) bool {
 
 // checkAccounts returns warnings about fills that do not belong to the current, real account. It also reads the symbols' rules.
 func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err error) {
-	leftOut, noted := 0, make(map[string]int)
+	leftOut, contracts, noted := 0, 0, make(map[string]int)
 	for f, err := range t.db.Market.SelectOrderFills(ctx, t.selection) {
 		switch {
 		case err != nil:
 			return nil, err
+		case exchange.IsPerpetual(f.Symbol):
+			contracts++
 		case t.leavesOut(&f):
 			leftOut++
 		default:
@@ -162,6 +164,7 @@ func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err e
 			warnings = append(warnings, fmt.Sprintf(format, human.Count(fills, "fill")))
 		}
 	}
+	warn(contracts, "left out %s in perpetuals, which exchange no coins: for their profit, use 'hedgehog data export equity'")
 	warn(leftOut, "left out %s from earlier trading with play money")
 	warn(noted[notePlayMoney], "the file has %s with play money, marked "+notePlayMoney+": do not use it for a tax return")
 	warn(noted[noteEarlierAccount], "the file has %s from before the current account's first position, marked "+noteEarlierAccount+
@@ -177,7 +180,7 @@ func (t *taxExport) checkStored(ctx context.Context) (warnings []string, err err
 	var symbols []string
 	var times []exchange.Micros
 	for _, symbol := range slices.Sorted(maps.Keys(t.books)) {
-		if t.selection.Symbol != "" && t.selection.Symbol != symbol {
+		if exchange.IsPerpetual(symbol) || t.selection.Symbol != "" && t.selection.Symbol != symbol {
 			continue
 		}
 		found, err := t.unstoredOrders(ctx, symbol)

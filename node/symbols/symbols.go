@@ -68,7 +68,7 @@ type Registry struct {
 	symbols map[string]exchange.Symbol // nil before the first success; replaced as a whole
 	skipped map[string]string          // why a listed symbol cannot be used
 	since   map[string]exchange.Micros // when the status of a symbol was seen to change
-	held    bool                       // symbols wait for the upgrade of the cluster; see holdBack
+	held    strategy.ClusterVersion    // 0 unless symbols wait for an upgrade; see holdBack
 	ready   bool                       // all symbols have settings too
 	err     error                      // of the latest read
 }
@@ -278,6 +278,8 @@ func (r *Registry) Rules(symbol string) (exchange.Symbol, error) {
 		return s, nil
 	case reason != "":
 		return exchange.Symbol{}, fmt.Errorf("%w: %q is skipped, because its exchange info is invalid: %s", exchange.ErrUnknownSymbol, symbol, reason)
+	case exchange.IsPerpetual(symbol) && !slices.ContainsFunc(slices.Collect(maps.Keys(symbols)), exchange.IsPerpetual):
+		return exchange.Symbol{}, fmt.Errorf("%w: %q is a perpetual, which Hedgehog cannot trade with this account: backtest it, or paper trade it on a node with --exchange sim or paper-okx", exchange.ErrUnknownSymbol, symbol)
 	default:
 		return exchange.Symbol{}, fmt.Errorf("%w: %q is not one of the %d that the exchange lists%s", exchange.ErrUnknownSymbol, symbol, len(symbols), didYouMean(symbols, symbol))
 	}
@@ -326,7 +328,7 @@ func (r *Registry) All() ([]exchange.Symbol, error) {
 		return nil, r.NoInfo()
 	}
 	all := slices.SortedFunc(maps.Values(symbols), func(a, b exchange.Symbol) int { return strings.Compare(a.Name, b.Name) })
-	return slices.DeleteFunc(all, func(s exchange.Symbol) bool { return held && s.Fine() }), nil
+	return usable(all, held), nil
 }
 
 // didYouMean returns the end of an error for an unknown symbol that lacks a part of the quote asset, such as BTC
@@ -356,8 +358,8 @@ func (r *Registry) Settings(ctx context.Context, symbol string) (s replicated.Se
 		if err != nil {
 			return err
 		}
-		if rules.Fine() && !r.member.AllKnow(strategy.V05) {
-			return errHeldBack(symbol)
+		if err := r.checkVersion(&rules); err != nil {
+			return err
 		}
 		return r.NoInfo() // listed, but not seeded yet
 	})

@@ -151,7 +151,7 @@ func (r *Risk) addUnreported(ctx context.Context, prices map[string]decimal.Deci
 	for symbol, s := range symbols {
 		price := listed[symbol]
 		if price.IsZero() && r.halted(symbol) {
-			price = s.Value().DivRound(s.Held, exchange.MaxPlaces)
+			price = s.Value().Sub(s.Offset).DivRound(s.Held, exchange.MaxPlaces)
 		}
 		if price.Sign() > 0 {
 			prices[symbol] = price

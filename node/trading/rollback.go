@@ -192,7 +192,9 @@ func (v verifier) lacking(ctx context.Context, orders []exchange.Order) (clientI
 			return "", err
 		}
 		// Old positions are deleted, and a position keeps only the latest of the attempts that have executed nothing.
-		covers := func(o strategy.Order) bool { return o.Side == id.Side && o.Leg == id.Leg && o.Attempt >= id.Attempt }
+		covers := func(o strategy.Order) bool {
+			return o.Intent() == id.Side && o.Leg == id.Leg && o.Attempt >= id.Attempt
+		}
 		if stored && (p.Lot != id.Lot || !slices.ContainsFunc(p.Orders, covers)) { // with another lot, its number was used again
 			clientID = o.ClientID
 		}

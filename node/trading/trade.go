@@ -223,7 +223,7 @@ func (bs *Books) bookConfig(ctx context.Context, symbol, book string, epoch uint
 
 // completeDelisted gives rules to a symbol that was delisted before this node saw it, so that its books can be stopped.
 func completeDelisted(rules *exchange.Symbol, quote string) {
-	rules.BaseAsset, rules.QuoteAsset = strings.TrimSuffix(rules.Name, quote), quote
+	rules.BaseAsset, rules.QuoteAsset = strings.TrimSuffix(strings.TrimSuffix(rules.Name, exchange.PerpetualSuffix), quote), quote
 	rules.Filters.TickSize, rules.Filters.StepSize = exchange.Units(1).Decimal(), exchange.Units(1).Decimal()
 }
 

@@ -143,6 +143,9 @@ func (s *Search) round(ctx context.Context, stored replicated.Unclaimed, final b
 	}
 	readings := make(map[string]reading)
 	for _, rules := range symbols {
+		if rules.Perpetual() {
+			continue
+		}
 		if readings[rules.Name], err = s.addSymbol(ctx, &change, &stored, &rules, account); err != nil {
 			return err
 		}
@@ -249,7 +252,7 @@ func (s *Search) readAccount(ctx context.Context) (*account, error) {
 	}
 	_, generation := s.cluster.Cluster()
 	for _, state := range states {
-		if trader.Recovered(state, generation) || state.Totals.Held.IsZero() {
+		if trader.Recovered(state, generation) || state.Totals.Held.IsZero() || exchange.IsPerpetual(state.Symbol) {
 			continue
 		}
 		rules, _, err := s.db.Market.Rules(ctx, state.Symbol)

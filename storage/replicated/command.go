@@ -156,7 +156,7 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Audit != nil:
+	case c.Audit != nil, c.hasPerpetual():
 		return strategy.V07
 	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):
 		return strategy.V07

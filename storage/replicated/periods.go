@@ -12,7 +12,7 @@ import (
 // Amounts returns the book's current amounts. The counts and the commission leave out deleted positions.
 func (s *Statement) Amounts() strategy.Amounts {
 	return strategy.Amounts{
-		Cash: s.Totals.Cash, Held: s.Totals.Held, Realized: s.Totals.Cash.Add(s.Totals.Invested),
+		Cash: s.Totals.Cash, Held: s.Totals.Held, Realized: s.Totals.Cash.Add(s.Totals.Invested), Offset: s.Totals.Offset, Funding: s.Totals.Funding,
 		Commission: s.Commission, Fees: s.Totals.Fees, Closed: s.Finished - s.Deleted, Won: s.Won,
 	}
 }

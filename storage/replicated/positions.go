@@ -179,14 +179,14 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 	return nil
 }
 
-// Settled reports whether the position has ended and its orders cannot change any more.
+// Settled reports whether the position has ended, and neither its orders nor its funding can change any more.
 func Settled(p *strategy.Position) bool {
 	for _, o := range p.Orders {
 		if o.State != strategy.Closed && o.State != strategy.Void {
 			return false
 		}
 	}
-	return p.End != 0
+	return p.End != 0 && !p.Unbilled
 }
 
 // DeleteOldPositions deletes the positions of the book that are not kept. It adds the finished ones to the

@@ -289,6 +289,9 @@ func replaceBooks(ctx context.Context, tx sqlite.Tx, symbol string, before, afte
 			return err
 		}
 	}
+	if err := checkMarket(ctx, tx, symbol, before, after); err != nil {
+		return err
+	}
 	if _, err := tx.Exec(ctx, "DELETE FROM books WHERE symbol = ?", symbol); err != nil {
 		return err
 	}

@@ -57,6 +57,7 @@ func (c *StepChange) validate() error {
 	}
 	err = cmp.Or(validNumber("revision", c.Revision, 1), validNumber("next_number", c.NextNumber, 0), validNumber("paused_until", int64(c.PausedUntil), 0),
 		validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
+		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
 	if err == nil {
 		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts))
@@ -288,7 +289,7 @@ func validTotals(t *strategy.Totals) error {
 		}
 	}
 	return cmp.Or(validNumber("positions", int64(t.Positions), 0), validAmounts(amount{"cash", t.Cash}, amount{"held", t.Held},
-		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}))
+		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}, amount{"offset", t.Offset}, amount{"funding", t.Funding}))
 }
 
 func validReceipts(receipts []strategy.Receipt) error {
@@ -321,7 +322,7 @@ func validPosition(p *strategy.Position) error {
 			return fmt.Errorf("order %.40q: %w", o.ClientID, err)
 		}
 	}
-	if err := validAmounts(amount{"own_stop", p.Stop}, amount{"own_target", p.Target}); err != nil {
+	if err := cmp.Or(validAmounts(amount{"own_stop", p.Stop}, amount{"own_target", p.Target}), validPerpetual(p)); err != nil {
 		return err
 	}
 	if err := cmp.Or(p.EntryDecision.Validate(), p.ExitDecision.Validate()); err != nil {

@@ -13,7 +13,7 @@ func checkCoins(r *Reading) (found []Finding) {
 	held, needed := r.leastHeld(), r.neededByOthers()
 	for m, b := range r.books() {
 		asset := m.Rules.BaseAsset
-		if !b.hasCoins() || held[asset].Sign() <= 0 {
+		if m.Rules.Perpetual() || !b.hasCoins() || held[asset].Sign() <= 0 {
 			continue
 		}
 		missing := held[asset].Sub(r.Account.Total(asset))
@@ -46,7 +46,7 @@ func checkCoins(r *Reading) (found []Finding) {
 func (r *Reading) HeldSince(asset string) (since exchange.Micros) {
 	for m, b := range r.books() {
 		for _, p := range b.Positions {
-			if m.Rules.BaseAsset == asset && p.Held.Sign() > 0 && (since == 0 || p.Since < since) {
+			if m.Rules.BaseAsset == asset && !p.Perpetual() && p.Held.Sign() > 0 && (since == 0 || p.Since < since) {
 				since = p.Since
 			}
 		}
@@ -59,6 +59,9 @@ func (r *Reading) HeldSince(asset string) (since exchange.Micros) {
 func (r *Reading) leastHeld() map[string]decimal.Decimal {
 	held := make(map[string]decimal.Decimal)
 	for m, b := range r.books() {
+		if m.Rules.Perpetual() {
+			continue
+		}
 		total := held[m.Rules.BaseAsset].Add(b.State.Remainder)
 		for _, p := range b.Positions {
 			total = total.Add(p.Held)
@@ -74,7 +77,7 @@ func (r *Reading) leastHeld() map[string]decimal.Decimal {
 		if there := open[o.ClientID]; there != nil {
 			sold = decimal.Min(sold, there.ExecutedQuantity.Sub(booked(o)))
 		}
-		if asset := r.Markets[p.Symbol].Rules.BaseAsset; sold.Sign() > 0 {
+		if asset := r.Markets[p.Symbol].Rules.BaseAsset; sold.Sign() > 0 && !p.Perpetual() {
 			held[asset] = held[asset].Sub(sold)
 		}
 	}
@@ -92,7 +95,7 @@ func (r *Reading) neededByOthers() map[string]decimal.Decimal {
 	add := func(orders []exchange.Order, side exchange.Side) {
 		for _, o := range orders {
 			of := list{o.Symbol, o.ListID}
-			if o.Side != side || o.ListID != exchange.NoList && counted[of] { // the orders of a list need the same coins
+			if o.Side != side || exchange.IsPerpetual(o.Symbol) || o.ListID != exchange.NoList && counted[of] { // the orders of a list need the same coins
 				continue
 			}
 			counted[of] = true

@@ -17,13 +17,13 @@ func checkExits(r *Reading) (found []Finding) {
 		delisted := m.Rules.Status == exchange.StatusDelisted
 		due, cost := decimal.Zero, decimal.Zero
 		for _, p := range b.Positions {
-			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.HighestStop(&b.Settings.Exits))) {
+			if p.Held.Sign() > 0 && (p.Exit != "" || m.mustSell(b, p.Terms, p.HighestStop(&b.Settings.Exits))) {
 				if left := r.unsold(p); left.Sign() > 0 {
 					numbers, due, cost = append(numbers, p.Number), due.Add(left), cost.Add(p.Invested().Mul(left).Div(p.Held))
 				}
 			}
 		}
-		if b.State.RemainderPrice().Sign() > 0 && !delisted && m.mustSell(b, b.State.RemainderStop(&b.Settings.Exits)) {
+		if b.State.RemainderPrice().Sign() > 0 && !delisted && m.mustSell(b, strategy.Terms{}, b.State.RemainderStop(&b.Settings.Exits)) {
 			numbers, due, cost = append(numbers, NoPosition), due.Add(b.State.Remainder), cost.Add(b.State.RemainderCost)
 		}
 		price := m.Price
@@ -34,7 +34,9 @@ func checkExits(r *Reading) (found []Finding) {
 			continue
 		}
 		reason, advice := m.Rules.BaseAsset+" should have been sold, and is still there", "Look for the cause in 'hedgehog status', or sell it at the exchange"
-		if delisted {
+		if m.Rules.Perpetual() {
+			reason, advice = "the position should have been closed, and is still open", "Look for the cause in 'hedgehog status'"
+		} else if delisted {
 			reason = "the exchange has delisted the symbol, so nothing can sell its positions"
 			advice = "Sell the coins in another symbol or withdraw them, and end the positions with 'hedgehog position close'"
 		}
@@ -53,12 +55,12 @@ func (r *Reading) unsold(p *strategy.Position) decimal.Decimal {
 	left, most := p.Held, p.Held
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if r.Account == nil || o.Side != exchange.Sell || o.State != strategy.Open {
+		if r.Account == nil || o.Intent() != exchange.Sell || o.State != strategy.Open {
 			continue
 		}
 		if sold, queried := r.Account.Sold[o.ClientID]; queried {
 			left = left.Sub(sold.Sub(booked(o)))
-		} else if !slices.ContainsFunc(r.Account.Open, func(there exchange.Order) bool { return there.ClientID == o.ClientID }) {
+		} else if !p.Perpetual() && !slices.ContainsFunc(r.Account.Open, func(there exchange.Order) bool { return there.ClientID == o.ClientID }) {
 			most = decimal.Min(most, r.Account.Total(r.Markets[p.Symbol].Rules.BaseAsset))
 		}
 	}
@@ -66,14 +68,14 @@ func (r *Reading) unsold(p *strategy.Position) decimal.Decimal {
 }
 
 // mustSell reports whether a halt or a stop of the book sells coins whose highest stop is stop; 0: they have none.
-// Stops count as they rest at the exchange, rounded down. A delisted symbol has no price above any stop.
-func (m *Market) mustSell(b *Book, stop decimal.Decimal) bool {
+// Stops count as they rest at the exchange, rounded away from the market. A delisted symbol has no price above any stop.
+func (m *Market) mustSell(b *Book, terms strategy.Terms, stop decimal.Decimal) bool {
 	switch {
 	case b.Conditions.Halt == strategy.HaltSell:
 		return true
 	case stop.IsZero() || !b.Settings.ExitsApply(b.Conditions):
 		return false
 	default:
-		return m.Rules.Status == exchange.StatusDelisted || m.Price.Sign() > 0 && !m.Price.GreaterThan(m.Rules.FloorPrice(stop))
+		return m.Rules.Status == exchange.StatusDelisted || m.Price.Sign() > 0 && !terms.Better(m.Price, terms.RoundStop(&m.Rules, stop))
 	}
 }

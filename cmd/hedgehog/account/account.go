@@ -3,6 +3,7 @@ package account
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -36,9 +37,13 @@ func BalanceCommand() *cli.Command {
 					fmt.Fprintln(w, "the account is empty")
 					return
 				}
-				command.Row(w, "ASSET", "FREE", "IN ORDERS", "IN POSITIONS")
+				header := []any{"ASSET", "FREE", "IN ORDERS", "IN POSITIONS"}
+				if slices.ContainsFunc(balances, func(b api.Balance) bool { return !b.Margin.IsZero() }) {
+					header = append(header, "MARGIN")
+				}
+				command.Row(w, header...)
 				for _, b := range balances {
-					command.Row(w, b.Asset, b.Free, b.Locked, b.Books)
+					command.Row(w, []any{b.Asset, b.Free, b.Locked, b.Books, b.Margin}[:len(header)]...)
 				}
 			})
 		},

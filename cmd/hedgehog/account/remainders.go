@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 )
@@ -61,7 +62,15 @@ func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []a
 }
 
 // canSell reports whether a book is known to hold enough for an order.
-func canSell(b *api.Profit) bool { return b.MinSale.Sign() > 0 && !b.Held.LessThan(b.MinSale) }
+func canSell(b *api.Profit) bool { return b.MinSale.Sign() > 0 && !size(b).LessThan(b.MinSale) }
+
+// size returns the quantity that a book has to close.
+func size(b *api.Profit) decimal.Decimal {
+	if exchange.IsPerpetual(b.Symbol) {
+		return b.Held.Abs()
+	}
+	return b.Held
+}
 
 // withRemainders returns the sales of positions with what the books have held and hold beside them. It leaves out the
 // symbols that have had nothing but dust.
@@ -97,7 +106,7 @@ func withRemainders(all []Sale, before, after []api.Profit) []Sale {
 func heldOf(books []api.Profit, symbol string) (held, minSale decimal.Decimal, sellable bool) {
 	for i := range books {
 		if b := &books[i]; b.Symbol == symbol {
-			held, minSale, sellable = held.Add(b.Held), decimal.Max(minSale, b.MinSale), sellable || canSell(b)
+			held, minSale, sellable = held.Add(size(b)), decimal.Max(minSale, b.MinSale), sellable || canSell(b)
 		}
 	}
 	return held, minSale, sellable

@@ -143,7 +143,9 @@ func checkAsset(c *cli.Context, node *api.Client, limits strategy.Limits) error 
 	if err != nil || len(symbols) == 0 { // without symbols, the node does not know them yet
 		return err
 	}
-	if !slices.ContainsFunc(symbols, func(s api.Settings) bool { return s.Symbol != asset && strings.HasSuffix(s.Symbol, asset) }) {
+	if !slices.ContainsFunc(symbols, func(s api.Settings) bool {
+		return s.Symbol != asset && strings.HasSuffix(strings.TrimSuffix(s.Symbol, exchange.PerpetualSuffix), asset)
+	}) {
 		return command.UsageErrorf(c, "--asset %s: no symbol is bought with it: want a quote asset, such as USDT", asset)
 	}
 	return nil

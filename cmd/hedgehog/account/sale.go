@@ -46,11 +46,18 @@ func (s Sale) isEmpty() bool {
 	return s.Sold.IsZero() && s.Missing.IsZero() && s.Left.IsZero() && s.Dust.IsZero()
 }
 
+func (s Sale) verb() string {
+	if exchange.IsPerpetual(s.Symbol) {
+		return "closed"
+	}
+	return "sold"
+}
+
 // String returns the sale as a sentence: "sold 916.5 XRP; 20 XRP were not on the account".
 func (s Sale) String() string {
-	texts := []string{fmt.Sprintf("sold %s %s", s.Sold, s.Asset)}
+	texts := []string{fmt.Sprintf("%s %s %s", s.verb(), s.Sold, s.Asset)}
 	if s.Sold.Sign() <= 0 {
-		texts[0] = "nothing was sold"
+		texts[0] = "nothing was " + s.verb()
 	}
 	if s.Missing.Sign() > 0 {
 		texts = append(texts, fmt.Sprintf("%s %s were missing from the account", s.Missing, s.Asset))
@@ -73,7 +80,7 @@ func errLeft(all []Sale) error {
 	var errs []error
 	for _, s := range all {
 		if s.Left.Sign() > 0 {
-			errs = append(errs, fmt.Errorf("%s: %s %s are not sold: %s", s.Symbol, s.Left, s.Asset, s.Reason))
+			errs = append(errs, fmt.Errorf("%s: %s %s are not %s: %s", s.Symbol, s.Left, s.Asset, s.verb(), s.Reason))
 		}
 	}
 	return errors.Join(errs...)
@@ -196,7 +203,7 @@ func requestOf(p *api.Position) api.PositionRequest {
 // has reports whether the latest state has what follows from the owner's answer.
 func (f *followed) has(answer *api.Position) bool {
 	return (answer.Exit == "" || f.latest.Exit != "") && !slices.ContainsFunc(answer.Orders, func(o strategy.Order) bool {
-		last := f.latest.Last(o.Side, o.Leg)
+		last := f.latest.Last(o.Intent(), o.Leg)
 		return last == nil || last.Attempt < o.Attempt
 	})
 }
@@ -218,7 +225,7 @@ func (f *followed) ordered() decimal.Decimal {
 	for i := range f.latest.Orders {
 		o := &f.latest.Orders[i]
 		isOld := slices.ContainsFunc(f.before.Orders, func(b strategy.Order) bool { return b.ClientID == o.ClientID })
-		if o.Side == exchange.Sell && o.Type == exchange.Market && !isOld && !o.Done() && o == f.latest.Last(o.Side, o.Leg) {
+		if o.Intent() == exchange.Sell && o.Type == exchange.Market && !isOld && !o.Done() && o == f.latest.Last(o.Intent(), o.Leg) {
 			quantity = quantity.Add(o.OriginalQuantity.Sub(o.ExecutedQuantity))
 		}
 	}

@@ -129,8 +129,11 @@ func FormatSettings(b strategy.Settings, params Params) string {
 	return strings.Join(append(texts, FormatExits(b)...), ", ")
 }
 
-// FormatExits formats the exits that a book has, and why it was stopped.
+// FormatExits formats a book's leverage and exits, and why it was stopped.
 func FormatExits(b strategy.Settings) (texts []string) {
+	if b.Leverage > 0 {
+		texts = append(texts, fmt.Sprint("leverage ", b.Leverage))
+	}
 	for _, e := range []struct{ name, value string }{
 		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"trailing_from", human.Percent(b.TrailingFrom)},
 		{"take_profit", human.Percent(b.TakeProfit)}, {"take_profit", b.TakeProfitTable.Percent()},
@@ -181,13 +184,18 @@ func PositionID(p *strategy.Position) string {
 	return fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number)
 }
 
+// FormatHeld formats a position's quantity, with its terms in a perpetual: "0.03 short 3×".
+func FormatHeld(p *strategy.Position) string {
+	return strings.TrimSpace(p.Held.String() + " " + p.Label())
+}
+
 // FormatStage says what a position is doing, or how it has ended.
 func FormatStage(p *strategy.Position) string {
 	unknown := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State == strategy.Unknown })
-	buys := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Buy && o.Live() })
+	buys := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Intent() == exchange.Buy && o.Live() })
 	fills := func(side exchange.Side) bool { // rather than waiting for a price
 		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
-			return o.Side == side && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)
+			return o.Intent() == side && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)
 		})
 	}
 	exit := strings.NewReplacer("stop_loss", "stop-loss", "_", " ").Replace(string(p.Exit))
@@ -207,6 +215,10 @@ func FormatStage(p *strategy.Position) string {
 		return "closing by " + exit
 	case unknown:
 		return "checking an order"
+	case p.Perpetual() && buys:
+		return "opening"
+	case p.Perpetual() && fills(exchange.Sell):
+		return "closing"
 	case held && fills(exchange.Sell):
 		return "selling"
 	case held && fills(exchange.Buy):
@@ -265,7 +277,7 @@ func FormatOrders(p *strategy.Position) string {
 			continue
 		}
 		quantity := o.OriginalQuantity.String()
-		if o.Spend.Sign() > 0 {
+		if o.Spend.Sign() > 0 && !o.Perpetual() {
 			quantity = "for " + o.Spend.String()
 		}
 		text := fmt.Sprintf("%s %s at %s", strings.ToLower(string(o.Side)), quantity, FormatPrice(&o.Order))

@@ -90,7 +90,7 @@ func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
 	rows("total", r.Whole)
 	fmt.Fprintln(w)
 	for _, t := range r.Whole.Totals {
-		writeTotal(w, t.QuoteAsset, api.Profit{Realized: t.Realized, Unrealized: t.Unrealized, Fees: t.Fees, FeesValue: t.FeesValue})
+		writeTotal(w, t.QuoteAsset, api.Profit{Realized: t.Realized, Unrealized: t.Unrealized, Fees: t.Fees, FeesValue: t.FeesValue, Funding: t.Funding})
 	}
 }
 

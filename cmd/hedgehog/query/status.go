@@ -77,6 +77,7 @@ func StatusCommand() *cli.Command {
 			}{status, overview.Account, overview.Assets, overview.Issues, overview.Protection, baskets}
 			return command.Print(c, document, func(w io.Writer) {
 				writeOverview(w, overview)
+				writePerpetuals(w, open)
 				for _, b := range baskets {
 					kind := "basket"
 					if b.Cash != nil {
@@ -152,6 +153,20 @@ func writeOverview(w io.Writer, o api.Overview) {
 	}
 	if text := command.FormatProtectionCount(o.Protection); text != "" {
 		command.Row(w, "positions", text)
+	}
+}
+
+// writePerpetuals writes the direction and the stop of each position in a perpetual.
+func writePerpetuals(w io.Writer, open []*api.Position) {
+	for _, p := range open {
+		if !p.Perpetual() || p.Held.IsZero() {
+			continue
+		}
+		text := fmt.Sprintf("%s: %s, stop at %s", command.PositionID(&p.Position), command.FormatHeld(&p.Position), p.StopPrice)
+		if !p.ReplacedStop.IsZero() {
+			text += fmt.Sprintf("; the margin stop has replaced the wider stop at %s", p.ReplacedStop)
+		}
+		command.Row(w, "perpetual", text)
 	}
 }
 

@@ -125,7 +125,7 @@ func describe(topic bus.Topic, event []byte, params command.Params, zone *time.L
 			k.Minutes, k.Open, k.High, k.Low, k.Close, k.Volume, k.Trades), err
 	case bus.KindPositions:
 		p, err := decode[strategy.Position](event)
-		return fmt.Sprintf("%s %d  %s  holds %s  orders %s", p.Book, p.Number, command.FormatStage(&p), p.Held, command.FormatOrders(&p)), err
+		return fmt.Sprintf("%s %d  %s  holds %s  orders %s", p.Book, p.Number, command.FormatStage(&p), command.FormatHeld(&p), command.FormatOrders(&p)), err
 	case bus.KindSettings:
 		s, err := decode[strategy.Settings](event)
 		return command.FormatBook(s, params), err

@@ -1,7 +1,6 @@
 package trade
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -51,28 +50,8 @@ func PositionsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			revalue(c.Context, node, symbol, positions)
 			return command.Print(c, positions, func(w io.Writer) { writePage(w, positions, c.Bool("all"), page, limit, command.Zone(c)) })
 		},
-	}
-}
-
-// revalue values holdings at the prices that "profit" and "top" use, which come from the symbols' owners. A node lists
-// positions without asking other nodes, so its own prices may be some seconds old. They remain if the request fails.
-func revalue(ctx context.Context, node *api.Client, symbol string, positions []*api.Position) {
-	if !slices.ContainsFunc(positions, func(p *api.Position) bool { return p.Unrealized != nil }) {
-		return
-	}
-	node.OnMissing(nil) // the list is complete even if a node is down
-	profits, err := node.Profit(ctx, symbol)
-	if err != nil {
-		return
-	}
-	for _, p := range positions {
-		i := slices.IndexFunc(profits, func(b api.Profit) bool { return b.Symbol == p.Symbol && b.LastPrice != nil })
-		if i >= 0 && p.Unrealized != nil {
-			p.Unrealized = new(p.Held.Mul(*profits[i].LastPrice).Sub(p.Invested()))
-		}
 	}
 }
 
@@ -106,7 +85,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 			profit = human.Money(*p.Unrealized) + " unrealized"
 		}
 		boughtAt, _ := p.FillPrices()
-		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), p.Held, boughtAt,
+		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/start"
@@ -103,6 +104,9 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		}
 		command.Row(w, "strategy", b.Strategy)
 		command.Row(w, "budget", b.Budget)
+		if exchange.IsPerpetual(s.Symbol) {
+			command.Row(w, "leverage", max(b.Leverage, 1), "applies to the next position")
+		}
 		for _, p := range paramsOf(strategies, b.Strategy) {
 			value, given := b.Params[p.Name]
 			if !given {

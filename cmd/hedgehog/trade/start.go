@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
@@ -95,7 +96,7 @@ func writeStarted(w io.Writer, started api.StartedSymbols, params command.Params
 		for _, book := range selectBooks(s.Books, started.Books[s.Symbol]) {
 			sum = sum.Add(book.Budget)
 		}
-		_, quote, _ := strings.Cut(human.Hyphenate(s.Symbol), "-")
+		_, quote, _ := strings.Cut(human.Hyphenate(strings.TrimSuffix(s.Symbol, exchange.PerpetualSuffix)), "-")
 		quotes[quote] = true
 	}
 	switch n := len(started.Settings); {

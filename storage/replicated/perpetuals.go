@@ -1,0 +1,96 @@
+package replicated
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
+)
+
+// hasPerpetual reports whether the command creates, configures or trades a perpetual, which older nodes would trade as spot.
+// Other commands can only affect a symbol that has been seeded.
+func (c Command) hasPerpetual() bool {
+	return slices.ContainsFunc(c.Seed, exchange.IsPerpetual) ||
+		c.Settings != nil && slices.ContainsFunc(c.Settings.Symbols, exchange.IsPerpetual) ||
+		c.Step != nil && exchange.IsPerpetual(c.Step.Symbol)
+}
+
+// CheckNewBook returns ErrConflict if the symbol is a perpetual that already has a book. The exchange would net their positions.
+func (s Settings) CheckNewBook() error {
+	if !exchange.IsPerpetual(s.Symbol) || len(s.Books) == 0 {
+		return nil
+	}
+	b := &s.Books[0]
+	advice := fmt.Sprintf("change that one with --book %s, or stop it and run 'hedgehog trade remove %s --book %[1]s'", b.Book, s.Symbol)
+	if b.Basket {
+		advice = "take the symbol out of that portfolio first"
+	}
+	return fmt.Errorf("%w: a perpetual can have only one strategy, and %s has %s: %s", ErrConflict, s.Symbol, b.Book, advice)
+}
+
+// checkMarket returns an error if a change of books does not suit the symbol's kind of market.
+func checkMarket(ctx context.Context, tx sqlite.Tx, symbol string, before, after []strategy.Settings) error {
+	if !exchange.IsPerpetual(symbol) {
+		if i := slices.IndexFunc(after, func(b strategy.Settings) bool { return b.Leverage != 0 }); i >= 0 {
+			return invalid("leverage", after[i].Leverage, "none for the spot symbol "+symbol)
+		}
+		return nil
+	}
+	// Before V07, the suffix had no meaning.
+	if version, err := clusterVersion(ctx, tx); err != nil || version.Before(strategy.V07) {
+		return err
+	}
+	switch {
+	case slices.ContainsFunc(after, func(b strategy.Settings) bool { return b.ExitsOff }):
+		return invalid("exits", "off", "on, because a perpetual's margin stop is mandatory")
+	case len(after) == len(before):
+		return nil
+	case len(after) > len(before):
+		return Settings{Symbol: symbol, Books: before}.CheckNewBook()
+	}
+	unbilled, err := sqlite.Collect(ctx, tx, scanPosition, selectUnsettled+" AND symbol = ? AND position ->> 'unbilled'", symbol)
+	if err == nil && len(unbilled) > 0 {
+		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in two minutes", ErrConflict, symbol)
+	}
+	return err
+}
+
+// validPerpetual checks the position's fields that only perpetuals use.
+func validPerpetual(p *strategy.Position) error {
+	switch {
+	case p.Terms != strategy.Terms{} && (p.Leverage < 1 || p.Leverage > strategy.MaxLeverage || !exchange.IsPerpetual(p.Symbol)):
+		return invalid("leverage", p.Leverage, fmt.Sprint("1 to ", strategy.MaxLeverage, ", in a perpetual"))
+	case slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Terms != p.Terms }):
+		return invalid("orders", "with other terms", "the position's direction and leverage")
+	}
+	return validAmounts(amount{"notional", p.Notional}, amount{"funding", p.Funding}, amount{"margin_stop", p.MarginStop})
+}
+
+// Margin is the isolated margin of open positions. It holds their funding until they close, although the books' cash includes that.
+type Margin struct{ Initial, Funding decimal.Decimal }
+
+// Margins returns the margin of all perpetuals, by quote asset.
+func (db *DB) Margins(ctx context.Context) (map[string]Margin, error) {
+	margins := make(map[string]Margin)
+	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+		var asset string
+		var text []byte
+		var p strategy.Position
+		if err := row.Scan(&asset, &text); err != nil {
+			return err
+		}
+		err := json.Unmarshal(text, &p)
+		margins[asset] = Margin{margins[asset].Initial.Add(p.Margin()), margins[asset].Funding.Add(p.Funding)}
+		return err
+	}, `SELECT risk ->> 'asset', position FROM positions INDEXED BY positions_unsettled CROSS JOIN symbol_risks USING (symbol)
+		WHERE settled = 0 AND symbol GLOB ? AND end_time = 0`, "*"+exchange.PerpetualSuffix)
+	if err != nil {
+		return nil, fmt.Errorf("read margins: %w", err)
+	}
+	return margins, nil
+}

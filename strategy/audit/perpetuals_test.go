@@ -1,0 +1,48 @@
+package audit_test
+
+import (
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
+)
+
+// addPerpetual adds a position of 10 LTC at 100 with leverage 5, and its margin stop at the exchange.
+func (f *fixture) addPerpetual(short bool, price string) {
+	other := newFixture()
+	p, o := other.position, &other.position.Orders[0]
+	p.Symbol, p.Terms = "LTCUSDT.P", strategy.Terms{Short: short, Leverage: 5}
+	p.Notional, p.Cost, p.MarginStop = amount("1000"), amount("200"), amount("100").Sub(p.Signed(amount("10")))
+	o.Symbol, o.Terms, o.ClientID, o.Side = p.Symbol, p.Terms, "c-1-p-0-0-s2t-1", p.Mirror(exchange.Sell)
+	other.book.Settings.Exits, other.market.Rules.Name, other.market.Price = strategy.Exits{}, p.Symbol, amount(price)
+	f.Markets[p.Symbol], f.Account.Open = other.market, append(f.Account.Open, o.Order)
+}
+
+func TestMarginStopIsOverdueOnlyOnTheLosingSide(t *testing.T) {
+	for _, tt := range []struct {
+		short    bool
+		price    string
+		findings int
+	}{{true, "80", 0}, {true, "109.99", 0}, {true, "110", 1}, {false, "120", 0}, {false, "90.01", 0}, {false, "90", 1}} {
+		f := newFixture()
+		f.addPerpetual(tt.short, tt.price)
+		if found := audit.Check(f.Reading); len(found) != tt.findings || len(found) > 0 && found[0].Kind != audit.Exits {
+			t.Errorf("%+v: found %+v", tt, found)
+		}
+	}
+}
+
+func TestContractsAreNotCoins(t *testing.T) {
+	f := newFixture()
+	f.addPerpetual(false, "100")
+	f.HeldBefore["LTC"] = amount("20")
+	f.open("LTCUSDT.P", "web1", exchange.Sell, "1", exchange.NoList)
+	if found := audit.Check(f.Reading); len(found) > 0 {
+		t.Errorf("found %+v, although all coins are there", found)
+	}
+	f.has("9")
+	if found := audit.Check(f.Reading); len(found) != 1 || found[0].Symbol != "LTCUSDT" || !found[0].Amount.Equal(amount("-1")) {
+		t.Errorf("found %+v, want one coin missing in the spot book", found)
+	}
+}
