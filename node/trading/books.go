@@ -158,7 +158,7 @@ func (bs *Books) Market(ctx context.Context, symbol string) (strategy.Market, er
 	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
 	defer cancel()
 	if !bs.node.MayTrade {
-		m.Fee = exchange.DefaultFee
+		m.Fee = exchange.FeeFor(symbol)
 	} else if account, _, err := bs.Account.rights.get(ctx, symbol); err == nil {
 		m.Fee = bs.Fees.fee(ctx, symbol, &account)
 	}

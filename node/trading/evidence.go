@@ -48,6 +48,9 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if report != before && report.Has(audit.Orders, symbol, book) {
 				t.Reconcile()
 			}
+			if report != before && exchange.IsPerpetual(symbol) && report.Has(audit.Exits, symbol, book) {
+				t.wantBills()
+			}
 			if before.Has(audit.Coins, symbol, book) && !report.Has(audit.Coins, symbol, book) {
 				t.CoinsFreed()
 			}

@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -64,7 +65,7 @@ func (t *Trader) followHighs() {
 // readHighs returns prices that a symbol has reached since the times of the known highs. With an error, it returns those
 // that it has found so far.
 func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.High, now exchange.Micros) (found []trader.High, err error) {
-	since, needsTrades := now, false
+	since, needsTrades, short := now, false, known[0].Short // a short position is the only one in its book
 	for _, k := range known {
 		since = min(since, k.Time)
 	}
@@ -76,11 +77,15 @@ func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.H
 			return found, err
 		}
 		for _, c := range candles {
+			best := c.High
+			if short {
+				best = c.Low
+			}
 			if c.Volume.Sign() > 0 {
-				found = append(found, trader.High{Time: c.StartTime, Price: c.High})
+				found = append(found, trader.High{Time: c.StartTime, Price: best, Short: short})
 			}
 			// Only trades tell whether the high of a position's first candle came after the purchase.
-			needsTrades = needsTrades || minutes == 1 && beginsBelow(known, c.StartTime, c.High)
+			needsTrades = needsTrades || minutes == 1 && beginsBelow(known, c.StartTime, best)
 		}
 		if count <= exchange.CandlePageSize {
 			break
@@ -91,14 +96,14 @@ func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.H
 	}
 	trades, err := ex.TradesFrom(ctx, symbol, 0, exchange.TradePageSize)
 	for i := range trades {
-		found = append(found, trader.High{Time: trades[i].TradeTime - 1, Price: trades[i].Price.Decimal()}) // one at the time of a fill may precede it
+		found = append(found, trader.High{Time: trades[i].TradeTime - 1, Price: trades[i].Price.Decimal(), Short: short}) // one at the time of a fill may precede it
 	}
 	return found, err
 }
 
-// beginsBelow reports whether a known high is below a price, and counts from within a minute.
+// beginsBelow reports whether a known high is below a price (above it, for a short position), and counts from within a minute.
 func beginsBelow(known []trader.High, minute exchange.Micros, price decimal.Decimal) bool {
 	return slices.ContainsFunc(known, func(k trader.High) bool {
-		return minute < k.Time && k.Time < minute+exchange.Minute && k.Price.LessThan(price)
+		return minute < k.Time && k.Time < minute+exchange.Minute && strategy.Terms{Short: k.Short}.Better(price, k.Price)
 	})
 }

@@ -31,6 +31,9 @@ func (t *Trader) send(a trader.Action) {
 			if err != nil {
 				t.logger.Warn("order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
 				t.book.SendFailed(t.options.Now(), o.ClientID, err)
+				if o.ReduceOnly {
+					t.wantBills()
+				}
 				return
 			}
 			for i := range updates {

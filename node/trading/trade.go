@@ -130,7 +130,7 @@ func (bs *Books) runTrader(ctx context.Context, v verifier, book string, restart
 	defer closeStrategy()
 	cluster, _ := bs.node.Member.Cluster()
 	config.Prefix = trader.Prefix(cluster, v.generation, symbol, book)
-	config.Explain = true
+	config.Explain, config.LateBills = true, true
 	config.OnClose = func(u *exchange.OrderUpdate) { bs.storeClosed(ctx, u) }
 	config.OnUnexpected = func(err error) {
 		bs.node.Log.Error("unexpected order state", "symbol", symbol, "book", book, "error", err)

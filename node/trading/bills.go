@@ -1,0 +1,63 @@
+package trading
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"hedgehog/exchange"
+)
+
+// billsEvery is how often the trader of a perpetual reads its bills when nothing suggests a new one.
+const billsEvery = time.Minute
+
+// billReader schedules the reads of a perpetual's funding payments and forced fills. No stream announces them.
+type billReader struct {
+	timer   *time.Timer // nil for a spot symbol
+	wanted  atomic.Bool
+	reading bool
+}
+
+// wantBills schedules a read. It is safe for concurrent use.
+func (t *Trader) wantBills() {
+	t.bills.wanted.Store(true)
+	t.signal()
+}
+
+// followBills starts a read if one is wanted and none is running.
+func (t *Trader) followBills() {
+	r := &t.bills
+	if r.timer == nil || r.reading || !r.wanted.Swap(false) {
+		return
+	}
+	r.timer.Reset(billsEvery)
+	if r.reading = t.book.NeedsBills(); !r.reading {
+		return
+	}
+	symbol, after := t.book.Market().Symbol.Name, t.book.BillCursor()
+	t.call(func(ctx context.Context) func() {
+		bills, until, err := t.exchange.Bills(ctx, symbol, after)
+		if err != nil && ctx.Err() == nil {
+			t.logger.Warn("funding and liquidations not read, trying again", "error", err)
+		}
+		return func() {
+			if r.reading = false; err != nil || !t.bookBills(bills, until) {
+				r.timer.Reset(retryPause)
+			}
+		}
+	})
+}
+
+// bookBills reports false if a bill has to wait for its position's fills.
+func (t *Trader) bookBills(bills []exchange.Bill, until exchange.Micros) bool {
+	for i := range bills {
+		b := &bills[i]
+		if !t.book.Bill(t.options.Now(), b) {
+			return false
+		}
+		t.logger.Info("bill read", "id", b.ID, "funding", b.Funding, "liquidation", b.Liquidation)
+		t.perform()
+	}
+	t.book.Billed(t.options.Now(), until)
+	return true
+}
