@@ -96,6 +96,7 @@ type BacktestSummary struct {
 	ProfitPercent      decimal.Decimal `json:"profit_percent"`
 	Realized           decimal.Decimal `json:"realized"` // profit of the completed cycles
 	Fees               decimal.Decimal `json:"fees"`
+	Funding            decimal.Decimal `json:"funding,omitzero"` // received, or paid if negative; missing if it is 0
 	MaxDrawdown        decimal.Decimal `json:"max_drawdown"`
 	MaxDrawdownPercent decimal.Decimal `json:"max_drawdown_percent"`
 	// Profit of spending the whole budget at the first price and holding until the end.

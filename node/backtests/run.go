@@ -72,7 +72,7 @@ func summary(r backtest.Result) *api.BacktestSummary {
 	percent := func(share decimal.Decimal) decimal.Decimal { return share.Shift(2) }
 	return &api.BacktestSummary{
 		Trades: r.Trades, Missing: r.Missing, Orders: r.Orders, Cycles: r.Cycles, Won: r.Won,
-		Profit: r.Profit, ProfitPercent: percent(r.ProfitShare), Realized: r.Realized, Fees: r.Fees,
+		Profit: r.Profit, ProfitPercent: percent(r.ProfitShare), Realized: r.Realized, Fees: r.Fees, Funding: r.Funding,
 		MaxDrawdown: r.MaxDrawdown, MaxDrawdownPercent: percent(r.MaxDrawdownShare), BuyAndHoldPercent: percent(r.BuyAndHoldShare),
 		Expectancy: r.Expectancy, Sharpe: r.Sharpe, Coverage: r.Coverage, Flaws: r.Flaws, Chosen: r.Chosen,
 	}
