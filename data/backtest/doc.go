@@ -30,6 +30,12 @@
 // in the queue. With Latency, an order reaches the exchange after the trades of that time. Market orders,
 // marketable limit orders and triggered stops get the price of the latest trade, or a worse one with Slippage.
 //
+// # Perpetuals
+//
+// The engine has the rules for funding and liquidation. A payment is settled before the first trade at or after its time,
+// and a liquidation before the stop that the same trade would trigger. The ledger ignores margin: it counts a short
+// position as negative units, which gives the same equity.
+//
 // # Flaws
 //
 // A run goes on whatever the strategy and the prices do, as live trading does. What makes its figures meaningless is

@@ -136,7 +136,7 @@ const FarStop = "a stop is a price, not a distance, as in close - 2 * atr"
 // fraction then.
 func (r *run) noteFirstStop(changed []*strategy.Position) {
 	for _, p := range changed {
-		if r.incidents.stopped || p.Stop.IsZero() || p.Bought.IsZero() {
+		if r.incidents.stopped || p.Stop.IsZero() || p.Bought.IsZero() || p.Short {
 			continue
 		}
 		r.incidents.stopped = true

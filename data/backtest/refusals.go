@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"errors"
 	"strings"
 
 	"hedgehog/exchange"
@@ -35,7 +36,8 @@ func (r *run) update(u *exchange.OrderUpdate) {
 	r.book.Update(r.now, u)
 }
 
-// endEvent counts the failure of an event. Failed decisions do not count, nor does the expiry of the order with the id expired.
+// endEvent counts the failure of an event. Failed decisions do not count, nor does the expiry of the order with the id expired,
+// nor an exit whose position a stop or a liquidation has just closed.
 func (f *refusals) endEvent(blockers trader.Blockers, expired string) {
 	f.observe(blockers)
 	b := f.latest
@@ -46,7 +48,8 @@ func (f *refusals) endEvent(blockers trader.Blockers, expired string) {
 		f.previous = ""
 	} else if key := b.Key(); key != f.previous {
 		reason := b.Err.Error()
-		if f.previous = key; b.Purpose != trader.Deciding && (expired == "" || !strings.Contains(reason, expired)) {
+		late := errors.Is(b.Err, exchange.ErrNoPosition) || expired != "" && strings.Contains(reason, expired)
+		if f.previous = key; b.Purpose != trader.Deciding && !late {
 			f.count, f.last = f.count+1, reason
 		}
 	}

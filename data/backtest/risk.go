@@ -114,5 +114,5 @@ func (r *run) commit() []*strategy.Position {
 }
 
 func isPendingBuy(o strategy.Order) bool {
-	return o.Side == exchange.Buy && o.State == strategy.Pending
+	return o.Intent() == exchange.Buy && o.State == strategy.Pending
 }

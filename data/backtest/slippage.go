@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
@@ -46,7 +47,7 @@ func (r *run) profitWith() func(more float64) float64 {
 		taken:  r.ledger.taken.RoughFloat64() - s.taken, cut: s.cut,
 	}
 	if len(s.closed) > 0 {
-		rest.cost = r.ledger.cost.RoughFloat64()
+		rest.cost = exchange.Margin(r.ledger.cost, r.config.leverage()).RoughFloat64()
 	}
 	all := append(s.closed, rest)
 	return func(more float64) (profit float64) {

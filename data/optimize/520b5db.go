@@ -3,6 +3,7 @@ package optimize
 import (
 	"slices"
 
+	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
@@ -46,10 +47,13 @@ func wasGuessed(f *exchange.Filters) bool {
 	return f.MaxPrice.Equal(decimal.New(1, 6)) && f.MaxQuantity.Equal(decimal.New(9, 7))
 }
 
-// Warnings returns what the reader of a study must know if an earlier release has begun it.
+// Warnings returns what the reader of a study must know if an earlier release has begun it, or if it has perpetuals.
 func (d *Definition) Warnings() []string {
 	if d.outdated() {
 		return []string{"an earlier release computed this optimization, and backtests have been corrected since: run the optimization again, with a new --name or none"}
+	}
+	if d.hasPerpetual() {
+		return []string{backtest.PerpetualNote}
 	}
 	if d.Version > coldVersion {
 		return nil

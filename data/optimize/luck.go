@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // Returns describes the distribution of an account's returns: the changes of its value in periods of equal
@@ -33,7 +34,7 @@ func marksOf(trades *Trades, from, to exchange.Micros) []mark {
 	return marks
 }
 
-// account tracks the value of an account from its fills. The value starts at 0, so it is the profit.
+// account tracks the value of an account from its fills and funding. The value starts at 0, so it is the profit.
 type account struct {
 	marks       []mark
 	base        string // base asset
@@ -58,6 +59,12 @@ func (a *account) fill(f exchange.Fill) error {
 		a.cash -= f.Commission.InexactFloat64()
 	}
 	return nil
+}
+
+// fund adds a funding payment. It is used as backtest.Config.Funded.
+func (a *account) fund(at exchange.Micros, amount decimal.Decimal) {
+	a.advance(at)
+	a.cash += amount.InexactFloat64()
 }
 
 // advance computes the value of the account at the end of each period that has ended by now.

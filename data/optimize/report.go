@@ -111,6 +111,15 @@ func (r *Report) warn(window int) {
 	if tight := cmp.Or(best.In.TightExit, best.Out.TightExit); tight != "" {
 		warn("in the best settings, %s", tight)
 	}
+	if n := best.In.Liquidations + best.Out.Liquidations; n > 0 {
+		warn("the best settings led to %s", human.Count(n, "liquidation"))
+	}
+	if n := best.In.MarginStops + best.Out.MarginStops; n > 0 {
+		warn("with the best settings, the margin stop replaced a wider stop in %s", human.Count(n, "position"))
+	}
+	if n := best.In.AssumedFundings + best.Out.AssumedFundings; n > 0 {
+		warn("the best result assumes %s: %s", human.Count(n, "funding payment"), backtest.MissingRates)
+	}
 	if best.In.Cycles < minCycles {
 		warn("the best settings closed only %s in sample: too few to rule out luck", human.Count(best.In.Cycles, "position"))
 	}

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -61,6 +62,9 @@ func find(d *strategy.Definition, name string) (strategy.Param, error) {
 		if p.Name == name {
 			return p, nil
 		}
+	}
+	if name == "leverage" {
+		return strategy.Param{}, errors.New("the leverage cannot be varied: run one optimization for each leverage")
 	}
 	_, err := d.Complete(strategy.Params{name: decimal.Zero}) // the error lists the strategy's parameters
 	for _, c := range common {

@@ -43,6 +43,12 @@ type Figures struct {
 	ProfitFactor      *decimal.Decimal `json:"profit_factor"`
 	BreakEvenSlippage *decimal.Decimal `json:"break_even_slippage,omitempty"`
 	backtest.Annual
+
+	// Only perpetuals have these. See backtest.Performance.
+	Funding         decimal.Decimal `json:"funding,omitzero"`
+	AssumedFundings int             `json:"assumed_fundings,omitempty"`
+	MarginStops     int             `json:"margin_stops,omitempty"`
+	Liquidations    int             `json:"liquidations,omitempty"`
 }
 
 // figuresOf returns the figures of backtests with the same budget. all is their performance together.
@@ -51,6 +57,12 @@ func figuresOf(all *backtest.Performance, results []backtest.Result) Figures {
 		From: results[0].From, Cycles: all.Cycles, Profit: all.Profit, ProfitShare: all.ProfitShare, Realized: all.Realized, Fees: all.Fees,
 		MaxDrawdownShare: all.MaxDrawdownShare, BuyAndHoldShare: all.BuyAndHoldShare, WinRate: all.WinRate, ProfitFactor: all.ProfitFactor,
 		BreakEvenSlippage: all.BreakEvenSlippage, Annual: all.Annual,
+		Funding: all.Funding, AssumedFundings: all.AssumedFundings, MarginStops: all.MarginStops,
+	}
+	for _, e := range all.Exits {
+		if e.Reason == strategy.ExitLiquidation {
+			f.Liquidations = e.Cycles
+		}
 	}
 	for i := range results {
 		r := &results[i]

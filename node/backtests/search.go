@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
@@ -68,6 +69,9 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 	result := searchResult(report, config.Parameters)
 	if warning := t.part().Source.Warning(); warning != "" {
 		result.Warnings = append(result.Warnings, warning)
+	}
+	if t.part().Symbol.Perpetual() {
+		result.Warnings = append(result.Warnings, backtest.PerpetualNote)
 	}
 	result.Warnings, result.Gaps = t.Setup.WithOrigin(append(t.Setup.GapNotes(), result.Warnings...)), t.Setup.Gaps
 	return result, nil

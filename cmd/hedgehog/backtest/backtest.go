@@ -33,6 +33,7 @@ func Command() *cli.Command {
 			"  hedgehog backtest XRPETH --from 2019-10-11 --to 2019-10-13 --html report.html\n" +
 			"  hedgehog backtest XRPETH --strategy grid --set levels=20 --budget 10 --stop-loss 5%\n" +
 			"  hedgehog backtest XRPETH --strategy cross.star --set fast=5\n" +
+			"  hedgehog backtest BTCUSDT.P --strategy trend --candles --leverage 3\n" +
 			"  hedgehog backtest BTCUSDT ETHUSDT --strategy grid,trend --budget 500 --wallet 1000\n" +
 			"  hedgehog backtest --strategy trend --budget 1000 --top 20 --hold 5 --from 2025-01-01\n" +
 			"  hedgehog backtest --budget 5000 --weights BTC=60%,ETH=40% --drift 5% --candles\n" +
@@ -162,6 +163,9 @@ type incomplete struct {
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
 	if c.Bool("json") || c.Bool("csv") {
 		writeFlaws(c.App.ErrWriter, result.Flaws)
+		if slices.Contains(result.notes, backtest.PerpetualNote) {
+			fmt.Fprintln(c.App.ErrWriter, "note:", backtest.PerpetualNote)
+		}
 	}
 	switch {
 	case !c.Bool("json") && !c.Bool("csv"): // the text has the notes

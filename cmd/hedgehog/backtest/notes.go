@@ -29,7 +29,7 @@ func warnOfUnused(c *cli.Context, r *load.Request, s *load.Setup) {
 	}
 	for _, path := range r.Files {
 		if !slices.ContainsFunc(s.Parts, func(p load.Part) bool {
-			return slices.ContainsFunc(p.Source.Files, func(f load.File) bool { return f.Path == path })
+			return slices.ContainsFunc(slices.Concat(p.Source.Files, p.Source.FundingFiles), func(f load.File) bool { return f.Path == path })
 		}) {
 			fmt.Fprintf(c.App.ErrWriter, "warning: %s has no rows of %s, and is not used\n", path, strings.Join(r.Symbols, " or "))
 		}
@@ -57,7 +57,7 @@ func inform(w io.Writer, s *load.Setup) {
 		if s.Basket != nil || i > 0 && p.Symbol.Name == s.Parts[i-1].Symbol.Name {
 			continue
 		}
-		for _, f := range p.Source.Files {
+		for _, f := range slices.Concat(p.Source.Files, p.Source.FundingFiles) {
 			if f.Assumption != "" {
 				fmt.Fprintf(w, "note: %s: %s\n", f.Path, f.Assumption)
 			}

@@ -43,7 +43,11 @@ func (o *outcome) print(c *cli.Context, top int) error {
 		if o.generated {
 			fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 		}
-		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices)
+		perpetuals := slices.Contains(o.Warnings, backtest.PerpetualNote)
+		if perpetuals {
+			fmt.Fprintln(c.App.ErrWriter, "note:", backtest.PerpetualNote)
+		}
+		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices, perpetuals)
 	}
 	if o.generated {
 		o.Warnings = slices.Insert(o.Warnings, 0, load.GeneratedNote)
@@ -89,6 +93,9 @@ func (c choices) format(s *strategy.Settings, name string, other func(*strategy.
 // settingsText lists the settings that can be varied.
 func settingsText(s *strategy.Settings, named choices) string {
 	text := "strategy " + s.Strategy
+	if s.Leverage > 0 {
+		text += fmt.Sprintf(" with %d× leverage", s.Leverage)
+	}
 	for _, name := range optimize.Names(s) {
 		text += ", " + name + " " + named.format(s, name, optimize.Format)
 	}
@@ -188,12 +195,12 @@ func (o *outcome) writeSum(w io.Writer) {
 func percent(share decimal.Decimal) string { return share.Shift(2).StringFixed(2) + " %" }
 
 // writeTrialsCSV writes all trials, ordered by window and rank, with a header.
-func writeTrialsCSV(w io.Writer, r optimize.Report, named choices) error {
+func writeTrialsCSV(w io.Writer, r optimize.Report, named choices, perpetuals bool) error {
 	out := human.NewCSVWriter(w)
 	names := optimize.Names(&r.Base, r.Varied()...)
 	head := append([]string{"window", "rank"}, names...)
 	head = append(head, "score")
-	for _, f := range figuresOf(&optimize.Trial{}) {
+	for _, f := range figuresOf(&optimize.Trial{}, perpetuals) {
 		head = append(head, f.name)
 	}
 	lines := [][]string{head}
@@ -205,7 +212,7 @@ func writeTrialsCSV(w io.Writer, r optimize.Report, named choices) error {
 				line = append(line, named.format(&t.Settings, name, optimize.Text))
 			}
 			line = append(line, textOr(r.Objective.Score(&t.In), ""))
-			for _, f := range figuresOf(t) {
+			for _, f := range figuresOf(t, perpetuals) {
 				line = append(line, f.value)
 			}
 			lines = append(lines, line)
@@ -221,8 +228,12 @@ func writeTrialsCSV(w io.Writer, r optimize.Report, named choices) error {
 type figure struct{ name, value string }
 
 // figuresOf returns the columns of a trial. Programs count on their places, so new ones go to the end.
-func figuresOf(t *optimize.Trial) (all []figure) {
-	for _, group := range []func(*optimize.Figures) []figure{sumsOf, ratiosOf, doubtsOf} {
+func figuresOf(t *optimize.Trial, perpetuals bool) (all []figure) {
+	groups := []func(*optimize.Figures) []figure{sumsOf, ratiosOf, doubtsOf}
+	if perpetuals {
+		groups = append(groups, perpetualFigures)
+	}
+	for _, group := range groups {
 		for _, f := range group(&t.In) {
 			all = append(all, figure{"in_" + f.name, f.value})
 		}
@@ -240,6 +251,10 @@ func sumsOf(f *optimize.Figures) []figure {
 		{"fees", f.Fees.String()}, {"max_drawdown_share", f.MaxDrawdownShare.String()}, {"exposure", f.Exposure.String()},
 		{"buy_and_hold_share", f.BuyAndHoldShare.String()},
 	}
+}
+
+func perpetualFigures(f *optimize.Figures) []figure {
+	return []figure{{"funding", f.Funding.String()}, {"assumed_fundings", strconv.Itoa(f.AssumedFundings)}, {"liquidations", strconv.Itoa(f.Liquidations)}}
 }
 
 func doubtsOf(f *optimize.Figures) []figure {

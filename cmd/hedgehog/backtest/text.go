@@ -59,7 +59,7 @@ func writeResult(w io.Writer, r backtest.Result, symbol exchange.Symbol, notes [
 		return
 	}
 	fmt.Fprintln(w)
-	writeTable(w, report.OpenPositions(r.Open, quote, zone))
+	writeTable(w, report.OpenPositions(&r, quote, zone))
 }
 
 // writePositions writes the table of the latest closed positions, and how many there are in all.

@@ -107,7 +107,7 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 	for i := range p.Orders {
 		switch o := &p.Orders[i]; {
 		case o.State != strategy.Pending || o.Role() != strategy.RoleStrategy: // not new, or not the strategy's
-		case o.Side == exchange.Sell:
+		case o.Intent() == exchange.Sell:
 			rec.exit = r.decision()
 		case p.Since == 0:
 			rec.entry = r.decision()
@@ -131,7 +131,9 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 // selling reports whether a position is being sold at the market price. It has then taken over the remainders of others,
 // which change its average price.
 func selling(p *strategy.Position) bool {
-	return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Side == exchange.Sell && o.Type == exchange.Market && o.Live() })
+	return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
+		return o.Intent() == exchange.Sell && o.Type == exchange.Market && o.Live()
+	})
 }
 
 // stop returns the price at which the stop-loss or the trailing stop sells a position, or 0.
@@ -195,7 +197,7 @@ func tradesOf(records []*record, price decimal.Decimal) []Trade {
 		}
 		t := Trade{ClosedPosition: backtest.Closed(p), Open: p.End == 0, Fills: fillsOf(p), Stops: rec.stops, Entry: rec.entry}
 		if t.Open {
-			t.Duration, t.Quantity, t.Profit = 0, p.Sold.Add(p.Held), t.Profit.Add(p.Held.Mul(price))
+			t.Duration, t.Quantity, t.Profit = 0, p.Sold.Add(p.Held), t.Profit.Add(p.Value(price))
 			if t.Cost.Sign() > 0 {
 				t.ProfitShare = t.Profit.DivRound(t.Cost, exchange.UnitPlaces)
 			}

@@ -32,6 +32,8 @@ type Decision struct {
 	Value  decimal.Decimal `json:"-"`
 	// Replaces reports whether the order follows others of the decision, of which a position keeps only those with fills.
 	Replaces bool `json:"-"`
+	// Short reports whether it belongs to a short position.
+	Short bool `json:"-"`
 }
 
 // Result is the result of a comparison.
@@ -95,10 +97,13 @@ func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Deci
 	live := make(decisions)
 	for _, p := range positions {
 		for _, o := range p.Orders {
+			if o.Role() == strategy.RoleForced { // a liquidation is no decision
+				continue
+			}
 			if o.UpdateTime > until {
 				o.ExecutedQuantity, o.QuoteQuantity = decimal.Zero, decimal.Zero
 			}
-			live.add(key{p.Number, o.Side, o.Leg}, &o.Order, o.Attempt, cmp.Or(o.Time, o.SendBy))
+			live.add(key{p.Number, o.Intent(), o.Leg}, &o.Order, o.Attempt, cmp.Or(o.Time, o.SendBy))
 		}
 	}
 	return live.sorted()
@@ -107,7 +112,7 @@ func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Deci
 // profitUntil returns the profit of a position's orders that were filled until a time. What it held then counts at a price.
 func profitUntil(p *strategy.Position, until exchange.Micros, price decimal.Decimal) decimal.Decimal {
 	// The position knows only its totals, so later orders are taken back, with their share of the commissions.
-	profit := p.Profit().Add(p.Held.Mul(price))
+	profit := p.Profit().Add(p.Value(price))
 	var turnover, later decimal.Decimal
 	for i := range p.Orders {
 		o := &p.Orders[i]
@@ -133,7 +138,7 @@ func profitUntil(p *strategy.Position, until exchange.Micros, price decimal.Deci
 // key identifies a decision among those of a book.
 type key struct {
 	position int64
-	side     exchange.Side
+	side     exchange.Side // the intent
 	leg      int
 }
 
@@ -142,7 +147,7 @@ type decisions map[key]Decision
 
 func (d decisions) add(k key, o *exchange.Order, attempt int, at exchange.Micros) {
 	d[k] = Decision{
-		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity, StopPrice: o.StopPrice, Replaces: attempt > 1,
+		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity, StopPrice: o.StopPrice, Replaces: attempt > 1, Short: k.side != o.Side,
 		Filled: d[k].Filled.Add(o.ExecutedQuantity), Value: d[k].Value.Add(o.QuoteQuantity),
 	}
 }
@@ -202,7 +207,7 @@ func (r *Result) compare(live, repeated []Decision, tick decimal.Decimal) {
 			r.Live, r.Backtest = p.live, p.backtest
 			return
 		}
-		if at := p.live.Position; p.live.Side == exchange.Buy && p.live.Filled.Sign() > 0 && p.backtest.Filled.Sign() > 0 {
+		if at := p.live.Position; keyOf(p.live).side == exchange.Buy && p.live.Filled.Sign() > 0 && p.backtest.Filled.Sign() > 0 {
 			slipped[at] = decimal.Max(slipped[at], p.live.averagePrice().Sub(p.backtest.averagePrice()).Abs())
 		}
 		r.Same++
@@ -212,13 +217,15 @@ func (r *Result) compare(live, repeated []Decision, tick decimal.Decimal) {
 	}
 }
 
-func keyOf(d *Decision) key { return key{int64(d.Position), d.Side, d.Leg} }
+func keyOf(d *Decision) key {
+	return key{int64(d.Position), strategy.Terms{Short: d.Short}.Mirror(d.Side), d.Leg}
+}
 
 // same reports whether two decisions are the same. The quantities may differ by 1 %: live, the exchange can
 // take the fee in another asset, and the price of a market order can be different. The stop prices may differ by slack.
 func same(a, b *Decision, slack decimal.Decimal) bool {
 	later := max(a.Time, b.Time) - min(a.Time, b.Time)
-	return a.Price.Equal(b.Price) && later <= tolerance && a.StopPrice.Sub(b.StopPrice).Abs().LessThanOrEqual(slack) &&
+	return a.Side == b.Side && a.Price.Equal(b.Price) && later <= tolerance && a.StopPrice.Sub(b.StopPrice).Abs().LessThanOrEqual(slack) &&
 		a.Quantity.Sub(b.Quantity).Abs().LessThanOrEqual(a.Quantity.Div(decimal.New(100, 0)))
 }
 

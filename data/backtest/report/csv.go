@@ -20,24 +20,34 @@ const csvTime = "2006-01-02T15:04:05.000000Z"
 // those of the settings. Figures that are null in JSON are empty. Open positions are summarized by their
 // number, total cost and total value.
 func CSV(w io.Writer, r backtest.Result) error {
-	return writeRecords(w, [][]field{record(&r, paramNames([]backtest.Result{r}), r.Settings.NeedsV07())})
+	return writeRecords(w, [][]field{record(&r, layoutFor([]backtest.Result{r}))})
 }
 
 // PortfolioCSV is CSV with a record for each result, and a last one for the whole portfolio, whose symbol is "all" and whose
 // budget is the wallet. There is a column for each parameter of any strategy. What a record does not have is empty.
 func PortfolioCSV(w io.Writer, p backtest.Portfolio) error {
-	params := paramNames(p.Results)
-	allExits := slices.ContainsFunc(p.Results, func(r backtest.Result) bool { return r.Settings.NeedsV07() })
+	shown := layoutFor(p.Results)
 	all := backtest.Result{Symbol: "all", From: p.From, To: p.To, Performance: p.Performance, Flaws: p.Flaws}
 	all.Settings.Budget = p.Wallet
 	var records [][]field
 	for i := range p.Results {
 		r := &p.Results[i]
-		records = append(records, record(r, params, allExits))
+		records = append(records, record(r, shown))
 		all.Refused, all.BothHit, all.Reduced = all.Refused+r.Refused, all.BothHit+r.BothHit, all.Reduced+r.Reduced
 		all.Open, all.RemainderCost = append(all.Open, r.Open...), all.RemainderCost.Add(r.RemainderCost)
 	}
-	return writeRecords(w, append(records, record(&all, params, allExits)))
+	return writeRecords(w, append(records, record(&all, shown)))
+}
+
+// layout says which optional columns the records have. Release 0.6 had only params.
+type layout struct {
+	params               []string
+	allExits, perpetuals bool
+}
+
+func layoutFor(results []backtest.Result) layout {
+	allExits := slices.ContainsFunc(results, func(r backtest.Result) bool { return r.Settings.NeedsV07() })
+	return layout{paramNames(results), allExits || hasPerpetual(results), hasPerpetual(results)}
 }
 
 // paramNames returns the names of the parameters of the results' strategies, each once.
@@ -56,9 +66,8 @@ func paramNames(results []backtest.Result) []string {
 // field is a value with the name of its column.
 type field struct{ name, value string }
 
-// record returns the fields of a result, with the given parameters. A result without a definition is the sum of others.
-// Without allExits, it has the columns of release 0.6.
-func record(r *backtest.Result, params []string, allExits bool) []field {
+// record returns the fields of a result. A result without a definition is the sum of others.
+func record(r *backtest.Result, shown layout) []field {
 	own := func(value string) string { // for what does not add up
 		if r.Definition == nil {
 			return ""
@@ -79,19 +88,22 @@ func record(r *backtest.Result, params []string, allExits bool) []field {
 		{"from", r.From.Time().Format(csvTime)}, {"to", r.To.Time().Format(csvTime)},
 		{"strategy", r.Settings.Strategy}, {"budget", r.Settings.Budget.String()},
 	}
-	for _, name := range params {
+	for _, name := range shown.params {
 		f := field{name: name}
+		if shown.perpetuals && (name == "leverage" || name == "funding") {
+			f.name = "param_" + name
+		}
 		if value, has := r.Settings.Params[name]; has {
 			f.value = cmp.Or(r.Chosen[name], value.String())
 		}
 		fields = append(fields, f)
 	}
 	for _, e := range exits(r.Settings.Exits) {
-		if allExits || e.name != "trailing_from" && e.name != "take_profit_table" {
+		if shown.allExits || e.name != "trailing_from" && e.name != "take_profit_table" {
 			fields = append(fields, field{e.name, own(e.value.String())})
 		}
 	}
-	return append(fields, []field{
+	fields = append(fields, []field{
 		{"commission", own(r.Commission.String())},
 		{"trades", own(strconv.FormatInt(r.Trades, 10))}, {"missing_trades", own(strconv.FormatInt(r.Missing, 10))},
 		{"first_price", own(r.FirstPrice.String())}, {"last_price", own(r.LastPrice.String())},
@@ -114,6 +126,11 @@ func record(r *backtest.Result, params []string, allExits bool) []field {
 		{"max_drawdown_share_low", resampled[2]}, {"max_drawdown_share_high", resampled[3]},
 		{"flaws", backtest.FlawKinds(r.Flaws)},
 	}...)
+	if shown.perpetuals {
+		fields = append(fields, field{"leverage", leverage(r)}, field{"funding", r.Funding.String()},
+			field{"assumed_fundings", integer(r.AssumedFundings)}, field{"margin_stops", integer(r.MarginStops)})
+	}
+	return fields
 }
 
 // writeRecords writes a header and the records, which have the same columns.

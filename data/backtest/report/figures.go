@@ -23,9 +23,13 @@ type Figure struct {
 // Figures returns the figures of a result. symbol is the symbol of the backtest. Times are shown in zone.
 func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []Figure {
 	figures := append(coverage(r.Coverage, "", zone), money(&r.Performance, r.Settings.Budget, symbol.QuoteAsset, "the budget spent at the first price", human.Percent(r.Commission)+" of each fill")...)
+	exposure := "of the budget was spent, on average over time"
+	if symbol.Perpetual() {
+		figures, exposure = withPerpetuals(figures, &r.Performance, r.Settings.Budget, symbol.QuoteAsset), "of the budget was the average position size, with leverage"
+	}
 	figures = append(figures, certainty(&r.Performance, r.Slippage)...)
 	figures = append(figures,
-		Figure{"exposure", "", percent(r.Exposure), "of the budget was spent, on average over time"},
+		Figure{"exposure", "", percent(r.Exposure), exposure},
 		Figure{"time in market", "", percent(r.TimeInMarket), "of the time a position was open"})
 	figures = append(figures, closed(&r.Performance, symbol.QuoteAsset)...)
 	figures = append(figures, assumptions(r.BothHit, r.Reduced)...)
@@ -62,8 +66,12 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 	if p.Followed != nil {
 		wallet, held = followed(p)
 	}
+	amounts := money(&p.Performance, p.Wallet, p.Asset, held, "of all fills")
+	if hasPerpetual(p.Results) {
+		amounts = withPerpetuals(amounts, &p.Performance, p.Wallet, p.Asset)
+	}
 	return slices.Concat(slices.Compact(gaps), basket(p.Basket), wallet,
-		money(&p.Performance, p.Wallet, p.Asset, held, "of all fills"), certainty(&p.Performance, p.Results[0].Slippage), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
+		amounts, certainty(&p.Performance, p.Results[0].Slippage), closed(&p.Performance, p.Asset), assumptions(bothHit, reduced))
 }
 
 // basket returns the figures of a basket, if there is one.
@@ -124,6 +132,22 @@ func money(p *backtest.Performance, initial decimal.Decimal, quote, held, fees s
 		{"fees", in(quote, p.Fees), percent(p.Fees.DivRound(initial, 8)), fees},
 		{"max drawdown", in(quote, p.MaxDrawdown), percent(p.MaxDrawdownShare), "from the highest equity"},
 	}
+}
+
+func hasPerpetual(results []backtest.Result) bool {
+	return slices.ContainsFunc(results, func(r backtest.Result) bool { return exchange.IsPerpetual(r.Symbol) })
+}
+
+// withPerpetuals inserts the figures about funding and margin after the fees.
+func withPerpetuals(figures []Figure, p *backtest.Performance, initial decimal.Decimal, quote string) []Figure {
+	added := []Figure{{"funding", in(quote, p.Funding), percent(p.Funding.DivRound(initial, 8)), "received, or paid if negative; included in the profit"}}
+	if p.AssumedFundings > 0 {
+		added = append(added, Figure{"assumed funding", human.Count(p.AssumedFundings, "payment"), "", backtest.MissingRates})
+	}
+	if p.MarginStops > 0 {
+		added = append(added, Figure{"margin stop", human.Count(p.MarginStops, "position"), "", "it replaced a wider stop; a lower leverage leaves more room"})
+	}
+	return slices.Insert(figures, 1+slices.IndexFunc(figures, func(f Figure) bool { return f.Name == "fees" }), added...)
 }
 
 // certainty returns the figures that say how far the profit can be trusted.
@@ -212,6 +236,11 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		{"strategy", s.Strategy, "", r.Definition.Summary},
 		{"budget", s.Budget.String() + " " + symbol.QuoteAsset, "", "for all positions together"},
 	}
+	perpetual := exchange.IsPerpetual(r.Symbol)
+	if perpetual {
+		figures[1].Note = "for a position's margin and entry fee"
+		figures = append(figures, Figure{"leverage", leverage(&r) + "×", "", "position size divided by margin"})
+	}
 	for _, p := range r.Definition.Params {
 		f := Figure{Name: words(p.Name), Value: p.Text(s.Params[p.Name]), Note: p.Help}
 		if p.Unit == strategy.Fraction {
@@ -222,6 +251,9 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 	none := len(figures)
 	for _, e := range exits(s.Exits) {
 		f := Figure{Name: words(e.name), Value: e.value.String(), Note: e.note}
+		if perpetual {
+			f.Note = bothDirections.Replace(f.Note)
+		}
 		if fraction, ok := e.value.(decimal.Decimal); ok {
 			f.Share = human.Percent(fraction)
 		}
@@ -235,6 +267,18 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 	}
 	return figures
 }
+
+// leverage returns a result's leverage, or "" unless it is for a perpetual.
+func leverage(r *backtest.Result) string {
+	if !exchange.IsPerpetual(r.Symbol) {
+		return ""
+	}
+	return strconv.Itoa(max(r.Settings.Leverage, 1))
+}
+
+// bothDirections rewords the notes of exits so that they also fit short positions.
+var bothDirections = strings.NewReplacer("below the average", "from the entry", "above the average", "from the entry",
+	"below the highest", "from the best", "sold", "closed", "buying", "entries")
 
 // exit is a field of strategy.Exits.
 type exit struct {

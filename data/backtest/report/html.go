@@ -86,7 +86,7 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"Months":   Months(r.Months, p.Symbol.QuoteAsset),
 		"Closed":   Positions([]backtest.Result{r}, MaxPositions, p.Symbol.QuoteAsset, time.UTC),
 		"Cycles":   r.Cycles,
-		"Open":     OpenPositions(r.Open, p.Symbol.QuoteAsset, time.UTC),
+		"Open":     OpenPositions(&r, p.Symbol.QuoteAsset, time.UTC),
 		"Charts":   charts(p),
 		"Notes":    append(p.Notes, p.sampling()...),
 		"Names":    []string{"price", "equity", "buy and hold", "drawdown"},
@@ -114,7 +114,7 @@ type tile struct {
 // tiles returns the figures at the top of the page, the profit first.
 func tiles(figures []Figure) []tile {
 	var all []tile
-	for _, name := range []string{"profit", "buy and hold", "max drawdown", "positions won", "profit factor", "Sharpe ratio", "fees", "coverage"} {
+	for _, name := range []string{"profit", "buy and hold", "max drawdown", "positions won", "profit factor", "Sharpe ratio", "fees", "funding", "coverage"} {
 		for _, f := range figures {
 			if f.Name != name || f.Value == "-" {
 				continue

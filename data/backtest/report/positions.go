@@ -49,19 +49,40 @@ func Positions(results []backtest.Result, limit int, quote string, zone *time.Lo
 	}
 	t := Table{Columns: []string{"symbol", "strategy", "opened", "bought", "closed", "sold", "closed by", "held", "quantity", "profit " + quote, "%"}[first:]}
 	all := positionsOf(results)
-	for _, p := range all[max(len(all)-limit, 0):] {
+	all = all[max(len(all)-limit, 0):]
+	for _, p := range all {
 		t.Rows = append(t.Rows, []string{
 			p.of.Symbol, p.of.Settings.Strategy, clockIn(p.EntryTime, zone), level(p.EntryPrice), clockIn(p.ExitTime, zone), level(p.ExitPrice),
 			reason(string(p.Reason)), span(p.EntryTime, p.ExitTime), p.Quantity.String(), human.Money(p.Profit), percent(p.ProfitShare),
 		}[first:])
 	}
+	if hasPerpetual(results) {
+		t.addPerpetuals(2-first, func(row int) (bool, decimal.Decimal) { return all[row].Short, all[row].Funding })
+	}
 	return t
 }
 
+// addPerpetuals adapts a table of positions to perpetuals. It inserts their direction at a column, and appends their funding.
+func (t *Table) addPerpetuals(column int, of func(row int) (short bool, funding decimal.Decimal)) {
+	renamed := map[string]string{"bought": "entry", "sold": "exit"}
+	for i, name := range t.Columns {
+		t.Columns[i] = cmp.Or(renamed[name], name)
+	}
+	t.Columns = append(slices.Insert(t.Columns, column, "side"), "funding")
+	for i, row := range t.Rows {
+		side := "long"
+		short, funding := of(i)
+		if short {
+			side = "short"
+		}
+		t.Rows[i] = append(slices.Insert(row, column, side), human.Money(funding))
+	}
+}
+
 // OpenPositions returns a table of the positions that are open at the end of a backtest.
-func OpenPositions(open []backtest.OpenPosition, quote string, zone *time.Location) Table {
+func OpenPositions(r *backtest.Result, quote string, zone *time.Location) Table {
 	t := Table{Columns: []string{"open since", "quantity", "bought", "target", "cost", "worth", "profit " + quote}}
-	for _, o := range open {
+	for _, o := range r.Open {
 		target := "none"
 		if o.SellPrice != nil {
 			target = o.SellPrice.String()
@@ -69,6 +90,9 @@ func OpenPositions(open []backtest.OpenPosition, quote string, zone *time.Locati
 		t.Rows = append(t.Rows, []string{
 			clockIn(o.Since, zone), o.Quantity.String(), level(o.BuyPrice), target, human.Money(o.Cost), human.Money(o.Value), human.Money(o.Profit),
 		})
+	}
+	if exchange.IsPerpetual(r.Symbol) {
+		t.addPerpetuals(0, func(row int) (bool, decimal.Decimal) { return r.Open[row].Short, r.Open[row].Funding })
 	}
 	return t
 }
@@ -85,14 +109,19 @@ func Months(months []backtest.Month, quote string) Table {
 // PositionsCSV writes a header and a record for each closed position of the results, in the order in which they were closed.
 func PositionsCSV(w io.Writer, results []backtest.Result) error {
 	out := human.NewCSVWriter(w) // Flush returns the errors of Write
-	_ = out.Write([]string{
+	header := []string{
 		"symbol", "strategy", "entry_time", "entry_price", "exit_time", "exit_price", "reason", "duration_seconds", "quantity", "cost", "profit", "profit_share",
-	})
+	}
+	if hasPerpetual(results) {
+		header = append(header, "short", "leverage", "funding")
+	}
+	_ = out.Write(header)
 	for _, p := range positionsOf(results) {
 		_ = out.Write([]string{
 			p.of.Symbol, p.of.Settings.Strategy, p.EntryTime.Time().Format(csvTime), p.EntryPrice.String(), p.ExitTime.Time().Format(csvTime), p.ExitPrice.String(),
 			string(p.Reason), decimal.New(int64(p.Duration), -6).String(), p.Quantity.String(), p.Cost.String(), p.Profit.String(), p.ProfitShare.String(),
-		})
+			strconv.FormatBool(p.Short), leverage(p.of), p.Funding.String(),
+		}[:len(header)])
 	}
 	return out.Flush()
 }

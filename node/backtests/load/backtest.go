@@ -109,6 +109,9 @@ func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Conf
 		}
 	}
 	config.Limits, config.History, config.Candles = &limits, source.history(ctx, db), b.ahead
+	if config.Funding, err = source.funding(ctx, db); err != nil {
+		return err
+	}
 	trades := source.Trades(ctx, db, progress)
 	if b.CompareLive {
 		var positions []*strategy.Position

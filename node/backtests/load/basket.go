@@ -3,6 +3,7 @@ package load
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -47,7 +48,7 @@ func (r *Request) members(ctx context.Context, db *storage.DB) (*backtest.Basket
 	return &backtest.Basket{Selection: selection, Hold: r.Basket.Hold}, markets, nil
 }
 
-// candidates returns the symbols of the quote asset that have daily candles in or before the period. One without rules, as
+// candidates returns the spot symbols of the quote asset that have daily candles in or before the period. One without rules, as
 // most delisted ones are, has only its name and, if the name shows them, its assets.
 func (r *Request) candidates(ctx context.Context, db *storage.DB) ([]backtest.Candidate, error) {
 	names, err := db.Market.HistorySymbols(ctx)
@@ -57,7 +58,7 @@ func (r *Request) candidates(ctx context.Context, db *storage.DB) ([]backtest.Ca
 	rule := r.Basket.Rule
 	since := rule.Day(r.From) - 2*basket.Candles*rule.Length() // more than needed, for symbols that were suspended then
 	var all []backtest.Candidate
-	for _, name := range names {
+	for _, name := range slices.DeleteFunc(names, exchange.IsPerpetual) {
 		rules, from, err := r.knownRules(ctx, db, name)
 		if err != nil {
 			return nil, err

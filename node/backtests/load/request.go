@@ -24,7 +24,7 @@ type Request struct {
 
 	// Book names the book whose settings all strategies start with. If there is a database, each symbol must have it.
 	Book string
-	// Commission is the fee of each fill. If it is nil, it is the symbol's in the database, or else 0.1 %.
+	// Commission is the fee of each fill. If it is nil, it is the symbol's in the database, or else exchange.FeeFor.
 	Commission *decimal.Decimal
 	// Rules take the place of those in the database, and must have all Symbols. They may be nil.
 	Rules *exchange.ExchangeInfo
