@@ -1,0 +1,57 @@
+package strategy_test
+
+import (
+	"fmt"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/strategytest"
+)
+
+// Short 20 at 100 with leverage 2 and a fee of 2, closed at 90 with a fee of 1.8, after receiving 3 of funding.
+func TestShortPositionFiguresDoNotDependOnTheOrderOfFills(t *testing.T) {
+	d, symbol, terms := strategytest.D, strategytest.Market("100").Symbol, strategy.Terms{Short: true, Leverage: 2}
+	entry := exchange.Fill{Side: exchange.Sell, Price: d("100"), Quantity: d("20"), Commission: d("2"), Time: 1}
+	exit := exchange.Fill{Side: exchange.Buy, Price: d("90"), Quantity: d("20"), Commission: d("1.8"), Time: 2}
+	for _, fills := range [][]exchange.Fill{{entry, exit}, {exit, entry}} {
+		p := &strategy.Position{Terms: terms, End: 3}
+		for _, f := range fills {
+			o := strategytest.Order(f.Side, 0, strategy.Closed, f.Price.String(), "20", "20")
+			o.Terms, o.UpdateTime = terms, f.Time
+			p.Orders = append(p.Orders, o)
+			p.Apply(&f, &symbol)
+		}
+		p.Fund(d("3"), &symbol)
+		opened, closed := p.FillPrices()
+		whileOpen := strategy.Bookings([]*strategy.Position{p})[0].Profit(d("105"))
+		if got, want := fmt.Sprint(p.Cost, p.Profit(), p.Commission(), opened, closed, whileOpen), "1002 199.2 3.8 100 90 -102"; got != want {
+			t.Errorf("cost, profit, fees, entry, exit and profit at 105: %s, want %s", got, want)
+		}
+	}
+}
+
+func TestLeverageNeedsAPerpetualAndTheLatestVersion(t *testing.T) {
+	definition := &strategy.Definition{Perpetuals: true}
+	for value, valid := range map[string]bool{"1": true, "10": true, "11": false, "-1": false, "2.5": false} {
+		change := []byte(`{"leverage":` + value + `}`)
+		s, err := strategy.DefaultSettings("trend").Merge(change)
+		if (err == nil) != valid || !strategy.ChangeNeedsV07(change) {
+			t.Errorf("leverage %s: %v", value, err)
+		}
+		spot, perpetual := definition.CheckMarket(&exchange.Symbol{Name: "BTCUSDT"}, &s), definition.CheckMarket(&exchange.Symbol{Name: "BTCUSDT.P"}, &s)
+		if valid && (!s.NeedsV07() || spot == nil || perpetual != nil) {
+			t.Errorf("leverage %s: for spot %v, for a perpetual %v", value, spot, perpetual)
+		}
+	}
+}
+
+func TestLeverageLowersTheMinimumBudget(t *testing.T) {
+	m := strategytest.Market("1") // the minimum order is 10
+	m.Symbol.Name, m.Budget = "XRPUSDT.P", strategytest.D("3")
+	for m.Leverage = range 6 {
+		if err := m.CheckBudget(strategytest.D("1")); (err == nil) != (m.Leverage >= 4) {
+			t.Errorf("leverage %d: %v", m.Leverage, err)
+		}
+	}
+}
