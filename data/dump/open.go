@@ -8,6 +8,7 @@ import (
 	"io"
 	"iter"
 	"os"
+	"slices"
 	"time"
 
 	"hedgehog/data/dump/table"
@@ -74,6 +75,8 @@ func newReader(ctx context.Context, content io.ReaderAt, size int64, file string
 	s := &survey{file: f, named: outer.with(inner), opts: opts}
 	if err := s.run(); err != nil && s.named.funding {
 		return nil, errFunding
+	} else if err != nil && slices.ContainsFunc(s.above, namesFundingRates) {
+		return nil, errors.New(`its header suggests funding rates: put "funding" into the file's name`)
 	} else if err != nil {
 		return nil, cmp.Or(s.readErr, err)
 	}

@@ -96,6 +96,22 @@ func Candles(rows iter.Seq2[exchange.Candle, error]) Table {
 	)
 }
 
+// FundingRate is a funding rate with its symbol.
+type FundingRate struct {
+	Symbol string
+	exchange.FundingRate
+}
+
+// FundingRates returns a table of funding rates.
+func FundingRates(rows iter.Seq2[FundingRate, error]) Table {
+	type row = FundingRate
+	return tableOf("funding", rows,
+		textOf("symbol", func(r *row) string { return r.Symbol }),
+		timeOf("funding_time", func(r *row) exchange.Micros { return r.Time }),
+		amountOf("rate", func(r *row) decimal.Decimal { return r.Rate }),
+	)
+}
+
 // Equity returns a table of finished positions with their profit and its cumulative sum. Each symbol
 // has its own sum, since quote assets can differ. The rows must be sorted by symbol and time.
 func Equity(rows iter.Seq2[*strategy.Position, error]) Table {

@@ -34,7 +34,7 @@ type DownloadConfig struct {
 
 	// OKX says that the archive is that of OKX, whose days are those of Hong Kong. Kind must be dump.Trades.
 	OKX bool
-	// BaseURL is the URL to which the archive's paths (data/spot/…) are appended.
+	// BaseURL is the URL to which the archive's paths (data/spot/…, data/futures/um/…) are appended.
 	BaseURL string
 	// UserAgent is sent with every request.
 	UserAgent string
@@ -101,6 +101,8 @@ func (c DownloadConfig) Validate() error {
 		return fmt.Errorf("config field From %s: the exchange's history begins with %s", c.From.Time().Format(time.DateOnly), ArchiveStart.Format(time.DateOnly))
 	case c.To <= c.From:
 		return fmt.Errorf("config field To %s: want a time after From %s", c.To.Time().Format(time.RFC3339), c.From.Time().Format(time.RFC3339))
+	case c.OKX && exchange.IsPerpetual(c.Symbol):
+		return errors.New("OKX's perpetuals cannot be downloaded from its archive: use --node with a node on paper-okx")
 	case c.Dir == "":
 		return errors.New("config field Dir: want a directory")
 	}
@@ -156,13 +158,15 @@ func (s *StoreSink) Import(ctx context.Context, path string) error {
 }
 
 // Downloader imports the history of a symbol from the exchange's archive. It requests the
-// latest trades, which are not in the archive yet, from the exchange itself.
+// latest trades, which are not in the archive yet, from the exchange itself. For a
+// perpetual it reads only Binance's futures archive, and also imports the funding rates.
 type Downloader struct {
 	cfg     DownloadConfig
 	archive *archiveClient
 	sink    Sink
-	recent  *Filler // nil unless Kind is dump.Trades
+	recent  *Filler // nil unless Kind is dump.Trades and the symbol is spot
 	state   downloadState
+	notes   []string
 }
 
 // NewDownloader returns a Downloader, or an error if cfg is invalid. Trades that are not in
@@ -178,7 +182,7 @@ func NewDownloader(cfg DownloadConfig, sink Sink, trades exchange.TradeHistory, 
 	}
 	d := &Downloader{cfg: cfg, sink: sink}
 	d.archive = newArchive(cfg, d.state.setWaiting)
-	if cfg.Kind == dump.Trades {
+	if cfg.Kind == dump.Trades && !exchange.IsPerpetual(cfg.Symbol) {
 		fill := DefaultFill(cfg.Symbol)
 		fill.To, fill.BeyondStored, fill.Keep = cfg.To, true, true
 		var err error
@@ -200,6 +204,8 @@ func (d *Downloader) Run(ctx context.Context) error {
 	plan := d.cfg.series().plan(d.cfg.From.Time(), d.cfg.To.Time(), d.cfg.Now())
 	if d.cfg.OKX {
 		plan = planOKX(d.cfg.Symbol, d.cfg.From.Time(), d.cfg.To.Time(), d.cfg.Now())
+	} else if exchange.IsPerpetual(d.cfg.Symbol) {
+		plan = append(planFunding(d.cfg.Symbol, d.cfg.From.Time(), d.cfg.To.Time()), plan...)
 	}
 	d.state.begin(plan)
 	if err := d.downloadFiles(ctx, plan); err != nil {
@@ -220,6 +226,11 @@ func (d *Downloader) Run(ctx context.Context) error {
 		}
 	}
 	for _, f := range absent {
+		if f.rates && d.cfg.Now().Sub(f.to) < monthlyDelay {
+			d.notes = append(d.notes, fmt.Sprintf("the archive has no funding rates for %s yet, so backtests assume them: download again after %s",
+				f.from.Format("January 2006"), f.to.Add(monthlyDelay).Format(time.DateOnly)))
+			continue
+		}
 		incomplete.Absent = append(incomplete.Absent, f.name)
 	}
 	if incomplete.empty() {
@@ -227,6 +238,9 @@ func (d *Downloader) Run(ctx context.Context) error {
 	}
 	return incomplete
 }
+
+// Notes returns remarks on funding rates that are not published yet. Call it after Run.
+func (d *Downloader) Notes() []string { return d.notes }
 
 // splitRecent removes from the end of absent the dumps that the archive may not have
 // published yet. It returns the remaining ones and the time from which trades must be

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"strings"
 
 	"hedgehog/data/dump"
@@ -18,7 +19,7 @@ func (a *archiveClient) checksum(ctx context.Context, f archiveFile) (sum [sha25
 	if err != nil {
 		return sum, fmt.Errorf("download %s.CHECKSUM: %w", f.name, err)
 	}
-	if sum, err = dump.ParseChecksum(text, f.name); err != nil {
+	if sum, err = dump.ParseChecksum(text, path.Base(f.path)); err != nil {
 		return sum, fmt.Errorf("download %s.CHECKSUM: %w", f.name, err)
 	}
 	return sum, nil

@@ -2,6 +2,8 @@ package history
 
 import (
 	"fmt"
+	"path"
+	"strings"
 	"time"
 
 	"hedgehog/data/dump"
@@ -20,16 +22,24 @@ const monthlyDelay = 14 * 24 * time.Hour
 
 // archiveFile is a dump in the archive.
 type archiveFile struct {
-	name     string // such as XRPETH-trades-2019-10.zip
+	// name is the local name, such as XRPETH-trades-2019-10.zip. Unlike the archive's, it has a perpetual's suffix.
+	name     string
 	path     string // relative to the archive's URL
 	from, to time.Time
 	// days are the dumps of the month's days, to download if that of the month does not
 	// exist. It is empty if the month's dump must exist.
 	days []archiveFile
+	// rates is set for a dump of funding rates.
+	rates bool
 }
 
-// dayCount returns the number of days that the dump covers.
-func (r archiveFile) dayCount() float64 { return r.to.Sub(r.from).Hours() / 24 }
+// dayCount returns the number of days that the dump counts for in the progress.
+func (r archiveFile) dayCount() float64 {
+	if r.rates {
+		return 0
+	}
+	return r.to.Sub(r.from).Hours() / 24
+}
 
 // series identifies the dumps of one kind for one symbol.
 type series struct {
@@ -39,14 +49,18 @@ type series struct {
 }
 
 func (s series) file(period, layout string, from, to time.Time) archiveFile {
-	label := s.kind.String()
-	dir := label + "/" + s.symbol
+	market, label := "spot", s.kind.String()
+	pair, perpetual := strings.CutSuffix(s.symbol, exchange.PerpetualSuffix)
+	if perpetual {
+		market = "futures/um"
+	}
+	dir := label + "/" + pair
 	if s.kind == dump.Klines {
 		label = intervals[s.minutes]
 		dir += "/" + label
 	}
-	name := fmt.Sprintf("%s-%s-%s.zip", s.symbol, label, from.Format(layout))
-	return archiveFile{name: name, path: fmt.Sprintf("data/spot/%s/%s/%s", period, dir, name), from: from, to: to}
+	rest := fmt.Sprintf("-%s-%s.zip", label, from.Format(layout))
+	return archiveFile{name: s.symbol + rest, path: path.Join("data", market, period, dir, pair+rest), from: from, to: to, rates: s.kind == dump.Funding}
 }
 
 func (s series) day(from time.Time) archiveFile {
@@ -76,6 +90,14 @@ func (s series) plan(from, to, now time.Time) []archiveFile {
 		}
 		plan = append(plan, next)
 		at = next.to
+	}
+	return plan
+}
+
+// planFunding returns the funding rate dumps for a period. The archive has only monthly ones.
+func planFunding(symbol string, from, to time.Time) (plan []archiveFile) {
+	for at := midnight(from).AddDate(0, 0, 1-from.Day()); at.Before(to); at = at.AddDate(0, 1, 0) {
+		plan = append(plan, series{symbol: symbol, kind: dump.Funding}.month(at))
 	}
 	return plan
 }

@@ -12,7 +12,7 @@ import (
 type FileResult struct {
 	File    string `json:"file"`
 	Symbol  string `json:"symbol,omitempty"`
-	Kind    string `json:"kind" enum:"trades,aggTrades,klines"`
+	Kind    string `json:"kind" enum:"trades,aggTrades,klines,fundingRate"`
 	Minutes int    `json:"minutes,omitempty"` // length of the candles
 	Rows    int64  `json:"rows"`              // rows that were read and are stored now
 	Written int64  `json:"written"`           // rows that were not stored before

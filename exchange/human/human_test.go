@@ -111,8 +111,10 @@ func TestParseZone(t *testing.T) {
 func TestParseSymbol(t *testing.T) {
 	check(t, human.ParseSymbol, map[string]string{
 		"btcusdt": "BTCUSDT", "btc-usdt": "BTCUSDT", " BTC/USDT ": "BTCUSDT", "XRP_ETH": "XRPETH", "币安人生/usdt": "币安人生USDT", "A-B-C": "A-B-C",
-		"": "", "BTC/": "", "../x": "", "./x": "", "a/b/c": "", "BTC USDT": "", "BTC/USDT:USDT": "",
+		"": "", "BTC/": "", "../x": "", "./x": "", "a/b/c": "", "BTC USDT": "", "BTC/USD:BTC": "",
+		"BTC/USDT:USDT": "BTCUSDT.P", "btc-usdt.p": "BTCUSDT.P",
 	})
+	check(t, func(text string) (string, error) { return human.Hyphenate(text), nil }, map[string]string{"btcusdt.p": "BTC-USDT.P", "BTC/USDT:USDT": "BTC-USDT.P"})
 	find := func(text string) (string, error) {
 		return human.FindSymbol(text, func(name string) bool { return name == "XRP_ETH" })
 	}

@@ -10,9 +10,9 @@ import (
 var errSymbol = errors.New("want a symbol such as XRPUSDT or XRP/USDT")
 
 // ParseSymbol returns the exchange's name for a symbol in any common spelling: btcusdt, btc-usdt, BTC/USDT
-// and BTC_USDT are BTCUSDT.
+// and BTC_USDT are BTCUSDT. BTC/USDT:USDT is BTCUSDT.P.
 func ParseSymbol(text string) (string, error) {
-	name := strings.ToUpper(strings.TrimSpace(text))
+	name := upperSymbol(text)
 	if i := strings.IndexAny(name, "/-_"); i > 0 && name[0] != '.' && i < len(name)-1 && !strings.ContainsAny(name[i+1:], "/-_") {
 		name = name[:i] + name[i+1:]
 	}
@@ -20,6 +20,15 @@ func ParseSymbol(text string) (string, error) {
 		return "", errSymbol
 	}
 	return name, nil
+}
+
+// upperSymbol returns a symbol in upper case, with Hedgehog's suffix for a linear perpetual in place of ccxt's.
+func upperSymbol(text string) string {
+	name := strings.ToUpper(strings.TrimSpace(text))
+	if pair, settled, ok := strings.Cut(name, ":"); ok && strings.HasSuffix(pair, "/"+settled) {
+		return pair + exchange.PerpetualSuffix
+	}
+	return name
 }
 
 // FindSymbol is ParseSymbol where symbols exist already. Their names can have a hyphen or an underscore, which
@@ -42,13 +51,13 @@ var hyphenQuotes = strings.Fields("USDT USDC USDG USD EUR BTC ETH OKB AED AUD BR
 // Hyphenate returns a symbol in any common spelling with a hyphen before its quote asset, as OKX names it: btcusdt and
 // BTC/USDT are BTC-USDT. Without a separator or a known quote asset, it returns the text in upper case.
 func Hyphenate(text string) string {
-	name := strings.ToUpper(strings.TrimSpace(text))
+	name := upperSymbol(text)
 	if strings.ContainsAny(name, "/-_") {
 		return strings.NewReplacer("/", "-", "_", "-").Replace(name)
 	}
 	for _, quote := range hyphenQuotes {
-		if base, ok := strings.CutSuffix(name, quote); ok && base != "" {
-			return base + "-" + quote
+		if base, ok := strings.CutSuffix(strings.TrimSuffix(name, exchange.PerpetualSuffix), quote); ok && base != "" {
+			return base + "-" + name[len(base):]
 		}
 	}
 	return name

@@ -43,7 +43,7 @@ func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, 
 	if err := checkCandles(symbol, minutes, candlePage); err != nil {
 		return nil, err
 	}
-	params := url.Values{"instId": {symbol}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(candlePage)}, "after": {formatID((before - 1).Millis() + 1)}}
+	params := url.Values{"instId": {wire.InstID(symbol)}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(candlePage)}, "after": {formatID((before - 1).Millis() + 1)}}
 	candles, err := fetch(ctx, c, getPastCandles, params, func(w wire.Candle) (exchange.Candle, error) {
 		return parseEarlier(w, symbol, minutes, &before)
 	})
@@ -69,7 +69,7 @@ func checkCandles(symbol string, minutes, limit int) error {
 func (c *Client) listCandles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	var candles []exchange.Candle
 	size := min(limit, candlePage)
-	params := url.Values{"instId": {symbol}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(size)}}
+	params := url.Values{"instId": {wire.InstID(symbol)}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(size)}}
 	for before := exchange.Micros(0); ; params.Set("after", formatID(before.Millis())) {
 		page, err := fetch(ctx, c, getCandles, params, func(w wire.Candle) (exchange.Candle, error) {
 			return parseEarlier(w, symbol, minutes, &before)
@@ -92,9 +92,13 @@ func parseEarlier(w wire.Candle, symbol string, minutes int, before *exchange.Mi
 
 func parseCandle(w wire.Candle, symbol string, minutes int) (exchange.Candle, error) {
 	var p parser
+	volume := w[5]
+	if exchange.IsPerpetual(symbol) {
+		volume = w[6]
+	}
 	c := exchange.Candle{
 		Symbol: symbol, Minutes: minutes, StartTime: p.time("start", w[0]),
-		Open: p.positive("open", w[1]), High: p.positive("high", w[2]), Low: p.positive("low", w[3]), Close: p.positive("close", w[4]), Volume: p.amount("volume", w[5]),
+		Open: p.positive("open", w[1]), High: p.positive("high", w[2]), Low: p.positive("low", w[3]), Close: p.positive("close", w[4]), Volume: p.amount("volume", volume),
 	}
 	p.check(exchange.CandleStart(c.StartTime, minutes) == c.StartTime, "start", w[0], "that of a candle")
 	p.check(!c.High.LessThan(decimal.Max(c.Open, c.Close)), "high", w[2], "the highest price")

@@ -29,9 +29,11 @@ type Client struct {
 	fees      memo[exchange.CommissionRates]
 	searched  memo[[]algo] // by state and symbol
 	triggered triggeredList
+	withSwaps bool
 
 	mu          sync.Mutex
 	instruments map[string]instrument      // by name
+	swaps       map[string]instrument      // by name, and replaced as a whole; nil: not read yet
 	offered     map[string]bool            // the instruments that the account may trade; nil: not known
 	rates       map[string]decimal.Decimal // dollars for a unit of a quote asset, with a margin
 	algos       map[int64]algo             // recently seen, by id; their states can be outdated

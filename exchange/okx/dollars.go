@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/okx/wire"
 )
 
 // OKX limits the value of market orders in US dollars, and Hedgehog needs the limit in the quote asset.
@@ -37,7 +38,7 @@ func (c *Client) updateRates(ctx context.Context, instruments []instrument) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, ratesTimeout)
 	defer cancel()
-	prices, err := c.Prices(ctx)
+	prices, err := c.pricesOf(ctx, wire.Spot)
 	if err != nil {
 		c.log.Warn("prices of quote assets not read, estimating the limits of market orders", "error", err)
 		return

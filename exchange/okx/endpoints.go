@@ -38,6 +38,8 @@ var (
 	getPastCandles = get("market/history-candles", 20, perAddress)
 	getCandles     = get("market/candles", 40, perAddress)
 
+	getFundingRates = get("public/funding-rate-history", 10, perAddress)
+
 	getOffered  = get("account/instruments", 20, perAccount)
 	getConfig   = get("account/config", 5, perAccount)
 	getBalances = get("account/balance", 10, perAccount)

@@ -24,6 +24,7 @@ func DecodeAll(data []byte) (orders []exchange.Order) {
 	_, _ = decodeList(data, parseTrade)
 	_, _ = decodeList(data, parseBalances)
 	_, _ = decodeList(data, parseInstrument)
+	_, _ = decodeList(data, func(w wire.Instrument) (instrument, error) { return parseSwap("A-B.P", w) })
 	_, _ = decodeList(data, func(w wire.Candle) (exchange.Candle, error) { return parseCandle(w, "A-B", 1) })
 	frames, _ := decodeList(data, parseOrderFrame)
 	var children []order

@@ -21,6 +21,7 @@ type instrument struct {
 	exchange.Symbol
 	feeGroup   string
 	maxDollars decimal.Decimal // the largest value of a market order or a stop; 0: no limit
+	contract   decimal.Decimal // the base asset in one contract of a swap
 }
 
 // ExchangeInfo implements exchange.Exchange. With an API key, the symbols that the account may not trade have
@@ -29,6 +30,9 @@ func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error
 	info, err := c.exchangeInfo(ctx, "")
 	if err == nil && c.cfg.APIKey != "" {
 		c.restrict(ctx, info.Symbols)
+	}
+	if err == nil && c.withSwaps {
+		c.addSwaps(ctx, &info)
 	}
 	return info, err
 }
@@ -69,6 +73,9 @@ func (c *Client) exchangeInfo(ctx context.Context, symbol string) (exchange.Exch
 func (c *Client) instrument(ctx context.Context, symbol string) (instrument, error) {
 	if err := checkSymbol(symbol); err != nil {
 		return instrument{}, err
+	}
+	if exchange.IsPerpetual(symbol) {
+		return c.swap(ctx, symbol)
 	}
 	if in, ok := c.knownInstrument(symbol); ok {
 		return in, nil
@@ -119,7 +126,7 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 	case len(w.TradeQuoteCcys) > 0 && !slices.Contains(w.TradeQuoteCcys, s.QuoteAsset):
 		p.err = fmt.Errorf("%w: it cannot be paid in %s", exchange.ErrSymbolNotSupported, s.QuoteAsset)
 	}
-	return instrument{s, w.FeeGroup, least(w.MaxMarketValue, w.MaxMarketSize, w.MaxStopSize)}, p.err
+	return instrument{Symbol: s, feeGroup: w.FeeGroup, maxDollars: least(w.MaxMarketValue, w.MaxMarketSize, w.MaxStopSize)}, p.err
 }
 
 // least returns the least of the limits, or 0. An invalid one is no reason to skip a symbol, whose positions could not be sold then.

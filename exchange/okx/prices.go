@@ -3,6 +3,7 @@ package okx
 import (
 	"context"
 	"fmt"
+	"net/url"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -11,14 +12,34 @@ import (
 
 // Prices implements exchange.Exchange. It leaves out invalid entries: exits in other symbols can depend on the answer.
 func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error) {
-	tickers, err := fetch(ctx, c, getTickers, inSpot(""), asIs[wire.Ticker])
+	prices, err := c.pricesOf(ctx, wire.Spot)
+	swaps := c.knownSwaps()
+	if err != nil || len(swaps) == 0 {
+		return prices, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, swapPricesTimeout)
+	defer cancel()
+	more, err := c.pricesOf(ctx, wire.Swap)
+	if err != nil {
+		c.log.Debug("prices of perpetuals not read", "error", err)
+	}
+	for name, price := range more {
+		if _, listed := swaps[name]; listed {
+			prices[name] = price
+		}
+	}
+	return prices, nil
+}
+
+func (c *Client) pricesOf(ctx context.Context, instType string) (map[string]decimal.Decimal, error) {
+	tickers, err := fetch(ctx, c, getTickers, url.Values{"instType": {instType}}, asIs[wire.Ticker])
 	if err != nil {
 		return nil, fmt.Errorf("prices: %w", err)
 	}
 	prices := make(map[string]decimal.Decimal, len(tickers))
 	for _, t := range tickers {
 		if price, err := exchange.ParseAmount(t.Last); err == nil && price.IsPositive() && exchange.ValidSymbolName(t.InstID) {
-			prices[t.InstID] = price
+			prices[wire.Symbol(t.InstID)] = price
 		}
 	}
 	return prices, nil

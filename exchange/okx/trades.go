@@ -70,13 +70,18 @@ func (c *Client) tradesFrom(ctx context.Context, symbol string, next int64, limi
 
 // tradesBefore returns a page of the latest trades with ids below before, or of all if that is 0. It is sorted by id.
 func (c *Client) tradesBefore(ctx context.Context, symbol string, before int64) ([]exchange.TradeEvent, error) {
-	params := url.Values{"instId": {symbol}, "limit": {strconv.Itoa(pageSize)}}
+	if exchange.IsPerpetual(symbol) { // its contract size must be known
+		if _, err := c.swap(ctx, symbol); err != nil {
+			return nil, err
+		}
+	}
+	params := url.Values{"instId": {wire.InstID(symbol)}, "limit": {strconv.Itoa(pageSize)}}
 	if before != 0 {
 		params.Set("after", formatID(before))
 	}
 	below := cmp.Or(before, math.MaxInt64)
 	trades, err := fetch(ctx, c, getTrades, params, func(w wire.Trade) (exchange.TradeEvent, error) {
-		t, err := parseTrade(w)
+		t, err := c.parseAnyTrade(w)
 		if err == nil && (t.Symbol != symbol || t.ID >= below) {
 			err = fmt.Errorf("trade %d of %s: want one of %s with an id below %d", t.ID, t.Symbol, symbol, below)
 		}

@@ -66,7 +66,7 @@ func exchanges() []Entry {
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
-		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKX},
+		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
 		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
 		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
 		atOKX(Entry{Name: "okx-us", Archive: "okx", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
@@ -88,6 +88,10 @@ func atOKX(e Entry) Entry {
 }
 
 func newOKX(c exchange.Config, log *slog.Logger) (exchange.Client, error) { return okx.New(c, log) }
+
+func newOKXWithSwaps(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
+	return okx.NewWithSwaps(c, log)
+}
 
 func newBinance(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
 	return binance.New(c, log)

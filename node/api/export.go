@@ -12,7 +12,7 @@ import (
 
 // ExportQuery selects the rows and the format of a file: GET /export.
 type ExportQuery struct {
-	// trades, aggtrades, orders, fills, candles, or equity for closed positions.
+	// trades, aggtrades, orders, fills, candles, funding, or equity for closed positions.
 	Kind   string `query:"kind" needed:"true" example:"fills"`
 	Symbol string `query:"symbol"` // name of the symbol, such as XRPUSDT; all symbols by default
 	// Export only rows from this time on, in microseconds since the Unix epoch.

@@ -19,7 +19,7 @@ import (
 )
 
 // Kinds are the kinds of rows that can be exported.
-var Kinds = []string{"trades", "aggtrades", "orders", "fills", "candles", "equity"}
+var Kinds = []string{"trades", "aggtrades", "orders", "fills", "candles", "equity", "funding"}
 
 // Check returns an error if a query is invalid. The error begins with the name of the parameter.
 func Check(q api.ExportQuery) error {
@@ -39,7 +39,7 @@ func Check(q api.ExportQuery) error {
 	return err
 }
 
-// Needs returns the history to fetch before an export. There is none for aggregate trades, which nodes do not share, and
+// Needs returns the history to fetch before an export. There is none for aggregate trades and funding rates, which nodes do not share, and
 // for positions, which are replicated.
 func Needs(q api.ExportQuery) (r api.FetchRequest, ok bool) {
 	r = api.FetchRequest{Minutes: q.Minutes, FromUS: q.FromUS, ToUS: q.ToUS}
@@ -57,7 +57,7 @@ func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Tab
 	case "trades":
 		return export.Trades(db.Market.SelectTrades(ctx, rows)), nil, nil
 	case "aggtrades":
-		return export.AggTrades(aggregates(db.Market.SelectAggTrades(ctx, rows))), nil, nil
+		return export.AggTrades(converted(db.Market.SelectAggTrades(ctx, rows), func(t market.AggTrade) export.AggTrade { return export.AggTrade(t) })), nil, nil
 	case "orders":
 		return export.Orders(db.Market.SelectOrders(ctx, rows)), nil, nil
 	case "fills":
@@ -67,6 +67,8 @@ func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Tab
 		return export.Fills(db.Market.SelectFills(ctx, rows)), nil, nil
 	case "candles":
 		return export.Candles(db.Market.SelectCandles(ctx, rows, q.Minutes)), nil, nil
+	case "funding":
+		return export.FundingRates(converted(db.Market.SelectFundingRates(ctx, rows), func(r market.FundingRate) export.FundingRate { return export.FundingRate(r) })), nil, nil
 	case "equity":
 		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, rows)), nil, nil
 	default:
@@ -74,10 +76,10 @@ func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Tab
 	}
 }
 
-func aggregates(trades iter.Seq2[market.AggTrade, error]) iter.Seq2[export.AggTrade, error] {
-	return func(yield func(export.AggTrade, error) bool) {
-		for t, err := range trades {
-			if !yield(export.AggTrade(t), err) {
+func converted[A, B any](rows iter.Seq2[A, error], convert func(A) B) iter.Seq2[B, error] {
+	return func(yield func(B, error) bool) {
+		for row, err := range rows {
+			if !yield(convert(row), err) {
 				return
 			}
 		}

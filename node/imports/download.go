@@ -14,6 +14,7 @@ import (
 
 	"github.com/cenkalti/backoff/v5"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -104,10 +105,16 @@ func (r *Runner) validate(request api.DownloadRequest) error {
 	case request.ToUS != 0 && request.ToUS <= request.FromUS:
 		return fmt.Errorf("%w: to_us %d: want a time after from_us %d", ErrInvalid, request.ToUS, request.FromUS)
 	}
-	if _, err := r.symbols.Rules(request.Symbol); err != nil {
+	if _, err := r.symbols.Rules(request.Symbol); err != nil && !r.inFuturesArchive(request.Symbol) {
 		return err
 	}
 	return r.checkDisk(0)
+}
+
+// inFuturesArchive reports whether a symbol's history comes from Binance's futures archive. A node on Binance lists no
+// perpetuals, but can backtest them.
+func (r *Runner) inFuturesArchive(symbol string) bool {
+	return exchange.IsPerpetual(symbol) && r.config.Archive != "" && !r.config.OKX
 }
 
 // Download returns the latest download of a symbol.
@@ -145,15 +152,9 @@ func (r *Runner) run(ctx context.Context, d *download) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(d.wanted, func() { cancel(errCanceled) })()
-	fetch := r.fetchCandles
-	if d.request.Minutes == 0 && r.config.Archive != "" {
-		fetch = r.fetchArchive
-	} else if d.request.Minutes == 0 {
-		fetch = r.fetchTrades
-	}
 	var notes []string
 	err := r.whileDiskHasRoom(ctx, func(ctx context.Context) (err error) {
-		notes, err = fetch(ctx, d)
+		notes, err = r.fetch(ctx, d)
 		return err
 	})
 	d.update(func() {
@@ -174,6 +175,33 @@ func (r *Runner) run(ctx context.Context, d *download) {
 	})
 	state := d.get()
 	r.log.Info("download ended", "symbol", state.Symbol, "minutes", state.Minutes, "state", state.State, "rows", state.Written, "error", state.Error)
+}
+
+// fetch gets a download's history from the archive if that has it, and otherwise from the exchange's API.
+func (r *Runner) fetch(ctx context.Context, d *download) (notes []string, err error) {
+	perpetual, trades := exchange.IsPerpetual(d.request.Symbol), d.request.Minutes == 0
+	switch {
+	case r.inFuturesArchive(d.request.Symbol), trades && !perpetual && r.config.Archive != "":
+		return r.fetchArchive(ctx, d)
+	case trades:
+		notes, err = r.fetchTrades(ctx, d)
+	default:
+		notes, err = r.fetchCandles(ctx, d)
+	}
+	source, ok := r.exchange.(exchange.FundingSource)
+	if err != nil || !perpetual || !ok {
+		return notes, err
+	}
+	// A backtest also needs the last rate before its period, to tell whether the first one in it is missing.
+	rates, err := source.FundingRates(ctx, d.request.Symbol, d.request.FromUS-exchange.Day)
+	if err != nil {
+		return notes, err
+	}
+	if len(rates) == 0 || rates[0].Time > d.request.FromUS {
+		notes = append(notes, "the exchange has no funding rates for the start of the period, so backtests assume them")
+	}
+	_, err = d.store.PutFundingRates(ctx, d.request.Symbol, slices.DeleteFunc(rates, func(f exchange.FundingRate) bool { return f.Time > d.request.ToUS }))
+	return notes, err
 }
 
 // interval returns the pause between two requests.
@@ -252,12 +280,15 @@ func filled(p history.FillProgress) float64 {
 	return min(1, float64(p.Stored+p.Unavailable)/float64(max(p.Missing, 1)))
 }
 
-// fetchArchive gets trades from the archive, and the latest ones from the exchange's API.
+// fetchArchive gets history from the archive, and the latest spot trades from the exchange's API.
 func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string, err error) {
 	config := history.DefaultDownload()
 	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
 	config.BaseURL, config.OKX, config.UserAgent, config.Now = r.config.Archive, r.config.OKX, r.config.UserAgent, r.config.Now
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
+	if config.Minutes = d.request.Minutes; config.Minutes > 0 {
+		config.Kind = dump.Klines
+	}
 	sink := &archiveSink{pacedStore: d.store}
 	downloader, err := history.NewDownloader(config, sink, r.exchange, d.store)
 	if err != nil {
@@ -271,6 +302,7 @@ func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string,
 		}
 	})
 	err = downloader.Run(ctx)
+	sink.notes = append(sink.notes, downloader.Notes()...)
 	if errors.Is(errors.Join(err, context.Cause(ctx)), ErrBusy) {
 		_ = os.RemoveAll(config.Dir) // the room is needed more than partial files
 	}

@@ -25,7 +25,8 @@ func downloadCommand() *cli.Command {
 		Usage:     "download a symbol's market data",
 		ArgsUsage: "[SYMBOL]",
 		Description: "It downloads the exchange's public dumps, verifies their checksums and imports them. Recent\n" +
-			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n\n" +
+			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n" +
+			"A perpetual such as BTCUSDT.P comes from Binance's futures archive, with its funding rates.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
 			"listed at the end and the exit code is 1.\n\n" +
 			"With --node, a running node downloads from its own exchange, also from a simulated one.\n\n" +
@@ -117,7 +118,7 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 		return config, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440", config.Minutes)
 	}
 	config.BaseURL, config.UserAgent = c.String("base-url"), userAgent(c)
-	if config.OKX = c.String("exchange") == okx; config.OKX && config.Kind != dump.Trades {
+	if config.OKX = c.String("exchange") == okx; config.OKX && config.Kind != dump.Trades && !exchange.IsPerpetual(config.Symbol) {
 		return config, command.UsageErrorf(c, "only trades can be downloaded from OKX: leave out --kind and --timeframe")
 	}
 	if config.OKX && !c.IsSet("base-url") {
@@ -163,6 +164,9 @@ func download(c *cli.Context, downloader *history.Downloader, config history.Dow
 	defer stop()
 	err := downloader.Run(c.Context)
 	stop()
+	for _, note := range downloader.Notes() {
+		_, _ = fmt.Fprintln(c.App.ErrWriter, "note:", note)
+	}
 	done := downloader.Progress()
 	var incomplete *history.IncompleteError
 	if err != nil && !errors.As(err, &incomplete) {
@@ -189,12 +193,20 @@ func download(c *cli.Context, downloader *history.Downloader, config history.Dow
 		document.Rejected = len(incomplete.Rejected)
 	}
 	return errors.Join(command.Print(c, document, func(w io.Writer) {
-		fmt.Fprintf(w, "%s: %s of %s downloaded (%s)", config.Symbol, human.Count(done.Fetched, "dump"), config.Kind, megabytes(done.Bytes))
+		fmt.Fprintf(w, "%s: %s of %s downloaded (%s)", config.Symbol, human.Count(done.Fetched, "dump"), downloaded(config), megabytes(done.Bytes))
 		if done.Recent.Stored > 0 {
 			fmt.Fprintf(w, ", and %s from the exchange's API", human.Count(done.Recent.Stored, "trade"))
 		}
 		fmt.Fprintln(w)
 	}), err)
+}
+
+// downloaded names the rows that a download stores.
+func downloaded(config history.DownloadConfig) string {
+	if exchange.IsPerpetual(config.Symbol) {
+		return config.Kind.String() + " and funding rates"
+	}
+	return config.Kind.String()
 }
 
 // downloadLine returns the progress of a download.

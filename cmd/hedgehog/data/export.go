@@ -248,6 +248,8 @@ func rowsName(kind string) string {
 	switch kind {
 	case "equity":
 		return "finished positions"
+	case "funding":
+		return "funding rates"
 	case "aggtrades":
 		return "aggregate trades"
 	default:

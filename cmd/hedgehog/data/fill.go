@@ -40,6 +40,9 @@ func fillCommand() *cli.Command {
 			}
 			config := history.DefaultFill(symbol)
 			config.DryRun = c.Bool("dry-run")
+			if exchange.IsPerpetual(symbol) && c.String("exchange") == binance && !config.DryRun {
+				return command.UsageErrorf(c, "Binance's perpetuals come only from its archive: use hedgehog data download %s --from DATE", symbol)
+			}
 			if config.From, config.To, err = command.Period(c); err != nil {
 				return err
 			}
@@ -151,7 +154,7 @@ func restURLFlag() cli.Flag {
 func restClient(c *cli.Context) (exchange.Client, error) {
 	x := registry.At(c.String("rest-url"))
 	if c.String("exchange") == okx {
-		x, _ = registry.Find(okx)
+		x, _ = registry.Find("paper-okx") // which also lists perpetuals
 		if c.IsSet("rest-url") {
 			x.Config.RESTURL = strings.TrimRight(c.String("rest-url"), "/")
 		}

@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
 	"hedgehog/exchange"
@@ -23,7 +24,7 @@ import (
 func importCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "import",
-		Usage:     "import files of trades or candles",
+		Usage:     "import files of trades, candles or funding rates",
 		ArgsUsage: "FILE...",
 		Description: "Reads the archives of Binance and OKX, the files of hedgehog data export and freqtrade, and\n" +
 			"candles of Kraken, Yahoo, CoinMarketCap, Investing.com, MetaTrader, CryptoDataDownload,\n" +
@@ -31,6 +32,8 @@ func importCommand() *cli.Command {
 			"feather and Parquet. Columns are found by their names. The symbol comes from a column or from the\n" +
 			"file's name. Times without a zone are read in --timezone. If a file can be read in two ways,\n" +
 			"the error names the flag that decides. A checksum next to a file (FILE.CHECKSUM) is verified first.\n\n" +
+			"A file with \"funding\" in its name has a perpetual's funding rates. Binance's futures prices are\n" +
+			"named like its spot prices, so they need --symbol BTCUSDT.P.\n\n" +
 			"Files can overlap, and importing one again changes nothing. If the command is interrupted, run\n" +
 			"it again to continue. If a file is invalid or has nothing to store, the rows before the error\n" +
 			"are stored, the other files are imported, and the exit code is 1. Examples:\n\n" +
@@ -55,6 +58,9 @@ func importCommand() *cli.Command {
 			if config.Options, err = local.TableOptions(c); err != nil {
 				return err
 			}
+			if file, symbol := unclearMarket(config.Files); file != "" && config.Options.Symbol == "" {
+				return command.UsageErrorf(c, "%s would be stored as spot prices, but comes with funding rates: add --symbol %s, or import spot files separately", file, symbol)
+			}
 			if c.IsSet("node") {
 				return importAtNode(c, config.Files)
 			}
@@ -70,6 +76,25 @@ func importCommand() *cli.Command {
 			return importDumps(c, importer)
 		},
 	}
+}
+
+// unclearMarket finds a perpetual whose funding rates come only with prices that are named as spot, and returns one such file.
+func unclearMarket(files []string) (file, perpetual string) {
+	var funded []string
+	prices := make(map[string]string)
+	for _, path := range files {
+		if name := dump.NameOf(path); name.Kind == dump.Funding {
+			funded = append(funded, name.Symbol)
+		} else {
+			prices[name.Symbol] = path
+		}
+	}
+	for _, symbol := range funded {
+		if spot := prices[strings.TrimSuffix(symbol, exchange.PerpetualSuffix)]; spot != "" && prices[symbol] == "" {
+			return spot, symbol
+		}
+	}
+	return "", ""
 }
 
 // isChecksum reports whether the file is the checksum of a dump. Shell patterns for dumps

@@ -82,7 +82,7 @@ func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 	if d.State != api.DownloadDone {
 		err = errors.Join(fmt.Errorf("the download has ended as %s; run the command again to continue", d.State), errorOf(d.Error))
 	}
-	return errors.Join(command.Print(c, d, func(w io.Writer) { fmt.Fprintf(w, "%s: %d new %s stored\n", d.Symbol, d.Written, config.Kind) }), err)
+	return errors.Join(command.Print(c, d, func(w io.Writer) { fmt.Fprintf(w, "%s: %d new %s stored\n", d.Symbol, d.Written, downloaded(config)) }), err)
 }
 
 // awaitDownload shows the progress of a download until it has ended.

@@ -22,7 +22,7 @@ func pruneCommand() *cli.Command {
 		Usage:     "delete old history",
 		ArgsUsage: "[SYMBOL]",
 		Description: "It deletes trades and aggregate trades older than --keep or --before, of a symbol or of all\n" +
-			"symbols, without asking; try --dry-run first. The newest row of each kind is always kept, so\n" +
+			"symbols, without asking; try --dry-run first. The newest trade and candles are always kept, so\n" +
 			"that collecting can continue from it. The database file does not shrink, but its free space\n" +
 			"is used again. Other nodes of a cluster keep their copies, and an export or backtest of the\n" +
 			"period fetches them again. Examples:\n\n" +
@@ -31,7 +31,7 @@ func pruneCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "delete data older than `TIME`, such as 90d or 12h"},
 			&cli.StringFlag{Name: "before", Usage: "delete data from before `TIME`: a date, or a date and a time such as 2019-10-11T08:30"},
-			&cli.BoolFlag{Name: "candles", Usage: "delete candles too", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "candles", Usage: "delete candles and funding rates too", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be deleted, and delete nothing", DisableDefaultText: true},
 			local.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},

@@ -1,7 +1,32 @@
 package wire
 
-// Spot is the instType of the spot market.
-const Spot = "SPOT"
+import (
+	"strings"
+
+	"hedgehog/exchange"
+)
+
+// The instType of the spot market and of perpetuals.
+const Spot, Swap = "SPOT", "SWAP"
+
+// Linear is the ctType of swaps that are settled in their quote asset.
+const Linear = "linear"
+
+// InstID returns OKX's name for a symbol: BTC-USDT-SWAP for BTC-USDT.P.
+func InstID(symbol string) string {
+	if pair, ok := strings.CutSuffix(symbol, exchange.PerpetualSuffix); ok {
+		return pair + "-" + Swap
+	}
+	return symbol
+}
+
+// Symbol is the inverse of InstID.
+func Symbol(instID string) string {
+	if pair, ok := strings.CutSuffix(instID, "-"+Swap); ok {
+		return pair + exchange.PerpetualSuffix
+	}
+	return instID
+}
 
 // Time is the exchange's clock.
 type Time struct {
@@ -27,6 +52,21 @@ type Instrument struct {
 	FeeGroup       string   `json:"groupId"`
 	Listed         string   `json:"listTime"`
 	Generated      string   `json:"generatedPrices,omitempty"` // only at the simulated exchange
+
+	// A swap has these instead of BaseCcy and QuoteCcy. All its sizes are in contracts.
+	ContractType   string `json:"ctType,omitempty"`
+	ContractValue  string `json:"ctVal,omitempty"`
+	ContractFactor string `json:"ctMult,omitempty"`
+	ContractCcy    string `json:"ctValCcy,omitempty"`
+	SettleCcy      string `json:"settleCcy,omitempty"`
+}
+
+// FundingRate is a past funding rate of a swap.
+type FundingRate struct {
+	InstID   string `json:"instId"`
+	Time     string `json:"fundingTime"`
+	Rate     string `json:"fundingRate"` // as predicted
+	Realized string `json:"realizedRate"`
 }
 
 // Ticker has the latest price of a symbol.
@@ -46,5 +86,5 @@ type Trade struct {
 }
 
 // Candle has the start time, open, high, low, close, the volume in the base asset, twice that in the quote
-// asset, and 1 if the candle is closed or else 0.
+// asset, and 1 if the candle is closed or else 0. A swap's volumes are in contracts, the base asset and the quote asset.
 type Candle [9]string

@@ -46,6 +46,8 @@ var endpoints = map[string]endpoint{
 	"GET /api/v5/market/candles":         {limit: 40, query: (*Server).latestCandles},
 	"GET /api/v5/market/history-candles": {limit: 20, query: (*Server).candles},
 
+	"GET /api/v5/public/funding-rate-history": {limit: 10, query: (*Server).fundingRates},
+
 	"GET /api/v5/account/instruments": {signed: true, limit: 20, query: (*Server).instruments},
 	"GET /api/v5/account/config":      {signed: true, limit: 5, query: (*Server).accountConfig},
 	"GET /api/v5/account/balance":     {signed: true, limit: 10, query: (*Server).balance},

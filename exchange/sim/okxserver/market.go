@@ -13,11 +13,17 @@ import (
 )
 
 // instID returns OKX's name of a symbol.
-func instID(s exchange.Symbol) string { return s.BaseAsset + "-" + s.QuoteAsset }
+func instID(s exchange.Symbol) string {
+	if s.Perpetual() {
+		return s.BaseAsset + "-" + s.QuoteAsset + "-" + wire.Swap
+	}
+	return s.BaseAsset + "-" + s.QuoteAsset
+}
 
 // symbol returns the Engine's symbol for an instrument. Its name is that of the instrument, with or without the dash.
 func (s *Server) symbol(instrument string) (exchange.Symbol, error) {
-	for _, name := range []string{instrument, strings.Replace(instrument, "-", "", 1)} {
+	dashed := wire.Symbol(instrument)
+	for _, name := range []string{dashed, strings.Replace(dashed, "-", "", 1)} {
 		if symbol, err := s.engine.Symbol(name); err == nil && instID(symbol) == instrument {
 			return symbol, nil
 		}
@@ -29,28 +35,32 @@ func (s *Server) symbol(instrument string) (exchange.Symbol, error) {
 func (s *Server) requiredSymbol(r *request) exchange.Symbol {
 	r.require("instId")
 	symbol, err := s.symbol(r.params["instId"])
+	if symbol.Perpetual() && r.account != "" {
+		err = unknownInstrument()
+	}
 	r.fail(err)
 	return symbol
 }
 
 // symbols returns the symbols that the parameters instType and instId select.
 func (s *Server) symbols(r *request) []exchange.Symbol {
+	swaps := r.params["instType"] == wire.Swap && r.account == ""
 	switch {
-	case !r.spot():
+	case !r.spot() && !swaps:
 		return nil
 	case r.params["instId"] != "":
 		return []exchange.Symbol{s.requiredSymbol(r)}
 	}
 	return slices.DeleteFunc(slices.Clone(s.engine.Info().Symbols), func(listed exchange.Symbol) bool {
 		symbol, _ := s.symbol(instID(listed))
-		return symbol.Name != listed.Name
+		return symbol.Name != listed.Name || listed.Perpetual() != swaps
 	})
 }
 
 // Instrument returns a symbol with the name and the rules that it has in OKX's protocol.
 func Instrument(s exchange.Symbol) exchange.Symbol {
 	s.Filters = *filtersOf(s)
-	s.Name = instID(s)
+	s.Name = wire.Symbol(instID(s))
 	return s
 }
 
@@ -82,7 +92,7 @@ var quantityPlaces = map[string]int32{"BTC": 8, "ETH": 6, "BNB": 6, "XRP": 6, "S
 
 // fineStep returns the step of a symbol's instrument, given its own. A symbol that has the name of its instrument keeps it.
 func fineStep(s exchange.Symbol, step decimal.Decimal) decimal.Decimal {
-	if places, known := quantityPlaces[s.BaseAsset]; known && s.Name != instID(s) {
+	if places, known := quantityPlaces[s.BaseAsset]; known && !s.Perpetual() && s.Name != instID(s) {
 		return decimal.Min(step, decimal.New(1, -places))
 	}
 	return step
@@ -105,6 +115,9 @@ func (s *Server) instruments(r *request) (any, error) {
 		f, state := filtersOf(symbol), "suspend"
 		if symbol.Status == exchange.StatusTrading {
 			state = "live"
+		}
+		if symbol.Perpetual() {
+			return swapOf(symbol, state)
 		}
 		var maximum string
 		if f.MarketMaxNotional.Sign() > 0 {
@@ -164,12 +177,12 @@ func (s *Server) tickers(r *request) (any, error) {
 		q, traded := s.quote(symbol)
 		sum, _, err := s.engine.Summary(symbol.Name, sim.Day)
 		if !traded || err != nil {
-			list = append(list, map[string]string{"instType": wire.Spot, "instId": instID(symbol), "last": "", "bidPx": "", "askPx": ""})
+			list = append(list, map[string]string{"instType": instType(symbol), "instId": instID(symbol), "last": "", "bidPx": "", "askPx": ""})
 			continue
 		}
-		size := q.Quantity.String()
+		size := sizeOf(instID(symbol), q.Quantity.Decimal())
 		list = append(list, map[string]string{
-			"instType": wire.Spot, "instId": instID(symbol), "last": q.Price.String(), "lastSz": size, "ts": millis(q.TradeTime),
+			"instType": instType(symbol), "instId": instID(symbol), "last": q.Price.String(), "lastSz": size, "ts": millis(q.TradeTime),
 			"bidPx": q.bid.String(), "bidSz": size, "askPx": q.ask.String(), "askSz": size,
 			"open24h": sum.Open.String(), "high24h": sum.High.String(), "low24h": sum.Low.String(), "vol24h": sum.Volume.String(), "volCcy24h": sum.Quote.String(),
 		})
@@ -205,7 +218,7 @@ func tradeOf(instrument string, t *exchange.TradeEvent) wire.Trade {
 	if t.BuyerIsMaker {
 		side = "sell"
 	}
-	return wire.Trade{InstID: instrument, TradeID: itoa(t.ID), Price: t.Price.String(), Size: t.Quantity.String(), Side: side, Time: millis(t.TradeTime)}
+	return wire.Trade{InstID: instrument, TradeID: itoa(t.ID), Price: t.Price.String(), Size: sizeOf(instrument, t.Quantity.Decimal()), Side: side, Time: millis(t.TradeTime)}
 }
 
 // bars has the lengths of candles. Those that begin at midnight in Hong Kong, such as 1D, are missing.
@@ -239,6 +252,10 @@ func (s *Server) candles(r *request) (any, error) {
 		if k.End <= now {
 			closed = "1"
 		}
-		return wire.Candle{millis(k.StartTime), k.Open.String(), k.High.String(), k.Low.String(), k.Close.String(), k.Volume.String(), k.Quote.String(), k.Quote.String(), closed}
+		c := wire.Candle{millis(k.StartTime), k.Open.String(), k.High.String(), k.Low.String(), k.Close.String(), k.Volume.String(), k.Quote.String(), k.Quote.String(), closed}
+		if symbol.Perpetual() {
+			c[5], c[6] = sizeOf(instID(symbol), k.Volume), c[5]
+		}
+		return c
 	}), err
 }

@@ -90,7 +90,7 @@ func (r *request) selects(name, value string) bool {
 	return r.params[name] == "" || slices.Contains(strings.Split(r.params[name], ","), value)
 }
 
-// spot reports whether the request is about the spot market. The others have no instruments.
+// spot reports whether the request is about the spot market.
 func (r *request) spot() bool {
 	kind := r.oneOf("instType", wire.Spot, "MARGIN", "SWAP", "FUTURES", "OPTION", "EVENTS")
 	return kind == "" || kind == wire.Spot

@@ -1,0 +1,152 @@
+package okx
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/okx/wire"
+)
+
+// How long the spot market's exchange info and prices wait for the swaps.
+const swapsTimeout, swapPricesTimeout = 5 * time.Second, 2 * time.Second
+
+// maxFundingRates is a year of hourly rates.
+const maxFundingRates = 365 * 24
+
+var _ exchange.FundingSource = (*Client)(nil)
+
+// NewWithSwaps returns a market data client that also lists linear swaps, as perpetuals such as BTC-USDT.P. Their
+// quantities are in the base asset, not in contracts. It ignores the API key, so it cannot place orders.
+func NewWithSwaps(cfg exchange.Config, log *slog.Logger) (*Client, error) {
+	cfg.APIKey, cfg.Secret, cfg.Passphrase = "", "", ""
+	c, err := New(cfg, log)
+	if err == nil {
+		c.withSwaps = true
+	}
+	return c, err
+}
+
+// addSwaps adds the perpetuals to info. If their list cannot be read, the previous one stays.
+func (c *Client) addSwaps(ctx context.Context, info *exchange.ExchangeInfo) {
+	limited, cancel := context.WithTimeout(ctx, swapsTimeout)
+	defer cancel()
+	skipped, err := c.readSwaps(limited)
+	if err != nil && ctx.Err() == nil {
+		c.log.Warn("list of perpetuals not read", "error", err)
+	}
+	swaps := c.knownSwaps()
+	if swaps == nil {
+		info.PerpetualsErr = err
+	}
+	info.Skipped = append(info.Skipped, skipped...)
+	for _, name := range slices.Sorted(maps.Keys(swaps)) {
+		info.Symbols = append(info.Symbols, swaps[name].Symbol)
+	}
+}
+
+// readSwaps replaces c.swaps. It leaves out inverse swaps, and those like BTC-USD_UM-SWAP whose name is not their assets.
+func (c *Client) readSwaps(ctx context.Context) (skipped []exchange.SkippedSymbol, _ error) {
+	listed, err := fetch(ctx, c, getInstruments, url.Values{"instType": {wire.Swap}}, asIs[wire.Instrument])
+	if err == nil && len(listed) == 0 && len(c.knownSwaps()) > 0 { // it would delist all of them
+		err = getInstruments.badResponse(errNoItem)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list perpetuals: %w", err)
+	}
+	swaps := make(map[string]instrument)
+	for _, w := range listed {
+		name := w.ContractCcy + "-" + w.SettleCcy + exchange.PerpetualSuffix
+		if w.ContractType != wire.Linear || w.InstID != wire.InstID(name) {
+			continue
+		}
+		if in, err := parseSwap(name, w); err != nil {
+			skipped = append(skipped, exchange.SkippedSymbol{Name: fmt.Sprintf("%.60s", name), Reason: err})
+		} else {
+			swaps[name] = in
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.swaps = swaps
+	return skipped, nil
+}
+
+func (c *Client) knownSwaps() map[string]instrument {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.swaps
+}
+
+// swap is instrument for a perpetual.
+func (c *Client) swap(ctx context.Context, symbol string) (instrument, error) {
+	if c.withSwaps && c.knownSwaps() == nil {
+		if _, err := c.readSwaps(ctx); err != nil {
+			return instrument{}, err
+		}
+	}
+	in, ok := c.knownSwaps()[symbol]
+	if !ok {
+		return in, fmt.Errorf("%w: %q", exchange.ErrUnknownSymbol, symbol)
+	}
+	return in, nil
+}
+
+// parseSwap converts a swap's sizes from contracts to the base asset, and parses it as a spot instrument.
+func parseSwap(name string, w wire.Instrument) (instrument, error) {
+	var p parser
+	contract := p.positive("ctVal", w.ContractValue).Mul(p.positive("ctMult", cmp.Or(w.ContractFactor, "1")))
+	inBase := func(field, contracts string) string { return p.amount(field, contracts).Mul(contract).String() }
+	in, err := parseInstrument(wire.Instrument{
+		InstID: name, BaseCcy: w.ContractCcy, QuoteCcy: w.SettleCcy, State: w.State, TickSize: w.TickSize, Generated: w.Generated,
+		LotSize: inBase("lotSz", w.LotSize), MinSize: inBase("minSz", w.MinSize), MaxLimitSize: inBase("maxLmtSz", w.MaxLimitSize),
+	})
+	in.contract, in.Filters.MarketMaxQuantity = contract, least(w.MaxMarketSize, w.MaxStopSize).Mul(contract)
+	return in, cmp.Or(p.err, err)
+}
+
+// parseAnyTrade is parseTrade for spot symbols and known swaps.
+func (c *Client) parseAnyTrade(w wire.Trade) (exchange.TradeEvent, error) {
+	if name := wire.Symbol(w.InstID); name != w.InstID {
+		in, ok := c.knownSwaps()[name]
+		if !ok {
+			return exchange.TradeEvent{}, fmt.Errorf("instId %.50q: want a listed swap", w.InstID)
+		}
+		if contracts, err := exchange.ParseAmount(w.Size); err == nil { // parseTrade reports an invalid size
+			w.InstID, w.Size = name, contracts.Mul(in.contract).String()
+		}
+	}
+	return parseTrade(w)
+}
+
+// FundingRates implements exchange.FundingSource. The exchange keeps three months of rates.
+func (c *Client) FundingRates(ctx context.Context, symbol string, from exchange.Micros) (rates []exchange.FundingRate, _ error) {
+	params := url.Values{"instId": {wire.InstID(symbol)}, "limit": {strconv.Itoa(pageSize)}}
+	for before := exchange.Micros(0); ; params.Set("after", formatID(before.Millis())) {
+		page, err := fetch(ctx, c, getFundingRates, params, func(w wire.FundingRate) (exchange.FundingRate, error) {
+			var p parser
+			text := cmp.Or(w.Realized, w.Rate)
+			r := exchange.FundingRate{Time: exchange.CandleStart(p.time("fundingTime", w.Time), 1), Rate: p.signed("realizedRate", text)}
+			p.check(w.InstID == params.Get("instId"), "instId", w.InstID, "the requested one")
+			p.check(before == 0 || r.Time < before, "fundingTime", w.Time, "the newest rate first")
+			p.check(text != "" && !r.Rate.Abs().GreaterThan(decimal.New(1, -1)), "realizedRate", text, "a fraction from -0.1 to 0.1")
+			before = r.Time
+			return r, p.err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("funding rates of %s: %w", symbol, err)
+		}
+		if rates = append(rates, page...); len(page) < pageSize || before <= from || len(rates) >= maxFundingRates {
+			slices.Reverse(rates)
+			return slices.DeleteFunc(rates, func(r exchange.FundingRate) bool { return r.Time < from }), nil
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package imports_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+)
+
+func TestUnlistedPerpetualComesFromTheFuturesArchive(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{ // the format follows from the content, so these need no packing
+		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-01-31.zip":           "1769817600000,2,3,1,2,5,1769903999999,10,4,1,2,0\n",
+		"monthly/klines/SOLUSDT/1d/SOLUSDT-1d-2026-02.zip":            "1769904000000,2,3,1,2,5,1769990399999,10,4,1,2,0\n",
+		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-03-01.zip":           "1772323200000,2,3,1,2,5,1772409599999,10,4,1,2,0\n",
+		"monthly/fundingRate/SOLUSDT/SOLUSDT-fundingRate-2026-02.zip": "1769904000002,8,-0.0003\n",
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		name, sum := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, "/data/futures/um/"), ".CHECKSUM")
+		switch text := files[name]; {
+		case text == "":
+			http.NotFound(w, r)
+		case sum:
+			_, _ = fmt.Fprintf(w, "%x  %s\n", sha256.Sum256([]byte(text)), path.Base(name))
+		default:
+			_, _ = fmt.Fprint(w, text)
+		}
+	}))
+	defer server.Close()
+	f, from := start(t, server.URL), exchange.MicrosOfMillis(1769817600000)
+	f.mustStart(t, api.DownloadRequest{Symbol: "SOLUSDT.P", Minutes: 1440, FromUS: from, ToUS: from + 30*exchange.Day})
+	d := f.ended("SOLUSDT.P")
+	if d.State != api.DownloadDone || d.Written != 4 || len(d.Notes) != 2 || !strings.Contains(d.Notes[0], "no funding rates for March 2026 yet") ||
+		d.Notes[1] != "not in the archive (1): SOLUSDT.P-fundingRate-2026-01.zip" {
+		t.Errorf("download %+v", d)
+	}
+	rates, err := f.db.Market.FundingRates(t.Context(), "SOLUSDT.P", 0, 0)
+	if err != nil || len(rates) != 1 || rates[0].Time != from+exchange.Day || rates[0].Rate.String() != "-0.0003" {
+		t.Errorf("rates %v, %v", rates, err)
+	}
+}
