@@ -27,6 +27,7 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"8bdc121", "admin POST /api/v1/strategies", "want at most 65536 bytes", "want at most 262144 bytes", "this endpoint has a higher limit"},
 	{"8bdc121", "trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "the limit is higher because the request can contain a script"},
 	{"8bdc121", "admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "an authenticated caller could impersonate another user"},
+	{"af35d8b", "read GET /api/v1/export", "candles, equity", "candles, equity, funding", "funding rates can be exported"},
 	{"95bd857", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 9:", "the command version is now 9"},
 	{"95bd857", "", "decide: add def decide(m):", "decide and no entry: add a line such as entry = close > ta.sma(close, 50), or def decide(m):", "scripts can have series"},
 	{"95bd857", "", "candles(timeframe, count, ", "candles(timeframe, count=200, ", "the count has a default"},

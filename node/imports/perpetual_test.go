@@ -1,6 +1,7 @@
 package imports_test
 
 import (
+	"archive/zip"
 	"crypto/sha256"
 	"fmt"
 	"net/http"
@@ -15,11 +16,19 @@ import (
 
 func TestUnlistedPerpetualComesFromTheFuturesArchive(t *testing.T) {
 	t.Parallel()
-	files := map[string]string{ // the format follows from the content, so these need no packing
+	files := map[string]string{
 		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-01-31.zip":           "1769817600000,2,3,1,2,5,1769903999999,10,4,1,2,0\n",
 		"monthly/klines/SOLUSDT/1d/SOLUSDT-1d-2026-02.zip":            "1769904000000,2,3,1,2,5,1769990399999,10,4,1,2,0\n",
 		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-03-01.zip":           "1772323200000,2,3,1,2,5,1772409599999,10,4,1,2,0\n",
 		"monthly/fundingRate/SOLUSDT/SOLUSDT-fundingRate-2026-02.zip": "1769904000002,8,-0.0003\n",
+	}
+	for name, text := range files {
+		var packed strings.Builder
+		archive := zip.NewWriter(&packed)
+		file, _ := archive.Create(strings.TrimSuffix(path.Base(name), "zip") + "csv")
+		_, _ = fmt.Fprint(file, text)
+		_ = archive.Close()
+		files[name] = packed.String()
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, sum := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, "/data/futures/um/"), ".CHECKSUM")

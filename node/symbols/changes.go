@@ -69,7 +69,7 @@ func describe(before, after exchange.Symbol) string {
 
 // replace replaces the rules of all symbols with those that the exchange has at a time. It returns
 // the changes, none the first time. Only Run calls it.
-func (r *Registry) replace(symbols map[string]exchange.Symbol, at exchange.Micros) []change {
+func (r *Registry) replace(symbols map[string]exchange.Symbol, at exchange.Micros, perpetualsErr error) []change {
 	r.mu.Lock()
 	before := r.symbols
 	r.mu.Unlock()
@@ -79,7 +79,7 @@ func (r *Registry) replace(symbols map[string]exchange.Symbol, at exchange.Micro
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.symbols = symbols
+	r.symbols, r.perpetualsErr = symbols, perpetualsErr
 	found = slices.DeleteFunc(found, func(c change) bool { return r.skipped[c.rules.Name] != "" }) // not delisted
 	for _, c := range found {
 		if before[c.rules.Name].Status != c.rules.Status {
@@ -121,7 +121,7 @@ func (r *Registry) Halted(symbol string) (reason string, since exchange.Micros) 
 	defer r.mu.Unlock()
 	s, listed := r.symbols[symbol]
 	switch {
-	case r.symbols == nil:
+	case r.symbols == nil, r.perpetualsErr != nil && exchange.IsPerpetual(symbol):
 		return "", 0
 	case !listed && r.skipped[symbol] != "":
 		return "no orders, because its exchange info is invalid: " + r.skipped[symbol], 0

@@ -79,9 +79,9 @@ func TestReadsAfterRefusedOrdersAreLimited(t *testing.T) {
 
 func TestSkippedSymbolIsHaltedAndNotDelisted(t *testing.T) {
 	r := New(nil, nil, nil, nil, 0, slog.New(slog.DiscardHandler))
-	r.replace(byName([]exchange.Symbol{{Name: "BROKEN", Status: "TRADING"}, {Name: "GONE", Status: "TRADING"}}), 1)
+	r.replace(byName([]exchange.Symbol{{Name: "BROKEN", Status: "TRADING"}, {Name: "GONE", Status: "TRADING"}}), 1, nil)
 	r.setSkipped([]exchange.SkippedSymbol{{Name: "BROKEN", Reason: errors.New("bad tick")}})
-	if found := r.replace(byName(nil), 2); len(found) != 1 || found[0].rules.Name != "GONE" {
+	if found := r.replace(byName(nil), 2, nil); len(found) != 1 || found[0].rules.Name != "GONE" {
 		t.Errorf("changes %v, want only that GONE is delisted", found)
 	}
 	for name, want := range map[string]string{

@@ -71,6 +71,8 @@ type Registry struct {
 	held    strategy.ClusterVersion    // 0 unless symbols wait for an upgrade; see holdBack
 	ready   bool                       // all symbols have settings too
 	err     error                      // of the latest read
+	// perpetualsErr is why symbols lacks the perpetuals so far. Only Run changes it.
+	perpetualsErr error
 }
 
 // New returns a Registry without symbols. Pauses between attempts vary by jitter.
@@ -126,6 +128,9 @@ func (r *Registry) Run(ctx context.Context) error {
 func (r *Registry) pause(ctx context.Context) error {
 	timer := time.NewTimer(refreshEvery)
 	defer timer.Stop()
+	if r.perpetualsErr != nil {
+		timer.Reset(refreshPause)
+	}
 	for {
 		upgrade, upgraded := r.awaitUpgrade()
 		if upgraded {
@@ -164,7 +169,7 @@ func (r *Registry) read(ctx context.Context) error {
 func (r *Registry) use(ctx context.Context, info exchange.ExchangeInfo) error {
 	symbols := byName(info.Symbols)
 	r.setSkipped(info.Skipped)
-	changes := r.replace(symbols, info.ServerTime)
+	changes := r.replace(symbols, info.ServerTime, info.PerpetualsErr)
 	r.stored = r.stored && len(changes) == 0
 	r.changed.Notify()
 	if err := r.publish(ctx, changes); err != nil {
@@ -267,7 +272,7 @@ func (r *Registry) NoInfo() error {
 // exchange.ErrUnknownSymbol if the exchange does not list the symbol.
 func (r *Registry) Rules(symbol string) (exchange.Symbol, error) {
 	r.mu.Lock()
-	symbols, reason := r.symbols, r.skipped[symbol]
+	symbols, reason, perpetualsErr := r.symbols, r.skipped[symbol], r.perpetualsErr
 	r.mu.Unlock()
 	if symbols == nil {
 		return exchange.Symbol{}, r.NoInfo()
@@ -276,6 +281,8 @@ func (r *Registry) Rules(symbol string) (exchange.Symbol, error) {
 	switch {
 	case ok:
 		return s, nil
+	case perpetualsErr != nil && exchange.IsPerpetual(symbol):
+		return exchange.Symbol{}, fmt.Errorf("%w: %w", ErrNoInfo, perpetualsErr)
 	case reason != "":
 		return exchange.Symbol{}, fmt.Errorf("%w: %q is skipped, because its exchange info is invalid: %s", exchange.ErrUnknownSymbol, symbol, reason)
 	case exchange.IsPerpetual(symbol) && !slices.ContainsFunc(slices.Collect(maps.Keys(symbols)), exchange.IsPerpetual):
