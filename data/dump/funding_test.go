@@ -26,7 +26,7 @@ func readFunding(tb testing.TB, file, text string, opts dump.Options) (dump.Fund
 var fundingFiles = []struct{ file, text, symbol string }{
 	{"BTCUSDT-fundingRate-2024-01.zip", "calc_time,funding_interval_hours,last_funding_rate\n1704096000003,8,0.00010000\n1704124800000,8,-2.5E-5\n", "BTCUSDT.P"},
 	{"BTCUSDT.P-fundingRate-2024-01.csv", "1704096000003,8,0.0001\n1704124800000,8,-0.000025\n", "BTCUSDT.P"},
-	{"BTC_USDT_USDT-8h-funding_rate.json", "[[1704096000017,0.0001,0.0,0.0,0.0,0.0],[1704124800000,-0.000025000000000000001,0,0,0,0]]", "BTCUSDT.P"},
+	{"BTC_USDT_USDT-8h-funding_rate.json", "[[1704096000017,0.0001,0e-1,0.0,0.0,0.0],[1704124800000,-0.000025000000000000001,0,0,0,0]]", "BTCUSDT.P"},
 	{"ETH_USDC_USDC-1h-funding_rate.json", "[[1704096000000,0.0001],[1704124800000,-2.5e-05]]", "ETHUSDC.P"},
 	{"BTC_USDT-8h-funding_rate.csv", ",date,open,high,low,close,volume\n0,2024-01-01 08:00:00+00:00,0.0001,0,0,0,0\n1,2024-01-01 16:00:00+00:00,-0.000025,0,0,0,0", "BTCUSDT.P"},
 	{"funding.csv", "time,rate\n2024-01-01T16:00:00Z,-0.000025\n2024-01-01T08:00:00Z,0.0001\ntime,rate\n2024-01-01T08:00:01Z,0.00010", ""},
