@@ -309,3 +309,19 @@ func (w *fairWalk) otherSymbols(n int) func(context.Context, strategy.Series, ex
 		return all[end-s.Count : end], nil
 	}
 }
+
+// The invented path favors this script: in a falling candle, its sale comes first and cancels the large purchase.
+func TestSalesThatCancelReachedBuyOrdersCauseAWarning(t *testing.T) {
+	c := newFairCase(t, localScript(t, "spared", `timeframe = "15m"
+warmup = 2
+def decide(m):
+    if not m.held:
+        return buy(spend = 10)
+    if m.held * m.price < 50:
+        return [sell(price = m.entry * 1.0002), buy(spend = 980, price = m.entry * 0.998, leg = 1)]
+    return sell()`))
+	trades := backtest.AppendCandles(nil, 1, 15, newWalk(1).candles(walkStart, 0, 500, 15))
+	if got := mustRun(t, c.Config, backtest.Memory(trades)).TightExit; !strings.Contains(got, "that the same candle may have filled first") {
+		t.Errorf("warning %q, want one about cancelled buy orders", got)
+	}
+}

@@ -244,3 +244,13 @@ func TestTimesWithinACandleWentWithoutAWord(t *testing.T) {
 		}
 	}
 }
+
+func TestTakeProfitStepsWithinACandleCauseAWarning(t *testing.T) {
+	for table, want := range map[string]string{"0m=5%,20m=2%,40m=1%": "step at 20m begins within a candle", "0m=5%,2h=1%": ""} {
+		c := configOf(t, idle)
+		c.CandleMinutes, c.Settings.TakeProfitTable = 60, profitTable(t, table)
+		if got := mustRun(t, c, backtest.Memory(hourly(0, 100e8, 100e8))).Warning; !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: warning %q, want %q", table, got, want)
+		}
+	}
+}
