@@ -3,7 +3,6 @@ package backtest
 import (
 	"maps"
 	"math"
-	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -83,11 +82,6 @@ func (r *run) commit() []*strategy.Position {
 	}
 	step := &l.step
 	r.book.BorrowStep(step)
-	for i, p := range step.Positions {
-		if len(step.Orders) > 0 && slices.ContainsFunc(p.Orders, isPendingBuy) { // the limits may void it
-			step.Positions[i] = p.Clone()
-		}
-	}
 	if r.member != nil {
 		l.rules.Basket = r.member.places.used(r)
 	}
@@ -95,7 +89,10 @@ func (r *run) commit() []*strategy.Position {
 		l.rules.Tasks, l.rules.Floor = true, f.state.Step(step, f.books)
 	}
 	refused := l.rules.Apply(step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
-	r.book.Refused(refused)
+	if len(refused) > 0 {
+		detach(step, refused)
+		r.book.Refused(refused)
+	}
 	for _, reason := range refused {
 		if reason.Kind == risk.BasketFull && r.member != nil {
 			r.member.wake = 0
@@ -113,6 +110,15 @@ func (r *run) commit() []*strategy.Position {
 	return step.Positions
 }
 
-func isPendingBuy(o strategy.Order) bool {
-	return o.Intent() == exchange.Buy && o.State == strategy.Pending
+// detach gives a step its own positions after the limits have voided orders in the borrowed ones. The book finds those orders
+// pending, as on a node.
+func detach(step *strategy.Step, refused map[string]*strategy.Refusal) {
+	for i, p := range step.Positions {
+		step.Positions[i] = p.Clone()
+		for j := range p.Orders {
+			if o := &p.Orders[j]; refused[o.ClientID] != nil {
+				o.State = strategy.Pending
+			}
+		}
+	}
 }

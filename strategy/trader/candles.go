@@ -124,7 +124,9 @@ func (c *CandleSet) show(views []strategy.Candles) bool {
 		if !s.complete() {
 			return false
 		}
-		views[i] = s.view()
+		if s.past == nil || views[i].Time != s.start { // past candles never change
+			views[i] = s.view()
+		}
 	}
 	return true
 }
@@ -215,7 +217,7 @@ func (c *CandleSet) lastUpcoming(n int) []strategy.Input {
 		ahead, end := s.copy(), min(last, s.BlockEnd(s.start))
 		ahead.addAll(trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= end })])
 		ahead.closeUntil(end)
-		c.views = append(c.views, ahead.view())
+		s.ahead, c.views = ahead, append(c.views, ahead.view())
 	}
 	c.inputs = append(c.inputs[:0], strategy.Input{Candles: c.views})
 	return c.inputs

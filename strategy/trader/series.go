@@ -2,6 +2,7 @@ package trader
 
 import (
 	"math"
+	"sort"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -20,6 +21,8 @@ type series struct {
 	open, high, low, close, volume []float64
 	// past has all candles in place of the columns, if they are known. Trades then only tell the time.
 	past *strategy.PastSeries
+	// ahead is a copy that already has the candles of upcoming trades, or nil.
+	ahead *series
 
 	start                      exchange.Micros // of the current candle; 0 before the first trade
 	first, highest, lowest, at exchange.Units  // prices of the current candle
@@ -32,7 +35,7 @@ func newSeries(s strategy.Series) *series {
 }
 
 // spare is the number of candles after which the oldest ones are dropped, all at once.
-const spare = 128
+const spare = 512
 
 // end returns when the current candle closes, or 0 before the first trade.
 func (s *series) end() exchange.Micros {
@@ -73,6 +76,9 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 
 // addAll adds trades. Those within a candle that has begun take a faster loop than add.
 func (s *series) addAll(trades []exchange.Trade) {
+	if s.ahead != nil && len(trades) > 0 {
+		trades = s.catchUp(trades)
+	}
 	for i := 0; i < len(trades); {
 		s.add(&trades[i])
 		high, low, last, end := s.highest, s.lowest, s.at, s.end()
@@ -83,6 +89,20 @@ func (s *series) addAll(trades []exchange.Trade) {
 		}
 		s.highest, s.lowest, s.at = high, low, last
 	}
+}
+
+// catchUp takes the candles that the trades close from s.ahead, and returns the remaining trades.
+func (s *series) catchUp(trades []exchange.Trade) []exchange.Trade {
+	a := s.ahead
+	start := min(exchange.CandleStart(trades[len(trades)-1].Time, s.Minutes), a.start)
+	taken := sort.Search(len(trades), func(i int) bool { return trades[i].Time >= start })
+	if start <= s.start || taken == 0 {
+		return trades
+	}
+	n := len(a.close) - int((a.start-start)/s.length)
+	s.open, s.high, s.low, s.close, s.volume, s.partial = a.open[:n], a.high[:n], a.low[:n], a.close[:n], a.volume[:n], false
+	s.begin(start, trades[taken-1].Price)
+	return trades[taken:]
 }
 
 // closeUntil closes the candles that have ended at a time.
@@ -102,7 +122,7 @@ func (s *series) begin(start exchange.Micros, price exchange.Units) {
 }
 
 func (s *series) append(open, high, low, close, volume float64) {
-	if len(s.close) >= s.keep {
+	if len(s.close) >= s.keep && (s.ahead == nil || s.start >= s.ahead.start) { // until then, they share the columns
 		for _, column := range []*[]float64{&s.open, &s.high, &s.low, &s.close, &s.volume} {
 			n := copy(*column, (*column)[len(*column)-strategy.MaxCandles+1:])
 			*column = (*column)[:n]
@@ -116,7 +136,7 @@ func (s *series) append(open, high, low, close, volume float64) {
 // candles of s.
 func (s *series) copy() *series {
 	c := *s
-	c.keep = math.MaxInt
+	c.keep, c.ahead = math.MaxInt, nil
 	return &c
 }
 
@@ -159,7 +179,7 @@ func (s *series) complete() bool {
 
 // loadClosed replaces the closed candles with those that start before a time.
 func (s *series) loadClosed(candles []exchange.Candle, before exchange.Micros) {
-	s.open, s.high, s.low, s.close, s.volume = nil, nil, nil, nil, nil
+	s.open, s.high, s.low, s.close, s.volume, s.ahead = nil, nil, nil, nil, nil, nil
 	for i := range candles {
 		if c := &candles[i]; c.StartTime < before {
 			s.append(c.Open.InexactFloat64(), c.High.InexactFloat64(), c.Low.InexactFloat64(), c.Close.InexactFloat64(), c.Volume.InexactFloat64())

@@ -1,6 +1,7 @@
 package trader
 
 import (
+	"math/rand/v2"
 	"reflect"
 	"testing"
 
@@ -32,6 +33,37 @@ func TestStartedLaterSeesTheSameCandles(t *testing.T) {
 		}
 		if n >= 1300 && !reflect.DeepEqual(early.view(), late.view()) {
 			t.Fatalf("candle %d: %d and %d candles, or different ones", n, len(early.view().Close), len(late.view().Close))
+		}
+	}
+}
+
+func TestLookingAheadDoesNotChangeTheCandles(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	trades, now := make([]exchange.Trade, 30_000), exchange.Day
+	for i := range trades { // some candles have no trade
+		now += exchange.Micros(random.ExpFloat64() * float64(30*exchange.Second))
+		trades[i] = exchange.Trade{ID: int64(i), Time: now, Price: exchange.Units(1 + random.IntN(1000)), Quantity: exchange.Units(1 + random.IntN(9))}
+	}
+	var plain CandleSet
+	looking := CandleSet{upcoming: func() []exchange.Trade { return trades }}
+	for _, c := range []*CandleSet{&plain, &looking} {
+		c.reset([]strategy.Series{{Minutes: 1, Count: 1}, {Minutes: 5, Count: 1}})
+	}
+	for len(trades) > 0 {
+		batch := trades[:min(1+random.IntN(80), len(trades))]
+		trades = trades[len(batch):]
+		for i := range batch {
+			plain.add(&batch[i])
+		}
+		looking.addAll(batch[:len(batch)-1])
+		looking.add(&batch[len(batch)-1])
+		if random.IntN(2) == 0 {
+			looking.lastUpcoming(random.IntN(strategy.BlockLength))
+		}
+		for i, s := range looking.series {
+			if !reflect.DeepEqual(s.view(), plain.series[i].view()) || len(s.close) > s.keep+strategy.BlockLength {
+				t.Fatalf("after trade %d, the %d candles of %d minutes are wrong or too many", batch[0].ID, len(s.close), s.Minutes)
+			}
 		}
 	}
 }

@@ -1,0 +1,31 @@
+package strategy_test
+
+import (
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+func TestCheapColumnsLeaveMostMemoryToIndicators(t *testing.T) {
+	const size, room = 10, 40 // values in a column, and columns that fit
+	one := func(int) strategy.Candles { return strategy.Candles{Close: []float64{1}, Time: exchange.Minute} }
+	s := strategy.NewPast(one, room*size*8).Series(1)
+	var cheap, indicators int
+	for key := range room {
+		for request := 1; request < 8; request++ {
+			if s.PopularColumn(key, size) != nil {
+				t.Fatalf("column %d is kept after %d requests, want 8", key, request)
+			}
+		}
+		if s.PopularColumn(key, size) != nil {
+			cheap++
+		}
+	}
+	for s.Column(room+indicators, size) != nil {
+		indicators++
+	}
+	if cheap != 10 || indicators != 30 || s.PopularColumn(0, size) == nil {
+		t.Errorf("%d cheap columns and %d indicators, want 10 that stay available, and 30", cheap, indicators)
+	}
+}
