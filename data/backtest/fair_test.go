@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -38,12 +39,13 @@ const (
 // On a fair random walk without fees, the expected profit of every strategy is zero. A backtest that shows more knows the future.
 func TestNothingEarnsOnARandomWalk(t *testing.T) {
 	cases := fairCases(t)
+	cases = append(cases, perpetualCases(t, cases)...)
 	quantile := func(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) }
 	critical := quantile(1 - falseAlarm/float64(2*len(cases))) // Bonferroni's correction, for both sides
 	own, others := newWalk(1), newWalk(2)
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			var sum earnings
+			sum := earnings{short: c.short}
 			c.Candles = others.otherSymbols(c.length)
 			for from := 0; sum.buys < 500 || sum.standardError() > detectedBias/(critical+quantile(power)); from += c.length {
 				if from > 3e6 {
@@ -70,6 +72,7 @@ type fairCase struct {
 	length                   int            // of each walk, in candles
 	start                    exchange.Units // its first price
 	limitEntry, stop, target bool           // which orders it has
+	short                    bool           // only its short positions count; otherwise only the long ones
 }
 
 // cautious reports whether one of the manual's cautious rules applies: a stop counts before a target, and the price does not
@@ -153,6 +156,41 @@ func fairCases(t *testing.T) (all []fairCase) {
 	return all
 }
 
+// perpetualCases returns the spot cases that can sell short, in each direction on a perpetual, and random exits for both directions.
+func perpetualCases(t *testing.T, spot []fairCase) (all []fairCase) {
+	add := func(c fairCase, direction string) {
+		c.name, c.short = c.name+",perpetual "+direction, direction == "short"
+		c.Symbol, c.Settings.Leverage = mustSymbol(t, "LTCUSDT.P"), 1+len(all)%strategy.MaxLeverage
+		all = append(all, c)
+	}
+	names := []string{"trend", "reversion"}
+	for _, s := range examples.All() {
+		if strings.Contains(s.Source, "sell_short(") {
+			names = append(names, s.Name)
+		}
+	}
+	for _, c := range spot {
+		if slices.Contains(names, c.Definition.Name) {
+			add(c, "long")
+			add(c, "short")
+		}
+	}
+	scripts := [][3]string{
+		{"market", "long", "entry = close > 0\nexit = close < low.shift(1)"},
+		{"market", "short", "sell_short(entry = close > 0, exit = close > high.shift(1))"},
+		{"trail", "short", "sell_short(entry = close < open, exit = False, trail = high * 1.0002)"},
+		{"position", "short", "sell_short(entry = close > 0, exit = position.profit > 0.0005 or position.age >= 3 or high > position.entry * 1.001)"},
+	}
+	random := rand.New(rand.NewPCG(*walkSeed, 3))
+	for i := range *walkMixes / 2 {
+		s := scripts[i%len(scripts)]
+		c := newFairCase(t, localScript(t, s[0], "timeframe = \"15m\"\nwarmup = 2\n"+s[2]))
+		c.length, c.stop = 50, s[0] == "trail"
+		add(c.withExits(t, random), s[1])
+	}
+	return all
+}
+
 // breakEven sells a part at a profit, and then raises its stop.
 const breakEven = `def decide(m):
     if not m.held:
@@ -206,8 +244,9 @@ func profitTable(t *testing.T, text string) strategy.ProfitTable {
 	return table
 }
 
-// earnings sums up backtests from their fills, in the quote asset.
+// earnings sums up backtests from their fills, in the quote asset. Like fees, funding does not count.
 type earnings struct {
+	short         bool // the direction that counts
 	buys          int
 	spent, profit float64
 	squares       float64 // of each candle's profit; in a fair game these are uncorrelated, so this is the variance of the sum
@@ -220,6 +259,8 @@ func (e *earnings) standardError() float64 { return math.Sqrt(e.squares) / e.spe
 // add runs a backtest. Open positions count at the last price.
 func (e *earnings) add(t *testing.T, c backtest.Config, candles []exchange.UnitCandle) {
 	var cash, held, equity float64
+	var contracts decimal.Decimal
+	perpetual := c.Symbol.Perpetual()
 	e.trades = backtest.AppendCandles(e.trades[:0], 1, c.CandleMinutes, candles)
 	closeUntil := func(at exchange.Micros) {
 		for ; len(candles) > 0 && candles[0].StartTime+exchange.Minutes(c.CandleMinutes) <= at; candles = candles[1:] {
@@ -228,14 +269,22 @@ func (e *earnings) add(t *testing.T, c backtest.Config, candles []exchange.UnitC
 		}
 	}
 	c.Fill = func(f exchange.Fill) error {
+		if perpetual {
+			before := contracts
+			contracts = contracts.Add(strategy.Terms{Short: f.Side == exchange.Sell}.Signed(f.Quantity))
+			if short := before.IsNegative() || contracts.IsNegative(); short != e.short {
+				return nil
+			}
+		}
 		closeUntil(f.Time)
 		quantity, price := f.Quantity.RoughFloat64(), f.Price.RoughFloat64()
 		if f.Maker {
 			e.passed += quantity * walkTick.Float()
 		}
-		if f.Side == exchange.Buy {
+		if opens := (f.Side == exchange.Sell) == e.short; opens {
 			e.buys, e.spent = e.buys+1, e.spent+quantity*price
-		} else {
+		}
+		if f.Side == exchange.Sell {
 			quantity = -quantity
 		}
 		cash, held = cash-quantity*price, held+quantity

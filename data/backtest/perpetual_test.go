@@ -1,0 +1,273 @@
+package backtest_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// byVolume takes its signals from the volume, so that a test needs no indicators.
+const byVolume = `timeframe = "1h"
+warmup = 1
+entry, exit = volume == 200, volume in [300, 400]
+sell_short(entry = volume == 300, exit = volume in [200, 400])`
+
+// wanted is the direction that a volume asks for.
+var wanted = map[exchange.Units]int64{200e8: 1, 300e8: -1, 400e8: 0}
+
+// randomPerpetual returns a backtest with price gaps, and with funding rates that are large, irregular or missing.
+func randomPerpetual(t *testing.T, definition *strategy.Definition, random *rand.Rand) (backtest.Config, []exchange.UnitCandle) {
+	one := func(values ...string) decimal.Decimal { return d(values[random.IntN(len(values))]) }
+	c := backtest.DefaultConfig(mustSymbol(t, "LTCUSDT.P"), definition)
+	c.Symbol.Filters = exchange.Filters{TickSize: d("0.01"), StepSize: d("0.001")}
+	c.Settings.Leverage, c.Settings.Budget = 1+random.IntN(10), d("100000")
+	c.Settings.Exits = strategy.Exits{StopLoss: one("0", "0", "0.02", "0.07"), TakeProfit: one("0", "0", "0.015", "0.06")}
+	c.Commission, c.CandleMinutes, c.KeepPositions = one("0", "0.001", "0.002"), 60*random.IntN(2), math.MaxInt
+	c.LargeAccount = random.IntN(2) == 0
+	candles, price, every := make([]exchange.UnitCandle, 150), 500.0, 8
+	move := func(deviation float64) exchange.Units {
+		price *= math.Exp(deviation * random.NormFloat64())
+		return exchange.Units(price*100) * walkTick
+	}
+	for i := range candles {
+		gap := 0.001
+		if random.IntN(25) == 0 {
+			gap = 0.12
+		}
+		p, start := []exchange.Units{move(gap), move(0.015), move(0.015), move(0.015)}, walkEpoch+exchange.Minutes(60*i)
+		candles[i] = exchange.UnitCandle{StartTime: start, Open: p[0], Low: slices.Min(p), High: slices.Max(p), Close: p[3],
+			Volume: exchange.Units(1+random.IntN(12)) * 100e8}
+		if random.IntN(20) == 0 {
+			every = []int{1, 4, 8, 1000}[random.IntN(4)]
+		}
+		if i%every == 0 {
+			c.Funding = append(c.Funding, exchange.FundingRate{Time: start, Rate: decimal.New(random.Int64N(6001)-3000, -6)})
+		}
+	}
+	return c, candles
+}
+
+// plainAccount follows the manual's rules for perpetuals price by price, without orders, a trader or an exchange.
+type plainAccount struct {
+	backtest.Config
+	wallet, fees, funding, peak, drawdown decimal.Decimal
+	assumed, reduced                      int
+	closed                                []string
+
+	// The position. Its sign is 1, -1, or 0 if there is none.
+	sign, quantity, entry, margin, funded, stop, target, walletBefore decimal.Decimal
+}
+
+func (a *plainAccount) holds() bool { return !a.sign.IsZero() }
+
+// worth returns the margin with funding and unrealized profit.
+func (a *plainAccount) worth(price decimal.Decimal) decimal.Decimal {
+	if !a.holds() {
+		return decimal.Zero
+	}
+	return a.margin.Add(a.funded).Add(price.Sub(a.entry).Mul(a.quantity).Mul(a.sign))
+}
+
+func (a *plainAccount) mark(price decimal.Decimal) {
+	equity := a.wallet.Add(a.worth(price))
+	a.peak = decimal.Max(a.peak, equity)
+	a.drawdown = decimal.Max(a.drawdown, a.peak.Sub(equity).DivRound(a.peak, 8))
+}
+
+func (a *plainAccount) stopped(price decimal.Decimal) bool {
+	return a.holds() && !price.Mul(a.sign).GreaterThan(a.stop)
+}
+
+func (a *plainAccount) atTarget(price decimal.Decimal) bool {
+	return a.holds() && a.Settings.TakeProfit.Sign() > 0 && !price.Mul(a.sign).LessThan(a.target)
+}
+
+// tighten moves the stop to a distance from the entry, unless it is closer. Stop and target carry the position's sign.
+func (a *plainAccount) tighten(distance decimal.Decimal) {
+	a.stop = decimal.Max(a.stop, a.entry.Mul(a.sign).Sub(distance).RoundFloor(2))
+}
+
+func (a *plainAccount) guardMargin() {
+	a.tighten(a.entry.Div(decimal.New(int64(2*a.Settings.Leverage), 0)).Add(a.funded.Div(a.quantity)))
+}
+
+func (a *plainAccount) open(sign int64, known, price decimal.Decimal) {
+	leverage := decimal.New(int64(a.Settings.Leverage), 0)
+	size := func(amount, price decimal.Decimal) decimal.Decimal {
+		return amount.Mul(leverage).Div(price.Add(price.Mul(a.Commission).Mul(leverage))).Truncate(3)
+	}
+	a.quantity = size(a.Settings.Budget, known)
+	if most := size(a.wallet, price); !a.LargeAccount && a.wallet.LessThan(a.Settings.Budget) && most.LessThan(a.quantity) {
+		if most.Sign() <= 0 {
+			return
+		}
+		a.quantity, a.reduced = most, a.reduced+1
+	}
+	value := a.quantity.Mul(price)
+	a.sign, a.entry, a.margin, a.funded, a.walletBefore = decimal.New(sign, 0), price, value.DivRound(leverage, 8), decimal.Zero, a.wallet
+	a.wallet, a.fees = a.wallet.Sub(a.margin).Sub(value.Mul(a.Commission)), a.fees.Add(value.Mul(a.Commission))
+	a.stop, a.target = d("-1000000"), price.Mul(a.sign.Add(a.Settings.TakeProfit)).RoundCeil(2)
+	if a.guardMargin(); a.Settings.StopLoss.Sign() > 0 {
+		a.tighten(price.Mul(a.Settings.StopLoss))
+	}
+	a.mark(price)
+}
+
+func (a *plainAccount) close(price decimal.Decimal, reason string) {
+	if reason != "liquidation" {
+		a.mark(price)
+		fee := a.quantity.Mul(price).Mul(a.Commission)
+		a.wallet, a.fees = a.wallet.Add(a.worth(price)).Sub(fee), a.fees.Add(fee)
+	}
+	a.closed = append(a.closed, fmt.Sprint(a.sign.IsNegative(), a.quantity, a.entry, a.funded, a.wallet.Sub(a.walletBefore), " ", reason))
+	a.sign = decimal.Zero
+	a.mark(price)
+}
+
+func (a *plainAccount) fund(at exchange.Micros, price decimal.Decimal) {
+	rate, assumed := decimal.Zero, at%(8*exchange.Hour) == 0
+	for _, r := range a.Funding {
+		if assumed = assumed && (r.Time > at || at-r.Time >= 8*exchange.Hour); r.Time == at {
+			rate = r.Rate.Mul(a.sign)
+		}
+	}
+	if assumed {
+		rate, a.assumed = d("0.0001"), a.assumed+1
+	}
+	paid := a.quantity.Mul(price).Mul(rate).Round(8)
+	a.funded, a.funding = a.funded.Sub(paid), a.funding.Sub(paid)
+	a.guardMargin()
+	a.jump(price)
+}
+
+// jump moves to a price without passing those on the way.
+func (a *plainAccount) jump(price decimal.Decimal) {
+	switch {
+	case a.holds() && !a.worth(price).GreaterThan(a.quantity.Mul(price).Mul(d("0.02"))):
+		a.close(price, "liquidation")
+	case a.stopped(price):
+		a.close(price, "stop_loss")
+	case a.atTarget(price):
+		a.close(price, "take_profit")
+	}
+	a.mark(price)
+}
+
+// within moves through a candle after its open.
+func (a *plainAccount) within(c exchange.UnitCandle) {
+	path := []decimal.Decimal{c.Low.Decimal(), c.High.Decimal(), c.Close.Decimal()}
+	if c.Close < c.Open {
+		path[0], path[1] = path[1], path[0]
+	}
+	both := slices.ContainsFunc(path, a.stopped) && slices.ContainsFunc(path, a.atTarget)
+	for _, price := range path {
+		switch {
+		case a.CandleMinutes == 0 || !a.holds():
+		case both || a.stopped(price):
+			price = a.stop.Abs()
+		case a.atTarget(price):
+			price = a.target.Abs()
+		}
+		a.jump(price)
+	}
+}
+
+func (a *plainAccount) run(candles []exchange.UnitCandle) {
+	a.wallet, a.peak = a.Settings.Budget, a.Settings.Budget
+	for i, c := range candles[1:] {
+		known, open := candles[i].Close.Decimal(), c.Open.Decimal()
+		if a.holds() {
+			a.fund(c.StartTime, known)
+		}
+		held := a.holds()
+		a.jump(open)
+		if sign, signal := wanted[candles[i].Volume]; signal && held == a.holds() && sign != a.sign.IntPart() {
+			if held {
+				a.close(open, "strategy")
+				known = open
+			}
+			if sign != 0 {
+				a.open(sign, known, open)
+			}
+		}
+		a.within(c)
+	}
+}
+
+func TestPerpetualsAgreeWithAPlainComputation(t *testing.T) {
+	definition, seen := localScript(t, "volume", byVolume), make(map[string]int)
+	for seed := range uint64(300) {
+		c, candles := randomPerpetual(t, definition, rand.New(rand.NewPCG(seed, 0)))
+		got, want := mustRun(t, c, backtest.Memory(backtest.AppendCandles(nil, 1, 60, candles))), plainAccount{Config: c}
+		want.run(candles)
+		for i, p := range got.Positions[:min(got.Cycles, len(want.closed))] {
+			seen[fmt.Sprint(p.Reason, " short=", p.Short)]++
+			if line := fmt.Sprint(p.Short, p.Quantity, p.EntryPrice, p.Funding, p.Profit, " ", p.Reason); line != want.closed[i] {
+				t.Fatalf("seed %d, position %+v:\n got %s\nwant %s", seed, p, line, want.closed[i])
+			}
+		}
+		var open decimal.Decimal
+		for _, p := range got.Open {
+			open = open.Add(p.Value)
+		}
+		worth := want.worth(got.LastPrice)
+		figures := fmt.Sprint(got.Cycles, got.Profit, open, got.Fees, got.Funding, got.MaxDrawdownShare, got.AssumedFundings, got.Reduced)
+		plain := fmt.Sprint(len(want.closed), want.wallet.Add(worth).Sub(c.Settings.Budget), worth, want.fees, want.funding, want.drawdown, want.assumed, want.reduced)
+		if figures != plain || c.LargeAccount && got.Refused > 0 {
+			t.Fatalf("seed %d: last refusal %q, figures\n got %s\nwant %s", seed, got.LastRefusal, figures, plain)
+		}
+	}
+	if t.Log(seen); len(seen) != 8 {
+		t.Error("want four reasons in both directions")
+	}
+}
+
+func TestSkippingChangesNoResultOfAPerpetual(t *testing.T) {
+	definition := localScript(t, "volume", byVolume)
+	for seed := range uint64(100) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		c, candles := randomPerpetual(t, definition, random)
+		c.Settings.TrailingStop, c.Slippage = decimal.New(3*random.Int64N(3), -2), decimal.New(random.Int64N(2), -3)
+		c.Settings.MaxAge, c.Latency = strategy.Duration(random.IntN(2))*300*strategy.Minute, time.Duration(random.IntN(2))*time.Minute
+		c.PartialFills = random.IntN(2) == 0
+		trades := backtest.AppendCandles(nil, 1, 60, candles)
+		describe := func(task backtest.Task) string {
+			o := mustRun(t, task.Config, task.Trades)
+			o.Missing, o.Coverage = 0, backtest.Coverage{}
+			sum := o.Realized
+			for _, p := range o.Open {
+				sum = sum.Add(p.Profit)
+			}
+			if !sum.Round(8).Equal(o.Profit.Round(8)) {
+				t.Fatalf("seed %d: the positions made %s, but the account %s", seed, sum, o.Profit)
+			}
+			text, err := json.Marshal([]any{o.Result, o.Curve, lines(o.orders)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return string(text)
+		}
+		skipping := describe(backtest.Task{Config: c, Trades: backtest.Memory(trades)})
+		if describe(backtest.NewPeriod([][]exchange.Trade{trades}, nil, 1<<20).Task(c)) != skipping {
+			t.Errorf("seed %d: an optimization has another result", seed)
+		}
+		c.AllowHoles = true
+		var apart []exchange.Trade // a trade after a hole is never skipped
+		for _, trade := range trades {
+			trade.ID *= 2
+			apart = append(apart, trade)
+		}
+		if describe(backtest.Task{Config: c, Trades: backtest.Memory(apart)}) != skipping {
+			t.Errorf("seed %d: another result without skipping", seed)
+		}
+	}
+}
