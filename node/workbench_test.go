@@ -162,3 +162,30 @@ func TestHistoryUnderAnotherNameCanBeTested(t *testing.T) {
 		t.Errorf("%d trades with the notes %q, %v; want 100 and assumed rules", c.Result.Trades, c.Notes, err)
 	}
 }
+
+// A short of 20 at 100 receives 20 × 90 × 0.1 % and gains 400. The next one, of 25 at 80, is open at 76.
+func TestPreviewOfAnImportedPerpetual(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+	candles := "time,open,high,low,close,volume\n"
+	for i, c := range []string{"100,100,100,100,4", "100,100,90,90,4", "90,90,80,80,8", "80,80,80,80,4", "80,80,76,76,4"} {
+		candles += fmt.Sprintf("2024-01-01T%02d:00:00Z,%s\n", 6+i, c)
+	}
+	for name, rows := range map[string]string{"ABCUSDT.P-1h.csv": candles, "ABCUSDT-funding.csv": "time,rate\n2024-01-01T08:00:00Z,0.001\n"} {
+		if _, err := n.ImportFile(t.Context(), api.FileQuery{Name: name}, strings.NewReader(rows)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c, err := n.Preview(t.Context(), api.BacktestRequest{
+		Symbol: "ABCUSDT.P", Candles: true, Settings: []byte(`{"leverage": 2, "budget": "1001"}`),
+		Source: "timeframe = \"1h\"\nwarmup = 1\nsell_short(entry = volume == 4, exit = volume == 8)",
+	})
+	if err != nil || len(c.Trades) != 2 || !strings.Contains(strings.Join(c.Notes, " "), "isolated margin") {
+		t.Fatalf("trades %+v with the notes %q, %v", c.Trades, c.Notes, err)
+	}
+	closed, open := c.Trades[0], c.Trades[1]
+	got := fmt.Sprint(closed.Short, closed.Entry.Price, closed.Exit.Price, closed.Stops[0].Price, closed.Funding, closed.Profit, open.Profit, c.Result.Profit)
+	if want := "true 100 80 125 1.8 400 99 499"; got != want { // fees are 1, 0.8 and 1
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -155,3 +155,18 @@ func TestStopPricesAreCompared(t *testing.T) {
 		t.Errorf("live %+v with %d other fills; want no difference that the price of the purchase explains", r.Live, r.OtherFills)
 	}
 }
+
+func TestShortPositionsAreCompared(t *testing.T) {
+	trades := exchangetest.Trades(exchangetest.FirstDay)
+	c := config(t, &trend.Definition, strategy.Params{"minutes": d("1"), "fast": d("3"), "slow": d("8")})
+	c.Symbol.Name, c.Settings.Leverage = "XRPETH.P", 3
+	positions := booked(t, c, trades)
+	if r := run(t, c, positions, trades); r.Live != nil || r.Backtest != nil || r.Same < 20 || !r.LiveProfit.Equal(r.Repeated.Profit) {
+		t.Errorf("%d same decisions, then %+v and %+v; profits %s and %s", r.Same, r.Live, r.Backtest, r.LiveProfit, r.Repeated.Profit)
+	}
+	entry := &positions[slices.IndexFunc(positions, func(p *strategy.Position) bool { return p.Short })].Orders[0]
+	entry.Short, entry.Side = false, exchange.Buy
+	if r := run(t, c, positions, trades); r.Live == nil || r.Backtest == nil || r.Live.Side != exchange.Buy || r.Backtest.Side != exchange.Sell {
+		t.Errorf("decisions %+v and %+v, want opposite entries", r.Live, r.Backtest)
+	}
+}

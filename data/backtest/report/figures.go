@@ -145,7 +145,7 @@ func withPerpetuals(figures []Figure, p *backtest.Performance, initial decimal.D
 		added = append(added, Figure{"assumed funding", human.Count(p.AssumedFundings, "payment"), "", backtest.MissingRates})
 	}
 	if p.MarginStops > 0 {
-		added = append(added, Figure{"margin stop", human.Count(p.MarginStops, "position"), "", "it replaced a wider stop; a lower leverage leaves more room"})
+		added = append(added, Figure{"tightened stops", strconv.Itoa(p.MarginStops), "", "the margin stop replaced a wider stop; a lower leverage leaves more room"})
 	}
 	return slices.Insert(figures, 1+slices.IndexFunc(figures, func(f Figure) bool { return f.Name == "fees" }), added...)
 }
