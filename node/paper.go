@@ -2,13 +2,17 @@ package node
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/paper"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -38,13 +42,53 @@ func (n *Node) openPaper(market paper.Market, config exchange.Config, db *storag
 		})
 		return slices.Concat(unsettled, ended, lost), err
 	}
+	c.Position = func(ctx context.Context, symbol string) (sim.Position, error) { return loggedPosition(ctx, db, symbol) }
 	return paper.New(c, market, n.log)
+}
+
+// loggedPosition returns a perpetual's position according to the replicated log.
+func loggedPosition(ctx context.Context, db *storage.DB, symbol string) (sim.Position, error) {
+	settings, err := db.Replicated.Settings(ctx, symbol)
+	if err != nil || len(settings.Books) == 0 {
+		return sim.Position{}, err
+	}
+	state, positions, err := db.Replicated.Book(ctx, symbol, settings.Books[0].Book) // a perpetual has one book
+	restored := netPosition(positions)
+	restored.Billed = exchange.BillCursor{Funding: state.LastFunding, Forced: state.LastForced}
+	return restored, err
+}
+
+// netPosition returns the exchange's view of a book's unsettled positions, which are sorted by number. It modifies them.
+func netPosition(positions []*strategy.Position) (net sim.Position) {
+	for _, p := range positions {
+		var reduced exchange.Micros // by the exchange's clock, unlike p.End
+		for _, o := range p.Orders {
+			if f, missing := sim.MissingFill(exchange.OrderUpdate{Order: o.Order, Fills: o.Fills}); missing && o.Live() {
+				p.Apply(&f, &exchange.Symbol{}) // the trader will get this fill from the restored order
+			}
+			if o.Intent() == exchange.Sell && o.ExecutedQuantity.IsPositive() {
+				reduced = max(reduced, o.UpdateTime)
+			}
+		}
+		if p.Bought.IsZero() {
+			continue
+		}
+		net.Size, net.Notional, net.Leverage, net.Since, net.Funding = p.Signed(p.Held), p.Notional, p.Leverage, p.Since, p.Funding
+		if p.Held.IsZero() {
+			net.Funding = decimal.Zero
+		}
+		net.History = append(net.History, sim.SizeChange{Time: p.Since, Size: p.Signed(p.Bought)}, sim.SizeChange{Time: max(p.Since, reduced), Size: net.Size})
+	}
+	return net
 }
 
 // unsettledOrders returns the orders of a symbol that are not settled in the replicated log. Those with
 // an unknown outcome have expired.
 func unsettledOrders(ctx context.Context, db *storage.DB, symbol string) ([]exchange.OrderUpdate, error) {
 	settings, err := db.Replicated.Settings(ctx, symbol)
+	if errors.Is(err, replicated.ErrUnknownSymbol) {
+		return nil, nil // it waits for the cluster's upgrade
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -60,6 +60,10 @@ type book struct {
 	last   int64         // id of the last trade that was matched; 0: none
 	retry  time.Time     // when to use the book again after an error
 	priced time.Time     // when updatePrice last asked the market
+
+	perpetual bool
+	seen      exchange.Micros // time up to which trades are matched
+	funded    exchange.Micros // time up to which funding is settled
 }
 
 // New returns a Client that trades on m.
@@ -111,7 +115,7 @@ func (c *Client) hold(ctx context.Context, symbol string) (b *book, release func
 	c.mu.Lock()
 	b = c.books[symbol]
 	if b == nil {
-		b = &book{symbol: symbol, busy: make(chan struct{}, 1)}
+		b = &book{symbol: symbol, perpetual: exchange.IsPerpetual(symbol), busy: make(chan struct{}, 1)}
 		c.books[symbol] = b
 	}
 	c.mu.Unlock()
@@ -171,9 +175,9 @@ func (c *Client) pause(ctx context.Context, b *book) {
 const logDelay = 2 * exchange.Second
 
 // load replaces the orders of a book by those of Config.Orders, and matches them with the trades since
-// their latest change.
+// their latest change. It also restores a perpetual's position.
 func (c *Client) load(ctx context.Context, b *book) error {
-	b.epoch, b.last, b.priced = 0, 0, time.Time{}
+	b.epoch, b.last, b.priced, b.seen, b.funded = 0, 0, time.Time{}, 0, 0
 	if err := c.engine.Forget(b.symbol); err != nil || c.config.Orders == nil {
 		return err
 	}
@@ -184,11 +188,18 @@ func (c *Client) load(ctx context.Context, b *book) error {
 	slices.SortFunc(orders, func(x, y exchange.OrderUpdate) int {
 		return cmp.Or(cmp.Compare(x.UpdateTime, y.UpdateTime), cmp.Compare(x.ID, y.ID))
 	})
+	open, err := c.restorePosition(ctx, b, orders)
+	if err != nil {
+		return err
+	}
 	var trades []exchange.TradeEvent
-	if slices.ContainsFunc(orders, func(o exchange.OrderUpdate) bool { return !o.Status.Done() }) {
-		if trades, err = c.tradesSince(ctx, b.symbol, orders[len(orders)-1].UpdateTime-logDelay); err != nil {
-			return err
-		}
+	if open {
+		trades, err = c.tradesSince(ctx, b.symbol, b.seen-logDelay)
+	} else if slices.ContainsFunc(orders, func(o exchange.OrderUpdate) bool { return !o.Status.Done() }) {
+		trades, err = c.tradesSince(ctx, b.symbol, orders[len(orders)-1].UpdateTime-logDelay)
+	}
+	if err != nil {
+		return err
 	}
 	for i := range trades {
 		for len(orders) > 0 && orders[0].UpdateTime <= trades[i].TradeTime {
@@ -197,7 +208,7 @@ func (c *Client) load(ctx context.Context, b *book) error {
 			}
 			orders = orders[1:]
 		}
-		if err := c.trade(b, &trades[i]); err != nil {
+		if err := c.trade(ctx, b, &trades[i]); err != nil {
 			return err
 		}
 	}
@@ -228,9 +239,4 @@ func (c *Client) LowestSale(context.Context, string) (decimal.Decimal, error) {
 // KeyRights implements exchange.Client. There is no API key.
 func (c *Client) KeyRights(context.Context) (exchange.KeyRights, error) {
 	return exchange.KeyRights{}, exchange.ErrNotSupported
-}
-
-// Bills implements exchange.BillSource. The client trades only spot.
-func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
-	return nil, 0, exchange.ErrNotSupported
 }

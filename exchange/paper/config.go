@@ -7,11 +7,12 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 )
 
 // Config configures a Client. Start from DefaultConfig.
 type Config struct {
-	// Commission is the fee of every fill as a fraction of the amount received: 0.001 is 0.1 %.
+	// Commission is the fee of every spot fill as a fraction of the amount received: 0.001 is 0.1 %.
 	Commission decimal.Decimal
 	// Slippage is the fraction by which market orders and triggered stops fill worse than the latest trade.
 	Slippage decimal.Decimal
@@ -27,6 +28,9 @@ type Config struct {
 	// trade the symbol under another epoch: at least the open ones, and those whose outcome the
 	// trader has to ask for. Nil: there are none.
 	Orders func(ctx context.Context, symbol string) ([]exchange.OrderUpdate, error)
+	// Position returns the position in a perpetual that goes with Orders. Its history must include each position that
+	// may still owe funding. Nil: there is none.
+	Position func(ctx context.Context, symbol string) (sim.Position, error)
 	// Now returns the local time.
 	Now func() time.Time
 }

@@ -16,4 +16,14 @@
 //
 // An order that the log does not know the outcome of has ended without a fill. The trader can then
 // place it again.
+//
+// # Perpetuals
+//
+// A new owner also restores the position and the bill cursor, with Config.Position. It derives the bills that the log lacks
+// from the market again, and a bill's id is its time, so each is booked once. One-minute candles stand in for missed trades
+// beyond the 20,000, for up to two weeks.
+//
+// A funding payment depends only on the position's size at its time, the last price before it, and the market's rate. So it
+// can be settled late, even after the position has ended. A rate that is not published within ten minutes counts as missing;
+// see sim.NextFunding. While rates cannot be read, nothing is assumed.
 package paper

@@ -14,9 +14,9 @@ const maxLimitWait = time.Minute
 
 // awaitLimit waits until n orders like o leave the part of the order limit that is reserved for sell orders, as the clients of
 // real exchanges do. It fails at once if that would take until the order's deadline. The caller calls done when the engine
-// has counted or refused the orders.
+// has counted or refused the orders. For a perpetual, entries count as buy orders and exits as sell orders.
 func (c *Client) awaitLimit(ctx context.Context, o exchange.OrderRequest, n int) (done func(), err error) {
-	if o.Side != exchange.Buy {
+	if opens := o.Side == exchange.Buy || o.Leverage > 0; !opens || o.ReduceOnly {
 		return func() {}, nil
 	}
 	err = c.buys.Wait(ctx, link.Claim{

@@ -53,7 +53,7 @@ func (c *Client) match(ctx context.Context, symbol string, t *exchange.TradeEven
 	if err == nil {
 		defer release()
 		if err = c.matchMissed(ctx, b, t); err == nil && t != nil && t.ID > b.last {
-			err = c.trade(b, t)
+			err = c.trade(ctx, b, t)
 		}
 		if err != nil {
 			c.pause(ctx, b)
@@ -83,7 +83,7 @@ func (c *Client) matchMissed(ctx context.Context, b *book, t *exchange.TradeEven
 		if err != nil {
 			return err
 		}
-		if err := c.trade(b, missed); err != nil {
+		if err := c.trade(ctx, b, missed); err != nil {
 			return err
 		}
 	}
@@ -118,15 +118,23 @@ func (c *Client) matchNewest(ctx context.Context, b *book) error {
 	if err != nil || len(newest) == 0 {
 		return err
 	}
-	return c.trade(b, &newest[0])
+	return c.trade(ctx, b, &newest[0])
 }
 
 // trade matches a trade.
-func (c *Client) trade(b *book, t *exchange.TradeEvent) error {
+func (c *Client) trade(ctx context.Context, b *book, t *exchange.TradeEvent) error {
+	if b.perpetual && t.ID > b.last+1 {
+		if err := c.bridge(ctx, b, t); err != nil {
+			return err
+		}
+	}
+	if b.perpetual && (b.last == 0 || t.TradeTime >= nextHour(b.seen)) {
+		c.fund(ctx, b, t.TradeTime) // first, since it moves the liquidation price
+	}
 	if err := c.engine.Trade(*t); err != nil {
 		return err
 	}
-	b.last = t.ID
+	b.last, b.seen = t.ID, max(b.seen, t.TradeTime)
 	return nil
 }
 

@@ -233,3 +233,22 @@ func TestPositionStopAndBillsSurviveARestart(t *testing.T) {
 		t.Errorf("bills %+v, want the funding and a liquidation at 119", bills)
 	}
 }
+
+func TestGeneratedPerpetualHasSpotPricesAndAFixedRate(t *testing.T) {
+	for _, kind := range []exchange.PriceKind{exchange.Classic, exchange.Realistic, exchange.Lively} {
+		now := time.Date(2025, 3, 1, 16, 0, 0, 0, time.UTC)
+		m, err := sim.NewGeneratedMarket([]string{"SOLUSDT", perpetual}, func() time.Time { return now })
+		if err != nil {
+			t.Fatal(err)
+		}
+		from := exchange.MicrosOf(now) - 8*exchange.Hour
+		m.Open(sim.Prices{Kind: kind, Seed: 3, Since: from})
+		if prices, err := m.Prices(t.Context()); err != nil || !prices[perpetual].Equal(prices["SOLUSDT"]) {
+			t.Errorf("%s prices %v, %v; want the same", kind, prices, err)
+		}
+		rates, err := m.FundingRates(t.Context(), perpetual, from)
+		if err != nil || len(rates) != 2 || rates[0].Time != from || !rates[1].Rate.Equal(dec("0.0001")) {
+			t.Errorf("rates %v, %v; want 0.01 %% at 08:00 and 16:00", rates, err)
+		}
+	}
+}

@@ -65,14 +65,9 @@ func (e *Engine) Restore(account string, u exchange.OrderUpdate) error {
 	}
 	e.state.lastOrderID = max(e.state.lastOrderID, o.ID)
 	e.state.orderLists = max(e.state.orderLists, o.ListID+1)
-	missing, cost := u.ExecutedQuantity, u.QuoteQuantity
-	for _, f := range u.Fills {
-		missing, cost = missing.Sub(f.Quantity), cost.Sub(f.Price.Mul(f.Quantity))
-	}
 	fills := u.Fills
-	if missing.Sign() > 0 {
-		price := exchange.AveragePrice(cost, missing)
-		made := e.state.fill(nil, e.state.markets[o.Symbol], &o, -1, price, missing, !o.marketable(price), u.UpdateTime)[0]
+	if f, missing := MissingFill(u); missing {
+		made := e.state.fill(nil, m, &o, -1, f.Price, f.Quantity, !o.marketable(f.Price), f.Time)[0]
 		fills = append(fills[:len(fills):len(fills)], *made.Fill)
 	}
 	ledger := e.state.account(account).ledger(m.rules.Name)
@@ -80,4 +75,16 @@ func (e *Engine) Restore(account string, u exchange.OrderUpdate) error {
 		ledger.addFill(f, e.cfg.KeepFills)
 	}
 	return nil
+}
+
+// MissingFill returns the side, price, quantity and time of the fill with which Restore completes an order's fills, if any.
+func MissingFill(u exchange.OrderUpdate) (_ exchange.Fill, missing bool) {
+	quantity, cost := u.ExecutedQuantity, u.QuoteQuantity
+	for _, f := range u.Fills {
+		quantity, cost = quantity.Sub(f.Quantity), cost.Sub(f.Price.Mul(f.Quantity))
+	}
+	if quantity.Sign() <= 0 {
+		return exchange.Fill{}, false
+	}
+	return exchange.Fill{Side: u.Side, Price: exchange.AveragePrice(cost, quantity), Quantity: quantity, Time: u.UpdateTime}, true
 }
