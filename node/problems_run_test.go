@@ -33,22 +33,35 @@ type problemRun struct {
 func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	const token = "1:token"
 	r := &problemRun{backups: filepath.Join(t.TempDir(), "backups"), telegram: telegramtest.New(token)}
-	market := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
+	symbols := []string{"XRPUSDT"}
+	if p.perpetuals {
+		symbols = append(symbols, "XRPUSDT.P")
+	}
+	market := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, symbols...)))
+	if p.perpetuals {
+		market.url = servePerpetuals(t, market.engine)
+	}
 	r.price.Store("0.5")
 	var trading sync.WaitGroup
 	t.Cleanup(trading.Wait)
 	trading.Go(func() {
 		for exchange.Sleep(t.Context(), time.Second) == nil {
-			_ = market.engine.Trade(exchange.TradeEvent{ // fails while the symbol is halted
-				Symbol: "XRPUSDT", ID: nextTradeID(market), Price: exchange.MustParseUnits(r.price.Load().(string)), Quantity: 1000e8,
-				TradeTime: exchange.MicrosOf(time.Now()),
-			})
+			id := nextTradeID(market)
+			for _, symbol := range symbols {
+				_ = market.engine.Trade(exchange.TradeEvent{ // fails while the symbol is halted
+					Symbol: symbol, ID: id, Price: exchange.MustParseUnits(r.price.Load().(string)), Quantity: 1000e8,
+					TradeTime: exchange.MicrosOf(time.Now()),
+				})
+			}
 		}
 	})
 	r.faultyCluster = &faultyCluster{faults: make(map[string]*nodeFaults), testCluster: startClusterWith(t, market, func(c *node.Config) {
 		c.Profile, c.Bind = "wan", bindOf(c.Name) // the fewest heartbeats to simulate
 		c.Alerts.Node, c.Alerts.TelegramToken, c.Alerts.TelegramChats = c.Name, token, []int64{1}
 		c.Alerts.TelegramURL, c.Alerts.Transport = "https://telegram.invalid", handlerTransport{r.telegram}
+		if p.perpetuals {
+			onPaperOKX(c)
+		}
 		if p.configure != nil {
 			p.configure(r, c)
 		}
@@ -62,6 +75,9 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	r.waitForNodes(len(r.nodes))
 	if p.nodes == 3 {
 		r.waitForVoters("n1", "n2", "n3")
+	}
+	if p.perpetuals {
+		return r
 	}
 	userSends("PATCH /symbols/XRPUSDT", `{"streaming":true}`)(r)
 	waitForStream(t, r.nodes["n1"])

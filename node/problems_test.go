@@ -29,6 +29,8 @@ type problemCase struct {
 	never     string        // the beginning of a false alert
 	nodes     int           // 1 by default
 	configure func(*problemRun, *node.Config)
+	// perpetuals selects paper trading at OKX, which also lists XRP-USDT.P.
+	perpetuals bool
 
 	given, cause, fix steps
 	useless           steps // tried before the fix
@@ -48,6 +50,8 @@ var (
 var problemCases = map[string]problemCase{
 	"loss": {alerts: "CRITICAL: limit USDT", given: steps{userBuys, userSends("PUT /limits", `{"assets":{"USDT":{"daily_loss":"5"}}}`)},
 		cause: steps{priceMoves("0.4")}, fix: steps{userResumes}},
+	"gap against a short position": {alerts: "CRITICAL: liquidation XRP-USDT.P", within: 10 * time.Second, never: "CRITICAL: not sold", perpetuals: true,
+		given: steps{userOpens(true, `"stop_loss":"0.05"`)}, cause: steps{priceMoves("0.7")}, fix: steps{anHourPasses}},
 	"new account": {alerts: "NOTICE: real money not allowed", configure: asRealExchange, fix: steps{userSends("POST /allow-real-money", `{}`)}},
 
 	"stop sells without a quorum": {alerts: "CRITICAL: no leader, CRITICAL: orders differ XRPUSDT", never: "CRITICAL: not sold", nodes: 3,

@@ -1,0 +1,236 @@
+package node_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/okx"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
+	"hedgehog/node"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
+)
+
+const perpetual = "XRP-USDT.P"
+
+// servePerpetuals serves an engine with OKX's protocol, and returns its URL.
+func servePerpetuals(t *testing.T, engine *sim.Engine) string {
+	front, err := okxserver.New(okxserver.DefaultConfig(), engine, discardLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: front.Handler(http.NotFoundHandler())}
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(l) })
+	t.Cleanup(func() {
+		front.Close()
+		_ = server.Close()
+		serving.Wait()
+	})
+	return "http://" + l.Addr().String()
+}
+
+// onPaperOKX has the node paper trade at the simulated exchange, with 1,000 USDT.
+func onPaperOKX(c *node.Config) {
+	at := okx.At(c.Exchange)
+	c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper-okx", at.RESTURL, at.StreamURL, at.APIURL
+	c.Wallet, c.Slippage = map[string]decimal.Decimal{"USDT": decimal.New(1000, 0)}, decimal.Zero
+}
+
+// userOpens opens a position of 1,000 XRP at 0.5 with leverage 5. Its margin is 100 USDT, and its entry fee 0.25.
+func userOpens(short bool, exit string) step {
+	source := "timeframe, warmup = '1m', 1\nentry, exit = close == 0.5, False"
+	if short {
+		source = "timeframe, warmup = '1m', 1\nentry, exit = False, False\nsell_short(entry = close == 0.5, exit = False)"
+	}
+	return steps{
+		userSends("POST /strategies", fmt.Sprintf(`{"name":"own","source":%q}`, source)),
+		userSends("POST /symbols/start", `{"symbols":["XRP-USDT.P"],"trading":{"strategy":"own","budget":"100.25","leverage":5,`+exit+`}}`),
+		func(r *problemRun) { r.awaitPerpetual("be protected", isProtected) },
+	}.run
+}
+
+func isProtected(p *api.Position) bool {
+	return p.Protection != nil && p.Protection.State == strategy.ProtectedByExchange
+}
+
+func isBilled(p *api.Position) bool { return p.End != 0 && !p.Unbilled }
+
+// awaitPerpetual waits until the perpetual's only position meets a condition.
+func (r *problemRun) awaitPerpetual(goal string, reached func(*api.Position) bool) *api.Position {
+	r.t.Helper()
+	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(2 * time.Second) {
+		all, err := r.nodes["n1"].Positions(r.t.Context(), perpetual, true)
+		if len(all) == 1 && reached(all[0]) {
+			return all[0]
+		}
+		if time.Now().After(deadline) {
+			r.t.Fatalf("the position did not %s: %s, %v", goal, storagetest.JSON(r.t, all), err)
+		}
+	}
+}
+
+// wantFigures compares values with a list that is separated by spaces.
+func (r *problemRun) wantFigures(name, want string, values ...any) {
+	r.t.Helper()
+	if got := strings.TrimSpace(fmt.Sprintln(values...)); got != want {
+		r.t.Errorf("%s: %s, want %s", name, got, want)
+	}
+}
+
+// wantMoney checks the realized and unrealized profit wherever n1 shows it, and the free balance with the margin.
+func (r *problemRun) wantMoney(profit, funding, balance string) {
+	r.t.Helper()
+	n, ctx := r.nodes["n1"], r.t.Context()
+	books, err := n.Profit(ctx, "")
+	r.must(err)
+	r.wantFigures("profit", profit+" "+funding, books[0].Realized, books[0].Unrealized, books[0].Funding)
+	report, err := n.ProfitReport(ctx, api.ReportQuery{})
+	r.must(err)
+	total := report.Whole.Totals[0]
+	r.wantFigures("report", profit+" "+funding, total.Realized, total.Unrealized, total.Funding)
+	overview, err := n.Overview(ctx)
+	r.must(err)
+	r.wantFigures("overview", profit, overview.Assets[0].Realized, overview.Assets[0].Unrealized)
+	balances, err := n.Balances(ctx)
+	r.must(err)
+	r.wantFigures("assets, free and margin", "1 "+balance, len(balances), balances[0].Free, balances[0].Margin)
+}
+
+func TestShortPositionSurvivesAFailoverAndARestart(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		funding := time.Now().Add(8 * time.Hour)
+		time.Sleep(time.Until(funding) - 160*time.Second)
+		r := startProblemRun(t, problemCase{nodes: 3, perpetuals: true})
+		steps{userSends("POST /cluster/assign", `{"symbols":["XRP-USDT.P"],"node":"n2"}`), userOpens(true, `"stop_loss":"0.2"`)}.run(r)
+		r.price.Store("0.48")
+		time.Sleep(1100 * time.Millisecond) // only the owner knows the new price
+		open, err := r.nodes["n1"].Positions(t.Context(), "", false)
+		r.must(err)
+		p := open[0]
+		r.wantFigures("position", "short 5× 1000 0.55 0.6 19.75", p.Label(), p.Held, p.StopPrice, p.ReplacedStop, p.Unrealized)
+		r.wantMoney("0 19.75", "0", "899.75 100")
+
+		time.Sleep(time.Until(funding) - 2*time.Second)
+		r.faults["n2"].stalled.Store(true) // its lease expires
+		waitFor(t, "a new owner", func() (string, bool) { o := r.owners()[perpetual]; return o, o == "n1" || o == "n3" })
+		r.awaitPerpetual("receive funding", func(p *api.Position) bool { return !p.Funding.IsZero() && isProtected(p) })
+		r.wantMoney("0.048 19.75", "0.048", "899.75 100.048")
+
+		r.faults["n2"].stalled.Store(false)
+		restartWithoutN3(r)
+		r.awaitWhy(perpetual, `^[^\[].*holding`)
+		userSends("POST /halt", `{"level":"sell"}`)(r)
+		p = r.awaitPerpetual("be closed", isBilled)
+		r.wantFigures("exit", "halt 0.5 0.48", p.Exit, p.BoughtAt, p.SoldAt)
+		r.wantMoney("19.558 0", "0.048", "1019.558 0") // 20 + 0.048 - 0.25 - 0.24
+		fills, err := r.nodes["n1"].PositionFills(t.Context(), perpetual, 10)
+		r.must(err)
+		r.wantFigures("fills", "BUY true SELL false", fills[0].Side, fills[0].Profit != nil, fills[1].Side, fills[1].Profit != nil)
+		if r.received("CRITICAL: not sold") || r.received("WARNING: rolled back") {
+			t.Error("false alert")
+		}
+	})
+}
+
+func TestLongContractsAreNotCoins(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{perpetuals: true})
+		n := r.nodes["n1"]
+		steps{userOpens(false, `"stop_loss":"0.08"`), userSends("PUT /limits", `{"assets":{"USDT":{"daily_loss":"15"}}}`), priceMoves("0.48")}.run(r)
+		r.wantMoney("0 -20.25", "0", "899.75 100")
+		r.await("CRITICAL: limit USDT", time.Now().Add(time.Minute))
+
+		p := r.awaitPerpetual("stay open", isProtected)
+		r.wantFigures("stops", "0.46 0", p.StopPrice, p.ReplacedStop)
+		_, err := n.ClosePosition(t.Context(), api.PositionRequest{Symbol: perpetual, Book: p.Book, Number: p.Number})
+		r.must(err)
+		userSends("PATCH /symbols/"+perpetual, `{"trading":{"status":"stopping"}}`)(r)
+		r.awaitPerpetual("be settled in its stopped book", isBilled)
+		r.wantMoney("-20.49 0", "0", "979.51 0")
+		userSends("PATCH /symbols/"+perpetual, `{"book":"own","remove_book":true}`)(r)
+
+		var file strings.Builder
+		notes, err := n.Export(t.Context(), api.ExportQuery{Kind: "fills", Format: "koinly"}, &file)
+		if err != nil || strings.Contains(file.String(), "XRP") || !strings.Contains(fmt.Sprint(notes.Warnings), "2 fills in perpetuals") {
+			t.Errorf("tax export %q, %+v, %v; want no coins, and a warning", &file, notes, err)
+		}
+	})
+}
+
+func TestShortPositionAfterAnOutage(t *testing.T) {
+	for name, tt := range map[string]struct{ missed, then, exit string }{
+		"liquidation": {"0.7", "0.49", "liquidation -100.25"},
+		"margin stop": {"0.56", "0.49", "stop_loss -60.53"},
+		"new low":     {"0.4", "0.49", "trailing_stop 9.505"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := startProblemRun(t, problemCase{perpetuals: true})
+				aMinutePasses := func(*problemRun) { time.Sleep(time.Minute) }
+				steps{userOpens(true, `"trailing_stop":"0.2"`), nodeStops("n1"), aMinutePasses, priceMoves(tt.missed), priceMoves(tt.then), aMinutePasses, nodeStarts("n1")}.run(r)
+				p := r.awaitPerpetual("be closed", func(p *api.Position) bool { return p.End != 0 })
+				r.wantFigures("exit and profit", tt.exit, p.Exit, p.Profit())
+			})
+		})
+	}
+}
+
+func TestUnsuitableRequestsForPerpetualsAreRefused(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var upgraded atomic.Bool
+		env := environment(t)
+		open := env.OpenGossip
+		env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
+			g, err := open(c, log)
+			return olderGossip{g, strategy.V06, &upgraded}, err
+		}
+		url := servePerpetuals(t, serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPUSDT.P"))).engine)
+		n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = url; onPaperOKX(c) })
+		change := func(symbol, book, settings string) error {
+			_, err := n.Change(t.Context(), symbol, api.Change{Book: book, Trading: []byte(settings)})
+			return err
+		}
+		refused := func(err error, want string) {
+			t.Helper()
+			if err == nil || statusOf(t, err)/100 != 4 || !strings.Contains(err.Error(), want) {
+				t.Errorf("error %v, want %q", err, want)
+			}
+		}
+		refused(change(perpetual, "trend", `{}`), "nodes before release 0.7 cannot trade")
+		if all, err := n.Symbols(t.Context(), false); err != nil || len(all) != 1 {
+			t.Errorf("symbols %+v, %v; want only the spot symbol", all, err)
+		}
+		n.mustChange(t, "XRP-USDT", api.Change{Book: "trend", Trading: []byte(`{"leverage":0}`)}) // as a form sends it
+
+		upgraded.Store(true)
+		n.mustChange(t, "XRP-USDT", api.Change{Streaming: new(true)}) // any change has the leader look at the members again
+		waitFor(t, "the perpetual", func() (api.Settings, bool) { s, err := n.Symbol(t.Context(), perpetual); return s, err == nil })
+		refused(change(perpetual, "grid", `{}`), "grid cannot trade a perpetual")
+		n.mustChange(t, perpetual, api.Change{Book: "trend", Trading: []byte(`{"leverage":2}`)})
+		refused(change(perpetual, "reversion", `{}`), "only one strategy")
+		refused(change(perpetual, "trend", `{"exits_off":true}`), "margin stop is mandatory")
+		refused(change("XRP-USDT", "trend", `{"leverage":2}`), "use the perpetual XRP-USDT.P")
+		_, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: perpetual, Side: exchange.Sell})
+		refused(err, "no manual orders")
+
+		n = startNodeIn(t, environment(t), func(c *node.Config) { c.Exchange = "okx+" + url })
+		refused(change(perpetual, "trend", `{}`), "--exchange sim or paper-okx")
+	})
+}
