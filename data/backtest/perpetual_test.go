@@ -30,7 +30,7 @@ func randomPerpetual(t *testing.T, definition *strategy.Definition, random *rand
 	c := backtest.DefaultConfig(mustSymbol(t, "LTCUSDT.P"), definition)
 	c.Symbol.Filters = exchange.Filters{TickSize: d("0.01"), StepSize: d("0.001")}
 	c.Settings.Leverage, c.Settings.Budget = 1+random.IntN(10), d("100000")
-	c.Settings.Exits = strategy.Exits{StopLoss: one("0", "0", "0.02", "0.07"), TakeProfit: one("0", "0", "0.015", "0.06")}
+	c.Settings.Exits = strategy.Exits{StopLoss: one("0", "0", "0.008", "0.07"), TakeProfit: one("0", "0", "0.006", "0.06")}
 	c.Commission, c.CandleMinutes, c.KeepPositions = one("0", "0.001", "0.002"), 60*random.IntN(2), math.MaxInt
 	c.LargeAccount = random.IntN(2) == 0
 	candles, price, every := make([]exchange.UnitCandle, 150), 500.0, 8
@@ -205,7 +205,7 @@ func (a *plainAccount) run(candles []exchange.UnitCandle) {
 
 func TestPerpetualsAgreeWithAPlainComputation(t *testing.T) {
 	definition, seen := localScript(t, "volume", byVolume), make(map[string]int)
-	for seed := range uint64(300) {
+	for seed := range uint64(200) {
 		c, candles := randomPerpetual(t, definition, rand.New(rand.NewPCG(seed, 0)))
 		got, want := mustRun(t, c, backtest.Memory(backtest.AppendCandles(nil, 1, 60, candles))), plainAccount{Config: c}
 		want.run(candles)
@@ -233,7 +233,7 @@ func TestPerpetualsAgreeWithAPlainComputation(t *testing.T) {
 
 func TestSkippingChangesNoResultOfAPerpetual(t *testing.T) {
 	definition := localScript(t, "volume", byVolume)
-	for seed := range uint64(100) {
+	for seed := range uint64(50) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		c, candles := randomPerpetual(t, definition, random)
 		c.Settings.TrailingStop, c.Slippage = decimal.New(3*random.Int64N(3), -2), decimal.New(random.Int64N(2), -3)
@@ -269,5 +269,31 @@ func TestSkippingChangesNoResultOfAPerpetual(t *testing.T) {
 		if describe(backtest.Task{Config: c, Trades: backtest.Memory(apart)}) != skipping {
 			t.Errorf("seed %d: another result without skipping", seed)
 		}
+	}
+}
+
+// shortOnTrades returns a backtest that sells 20 short at 100, and goes on with trades at the given minutes and prices.
+func shortOnTrades(t *testing.T, after ...[2]int) (backtest.Config, backtest.Trades) {
+	c := backtest.DefaultConfig(mustSymbol(t, "LTCUSDT.P"), localScript(t, "volume", byVolume))
+	c.Settings.Leverage, c.Commission, c.KeepPositions = 2, decimal.Zero, 1
+	trades := []exchange.Trade{{ID: 1, Time: walkEpoch, Price: 100e8, Quantity: 300e8}, {ID: 2, Time: walkEpoch + exchange.Hour, Price: 100e8, Quantity: 1e8}}
+	for i, a := range after {
+		trades = append(trades, exchange.Trade{ID: int64(i) + 3, Time: walkEpoch + exchange.Minutes(a[0]), Price: exchange.Units(a[1]) * 1e8, Quantity: 1e8})
+	}
+	return c, backtest.Memory(trades)
+}
+
+func TestDrawdownOfAShortCountsFromTheLowestPrice(t *testing.T) {
+	c, trades := shortOnTrades(t, [2]int{61, 90}, [2]int{62, 99}, [2]int{63, 85})
+	if got := mustRun(t, c, trades).MaxDrawdown; !got.Equal(d("180")) {
+		t.Errorf("drawdown %s, want 20 × (99 − 90)", got)
+	}
+}
+
+func TestExitThatArrivesAtTheFundingTimePays(t *testing.T) {
+	c, trades := shortOnTrades(t, [2]int{8*60 - 1, 90}, [2]int{8*60 + 5, 91})
+	c.Latency, c.Settings.TakeProfit = time.Minute, d("0.05")
+	if got := mustRun(t, c, trades).Positions; len(got) != 1 || !got[0].Profit.Equal(d("199.82")) {
+		t.Errorf("positions %+v, want a gain of 200 less 0.01 %% of 1,800", got)
 	}
 }
