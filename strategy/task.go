@@ -12,6 +12,8 @@ type Task struct {
 	Number int64 `json:"number"`
 	// Missing if the task only ends the one before it.
 	Side exchange.Side `json:"side,omitempty"`
+	// Whether a purchase opens a short position in a perpetual.
+	Short bool `json:"short,omitempty"`
 	// A purchase spends until the book's cash has fallen to this amount. That cash is all its sales minus all its purchases.
 	Cash decimal.Decimal `json:"cash,omitzero" value:"number"`
 	// A sale goes on until the book holds this quantity of the base asset.

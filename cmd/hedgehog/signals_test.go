@@ -242,3 +242,29 @@ func checkPreviewOfWeights(t *testing.T, node string) {
 		t.Errorf("preview without candles of SOL: %+v", p)
 	}
 }
+
+func TestBacktestOfShortSignals(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for name, text := range map[string]string{
+		"BTCUSDT.P.csv": "time,open,high,low,close,volume\n2025-01-01 01:00,100,100,100,100,1000\n2025-01-01 02:00,100,100,90,90,1000\n" +
+			"2025-01-01 03:00,90,99,90,99,1000\n2025-01-01 04:00,99,99,99,99,1000\n",
+		"table.csv": "time,BTC\n2025-01-01T02:00:00Z,-100%\n2025-01-01T03:00:00Z,1\n2025-01-01T04:00:00Z,0\n",
+		"alerts.json": `{"time":"2025-01-01T02:00:00Z","ticker":"BTCUSDT.P","position":"short"}
+			{"time":"2025-01-01T03:00:00Z","ticker":"BTCUSDT.P","action":"enter_long"}
+			{"time":"2025-01-01T03:00:00Z","ticker":"BTCUSDT.P","action":"exit_short"}
+			{"time":"2025-01-01T04:00:00Z","ticker":"BTCUSDT.P","action":"exit_long"}`,
+	} {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const short = 20 * (10 - 0.0005*(100+90)) // 1001 pay for the margin and fee of 20 BTC
+	const long = (1001 + short) / (90 * 0.5005) * (9 - 0.0005*(90+99))
+	for _, file := range []string{"table.csv", "alerts.json"} {
+		r := programtest.Run(t.Context(), strings.Fields("backtest --json --budget 1001 --leverage 2 --symbols BTCUSDT.P --file BTCUSDT.P.csv --signals "+file)...)
+		var p backtest.Portfolio
+		if err := json.Unmarshal([]byte(r.Stdout), &p); err != nil || math.Abs(p.Profit.InexactFloat64()-short-long) > 1e-4 {
+			t.Errorf("%s: profit %s, want %.4f; %v %s", file, p.Profit, short+long, err, r.Stderr)
+		}
+	}
+}

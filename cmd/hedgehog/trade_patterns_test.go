@@ -11,11 +11,11 @@ import (
 	"hedgehog/strategy"
 )
 
-// nodeWithUSDT returns a node that also has BTCUSDT and XRPUSDT, and makes commands use it.
+// nodeWithUSDT returns a node that also has BTCUSDT, XRPUSDT and XRPUSDT.P, and makes commands use it.
 func nodeWithUSDT(t *testing.T) *commandtest.Node {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
-	for _, symbol := range []string{"BTCUSDT", "XRPUSDT"} {
+	for _, symbol := range []string{"BTCUSDT", "XRPUSDT", "XRPUSDT.P"} {
 		node.Settings[symbol] = api.Settings{Symbol: symbol}
 	}
 	return node
@@ -26,6 +26,7 @@ func TestPatternsAndListsSelectEachSymbolOnce(t *testing.T) {
 		"trade start *usdt":                "BTCUSDT XRPUSDT",
 		"trade start XRPUSDT XRP* XRPUSDT": "XRPUSDT XRPETH",
 		"trade start btc/usdt,XRP???":      "BTCUSDT XRPETH",
+		"stream start *.p":                 "XRPUSDT.P",
 		"stream start *":                   "BNBBTC BTCUSDT XRPETH XRPUSDT",
 	} {
 		t.Run(args, func(t *testing.T) {
@@ -49,6 +50,19 @@ func TestPatternWithoutAMatchChangesNothing(t *testing.T) {
 	}
 	if len(node.Changes) > 0 {
 		t.Errorf("changes %q", node.Changes)
+	}
+}
+
+func TestPatternWarnsOfThePerpetualsThatKeepTrading(t *testing.T) {
+	node := nodeWithUSDT(t)
+	programtest.MustRun(t, "trade", "start", "XRPUSDT", "XRPUSDT.P", "--strategy", "trend")
+	r := programtest.Run(t.Context(), "trade", "shutdown", "*")
+	if !strings.Contains(r.Stderr, "XRPUSDT.P is not included") || node.Settings["XRPUSDT.P"].Books[0].Status != strategy.On {
+		t.Errorf("errors %q after the changes %q", r.Stderr, node.Changes)
+	}
+	r = programtest.Run(t.Context(), "trade", "shutdown", "*", "*.P")
+	if r.Stderr != "" || node.Settings["XRPUSDT.P"].Books[0].Status != strategy.Shutdown {
+		t.Errorf("errors %q after the changes %q", r.Stderr, node.Changes)
 	}
 }
 

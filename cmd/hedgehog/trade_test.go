@@ -212,6 +212,11 @@ func TestStopSellsOnlyThePositionsOfItsStrategy(t *testing.T) {
 	if c := node.Changes; len(c) != 2 || !strings.Contains(c[0], "stopping") || !strings.Contains(c[1], `"book":"grid","number":3`) {
 		t.Errorf("changes %q, want the stop and then one sale", c)
 	}
+	book := &node.Settings["XRPETH"].Books[0]
+	book.Basket, book.Strategy = true, "follow"
+	if said := programtest.MustRun(t, "trade", "stop", "XRPETH", "--book", "grid", "--sell"); !strings.Contains(said, "sets its weight in portfolio grid to 0") {
+		t.Errorf("for a portfolio's member, it says %q", said)
+	}
 }
 
 func TestProfitEndsWithTheConvertedTotal(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"hedgehog/exchange"
@@ -105,7 +104,7 @@ func distinct(signals []follow.Signal) (all []follow.Signal, err error) {
 		switch first, repeated := seen[s.ID]; {
 		case !repeated:
 			all, seen[s.ID] = append(all, s), s
-		case first.Whole != s.Whole || !maps.EqualFunc(first.Weights, s.Weights, decimal.Decimal.Equal):
+		case !first.SameTarget(&s):
 			return nil, fmt.Errorf("two signals with different weights have the request_id %s: give each its own", s.ID)
 		}
 	}
@@ -239,7 +238,7 @@ func (f *follower) result(w *wallet) Portfolio {
 	if len(f.weights) > 0 {
 		p.BuyAndHoldShare = decimal.Zero
 		for i := range p.Results {
-			p.BuyAndHoldShare = p.BuyAndHoldShare.Add(p.Results[i].BuyAndHoldShare.Mul(f.weights[p.Results[i].Symbol])).Round(sharePlaces)
+			p.BuyAndHoldShare = p.BuyAndHoldShare.Add(p.Results[i].BuyAndHoldShare.Mul(f.weights[p.Results[i].Symbol].Abs())).Round(sharePlaces)
 		}
 	}
 	p.BuyAndHold = p.BuyAndHoldShare.Mul(p.Wallet)

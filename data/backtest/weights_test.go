@@ -209,3 +209,49 @@ func TestPurchaseAfterASaleWithinACandleWaitsForTheOpen(t *testing.T) {
 		t.Errorf("bought at %s, want 02:00 100", got)
 	}
 }
+
+func TestLongAndShortSignalsMatchAPlainComputation(t *testing.T) {
+	const hours, leverage, fee = 2000, 3, 0.0005
+	symbols, prices := [2]string{"BTCUSDT.P", "ETHUSDT.P"}, [2][]float64{randomWalk(3, 30000, 0.002, hours), randomWalk(4, 2000, 0.002, hours)}
+	w := weighted{budget: "100000"}
+	var step, weight, size, entry [2]float64 // size is signed
+	for k, symbol := range symbols {
+		c := &w.add(t, symbol, exchange.Hour, prices[k]...).Config
+		c.Settings.Leverage, step[k] = leverage, c.Symbol.Filters.StepSize.InexactFloat64()
+	}
+	random, balance, orders := rand.New(rand.NewPCG(5, 5)), 100000.0, 0
+	for i := 1; i < hours; i++ {
+		if i%8 == 0 { // without rates, both directions pay
+			balance -= 0.0001 * (math.Abs(size[0])*prices[0][i-1] + math.Abs(size[1])*prices[1][i-1])
+		}
+		if i%4 != 1 {
+			continue
+		}
+		k, next := random.IntN(2), float64(random.IntN(5)-2)/5
+		if w.signal(exchange.Micros(i)*exchange.Hour, symbols[k], fmt.Sprint(next)); next == weight[k] {
+			continue
+		}
+		price, other := prices[k][i], 1-k
+		balance += size[k]*(price-entry[k]) - fee*math.Abs(size[k])*price
+		value := balance + size[other]*(prices[other][i-1]-entry[other])
+		size[k] = math.Trunc(next*value/(price*(1.0/leverage+fee))/step[k]) * step[k]
+		balance -= fee * math.Abs(size[k]) * price
+		orders += int(math.Ceil(math.Abs(weight[k])) + math.Ceil(math.Abs(next)))
+		weight[k], entry[k] = next, price
+	}
+	want := balance + size[0]*(prices[0][hours-1]-entry[0]) + size[1]*(prices[1][hours-1]-entry[1])
+	p, _ := w.run(t)
+	got := 100000 + p.Profit.InexactFloat64()
+	if t.Logf("value %.4f after %d fills, by the plain computation %.4f after %d", got, len(w.fills), want, orders); math.Abs(got-want) > 0.01 || len(w.fills) != orders {
+		t.Error("want the same")
+	}
+}
+
+func TestLiquidatedMemberStaysOut(t *testing.T) {
+	w := weighted{budget: "1000"}
+	w.add(t, "ETHUSDT.P", exchange.Hour, 2000, 2000, 4000, 2000, 1000).Config.Settings.Leverage = 5
+	w.signal(exchange.Hour, "ETHUSDT.P", "-0.401") // a margin of 400 for 1 ETH, and a fee of 1
+	if p, statuses := w.run(t); statuses != "file:done liquidation:done" || !p.Profit.Equal(d("-401")) {
+		t.Errorf("signals %s with a profit of %s, want a liquidation and -401", statuses, p.Profit)
+	}
+}

@@ -112,7 +112,7 @@ type BasketMember struct {
 	Profit    decimal.Decimal `json:"profit"`    // realized and unrealized
 	// The fraction of the basket's value that the symbol should have. Only in a basket with weights, like share and held.
 	Weight *decimal.Decimal `json:"weight,omitempty"`
-	// The fraction that it has.
+	// The fraction that it has. For a perpetual, that is margin plus unrealized profit. Weight, share and held are negative for a short position.
 	Share *decimal.Decimal `json:"share,omitempty"`
 	// Quantity of the base asset.
 	Held *decimal.Decimal `json:"held,omitempty"`

@@ -125,7 +125,8 @@ type ClusterSymbol struct {
 
 // AssignRequest assigns symbols to nodes, or unassigns them: POST /cluster/assign.
 type AssignRequest struct {
-	// Names, or patterns with * and ? that match symbols of the exchange. all selects every symbol of the exchange.
+	// Names, or patterns with * and ? that match symbols of the exchange. Only a pattern that ends with .P matches perpetuals.
+	// all assigns every spot symbol, or unassigns every symbol.
 	Symbols []string `json:"symbols,omitempty" value:"symbol"`
 	All     bool     `json:"all,omitempty"`
 	// New owner. If it is empty, the cluster chooses one for each symbol.

@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 const (
@@ -33,18 +34,32 @@ type Signal struct {
 	RequestID string `json:"request_id,omitempty"`
 	// When the sender decided. By default when the node received the signal.
 	Time time.Time `json:"time,omitzero"`
-	// Fractions of the basket's value, by asset or symbol. Symbols that are missing are sold.
+	// Fractions of the basket's value, by asset or symbol. Symbols that are missing are sold. For perpetuals they are
+	// margin, and negative for a short position.
 	Weights map[string]decimal.Decimal `json:"weights,omitzero" value:"fraction"`
 	// The only asset or symbol that is traded.
 	Symbol string `json:"symbol,omitempty" value:"symbol"`
 	// Fraction of the basket's value for the symbol.
 	Weight *decimal.Decimal `json:"weight,omitempty" value:"fraction"`
-	// In place of a weight. long is the weight 1/hold; flat and short are 0.
+	// In place of a weight. long is the weight 1/hold, and flat is 0. short is -1/hold for a perpetual, and otherwise 0.
 	Position string `json:"position,omitempty"`
+
+	action action // if the message had one in place of a position
 }
 
-// Long is the only Position of a Signal that ReadSignal returns. The others become the weight 0.
-const Long = "long"
+// Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
+const (
+	Long  = follow.Long
+	Short = follow.Short
+)
+
+// action is the meaning of an alert's "action". An exit closes only its own direction, since the two alerts of a reversal can
+// arrive in any order.
+type action struct{ position, closes string }
+
+func (a action) isShort() bool { return a.position == Short || a.closes == Short }
+
+var actions = map[string]action{"enter_long": {Long, ""}, "exit_long": {"flat", Long}, "enter_short": {Short, ""}, "exit_short": {"flat", Short}}
 
 // message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
 // belong to a simulated account, and their "id" is the same in every alert, so neither is here.
@@ -80,7 +95,7 @@ func (s *scalar) UnmarshalJSON(data []byte) error {
 }
 
 // ReadSignal reads a Signal, or the JSON message of a charting service that has the position after its order. The result has
-// weights from 0 to 1 with at most eight decimal places. Its names are not checked.
+// weights from -1 to 1 with at most eight decimal places. Its names are not checked.
 func ReadSignal(body []byte) (Signal, error) { return ReadSignalIn(body, time.UTC) }
 
 // ReadSignalIn is ReadSignal with the zone for a time of day that has none.
@@ -101,7 +116,7 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 
 func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	s = Signal{RequestID: string(m.RequestID), Symbol: string(cmp.Or(m.Symbol, m.Ticker, m.Instrument, m.TVInstrument))}
-	// The chart of a perpetual future stands for its spot market.
+	// The portfolio decides between a perpetual and its spot market, whichever the chart shows.
 	s.Symbol = strings.TrimSuffix(strings.TrimSuffix(s.Symbol, ".P"), "-SWAP")
 	if err := strategy.CheckRequestID(s.RequestID); err != nil && s.RequestID != "" {
 		return Signal{}, err
@@ -113,8 +128,13 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	} else if s.RequestID == "" {
 		return Signal{}, errors.New(`a signal needs a "request_id" or a "time", so that duplicates are detected`)
 	}
-	ofAction := map[string]scalar{"enter_long": Long, "exit_long": "flat"}[strings.ToLower(string(m.Action))]
-	position := cmp.Or(m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position, ofAction)
+	position := cmp.Or(m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position)
+	if a := actions[strings.ToLower(string(m.Action))]; position == "" {
+		// Release 0.6 accepts weights beside a short action, which it ignores.
+		if weighted := m.Weight != "" || m.Weights != nil; !weighted || !a.isShort() {
+			s.action, position = a, scalar(a.position)
+		}
+	}
 	switch {
 	case m.Weights != nil && s.Symbol+string(m.Weight+position) != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
@@ -142,10 +162,12 @@ func (s *Signal) setPosition(position string) error {
 	switch strings.ToLower(position) {
 	case Long, "bullish":
 		s.Position = Long
-	case "flat", "short", "bearish":
+	case Short, "bearish":
+		s.Position = Short
+	case "flat":
 		s.Weight = new(decimal.Zero)
 	case "":
-		return errors.New(`want a "weight", or the "position" long or flat: buy and sell do not say what to hold`)
+		return errors.New(`want a "weight", or the "position" long, flat or short: buy and sell do not say what to hold`)
 	default:
 		return fmt.Errorf("position %.40q: want long, flat or short", position)
 	}
@@ -196,8 +218,8 @@ func readWeight(name, text string) (decimal.Decimal, error) {
 	if f, notNumber := strconv.ParseFloat(text, 64); err != nil && notNumber == nil && math.Abs(f) < 2 { // such as 1e-17
 		w, err = decimal.NewFromFloat(f), nil
 	}
-	if w = w.Truncate(exchange.UnitPlaces); err != nil || w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) {
-		return w, fmt.Errorf("weight %.40q of %.40q: want 0 to 1, or 0%% to 100%%", text, name)
+	if w = w.Truncate(exchange.UnitPlaces); err != nil || w.Abs().GreaterThan(decimal.New(1, 0)) {
+		return w, fmt.Errorf("weight %.40q of %.40q: want 0 to 1, or 0%% to 100%%, negative for a short position", text, name)
 	}
 	return w, nil
 }

@@ -2,6 +2,8 @@ package api_test
 
 import (
 	"encoding/json"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +20,7 @@ var signalMessages = []struct{ name, message, want string }{
 	{"floats", `{` + noon + `,"weights":{"A":0.30000000000000004,"B":-1.3e-17,"C":1e-05}}`, `{` + noon + `,"weights":{"A":"0.3","B":"0","C":"0.00001"}}`},
 	{"one weight", `{"time":"2026-03-01 13:00+01:00","symbol":"BTC","weight":0.25}`, `{` + noon + `,"symbol":"BTC","weight":"0.25"}`},
 	{"seconds", `{"time":1772366400.0,"symbol":"BTC","position":"LONG"}`, `{` + noon + `,"symbol":"BTC","position":"long"}`},
-	{"milliseconds", `{"timestamp":"1772366400000","symbol":"BTC","position":"short"}`, `{` + noon + `,"symbol":"BTC","weight":"0"}`},
+	{"milliseconds", `{"timestamp":"1772366400000","symbol":"BTC","position":"short"}`, `{` + noon + `,"symbol":"BTC","position":"short"}`},
 	{"byte order mark", "\ufeff{" + noon + `,"symbol":"BTC","position":"flat","weights":null}`, `{` + noon + `,"symbol":"BTC","weight":"0"}`},
 	{"position in an object", `{"secret":"x","timestamp":"2026-03-01T12:00:00Z","tv_instrument":"BTCUSDT","action":"buy",
 		"strategy_info":{"market_position":"long","market_position_size":"2"},"order":{"amount":"2"}}`, `{` + noon + `,"symbol":"BTCUSDT","position":"long"}`},
@@ -38,7 +40,7 @@ var signalMessages = []struct{ name, message, want string }{
 	{"placeholder in position", `{` + noon + `,"symbol":"BTC","position":"{{strategy.market_position}}"}`, "want long, flat or short"},
 	{"year 1", `{"time":"0001-01-01T00:00:00Z","weights":{}}`, "want a time from 2000"},
 	{"percent without its sign", `{` + noon + `,"weights":{"BTC":50}}`, `weight "50" of "BTC": want 0 to 1`},
-	{"negative", `{` + noon + `,"symbol":"BTC","weight":-0.5}`, "want 0 to 1"},
+	{"below -1", `{` + noon + `,"symbol":"BTC","weight":-1.5}`, "want 0 to 1"},
 	{"huge exponent", `{` + noon + `,"weights":{"BTC":1e999999999}}`, "want 0 to 1"},
 	{"not a number", `{` + noon + `,"weights":{"BTC":"NaN"}}`, "want 0 to 1"},
 	{"null as a weight", `{` + noon + `,"weights":{"BTC":null}}`, "want 0 to 1"},
@@ -69,6 +71,62 @@ func TestReadSignal(t *testing.T) {
 	}
 }
 
+// names returns the names for a portfolio with these perpetuals, at an exchange with both kinds of markets.
+func names(perpetuals ...string) api.Names {
+	listed := strings.Fields("BTCUSDT BTCUSDT.P ETH-USDT ETH-USDT.P SOLUSDT SOLUSDT.P")
+	return api.Names{Quote: "USDT", Perpetuals: perpetuals, Exists: func(symbol string) bool { return slices.Contains(listed, symbol) }}
+}
+
+func TestPortfolioDecidesWhatASignalMeans(t *testing.T) {
+	const refused = "portfolio of perpetuals"
+	for _, tt := range []struct{ fields, spot, perpetual, closes string }{
+		{`"symbol":"BTC","position":"short"`, `{"BTCUSDT":"0"}`, `{"BTCUSDT.P":"-0.5"}`, ""},
+		{`"ticker":"BINANCE:BTCUSDT.P","sentiment":"bearish"`, `{"BTCUSDT":"0"}`, `{"BTCUSDT.P":"-0.5"}`, ""},
+		{`"tv_instrument":"BTCUSDT","action":"buy","strategy_info":{"market_position":"long"}`, `{"BTCUSDT":"0.5"}`, `{"BTCUSDT.P":"0.5"}`, ""},
+		{`"instrument":"ETH-USDT-SWAP","action":"ENTER_SHORT"`, refused, `{"ETH-USDT.P":"-0.5"}`, ""},
+		{`"instrument":"ETHUSDT.P","action":"exit_short"`, refused, `{"ETH-USDT.P":"0"}`, "short"},
+		{`"symbol":"eth/usdt","action":"exit_long"`, `{"ETH-USDT":"0"}`, `{"ETH-USDT.P":"0"}`, "long"},
+		{`"symbol":"BTC","action":"exit_short","position":"flat"`, `{"BTCUSDT":"0"}`, `{"BTCUSDT.P":"0"}`, ""},
+		{`"symbol":"BTC","action":"enter_short","weight":0`, `{"BTCUSDT":"0"}`, `{"BTCUSDT.P":"0"}`, ""},
+		{`"symbol":"BTC","weight":-0.5`, "want 0 to 1", `{"BTCUSDT.P":"-0.5"}`, ""},
+		{`"weights":{"btcusdt.p":0.5,"ETH":"-30%"}`, refused, `{"BTCUSDT.P":"0.5","ETH-USDT.P":"-0.3"}`, ""},
+		{`"weights":{"BTC":-0.1,"BTCUSDT.P":0.1}`, refused, "BTCUSDT.P has two weights", ""},
+	} {
+		t.Run(tt.fields, func(t *testing.T) {
+			s, err := api.ReadSignal([]byte("{" + noon + "," + tt.fields + "}"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			spot, err := s.Resolve(names(), decimal.New(5, -1))
+			checkRead(t, spot.Weights, err, tt.spot)
+			perpetual, err := s.Resolve(names("BTCUSDT.P", "ETH-USDT.P"), decimal.New(5, -1))
+			checkRead(t, perpetual.Weights, err, tt.perpetual)
+			if spot.Closes != "" || perpetual.Closes != tt.closes {
+				t.Errorf("it closes %q in a spot market and %q in a perpetual, want nothing and %q", spot.Closes, perpetual.Closes, tt.closes)
+			}
+		})
+	}
+}
+
+// Nodes of both releases must derive the same id, or an alert that reaches both is not a duplicate.
+func TestSpotShortEncodesAsInRelease06(t *testing.T) {
+	s, err := api.ReadSignal([]byte(`{` + noon + `,"symbol":"BTCUSDT.P","position":"short"}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := s.Resolve(names(), decimal.New(5, -1))
+	checkRead(t, r, err, `{"request_id":"a161db42ea5aab8b","source":"","time_us":1772366400000000,"weights":{"BTCUSDT":"0"}}`)
+}
+
+func TestNewMemberIsAPerpetualOnlyByItsSuffix(t *testing.T) {
+	half := decimal.New(5, -1)
+	c := api.BasketChange{Symbols: []string{"BTC", "eth.p"}, Weights: map[string]decimal.Decimal{"ETH": half, "SOL": half}}
+	r, err := c.Resolve(names("BTCUSDT.P"))
+	if got, want := fmt.Sprint(r.Symbols, r.Weights), "[BTCUSDT.P ETH-USDT.P] map[ETH-USDT.P:0.5 SOLUSDT:0.5]"; err != nil || got != want {
+		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
+
 // What is read is complete and within the limits, and is read again as the same.
 func FuzzReadSignal(f *testing.F) {
 	for _, tt := range signalMessages {
@@ -83,7 +141,7 @@ func FuzzReadSignal(f *testing.F) {
 			return
 		}
 		forms := 0
-		for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long} {
+		for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long, s.Position == api.Short} {
 			if is {
 				forms++
 			}
@@ -92,7 +150,7 @@ func FuzzReadSignal(f *testing.F) {
 			t.Fatalf("incomplete signal %+v", s)
 		}
 		for _, w := range s.Weights {
-			if w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) || w.Exponent() < -8 {
+			if w.Abs().GreaterThan(decimal.New(1, 0)) || w.Exponent() < -8 {
 				t.Fatalf("weight %s", w)
 			}
 		}

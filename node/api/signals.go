@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -59,15 +60,23 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
+	short := decimal.Zero
+	if len(names.Perpetuals) > 0 {
+		short, r.Closes = long.Neg(), s.action.closes
+	} else if s.action.isShort() {
+		return r, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
+	}
 	switch {
 	case s.Weight != nil:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: *s.Weight}
+	case s.Position == Short:
+		s.Weights = map[string]decimal.Decimal{s.Symbol: short}
 	case !r.Whole:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: long}
 	}
 	names.all = true
 	if r.Weights, err = names.BySymbol(s.Weights); r.ID == "" {
-		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %t %v", int64(r.Time), r.Whole, r.Weights)))
+		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %t %v%s", int64(r.Time), r.Whole, r.Weights, r.Closes)))
 	}
 	return r, err
 }
@@ -77,6 +86,8 @@ type Names struct {
 	Quote string
 	// Exists reports whether the exchange has a symbol of exactly that name.
 	Exists func(symbol string) bool
+	// Perpetuals are the portfolio's members, if it trades perpetuals. Their names need no suffix.
+	Perpetuals []string
 
 	all bool // whether a symbol that does not exist is a mistake, which is named as it was written
 }
@@ -88,19 +99,25 @@ func (n Names) Symbol(name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%.50q: want an asset such as BTC, or a symbol such as BTC%s", name, n.Quote)
 	}
-	base := strings.TrimSuffix(plain, n.Quote)
-	for _, symbol := range []string{plain + n.Quote, plain + "-" + n.Quote, base + n.Quote, base + "-" + n.Quote} {
-		if n.Exists(symbol) {
-			return symbol, nil
+	plain, perpetual := strings.CutSuffix(plain, exchange.PerpetualSuffix)
+	base, suffix := strings.TrimSuffix(plain, n.Quote), ""
+	spellings := []string{plain + n.Quote, plain + "-" + n.Quote, base + n.Quote, base + "-" + n.Quote}
+	isMember := func(symbol string) bool { return slices.Contains(n.Perpetuals, symbol+exchange.PerpetualSuffix) }
+	if perpetual || n.all && len(n.Perpetuals) > 0 || slices.ContainsFunc(spellings, isMember) {
+		suffix = exchange.PerpetualSuffix
+	}
+	for _, symbol := range spellings {
+		if n.Exists(symbol + suffix) {
+			return symbol + suffix, nil
 		}
 	}
-	if other, err := human.FindSymbol(plain, n.Exists); err == nil && n.Exists(other) { // of another quote asset
+	if other, err := human.FindSymbol(plain+suffix, n.Exists); err == nil && n.Exists(other) { // of another quote asset
 		return other, nil
 	}
 	if n.all {
-		return plain, nil
+		return plain + suffix, nil
 	}
-	return base + n.Quote, nil
+	return base + n.Quote + suffix, nil
 }
 
 // BySymbol returns weights by the symbols of their names, or nil for nil.
@@ -143,6 +160,9 @@ func (c *BasketChange) Resolve(names Names) (r follow.Change, err error) {
 		if r.Symbols[i], err = names.Symbol(name); err != nil {
 			return r, err
 		}
+	}
+	if slices.ContainsFunc(r.Symbols, exchange.IsPerpetual) {
+		names.Perpetuals = slices.Concat(names.Perpetuals, r.Symbols)
 	}
 	r.Weights, err = names.BySymbol(c.Weights)
 	return r, err

@@ -78,6 +78,17 @@ func (c *Client) Why(ctx context.Context, name string) (Why, error) {
 	return get[Why](ctx, c, "/why", url.Values{"name": {name}})
 }
 
+// BasketBlocked reports whether the basket is on, and every running member is blocked.
+func (w *Why) BasketBlocked() (blocked bool) {
+	for _, b := range w.Books {
+		if b.State != WhyBlocked && b.State != WhyStopped {
+			return false
+		}
+		blocked = blocked || b.State == WhyBlocked
+	}
+	return blocked && w.Basket != nil && w.Basket.Status == BasketOn
+}
+
 // Text returns the explanation for terminals and chats. Tabs separate the columns of terms.
 func (w *Why) Text(zone *time.Location) string {
 	if w.Basket == nil && len(w.Books) == 0 {
@@ -85,7 +96,11 @@ func (w *Why) Text(zone *time.Location) string {
 	}
 	t := whyText{now: w.TimeUS, zone: zone}
 	if b := w.Basket; b != nil {
-		t.line(0, fmt.Sprintf("%s is %s%s", b.Name, b.Status, t.next(b.NextDecisionUS, "; its next decision is due")))
+		status := string(b.Status)
+		if w.BasketBlocked() {
+			status = string(WhyBlocked)
+		}
+		t.line(0, fmt.Sprintf("%s is %s%s", b.Name, status, t.next(b.NextDecisionUS, "; its next decision is due")))
 		t.waiting(b.Waiting)
 	}
 	for _, b := range w.Books {

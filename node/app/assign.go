@@ -29,6 +29,14 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 		return api.Plan{}, err
 	}
 	planned := cloneState(c.member.State())
+	if request.All && request.Unassign { // nothing may stay assigned
+		for name, s := range planned.Symbols {
+			if s.Enabled && exchange.IsPerpetual(name) {
+				names = append(names, name)
+			}
+		}
+		slices.Sort(names)
+	}
 	for _, name := range names {
 		s := planned.Symbols[name]
 		s.Name, s.Enabled = name, !request.Unassign
@@ -191,7 +199,7 @@ func (c *Cluster) matchSymbols(ctx context.Context, patterns []string) ([]string
 			if err != nil {
 				return nil, invalid("pattern %q: %v", pattern, err)
 			}
-			if match {
+			if match && exchange.IsPerpetual(pattern) == exchange.IsPerpetual(s.Symbol) {
 				named[s.Symbol], found = true, true
 			}
 		}

@@ -113,6 +113,9 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 	if err != nil {
 		return api.Basket{}, fmt.Errorf("%w: %w", ErrSettings, err)
 	}
+	if after.Settings.Leverage != 0 && len(after.Follow.Perpetuals()) == 0 {
+		return api.Basket{}, fmt.Errorf("%w: --leverage needs a portfolio of perpetuals, such as --symbols BTCUSDT.P,ETHUSDT.P", ErrSettings)
+	}
 	var given struct{ Budget *decimal.Decimal }
 	if !exists && (json.Unmarshal(c.Trading, &given) != nil || given.Budget == nil) {
 		return api.Basket{}, fmt.Errorf("%w: the new basket %s needs a budget: choose one with --budget", ErrSettings, name)
@@ -246,13 +249,13 @@ func (bs *Baskets) checkBasket(ctx context.Context, b *replicated.Basket) error 
 	return bs.settings.checkMoney(ctx, b.Settings.Budget, b.Quote)
 }
 
-// openSymbols returns the symbols that are open to the account, and their quote assets with the best default first.
+// openSymbols returns the spot symbols that are open to the account, and their quote assets with the best default first.
 func (bs *Baskets) openSymbols(ctx context.Context) (listed []exchange.Symbol, quotes []string, err error) {
 	if err := bs.symbols.Await(ctx, func() (err error) { listed, err = bs.symbols.All(); return err }); err != nil {
 		return nil, nil, err
 	}
 	account, _ := bs.books.Account.Recent(ctx) // without it, permissions are not checked
-	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return !s.OpenTo(account) })
+	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return !s.OpenTo(account) || s.Perpetual() })
 	return listed, exchange.OpenQuotes(listed, account), nil
 }
 

@@ -86,11 +86,11 @@ func (st *Settings) basketBudgetWarnings(ctx context.Context, before, after *rep
 		shares["each member"] = after.Book().Budget
 	case c != nil && c.Weights != nil:
 		for symbol, weight := range c.Weights {
-			shares[symbol] = budget.Mul(weight)
+			shares[symbol] = budget.Mul(weight.Abs())
 		}
 	default:
 		for symbol, m := range after.Follow.Members {
-			shares[symbol] = budget.Mul(m.Weight)
+			shares[symbol] = budget.Mul(m.Weight.Abs())
 		}
 	}
 	return st.budgetWarnings(ctx, after.Quote, budgets{{name: after.Name()}: budget}, shares)

@@ -98,7 +98,7 @@ func (bs *Baskets) withWeights(ctx context.Context, name string) (replicated.Bas
 
 // names returns what finds the symbols for a basket.
 func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string) api.Names {
-	return api.Names{Quote: quote, Exists: func(symbol string) bool {
+	return api.Names{Quote: quote, Perpetuals: b.Follow.Perpetuals(), Exists: func(symbol string) bool {
 		if b.Follow != nil && b.Follow.Members[symbol] != nil {
 			return true
 		}
@@ -167,6 +167,11 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 	for _, symbol := range after.Members {
 		if before.Follow != nil && before.Follow.Members[symbol] != nil {
 			continue
+		}
+		if exchange.IsPerpetual(symbol) { // refused with a real account or an older node
+			if _, err := bs.symbols.Settings(ctx, symbol); err != nil {
+				return err
+			}
 		}
 		rules, err := bs.symbols.Rules(symbol)
 		if err != nil {

@@ -69,16 +69,13 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 
 // noteIdleMembers corrects the summary of a running basket or portfolio if none of its members can buy.
 func noteIdleMembers(w *api.Why) {
-	count := make(map[api.WhyState]int)
-	for _, b := range w.Books {
-		count[b.State]++
-	}
-	if w.Basket == nil || w.Basket.Status != api.BasketOn || count[api.WhyBlocked]+count[api.WhyStopped] < len(w.Books) {
+	if w.Basket == nil || w.Basket.Status != api.BasketOn || len(w.Books) == 0 {
 		return
 	}
-	if count[api.WhyBlocked] > 0 {
+	runs := func(b api.BookWhy) bool { return b.State != api.WhyStopped }
+	if w.BasketBlocked() {
 		w.Basket.Waiting, w.Basket.NextDecisionUS = []string{"its blockers to clear: every running member is blocked"}, 0
-	} else if count[api.WhyStopped] > 0 && len(w.Basket.Waiting) > 0 {
+	} else if !slices.ContainsFunc(w.Books, runs) && len(w.Basket.Waiting) > 0 {
 		w.Basket.Waiting[0] += "; all its members are stopped"
 	}
 }

@@ -153,7 +153,7 @@ func (c *Chooser) rank(ctx context.Context, b *replicated.BasketState, listed []
 	var closed []basket.Choice
 	for _, s := range listed {
 		switch {
-		case s.QuoteAsset != b.Quote:
+		case !b.Covers(&s):
 		case s.OpenTo(account):
 			markets = append(markets, basket.Market{Symbol: s})
 		default:

@@ -113,7 +113,9 @@ func (w *world) symbols() (all []exchange.Symbol, _ error) {
 		if status := w.statuses[name]; status != "" {
 			s.Status = status
 		}
-		all = append(all, s)
+		perpetual := s // it must never be ranked, or cost a request
+		perpetual.Name += exchange.PerpetualSuffix
+		all = append(all, s, perpetual)
 	}
 	return all, nil
 }

@@ -31,7 +31,7 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 		}
 	}
 	worth := func(symbol string) *risk.Symbol {
-		s := &risk.Symbol{Held: b.Totals[symbol].Held, Invested: b.Totals[symbol].Invested}
+		s := &risk.Symbol{Held: b.Totals[symbol].Held, Invested: b.Totals[symbol].Invested, Offset: b.Totals[symbol].Offset}
 		if known := prices[symbol]; known != nil {
 			s.Price = known.Price
 		}

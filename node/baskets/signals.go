@@ -71,7 +71,9 @@ func SignalIssues(name string, s *follow.State, latest []follow.Record, now exch
 	return issues
 }
 
-// isAutomatic reports whether an exit is one of the settings, and not a user's.
+// isAutomatic reports whether an exit comes from the settings or the exchange, and not from a command.
 func isAutomatic(exit strategy.ExitReason) bool {
-	return slices.Contains([]strategy.ExitReason{strategy.ExitStopLoss, strategy.ExitTrailingStop, strategy.ExitTakeProfit, strategy.ExitMaxAge}, exit)
+	return slices.Contains([]strategy.ExitReason{
+		strategy.ExitStopLoss, strategy.ExitTrailingStop, strategy.ExitTakeProfit, strategy.ExitMaxAge, strategy.ExitLiquidation, strategy.ExitExchange,
+	}, exit)
 }

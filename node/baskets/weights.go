@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
@@ -52,7 +53,10 @@ func describeWeights(d *api.Basket, b *replicated.BasketState) {
 		m := &d.Members[i]
 		own, held, share := cmp.Or(s.Members[m.Symbol], new(follow.Member)), b.Totals[m.Symbol].Held, decimal.Zero
 		if value.Sign() > 0 {
-			share = held.Mul(own.Price).DivRound(value, sharePlaces)
+			share = own.Worth(b.Totals[m.Symbol]).DivRound(value, sharePlaces)
+		}
+		if held.IsNegative() && exchange.IsPerpetual(m.Symbol) {
+			share = share.Neg()
 		}
 		m.Weight, m.Share, m.Held = &own.Weight, &share, &held
 	}

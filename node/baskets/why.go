@@ -43,8 +43,8 @@ func MemberWaiting(b *replicated.BasketState) map[string]string {
 	waiting := make(map[string]string)
 	for _, m := range Describe(b, nil, nil).Members {
 		text := triggers(b)
-		if own := b.Follow.Members[m.Symbol]; own != nil && own.Waiting() != "" {
-			text = own.Waiting()
+		if own := b.Follow.Members[m.Symbol]; own != nil && own.Waiting(m.Symbol) != "" {
+			text = own.Waiting(m.Symbol)
 		}
 		waiting[m.Symbol] = fmt.Sprintf("%s; share %s, target weight %s", text, human.Percent(*m.Share), human.Percent(*m.Weight))
 	}

@@ -151,7 +151,7 @@ func (s *schemas) fields(t reflect.Type) (all []field) {
 		case f.Anonymous:
 			all = append(all, s.fields(f.Type)...)
 			continue
-		case name == "-":
+		case name == "-", !f.IsExported():
 			continue
 		case inQuery:
 			x = field{name: parameter, required: f.Tag.Get("needed") != "", schema: s.inline(f.Type)}

@@ -160,6 +160,8 @@ func (c Command) Version() strategy.ClusterVersion {
 		return strategy.V07
 	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):
 		return strategy.V07
+	case c.Basket != nil && c.Basket.Weights.HasPerpetuals(), c.Signal != nil && c.Signal.NeedsV07():
+		return strategy.V07
 	case c.Step != nil && c.Step.hasDecisions():
 		return strategy.V07
 	case c.Rollback != nil, c.Checkpoint != nil, c.Replicas != nil, c.Step != nil && c.Step.hasV06Fields(),

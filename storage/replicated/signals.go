@@ -5,11 +5,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"regexp"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
@@ -34,6 +32,9 @@ func (c *SignalChange) validate() error {
 	if len(c.Weights) == 0 && !c.Whole {
 		return invalid("weights", c.Weights, "that of a symbol")
 	}
+	if c.Closes != "" && c.Closes != follow.Long && c.Closes != follow.Short {
+		return invalid("closes", c.Closes, "long or short")
+	}
 	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(follow.CheckWeights(c.Weights)),
 		validText("source", c.Source), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
 }
@@ -49,7 +50,7 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	switch {
 	case err != nil:
 		return Result{}, err
-	case repeated && (first.Whole != c.Whole || !maps.EqualFunc(first.Weights, c.Weights, decimal.Decimal.Equal)):
+	case repeated && !first.SameTarget(&c.Signal):
 		return Result{}, fmt.Errorf("%w: signal %s had other weights: give each signal its own request_id", ErrConflict, c.ID)
 	case repeated:
 		return Result{Revision: first.Number}, nil

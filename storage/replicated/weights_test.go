@@ -266,3 +266,29 @@ func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
 		t.Errorf("the cluster has version %d, %v; want 7, so that no older node joins", state.Version, err)
 	}
 }
+
+func TestOnlyPortfoliosOfPerpetualsNeedVersion9(t *testing.T) {
+	l := newWeightsLog(t)
+	exit := l.signal("a", "A.P", "0")
+	exit.Signal.Closes = follow.Long
+	for i, c := range []replicated.Command{
+		exit, l.signal("a", "A.P", "-0.5"),
+		l.start(replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"A.P"}}}),
+		l.start(replicated.BasketChange{Weights: &follow.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}}),
+		l.start(replicated.BasketChange{Trading: []byte(`{"leverage":2}`)}),
+	} {
+		if _, err := c.Encode(); err != nil || c.Version() != strategy.V07 {
+			t.Errorf("command %d has version %d, %v; want 9", i, c.Version(), err)
+		}
+	}
+	for _, symbol := range []string{"A", "A.P"} { // earlier releases store the latter as refused
+		c := l.signal(symbol, symbol, "0")
+		if l.must(c); c.Version() != strategy.V05 {
+			t.Errorf("a spot portfolio's signal for %s has version %d, want 7", symbol, c.Version())
+		}
+	}
+	l.wantFates("unchanged refused")
+	if _, err := l.signal("b", "A", "-0.5").Encode(); !errors.Is(err, replicated.ErrInvalid) {
+		t.Errorf("a negative spot weight: %v", err)
+	}
+}

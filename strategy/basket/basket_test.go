@@ -62,6 +62,13 @@ func top(n int) basket.Rule {
 	return r
 }
 
+func TestPerpetualsAreNoCandidates(t *testing.T) {
+	perpetual := market("BTC", 9, func(m *basket.Market) { m.Symbol.Name = "BTCUSDT.P" })
+	if all := top(2).Choose(today, []basket.Market{perpetual, market("BTC", 1)}, nil); len(all) != 1 || all[0].Symbol != "BTCUSDT" {
+		t.Errorf("choice %+v, want only BTCUSDT", all)
+	}
+}
+
 func TestReasons(t *testing.T) {
 	tests := []struct {
 		market basket.Market

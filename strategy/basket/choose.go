@@ -50,11 +50,11 @@ type Choice struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Choose returns the choice for the day that contains now: all symbols of the quote asset by rank, and then those that
+// Choose returns the choice for the day that contains now: all spot symbols of the quote asset by rank, and then those that
 // are left out. It ignores candles of that day and later ones. members are those of the previous choice. They stay up
 // to StayRank, so that symbols near the limit do not come and go every day. The best others fill the rest.
 func (r Rule) Choose(now exchange.Micros, markets []Market, members []string) []Choice {
-	markets = slices.DeleteFunc(slices.Clone(markets), func(m Market) bool { return m.Symbol.QuoteAsset != r.Quote })
+	markets = slices.DeleteFunc(slices.Clone(markets), func(m Market) bool { return !r.Covers(&m.Symbol) })
 	bases := make(map[string]bool, len(markets))
 	for _, m := range markets {
 		bases[m.Symbol.BaseAsset] = true

@@ -66,6 +66,9 @@ func ValidateHold(hold int) error {
 	return nil
 }
 
+// Covers reports whether a symbol is a candidate: a spot symbol with the rule's quote asset.
+func (r Rule) Covers(s *exchange.Symbol) bool { return s.QuoteAsset == r.Quote && !s.Perpetual() }
+
 // StayRank returns the lowest rank at which a member stays, 1.5 × Top.
 func (r Rule) StayRank() int { return r.Top * 3 / 2 }
 

@@ -149,12 +149,19 @@ func (s *State) collect(symbol string, books Books) {
 			m.Stage = due
 			s.credit(symbol, b)
 		case selling, buying:
+			if m.reopens(symbol) {
+				m.Stage = due
+				s.credit(symbol, b)
+				break
+			}
 			if m.Awaits > 0 && m.Status == strategy.On {
 				m.Stage = wanting
 				break
 			}
 			if b.Totals.Held.Equal(m.Held) {
 				s.note(m, "%s: the difference is too small for the exchange", symbol)
+			} else if m.Stage == buying && exchange.IsPerpetual(symbol) {
+				s.noteSmallEntry(symbol, b.Totals)
 			}
 			s.rest(symbol, b)
 		case ending:
@@ -166,7 +173,7 @@ func (s *State) collect(symbol string, books Books) {
 	if m.Stage == idle || !m.isOff() && (m.Status == strategy.On || b.Totals.Positions > 0) {
 		return
 	}
-	if m.Stage != ending && (m.Weight.Sign() > 0 || b.Totals.Positions > 0) {
+	if m.Stage != ending && (!m.Weight.IsZero() || b.Totals.Positions > 0) {
 		s.note(m, "%s is stopped", symbol)
 		m.Behind = true
 	}
@@ -185,7 +192,7 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 	for _, symbol := range symbols {
 		m, b := s.Members[symbol], books[symbol]
 		late := now-m.Since > patience
-		if m.Stage == due && (m.Weight.IsZero() || priced || late) {
+		if m.Stage == due && (m.Weight.IsZero() || m.mustClose(symbol, b) || priced || late) {
 			s.choose(symbol, value, b)
 		}
 		s.expire(symbol, now, books)
@@ -217,9 +224,12 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 // choose has a member that is due sell, wait for cash, or rest.
 func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookState) {
 	m := s.Members[symbol]
-	switch excess := m.excess(b.Totals.Held, value); {
-	case b.Totals.Positions > 0 && (m.Weight.IsZero() || value.Sign() <= 0):
+	switch excess := m.excess(b.Totals, value); {
+	case b.Totals.Positions > 0 && (m.Weight.IsZero() || value.Sign() <= 0), m.mustClose(symbol, b):
+		m.Opened = decimal.Zero
 		s.assign(m, selling, strategy.Task{Side: exchange.Sell}, b)
+	case b.Totals.Positions > 0 && exchange.IsPerpetual(symbol):
+		s.rest(symbol, b)
 	case b.Totals.Positions > 0 && excess.Sign() > 0:
 		s.assign(m, selling, strategy.Task{Side: exchange.Sell, Held: m.Weight.Mul(value).DivRound(m.Price, exchange.MaxPlaces)}, b)
 	case m.Weight.IsZero() || excess.Sign() >= 0:
@@ -238,7 +248,7 @@ func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookStat
 func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int, books Books) {
 	lacks := make(map[string]decimal.Decimal)
 	for _, symbol := range buyers {
-		lacks[symbol] = decimal.Max(decimal.Zero, s.Members[symbol].excess(books[symbol].Totals.Held, value).Neg())
+		lacks[symbol] = decimal.Max(decimal.Zero, s.Members[symbol].excess(books[symbol].Totals, value).Neg())
 	}
 	total, cash := sum(lacks), decimal.Max(decimal.Zero, cash)
 	for _, symbol := range buyers {
@@ -248,11 +258,17 @@ func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int,
 			m.Awaits = overdue
 			spend, _ = lacks[symbol].Mul(cash).QuoRem(total, exchange.UnitPlaces)
 		}
+		if exchange.IsPerpetual(symbol) {
+			if m.Awaits > 0 { // it could not add the rest later
+				continue
+			}
+			m.Opened = m.Weight
+		}
 		if m.Awaits == 0 && spend.LessThan(lacks[symbol].Mul(mostly).RoundFloor(2)) {
 			s.note(m, "%s: there was cash for %s of %s", symbol, spend.Round(2), lacks[symbol].Round(2))
 		}
 		if spend.Sign() > 0 {
-			s.assign(m, buying, strategy.Task{Side: exchange.Buy, Cash: b.Totals.Cash.Sub(spend)}, b)
+			s.assign(m, buying, strategy.Task{Side: exchange.Buy, Short: m.Weight.IsNegative(), Cash: b.Totals.Cash.Sub(spend)}, b)
 		} else if m.Awaits == 0 {
 			s.rest(symbol, b)
 		}

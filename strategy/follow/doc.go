@@ -21,6 +21,12 @@
 //
 // If a sale is overdue, buyers spend the available cash. If that is too little, they return to wanting until the sale is done.
 //
+// # Perpetuals
+//
+// A weight is margin, and negative for a short position. Buying opens a position and selling closes it. Positions are never
+// resized: a member with a changed weight closes its position and is then due again. If a sale is overdue and cash is short,
+// buyers keep waiting. An entry is sized before its fill price is known, so slippage and funding can make cash negative.
+//
 // # Invariants
 //
 // Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only

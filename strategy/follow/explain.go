@@ -20,8 +20,11 @@ func (f *follower) Explain(in *strategy.Input, plan strategy.Plan) (e strategy.E
 }
 
 // Waiting completes "waits for" for a member that is carrying out a signal. Otherwise it returns "".
-func (m *Member) Waiting() string {
-	var step string
+func (m *Member) Waiting(symbol string) string {
+	step, sale, purchase := "", "sale", "purchase"
+	if exchange.IsPerpetual(symbol) {
+		sale, purchase = "exit", "entry"
+	}
 	switch m.Stage {
 	case idle:
 		return ""
@@ -30,11 +33,11 @@ func (m *Member) Waiting() string {
 	case due:
 		step = "current prices of all symbols in the portfolio"
 	case selling:
-		step = "its sale"
+		step = "its " + sale
 	case wanting:
-		step = "cash from the portfolio's sales"
+		step = "cash from the portfolio's " + sale + "s"
 	case buying:
-		step = "its purchase"
+		step = "its " + purchase
 	}
 	return fmt.Sprintf("%s (signal %d)", step, m.Signal)
 }

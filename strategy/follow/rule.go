@@ -159,10 +159,11 @@ func (s *State) With(c Change) (*State, error) {
 	case n > MaxSymbols:
 		return nil, fmt.Errorf("%d symbols: want at most %d", n, MaxSymbols)
 	}
-	return next, next.Validate()
+	return next, cmp.Or(next.checkPerpetuals(), next.Validate())
 }
 
-// CheckWeights returns an error unless each weight is a fraction of a symbol. It does not check their sum.
+// CheckWeights returns an error unless each weight is a fraction of a symbol. Only a perpetual's may be negative. It does not
+// check their sum.
 func CheckWeights(weights map[string]decimal.Decimal) error {
 	if len(weights) > MaxSymbols {
 		return fmt.Errorf("%d weights: want at most %d", len(weights), MaxSymbols)
@@ -175,16 +176,23 @@ func CheckWeights(weights map[string]decimal.Decimal) error {
 		if err := exchange.CheckAmount("weight of "+symbol, w); err != nil {
 			return err
 		}
-		if w.IsNegative() || w.GreaterThan(one) {
+		if w.IsNegative() && !exchange.IsPerpetual(symbol) {
+			return fmt.Errorf("weight %s of %s: want 0 to 1, since only a portfolio of perpetuals can go short", w, symbol)
+		}
+		if w.LessThan(one.Neg()) {
+			return fmt.Errorf("weight %s of %s: want at least -1 (-100 %%)", w, symbol)
+		}
+		if w.GreaterThan(one) {
 			return fmt.Errorf("weight %s of %s: want a fraction from 0 to 1, such as 0.6 (60 %%)", w, symbol)
 		}
 	}
 	return nil
 }
 
+// sum adds up absolute values.
 func sum(weights map[string]decimal.Decimal) (total decimal.Decimal) {
 	for _, w := range weights {
-		total = total.Add(w)
+		total = total.Add(w.Abs())
 	}
 	return total
 }

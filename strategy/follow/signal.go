@@ -49,10 +49,17 @@ type Signal struct {
 	Source string `json:"source"`
 	// When the sender decided, or else when it was received.
 	Time exchange.Micros `json:"time_us"`
-	// Fractions of the basket's value, by symbol.
+	// Fractions of the basket's value, by symbol. A negative one is a short position.
 	Weights map[string]decimal.Decimal `json:"weights"`
 	// Whether the other symbols get 0, and all are traded. Otherwise the others are left alone.
 	Whole bool `json:"whole,omitempty"`
+	// long or short, if the signal closes a perpetual's position only in that direction.
+	Closes string `json:"closes,omitempty"`
+}
+
+// SameTarget reports whether two signals ask for the same weights.
+func (s *Signal) SameTarget(other *Signal) bool {
+	return s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
 }
 
 // Record is a signal with its fate: GET /baskets/NAME/signals.
@@ -100,6 +107,9 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record
 		case timed && r.Time < m.Time, !timed && now < min(m.Time, m.Received)-nodeClocks:
 			r.note("%s was set later, at %s", symbol, m.Time.Time().UTC().Format(time.RFC3339Nano))
 			delete(weights, symbol)
+		case signal.Closes == Long && m.Weight.IsNegative(), signal.Closes == Short && m.Weight.IsPositive():
+			r.Fate, r.Reason = Unchanged, fmt.Sprintf("%s is not %s", symbol, signal.Closes)
+			return r
 		}
 	}
 	if fate, reason := s.judge(r, weights); fate == Refused {
@@ -121,10 +131,11 @@ func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, stri
 	for symbol, m := range s.Members {
 		w, named := weights[symbol]
 		if !named {
-			total = total.Add(m.Weight)
+			total = total.Add(m.Weight.Abs())
 			continue
 		}
-		raises = raises || w.GreaterThan(m.Weight) || m.Behind && w.Sign() > 0
+		reverses := w.Sign()*m.Weight.Sign() < 0
+		raises = raises || reverses || w.Abs().GreaterThan(m.Weight.Abs()) || m.Behind && !w.IsZero()
 		changes = changes || !w.Equal(m.Weight) || m.Behind
 	}
 	switch age := r.Received - r.Time; {
@@ -197,7 +208,7 @@ func (s *State) SellAll(now exchange.Micros, books Books) {
 	var symbols []string
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		if m.Weight.Sign() > 0 {
+		if !m.Weight.IsZero() {
 			symbols = append(symbols, symbol)
 		}
 		m.set(decimal.Zero, max(now, m.Time+1), now)
@@ -232,7 +243,7 @@ func (s *State) hasDrifted(now exchange.Micros, books Books) bool {
 	_, value := s.Value(books)
 	most := s.Drift.Mul(value).Abs()
 	for symbol, m := range s.Members {
-		if !m.isOff() && m.excess(books[symbol].Totals.Held, value).Abs().GreaterThan(most) {
+		if !m.isOff() && m.excess(books[symbol].Totals, value).Abs().GreaterThan(most) {
 			return true
 		}
 	}

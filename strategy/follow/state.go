@@ -48,6 +48,8 @@ type Member struct {
 	Status strategy.Status `json:"status"`
 
 	Weight decimal.Decimal `json:"weight"`
+	// Opened is the weight for which a perpetual's position was opened, or 0 if that position must not be kept.
+	Opened decimal.Decimal `json:"opened,omitzero"`
 	// Time and Received are those of the signal that has set the weight.
 	Time     exchange.Micros `json:"time"`
 	Received exchange.Micros `json:"received"`
@@ -88,9 +90,17 @@ func (m *Member) set(weight decimal.Decimal, at, received exchange.Micros) {
 	m.Weight, m.Time, m.Received = weight, max(m.Time, at), max(m.Received, received)
 }
 
-// excess returns how much more a quantity is worth than the member's weight of a value.
-func (m *Member) excess(held, value decimal.Decimal) decimal.Decimal {
-	return held.Mul(m.Price).Sub(m.Weight.Mul(decimal.Max(decimal.Zero, value)))
+// Worth returns the value of the member's coins, or a perpetual's margin plus unrealized profit.
+func (m *Member) Worth(t strategy.Totals) decimal.Decimal {
+	if m.Price.IsZero() && !t.Offset.IsZero() {
+		return t.Invested
+	}
+	return t.Value(m.Price)
+}
+
+// excess returns how much more the member is worth than its weight of a value.
+func (m *Member) excess(t strategy.Totals, value decimal.Decimal) decimal.Decimal {
+	return m.Worth(t).Sub(m.Weight.Abs().Mul(decimal.Max(decimal.Zero, value)))
 }
 
 // clone returns a copy that shares nothing that changes, or a new state if s is nil.
@@ -133,7 +143,7 @@ func (s *State) Value(books Books) (cash, value decimal.Decimal) {
 	for symbol, b := range books {
 		cash = cash.Add(b.Totals.Cash)
 		if m := s.Members[symbol]; m != nil {
-			value = value.Add(b.Totals.Held.Mul(m.Price))
+			value = value.Add(m.Worth(b.Totals))
 		}
 	}
 	return cash, cash.Add(value)
@@ -153,7 +163,8 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 	if first {
 		s.Earlier, _ = s.Value(books)
 	}
-	all := weights != nil || !first && !s.Funded.Equal(s.Budget)
+	resized := !first && !s.Funded.Equal(s.Budget)
+	all := weights != nil || resized
 	s.Funded, s.Due, s.Quiet, s.Stopped = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false
 	var symbols []string
 	for _, symbol := range s.all() {
@@ -161,7 +172,10 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 		if b.Totals.Positions == 0 {
 			m.Exited = b.NextNumber
 		}
-		dropped := m.Leaving() && m.Weight.Sign() > 0
+		if resized {
+			m.Opened = decimal.Zero
+		}
+		dropped := m.Leaving() && !m.Weight.IsZero()
 		if weights != nil || dropped {
 			m.set(weights[symbol], now, now)
 		}
@@ -200,8 +214,8 @@ func (s *State) Mark(symbol string, price decimal.Decimal, at exchange.Micros) {
 
 // NeedsPrices reports whether a member has yet to compute its order from the basket's value.
 func (s *State) NeedsPrices() bool {
-	for _, m := range s.Members {
-		if (m.Stage == settling || m.Stage == due) && m.Weight.Sign() > 0 {
+	for symbol, m := range s.Members {
+		if (m.Stage == settling || m.Stage == due) && !m.Weight.IsZero() || m.reopens(symbol) {
 			return true
 		}
 	}
@@ -236,7 +250,7 @@ func (s *State) Reset(books Books) {
 		if !m.Weighted {
 			m.Weight = decimal.Zero
 		}
-		m.Behind = m.Weight.Sign() > 0
+		m.Behind = !m.Weight.IsZero()
 	}
 }
 
@@ -250,7 +264,7 @@ func (s *State) endAll(reason string, books Books) {
 	s.Open = nil
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		m.Signal, m.For, m.Awaits = 0, 0, 0
+		m.Signal, m.For, m.Awaits, m.Opened = 0, 0, 0, decimal.Zero
 		s.assign(m, ending, strategy.Task{}, books[symbol])
 	}
 }

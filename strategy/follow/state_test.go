@@ -41,7 +41,7 @@ func weights(text string) map[string]decimal.Decimal {
 
 // start starts a basket with a budget of 1000 on a Saturday at noon.
 func start(t *testing.T, c follow.Change) *basket {
-	b := &basket{t: t, now: exchange.MicrosOf(time.Date(2026, 2, 14, 12, 0, 0, 0, time.UTC)), books: make(follow.Books), prices: weights("A=10 B=100")}
+	b := &basket{t: t, now: exchange.MicrosOf(time.Date(2026, 2, 14, 12, 0, 0, 0, time.UTC)), books: make(follow.Books), prices: weights("A=10 B=100 A.P=10 B.P=100")}
 	b.change(c, "1000")
 	return b
 }
@@ -105,7 +105,7 @@ func (b *basket) send(age exchange.Micros, text string) {
 
 // step commits the next state of a book, and returns what it may spend.
 func (b *basket) step(symbol string, state strategy.BookState, positions ...*strategy.Position) *decimal.Decimal {
-	state.Symbol, state.Totals.Positions = symbol, state.Totals.Held.Sign()
+	state.Symbol, state.Totals.Positions = symbol, state.Totals.Held.Abs().Sign()
 	floor := b.Step(&strategy.Step{BookState: state, Positions: positions, Time: b.now, Price: b.prices[symbol], PriceTime: b.now}, b.books)
 	b.books[symbol] = state
 	b.advance()
@@ -115,10 +115,12 @@ func (b *basket) step(symbol string, state strategy.BookState, positions ...*str
 // done returns the state of a book after it has carried out a task.
 func (b *basket) done(symbol string, task strategy.Task) strategy.BookState {
 	s := b.books[symbol]
-	switch t := &s.Totals; task.Side {
-	case exchange.Buy:
+	switch t := &s.Totals; {
+	case exchange.IsPerpetual(symbol):
+		tradePerpetual(t, task, b.prices[symbol])
+	case task.Side == exchange.Buy:
 		t.Held, t.Cash = t.Held.Add(t.Cash.Sub(task.Cash).Div(b.prices[symbol])), task.Cash
-	case exchange.Sell:
+	case task.Side == exchange.Sell:
 		t.Held, t.Cash = task.Held, t.Cash.Add(t.Held.Sub(task.Held).Mul(b.prices[symbol]))
 	}
 	s.Progress = strategy.Progress{Task: task.Number, Done: true}
@@ -146,6 +148,8 @@ func (b *basket) wantTasks(want string) {
 	for _, symbol := range slices.Sorted(maps.Keys(b.Members)) {
 		switch task, book := b.Members[symbol].Task, b.books[symbol]; {
 		case task.Number == 0 || book.Progress == strategy.Progress{Task: task.Number, Done: true}:
+		case task.Short:
+			got = append(got, fmt.Sprint(symbol, " shorts for ", book.Totals.Cash.Sub(task.Cash)))
 		case task.Side == exchange.Buy:
 			got = append(got, fmt.Sprint(symbol, " buys for ", book.Totals.Cash.Sub(task.Cash)))
 		case task.Side == exchange.Sell:

@@ -15,9 +15,12 @@ const Name = "follow"
 var Definition = strategy.Definition{
 	Name:    Name,
 	Summary: "Holds a portfolio at the weights that you or signals set",
-	New:     func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) { return &follower{m.Symbol}, nil },
-	Tasks:   true,
-	Renews:  true,
+	New: func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) {
+		return &follower{m.Symbol, m.Fee, max(m.Leverage, 1)}, nil
+	},
+	Tasks:      true,
+	Renews:     true,
+	Perpetuals: true,
 }
 
 // Is reports whether a book has this strategy. Only a basket with weights can give it one, and the book of a user's script
@@ -35,13 +38,17 @@ var (
 	largestPart = decimal.New(9, -1)
 )
 
-type follower struct{ symbol exchange.Symbol }
+type follower struct {
+	symbol   exchange.Symbol
+	fee      decimal.Decimal
+	leverage int // of a perpetual
+}
 
 // Decide implements strategy.Strategy.
 func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
 	p, plan := in.Position(0), strategy.Plan{Progress: in.Progress}
 	if o := liveOrder(p); o != nil { // its outcome comes first
-		plan.Orders = []strategy.TargetOrder{{Side: o.Side, Leg: o.Leg, Keep: true}}
+		plan.Orders = []strategy.TargetOrder{{Side: o.Intent(), Leg: o.Leg, Keep: true}}
 		return plan, nil
 	}
 	if p != nil && p.Exit != "" || in.Task.Number < in.Progress.Task { // settings can arrive late
@@ -50,7 +57,11 @@ func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
 	if in.Task.Number > in.Progress.Task {
 		plan.Progress = strategy.Progress{Task: in.Task.Number}
 	}
-	if plan.Renew = f.isWorn(p, in); plan.Renew || plan.Progress.Done || in.Task.Number == 0 {
+	if plan.Renew = !f.symbol.Perpetual() && f.isWorn(p, in); plan.Renew || plan.Progress.Done || in.Task.Number == 0 {
+		return plan, nil
+	}
+	if f.symbol.Perpetual() {
+		plan.Orders, plan.Progress.Done = f.perpetualOrders(p, in)
 		return plan, nil
 	}
 	switch o, ok := f.order(p, in); {
@@ -108,7 +119,7 @@ func liveOrder(p *strategy.Position) *strategy.Order {
 // freeLeg returns the leg after those that have executed something.
 func freeLeg(p *strategy.Position, side exchange.Side) (leg int) {
 	for i := 0; p != nil && i < len(p.Orders); i++ {
-		if o := &p.Orders[i]; o.Side == side && o.Role() == strategy.RoleStrategy && o.ExecutedQuantity.Sign() > 0 {
+		if o := &p.Orders[i]; o.Intent() == side && o.Role() == strategy.RoleStrategy && o.ExecutedQuantity.Sign() > 0 {
 			leg = max(leg, o.Leg+1)
 		}
 	}

@@ -42,7 +42,7 @@ func storeDays(t *testing.T, symbols ...string) string {
 }
 
 func TestBacktestOfABasket(t *testing.T) {
-	dir := storeDays(t, "AUSDT", "BUSDT", "CUSDT", "BTCUSDT", "GONEUSDT", "ETHBTC")
+	dir := storeDays(t, "AUSDT", "BUSDT", "CUSDT", "BTCUSDT", "GONEUSDT", "ETHBTC", "ETHUSDT.P")
 	args := []string{"backtest", "--data-dir", dir, "--strategy", "naive", "--budget", "1000", "--top", "3", "--hold", "2", "--without", "btc", "--from", "2025-02-01"}
 	r := programtest.Run(t.Context(), append(args, "--json")...)
 	if r.Code != program.ExitOK || !strings.Contains(r.Stderr, "estimated from candles of 1440 minutes") {

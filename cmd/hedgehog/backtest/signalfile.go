@@ -31,7 +31,7 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 	if err != nil {
 		return nil, err
 	}
-	names := api.Names{Quote: quote, Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
+	names := api.Names{Quote: quote, Perpetuals: state.Perpetuals(), Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
 	all, long := make([]follow.Signal, len(sent)), state.Long()
 	for i, s := range sent {
 		all[i], err = s.Resolve(names, long)

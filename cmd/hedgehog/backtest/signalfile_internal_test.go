@@ -73,7 +73,7 @@ func FuzzFileOfSignals(f *testing.F) {
 				t.Errorf("incomplete signal %+v", s)
 			}
 			for _, w := range s.Weights {
-				if w.IsNegative() || w.GreaterThan(decimal.New(1, 0)) {
+				if w.Abs().GreaterThan(decimal.New(1, 0)) {
 					t.Errorf("weight %s", w)
 				}
 			}

@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -101,7 +102,8 @@ func startCommand() *cli.Command {
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
 			"  hedgehog basket start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
 			"  hedgehog basket start save --budget 20 --weights BTC=100% --every day --add 20\n" +
-			"  hedgehog basket start model --budget 3000 --symbols BTC,ETH,SOL --stop-loss 10%\n\n" +
+			"  hedgehog basket start model --budget 3000 --symbols BTC,ETH,SOL --stop-loss 10%\n" +
+			"  hedgehog basket start hedge --budget 3000 --symbols BTCUSDT.P,ETHUSDT.P --leverage 2\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(startFlags()...),
 		Action: func(c *cli.Context) error {
@@ -264,6 +266,8 @@ func stopCommand() *cli.Command {
 				switch {
 				case b.Status == api.BasketOff:
 					fmt.Fprintf(w, "%s is off\n", b.Name)
+				case len(b.Members) > 0 && exchange.IsPerpetual(b.Members[0].Symbol):
+					_, _ = fmt.Fprintf(w, "%s opens nothing more and keeps its positions; to close them: hedgehog signal %[1]s flat\n", b.Name)
 				case b.Cash != nil:
 					fmt.Fprintf(w, "%s buys nothing more and keeps its coins; to sell them: hedgehog signal %[1]s flat\n", b.Name)
 				default:

@@ -31,9 +31,12 @@ func SignalCommand() *cli.Command {
 		Description: "Weights are shares of the portfolio's value. With a list of them, the other symbols are sold and the rest is\n" +
 			"cash. With one asset and long, flat or a share, only that is traded; long is 100% divided by the portfolio's\n" +
 			"--hold. The command ends when the cluster has stored the signal, before its orders are placed. Without\n" +
-			"weights, it lists the latest signals with their status. Examples:\n\n" +
+			"weights, it lists the latest signals with their status.\n\n" +
+			"For perpetuals, weights are margin, and short or a negative weight opens a short position. A changed weight\n" +
+			"closes the position and opens another. In a spot portfolio, short is flat. Examples:\n\n" +
 			"  hedgehog signal model BTC=50% SOL=30%\n" +
 			"  hedgehog signal model BTC long\n" +
+			"  hedgehog signal hedge BTC=50% ETH=-30%\n" +
 			"  hedgehog signal model BTC 25% --request-id 2026-03-01\n" +
 			"  hedgehog signal model flat\n" +
 			"  hedgehog signal model",
@@ -96,7 +99,7 @@ func sendSignal(c *cli.Context) error {
 		return err
 	}
 	a.Duplicate = a.Duplicate && c.String("request-id") != "" // otherwise it is that of an attempt of this command
-	if a.Fate == follow.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), decimal.Decimal.IsPositive) {
+	if a.Fate == follow.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), func(w decimal.Decimal) bool { return !w.IsZero() }) {
 		defer command.WarnIfNothingIsBought(c, node)
 	}
 	return command.Print(c, a, func(w io.Writer) {
@@ -133,14 +136,14 @@ func parseSignal(args []string) (s api.Signal, err error) {
 	switch {
 	case len(args) == 1 && human.Keyword(args[0]) == "flat":
 		s.Weights = map[string]decimal.Decimal{}
-	case len(args) == 1 && human.Keyword(args[0]) == api.Long:
-		err = errors.New("long needs an asset, as in BTC long")
+	case len(args) == 1 && (human.Keyword(args[0]) == api.Long || human.Keyword(args[0]) == api.Short):
+		err = fmt.Errorf("%s needs an asset, as in BTC %[1]s", human.Keyword(args[0]))
 	case len(args) == 2 && !strings.Contains(args[0]+args[1], "="):
 		s.Symbol = args[0]
 		if weight, ok := parseWeight(args[1]); ok {
 			s.Weight = &weight
-		} else if s.Position = human.Keyword(args[1]); s.Position != api.Long && s.Position != "flat" {
-			err = fmt.Errorf("%.50q: want long, flat, or 0%% to 100%%", args[1])
+		} else if s.Position = human.Keyword(args[1]); s.Position != api.Long && s.Position != api.Short && s.Position != "flat" {
+			err = fmt.Errorf("%.50q: want long, short, flat, or -100%% to 100%%", args[1])
 		}
 	default:
 		texts := slices.DeleteFunc(human.SplitList(strings.Join(args, ",")), func(text string) bool { return text == "" })

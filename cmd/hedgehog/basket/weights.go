@@ -96,10 +96,10 @@ func parseWeights(texts []string) (map[string]decimal.Decimal, error) {
 	return weights, nil
 }
 
-// parseWeight parses a fraction from 0 to 1, such as 60% or 0.6.
+// parseWeight parses a fraction from -1 to 1, such as 60% or 0.6.
 func parseWeight(text string) (_ decimal.Decimal, ok bool) {
 	w, err := human.ParseFraction(text)
-	return w, err == nil && !w.IsNegative() && !w.GreaterThan(decimal.New(1, 0))
+	return w, err == nil && !w.Abs().GreaterThan(decimal.New(1, 0))
 }
 
 // writeWeights is writeBasket for a basket with weights.

@@ -23,7 +23,7 @@ func assignCommand() *cli.Command {
 			"  hedgehog cluster assign '*USDT' --dry-run\n" +
 			"  hedgehog cluster assign XRPUSDT --node n2 --wait\n" +
 			"  hedgehog cluster assign BTCUSDT --weight 5",
-		flags: []cli.Flag{allFlag("all symbols of the exchange"),
+		flags: []cli.Flag{allFlag("all spot symbols of the exchange"),
 			&cli.BoolFlag{Name: "start", Usage: "also stream and store their trades, and build candles", DisableDefaultText: true},
 			&cli.IntFlag{Name: "weight", Usage: "count each as `N` symbols when balancing", DefaultText: "unchanged, 1 for new ones"}},
 		parse: func(c *cli.Context) (request, error) {

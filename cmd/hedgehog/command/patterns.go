@@ -46,11 +46,11 @@ func RequirePatterns(c *cli.Context) ([]string, error) {
 // HasWildcard reports whether a result of Patterns is a pattern and not a symbol.
 func HasWildcard(pattern string) bool { return strings.ContainsAny(pattern, "*?") }
 
-// Matches reports whether any of the results of Patterns matches the symbol.
+// Matches reports whether any of the results of Patterns matches the symbol. Only those that end with .P match a perpetual.
 func Matches(symbol string, patterns ...string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		// The only error is for a malformed pattern, which Patterns refuses.
 		matched, _ := path.Match(pattern, symbol)
-		return matched
+		return matched && exchange.IsPerpetual(pattern) == exchange.IsPerpetual(symbol)
 	})
 }

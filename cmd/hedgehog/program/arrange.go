@@ -1,6 +1,7 @@
 package program
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -45,6 +46,9 @@ func findCommand(app *cli.App, args []string) (command *cli.Command, path, rest 
 	return command, path, args
 }
 
+// negativeNumber matches an argument such as the weight in "signal model BTC -30%".
+var negativeNumber = regexp.MustCompile(`^-[0-9.,]+ ?%?$`)
+
 // split separates the flags of a command and their values from its arguments. If the
 // last flag lacks its value, split returns no arguments: the parser would take one of them
 // as the value.
@@ -55,7 +59,7 @@ func split(command *cli.Command, args []string) (flags, arguments []string) {
 		switch {
 		case arg == "--":
 			return flags, append(arguments, args...)
-		case len(arg) < 2 || arg[0] != '-':
+		case len(arg) < 2 || arg[0] != '-', len(arguments) > 0 && negativeNumber.MatchString(arg):
 			arguments = append(arguments, arg)
 		default:
 			flags = append(flags, arg)

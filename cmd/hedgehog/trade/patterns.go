@@ -1,14 +1,15 @@
 package trade
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 )
 
@@ -43,19 +44,26 @@ func selectSymbols(c *cli.Context, within scope) (*api.Client, []string, error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	symbols, err := within.expand(c.Context, node, patterns)
+	symbols, err := within.expand(c, node, patterns)
 	return node, symbols, err
 }
 
 // expand replaces patterns by the symbols that they match. A pattern that matches none is an error.
-func (in scope) expand(ctx context.Context, node *api.Client, patterns []string) (symbols []string, err error) {
+func (in scope) expand(c *cli.Context, node *api.Client, patterns []string) (symbols []string, err error) {
 	var all []api.Settings
 	if slices.ContainsFunc(patterns, command.HasWildcard) {
-		if all, err = node.Symbols(ctx, false); err != nil {
+		if all, err = node.Symbols(c.Context, false); err != nil {
 			return nil, err
 		}
 		if len(all) == 0 {
 			return nil, errors.New("the node does not know the symbols of the exchange yet: see hedgehog status")
+		}
+	}
+	wildcards := slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool { return !command.HasWildcard(pattern) })
+	for _, s := range all { // a user who stops '*' must learn what keeps trading
+		spot := strings.TrimSuffix(s.Symbol, exchange.PerpetualSuffix)
+		if len(s.Books) > 0 && in.includes(s) && command.Matches(spot, wildcards...) && !command.Matches(s.Symbol, patterns...) {
+			_, _ = fmt.Fprintf(c.App.ErrWriter, "warning: %s is not included: to match perpetuals, add a pattern such as '*.P'\n", s.Symbol)
 		}
 	}
 	for _, pattern := range patterns {

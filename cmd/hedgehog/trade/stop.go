@@ -15,6 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 // stopTimeout is how long the stop command waits for the cancellation of buy orders. It covers the time
@@ -30,7 +31,7 @@ func stopCommand() *cli.Command {
 			"orders, stop-losses and other exits, but a script's exit and trail end, and signals no longer sell them.\n" +
 			"To sell them as the strategy would: hedgehog trade shutdown.\n\n" +
 			"--sell sells them at the market price and waits; without --book, that includes manually bought coins.\n" +
-			"The exit code is 1 if more than dust is left. Examples:\n\n" +
+			"A portfolio member's weight becomes 0. The exit code is 1 if more than dust is left. Examples:\n\n" +
 			"  hedgehog trade stop XRPUSDT\n" +
 			"  hedgehog trade stop XRPUSDT --book dca --sell\n" +
 			"  hedgehog trade stop '*USDT' --book grid",
@@ -91,10 +92,22 @@ func sellStopped(c *cli.Context, node *api.Client, stopped []api.Settings, posit
 		for _, s := range sales {
 			_, _ = fmt.Fprintf(w, "%s: %s\n", s.Symbol, s)
 		}
+		writeZeroWeights(w, stopped, positions)
 		if len(sales) == 0 && err == nil {
 			_, _ = fmt.Fprintln(w, "there was nothing to sell")
 		}
 	}), err)
+}
+
+// writeZeroWeights names the portfolio members among the sold positions, since a restart alone does not buy them back.
+func writeZeroWeights(w io.Writer, stopped []api.Settings, sold []*api.Position) {
+	for _, s := range stopped {
+		for _, b := range s.Books {
+			if follow.Is(&b) && slices.ContainsFunc(sold, func(p *api.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book }) {
+				_, _ = fmt.Fprintf(w, "%s: this sets its weight in portfolio %s to 0; to trade it again: hedgehog basket start %[2]s, then send a signal\n", s.Symbol, b.Book)
+			}
+		}
+	}
 }
 
 // only returns an addition to a sentence that is only about the named book.

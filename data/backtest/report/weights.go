@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"hedgehog/data/backtest"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy/follow"
 )
@@ -62,6 +63,9 @@ func followed(p backtest.Portfolio) (figures []Figure, held string) {
 	}
 	if len(f.Weights) == 0 {
 		return figures, "all of it spent at the first prices, in equal parts"
+	}
+	if exchange.IsPerpetual(p.Results[0].Symbol) {
+		return figures, "all of it spent at the first prices, by the absolute weights: long, without leverage"
 	}
 	return figures, "all of it spent at the first prices, by the weights"
 }

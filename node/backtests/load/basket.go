@@ -69,7 +69,7 @@ func (r *Request) candidates(ctx context.Context, db *storage.DB) ([]backtest.Ca
 				return nil, err
 			}
 		}
-		if rules.QuoteAsset != rule.Quote {
+		if !rule.Covers(&rules) {
 			continue
 		}
 		candidate := backtest.Candidate{Symbol: rules}
