@@ -11,9 +11,9 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/reversion"
+	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/examples"
 	"hedgehog/strategy/trader"
 	"hedgehog/strategy/trend"
@@ -28,13 +28,20 @@ func TestLiveExplanationsEqualTheBacktest(t *testing.T) {
 		t.Run(s.Name, func(t *testing.T) {
 			c := newFairCase(t, localScript(t, s.Name, s.Source)).Config
 			c.Candles = others.otherSymbols(candles)
+			if script.SellsShort(s.Source) { // the term "short exit" is plotted as short["exit"]
+				c.Symbol.Name += exchange.PerpetualSuffix
+				s.Source = strings.Replace(s.Source, "sell_short(", "short = dict(", 1) + "sell_short(**short)"
+			}
 			trades := backtest.AppendCandles(nil, 1, c.CandleMinutes, own.candles(walkStart, 0, candles, c.CandleMinutes))
 			lines := plotted(t, c, trades)
 			check := func(expression, shown string, closed exchange.Micros) {
 				if lines[expression] == nil {
 					with, series := c, expression
+					if result, ok := strings.CutPrefix(expression, "short "); ok {
+						series = fmt.Sprintf("short[%q]", result)
+					}
 					if shown == "true" || shown == "false" { // plot takes no plain True
-						series = "close > 0 and (" + expression + ")"
+						series = "close > 0 and (" + series + ")"
 					}
 					with.Definition = localScript(t, s.Name, fmt.Sprintf("%s\nplot(%s, 'term')", s.Source, series))
 					lines[expression] = plotted(t, with, trades)["term"]
@@ -88,12 +95,8 @@ func plotted(t *testing.T, c backtest.Config, trades []exchange.Trade) map[strin
 
 // explainLive passes the trades to a halted book one by one, as a node does, and returns its decision for each candle.
 func explainLive(t *testing.T, c backtest.Config, trades []exchange.Trade) (all []*strategy.Decision) {
-	symbol, err := sim.SymbolFor("LTCUSDT")
-	if err != nil {
-		t.Fatal(err)
-	}
 	c.Settings.Status = strategy.On
-	b := trader.New(trader.Config{Definition: c.Definition, Settings: c.Settings, Market: strategy.Market{Symbol: symbol},
+	b := trader.New(trader.Config{Definition: c.Definition, Settings: c.Settings, Market: strategy.Market{Symbol: c.Symbol},
 		Conditions: strategy.Conditions{Halt: strategy.HaltBuying}, Explain: true})
 	if err := b.Start(trades[0].Time); err != nil {
 		t.Fatal(err)

@@ -119,3 +119,19 @@ func TestWhyNamesThePriceThatStartsTheTrailingStop(t *testing.T) {
 		}
 	}
 }
+
+func TestShortPositionsStoreTheirDecisions(t *testing.T) {
+	order := &strategy.TargetOrder{Short: true}
+	d := drivePerpetual(t, order, strategy.Exits{})
+	d.trade(1, "1")
+	d.drain()
+	d.executes(entryID, "1")
+	d.drain()
+	d.accepted(stopID)
+	*order = strategy.TargetOrder{Side: exchange.Sell}
+	d.set(func(*strategy.Settings) {})
+	p := d.Positions()[0]
+	if got, want := p.EntryDecision.Action+", "+p.ExitDecision.Action, "sell short at the market price, buy to cover at the market price"; got != want {
+		t.Errorf("actions %q, want %q", got, want)
+	}
+}

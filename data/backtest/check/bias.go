@@ -13,7 +13,6 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script/habit"
 	"hedgehog/strategy/script/output"
@@ -25,7 +24,7 @@ import (
 // A script gets only candles that have closed, so it cannot look ahead in the prices. But it can know on which
 // dates they rose: then the same prices 52 weeks later lead to other decisions. And an average that it computes itself
 // can need more candles than warmup has: then a longer warmup leads to other decisions.
-func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Finding, error) {
+func biases(ctx context.Context, symbol exchange.Symbol, s strategy.Script, open Opener) ([]output.Finding, error) {
 	h, err := open(ctx, s, nil)
 	if err != nil {
 		return nil, err
@@ -40,7 +39,7 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 	warn := func(word, format string, args ...any) {
 		warnings = append(warnings, output.Finding{Line: lineOf(s.Source, word), Severity: output.Warning, Message: fmt.Sprintf(format, args...)})
 	}
-	later, err := compare(ctx, d, d, params, 52*7*24*time.Hour)
+	later, err := compare(ctx, symbol, d, d, params, 52*7*24*time.Hour)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +60,7 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 		return nil, err
 	}
 	defer other.Close()
-	different, err := compare(ctx, d, other.Definition(), params, 0)
+	different, err := compare(ctx, symbol, d, other.Definition(), params, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +71,7 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 		warn("warmup", "it depends on the length of its warm-up: with warmup = %d instead of %d, %d of %d decisions are different; raise warmup until this warning disappears",
 			longer, warmup, different, Candles)
 	}
-	instant, err := sellsAtOnce(ctx, d, series)
+	instant, err := sellsAtOnce(ctx, symbol, d, series)
 	if instant != "" {
 		warn("sell(", "on made-up prices, %s", instant)
 	}
@@ -81,11 +80,7 @@ func biases(ctx context.Context, s strategy.Script, open Opener) ([]output.Findi
 
 // sellsAtOnce returns the message of backtest.InstantPositions for candles whose highs are far above their closes, or "".
 // These show a stop that follows a high from before the purchase.
-func sellsAtOnce(ctx context.Context, d *strategy.Definition, series []strategy.Series) (string, error) {
-	symbol, err := sim.SymbolFor("BTCUSDT")
-	if err != nil {
-		return "", err
-	}
+func sellsAtOnce(ctx context.Context, symbol exchange.Symbol, d *strategy.Definition, series []strategy.Series) (string, error) {
 	config := backtest.DefaultConfig(symbol, d)
 	config.NoCurve, config.Candles = true, candles
 	r, err := backtest.Run(ctx, config, trades(series, func(i int) float64 {
@@ -110,11 +105,7 @@ func lineOf(source, word string) int {
 
 // compare returns how many decisions on made-up prices differ between two strategies. The second one gets the
 // prices later. Both have the positions that the first one asks for, and their own memory.
-func compare(ctx context.Context, a, b *strategy.Definition, params strategy.Params, later time.Duration) (different int, err error) {
-	symbol, err := sim.SymbolFor("BTCUSDT")
-	if err != nil {
-		return 0, err
-	}
+func compare(ctx context.Context, symbol exchange.Symbol, a, b *strategy.Definition, params strategy.Params, later time.Duration) (different int, err error) {
 	market := strategy.Market{Symbol: symbol, Fee: exchange.DefaultFee, Budget: decimal.New(1000, 0)}
 	first, err := a.New(market, params)
 	if err != nil {
@@ -184,7 +175,7 @@ func samePlan(a, b []strategy.TargetOrder) bool {
 	}
 	for i := range a {
 		a, b := &a[i], &b[i]
-		if a.Side != b.Side || a.Lot != b.Lot || a.Leg != b.Leg || !near(a.Price, b.Price) || !near(a.Quantity, b.Quantity) || !near(a.Spend, b.Spend) ||
+		if a.Side != b.Side || a.Short != b.Short || a.Lot != b.Lot || a.Leg != b.Leg || !near(a.Price, b.Price) || !near(a.Quantity, b.Quantity) || !near(a.Spend, b.Spend) ||
 			!near(a.Stop, b.Stop) || !near(a.Target, b.Target) {
 			return false
 		}
@@ -204,6 +195,7 @@ func filled(positions []*strategy.Position, orders []strategy.TargetOrder, now e
 		} else if held[o.Lot] == nil {
 			cost := decimal.NewFromFloat(price)
 			held[o.Lot] = &strategy.Position{Lot: o.Lot, Held: decimal.New(1, 0), Bought: decimal.New(1, 0), Cost: cost, Since: now, High: cost}
+			held[o.Lot].Short = o.Short
 		}
 	}
 	var all []*strategy.Position

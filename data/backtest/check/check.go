@@ -47,10 +47,18 @@ func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
 	}
 	defer h.Close()
 	r.Script = h.Script()
-	if err := r.try(ctx, h.Definition()); err != nil {
+	name := "BTCUSDT"
+	if h.HasShortRules() {
+		name += exchange.PerpetualSuffix
+	}
+	symbol, err := sim.SymbolFor(name)
+	if err != nil {
 		return r, err
 	}
-	r.Warnings, err = biases(ctx, s, open)
+	if err := r.try(ctx, symbol, h.Definition()); err != nil {
+		return r, err
+	}
+	r.Warnings, err = biases(ctx, symbol, s, open)
 	r.Warnings = append(script.Warnings(s), r.Warnings...)
 	if strings.Contains(r.Result.Warning, backtest.FarStop) { // the other warnings of a result are about its prices
 		r.Warnings = append(r.Warnings, output.Finding{Severity: output.Warning, Message: "on made-up prices, " + r.Result.Warning})
@@ -59,11 +67,7 @@ func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
 }
 
 // try runs a strategy on made-up prices.
-func (r *Report) try(ctx context.Context, d *strategy.Definition) error {
-	symbol, err := sim.SymbolFor("BTCUSDT")
-	if err != nil {
-		return err
-	}
+func (r *Report) try(ctx context.Context, symbol exchange.Symbol, d *strategy.Definition) error {
 	params, err := d.Complete(nil)
 	if err != nil {
 		return err
@@ -95,7 +99,7 @@ func (r *Report) Findings() []output.Finding {
 	all := append([]output.Finding{}, r.Warnings...)
 	if r.Result.Refused > 0 {
 		all = append(all, output.Finding{Severity: output.Warning,
-			Message: fmt.Sprintf("on made-up prices of BTCUSDT, %d of its orders were refused: %s", r.Result.Refused, r.Result.LastRefusal)})
+			Message: fmt.Sprintf("on made-up prices of %s, %d of its orders were refused: %s", r.Result.Symbol, r.Result.Refused, r.Result.LastRefusal)})
 	}
 	return all
 }
