@@ -67,6 +67,9 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 		return api.SearchResult{}, t.addAdvice(err)
 	}
 	result := searchResult(report, config.Parameters)
+	if warning := t.part().ShortWarning(); warning != "" {
+		result.Warnings = append(result.Warnings, warning)
+	}
 	if warning := t.part().Source.Warning(); warning != "" {
 		result.Warnings = append(result.Warnings, warning)
 	}

@@ -120,11 +120,14 @@ func TestSlippageOfBacktestsAndSearches(t *testing.T) {
 
 func TestWarningsOfAScriptAndItsChoicesAreShown(t *testing.T) {
 	path := commandtest.WriteFile(t, "mine.star", "timeframe, warmup = '15m', 5\nstoploss = -0.01\n"+
-		"entry, exit = param('kind', 'up', choices = ['down', 'up']) == 'up', False\n")
+		"entry, exit = param('kind', 'up', choices = ['down', 'up']) == 'up', False\nsell_short(close < open, False)\n")
 	for _, args := range [][]string{{"backtest"}, {"optimize", "--param", "kind", "--data-dir", t.TempDir()}} {
 		r := programtest.Run(t.Context(), append(args, "ABCUSDT", "--file", quarterHours(t), "--strategy", path, "--csv")...)
 		if r.Code != program.ExitOK || strings.Count(r.Stderr, "warning: mine, line 2: stoploss has no effect") != 1 || !strings.Contains(r.Stdout, ",up,") {
 			t.Errorf("%s: exit code %d, want one warning and the name of the choice:\n%s%s", args[0], r.Code, r.Stderr, r.Stdout)
+		}
+		if !strings.Contains(r.Stderr, "warning: mine: sell_short opens nothing on a spot symbol") {
+			t.Errorf("%s: want a warning about sell_short:\n%s", args[0], r.Stderr)
 		}
 	}
 }

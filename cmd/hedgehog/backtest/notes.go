@@ -45,6 +45,9 @@ func warnOfScripts(w io.Writer, parts []load.Part) {
 			for _, warning := range script.Warnings(*s) {
 				fmt.Fprintf(w, "warning: %s, %s\n", s.ID(), warning)
 			}
+			if warning := parts[i].ShortWarning(); warning != "" {
+				fmt.Fprintf(w, "warning: %s: %s\n", s.ID(), warning)
+			}
 		}
 	}
 }
