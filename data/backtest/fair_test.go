@@ -40,6 +40,7 @@ const (
 func TestNothingEarnsOnARandomWalk(t *testing.T) {
 	cases := fairCases(t)
 	cases = append(cases, perpetualCases(t, cases)...)
+	cases = slices.DeleteFunc(cases, func(c fairCase) bool { return c.Definition.Name == "fade" && !c.short }) // it has no long rules
 	quantile := func(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) }
 	critical := quantile(1 - falseAlarm/float64(2*len(cases))) // Bonferroni's correction, for both sides
 	own, others := newWalk(1), newWalk(2)
@@ -113,6 +114,7 @@ func fairCases(t *testing.T) (all []fairCase) {
 	params := map[string][]string{ // distances that a candle can span, and frequent signals
 		"dca": {"deviation=0.001", "profit_target=0.001"}, "grid": {"width=0.001"}, "naive": {"chunks=2", "profit_target=0.001"},
 		"bollinger": {"least=0", "width=1"}, "dip": {"level=50", "gain=0.01", "loss=0.005"}, "rsi2": {"oversold=30"}, "supertrend": {"factor=1"},
+		"keltner": {"width=1"},
 	}
 	var entries []fairCase
 	for _, definition := range builtin.Definitions() {
