@@ -14,6 +14,7 @@ import (
 	"hedgehog/cluster/networktest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx"
+	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
@@ -169,5 +170,53 @@ func TestFundingRatesArePagedAndValidated(t *testing.T) {
 				t.Errorf("%s gives %v", bad, rates)
 			}
 		}
+	})
+}
+
+// tradeChannel is a TradeSink that gets nil for a connection.
+type tradeChannel chan *exchange.TradeEvent
+
+func (c tradeChannel) Connected(ctx context.Context) error { return c.Trade(ctx, nil) }
+
+func (c tradeChannel) Trade(_ context.Context, t *exchange.TradeEvent) error {
+	c <- t
+	return nil
+}
+
+func TestPaperShortReceivesFundingAndIsStopped(t *testing.T) {
+	withSwaps(t, func(t *testing.T, m *swapMarket) {
+		time.Sleep(7*time.Hour + 58*time.Minute)
+		c, err := paper.New(paper.DefaultConfig(), m.client("paper-okx"), quiet)
+		must(t, err)
+		t.Cleanup(c.Close)
+		_, err = c.ExchangeInfo(t.Context())
+		must(t, err)
+		var streaming sync.WaitGroup
+		t.Cleanup(streaming.Wait)
+		trades := make(tradeChannel, 10)
+		streaming.Go(func() { _ = c.StreamTrades(t.Context(), swap, trades) })
+		<-trades
+		trade := func(price string) {
+			time.Sleep(time.Second)
+			m.trade("BTCUSDT.P", price)
+			got := <-trades
+			want(t, []any{got.Symbol, got.Price, got.Quantity}, nil, "[BTC-USDT.P "+price+" 0.25]")
+		}
+		trade("40000")
+		entry, err := c.PlaceOrder(t.Context(), exchange.OrderRequest{Symbol: swap, Side: exchange.Sell, Type: exchange.Market, Quantity: dec("0.1"), Leverage: 2})
+		want(t, entry.QuoteQuantity, err, "4000")
+		_, err = c.PlaceOrder(t.Context(), exchange.OrderRequest{
+			Symbol: swap, ClientID: "stop", Side: exchange.Buy, Type: exchange.StopLoss, StopPrice: dec("42000"), Quantity: dec("0.1"), ReduceOnly: true,
+		})
+		must(t, err)
+		trade("41000")
+		time.Sleep(5 * time.Minute)
+		bills, _, err := c.Bills(t.Context(), swap, exchange.BillCursor{})
+		want(t, len(bills), err, "1")
+		want(t, bills[0].Funding, nil, "0.41") // 0.1 × 41,000 × 0.01 %; an assumed rate would be paid
+		trade("42100")
+		orders, err := c.AllOrders(t.Context(), swap, 0, 10)
+		want(t, len(orders), err, "2")
+		want(t, []any{orders[1].Status, orders[1].QuoteQuantity}, nil, "[FILLED 4210]")
 	})
 }

@@ -39,7 +39,7 @@ var now = time.Date(2026, time.March, 10, 0, 7, 0, 0, time.UTC)
 
 func ago(d time.Duration) exchange.Micros { return exchange.MicrosOf(now.Add(-d)) }
 
-// generatedMarket has generated prices of three symbols. It fails requests that do not have low priority.
+// generatedMarket has generated prices of a few symbols. It fails requests that do not have low priority.
 type generatedMarket struct {
 	*sim.GeneratedMarket
 	blocked atomic.Bool // requests for candles never end
@@ -91,7 +91,7 @@ type fixture struct {
 func start(t *testing.T, archive string) *fixture {
 	t.Helper()
 	clock := func() time.Time { return now }
-	generated, err := sim.NewGeneratedMarket([]string{"XRPUSDT", "BTCUSDT", "ETHUSDT"}, clock)
+	generated, err := sim.NewGeneratedMarket([]string{"XRPUSDT", "BTCUSDT", "ETHUSDT", "LTCUSDT.P"}, clock)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
@@ -52,5 +53,16 @@ func TestUnlistedPerpetualComesFromTheFuturesArchive(t *testing.T) {
 	rates, err := f.db.Market.FundingRates(t.Context(), "SOLUSDT.P", 0, 0)
 	if err != nil || len(rates) != 1 || rates[0].Time != from+exchange.Day || rates[0].Rate.String() != "-0.0003" {
 		t.Errorf("rates %v, %v", rates, err)
+	}
+}
+
+func TestDownloadFromTheExchangeIncludesFundingRates(t *testing.T) {
+	t.Parallel()
+	f, from := start(t, ""), ago(72*time.Hour)
+	f.mustStart(t, api.DownloadRequest{Symbol: "LTCUSDT.P", Minutes: 240, FromUS: from, ToUS: ago(24 * time.Hour)})
+	d := f.ended("LTCUSDT.P")
+	rates, err := f.db.Market.FundingRates(t.Context(), "LTCUSDT.P", from, 0)
+	if d.State != api.DownloadDone || d.Notes != nil || err != nil || len(rates) != 6 {
+		t.Errorf("download %+v with the rates %v, %v; want three a day", d, rates, err)
 	}
 }

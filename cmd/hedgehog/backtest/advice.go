@@ -64,6 +64,8 @@ func holeAdvice(r *load.Request, symbol string, aggregate bool) string {
 		return ": add the dump that contains them with --file"
 	case aggregate:
 		return ", which are ids of aggregate trades: fetch them with hedgehog data download " + symbol + " --kind aggTrades --from DATE --to DATE"
+	case exchange.IsPerpetual(symbol):
+		return ": fetch them with hedgehog data download " + symbol + " --from DATE --to DATE (Binance's futures archive can skip single ids)"
 	default:
 		return ": fetch them with hedgehog data fill " + symbol
 	}
