@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
 )
@@ -68,6 +69,17 @@ func TestRestartWithoutTheSwapListTradesSpotAndKeepsThePerpetual(t *testing.T) {
 		r.wantFigures("exit", "stop_loss 0.53", p.Exit, p.SoldAt)
 		if took := time.Since(recovered); took > 90*time.Second {
 			t.Errorf("the exit took %s", took)
+		}
+	})
+}
+
+func TestBinanceAccountRefusesAListedPerpetual(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		market := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPUSDT.P")))
+		n := startNodeIn(t, environment(t), func(c *node.Config) { c.Exchange = market.url })
+		_, err := n.Change(t.Context(), "XRPUSDT.P", api.Change{Trading: []byte(`{"strategy":"trend","budget":"100"}`)})
+		if err == nil || !strings.Contains(err.Error(), "--exchange sim or paper-okx") {
+			t.Errorf("error %v, want the alternatives", err)
 		}
 	})
 }

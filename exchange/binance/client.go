@@ -119,6 +119,8 @@ func (c *Client) exchangeInfo(ctx context.Context, params url.Values) (exchange.
 	if err != nil {
 		return exchange.ExchangeInfo{}, fmt.Errorf("exchange info: %w", err)
 	}
+	// A simulated exchange can list perpetuals, which the spot API cannot trade.
+	info.Symbols = slices.DeleteFunc(info.Symbols, func(s exchange.Symbol) bool { return s.Perpetual() })
 	c.limits.setLimits(info.RateLimits)
 	c.symbolsMu.Lock()
 	defer c.symbolsMu.Unlock()

@@ -14,6 +14,7 @@
 //   - An account may trade only some of the listed symbols. The others are restricted (offered.go).
 //   - OKX only confirms that it has received a cancellation, so the client queries the order until it has ended (cancel.go).
 //   - A LimitMaker that would take liquidity is not rejected, but expires.
+//   - Swaps count contracts. NewWithSwaps reads their market data in the base asset, for paper trading (swaps.go).
 //
 // Some of this is not documented by OKX. Package verify asks a demo account about it, with a Probe.
 package okx
