@@ -3,6 +3,8 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/data/history"
@@ -42,7 +44,7 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	var market paper.Market
 	if n.exchange.Name == registry.Sim {
 		var generated *sim.GeneratedMarket
-		generated, err = sim.NewGeneratedMarket(n.config.SimSymbols, config.Now)
+		generated, err = sim.NewGeneratedMarket(withPerpetuals(n.config.SimSymbols), config.Now)
 		market = generated
 		c.account = func(ctx context.Context) (replicated.Account, error) { return n.openPrices(ctx, db, m, generated) }
 	} else {
@@ -58,6 +60,17 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 		return c, fmt.Errorf("exchange %s: %w", n.config.Exchange, err)
 	}
 	return c, nil
+}
+
+// withPerpetuals adds a perpetual for each spot symbol in USDT.
+func withPerpetuals(symbols []string) []string {
+	all := slices.Clone(symbols)
+	for _, s := range symbols {
+		if name := s + exchange.PerpetualSuffix; strings.HasSuffix(s, "USDT") && exchange.ValidSymbolName(name) {
+			all = append(all, name)
+		}
+	}
+	return all
 }
 
 // Run waits until ctx ends and closes the client.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -87,5 +88,22 @@ func TestNewOwnerFindsTheOrdersInTheLog(t *testing.T) {
 	want := []known{{"open", 1, exchange.New}, {"pending", 3, exchange.Expired}, {"forgotten", 4, exchange.Expired}, {"filled", 2, exchange.Filled}}
 	if !slices.Equal(got, want) {
 		t.Errorf("orders %v, want %v", got, want)
+	}
+}
+
+func TestRestoredPositionHasUnbookedFillsAndEarlierSizes(t *testing.T) {
+	filled := func(terms strategy.Terms, state strategy.OrderState, at exchange.Micros) []strategy.Order {
+		return []strategy.Order{{Terms: terms, State: state, Order: exchange.Order{
+			Side: exchange.Sell, Status: exchange.Filled, ExecutedQuantity: decimal.New(4, 0), QuoteQuantity: decimal.New(400, 0), UpdateTime: at,
+		}}}
+	}
+	long, short := strategy.Terms{Leverage: 2}, strategy.Terms{Short: true, Leverage: 5}
+	p := netPosition([]*strategy.Position{
+		{Terms: long, Since: 10, End: 25, Bought: decimal.New(4, 0), Funding: decimal.New(-1, 0), Orders: filled(long, strategy.Closed, 20)},
+		{Terms: short, Orders: filled(short, strategy.Open, 30)}, // the fill is not booked yet
+	})
+	got := fmt.Sprint(p.Size, p.Notional, p.Funding, p.Leverage, p.SizeBefore(10), p.SizeBefore(20), p.SizeBefore(21), p.SizeBefore(31))
+	if want := "-4 400 0 5 0 4 0 -4"; got != want {
+		t.Errorf("size, notional, funding, leverage and earlier sizes: %s, want %s", got, want)
 	}
 }

@@ -5,9 +5,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
 )
@@ -68,5 +70,66 @@ func TestPaperOrdersHaveTheSlippageOfTheNode(t *testing.T) {
 	m.tradeUntil(t, n, "0.5", "a purchase for 50.025", func(api.SymbolStatus) bool {
 		orders, _ := n.Orders(t.Context(), "XRPUSDT", false, 10)
 		return slices.ContainsFunc(orders, func(o exchange.Order) bool { return o.QuoteQuantity.String() == "50.025" })
+	})
+}
+
+func TestFundingDuringOutagesIsBookedOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const symbol = "SOLUSDT.P"
+		must := func(err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		ctx, dir, midnight, wallet := t.Context(), t.TempDir(), exchange.MicrosOf(time.Now()), decimal.New(1000, 0)
+		onSim := func(c *node.Config) {
+			c.Exchange, c.SimSymbols, c.SimPrices, c.SimSeed = "sim", []string{"SOLUSDT"}, exchange.Realistic, 7
+			c.DataDir, c.Wallet, c.MaxBackfill = dir, map[string]decimal.Decimal{"USDT": wallet}, 1
+		}
+		time.Sleep(7*time.Hour + 30*time.Minute + 50*time.Second)
+		n := startNodeIn(t, environment(t), onSim)
+		await := func(goal string, reached func(*api.Position) bool) *api.Position {
+			t.Helper()
+			return waitFor(t, goal, func() ([]*api.Position, bool) {
+				all, _ := n.Positions(ctx, symbol, true)
+				return all, len(all) == 1 && reached(all[0])
+			})[0]
+		}
+		restartAfter := func(outage time.Duration) {
+			must(n.stop())
+			time.Sleep(outage)
+			n = startNodeIn(t, environment(t), onSim)
+		}
+		_, err := n.AddScript(ctx, api.NewScript{Name: "bear", Source: "timeframe, warmup = '1m', 1\nentry, exit = False, False\nsell_short(entry = close > 0, exit = False)"})
+		must(err)
+		n.mustChange(t, symbol, api.Change{Streaming: new(true), Book: "bear", Trading: []byte(`{"status":"on","budget":"500","leverage":2}`)})
+		p := await("a stop", func(p *api.Position) bool { return len(p.Orders) == 2 && p.Orders[1].Status == exchange.New })
+		n.mustChange(t, symbol, api.Change{Book: "bear", Trading: []byte(`{"status":"stopping"}`)})
+
+		spot, err := sim.SymbolFor("SOLUSDT")
+		must(err)
+		prices, funding := sim.NewGenerator(spot, sim.Prices{Kind: exchange.Realistic, Seed: 7}, exchange.Second/5), decimal.Zero
+		for _, hours := range [][]exchange.Micros{{8, 16}, {24}} {
+			restartAfter(9 * time.Hour)
+			for _, h := range hours {
+				price := prices.Trade(prices.First(midnight+h*exchange.Hour) - 1).Price.Decimal()
+				funding = funding.Add(p.Held.Mul(price).Shift(-4).Round(8))
+			}
+			await("funding of "+funding.String(), func(p *api.Position) bool { return p.Funding.Equal(funding) })
+		}
+		_, err = n.ClosePosition(ctx, api.PositionRequest{Symbol: symbol, Book: p.Book, Number: p.Number})
+		must(err)
+		await("the exit", func(p *api.Position) bool { return p.End != 0 })
+		restartAfter(9 * time.Hour) // an ended position pays no more
+		p = await("the last bills", func(p *api.Position) bool { return !p.Unbilled })
+
+		fee := func(value decimal.Decimal) decimal.Decimal { return value.Mul(decimal.New(5, -4)).Truncate(8) }
+		sold, bought := p.Orders[0].QuoteQuantity, p.Orders[len(p.Orders)-1].QuoteQuantity
+		profit := sold.Sub(bought).Sub(fee(sold)).Sub(fee(bought)).Add(funding)
+		balances, err := n.Balances(ctx)
+		if err != nil || len(balances) != 1 || !balances[0].Free.Equal(wallet.Add(profit)) || !p.Profit().Equal(profit) {
+			t.Errorf("profit %s and balances %+v, %v; want a profit of %s in both", p.Profit(), balances, err, profit)
+		}
 	})
 }

@@ -33,7 +33,7 @@ func TestNodeReadsTheFile(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", n.Await("node started")["http"].(string))
 	var status api.Status
 	commandtest.MustDecode(t, programtest.MustRun(t, "status", "--wait", "20s", "--json"), &status)
-	if status.Node != "alpha" || status.DataDir != data || status.Exchange.Symbols != 2 {
+	if status.Node != "alpha" || status.DataDir != data || status.Exchange.Symbols != 3 { // with one perpetual
 		t.Errorf("status %+v", status)
 	}
 }

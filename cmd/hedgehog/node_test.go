@@ -25,7 +25,7 @@ func TestNodeTradesOnTheBuiltInExchange(t *testing.T) {
 
 	var status api.Status
 	commandtest.MustDecode(t, programtest.MustRun(t, "status", "--wait", "20s", "--json"), &status)
-	if status.Node != "alpha" || status.DataDir != dir || status.Exchange.Symbols != 2 || len(status.Symbols) != 0 {
+	if status.Node != "alpha" || status.DataDir != dir || status.Exchange.Symbols != 3 || len(status.Symbols) != 0 { // with one perpetual
 		t.Errorf("status %+v", status)
 	}
 	programtest.MustRun(t, "collect", "start", "XRPUSDT")
