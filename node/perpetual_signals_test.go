@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
@@ -182,6 +183,31 @@ func TestPerpetualsMustBeNamed(t *testing.T) {
 			if plan, err := n.Assign(t.Context(), tt.AssignRequest); err != nil || strings.Join(plan.Symbols, " ") != tt.want {
 				t.Errorf("%+v selects %v, %v", tt, plan.Symbols, err)
 			}
+		}
+	})
+}
+
+func TestStoppedMemberFreesItsPerpetual(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const symbol = "XRPUSDT.P"
+		n := startNodeIn(t, environment(t), func(c *node.Config) { c.SimSymbols = []string{symbol} })
+		time.Sleep(time.Minute) // past the funding and the daily choice at midnight
+		change := api.BasketChange{Weights: map[string]decimal.Decimal{symbol: decimal.New(-1, 0)}, Trading: []byte(`{"budget":"1000"}`)}
+		if _, err := n.StartBasket(t.Context(), "model", change); err != nil {
+			t.Fatal(err)
+		}
+		n.waitForSignal(t, 1)
+		n.mustChange(t, symbol, api.Change{Trading: []byte(`{"status":"stopping"}`)})
+		waitFor(t, "the stop", func() (api.Settings, bool) {
+			s, err := n.Symbol(t.Context(), symbol)
+			return s, err == nil && s.Books[0].Status == strategy.Off
+		})
+		if _, err := n.Halt(t.Context(), api.Halt{Level: strategy.HaltSell}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(3 * time.Minute) // until the position's funding is final
+		if _, err := n.StartBasket(t.Context(), "next", change); err != nil || strings.Contains(n.log.String(), "part failed") {
+			t.Errorf("start of another portfolio: %v\n%s", err, n.log.String())
 		}
 	})
 }

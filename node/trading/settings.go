@@ -3,6 +3,7 @@ package trading
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
@@ -141,6 +142,8 @@ func sortedBooks[T any](m map[bookKey]T) []bookKey {
 	})
 }
 
+var errNoBook = errors.New("no book")
+
 // book returns the stored settings of a book, and its conditions.
 func (f *SettingsFeed) book(ctx context.Context, symbol, book string) (strategy.Settings, strategy.Conditions, error) {
 	f.mu.Lock()
@@ -152,7 +155,7 @@ func (f *SettingsFeed) book(ctx context.Context, symbol, book string) (strategy.
 	}
 	s, exists := all.Book(book)
 	if !exists {
-		return strategy.Settings{}, strategy.Conditions{}, fmt.Errorf("%s has no book %s", symbol, book)
+		return strategy.Settings{}, strategy.Conditions{}, fmt.Errorf("%s has %w %s", symbol, errNoBook, book)
 	}
 	return s, conditions.of(symbol, &s), nil
 }

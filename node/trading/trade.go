@@ -267,6 +267,9 @@ func (bs *Books) storeClosed(ctx context.Context, u *exchange.OrderUpdate) {
 // turnOff sets the status of a book to off, after its shutdown or stop.
 func (bs *Books) turnOff(ctx context.Context, symbol, book string) error {
 	stored, _, err := bs.Settings.book(ctx, symbol, book)
+	if errors.Is(err, errNoBook) { // its portfolio removed it with its last step
+		return nil
+	}
 	if err != nil || stored.Status == strategy.On || stored.Status == strategy.Off {
 		return err
 	}

@@ -162,6 +162,15 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	if b != nil && b.Follow != nil {
 		r.Scope.Symbols, err = b.follow(ctx, tx, c.Time, nil)
 	}
+	// A stopped member's book would keep other strategies out of a perpetual until the next daily choice.
+	if err == nil && b != nil && exchange.IsPerpetual(c.Symbol) && next.Totals.Positions == 0 && !slices.Contains(b.Members, c.Symbol) {
+		books, err := b.books(ctx, tx)
+		if err != nil {
+			return Result{}, err
+		}
+		r.Scope.Symbols = append(r.Scope.Symbols, c.Symbol)
+		return r, b.removeIfEnded(ctx, tx, c.Symbol, books[c.Symbol], c.Time)
+	}
 	return r, err
 }
 
