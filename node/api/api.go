@@ -216,6 +216,8 @@ type Strategy struct {
 	Name    string           `json:"name"`
 	Summary string           `json:"summary"` // what the strategy does, in one sentence
 	Params  []strategy.Param `json:"params"`
+	// Whether it can trade perpetuals.
+	Perpetuals bool `json:"perpetuals,omitempty"`
 	// When the script was added. Missing for built-in strategies.
 	AddedUS exchange.Micros `json:"added_us,omitempty"`
 	// Source of a script. GET /strategies leaves it out.

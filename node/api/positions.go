@@ -24,6 +24,8 @@ type Position struct {
 	// Value of held minus its cost, at the last_price of GET /profit. With id or buying, or if the symbol's node is slow, the
 	// price can be some seconds older. Missing if it holds nothing, or no price is known.
 	Unrealized *decimal.Decimal `json:"unrealized,omitempty"`
+	// The price at which unrealized was computed.
+	LastPrice *decimal.Decimal `json:"last_price,omitempty"`
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`

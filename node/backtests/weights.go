@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"hedgehog/data/backtest"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
@@ -33,6 +34,9 @@ func runWeights(ctx context.Context, env worker.Env[struct{}], s load.Setup) (ou
 	}
 	for _, f := range p.Flaws {
 		out.Notes = append(out.Notes, "This result is invalid: "+f.Message+".")
+	}
+	if s.Parts[0].Symbol.Perpetual() {
+		out.Notes = append(out.Notes, backtest.PerpetualNote)
 	}
 	out.Notes = s.WithOrigin(append(out.Notes, s.GapNotes()...))
 	for _, point := range p.Curve {

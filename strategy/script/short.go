@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"go.starlark.net/resolve"
 	"go.starlark.net/starlark"
 	"go.starlark.net/syntax"
 
@@ -80,6 +81,18 @@ func checkMarketOrders(r *series.Results) error {
 		return errors.New("a script with entry_price or exit_price cannot trade a perpetual or sell short: remove them to use market orders")
 	}
 	return nil
+}
+
+// SpotOnly reports whether a script's text defines a global name that rules out perpetuals. It does not run the script.
+func SpotOnly(source string) (found bool) {
+	walkResolved(source, func(n syntax.Node) bool {
+		if id, ok := n.(*syntax.Ident); ok && (id.Name == "decide" || id.Name == "entry_price" || id.Name == "exit_price") {
+			binding, ok := id.Binding.(*resolve.Binding)
+			found = found || ok && binding.Scope == resolve.Global
+		}
+		return !found
+	})
+	return found
 }
 
 // SellsShort reports whether a script's text uses sell_short. A name that the script defines itself does not count.

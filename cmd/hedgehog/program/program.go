@@ -105,7 +105,7 @@ func predates07(refusal string) bool {
 func NewApp(stdout, stderr io.Writer) *cli.App {
 	app := &cli.App{
 		Name:    "hedgehog",
-		Usage:   "a trading bot for the spot market",
+		Usage:   "a clustered crypto trading bot",
 		Version: version(),
 		Description: "Start a node, which has a simulated exchange built in, and trade a symbol on it:\n\n" +
 			"  hedgehog node\n" +

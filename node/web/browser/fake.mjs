@@ -120,7 +120,7 @@ export function world() {
     orders,
     positions: [
       position(3, { orders: [sent(orders[0], "open")] }),
-      position(2, { orders: [sent({ ...orders[2], order_id: 4 }, "closed")], bought: "100", cost: "43.5", held: "100", held_since: us() - 60e6, high: "0.4350", stop_price: "0.4133", target_price: "0.4420",
+      position(2, { orders: [sent({ ...orders[2], order_id: 4 }, "closed")], bought: "100", cost: "43.5", held: "100", unrealized: "-0.29", last_price: "0.4321", held_since: us() - 60e6, high: "0.4350", stop_price: "0.4133", target_price: "0.4420",
         protection: { state: "unprotected", reason: "no node", since_us: us() - 40e6 } }),
       position(1, { orders: [sent(orders[2], "closed"), sent(orders[1], "closed")], bought: "232.1", cost: "99.97", sold: "232.1", withdrawn: "20", income: "100.15", bought_at: "0.4307", sold_at: "0.4319", end_time: us() - 240e6, exit: "take_profit" }),
     ],

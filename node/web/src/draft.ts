@@ -2,7 +2,7 @@
 
 import { type Book, exitFields, type Param, type Strategy } from "./api.gen";
 import { compare, group, isDecimal, multiply, trim } from "./decimal";
-import { lengthName, percent } from "./format";
+import { isPerpetual, lengthName, percent } from "./format";
 import { lengths } from "./series";
 
 /** A field of the form: a parameter of the strategy, or a setting that all strategies have. */
@@ -24,9 +24,16 @@ export const budget: Field = {
   default: "1000",
 };
 
+export const leverage: Field = {
+  name: "leverage",
+  help: "position value as a multiple of its margin. A change applies to the next position",
+  unit: "count",
+  default: "1",
+};
+
 export const exits = exitFields;
 
-const common = [budget, ...exits];
+const common = [budget, leverage, ...exits];
 
 /** The values of the form: the text of each field by name. */
 export interface Draft {
@@ -51,9 +58,15 @@ export function draftOf(s: Strategy, b?: Book): Draft {
   };
 }
 
-/** Returns all settings of a draft in the form of the API. */
-export function settingsOf(d: Draft): Partial<Book> {
-  return { strategy: d.strategy, ...d.common, params: d.params };
+/** Returns all settings of a draft in the form of the API. Only a perpetual gets the leverage. */
+export function settingsOf(d: Draft, symbol = ""): Partial<Book> {
+  const { leverage, ...rest } = d.common;
+  return {
+    strategy: d.strategy,
+    ...rest,
+    ...(isPerpetual(symbol) && { leverage: Number(leverage) }),
+    params: d.params,
+  };
 }
 
 /** Returns the number in a text such as 0.05, 1_000 or, if it may be a fraction, 5%; null if there is none. */
@@ -80,6 +93,7 @@ function tableText(text: string): string {
 
 /** Formats the text of a field, with a fraction as a percentage and minutes as the length of a candle. */
 export function shown(f: Field, text: string): string {
+  if (f === leverage) return `${text}×`;
   if (f.unit === "table") return tableText(text) || "off";
   const n = numberOf(text, true);
   if (n === null) return text;
@@ -89,6 +103,7 @@ export function shown(f: Field, text: string): string {
 
 /** Returns the values of a field that is chosen from a list, or null for other fields. */
 export function optionsOf(f: Field): string[] | null {
+  if (f === leverage) return Array.from({ length: 10 }, (_, i) => String(i + 1));
   return f.choices?.map((_, at) => String(at)) ?? (f.unit === "minutes" ? lengths.map(String) : null);
 }
 
@@ -183,6 +198,7 @@ export function changesOf(s: Strategy, b: Book, d: Draft): { trading: Partial<Bo
       return [[f.name, text] as const];
     });
   const trading: Partial<Book> = Object.fromEntries(changed(common, before.common, d.common));
+  if (trading.leverage) trading.leverage = Number(trading.leverage);
   const params = changed(s.params, before.params, d.params);
   if (params.length > 0) trading.params = Object.fromEntries(params);
   return { trading, list };

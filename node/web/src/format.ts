@@ -167,8 +167,16 @@ export function moneyLabel(kind: Account["money"]): string {
 
 const quotes = /^(.+?)(FDUSD|USDT|USDC|BUSD|TUSD|USD|EUR|GBP|TRY|BRL|JPY|DAI|BTC|ETH|BNB)$/;
 
+export const isPerpetual = (symbol: string): boolean => symbol.endsWith(".P");
+
+/** Returns a position's direction and leverage, such as "short 3×", or "" for spot. */
+export function termsOf(p: { short?: boolean; leverage?: number }, leverage = p.leverage): string {
+  return leverage ? `${p.short ? "short" : "long"} ${leverage}×` : "";
+}
+
 /** Splits a symbol into its base and quote asset. Without a quote asset, it tries the usual ones. */
 export function assetsOf(symbol: string, quote = ""): [base: string, quote: string] {
+  if (isPerpetual(symbol)) return assetsOf(symbol.slice(0, -2), quote);
   const hyphen = symbol.indexOf("-");
   if (hyphen > 0) return [symbol.slice(0, hyphen), symbol.slice(hyphen + 1)];
   if (quote !== "" && symbol.endsWith(quote)) return [symbol.slice(0, -quote.length), quote];

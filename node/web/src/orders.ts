@@ -1,7 +1,7 @@
 // Orders and positions, from API responses and from live events, which can arrive in any order.
 
 import type { Order, Position } from "./api.gen";
-import { add, compare, multiply, sign, subtract } from "./decimal";
+import { compare, sign, subtract } from "./decimal";
 import { span } from "./format";
 
 const ranks: Record<string, number> = { PENDING_NEW: 1, NEW: 2, PARTIALLY_FILLED: 3 };
@@ -47,6 +47,8 @@ export const exitNames: Record<NonNullable<Position["exit"]>, string> = {
   max_age: "maximum age",
   manual: "manual",
   halt: "halt",
+  liquidation: "liquidation",
+  exchange: "exchange",
 };
 
 /** Returns the cost of what a position holds. */
@@ -61,9 +63,9 @@ export function protectionOf({ protection: p }: Position, now: number): string {
   return p.reason ? `${p.state} (${p.reason})` : p.state;
 }
 
-/** Returns the profit of a position. With a price, it includes the value of what is held, before fees. */
-export function profitOf(p: Position, price = "0"): string {
-  return subtract(add(p.income, multiply(p.held, price)), p.cost);
+/** Returns the profit of a closed position. */
+export function profitOf(p: Position): string {
+  return subtract(p.income, p.cost);
 }
 
 /** Sorts positions: the open ones first, by book and lot, then the closed ones, latest first. */

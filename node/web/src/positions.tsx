@@ -2,9 +2,10 @@
 
 import type { Position } from "./api.gen";
 import { sign } from "./decimal";
-import { age, assetsOf, change, fixed, quantity, stamp } from "./format";
+import { age, assetsOf, change, fixed, quantity, stamp, termsOf } from "./format";
 import { exitNames, investedIn, profitOf, protectionOf } from "./orders";
 import { decimalsOf, priceOf } from "./prices";
+import { unrealizedAt } from "./profit";
 import { currency, now } from "./store";
 import { closePosition } from "./symbol/manual";
 import { Button, type Column, Gain, Gauge, Icon, Money, Nothing, Protected, SymbolName, Table } from "./ui";
@@ -17,11 +18,12 @@ interface Props {
 }
 
 export const quoteOf = ({ symbol, base_asset: base }: Position) =>
-  base && symbol.startsWith(base) ? symbol.slice(base.length).replace(/^-/, "") : assetsOf(symbol)[1];
+  base && symbol.startsWith(base) ? symbol.slice(base.length).replace(/^-|\.P$/g, "") : assetsOf(symbol)[1];
 
 const id = (p: Position) => `${p.symbol} ${p.book} ${p.number}`;
 // A live event lacks the fill prices, which are loaded a moment later.
-const entryOf = (p: Position) => Number(p.bought_at ?? Number(p.cost) / Number(p.bought));
+const entryOf = (p: Position) =>
+  Number(p.bought_at ?? (p.leverage ? Number(p.notional) / Number(p.held) : Number(p.cost) / Number(p.bought)));
 const ageOf = (p: Position) => age(now.value / 1000 - (p.held_since || p.start_time) / 1e6);
 const priceText = (p: Position, price: number | string) => fixed(Number(price), decimalsOf(p.symbol, String(price)));
 
@@ -38,10 +40,12 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
       #{of(row).number}
     </button>
   );
+  const terms = (row: T) => of(row).leverage && <span class="terms soft"> {termsOf(of(row))}</span>;
   if (ofSymbol) {
     const cell = (row: T) => (
       <>
         <b>{of(row).book}</b> {number(row)}
+        {terms(row)}
         <small class="narrow dim">{detail(row)}</small>
       </>
     );
@@ -51,13 +55,15 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
     <>
       <SymbolName symbol={of(row).symbol} quote={quoteOf(of(row))} link />
       <small class="narrow dim">
-        {of(row).book} · {detail(row)}
+        {of(row).book}
+        {terms(row)} · {detail(row)}
       </small>
     </>
   );
   const strategy = (row: T) => (
     <>
       <span class="soft">{of(row).book}</span> {number(row)}
+      {terms(row)}
     </>
   );
   return [
@@ -90,10 +96,7 @@ function Result({
   );
 }
 
-function unrealized(p: Position): number | undefined {
-  const price = priceOf(p.symbol);
-  return price === undefined ? undefined : Number((Number(p.held) * Number(price) - investedIn(p)).toFixed(8));
-}
+const unrealized = (p: Position) => unrealizedAt(p, priceOf(p.symbol));
 
 function Bounds({ of: p }: { of: Position }) {
   const bound = (price: string | undefined) => (
@@ -101,9 +104,13 @@ function Bounds({ of: p }: { of: Position }) {
   );
   const optional = (price: string | undefined) => (price ? Number(price) : undefined);
   return (
-    <span class="row">
+    <span
+      class="row"
+      title={p.replaced_stop && `The margin stop replaces your stop at ${priceText(p, p.replaced_stop)}`}
+    >
       {bound(p.stop_price)}
       <Gauge
+        short={p.short}
         entry={entryOf(p)}
         price={optional(priceOf(p.symbol)) ?? entryOf(p)}
         stop={optional(p.stop_price)}
@@ -139,11 +146,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
   );
   const result = (p: Position) => {
     const profit = unrealized(p);
-    return profit === undefined ? (
-      <Nothing />
-    ) : (
-      <Result of={p} profit={profit} cost={investedIn(p)} ofSymbol={ofSymbol} />
-    );
+    return profit === null ? <Nothing /> : <Result of={p} profit={profit} cost={investedIn(p)} ofSymbol={ofSymbol} />;
   };
   const close = (p: Position) => (
     <Button
@@ -168,10 +171,16 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
     ofSymbol
       ? { head: "Quantity", end: true, wide: true, class: "roomy", cell: (p) => quantity(p.held) }
       : { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={investedIn(p).toFixed(8)} /> },
-    { head: "Bought at", end: true, cell: entry },
+    { head: "Entry", end: true, cell: entry },
     { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: (p) => <Bounds of={p} /> },
     ofSymbol && { head: "Protection", wide: true, cell: (p) => <Protected protection={p.protection} /> },
-    { head: "Unrealized", end: true, class: ofSymbol ? "" : "edge", cell: result, sort: (p) => unrealized(p) ?? 0 },
+    {
+      head: "Unrealized",
+      end: true,
+      class: ofSymbol ? "" : "edge",
+      cell: result,
+      sort: (p) => Number(unrealized(p)),
+    },
     { head: "", wide: !ofSymbol, cell: close },
   ];
   return (
@@ -215,9 +224,9 @@ export function ClosedPositions({ positions, ofSymbol = false }: Props) {
           cell: (p) => soft(age((p.end_time! - (p.held_since || p.start_time)) / 1e6)),
         },
         { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={p.cost} /> },
-        { head: "Bought at", end: true, wide: true, cell: (p) => priceText(p, entryOf(p)) },
-        { head: "Sold at", end: true, cell: (p) => (p.sold_at ? priceText(p, p.sold_at) : <Nothing />) },
-        { head: "Exit", wide: true, class: "apart", cell: (p) => soft(closedBy(p)) },
+        { head: "Entry", end: true, wide: true, cell: (p) => (entryOf(p) ? priceText(p, entryOf(p)) : <Nothing />) },
+        { head: "Exit", end: true, cell: (p) => (p.sold_at ? priceText(p, p.sold_at) : <Nothing />) },
+        { head: "Closed by", wide: true, class: "apart", cell: (p) => soft(closedBy(p)) },
         {
           head: "Profit",
           end: true,

@@ -4,7 +4,7 @@
 import { computed } from "@preact/signals";
 import * as api from "./api";
 import { places } from "./decimal";
-import { assetsOf } from "./format";
+import { assetsOf, isPerpetual } from "./format";
 import { polled } from "./polled";
 import { atPrice } from "./profit";
 import { overview, status } from "./store";
@@ -42,8 +42,9 @@ export const mainAsset = computed(() => {
   return traded.includes("USDT") ? "USDT" : (traded[0] ?? "USDT");
 });
 
-/** Returns a symbol without the main quote asset: ETH for ETHUSDT, but ETHBTC in full. */
+/** Returns a symbol without the main quote asset: ETH for ETHUSDT, ETH.P for its perpetual, but ETHBTC in full. */
 export function shortName(symbol: string): string {
+  if (isPerpetual(symbol)) return `${shortName(symbol.slice(0, -2))}.P`;
   return (symbol.endsWith(mainAsset.value) && symbol.slice(0, -mainAsset.value.length).replace(/-$/, "")) || symbol;
 }
 

@@ -1,7 +1,8 @@
 // The sums of profits. Every figure of a view is added up from the same rows, so that they all have the same prices.
 
-import type { Balance, Basket, Overview, Profit } from "./api.gen";
+import type { Balance, Basket, Overview, Position, Profit } from "./api.gen";
 import { add, compare, multiply, sign, subtract, sum } from "./decimal";
+import { isPerpetual } from "./format";
 
 /** The money of some books, in one asset. */
 export interface Sum extends Record<"realized" | "unrealized" | "budget" | "invested" | "buying", string> {
@@ -48,11 +49,20 @@ export function sumOf(books: Profit[], baskets: Basket[] = []): Sum {
   };
 }
 
+/** Returns the node's unrealized profit plus the price move since its answer, so that all answers have the same price. */
+export function unrealizedAt(p: Profit | Position, price: string | undefined): string | null {
+  if (!p.unrealized || !p.last_price || !price) return p.unrealized ?? null;
+  const move = multiply(p.held, subtract(price, p.last_price));
+  // A book's quantity is signed, but a position's is not.
+  return "short" in p && p.short ? subtract(p.unrealized, move) : add(p.unrealized, move);
+}
+
 /** Returns the profit of a book at a newer price, if there is one. */
 export function atPrice(p: Profit, price: string | undefined): Profit {
-  return price === undefined || sign(p.held) === 0
-    ? p
-    : { ...p, last_price: price, unrealized: subtract(multiply(p.held, price), p.invested) };
+  if (price === undefined || sign(p.held) === 0) return p;
+  // If the node has no price, coins can still be valued.
+  const fallback = isPerpetual(p.symbol) ? null : subtract(multiply(p.held, price), p.invested);
+  return { ...p, last_price: price, unrealized: unrealizedAt(p, price) ?? fallback };
 }
 
 /** Returns how much of an asset the account and the limits leave for new buy orders, if the balance is known. */

@@ -58,9 +58,7 @@ describe("orders", () => {
 describe("positions", () => {
   const held = { bought: "10", held: "10", cost: "4.3" };
 
-  test("have a profit of income minus cost, plus the value of the quantity held", () => {
-    expect(profitOf(position(held), "0.44")).toBe("0.10");
-    expect(profitOf(position({ ...held, held: "5", income: "2.2" }), "0.40")).toBe("-0.10");
+  test("have a profit of income minus cost when closed", () => {
     expect(profitOf(position({ ...held, held: "0", income: "4.4" }))).toBe("0.1");
   });
 

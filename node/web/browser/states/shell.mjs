@@ -296,12 +296,12 @@ export const steps = [
           await sound(page, "halted");
           const dialog = page.getByRole("dialog");
           await banner.getByRole("button", { name: "Sell everything" }).click();
-          await dialog.getByText("This sells all positions").waitFor();
+          await dialog.getByText("This closes all positions").waitFor();
           await dialog.getByText("Real money").waitFor();
           await sound(page, "sell everything");
           check(w.overview.account.halt.level === "halt", "sold without a confirmation");
           await dialog.getByRole("button", { name: "Sell everything" }).click();
-          await banner.getByText("all positions are being sold").waitFor();
+          await banner.getByText("all positions are being closed").waitFor();
           await banner.getByRole("button", { name: "Resume" }).click();
           check(w.overview.account.halt.level === "sell", "resumed without a confirmation");
           await dialog.getByRole("button", { name: "Resume" }).click();

@@ -215,7 +215,7 @@ export const steps = [
         async (page, w) => {
           const stopping = '["PATCH","/symbols/XRPUSDT",{"book":"naive","trading":{"status":"stopping"}}]';
           await choose(page, "Stop naive", "Stop now");
-          await dialogOf(page).getByText("keep their sell orders").waitFor();
+          await dialogOf(page).getByText("keep their exit orders").waitFor();
           const sent = await submit(page, w, "Stop");
           check(sent === stopping, `sent ${sent}`);
           w.changed = [];

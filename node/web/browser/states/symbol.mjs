@@ -8,7 +8,7 @@ const at = "#/symbols/XRPUSDT";
 const tab = (page, name) => page.getByRole("tab", { name }).click();
 
 export const steps = [
-  fits("symbol", at, "Bought at", { chart: true }),
+  fits("symbol", at, "Entry", { chart: true }),
   [
     "a strategy says until when it pauses after an exit",
     () =>

@@ -5,7 +5,7 @@ import { Fragment } from "preact";
 import * as api from "../api";
 import type { AuditEntry, PositionFill } from "../api.gen";
 import { multiply } from "../decimal";
-import { count, date, day, fixed, minute, moment, quantity } from "../format";
+import { count, date, day, fixed, minute, moment, quantity, termsOf } from "../format";
 import { exitNames } from "../orders";
 import { rates } from "../overview/data";
 import { polled } from "../polled";
@@ -80,11 +80,13 @@ function Filled({ fill: f, detailed }: { fill: PositionFill; detailed: boolean }
       <p title={`${quantity(f.quantity)} ${f.base_asset ?? ""}, ${f.book} #${f.position}`}>
         <a class="subject" href={symbolPath(f.symbol)}>
           <b>
-            {buys ? "Bought" : "Sold"} {detailed && `${quantity(f.quantity)} `}
+            {f.short ? (buys ? "Covered" : "Shorted") : buys ? "Bought" : "Sold"}{" "}
+            {detailed && `${quantity(f.quantity)} `}
             {shortName(f.symbol)}
           </b>
         </a>{" "}
         at <FillPrice fill={f} />
+        {detailed && f.leverage && <span class="dim"> · {termsOf(f)}</span>}
         {f.exit && <span class="dim"> · {exitNames[f.exit]}</span>}
         {detailed && f.profit !== undefined && <span class="dim"> · {f.book}</span>}
       </p>

@@ -1,7 +1,7 @@
 // The panel of a node, with its symbols.
 
 import type { ClusterNode, ClusterStatus, ClusterSymbol } from "../api.gen";
-import { age, assetsOf, fixed, stamp } from "../format";
+import { age, assetsOf, fixed, isPerpetual, stamp } from "../format";
 import { statuses } from "../prices";
 import { symbolPath } from "../route";
 import { missing, moves, now, status, symbols } from "../store";
@@ -112,7 +112,10 @@ function Symbols({ label, owned, trades }: { label: string; owned: ClusterSymbol
                 <i class={`dot ${dot}`} role="img" aria-label={state} title={state} />
                 <span>
                   {base}
-                  <span class="soft">{quote}</span>
+                  <span class="soft">
+                    {quote}
+                    {isPerpetual(s.symbol) && ".P"}
+                  </span>
                 </span>
                 {notes && <span class="end soft">{notes}</span>}
               </a>

@@ -64,7 +64,7 @@ function Halted({ halt: h }: { halt: Halt }) {
       buttons={buttons}
     >
       {h.level === "sell"
-        ? "Buying has stopped, and all positions are being sold at the market price."
+        ? "Buying has stopped, and all positions are being closed at the market price."
         : "Buying has stopped, and open buy orders are cancelled. Stop-losses and sell orders stay active."}
     </Alarm>
   );

@@ -32,7 +32,7 @@ export function HaltButton() {
 export function sellEverything(): void {
   confirm({
     title: "Sell everything?",
-    text: "This sells all positions at the market price.",
+    text: "This closes all positions at the market price.",
     note: <MoneyBadge />,
     action: "Sell everything",
     danger: true,

@@ -4,13 +4,19 @@ import * as api from "../api";
 import type { Balance } from "../api.gen";
 import { quantity } from "../format";
 import { MoneyBadge } from "../frame/money";
-import { DialogForm, Gain, Loading, Money, Notice, openDialog, Table, useAnswer } from "../ui";
+import { type Column, DialogForm, Gain, Loading, Money, Notice, openDialog, Table, useAnswer } from "../ui";
 import { assets } from "./data";
 import type { AssetSum } from "./total";
 
 export function showBalances(): void {
   openDialog(Balances);
 }
+
+const margin: Column<Balance> = {
+  head: "Margin",
+  end: true,
+  cell: (b) => <Money amount={b.margin ?? "0"} asset={b.asset} />,
+};
 
 function Balances() {
   const balances = useAnswer(() => api.balances().catch((e: Error) => e.message));
@@ -36,6 +42,7 @@ function Balances() {
               { head: "Free", end: true, cell: (b) => <Money amount={b.free} asset={b.asset} /> },
               { head: "In orders", end: true, cell: (b) => <Money amount={b.locked} asset={b.asset} /> },
               { head: "In positions", end: true, cell: (b) => quantity(b.books) },
+              ...(balances.some((b) => b.margin) ? [margin] : []),
             ]}
           />
         </div>

@@ -130,7 +130,7 @@ function StopLosses({ protections }: { protections: Protection[] }) {
   const count = (state: Protection["state"]) => protections.filter((p) => p.state === state).length;
   const [all, none, unprotected] = [protections.length, count("none"), count("unprotected")];
   if (all === 0) return null;
-  const details = `${count("exchange")} at the exchange, ${count("node")} watched by a node, ${count("closing")} being sold`;
+  const details = `${count("exchange")} at the exchange, ${count("node")} watched by a node, ${count("closing")} being closed`;
   return (
     <div class="strip" data-protection>
       <span class="sign" title={details}>

@@ -80,7 +80,7 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
       ready={valid(limitFields, common) && names.every((a) => valid(assetLimitFields, amounts[a]!))}
       run={save}
     >
-      <p class="soft">They apply to all strategies together, and only to buy orders. 0 disables a limit.</p>
+      <p class="soft">They apply to all strategies together, and only to entries. 0 disables a limit.</p>
       {names.map((a) => (
         <Group
           key={a}

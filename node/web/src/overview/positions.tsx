@@ -31,7 +31,8 @@ interface Buy {
   order: PositionOrder;
 }
 
-const waits = (o: PositionOrder) => o.side === "BUY" && ["pending", "unknown", "open"].includes(o.state);
+// A short position's buy orders are exits.
+const waits = (o: PositionOrder) => o.side === "BUY" && !o.short && ["pending", "unknown", "open"].includes(o.state);
 
 export function Positions() {
   const all = positions.value;

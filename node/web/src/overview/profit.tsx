@@ -105,6 +105,14 @@ function Summary({
         </dd>
         <dt class="wide">Fees paid</dt>
         <dd class="wide">{known(t.feesPaid)}</dd>
+        {sign(t.funding) !== 0 && (
+          <>
+            <dt class="wide funding">Funding</dt>
+            <dd class="wide">
+              <Gain amount={t.funding} asset={asset} />
+            </dd>
+          </>
+        )}
         <dt class="wide">
           <button type="button" class="opens" title="Show the balances" onClick={showBalances}>
             Free to invest

@@ -341,7 +341,7 @@ function Actions({ row: r }: { row: Row }) {
         { name: on ? "Settings…" : "Start…", need: "trade", run: () => changeBasket(r.name) },
         on && {
           name: "Finish",
-          help: hasWeights(r.basket) ? "Stop buying, keep the coins" : "Stop buying, sell as planned",
+          help: hasWeights(r.basket) ? "Stop entering, keep positions" : "Stop buying, sell as planned",
           need: "trade",
           run: () => stopBasket(r.basket),
         },

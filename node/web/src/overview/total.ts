@@ -16,6 +16,8 @@ export interface AssetSum extends Sum {
   drawdown: string;
   /** The commissions that the profit includes; undefined while the node adds them up. */
   feesPaid: string | undefined;
+  /** The funding that the profit includes; negative if paid. */
+  funding: string;
 }
 
 /** Adds up the strategies with an asset as their quote asset, so that the sum has their prices. */
@@ -30,6 +32,7 @@ export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[])
     today: add(a.today ?? a.day, since),
     day: add(a.day, since),
     drawdown: sign(drawdown) > 0 ? drawdown : "0",
+    funding: sum(own.map((p) => p.funding ?? "0")),
     feesPaid: own.every((p) => p.fees_paid !== undefined) ? sum(own.map((p) => p.fees_paid!)) : undefined,
   };
 }
@@ -56,7 +59,10 @@ export function assetSums(o: Overview, profits: Profit[], baskets: Basket[], act
 
 /** The money in all assets, in one currency. */
 export interface Total
-  extends Pick<AssetSum, "profit" | "today" | "realized" | "unrealized" | "budget" | "feesValue" | "feesPaid"> {
+  extends Pick<
+    AssetSum,
+    "profit" | "today" | "realized" | "unrealized" | "budget" | "feesValue" | "feesPaid" | "funding"
+  > {
   /** The assets without a rate, which are left out. */
   without: string[];
 }
@@ -74,6 +80,7 @@ export function totalOf(assets: AssetSum[], rates: Record<string, string>): Tota
     unrealized: all((a) => a.unrealized),
     budget: all((a) => a.budget),
     feesValue: all((a) => a.feesValue),
+    funding: all((a) => a.funding),
     feesPaid: known((a) => a.feesPaid && add(a.feesPaid, a.feesValue)),
     without: assets.filter((a) => !rates[a.asset]).map((a) => a.asset),
   };

@@ -5,16 +5,17 @@ import { useState } from "preact/hooks";
 import * as api from "../api";
 import type { Basket, WeightsPreview } from "../api.gen";
 import { plain, token, useChart } from "../chart";
+import { leverage } from "../draft";
 import { change, dayUS, fixed, rough, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { freeToInvest } from "../profit";
-import { availableText, Loaded } from "../start/fields";
+import { availableText, FieldInput, Loaded } from "../start/fields";
 import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
 import { withMoney } from "../start/plan";
 import { overview } from "../store";
 import { Change, DialogForm, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
 import { useLoaded } from "../workbench/load";
-import { changeOf, type Draft, draftOf, faultsOf } from "./draft";
+import { changeOf, type Draft, draftOf, faultsOf, hasPerpetuals } from "./draft";
 
 const schedules = { never: "Never", day: "Daily", week: "Weekly", month: "Monthly", quarter: "Quarterly" };
 
@@ -69,24 +70,34 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
       />
       <Input
         label="Weights"
-        help={basket ? "A change rebalances at once." : "The target allocation. The rest is cash."}
+        help={
+          basket
+            ? "A change rebalances at once."
+            : "The target allocation. The rest is cash. Perpetuals can be short: ETHUSDT.P=-40%."
+        }
         {...field("weights")}
       />
-      <h3>Rebalancing</h3>
-      <div class="fields">
-        <Input label="Drift" help="Allowed weight deviation." unit="%" decimal {...field("drift")} />
-        <Select label="Schedule" help="At midnight UTC." {...field("every")}>
-          {Object.entries(schedules).map(([period, label]) => (
-            <option key={period} value={period}>
-              {label}
-            </option>
-          ))}
-        </Select>
-        <Input label="Deposit" help="Added on schedule." unit={quote} decimal {...field("add")} />
-      </div>
+      {hasPerpetuals(draft) ? (
+        <FieldInput field={leverage} text={draft.leverage} set={field("leverage").set} />
+      ) : (
+        <>
+          <h3>Rebalancing</h3>
+          <div class="fields">
+            <Input label="Drift" help="Allowed weight deviation." unit="%" decimal {...field("drift")} />
+            <Select label="Schedule" help="At midnight UTC." {...field("every")}>
+              {Object.entries(schedules).map(([period, label]) => (
+                <option key={period} value={period}>
+                  {label}
+                </option>
+              ))}
+            </Select>
+            <Input label="Deposit" help="Added on schedule." unit={quote} decimal {...field("add")} />
+          </div>
+        </>
+      )}
       <h3>Exits and signals</h3>
       <div class="fields">
-        <Input label="Stop-loss" help="Sells a symbol, and sets its weight to 0." unit="%" decimal {...field("stop")} />
+        <Input label="Stop-loss" help="Exits, and sets the weight to 0." unit="%" decimal {...field("stop")} />
         <Input label="Symbols" help="Others for signals, such as SOL, XRP." {...field("symbols")} />
       </div>
     </DialogForm>

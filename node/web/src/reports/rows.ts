@@ -52,8 +52,18 @@ const columns = [
 /** Returns rows as CSV with exact values. money is the account's kind of money. */
 export function csvOf(rows: Row[], money: string): string {
   const time = (us: number) => new Date(us / 1000).toJSON();
-  const lines = rows.map((r) => [time(r.from_us), time(r.to_us), ...columns.map((c) => r[c]), otherFees(r), money]);
-  return [["from", "to", ...columns, "other_fees", "money"], ...lines].map((l) => `${l.map(cell).join()}\n`).join("");
+  const funding = (value = "0") => (rows.some((r) => r.funding) ? [value] : []);
+  const lines = rows.map((r) => [
+    time(r.from_us),
+    time(r.to_us),
+    ...columns.map((c) => r[c]),
+    otherFees(r),
+    money,
+    ...funding(r.funding),
+  ]);
+  return [["from", "to", ...columns, "other_fees", "money", ...funding("funding")], ...lines]
+    .map((l) => `${l.map(cell).join()}\n`)
+    .join("");
 }
 
 /** Escapes a value, so that a spreadsheet neither splits it nor takes it for a formula. */

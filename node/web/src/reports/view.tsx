@@ -91,7 +91,7 @@ export function ReportsView() {
       {report && (
         <Table
           caption="Profit by strategy"
-          columns={by ? columns : columns.slice(1)}
+          columns={columns.slice(by ? 0 : 1).filter((c) => c.head !== "Funding" || rows.some((r) => r.funding))}
           rows={rows}
           id={(r) => `${r.from_us} ${r.symbol} ${r.book}`}
           empty="Nothing was traded or held in this period."
@@ -105,11 +105,11 @@ export function ReportsView() {
   );
 }
 
-type GainField = "profit" | "realized" | "unrealized" | "buy_and_hold";
+type GainField = "profit" | "realized" | "unrealized" | "buy_and_hold" | "funding";
 
 function gainOf(p: PeriodProfit, field: GainField, unit = false) {
   const amount = p[field];
-  return amount === null ? <Nothing /> : <Gain amount={amount} asset={p.quote_asset} unit={unit} />;
+  return amount ? <Gain amount={amount} asset={p.quote_asset} unit={unit} /> : <Nothing />;
 }
 
 const winRate = (p: PeriodProfit) => (p.win_rate === null ? <Nothing /> : `${fixed(100 * Number(p.win_rate), 0)}%`);
@@ -133,12 +133,13 @@ function Total({ total }: { total: PeriodProfit }) {
         {fees(total)}
         {total.fees_value && <span class="dim"> ({money(total.fees_value, total.quote_asset)})</span>}
       </Figure>
+      {total.funding && <Figure name="Funding">{gainOf(total, "funding")}</Figure>}
     </dl>
   );
 }
 
 function gainColumn(head: string, field: GainField): Column<Row> {
-  return { head, end: true, sort: (r) => Number(r[field]), cell: (r) => gainOf(r, field) };
+  return { head, end: true, sort: (r) => Number(r[field] ?? 0), cell: (r) => gainOf(r, field) };
 }
 
 const columns: Column<Row>[] = [
@@ -164,6 +165,7 @@ const columns: Column<Row>[] = [
   gainColumn("Realized", "realized"),
   gainColumn("Unrealized", "unrealized"),
   { head: "Fees", end: true, sort: (r) => Number(r.fees_paid), cell: fees },
+  gainColumn("Funding", "funding"),
   { head: "Closed", end: true, sort: (r) => r.closed, cell: (r) => r.closed },
   { head: "Win rate", end: true, sort: (r) => Number(r.win_rate), cell: winRate },
 ];

@@ -3,7 +3,7 @@
 import * as api from "../api";
 import type { Book } from "../api.gen";
 import { changeBasket, leaveOut } from "../basketsettings";
-import { count } from "../format";
+import { count, isPerpetual } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { strategyPath } from "../route";
@@ -14,25 +14,31 @@ import { byHand } from "./plan";
 
 type Items = (MenuItem | false)[];
 
+/** Returns the name of the action that closes a strategy's positions. */
+function closing(symbol: string, running: boolean): string {
+  const verb = isPerpetual(symbol) ? "Close" : "Sell";
+  return running ? `Stop and ${verb.toLowerCase()}` : verb;
+}
+
 /** Returns the ways to stop a strategy that holds a number of positions. */
 export function stopItems(symbol: string, { book, status }: Book, holding: number): Items {
   const running = status === "on" || status === "shutdown";
   return [
     status === "on" && {
       name: "Finish",
-      help: "Stop buying, sell as planned",
+      help: "Stop entering, exit as planned",
       need: "trade",
       run: () => finish(symbol, book),
     },
     running && {
       name: "Stop now",
-      help: "Cancel buy orders, keep positions",
+      help: "Cancel entries, keep positions",
       need: "trade",
       run: () => stop(symbol, book),
     },
     holding > 0 && {
-      name: running ? "Stop and sell…" : "Sell…",
-      help: `Sell ${count(holding, "position")} at the market price`,
+      name: `${closing(symbol, running)}…`,
+      help: `${closing(symbol, false)} ${count(holding, "position")} at the market price`,
       danger: true,
       need: "trade",
       run: () => stopAndSell(symbol, book, running),
@@ -68,7 +74,7 @@ export function backtest(symbol: string, b: Book): void {
 function finish(symbol: string, book: string): void {
   confirm({
     title: `Finish ${book} on ${symbol}?`,
-    text: "It stops buying, and runs until its positions have closed as planned.",
+    text: "It stops entering, and runs until its positions have closed as planned.",
     action: "Finish",
     run: async () => {
       await api.change(symbol, { book, trading: { status: "shutdown" } });
@@ -80,7 +86,7 @@ function finish(symbol: string, book: string): void {
 function stop(symbol: string, book: string): void {
   confirm({
     title: `Stop ${book} on ${symbol}?`,
-    text: "Its buy orders are cancelled. Its positions keep their sell orders, stop-loss and other exits. A script's exit and trail end, and signals no longer sell.",
+    text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
     action: "Stop",
     danger: true,
     run: async () => {
@@ -91,10 +97,13 @@ function stop(symbol: string, book: string): void {
 }
 
 function stopAndSell(symbol: string, book: string, running: boolean): void {
+  const verb = closing(symbol, false);
   confirm({
-    title: running ? `Stop ${book} on ${symbol} and sell?` : `Sell what ${book} holds on ${symbol}?`,
-    text: "Its orders are cancelled, and all its positions are sold at the market price.",
-    action: running ? "Stop and sell" : "Sell",
+    title: running
+      ? `Stop ${book} on ${symbol} and ${verb.toLowerCase()}?`
+      : `${verb} what ${book} holds on ${symbol}?`,
+    text: "Its orders are cancelled, and all its positions are closed at the market price.",
+    action: closing(symbol, running),
     danger: true,
     note: <MoneyBadge />,
     run: async () => {
@@ -104,7 +113,7 @@ function stopAndSell(symbol: string, book: string, running: boolean): void {
       for (const p of held) await api.closePosition(p).catch((e: Error) => failures.push(`#${p.number}: ${e.message}`));
       if (failures.length > 0)
         throw new Error(`${book} has stopped buying, but these positions are not sold: ${failures.join("; ")}`);
-      return `${book} on ${symbol} sells ${count(held.length, "position")}`;
+      return `${book} on ${symbol} ${verb.toLowerCase()}s ${count(held.length, "position")}`;
     },
   });
 }

@@ -12,6 +12,7 @@ import {
   type Field,
   inputOf,
   labelOf,
+  leverage,
   optional,
   optionsOf,
   type Rejection,
@@ -131,6 +132,8 @@ interface BookProps {
   unsaved?: boolean;
   /** The field beside the strategy. */
   beside?: ComponentChildren;
+  /** Whether the symbol is a perpetual, which has a leverage. */
+  perpetual?: boolean;
   /** The quote asset, and how much of it is free. */
   quote?: string;
   free?: string | undefined;
@@ -178,10 +181,13 @@ export function BookFields(p: BookProps) {
         <StrategyField {...p} strategy={strategy} />
         {p.beside}
       </div>
-      {input("common", budget, {
-        unit: quote,
-        help: `The maximum total cost of its positions.${availableText(p.free, quote)}`,
-      })}
+      <div class="fields">
+        {input("common", budget, {
+          unit: quote,
+          help: `${p.perpetual ? "Its position's margin and entry fee" : "The maximum total cost of its positions"}.${availableText(p.free, quote)}`,
+        })}
+        {p.perpetual && input("common", leverage)}
+      </div>
       {strategy.params.length > 0 && (
         <>
           <h3>Settings</h3>

@@ -4,7 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
 import type { Book, Settings, Strategy } from "../api.gen";
 import { changesOf, type Draft, draftOf, faultsOf, type Rejection, rejectionOf, settingsOf } from "../draft";
-import { price } from "../format";
+import { isPerpetual, price } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { assets, decimalsOf } from "../prices";
 import { freeToInvest } from "../profit";
@@ -72,9 +72,14 @@ interface FormProps {
 
 function Form({ first, strategies, book, trial, start }: FormProps) {
   const [{ symbol, books }, setSettings] = useState(first);
-  const [draft, setDraft] = useState(
-    () => trial?.draft ?? draftOf(book ? strategies[0]! : proposed(strategies, books), book),
-  );
+  const perpetual = isPerpetual(symbol);
+  const fixed = Boolean(book || trial);
+  const offered = strategies.filter((s) => fixed || !perpetual || s.perpetuals);
+  const [edited, setDraft] = useState(() => trial?.draft ?? draftOf(proposed(offered, books), book));
+  // A newly chosen symbol can rule out the chosen strategy.
+  const draft = offered.some((s) => s.name === edited.strategy)
+    ? edited
+    : { ...draftOf(proposed(offered, books)), common: edited.common };
   const [typedName, setName] = useState<string | null>(null);
   const [keep, setKeep] = useState(true);
   const [rejected, setRejected] = useState<Rejection | null>(null);
@@ -90,8 +95,9 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   const taken = book ? undefined : books.find((b) => b.book === name);
   const nameError =
     name === "" ? "Enter a name." : taken && !trial ? `${symbol} already has ${name}: choose another name.` : "";
+  const rival = perpetual && books.find((b) => b.book !== name);
   const valid = faultsOf(strategy, draft).length === 0;
-  const { trading, list } = book ? changesOf(strategy, book, draft) : { trading: settingsOf(draft), list: [] };
+  const { trading, list } = book ? changesOf(strategy, book, draft) : { trading: settingsOf(draft, symbol), list: [] };
 
   const send = async () => {
     if (!start) {
@@ -126,7 +132,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
       {trial ? (
         <Notice>
           {taken &&
-            `${symbol} has ${name} already, with ${taken.strategy}. It gets these settings and keeps its positions. Choose another name to trade beside it. `}
+            `${symbol} has ${name} already, with ${taken.strategy}. It gets these settings and keeps its positions. ${perpetual ? "" : "Choose another name to trade beside it. "}`}
           The trades of {symbol} are stored from the start, so that you can compare with a backtest.
         </Notice>
       ) : (
@@ -146,7 +152,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
             ? "Save"
             : `Save ${list.length} change${list.length === 1 ? "" : "s"}`
       }
-      ready={valid && nameError === "" && (start || list.length > 0)}
+      ready={valid && !rival && nameError === "" && (start || list.length > 0)}
       run={() => send().catch(reject)}
       note={
         <>
@@ -165,14 +171,16 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         />
       }
     >
+      {rival && <Notice tone="warn">A perpetual has only one strategy: stop and remove {rival.book} first.</Notice>}
       <BookFields
-        strategies={strategies}
+        strategies={offered}
+        perpetual={perpetual}
         draft={draft}
         set={(d) => {
           setDraft(d);
           setRejected(null);
         }}
-        fixed={Boolean(book || trial)}
+        fixed={fixed}
         unsaved={Boolean(trial?.unsaved)}
         beside={<SymbolField symbol={symbol} choose={book ? undefined : setSettings} />}
         quote={quote}

@@ -6,17 +6,18 @@ import * as api from "../api";
 import type { BacktestChart, BacktestRequest, History } from "../api.gen";
 import { plain, token, useChart } from "../chart";
 import { type Draft, numberOf, settingsOf } from "../draft";
-import { change, count, date, dayUS, fixed, percent, rough, sentence } from "../format";
+import { change, count, date, dayUS, fixed, isPerpetual, percent, rough, sentence } from "../format";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
-import { certaintyOf } from "../workbench/caveats";
-import { Flaws } from "../workbench/figures";
+import { certaintyOf, isAssumption } from "../workbench/caveats";
+import { Assumptions, Flaws } from "../workbench/figures";
 import { Gaps } from "../workbench/gaps";
 import { available } from "../workbench/history";
 import { useLoaded } from "../workbench/load";
 import { preview } from "../workbench/requests";
+import { part } from "../workbench/words";
 import { byHand, curvesOf, stopOf, testDays, testedOn } from "./plan";
 
 export type Period = Pick<BacktestRequest, "from_us" | "to_us" | "slippage">;
@@ -45,7 +46,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
     ...period,
     allow_holes: true,
     book: "draft",
-    settings: settingsOf(draft),
+    settings: settingsOf(draft, symbol),
     ...(source && { source }),
   };
   const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
@@ -82,7 +83,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
             ))}
           </ul>
         )}
-        <Loss draft={draft} quote={assets(symbol)[1]} chart={chart} />
+        <Loss draft={draft} symbol={symbol} chart={chart} />
         <WhoseMoney />
       </div>
     </>
@@ -136,7 +137,10 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
         </dd>
       </dl>
       {certainty && <small class="dim">{certainty}</small>}
-      <small class="dim">{sentence(chart.notes[0] ?? "A backtest. Past results do not guarantee a profit.")}</small>
+      <small class="dim">
+        {sentence(chart.notes.find((n) => !isAssumption(n)) ?? "A backtest. Past results do not guarantee a profit.")}
+      </small>
+      <Assumptions result={r} notes={chart.notes} />
       {r.warning && <small class="warn">{sentence(r.warning)}</small>}
     </div>
   );
@@ -194,8 +198,28 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
 }
 
 /** Says what the stop-loss costs. The chart of the backtest, if there is one, tells the fee and a script's own stops. */
-function Loss({ draft, quote, chart }: { draft: Draft; quote: string; chart: BacktestChart | null }) {
+function Loss({ draft, symbol, chart }: { draft: Draft; symbol: string; chart: BacktestChart | null }) {
   const [stop, budget] = [stopOf(draft, chart?.result.settings.script_exits), numberOf(draft.common.budget ?? "")];
+  const quote = assets(symbol)[1];
+  const costs = (fall: number, leverage = 1) => {
+    const cost = Number(budget) * leverage * (fall + 2 * Number(chart?.result.commission ?? 0));
+    return `costs about ${rough(cost.toFixed(cost >= 10 ? 0 : 8), quote)} ${quote}`;
+  };
+  if (isPerpetual(symbol)) {
+    const leverage = Number(draft.common.leverage);
+    const own = stop !== null && Number(stop) <= 0.5 / leverage;
+    const move = own ? Number(stop) : 0.5 / leverage;
+    return (
+      <Notice
+        icon="shield"
+        tone={own ? "plain" : "warn"}
+        title={`One ${own ? "stop-loss" : "margin stop"} ${costs(move, leverage)}`}
+      >
+        A price move of {part(move)} takes {part(move * leverage)} of the margin.
+        {stop !== null && !own && " Your wider stop is never reached."} A gap can liquidate the whole margin.
+      </Notice>
+    );
+  }
   if (stop === null && chart && setsStops(chart)) {
     return (
       <Notice icon="shield" title="The script sets its own stops">
@@ -211,12 +235,8 @@ function Loss({ draft, quote, chart }: { draft: Draft; quote: string; chart: Bac
     );
   }
   if (budget === null) return null;
-  const cost = Number(budget) * (Number(stop) + 2 * Number(chart?.result.commission ?? 0));
   return (
-    <Notice
-      icon="shield"
-      title={`One stop-loss costs about ${rough(cost.toFixed(cost >= 10 ? 0 : 8), quote)} ${quote}`}
-    >
+    <Notice icon="shield" title={`One stop-loss ${costs(Number(stop))}`}>
       {percent(stop)} of the budget if all is invested, plus fees. A sudden fall can cost more.
     </Notice>
   );

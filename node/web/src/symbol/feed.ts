@@ -21,7 +21,7 @@ const eventsPause = 300;
 
 export const fillKey = (f: Fill): string => `${f.order_id} ${f.trade_id}`;
 
-/** Returns a position with the fill prices of another version of it, and its protection, stop and target if it is open. */
+/** Returns a position with the fill prices of another version of it, and its protection, exits and profit if it is open. */
 function withExits(p: Position, from: Position | undefined): Position {
   if (!from) return p;
   const priced = {
@@ -33,6 +33,9 @@ function withExits(p: Position, from: Position | undefined): Position {
   return {
     ...priced,
     protection: from.protection,
+    unrealized: from.held === p.held ? from.unrealized : undefined,
+    last_price: from.last_price,
+    replaced_stop: from.replaced_stop,
     stop_price: from.stop_price,
     target_price: from.target_price,
   } as Position;
@@ -211,7 +214,7 @@ export class Feed {
     }
   }
 
-  /** Loads the positions' protection, stop, target and fill prices, which live events lack. */
+  /** Loads the positions' protection, stop, target, fill prices and unrealized profit, which live events lack. */
   private async loadProtection(): Promise<void> {
     try {
       const ended = [...this.positions.value.values()].some((p) => !open(p) && !p.sold_at && Number(p.sold) > 0);

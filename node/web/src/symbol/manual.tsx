@@ -102,7 +102,7 @@ function Holders({ symbol }: { symbol: string }) {
 export function closePosition(p: Position): void {
   confirm({
     title: `Close position ${p.book} #${p.number} of ${p.symbol}?`,
-    text: `This sells ${quantity(p.held)} ${assets(p.symbol)[0]} at the market price and cancels the position's other orders.${p.book === "manual" ? "" : " The strategy then pauses, as after any exit, before it buys again."}`,
+    text: `This ${p.short ? "buys back" : "sells"} ${quantity(p.held)} ${assets(p.symbol)[0]} at the market price and cancels the position's other orders.${p.book === "manual" ? "" : " The strategy then pauses, as after any exit, before its next entry."}`,
     action: "Close position",
     danger: true,
     note: <MoneyBadge />,

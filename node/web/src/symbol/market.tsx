@@ -42,7 +42,8 @@ export function Market({ feed, books, decimals }: { feed: Feed; books: Book[]; d
     const own = [...positions.values()].filter((p) => only === "" || p.book === only);
     const ids = new Set(own.flatMap((p) => p.orders.map((o) => o.order_id)));
     const placed = [...orders.values()].filter((o) => only === "" || ids.has(o.order_id));
-    return { marks: marks(placed, minutes), levels: levels(placed, own), minutes };
+    const forced = own.flatMap((p) => p.orders.filter((o) => o.leverage && o.order_id === 0)); // liquidations have no id
+    return { marks: marks([...placed, ...forced], minutes), levels: levels(placed, own), minutes };
   }, [orders, positions, only, minutes]);
 
   const choose = (length: number) => {

@@ -1,6 +1,7 @@
 // What a symbol's chart shows of the user's trading: fills as marks, and open orders and exits as levels.
 
 import type { Order, Position } from "../api.gen";
+import { isPerpetual } from "../format";
 import { holds, resting } from "../orders";
 import { startOf } from "../series";
 
@@ -25,10 +26,10 @@ export function marks(orders: Order[], minutes: number): Mark[] {
     .sort((a, b) => a.time - b.time);
 }
 
-/** A price at which the bot buys, sells with a profit, or stops a loss. */
+/** A price at which the bot buys, covers a short or sells with a profit, or stops a loss. */
 export interface Level {
   price: number;
-  kind: "buy" | "target" | "stop";
+  kind: "buy" | "cover" | "target" | "stop";
   /** The number of orders and positions with this price. */
   count: number;
   /** When the first of them began, in microseconds. */
@@ -44,20 +45,21 @@ export function levels(orders: Order[], positions: Position[]): Level[] {
       found.set(`${kind} ${price}`, { kind, price, count: before.count + 1, since: Math.min(since, before.since) });
   };
   for (const o of orders.filter((o) => resting(o.status))) {
-    const kind = o.side === "BUY" ? "buy" : o.type.startsWith("STOP_LOSS") ? "stop" : "target";
+    const kind =
+      o.side === "BUY" && !isPerpetual(o.symbol) ? "buy" : o.type.startsWith("STOP_LOSS") ? "stop" : "target";
     note(kind, Number(o.stop_price ?? 0) || Number(o.price), o.time);
   }
   const placed = new Set(found.keys());
   for (const p of positions.filter(holds)) {
     for (const [kind, price] of [
       ["stop", Number(p.stop_price)],
-      ["target", Number(p.target_price)],
+      [p.short ? "cover" : "target", Number(p.target_price)],
     ] as const) {
       if (!placed.has(`${kind} ${price}`)) note(kind, price, p.held_since);
     }
   }
   const all = [...found.values()].sort((a, b) => b.price - a.price);
-  const nearest = all.find((l) => l.kind === "stop");
+  const nearest = all.filter((l) => l.kind === "stop").at(positions.some((p) => holds(p) && p.short) ? -1 : 0);
   return all.filter((l) => l.kind !== "stop" || l === nearest);
 }
 

@@ -4,7 +4,7 @@ import * as api from "../api";
 import type { Book, Position, Profit, Strategy, Why } from "../api.gen";
 import { changeBasket } from "../basketsettings";
 import { sign } from "../decimal";
-import { fixed, gain, rough, sentence, share } from "../format";
+import { fixed, gain, isPerpetual, rough, sentence, share } from "../format";
 import { holds } from "../orders";
 import { assets, pauseOf, statuses } from "../prices";
 import { sumOf } from "../profit";
@@ -74,7 +74,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const total = p && sumOf([p]);
   const part = (amount = "0") => Number(amount) / Number(b.budget);
   const settings = settingsText(b, strategy);
-  const stop = stopText(b, held);
+  const stop = stopText(b, held, isPerpetual(symbol));
   return (
     <article class="book" aria-label={b.book}>
       <div class="row">
@@ -107,6 +107,14 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
           <>
             <dt>Settings</dt>
             <dd title={settings}>{settings}</dd>
+          </>
+        )}
+        {isPerpetual(symbol) && (
+          <>
+            <dt>Leverage</dt>
+            <dd>{b.leverage ?? 1}×</dd>
+            <dt>Funding</dt>
+            <dd>{gain(p?.funding ?? "0", quote)}</dd>
           </>
         )}
         <dt>Stop-loss</dt>

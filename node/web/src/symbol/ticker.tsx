@@ -2,7 +2,7 @@
 
 import { move } from "../cluster/actions";
 import { sum } from "../decimal";
-import { compact, isLong, price, quantity } from "../format";
+import { compact, isLong, isPerpetual, price, quantity } from "../format";
 import { assets, statuses } from "../prices";
 import { sumOf } from "../profit";
 import { symbolPath } from "../route";
@@ -24,6 +24,7 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
   const owner = symbols.value?.find((s) => s.symbol === symbol);
   // The price can be newer than the figures of the day.
   const extreme = (of: string, beyond: number) => (last && Math.sign(Number(last) - Number(of)) === beyond ? last : of);
+  const spot = !isPerpetual(symbol);
   const start = () => startStrategy({ symbol });
   const rare: (MenuItem | false)[] = [
     { name: "Data…", help: "Streaming and storage", need: "trade", run: () => changeData(symbol) },
@@ -39,12 +40,12 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
         {last && day && <Change fraction={Number(last) / Number(day.open) - 1} />}
       </p>
       <Menu
-        label={`Buy, sell and more for ${symbol}`}
+        label={`${spot ? "Buy, sell and more" : "Actions"} for ${symbol}`}
         class="button quiet square narrow"
         items={[
           { name: "Start a strategy…", need: "trade", run: start },
-          { name: "Buy…", need: "trade", run: () => trade(symbol, "BUY") },
-          { name: "Sell…", need: "trade", run: () => trade(symbol, "SELL") },
+          spot && { name: "Buy…", need: "trade", run: () => trade(symbol, "BUY") },
+          spot && { name: "Sell…", need: "trade", run: () => trade(symbol, "SELL") },
           ...rare,
         ]}
       />
@@ -65,7 +66,7 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
             <Figure name="Your profit">
               <Gain amount={sumOf(profits).profit} asset={quote} />
             </Figure>
-            <Figure name="You hold" class="wide">
+            <Figure name={spot ? "You hold" : "Position"} class="wide">
               {quantity(sum(profits.map((p) => p.held)))} {!isLong(decimals) && base}
             </Figure>
           </>
@@ -75,12 +76,16 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
         </Figure>
       </dl>
       <div class="row end wide">
-        <Button need="trade" label={`Buy ${symbol}`} onClick={() => trade(symbol, "BUY")}>
-          Buy
-        </Button>
-        <Button need="trade" label={`Sell ${symbol}`} onClick={() => trade(symbol, "SELL")}>
-          Sell
-        </Button>
+        {spot && (
+          <>
+            <Button need="trade" label={`Buy ${symbol}`} onClick={() => trade(symbol, "BUY")}>
+              Buy
+            </Button>
+            <Button need="trade" label={`Sell ${symbol}`} onClick={() => trade(symbol, "SELL")}>
+              Sell
+            </Button>
+          </>
+        )}
         <Button need="trade" kind="primary" icon="plus" onClick={start}>
           Start a strategy
         </Button>

@@ -16,11 +16,12 @@ export function settingsText(b: Book, s: Strategy): string {
 }
 
 /** Returns the stop-loss of a book with the weakest protection of the positions that it holds, and the class of its colour. */
-export function stopText(b: Book, held: Position[]): { text: string; tone: string } {
+export function stopText(b: Book, held: Position[], perpetual = false): { text: string; tone: string } {
   const from = b.trailing_from ? ` from +${percent(b.trailing_from)}` : "";
   const set = [
     sign(b.stop_loss) > 0 && percent(b.stop_loss),
     sign(b.trailing_stop) > 0 && `${percent(b.trailing_stop)} trailing${from}`,
+    perpetual && (held.some((p) => p.replaced_stop) ? "tightened by the margin stop" : "margin stop"),
   ].filter(Boolean);
   const some = (state: string) => held.some((p) => p.protection?.state === state);
   const text = (more: string) => [...set, more].filter(Boolean).join(", ");

@@ -106,7 +106,7 @@ export function State(standing: Standing) {
 const protections = {
   exchange: ["soft", "shield", "Exchange", "holds even if all nodes fail"],
   node: ["soft", "eye", "Node", "a node watches the price"],
-  closing: ["soft", "move", "Closing", "it is being sold"],
+  closing: ["soft", "move", "Closing", "it is being closed"],
   none: ["warn", "none", "No stop-loss", "none is set"],
   unprotected: ["danger", "warn", "Unprotected", "a stop-loss is set, but no node is watching it"],
 } as const;

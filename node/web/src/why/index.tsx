@@ -48,6 +48,8 @@ export function Explanation({ name, book }: { name: string; book: string | undef
   const why = useWhy(name);
   if (why === null) return <Loading />;
   if (typeof why === "string") return <Notice tone="danger">{why}</Notice>;
+  const running = why.books.filter((b) => b.state !== "stopped");
+  const blocked = running.length > 0 && running.every((b) => b.state === "blocked");
   const next = (us: number | undefined, overdue: string) =>
     us && <small>next decision {us > why.time_us ? `at ${time(us)}` : overdue}</small>;
   return (
@@ -55,7 +57,8 @@ export function Explanation({ name, book }: { name: string; book: string | undef
       {why.basket && (
         <section class="why">
           <h3>
-            {name} is {why.basket.status} {next(why.basket.next_decision_us, "now")}
+            {name} is {why.basket.status === "on" && blocked ? "blocked" : why.basket.status}{" "}
+            {next(why.basket.next_decision_us, "now")}
           </h3>
           <Waiting texts={why.basket.waiting} />
         </section>
@@ -102,10 +105,10 @@ export function showPosition(p: Position): void {
   );
   openDialog(() => (
     <DialogForm title={`${p.book} #${p.number} on ${p.symbol}`}>
-      {part("Why it bought", p.entry_decision, "No entry decision was recorded.")}
+      {part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
       {p.end_time || p.exit
-        ? part("Why it sold", p.exit_decision, "No exit decision was recorded.")
-        : part("Latest sell order", p.exit_decision, "The position is still open.")}
+        ? part(p.short ? "Why it covered" : "Why it sold", p.exit_decision, "No exit decision was recorded.")
+        : part(p.short ? "Latest buy order" : "Latest sell order", p.exit_decision, "The position is still open.")}
     </DialogForm>
   ));
 }

@@ -16,6 +16,9 @@ export interface Caveats {
 /** Reports whether a note of the node is the one about generated prices. */
 export const isGenerated = (note: string) => note.startsWith("Generated prices");
 
+/** Reports whether a note of the node is the one about margin and liquidation. */
+export const isAssumption = (note: string) => note.startsWith("Perpetuals");
+
 const estimated = "Fills are estimated from candles.";
 
 /** Returns a note of the node, or the short form of the long one about candles. */
@@ -41,6 +44,7 @@ export function caveatsOf(r: Result, notes: string[]): Caveats {
   const warnings = [
     r.warning,
     r.refused > 0 && `${count(r.refused, "order")} could not be placed. The latest: ${r.last_refusal}`,
+    r.margin_stops && `The margin stop replaced a wider stop in ${count(r.margin_stops, "position")}`,
     gap &&
       `This node has history for ${covered(c)} of the period. ${c.gaps > 1 ? `The longest of ${count(c.gaps, "gap")}` : "The gap"} is from ${moment(gap.from)} to ${moment(gap.to)}`,
   ];

@@ -1,6 +1,8 @@
 // The name of the open strategy, and the list from which another is chosen.
 
 import { useState } from "preact/hooks";
+import type { Strategy } from "../api.gen";
+import { isPerpetual } from "../format";
 import { strategyPath } from "../route";
 import { Badge, Button, Choice, DialogForm, Icon, Input, openDialog, Popover } from "../ui";
 import { booksOf, catalog, examples, nameFault, nameOf, scriptName, versionOf, versions } from "./catalog";
@@ -8,6 +10,7 @@ import { drafts, writeDraft } from "./saved";
 import type { Trial } from "./trial";
 
 export function Chooser({ trial: t }: { trial: Trial }) {
+  const fits = (s: Strategy) => s.perpetuals || !isPerpetual(t.market.setup.symbol);
   const state = t.changed
     ? "Draft"
     : t.stored?.added_us
@@ -43,11 +46,11 @@ export function Chooser({ trial: t }: { trial: Trial }) {
                 New strategy…
               </Button>
             </div>
-            <Links title="Your own" links={own()} close={close} />
+            <Links title="Your own" links={own(fits)} close={close} />
             <Links
               title="Built in"
               links={catalog.value
-                .filter((s) => !s.added_us)
+                .filter((s) => !s.added_us && fits(s))
                 .map((s) => ({ ...s, id: s.name, where: whereOf(s.name) }))}
               close={close}
             />
@@ -68,9 +71,9 @@ interface Link {
   where?: string;
 }
 
-/** Returns the latest version of each saved script, and the drafts of this browser. */
-function own(): Link[] {
-  const names = new Set(catalog.value.filter((s) => s.added_us).map((s) => nameOf(s.name)));
+/** Returns the latest version of each saved script that fits, and the drafts of this browser. */
+function own(fits: (s: Strategy) => boolean): Link[] {
+  const names = new Set(catalog.value.filter((s) => s.added_us && fits(s)).map((s) => nameOf(s.name)));
   const saved = [...names].map((name): Link => {
     const latest = versions(name)[0]!;
     return {

@@ -1,9 +1,9 @@
 // The figures of a backtest, the flaws that take their place, and the line with its caveats.
 
 import type { Flaw, Result } from "../api.gen";
-import { assetsOf, change, gain, money, sentence } from "../format";
+import { assetsOf, change, count, gain, isPerpetual, money, sentence } from "../format";
 import { Badge, Change, DialogForm, Figure, Icon, Notice, openDialog, Popover } from "../ui";
-import { caveatsOf, certaintyOf } from "./caveats";
+import { caveatsOf, certaintyOf, isAssumption } from "./caveats";
 import { part, placesFor, ratio, whole } from "./words";
 
 /** What makes a result meaningless. No figures may stand beside it. */
@@ -43,6 +43,7 @@ export function Figures({ result: r }: { result: Result }) {
       <Figure name="Profit factor">{ratio(r.profit_factor)}</Figure>
       <Figure name="Sharpe ratio">{ratio(r.sharpe)}</Figure>
       <Figure name="Fees">{money(r.fees, quote)}</Figure>
+      {isPerpetual(r.symbol) && <Figure name="Funding">{gain(r.funding ?? "0", quote)}</Figure>}
     </dl>
   );
 }
@@ -50,6 +51,20 @@ export function Figures({ result: r }: { result: Result }) {
 export function CertaintyLine({ result }: { result: Result }) {
   const text = certaintyOf(result);
   return text ? <p class="certainty dim">{text}</p> : null;
+}
+
+/** The assumptions behind a perpetual's result. */
+export function Assumptions({ result: r, notes }: { result: Result; notes: string[] }) {
+  if (!isPerpetual(r.symbol)) return null;
+  return (
+    <details class="assumptions dim">
+      <summary>
+        Assumptions about margin and liquidation
+        {r.assumed_fundings && `; ${count(r.assumed_fundings, "funding payment")} of 0.01% for missing rates`}
+      </summary>
+      {notes.find(isAssumption)}
+    </details>
+  );
 }
 
 /** The caveats in one line. Its icon opens all of them, with the notes of the backtest. */
@@ -74,7 +89,11 @@ export function CaveatLine({ result, notes }: { result: Result; notes: string[] 
         {!generated && !estimated && warnings.length === 0 && notes.at(-1)}
       </p>
       {generated && (
-        <button type="button" class="link end fixed" onClick={() => openDialog(RealPrices)}>
+        <button
+          type="button"
+          class="link end fixed"
+          onClick={() => openDialog(() => <RealPrices symbol={result.symbol} />)}
+        >
           Get real prices
         </button>
       )}
@@ -82,14 +101,14 @@ export function CaveatLine({ result, notes }: { result: Result; notes: string[] 
   );
 }
 
-function RealPrices() {
+function RealPrices({ symbol }: { symbol: string }) {
   return (
     <DialogForm title="Get real prices">
       <p>
         This cluster's exchange generates its prices. A paper node has real prices and play money, and needs no account:
       </p>
       <p>
-        <code>hedgehog node --exchange paper --data-dir paper</code>
+        <code>hedgehog node --exchange {isPerpetual(symbol) ? "paper-okx" : "paper"} --data-dir paper</code>
       </p>
       <p>
         Open its web UI, and copy the script into a new strategy there. On a machine that runs another node, it needs

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { BacktestChart, ChartTrade, ClosedPosition, Result, ScriptLog } from "../api.gen";
-import { age, assetsOf, date, gain, minute } from "../format";
+import { age, assetsOf, date, gain, isPerpetual, minute, termsOf } from "../format";
 import { Change, Gain, Nothing, Scroll, Table, Tabs } from "../ui";
 import { priceText, reasons, whole } from "./words";
 
@@ -27,6 +27,7 @@ export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
   const live = chart?.live?.trades;
   const [chosen, setOpen] = useState(live ? "live" : "positions");
   const [, quote] = assetsOf(r.symbol);
+  const leverage = isPerpetual(r.symbol) ? (r.settings.leverage ?? 1) : 0;
   const own: Listed[] = chart?.trades ?? r.positions ?? [];
   const omitted = omittedOf(own, r.cycles);
   const tabs = [
@@ -48,13 +49,21 @@ export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
         )}
       </div>
       {open === "live" && (
-        <Positions title="Live positions" list={live ?? []} omitted={0} quote={quote} decimals={decimals} />
+        <Positions
+          title="Live positions"
+          list={live ?? []}
+          omitted={0}
+          leverage={leverage}
+          quote={quote}
+          decimals={decimals}
+        />
       )}
       {open === "positions" && (
         <Positions
           title="Positions"
           list={own}
           omitted={omitted}
+          leverage={leverage}
           quote={quote}
           decimals={decimals}
           selected={selected}
@@ -77,6 +86,8 @@ interface PositionsProps {
   /** Oldest first. */
   list: Listed[];
   omitted: number;
+  /** 0 for spot. */
+  leverage: number;
   quote: string;
   decimals: number | undefined;
   selected?: Listed | null | undefined;
@@ -85,16 +96,16 @@ interface PositionsProps {
 
 const closedBy = (p: Listed) => (p.open ? "Still open" : reasons[p.reason]);
 
-function Positions({ title, list, omitted, quote, decimals, selected, pick }: PositionsProps) {
+function Positions({ title, list, omitted, leverage, quote, decimals, selected, pick }: PositionsProps) {
   const rows = list.map((p, i) => ({ p, number: omitted + i + 1 })).reverse();
-  const sold = (p: Listed) => (p.open ? <Nothing /> : priceText(p.exit_price, decimals));
+  const exit = (p: Listed) => (p.open ? <Nothing /> : priceText(p.exit_price, decimals));
   return (
     <Table<{ p: Listed; number: number }>
       dense
       caption={title}
       rows={rows}
       id={(r) => r.number}
-      empty="Nothing was bought."
+      empty="No position was opened."
       mark={({ p }) => (!pick ? "" : p === selected ? "pickable chosen" : "pickable")}
       {...(pick && { choose: ({ p }: { p: Listed }) => pick(p) })}
       columns={[
@@ -117,29 +128,35 @@ function Positions({ title, list, omitted, quote, decimals, selected, pick }: Po
           cell: ({ p }) => (
             <>
               {date(p.entry_time)} <span class="dim">{minute(p.entry_time)}</span>
-              <small class="narrow dim">{closedBy(p)}</small>
+              <small class="narrow dim">
+                {leverage > 0 && `${termsOf(p, leverage)} · `}
+                {closedBy(p)}
+              </small>
             </>
           ),
           sort: ({ p }) => p.entry_time,
         },
+        // Both columns would not fit.
+        leverage > 0
+          ? { head: "Side", wide: true, cell: ({ p }) => termsOf(p, leverage), sort: ({ p }) => termsOf(p, leverage) }
+          : {
+              head: "Held",
+              end: true,
+              wide: true,
+              cell: ({ p }) => (p.open ? <Nothing /> : age(p.duration_us / 1_000_000)),
+              sort: ({ p }) => p.duration_us,
+            },
         {
-          head: "Held",
-          end: true,
-          wide: true,
-          cell: ({ p }) => (p.open ? <Nothing /> : age(p.duration_us / 1_000_000)),
-          sort: ({ p }) => p.duration_us,
-        },
-        {
-          head: "Bought",
+          head: "Entry",
           end: true,
           cell: ({ p }) => (
             <>
               {priceText(p.entry_price, decimals)}
-              {!p.open && <small class="narrow dim">sold {sold(p)}</small>}
+              {!p.open && <small class="narrow dim">exit {exit(p)}</small>}
             </>
           ),
         },
-        { head: "Sold", end: true, wide: true, cell: ({ p }) => sold(p) },
+        { head: "Exit", end: true, wide: true, cell: ({ p }) => exit(p) },
         {
           head: "Closed by",
           wide: true,

@@ -5,7 +5,7 @@ import { useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestChart, ChartTrade, Result } from "../api.gen";
 import { Compared } from "./compared";
 import { ProfitPanel } from "./curves";
-import { CaveatLine, CertaintyLine, Figures, Flaws } from "./figures";
+import { Assumptions, CaveatLine, CertaintyLine, Figures, Flaws } from "./figures";
 import { Gaps } from "./gaps";
 import { Lists, numberOf } from "./positions";
 import { type Focus, PriceChart } from "./pricechart";
@@ -53,6 +53,7 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
             <>
               <Figures result={r} />
               <CertaintyLine result={r} />
+              <Assumptions result={r} notes={chart.notes} />
             </>
           )}
           <div ref={plot} class="plot">

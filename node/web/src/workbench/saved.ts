@@ -1,7 +1,7 @@
 // What the workbench keeps in the browser: drafts, and the market on which they are tested.
 
 import type { Book } from "../api.gen";
-import { budget, exits, type Field } from "../draft";
+import { budget, exits, type Field, leverage } from "../draft";
 import { store, stored } from "../stored";
 
 /** The changes of a strategy that are not saved in the cluster. */
@@ -102,9 +102,14 @@ export const readLatest = () => stored("strategy") ?? "";
 
 export const writeLatest = (id: string) => store("strategy", id);
 
-/** Returns the text of a book's budget and of each of its exits. */
+/** Returns the text of a book's budget, leverage and exits. */
 export const commonOf = (b: Book) =>
-  Object.fromEntries([budget, ...exits].map((f) => [f.name, String(b[f.name as keyof Book] ?? f.default)]));
+  Object.fromEntries(
+    [budget, ...(b.leverage ? [leverage] : []), ...exits].map((f) => [
+      f.name,
+      String(b[f.name as keyof Book] ?? f.default),
+    ]),
+  );
 
 /** Is commonOf without the exits that come from the script, which must not apply to other strategies. */
 export function ownCommonOf(b: Book): Record<string, string> {

@@ -3,8 +3,8 @@
 import { useId } from "preact/hooks";
 import type { Param } from "../api.gen";
 import { compare } from "../decimal";
-import { budget, exits, numberOf, optionsOf, shown, withCommon } from "../draft";
-import { assetsOf, rough } from "../format";
+import { budget, exits, leverage, numberOf, optionsOf, shown, withCommon } from "../draft";
+import { assetsOf, isPerpetual, rough } from "../format";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Icon, Popover, Section } from "../ui";
@@ -19,6 +19,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
   const active = exits.filter((f) => /[1-9]/.test(common[f.name]!) && f.name !== "pause");
   const amount = numberOf(common.budget!);
   const [, quote] = assetsOf(t.market.setup.symbol);
+  const perpetual = isPerpetual(t.market.setup.symbol);
   const links = may("trade") && (
     <>
       {Object.keys(t.moved).length > 0 && (
@@ -52,7 +53,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
       <div class="strip">
         <p class="cut summed">
           <span class="dim">Budget</span> {amount === null ? common.budget : rough(amount, quote)} {quote}
-          {active.map((f) => (
+          {(perpetual ? [leverage, ...active] : active).map((f) => (
             <span key={f.name}>
               {" "}
               <span class="dim">{settingName(f.name)}</span> {shown(f, common[f.name]!)}
@@ -61,7 +62,9 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           {active.length === 0 && (
             <span>
               {" "}
-              <span class="dim">{/^\s*exits\(/m.test(t.source ?? "") ? "The script's exits" : "No exits"}</span>
+              <span class="dim">
+                {/^\s*exits\(/m.test(t.source ?? "") ? "The script's exits" : perpetual ? "Margin stop" : "No exits"}
+              </span>
             </span>
           )}
           {t.request.slippage && (
@@ -75,7 +78,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           <Popover label="Change the budget, the exits and the slippage" class="link end fixed" button="Change">
             {() => (
               <div class="form">
-                {[budget, ...exits].map((f) => (
+                {[budget, ...(perpetual ? [leverage] : []), ...exits].map((f) => (
                   <FieldInput
                     key={f.name}
                     field={f}
@@ -112,7 +115,7 @@ function Slider({ param: p, text, set }: { param: Param; text: string; set: (tex
     return (
       <>
         {label}
-        <span class="input small last">
+        <span class="input small long">
           <select id={id} value={text} disabled={disabled} onChange={(e) => set(e.currentTarget.value)}>
             {options.map((value) => (
               <option key={value} value={value}>

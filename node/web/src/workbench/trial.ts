@@ -2,7 +2,7 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestRequest, Param, Strategy } from "../api.gen";
-import { type Draft, draftOf, faultOf, faultsOf } from "../draft";
+import { type Draft, draftOf, faultOf, faultsOf, settingsOf } from "../draft";
 import { may, say, status } from "../store";
 import { nameOf } from "./catalog";
 import { available, useHistory } from "./history";
@@ -67,7 +67,7 @@ export function useTrial({ id, stored, original }: Subject) {
     allow_holes: true,
     ...(/[1-9]/.test(market.setup.slippage) && { slippage: market.setup.slippage }),
     book: "draft",
-    settings: { strategy: strategy.name, ...draft.common, params: source === undefined ? draft.params : moved },
+    settings: { ...settingsOf(draft, market.setup.symbol), params: source === undefined ? draft.params : moved },
     ...(unsaved && { source: source! }),
   };
   const downloading = market.history.download?.state === "running";

@@ -44,11 +44,14 @@ export function Why({ position: p, number, indicators, decimals, close }: Props)
       ? []
       : [["Closed by", reasons[p.reason]]];
   if (stop && !p.exit) end.push(["Stop", price(stop.price)]);
+  if (p.funding) end.push(["Funding", gain(p.funding, "")]);
   end.push(["Cost", money(p.cost, "")], ["Profit", gain(p.profit, "")]);
   return (
     <section class="tip" aria-label="The chosen position">
       <div class="row">
-        <b>Why #{number} bought</b>
+        <b>
+          Why #{number} {p.short ? "sold short" : "bought"}
+        </b>
         <span class="end dim">{moment(p.entry?.time_us ?? p.entry_time)}</span>
       </div>
       <Pairs pairs={known.length > 0 ? known : around} />
@@ -56,12 +59,12 @@ export function Why({ position: p, number, indicators, decimals, close }: Props)
         <summary class="link">More</summary>
         {known.length > 0 && <Pairs pairs={around} />}
         <div class="row">
-          <b>{p.open ? "Still open" : "Why it sold"}</b>
+          <b>{p.open ? "Still open" : p.short ? "Why it covered" : "Why it sold"}</b>
           {!p.open && <span class="end dim">{moment(p.exit?.time_us ?? p.exit_time)}</span>}
         </div>
         <Pairs pairs={end} />
       </details>
-      <button type="button" class="dismiss dim" aria-label="Hide why it bought" onClick={close}>
+      <button type="button" class="dismiss dim" aria-label="Hide the explanation" onClick={close}>
         <Icon name="x" />
       </button>
     </section>
