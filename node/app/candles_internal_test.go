@@ -90,7 +90,7 @@ func TestRates(t *testing.T) {
 		prices[s[0]+s[1]] = decimal.RequireFromString(s[2])
 	}
 	listed[len(listed)-1].Status = "BREAK"
-	m := newMarkets(listed)
+	m := newMarkets(append(listed, exchange.Symbol{Name: "BTCUSDT.P", BaseAsset: "BTC", QuoteAsset: "USDT", Status: exchange.StatusTrading}))
 	for _, c := range []struct{ asset, currency, want string }{
 		{"USDT", "USDT", "1"}, {"BTC", "EUR", "40001"}, {"USDT", "BTC", "0.00002"}, {"BNB", "EUR", "400"},
 		{"NEW", "USDT", "none"}, {"A", "USDT", "none"}, {"OLD", "USDT", "none"},

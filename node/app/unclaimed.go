@@ -39,6 +39,16 @@ func rollbackIssues(r replicated.Rollback, now exchange.Micros) []api.Issue {
 // part of its average price.
 var sameStop = decimal.New(1001, -3)
 
+// settingCoversStop reports whether a stop-loss setting is about as tight as the position's own stop, or tighter.
+func settingCoversStop(p *strategy.Position, loss decimal.Decimal) bool {
+	price := p.AveragePrice()
+	set := price.Sub(p.Signed(price.Mul(loss)))
+	if p.Short {
+		return set.LessThan(p.Stop.Mul(sameStop))
+	}
+	return p.Stop.LessThan(set.Mul(sameStop))
+}
+
 // lostStopIssues returns a problem for each book with positions whose stop a restore has lost, or found only at the exchange.
 func lostStopIssues(open []*api.Position, markets map[string]*protectionInputs) (issues []api.Issue) {
 	for _, p := range open {
@@ -52,7 +62,7 @@ func lostStopIssues(open []*api.Position, markets map[string]*protectionInputs) 
 		}
 		issue := api.Issue{Severity: api.Warning, Kind: issueLostStop, Symbol: p.Symbol}
 		switch {
-		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && p.Stop.LessThan(book.StopLossPrice(p.AveragePrice()).Mul(sameStop)):
+		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position, book.StopLoss):
 			continue
 		case p.RestoredStop == strategy.StopKept:
 			issue.Text = fmt.Sprintf("%s: the exchange has a higher stop for %s than the restored settings. It stays, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, command)

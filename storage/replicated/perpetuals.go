@@ -55,7 +55,7 @@ func checkMarket(ctx context.Context, tx sqlite.Tx, symbol string, before, after
 	}
 	unbilled, err := sqlite.Collect(ctx, tx, scanPosition, selectUnsettled+" AND symbol = ? AND position ->> 'unbilled'", symbol)
 	if err == nil && len(unbilled) > 0 {
-		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in two minutes", ErrConflict, symbol)
+		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in a few minutes", ErrConflict, symbol)
 	}
 	return err
 }
