@@ -70,7 +70,7 @@ await run([
       check(!/workbench|editor/.test(await loaded()), `the first view has loaded ${await loaded()}`);
       await page.getByRole("link", { name: "Workbench" }).click();
       await page.getByRole("button", { name: "Strategy:" }).click();
-      await page.getByRole("link", { name: "breakout" }).waitFor();
+      await page.getByRole("link", { name: /^breakout/ }).waitFor();
       await button("New strategy…").click();
       await dialog.getByLabel("Name").fill("Always In");
       await dialog.getByText("Its name will be always-in.").waitFor();
