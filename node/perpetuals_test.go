@@ -81,7 +81,7 @@ func (r *problemRun) awaitPerpetual(goal string, reached func(*api.Position) boo
 			return all[0]
 		}
 		if time.Now().After(deadline) {
-			r.t.Fatalf("the position did not %s: %s, %v", goal, storagetest.JSON(r.t, all), err)
+			r.t.Fatalf("timed out waiting for the position to %s: %s, %v", goal, storagetest.JSON(r.t, all), err)
 		}
 	}
 }
@@ -119,12 +119,14 @@ func TestShortPositionSurvivesAFailoverAndARestart(t *testing.T) {
 		time.Sleep(time.Until(funding) - 160*time.Second)
 		r := startProblemRun(t, problemCase{nodes: 3, perpetuals: true})
 		steps{userSends("POST /cluster/assign", `{"symbols":["XRP-USDT.P"],"node":"n2"}`), userOpens(true, `"stop_loss":"0.2"`)}.run(r)
-		r.price.Store("0.48")
-		time.Sleep(1100 * time.Millisecond) // only the owner knows the new price
-		open, err := r.nodes["n1"].Positions(t.Context(), "", false)
-		r.must(err)
-		p := open[0]
-		r.wantFigures("position", "short 5× 1000 0.55 0.6 19.75", p.Label(), p.Held, p.StopPrice, p.ReplacedStop, p.Unrealized)
+		for _, at := range [][2]string{{"0.51", "-10.25"}, {"0.49", "9.75"}, {"0.48", "19.75"}} {
+			r.price.Store(at[0])
+			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(1010 * time.Millisecond))) // just after the next trade
+			open, err := r.nodes["n1"].Positions(t.Context(), "", false)
+			r.must(err)
+			p := open[0]
+			r.wantFigures("position", "short 5× 1000 0.55 0.6 "+at[1], p.Label(), p.Held, p.StopPrice, p.ReplacedStop, p.Unrealized)
+		}
 		r.wantMoney("0 19.75", "0", "899.75 100")
 
 		time.Sleep(time.Until(funding) - 2*time.Second)
@@ -137,7 +139,7 @@ func TestShortPositionSurvivesAFailoverAndARestart(t *testing.T) {
 		restartWithoutN3(r)
 		r.awaitWhy(perpetual, `^[^\[].*holding`)
 		userSends("POST /halt", `{"level":"sell"}`)(r)
-		p = r.awaitPerpetual("be closed", isBilled)
+		p := r.awaitPerpetual("be closed", isBilled)
 		r.wantFigures("exit", "halt 0.5 0.48", p.Exit, p.BoughtAt, p.SoldAt)
 		r.wantMoney("19.558 0", "0.048", "1019.558 0") // 20 + 0.048 - 0.25 - 0.24
 		fills, err := r.nodes["n1"].PositionFills(t.Context(), perpetual, 10)
