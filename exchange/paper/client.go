@@ -194,12 +194,17 @@ func (c *Client) load(ctx context.Context, b *book) error {
 	}
 	var trades []exchange.TradeEvent
 	if open {
-		trades, err = c.tradesSince(ctx, b.symbol, b.seen-logDelay)
+		if err = c.skipQuietMinutes(ctx, b, orders); err == nil {
+			trades, err = c.tradesSince(ctx, b.symbol, b.seen-logDelay)
+		}
 	} else if slices.ContainsFunc(orders, func(o exchange.OrderUpdate) bool { return !o.Status.Done() }) {
 		trades, err = c.tradesSince(ctx, b.symbol, orders[len(orders)-1].UpdateTime-logDelay)
 	}
 	if err != nil {
 		return err
+	}
+	if len(trades) > 0 {
+		b.seen = min(b.seen, trades[0].TradeTime)
 	}
 	for i := range trades {
 		for len(orders) > 0 && orders[0].UpdateTime <= trades[i].TradeTime {

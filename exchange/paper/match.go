@@ -12,6 +12,10 @@ import (
 // maxMissed is the maximum number of missed trades that are matched after an interruption.
 const maxMissed = 20_000
 
+// newestPage is the number of trades that any market returns for one request. OKX allows a node only a few requests a second
+// for all symbols, and a symbol's orders wait meanwhile.
+const newestPage = 100
+
 // StreamTrades implements exchange.Exchange. After sink has seen a trade, the trade is matched with the
 // orders.
 func (c *Client) StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error {
@@ -69,22 +73,28 @@ func (c *Client) matchMissed(ctx context.Context, b *book, t *exchange.TradeEven
 	if b.last == 0 || t != nil && t.ID <= b.last+1 {
 		return nil
 	}
-	var end int64
-	if t != nil {
-		end = t.ID - 1
-	} else {
-		newest, err := c.TradesFrom(ctx, b.symbol, 0, 1)
-		if err != nil || len(newest) == 0 {
+	var newest []exchange.TradeEvent
+	if t == nil {
+		var err error
+		if newest, err = c.TradesFrom(ctx, b.symbol, 0, newestPage); err != nil || len(newest) == 0 {
 			return err
 		}
-		end = newest[0].ID
+		t = &newest[0]
 	}
-	for missed, err := range exchange.TradeRange(ctx, c.Market, b.symbol, max(b.last+1, end-maxMissed+1), end) {
+	end := max(b.last, t.ID-1)
+	for missed, err := range exchange.TradeRange(ctx, c.Market, b.symbol, max(b.last+1, end+int64(len(newest))-maxMissed+1), end) {
 		if err != nil {
 			return err
 		}
 		if err := c.trade(ctx, b, missed); err != nil {
 			return err
+		}
+	}
+	for i := range newest {
+		if newest[i].ID > b.last {
+			if err := c.trade(ctx, b, &newest[i]); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -94,11 +104,15 @@ func (c *Client) matchMissed(ctx context.Context, b *book, t *exchange.TradeEven
 // stream may be interrupted.
 const maxPriceAge = 10 * exchange.Second
 
-// updatePrice matches the trades that were missed, if the last one is older than maxPriceAge. It asks at most once a
+// maxPerpetualPriceAge replaces maxPriceAge for a perpetual's orders. It is below the age at which nodes poll prices: an exit
+// that a polled gap has caused must not get the price from before the gap, and so escape its liquidation.
+const maxPerpetualPriceAge = 3 * exchange.Second
+
+// updatePrice matches the trades that were missed, if the last one is older than maxAge. It asks at most once a
 // second, because a grid places many orders at once.
-func (c *Client) updatePrice(ctx context.Context, b *book) error {
+func (c *Client) updatePrice(ctx context.Context, b *book, maxAge exchange.Micros) error {
 	_, _, last, err := c.engine.AveragePrice(b.symbol)
-	if err != nil || exchange.MicrosOf(c.now())-last <= maxPriceAge || c.config.Now().Sub(b.priced) < time.Second {
+	if err != nil || exchange.MicrosOf(c.now())-last <= maxAge || c.config.Now().Sub(b.priced) < time.Second {
 		return err
 	}
 	if b.last == 0 { // the node has just taken over the symbol
@@ -141,10 +155,10 @@ func (c *Client) trade(ctx context.Context, b *book, t *exchange.TradeEvent) err
 // tradesSince returns the latest trades of a symbol, at least those since a time unless there are more
 // than maxMissed.
 func (c *Client) tradesSince(ctx context.Context, symbol string, since exchange.Micros) ([]exchange.TradeEvent, error) {
-	trades, err := c.TradesFrom(ctx, symbol, 0, exchange.TradePageSize)
+	trades, err := c.TradesFrom(ctx, symbol, 0, newestPage)
 	for err == nil && len(trades) > 0 && len(trades) < maxMissed && trades[0].TradeTime > since && trades[0].ID > 1 {
 		first := trades[0].ID
-		from := max(1, first-exchange.TradePageSize)
+		from := max(1, first-int64(min(exchange.TradePageSize, maxMissed-len(trades))))
 		var page []exchange.TradeEvent
 		page, err = c.TradesFrom(ctx, symbol, from, int(first-from))
 		page = slices.DeleteFunc(page, func(t exchange.TradeEvent) bool { return t.ID >= first }) // the market has no older ones

@@ -22,7 +22,11 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 	}
 	defer release()
 	if o.Type == exchange.Market || o.Type == exchange.Limit {
-		if err := c.updatePrice(ctx, b); err != nil {
+		maxAge := maxPriceAge
+		if b.perpetual {
+			maxAge = maxPerpetualPriceAge
+		}
+		if err := c.updatePrice(ctx, b, maxAge); err != nil {
 			c.pause(ctx, b)
 			return exchange.OrderUpdate{}, fmt.Errorf("%w: the latest price of %s could not be read: %w", exchange.ErrUnavailable, o.Symbol, err)
 		}

@@ -37,7 +37,7 @@ func (c *Client) Bills(ctx context.Context, symbol string, after exchange.BillCu
 	defer release()
 	until = exchange.MicrosOf(c.now()) - maxPriceAge // later trades may be on their way
 	if !c.engine.Position(account, symbol).Size.IsZero() {
-		if err := c.updatePrice(ctx, b); err != nil {
+		if err := c.updatePrice(ctx, b, maxPriceAge); err != nil {
 			return nil, 0, fmt.Errorf("%w: the latest price of %s could not be read: %w", exchange.ErrUnavailable, symbol, err)
 		}
 	}
@@ -90,6 +90,9 @@ func (c *Client) tryFund(ctx context.Context, b *book, until exchange.Micros) er
 		return nil
 	}
 	b.funded = max(b.funded, p.History[0].Time, exchange.Micros(p.Billed.Funding))
+	if nextHour(b.funded) > until { // funding is due only at full hours
+		return nil
+	}
 	overdue := exchange.MicrosOf(c.now()) - rateDelay
 	limited, cancel := context.WithTimeout(ctx, fundingTimeout)
 	defer cancel()
@@ -139,18 +142,11 @@ func (c *Client) bridge(ctx context.Context, b *book, next *exchange.TradeEvent)
 	if err != nil || p.Size.IsZero() {
 		return err
 	}
-	var candles []exchange.Candle
-	from, scale := max(b.seen, p.Since), rules.PriceScale()
-	for end := exchange.CandleStart(next.TradeTime, 1); end-exchange.Minute >= from && len(candles) < maxMissed; end = candles[0].StartTime {
-		page, err := c.CandlesBefore(ctx, b.symbol, 1, end)
-		if err != nil {
-			return err
-		}
-		if page = slices.DeleteFunc(page, func(k exchange.Candle) bool { return k.StartTime < from }); len(page) == 0 {
-			break
-		}
-		candles = append(page, candles...)
+	candles, err := c.candlesBetween(ctx, b.symbol, max(b.seen, p.Since), next.TradeTime)
+	if err != nil {
+		return err
 	}
+	scale := rules.PriceScale()
 	for _, k := range candles {
 		low, high, err := c.engine.NoFillRange(b.symbol)
 		if err != nil || b.last+1 >= next.ID {
@@ -172,4 +168,38 @@ func (c *Client) bridge(ctx context.Context, b *book, next *exchange.TradeEvent)
 		}
 	}
 	return nil
+}
+
+// candlesBetween returns the one-minute candles that lie wholly between two times: at most about the last maxMissed.
+func (c *Client) candlesBetween(ctx context.Context, symbol string, from, to exchange.Micros) (candles []exchange.Candle, _ error) {
+	for end := exchange.CandleStart(to, 1); end-exchange.Minute >= from && len(candles) < maxMissed; end = candles[0].StartTime {
+		page, err := c.CandlesBefore(ctx, symbol, 1, end)
+		if err != nil {
+			return nil, err
+		}
+		if page = slices.DeleteFunc(page, func(k exchange.Candle) bool { return k.StartTime < from }); len(page) == 0 {
+			break
+		}
+		candles = append(page, candles...)
+	}
+	return candles, nil
+}
+
+// skipQuietMinutes moves b.seen past the candles that stay short of a restored position's stop. Otherwise each failover would
+// read all trades since the stop was placed, which takes over a minute per symbol at OKX. A liquidation lies beyond the stop.
+func (c *Client) skipQuietMinutes(ctx context.Context, b *book, orders []exchange.OrderUpdate) error {
+	stops := slices.DeleteFunc(slices.Clone(orders), func(o exchange.OrderUpdate) bool { return o.Status.Done() })
+	if len(stops) == 0 {
+		return nil
+	}
+	candles, err := c.candlesBetween(ctx, b.symbol, exchange.CandleStart(b.seen-logDelay, 1), exchange.MicrosOf(c.now())-maxPriceAge)
+	for _, k := range candles {
+		for _, o := range stops {
+			if o.Side == exchange.Sell && k.Low.LessThanOrEqual(o.StopPrice) || o.Side == exchange.Buy && o.StopPrice.LessThanOrEqual(k.High) {
+				return nil
+			}
+		}
+		b.seen = max(b.seen, k.StartTime+exchange.Minute)
+	}
+	return err
 }

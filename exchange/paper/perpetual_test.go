@@ -2,6 +2,7 @@ package paper_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ type swap struct {
 	client   *paper.Client
 	stop     exchange.OrderUpdate
 	logged   sim.Position
+	requests int // for rates, and for 100 trades each
 }
 
 func withShort(t *testing.T, test func(s *swap)) {
@@ -47,7 +49,13 @@ func withShort(t *testing.T, test func(s *swap)) {
 }
 
 func (s *swap) FundingRates(_ context.Context, _ string, from exchange.Micros) ([]exchange.FundingRate, error) {
+	s.requests++
 	return slices.DeleteFunc(slices.Clone(s.rates), func(r exchange.FundingRate) bool { return r.Time < from }), s.ratesErr
+}
+
+func (s *swap) TradesFrom(ctx context.Context, symbol string, from int64, limit int) ([]exchange.TradeEvent, error) {
+	s.requests += (limit + 99) / 100
+	return s.market.TradesFrom(ctx, symbol, from, limit)
 }
 
 func (s *swap) must(err error) {
@@ -184,6 +192,30 @@ func TestOutageEndsAsIfANodeHadWatched(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestFailoverSkipsTradesThatCannotReachTheStop(t *testing.T) {
+	withShort(t, func(s *swap) {
+		s.tradeAt("7h10m", slices.Repeat([]string{"109"}, 5000)...)
+		s.tradeAt("7h30m", "101")
+		s.failOver()
+		s.requests = 0
+		s.wantBills("7h30m", "until 07:29")
+		s.tradeAt("7h31m", "102")
+		if s.wantBills("7h31m", "until 07:30"); s.requests != 2 {
+			t.Errorf("%d requests, want one for each read of the bills", s.requests)
+		}
+	})
+}
+
+func TestExitWithoutAStreamDoesNotEscapeALiquidation(t *testing.T) {
+	withShort(t, func(s *swap) {
+		s.tradeAt("7h4s", "125")
+		exit := exchange.OrderRequest{Symbol: perpetual, Side: exchange.Buy, Type: exchange.Market, Quantity: decimal.New(50, 0), ReduceOnly: true}
+		if _, err := s.client.PlaceOrder(s.t.Context(), exit); !errors.Is(err, exchange.ErrNoPosition) {
+			t.Errorf("the exit returned %v, want ErrNoPosition", err)
+		}
+	})
 }
 
 func TestShortEntriesLeaveTheOrderLimitToExits(t *testing.T) {
