@@ -1,7 +1,7 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs matrix seeds mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -75,7 +75,7 @@ OKX     ?= false
 LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
-simulate simulate-okx simulate-lasting simulate-signals simulate-pairs matrix: bin/simulation.test
+simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
 	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
@@ -98,9 +98,14 @@ simulate-pairs: ## test protections under two faults, with PAIRS (4) seeds in ea
 	$(SIMULATE) -pairs -seeds $(PAIRS)
 	$(SIMULATE) -pairs -okx -seeds $(PAIRS)
 
+simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and all their rows of the matrix
+	$(SIMULATE) -perpetuals -seeds $(SEEDS)
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals
+
 matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 seeds: ## run the seeds of make nightly: every kind of simulation in both protocols
 	$(MAKE) simulate OKX=false SEEDS=100
@@ -110,6 +115,7 @@ seeds: ## run the seeds of make nightly: every kind of simulation in both protoc
 	$(MAKE) simulate OKX=true SEEDS=52 LASTING=true
 	$(MAKE) simulate OKX=true SEEDS=100 SIGNALS=true
 	$(MAKE) simulate-pairs PAIRS=500
+	$(MAKE) simulate-perpetuals SEEDS=500
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

@@ -110,6 +110,22 @@
 //
 // The rules leave out an order that the exchange accepts over a minute after its deadline, as those for budgets do.
 //
+// # Perpetuals
+//
+// With -perpetuals, the nodes run paper-okx on the simulated exchange's market data. There is no journal, so the oracles check
+// the cluster's orders against the market's trades. TestMatrix then has the long and short rows in matrix_perpetuals_test.go.
+//
+// In TestSeeds, a script and three portfolios keep reversing positions around a funding time, while prices gap and owners fail.
+// Rates can be late or missing. In every eighth seed, all nodes are down for two hours. The rules are in perpetuals_oracle_test.go:
+//
+//   - reduce-only: a position has one entry, and one exit of the same quantity.
+//   - market-price, stop-fills: a market order gets a price of the last four seconds, and a stop the first trade that reaches it.
+//   - funded-once: a position's funding is the sum of the payments that were due while it was open.
+//   - liquidated-once: the first trade beyond the liquidation price takes exactly the margin, unless the exit had an earlier price.
+//   - profit, wallet: every node shows the computed amounts.
+//
+// From 40 seeds on, both kinds of bills must have occurred before, during and after a failover.
+//
 // # Changing the simulation
 //
 // Time comes from testing/synctest, with a separate clock for each machine. Goroutines that

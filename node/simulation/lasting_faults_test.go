@@ -366,6 +366,9 @@ func (w *world) startRestored(file string, nodes ...string) error {
 	}
 	w.recorder.endLog()
 	w.raft.restart(servers, index, term)
+	if *perpetuals {
+		w.followRestoredLog()
+	}
 	for _, name := range nodes {
 		w.machines[name].start()
 		time.Sleep(w.randomDuration("next node", time.Millisecond, 200*time.Millisecond))

@@ -121,6 +121,9 @@ func (m *machine) start() {
 	if *okx {
 		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
 	}
+	if *perpetuals {
+		w.onPaper(&config)
+	}
 	if w.configure != nil {
 		w.configure(&config)
 	}

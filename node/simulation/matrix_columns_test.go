@@ -18,6 +18,8 @@ type matrixFault struct {
 	begin   func(*matrixRun) // when the positions are protected
 	quiet   bool             // no critical alert may name the symbol
 	excused *excuse
+
+	notOnPaper string // why it does not apply to paper trading
 }
 
 // excuse says why some protections cannot act under a fault, and what the user must be told instead.
@@ -40,12 +42,13 @@ var scriptRows = []string{"script trail", "script exit", "script exit of several
 // matrixFaults has the columns, in the order in which two of them begin.
 var matrixFaults = []matrixFault{
 	{name: "no fault", quiet: true},
-	{name: "narrow price band", setUp: (*matrixRun).narrowBand, quiet: true},
+	{name: "narrow price band", setUp: (*matrixRun).narrowBand, quiet: true,
+		notOnPaper: "The band limits order prices, and a perpetual's orders have none."},
 	{name: "older backup restored", setUp: func(r *matrixRun) { r.backups = true }, begin: (*matrixRun).restore},
 	{name: "script replaced", quiet: true, begin: func(r *matrixRun) {
 		r.replaceScripts(func(c *cell) string { return cmp.Or(c.replacement, c.script, holdScript) + "# version 2\n" })
 	}},
-	{name: "script failing", begin: func(r *matrixRun) { r.replaceScripts(func(*cell) string { return failingScript }) }, excused: &excuse{
+	{name: "script failing", begin: func(r *matrixRun) { r.replaceScripts((*cell).failingScript) }, excused: &excuse{
 		rows: scriptRows, reason: "Only the script knows when to sell.",
 		told: "a critical alert with the symbol and the error", alert: "^critical.*SYMBOL.*missing", solved: "not sold SYMBOL",
 	}},
@@ -55,11 +58,12 @@ var matrixFaults = []matrixFault{
 	}},
 	{name: "trade stream dead at the owner", begin: func(r *matrixRun) { r.breakStreams(tradeStreams, r.choose("silent", 2) == 0, r.owner) }},
 	{name: "trade stream dead everywhere", begin: func(r *matrixRun) { r.breakStreams(tradeStreams, r.choose("silent", 2) == 1, r.names...) }},
-	{name: "order stream dead", begin: func(r *matrixRun) { r.breakStreams(orderStreams, r.choose("silent", 2) == 0, r.names...) }},
+	{name: "order stream dead", begin: func(r *matrixRun) { r.breakStreams(orderStreams, r.choose("silent", 2) == 0, r.names...) },
+		notOnPaper: "Order updates never leave the node."},
 	{name: "sales refused", begin: func(r *matrixRun) { r.changeVenue(func(v *venue) { v.refusesSales = true }) }, excused: &excuse{
 		reason: "The exchange accepts no new sell order.", onlySales: true, losesStop: true,
 		told: "a critical alert with the symbol", alert: "^critical.*SYMBOL", solved: "not sold SYMBOL",
-	}},
+	}, notOnPaper: "No order reaches the exchange."},
 	{name: "slow exchange", setUp: func(r *matrixRun) { r.profile = "wan" }, begin: func(r *matrixRun) { r.delayRequests(1100 * time.Millisecond) }},
 	{name: "exchange too slow for the profile", begin: func(r *matrixRun) { r.delayRequests(550 * time.Millisecond) }, excused: &excuse{
 		reason: "An order could arrive after the node's lease has ended.", noOrders: true,
@@ -83,7 +87,7 @@ func (e *excuse) covers(p *protection) bool {
 	case p.forbids != nil:
 		return p.cancels && !e.onlySales
 	default:
-		return !p.rests
+		return !p.rests || p.direction != "" // on paper, a node fills resting orders too
 	}
 }
 

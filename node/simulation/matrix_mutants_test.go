@@ -41,6 +41,11 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: trailing from a profit": {{"strategy/exits.go", `p.Better(p.PriceAtProfit(e.TrailingFrom), high)`,
 		`(MUTANT || p.Better(p.PriceAtProfit(e.TrailingFrom), high))`}},
 
+	"matrix: short margin stop": {{"strategy/perpetual.go", `parts := decimal.NewFromInt(int64(2 * p.Leverage))`, `if MUTANT && p.Short {
+		return
+	}
+	parts := decimal.NewFromInt(int64(2 * p.Leverage))`}},
+
 	"matrix: drawdown, buy orders stay open": {{"node/trading/conditions.go",
 		`if halt == strategy.NotHalted && c.lost[symbol] &&`,
 		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/trading/standing.go",
@@ -57,6 +62,9 @@ func never(file, condition string) []mutanttest.Mutation {
 func findInMatrix(t *testing.T, binary mutanttest.Binary, name string) {
 	row, _, _ := strings.Cut(strings.TrimPrefix(name, "matrix: "), ",")
 	args := []string{"-test.run", "^TestMatrix$", "-worker", "1/1", "-row", row, "-fault", "no fault"}
+	if strings.HasPrefix(row, string(short)) {
+		args = append(args, "-perpetuals")
+	}
 	if output, err := binary.Run(t.Context(), "", args...); err != nil {
 		t.Fatalf("without the mutant: %v\n%s", err, ending(output))
 	}

@@ -131,7 +131,7 @@ func (o *oracle) update() {
 	o.high, o.highestProfit = max(o.high, o.price), max(o.highestProfit, o.profit())
 	if o.armed && o.dueAt == 0 && o.holds() && o.isDue() {
 		o.dueAt = o.now
-		o.logf("oracle: %s is due: %.4f %s at %.2f, price %.2f", o.name, o.held, o.symbol, o.average, o.price)
+		o.logf("oracle: %s is due: %.4f %s at %.2f, price %.2f", o.title(), o.held, o.symbol, o.average, o.price)
 		if o.rests && !o.hasExitOrders() {
 			o.wrong = "rests: the exchange had no order for the coins when the price got there"
 		}

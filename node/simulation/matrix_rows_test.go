@@ -9,6 +9,8 @@ type protection struct {
 	alone bool   // it affects the whole cluster, so it cannot share a run
 	quote string // the quote asset; USDT by default
 
+	direction direction // of a perpetual; empty for spot
+
 	script      string // buys the coins; holdScript by default
 	replacement string // the script's next version; the same rules by default
 	exits       string // the last line of all its versions
@@ -33,6 +35,8 @@ type protection struct {
 	elsewhere bool   // the user buys a second symbol, whose price stays at 100
 	cancels   bool   // a buy order is open before the faults, and must be cancelled
 	lags      bool   // it depends on prices, so orders may pass until the deadline
+
+	probeAfter time.Duration // from the trigger to the user's first order
 }
 
 // pricePath has a symbol's prices during the faults. 0 keeps the price.

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
+	"hedgehog/storage/replicated"
 )
 
 // matrixPlan says which cells a run has.
@@ -82,14 +83,31 @@ func (r *matrixRun) choose(what string, n int) int {
 func (r *matrixRun) pause(d time.Duration) { time.Sleep(d - time.Duration(r.choose("pause", int(d)))) }
 
 // run runs the plan in an empty world, and records a violation for each cell that fails.
-func (p matrixPlan) run(w *world) (err error) {
+func (p matrixPlan) run(w *world) error {
 	r := &matrixRun{world: w, matrixPlan: p, profile: "lan"}
 	if err := r.openMarket(); err != nil {
 		return err
 	}
+	return r.play(func() {
+		defer background(r.makeTrades)()
+		r.startNodes()
+		r.protect()
+		r.beginFaults()
+		r.approachTrigger()
+		for _, c := range r.cells {
+			c.move(c.prices.trigger)
+			defer background(c.use)()
+		}
+		r.endOutage()
+		r.judge()
+	})
+}
+
+// play calls steps, and ends the world. It returns the error that steps has passed to must.
+func (r *matrixRun) play(steps func()) (err error) {
 	defer func(before http.RoundTripper) { http.DefaultTransport = before }(http.DefaultTransport)
 	http.DefaultTransport = receiver{r}
-	defer w.end()
+	defer r.end()
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
@@ -99,17 +117,7 @@ func (p matrixPlan) run(w *world) (err error) {
 			panic(p)
 		}
 	}()
-	defer background(r.makeTrades)()
-	r.startNodes()
-	r.protect()
-	r.beginFaults()
-	r.approachTrigger()
-	for _, c := range r.cells {
-		c.move(c.prices.trigger)
-		defer background(c.use)()
-	}
-	r.endOutage()
-	r.judge()
+	steps()
 	return nil
 }
 
@@ -118,8 +126,8 @@ func (r *matrixRun) openMarket() error {
 	var rules []exchange.Symbol
 	bySymbol := make(map[string]*cell)
 	for i, p := range r.rows {
-		c := &cell{run: r, book: fmt.Sprint("row", i), oracle: oracle{protection: &p, clock: r.now, logf: r.logf, quiet: true}}
-		c.price, c.open = 100, make(map[int64]sim.JournalEntry)
+		c := &cell{run: r, book: fmt.Sprint("row", i), oracle: oracle{protection: &p, clock: r.now, logf: r.logf, quiet: p.name != liquidationRow}}
+		c.price, c.open, c.logged = 100, make(map[int64]sim.JournalEntry), make(map[string]exchange.Status)
 		for _, f := range r.columns {
 			if c.quiet = c.quiet && f.quiet; f.excused != nil {
 				c.excuses = append(c.excuses, f.excused)
@@ -142,6 +150,7 @@ func (r *matrixRun) openMarket() error {
 	r.addMachines(3)
 	r.market = &scriptedMarket{
 		journal: func(e sim.JournalEntry) { bySymbol[e.Symbol].record(e) },
+		step:    func(s *replicated.StepChange) { bySymbol[s.Symbol].recordStep(s) },
 		unanswered: func(symbol string) {
 			c := bySymbol[symbol]
 			c.observe(func() { c.waitsUntil = cmp.Or(c.waitsUntil, c.now+outcomeWait) })
@@ -184,6 +193,10 @@ func (r *matrixRun) startNodes() {
 	if !r.backups { // a run with a restore needs this time
 		time.Sleep(backupEvery + restoredBound)
 	}
+	r.formCluster()
+}
+
+func (r *matrixRun) formCluster() {
 	for _, name := range r.names {
 		r.machines[name].start()
 		time.Sleep(r.randomDuration("next node", 100*time.Millisecond, 200*time.Millisecond))
@@ -224,6 +237,9 @@ func (r *matrixRun) protect() {
 		}
 	}
 	time.Sleep(time.Second) // for the stop orders
+	if *perpetuals {
+		time.Sleep(10 * time.Second) // until the prices are reported; a spot row does that with a manual order
+	}
 	if r.backups {
 		var err error
 		r.backup, err = r.keepBackup()
@@ -303,7 +319,7 @@ func (r *matrixRun) judge() {
 	}
 	for i, c := range r.cells {
 		if rule, text, failed := strings.Cut(violations[i], ": "); failed {
-			r.recorder.addViolation(rule, "[%s | %s] %s", c.name, r.faultNames(), text)
+			r.recorder.addViolation(rule, "[%s | %s] %s", c.title(), r.faultNames(), text)
 		}
 	}
 }

@@ -23,7 +23,7 @@ var (
 // timelines.
 func TestMatrix(t *testing.T) {
 	if *chosenRows == "" && *chosenFaults == "" {
-		*chosenRows, *chosenFaults = "stop-loss|script exit|daily loss", "trade stream dead everywhere"
+		*chosenRows, *chosenFaults = "(short )?(stop-loss|script exit|daily loss)", "trade stream dead everywhere"
 	}
 	plans := matrixPlans()
 	if len(plans) == 0 {
@@ -44,7 +44,7 @@ func TestMatrix(t *testing.T) {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -okx=%t -fault '%s', and -row NAME for one cell\n", failed, *okx, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -okx=%t -perpetuals=%t -fault '%s', and -row NAME for one cell\n", failed, *okx, *perpetuals, p.faultNames())
 			t.Fail()
 		}
 	}
@@ -57,9 +57,15 @@ func matrixPlans() (plans []matrixPlan) {
 		return pattern == "" || regexp.MustCompile("^("+pattern+")$").MatchString(name)
 	}
 	groups := make([][]protection, 1)
-	for _, p := range protections {
-		switch {
-		case !chosen(*chosenRows, p.name):
+	all, columns := protections, matrixFaults
+	if *perpetuals {
+		all, columns = perpetualRows(), paperFaults()
+	}
+	for _, p := range all {
+		switch last := &groups[len(groups)-1]; {
+		case !chosen(*chosenRows, p.title()):
+		case p.alone && len(*last) > 0 && (*last)[0].name == p.name: // its other direction
+			*last = append(*last, p)
 		case p.alone:
 			groups = append(groups, []protection{p})
 		default:
@@ -67,7 +73,7 @@ func matrixPlans() (plans []matrixPlan) {
 		}
 	}
 	for _, rows := range groups {
-		for _, f := range matrixFaults {
+		for _, f := range columns {
 			if len(rows) > 0 && chosen(*chosenFaults, f.name) {
 				plans = append(plans, matrixPlan{rows: rows, columns: []matrixFault{f}})
 			}

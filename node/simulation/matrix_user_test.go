@@ -24,6 +24,8 @@ type cell struct {
 	book     string
 	buys     string // the symbol of the user's orders
 	noTrades bool   // guarded by the oracle's mu
+
+	logged map[string]exchange.Status // the last status of each paper order; guarded by the recorder's mu
 }
 
 // probe is the order with which the user tests a limit. It is below the price, so it stays open.
@@ -34,12 +36,19 @@ const probeEvery = 3 * time.Second
 // start starts the book that buys the coins.
 func (c *cell) start() {
 	settings := fields{"budget": "500"}
+	if !c.portfolio {
+		settings["budget"] = "1000"
+	}
 	maps.Copy(settings, c.settings)
+	if c.direction != "" && c.elsewhere {
+		c.run.insist(http.MethodPost, c.probePath()+"/start", fields{"weights": fields{c.buys: "0"}, "quote": cmp.Or(c.quote, "USDT"),
+			"trading": fields{"budget": fmt.Sprint(probe.value), "leverage": leverage}}, nil)
+	}
 	if c.portfolio {
-		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: "1"}, "trading": settings}, nil)
+		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: fmt.Sprint(c.direction.sign())}, "trading": settings}, nil)
 		return
 	}
-	maps.Copy(settings, fields{"budget": "1000", "status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript) + c.exits)})
+	maps.Copy(settings, fields{"status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript) + c.exits)})
 	c.change(settings)
 }
 
@@ -53,7 +62,7 @@ func (c *cell) change(settings fields) {
 }
 
 func (c *cell) awaitHolding(coins float64) {
-	c.run.await(fmt.Sprintf("%s holds %v coins", c.name, coins), func() (ok bool) {
+	c.run.await(fmt.Sprintf("%s holds %v coins", c.title(), coins), func() (ok bool) {
 		c.observe(func() { ok = math.Abs(c.held-coins) < 0.1 })
 		return ok
 	})
@@ -70,11 +79,29 @@ func (c *cell) probeOrder() fields {
 	return fields{"symbol": c.buys, "side": "BUY", "price": fmt.Sprint(probe.price), "spend": fmt.Sprint(probe.value)}
 }
 
+// tryOrder tests a limit, and returns the answer. Perpetuals have no manual orders, so a signal asks for their entry.
+func (c *cell) tryOrder() string {
+	if c.direction == "" {
+		return outcome(c.run.call(http.MethodPost, "/orders", c.probeOrder(), nil))
+	}
+	var signals json.RawMessage
+	err := c.run.call(http.MethodPost, c.probePath()+"/signals", fields{"request_id": "in", "symbol": c.buys, "position": c.direction}, nil)
+	if err == nil {
+		err = c.run.call(http.MethodGet, c.probePath()+"/signals", nil, &signals)
+	}
+	return fmt.Sprintf("%s %s", outcome(err), signals)
+}
+
+func (c *cell) probePath() string { return "/baskets/probe-" + c.book }
+
 func (c *cell) signalFlat() error {
 	return c.run.call(http.MethodPost, "/baskets/"+c.book+"/signals", fields{"request_id": "out", "symbol": c.symbol, "position": "flat"}, nil)
 }
 
 func (c *cell) halt(level string) error {
+	for _, c := range c.run.cells { // a long and a short position share the halt
+		c.observe(func() { c.commanded = true })
+	}
 	return c.run.call(http.MethodPost, "/halt", fields{"level": level}, nil)
 }
 
@@ -86,7 +113,7 @@ func (c *cell) endTrades() error {
 // use sends the row's command, and tests its limit, until ctx is canceled.
 func (c *cell) use(ctx context.Context) {
 	pending := c.command != nil
-	for pause := c.run.randomDuration(c.name, 0, 100*time.Millisecond); exchange.Sleep(ctx, pause) == nil; pause = probeEvery {
+	for pause := c.probeAfter + c.run.randomDuration(c.title(), 0, 100*time.Millisecond); exchange.Sleep(ctx, pause) == nil; pause = probeEvery {
 		if pending {
 			c.observe(func() { c.commanded = true })
 			pending = c.command(c) != nil
@@ -96,7 +123,7 @@ func (c *cell) use(ctx context.Context) {
 			continue
 		}
 		c.observe(func() { c.attempts = append(c.attempts, c.now) })
-		answer := outcome(c.run.call(http.MethodPost, "/orders", c.probeOrder(), nil))
+		answer := c.tryOrder()
 		c.observe(func() { c.answer, c.refused = answer, c.refused || c.dueAt > 0 && c.matches(c.refusal, answer) })
 	}
 }
@@ -104,7 +131,7 @@ func (c *cell) use(ctx context.Context) {
 // move makes a trade at a new price, or at the last one for 0.
 func (c *cell) move(price float64) {
 	if price != 0 {
-		c.logf("market: %s is at %v", c.symbol, price)
+		c.logf("market: %s is at %v", c.symbol, c.direction.mirror(price))
 	}
 	var ended bool
 	c.observe(func() {
@@ -114,7 +141,7 @@ func (c *cell) move(price float64) {
 		}
 	})
 	if !ended {
-		c.run.trade(c.symbol, price)
+		c.run.trade(c.symbol, c.direction.mirror(price))
 	}
 	if c.buys != c.symbol {
 		c.run.trade(c.buys, 100)

@@ -41,6 +41,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 	mutants := maps.Clone(mutants)
 	maps.Copy(mutants, lastingMutants)
 	maps.Copy(mutants, signalMutants)
+	maps.Copy(mutants, perpetualMutants)
 	maps.Copy(mutants, matrixMutants)
 	for name := range firstRuns {
 		if mutants[name] == nil {
@@ -106,6 +107,9 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 	if signalMutants[name] != nil {
 		mode = "-signals"
 	}
+	if perpetualMutants[name] != nil {
+		mode = "-perpetuals"
+	}
 	var (
 		output []byte
 		err    error
@@ -156,7 +160,7 @@ func foundTable(all []foundMutant) string {
 	return text.String()
 }
 
-// firstRuns has the run that is tried first for a mutant, unless that is seed 1 with -busy, -lasting or -signals. It saves time, and
+// firstRuns has the run that is tried first for a mutant, unless that is seed 1 of its kind. It saves time, and
 // names the mutants that need -aimed. A change of the nodes or of the simulation can make a seed another run.
 var firstRuns = map[string]seedRun{
 	"lease counted from the answer":                         {"-aimed", 1},

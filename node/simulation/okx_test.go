@@ -13,6 +13,9 @@ import (
 
 // rulesOf returns a symbol with the name and the filters that it has at the exchange of the run.
 func rulesOf(name string) (exchange.Symbol, error) {
+	if *perpetuals {
+		name += exchange.PerpetualSuffix
+	}
 	s, err := sim.SymbolFor(name)
 	if *okx {
 		s = okxserver.Instrument(s)
