@@ -83,7 +83,7 @@ func netPosition(positions []*strategy.Position) (net sim.Position) {
 }
 
 // unsettledOrders returns the orders of a symbol that are not settled in the replicated log. Those with
-// an unknown outcome have expired.
+// an unknown outcome have expired, except a perpetual's stop: it must cover the outage.
 func unsettledOrders(ctx context.Context, db *storage.DB, symbol string) ([]exchange.OrderUpdate, error) {
 	settings, err := db.Replicated.Settings(ctx, symbol)
 	if errors.Is(err, replicated.ErrUnknownSymbol) {
@@ -103,6 +103,9 @@ func unsettledOrders(ctx context.Context, db *storage.DB, symbol string) ([]exch
 				switch o.State {
 				case strategy.Pending, strategy.Unknown:
 					o.Status = exchange.Expired
+					if o.Perpetual() && o.Type == exchange.StopLoss && o.Refused == nil && o.ExecutedQuantity.IsZero() {
+						o.Status, o.UpdateTime = exchange.New, o.Time
+					}
 				case strategy.Open:
 				default:
 					continue

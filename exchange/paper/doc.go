@@ -15,7 +15,7 @@
 // exchange.ErrUnavailable.
 //
 // An order that the log does not know the outcome of has ended without a fill. The trader can then
-// place it again.
+// place it again. Only a perpetual's stop counts as placed.
 //
 // # Perpetuals
 //

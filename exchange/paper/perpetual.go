@@ -68,7 +68,7 @@ func (c *Client) restorePosition(ctx context.Context, b *book, orders []exchange
 	}
 	b.seen = p.Since
 	for _, o := range orders {
-		if !o.Status.Done() {
+		if !o.Status.Done() && o.ID != 0 {
 			b.seen = max(b.seen, o.Time)
 		}
 	}

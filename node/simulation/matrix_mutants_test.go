@@ -41,10 +41,7 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: trailing from a profit": {{"strategy/exits.go", `p.Better(p.PriceAtProfit(e.TrailingFrom), high)`,
 		`(MUTANT || p.Better(p.PriceAtProfit(e.TrailingFrom), high))`}},
 
-	"matrix: short margin stop": {{"strategy/perpetual.go", `parts := decimal.NewFromInt(int64(2 * p.Leverage))`, `if MUTANT && p.Short {
-		return
-	}
-	parts := decimal.NewFromInt(int64(2 * p.Leverage))`}},
+	"matrix: short liquidation": never("node/trading/bills.go", `t.book.NeedsBills()`),
 
 	"matrix: drawdown, buy orders stay open": {{"node/trading/conditions.go",
 		`if halt == strategy.NotHalted && c.lost[symbol] &&`,

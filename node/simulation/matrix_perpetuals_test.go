@@ -133,6 +133,20 @@ func paperFaults() []matrixFault {
 	return columns
 }
 
+// split divides rows among runs. Every perpetual with a failing script gets a warning, and an alert has room for only a few,
+// so the rows that need theirs run apart.
+func (f *matrixFault) split(rows []protection) [][]protection {
+	var shared, apart []protection
+	for _, p := range rows {
+		if p.direction != "" && f.name == "script failing" && f.excused.covers(&p) {
+			apart = append(apart, p)
+		} else {
+			shared = append(shared, p)
+		}
+	}
+	return [][]protection{shared, apart}
+}
+
 // onPaper has a node paper trade on the simulated exchange's market data.
 func (w *world) onPaper(c *node.Config) {
 	at := okxclient.At("http://127.0.0.1") // others need TLS; the simulated network ignores the host

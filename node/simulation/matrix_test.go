@@ -74,8 +74,10 @@ func matrixPlans() (plans []matrixPlan) {
 	}
 	for _, rows := range groups {
 		for _, f := range columns {
-			if len(rows) > 0 && chosen(*chosenFaults, f.name) {
-				plans = append(plans, matrixPlan{rows: rows, columns: []matrixFault{f}})
+			for _, rows := range f.split(rows) {
+				if len(rows) > 0 && chosen(*chosenFaults, f.name) {
+					plans = append(plans, matrixPlan{rows: rows, columns: []matrixFault{f}})
+				}
 			}
 		}
 	}

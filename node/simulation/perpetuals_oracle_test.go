@@ -210,7 +210,7 @@ func (r *perpetualRun) judgePosition(t *tape, p *api.Position) (e earnings) {
 func (r *perpetualRun) firstStop(t *tape, p *api.Position, d direction) tick {
 	first := tick{at: math.MaxInt64 / 2}
 	for _, o := range p.Orders {
-		if o.Type == exchange.StopLoss && o.Time != 0 {
+		if o.Type == exchange.StopLoss && o.State != strategy.Void {
 			stop := o.StopPrice.InexactFloat64()
 			if k := t.first(r.since(o.Time), func(price float64) bool { return d.sign()*(price-stop) <= tolerance }); k.at < first.at {
 				first = k
