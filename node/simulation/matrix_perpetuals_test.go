@@ -105,8 +105,8 @@ func shortScript(source string) string {
 	return "sell_short(" + strings.NewReplacer("\n", ", ", "< 98", "> 102", "0.95", "1.05").Replace(source) + ")\n"
 }
 
-// failingScript returns a script that is accepted, and then fails. A perpetual's script has no decide, but can lack the rules for
-// its position's direction.
+// failingScript returns a script that is accepted, and then fails. A perpetual's script has no decide that could fail, so it
+// lacks the rules for its position's direction instead.
 func (c *cell) failingScript() string {
 	return map[direction]string{"": failingScript, long: shortScript(holdScript), short: holdScript}[c.direction]
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"sync"
@@ -25,7 +26,11 @@ import (
 // TestPerpetuals runs the first seeds of -perpetuals.
 func TestPerpetuals(t *testing.T) {
 	defer func(p bool, n int) { *perpetuals, *seeds = p, n }(*perpetuals, *seeds)
-	if *perpetuals, *seeds = true, 2; *worker == "" {
+	*perpetuals, *seeds = true, 3
+	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		*seeds = 1 // it takes ten times as long
+	}
+	if *worker == "" {
 		startWorkers(t)
 	} else {
 		runWorkerSeeds(t)
