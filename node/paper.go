@@ -145,7 +145,8 @@ func endedOrders(ctx context.Context, db *storage.DB, symbol string, unsettled [
 			return nil, err
 		}
 		for _, o := range p.Orders {
-			i := slices.IndexFunc(ended, func(e exchange.OrderUpdate) bool { return e.ClientID == o.ClientID })
+			// If the log lacked an order's id, another owner has given it a new one. The row with the first id expires.
+			i := slices.IndexFunc(ended, func(e exchange.OrderUpdate) bool { return e.ClientID == o.ClientID && e.ID == o.ID })
 			if i >= 0 && o.Status.Done() {
 				ended[i].Order = o.Order
 			}

@@ -59,7 +59,7 @@ func TestNewOwnerFindsTheOrdersInTheLog(t *testing.T) {
 			Positions: []*strategy.Position{position},
 		}}})
 	var stored []*exchange.OrderUpdate // what this node has seen of the orders
-	for id, clientID := range []string{"", "open", "filled", "pending", "forgotten"} {
+	for id, clientID := range []string{"", "open", "filled", "pending", "forgotten", "filled"} { // a restore can give an order a second id
 		if id > 0 {
 			stored = append(stored, &exchange.OrderUpdate{Order: paperOrder(clientID, int64(id), "", exchange.New).Order})
 		}
@@ -85,7 +85,7 @@ func TestNewOwnerFindsTheOrdersInTheLog(t *testing.T) {
 	for _, o := range slices.Concat(unsettled, ended) {
 		got = append(got, known{o.ClientID, o.ID, o.Status})
 	}
-	want := []known{{"open", 1, exchange.New}, {"pending", 3, exchange.Expired}, {"forgotten", 4, exchange.Expired}, {"filled", 2, exchange.Filled}}
+	want := []known{{"open", 1, exchange.New}, {"pending", 3, exchange.Expired}, {"filled", 5, exchange.Expired}, {"forgotten", 4, exchange.Expired}, {"filled", 2, exchange.Filled}}
 	if !slices.Equal(got, want) {
 		t.Errorf("orders %v, want %v", got, want)
 	}
