@@ -33,6 +33,9 @@ var fundingFiles = []struct{ file, text, symbol string }{
 	{"funding btc-usdt.csv", "Rates, January\r\n\r\nDate;Time;Funding Rate\r\n01.01.2024;08:00;0,01 %\r\n01.01.2024;16:00;−0,0025 %\r\n", "BTCUSDT.P"},
 	{"funding.tsv", "time\trate (%)\n1704096000\t0.01\n1704124800\t-0.0025\n", ""},
 	{"funding.json", `[{"symbol":"XRPUSDT","fundingTime":1704096000000,"fundingRate":"0.0001"},{"symbol":"XRPUSDT","fundingTime":1704124800000,"fundingRate":"-0.000025"}]`, "XRPUSDT.P"},
+	{"funding.json", `{"code":"0","data":[{"instId":"BTC-USDT-SWAP","realizedRate":"0.0001","fundingTime":"1704096000000"},` +
+		`{"instId":"BTC-USDT-SWAP","realizedRate":"-0.000025","fundingTime":"1704124800000"}]}`, "BTC-USDT.P"},
+	{"funding.csv", "time,rate\n1704092400,\n1704096000,0.0001\n1704099600,NaN\n1704124800,-0.000025", ""},
 	{"fundingrates.csv", "instrument_name,funding_rate,funding_time\nBTC-USDT-SWAP,0.0001,1704096000000\nBTC-USDT-SWAP,-0.000025,1704124800000", "BTC-USDT.P"},
 }
 
@@ -45,6 +48,20 @@ func TestFundingFilesGiveTheSameRates(t *testing.T) {
 		}
 		if err != nil || !dump.IsFunding(c.file) || f.Symbol != c.symbol || got != "1704096000000000 0.0001;1704124800000000 -0.000025;" {
 			t.Errorf("%s: %q, %s, %v", c.file, f.Symbol, got, err)
+		}
+	}
+}
+
+func TestImplausibleFundingRatesGetANote(t *testing.T) {
+	for rows, want := range map[string]string{
+		"1704096000,0.01\n1704124800,-0.004":                      "the rates average ±0.7 % every 8h",
+		"1704096000,0.0001\n1704099600,0.0001\n1704103200,0.0001": "the rates average ±0.01 % every 1h",
+		"1704096000,0.0001\n1704110400,-0.001":                    "",
+		"1704096000,0.0001":                                       "",
+	} {
+		f, err := readFunding(t, "funding.csv", rows, dump.Options{})
+		if got, _, _ := strings.Cut(f.Note(), ","); err != nil || got != want {
+			t.Errorf("%q: note %q, %v; want %q", rows, f.Note(), err, want)
 		}
 	}
 }

@@ -190,7 +190,7 @@ func (f *importFile) sendFunding(ctx context.Context) error {
 	if content.Symbol == "" {
 		return fmt.Errorf("%s: %w: give it with --symbol, such as --symbol BTCUSDT.P", f.path, dump.ErrNoSymbol)
 	}
-	f.name, f.zone = dump.Name{Symbol: content.Symbol, Kind: dump.Funding}, content.Zone
+	f.name, f.zone, f.assumed = dump.Name{Symbol: content.Symbol, Kind: dump.Funding}, content.Zone, content.Note()
 	c := chunk{share: 1}
 	for rates := range slices.Chunk(content.Rates, f.batch) {
 		c.parts = append(c.parts, &part{name: f.name, rates: rates})

@@ -129,6 +129,14 @@ func TestFindSymbolFindsTheNamesOfOKX(t *testing.T) {
 	}, map[string]string{"btcusdt": "BTC-USDT", "BTC/USDT": "BTC-USDT", "btcusd": "BTC-USD", "sol_xyz": "SOL-XYZ", "etheur": "ETHEUR", "xrpusdt": "XRPUSDT"})
 }
 
+func TestFindSymbolReadsASwapAsItsPerpetual(t *testing.T) {
+	check(t, func(text string) (string, error) {
+		return human.FindSymbol(text, func(name string) bool {
+			return strings.Contains(" BTC-USDT.P XRPUSDT.P ETH-USDT.P ETH-USDT-SWAP ", " "+name+" ")
+		})
+	}, map[string]string{"btc-usdt-swap": "BTC-USDT.P", "XRP-USDT-SWAP": "XRPUSDT.P", "ETH-USDT-SWAP": "ETH-USDT-SWAP", "SOL-USDT-SWAP": "SOL-USDT-SWAP"})
+}
+
 func TestSplitList(t *testing.T) {
 	check(t, func(text string) (string, error) { return strings.Join(human.SplitList(text), "|"), nil }, map[string]string{
 		" a,b, c;d\r\ne,": "a|b|c|d|e", "api key\n": "api key", "1 %, 2 %": "1 %|2 %",

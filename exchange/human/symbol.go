@@ -32,12 +32,18 @@ func upperSymbol(text string) string {
 }
 
 // FindSymbol is ParseSymbol where symbols exist already. Their names can have a hyphen or an underscore, which
-// stays if exists reports the name with it. If only the result of Hyphenate exists, it returns that.
+// stays if exists reports the name with it. If only the result of Hyphenate exists, it returns that. OKX's BTC-USDT-SWAP finds
+// the perpetual.
 func FindSymbol(text string, exists func(name string) bool) (string, error) {
 	name, err := ParseSymbol(text)
 	exact := strings.ToUpper(strings.TrimSpace(text))
 	if exact != name && exchange.ValidSymbolName(exact) && exists(exact) {
 		return exact, nil
+	}
+	if pair, ok := strings.CutSuffix(exact, "-SWAP"); ok && err == nil && !exists(name) {
+		if perpetual, err := FindSymbol(pair+exchange.PerpetualSuffix, exists); err == nil && exists(perpetual) {
+			return perpetual, nil
+		}
 	}
 	if other := Hyphenate(text); err == nil && other != exact && exchange.ValidSymbolName(other) && exists(other) && !exists(name) {
 		return other, nil
