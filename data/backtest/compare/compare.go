@@ -58,6 +58,8 @@ type Result struct {
 const (
 	// tolerance is the maximum difference between the times of the same decision.
 	tolerance = 10 * exchange.Second
+	// fundingLag is the tolerance for a perpetual's moved stop. Nodes read funding once a minute, and wait ten for a missing rate.
+	fundingLag = 12 * exchange.Minute
 	// startWindow is the maximum time from the trade that caused the first live order to that order.
 	startWindow = 2 * exchange.Second
 	// fillLag is the maximum time from a trade to the update of a live order that it has filled.
@@ -98,6 +100,9 @@ func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Deci
 	for _, p := range positions {
 		for _, o := range p.Orders {
 			if o.Role() == strategy.RoleForced { // a liquidation is no decision
+				continue
+			}
+			if o.Perpetual() && o.Intent() == exchange.Sell && o.State == strategy.Void { // the stop or a liquidation came first
 				continue
 			}
 			if o.UpdateTime > until {
@@ -191,10 +196,17 @@ func (r *Result) compare(live, repeated []Decision, tick decimal.Decimal) {
 			return min(p.live.Time, p.backtest.Time)
 		}
 	}
+	lag := func(p pair) exchange.Micros {
+		if exchange.IsPerpetual(r.Repeated.Symbol) && p.backtest != nil && p.backtest.Leg == strategy.StopLeg && p.backtest.Replaces {
+			return fundingLag
+		}
+		return tolerance
+	}
 	ordered := make([]pair, 0, len(pairs))
 	for _, p := range pairs {
 		// Near the end, the other decision may be after it. If an order has moved since then, its earlier prices are lost.
-		if end := r.To - tolerance; time(p) < end && (p.live == nil || !p.live.Replaces || p.live.Time < end) {
+		moving := lag(p) == fundingLag && p.backtest.Time > r.To-fundingLag && p.live != nil && p.live.Time < p.backtest.Time-tolerance
+		if end := r.To - tolerance; !moving && time(p) < end && (p.live == nil || !p.live.Replaces || p.live.Time < end) {
 			ordered = append(ordered, p)
 		} else if p.live != nil {
 			r.Later++
@@ -203,7 +215,7 @@ func (r *Result) compare(live, repeated []Decision, tick decimal.Decimal) {
 	slices.SortFunc(ordered, func(a, b pair) int { return cmp.Compare(time(a), time(b)) })
 	slipped := make(map[int]decimal.Decimal) // the largest difference between the prices of a position's purchases
 	for _, p := range ordered {
-		if p.live == nil || p.backtest == nil || !same(p.live, p.backtest, slipped[p.live.Position].Add(tick)) {
+		if p.live == nil || p.backtest == nil || !same(p.live, p.backtest, slipped[p.live.Position].Add(tick), lag(p)) {
 			r.Live, r.Backtest = p.live, p.backtest
 			return
 		}
@@ -222,10 +234,11 @@ func keyOf(d *Decision) key {
 }
 
 // same reports whether two decisions are the same. The quantities may differ by 1 %: live, the exchange can
-// take the fee in another asset, and the price of a market order can be different. The stop prices may differ by slack.
-func same(a, b *Decision, slack decimal.Decimal) bool {
+// take the fee in another asset, and the price of a market order can be different. The stop prices may differ by slack,
+// and the times by lag.
+func same(a, b *Decision, slack decimal.Decimal, lag exchange.Micros) bool {
 	later := max(a.Time, b.Time) - min(a.Time, b.Time)
-	return a.Side == b.Side && a.Price.Equal(b.Price) && later <= tolerance && a.StopPrice.Sub(b.StopPrice).Abs().LessThanOrEqual(slack) &&
+	return a.Side == b.Side && a.Price.Equal(b.Price) && later <= lag && a.StopPrice.Sub(b.StopPrice).Abs().LessThanOrEqual(slack) &&
 		a.Quantity.Sub(b.Quantity).Abs().LessThanOrEqual(a.Quantity.Div(decimal.New(100, 0)))
 }
 

@@ -161,6 +161,15 @@ func TestShortPositionsAreCompared(t *testing.T) {
 	c := config(t, &trend.Definition, strategy.Params{"minutes": d("1"), "fast": d("3"), "slow": d("8")})
 	c.Symbol.Name, c.Settings.Leverage = "XRPETH.P", 3
 	positions := booked(t, c, trades)
+	first := positions[0]
+	refused := strategy.Order{Terms: first.Terms, Leg: strategy.ExitLeg, State: strategy.Void, SendBy: first.End} // the position was gone
+	refused.Side, refused.OriginalQuantity = first.Mirror(exchange.Sell), first.Bought
+	first.Orders = append(first.Orders, refused)
+	for _, p := range positions {
+		if stop := p.Last(exchange.Sell, strategy.StopLeg); stop != nil && stop.Attempt > 1 {
+			stop.Time += 50 * exchange.Second // a node reads the funding late
+		}
+	}
 	if r := run(t, c, positions, trades); r.Live != nil || r.Backtest != nil || r.Same < 20 || !r.LiveProfit.Equal(r.Repeated.Profit) {
 		t.Errorf("%d same decisions, then %+v and %+v; profits %s and %s", r.Same, r.Live, r.Backtest, r.LiveProfit, r.Repeated.Profit)
 	}
