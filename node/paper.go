@@ -167,6 +167,9 @@ func unstoredOrders(ctx context.Context, db *storage.DB, symbol string, since ex
 			return nil, err
 		}
 		for _, o := range p.Orders {
+			if o.Role() == strategy.RoleForced {
+				continue // the engine would charge it a fee, and another symbol's can have the same id
+			}
 			if o.State == strategy.Closed && o.ID != 0 && o.Status.Done() && o.ExecutedQuantity.IsPositive() && o.UpdateTime >= since {
 				filled = append(filled, o.Order)
 			}

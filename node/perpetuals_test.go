@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -142,6 +143,10 @@ func TestShortPositionSurvivesAFailoverAndARestart(t *testing.T) {
 		p := r.awaitPerpetual("be closed", isBilled)
 		r.wantFigures("exit", "halt 0.5 0.48", p.Exit, p.BoughtAt, p.SoldAt)
 		r.wantMoney("19.558 0", "0.048", "1019.558 0") // 20 + 0.048 - 0.25 - 0.24
+		due := exchange.MicrosOf(funding)
+		report, err := r.nodes["n1"].ProfitReport(t.Context(), api.ReportQuery{FromUS: due, ToUS: due + exchange.Second})
+		r.must(err)
+		r.wantFigures("the funding's second", "0.048 0.048", report.Whole.Totals[0].Funding, report.Whole.Totals[0].Realized)
 		fills, err := r.nodes["n1"].PositionFills(t.Context(), perpetual, 10)
 		r.must(err)
 		r.wantFigures("fills", "BUY true SELL false", fills[0].Side, fills[0].Profit != nil, fills[1].Side, fills[1].Profit != nil)
@@ -192,6 +197,41 @@ func TestShortPositionAfterAnOutage(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLiquidationIsAmongTheFillsAndInTheExport(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{perpetuals: true})
+		steps{userOpens(true, `"stop_loss":"0.2"`), priceMoves("0.7")}.run(r)
+		r.awaitPerpetual("be liquidated", isBilled)
+		steps{nodeStops("n1"), nodeStarts("n1")}.run(r)
+		for kind, want := range map[string]string{
+			"fills":  `^.*\n.*SELL,0.5,1000,0.25,.*\n.*BUY,0.6,1000,0,.*\n$`,
+			"orders": `BUY,MARKET,FILLED`,
+			"equity": `,short,leverage,quantity,entry_price,exit_price,funding\n.*liquidation,-100.25,-100.25,true,5,1000,0.5,0.6,0\n$`,
+		} {
+			var file strings.Builder
+			_, err := r.nodes["n1"].Export(t.Context(), api.ExportQuery{Kind: kind, Format: "csv"}, &file)
+			if err != nil || !regexp.MustCompile(want).MatchString(file.String()) {
+				t.Errorf("%s: %v\n%swant %s", kind, err, &file, want)
+			}
+		}
+	})
+}
+
+func TestOpenPerpetualExplainsItsStopsAndHowToSwitch(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{perpetuals: true})
+		userOpens(true, `"trailing_stop":"0.03"`)(r)
+		p := r.awaitPerpetual("stay open", isProtected)
+		r.wantFigures("stops", "the node watches the trailing stop at 0.515; the stop order is at 0.55", p.Protection.Reason)
+		for _, book := range []string{"own", "trend"} {
+			_, err := r.nodes["n1"].Change(t.Context(), perpetual, api.Change{Book: book, Trading: []byte(`{"strategy":"trend"}`)})
+			if want := "'hedgehog trade stop XRP-USDT.P --sell', then 'hedgehog trade remove XRP-USDT.P --book own'"; !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("book %s: error %v, want %s", book, err, want)
+			}
+		}
+	})
 }
 
 func TestUnsuitableRequestsForPerpetualsAreRefused(t *testing.T) {

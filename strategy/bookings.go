@@ -59,7 +59,7 @@ type Booking struct {
 //
 // Positions keep neither single fills nor their fees. So an order counts at its last update, and a position's fees are
 // divided among its orders by value. Coins that move between positions stay in the book, and have no booking.
-// Funding counts at the position's latest fill.
+// Funding counts when it was due.
 func Bookings(positions []*Position) (all []Booking) {
 	type renewal struct {
 		lot int
@@ -188,6 +188,10 @@ func (p *Position) appendContractBookings(all []Booking) []Booking {
 		b.Held, b.Offset = p.Signed(quantity), exchange.Margin(notional, p.Leverage).Sub(p.Signed(notional))
 		b.Cash = p.Signed(value).Add(b.Offset).Add(b.Commission).Neg()
 		all, rest = append(all, b), Booking{max(rest.Time, b.Time), rest.Sub(b.Amounts)}
+	}
+	for _, paid := range p.Payments {
+		b := Booking{min(paid.Time, cmp.Or(p.End, paid.Time)), Amounts{Cash: paid.Amount, Funding: paid.Amount, Realized: paid.Amount}}
+		all, rest.Amounts = append(all, b), rest.Sub(b.Amounts)
 	}
 	rest.Time = min(rest.Time, cmp.Or(p.End, rest.Time))
 	return p.appendEnd(append(all, rest))

@@ -22,13 +22,46 @@ func TestShortPositionFiguresDoNotDependOnTheOrderOfFills(t *testing.T) {
 			p.Orders = append(p.Orders, o)
 			p.Apply(&f, &symbol)
 		}
-		p.Fund(d("3"), &symbol)
+		p.Fund(2, d("3"), &symbol)
 		opened, closed := p.FillPrices()
 		whileOpen := strategy.Bookings([]*strategy.Position{p})[0].Profit(d("105"))
 		if got, want := fmt.Sprint(p.Cost, p.Profit(), p.Commission(), opened, closed, whileOpen), "1002 199.2 3.8 100 90 -102"; got != want {
 			t.Errorf("cost, profit, fees, entry, exit and profit at 105: %s, want %s", got, want)
 		}
 	}
+}
+
+func TestFundingIsBookedWhenItWasDue(t *testing.T) {
+	d, symbol := strategytest.D, strategytest.Market("100").Symbol
+	p := &strategy.Position{Terms: strategy.Terms{Leverage: 1}}
+	fill := func(side exchange.Side, at exchange.Micros) {
+		o := strategytest.Order(side, 0, strategy.Closed, "100", "100", "100")
+		o.Terms, o.UpdateTime = p.Terms, at
+		p.Orders = append(p.Orders, o)
+		p.Apply(&exchange.Fill{Side: side, Price: d("100"), Quantity: d("100"), Time: at}, &symbol)
+	}
+	check := func() {
+		t.Helper()
+		for before, want := range map[exchange.Micros]string{10: "0 0 0", 510: "500 500 500", 3000: "1100 1100 1100"} {
+			var paid strategy.Amounts
+			for _, b := range strategy.Bookings([]*strategy.Position{p}) {
+				if b.Time < before {
+					paid = paid.Sub(b.Amounts)
+				}
+			}
+			if got := fmt.Sprint(paid.Funding, paid.Realized, paid.Profit(d("100"))); got != want || len(p.Payments) > 1000 {
+				t.Errorf("before %d: paid %s, want %s; %d payments are stored", before, got, want, len(p.Payments))
+			}
+		}
+	}
+	fill(exchange.Buy, 1)
+	for i := range exchange.Micros(1100) {
+		p.Fund(10+i, d("-1"), &symbol)
+	}
+	check()
+	fill(exchange.Sell, 2000)
+	p.End = 2000
+	check()
 }
 
 func TestLeverageNeedsAPerpetualAndTheLatestVersion(t *testing.T) {

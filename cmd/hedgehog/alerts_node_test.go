@@ -37,7 +37,7 @@ func TestNodeIsControlledFromTelegram(t *testing.T) {
 	telegram.Write(42, "/balance")
 	await("USDT: ")
 	telegram.Write(42, "/halt")
-	await("Halted: nothing more is bought")
+	await("Halted: entries are blocked")
 	await("CRITICAL: halted: ")
 	telegram.Write(42, "/resume")
 	question := await("/yes_")

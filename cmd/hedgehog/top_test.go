@@ -129,7 +129,7 @@ func TestTopOnATerminal(t *testing.T) {
 	v.press("x")
 	v.await("Stop trading BTCUSDT?", true)
 	v.press("s")
-	v.await("BTCUSDT stops trading when the last position is sold", true)
+	v.await("BTCUSDT stops trading when the last position is closed", true)
 	if got := node.Requests(); !slices.Equal(got, []string{`PATCH symbols/BTCUSDT {"trading":{"status":"shutdown"}}`}) {
 		t.Errorf("asked the node for %q", got)
 	}

@@ -149,7 +149,7 @@ func TestStartTookTheBookOfOrdersByHandForAStrategy(t *testing.T) {
 
 func TestStartSaysThatNothingIsBought(t *testing.T) {
 	const (
-		halted    = "warning: nothing is bought while trading is halted; to resume: hedgehog resume\n"
+		halted    = "warning: entries are blocked while trading is halted; to resume: hedgehog resume\n"
 		forbidden = "warning: nothing is bought until orders with real money are allowed: hedgehog trade allow-real-money\n"
 	)
 	for _, test := range []struct {
@@ -256,7 +256,7 @@ func TestShutdownAndRemove(t *testing.T) {
 	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	node.Changes = nil
 	if said, want := programtest.MustRun(t, "trade", "shutdown", "XRPETH"),
-		"XRPETH: grid, naive will buy nothing more, and stop when the last position is sold\n"; said != want {
+		"XRPETH: grid, naive will open nothing more, and stop when the last position is closed\n"; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
 	programtest.MustRun(t, "trade", "finish", "XRPETH", "--book", "grid")

@@ -146,7 +146,7 @@ var examples = []struct {
 	},
 	{
 		"equity", func() export.Table {
-			return export.Equity(rowsOf(
+			return export.Equity(false, rowsOf(
 				&strategy.Position{Symbol: "BNBBTC", Book: "naive", Number: 2, End: noon + 9, Income: amount("1.5"), Cost: amount("1")},
 				&strategy.Position{Symbol: "XRPETH", Book: "naive", Number: 1, End: noon, Income: amount("0.00000003")},
 				&strategy.Position{Symbol: "XRPETH", Book: "grid", Number: 4, End: noon + 1, Exit: strategy.ExitStopLoss, Cost: amount("0.00000005")},
@@ -222,7 +222,7 @@ func TestParquetKeepsEveryDigit(t *testing.T) {
 // Readers use a row group's statistics to skip it, so the minimum must be correct for
 // negative values.
 func TestParquetStatisticsOfNegativeValues(t *testing.T) {
-	content := mustWrite(t, export.Equity(rowsOf(
+	content := mustWrite(t, export.Equity(false, rowsOf(
 		&strategy.Position{Symbol: "A", Income: amount("3")},
 		&strategy.Position{Symbol: "A", Cost: amount("2")},
 	)), export.Parquet)

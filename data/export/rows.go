@@ -113,8 +113,8 @@ func FundingRates(rows iter.Seq2[FundingRate, error]) Table {
 }
 
 // Equity returns a table of finished positions with their profit and its cumulative sum. Each symbol
-// has its own sum, since quote assets can differ. The rows must be sorted by symbol and time.
-func Equity(rows iter.Seq2[*strategy.Position, error]) Table {
+// has its own sum, since quote assets can differ. The rows must be sorted by symbol and time. perpetuals adds their columns.
+func Equity(perpetuals bool, rows iter.Seq2[*strategy.Position, error]) Table {
 	type row = struct {
 		*strategy.Position
 		sum decimal.Decimal
@@ -135,7 +135,7 @@ func Equity(rows iter.Seq2[*strategy.Position, error]) Table {
 			}
 		}
 	}
-	return tableOf("equity", summed,
+	fields := []field[row]{
 		textOf("symbol", func(e *row) string { return e.Symbol }),
 		textOf("book", func(e *row) string { return e.Book }),
 		integerOf("position", func(e *row) int64 { return e.Number }),
@@ -143,7 +143,18 @@ func Equity(rows iter.Seq2[*strategy.Position, error]) Table {
 		textOf("exit", func(e *row) string { return string(e.Exit) }),
 		amountOf("profit", func(e *row) decimal.Decimal { return e.Profit() }),
 		amountOf("cumulated_profit", func(e *row) decimal.Decimal { return e.sum }),
-	)
+	}
+	if perpetuals {
+		fields = append(fields,
+			flagOf("short", func(e *row) bool { return e.Short }),
+			emptyIfZero(integerOf("leverage", func(e *row) int64 { return int64(e.Leverage) })),
+			quantityOf("quantity", func(e *row) decimal.Decimal { return e.Sold }),
+			amountOf("entry_price", func(e *row) decimal.Decimal { entry, _ := e.FillPrices(); return entry }),
+			amountOf("exit_price", func(e *row) decimal.Decimal { _, exit := e.FillPrices(); return exit }),
+			amountOf("funding", func(e *row) decimal.Decimal { return e.Funding }),
+		)
+	}
+	return tableOf("equity", summed, fields...)
 }
 
 func textOf[T any](name string, read func(*T) string) field[T] {

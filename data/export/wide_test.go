@@ -64,7 +64,7 @@ func TestAmountsOfOKXFitParquet(t *testing.T) {
 }
 
 func TestParquetStatisticsOfNegativeValuesInWideColumns(t *testing.T) {
-	content, err := writeParquetFile(t, export.Equity(rowsOf(
+	content, err := writeParquetFile(t, export.Equity(false, rowsOf(
 		&strategy.Position{Symbol: "A", Income: amount("3")},
 		&strategy.Position{Symbol: "A", Cost: amount("0.5265147322")},
 	)))

@@ -80,6 +80,9 @@ func (e *Engine) liquidate(a *account, m *market, t exchange.Trade) (*exchange.B
 	if p.Size.IsNegative() {
 		f.Side = exchange.Buy
 	}
+	if e.cfg.OrderIDsFromTime {
+		f.OrderID = int64(at) - 1 // the same in every engine, and below the id of an order that reacts to the trade
+	}
 	f.Price = p.priceAt(decimal.Zero)
 	f.Commission = p.offset().Add(p.Size.Mul(f.Price)) // the rounding error, so that exactly the margin is lost
 	return e.bill(a.name, f.Symbol, &exchange.Bill{ID: max(int64(at), p.Billed.Forced+1), Time: at, Fill: f, Liquidation: true})

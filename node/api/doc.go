@@ -13,7 +13,7 @@
 //	fraction  0.05 or 5%
 //	duration  90m or 1.5 hours
 //	table     0s=0.07,1h30m=0.02 or 0m=7%, 90m=2%
-//	count     a JSON number, which is not converted
+//	count     a JSON number, or a whole number in a string
 //	book      an object with fields of strategy.Settings
 //
 // The tag of a list or a map applies to its elements.

@@ -64,7 +64,7 @@ func (st *Settings) stoppedWarnings(ctx context.Context, s replicated.Settings, 
 	for _, b := range s.Books {
 		holds := err != nil || slices.ContainsFunc(open, func(p *strategy.Position) bool { return p.Book == b.Book })
 		if ends := endsWithStop(&b); holds && ends != "" && (c.Book == "" || c.Book == b.Book) {
-			warnings = append(warnings, fmt.Sprintf("%s: %s is stopped, so %s. Open sell orders and the exits in its settings stay active.", s.Symbol, b.Book, ends))
+			warnings = append(warnings, fmt.Sprintf("%s: %s is stopped, so %s. Open exit orders and the exits in its settings stay active.", s.Symbol, b.Book, ends))
 		}
 	}
 	return warnings
@@ -74,13 +74,13 @@ func (st *Settings) stoppedWarnings(ctx context.Context, s replicated.Settings, 
 func endsWithStop(b *strategy.Settings) string {
 	switch definition, err := builtin.Find(b.Strategy); {
 	case follow.Is(b):
-		return "signals and rebalancing no longer sell its coins, not even a flat signal"
+		return "signals and rebalancing no longer close its position, not even a flat signal"
 	case b.Strategy == manual.Name:
 		return ""
 	case err != nil:
-		return "its script's exit and sell() no longer sell, and a stop or trail stays at its current price"
+		return "its script's exit and sell() no longer close positions, and a stop or trail stays at its current price"
 	case definition.Series != nil:
-		return "it no longer sells at its exit signal"
+		return "it no longer closes at its exit signal"
 	default:
 		return ""
 	}

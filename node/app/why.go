@@ -159,7 +159,7 @@ func clusterBlockers(book *strategy.Settings, quote string, issues []api.Issue) 
 	case book.Status == strategy.Shutdown:
 		add(strategy.BlockedStopped, "the strategy is finishing its positions and opens no new ones")
 	default:
-		add(strategy.BlockedStopped, "the strategy was stopped and buys nothing until it is started again")
+		add(strategy.BlockedStopped, "the strategy was stopped and opens nothing until it is started again")
 	}
 	for _, i := range issues {
 		switch {

@@ -49,7 +49,7 @@ func SignalIssues(name string, s *follow.State, latest []follow.Record, now exch
 		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
 			add(api.Warning, ExpiredKind, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
 		case r.Own() && isAutomatic(exit) && now-r.Received < reportFor:
-			add(api.Notice, ExitKind, r.Received, "Portfolio %s has closed %s (%s). It buys it again only after a new signal or new weights.",
+			add(api.Notice, ExitKind, r.Received, "Portfolio %s has closed %s (%s). It reopens it only after a new signal or new weights.",
 				name, strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", "), strings.ReplaceAll(r.Source, "_", " "))
 		}
 	}

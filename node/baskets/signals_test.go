@@ -31,7 +31,7 @@ func TestSignalIssues(t *testing.T) {
 		{"expired after a long wait", []follow.Record{done, record("c", "secret", follow.Expired, 150*exchange.Minute)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired by a restore", []follow.Record{record("c", "secret", follow.Expired, exchange.Day)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired long before another", []follow.Record{done, record("c", "secret", follow.Expired, exchange.Day)}, ""},
-		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Portfolio model has closed BTCUSDT (stop loss). It buys it again only after a new signal or new weights."},
+		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Portfolio model has closed BTCUSDT (stop loss). It reopens it only after a new signal or new weights."},
 		{"closed by hand", []follow.Record{record("#7", "manual", follow.Done, 0)}, ""},
 		{"just accepted", []follow.Record{record("d", "secret", follow.Accepted, exchange.Minute)}, ""},
 		{"waiting", []follow.Record{record("d", "secret", follow.Accepted, 2*exchange.Minute)}, "signal waits: Signal 7 for portfolio model still waits for BTCUSDT. No money for BTCUSDT."},

@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/reports"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
+	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
 )
 
@@ -70,7 +71,9 @@ func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Tab
 	case "funding":
 		return export.FundingRates(converted(db.Market.SelectFundingRates(ctx, rows), func(r market.FundingRate) export.FundingRate { return export.FundingRate(r) })), nil, nil
 	case "equity":
-		return export.Equity(db.Replicated.SelectFinishedPositions(ctx, rows)), nil, nil
+		books, err := db.Replicated.Earnings(ctx, q.Symbol)
+		perpetuals := slices.ContainsFunc(books, func(b replicated.Earnings) bool { return exchange.IsPerpetual(b.Symbol) })
+		return export.Equity(perpetuals, db.Replicated.SelectFinishedPositions(ctx, rows)), nil, err
 	default:
 		return export.Table{}, nil, Check(q)
 	}

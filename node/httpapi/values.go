@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"reflect"
+	"strconv"
 	"strings"
 
 	"hedgehog/exchange/human"
@@ -113,6 +114,10 @@ func plainBody(body []byte, t reflect.Type, symbol converter) []byte {
 				value[i] = walk(element, t.Elem(), tag)
 			}
 		case string:
+			if n, err := strconv.Atoi(value); tag == "count" && err == nil {
+				changed = true
+				return n
+			}
 			if byTag[tag] == nil {
 				break
 			}

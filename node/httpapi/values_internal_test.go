@@ -27,6 +27,7 @@ func TestPlainBody(t *testing.T) {
 		{api.SymbolsChange{}, `{"change":{"trading":{"params":{"pause":"1%","levels":null}}},"symbols":["btc/usdt"]}`,
 			`{"change":{"trading":{"params":{"levels":null,"pause":"0.01"}}},"symbols":["BTCUSDT"]}`},
 		{api.SearchRequest{}, `{"Symbol":"btc/usdt","settings":{"max_age":"1w"},"split":"60%"}`, `{"Symbol":"BTCUSDT","settings":{"max_age":"7d"},"split":"0.6"}`},
+		{api.Change{}, `{"trading":{"leverage":"5"}}`, `{"trading":{"leverage":5}}`},
 		{api.ManualOrder{}, `{"spend":"5%", "budget":"1_0", "price":["1_0"], "quantity":{"":"1_0"}}`, ""},
 		{api.Change{}, `{"trading":{"reason":"1_0", "pause":"soon"}}`, ""},
 		{api.ManualOrder{}, `{"spend":"1_0"} {}`, ""},

@@ -26,11 +26,15 @@ func (s Settings) CheckNewBook() error {
 		return nil
 	}
 	b := &s.Books[0]
-	advice := fmt.Sprintf("change that one with --book %s, or stop it and run 'hedgehog trade remove %s --book %[1]s'", b.Book, s.Symbol)
+	advice := removalAdvice(s.Symbol, b.Book)
 	if b.Basket {
-		advice = "take the symbol out of that portfolio first"
+		advice = "take the symbol out of that portfolio; it is free 2 to 12 minutes after its position has closed"
 	}
 	return fmt.Errorf("%w: a perpetual can have only one strategy, and %s has %s: %s", ErrConflict, s.Symbol, b.Book, advice)
+}
+
+func removalAdvice(symbol, book string) string {
+	return fmt.Sprintf("first run 'hedgehog trade stop %s --sell', then 'hedgehog trade remove %[1]s --book %s'", symbol, book)
 }
 
 // checkMarket returns an error if a change of books does not suit the symbol's kind of market.
@@ -55,7 +59,7 @@ func checkMarket(ctx context.Context, tx sqlite.Tx, symbol string, before, after
 	}
 	unbilled, err := sqlite.Collect(ctx, tx, scanPosition, selectUnsettled+" AND symbol = ? AND position ->> 'unbilled'", symbol)
 	if err == nil && len(unbilled) > 0 {
-		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in a few minutes", ErrConflict, symbol)
+		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in 2 minutes, or in 12 if it was open at the full hour", ErrConflict, symbol)
 	}
 	return err
 }
@@ -67,6 +71,11 @@ func validPerpetual(p *strategy.Position) error {
 		return invalid("leverage", p.Leverage, fmt.Sprint("1 to ", strategy.MaxLeverage, ", in a perpetual"))
 	case slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Terms != p.Terms }):
 		return invalid("orders", "with other terms", "the position's direction and leverage")
+	}
+	for _, paid := range p.Payments {
+		if err := validAmounts(amount{"funding payment", paid.Amount}); err != nil {
+			return err
+		}
 	}
 	return validAmounts(amount{"notional", p.Notional}, amount{"funding", p.Funding}, amount{"margin_stop", p.MarginStop})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
@@ -280,6 +281,9 @@ func replaceBooks(ctx context.Context, tx sqlite.Tx, symbol string, before, afte
 		}
 		if open > 0 && old.Basket {
 			return fmt.Errorf("%w: %s has open positions of strategy %s: stop the basket and wait until it is off, or start one with another name", ErrConflict, symbol, old.Strategy)
+		}
+		if open > 0 && exchange.IsPerpetual(symbol) {
+			return fmt.Errorf("%w: %s has an open position: %s", ErrConflict, old.Book, removalAdvice(symbol, old.Book))
 		}
 		if open > 0 {
 			return fmt.Errorf("%w: book %s of %s has %d open positions of strategy %s: shut it down first, or create another book",

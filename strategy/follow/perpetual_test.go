@@ -35,6 +35,26 @@ func hedged(t *testing.T) *basket {
 	return b
 }
 
+func TestRefusalSaysThatShortWeightsCount(t *testing.T) {
+	b := hedged(t)
+	b.wait(exchange.Second)
+	b.send(0, "A.P=-0.7 B.P=0.7")
+	if got := b.records[1].Reason; !strings.Contains(got, "absolute weights would add up to 140 %") || strings.Contains(got, "one signal") {
+		t.Errorf("refused with %q", got)
+	}
+}
+
+func TestLowerWeightWarnsThatAStoppedPerpetualClosesWhole(t *testing.T) {
+	b := hedged(t)
+	b.Stop()
+	b.SetStatus("A.P", strategy.Shutdown, b.books)
+	b.SetStatus("B.P", strategy.Shutdown, b.books)
+	b.wait(exchange.Second)
+	b.send(0, "A.P=0.5 B.P=-0.1")
+	b.wantTasks("B.P sells to 0")
+	b.wantRecord(2, "", "B.P closes entirely, and reopens only after 'hedgehog basket start'")
+}
+
 func TestOnlyAChangedWeightReopensAPosition(t *testing.T) {
 	b := hedged(t)
 	b.prices["A.P"], b.prices["B.P"] = d("8"), d("50") // a loss of 200 and a gain of 300
@@ -155,7 +175,7 @@ func TestInvalidPortfoliosOfPerpetuals(t *testing.T) {
 		{follow.Change{Drift: new(d("0.05"))}, "leave out --drift"},
 		{follow.Change{Every: new("day")}, "leave out --drift"},
 		{follow.Change{Add: new(d("10"))}, "leave out --drift"},
-		{follow.Change{Weights: weights("A.P=0.6 B.P=-0.6")}, "120 %"},
+		{follow.Change{Weights: weights("A.P=0.6 B.P=-0.6")}, "absolute weights add up to 120 %"},
 		{follow.Change{Weights: weights("A.P=-2")}, "at least -1"},
 	} {
 		if _, err := hedged(t).With(tt.change); err == nil || !strings.Contains(err.Error(), tt.want) {

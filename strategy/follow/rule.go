@@ -104,7 +104,9 @@ func (c *Change) Validate() error {
 	if err := CheckWeights(c.Weights); err != nil {
 		return err
 	}
-	if total := sum(c.Weights); total.GreaterThan(one) {
+	if total := sum(c.Weights); total.GreaterThan(one) && c.HasPerpetuals() {
+		return fmt.Errorf("the absolute weights add up to %s %%: want at most 100 %%", total.Shift(2))
+	} else if total.GreaterThan(one) {
 		return fmt.Errorf("the weights add up to %s %%: want at most 100 %%", total.Shift(2))
 	}
 	r := c.rule(Rule{})

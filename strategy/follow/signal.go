@@ -120,7 +120,13 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record
 		}
 	}
 	if r.Fate == Accepted {
-		s.begin(r, slices.Sorted(maps.Keys(weights)), books)
+		symbols := slices.Sorted(maps.Keys(weights))
+		for _, symbol := range symbols {
+			if m := s.Members[symbol]; m.Status == strategy.Shutdown && !m.Weight.IsZero() && m.mustClose(symbol, books[symbol]) {
+				r.note("%s closes entirely, and reopens only after 'hedgehog basket start'", symbol)
+			}
+		}
+		s.begin(r, symbols, books)
 	}
 	return r
 }
@@ -143,6 +149,8 @@ func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, stri
 		return Outdated, ""
 	case -age > maxAhead:
 		return Refused, "its time is more than a minute ahead: set the sender's clock, and name the time zone"
+	case total.GreaterThan(one) && len(s.Perpetuals()) > 0:
+		return Refused, fmt.Sprintf("the portfolio's absolute weights would add up to %s %%: reduce longs and shorts to 100 %% in total", total.Shift(2))
 	case total.GreaterThan(one):
 		return Refused, fmt.Sprintf("the weights would add up to %s %%: lower another one first, or send all in one signal", total.Shift(2))
 	case raises && s.Stopped:

@@ -10,6 +10,7 @@ import (
 	"go.starlark.net/syntax"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 	"hedgehog/strategy/series"
 )
 
@@ -112,5 +113,5 @@ func ShortWarning(symbol string) string {
 	if exchange.IsPerpetual(symbol) {
 		return ""
 	}
-	return "sell_short opens nothing on a spot symbol: short positions need a perpetual, such as " + symbol + exchange.PerpetualSuffix
+	return "sell_short opens nothing on a spot symbol: short positions need a perpetual, such as " + strategy.SuggestPerpetual(symbol)
 }

@@ -38,7 +38,7 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 	switch {
 	case p == nil:
 	case bill.Fill == nil:
-		b.ledger.fund(p, bill.Funding)
+		b.ledger.fund(p, bill.Time, bill.Funding)
 		b.planner.checkExits()
 	default:
 		if p.Exit = strategy.ExitExchange; bill.Liquidation {

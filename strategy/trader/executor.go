@@ -139,9 +139,17 @@ func (x *executor) force(p *position, f *exchange.Fill) *strategy.Order {
 		},
 		Terms: p.Terms, Leg: id.Leg, Attempt: id.Attempt, State: strategy.Closed, SendBy: f.Time,
 	})
+	o := &p.Orders[len(p.Orders)-1]
+	if x.OnClose != nil && o.ID != 0 {
+		shown := *f // a bankruptcy price has more places than lists and exports should show
+		shown.Price, shown.Commission = exchange.RoundPrice(f.Price), f.Commission.Round(exchange.UnitPlaces)
+		u := exchange.OrderUpdate{Order: o.Order, Fills: []exchange.Fill{shown}}
+		u.QuoteQuantity = shown.Price.Mul(f.Quantity)
+		x.OnClose(&u)
+	}
 	x.ledger.apply(p, f)
 	x.ledger.save(p)
-	return &p.Orders[len(p.Orders)-1]
+	return o
 }
 
 // checkMarket returns an error if the exchange accepts no order of a side now.

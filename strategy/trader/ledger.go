@@ -212,10 +212,10 @@ func (l *ledger) passBill(bill *exchange.Bill) {
 	}
 }
 
-func (l *ledger) fund(p *position, amount decimal.Decimal) {
+func (l *ledger) fund(p *position, at exchange.Micros, amount decimal.Decimal) {
 	totals := &l.state.Totals
 	totals.Cash, totals.Funding = totals.Cash.Add(amount), totals.Funding.Add(amount)
-	p.Fund(amount, &l.market.Symbol)
+	p.Fund(at, amount, &l.market.Symbol)
 	l.save(p)
 }
 

@@ -56,11 +56,11 @@ func TestHaltAndResume(t *testing.T) {
 		says          string
 	}{
 		{"halt", `{"level":"halt"}`, api.Halt{Level: strategy.HaltBuying},
-			"REAL MONEY: nothing is bought; to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
+			"REAL MONEY: entries are blocked; to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
 		{"halt --cancel --reason news", `{"level":"cancel","reason":"news"}`, api.Halt{Level: strategy.HaltCancel, Reason: "news", By: "anna", TimeUS: commandtest.Noon},
-			"REAL MONEY: nothing is bought (by anna, since 2019-10-11 12:00:00.000 UTC, reason: news); to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
+			"REAL MONEY: entries are blocked (by anna, since 2019-10-11 12:00:00.000 UTC, reason: news); to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
 		{"halt --sell --yes", `{"level":"sell"}`, api.Halt{Level: strategy.HaltSell},
-			"REAL MONEY: nothing is bought, and all positions are to be sold; to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
+			"REAL MONEY: entries are blocked, and all positions are to be closed; to resume: hedgehog resume\nbuy orders cancelled: 0\n"},
 		{"resume --yes", `{"level":""}`, api.Halt{By: "anna", TimeUS: commandtest.Noon}, "REAL MONEY: trading is allowed\n"},
 	} {
 		t.Run(test.args, func(t *testing.T) {

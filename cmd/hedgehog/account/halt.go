@@ -17,9 +17,9 @@ import (
 func HaltCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "halt",
-		Usage: "stop buying in the whole cluster at once",
-		Description: "Within one second no node opens or enlarges a position, and all open buy orders are cancelled. The\n" +
-			"command waits for that. Positions keep their sell orders, stop-losses and other exits. It lasts until\n" +
+		Usage: "block entries in the whole cluster at once",
+		Description: "Within one second no node opens or enlarges a position, and all open entry orders are cancelled. The\n" +
+			"command waits for that. Positions keep their stop-losses and other exits. It lasts until\n" +
 			"hedgehog resume, even across restarts. With --sell it says what was sold, missing and left, and the exit\n" +
 			"code is 1 if more than dust is left, such as coins that a restore has left\n" +
 			"without a strategy. It is always 1 while a buy order may still be open. Examples:\n\n" +
@@ -101,9 +101,9 @@ func writeHalt(w io.Writer, account api.Account, zone *time.Location) {
 func formatHalt(h api.Halt, zone *time.Location) string {
 	text := map[strategy.HaltLevel]string{
 		strategy.NotHalted:  "trading is allowed",
-		strategy.HaltBuying: "nothing is bought",
-		strategy.HaltCancel: "nothing is bought",
-		strategy.HaltSell:   "nothing is bought, and all positions are to be sold",
+		strategy.HaltBuying: "entries are blocked",
+		strategy.HaltCancel: "entries are blocked",
+		strategy.HaltSell:   "entries are blocked, and all positions are to be closed",
 	}[h.Level]
 	if h.Level == strategy.NotHalted {
 		return text

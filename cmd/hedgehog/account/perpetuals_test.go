@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
@@ -16,7 +17,16 @@ func shortState(closed string, status exchange.Status, s strategy.OrderState) []
 	p := state(closed, "0", order(1, exchange.Buy, exchange.StopLoss, status, "1000", "0", s))
 	p.Symbol, p.Book, p.Terms = "XRPETH.P", "trend", strategy.Terms{Short: true, Leverage: 5}
 	p.Orders[0].Terms, p.StopPrice, p.ReplacedStop = p.Terms, number("1.1"), number("1.2")
+	p.Funding = number("-2.5")
 	return []api.Position{p}
+}
+
+func TestClosedPerpetualShowsItsTermsAndExitPrice(t *testing.T) {
+	closed := shortState("1000", exchange.Filled, strategy.Closed)
+	closed[0].Orders[0].ExecutedQuantity, closed[0].Orders[0].QuoteQuantity = number("1000"), number("1100")
+	if got, want := command.FormatHeld(&closed[0].Position), "0 (was 1000 short 5×, exit at 1.1)"; got != want {
+		t.Errorf("held %q, want %q", got, want)
+	}
 }
 
 func TestCommandsKnowShortPositions(t *testing.T) {
@@ -26,7 +36,8 @@ func TestCommandsKnowShortPositions(t *testing.T) {
 		"halt --sell --yes":               "buy orders cancelled: 0 XRPETH.P: closed 1000 XRP",
 		"position close XRPETH.P/trend/3": "closed 1000 XRP",
 		"trade positions":                 "holding 1000 short 5×",
-		"status":                          "stop at 1.1; the margin stop has replaced the wider stop at 1.2",
+		"status":                          "stop at 1.1; the margin stop has replaced the wider stop at 1.2; funding -2.50",
+		"positions":                       "funding -2.50",
 		"balance":                         "MARGIN ETH 0 0 0 200",
 		"profit":                          "funding of -2.50 ETH",
 	} {

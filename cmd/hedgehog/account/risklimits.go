@@ -35,10 +35,10 @@ var amountLimits = []amountLimit{
 		func(o api.AssetOverview) *decimal.Decimal { return new(o.Invested.Add(o.Buying)) }},
 	{"symbol-budget", "spend at most `AMOUNT` on the open positions and buy orders of each symbol",
 		func(l *strategy.AssetLimits) *decimal.Decimal { return &l.SymbolBudget }, unknown},
-	{"daily-loss", "buy nothing more today after a loss of `AMOUNT` since midnight UTC, unrealized losses included",
+	{"daily-loss", "block entries today after a loss of `AMOUNT` since midnight UTC, unrealized losses included",
 		func(l *strategy.AssetLimits) *decimal.Decimal { return &l.DailyLoss },
 		func(o api.AssetOverview) *decimal.Decimal { return new(decimal.Max(decimal.Zero, o.Day.Neg())) }},
-	{"drawdown", "buy nothing more after a loss of `AMOUNT` since the highest profit, unrealized losses included",
+	{"drawdown", "block entries after a loss of `AMOUNT` since the highest profit, unrealized losses included",
 		func(l *strategy.AssetLimits) *decimal.Decimal { return &l.Drawdown },
 		func(o api.AssetOverview) *decimal.Decimal { return &o.Drawdown }},
 	{"reserve", "always leave `AMOUNT` free on the account",
@@ -81,7 +81,7 @@ func setLimitsCommand() *cli.Command {
 		&cli.IntFlag{Name: "positions", Usage: "have at most `N` open positions", DefaultText: "unchanged"},
 		&cli.IntFlag{Name: "orders-per-minute", Usage: "place at most `N` orders in a minute", DefaultText: "unchanged"},
 		&cli.StringFlag{Name: "distance", Usage: "refuse buy orders whose price differs by more than `PERCENT` from the last price", DefaultText: "unchanged"},
-		&cli.StringFlag{Name: "price-age", Usage: "buy nothing if the last price is older than `TIME`", DefaultText: "unchanged"})
+		&cli.StringFlag{Name: "price-age", Usage: "block entries if the last price is older than `TIME`", DefaultText: "unchanged"})
 	return &cli.Command{
 		Name:  "set",
 		Usage: "change risk limits",
@@ -252,9 +252,9 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 				case l.name == "reserve":
 					text += " free"
 				case value.Sign() > 0 && amount.GreaterThanOrEqual(*value):
-					text += ": nothing more is bought"
+					text += ": entries are blocked"
 				case value.Sign() > 0 && l.name == strings.ReplaceAll(byAsset[asset].LossLimit, " ", "-"):
-					text += ", but the limit was reached: nothing is bought until " + lossEnds[l.name]
+					text += ", but the limit was reached: entries are blocked until " + lossEnds[l.name]
 				}
 			}
 			row(asset+" "+l.name, value, text, value.IsZero())

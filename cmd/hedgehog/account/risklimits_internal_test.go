@@ -17,7 +17,7 @@ func TestLimitsHidALossLimitAfterARecovery(t *testing.T) {
 		writeLimits(&out, limits, []api.AssetOverview{{Asset: "USDT", LossLimit: reached}}, "")
 		got := ""
 		for line := range strings.Lines(out.String()) {
-			if name, used, _ := strings.Cut(line, "\t"); strings.Contains(used, "nothing is bought until") && strings.Contains(used, "hedgehog resume") {
+			if name, used, _ := strings.Cut(line, "\t"); strings.Contains(used, "entries are blocked until") && strings.Contains(used, "hedgehog resume") {
 				got += name
 			}
 		}

@@ -242,7 +242,7 @@ func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
 func stopCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "stop",
-		Usage:     "buy nothing more; positions end as usual",
+		Usage:     "open nothing more; positions end as usual",
 		ArgsUsage: "NAME",
 		Description: "Open buy orders are cancelled. The strategy and the exits keep selling, and the basket is off when its\n" +
 			"last position has ended. To sell one at once: hedgehog position close.\n\n" +
@@ -269,7 +269,7 @@ func stopCommand() *cli.Command {
 				case len(b.Members) > 0 && exchange.IsPerpetual(b.Members[0].Symbol):
 					_, _ = fmt.Fprintf(w, "%s opens nothing more and keeps its positions; to close them: hedgehog signal %[1]s flat\n", b.Name)
 				case b.Cash != nil:
-					fmt.Fprintf(w, "%s buys nothing more and keeps its coins; to sell them: hedgehog signal %[1]s flat\n", b.Name)
+					fmt.Fprintf(w, "%s opens nothing more and keeps its positions; to close them: hedgehog signal %[1]s flat\n", b.Name)
 				default:
 					fmt.Fprintf(w, "%s buys nothing more, and is off when its last position has ended; to follow it: hedgehog basket\n", b.Name)
 				}

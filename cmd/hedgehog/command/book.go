@@ -172,7 +172,7 @@ func WarnIfNothingIsBought(c *cli.Context, node *api.Client) {
 		return
 	}
 	if account.Halt.Level != strategy.NotHalted {
-		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought while trading is halted; to resume: hedgehog resume")
+		fmt.Fprintln(c.App.ErrWriter, "warning: entries are blocked while trading is halted; to resume: hedgehog resume")
 	}
 	if account.Money == strategy.RealMoney && !account.RealMoneyAllowed {
 		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought until orders with real money are allowed: hedgehog trade allow-real-money")
@@ -186,6 +186,9 @@ func PositionID(p *strategy.Position) string {
 
 // FormatHeld formats a position's quantity, with its terms in a perpetual: "0.03 short 3×".
 func FormatHeld(p *strategy.Position) string {
+	if _, exit := p.FillPrices(); p.Perpetual() && p.Held.IsZero() && !exit.IsZero() {
+		return fmt.Sprintf("0 (was %s %s, exit at %s)", p.Sold, p.Label(), exit)
+	}
 	return strings.TrimSpace(p.Held.String() + " " + p.Label())
 }
 

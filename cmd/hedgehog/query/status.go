@@ -162,9 +162,16 @@ func writePerpetuals(w io.Writer, open []*api.Position) {
 		if !p.Perpetual() || p.Held.IsZero() {
 			continue
 		}
-		text := fmt.Sprintf("%s: %s, stop at %s", command.PositionID(&p.Position), command.FormatHeld(&p.Position), p.StopPrice)
+		stops := "stop at " + p.StopPrice.String()
+		if p.Protection != nil && p.Protection.State == strategy.ProtectedByExchange && p.Protection.Reason != "" {
+			stops = p.Protection.Reason // it names both stops
+		}
+		text := fmt.Sprintf("%s: %s, %s", command.PositionID(&p.Position), command.FormatHeld(&p.Position), stops)
 		if !p.ReplacedStop.IsZero() {
 			text += fmt.Sprintf("; the margin stop has replaced the wider stop at %s", p.ReplacedStop)
+		}
+		if !p.Funding.IsZero() {
+			text += "; funding " + human.Money(p.Funding)
 		}
 		command.Row(w, "perpetual", text)
 	}

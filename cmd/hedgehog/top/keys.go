@@ -20,7 +20,7 @@ var keyHelp = [][2]string{
 	{"tab", "switch between nodes and symbols"},
 	{"s", "start trading the symbol"},
 	{"x", "stop trading the symbol, at once or when all positions are sold"},
-	{"h", "halt the whole cluster: buy nothing more; or resume"},
+	{"h", "halt the whole cluster: block entries; or resume"},
 	{"a", "assign the symbol to another node, or symbols to the node"},
 	{"d", "drain the node, or allow it to own symbols again"},
 	{"e", "show all events"},
@@ -212,7 +212,7 @@ func (m *model) askStop() {
 		return
 	}
 	m.ask(question{text: "Stop trading " + row.Symbol + "?", options: []option{
-		{key: "s", text: "finish: sell as planned", do: changeSettings(row.Symbol, command.StatusChange("", strategy.Shutdown), "stops trading when the last position is sold")},
+		{key: "s", text: "finish: sell as planned", do: changeSettings(row.Symbol, command.StatusChange("", strategy.Shutdown), "stops trading when the last position is closed")},
 		{key: "x", text: "now, sell orders can still fill", do: changeSettings(row.Symbol, command.StatusChange("", strategy.Stopping), "stops trading")},
 	}})
 }
@@ -231,7 +231,7 @@ func changeSettings(symbol string, change api.Change, done string) action {
 // askHalt asks whether to halt the cluster, or to resume if it is halted.
 func (m *model) askHalt() {
 	if m.overview == nil || m.overview.Account.Halt.Level == strategy.NotHalted {
-		m.ask(question{text: "Halt? Nothing more is bought, and buy orders are cancelled. Exits stay active.",
+		m.ask(question{text: "Halt? Entries are blocked, and entry orders are cancelled. Exits stay active.",
 			options: []option{{key: "y", text: "yes", do: changeHalt(strategy.HaltBuying, "trading is halted; press h to resume")}}})
 		return
 	}

@@ -179,7 +179,7 @@ func TestKeysChangeTheClusterAfterConfirmation(t *testing.T) {
 	for _, test := range []struct{ keys, want, said string }{
 		{"s y", `PATCH symbols/BNBUSDT {"streaming":true,"book":"naive","trading":{"status":"on"}}`, "BNBUSDT is trading"},
 		{"down down s y", `PATCH symbols/XRPUSDT {"streaming":true,"trading":{"status":"on"}}`, "XRPUSDT is trading"},
-		{"down x s", `PATCH symbols/BTCUSDT {"trading":{"status":"shutdown"}}`, "BTCUSDT stops trading when the last position is sold"},
+		{"down x s", `PATCH symbols/BTCUSDT {"trading":{"status":"shutdown"}}`, "BTCUSDT stops trading when the last position is closed"},
 		{"down x x", `PATCH symbols/BTCUSDT {"trading":{"status":"stopping"}}`, "BTCUSDT stops trading"},
 		{"tab down d y", `POST cluster/drain {"node":"n2"}`, "n2 drained; 2 symbols move"},
 		{"a enter", `POST cluster/assign {"symbols":["BNBUSDT"],"node":"n2"}`, "XRPUSDT assigned; 2 symbols move"},

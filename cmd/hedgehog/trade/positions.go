@@ -84,6 +84,11 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		} else if p.Unrealized != nil {
 			profit = human.Money(*p.Unrealized) + " unrealized"
 		}
+		if !p.Funding.IsZero() && p.End == 0 {
+			profit += ", plus funding " + human.Money(p.Funding)
+		} else if !p.Funding.IsZero() {
+			profit += " with funding " + human.Money(p.Funding)
+		}
 		boughtAt, _ := p.FillPrices()
 		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))

@@ -66,7 +66,7 @@ func stopCommand() *cli.Command {
 			return errors.Join(command.Print(c, changed, func(w io.Writer) {
 				writeStopped(w, changed, book)
 				if len(left) > 0 {
-					fmt.Fprintln(w, "\nThese positions are left, with their sell orders and exits:")
+					fmt.Fprintln(w, "\nThese positions are left, with their orders and exits:")
 					writePositions(w, left, command.Zone(c))
 				}
 			}), failed)
@@ -153,7 +153,7 @@ func positionsOf(ctx context.Context, node *api.Client, symbols []api.Settings, 
 
 func shutdownCommand() *cli.Command {
 	return changeCommand(change{
-		name: "shutdown", aliases: []string{"finish"}, usage: "buy nothing more, and stop when the last position is sold", needsBook: true,
+		name: "shutdown", aliases: []string{"finish"}, usage: "open nothing more, and stop when the last position is closed", needsBook: true,
 		example: "hedgehog trade shutdown XRPUSDT",
 		flags:   []cli.Flag{bookFlag(allBooks)},
 		to: func(c *cli.Context) (api.Change, error) {
@@ -166,7 +166,7 @@ func shutdownCommand() *cli.Command {
 					names = append(names, b.Book)
 				}
 			}
-			return strings.Join(names, ", ") + " will buy nothing more, and stop when the last position is sold"
+			return strings.Join(names, ", ") + " will open nothing more, and stop when the last position is closed"
 		},
 	})
 }

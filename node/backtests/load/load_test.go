@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -94,6 +95,14 @@ func TestTheChoiceOfSettings(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%+v: got %q, %v", test, got, err)
 		}
+	}
+}
+
+func TestPortfolioMemberNeedsWeightsOrAStrategy(t *testing.T) {
+	r := request("CUSDT")
+	r.Strategies[0].Name = "follow"
+	if _, err := load.Open(t.Context(), withBooks(t), r); !strings.Contains(fmt.Sprint(err), "--weights") {
+		t.Errorf("error %v, want advice to use --weights", err)
 	}
 }
 

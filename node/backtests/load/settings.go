@@ -79,6 +79,9 @@ func (p *Part) findStrategy(ctx context.Context, db *storage.DB, source *string)
 			return nil
 		}
 	}
+	if p.Settings.Strategy == follow.Name {
+		return &InvalidError{errors.New("a portfolio member cannot be backtested or compared alone: test the portfolio with --weights, or choose a --strategy")}
+	}
 	d, err := builtin.Find(p.Settings.Strategy)
 	if err != nil {
 		return &InvalidError{err}

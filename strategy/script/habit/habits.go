@@ -137,6 +137,8 @@ var explanations = []habit{
 	{"", `\?.*:`, nil, "there is no operator ?: use where(condition, a, b) for series, and a if condition else b in decide"},
 	{`undefined: n[az]\b`, `^`, nil, "defined(x) tests for a value, and fill(x, 0) replaces undefined ones"},
 	{"undefined: dayofweek", `^`, nil, openingDay},
+	{`undefined: ((go_|enter_|open_)?short|cover)\b`, `(?:short|cover)\(`, nil, shortRules},
+	{`undefined: funding(_?[rR]ate)?\b`, `^`, nil, "scripts cannot read funding rates; positions pay and receive funding automatically"},
 	{"", `\bstrategy\.exit\(`, nil, "stop = PRICE and target = PRICE are read once, at the entry, and trail = PRICE follows a rising price; " +
 		"for a short position, pass them to sell_short; " +
 		"for fractions of the entry price, use exits(stop_loss = 0.05, take_profit = 0.1)"},

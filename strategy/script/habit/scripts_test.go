@@ -80,6 +80,8 @@ func TestLinesWithoutAnEquivalentAreExplained(t *testing.T) {
 		{`strategy.entry("Down", strategy.short, when = up)`, "the opposite exit"},
 		{`dataframe.loc[up, "enter_short"] = 1`, "sell_short("},
 		{`dataframe.loc[up, "exit_short"] = 1`, "sell_short("},
+		{`short(entry = up, exit = not up)`, "sell_short("},
+		{`x = funding_rate > 0`, "cannot read funding rates"},
 		{`strategy.close("Short", when = up)`, "sell_short("},
 		{`sell_short(up, False); strategy.close_all(when = up)`, "sell_short("},
 		{"strategy.close('A', when = up)\nstrategy.entry('A', strategy.short)", "sell_short("},
