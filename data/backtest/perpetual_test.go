@@ -21,7 +21,7 @@ warmup = 1
 entry, exit = volume == 200, volume in [300, 400]
 sell_short(entry = volume == 300, exit = volume in [200, 400])`
 
-// wanted is the direction that a volume asks for.
+// wanted is the direction that a volume signals.
 var wanted = map[exchange.Units]int64{200e8: 1, 300e8: -1, 400e8: 0}
 
 // randomPerpetual returns a backtest with price gaps, and with funding rates that are large, irregular or missing.
@@ -272,7 +272,7 @@ func TestSkippingChangesNoResultOfAPerpetual(t *testing.T) {
 	}
 }
 
-// shortOnTrades returns a backtest that sells 20 short at 100, and goes on with trades at the given minutes and prices.
+// shortOnTrades returns a backtest that sells 20 short at 100, and continues with trades at the given minutes and prices.
 func shortOnTrades(t *testing.T, after ...[2]int) (backtest.Config, backtest.Trades) {
 	c := backtest.DefaultConfig(mustSymbol(t, "LTCUSDT.P"), localScript(t, "volume", byVolume))
 	c.Settings.Leverage, c.Commission, c.KeepPositions = 2, decimal.Zero, 1

@@ -79,7 +79,7 @@ func (c *cell) probeOrder() fields {
 	return fields{"symbol": c.buys, "side": "BUY", "price": fmt.Sprint(probe.price), "spend": fmt.Sprint(probe.value)}
 }
 
-// tryOrder tests a limit, and returns the answer. Perpetuals have no manual orders, so a signal asks for their entry.
+// tryOrder tests a limit, and returns the answer. Perpetuals have no manual orders, so a signal requests their entry.
 func (c *cell) tryOrder() string {
 	if c.direction == "" {
 		return outcome(c.run.call(http.MethodPost, "/orders", c.probeOrder(), nil))

@@ -84,7 +84,7 @@ func TestOnlyTheEntryOfAReversalWaitsForPrices(t *testing.T) {
 	b.send(0, "A.P=-0.5")
 	b.wantTasks("A.P sells to 0")
 	if !b.NeedsPrices() {
-		t.Error("the portfolio asks for no prices")
+		t.Error("the portfolio requests no prices")
 	}
 	b.work("A.P")
 	b.wantTasks("")

@@ -15,7 +15,7 @@ import (
 
 const entryID, stopID, exitID = "0-0-b0-1", "0-0-s2t-1", "0-0-s2s-1"
 
-// entering asks for no trades, so that only the exits keep the book from skipping them.
+// entering requests no trades, so that only the exits keep the book from skipping them.
 type entering struct{ entry *strategy.TargetOrder }
 
 func (e entering) Decide(*strategy.Input) (strategy.Plan, error) {
