@@ -58,7 +58,7 @@ func TestNewOwnerFindsTheOrdersInTheLog(t *testing.T) {
 			BookState: strategy.BookState{Symbol: paperSymbol, Book: "naive", Epoch: 1, Revision: 1, NextNumber: 1, Totals: strategy.Totals{Asset: "USDT"}},
 			Positions: []*strategy.Position{position},
 		}}})
-	var stored []*exchange.OrderUpdate // what this node has seen of the orders
+	var stored []*exchange.OrderUpdate                                                           // what this node has seen of the orders
 	for id, clientID := range []string{"", "open", "filled", "pending", "forgotten", "filled"} { // a restore can give an order a second id
 		if id > 0 {
 			stored = append(stored, &exchange.OrderUpdate{Order: paperOrder(clientID, int64(id), "", exchange.New).Order})
