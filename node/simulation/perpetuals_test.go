@@ -251,7 +251,7 @@ func (r *perpetualRun) failOwner() {
 		}
 	}
 	r.noteFailure(victims)
-	time.Sleep(d + 1) // after the links are mended
+	time.Sleep(d + 1) // wait for the partition to heal
 }
 
 func offer(to chan<- string, symbol string) {
