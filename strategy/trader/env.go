@@ -47,7 +47,7 @@ func (e *env) terms(short bool) strategy.Terms {
 	if !e.perpetual {
 		return strategy.Terms{}
 	}
-	return strategy.Terms{Short: short, Leverage: max(e.settings.Leverage, 1)}
+	return strategy.Terms{Short: short, Leverage: e.settings.EntryLeverage()}
 }
 
 // exitsApply is Settings.ExitsApply, except that nothing turns off a margin stop.

@@ -105,7 +105,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		command.Row(w, "strategy", b.Strategy)
 		command.Row(w, "budget", b.Budget)
 		if exchange.IsPerpetual(s.Symbol) {
-			command.Row(w, "leverage", max(b.Leverage, 1), "applies to the next position")
+			command.Row(w, "leverage", b.EntryLeverage(), "applies to the next position")
 		}
 		for _, p := range paramsOf(strategies, b.Strategy) {
 			value, given := b.Params[p.Name]

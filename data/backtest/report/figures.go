@@ -273,7 +273,7 @@ func leverage(r *backtest.Result) string {
 	if !exchange.IsPerpetual(r.Symbol) {
 		return ""
 	}
-	return strconv.Itoa(max(r.Settings.Leverage, 1))
+	return strconv.Itoa(r.Settings.EntryLeverage())
 }
 
 // bothDirections rewords the notes of exits so that they also fit short positions.
