@@ -71,7 +71,7 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"", "", "is not a symbol's name", "is not a valid symbol", "wording"},
 	{"", "", "a repetition is recognized", "duplicates are detected", "wording"},
 	{"", "", "is no service of systemd, which would start it again", "is not a systemd service, so it would not restart", "wording"},
-	{"", "", "or another program will", "or another program will restart it", "wording"},
+	{"", "", `or another program will"`, `or another program will restart it"`, "wording"},
 	{"", "", "naive belongs to Hedgehog", "naive is built in", "wording"},
 	{"", "", "no trader of the book runs on this node", "the strategy is not running on this node", "wording"},
 	{"", "", ": look at 'hedgehog", ": check 'hedgehog", "wording"},
