@@ -71,8 +71,11 @@ func (s Scale) Floor(d decimal.Decimal) int64 { return s.rounded(d.RoundFloor(s.
 func (s Scale) Ceil(d decimal.Decimal) int64 { return s.rounded(d.RoundCeil(s.Places())) }
 
 func (s Scale) rounded(d decimal.Decimal) int64 {
-	if u, ok := UnitsOf(d); ok || d.Sign() < 0 {
-		return s.Int(u)
+	if d.IsNegative() {
+		return 0
+	}
+	if n, ok := d.Scaled(s.Places()); ok {
+		return min(n, s.Max()-1)
 	}
 	return s.Max() - 1
 }

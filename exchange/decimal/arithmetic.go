@@ -2,22 +2,31 @@ package decimal
 
 // Add returns d + e, with the lower of their exponents.
 func (d Decimal) Add(e Decimal) Decimal {
-	a, b, ok := d.n, e.n, aligned(d, e)
-	if !ok {
-		a, b, ok = align(d, e)
+	if sum := d.n.add(e.n); aligned(d, e) && sum.small() {
+		return Decimal{n: sum, exp: min(d.exp, e.exp)}
 	}
+	return d.add(e)
+}
+
+// Sub returns d - e, with the lower of their exponents.
+func (d Decimal) Sub(e Decimal) Decimal {
+	if difference := d.n.sub(e.n); aligned(d, e) && difference.small() {
+		return Decimal{n: difference, exp: min(d.exp, e.exp)}
+	}
+	return d.sub(e)
+}
+
+// add is the general case of Add. Like sub and cmp it is separate, so that the usual case stays in registers.
+func (d Decimal) add(e Decimal) Decimal {
+	a, b, ok := align(d, e)
 	if sum := a.add(b); ok && sum.fits() {
 		return Decimal{n: sum, exp: min(d.exp, e.exp)}
 	}
 	return fromLibrary(d.library().Add(e.library()))
 }
 
-// Sub returns d - e, with the lower of their exponents.
-func (d Decimal) Sub(e Decimal) Decimal {
-	a, b, ok := d.n, e.n, aligned(d, e)
-	if !ok {
-		a, b, ok = align(d, e)
-	}
+func (d Decimal) sub(e Decimal) Decimal {
+	a, b, ok := align(d, e)
 	if difference := a.sub(b); ok && difference.fits() {
 		return Decimal{n: difference, exp: min(d.exp, e.exp)}
 	}
@@ -125,6 +134,9 @@ func (d Decimal) QuoRem(e Decimal, places int32) (quotient, remainder Decimal) {
 
 // Mod returns the remainder of d / e, which has the sign of d. It panics if e is 0.
 func (d Decimal) Mod(e Decimal) Decimal {
+	if d.exp == e.exp && d.big == nil && e.big == nil && d.n.high|e.n.high == 0 && e.n.low != 0 {
+		return Decimal{n: int128{low: d.n.low % e.n.low}, exp: d.exp}
+	}
 	_, remainder := d.QuoRem(e, 0)
 	return remainder
 }
@@ -180,6 +192,9 @@ func (d Decimal) Round(places int32) Decimal {
 
 // RoundFloor rounds down to exactly this many decimal places.
 func (d Decimal) RoundFloor(places int32) Decimal {
+	if d.exp == -places {
+		return d
+	}
 	if whole, rest, _, ok := d.cut(places); ok {
 		return d.rounded(whole, places, rest > 0 && d.IsNegative())
 	}

@@ -9,6 +9,7 @@ package decimal
 import (
 	"math"
 	"math/big"
+	"math/bits"
 
 	library "github.com/shopspring/decimal"
 )
@@ -97,6 +98,9 @@ func (d Decimal) BigInt() *big.Int { return d.library().BigInt() }
 
 // Scaled returns d × 10^places. ok is false if that has a fraction or does not fit. The library has no such function.
 func (d Decimal) Scaled(places int32) (n int64, ok bool) {
+	if d.exp == -places && d.big == nil {
+		return d.n.int64()
+	}
 	if whole, rest, _, ok := d.cut(places); ok {
 		n, fits := whole.int64()
 		return n, fits && rest == 0
@@ -113,6 +117,13 @@ func (d Decimal) Scaled(places int32) (n int64, ok bool) {
 func (d Decimal) InexactFloat64() float64 {
 	if n, ok := d.n.int64(); ok && d.big == nil && n >= -1<<53 && n <= 1<<53 && d.exp <= 0 && d.exp >= -22 {
 		return float64(n) / math.Pow10(int(-d.exp)) // both are exact, so the quotient is rounded once
+	}
+	if n := d.n.abs(); d.big == nil && d.exp <= 0 && d.exp >= -maxPower {
+		divisor := powers[-d.exp]
+		if shift := 63 + bits.Len64(divisor) - n.bitLen(); shift >= 0 { // for a quotient of 63 or 64 bits
+			quotient, rest := n.shiftLeft(uint(shift)).quoRem(divisor)
+			return math.Ldexp(float64(d.Sign())*float64(quotient.low|min(rest, 1)), -shift) // the last bit breaks a tie
+		}
 	}
 	return d.library().InexactFloat64()
 }
@@ -144,6 +155,10 @@ func (d Decimal) Cmp(e Decimal) int {
 	if aligned(d, e) {
 		return d.n.sub(e.n).sign()
 	}
+	return d.cmp(e)
+}
+
+func (d Decimal) cmp(e Decimal) int {
 	if d.IsZero() || e.IsZero() {
 		return d.Sign() - e.Sign()
 	}

@@ -7,6 +7,7 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"reflect"
+	"strconv"
 	"testing"
 
 	library "github.com/shopspring/decimal"
@@ -197,5 +198,17 @@ func TestAmountsOfAnOrderDoNotAllocate(t *testing.T) {
 	})
 	if allocations != 0 || stop.String() != "38038.1" {
 		t.Errorf("got %s with %v allocations, want 38038.1 with none", stop, allocations)
+	}
+}
+
+func TestFloatsAreNearestAlsoNextToATie(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	for range 2000 {
+		places := r.Int32N(20)
+		tie := decimal.New(1<<53|r.Int64N(1<<53)|1, 0) // odd numbers of 54 bits lie halfway between two floats
+		d := tie.Add(decimal.New(r.Int64N(3)-1, -places))
+		if want, _ := strconv.ParseFloat(d.String(), 64); d.InexactFloat64() != want || d.Neg().InexactFloat64() != -want {
+			t.Fatalf("%s: got %f, want %f", d, d.InexactFloat64(), want)
+		}
 	}
 }

@@ -53,6 +53,9 @@ func (a int128) uint64() (n uint64, fits bool) { return a.low, a.high == 0 }
 // fits reports whether a can be a coefficient.
 func (a int128) fits() bool { return a.abs().high>>(maxBits-64) == 0 }
 
+// small is a faster and stricter fits.
+func (a int128) small() bool { return (a.high+1<<60)>>61 == 0 }
+
 func (a int128) negative() bool { return int64(a.high) < 0 }
 
 func (a int128) sign() int {
@@ -64,12 +67,14 @@ func (a int128) sign() int {
 
 func (a int128) add(b int128) int128 {
 	low, carry := bits.Add64(a.low, b.low, 0)
-	return int128{a.high + b.high + carry, low}
+	high, _ := bits.Add64(a.high, b.high, carry)
+	return int128{high, low}
 }
 
 func (a int128) sub(b int128) int128 {
 	low, borrow := bits.Sub64(a.low, b.low, 0)
-	return int128{a.high - b.high - borrow, low}
+	high, _ := bits.Sub64(a.high, b.high, borrow)
+	return int128{high, low}
 }
 
 func (a int128) neg() int128 { return int128{}.sub(a) }
@@ -82,6 +87,21 @@ func (a int128) negIf(condition bool) int128 {
 }
 
 func (a int128) abs() int128 { return a.negIf(a.negative()) }
+
+// bitLen returns the number of bits of a, which must not be negative.
+func (a int128) bitLen() int {
+	if a.high == 0 {
+		return bits.Len64(a.low)
+	}
+	return 64 + bits.Len64(a.high)
+}
+
+func (a int128) shiftLeft(n uint) int128 {
+	if n >= 64 {
+		return int128{high: a.low << (n - 64)}
+	}
+	return int128{a.high<<n | a.low>>(64-n), a.low << n}
+}
 
 // mul returns a × b. ok is false if that cannot be a coefficient.
 func (a int128) mul(b int128) (product int128, ok bool) {
