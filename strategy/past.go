@@ -33,7 +33,7 @@ func (p *Past) Series(minutes int) *PastSeries {
 	s := p.series[minutes]
 	if s == nil {
 		s = &PastSeries{past: p, all: p.load(minutes), minutes: minutes, length: exchange.Minutes(minutes), columns: make(map[any]*PastColumn),
-			requests: make(map[any]int)}
+			requests: make(map[any]int), signals: make(map[any]PastSignals)}
 		s.first = int(s.all.Time/s.length) - len(s.all.Close)
 		p.series[minutes] = s
 	}
@@ -51,6 +51,7 @@ type PastSeries struct {
 	mu       sync.Mutex
 	columns  map[any]*PastColumn
 	requests map[any]int // calls of PopularColumn, by key
+	signals  map[any]PastSignals
 }
 
 // PastColumn has the results of a function, block after block. A block is computed when it is first needed.
@@ -64,9 +65,9 @@ type PastColumn struct {
 func (s *PastSeries) Closed(until exchange.Micros) int { return int(until/s.length) - s.first }
 
 // Until returns the candles that a strategy sees when the latest one has closed at a time.
-func (s *PastSeries) Until(closed exchange.Micros, wanted Series) Candles {
+func (s *PastSeries) Until(closed exchange.Micros, wanted Series) (c Candles) {
 	to := s.Closed(closed)
-	c := s.all.slice(max(to-wanted.Window(closed), 0), to)
+	c.setSlice(&s.all, max(to-wanted.Window(closed), 0), to)
 	c.Time = closed
 	if wanted.Count <= FullWindow {
 		c.past = s
@@ -95,14 +96,15 @@ func (c *Candles) Between(first, last exchange.Micros, minutes int) Candles {
 			from = i
 		}
 	}
-	seen := c.slice(from, index(last))
+	var seen Candles
+	seen.setSlice(c, from, index(last))
 	seen.Time = exchange.CandleStart(last, minutes)
 	return seen
 }
 
-// slice returns the candles with the indexes from from to before to.
-func (c *Candles) slice(from, to int) Candles {
-	return Candles{Open: c.Open[from:to], High: c.High[from:to], Low: c.Low[from:to], Close: c.Close[from:to], Volume: c.Volume[from:to]}
+// setSlice sets the columns to a part of all candles.
+func (c *Candles) setSlice(all *Candles, from, to int) {
+	c.Open, c.High, c.Low, c.Close, c.Volume = all.Open[from:to], all.High[from:to], all.Low[from:to], all.Close[from:to], all.Volume[from:to]
 }
 
 // Past returns the candles of the search that c is from, or nil.
@@ -123,7 +125,7 @@ func (s *PastSeries) Column(key any, size int) *PastColumn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.columns[key]
-	if blocks := (s.first+len(s.all.Close))/BlockLength - s.first/BlockLength + 1; c == nil && s.past.reserve(blocks*size) {
+	if blocks := s.blocks(); c == nil && s.past.reserve(blocks*size) {
 		c = &PastColumn{values: make([]float64, blocks*size), size: size, computed: make([]sync.Once, blocks)}
 		s.columns[key] = c
 	}
@@ -149,10 +151,45 @@ func (s *PastSeries) PopularColumn(key any, size int) *PastColumn {
 // Shared returns the n results of a column for the block with the candle that closes at a time. It calls compute to fill them in
 // unless another backtest has.
 func (s *PastSeries) Shared(c *PastColumn, closed exchange.Micros, n int, compute func(to []float64)) []float64 {
-	block := (int(closed/s.length)-1)/BlockLength - s.first/BlockLength
+	block := s.blockAt(closed)
 	values := c.values[block*c.size:][:n:c.size]
 	c.computed[block].Do(func() { compute(values) })
 	return values
+}
+
+func (s *PastSeries) blocks() int {
+	return (s.first+len(s.all.Close))/BlockLength - s.first/BlockLength + 1
+}
+
+func (s *PastSeries) blockAt(closed exchange.Micros) int {
+	return (int(closed/s.length)-1)/BlockLength - s.first/BlockLength
+}
+
+// Signals has a bit for each candle of a block at which a condition holds. The lowest bit is the last candle's.
+type Signals struct{ High, Low uint64 }
+
+// PastSignals has the Signals of a condition, block after block.
+type PastSignals []struct {
+	Signals
+	computed sync.Once
+}
+
+// Signals is Column for a condition. Like PopularColumn, it uses only the first quarter of the memory.
+func (s *PastSeries) Signals(key any) PastSignals {
+	const size = 4 // of a block, in numbers
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.signals[key] == nil && s.past.memory.Load() > s.past.floor && s.past.reserve(size*s.blocks()) {
+		s.signals[key] = make(PastSignals, s.blocks())
+	}
+	return s.signals[key]
+}
+
+// SharedSignals is Shared for a condition.
+func (s *PastSeries) SharedSignals(all PastSignals, closed exchange.Micros, compute func() Signals) Signals {
+	block := &all[s.blockAt(closed)]
+	block.computed.Do(func() { block.Signals = compute() })
+	return block.Signals
 }
 
 // reserve reports whether there is room for n more numbers.

@@ -29,3 +29,14 @@ func TestCheapColumnsLeaveMostMemoryToIndicators(t *testing.T) {
 		t.Errorf("%d cheap columns and %d indicators, want 10 that stay available, and 30", cheap, indicators)
 	}
 }
+
+func TestSignalsLeaveMostMemoryToIndicators(t *testing.T) {
+	one := func(int) strategy.Candles { return strategy.Candles{Close: []float64{1}, Time: exchange.Minute} }
+	s, kept := strategy.NewPast(one, 40*32).Series(1), 0 // a block takes 32 bytes
+	for s.Signals(kept) != nil {
+		kept++
+	}
+	if kept != 10 || s.Signals(0) == nil {
+		t.Errorf("%d conditions, want 10 that stay available", kept)
+	}
+}

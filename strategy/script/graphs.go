@@ -1,42 +1,47 @@
 package script
 
 import (
+	"encoding/binary"
 	"maps"
-	"runtime"
+	"math"
 	"slices"
 	"sync"
 )
 
-// graphs has the latest responses with Rules. A trial of a search asks for its graph eight times, and the top level of a script
-// gives the same for the same parameters. It is safe for concurrent use.
+// graphs has the latest responses with Rules. An optimization needs a trial's graph when it plans the trial, and several times
+// when it runs it. The top level of a script gives the same for the same parameters. It is safe for concurrent use.
 type graphs struct {
 	mu     sync.Mutex
-	latest []loadedGraph // oldest first
+	loaded map[string]*response // by paramsKey
+	nodes  int                  // in all of them
 }
 
-type loadedGraph struct {
-	params map[string]float64
-	*response
-}
+// maxKeptNodes limits the graphs to about 10 MB.
+const maxKeptNodes = 1 << 15
 
 // find returns the response for the parameters, or nil. It must not be changed.
 func (g *graphs) find(params map[string]float64) *response {
+	key := paramsKey(params)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, l := range slices.Backward(g.latest) {
-		if maps.Equal(l.params, params) {
-			return l.response
-		}
-	}
-	return nil
+	return g.loaded[key]
 }
 
-// add adds a response. It keeps a few for each trial that can run at a time.
+// add adds a response. If there is no room, it drops all others.
 func (g *graphs) add(params map[string]float64, r *response) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.latest) >= 4*runtime.GOMAXPROCS(0) {
-		g.latest = slices.Delete(g.latest, 0, 1)
+	if g.loaded == nil || g.nodes >= maxKeptNodes {
+		g.loaded, g.nodes = make(map[string]*response), 0
 	}
-	g.latest = append(g.latest, loadedGraph{params, r})
+	g.loaded[paramsKey(params)] = r
+	g.nodes += len(r.Rules.Nodes)
+}
+
+func paramsKey(params map[string]float64) string {
+	key := make([]byte, 0, 128)
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		key = binary.LittleEndian.AppendUint64(append(append(key, name...), '='), math.Float64bits(params[name]))
+	}
+	return string(key)
 }

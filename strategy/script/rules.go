@@ -31,15 +31,14 @@ type rulesMemory struct {
 }
 
 // Decide implements strategy.Strategy.
-func (r *rules) Decide(in *strategy.Input) (strategy.Plan, error) {
+func (r *rules) Decide(in *strategy.Input) (plan strategy.Plan, _ error) {
 	memory, _ := in.Memory.(rulesMemory)
 	if stored, ok := in.Memory.(json.RawMessage); ok {
 		var decoded rulesMemory
 		_ = json.Unmarshal(stored, &decoded) // that of a version with decide counts as none
 		memory = decoded
 	}
-	plan, held := r.Plan(in, memory.Held)
-	if held != memory.Held {
+	if held := r.Plan(&plan, in, memory.Held); held != memory.Held {
 		plan.Memory = rulesMemory{held}
 	}
 	return plan, nil

@@ -29,9 +29,11 @@ type source struct {
 	length exchange.Micros      // of a candle
 	past   *strategy.PastSeries // that they are a block of, or nil
 	space  [5][]float64
+	used   [5]bool // by Columns
 }
 
 type state struct {
+	source   *source   // for whose candles it has values
 	earlier  int       // number of values before those of a block that are needed
 	sources  uint32    // has a bit for each Series that it depends on
 	function *Function // of a call
@@ -40,6 +42,10 @@ type state struct {
 	space    []float64
 	steps    []float64                   // the values within its scan
 	shared   func() *strategy.PastColumn // in an optimization; it returns nil if there is no room
+
+	signaled      bool // signals are known
+	signals       strategy.Signals
+	sharedSignals strategy.PastSignals // in an optimization, or nil
 }
 
 // results returns the number of results of a node.
@@ -84,6 +90,10 @@ func NewEvaluator(g *Graph) *Evaluator {
 		}
 	}
 	for at := range g.Nodes {
+		e.nodes[at].source = &e.sources[g.Nodes[at].Source]
+		if column := slices.Index(Columns, g.Nodes[at].Op); column >= 0 {
+			e.nodes[at].source.used[column] = true
+		}
 		if n := &g.Nodes[at]; n.Op != constant {
 			e.nodes[at].sources = 1 << n.Source
 			for _, arg := range n.args() {
@@ -101,11 +111,13 @@ func (e *Evaluator) Covers(series int, c *strategy.Candles) bool {
 	return later >= 0 && later < strategy.BlockLength && s.Time == c.Time+exchange.Micros(later)*s.length
 }
 
-// Load copies the candles of a Series. They begin as strategy.Series.Window says, and can go on to the end of the block.
+// Load copies the needed columns of a Series' candles. They begin as strategy.Series.Window says, and can go on to the end of the block.
 func (e *Evaluator) Load(series int, c *strategy.Candles) {
 	to := &e.sources[series].space
 	for at, column := range [...][]float64{c.Open, c.High, c.Low, c.Close, c.Volume} {
-		to[at] = append(to[at][:0], column...)
+		if e.sources[series].used[at] || Columns[at] == Close { // the closes also count the candles
+			to[at] = append(to[at][:0], column...)
+		}
 	}
 	e.set(series, strategy.Candles{Open: to[0], High: to[1], Low: to[2], Close: to[3], Volume: to[4], Time: c.Time}, nil)
 }
@@ -122,7 +134,7 @@ func (e *Evaluator) set(series int, c strategy.Candles, past *strategy.PastSerie
 	e.sources[series].Candles, e.sources[series].past = c, past
 	for at := range e.nodes {
 		if s := &e.nodes[at]; s.sources&(1<<series) != 0 {
-			s.known = false
+			s.known, s.signaled = false, false
 		}
 	}
 }
@@ -152,6 +164,9 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 				column = past.Column
 			}
 			s.shared = sync.OnceValue(func() *strategy.PastColumn { return column(key{sums[at], s.earlier}, size) }) // none if it is only plotted
+			if g := e.graph; slices.Contains([]Ref{g.Entry, g.Exit, g.Short.Entry, g.Short.Exit}, Ref(at)) {
+				s.sharedSignals = past.Signals(sums[at])
+			}
 		}
 	}
 }
@@ -159,7 +174,7 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 // Until returns the values of a node up to the latest of its candles that has closed at a time. They are valid until the
 // next Load.
 func (e *Evaluator) Until(node Ref, now exchange.Micros) []float64 {
-	s := &e.sources[e.graph.Nodes[node].Source]
+	s := e.nodes[node].source
 	values := e.latest(node, e.length(node))
 	return values[:max(len(values)-s.after(now), 0)]
 }
@@ -195,7 +210,7 @@ func (s *source) after(now exchange.Micros) int {
 
 // length returns the number of values of a node.
 func (e *Evaluator) length(node Ref) int {
-	return min(len(e.sources[e.graph.Nodes[node].Source].Close), strategy.BlockLength+e.nodes[node].earlier)
+	return min(len(e.nodes[node].source.Close), strategy.BlockLength+e.nodes[node].earlier)
 }
 
 // latest returns the last n values of a node, or all if it has fewer.
@@ -293,6 +308,10 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 	}
 	if n.Function == "ema" && window-first > n.Lookback+length { // the most common indicator, without an allocation
 		ta.LastEma(to, real[0][first:], int(n.Numbers[0]))
+		return
+	}
+	if n.Function == "bbands" && window-first > n.Lookback+length && n.Numbers[0] > 1 && n.Numbers[3] == 0 { // with a simple average
+		ta.LastBBands(to[:length], to[length:2*length], to[2*length:], real[0][first:], int(n.Numbers[0]), n.Numbers[1], n.Numbers[2])
 		return
 	}
 	var results [][]float64

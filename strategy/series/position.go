@@ -72,7 +72,7 @@ func (e *Evaluator) hold(h holding) {
 	}
 	e.held = h
 	for _, node := range e.dependent {
-		e.nodes[node].known = false
+		e.nodes[node].known, e.nodes[node].signaled = false, false
 	}
 }
 

@@ -141,3 +141,30 @@ func LastEma(to, values []float64, period int) {
 		to[i] = average
 	}
 }
+
+// LastBBands computes exactly the last results of BBands with a simple average, without an allocation. They must all be defined.
+func LastBBands(upper, middle, lower, values []float64, period int, up, down float64) {
+	var sum, squares float64
+	for _, v := range values[:period-1] {
+		sum, squares = sum+v, squares+v*v
+	}
+	earlier := len(values) - len(middle)
+	for i, v := range values[period-1 : earlier] {
+		sum, squares = sum+v-values[i], squares+v*v-values[i]*values[i]
+	}
+	for i, v := range values[earlier:] {
+		x := values[earlier+i+1-period:][:period]
+		sum, squares = sum+v, squares+v*v
+		mean, deviation := sum/float64(period), 0.0
+		switch variance := squares/float64(period) - mean*mean; {
+		case !slices.ContainsFunc(x, func(other float64) bool { return other != v }):
+			mean = v
+		case variance < 1e-14: // the library returns 0; see StdDev
+			deviation = math.Sqrt(covariance(x, x))
+		default:
+			deviation = math.Sqrt(variance)
+		}
+		upper[i], middle[i], lower[i] = mean+deviation*up, mean, mean-deviation*down
+		sum, squares = sum-x[0], squares-x[0]*x[0]
+	}
+}
