@@ -171,20 +171,23 @@ func (s *Study) observe(proposals []proposal) {
 
 // runTrials fills in the results of the trials that have none. It runs only trials that are not in the store.
 func (s *Study) runTrials(ctx context.Context, trials []Trial) error {
-	workers, working := errgroup.WithContext(ctx)
-	workers.SetLimit(s.config.Jobs)
+	queue := make(chan *Trial, len(trials))
 	for i := range trials {
-		t := &trials[i]
-		if t.In.Trades > 0 {
-			continue // finished in an earlier round
+		if t := &trials[i]; t.In.Trades == 0 && !s.restore(t) { // otherwise it has finished in an earlier round or run
+			queue <- t
 		}
-		if working.Err() != nil {
-			break
-		}
-		if s.restore(t) {
-			continue
-		}
-		workers.Go(func() error { return s.runTrial(working, t) })
+	}
+	close(queue)
+	workers, working := errgroup.WithContext(ctx)
+	for range min(s.config.Jobs, len(queue)) {
+		workers.Go(func() error {
+			for t := range queue {
+				if err := s.runTrial(working, t); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
 	}
 	if err := workers.Wait(); err != nil {
 		return err

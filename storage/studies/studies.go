@@ -98,20 +98,26 @@ func (db *DB) All(ctx context.Context) ([]Study, error) {
 	return all, nil
 }
 
-// PutTrial stores a trial of an existing study. It has no effect if the study has a trial
-// with the same settings and window.
-func (db *DB) PutTrial(ctx context.Context, study string, t Trial) error {
-	t.Settings.Book, t.Settings.Status = t.Settings.Strategy, strategy.Off
-	settings, err := json.Marshal(t.Settings)
-	if err == nil {
-		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
-			_, err := tx.Exec(ctx, "INSERT INTO trials (study, window, settings, in_sample, out_of_sample) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
+// PutTrials stores trials of an existing study in one transaction. It skips a trial if the study has one with the same window
+// and settings.
+func (db *DB) PutTrials(ctx context.Context, study string, trials ...Trial) error {
+	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		for _, t := range trials {
+			t.Settings.Book, t.Settings.Status = t.Settings.Strategy, strategy.Off
+			settings, err := json.Marshal(t.Settings)
+			if err != nil {
+				return err
+			}
+			_, err = tx.Exec(ctx, "INSERT INTO trials (study, window, settings, in_sample, out_of_sample) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING",
 				study, t.Window, string(settings), t.In, t.Out)
-			return err
-		})
-	}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 	if err != nil {
-		return fmt.Errorf("write trial of optimization %s: %w", study, err)
+		return fmt.Errorf("write trials of optimization %s: %w", study, err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func mustPutStudy(tb testing.TB, db *storage.DB, s studies.Study) {
 
 func mustPutTrial(tb testing.TB, db *storage.DB, study string, t studies.Trial) {
 	tb.Helper()
-	if err := db.Studies.PutTrial(tb.Context(), study, t); err != nil {
+	if err := db.Studies.PutTrials(tb.Context(), study, t); err != nil {
 		tb.Fatal(err)
 	}
 }
@@ -84,7 +84,7 @@ func TestStudyDefinitionCannotChange(t *testing.T) {
 
 func TestTrialNeedsAStudy(t *testing.T) {
 	db := storagetest.New(t)
-	if err := db.Studies.PutTrial(t.Context(), "a", trialOf(0, "0.001")); !errors.Is(err, sqlite.ErrInvalid) {
+	if err := db.Studies.PutTrials(t.Context(), "a", trialOf(0, "0.001")); !errors.Is(err, sqlite.ErrInvalid) {
 		t.Errorf("a trial without its study: %v, want ErrInvalid", err)
 	}
 	if _, err := db.Studies.Get(t.Context(), "a"); !errors.Is(err, studies.ErrUnknownStudy) {

@@ -227,6 +227,9 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 	defer stop()
 	report, err := study.Run(c.Context)
 	stop()
+	if err := store.flush(c.Context); err != nil {
+		return nil, err
+	}
 	if err != nil {
 		if done := study.Progress().Done; c.Context.Err() != nil && done > 0 {
 			fmt.Fprintf(c.App.ErrWriter, "%s; run the command again to continue, or use hedgehog optimize show %s to see them\n", line(), s.name)

@@ -122,7 +122,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 			return nil, command.UsageErrorf(c, "%v", err)
 		}
 	}
-	trials, err := studyStore{db, name}.Trials(c.Context)
+	trials, err := (&studyStore{db: db, name: name}).Trials(c.Context)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -32,7 +33,14 @@ func openStudies(c *cli.Context) (*storage.DB, error) {
 type studyStore struct {
 	db   *storage.DB
 	name string
+
+	pending         []studies.Trial
+	opened, written time.Time
+	kept            int
 }
+
+// writeEvery is the time between two writes if trials finish more often than that. A crash then loses the latest ones.
+const writeEvery = 200 * time.Millisecond
 
 // chooseStudy returns the name and the definition of the study for a search. name is empty if the user gave none. If the
 // search repeats a study of an earlier release, that goes on, with markets that are changed to match it.
@@ -60,26 +68,26 @@ func chooseStudy(ctx context.Context, db *storage.DB, name string, d optimize.De
 }
 
 // openStudy stores the definition of the study. It fails if another study has the same name.
-func openStudy(c *cli.Context, db *storage.DB, s search, definition optimize.Definition, now exchange.Micros) (studyStore, error) {
+func openStudy(c *cli.Context, db *storage.DB, s search, definition optimize.Definition, now exchange.Micros) (*studyStore, error) {
 	text, err := definition.JSON()
 	if err != nil {
-		return studyStore{}, err
+		return nil, err
 	}
 	base, err := json.Marshal(s.config.Backtest.Settings)
 	if err != nil {
-		return studyStore{}, fmt.Errorf("write settings: %w", err)
+		return nil, fmt.Errorf("write settings: %w", err)
 	}
 	err = db.Studies.Put(c.Context, studies.Study{
 		Name: s.name, Symbol: s.symbol(), Definition: text, Objective: string(s.config.Objective), Base: string(base), Changed: now,
 	})
 	if errors.Is(err, studies.ErrConflict) {
-		return studyStore{}, fmt.Errorf("%w: give it another --name, or none", err)
+		return nil, fmt.Errorf("%w: give it another --name, or none", err)
 	}
-	return studyStore{db, s.name}, err
+	return &studyStore{db: db, name: s.name, opened: time.Now()}, err
 }
 
 // Trials returns the stored trials.
-func (s studyStore) Trials(ctx context.Context) ([]optimize.Trial, error) {
+func (s *studyStore) Trials(ctx context.Context) ([]optimize.Trial, error) {
 	stored, err := s.db.Studies.Trials(ctx, s.name)
 	if err != nil {
 		return nil, err
@@ -94,8 +102,8 @@ func (s studyStore) Trials(ctx context.Context) ([]optimize.Trial, error) {
 	return trials, nil
 }
 
-// Keep stores a trial.
-func (s studyStore) Keep(ctx context.Context, t optimize.Trial) error {
+// Keep stores a trial, or leaves it to a later call or to flush.
+func (s *studyStore) Keep(ctx context.Context, t optimize.Trial) error {
 	in, err := json.Marshal(t.In)
 	if err != nil {
 		return fmt.Errorf("write figures: %w", err)
@@ -104,7 +112,22 @@ func (s studyStore) Keep(ctx context.Context, t optimize.Trial) error {
 	if err != nil {
 		return fmt.Errorf("write figures: %w", err)
 	}
-	return s.db.Studies.PutTrial(ctx, s.name, studies.Trial{Window: t.Window, Settings: t.Settings, In: string(in), Out: string(out)})
+	s.pending = append(s.pending, studies.Trial{Window: t.Window, Settings: t.Settings, In: string(in), Out: string(out)})
+	s.kept++
+	if average := time.Since(s.opened) / time.Duration(s.kept); max(average, time.Since(s.written)) < writeEvery {
+		return nil
+	}
+	return s.flush(ctx)
+}
+
+// flush writes the pending trials, even if ctx has ended.
+func (s *studyStore) flush(ctx context.Context) error {
+	if len(s.pending) == 0 {
+		return nil
+	}
+	err := s.db.Studies.PutTrials(context.WithoutCancel(ctx), s.name, s.pending...)
+	s.pending, s.written = s.pending[:0], time.Now()
+	return err
 }
 
 func validStudy(name string) bool {
