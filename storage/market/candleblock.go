@@ -2,6 +2,7 @@ package market
 
 import (
 	"context"
+	"database/sql/driver"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -143,26 +144,32 @@ func (b candleBlock) damaged() error {
 		sqlite.ErrCorrupt, b.minutes, b.symbol, first.Format(time.DateTime), last.Format(time.DateTime), first.Format(time.DateOnly), last.AddDate(0, 0, 1).Format(time.DateOnly))
 }
 
-// candleBlock returns the first block that meets the condition. Its row is 0 if there is none. args
-// are ?3 and up.
-func (s series) candleBlock(ctx context.Context, q sqlite.Querier, condition string, args ...any) (b candleBlock, err error) {
+// candleBlock returns the block that meets a condition with the time ?3, or one with row 0. Its data reuses buffer, which may be nil.
+func (s series) candleBlock(ctx context.Context, q sqlite.Querier, buffer []byte, condition string, t int64) (b candleBlock, err error) {
 	b.series = s
-	err = q.Row(ctx, "SELECT rowid, first_time, last_time, count, data FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 AND "+condition, s.args(args...)...).
-		Scan(&b.row, &b.first, &b.last, &b.count, &b.data)
-	if sqlite.IsNoRows(err) {
-		return b, nil
-	}
+	err = q.EachRaw(ctx, func(row []driver.Value) error {
+		var numbers [4]int64
+		for i := range numbers {
+			var ok bool
+			if numbers[i], ok = row[i].(int64); !ok {
+				return b.damaged()
+			}
+		}
+		data, _ := row[4].([]byte) // without it, decode fails
+		b.row, b.first, b.last, b.count, b.data = numbers[0], numbers[1], numbers[2], int(numbers[3]), append(buffer[:0], data...)
+		return nil
+	}, "SELECT rowid, first_time, last_time, count, data FROM candle_blocks WHERE symbol = ?1 AND minutes = ?2 AND "+condition, s.symbol, int64(s.minutes), t)
 	return b, err
 }
 
 // candleBlockUpTo returns the last block that begins at the given time or before it.
 func (s series) candleBlockUpTo(ctx context.Context, q sqlite.Querier, t int64) (candleBlock, error) {
-	return s.candleBlock(ctx, q, "first_time <= ?3 ORDER BY first_time DESC LIMIT 1", t)
+	return s.candleBlock(ctx, q, nil, "first_time <= ?3 ORDER BY first_time DESC LIMIT 1", t)
 }
 
 // candleBlockFrom returns the first block that ends at the given time or after it.
-func (s series) candleBlockFrom(ctx context.Context, q sqlite.Querier, t int64) (candleBlock, error) {
-	return s.candleBlock(ctx, q, `last_time >= ?3 AND first_time >= (SELECT coalesce(max(first_time), 0) FROM candle_blocks
+func (s series) candleBlockFrom(ctx context.Context, q sqlite.Querier, buffer []byte, t int64) (candleBlock, error) {
+	return s.candleBlock(ctx, q, buffer, `last_time >= ?3 AND first_time >= (SELECT coalesce(max(first_time), 0) FROM candle_blocks
 		WHERE symbol = ?1 AND minutes = ?2 AND first_time <= ?3) ORDER BY first_time LIMIT 1`, t)
 }
 

@@ -95,10 +95,11 @@ func (db *DB) CandleBatches(ctx context.Context, symbol string, minutes int, fro
 
 // eachCandleBlock calls visit with each block that reaches into [from, end), in order of time. If visit returns
 // an error, eachCandleBlock stops and returns it unchanged. Blocks can be joined meanwhile, so visit gets the
-// time from which on it has not seen the candles.
+// time from which on it has not seen the candles. It must not keep the block's data.
 func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, visit func(b candleBlock, from int64) error) error {
+	var buffer []byte
 	for from < end {
-		b, err := s.candleBlockFrom(ctx, db.file, from)
+		b, err := s.candleBlockFrom(ctx, db.file, buffer, from)
 		if err != nil {
 			return fmt.Errorf("read %s candles of %s: %w", s.symbol, human.Count(s.minutes, "minute"), err)
 		}
@@ -108,7 +109,7 @@ func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, vi
 		if err := visit(b, from); err != nil {
 			return err
 		}
-		from = min(b.last, end-1) + 1
+		from, buffer = min(b.last, end-1)+1, b.data
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (s series) countBefore(ctx context.Context, q sqlite.Querier, end int64) (n
 		err = q.Row(ctx, "SELECT sum(min(last_id, ?3 - 1) - first_id + 1) FROM trades WHERE symbol = ?1 AND kind = ?2 AND first_id < ?3", s.args(end)...).Scan(&n)
 		return n, err
 	}
-	b, err := s.candleBlockFrom(ctx, q, end)
+	b, err := s.candleBlockFrom(ctx, q, nil, end)
 	if err != nil {
 		return 0, err
 	}
@@ -184,7 +184,7 @@ func (s series) deleteFirstTrades(ctx context.Context, tx sqlite.Tx, k keys) (n 
 // deleteFirstCandles is deleteFirstTrades for the candles that start before k.end. There must be none before k.from.
 func (s series) deleteFirstCandles(ctx context.Context, tx sqlite.Tx, k keys) (n int64, err error) {
 	end := k.end
-	b, err := s.candleBlockFrom(ctx, tx, 0)
+	b, err := s.candleBlockFrom(ctx, tx, nil, 0)
 	if err != nil || b.row == 0 || b.first >= end {
 		return 0, err
 	}

@@ -24,7 +24,7 @@ type Querier interface {
 	Row(ctx context.Context, text string, args ...any) Scanner
 	// Each calls visit with each row of the query's result, and stops at its first error.
 	Each(ctx context.Context, visit func(Scanner) error, text string, args ...any) error
-	// EachRaw is Each for millions of rows. It passes values of type int64 and string, which visit must not keep.
+	// EachRaw is Each for millions of rows. It passes values of type int64, string and []byte, which visit must not keep.
 	EachRaw(ctx context.Context, visit func(row []driver.Value) error, text string, args ...driver.Value) error
 }
 
