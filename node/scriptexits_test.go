@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 )
 
@@ -59,5 +61,29 @@ func TestTableOfAPortfolioContinuesAfterARestore(t *testing.T) {
 		r.wantExitOrders("120")
 		time.Sleep(90 * time.Second)
 		r.wantExitOrders("110")
+	})
+}
+
+// The exit needs the position's age and entry price, and a high from the previous owner's time.
+func TestPositionSeriesAndScanExitOnTimeAfterAFailover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{nodes: 3})
+		steps{
+			userSends("POST /cluster/assign", `{"symbols":["XRPUSDT"],"node":"n2"}`),
+			userRunsScript("timeframe = '1m'\nentry = close < 0.51\npeak = scan(max, close, start = 0)\n" +
+				"exit = position.age >= 5 and position.profit > 0.19 and position.profit < 0.21 and peak > 0.65"),
+		}.run(r)
+		r.awaitWhy("XRPUSDT", "own is holding")
+		for _, price := range []string{"0.7", "0.6"} {
+			priceMoves(price)(r)
+			time.Sleep(70 * time.Second)
+		}
+		r.faults["n2"].stalled.Store(true)
+		time.Sleep(3 * time.Minute)
+		fills := r.exchange.engine.Fills("hedgehog", "XRPUSDT", sim.FillQuery{})
+		r.faults["n2"].stalled.Store(false)
+		if len(fills) != 2 || fills[1].Price.String() != "0.6" || fills[1].Time/exchange.Minute != fills[0].Time/exchange.Minute+5 {
+			t.Errorf("fills %+v, want a purchase, and a sale at 0.6 five candles later", fills)
+		}
 	})
 }
