@@ -88,7 +88,7 @@ func TestCheckOrderChecksEachFilter(t *testing.T) {
 				tt.change(&o, &m)
 			}
 			symbol := xrpeth()
-			err := symbol.CheckOrder(o, m)
+			err := symbol.CheckOrder(&o, m)
 			if tt.filter == "" {
 				if err != nil {
 					t.Errorf("rejected: %v", err)
@@ -105,7 +105,7 @@ func TestCheckOrderChecksEachFilter(t *testing.T) {
 
 func TestCheckOrderWithoutFiltersAcceptsAnyOrder(t *testing.T) {
 	o := exchange.OrderRequest{Type: exchange.Limit, Side: exchange.Buy, Price: d("0.123456789"), Quantity: d("0.000000001")}
-	if err := new(exchange.Symbol).CheckOrder(o, exchange.MarketState{AveragePrice: d("9"), OpenOrders: 9, BaseHeld: d("9")}); err != nil {
+	if err := new(exchange.Symbol).CheckOrder(&o, exchange.MarketState{AveragePrice: d("9"), OpenOrders: 9, BaseHeld: d("9")}); err != nil {
 		t.Errorf("rejected: %v", err)
 	}
 }
@@ -145,7 +145,7 @@ func TestFloorAndCheckOrderAgreeWithDecimalArithmetic(t *testing.T) {
 		if value.Sign() <= 0 {
 			return
 		}
-		err := s.CheckOrder(exchange.OrderRequest{Type: exchange.Limit, Side: exchange.Buy, Price: value, Quantity: unit}, exchange.MarketState{})
+		err := s.CheckOrder(&exchange.OrderRequest{Type: exchange.Limit, Side: exchange.Buy, Price: value, Quantity: unit}, exchange.MarketState{})
 		if refused := err != nil; refused == remainder.IsZero() {
 			t.Fatalf("%s with tick %s: %v", value, unit, err)
 		}
@@ -163,13 +163,13 @@ func TestNewerOrderStatesSupersedeOlderOnes(t *testing.T) {
 	}
 	for i, older := range states {
 		for j, newer := range states {
-			if got, want := newer.Supersedes(older), j > i; got != want {
+			if got, want := newer.Supersedes(&older), j > i; got != want {
 				t.Errorf("%s with %s supersedes %s with %s: %t, want %t", newer.Status, newer.ExecutedQuantity, older.Status, older.ExecutedQuantity, got, want)
 			}
 		}
 	}
 	canceled := order(exchange.Canceled, "9")
-	if !canceled.Supersedes(states[3]) || states[3].Supersedes(canceled) {
+	if !canceled.Supersedes(&states[3]) || states[3].Supersedes(&canceled) {
 		t.Error("cancelling a partially filled order must supersede the partial fill, and not vice versa")
 	}
 }
@@ -288,11 +288,11 @@ func TestMarketLimit(t *testing.T) {
 			}
 			for _, o := range []exchange.OrderRequest{{Type: exchange.Market}, {Type: exchange.StopLoss, StopPrice: price}} {
 				o.Side, o.Quantity = exchange.Sell, limit
-				if err := s.CheckOrder(o, exchange.MarketState{AveragePrice: price}); err != nil {
+				if err := s.CheckOrder(&o, exchange.MarketState{AveragePrice: price}); err != nil {
 					t.Errorf("%s at the limit: %v", o.Type, err)
 				}
 				o.Quantity = limit.Add(s.Filters.StepSize)
-				if s.CheckOrder(o, exchange.MarketState{AveragePrice: price}) == nil {
+				if s.CheckOrder(&o, exchange.MarketState{AveragePrice: price}) == nil {
 					t.Errorf("%s passes with a step more", o.Type)
 				}
 			}

@@ -91,6 +91,13 @@ func MustParseUnits(text string) Units {
 
 // Decimal returns u as a decimal. That of plain Units has UnitPlaces decimal places.
 func (u Units) Decimal() decimal.Decimal {
+	if u < wide {
+		return decimal.New(int64(u), -UnitPlaces)
+	}
+	return decimalWide(u)
+}
+
+func decimalWide(u Units) decimal.Decimal {
 	n, places := u.Split()
 	if places < 0 {
 		return decimal.New(n, 0).Mul(decimal.New(int64(powers[-places]), 0))
@@ -170,10 +177,10 @@ func (v *Volume) addBeyond(quantity Units) {
 }
 
 // Decimal returns the sum.
-func (v Volume) Decimal() decimal.Decimal { return v.beyond.Add(v.units.Decimal()) }
+func (v *Volume) Decimal() decimal.Decimal { return v.beyond.Add(v.units.Decimal()) }
 
 // Float returns the float that is nearest to the sum.
-func (v Volume) Float() float64 {
+func (v *Volume) Float() float64 {
 	if v.beyond.IsZero() && v.units < 1<<53 {
 		return v.units.Float() // both are exact, so the quotient is rounded once
 	}
@@ -184,4 +191,4 @@ func (v Volume) Float() float64 {
 func VolumeOf(d decimal.Decimal) Volume { return Volume{beyond: d} }
 
 // IsZero reports whether nothing was added.
-func (v Volume) IsZero() bool { return v.units == 0 && v.beyond.IsZero() }
+func (v *Volume) IsZero() bool { return v.units == 0 && v.beyond.IsZero() }

@@ -66,7 +66,7 @@ func netPosition(positions []*strategy.Position) (net sim.Position) {
 			if f, missing := sim.MissingFill(exchange.OrderUpdate{Order: o.Order, Fills: o.Fills}); missing && o.Live() {
 				p.Apply(&f, &exchange.Symbol{}) // the trader will get this fill from the restored order
 			}
-			if o.Intent() == exchange.Sell && o.ExecutedQuantity.IsPositive() {
+			if !o.Opens() && o.ExecutedQuantity.IsPositive() {
 				reduced = max(reduced, o.UpdateTime)
 			}
 		}

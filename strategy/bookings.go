@@ -179,7 +179,7 @@ func (p *Position) appendContractBookings(all []Booking) []Booking {
 		if p.End != 0 {
 			b.Time = min(b.Time, p.End)
 		}
-		if o.Intent() == exchange.Buy {
+		if o.Opens() {
 			b.Commission = prorate(entryFee, value, entryValue)
 		} else {
 			b.Commission, b.Realized = prorate(exitFee, value, exitValue), p.Realized(o)

@@ -41,7 +41,7 @@ func TestSuggestedBudgetIsEnough(t *testing.T) {
 			{Type: exchange.Limit, Side: exchange.Buy, Price: m.Price, Quantity: bought},
 			{Type: exchange.Limit, Side: exchange.Sell, Price: m.Price.Mul(decimal.New(8, -1)), Quantity: sold},
 		} {
-			if err := m.Symbol.CheckOrder(o, exchange.MarketState{}); err != nil {
+			if err := m.Symbol.CheckOrder(&o, exchange.MarketState{}); err != nil {
 				t.Errorf("with a budget of %s: %v", budget, err)
 			}
 		}

@@ -40,7 +40,7 @@ func annual(span exchange.Micros, growth, drawdown float64, days []float64) Annu
 		return Annual{}
 	}
 	cagr := math.Pow(max(growth, 0), float64(year)/float64(span)) - 1
-	var returns []float64
+	returns := make([]float64, 0, len(days))
 	sum := 0.0
 	for i, equity := range days[1:] {
 		change := 0.0

@@ -50,7 +50,9 @@ func (c *Config) watchCandles(trades Trades) Trades {
 		var end exchange.Micros // of the latest candle
 		for batch, err := range trades {
 			for i := range batch {
-				if at := batch[i].Time; at >= end {
+				if at := batch[i].Time; at == end {
+					end += exchange.Minutes(minutes)
+				} else if at > end {
 					start := exchange.CandleStart(at, minutes)
 					if end > 0 && start > end {
 						g.add(end, start)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -20,9 +19,8 @@ type cycles struct {
 	months        []Month         // sorted
 
 	// The latest result of monthOf.
-	year      int
-	month     time.Month
-	monthName string
+	monthStart, monthEnd exchange.Micros
+	monthName            string
 
 	keep   int              // how many positions to list
 	latest []ClosedPosition // up to twice as many
@@ -50,8 +48,9 @@ func (c *cycles) count(changed []*strategy.Position) {
 
 // monthOf returns the name of the month of a time, which is most often that of the latest cycle.
 func (c *cycles) monthOf(at exchange.Micros) string {
-	if year, month, _ := at.Time().Date(); year != c.year || month != c.month {
-		c.year, c.month, c.monthName = year, month, at.Time().Format("2006-01")
+	if at < c.monthStart || at >= c.monthEnd {
+		start := time.Date(at.Time().Year(), at.Time().Month(), 1, 0, 0, 0, 0, time.UTC)
+		c.monthStart, c.monthEnd, c.monthName = exchange.MicrosOf(start), exchange.MicrosOf(start.AddDate(0, 1, 0)), start.Format("2006-01")
 	}
 	return c.monthName
 }
@@ -76,8 +75,9 @@ func (c *cycles) positions() []ClosedPosition {
 }
 
 func (c *cycles) addExit(e Exit) {
-	i, found := sort.Find(len(c.exits), func(i int) int { return strings.Compare(string(e.Reason), string(c.exits[i].Reason)) })
-	if !found {
+	i := slices.IndexFunc(c.exits, func(known Exit) bool { return known.Reason == e.Reason })
+	if i < 0 {
+		i = sort.Search(len(c.exits), func(i int) bool { return c.exits[i].Reason > e.Reason })
 		c.exits = slices.Insert(c.exits, i, Exit{Reason: e.Reason})
 	}
 	c.exits[i].Cycles += e.Cycles
@@ -85,8 +85,12 @@ func (c *cycles) addExit(e Exit) {
 }
 
 func (c *cycles) addMonth(m Month) {
-	i, found := sort.Find(len(c.months), func(i int) int { return strings.Compare(m.Month, c.months[i].Month) })
-	if !found {
+	i := len(c.months) - 1 // it is usually the latest
+	for i >= 0 && c.months[i].Month != m.Month {
+		i--
+	}
+	if i < 0 {
+		i = sort.Search(len(c.months), func(i int) bool { return c.months[i].Month > m.Month })
 		c.months = slices.Insert(c.months, i, Month{Month: m.Month})
 	}
 	c.months[i].Cycles += m.Cycles

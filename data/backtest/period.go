@@ -18,9 +18,9 @@ type Period struct {
 
 // span summarizes spanLength trades, or the last ones of a batch.
 type span struct {
-	low, high exchange.Units // low is 0 if trades are missing or invalid
-	close     exchange.Units
-	time      exchange.Micros // of the last trade
+	low, high   exchange.Units // low is 0 if trades are missing or invalid
+	close       exchange.Units
+	start, time exchange.Micros // of the first and the last trade
 }
 
 const spanLength = 16
@@ -41,7 +41,7 @@ func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Peri
 	for i, batch := range batches {
 		p.spans[i] = make([]span, 0, len(batch)/spanLength+1)
 		for trades := range slices.Chunk(batch, spanLength) {
-			s := span{low: trades[0].Price}
+			s := span{low: trades[0].Price, start: trades[0].Time}
 			for _, t := range trades {
 				if s.low, s.high = s.low.Min(t.Price), s.high.Max(t.Price); t.ID != before.ID+1 || t.Time < before.Time || t.Quantity <= 0 {
 					s.low = 0

@@ -33,6 +33,14 @@ func (r *ranges) add(batch []exchange.Trade) {
 	r.next -= len(batch)
 }
 
+// average returns the estimate, or 0. r may be nil.
+func (r *ranges) average() float64 {
+	if r == nil || r.candles == 0 {
+		return 0
+	}
+	return r.sum / float64(r.candles)
+}
+
 // noteCanceled counts a buy order that is cancelled on the way to a falling candle's high, although its low would fill it.
 // Only the invented path has spared the strategy that purchase.
 func (r *run) noteCanceled(o *exchange.Order) {
@@ -52,10 +60,10 @@ const sparedShare = 50
 
 // tightExit returns a warning if an exit is too close for the candles, or "".
 func (r *run) tightExit() string {
-	if r.feed.ranges.candles == 0 || r.cycles.finished == 0 {
+	if r.path.minutes == 0 || r.cycles.finished == 0 {
 		return ""
 	}
-	exits, average := r.book.Settings().Exits, r.feed.ranges.sum/float64(r.feed.ranges.candles)
+	exits, average := r.book.Settings().Exits, r.feed.ranges.average()
 	if len(exits.TakeProfitTable) > 0 { // its later steps are meant to be close
 		exits.TakeProfit = exits.TakeProfitTable[0].Profit
 	}

@@ -185,7 +185,7 @@ func (o *Orders) newerThanStored(ctx context.Context, symbol string, orders []ex
 			filled = decimal.Zero // another order had this id before the exchange reset its ids
 		}
 		needsFills := filled.LessThan(order.ExecutedQuantity)
-		if ok && !needsFills && !order.Supersedes(stored) {
+		if ok && !needsFills && !order.Supersedes(&stored) {
 			continue
 		}
 		newer = append(newer, newerOrder{exchange.OrderUpdate{Order: order}, needsFills})

@@ -132,7 +132,7 @@ func (u *updates) OrderUpdate(_ context.Context, update *exchange.OrderUpdate) e
 	if u.seen == nil {
 		u.seen = map[int64]exchange.Order{}
 	}
-	if old, ok := u.seen[update.ID]; !ok || update.Supersedes(old) {
+	if old, ok := u.seen[update.ID]; !ok || update.Supersedes(&old) {
 		u.seen[update.ID] = update.Order
 	}
 	return nil

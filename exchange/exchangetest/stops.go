@@ -158,7 +158,7 @@ func awaitEnd(ctx context.Context, tb testing.TB, sink *orderRecorder, orders ..
 		if u == nil || u.ClientID != last[u.ID].ClientID || u.ListID != last[u.ID].ListID {
 			tb.Fatalf("update %+v, want one of %+v", u, orders)
 		}
-		if fills = append(fills, u.Fills...); u.Supersedes(last[u.ID]) {
+		if fills = append(fills, u.Fills...); u.Supersedes(new(last[u.ID])) {
 			last[u.ID] = u.Order
 		}
 	}

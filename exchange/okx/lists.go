@@ -98,7 +98,7 @@ func (c *Client) orders(ctx context.Context, symbol string, s span, states []str
 			return nil, err
 		}
 		for _, o := range listed {
-			if old, ok := byID[o.ID]; !ok || o.Supersedes(old.Order) {
+			if old, ok := byID[o.ID]; !ok || o.Supersedes(&old.Order) {
 				byID[o.ID] = o
 			}
 		}

@@ -69,7 +69,7 @@ func (c *Client) check(ctx context.Context, o exchange.OrderRequest) error {
 	if err != nil {
 		return err
 	}
-	return symbol.CheckOrder(o, exchange.MarketState{})
+	return symbol.CheckOrder(&o, exchange.MarketState{})
 }
 
 // orderBody is the body of a request for a normal order or an algo order.

@@ -30,14 +30,23 @@ func (e *Engine) Cancel(r CancelRequest) ([]Order, error) {
 
 // cancelOne is Cancel for callers that hold e.mu.
 func (e *Engine) cancelOne(r CancelRequest) ([]Order, error) {
+	o, err := e.withdraw(&r)
+	if err != nil {
+		return nil, err
+	}
+	return states(o.list()), nil
+}
+
+// withdraw is cancelOne without copies. It returns the requested order.
+func (e *Engine) withdraw(r *CancelRequest) (*order, error) {
 	found := e.find(r.Account, r.Ref)
 	if found == nil || found.Status.Done() || r.OnlyWaiting && !found.waiting() || r.Ref.ClientID != "" && found.ClientID != r.Ref.ClientID {
-		return e.cancel(r, nil)
+		return nil, e.cancel(r, nil)
 	}
 	if r.Only != "" && found.Status != r.Only {
 		return nil, refusal(wire.CodeCancelRejected, "Order was not canceled due to cancel restrictions.")
 	}
-	return e.cancel(r, found.list())
+	return found, e.cancel(r, found.list())
 }
 
 // CancelAll cancels all open orders of the symbol in r.Ref, and returns them in order of id
@@ -57,36 +66,41 @@ func (e *Engine) cancelAll(r CancelRequest) ([]Order, error) {
 		}
 	}
 	slices.SortFunc(orders, func(a, b *order) int { return cmp.Compare(a.ID, b.ID) })
-	return e.cancel(r, orders)
-}
-
-// cancel cancels those of the orders that are open and returns the states of all.
-func (e *Engine) cancel(r CancelRequest, orders []*order) ([]Order, error) {
-	now := e.micros()
-	if _, err := e.market(r.Ref.Symbol); err != nil {
+	if err := e.cancel(&r, orders); err != nil {
 		return nil, err
 	}
+	return states(orders), nil
+}
+
+// cancel cancels the open ones among the orders.
+func (e *Engine) cancel(r *CancelRequest, orders []*order) error {
+	now := e.micros()
+	if _, err := e.market(r.Ref.Symbol); err != nil {
+		return err
+	}
 	if late(r.Deadline, now) {
-		return nil, staleTimestamp()
+		return staleTimestamp()
 	}
 	if len(orders) == 0 {
-		return nil, refusal(wire.CodeCancelRejected, wire.MessageUnknownOrder)
+		return refusal(wire.CodeCancelRejected, wire.MessageUnknownOrder)
 	}
 	changes := e.state.newChanges()
 	for _, o := range orders {
 		if !o.Status.Done() {
-			changes = append(changes, change{Execution: ExecutionCanceled, Order: o.Order})
+			changes = appendChange(changes, ExecutionCanceled, &o.Order)
 			final := &changes[len(changes)-1].Order
 			final.Status, final.UpdateTime = exchange.Canceled, now
 		}
 	}
 	cancelID := r.ClientID
-	if cancelID == "" {
+	if cancelID == "" && !e.cfg.Lean {
 		cancelID = e.unusedClientID(r.Account, e.state.lastExecutionID+1)
 	}
 	if err := e.commit(&record{Kind: kindCancel, UserAgent: r.UserAgent, Changes: changes}); err != nil {
-		return nil, fmt.Errorf("cancel %s: %w: %w", r.Ref, internalError(), err)
+		return fmt.Errorf("cancel %s: %w: %w", r.Ref, internalError(), err)
 	}
-	e.publish(changes, cancelID, now)
-	return states(orders), nil
+	if e.reports(changes) {
+		e.publish(changes, cancelID, now)
+	}
+	return nil
 }

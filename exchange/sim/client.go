@@ -46,12 +46,25 @@ func (c *Client) ServerTime(ctx context.Context) (time.Time, error) {
 }
 
 // PlaceOrder implements exchange.Exchange. It never returns ErrUnknownOutcome.
-func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
+func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (update exchange.OrderUpdate, err error) {
 	if ctx.Err() != nil {
-		return exchange.OrderUpdate{}, context.Cause(ctx)
+		return update, context.Cause(ctx)
 	}
-	update, err := c.engine.Place(PlaceRequest{Account: c.account, Order: o, UserAgent: c.userAgent})
-	return exchange.OrderUpdate{Order: update.Order.Order, Fills: update.Fills}, orderError(o.Symbol, err)
+	err = c.Submit(&o, &update)
+	return update, err
+}
+
+// Submit is PlaceOrder with fewer copies, for backtests. It sets update unless it fails.
+func (c *Client) Submit(o *exchange.OrderRequest, update *exchange.OrderUpdate) error {
+	c.engine.mu.Lock()
+	defer c.engine.mu.Unlock()
+	placed, fills, err := c.engine.submit(&PlaceRequest{Account: c.account, Order: *o, UserAgent: c.userAgent})
+	if err != nil {
+		return orderError(o.Symbol, err)
+	}
+	update.Order = placed.Order
+	update.Fills = fills
+	return nil
 }
 
 // PlaceOCO implements exchange.Exchange. It never returns ErrUnknownOutcome.
@@ -71,14 +84,13 @@ func (c *Client) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exchan
 	if ctx.Err() != nil {
 		return exchange.Order{}, context.Cause(ctx)
 	}
-	cancelled, err := c.engine.Cancel(CancelRequest{Account: c.account, Ref: ref, UserAgent: c.userAgent})
+	c.engine.mu.Lock()
+	defer c.engine.mu.Unlock()
+	o, err := c.engine.withdraw(&CancelRequest{Account: c.account, Ref: ref, UserAgent: c.userAgent})
 	if err != nil {
 		return exchange.Order{}, err
 	}
-	if o := cancelled[0].Order; o.ID == ref.ID || ref.ID == 0 && o.ClientID == ref.ClientID {
-		return o, nil
-	}
-	return cancelled[1].Order, nil // of its list
+	return o.Order.Order, nil
 }
 
 // TestOrder implements exchange.Exchange.

@@ -45,9 +45,10 @@ type Config struct {
 	// KeepOrders is the number of orders kept for each account and symbol; open orders
 	// are always kept. KeepFills is the number of fills.
 	KeepOrders, KeepFills int
-	// Lean omits work that a backtest does not need: past trades and klines, balances in reports, and the syntax check of
-	// orders. Orders that end when they are placed are neither kept, journaled nor reported: Place returns all about
-	// them. It cannot be used with a DataDir.
+	// Lean omits work that a backtest does not need: past trades and klines, and the syntax check of orders. Reports have no
+	// balances, lists or cancel ids. None tells that a single order was placed or cancelled, or shows a state without a fill
+	// that ends at once. Orders that end when they are placed are neither kept, journaled nor reported: Place returns them,
+	// with fills that are valid until the next call. It cannot be used with a DataDir.
 	Lean bool
 	// DataDir is the directory for the state, which one process at a time may use. If
 	// empty, the state is kept in memory only.

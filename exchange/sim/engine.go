@@ -236,13 +236,14 @@ func (e *Engine) trade(t exchange.TradeEvent) error {
 			return err
 		}
 	}
-	r := &record{Kind: kindTrade, Trade: &t, Changes: e.state.match(&t, now)}
+	e.state.trade = t
+	r := &record{Kind: kindTrade, Trade: &e.state.trade, Changes: e.state.match(&t, now)}
 	e.discount("", r.Changes)
 	if err := e.commit(r); err != nil {
 		return fmt.Errorf("trade %s %d: %w", t.Symbol, t.ID, err)
 	}
 	e.counts.Trades++
-	e.listeners[t.Symbol].publish(&t)
+	e.listeners[t.Symbol].publish(t)
 	e.publish(r.Changes, "", now)
 	return nil
 }

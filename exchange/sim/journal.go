@@ -179,7 +179,8 @@ func (e *Engine) journalReject(r PlaceRequest, rejected *wire.Error) {
 	if !reasonable(r.Order.Price, r.Order.StopPrice, r.Order.Quantity) {
 		r.Order.Price, r.Order.StopPrice, r.Order.Quantity = decimal.Zero, decimal.Zero, decimal.Zero
 	}
-	o := newOrder(&r.Order, 0, e.micros())
+	var o Order
+	o.init(&r.Order, 0, e.micros())
 	o.Status = exchange.Rejected
 	entry := orderEntry(JournalReject, r.Account, r.UserAgent, o.Order, o.Time)
 	entry.Code, entry.Tag = rejected.Code, r.Terms.Tag

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -75,6 +76,24 @@ func (e *Engine) AddTrades(symbol string, trades []exchange.Trade) error {
 	}
 	e.counts.Trades += int64(len(trades))
 	return nil
+}
+
+// Prune deletes an account's closed orders and its fills in a symbol, and reuses their memory. A closed order stays while its
+// list is open. Like AddTrades it is for backtests, and is not logged.
+func (e *Engine) Prune(account, symbol string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	s := e.state
+	l := s.account(account).ledger(symbol)
+	l.fills = l.fills[:0]
+	l.orders = slices.DeleteFunc(l.orders, func(o *order) bool {
+		if !o.Status.Done() || o.other != nil && !o.other.Status.Done() || slices.Contains(o.market.book.takers, o) {
+			return false
+		}
+		delete(s.orders, o.ID)
+		s.spare = append(s.spare, o)
+		return true
+	})
 }
 
 var errPersistent = errors.New("the engine keeps its state in a data directory")

@@ -20,7 +20,7 @@ type OCORequest struct {
 }
 
 // legs returns the requests for the two orders.
-func (r OCORequest) legs() [2]PlaceRequest {
+func (r *OCORequest) legs() [2]PlaceRequest {
 	return [2]PlaceRequest{
 		{Account: r.Account, Order: r.OCO.Above, Terms: r.AboveTerms, UserAgent: r.UserAgent, Filters: r.Filters},
 		{Account: r.Account, Order: r.OCO.Below, Terms: r.BelowTerms, UserAgent: r.UserAgent, Filters: r.Filters},
@@ -46,7 +46,7 @@ func (e *Engine) PlaceOCO(r OCORequest) ([2]Order, error) {
 	}
 	first.ID = e.nextOrderID(now)
 	second.ID = first.ID + 1
-	changes := []change{{Execution: ExecutionNew, Order: *first}, {Execution: ExecutionNew, Order: *second}}
+	changes := appendChange(appendChange(e.state.newChanges(), ExecutionNew, first), ExecutionNew, second)
 	if err := e.place(&PlaceRequest{Account: r.Account, UserAgent: r.UserAgent}, changes, now); err != nil {
 		return [2]Order{}, err
 	}
@@ -64,20 +64,19 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 		return orders, errPerpetualType
 	}
 	a := e.state.account(r.Account)
-	var checked []exchange.OrderRequest
-	for i, o := range []*exchange.OrderRequest{&r.OCO.Above, &r.OCO.Below} {
+	requests := [...]*exchange.OrderRequest{&r.OCO.Above, &r.OCO.Below}
+	for i, o := range requests {
 		if o.ClientID == "" {
 			o.ClientID = e.unusedClientID(r.Account, e.state.lastOrderID+int64(i)+1)
 		}
-		if rejected := checkPosition(*o, i == 0); rejected != nil {
+		if rejected := checkPosition(o, i == 0); rejected != nil {
 			return orders, rejected
 		}
-		if rejected := e.checkOrder(a, m, r.Filters, o, checked...); rejected != nil {
+		if rejected := e.checkOrder(a, m, r.Filters, o, requests[:i]...); rejected != nil {
 			return orders, rejected
 		}
-		orders[i] = newOrder(o, 0, now)
+		orders[i].init(o, 0, now)
 		orders[i].Terms = legs[i].Terms
-		checked = append(checked, *o)
 	}
 	if r.OCO.ClientID == "" {
 		r.OCO.ClientID = r.OCO.Above.ClientID
@@ -85,8 +84,10 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 	if a.hasOpenList(r.OCO.ClientID) || r.OCO.Above.ClientID == r.OCO.Below.ClientID {
 		return orders, refusal(wire.CodeOrderRejected, wire.MessageDuplicate)
 	}
-	if err := r.OCO.Validate(); err != nil {
-		return orders, refusal(wire.CodeInvalidParameter, err.Error())
+	if !e.cfg.Lean {
+		if err := r.OCO.Validate(); err != nil {
+			return orders, refusal(wire.CodeInvalidParameter, err.Error())
+		}
 	}
 	for i := range orders {
 		orders[i].ListID, orders[i].ListClientID = e.state.orderLists, r.OCO.ClientID
@@ -127,7 +128,7 @@ var misplaced = map[string]wire.Code{
 
 // checkPosition returns the reason to reject an order of an OCO whose type does not fit its
 // position above or below the market.
-func checkPosition(o exchange.OrderRequest, above bool) *wire.Error {
+func checkPosition(o *exchange.OrderRequest, above bool) *wire.Error {
 	var name string
 	switch o.Type {
 	case exchange.LimitMaker:

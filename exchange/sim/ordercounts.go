@@ -54,7 +54,7 @@ func (c intervalCount) at(now, length exchange.Micros) intervalCount {
 func (c *orderCounts) exceeded(limits []exchange.RateLimit, n int, now exchange.Micros) (exchange.RateLimit, bool) {
 	for i := range limits {
 		l := &limits[i]
-		if l.Type != "ORDERS" || l.Limit <= 0 {
+		if max(c.TenSeconds.Count, c.Day.Count)+n <= l.Limit || l.Type != "ORDERS" || l.Limit <= 0 {
 			continue
 		}
 		switch {

@@ -131,7 +131,7 @@ func (e *Engine) Account(account string) exchange.Account {
 func (e *Engine) Free(account, asset string) decimal.Decimal {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if b := e.state.account(account).balances[asset]; b != nil {
+	if b := e.state.account(account).existing(asset); b != nil {
 		return b.Free
 	}
 	return decimal.Zero

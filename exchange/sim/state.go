@@ -28,6 +28,9 @@ type state struct {
 	// The changes of the current request or trade and their fills; see newChanges.
 	changes [4]change
 	fills   []exchange.Fill
+	trade   exchange.TradeEvent // here it needs no allocation
+
+	spare []*order // that Engine.Prune has deleted, for reuse
 }
 
 // market is the state of one symbol.
@@ -151,7 +154,7 @@ func (s *state) apply(r *record) error {
 	case kindAccount:
 		a := s.account(r.Account)
 		a.logged = true
-		clear(a.balances)
+		a.balances = nil
 		for _, b := range r.Balances {
 			*a.balance(b.Asset) = b
 		}
@@ -280,7 +283,14 @@ func (s *state) restoreOrder(r *record) error {
 // of a list.
 func (s *state) addOrder(r *record, state *Order) *order {
 	a := s.account(r.Account)
-	o := &order{Order: *state, account: a, market: s.market(state.Symbol), userAgent: r.UserAgent}
+	var o *order
+	if n := len(s.spare); n > 0 {
+		o, s.spare = s.spare[n-1], s.spare[:n-1]
+	} else {
+		o = new(order)
+	}
+	o.Order = *state
+	o.account, o.market, o.userAgent, o.other = a, s.market(state.Symbol), r.UserAgent, nil
 	if o.ListID != exchange.NoList {
 		// The two orders of a list have consecutive ids.
 		if other := s.orders[o.ID-1]; other != nil && other.ListID == o.ListID {

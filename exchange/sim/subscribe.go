@@ -69,9 +69,13 @@ type reporter struct{ fn func(Report) }
 
 func newListeners() *listeners { return &listeners{present: make(chan struct{})} }
 
-func (ls *listeners) publish(t *exchange.TradeEvent) {
+func (ls *listeners) publish(t exchange.TradeEvent) {
+	if len(ls.all) == 0 {
+		return
+	}
+	shared := new(t)
 	for _, l := range ls.all {
-		l.Trade(t)
+		l.Trade(shared)
 	}
 }
 
@@ -130,6 +134,9 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 	e.counts.Reports += int64(len(changes))
 	for i := range changes {
 		c := &changes[i]
+		if e.cfg.Lean && i+1 < len(changes) && c.Fill == nil && changes[i+1].Order.ID == c.Order.ID {
+			continue // the next report supersedes it
+		}
 		o := e.state.orders[c.Order.ID]
 		r := Report{
 			Account:     o.account.name,
@@ -151,7 +158,7 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 			}
 			r.Balances = o.account.balancesOf(assets...)
 		}
-		if o.other != nil && !slices.ContainsFunc(rest, func(c change) bool { return c.Order.ListID == o.ListID }) {
+		if !e.cfg.Lean && o.other != nil && !slices.ContainsFunc(rest, func(c change) bool { return c.Order.ListID == o.ListID }) {
 			r.List = listIfChanged(o, c.Execution)
 		}
 		for _, to := range e.reporters[o.account.name] {

@@ -14,7 +14,7 @@ func account(ctx context.Context, s *session) error {
 		return stopError{fmt.Errorf("%s has no trades yet; choose another symbol", s.symbol.Name)}
 	}
 	s.plan = newPlan(s.symbol, s.market)
-	if err := s.symbol.CheckOrder(s.order(exchange.Limit), exchange.MarketState{AveragePrice: s.market}); err != nil {
+	if err := s.symbol.CheckOrder(new(s.order(exchange.Limit)), exchange.MarketState{AveragePrice: s.market}); err != nil {
 		return stopError{fmt.Errorf("no order far from the market is possible; choose another symbol: %w", err)}
 	}
 	a, err := s.Exchange.Account(ctx)
@@ -70,7 +70,7 @@ func balance(ctx context.Context, s *session) error {
 	o := s.order(exchange.Limit)
 	free := freeBalance(a, s.symbol.QuoteAsset)
 	o.Quantity = s.symbol.FloorQuantity(free.Mul(decimal.New(11, -1)).Div(o.Price)).Add(s.symbol.Filters.StepSize)
-	if s.symbol.CheckOrder(o, exchange.MarketState{}) != nil {
+	if s.symbol.CheckOrder(&o, exchange.MarketState{}) != nil {
 		return skipError("the balance is larger than the largest order")
 	}
 	_, err = s.place(ctx, o)

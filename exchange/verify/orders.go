@@ -71,7 +71,7 @@ func filters(ctx context.Context, s *session) error {
 		o := s.order(exchange.Limit)
 		c.change(&o)
 		if -o.Price.Exponent() > max(int32(s.symbol.QuoteAssetPrecision), s.symbol.PriceScale().Places()) || -o.Quantity.Exponent() > int32(s.symbol.BaseAssetPrecision) ||
-			s.symbol.CheckOrder(o, exchange.MarketState{}) == nil {
+			s.symbol.CheckOrder(&o, exchange.MarketState{}) == nil {
 			continue // the symbol's rules do not allow such an order, or do not forbid it
 		}
 		s.wantFilter("test order with "+c.what, s.Exchange.TestOrder(ctx, o), c.filter)
@@ -85,7 +85,7 @@ func filters(ctx context.Context, s *session) error {
 func stopOutsideBand(ctx context.Context, s *session) error {
 	f, o := s.symbol.Filters, s.order(exchange.StopLossLimit)
 	o.StopPrice = s.symbol.FloorPrice(s.market.Mul(f.BidMultiplierUp).Mul(decimal.New(12, -1))) // the band follows the average price
-	if s.symbol.CheckOrder(o, exchange.MarketState{}) != nil {
+	if s.symbol.CheckOrder(&o, exchange.MarketState{}) != nil {
 		s.result.Note = "not tried: the symbol's rules have no valid price above a band"
 		return nil
 	}

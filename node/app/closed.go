@@ -114,7 +114,7 @@ func fillsOf(p *strategy.Position, rules *exchange.Symbol) (fills []api.Position
 			Symbol: p.Symbol, Book: p.Book, Position: p.Number, ClientID: o.ClientID, Side: o.Side, Terms: p.Terms, TimeUS: o.UpdateTime,
 			Price: exchange.AveragePrice(value, quantity), Quantity: quantity, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset,
 		}
-		if o.Intent() == exchange.Sell {
+		if !o.Opens() {
 			f.Profit = new(p.Realized(o))
 		}
 		if o.Role() != strategy.RoleStrategy {

@@ -80,7 +80,7 @@ func (l latestOrders) add(answers [][]exchange.Order) {
 	for _, orders := range answers {
 		for _, o := range orders {
 			k := OrderKey{o.Symbol, o.ID}
-			if known, ok := l[k]; !ok || o.Supersedes(known) {
+			if known, ok := l[k]; !ok || o.Supersedes(&known) {
 				l[k] = o
 			}
 		}

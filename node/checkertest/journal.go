@@ -95,7 +95,7 @@ func (c *Checker) orderAccepted(s *symbolState, e sim.JournalEntry) {
 	}
 	c.checks(OwnOrders, Filters, FillsAddUp, SentOnce)
 	request := exchange.OrderRequest{Type: e.Type, Symbol: e.Symbol, Side: e.Side, Price: e.Price, StopPrice: e.StopPrice, Quantity: e.Quantity}
-	if err := s.rules.CheckOrder(request, exchange.MarketState{}); err != nil {
+	if err := s.rules.CheckOrder(&request, exchange.MarketState{}); err != nil {
 		c.violate(Filters, e.Symbol, "%s: %v", describe(e), err)
 	}
 	if s.orders[e.OrderID] != nil || e.Status != exchange.New {

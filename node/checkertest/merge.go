@@ -51,7 +51,7 @@ func mergeDatabases(databases []Database) storedData {
 func (set *orderSet) add(db Database) {
 	for _, o := range db.Orders {
 		key := orderKey{o.Symbol, o.ID}
-		if known, there := set.orders[key]; !there || o.Supersedes(known) {
+		if known, there := set.orders[key]; !there || o.Supersedes(&known) {
 			set.orders[key] = o
 		}
 	}

@@ -45,7 +45,7 @@ func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Po
 	earliest := exchange.Micros(math.MaxInt64)
 	for i := range first.Orders {
 		o := &first.Orders[i]
-		if quantity, value := o.Booked(); o.Intent() == exchange.Buy && quantity.Sign() > 0 && o.UpdateTime < earliest {
+		if quantity, value := o.Booked(); o.Opens() && quantity.Sign() > 0 && o.UpdateTime < earliest {
 			b.startPrice, b.startCoins, earliest = exchange.AveragePrice(value, quantity), quantity, o.UpdateTime
 		}
 	}

@@ -27,9 +27,9 @@ var matrixMutants = mutanttest.Mutants{
 	}`}},
 	"matrix: trailing stop": never("strategy/trader/exitrules.go", `p.Stopped(e.price, p.TrailingStop(e.Exits, e.trailedHigh(p)))`),
 	"matrix: max age":       never("strategy/trader/exitrules.go", `e.now >= e.estimate.deadline(p.Since+e.MaxAge.Micros())`),
-	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.halt == strategy.HaltSell`),
+	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.conditions.Halt == strategy.HaltSell`),
 	"matrix: script trail":  never("strategy/series/rules.go", `r.signed(r.value(r.Trail, now)) > r.trailed`),
-	"matrix: script exit":   never("strategy/series/rules.go", `r.values.At(r.Exit, now) == 1`),
+	"matrix: script exit":   never("strategy/series/rules.go", `r.values.holds(r.Exit, now)`),
 	"matrix: flat signal":   never("strategy/follow/strategy.go", `f.symbol.Sellable(p.Held.Add(in.Remainder), in.Price)`),
 	"matrix: halt": {{"storage/replicated/halt.go", `if h.Level == strategy.NotHalted {`, `if MUTANT {
 		return Result{}, nil

@@ -49,7 +49,7 @@ func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (latest excha
 	case sqlite.IsNoRows(err):
 	case err != nil:
 		return o, 0, err
-	case !o.Supersedes(stored):
+	case !o.Supersedes(&stored):
 		if stored.Time != 0 || o.Time == 0 {
 			return stored, 0, nil
 		}

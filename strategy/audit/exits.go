@@ -55,7 +55,7 @@ func (r *Reading) unsold(p *strategy.Position) decimal.Decimal {
 	left, most := p.Held, p.Held
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if r.Account == nil || o.Intent() != exchange.Sell || o.State != strategy.Open {
+		if r.Account == nil || o.Opens() || o.State != strategy.Open {
 			continue
 		}
 		if sold, queried := r.Account.Sold[o.ClientID]; queried {

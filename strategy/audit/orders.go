@@ -70,7 +70,7 @@ func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) st
 func (r *Reading) Doubtful() (orders []*strategy.Order) {
 	open := r.Account.byID()
 	for _, o := range r.orders() {
-		if o.Intent() == exchange.Buy && o.State != strategy.Open && trader.CanFill(o, r.Time) && r.Time > o.SendBy+exchange.Second && open[o.ClientID] == nil {
+		if o.Opens() && o.State != strategy.Open && trader.CanFill(o, r.Time) && r.Time > o.SendBy+exchange.Second && open[o.ClientID] == nil {
 			orders = append(orders, o)
 		}
 	}
@@ -85,7 +85,7 @@ func (r *Reading) Doubtful() (orders []*strategy.Order) {
 func (r *Reading) EndedSales(last *Report) (orders []*strategy.Order) {
 	open := r.Account.byID()
 	for p, o := range r.orders() {
-		if o.Intent() == exchange.Sell && o.State == strategy.Open && open[o.ClientID] == nil && last.Has(Orders, p.Symbol, p.Book) {
+		if !o.Opens() && o.State == strategy.Open && open[o.ClientID] == nil && last.Has(Orders, p.Symbol, p.Book) {
 			orders = append(orders, o)
 		}
 	}

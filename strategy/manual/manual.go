@@ -105,7 +105,7 @@ func (m manual) check(in *strategy.Input, o order) (order, error) {
 		}
 	}
 	o.Price, o.Quantity, o.Spend = r.Price, r.Quantity, r.QuoteAmount
-	return o, m.symbol.CheckOrder(r, exchange.MarketState{AveragePrice: in.Price})
+	return o, m.symbol.CheckOrder(&r, exchange.MarketState{AveragePrice: in.Price})
 }
 
 // ErrNotHeld is returned if the book does not hold the coins that a user wants to sell.

@@ -98,7 +98,7 @@ func (l *Ledger) takeOut(open []*strategy.Position) (buys []openBuy, empty map[*
 		value, stays := decimal.Zero, p.Held.Sign() > 0
 		for i := range p.Orders {
 			switch o := &p.Orders[i]; {
-			case o.Intent() != exchange.Buy || !o.Live():
+			case !o.Opens() || !o.Live():
 			case o.Type == exchange.Market || o.Status.Done():
 				stays = true
 			default:

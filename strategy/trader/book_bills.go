@@ -54,7 +54,7 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 // billedPosition returns the last position that opened before a bill, or nil. It compares only the exchange's own times.
 func (b *Book) billedPosition(bill *exchange.Bill) (found *position, known bool) {
 	mayAppear := func(o *strategy.Order) bool {
-		return o.Intent() == exchange.Buy && canAppear(o, b.now) && o.SendBy < bill.Time+billDelay
+		return o.Opens() && canAppear(o, b.now) && o.SendBy < bill.Time+billDelay
 	}
 	known = true
 	for p := range b.ledger.positions.all {

@@ -54,16 +54,13 @@ func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
 		b.now = now
 		b.decide(strategy.CandleClosed)
 	}
-	if t.ID > b.in.TradeID || b.tick == 0 {
-		b.handleTrade(now, t)
-	}
-	if closed {
+	if handled := (t.ID > b.in.TradeID || b.tick == 0) && b.handleTrade(now, t); handled || closed {
 		b.finish(now)
 	}
 }
 
-// handleTrade shows a trade to the exits, and then to the strategy.
-func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) {
+// handleTrade shows a trade to the exits, and then to the strategy. It reports false if the trade was skipped; otherwise, call finish.
+func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 	previous := b.tick
 	b.in.TradeID, b.tick, b.feed.arrived = t.ID, t.Price, now
 	if t.Time < b.feed.quoted && b.feed.quoted-t.Time <= exchange.MaxStreamDelay {
@@ -71,18 +68,17 @@ func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) {
 		b.now = now
 		b.wakeStrategy()
 		b.tick = previous
-		b.finish(now)
-		return
+		return true
 	}
 	b.feed.traded = t.Time
 	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until {
-		return
+		return false
 	}
 	b.now = now
 	b.planner.checkExits()
 	b.wakeStrategy()
 	b.executor.backoff.expire(now)
-	b.finish(now)
+	return true
 }
 
 // wakeStrategy lets the strategy decide if it has asked for a trade at the latest price.

@@ -79,8 +79,9 @@ func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
 			continue
 		}
 		price, ok := exchange.UnitsOf(f.Price) // with slippage, it has more places than any trade
-		if ok && (price.Plain() || price.Places() <= b.market.Symbol.PriceScale().Places()) {
-			b.handleTrade(now, exchange.Trade{ID: f.TradeID, Time: f.Time, Price: price})
+		ok = ok && (price.Plain() || price.Places() <= b.market.Symbol.PriceScale().Places())
+		if ok && b.handleTrade(now, exchange.Trade{ID: f.TradeID, Time: f.Time, Price: price}) {
+			b.finish(now)
 		}
 	}
 }

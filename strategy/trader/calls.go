@@ -74,6 +74,9 @@ func (s *calls) of(clientID string) *call {
 
 // end ends the call about an order, if it has one of the kinds; without kinds: any.
 func (s *calls) end(clientID string, kinds ...ActionKind) {
+	if len(s.list) == 0 {
+		return
+	}
 	s.list = slices.DeleteFunc(s.list, func(c call) bool {
 		return c.clientID == clientID && (len(kinds) == 0 || slices.Contains(kinds, c.kind))
 	})

@@ -97,18 +97,18 @@ func (x *executor) mayBuy() bool {
 }
 
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
-// r.Side is its intent.
-func (x *executor) add(p *position, leg int, r exchange.OrderRequest) error {
+// r.Side is its intent. add changes r.
+func (x *executor) add(p *position, leg int, r *exchange.OrderRequest) error {
 	if err := x.checkMarket(r.Side); err != nil {
 		return err
 	}
 	id := p.nextID(x.prefix, r.Side, leg)
 	r.ClientID = id.String()
-	setTerms(&r, p.Terms, r.Side)
-	if err := x.fitBudget(&r, decimal.Zero); err != nil {
+	setTerms(r, p.Terms, r.Side)
+	if err := x.fitBudget(r, decimal.Zero); err != nil {
 		return err
 	}
-	spend := marketSpend(&r, x.price)
+	spend := marketSpend(r, x.price)
 	r.Side = p.Mirror(id.Side)
 	if err := x.checkFilters(r); err != nil {
 		return err
@@ -161,7 +161,7 @@ func (x *executor) checkMarket(side exchange.Side) error {
 }
 
 // checkFilters returns an error if an order violates a filter. The latest price stands in for the exchange's average.
-func (x *executor) checkFilters(r exchange.OrderRequest) error {
+func (x *executor) checkFilters(r *exchange.OrderRequest) error {
 	return x.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: x.price, OpenAlgoOrders: x.ledger.positions.stops()})
 }
 
@@ -208,17 +208,25 @@ func (x *executor) affordable(amount decimal.Decimal) decimal.Decimal {
 	return decimal.Max(decimal.Zero, decimal.Min(amount, left.RoundFloor(int32(x.market.Symbol.QuoteAssetPrecision))))
 }
 
+// act adds an action, and returns it to be filled in. That is faster than appending so large a struct.
+func (x *executor) act(kind ActionKind) *Action {
+	x.actions = append(x.actions, make([]Action, 1)...)
+	a := &x.actions[len(x.actions)-1]
+	a.Kind = kind
+	return a
+}
+
 // dispatch adds the actions that are due, and returns when the next one is.
 func (x *executor) dispatch(now exchange.Micros) exchange.Micros {
 	if x.ledger.changed && !x.committing {
 		x.committing = true
-		x.actions = append(x.actions, Action{Kind: Commit})
+		x.act(Commit)
 	}
 	nextCall := x.calls.start(now, func(kind ActionKind, clientID string) {
 		_, o := x.ledger.positions.find(clientID)
-		x.actions = append(x.actions, Action{Kind: kind, Ref: exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}})
+		x.act(kind).Ref = exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}
 	})
-	return min(nextCall, x.balance.start(now, func() { x.actions = append(x.actions, Action{Kind: Balance}) }))
+	return min(nextCall, x.balance.start(now, func() { x.act(Balance) }))
 }
 
 // beginCommit returns the positions to commit. They include orders that were added after the Commit action, which the log must check too.
@@ -248,13 +256,13 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 	case o.Refused != nil:
 		x.fail(op, o.Refused)
 		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
-	case o.Canceling, x.now >= o.SendBy, o.Intent() == exchange.Buy && !x.mayBuy():
+	case o.Canceling, x.now >= o.SendBy, o.Opens() && !x.mayBuy():
 	default:
-		a := Action{Kind: Send, Order: request(o)}
+		a := x.act(Send)
+		setRequest(&a.Order, o)
 		if other := p.order(o.Pair); other != nil {
-			a.Stop = request(other)
+			setRequest(&a.Stop, other)
 		}
-		x.actions = append(x.actions, a)
 		return false
 	}
 	x.void(p, o)
@@ -279,7 +287,7 @@ func (x *executor) cancel(o *strategy.Order) bool {
 
 func (x *executor) cancelBuys(p *position) {
 	for i := range p.Orders {
-		if p.Orders[i].Intent() == exchange.Buy {
+		if p.Orders[i].Opens() {
 			x.cancel(&p.Orders[i])
 		}
 	}
@@ -290,7 +298,7 @@ func (x *executor) cancelBuys(p *position) {
 func (x *executor) revoke(p *position, refusals map[string]*strategy.Refusal) (canceled []string) {
 	var last *strategy.Refusal
 	for i := range p.Orders {
-		if o := &p.Orders[i]; refusals[o.ClientID] != nil && o.Intent() == exchange.Buy && x.cancel(o) {
+		if o := &p.Orders[i]; refusals[o.ClientID] != nil && o.Opens() && x.cancel(o) {
 			last, canceled = refusals[o.ClientID], append(canceled, o.ClientID)
 		}
 	}

@@ -95,7 +95,7 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case isRefusal(err) && o.Type.HasStopPrice(): // a retry replaces no limit order, and the price band moves
 		x.backoff.shorten(stop, x.now+firstDelay<<delayDoublings)
 	case !errors.Is(err, exchange.ErrInsufficientBalance):
-	case o.Intent() == exchange.Sell:
+	case !o.Opens():
 		if !p.Perpetual() { // contracts are not in the balance, and are never written off
 			x.balance.request(x.now, x.ledger.markShort(p))
 		}
@@ -121,7 +121,7 @@ func isRefusal(err error) bool {
 // update applies the exchange's state of an order that is not closed, and reports whether the order has ended.
 func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdate) (ended bool) {
 	x.ledger.applyFills(p, o, u.Fills)
-	if u.Supersedes(o.Order) {
+	if u.Supersedes(&o.Order) {
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}

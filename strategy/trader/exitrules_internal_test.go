@@ -22,7 +22,7 @@ func heldAt100() *position {
 
 func rulesAt(price string, exits strategy.Exits) exitRules {
 	symbol := &exchange.Symbol{Filters: exchange.Filters{TickSize: one, StepSize: parseDecimal("0.01")}}
-	return exitRules{Exits: &exits, symbol: symbol, price: parseDecimal(price)}
+	return exitRules{Exits: &exits, symbol: symbol, env: &env{price: parseDecimal(price)}}
 }
 
 // A trade at which an exit is due must not be skipped.

@@ -68,7 +68,9 @@ func (s Blockers) String() string {
 }
 
 func (s *Blockers) clear(op Operation) {
-	*s = slices.DeleteFunc(*s, func(b Blocker) bool { return b.Operation == op })
+	if len(*s) > 0 {
+		*s = slices.DeleteFunc(*s, func(b Blocker) bool { return b.Operation == op })
+	}
 }
 
 // backoff delays operations that have failed, and throttles orders that end without a fill.
@@ -161,7 +163,9 @@ func (s *backoff) resetAll() {
 	clear(s.unfilled)
 }
 
-func (s *backoff) waits(op Operation, now exchange.Micros) bool { return now < s.failures[op].until }
+func (s *backoff) waits(op Operation, now exchange.Micros) bool {
+	return len(s.failures) > 0 && now < s.failures[op].until
+}
 
 // scheduled reports whether an operation has a delay that expire has not ended yet.
 func (s *backoff) scheduled(op Operation) bool { return s.failures[op].until != 0 }

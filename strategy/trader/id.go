@@ -50,10 +50,22 @@ func (id OrderID) String() string {
 		side = separator + "b"
 	}
 	b := append(make([]byte, 0, 36), id.Prefix...)
-	b = strconv.AppendInt(append(b, separator...), id.Number, base)
-	b = strconv.AppendInt(append(b, separator...), int64(id.Lot), base)
-	b = strconv.AppendInt(append(b, side...), int64(id.Leg), base)
-	return string(strconv.AppendInt(append(b, separator...), int64(id.Attempt), base))
+	b = appendNumber(append(b, separator...), id.Number)
+	b = appendNumber(append(b, separator...), int64(id.Lot))
+	b = appendNumber(append(b, side...), int64(id.Leg))
+	return string(appendNumber(append(b, separator...), int64(id.Attempt)))
+}
+
+// appendNumber is strconv.AppendInt with a shortcut for small numbers.
+func appendNumber(b []byte, n int64) []byte {
+	const digits = "0123456789abcdefghijklmnopqrstuvwxyz"
+	switch {
+	case n < 0 || n >= base*base:
+		return strconv.AppendInt(b, n, base)
+	case n >= base:
+		b = append(b, digits[n/base])
+	}
+	return append(b, digits[n%base])
 }
 
 // ErrForeignID is returned for a client order id that no trader has chosen.

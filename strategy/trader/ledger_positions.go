@@ -23,21 +23,25 @@ type positionSet struct {
 func (s *positionSet) blank() *position {
 	p := s.spare
 	if s.spare = nil; p == nil {
-		p = new(position)
-	} else {
-		*p = position{}
+		return &position{Position: strategy.Position{Orders: make([]strategy.Order, 0, 3)}} // a purchase, a stop and a sale
 	}
-	p.Orders = p.space[:0]
+	orders := p.Orders[:0]
+	*p = position{}
+	p.Orders = orders
 	return p
 }
 
 // all yields the open positions, and then the ended ones.
 func (s *positionSet) all(yield func(*position) bool) {
-	for _, list := range [...][]*position{s.open, s.ended} {
-		for _, p := range list {
-			if !yield(p) {
-				return
-			}
+	open, ended := s.open, s.ended
+	for _, p := range open {
+		if !yield(p) {
+			return
+		}
+	}
+	for _, p := range ended {
+		if !yield(p) {
+			return
 		}
 	}
 }
@@ -150,7 +154,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 	for _, p := range s.open {
 		taken := p.Cost
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Intent() == exchange.Buy {
+			if o := &p.Orders[i]; o.Opens() {
 				taken = taken.Sub(o.QuoteQuantity)
 			}
 		}
@@ -168,7 +172,7 @@ const lateSaleFor = 2 * giveUpAfter
 func (s *positionSet) lateSales(now exchange.Micros) (quantity decimal.Decimal) {
 	for p := range s.all {
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Intent() == exchange.Sell && o.State == strategy.Missing && now < o.SendBy+lateSaleFor {
+			if o := &p.Orders[i]; !o.Opens() && o.State == strategy.Missing && now < o.SendBy+lateSaleFor {
 				quantity = quantity.Add(o.OriginalQuantity)
 			}
 		}

@@ -26,13 +26,13 @@ func inFlight(o *strategy.Order) bool {
 	return o.State == strategy.Pending || o.State == strategy.Unknown
 }
 
-func isLiveSale(o *strategy.Order) bool   { return o.Intent() == exchange.Sell && o.Live() }
-func isLiveStop(o *strategy.Order) bool   { return o.Type.HasStopPrice() && o.Live() }
+func isLiveSale(o *strategy.Order) bool   { return o.Live() && !o.Opens() }
+func isLiveStop(o *strategy.Order) bool   { return o.Live() && o.Type.HasStopPrice() }
 func isPlainStop(o *strategy.Order) bool  { return isLiveStop(o) && o.Pair == "" }
-func isPairedStop(o *strategy.Order) bool { return o.Type.HasStopPrice() && o.Pair != "" }
+func isPairedStop(o *strategy.Order) bool { return o.Pair != "" && o.Type.HasStopPrice() }
 
 func isMarketSale(o *strategy.Order) bool {
-	return o.Intent() == exchange.Sell && o.Type == exchange.Market
+	return !o.Opens() && o.Type == exchange.Market
 }
 
 // isStandby reports whether o is a reduce-only stop without a fill. Other exits can be placed beside it.
@@ -50,7 +50,7 @@ func locks(o *strategy.Order, t *strategy.TargetOrder) bool {
 
 // isUnfilled reports whether an ended order counts towards maxUnfilled. Rejected sales do not: their position backs off.
 func isUnfilled(o *strategy.Order) bool {
-	exempt := o.Intent() == exchange.Sell && o.State != strategy.Closed || LostSlot(o)
+	exempt := !o.Opens() && o.State != strategy.Closed || LostSlot(o)
 	return o.ExecutedQuantity.Sign() <= 0 && o.Role() == strategy.RoleStrategy && !exempt
 }
 
@@ -75,16 +75,14 @@ func restingExit(o *strategy.Order) strategy.ExitReason {
 	}
 }
 
-// request returns the request that places an order.
-func request(o *strategy.Order) exchange.OrderRequest {
-	r := exchange.OrderRequest{
-		Symbol: o.Symbol, ClientID: o.ClientID, Side: o.Side, Type: o.Type, Price: o.Price, StopPrice: o.StopPrice,
-		Quantity: o.OriginalQuantity, Deadline: o.SendBy,
-	}
+// setRequest makes an empty request the one that places an order, and returns it.
+func setRequest(r *exchange.OrderRequest, o *strategy.Order) *exchange.OrderRequest {
+	r.Symbol, r.ClientID, r.Side, r.Type, r.Deadline = o.Symbol, o.ClientID, o.Side, o.Type, o.SendBy
+	r.Price, r.StopPrice, r.Quantity = o.Price, o.StopPrice, o.OriginalQuantity
 	if r.Quantity.IsZero() {
 		r.QuoteAmount = o.Spend
 	}
-	setTerms(&r, o.Terms, o.Intent())
+	setTerms(r, o.Terms, o.Intent())
 	return r
 }
 

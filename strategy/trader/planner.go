@@ -25,7 +25,7 @@ type planner struct {
 // apply compares the orders of a plan with the existing ones. It adds those that are missing and cancels the others.
 func (pl *planner) apply(targets []strategy.TargetOrder) {
 	byLot := func(a, b strategy.TargetOrder) int { return cmp.Compare(a.Lot, b.Lot) }
-	if !slices.IsSortedFunc(targets, byLot) {
+	if len(targets) > 1 && !slices.IsSortedFunc(targets, byLot) {
 		slices.SortStableFunc(targets, byLot)
 	}
 	pl.round++
@@ -48,7 +48,9 @@ func (pl *planner) apply(targets []strategy.TargetOrder) {
 			pl.executor.cancelBuys(p)
 		}
 	}
-	pl.executor.dropBlockers(Buying)
+	if len(pl.executor.blockers) > 0 {
+		pl.executor.dropBlockers(Buying)
+	}
 }
 
 func buys(t strategy.TargetOrder) bool { return t.Side == exchange.Buy }
@@ -141,12 +143,12 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	}
 	if locking != nil {
 		pl.explainOrder(p, t)
-		pl.unlock(p, t, r)
+		pl.unlock(p, t, &r)
 		return
 	}
 	err := pl.checkOwnExits(t)
 	if err == nil {
-		err = pl.executor.add(p, t.Leg, r)
+		err = pl.executor.add(p, t.Leg, &r)
 	}
 	switch {
 	case err != nil:
@@ -207,7 +209,7 @@ func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrd
 	}
 	r := exchange.OrderRequest{Side: o.Intent(), Type: o.Type, Price: o.Price}
 	pl.size(&r, p, t, o)
-	if o.Intent() == exchange.Buy && r.Quantity.GreaterThan(o.OriginalQuantity) { // it stays smaller while money is short
+	if o.Opens() && r.Quantity.GreaterThan(o.OriginalQuantity) { // it stays smaller while money is short
 		fitted := r
 		return pl.executor.underfunded || pl.executor.fitBudget(&fitted, o.Price.Mul(o.OriginalQuantity)) == nil && fitted.Quantity.LessThan(r.Quantity)
 	}
@@ -223,10 +225,13 @@ func (pl *planner) revokeBuys() {
 		}
 		return
 	}
-	if !pl.enforceBudget || !slices.ContainsFunc(open, (*position).buying) || !pl.ledger.usedBudget().GreaterThan(budget) {
+	if !pl.enforceBudget || !slices.ContainsFunc(open, (*position).buying) {
 		return
 	}
-	excess := pl.ledger.usedBudget().Sub(budget).Sub(budget.Mul(strategy.BudgetSlack))
+	excess := pl.ledger.usedBudget().Sub(budget)
+	if excess.Sign() > 0 {
+		excess = excess.Sub(budget.Mul(strategy.BudgetSlack))
+	}
 	for i := len(open) - 1; i >= 0 && excess.Sign() > 0; i-- {
 		excess = excess.Sub(open[i].unspent())
 		pl.executor.cancelBuys(open[i])
@@ -236,9 +241,9 @@ func (pl *planner) revokeBuys() {
 // orderEnded continues with a position after one of its orders has ended. It reports whether the order was replaced.
 func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool) {
 	if !pl.retryOrders && isDisplaced(ended) && p.Exit == "" && p.End == 0 { // strategies ask again by themselves
-		if ended.Intent() == exchange.Sell {
+		if !ended.Opens() {
 			ended.Replace = true
-		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, request(ended)) == nil {
+		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, setRequest(new(exchange.OrderRequest), ended)) == nil {
 			return true
 		}
 	}

@@ -10,8 +10,7 @@ import (
 
 // exits returns the exit rules at the current price and time.
 func (pl *planner) exits() exitRules {
-	return exitRules{Exits: &pl.settings.Exits, halt: pl.conditions.Halt, symbol: &pl.market.Symbol, price: pl.price, now: pl.now, high: pl.tracksHigh,
-		estimate: pl.estimate}
+	return exitRules{Exits: &pl.settings.Exits, env: pl.env, symbol: &pl.market.Symbol, high: pl.tracksHigh}
 }
 
 // checkExits closes the positions whose exit has triggered, and cancels buy orders that have timed out.
@@ -28,7 +27,7 @@ func (pl *planner) checkExits() {
 			if timeout := pl.settings.BuyTimeout; timeout > 0 && pl.now >= pl.estimate.deadline(p.Start+timeout.Micros()) {
 				pl.executor.cancelBuys(p)
 			}
-		case p.Exit != "" || pl.trigger(p, &rules):
+		case p.Exit != "" || pl.trigger(p, rules):
 			pl.exit(p)
 		}
 	}
@@ -36,7 +35,7 @@ func (pl *planner) checkExits() {
 }
 
 // trigger applies the exit rules to a position, and reports whether it must be closed.
-func (pl *planner) trigger(p *position, rules *exitRules) bool {
+func (pl *planner) trigger(p *position, rules exitRules) bool {
 	for i := range p.Orders {
 		if o := &p.Orders[i]; rules.isLeftBehind(o) && pl.now >= rules.partialUntil(o) {
 			pl.executor.cancel(o) // strategies wait for the end of a buy order before they sell its coins

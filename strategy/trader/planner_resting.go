@@ -21,21 +21,14 @@ const (
 	moveDelay = 30 * exchange.Second
 )
 
-// protect updates the resting exits. The exchange has few slots for stop orders in a symbol; the highest stops get them.
+// protect updates the resting exits.
 func (pl *planner) protect() {
-	positions, exits := pl.ledger.positions.open, &pl.settings.Exits
+	positions := pl.ledger.positions.open
 	if pl.tick == 0 || len(positions) == 0 || !pl.exitsApply() || !pl.canReplace() {
 		return
 	}
-	free := pl.executor.freeStops()
-	if free > 0 && free < len(positions) && slices.ContainsFunc(positions, func(p *position) bool { return p.HasStopLoss(exits) }) {
-		positions = slices.Clone(positions)
-		slices.SortStableFunc(positions, func(a, b *position) int {
-			if a.Stop.IsZero() && b.Stop.IsZero() { // the same order with less arithmetic
-				return b.HeldPrice().Cmp(a.HeldPrice())
-			}
-			return b.StopLoss(exits).Cmp(a.StopLoss(exits))
-		})
+	if len(positions) > 1 {
+		positions = pl.bySlot(positions)
 	}
 	for _, p := range positions {
 		if p.Perpetual() {
@@ -52,6 +45,21 @@ func (pl *planner) protect() {
 			pl.putStopBack(p)
 		}
 	}
+}
+
+// bySlot orders positions for the exchange's few slots for stop orders in a symbol: the highest stops get them.
+func (pl *planner) bySlot(positions []*position) []*position {
+	free, exits := pl.executor.freeStops(), &pl.settings.Exits
+	if free > 0 && free < len(positions) && slices.ContainsFunc(positions, func(p *position) bool { return p.HasStopLoss(exits) }) {
+		positions = slices.Clone(positions)
+		slices.SortStableFunc(positions, func(a, b *position) int {
+			if a.Stop.IsZero() && b.Stop.IsZero() { // the same order with less arithmetic
+				return b.HeldPrice().Cmp(a.HeldPrice())
+			}
+			return b.StopLoss(exits).Cmp(a.StopLoss(exits))
+		})
+	}
+	return positions
 }
 
 // putStopBack places a stop order for the time until a refused sale is retried.
@@ -75,12 +83,14 @@ func (pl *planner) protectPosition(p *position) {
 	if !pl.exits().hasTakeProfit(p) && !p.HasStopLoss(exits) {
 		return
 	}
+	if p.has(isPlainStop) { // see mustStay
+		return
+	}
 	unsold := p.unsold(nil)
 	if !pl.sellable(unsold) || p.busy() || pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now) {
 		return
 	}
 	switch quantity := symbol.FloorQuantity(unsold); {
-	case p.has(isPlainStop): // see mustStay
 	case pl.mayRestTarget(p, quantity):
 		if symbol.FloorQuantity(unsold.Add(pl.ledger.state.Remainder)).GreaterThan(quantity) {
 			pl.ledger.takeRemainder(p) // before the order does, since it changes the average price
@@ -129,6 +139,9 @@ func (pl *planner) stepWaits(p *position, limit *strategy.Order) bool {
 // stepAddsTarget reports whether a plain stop order can become an OCO, because the take-profit table has reached a new step
 // since it was placed. There was no step before, or its target was outside the exchange's price band.
 func (pl *planner) stepAddsTarget(p *position, stop *strategy.Order) bool {
+	if len(pl.settings.TakeProfitTable) == 0 {
+		return false
+	}
 	step := pl.settings.TakeProfitTable.Step(pl.exits().tableTime(p) - p.Since)
 	return step != nil && step.Age > 0 && stop.SendBy-pl.executor.sendTimeout < pl.estimate.deadline(p.Since+step.Age.Micros()) &&
 		pl.mayRenewStop(p, stop) && pl.mayRestTarget(p, stop.Unsold())
@@ -167,7 +180,7 @@ func (pl *planner) mayRestTarget(p *position, quantity decimal.Decimal) bool {
 		return true // no stop depends on it, so a refusal is reported and retried
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.Limit, Quantity: quantity, Price: pl.exits().targetPrice(p)}
-	return pl.market.Symbol.CheckOrder(r, exchange.MarketState{AveragePrice: pl.price}) == nil
+	return pl.market.Symbol.CheckOrder(&r, exchange.MarketState{AveragePrice: pl.price}) == nil
 }
 
 // mayPlaceStop reports whether the exchange accepts a stop-loss for a quantity of the position now.
@@ -187,7 +200,7 @@ func (pl *planner) acceptsStop(p *position, quantity decimal.Decimal) bool {
 // addStop adds a stop order, and reports whether that has succeeded.
 func (pl *planner) addStop(p *position, leg int, quantity decimal.Decimal) bool {
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: quantity, StopPrice: pl.exits().stopPrice(p)}
-	err := pl.executor.add(p, leg, r)
+	err := pl.executor.add(p, leg, &r)
 	if err != nil {
 		pl.executor.fail(Operation{p.Lot, Protecting}, err)
 	}
@@ -225,7 +238,7 @@ func (pl *planner) replace(p *position, o *strategy.Order) bool {
 		return false
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: o.Intent(), Type: exchange.Limit, Price: o.Price, Quantity: quantity}
-	if err := pl.executor.add(p, o.Leg, r); err != nil {
+	if err := pl.executor.add(p, o.Leg, &r); err != nil {
 		pl.executor.fail(ordering(p.Lot, o.Intent()), err)
 	} else {
 		pl.pair(p)
@@ -234,7 +247,7 @@ func (pl *planner) replace(p *position, o *strategy.Order) bool {
 }
 
 // unlock cancels the resting exits that lock the coins for the sale r of a target, if the exchange's rules allow that sale.
-func (pl *planner) unlock(p *position, t *strategy.TargetOrder, r exchange.OrderRequest) {
+func (pl *planner) unlock(p *position, t *strategy.TargetOrder, r *exchange.OrderRequest) {
 	if err := cmp.Or(pl.executor.checkMarket(r.Side), pl.executor.checkFilters(r)); err != nil {
 		pl.executor.fail(Operation{p.Lot, Selling}, err)
 		return

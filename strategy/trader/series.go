@@ -118,7 +118,8 @@ func (s *series) closeUntil(now exchange.Micros) {
 
 // begin begins a candle at a price.
 func (s *series) begin(start exchange.Micros, price exchange.Units) {
-	s.start, s.first, s.highest, s.lowest, s.at, s.traded = start, price, price, price, price, exchange.Volume{}
+	s.start, s.first, s.highest, s.lowest, s.at = start, price, price, price, price
+	s.traded = exchange.Volume{}
 }
 
 func (s *series) append(open, high, low, close, volume float64) {

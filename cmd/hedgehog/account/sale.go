@@ -225,7 +225,7 @@ func (f *followed) ordered() decimal.Decimal {
 	for i := range f.latest.Orders {
 		o := &f.latest.Orders[i]
 		isOld := slices.ContainsFunc(f.before.Orders, func(b strategy.Order) bool { return b.ClientID == o.ClientID })
-		if o.Intent() == exchange.Sell && o.Type == exchange.Market && !isOld && !o.Done() && o == f.latest.Last(o.Intent(), o.Leg) {
+		if !o.Opens() && o.Type == exchange.Market && !isOld && !o.Done() && o == f.latest.Last(o.Intent(), o.Leg) {
 			quantity = quantity.Add(o.OriginalQuantity.Sub(o.ExecutedQuantity))
 		}
 	}

@@ -80,7 +80,7 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	if began := time.Now(); err == nil {
 		err = await(c, node, buying, cancelTimeout, "to cancel its buy orders", func(f *followed) bool {
 			return !slices.ContainsFunc(f.latest.Orders, func(o strategy.Order) bool {
-				return o.Intent() == exchange.Buy && o.Live() && (o.State == strategy.Open || time.Since(began) < outcomeTimeout)
+				return o.Opens() && o.Live() && (o.State == strategy.Open || time.Since(began) < outcomeTimeout)
 			})
 		})
 	}
@@ -174,7 +174,7 @@ func (h *halted) addOrders(f *followed) {
 	for _, o := range f.latest.Orders {
 		ended := slices.ContainsFunc(f.before.Orders, func(b strategy.Order) bool { return b.ClientID == o.ClientID && !trader.CanFill(&b, now) })
 		switch {
-		case o.Intent() != exchange.Buy || ended:
+		case !o.Opens() || ended:
 		case trader.CanFill(&o, now):
 			h.Open = append(h.Open, o)
 		case o.Status == exchange.Canceled:

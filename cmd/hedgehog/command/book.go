@@ -195,7 +195,7 @@ func FormatHeld(p *strategy.Position) string {
 // FormatStage says what a position is doing, or how it has ended.
 func FormatStage(p *strategy.Position) string {
 	unknown := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State == strategy.Unknown })
-	buys := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Intent() == exchange.Buy && o.Live() })
+	buys := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.Live() })
 	fills := func(side exchange.Side) bool { // rather than waiting for a price
 		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
 			return o.Intent() == side && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)

@@ -107,7 +107,7 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 	for i := range p.Orders {
 		switch o := &p.Orders[i]; {
 		case o.State != strategy.Pending || o.Role() != strategy.RoleStrategy: // not new, or not the strategy's
-		case o.Intent() == exchange.Sell:
+		case !o.Opens():
 			rec.exit = r.decision()
 		case p.Since == 0:
 			rec.entry = r.decision()
@@ -132,7 +132,7 @@ func (r *Recorder) Position(now exchange.Micros, p *strategy.Position) {
 // which change its average price.
 func selling(p *strategy.Position) bool {
 	return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
-		return o.Intent() == exchange.Sell && o.Type == exchange.Market && o.Live()
+		return !o.Opens() && o.Type == exchange.Market && o.Live()
 	})
 }
 

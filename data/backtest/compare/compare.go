@@ -102,7 +102,7 @@ func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Deci
 			if o.Role() == strategy.RoleForced { // a liquidation is no decision
 				continue
 			}
-			if o.Perpetual() && o.Intent() == exchange.Sell && o.State == strategy.Void { // the stop or a liquidation came first
+			if o.Perpetual() && !o.Opens() && o.State == strategy.Void { // the stop or a liquidation came first
 				continue
 			}
 			if o.UpdateTime > until {
