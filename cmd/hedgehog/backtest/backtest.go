@@ -174,6 +174,11 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 	case b.Generated:
 		fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 	}
+	if c.Bool("csv") && r.Basket == nil {
+		for _, warning := range warningsOf(result.Results) {
+			fmt.Fprintln(c.App.ErrWriter, warning)
+		}
+	}
 	switch first := result.Results[0]; {
 	case c.Bool("csv") && r.Single():
 		return report.CSV(c.App.Writer, first)

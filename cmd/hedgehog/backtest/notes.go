@@ -129,7 +129,20 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 	if b.Weights != nil {
 		add(weightsNotes(results)...)
 	}
+	if b.Basket == nil && !r.Single() { // a single result has its warning among the figures
+		add(warningsOf(results)...)
+	}
 	return b.WithOrigin(notes)
+}
+
+// warningsOf returns a sentence for each result with a warning.
+func warningsOf(results []backtest.Result) (warnings []string) {
+	for i := range results {
+		if r := &results[i]; r.Warning != "" {
+			warnings = append(warnings, fmt.Sprintf("Warning for %s: %s.", r.Symbol, r.Warning))
+		}
+	}
+	return warnings
 }
 
 // settingsSource says where the settings of a part are from.
@@ -171,8 +184,8 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 		notes = append(notes, fmt.Sprintf("The rules of %d of %d members are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
 			guessed, len(b.Parts), load.AssumedRules))
 	}
-	if i := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" }); i >= 0 {
-		notes = append(notes, fmt.Sprintf("Warning for %s: %s.", results[i].Symbol, results[i].Warning))
+	if warnings := warningsOf(results); len(warnings) > 0 {
+		notes = append(notes, warnings[0])
 	}
 	return notes
 }

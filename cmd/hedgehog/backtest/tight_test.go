@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/data/backtest"
 )
 
@@ -21,6 +22,19 @@ func TestATightTrailingStopEarnedOnARandomWalk(t *testing.T) {
 		got := inCase(t, "trailing-stop", "optimize"+walk+"--param trailing_stop=0.002,0.003", "--data-dir", dir)
 		if !strings.Contains(got, "in the best settings, the trailing stop of") {
 			t.Errorf("no warning with %s trials: %s", trials, got)
+		}
+	}
+}
+
+func TestEveryFormOfAResultWarnsOfATightExit(t *testing.T) {
+	const walk = " AAAUSDT --strategy testdata/cases/trailing-stop/always.star --file testdata/cases/trailing-stop/walk.csv --symbol AAAUSDT --trailing-stop 0.3% "
+	for _, command := range []string{
+		"backtest" + walk + "--csv", "backtest" + walk + "--wallet 5000", "backtest" + walk + "--wallet 5000 --csv",
+		"optimize" + walk + "--param trailing_stop=0.003 --csv --data-dir " + t.TempDir(),
+	} {
+		r := programtest.Run(t.Context(), strings.Fields(command)...)
+		if n := strings.Count(r.Stdout+r.Stderr, "the trailing stop of 0.3 % is tight"); n != 1 {
+			t.Errorf("%s: %d warnings, want 1: %s", command, n, r.Stderr)
 		}
 	}
 }
