@@ -99,3 +99,17 @@ func TestTightExitsCauseAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestAScriptsTightStopOrTargetCausesAWarning(t *testing.T) {
+	candles := append(slices.Repeat([]ohlc{{100, 101, 99, 100}}, 600), ohlc{100, 100, 49, 50})
+	for source, want := range map[string]string{
+		"stop = close * 0.995":                            "the strategy's average stop of 0.5 % is tight",
+		"stop = close * 0.9\ntarget = close * 1.008":      "the strategy's average target of 0.8 % is tight",
+		"entry_price = close * 0.8\nstop = close * 0.792": "the strategy's average stop of 1 % is tight",
+		"stop = close * 0.9":                              "",
+	} {
+		if got := fiveMinutes(t, alwaysBuy+source, strategy.Exits{}, 0, candles...).Warning; !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: warning %q, want %q", source, got, want)
+		}
+	}
+}

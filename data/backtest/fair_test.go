@@ -155,6 +155,10 @@ func fairCases(t *testing.T) (all []fairCase) {
 	for i := range *walkMixes {
 		all = append(all, entries[i%len(entries)].withExits(t, random))
 	}
+	thin := newFairCase(t, localScript(t, "thin", "timeframe = \"15m\"\nwarmup = 2\n"+alwaysBuy)) // its stop sells only a part
+	thin.length, thin.start, thin.PartialFills, thin.Settings.Budget = 50, walkStart/4, true, d("3000")
+	thin.Settings.Exits = strategy.Exits{StopLoss: d("0.001"), MaxAge: strategy.Duration(15 * time.Minute)}
+	all = append(all, thin)
 	return all
 }
 
@@ -172,7 +176,9 @@ func perpetualCases(t *testing.T, spot []fairCase) (all []fairCase) {
 		}
 	}
 	for _, c := range spot {
-		if slices.Contains(names, c.Definition.Name) {
+		if c.PartialFills {
+			add(c, "long")
+		} else if slices.Contains(names, c.Definition.Name) {
 			add(c, "long")
 			add(c, "short")
 		}

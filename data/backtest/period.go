@@ -12,6 +12,7 @@ import (
 type Period struct {
 	batches [][]exchange.Trade
 	spans   [][]span // by batch
+	ranges  ranges   // if the trades are made from candles
 	candles *Candles
 	past    *strategy.Past
 }
@@ -39,6 +40,7 @@ func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Peri
 	p := &Period{batches: batches, spans: make([][]span, len(batches)), candles: candles, past: strategy.NewPast(load, memory)}
 	var before exchange.Trade
 	for i, batch := range batches {
+		p.ranges.add(batch)
 		p.spans[i] = make([]span, 0, len(batch)/spanLength+1)
 		for trades := range slices.Chunk(batch, spanLength) {
 			s := span{low: trades[0].Price, start: trades[0].Time}

@@ -297,3 +297,22 @@ func TestExitThatArrivesAtTheFundingTimePays(t *testing.T) {
 		t.Errorf("positions %+v, want a gain of 200 less 0.01 %% of 1,800", got)
 	}
 }
+
+// While one refused order travels, the backoff of another one ends. The trader must still learn that its position is gone.
+func TestALongLatencyDoesNotRetryRefusedOrdersForever(t *testing.T) {
+	definition := localScript(t, "late", "timeframe = \"3m\"\nwarmup = 2\nentry = close > open\nexit = position.profit > 0\ntrail = close * 0.9993")
+	c := backtest.DefaultConfig(mustSymbol(t, "LTCUSDT.P"), definition)
+	c.Latency, c.LargeAccount, c.Settings.Pause = time.Minute, true, 0
+	trades := backtest.AppendCandles(nil, 1, 1, newWalk(1).candles(walkStart, 0, 3000, 1))
+	end := trades[len(trades)-1].Time
+	c.Position = func(now exchange.Micros, _ *strategy.Position) {
+		if now > end+10*exchange.Minute {
+			t.Fatal("the trader still sends orders ten minutes after the last trade")
+		}
+	}
+	var last exchange.Micros
+	c.Fill = func(f exchange.Fill) error { last = f.Time; return nil }
+	if _, err := backtest.Run(t.Context(), c, backtest.Memory(trades)); err != nil || last < end-exchange.Hour {
+		t.Errorf("last fill at %s, error %v; want trading until %s", last.Time(), err, end.Time())
+	}
+}

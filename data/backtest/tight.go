@@ -7,6 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/strategy"
 )
 
 // ranges estimates the average distance from a candle's low to its high. The more candles there are, the more it skips.
@@ -33,12 +34,37 @@ func (r *ranges) add(batch []exchange.Trade) {
 	r.next -= len(batch)
 }
 
-// average returns the estimate, or 0. r may be nil.
-func (r *ranges) average() float64 {
-	if r == nil || r.candles == 0 {
-		return 0
+// distance is the average distance of an exit from the entry price, as a fraction.
+type distance struct {
+	sum float64
+	n   int
+}
+
+// add adds the price of an exit, unless it is 0.
+func (d *distance) add(exit decimal.Decimal, entry float64) {
+	if !exit.IsZero() {
+		d.sum, d.n = d.sum+math.Abs(exit.RoughFloat64()/entry-1), d.n+1
 	}
-	return r.sum / float64(r.candles)
+}
+
+// average returns the distance with five decimal places, and at most 1.
+func (d *distance) average() decimal.Decimal {
+	return decimal.New(int64(math.Round(min(d.sum/float64(max(d.n, 1)), 1)*1e5)), -5)
+}
+
+// noteOwnExits notes the stops and targets that come with new entry orders.
+func (r *run) noteOwnExits(changed []*strategy.Position) {
+	for _, p := range changed {
+		if p.Since != 0 || p.End != 0 || len(p.Orders) == 0 {
+			continue
+		}
+		entry := r.feed.current.Price.Float()
+		if limit := p.Orders[0].Price; !limit.IsZero() {
+			entry = limit.RoughFloat64()
+		}
+		r.ownStop.add(p.Stop, entry)
+		r.ownTarget.add(p.Target, entry)
+	}
 }
 
 // noteCanceled counts a buy order that is cancelled on the way to a falling candle's high, although its low would fill it.
@@ -60,17 +86,20 @@ const sparedShare = 50
 
 // tightExit returns a warning if an exit is too close for the candles, or "".
 func (r *run) tightExit() string {
-	if r.path.minutes == 0 || r.cycles.finished == 0 {
+	if r.path.minutes == 0 || r.feed.ranges.candles == 0 || r.cycles.finished == 0 {
 		return ""
 	}
-	exits, average := r.book.Settings().Exits, r.feed.ranges.average()
+	exits, average := r.book.Settings().Exits, r.feed.ranges.sum/float64(r.feed.ranges.candles)
 	if len(exits.TakeProfitTable) > 0 { // its later steps are meant to be close
 		exits.TakeProfit = exits.TakeProfitTable[0].Profit
 	}
 	for _, e := range []struct {
 		name     string
 		distance decimal.Decimal
-	}{{"trailing stop", exits.TrailingStop}, {"take-profit", exits.TakeProfit}, {"stop-loss", exits.StopLoss}} {
+	}{
+		{"trailing stop", exits.TrailingStop}, {"take-profit", exits.TakeProfit}, {"stop-loss", exits.StopLoss},
+		{"strategy's average stop", r.ownStop.average()}, {"strategy's average target", r.ownTarget.average()},
+	} {
 		if e.distance.Sign() > 0 && e.distance.RoughFloat64() < average {
 			return fmt.Sprintf("the %s of %s %% is tight for candles of %s, which span %.3g %% on average, so live results can be very different: "+
 				"test it on shorter candles or trades", e.name, e.distance.Shift(2), human.Count(r.config.CandleMinutes, "minute"), 100*average)

@@ -49,7 +49,7 @@ type feed struct {
 
 	minutes int            // length of the candles from which the trades were made; 0: real trades
 	closed  exchange.Trade // last trade before the candle of last
-	ranges  *ranges        // nil unless an exit has a distance to compare them with
+	ranges  ranges
 
 	// A trade from a candle can be split into parts. Each moves the ids of all later trades by one.
 	current exchange.Trade   // latest trade or part, with the id that the exchange and the trader see
@@ -73,7 +73,7 @@ func (f *feed) more(ctx context.Context) (bool, error) {
 		if !ok || err != nil {
 			return false, err
 		}
-		if f.ranges != nil {
+		if f.minutes > 0 && f.index == nil { // a Period has its own
 			f.ranges.add(batch)
 		}
 		if f.batch, f.at = batch, 0; f.index != nil {

@@ -6,16 +6,20 @@ import "slices"
 // marketable limit orders, and for a strategy's candles.
 const v06Version = 5
 
-// outdated reports whether the corrections after release 0.6 can change the results of a study. They spare the strategies that
+// v07Version is the definition's version in release 0.7. It sold the rest of a partial fill inside a candle, and could retry
+// refused orders for long under a latency.
+const v07Version = 6
+
+// outdated reports whether later corrections can change the results of a study. Those in release 0.7 spare the strategies that
 // read no candles, as long as these run on real trades and none of their limit orders can be marketable.
 func (d *Definition) outdated() bool {
 	onCandles := func(m MarketDefinition) bool { return m.CandleMinutes > 0 }
-	switch {
-	case d.Version > v06Version:
+	switch candles := onCandles(d.MarketDefinition) || slices.ContainsFunc(d.Others, onCandles); {
+	case d.Version > v07Version:
 		return false
-	case onCandles(d.MarketDefinition), slices.ContainsFunc(d.Others, onCandles):
-		return true
-	case d.Latency > 0, d.PartialFills, d.Source != "":
+	case d.Version == v07Version:
+		return d.Latency > 0 || d.PartialFills && candles
+	case candles, d.Latency > 0, d.PartialFills, d.Source != "":
 		return true
 	case d.Strategy == "dca": // its limit prices count from a market order's fill
 		return !d.Slippage.IsZero()

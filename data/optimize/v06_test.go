@@ -23,13 +23,33 @@ func TestAStudyOfRelease06ContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{optimize.Definition{Strategy: "grid", Others: []optimize.MarketDefinition{{CandleMinutes: 1}}}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = 5, 6
+		old.Version, tt.now.Version = 5, 7
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want || tt.now.Warnings() != nil {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())
 		}
 		if old.Digest = "other trades"; tt.now.Continues(old, nil) {
 			t.Errorf("%+v continues with other trades", old)
+		}
+	}
+}
+
+func TestAStudyOfRelease07ContinuesOnlyIfItsResultsStand(t *testing.T) {
+	candles := optimize.MarketDefinition{CandleMinutes: 1}
+	for _, tt := range []struct {
+		now  optimize.Definition
+		want bool
+	}{
+		{optimize.Definition{Source: "digest", MarketDefinition: candles}, true},
+		{optimize.Definition{PartialFills: true}, true},
+		{optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
+		{optimize.Definition{Latency: 1}, false},
+	} {
+		old := tt.now
+		old.Version, tt.now.Version = 6, 7
+		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
+		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want {
+			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())
 		}
 	}
 }
