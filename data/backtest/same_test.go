@@ -139,3 +139,22 @@ func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 		}
 	})
 }
+
+// With a latency, a purchase can fill after a close that the strategy has not seen yet.
+func TestPositionSeriesAreTheSameInAPeriodDespiteLatency(t *testing.T) {
+	trades := backtest.AppendCandles(nil, 1, 1, newWalk(1).candles(walkStart, 0, 500, 1))
+	c := newFairCase(t, localScript(t, "late", "timeframe = \"1m\"\nwarmup = 2\nentry = close > open\nexit = True\nexit_price = position.entry * 1.0005")).Config
+	c.CandleMinutes, c.Latency, c.Settings.StopLoss = 0, time.Minute, d("0.002")
+	alone := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
+		return backtest.Run(t.Context(), c, func(yield func([]exchange.Trade, error) bool) {
+			slices.Chunk(trades, 1)(func(one []exchange.Trade) bool { return yield(one, nil) })
+		})
+	}, c)
+	shared := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
+		task := backtest.NewPeriod([][]exchange.Trade{trades}, nil, 1<<20).Task(c)
+		return backtest.Run(t.Context(), task.Config, task.Trades)
+	}, c)
+	if len(alone) < 10 || !slices.Equal(alone, shared) {
+		t.Errorf("%d and %d orders, want the same ones, and 10 or more", len(alone), len(shared))
+	}
+}

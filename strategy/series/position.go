@@ -78,8 +78,8 @@ func (e *Evaluator) hold(h holding) {
 
 // fill computes one of the position's series for the latest candles of c.
 func (h holding) fill(to []float64, op Op, c *source) {
-	age, count := c.after(h.since), 0 // at the last candle; number of defined values
-	if h != (holding{}) {
+	age, count := c.after(h.since), 0                  // at the last candle; number of defined values
+	if h != (holding{}) && h.since < c.Time+c.length { // a fill can overtake the trade that closes a candle
 		count = min(age+1, len(to))
 	}
 	rightAlign(to[:len(to)-count], nil)
