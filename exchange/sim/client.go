@@ -47,15 +47,15 @@ func (c *Client) ServerTime(ctx context.Context) (time.Time, error) {
 
 // PlaceOrder implements exchange.Exchange. It never returns ErrUnknownOutcome.
 func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (update exchange.OrderUpdate, err error) {
-	if ctx.Err() != nil {
-		return update, context.Cause(ctx)
-	}
-	err = c.Submit(&o, &update)
+	err = c.Submit(ctx, &o, &update)
 	return update, err
 }
 
 // Submit is PlaceOrder with fewer copies, for backtests. It sets update unless it fails.
-func (c *Client) Submit(o *exchange.OrderRequest, update *exchange.OrderUpdate) error {
+func (c *Client) Submit(ctx context.Context, o *exchange.OrderRequest, update *exchange.OrderUpdate) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	c.engine.mu.Lock()
 	defer c.engine.mu.Unlock()
 	placed, fills, err := c.engine.submit(&PlaceRequest{Account: c.account, Order: *o, UserAgent: c.userAgent})

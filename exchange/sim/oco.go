@@ -84,10 +84,8 @@ func (e *Engine) acceptOCO(r OCORequest, now exchange.Micros) (orders [2]Order, 
 	if a.hasOpenList(r.OCO.ClientID) || r.OCO.Above.ClientID == r.OCO.Below.ClientID {
 		return orders, refusal(wire.CodeOrderRejected, wire.MessageDuplicate)
 	}
-	if !e.cfg.Lean {
-		if err := r.OCO.Validate(); err != nil {
-			return orders, refusal(wire.CodeInvalidParameter, err.Error())
-		}
+	if err := r.OCO.Validate(); err != nil {
+		return orders, refusal(wire.CodeInvalidParameter, err.Error())
 	}
 	for i := range orders {
 		orders[i].ListID, orders[i].ListClientID = e.state.orderLists, r.OCO.ClientID
