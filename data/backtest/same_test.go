@@ -69,13 +69,7 @@ func TestSingleTradesLeadToTheSameOrders(t *testing.T) {
 			return backtest.Run(t.Context(), c, backtest.Memory(trades))
 		}, c)
 		single := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
-			return backtest.Run(t.Context(), c, func(yield func([]exchange.Trade, error) bool) {
-				for one := range slices.Chunk(trades, 1) {
-					if !yield(one, nil) {
-						return
-					}
-				}
-			})
+			return backtest.Run(t.Context(), c, inBatches(trades, 1))
 		}, c)
 		if len(known) < 10 || !slices.Equal(known, single) {
 			t.Errorf("%s: %d and %d orders, want the same, and 10 or more", name, len(known), len(single))
@@ -117,13 +111,7 @@ func TestPeriodHasTheSameOrdersAndResults(t *testing.T) {
 			return r, err
 		}
 		alone := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
-			r, err := backtest.Run(t.Context(), c, func(yield func([]exchange.Trade, error) bool) {
-				for batch := range slices.Chunk(trades, size) {
-					if !yield(batch, nil) {
-						return
-					}
-				}
-			})
+			r, err := backtest.Run(t.Context(), c, inBatches(trades, size))
 			return keep(0, r, err)
 		}, c)
 		shared := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
@@ -146,9 +134,7 @@ func TestPositionSeriesAreTheSameInAPeriodDespiteLatency(t *testing.T) {
 	c := newFairCase(t, localScript(t, "late", "timeframe = \"1m\"\nwarmup = 2\nentry = close > open\nexit = True\nexit_price = position.entry * 1.0005")).Config
 	c.CandleMinutes, c.Latency, c.Settings.StopLoss = 0, time.Minute, d("0.002")
 	alone := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
-		return backtest.Run(t.Context(), c, func(yield func([]exchange.Trade, error) bool) {
-			slices.Chunk(trades, 1)(func(one []exchange.Trade) bool { return yield(one, nil) })
-		})
+		return backtest.Run(t.Context(), c, inBatches(trades, 1))
 	}, c)
 	shared := ordersOf(t, func(c backtest.Config) (backtest.Result, error) {
 		task := backtest.NewPeriod([][]exchange.Trade{trades}, nil, 1<<20).Task(c)

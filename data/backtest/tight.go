@@ -54,6 +54,9 @@ func (d *distance) average() decimal.Decimal {
 
 // noteOwnExits notes the stops and targets that come with new entry orders.
 func (r *run) noteOwnExits(changed []*strategy.Position) {
+	if r.path.minutes == 0 {
+		return
+	}
 	for _, p := range changed {
 		if p.Since != 0 || p.End != 0 || len(p.Orders) == 0 {
 			continue

@@ -108,8 +108,8 @@ func (r *Report) warn(window int) {
 	if w.Base != nil && len(w.Base.Out.Flaws) == 0 && best.Out.ProfitShare.LessThan(w.Base.Out.ProfitShare) {
 		warn("out of sample the best settings performed worse than the current ones")
 	}
-	if tight := cmp.Or(best.In.TightExit, best.Out.TightExit); tight != "" {
-		warn("in the best settings, %s", tight)
+	if tight := w.TightExit(); tight != "" {
+		warn("%s", tight)
 	}
 	if n := best.In.Liquidations + best.Out.Liquidations; n > 0 {
 		warn("the best settings led to %s", human.Count(n, "liquidation"))
@@ -157,4 +157,15 @@ func (r *Report) OutOfSample() (best, base, hold decimal.Decimal) {
 		}
 	}
 	return best, base, hold
+}
+
+// TightExit returns a warning if an exit of the best trial is too close for the candles, or "".
+func (w *WindowReport) TightExit() string {
+	if len(w.Trials) == 0 {
+		return ""
+	}
+	if tight := cmp.Or(w.Trials[0].In.TightExit, w.Trials[0].Out.TightExit); tight != "" {
+		return "in the best settings, " + tight
+	}
+	return ""
 }

@@ -1,7 +1,6 @@
 package backtest
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -49,11 +48,8 @@ func (o *outcome) print(c *cli.Context, top int) error {
 			fmt.Fprintln(c.App.ErrWriter, "note:", backtest.PerpetualNote)
 		}
 		for i, window := range o.Windows { // the columns do not show this
-			if len(window.Trials) == 0 {
-				continue
-			}
-			if tight := cmp.Or(window.Trials[0].In.TightExit, window.Trials[0].Out.TightExit); tight != "" {
-				fmt.Fprintf(c.App.ErrWriter, "warning: window %d: in the best settings, %s\n", i+1, tight)
+			if tight := window.TightExit(); tight != "" {
+				fmt.Fprintf(c.App.ErrWriter, "warning: window %d: %s\n", i+1, tight)
 			}
 		}
 		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices, perpetuals)
