@@ -24,7 +24,7 @@ endif
 
 # Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.
 # The cluster that is upgraded from the last one runs on until its nodes have compared their replicas twice.
-RELEASED ?= 8bdc121 95bd857 520b5db ba533b9 af35d8b 1f97544
+RELEASED ?= 8bdc121 95bd857 520b5db ba533b9 af35d8b 1f97544 19ef931
 upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
 
 upgrade-check-%: bin/e2e.test
