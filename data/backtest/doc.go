@@ -26,7 +26,7 @@
 //
 // Fills are those of exchange/sim. A limit order stays open until a trade is strictly beyond its price. Then
 // it is filled as maker at its limit price: completely or, with PartialFills, up to what other orders
-// have left of the trade's quantity. Orders have no market impact, and no other orders are ahead of them
+// have left of the trade's quantity, or of candleVolume. Orders have no market impact, and no other orders are ahead of them
 // in the queue. With Latency, an order reaches the exchange after the trades of that time. Market orders,
 // marketable limit orders and triggered stops get the price of the latest trade, or a worse one with Slippage.
 //

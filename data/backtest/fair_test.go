@@ -1,6 +1,7 @@
 package backtest_test
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -41,18 +42,18 @@ func TestNothingEarnsOnARandomWalk(t *testing.T) {
 	cases := fairCases(t)
 	cases = append(cases, perpetualCases(t, cases)...)
 	cases = slices.DeleteFunc(cases, func(c fairCase) bool { return c.Definition.Name == "fade" && !c.short }) // it has no long rules
-	quantile := func(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) }
-	critical := quantile(1 - falseAlarm/float64(2*len(cases))) // Bonferroni's correction, for both sides
+	cases = append(cases, thinCases(t)...)
+	critical := criticalValue(len(cases))
 	own, others := newWalk(1), newWalk(2)
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			sum := earnings{short: c.short}
 			c.Candles = others.otherSymbols(c.length)
-			for from := 0; sum.buys < 500 || sum.standardError() > detectedBias/(critical+quantile(power)); from += c.length {
+			for from := 0; !sum.detectsBias(critical); from += c.length {
 				if from > 3e6 {
 					t.Fatalf("%d purchases in %d candles are too few to detect a bias: give it parameters in fairCases", sum.buys, from)
 				}
-				sum.add(t, c.Config, own.candles(c.start, from, c.length, c.CandleMinutes))
+				sum.add(t, c.Config, withVolume(own.candles(c.start, from, c.length, c.CandleMinutes), c.volume))
 			}
 			mean, margin, allowed := sum.profit/sum.spent, critical*sum.standardError(), sum.passed/sum.spent
 			if c.cautious() {
@@ -66,12 +67,18 @@ func TestNothingEarnsOnARandomWalk(t *testing.T) {
 	}
 }
 
+func normalQuantile(p float64) float64 { return math.Sqrt2 * math.Erfinv(2*p-1) }
+
+// criticalValue returns how many standard errors are significant, with Bonferroni's correction for both sides of each case.
+func criticalValue(cases int) float64 { return normalQuantile(1 - falseAlarm/float64(2*cases)) }
+
 // fairCase is a strategy with its exits.
 type fairCase struct {
 	backtest.Config
 	name                     string
 	length                   int            // of each walk, in candles
 	start                    exchange.Units // its first price
+	volume                   exchange.Units // of each candle; 0: it grows with the range
 	limitEntry, stop, target bool           // which orders it has
 	short                    bool           // only its short positions count; otherwise only the long ones
 }
@@ -159,6 +166,17 @@ func fairCases(t *testing.T) (all []fairCase) {
 	thin.length, thin.start, thin.PartialFills, thin.Settings.Budget = 50, walkStart/4, true, d("3000")
 	thin.Settings.Exits = strategy.Exits{StopLoss: d("0.001"), MaxAge: strategy.Duration(15 * time.Minute)}
 	all = append(all, thin)
+	return all
+}
+
+// thinCases returns cases with partial fills whose orders are larger than the market allows.
+func thinCases(t *testing.T) (all []fairCase) {
+	for _, s := range [][2]string{{"thin-market", ""}, {"thin-limit", "entry_price = close * 0.9998"}} {
+		c := newFairCase(t, localScript(t, s[0], "timeframe = \"15m\"\nwarmup = 2\n"+alwaysBuy+s[1]))
+		c.length, c.start, c.volume, c.PartialFills, c.Settings.Budget = 50, walkStart/4, 80e8, true, d("4000")
+		c.Settings.Exits = strategy.Exits{TrailingStop: d("0.0015"), BuyTimeout: strategy.Duration(10 * time.Minute)}
+		all = append(all, c)
+	}
 	return all
 }
 
@@ -264,6 +282,11 @@ type earnings struct {
 
 func (e *earnings) standardError() float64 { return math.Sqrt(e.squares) / e.spent }
 
+// detectsBias reports whether there are enough purchases to find detectedBias.
+func (e *earnings) detectsBias(critical float64) bool {
+	return e.buys >= 500 && e.standardError() <= detectedBias/(critical+normalQuantile(power))
+}
+
 // add runs a backtest. Open positions count at the last price.
 func (e *earnings) add(t *testing.T, c backtest.Config, candles []exchange.UnitCandle) {
 	var cash, held, equity float64
@@ -346,6 +369,14 @@ func (w *fairWalk) candles(start exchange.Units, from, n, minutes int) []exchang
 		candles[i] = exchange.UnitCandle{StartTime: walkEpoch + exchange.Minutes(i*minutes),
 			Open: open, Low: at(m.low), High: at(m.high), Close: at(m.end), Volume: exchange.Units(m.high-m.low) * 1e8}
 		open = at(m.end)
+	}
+	return candles
+}
+
+// withVolume gives all candles the same volume, unless that is 0.
+func withVolume(candles []exchange.UnitCandle, volume exchange.Units) []exchange.UnitCandle {
+	for i := range candles {
+		candles[i].Volume = cmp.Or(volume, candles[i].Volume)
 	}
 	return candles
 }

@@ -192,9 +192,10 @@ func TestPurchaseAfterASaleWithinACandleWaitsForTheOpen(t *testing.T) {
 				Open: d("100"), High: d("110"), Low: d("90"), Close: d("100"), Volume: d(volume),
 			})
 		}
-		task := w.add(t, symbol, 0)
-		task.Trades, task.Config.CandleMinutes, task.Config.PartialFills = backtest.Memory(trades), 60, true
+		w.add(t, symbol, 0).Trades = backtest.Memory(trades)
 	}
+	// BTCUSDT has real trades. On candles, the rest of its sale would wait for the open too.
+	w.tasks[0].Config.PartialFills, w.tasks[1].Config.CandleMinutes = true, 60
 	w.signal(0, "BTCUSDT", "1")
 	w.signal(exchange.Hour, "BTCUSDT", "0")
 	w.signal(exchange.Hour, "ETHUSDT", "1")

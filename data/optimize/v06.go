@@ -10,13 +10,18 @@ const v06Version = 5
 // refused orders for long under a latency.
 const v07Version = 6
 
+// v08Version is the definition's version in release 0.8. Its partial fills depended on the path inside a candle.
+const v08Version = 7
+
 // outdated reports whether later corrections can change the results of a study. Those in release 0.7 spare the strategies that
 // read no candles, as long as these run on real trades and none of their limit orders can be marketable.
 func (d *Definition) outdated() bool {
 	onCandles := func(m MarketDefinition) bool { return m.CandleMinutes > 0 }
 	switch candles := onCandles(d.MarketDefinition) || slices.ContainsFunc(d.Others, onCandles); {
-	case d.Version > v07Version:
+	case d.Version > v08Version:
 		return false
+	case d.Version == v08Version:
+		return d.PartialFills && candles
 	case d.Version == v07Version:
 		return d.Latency > 0 || d.PartialFills && candles
 	case candles, d.Latency > 0, d.PartialFills, d.Source != "":

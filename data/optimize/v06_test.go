@@ -23,7 +23,7 @@ func TestAStudyOfRelease06ContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{optimize.Definition{Strategy: "grid", Others: []optimize.MarketDefinition{{CandleMinutes: 1}}}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = 5, 7
+		old.Version, tt.now.Version = 5, 8
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want || tt.now.Warnings() != nil {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())
@@ -34,19 +34,23 @@ func TestAStudyOfRelease06ContinuesOnlyIfItsResultsStand(t *testing.T) {
 	}
 }
 
-func TestAStudyOfRelease07ContinuesOnlyIfItsResultsStand(t *testing.T) {
+func TestAStudyOfRelease07Or08ContinuesOnlyIfItsResultsStand(t *testing.T) {
 	candles := optimize.MarketDefinition{CandleMinutes: 1}
 	for _, tt := range []struct {
-		now  optimize.Definition
-		want bool
+		version int
+		now     optimize.Definition
+		want    bool
 	}{
-		{optimize.Definition{Source: "digest", MarketDefinition: candles}, true},
-		{optimize.Definition{PartialFills: true}, true},
-		{optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
-		{optimize.Definition{Latency: 1}, false},
+		{6, optimize.Definition{Source: "digest", MarketDefinition: candles}, true},
+		{6, optimize.Definition{PartialFills: true}, true},
+		{6, optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
+		{6, optimize.Definition{Latency: 1}, false},
+		{7, optimize.Definition{Source: "digest", Latency: 1, MarketDefinition: candles}, true},
+		{7, optimize.Definition{PartialFills: true}, true},
+		{7, optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = 6, 7
+		old.Version, tt.now.Version = tt.version, 8
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())

@@ -30,6 +30,9 @@ type Config struct {
 	// ShareTrades, with PartialFills, gives a market order only what other orders have left of
 	// the trade, so that no quantity is filled twice. If false, each can get all of it.
 	ShareTrades bool
+	// Available, with PartialFills, returns the quantity that orders can get now, instead of the trade's. It is called with
+	// the Engine locked. Optional.
+	Available func() decimal.Decimal
 	// Balances are the initial free balances of every account, by asset.
 	Balances map[string]decimal.Decimal
 	// AnyBalance accepts orders whatever the balances are, which can fall below 0.

@@ -59,7 +59,7 @@ func (e *estimate) deferStop(p *position, price decimal.Decimal) bool {
 // waitsForOpen reports whether a target would buy at once at an invented price. The price of a fill is real, but
 // the candle does not show whether a stop was reached after it.
 func (pl *planner) waitsForOpen(t *strategy.TargetOrder) bool {
-	if pl.estimate.nextOpen == 0 || t.Side != exchange.Buy || pl.followTasks {
+	if pl.estimate.nextOpen == 0 || t.Side != exchange.Buy {
 		return false
 	}
 	atOnce, hasStop := t.Price.IsZero() || t.Price.GreaterThan(pl.price), pl.settings.HasStop() || t.Stop.Sign() > 0

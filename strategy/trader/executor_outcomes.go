@@ -192,7 +192,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		} else {
 			x.failTogether(op, err)
 		}
-		if op.Purpose == Selling && (p.Exit != "" || !x.followTasks) { // on candles, the rest must not sell at the high
+		if op.Purpose == Selling { // on candles, the rest must not sell at the high
 			x.backoff.delay(op, x.estimate.deadline(x.backoff.failures[op].until))
 		}
 	}

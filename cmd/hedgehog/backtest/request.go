@@ -33,7 +33,7 @@ func setupFlags() []cli.Flag {
 		&cli.StringFlag{Name: "book", Usage: "start with the settings of the strategy `NAME` in the database"},
 		&cli.StringFlag{Name: "commission", Usage: "charge a `SHARE` of each fill as the fee", DefaultText: "the symbol's in the database, otherwise 0.1%, or 0.05% for a perpetual", Action: command.WarnOfHighFee},
 		&cli.StringFlag{Name: "slippage", Usage: "fill market orders, triggered stops and marketable limit orders (up to their limit) worse by a `SHARE` of the price, such as 0.05%", DefaultText: "0"},
-		&cli.BoolFlag{Name: "partial-fills", Usage: "limit fills to the quantity of the trade that causes them", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "partial-fills", Usage: "limit fills to the quantity of the trade that causes them, or to a quarter of the previous candle's volume", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
 		&cli.StringFlag{Name: "exchange-info", Usage: "read tick, step and filters from `FILE`, an exchangeInfo response of the exchange",
