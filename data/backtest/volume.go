@@ -15,10 +15,16 @@ type candleVolume struct {
 	taken decimal.Decimal // by the fills in that candle
 }
 
+// noVolume is the quantity of the trades of a candle that was imported without volume.
+const noVolume exchange.Units = 1
+
 // available returns what earlier fills have left in the current candle.
 func (v *candleVolume) available() decimal.Decimal {
 	// Each whole trade has a quarter of its candle's volume. The first candle stands in for the one before it.
 	own, previous := v.feed.last.Quantity, v.feed.closed.Quantity
+	if own == noVolume || previous == noVolume {
+		return decimal.Zero
+	}
 	share := decimal.Min(cmp.Or(previous, own).Decimal(), own.Decimal().Mul(decimal.New(4, 0)))
 	if v.start != v.candle() {
 		return share

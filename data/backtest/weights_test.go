@@ -256,3 +256,12 @@ func TestLiquidatedMemberStaysOut(t *testing.T) {
 		t.Errorf("signals %s with a profit of %s, want a liquidation and -401", statuses, p.Profit)
 	}
 }
+
+func TestAPortfolioSkipsAnEntryBelowThePerpetualsMinimum(t *testing.T) {
+	w := weighted{budget: "1000"}
+	w.add(t, "LTCUSDT.P", exchange.Hour, 100, 100, 100, 100).Config.Symbol.Filters.MinQuantity = d("1")
+	w.signal(exchange.Hour, "LTCUSDT.P", "0.05")
+	if _, outcomes := w.run(t); outcomes != "file:done" || len(w.fills) > 0 {
+		t.Errorf("outcomes %q with %d fills, want a finished signal without fills", outcomes, len(w.fills))
+	}
+}

@@ -10,7 +10,8 @@ const v06Version = 5
 // refused orders for long under a latency.
 const v07Version = 6
 
-// v08Version is the definition's version in release 0.8. Its partial fills depended on the path inside a candle.
+// v08Version is the definition's version in release 0.8. Its partial fills depended on the path inside a candle, and the rest of
+// a perpetual's position could be stuck or liquidated.
 const v08Version = 7
 
 // outdated reports whether later corrections can change the results of a study. Those in release 0.7 spare the strategies that
@@ -20,10 +21,8 @@ func (d *Definition) outdated() bool {
 	switch candles := onCandles(d.MarketDefinition) || slices.ContainsFunc(d.Others, onCandles); {
 	case d.Version > v08Version:
 		return false
-	case d.Version == v08Version:
-		return d.PartialFills && candles
-	case d.Version == v07Version:
-		return d.Latency > 0 || d.PartialFills && candles
+	case d.Version >= v07Version:
+		return d.PartialFills && (candles || d.hasPerpetual()) || d.Version == v07Version && d.Latency > 0
 	case candles, d.Latency > 0, d.PartialFills, d.Source != "":
 		return true
 	case d.Strategy == "dca": // its limit prices count from a market order's fill

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/data/optimize"
+	"hedgehog/exchange"
 )
 
 func TestAStudyOfRelease06ContinuesOnlyIfItsResultsStand(t *testing.T) {
@@ -47,6 +48,7 @@ func TestAStudyOfRelease07Or08ContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{6, optimize.Definition{Latency: 1}, false},
 		{7, optimize.Definition{Source: "digest", Latency: 1, MarketDefinition: candles}, true},
 		{7, optimize.Definition{PartialFills: true}, true},
+		{7, optimize.Definition{PartialFills: true, Others: []optimize.MarketDefinition{{Rules: exchange.Symbol{Name: "BTCUSDT.P"}}}}, false},
 		{7, optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
 	} {
 		old := tt.now

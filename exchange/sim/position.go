@@ -20,7 +20,7 @@ const (
 type Position struct {
 	Size     decimal.Decimal `json:"size"`     // in the base asset; negative if short
 	Notional decimal.Decimal `json:"notional"` // value at the entry price; never negative
-	Funding  decimal.Decimal `json:"funding"`  // received; it stays in the margin until the position is flat
+	Funding  decimal.Decimal `json:"funding"`  // received; it stays in the margin until its contracts are closed
 	Leverage int             `json:"leverage"`
 	Since    exchange.Micros `json:"since"` // time of the first fill
 	// History lists the latest sizes, oldest first. It includes earlier positions, since a funding rate can be late.
@@ -102,6 +102,7 @@ func (p *Position) settle(f *exchange.Fill, leverage int) decimal.Decimal {
 		p.Notional = p.Notional.Add(f.Quantity.Mul(f.Price))
 	case f.Quantity.LessThan(held):
 		p.Notional = p.Notional.Sub(p.Notional.Mul(f.Quantity).DivRound(held, pricePlaces))
+		p.Funding = p.Funding.Sub(p.Funding.Mul(f.Quantity).DivRound(held, exchange.UnitPlaces))
 	default:
 		p.Notional, p.Funding = decimal.Zero, decimal.Zero
 	}

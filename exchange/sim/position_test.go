@@ -93,14 +93,14 @@ func stopping(side exchange.Side, quantity, price string) exchange.OrderRequest 
 }
 
 func TestPositionCostsMarginAndReturnsItWithProfitAndFunding(t *testing.T) {
-	for side, free := range map[exchange.Side][2]string{exchange.Sell: {"1598.55", "2200.1"}, exchange.Buy: {"1398.55", "1796.1"}} {
+	for side, free := range map[exchange.Side][2]string{exchange.Sell: {"1599.55", "2200.1"}, exchange.Buy: {"1397.55", "1796.1"}} {
 		f, sign := newFutures(t, ""), map[exchange.Side]string{exchange.Sell: "-"}[side]
 		f.place(opening(side, "20", 2))
 		f.fund(f.tick(), "0.001", false)
 		f.want(sign+"20", "999")
 		f.trade("90")
 		f.place(closing(side.Opposite(), "10"))
-		f.want(sign+"10", free[0])
+		f.want(sign+"10", free[0])                                                    // with half of the funding
 		f.place(closing(side.Opposite(), "9.999"), closing(side.Opposite(), "0.001")) // below the minimum order value
 		f.want("0", free[1])
 	}

@@ -88,7 +88,7 @@ func (f *follower) perpetualOrders(p *strategy.Position, in *strategy.Input) (or
 		o.Spend = decimal.Min(o.Spend, exchange.Margin(most.Mul(in.Price).Mul(largestPart), f.leverage))
 	}
 	quantity := f.symbol.Leveraged(o.Spend, in.Price, f.fee, f.leverage)
-	if !f.isEnough(quantity, in.Price) || quantity.Mul(in.Price).LessThan(f.symbol.Filters.MinNotional.Mul(margin)) {
+	if !f.isEnough(quantity, in.Price) {
 		return nil, true
 	}
 	return []strategy.TargetOrder{o}, false
