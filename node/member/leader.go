@@ -9,7 +9,6 @@ import (
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
-	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 )
 
@@ -47,24 +46,6 @@ func (m *Member) othersHaveLeft() bool {
 	return !slices.ContainsFunc(m.gossip.Members(), func(other gossip.Member) bool {
 		return other.Name != m.config.Name && other.State != gossip.Left
 	})
-}
-
-// TransferLeadership hands leadership to the named voter, or to any when node is empty.
-func (m *Member) TransferLeadership(ctx context.Context, node string) error {
-	leader, ok := m.consensus.Leader()
-	switch {
-	case !ok:
-		return fmt.Errorf("%w: %w", ErrNotReady, ErrNoLeader)
-	case leader.Name == m.config.Name:
-		ctx, cancel := context.WithTimeout(ctx, changeTimeout)
-		defer cancel()
-		if err := m.consensus.TransferLeadership(ctx, node); err != nil {
-			return fmt.Errorf("%w: %w", replicated.ErrConflict, err)
-		}
-		return nil
-	}
-	var plan api.Plan
-	return m.Post(ctx, leader.Name, "/api/v1/cluster/transfer-leader", api.NodeRequest{Node: node}, &plan)
 }
 
 // Barrier returns nil when this node leads and has applied everything that was committed before the call.

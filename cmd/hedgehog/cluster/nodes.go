@@ -124,7 +124,7 @@ func rebalanceCommand() *cli.Command {
 func transferLeaderCommand() *cli.Command {
 	return changeCommand(change{
 		name: "transfer-leader", usage: "make another voter the leader", args: "[NODE]", movesNothing: true,
-		description: "Without a name the cluster chooses a voter that is up to date. Example:\n\n" +
+		description: "Without a name the cluster chooses a voter that is up to date.\nThe command fails if the named voter loses the election. Example:\n\n" +
 			"  hedgehog cluster transfer-leader n2",
 		parse: func(c *cli.Context) (request, error) {
 			var name string

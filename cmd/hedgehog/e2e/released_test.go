@@ -162,7 +162,11 @@ func (c *cluster) namesOnlyUnsentOrders(stderr string) bool {
 func (c *cluster) use(leader, follower *member) {
 	c.t.Helper()
 	if c.leader() != leader.name {
-		c.ask(follower, "cluster", "transfer-leader", leader.name)
+		transfer := []string{"cluster", "transfer-leader", leader.name}
+		if follower.at.start != nil { // up to release 0.8, a node reports success even if the target loses the election
+			transfer = append(transfer, "--wait", "--timeout", "5s")
+		}
+		c.ask(follower, transfer...)
 	}
 	eventually(c.t, leader.name+" to lead", func() bool { return c.leader() == leader.name })
 	for i, asked := range []*member{leader, follower} {
