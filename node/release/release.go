@@ -8,7 +8,7 @@ import (
 )
 
 // next is the version that the next release will have.
-const next = "0.9.0"
+const next = "0.10.0"
 
 // numbers has the number of each release by the first seven digits of its commit.
 var numbers = map[string]string{
@@ -20,6 +20,7 @@ var numbers = map[string]string{
 	"af35d8b": "0.6",
 	"1f97544": "0.7",
 	"19ef931": "0.8",
+	"29fa757": "0.9",
 }
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0
