@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -95,7 +94,7 @@ func listOf[T any](mk *Market, rows []T, limit int, timeOf func(T) exchange.Micr
 	}
 	var reasons []string
 	for _, node := range g.Nodes {
-		reasons = append(reasons, fmt.Sprintf("node %s does not answer", node))
+		reasons = append(reasons, copies.NoAnswer(node))
 	}
 	g.Uncertain, g.Reason = true, strings.Join(reasons, "; ")
 	l.Gaps = []api.Gap{g}

@@ -90,8 +90,11 @@ func (n silentNode) reason() string {
 	if n.old {
 		return fmt.Sprintf("node %s must be upgraded to share its history", n.name)
 	}
-	return fmt.Sprintf("node %s does not answer", n.name)
+	return NoAnswer(n.name)
 }
+
+// NoAnswer returns the reason for a gap whose rows may be on a node that is down or silent.
+func NoAnswer(node string) string { return "node " + node + " does not answer" }
 
 // unknownCall reports whether err is the answer of a release that lacks the call.
 func unknownCall(err error) bool {
