@@ -420,10 +420,9 @@ func statusError(response *http.Response) error {
 		e.Message = fmt.Sprintf("the node answers with status %s", response.Status)
 	}
 	// The client uses only the fields and the addresses of its own release.
-	if slices.ContainsFunc([]string{
-		"body: json: unknown field", "no such address: POST /api/v1/baskets/", "no such address: GET /api/v1/profit/report",
-		"no such address: POST /api/v1/history/fetch", "no such address: GET /api/v1/export", "no such address: GET /api/v1/history/coverage",
-	}, func(prefix string) bool { return strings.HasPrefix(e.Message, prefix) }) {
+	// An address that ends in a slash lacks a name, which is the caller's error.
+	unknownRoute := strings.HasPrefix(e.Message, "no such address: ") && strings.Contains(e.Message, " /api/v1/") && !strings.HasSuffix(e.Message, "/")
+	if unknownRoute || strings.HasPrefix(e.Message, "body: json: unknown field") {
 		e.Message = "the node runs an earlier release, so upgrade it first: " + e.Message
 	}
 	return e

@@ -51,3 +51,22 @@ func TestErrorsShowedThePasswordOfTheURL(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnUnknownRouteAsksForAnUpgrade(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.Error(w, `{"error":"no such address: GET `+r.URL.Path+`"}`, http.StatusNotFound)
+	}))
+	t.Cleanup(server.Close)
+	for _, tt := range []struct {
+		base, name string
+		want       bool
+	}{{"", "grid", true}, {"", "", false}, {"/wrong", "grid", false}} {
+		client, err := api.NewClient(server.URL + tt.base)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := client.Strategy(t.Context(), tt.name); err == nil || strings.Contains(err.Error(), "upgrade it first") != tt.want {
+			t.Errorf("%+v: error %v", tt, err)
+		}
+	}
+}

@@ -96,9 +96,9 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	}
 }
 
-// predates07 reports whether a node's refusal means that it lacks a route or setting from release 0.7.
+// predates07 reports whether a node's refusal means that it lacks a setting from release 0.7.
 func predates07(refusal string) bool {
-	return refusal == "no such address: GET /api/v1/why" || strings.Contains(refusal, "change of settings: json: unknown field")
+	return strings.Contains(refusal, "change of settings: json: unknown field")
 }
 
 // NewApp returns the command line with all commands.
