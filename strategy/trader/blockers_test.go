@@ -72,3 +72,23 @@ func TestRejectedLimitOrderDoesNotDelayAnExit(t *testing.T) {
 		})
 	}
 }
+
+func TestKeysOfRefusalsHaveTheExactAmountsOfTheirMessages(t *testing.T) {
+	low, high := amount("100.001"), amount("100.002")
+	for _, tt := range []struct {
+		a, b strategy.Refusal
+		same bool
+	}{
+		{a: strategy.Refusal{Kind: strategy.RefusedBudget, Used: low}, b: strategy.Refusal{Used: high}},
+		{a: strategy.Refusal{Kind: strategy.RefusedBalance, Needed: low}, b: strategy.Refusal{Needed: high}},
+		{a: strategy.Refusal{Kind: strategy.RefusedBalance, Free: low}, b: strategy.Refusal{Free: high}},
+		{a: strategy.Refusal{Kind: strategy.RefusedReserve, Free: low}, b: strategy.Refusal{Free: high}},
+		{strategy.Refusal{Kind: strategy.RefusedReserve, Free: low, Needed: low}, strategy.Refusal{Free: high, Needed: high}, true},
+		{strategy.Refusal{Kind: strategy.RefusedDailyLoss, Used: low, Recovered: true}, strategy.Refusal{Used: high, Recovered: true}, true},
+	} {
+		tt.b.Kind = tt.a.Kind
+		if a, b := (trader.Blocker{Err: &tt.a}).Key(), (trader.Blocker{Err: &tt.b}).Key(); (a == b) != tt.same {
+			t.Errorf("keys %q and %q, want the same: %t", a, b, tt.same)
+		}
+	}
+}

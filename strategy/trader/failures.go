@@ -208,8 +208,12 @@ func (b Blocker) Key() string {
 	if e, ok := errors.AsType[*budgetError](b.Err); ok {
 		return fmt.Sprint(b.Err, e.used, e.cost)
 	}
-	if r, ok := errors.AsType[*strategy.Refusal](b.Err); ok {
-		return fmt.Sprint(b.Err, r.For(strategy.V05)) // that version's text has the exact amounts
+	switch r, ok := errors.AsType[*strategy.Refusal](b.Err); {
+	case !ok || r.Recovered: // a loss below its limit is not the reason
+		return b.Err.Error()
+	case r.Kind == strategy.RefusedReserve:
+		return fmt.Sprint(b.Err, r.Free.Sub(r.Needed))
+	default:
+		return fmt.Sprint(b.Err, r.Used, r.Needed, r.Free)
 	}
-	return b.Err.Error()
 }
