@@ -18,6 +18,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
+	"hedgehog/strategy/script"
 )
 
 // Command returns "hedgehog backtest".
@@ -105,7 +106,7 @@ func runBacktest(c *cli.Context) (err error) {
 		return err
 	}
 	if r.Basket == nil && (r.CompareLive || c.Bool("json") || c.Bool("csv")) {
-		warnOfCandles(c.App.ErrWriter, b.Parts)
+		warnOfMarkets(c.App.ErrWriter, b.Parts)
 	}
 	if r.CompareLive {
 		return compareLive(c, &r, b)
@@ -175,7 +176,11 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 		fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 	}
 	if c.Bool("csv") && r.Basket == nil {
-		for _, warning := range warningsOf(result.Results) {
+		results := slices.Clone(result.Results)
+		for i, one := range results { // warnOfMarkets has printed that part
+			results[i].Warning = strings.TrimLeft(strings.TrimPrefix(one.Warning, script.ShortWarning(one.Symbol)), "; ")
+		}
+		for _, warning := range warningsOf(results) {
 			fmt.Fprintln(c.App.ErrWriter, warning)
 		}
 	}

@@ -131,3 +131,13 @@ func TestWarningsOfAScriptAndItsChoicesAreShown(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWarningAboutSellShortWasPrintedTwice(t *testing.T) {
+	path := commandtest.WriteFile(t, "mine.star", "timeframe, warmup = '15m', 5\nsell_short(close < open, False)\n")
+	for _, format := range []string{"--csv=false", "--csv"} {
+		r := programtest.Run(t.Context(), "backtest", "ABCUSDT", "--file", quarterHours(t), "--strategy", path, format)
+		if r.Code != program.ExitOK || strings.Count(r.Stderr+r.Stdout, "sell_short opens nothing") != 1 {
+			t.Errorf("%s: exit code %d, want one warning:\n%s%s", format, r.Code, r.Stderr, r.Stdout)
+		}
+	}
+}

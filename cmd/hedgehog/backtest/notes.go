@@ -45,9 +45,6 @@ func warnOfScripts(w io.Writer, parts []load.Part) {
 			for _, warning := range script.Warnings(*s) {
 				fmt.Fprintf(w, "warning: %s, %s\n", s.ID(), warning)
 			}
-			if warning := parts[i].ShortWarning(); warning != "" {
-				fmt.Fprintf(w, "warning: %s: %s\n", s.ID(), warning)
-			}
 		}
 	}
 }
@@ -90,14 +87,21 @@ func noteRounding(w io.Writer, parts []load.Part) {
 	}
 }
 
-// warnOfCandles prints that prices are estimated from candles, if they are. It is for output without the notes of notesOf.
-func warnOfCandles(w io.Writer, parts []load.Part) {
+// warnOfMarkets prints that prices are estimated from candles, or that a script sells short on a spot symbol. It is for output
+// without the notes of notesOf.
+func warnOfMarkets(w io.Writer, parts []load.Part) {
 	var printed []string
-	for i := range parts {
-		if warning := parts[i].Source.Warning(); warning != "" && !slices.Contains(printed, warning) {
+	warn := func(warning string) {
+		if warning != "" && !slices.Contains(printed, warning) {
 			fmt.Fprintln(w, "warning:", warning)
 			printed = append(printed, warning)
 		}
+	}
+	for i := range parts {
+		if warning := parts[i].ShortWarning(); warning != "" {
+			warn(parts[i].Script.ID() + ": " + warning)
+		}
+		warn(parts[i].Source.Warning())
 	}
 }
 

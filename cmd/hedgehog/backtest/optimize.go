@@ -137,7 +137,7 @@ func runOptimize(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	warnOfCandles(c.App.ErrWriter, b.Parts)
+	warnOfMarkets(c.App.ErrWriter, b.Parts)
 	if s.config.Backtest, s.config.Parameters, err = b.Vary(c.StringSlice("param")); err != nil {
 		return withAdvice(c, &r, b.Parts, err)
 	}
