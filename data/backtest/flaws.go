@@ -204,15 +204,21 @@ func (c *Config) shortTimes() string {
 	return ""
 }
 
-// unevenAge returns a message if the max age ends within a later candle, or a take-profit step begins within one, or "".
-func (c *Config) unevenAge() string {
-	age, length := c.Settings.MaxAge.Micros(), exchange.Minutes(c.CandleMinutes)
+// unevenProfitStep returns a message if a take-profit step begins within a candle, or "".
+func (c *Config) unevenProfitStep() string {
+	length := exchange.Minutes(c.CandleMinutes)
 	for _, step := range c.Settings.TakeProfitTable {
 		if length > 0 && step.Age.Micros()%length != 0 {
 			return fmt.Sprintf("the take-profit step at %s begins within a candle of %s, so it waits for the next open, where a later step can replace it: "+
 				"use shorter candles, or ages in whole candles", step.Age, human.Count(c.CandleMinutes, "minute"))
 		}
 	}
+	return ""
+}
+
+// unevenAge returns a message if the max age ends within a later candle, or "".
+func (c *Config) unevenAge() string {
+	age, length := c.Settings.MaxAge.Micros(), exchange.Minutes(c.CandleMinutes)
 	if length == 0 || age < length || age%length == 0 {
 		return ""
 	}
