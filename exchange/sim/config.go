@@ -30,9 +30,9 @@ type Config struct {
 	// ShareTrades, with PartialFills, gives a market order only what other orders have left of
 	// the trade, so that no quantity is filled twice. If false, each can get all of it.
 	ShareTrades bool
-	// Available, with PartialFills, returns the quantity that orders can get now, instead of the trade's. It is called with
-	// the Engine locked. Optional.
-	Available func() decimal.Decimal
+	// Available, with PartialFills, returns a quantity that replaces the trade's, and the id of the current period. With
+	// ShareTrades, all fills in a period share the quantity. It is called with the Engine locked. Optional.
+	Available func() (quantity decimal.Decimal, period int64)
 	// Balances are the initial free balances of every account, by asset.
 	Balances map[string]decimal.Decimal
 	// AnyBalance accepts orders whatever the balances are, which can fall below 0.

@@ -45,7 +45,7 @@ type market struct {
 	perpetual bool
 	holders   []*account // that have had a position in the perpetual
 
-	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom.
+	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom, or of that period of Config.Available.
 	taken     decimal.Decimal
 	takenFrom int64
 
@@ -255,7 +255,11 @@ func (s *state) applyChange(r *record, c *change) {
 // settle books a fill on the account and on its trade.
 func (s *state) settle(a *account, m *market, o *Order, f *exchange.Fill) {
 	if s.cfg.ShareTrades {
-		m.taken, m.takenFrom = m.takenOf(f.TradeID).Add(f.Quantity), f.TradeID
+		from := f.TradeID
+		if s.cfg.Available != nil {
+			_, from = s.cfg.Available()
+		}
+		m.taken, m.takenFrom = m.takenOf(from).Add(f.Quantity), from
 	}
 	if m.perpetual {
 		b := a.balance(m.rules.QuoteAsset)
