@@ -97,7 +97,7 @@ func (f *follower) order(p *strategy.Position, in *strategy.Input) (_ strategy.T
 }
 
 func (f *follower) isEnough(quantity, price decimal.Decimal) bool {
-	return quantity.Sign() > 0 && f.symbol.MeetsMinimums(quantity, price.Div(margin))
+	return f.symbol.MeetsMinimums(quantity, price.Div(margin))
 }
 
 // isWorn reports whether the position is to be renewed: it has sold a part, has many orders, or a late order has left
