@@ -15,6 +15,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/storage/storagetest"
 )
 
 // testExchange is a simulated exchange with a server on loopback. Tests make its trades.
@@ -108,7 +109,7 @@ func openNode(t testing.TB, token access.Secret, env node.Environment, change fu
 	config := node.DefaultConfig()
 	config.Name = "n1"
 	config.HTTP = "127.0.0.1:0"
-	config.DataDir = t.TempDir()
+	config.DataDir = storagetest.Dir(t)
 	config.Profile = "local"
 	change(&config)
 	log := new(logBuffer)

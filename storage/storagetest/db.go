@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
 	"iter"
 	"os"
 	"path/filepath"
@@ -38,15 +39,29 @@ func OpenWith(tb testing.TB, open func(context.Context, string) (*storage.DB, er
 // New opens an empty database until the end of the test.
 func New(tb testing.TB) *storage.DB {
 	tb.Helper()
-	path := filepath.Join(tb.TempDir(), "hedgehog.db")
-	content, err := emptyFile()
-	if err == nil {
-		err = os.WriteFile(path, content, 0o600)
-	}
-	if err != nil {
+	return Open(tb, filepath.Join(Dir(tb), fileName))
+}
+
+// fileName is the name of the database in a node's data directory.
+const fileName = "hedgehog.db"
+
+// Dir returns a temporary data directory with an empty database, which needs no migration.
+func Dir(tb testing.TB) string {
+	tb.Helper()
+	dir := tb.TempDir()
+	if err := Create(dir); err != nil {
 		tb.Fatal(err)
 	}
-	return Open(tb, path)
+	return dir
+}
+
+// Create creates a data directory with an empty database.
+func Create(dir string) error {
+	content, err := emptyFile()
+	if err := errors.Join(err, os.MkdirAll(dir, 0o700)); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, fileName), content, 0o600)
 }
 
 // emptyFile returns the content of a new database. Migrations take five times as long as opening a copy.
@@ -56,7 +71,7 @@ var emptyFile = sync.OnceValues(func() ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	path := filepath.Join(dir, "hedgehog.db")
+	path := filepath.Join(dir, fileName)
 	db, err := storage.Open(context.Background(), path)
 	if err != nil {
 		return nil, err
