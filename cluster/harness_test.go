@@ -44,7 +44,6 @@ type fakeNode struct {
 	stuck   bool // neither gets ready nor releases anything
 	leaving bool
 	health  cluster.Health
-	unfit   bool                      // as a node of release 0.5 reports it
 	others  map[string]cluster.Health // of the latest answer
 	revoked map[string]uint64         // of the latest answer
 	covered map[string]uint64         // of the latest answer
@@ -197,7 +196,7 @@ func (h *controllerHarness) wait(d time.Duration) {
 // renew sends one renewal of a node.
 func (h *controllerHarness) renew(name string) error {
 	n := h.nodes[name]
-	r := cluster.Renewal{Node: name, Incarnation: n.run, Leaving: n.leaving, Health: n.health, CannotTrade: n.unfit}
+	r := cluster.Renewal{Node: name, Incarnation: n.run, Leaving: n.leaving, Health: n.health}
 	if !n.stuck {
 		r.Released = make(map[string]uint64)
 		maps.Copy(r.Released, n.revoked)

@@ -63,10 +63,6 @@ func TestHealthDecidesPlacement(t *testing.T) {
 			h.report(faulty(cluster.FaultKey), long, "n2", "n3")
 		}, "n1 n2 n3", 0},
 		{"a suspicion moves nothing", func(h *controllerHarness) { h.report(suspects, long, "n1") }, "n1 n2 n3", 0},
-		{"a node of release 0.5 cannot trade", func(h *controllerHarness) {
-			h.nodes["n1"].unfit = true
-			h.wait(4 * second)
-		}, "n2 n3", 1},
 		{"a fault of a later release", func(h *controllerHarness) { h.report(faulty("new"), 4*second, "n1") }, "n2 n3", 1},
 		{"orders outrank streams and history", func(h *controllerHarness) {
 			h.report(exchange, 0, "n1", "n2")

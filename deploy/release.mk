@@ -1,6 +1,6 @@
 # Targets that make a release, and test it with earlier ones. The Makefile includes this file.
 
-.PHONY: release record-release screenshots package-check upgrade-check
+.PHONY: release record-release screenshots package-check upgrade-check old-releases
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 release: ## build archives and Debian packages for PLATFORMS in dist (needs GNU tar)
@@ -22,13 +22,18 @@ else
 	@echo "dpkg-deb is not installed: skipping the package's tests" >&2
 endif
 
-# Nodes of each release in RELEASED, which is built from the repository's history, in one cluster with new ones.
-# The cluster that is upgraded from the last one runs on until its nodes have compared their replicas twice.
-RELEASED ?= 8bdc121 95bd857 520b5db ba533b9 af35d8b 1f97544 19ef931
-upgrade-check: $(RELEASED:%=upgrade-check-%) ## run clusters of new nodes and those of each commit in RELEASED that the history has
+# Releases are built from the repository's history. Nodes of RELEASED share a cluster with new ones. Those of OLD are
+# refused, and the first of them is the newest release that must be.
+RELEASED ?= 29fa757
+OLD      ?= af35d8b ba533b9 520b5db 95bd857 8bdc121
+upgrade-check: upgrade-from-$(RELEASED) stop-and-upgrade-$(firstword $(OLD)) ## upgrade clusters of the previous release, and of one that is too old
+old-releases: $(addprefix stop-and-upgrade-,$(wordlist 2,$(words $(OLD)),$(OLD))) ## upgrade clusters of the other releases in OLD
 
-upgrade-check-%: bin/e2e.test
-	@.ci/upgrade-check $* $(if $(filter $*,$(lastword $(RELEASED))),-after-upgrade 25s)
+upgrade-from-%: bin/e2e.test
+	@.ci/upgrade-check $* released '^TestReleased'
+
+stop-and-upgrade-%: bin/e2e.test
+	@.ci/upgrade-check $* old '^TestOld'
 
 bin/hedgehog-%:
 	@.ci/build-commit $*

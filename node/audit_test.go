@@ -5,26 +5,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"os"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/getkin/kin-openapi/openapi3"
 
-	"hedgehog/cluster/gossip"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/node/member"
-	"hedgehog/strategy"
 )
 
 // auditedRequest is a request with a pattern for its only entry. An empty pattern means that it leaves none.
@@ -206,15 +201,6 @@ func (a *auditor) check(requests []auditedRequest) {
 	}
 }
 
-// waitForAuditLog waits until a new single node has raised its cluster's version.
-func (r *testNode) waitForAuditLog(t *testing.T) {
-	t.Helper()
-	waitFor(t, "the cluster's version", func() (string, bool) {
-		log := r.log.String()
-		return log, strings.Contains(log, "the cluster has been upgraded")
-	})
-}
-
 func newAuditor(t *testing.T, nodes ...*testNode) *auditor {
 	a := &auditor{t: t, client: httpClient(t)}
 	for _, n := range nodes {
@@ -294,7 +280,6 @@ func TestAuditLogHasScriptsAndRealMoney(t *testing.T) {
 		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "okx-eea", web.URL, socket, socket+"/ws/v5/private"
 		c.APIKey, c.APISecret, c.APIPassphrase = okxserver.DefaultAPIKey, okxserver.DefaultAPISecret, okxserver.DefaultPassphrase
 	})
-	n.waitForAuditLog(t)
 	waitFor(t, "the account", func() (api.Account, bool) {
 		a, err := n.Account(t.Context())
 		return a, err == nil && a.ID != ""
@@ -302,32 +287,10 @@ func TestAuditLogHasScriptsAndRealMoney(t *testing.T) {
 	newAuditor(t, n).check(auditedWithProcesses)
 }
 
-func TestAuditLogBeginsAfterTheUpgrade(t *testing.T) {
+func TestAuditLogHasTheFirstRequestToANewCluster(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		var upgraded atomic.Bool
-		env := environment(t)
-		open := env.OpenGossip
-		env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-			g, err := open(c, log)
-			return olderGossip{g, strategy.V06, &upgraded}, err
-		}
 		m := newActiveExchange(t, "XRPUSDT")
-		a := newAuditor(t, startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url }))
-		for _, r := range [][2]string{{"/orders", auditedOrder}, {"/halt", `{"level":"sell"}`}, {"/halt", `{"level":""}`}} {
-			if status, text := a.send(http.MethodPost, r[0], r[1]); status != http.StatusOK {
-				t.Errorf("%s: status %d: %s", r, status, text)
-			}
-		}
-		if status, text := a.send(http.MethodGet, "/audit", ""); status != http.StatusConflict || !strings.Contains(text, "cluster upgrade") {
-			t.Errorf("audit log: status %d: %s", status, text)
-		}
-		time.Sleep(5 * time.Second)
-		upgraded.Store(true)
-		if early := a.log(""); len(early) != 0 {
-			t.Errorf("entries from before the upgrade: %+v", early)
-		}
-		a.send(http.MethodPut, "/limits", "{}") // any change has the leader look at the members again
-		time.Sleep(time.Second)
+		a := newAuditor(t, openNode(t, "", environment(t), func(c *node.Config) { c.Exchange = m.url }))
 		a.check([]auditedRequest{{"POST /halt", "", `{"level":"halt"}`, "^halt: level halt$"}})
 	})
 }

@@ -20,6 +20,8 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
 )
 
 // newActiveExchange serves an exchange with trades at random-walk prices for the symbols.
@@ -112,7 +114,7 @@ func startClusterWith(t *testing.T, m *testExchange, change func(*node.Config), 
 func (c *testCluster) startAll(names ...string) {
 	c.t.Helper()
 	for _, name := range names {
-		c.dirs[name] = c.t.TempDir()
+		c.dirs[name] = storagetest.Dir(c.t)
 		c.start(name)
 	}
 	c.waitForNodes(len(names))
@@ -440,10 +442,13 @@ func (c *testCluster) postAs(id peer.Identity, path, body string) (status int, e
 	return answer.StatusCode, answer.Body.Close()
 }
 
+// ofThisRelease are the claims of a node that has not joined a cluster yet.
+var ofThisRelease = peer.Claims{Commands: int(replicated.CommandVersion)}
+
 func TestNodeCannotRenewTheLeaseOfAnother(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := startCluster(t, newExchange(t), "n1")
-		id, err := peer.NewMemberIdentity(c.secret, "n2", time.Now(), peer.Claims{}, nil)
+		id, err := peer.NewMemberIdentity(c.secret, "n2", time.Now(), ofThisRelease, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

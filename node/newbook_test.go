@@ -27,17 +27,16 @@ func TestOnlyNewBooksGetInitialParameters(t *testing.T) {
 	}
 }
 
-// A node does not trade a book with a parameter that it does not know.
-func TestBookOfAnUpgradeHasNoParametersThatOldNodesRefuse(t *testing.T) {
+func TestBookThatIsCreatedDuringAnUpgradeGetsInitialParameters(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := startClusterWith(t, newActiveExchange(t, sixSymbols...), func(config *node.Config) {
 			if config.Name == "n2" {
 				config.Version = "0.9.0"
 			}
 		}, "n1", "n2")
-		s := c.nodes["n1"].mustChange(t, sixSymbols[0], book(`"params":{"chunks":"3","min_distance":"1"}`))
-		if params := s.Books[0].Params; len(params) != 1 {
-			t.Errorf("parameters %v, want only the chunks", params)
+		s := c.nodes["n1"].mustChange(t, sixSymbols[0], book(`"params":{"chunks":"3"}`))
+		if params := s.Books[0].Params; params["min_distance"].String() != "1" {
+			t.Errorf("parameters %v, want a min_distance of 1", params)
 		}
 	})
 }

@@ -2,16 +2,13 @@ package node_test
 
 import (
 	"fmt"
-	"log/slog"
 	"net/http"
 	"regexp"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/okx"
@@ -19,7 +16,6 @@ import (
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/node/member"
 	"hedgehog/storage/storagetest"
 	"hedgehog/strategy"
 )
@@ -236,15 +232,8 @@ func TestOpenPerpetualExplainsItsStopsAndHowToSwitch(t *testing.T) {
 
 func TestUnsuitableRequestsForPerpetualsAreRefused(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		var upgraded atomic.Bool
-		env := environment(t)
-		open := env.OpenGossip
-		env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-			g, err := open(c, log)
-			return olderGossip{g, strategy.V06, &upgraded}, err
-		}
 		url := servePerpetuals(t, serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPUSDT.P"))).engine)
-		n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = url; onPaperOKX(c) })
+		n := startNodeIn(t, environment(t), func(c *node.Config) { c.Exchange = url; onPaperOKX(c) })
 		change := func(symbol, book, settings string) error {
 			_, err := n.Change(t.Context(), symbol, api.Change{Book: book, Trading: []byte(settings)})
 			return err
@@ -255,15 +244,7 @@ func TestUnsuitableRequestsForPerpetualsAreRefused(t *testing.T) {
 				t.Errorf("error %v, want %q", err, want)
 			}
 		}
-		refused(change(perpetual, "trend", `{}`), "nodes before release 0.7 cannot trade")
-		if all, err := n.Symbols(t.Context(), false); err != nil || len(all) != 1 {
-			t.Errorf("symbols %+v, %v; want only the spot symbol", all, err)
-		}
 		n.mustChange(t, "XRP-USDT", api.Change{Book: "trend", Trading: []byte(`{"leverage":0}`)}) // as a form sends it
-
-		upgraded.Store(true)
-		n.mustChange(t, "XRP-USDT", api.Change{Streaming: new(true)}) // any change has the leader look at the members again
-		waitFor(t, "the perpetual", func() (api.Settings, bool) { s, err := n.Symbol(t.Context(), perpetual); return s, err == nil })
 		refused(change(perpetual, "grid", `{}`), "grid cannot trade a perpetual")
 		n.mustChange(t, perpetual, api.Change{Book: "trend", Trading: []byte(`{"leverage":2}`)})
 		refused(change(perpetual, "reversion", `{}`), "only one strategy")

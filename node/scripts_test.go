@@ -2,17 +2,14 @@ package node_test
 
 import (
 	"encoding/json"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
-	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/node/member"
 	"hedgehog/strategy"
 )
 
@@ -147,36 +144,6 @@ func TestScriptThatPlacesOrdersWithoutEndLeavesTheLimitToSales(t *testing.T) {
 		_, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Sell, Quantity: decimal.New(20, 0), Price: decimal.New(9, -1)})
 		if err != nil {
 			t.Fatalf("sell order %d: %v", i, err)
-		}
-	}
-}
-
-// version4 is gossip in which a node claims to know only the commands of release 520b5db.
-type version4 struct{ member.Gossip }
-
-func (g version4) SetMeta(m gossip.Meta) error {
-	m.Commands = int(strategy.V03)
-	return g.Gossip.SetMeta(m)
-}
-
-func TestScriptsThatRelease520b5dbCannotRunWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	env := node.DefaultEnvironment()
-	open := env.OpenGossip
-	env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-		c.Meta.Commands = int(strategy.V03)
-		g, err := open(c, log)
-		return version4{g}, err
-	}
-	n := startNodeIn(t, env, func(*node.Config) {})
-	n.mustAddScript(t, scriptOf("plain", "return buy(spend = 20)"))
-	for needs, s := range map[string]api.NewScript{
-		"buy(stop = …)": scriptOf("own", "return buy(spend = 20, stop = 0.1)"),
-		"series":        {Name: "short", Source: "timeframe = \"1m\"\nentry = close > open\nexit = not entry"},
-	} {
-		_, err := n.AddScript(t.Context(), s)
-		if statusOf(t, err) != 409 || !strings.Contains(err.Error(), "the script uses "+needs+", which release 0.4 does not have") {
-			t.Errorf("%s: %v, want status 409 and what it needs", s.Name, err)
 		}
 	}
 }

@@ -174,7 +174,7 @@ func TestSecretIsReplacedWhileTheClusterTrades(t *testing.T) {
 	}
 
 	// A machine that has the old secret keeps a connection open.
-	id, err := peer.NewMemberIdentity(c.secret, "n5", time.Now(), peer.Claims{}, nil)
+	id, err := peer.NewMemberIdentity(c.secret, "n5", time.Now(), ofThisRelease, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,7 +265,7 @@ func TestSecretIsReplacedWhileTheClusterTrades(t *testing.T) {
 // changeSecret sends a step of a rotation to a node, as the leader.
 func (c *testCluster) changeSecret(cluster api.ClusterStatus, name string, change member.SecretChange) error {
 	c.t.Helper()
-	id, err := peer.NewMemberIdentity(c.secret, cluster.Leader, time.Now(), peer.Claims{}, nil)
+	id, err := peer.NewMemberIdentity(c.secret, cluster.Leader, time.Now(), ofThisRelease, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}

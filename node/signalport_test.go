@@ -30,7 +30,6 @@ func TestSecretOnlySendsSignalsToItsBasket(t *testing.T) {
 	t.Parallel()
 	m := newActiveExchange(t, "BTCUSDT")
 	n := startNode(t, func(c *node.Config) { c.Exchange, c.SignalHTTP = m.url, "127.0.0.1:0" })
-	n.waitForAuditLog(t)
 	for _, name := range []string{"model", "other"} {
 		if _, err := n.StartBasket(t.Context(), name, api.BasketChange{Symbols: []string{"BTC"}, Trading: []byte(`{"budget":"100"}`)}); err != nil {
 			t.Fatal(err)

@@ -67,7 +67,7 @@ func TestStopAndTargetOfAPosition(t *testing.T) {
 		p := new(strategy.Position)
 		fill(p, exchange.Buy, "100", "2", "0", "")
 		p.High, p.Orders = d("3"), append(p.Orders, tt.orders...)
-		if stop, target := p.Bracket(&tt.settings, strategy.Conditions{}, &xrpusdt, 0); stop.String() != tt.stop || target.String() != tt.target {
+		if stop, target := p.Bracket(&tt.settings, &xrpusdt, 0); stop.String() != tt.stop || target.String() != tt.target {
 			t.Errorf("%s: stop %s and target %s, want %s and %s", name, stop, target, tt.stop, tt.target)
 		}
 	}

@@ -23,7 +23,7 @@ func TestProtectionOfPositionsWithoutAStopOrder(t *testing.T) {
 	} {
 		held := number(tt.held)
 		p := strategy.Position{Bought: held, Held: held, Cost: held.Shift(2)}
-		if got := p.Protection(&s, strategy.Conditions{}, &rules, number(tt.ofBook), decimal.Zero, 0, ""); got != tt.want {
+		if got := p.Protection(&s, &rules, number(tt.ofBook), decimal.Zero, 0, ""); got != tt.want {
 			t.Errorf("%s of %s: %+v, want %+v", tt.held, tt.ofBook, got, tt.want)
 		}
 	}
@@ -36,13 +36,13 @@ func TestOwnStopCountsAsProtection(t *testing.T) {
 	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), Stop: number("90"), Target: number("120")}
 	want := func(unwatched string, state strategy.ProtectionState) {
 		t.Helper()
-		if got := p.Protection(&s, strategy.Conditions{}, &rules, p.Held, decimal.Zero, 0, unwatched); got.State != state {
+		if got := p.Protection(&s, &rules, p.Held, decimal.Zero, 0, unwatched); got.State != state {
 			t.Errorf("%+v, want %s", got, state)
 		}
 	}
 	want("", strategy.ProtectedByNode)
 	want("no node", strategy.Unprotected)
-	if stop, target := p.Bracket(&s, strategy.Conditions{}, &rules, 0); stop.String() != "90" || target.String() != "120" {
+	if stop, target := p.Bracket(&s, &rules, 0); stop.String() != "90" || target.String() != "120" {
 		t.Errorf("stop %s and target %s, want 90 and 120", stop, target)
 	}
 	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: p.Stop}}}
@@ -56,7 +56,7 @@ func TestProtectionNamesThePriceBand(t *testing.T) {
 	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100")}
 	for price, reason := range map[string]string{"100": "", "101": "the stop is below the exchange's price band"} {
 		want := strategy.Protection{State: strategy.ProtectedByNode, Reason: reason}
-		if got := p.Protection(&s, strategy.Conditions{}, &rules, p.Held, number(price), 0, ""); got != want {
+		if got := p.Protection(&s, &rules, p.Held, number(price), 0, ""); got != want {
 			t.Errorf("at %s: %+v, want %+v", price, got, want)
 		}
 	}

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -24,6 +25,8 @@ type Claims struct {
 	Directory string
 	// Gossip is the address at which other nodes can join the node, IP:port; may be empty.
 	Gossip string
+	// Commands is the newest version of replicated commands that the node knows; 0 if it does not say.
+	Commands int
 }
 
 // Remote is the authenticated node at the other end of a connection.
@@ -40,7 +43,7 @@ type Remote struct {
 func NewMemberIdentity(s Secret, node string, now time.Time, claims Claims, admit func(Remote) error) (Identity, error) {
 	query := url.Values{
 		"cluster": {claims.Cluster}, "generation": {strconv.FormatInt(claims.Generation, 10)},
-		"directory": {claims.Directory}, "gossip": {claims.Gossip},
+		"directory": {claims.Directory}, "gossip": {claims.Gossip}, "commands": {strconv.Itoa(claims.Commands)},
 	}
 	uri := &url.URL{Scheme: nameScheme, Opaque: claimsURI, RawQuery: query.Encode()}
 	id, err := newIdentity(s, node, now.Add(-maxClockSkew), now.Add(certificateLifetime), uri)
@@ -80,6 +83,9 @@ func parseClaims(query url.Values) (*Claims, error) {
 	var err error
 	if c.Generation, err = strconv.ParseInt(query.Get("generation"), 10, 64); err != nil || c.Generation < 0 {
 		return nil, errors.New("invalid generation")
+	}
+	if c.Commands, err = strconv.Atoi(cmp.Or(query.Get("commands"), "0")); err != nil || c.Commands < 0 {
+		return nil, errors.New("invalid version of commands")
 	}
 	if c.Cluster != "" && CheckName(c.Cluster) != nil || c.Directory != "" && CheckName(c.Directory) != nil {
 		return nil, errors.New("invalid id of the cluster or the data directory")

@@ -116,6 +116,46 @@ func TestUpgradeKeepsTheQuorum(t *testing.T) {
 	}
 }
 
+func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
+	const refusal = " runs 0.6.0, which cannot share a cluster with 0.10.0. Either upgrade through 0.9, with 'hedgehog cluster upgrade --to 0.9', " +
+		"or stop all nodes, install 0.10.0 on each, and start them again"
+	for _, test := range []struct {
+		name, to string
+		versions []string // the first node leads
+		refused  string   // the node that is named; empty if the upgrade must succeed
+	}{
+		{"all are too old", "0.10.0", []string{"0.6.0", "0.6.0", "0.6.0"}, "n1"},
+		{"one is too old", "0.10.0", []string{"0.9.0", "0.9.0", "0.6.0"}, "n3"},
+		{"one was upgraded too far", "0.10.0", []string{"0.6.0", "0.10.0", "0.6.0"}, "n1"},
+		{"a single node", "0.10.0", []string{"0.6.0"}, "n1"},
+		{"through the previous release", "0.9.0", []string{"0.6.0", "0.6.0", "0.6.0"}, ""},
+		{"from the previous release", "0.10.0", []string{"0.9.0", "0.9.0", "0.9.0"}, ""},
+		{"one was left behind", "0.10.0", []string{"0.10.0", "0.10.0", "0.6.0"}, ""},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			node := commandtest.NewCluster(t)
+			node.Symbols, node.Plan, node.Status.Nodes = nil, api.Plan{}, node.Status.Nodes[:len(test.versions)]
+			for i, version := range test.versions {
+				node.Status.Nodes[i].Version = version
+			}
+			for range 100 {
+				node.Later = append(node.Later, install(test.to))
+			}
+			r := programtest.Run(t.Context(), "cluster", "upgrade", "--to", test.to, "--yes", "--node", node.URL)
+			if test.refused == "" {
+				if !strings.HasSuffix(r.Stdout, "All nodes run "+test.to+".\n") {
+					t.Errorf("output %q, errors %q", r.Stdout, r.Stderr)
+				}
+				return
+			}
+			programtest.CheckFailureContains(t, r, program.ExitFailure, test.refused+refusal)
+			if sent := node.Sent(); len(sent) > 0 {
+				t.Errorf("requests %q, want none", sent)
+			}
+		})
+	}
+}
+
 func TestUpgradeGoesByTheNumbersOfReleases(t *testing.T) {
 	node := commandtest.NewCluster(t)
 	node.Symbols, node.Plan = nil, api.Plan{}

@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"io/fs"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -88,5 +90,30 @@ func TestClientLinksNoLargeLibrary(t *testing.T) {
 		if bytes.Contains(out, []byte(library)) {
 			t.Errorf("node/api links %s: see go list -deps ./node/api", library)
 		}
+	}
+}
+
+// No node trades before its cluster has the version strategy.Oldest, so only the replay of old logs needs earlier ones.
+func TestOnlyTheReplayOfLogsNamesOldClusterVersions(t *testing.T) {
+	old := regexp.MustCompile(`\bstrategy\.V0[2-6]\w*`)
+	allowed := []string{"storage", "strategy/risk", "strategy/follow", "node/member/admission.go"} // the last knows which releases have claims
+	files := 0
+	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.Name() == "node_modules":
+			return fs.SkipDir
+		case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || allows(allowed, path):
+			return nil
+		}
+		files++
+		if name := old.FindString(read(t, path)); name != "" {
+			t.Errorf("%s names %s", path, name)
+		}
+		return nil
+	})
+	if err != nil || files < 500 {
+		t.Errorf("%d files read, %v", files, err)
 	}
 }

@@ -178,7 +178,7 @@ type ManualOrder struct {
 	RequestID string `json:"request_id,omitempty"`
 }
 
-// NoRequestIDs is the reason why an order with a request_id is refused during an upgrade.
+// NoRequestIDs is how releases 0.5 to 0.9 refuse an order with a request_id while their cluster has an older node.
 const NoRequestIDs = "request_id works when all nodes are upgraded: run 'hedgehog cluster upgrade', or leave it out"
 
 // PositionRequest selects a position: POST /positions/close.

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -208,9 +207,6 @@ func (c *Cluster) matchSymbols(ctx context.Context, patterns []string) ([]string
 		case !c.symbols.Status().Ready:
 			return nil, c.symbols.NoInfo()
 		default:
-			if _, err := c.symbols.Settings(ctx, pattern); errors.Is(err, replicated.ErrOlderPeer) {
-				return nil, err
-			}
 			return nil, fmt.Errorf("%w: no symbol of the exchange matches %q", exchange.ErrUnknownSymbol, pattern)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // List is a page of the cluster's history. Unlike exports, lists merge the answers of all nodes, so they also show what
-// is never copied: the imports of other nodes, and the rows of nodes of release 0.5.
+// is never copied: the imports of other nodes.
 type List[T any] struct {
 	Rows   []T
 	Silent []string  // living nodes that did not answer

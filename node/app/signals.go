@@ -14,6 +14,7 @@ import (
 	"hedgehog/node/baskets"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 	"hedgehog/strategy/manual"
 )
@@ -46,7 +47,7 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 	c := replicated.SignalChange{Basket: name, Received: bs.exchangeTime()}
 	b, err := bs.withWeights(ctx, name)
 	if err != nil { // this node may be behind, and senders do not repeat after a 404
-		if _, err := bs.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: 1}}); err != nil { // it changes nothing
+		if _, err := bs.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.Oldest}}); err != nil { // it changes nothing
 			return a, err
 		}
 		if b, err = bs.withWeights(ctx, name); err != nil {
@@ -103,7 +104,7 @@ func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string
 			return true
 		}
 		_, stored := bs.db.Settings(ctx, symbol)
-		_, listed := bs.symbols.Rules(symbol) // during an upgrade, some have no settings
+		_, listed := bs.symbols.Rules(symbol) // a new one may have no settings yet
 		return stored == nil || listed == nil
 	}}
 }
@@ -168,7 +169,7 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 		if before.Follow != nil && before.Follow.Members[symbol] != nil {
 			continue
 		}
-		if exchange.IsPerpetual(symbol) { // refused with a real account or an older node
+		if exchange.IsPerpetual(symbol) { // refused with a real account
 			if _, err := bs.symbols.Settings(ctx, symbol); err != nil {
 				return err
 			}

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/node/member"
 	"hedgehog/strategy/audit"
 )
 
@@ -52,12 +50,6 @@ func (s *Statement) validate(now exchange.Micros) error {
 	return nil
 }
 
-// peer is the latest statement of another node.
-type peer struct {
-	Statement
-	earlier bool // it has a release that makes none
-}
-
 // Statement returns that of this node.
 func (c *Checker) Statement() Statement {
 	return Statement{Report: c.Report(), Watches: c.traders.Watches(), Reads: c.reads()}
@@ -87,29 +79,25 @@ func (c *Checker) share(ctx context.Context) error {
 func (c *Checker) fetch(ctx context.Context, node string) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	var p peer
-	err := c.cluster.Get(ctx, node, Path, &p.Statement)
-	if refused, ok := errors.AsType[*member.CallError](err); ok && refused.Status == http.StatusNotFound {
-		p.earlier, err = true, nil
-	} else if err == nil {
-		err = p.validate(c.now())
+	var s Statement
+	err := c.cluster.Get(ctx, node, Path, &s)
+	if err == nil {
+		err = s.validate(c.now())
 	}
 	if err != nil {
 		c.log.Debug("evidence not fetched", "peer", node, "error", err)
 		return
 	}
-	if !p.earlier {
-		c.take(p.Report)
-		c.traders.Observe(p.Watches)
-	}
+	c.take(s.Report)
+	c.traders.Observe(s.Watches)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.peers[node] = p
+	c.peers[node] = s
 }
 
 // statements returns the latest statement of each node, with only the watches for this one.
-func (c *Checker) statements() map[string]peer {
-	all := map[string]peer{c.cluster.Name(): {Statement: Statement{Watches: c.traders.Watches()}}}
+func (c *Checker) statements() map[string]Statement {
+	all := map[string]Statement{c.cluster.Name(): {Watches: c.traders.Watches()}}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.Copy(all, c.peers)
@@ -134,7 +122,7 @@ func (c *Checker) Evidence() func(symbol string) audit.Evidence {
 		}
 		return audit.Evidence{
 			Now: now, Checked: report.Fresh(now), Failed: failed, Findings: findings[symbol],
-			Unpriced: slices.Contains(report.Unpriced, symbol), Watch: watch, Earlier: owner.earlier,
+			Unpriced: slices.Contains(report.Unpriced, symbol), Watch: watch,
 			Assigned: exchange.MicrosOf(assignments[symbol].Since),
 		}
 	}

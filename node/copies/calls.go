@@ -3,14 +3,11 @@ package copies
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
 	"hedgehog/cluster/gossip"
-	"hedgehog/node/member"
 )
 
 // The paths at which other nodes call AnswerHoldings and AnswerRead.
@@ -80,30 +77,11 @@ func (c *Copier) read(ctx context.Context, node, kind string, query, answer any)
 	return c.cluster.Post(ctx, node, ReadPath, ReadRequest{kind, encoded}, answer)
 }
 
-// silentNode is a member that has not said what it holds.
-type silentNode struct {
-	name string
-	old  bool // it runs release 0.5 or earlier
-}
-
-func (n silentNode) reason() string {
-	if n.old {
-		return fmt.Sprintf("node %s must be upgraded to share its history", n.name)
-	}
-	return NoAnswer(n.name)
-}
-
 // NoAnswer returns the reason for a gap whose rows may be on a node that is down or silent.
 func NoAnswer(node string) string { return "node " + node + " does not answer" }
 
-// unknownCall reports whether err is the answer of a release that lacks the call.
-func unknownCall(err error) bool {
-	refused, ok := errors.AsType[*member.CallError](err)
-	return ok && refused.Status == http.StatusNotFound
-}
-
 // otherMembers returns the other members that can be asked, and those that cannot.
-func (c *Copier) otherMembers() (living []string, silent []silentNode) {
+func (c *Copier) otherMembers() (living, silent []string) {
 	removed := c.cluster.State().Removed
 	for _, n := range c.cluster.Members() {
 		switch {
@@ -111,7 +89,7 @@ func (c *Copier) otherMembers() (living []string, silent []silentNode) {
 		case n.State == gossip.Alive && n.Refused == nil:
 			living = append(living, n.Name)
 		default:
-			silent = append(silent, silentNode{name: n.Name})
+			silent = append(silent, n.Name)
 		}
 	}
 	return living, silent

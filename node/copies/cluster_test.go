@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -74,10 +73,10 @@ type testCluster struct {
 
 type testNode struct {
 	*copies.Copier
-	cluster                           *testCluster
-	name, path                        string
-	db                                *storage.DB
-	dead, hangs, old, full, importing bool
+	cluster                      *testCluster
+	name, path                   string
+	db                           *storage.DB
+	dead, hangs, full, importing bool
 	// transmit carries the node's blocks; may be nil.
 	transmit func([]byte) []byte
 }
@@ -122,7 +121,7 @@ func (c *testCluster) commit(command replicated.Command) {
 // background lets each living node run for a while, one after the other, three times.
 func (c *testCluster) background() {
 	for _, name := range slices.Repeat(slices.Sorted(maps.Keys(c.nodes)), 3) {
-		if n := c.nodes[name]; !n.dead && !n.old {
+		if n := c.nodes[name]; !n.dead {
 			ctx, cancel := context.WithTimeout(c.t.Context(), 50*time.Second)
 			_ = n.Run(ctx)
 			cancel()
@@ -183,8 +182,6 @@ func (n *testNode) Post(ctx context.Context, node, path string, body, answer any
 	case to.dead, to.hangs:
 		<-ctx.Done()
 		return ctx.Err()
-	case to.old:
-		return &member.CallError{Node: node, Status: http.StatusNotFound}
 	case path == copies.HoldingsPath:
 		result, err = to.AnswerHoldings(ctx, body.(copies.HoldingsRequest))
 	default:

@@ -264,16 +264,16 @@ func copyFromPeers[H any](ctx context.Context, k *comparer, s *survey[H], from f
 	defer k.mu.Unlock()
 	unknown := survey[H]{Want: s.Want}
 	since := market.Forever
-	for _, n := range s.silent {
-		last, ok := k.complete[source{n.name, s.Symbol}]
-		if !assigned || ok && last.epoch == a.Epoch && a.Node != n.name {
+	for _, node := range s.silent {
+		last, ok := k.complete[source{node, s.Symbol}]
+		if !assigned || ok && last.epoch == a.Epoch && a.Node != node {
 			continue // it has not owned the symbol since its rows were copied
 		}
 		if last.time -= exchange.Minute; k.kind == Candles { // rows are stored a little after their time
 			last.time = exchange.CandleStart(last.time, cmp.Or(s.Minutes, 1440))
 		}
 		if s.To == 0 || last.time < s.To {
-			unknown.silent, since = append(unknown.silent, n), min(since, last.time)
+			unknown.silent, since = append(unknown.silent, node), min(since, last.time)
 		}
 	}
 	if unknown.From = max(s.From, since); len(unknown.silent) > 0 {

@@ -35,7 +35,7 @@ type survey[H any] struct {
 	background bool // no reader has asked
 	mine       H
 	peers      map[string]H // by node
-	silent     []silentNode // sorted by name
+	silent     []string     // members that have not said what they hold, sorted
 	asked      time.Time    // before the peers were asked
 	deadline   time.Time    // the end of Want.Wait
 }
@@ -52,8 +52,8 @@ func (s *survey[H]) copying(ctx context.Context) (context.Context, context.Cance
 func (s *survey[H]) silentGap() api.Gap {
 	g := api.Gap{Kind: s.Kind, Symbol: s.Symbol, Minutes: s.Minutes, FromUS: s.From, ToUS: s.To, Uncertain: true}
 	var reasons []string
-	for _, n := range s.silent {
-		g.Nodes, reasons = append(g.Nodes, n.name), append(reasons, n.reason())
+	for _, node := range s.silent {
+		g.Nodes, reasons = append(g.Nodes, node), append(reasons, NoAnswer(node))
 	}
 	g.Reason = strings.Join(reasons, "; ")
 	return g
@@ -124,7 +124,7 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 		holdings, failed := k.askHoldings(ctx, living, HoldingsRequest{w, batch})
 		living = slices.DeleteFunc(living, func(node string) bool { return holdings[node] == nil })
 		silent = append(silent, failed...)
-		slices.SortFunc(silent, func(a, b silentNode) int { return strings.Compare(a.name, b.name) })
+		slices.Sort(silent)
 		if deadline.IsZero() { // a node that hangs must not use up the time for copying from the others
 			deadline = time.Now().Add(w.Wait)
 		}
@@ -149,7 +149,7 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 }
 
 // askHoldings asks nodes in parallel. Each one in holdings has an element for each symbol.
-func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q HoldingsRequest) (holdings map[string][]H, silent []silentNode) {
+func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q HoldingsRequest) (holdings map[string][]H, silent []string) {
 	c := k.copier
 	ctx, cancel := context.WithTimeout(ctx, holdingsTimeout+time.Duration(len(q.Symbols))*timeoutPerSymbol)
 	defer cancel()
@@ -167,7 +167,7 @@ func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q 
 	for i, node := range nodes {
 		if errs[i] != nil {
 			c.log.Debug("node did not list its history", "peer", node, "kind", q.Want.Kind, "error", errs[i])
-			silent = append(silent, silentNode{name: node, old: unknownCall(errs[i])})
+			silent = append(silent, node)
 			continue
 		}
 		holdings[node] = answers[i]

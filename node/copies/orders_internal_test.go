@@ -84,20 +84,6 @@ func TestNodeGetsOnlyTheOrdersThatItLacks(t *testing.T) {
 			b.round(t.Context())
 		}
 		b.wantFills(append(ids, 2000)...)
-
-		// Release 0.5 asks for the latest 1,000, and for those that it has as open.
-		q := OrdersRequest{Symbol: "A", Open: []int64{1}, Complete: slices.Delete(ids[2:], 497, 498)}
-		answer, err := a.AnswerMissedOrders(t.Context(), q)
-		var fills []int64
-		for _, u := range answer.Orders {
-			fills = append(fills, u.Fills[0].TradeID)
-		}
-		if err != nil || answer.ListedUntil != 900 || !slices.Equal(fills, []int64{500, 1}) {
-			t.Errorf("the orders with the fills %v, listed until %d, %v", fills, answer.ListedUntil, err)
-		}
-		if _, err := a.AnswerMissedOrders(t.Context(), OrdersRequest{}); err == nil {
-			t.Error("a request without a symbol is answered")
-		}
 	})
 }
 

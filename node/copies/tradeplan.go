@@ -73,7 +73,7 @@ func newTradePlan(s *survey[tradeHolding], self string, copies int, state *clust
 }
 
 // staleSpans returns a test for spans that are older than a trade with a lower id. They are from another exchange, or from
-// before a restart of the ids that the cluster has not counted, as it does not with nodes of release 0.5.
+// before a restart of the ids that the cluster has not counted, as it did not before release 0.6.
 func staleSpans(holdings map[string]tradeHolding) func(market.TradeSpan) bool {
 	var all []market.TradeSpan
 	for _, h := range holdings {
@@ -96,12 +96,12 @@ func (p *tradePlan) remember(before map[string]lastSeen) {
 	for node := range p.peers {
 		p.seen[node] = lastSeen{p.held[node], min(p.record.End, p.holdings[node].End), p.record.Restarts}
 	}
-	for _, n := range p.silent {
-		last, ok := before[n.name]
+	for _, node := range p.silent {
+		last, ok := before[node]
 		if !ok || last.restarts != p.record.Restarts {
 			last = lastSeen{exchange.IDs(1, p.record.End), p.record.End, p.record.Restarts}
 		}
-		p.seen[n.name] = last
+		p.seen[node] = last
 	}
 }
 
@@ -142,8 +142,8 @@ func (p *tradePlan) wanted() exchange.IDSet {
 		return p.assigned()
 	}
 	ids := p.known()
-	for _, n := range p.silent {
-		ids = ids.With(p.mayHold(n.name)...)
+	for _, node := range p.silent {
+		ids = ids.With(p.mayHold(node)...)
 	}
 	first, end := int64(0), int64(math.MaxInt64)
 	if p.SkipPruned {
@@ -171,10 +171,8 @@ func (p *tradePlan) wanted() exchange.IDSet {
 // Copies on a silent member count until it is removed: otherwise restarts would spread all trades to all nodes.
 func (p *tradePlan) assigned() exchange.IDSet {
 	holders, declined := maps.Clone(p.held), make(map[string]exchange.IDSet)
-	for _, n := range p.silent {
-		if !n.old {
-			holders[n.name] = p.seen[n.name].ids
-		}
+	for _, node := range p.silent {
+		holders[node] = p.seen[node].ids
 	}
 	for node, h := range p.holdings {
 		declined[node] = exchange.IDs(0, h.Pruned).With(h.Declined...)
@@ -248,9 +246,9 @@ func (p *tradePlan) gaps(missing exchange.IDSet, failures map[string]string) (ga
 			}
 			g.Nodes, reasons = append(g.Nodes, node), append(reasons, cmp.Or(failures[node], reason))
 		}
-		for _, n := range p.silent {
-			if len(ids.Intersect(p.mayHold(n.name))) > 0 {
-				g.Nodes, reasons = append(g.Nodes, n.name), append(reasons, n.reason())
+		for _, node := range p.silent {
+			if len(ids.Intersect(p.mayHold(node))) > 0 {
+				g.Nodes, reasons = append(g.Nodes, node), append(reasons, NoAnswer(node))
 			}
 		}
 		if len(reasons) == 0 {
@@ -263,10 +261,10 @@ func (p *tradePlan) gaps(missing exchange.IDSet, failures map[string]string) (ga
 		gaps = append(gaps, g)
 	}
 	// Only the owner knows the trades after the watermark.
-	for _, n := range p.silent {
+	for _, node := range p.silent {
 		open := len(gaps) > 0 && gaps[len(gaps)-1].ToUS == 0
-		if n.name == p.state.Assignments[p.Symbol].Node && p.record.End > 0 && !open && (p.To == 0 || p.To > p.latest()) {
-			gaps = append(gaps, api.Gap{Kind: Trades, Symbol: p.Symbol, FromUS: p.latest(), Nodes: []string{n.name}, Uncertain: true, Reason: n.reason()})
+		if node == p.state.Assignments[p.Symbol].Node && p.record.End > 0 && !open && (p.To == 0 || p.To > p.latest()) {
+			gaps = append(gaps, api.Gap{Kind: Trades, Symbol: p.Symbol, FromUS: p.latest(), Nodes: []string{node}, Uncertain: true, Reason: NoAnswer(node)})
 		}
 	}
 	return gaps

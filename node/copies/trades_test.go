@@ -229,18 +229,18 @@ func TestTradesFromBeforeARestartOfTheIDsAreNotCopied(t *testing.T) {
 	}
 }
 
-func TestNodeOfRelease05IsNamedUntilItIsUpgraded(t *testing.T) {
+func TestTradesThatRelease05HasCollectedAreCopiedAfterTheUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, strategy.V05, "n1", "n2")
 		n1, n2 := c.nodes["n1"], c.nodes["n2"]
-		n2.old = true
+		n2.dead = true
 		n1.collect(10, 100)
 		n2.collect(100, 200)
 		n2.report(replicated.WatermarksChange{}, 299) // a skip, which this version does not record
 		n1.collect(300, 400)
-		n1.fetch(everything, "before 1999-01-01 00:00:10 UTC may be missing: node n2", "(ids 100 to 299) may be missing: node n2 must be upgraded")
+		n1.fetch(everything, "before 1999-01-01 00:00:10 UTC may be missing: node n2", "(ids 100 to 299) may be missing: node n2 does not answer")
 
-		n2.old = false
+		n2.dead = false
 		c.commit(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V06}})
 		c.background()
 		n1.wantStored(10, 200, 300, 400)

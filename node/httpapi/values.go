@@ -4,14 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"reflect"
 	"strconv"
 	"strings"
 
 	"hedgehog/exchange/human"
-	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
@@ -47,10 +45,8 @@ func (srv *Server) withPlainValues(c call) call {
 // an unknown symbol, so that refusals quote what the caller has sent.
 func (srv *Server) findSymbol(ctx context.Context, text string) (string, error) {
 	find := func(name string) error {
-		if _, err := srv.app.Settings.Symbol(ctx, name); !errors.Is(err, replicated.ErrOlderPeer) { // the request gets that one
-			return err
-		}
-		return nil
+		_, err := srv.app.Settings.Symbol(ctx, name)
+		return err
 	}
 	name, err := human.FindSymbol(text, func(name string) bool { return find(name) == nil })
 	if err == nil && name != text {

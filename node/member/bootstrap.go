@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
+	"hedgehog/node/release"
 	"hedgehog/strategy"
 )
 
@@ -74,11 +75,8 @@ func (m *Member) awaitIdentity(ctx context.Context, id identity) (identity, erro
 	for synced, warned := false, false; ; {
 		changed := m.Changed()
 		nodes := m.livingNodes()
-		if i := slices.IndexFunc(nodes, func(n gossip.Member) bool { return n.Name != m.config.Name && n.Meta.ClusterID != "" }); i >= 0 {
-			id.cluster = nodes[i].Meta.ClusterID
-			if id.fresh && !slices.ContainsFunc(nodes, m.knowsDirectories) {
-				id.directory = ""
-			}
+		if n, ok := m.newestMember(); ok && !tooOld(n) {
+			id.cluster = n.Meta.ClusterID
 			return id, nil
 		}
 		founder := id.cluster == "" && founderOf(nodes, m.config.BootstrapExpect) == m.config.Name
@@ -108,10 +106,26 @@ func (m *Member) awaitIdentity(ctx context.Context, id identity) (identity, erro
 	}
 }
 
-// knowsDirectories reports whether another node shows that its cluster has no member of release 0.5 or earlier. Those
-// can only address a Raft server by its name.
-func (m *Member) knowsDirectories(n gossip.Member) bool {
-	return n.Name != m.config.Name && n.Meta.ClusterID != "" && (n.Meta.Directory != "" || n.Meta.ClusterVersion >= int(strategy.V06))
+// newestMember returns the living node with the newest commands among the others that belong to a cluster.
+func (m *Member) newestMember() (newest gossip.Member, ok bool) {
+	for _, n := range m.livingNodes() {
+		if n.Name != m.config.Name && n.Meta.ClusterID != "" && (!ok || n.Meta.Commands > newest.Meta.Commands) {
+			newest, ok = n, true
+		}
+	}
+	return newest, ok
+}
+
+func tooOld(n gossip.Member) bool { return n.Meta.Commands < int(strategy.Oldest) }
+
+// checkJoined returns an error if this node is new, and has joined only nodes that it refuses for their release. Their leader
+// would give it a vote that never counts.
+func (m *Member) checkJoined() error {
+	if n, ok := m.newestMember(); ok && tooOld(n) && m.State().Index == 0 {
+		return fmt.Errorf("node %s runs %s, which cannot share a cluster with this release: upgrade that cluster first, or install its release here",
+			n.Name, release.Name(n.Meta.Version))
+	}
+	return nil
 }
 
 // founderOf returns the name of the node that founds the cluster, or "" while fewer than expect nodes expect that
@@ -165,7 +179,9 @@ func (m *Member) join(ctx context.Context) error {
 	}
 	err := m.gossip.Join(ctx, m.config.Join)
 	switch {
-	case err == nil, ctx.Err() != nil:
+	case err == nil:
+		return m.checkJoined()
+	case ctx.Err() != nil:
 		return nil
 	case errors.Is(err, gossip.ErrWrongSecret):
 		return fmt.Errorf("%w: run 'hedgehog cluster invite' there and 'hedgehog join' here", err)

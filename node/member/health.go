@@ -3,7 +3,7 @@ package member
 import "hedgehog/cluster"
 
 // Health returns the health of the nodes that have faults or are held back, by name. That of other nodes is from the
-// leader's latest answer to this one, and is missing while the leader runs release 0.5. The caller may modify the map.
+// leader's latest answer to this one. The caller may modify the map.
 func (m *Member) Health() map[string]cluster.Health { return m.agent.Health() }
 
 // RankedPeers returns the peers that may own symbols with the ranks of their health, for cluster.Plan.

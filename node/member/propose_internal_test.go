@@ -35,6 +35,7 @@ func TestLeaderProposesASlowChangeOnce(t *testing.T) {
 		m := New(Config{Name: "n1", Timings: Profiles()["lan"]}, Environment{Now: time.Now}, nil, slog.New(slog.DiscardHandler))
 		leader := &slowLeader{takes: 5 * time.Second}
 		m.consensus = leader
+		m.version.Store(int64(replicated.CommandVersion))
 		ctx, cancel := context.WithTimeout(t.Context(), changeTimeout)
 		defer cancel()
 		result, err := m.Propose(ctx, replicated.Command{Seed: []string{"XRPETH"}})

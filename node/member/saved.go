@@ -157,7 +157,7 @@ func (m *Member) useSecrets() error {
 	var members, guests []peer.Identity
 	var keys [][]byte
 	for _, secret := range m.secrets {
-		id, err := peer.NewMemberIdentity(secret, m.config.Name, now, m.claims(), m.meet)
+		id, err := peer.NewMemberIdentity(secret, m.config.Name, now, m.claims(), m.accept)
 		if err != nil {
 			return err
 		}

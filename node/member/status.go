@@ -8,6 +8,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/forward"
+	"hedgehog/cluster/gossip"
 	"hedgehog/cluster/lease"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
@@ -79,14 +80,23 @@ func (m *Member) Raft() Raft {
 	return Raft{Leader: leader.Name, Term: m.consensus.Term(), Quorum: m.consensus.HasQuorum(), Servers: m.consensus.Servers()}
 }
 
-// peerAddress returns the latest address of a node's TLS port that gossip knows.
-func (m *Member) peerAddress(name string) (string, error) {
+// seen returns what gossip last knew of a node.
+func (m *Member) seen(name string) (gossip.Member, bool) {
 	for _, member := range m.gossip.Members() {
 		if member.Name == name {
-			return member.Meta.Peer, nil
+			return member, true
 		}
 	}
-	return "", fmt.Errorf("%w: %q", replicated.ErrUnknownNode, name)
+	return gossip.Member{}, false
+}
+
+// peerAddress returns the latest address of a node's TLS port that gossip knows.
+func (m *Member) peerAddress(name string) (string, error) {
+	member, ok := m.seen(name)
+	if !ok {
+		return "", fmt.Errorf("%w: %q", replicated.ErrUnknownNode, name)
+	}
+	return member.Meta.Peer, nil
 }
 
 // Broadcast tells any number of goroutines that something has changed. Its zero value is

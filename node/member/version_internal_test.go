@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/gossip"
@@ -12,6 +13,9 @@ import (
 	"hedgehog/strategy"
 )
 
+// next is a version that not every admitted node knows.
+const next = strategy.Oldest + 1
+
 // fixedGossip knows these nodes.
 type fixedGossip struct {
 	Gossip
@@ -19,32 +23,35 @@ type fixedGossip struct {
 }
 
 func (g fixedGossip) Members() []gossip.Member { return g.members }
+func (g fixedGossip) Address() string          { return "" }
+
+func knows(name string, version strategy.ClusterVersion) gossip.Member {
+	return gossip.Member{Name: name, Meta: gossip.Meta{Commands: int(version)}}
+}
 
 func TestUpgradedClusterDoesNotWaitForAMemberThatIsDown(t *testing.T) {
 	m := &Member{gossip: fixedGossip{}}
 	m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n2": {}}})
-	m.version.Store(4)
-	if err := m.checkKnown(4); err != nil {
+	m.version.Store(int64(next))
+	if err := m.checkKnown(next); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
-	knows := func(name string, version int) gossip.Member {
-		return gossip.Member{Name: name, Meta: gossip.Meta{Commands: version}}
-	}
 	for _, test := range []struct {
 		name    string
 		version strategy.ClusterVersion
 		members []gossip.Member
 		older   string // the member that is named; "" if the command is allowed
 	}{
-		{"all are new", 2, []gossip.Member{knows("n1", 2), knows("n2", 3)}, ""},
-		{"one is old", 2, []gossip.Member{knows("n1", 2), knows("n2", 1)}, "n2"},
-		{"one does not say", 2, []gossip.Member{knows("n1", 0), knows("n2", 2)}, "n1"},
-		{"one was not seen", 2, []gossip.Member{knows("n1", 2)}, "n2"},
-		{"strangers do not count", 2, []gossip.Member{knows("n1", 2), knows("n2", 2), knows("n3", 1)}, ""},
-		{"the first version", 1, nil, ""},
+		{"all are new", next, []gossip.Member{knows("n1", next), knows("n2", next+1)}, ""},
+		{"one is old", next, []gossip.Member{knows("n1", next), knows("n2", strategy.Oldest)}, "n2"},
+		{"one does not say", next, []gossip.Member{knows("n1", 0), knows("n2", next)}, "n1"},
+		{"one was not seen", next, []gossip.Member{knows("n1", next)}, "n2"},
+		{"strangers do not count", next, []gossip.Member{knows("n1", next), knows("n2", next), knows("n3", strategy.Oldest)}, ""},
+		{"the first version", strategy.V02, nil, ""},
+		{"refused members do not count", strategy.Oldest, []gossip.Member{knows("n1", strategy.Oldest), knows("n2", strategy.Oldest-1)}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m := &Member{gossip: fixedGossip{members: test.members}}
@@ -62,14 +69,38 @@ func TestNodesThatCannotApplyTheLogAreNotAdmitted(t *testing.T) {
 		node, cluster strategy.ClusterVersion
 		want          error
 	}{
-		{strategy.V05, strategy.V07, errOlderRelease},
-		{strategy.V06, strategy.V07, errOlderRelease},
-		{strategy.V06, strategy.V06, nil},
-		{strategy.V07, strategy.V06, nil},
+		{strategy.V05, strategy.V05, errOlderRelease},
+		{strategy.V05, strategy.Oldest, errOlderRelease},
+		{strategy.Oldest - 1, strategy.Oldest - 1, errOlderRelease},
+		{strategy.Oldest - 1, strategy.Oldest, errOlderRelease},
+		{strategy.Oldest, strategy.Oldest - 1, nil},
+		{strategy.Oldest, strategy.Oldest, nil},
+		{strategy.Oldest, next, errOlderRelease},
+		{next, strategy.Oldest, nil},
 	} {
-		node := gossip.Member{Meta: gossip.Meta{Commands: int(test.node)}}
-		if err := judgeSeen(peer.Claims{}, test.cluster, node); !errors.Is(err, test.want) {
+		if err := judge(peer.Claims{}, test.cluster, claimsOf(knows("n2", test.node))); !errors.Is(err, test.want) {
 			t.Errorf("a node of version %d in a cluster of version %d: %v, want %v", test.node, test.cluster, err, test.want)
+		}
+	}
+}
+
+func TestConnectionsAreJudgedByGossipIfTheCertificateLacksTheVersion(t *testing.T) {
+	for _, test := range []struct {
+		name        string
+		certificate strategy.ClusterVersion
+		gossip      []gossip.Member
+		want        error
+	}{
+		{"the previous release", 0, []gossip.Member{knows("n2", strategy.Oldest)}, nil},
+		{"an older release", 0, []gossip.Member{knows("n2", strategy.Oldest-1)}, errOlderRelease},
+		{"not seen yet", 0, []gossip.Member{knows("n3", strategy.Oldest)}, errUnknownRelease},
+		{"this release, not seen yet", replicated.CommandVersion, nil, nil},
+		{"this release, last seen before its upgrade", replicated.CommandVersion, []gossip.Member{knows("n2", strategy.Oldest-1)}, nil},
+	} {
+		m := New(Config{Name: "n1"}, Environment{Now: time.Now}, nil, nil)
+		m.gossip = fixedGossip{members: test.gossip}
+		if err := m.accept(peer.Remote{Name: "n2", Claims: &peer.Claims{Commands: int(test.certificate)}}); !errors.Is(err, test.want) {
+			t.Errorf("%s: %v, want %v", test.name, err, test.want)
 		}
 	}
 }

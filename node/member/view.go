@@ -48,7 +48,7 @@ func (m *Member) Members() []Node {
 	for _, seen := range m.gossip.Members() {
 		n, member := nodes[seen.Name]
 		if seen.State == gossip.Alive {
-			n.Refused = judgeSeen(mine, version, seen)
+			n.Refused = judge(mine, version, claimsOf(seen))
 		} else if !member {
 			continue
 		}
@@ -69,7 +69,7 @@ func (m *Member) Members() []Node {
 func (m *Member) workingNodes() []gossip.Member {
 	removed, mine, version := m.State().Removed, m.claims(), m.Version()
 	return slices.DeleteFunc(m.livingNodes(), func(n gossip.Member) bool {
-		return removed[n.Name] || judgeSeen(mine, version, n) != nil
+		return removed[n.Name] || judge(mine, version, claimsOf(n)) != nil
 	})
 }
 

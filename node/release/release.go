@@ -5,10 +5,18 @@ import (
 	"strings"
 
 	"golang.org/x/mod/module"
+	"golang.org/x/mod/semver"
 )
 
 // next is the version that the next release will have.
 const next = "0.10.0"
+
+const (
+	// Previous is the latest release. Its nodes can share a cluster with those of this program.
+	Previous = "0.9"
+	// oldest is the first release that has strategy.Oldest, the cluster version of Previous.
+	oldest = "0.7"
+)
 
 // numbers has the number of each release by the first seven digits of its commit.
 var numbers = map[string]string{
@@ -63,6 +71,13 @@ func Name(version string) string {
 func Same(a, b string) bool {
 	a, b = Name(a), Name(b)
 	return a == b || a+".0" == b || a == b+".0"
+}
+
+// Refuses reports whether nodes of the version to are known to refuse those of the version from, so that there is no
+// rolling upgrade between them. It is false if one of them is no version number.
+func Refuses(to, from string) bool {
+	to, from = "v"+Name(to), "v"+Name(from)
+	return semver.Compare(semver.MajorMinor(to), "v"+Previous) > 0 && semver.IsValid(from) && semver.Compare(from, "v"+oldest) < 0
 }
 
 // commit returns up to seven characters after the version's last hyphen.

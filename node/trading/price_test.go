@@ -72,7 +72,7 @@ func TestTrailingStopCountsMissedHighs(t *testing.T) {
 						if err := f.bus.Publish(t.Context(), bus.Settings("XRPUSDT"), new(s)); err != nil {
 							t.Error(err)
 						}
-					case e == "trail unseen": // release 0.5 leaves the same position
+					case e == "trail unseen":
 						s.TrailingStop = decimal.New(1, -1)
 					case e == "restart":
 						stop()

@@ -1,11 +1,8 @@
 package trading
 
 import (
-	"context"
-	"sync"
 	"testing"
 
-	"hedgehog/data/bus"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -38,41 +35,5 @@ func TestTradersGetOnlySettingsThatHaveChanged(t *testing.T) {
 	f.StateChanged(halted)
 	if c := f.unpublished.conditions; len(c) != 1 || !c[bookKey{"XRPUSDT", "grid"}].BasketFull || len(f.unpublished.settings) > 0 {
 		t.Errorf("after a basket has become full, %v is published, want only the conditions of its book", f.unpublished)
-	}
-}
-
-// With the new conditions and the old settings, a stopped book would sell.
-func TestUpgradeTurnsExitsOffBeforeMixedVersionsEnd(t *testing.T) {
-	f := newSettingsFeed(newNode())
-	settings, conditions := strategy.DefaultSettings("grid"), strategy.Conditions{Version: strategy.V02}
-	stored := func(version strategy.ClusterVersion, s strategy.Settings) replicated.ClusterState {
-		return replicated.ClusterState{Version: version, Settings: []replicated.Settings{{Symbol: "XRPUSDT", Books: []strategy.Settings{s}}}}
-	}
-	f.StateChanged(stored(strategy.V02, settings))
-	upgraded := settings
-	upgraded.ExitsOff = true
-	f.StateChanged(stored(strategy.V03, upgraded))
-
-	sub := f.node.Bus.Subscribe(bus.Options{}, bus.Settings("XRPUSDT"), bus.Conditions("XRPUSDT", "grid"))
-	defer sub.Close()
-	ctx, stop := context.WithCancel(t.Context())
-	var publishing sync.WaitGroup
-	defer publishing.Wait()
-	defer stop()
-	publishing.Go(func() { _ = f.Run(ctx) })
-	for conditions.Version.Before(strategy.V03) {
-		m, err := sub.Next(ctx)
-		if err != nil {
-			t.Fatal(err)
-		}
-		switch e := m.Event.(type) {
-		case *strategy.Settings:
-			settings = *e
-		case *strategy.Conditions:
-			conditions = *e
-		}
-		if settings.ExitsApply(conditions) {
-			t.Fatalf("the exits apply after %+v", m.Event)
-		}
 	}
 }

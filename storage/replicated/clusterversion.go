@@ -10,7 +10,7 @@ import (
 
 const versionDocument = "version"
 
-// UpgradeChange raises the cluster's version, once all members know it. From then on, commands have the effects of
+// UpgradeChange raises the cluster's version. From then on, commands have the effects of
 // that version, and nodes of earlier releases cannot join any more. A new cluster begins with version 1.
 type UpgradeChange struct {
 	Version strategy.ClusterVersion `json:"version"` // as CommandVersion; a stored one that is as high stays

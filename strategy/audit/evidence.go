@@ -36,8 +36,6 @@ type Evidence struct {
 	Watch
 	// Assigned is when the symbol got its owner, by the leader's clock.
 	Assigned exchange.Micros
-	// Earlier reports whether the owner has a release that gives no evidence. That it lives stands in for its traders' answers.
-	Earlier bool
 }
 
 // newOwner reports whether the answers of the owner's traders may still be on their way to this node.
@@ -72,7 +70,7 @@ func (e *Evidence) Confirm(p *strategy.Position, claimed strategy.Protection) st
 		return claimed
 	case e.Unpriced:
 		unprotected.Reason = "no trades arrive, and the price cannot be read"
-	case claimed.State != strategy.ProtectedByExchange && !e.Earlier && !e.newOwner() && e.Now-e.Answered[p.Book] >= answerFor:
+	case claimed.State != strategy.ProtectedByExchange && !e.newOwner() && e.Now-e.Answered[p.Book] >= answerFor:
 		unprotected.Reason = "no trader watches the price"
 	default:
 		return claimed

@@ -87,7 +87,6 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		{"a new owner that stays silent", strategy.ProtectedByNode, func(e *audit.Evidence, _ *strategy.Position) { e.Answered, e.Assigned = nil, now-15*second }, silent},
 		{"a leader whose clock is ahead", strategy.ProtectedByNode, func(e *audit.Evidence, _ *strategy.Position) { e.Answered, e.Assigned = nil, now+15*second }, silent},
 		{"the exchange needs no trader", strategy.ProtectedByExchange, func(e *audit.Evidence, _ *strategy.Position) { e.Answered = nil }, ""},
-		{"an owner of an earlier release", strategy.ProtectedByNode, func(e *audit.Evidence, _ *strategy.Position) { e.Answered, e.Earlier = nil, true }, ""},
 		{"a recent first fill", strategy.ProtectedByNode, func(e *audit.Evidence, p *strategy.Position) {
 			e.Checked, e.Answered, p.Since = false, nil, now-14*second
 		}, ""},

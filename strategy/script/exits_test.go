@@ -131,36 +131,6 @@ func TestErrorsOfOwnExits(t *testing.T) {
 	}
 }
 
-func TestScriptsNameWhatRelease520b5dbLacks(t *testing.T) {
-	const top = "timeframe = \"1m\"\n"
-	for source, want := range map[string]string{
-		read(t, "testdata/stop_of_a_purchase.star"):                                                                   "buy(stop = …)",
-		read(t, "testdata/moved_stop.star"):                                                                           "sell(stop = …)",
-		top + "def decide(m):\n while True: return buy(1, target = 2)":                                                "buy(target = …)",
-		top + "def decide(m): print(m.peak)":                                                                          "m.peak",
-		top + "entry = close > open\nexit = False":                                                                    "series",
-		top + "def decide(m): print((m.high + m.low) / 2)":                                                            "arithmetic on lists such as m.close",
-		top + "def decide(m):\n u, _, l = ta.bbands(m.close)\n print(u - l)":                                          "arithmetic on lists such as m.close",
-		top + "def decide(m):\n f = ta.ema(m.close)\n f = f[-1]\n a, b = m.low[-2:]\n print(-f * m.close[-1], a + b)": "",
-		top + "other = candles(5, symbol = 'BTCUSDT')\ndef decide(m): pass":                                           "candles(…) without a count",
-		top + "other = candles(5, count = 9), candles(5, 9)\ndef decide(m): pass":                                     "",
-		top + "stop = 1\ndef decide(m): return buy(spend = stop)":                                                     "",
-		top + "def sell(stop): pass\ndef decide(m): return sell(stop = 0.5)":                                          "",
-		top + "def decide(m): print(round(m.price))":                                                                  "round",
-		top + "def decide(m): ta.HMA(m.close)":                                                                        "ta.hma",
-		top + "x = param('x', True)\ndef decide(m): pass":                                                             "a parameter that is a choice",
-		top + "def sum(x): pass\ndef decide(m): sum(ta.sum(m.close))":                                                 "",
-	} {
-		d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: source}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := d.Needs(); got != want {
-			t.Errorf("%s\nneeds %q, want %q", source, got, want)
-		}
-	}
-}
-
 func TestOwnExitsDoNotDependOnOtherFeatures(t *testing.T) {
 	const rules = "entry = close > open\nexit = False\n"
 	for source, want := range map[string]bool{

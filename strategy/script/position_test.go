@@ -173,30 +173,6 @@ func TestMistakesWithPositionAndScan(t *testing.T) {
 	}
 }
 
-func TestNewSeriesWaitForTheUpgradeFromRelease06(t *testing.T) {
-	for source, want := range map[string]string{
-		"exit = position.age > 1":                      "position",
-		"scan(max, close, start = 0)":                  "scan",
-		"fill = fill(close, 0)":                        "fill",
-		"def decide(m): print(defined(1))":             "defined",
-		"if param('a', False): ta.DMI(high, low, low)": "ta.dmi",
-		"sell_short(close < open, False)":              "sell_short",
-		"ta.pivotlow(low)":                             "ta.pivotlow",
-		"ta.bbands(close, sample = True)":              "ta.bbands(sample = …)",
-
-		"position, fill = close, 2\ndef scan(defined, sample): return defined > sample\nexit = scan(position, sample = fill)": "",
-	} {
-		d := local(t, "timeframe, entry, exit = 1, True, False\n"+source)
-		err := strategy.Conditions{Version: strategy.V06}.AllowStrategy(d, nil)
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), "uses "+want+", which release 0.6 does not have") {
-			t.Errorf("%s: error %v, want one about %q", source, err, want)
-		}
-		if err := (strategy.Conditions{Version: strategy.V07}).AllowStrategy(d, nil); err != nil {
-			t.Errorf("%s: %v", source, err)
-		}
-	}
-}
-
 func TestRoundingNoiseDoesNotMoveAPriceByATick(t *testing.T) {
 	const source = "timeframe, warmup = 1, 20\nentry, exit = close < open, position.age >= 9\n"
 	orders := ordersEverywhere(t, source+"trail = where(position.profit > 0.005, position.entry * (0.3 / (0.1 * 3)), 0)", walk(400))

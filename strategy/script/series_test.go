@@ -230,17 +230,6 @@ exit = weekday == 3`))
 	}
 }
 
-func TestRelease520b5dbLacksSomeTimeframes(t *testing.T) {
-	d := local(t, "timeframe = param('minutes', 15, 1, 1440)\ndef decide(m): pass")
-	mixed := strategy.Conditions{Version: strategy.V03}
-	if err := mixed.AllowStrategy(d, nil); err != nil {
-		t.Error(err)
-	}
-	if err := mixed.AllowStrategy(d, strategy.Params{"minutes": strategytest.D("30")}); err == nil || !strings.Contains(err.Error(), "candles of 30m") {
-		t.Errorf("error %v, want one that names the length", err)
-	}
-}
-
 func TestDecideReadsArithmeticOnOtherCandlesAtTheTop(t *testing.T) {
 	got, err := firstDecision(t, "timeframe = 1\nother = candles(1, 9)\ntwice = 2 * other.close\ndef decide(m): print(twice[-1] / m.close[-1])", nil)
 	if got != "2.0" || err != nil {

@@ -178,8 +178,8 @@ func TestReleasedScriptsKeepTheirOwnSellShort(t *testing.T) {
 	} {
 		d := local(t, shortHead+source)
 		plan := strategytest.Decide(t, strategytest.New(t, d, strategytest.Market("0.52")), input(40, 1000*minute))
-		if got := strategytest.Format(plan); got != "0.0 buy market for 1000" || script.SellsShort(source) || d.NeedsV07() != "" || d.OwnStops() || d.OwnExits() {
-			t.Errorf("%s: plan %q, needs %q; want a plain purchase", source, got, d.NeedsV07())
+		if got := strategytest.Format(plan); got != "0.0 buy market for 1000" || script.SellsShort(source) || d.OwnStops() || d.OwnExits() {
+			t.Errorf("%s: plan %q, want a plain purchase", source, got)
 		}
 	}
 	if d := host(t, "x", shortHead+"sell_short(yes, no, trail = high)").Definition(); !d.OwnStops() || !d.OwnExits() {

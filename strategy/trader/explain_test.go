@@ -92,15 +92,12 @@ func TestPositionsExplainTheirExits(t *testing.T) {
 	}
 }
 
-func TestDecisionsAreStoredFromV07(t *testing.T) {
-	for version, want := range map[strategy.ClusterVersion]bool{strategy.V06: false, strategy.V07: true} {
-		d := drive(t, buyLots(1))
-		d.SetConditions(d.now, strategy.Conditions{Version: version})
-		d.trade(1, "1")
-		step, err := d.Step()
-		if err != nil || (step.Positions[0].EntryDecision != nil) != want || d.Why(d.now).Decision.Action != "buy at a limit of 0.9" {
-			t.Errorf("version %d: %v, %+v, %+v", version, err, step.Positions[0], d.Why(d.now))
-		}
+func TestDecisionsAreStored(t *testing.T) {
+	d := drive(t, buyLots(1))
+	d.trade(1, "1")
+	step, err := d.Step()
+	if err != nil || step.Positions[0].EntryDecision == nil || d.Why(d.now).Decision.Action != "buy at a limit of 0.9" {
+		t.Errorf("%v, %+v, %+v", err, step.Positions[0], d.Why(d.now))
 	}
 }
 

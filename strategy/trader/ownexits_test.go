@@ -115,36 +115,6 @@ func TestLastNodeCancelsBuyOrdersWithAnOwnStop(t *testing.T) {
 	d.want("cancel 0-0-b0-1")
 }
 
-func TestOwnExitsWaitForTheUpgrade(t *testing.T) {
-	declared := bracketed("1", "0", "0", "0") // its first order has no stop
-	declared.Needs = func() string { return "series" }
-	for want, definition := range map[string]*strategy.Definition{"a stop": bracketed("1", "0.9", "0", "0"), "series": declared} {
-		d := driveDefinition(t, definition, strategy.BookState{})
-		d.SetConditions(d.now, strategy.Conditions{Version: strategy.V03})
-		d.trade(1, "1")
-		d.want()
-		if got := d.Blockers().String(); !strings.Contains(got, "the script uses "+want) || !strings.Contains(got, "upgrade all nodes") {
-			t.Errorf("problem %q, want one that names %s and the upgrade", got, want)
-		}
-		d.SetConditions(d.now, strategy.Conditions{})
-		d.want("commit", "send 0-0-b0-1")
-	}
-}
-
-func TestScriptWaitsForTheUpgradeFromRelease06(t *testing.T) {
-	definition := bracketed("1", "0", "0", "0")
-	definition.NeedsV07 = func() string { return "scan" }
-	d := driveDefinition(t, definition, strategy.BookState{})
-	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V06})
-	d.trade(1, "1")
-	d.want()
-	if got := d.Blockers().String(); !strings.Contains(got, "the script uses scan") {
-		t.Errorf("problem %q, want one that names scan", got)
-	}
-	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V07})
-	d.want("commit", "send 0-0-b0-1")
-}
-
 func TestRecoveryKeepsAStopThatTheLogHasLost(t *testing.T) {
 	definition := bracketed("1", "0.9", "0", "0")
 	definition.OwnExits = func() bool { return true }
@@ -189,7 +159,7 @@ func TestOwnStopsStayAtTheExchangeAfterFaults(t *testing.T) {
 		if w.definition == &pulse {
 			continue
 		}
-		w.definition, w.conditions.Version = withOwnExits(w.definition), 0
+		w.definition = withOwnExits(w.definition)
 		if err := w.run(300*second, 200*second); err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(w.trace[max(0, len(w.trace)-*lines):], "\n"))
 		}

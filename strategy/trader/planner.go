@@ -2,6 +2,7 @@ package trader
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -81,7 +82,7 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 		pl.waiting = true
 		return
 	}
-	if first := firstLeg(targets); first > p.FirstLeg && pl.canRenew() && pl.executor.mayBuy() && p.Held.Sign() > 0 {
+	if first := firstLeg(targets); first > p.FirstLeg && !pl.perpetual && pl.executor.mayBuy() && p.Held.Sign() > 0 {
 		if p = pl.renew(p); p == nil {
 			return
 		}
@@ -106,11 +107,13 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 	}
 }
 
+var errNoRenewal = errors.New("buy: a perpetual has no leg above 99")
+
 // place adds an order for the target, unless it exists or is done.
 func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	op, symbol, last := ordering(p.Lot, t.Side), &pl.market.Symbol, p.Last(t.Side, t.Leg)
 	switch {
-	case t.FirstLeg > 0 && !pl.canRenew():
+	case t.FirstLeg > 0 && pl.perpetual:
 		pl.executor.fail(op, errNoRenewal)
 		return
 	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),

@@ -47,17 +47,14 @@ func TestRecoveryMarksAPurchaseWhoseStopIsLost(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
 		setsStops bool
-		version   strategy.ClusterVersion
 		want      strategy.RestoredStop
 	}{
-		{"script with stops", true, strategy.V06, strategy.StopLost},
-		{"script without stops", false, strategy.V06, ""},
-		{"release 0.5 refuses the field", true, strategy.V05, ""},
+		{"script with stops", true, strategy.StopLost},
+		{"script without stops", false, ""},
 	} {
 		definition := bracketed("1", "0.9", "0", "0")
 		definition.OwnStops = func() bool { return tt.setsStops }
 		d := driveDefinition(t, definition, strategy.BookState{})
-		d.SetConditions(d.now, strategy.Conditions{Version: tt.version})
 		id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", d.Settings().Book), Side: exchange.Buy, Attempt: 1}
 		d.Recover(d.now, []exchange.OrderUpdate{{Order: exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(),
 			Side: exchange.Buy, Type: exchange.Limit, Status: exchange.New, OriginalQuantity: amount("100"), Price: amount("1")}}})

@@ -147,11 +147,7 @@ func TestLegsOfTheNextHundredRenewThePosition(t *testing.T) {
 	d.want("commit")
 
 	first = 100
-	d.SetConditions(d.now, strategy.Conditions{Version: strategy.V03})
-	if d.want(); !strings.Contains(d.Blockers().String(), "upgrade all nodes") {
-		t.Errorf("problem %q beside nodes of an earlier release", d.Blockers().String())
-	}
-	d.SetConditions(d.now, strategy.Conditions{})
+	d.trade(2, "1")
 	d.want("commit", "send 1-0-b0-1")
 	d.executes("1-0-b0-1", "1")
 	d.want("commit") // neither the first purchase nor the sale is made again

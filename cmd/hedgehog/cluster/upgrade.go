@@ -33,8 +33,9 @@ func upgradeCommand() *cli.Command {
 		Description: "For each node that has another version, the leader last, the command moves its symbols to the\n" +
 			"other nodes, says what to install there, waits until the node is back with the new version, and\n" +
 			"gives it symbols again. You install the new version yourself, while the command waits.\n\n" +
-			"It refuses to begin while a node is down, and to stop a node that the quorum needs. You can\n" +
-			"interrupt it at any time: run it again to continue. With --json it prints one event a line.\n\n" +
+			"It refuses to begin while a node is down or too old to share a cluster with the new version, and\n" +
+			"to stop a node that the quorum needs. You can interrupt it at any time: run it again to continue.\n" +
+			"With --json it prints one event a line.\n\n" +
 			"The default target is this program's version. To run the command with the old one, use --to. Examples:\n\n" +
 			"  hedgehog cluster upgrade\n" +
 			"  hedgehog cluster upgrade --to 1.3.0 --yes",
@@ -80,6 +81,9 @@ func (u *upgrade) run() error {
 		if err != nil {
 			return err
 		}
+		if err := checkStep(status, u.version); err != nil {
+			return err
+		}
 		next, err := nextToUpgrade(status, u.version)
 		if err != nil {
 			return err
@@ -107,6 +111,21 @@ func (u *upgrade) run() error {
 			return fmt.Errorf("%s: %w; solve the problem and run 'hedgehog cluster upgrade --to %s'", next.Name, err, u.version)
 		}
 	}
+}
+
+// checkStep returns an error if the first node with the new version would refuse members of the cluster. If such a node
+// leads already, those members take no part any more, and can be upgraded one by one.
+func checkStep(s api.ClusterStatus, version string) error {
+	if slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Role == api.RoleLeader && release.Same(n.Version, version) }) {
+		return nil
+	}
+	for _, n := range s.Nodes {
+		if n.Role != api.RoleNone && release.Refuses(version, n.Version) {
+			return fmt.Errorf("%s runs %s, which cannot share a cluster with %s. Either upgrade through %s, with 'hedgehog cluster upgrade --to %[4]s', "+
+				"or stop all nodes, install %[3]s on each, and start them again", n.Name, release.Name(n.Version), version, release.Previous)
+		}
+	}
+	return nil
 }
 
 // nextToUpgrade returns the node that comes next, nil if all have the version. It is the one that is

@@ -317,6 +317,13 @@ func (c *cluster) stop(name string) {
 	c.members[name].end(syscall.SIGTERM)
 }
 
+func (c *cluster) stopAll() {
+	c.t.Helper()
+	for _, m := range c.running() {
+		c.stop(m.name)
+	}
+}
+
 func (c *cluster) signal(name string, signal os.Signal) {
 	c.t.Helper()
 	if err := c.members[name].command.Process.Signal(signal); err != nil {
@@ -332,9 +339,7 @@ func (c *cluster) finish() {
 		return c.verifier.Counts().Cycles > 0
 	})
 	c.checkOrders()
-	for _, m := range c.running() {
-		c.stop(m.name)
-	}
+	c.stopAll()
 	c.checkBalances()
 	c.market.end(syscall.SIGTERM)
 	c.checkTrades()

@@ -266,13 +266,19 @@ func TestRestartOfAllNodesKeepsTheState(t *testing.T) {
 	if now := c.settings(); now != settings {
 		t.Errorf("settings are %s, were %s", now, settings)
 	}
+	c.checkContinued(positions)
+	c.finish()
+}
+
+// checkContinued checks that the cluster still has the positions, open or ended.
+func (c *cluster) checkContinued(positions []*api.Position) {
+	c.t.Helper()
 	all := c.positions(true)
 	for _, old := range positions {
 		if !slices.ContainsFunc(all, func(p *api.Position) bool { return continues(p, old) }) {
-			t.Errorf("position %+v has not continued", old)
+			c.t.Errorf("position %+v has not continued", old)
 		}
 	}
-	c.finish()
 }
 
 // settings returns the settings of the active symbols as JSON.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,10 +20,7 @@ import (
 	"hedgehog/strategy"
 )
 
-var (
-	releasedProgram = flag.String("released", "", "test clusters of new nodes and of nodes that run the released program `FILE`")
-	afterUpgrade    = flag.Duration("after-upgrade", 0, "how long the upgraded cluster is watched for differences between its replicas")
-)
+var releasedProgram = flag.String("released", "", "test clusters of new nodes and of nodes that run the released program `FILE`")
 
 // TestReleasedAndNewNodesWorkTogether upgrades one of two released nodes that trade with a new one. Before and after,
 // both kinds lead the cluster, answer for each other, and take over each other's symbols. Then it upgrades the
@@ -44,11 +40,7 @@ func TestReleasedAndNewNodesWorkTogether(t *testing.T) {
 	stopWatching := c.watchReplicas()
 	c.trade()
 	released, current := c.members["n2"], c.members["n3"]
-	if hasSignals(t, *releasedProgram) {
-		c.checkSignals(released, current)
-	} else {
-		c.checkNoSignals(released, current)
-	}
+	c.checkSignals(released, current)
 	c.use(released, current)
 	c.use(current, released)
 	c.failOver("n1", "n3") // from a released node to the new one
@@ -68,20 +60,10 @@ func TestReleasedAndNewNodesWorkTogether(t *testing.T) {
 	c.start("n2")
 	c.awaitMembers(3)
 	c.awaitTrading(c.symbols...)
-	time.Sleep(*afterUpgrade) // nodes compare their replicas every ten seconds, once all are upgraded
+	time.Sleep(25 * time.Second) // nodes compare their replicas every ten seconds
 	stopWatching()
 	c.awaitTrading(c.symbols...)
 	c.finish()
-}
-
-// hasSignals reports whether the program is of release 0.5 or a later one.
-func hasSignals(t *testing.T, path string) bool {
-	t.Helper()
-	help, err := exec.CommandContext(t.Context(), path, "--help").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return regexp.MustCompile(`(?m)^ +signal\b`).Match(help)
 }
 
 // checkSignals checks that both kinds of nodes take signals and request ids, and know those that the other has taken.
@@ -103,18 +85,6 @@ func (c *cluster) checkSignals(released, current *member) {
 			c.t.Errorf("%s repeats what %s has done: signals %+v, positions %d and %d", second.name, first.name, answers, bought[0].Number, bought[1].Number)
 		}
 		c.ask(second, "position", "close", fmt.Sprintf("%s/%s/%d", c.symbols[0], bought[0].Book, bought[0].Number))
-	}
-}
-
-// checkNoSignals checks that both kinds of nodes refuse a basket with weights and the request id that a user has given.
-func (c *cluster) checkNoSignals(released, current *member) {
-	c.t.Helper()
-	for _, m := range []*member{released, current} {
-		for _, command := range []string{"basket start core --budget 100 --weights BTC=50%", "buy BTCUSDT --spend 50 --request-id a1"} {
-			if o := run(c.t, append(strings.Fields(command), "--node", m.url)...); o.code == 0 || !strings.Contains(o.stderr, "upgrade") {
-				c.t.Errorf("hedgehog %s, at %s: exit code %d, errors %q; want the advice to upgrade", command, m.name, o.code, o.stderr)
-			}
-		}
 	}
 }
 
@@ -162,11 +132,7 @@ func (c *cluster) namesOnlyUnsentOrders(stderr string) bool {
 func (c *cluster) use(leader, follower *member) {
 	c.t.Helper()
 	if c.leader() != leader.name {
-		transfer := []string{"cluster", "transfer-leader", leader.name}
-		if follower.at.start != nil { // up to release 0.8, a node reports success even if the target loses the election
-			transfer = append(transfer, "--wait", "--timeout", "5s")
-		}
-		c.ask(follower, transfer...)
+		c.ask(follower, "cluster", "transfer-leader", leader.name)
 	}
 	eventually(c.t, leader.name+" to lead", func() bool { return c.leader() == leader.name })
 	for i, asked := range []*member{leader, follower} {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/node/release"
 )
 
 // build builds the program with the given version and returns its path.
@@ -35,26 +36,46 @@ func runs(path string) environment {
 }
 
 // TestClusterIsUpgradedWhileItTrades checks that "hedgehog cluster upgrade" guides an administrator through
-// an upgrade, and that trading continues in the meantime. Both versions are built from the same source,
-// because there is no older release.
+// an upgrade, and that trading continues in the meantime. Both versions are built from the same source.
 func TestClusterIsUpgradedWhileItTrades(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the program twice")
 	}
-	before, after := build(t, "1.0.0"), build(t, "1.1.0")
+	tradeWith(t, build(t, "1.0.0")).upgrade(runs(build(t, "1.1.0")), "1.1.0")
+}
+
+func TestReleasedClusterIsUpgradedWhileItTrades(t *testing.T) {
+	if *releasedProgram == "" {
+		t.Skip("make upgrade-check runs it, with the program of a release")
+	}
+	tradeWith(t, *releasedProgram).upgrade(environment{}, ownVersion)
+}
+
+// ownVersion is the version of the test binary, which does not know its commit.
+var ownVersion = release.Version("")
+
+// tradeWith starts three nodes of the program at the path, and waits until they trade.
+func tradeWith(t *testing.T, path string) *cluster {
+	t.Helper()
 	c := openMarket(t, simulatedSymbols)
 	c.placeNode = func(m *member) { // fixed addresses, so that a restarted node keeps that of its API
-		m.bind, m.http, m.at = commandtest.NodeAddress(t), commandtest.NodeAddress(t), runs(before)
+		m.bind, m.http, m.at = commandtest.NodeAddress(t), commandtest.NodeAddress(t), runs(path)
 	}
 	c.startCluster("n1", "n2", "n3")
 	c.trade()
+	return c
+}
+
+// upgrade follows the instructions of "hedgehog cluster upgrade", and checks the result.
+func (c *cluster) upgrade(after environment, version string) {
+	t := c.t
 	leader := c.leader()
 	var processes []*daemon
 	for _, m := range c.running() {
 		processes = append(processes, m.daemon)
 	}
 
-	upgrade := program(t.Context(), t, "cluster", "upgrade", "--to", "1.1.0", "--yes", "--json", "--node", c.members["n1"].url)
+	upgrade := program(t.Context(), t, "cluster", "upgrade", "--to", version, "--yes", "--json", "--node", c.members["n1"].url)
 	var stderr bytes.Buffer
 	upgrade.Stderr = &stderr
 	output, err := upgrade.StdoutPipe()
@@ -75,7 +96,7 @@ func TestClusterIsUpgradedWhileItTrades(t *testing.T) {
 		}
 		order = append(order, event.Node)
 		c.stop(event.Node)
-		c.members[event.Node].at = runs(after)
+		c.members[event.Node].at = after
 		c.start(event.Node)
 		processes = append(processes, c.members[event.Node].daemon)
 	}
@@ -86,7 +107,7 @@ func TestClusterIsUpgradedWhileItTrades(t *testing.T) {
 		t.Errorf("upgraded %v, want all nodes and the leader %s last", order, leader)
 	}
 	for _, n := range clusterStatus(t, c.any()).Nodes {
-		if n.Version != "1.1.0" || n.Draining || n.State != "alive" {
+		if n.Version != version || n.Draining || n.State != "alive" {
 			t.Errorf("%+v after the upgrade", n)
 		}
 	}
