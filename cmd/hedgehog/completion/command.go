@@ -40,8 +40,8 @@ func Command() *cli.Command {
 	}
 }
 
-// completionTimeout is the timeout of requests to the node. The user is waiting for the shell.
-var completionTimeout = 700 * time.Millisecond
+// Timeout is the timeout of requests to the node. The user is waiting for the shell. Tests raise it.
+var Timeout = 700 * time.Millisecond
 
 // CandidatesCommand returns the hidden command "hedgehog __complete".
 func CandidatesCommand() *cli.Command {
@@ -56,7 +56,7 @@ func CandidatesCommand() *cli.Command {
 		Flags:  command.ClientFlags(),
 		Action: func(c *cli.Context) error {
 			words := c.Args().Slice()
-			ctx, cancel := context.WithTimeout(c.Context, completionTimeout)
+			ctx, cancel := context.WithTimeout(c.Context, Timeout)
 			defer cancel()
 			for _, found := range Candidates(c.App, words, nodeCandidates{ctx, c, words}) {
 				line := found.Word

@@ -1,4 +1,4 @@
-package completion_test
+package main_test
 
 import (
 	"os"
