@@ -131,6 +131,7 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 		t.Fatalf("recordings %v, %v; want at least one", paths, err)
 	}
 	used := make([]bool, len(corrections))
+	answered := make(map[string][]*call) // by recording, since several releases have the same
 	for _, path := range paths {
 		name := strings.TrimSuffix(filepath.Base(path), ".txt")
 		released := parseTranscript(t, readText(t, path))
@@ -145,9 +146,13 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 			}
 		}
 		t.Run(name, func(t *testing.T) {
-			now := parseTranscript(t, readText(t, path))
-			send(t, now)
-			for i, c := range now {
+			text := readText(t, path)
+			if answered[text] == nil {
+				now := parseTranscript(t, text)
+				send(t, now)
+				answered[text] = now
+			}
+			for i, c := range answered[text] {
 				if found := c.differences(released[i]); len(found) > 0 {
 					t.Errorf("%s\n%s", c, strings.Join(found, "\n"))
 				}
