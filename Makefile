@@ -1,12 +1,14 @@
 GO  ?= go
 BIN := bin/hedgehog
 
-# The program, tests and tools are compiled with the settings of a release, so they share the build cache.
-export GOFLAGS := -trimpath $(filter-out -trimpath,$(shell $(GO) env GOFLAGS 2>/dev/null))
+# The program, tests and tools are compiled with the settings of a release, so they share the build cache. The tag
+# makes Arrow use the standard library's JSON package instead of a large one of its own.
+BUILD_FLAGS := -trimpath -tags=arrow_json_stdlib
+export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS 2>/dev/null))
 export CGO_ENABLED := 0
 export GO
 
-.PHONY: help help-all build run cluster cluster-kill cluster-start cluster-stop test test-all lint check nightly page install clean
+.PHONY: help help-all build run cluster cluster-kill cluster-start cluster-stop test test-slow test-all lint check nightly page install clean
 
 HELP = awk -F':.*\#\# ' '/^[a-z-]+:.*\#\# / {printf "  make %-16s %s\n", $$1, $$2}'
 help:
@@ -35,14 +37,20 @@ cluster-stop: ## stop all that make cluster has started
 # stall for seconds. The slowest packages start first. make lint runs vet.
 GOTESTSUM  = bin/tools/gotestsum --format pkgname --format-hide-empty-pkg
 TEST_FLAGS = -vet=off -timeout 20m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4 -run '$(TESTS)'
-PACKAGES  ?= ./node ./cmd/hedgehog/e2e ./node/web ./...
+SLOWEST    = ./node ./cmd/hedgehog/e2e ./node/web
+PACKAGES  ?= $(SLOWEST) ./...
 TESTS     ?= .
+# Compilers, linters and tests are faster if they collect garbage less often.
+build test test-all race lint lint-new check-computed check-system: export GOGC ?= 400
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-test: export GOGC ?= 400
 test: bin/tools/gotestsum ## test every package, without the slowest tests
 	$(GOTESTSUM) --hide-summary skipped -- -short $(TEST_FLAGS) $(PACKAGES)
+
+test-slow: ## run the tests that make test skips or shortens
+	@slow=$$(.ci/slow-tests) && $(MAKE) --no-print-directory test-all PACKAGES="$(SLOWEST) $$(echo "$$slow" | cut -d' ' -f1 | uniq | xargs)" \
+	  TESTS="^($$(echo "$$slow" | cut -d' ' -f2 | paste -sd'|' -))\$$\$$"
 
 test-all: bin/tools/gotestsum ## run all tests, or those in PACKAGES that match TESTS
 	$(GOTESTSUM) -- $(TEST_FLAGS) $(PACKAGES)
@@ -53,7 +61,7 @@ lint: lint-new ## run all linters
 
 check: check-computed check-timed ## check everything that must hold before a commit
 
-nightly: fuzz mutants seeds ## run the fuzzers, the mutants and hundreds of seeds
+nightly: fuzz mutants seeds old-releases ## run the fuzzers, the mutants, hundreds of seeds, and upgrades from old releases
 
 # The built page is committed, so only those who change its sources need npm.
 page: page-modules ## rebuild the page after a change of its sources (needs npm)

@@ -5,8 +5,9 @@
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
+check-computed: FROM = 4 # make test runs the first three
 check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs
-check-timed: build race test-all check-system
+check-timed: build test test-slow race check-system
 # The fault runner has time limits, so it shares the machine with no other cluster.
 check-system: faults
 	$(MAKE) --jobs 3 upgrade-check package-check
@@ -19,13 +20,14 @@ bin/tools/%: FORCE
 	@$(GO) -C .ci/tools build -buildvcs=false -o ../../$@ $(TOOL)
 
 # Several targets run the tests of these two packages. go test would link them each time, which takes seconds.
+# Like go test, the rules leave out debug information.
 SIMULATE = cd node/simulation && ../../bin/simulation.test -test.v -test.run '^TestSeeds$$'
 E2E      = cd cmd/hedgehog/e2e && ../../../bin/e2e.test -test.timeout 10m
 bin/simulation.test: FORCE
-	$(GO) test -c -vet=off -o $@ ./node/simulation
+	$(GO) test -c -vet=off -ldflags=-w -o $@ ./node/simulation
 
 bin/e2e.test: FORCE
-	$(GO) test -c -vet=off -o $@ ./cmd/hedgehog/e2e
+	$(GO) test -c -vet=off -ldflags=-w -o $@ ./cmd/hedgehog/e2e
 
 # Modules of their own, so that only a benchmark needs NATS, and only a test go-binance. Their go.mod follow ours by
 # -mod=mod.
@@ -38,7 +40,6 @@ format: ## list the Go files that need gofmt -w, and fail if there are any
 
 # The analyzers in .ci/tools/lint that apply to new code only.
 NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr
-lint lint-new: export GOGC ?= 400
 lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, TypeScript and shell code
 	.ci/lint-new $(NEW_CHECKS) $(MODULES)
 
@@ -70,14 +71,15 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 	@.ci/fuzz $(FUZZTIME) $(FUZZREQUESTS)
 
 # Whole clusters on a virtual clock and network; docs/design/reliability.md.
+FROM    ?= 1
 SEEDS   ?= 300
 OKX     ?= false
 LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
 simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix: bin/simulation.test
-simulate: ## run clusters in the simulation, of the seeds 1 to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
-	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -seeds $(SEEDS)
+simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
+	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
 	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 endif

@@ -9,7 +9,7 @@ WORKDIR /hedgehog
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/hedgehog ./cmd/hedgehog && mkdir /out/data
+RUN CGO_ENABLED=0 go build -trimpath -tags=arrow_json_stdlib -ldflags='-s -w' -o /out/hedgehog ./cmd/hedgehog && mkdir /out/data
 
 # It has certificates, time zones and the user nonroot, but no shell.
 FROM gcr.io/distroless/static-debian12:nonroot
