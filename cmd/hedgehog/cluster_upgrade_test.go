@@ -11,6 +11,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
+	"hedgehog/node/release"
 )
 
 // install installs a version on each node of the fake cluster that is drained.
@@ -117,17 +118,17 @@ func TestUpgradeKeepsTheQuorum(t *testing.T) {
 }
 
 func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
-	const refusal = " runs 0.6.0, which cannot share a cluster with 0.10.0. Either upgrade through 0.9, with 'hedgehog cluster upgrade --to 0.9', " +
-		"or stop all nodes, install 0.10.0 on each, and start them again"
+	const tooOld, stopAll = " runs 0.6.0, which cannot share a cluster with 0.10.0. ", "stop all nodes, install 0.10.0 on each, and start them again"
+	const bothWays = tooOld + "Either upgrade through 0.9, with 'hedgehog cluster upgrade --to 0.9', or " + stopAll
 	for _, test := range []struct {
 		name, to string
 		versions []string // the first node leads
-		refused  string   // the node that is named; empty if the upgrade must succeed
+		refusal  string   // empty if the upgrade must succeed
 	}{
-		{"all are too old", "0.10.0", []string{"0.6.0", "0.6.0", "0.6.0"}, "n1"},
-		{"one is too old", "0.10.0", []string{"0.9.0", "0.9.0", "0.6.0"}, "n3"},
-		{"one was upgraded too far", "0.10.0", []string{"0.6.0", "0.10.0", "0.6.0"}, "n1"},
-		{"a single node", "0.10.0", []string{"0.6.0"}, "n1"},
+		{"all are too old", "0.10.0", []string{"0.6.0", "0.6.0", "0.6.0"}, "n1" + bothWays},
+		{"one is too old", "0.10.0", []string{"0.9.0", "0.9.0", "0.6.0"}, "n3" + bothWays},
+		{"one was upgraded too far", "0.10.0", []string{"0.6.0", "0.10.0", "0.6.0"}, "n1" + tooOld + "n2 has been upgraded already, so " + stopAll},
+		{"a single node", "0.10.0", []string{"0.6.0"}, "n1" + bothWays},
 		{"through the previous release", "0.9.0", []string{"0.6.0", "0.6.0", "0.6.0"}, ""},
 		{"from the previous release", "0.10.0", []string{"0.9.0", "0.9.0", "0.9.0"}, ""},
 		{"one was left behind", "0.10.0", []string{"0.10.0", "0.10.0", "0.6.0"}, ""},
@@ -137,22 +138,31 @@ func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
 			node.Symbols, node.Plan, node.Status.Nodes = nil, api.Plan{}, node.Status.Nodes[:len(test.versions)]
 			for i, version := range test.versions {
 				node.Status.Nodes[i].Version = version
+				node.Status.Nodes[i].Excluded = release.Refuses(test.versions[0], version)
 			}
 			for range 100 {
 				node.Later = append(node.Later, install(test.to))
 			}
 			r := programtest.Run(t.Context(), "cluster", "upgrade", "--to", test.to, "--yes", "--node", node.URL)
-			if test.refused == "" {
+			if test.refusal == "" {
 				if !strings.HasSuffix(r.Stdout, "All nodes run "+test.to+".\n") {
 					t.Errorf("output %q, errors %q", r.Stdout, r.Stderr)
 				}
 				return
 			}
-			programtest.CheckFailureContains(t, r, program.ExitFailure, test.refused+refusal)
+			programtest.CheckFailureContains(t, r, program.ExitFailure, test.refusal)
 			if sent := node.Sent(); len(sent) > 0 {
 				t.Errorf("requests %q, want none", sent)
 			}
 		})
+	}
+}
+
+func TestUpgradeIgnoresANewerNodeThatOnlyTriedToJoin(t *testing.T) {
+	node := commandtest.NewCluster(t)
+	node.Status.Nodes = append(node.Status.Nodes, api.ClusterNode{Name: "n4", State: api.StateLeft, Role: api.RoleNone, Version: "2.0.0"})
+	if got := programtest.MustRun(t, "cluster", "upgrade", "--to", "1.2.3", "--node", node.URL); got != "All nodes run 1.2.3.\n" {
+		t.Errorf("output %q", got)
 	}
 }
 

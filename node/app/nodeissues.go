@@ -55,6 +55,12 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	return issues
 }
 
+func olderMajorityIssue(voters []string) api.Issue {
+	return api.Issue{Severity: api.Critical, Kind: issueNoLeader, Text: fmt.Sprintf("Most voters (%s) run an earlier release that cannot share a cluster "+
+		"with this one. They continue without this node, so what it shows is outdated. Stop all nodes, install this release on each, and start them again.",
+		strings.Join(voters, ", "))}
+}
+
 const replacedText = "has a new data directory, so its vote counts only after a leader has brought it up to date"
 
 // faultsOf returns why a node cannot do all of its work, and whether it is excluded from the quorum.

@@ -87,6 +87,9 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		return api.Overview{}, err
 	}
 	o.Issues = sortIssues(append(o.Issues, ofSignals...))
+	if older := ov.member.OlderMajority(); len(older) > 0 { // the other problems would be those of an outdated state
+		o.Issues = []api.Issue{olderMajorityIssue(older)}
+	}
 	midnight, err := ov.profitsAtMidnight(ctx)
 	if err != nil {
 		return api.Overview{}, err

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -63,6 +64,24 @@ func (m *Member) Members() []Node {
 		}
 	}
 	return list
+}
+
+// OlderMajority returns the living voters that this node refuses for their release, if they are a majority. They continue
+// without this node, whose state is then outdated.
+func (m *Member) OlderMajority() (names []string) {
+	voters := 0
+	for _, n := range m.Members() {
+		if !n.Server.Voter {
+			continue
+		}
+		if voters++; errors.Is(n.Refused, errOlderRelease) {
+			names = append(names, n.Name)
+		}
+	}
+	if 2*len(names) <= voters {
+		return nil
+	}
+	return names
 }
 
 // workingNodes returns the living nodes of the cluster that this one talks to, itself among them.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -109,7 +110,11 @@ func writeCluster(w io.Writer, now snapshot) {
 		command.Row(w, "may fail", tolerance(s))
 	}
 	command.Row(w, "symbols", ownership(now.Symbols))
-	if !s.Quorum {
+	switch {
+	case s.Quorum:
+	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Excluded && n.Role == api.RoleVoter }):
+		fmt.Fprintln(w, "\nThe votes of excluded nodes do not count here. 'hedgehog status' says what to do.")
+	default:
 		fmt.Fprintln(w, "\nWithout a quorum there is no trading, and nothing can be changed. Both resume when enough\n"+
 			"voters are back. If they are permanently lost: hedgehog cluster recover --help")
 	}

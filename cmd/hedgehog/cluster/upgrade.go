@@ -116,16 +116,27 @@ func (u *upgrade) run() error {
 // checkStep returns an error if the first node with the new version would refuse members of the cluster. If such a node
 // leads already, those members take no part any more, and can be upgraded one by one.
 func checkStep(s api.ClusterStatus, version string) error {
-	if slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Role == api.RoleLeader && release.Same(n.Version, version) }) {
-		return nil
-	}
-	for _, n := range s.Nodes {
-		if n.Role != api.RoleNone && release.Refuses(version, n.Version) {
-			return fmt.Errorf("%s runs %s, which cannot share a cluster with %s. Either upgrade through %s, with 'hedgehog cluster upgrade --to %[4]s', "+
-				"or stop all nodes, install %[3]s on each, and start them again", n.Name, release.Name(n.Version), version, release.Previous)
+	var old, upgraded *api.ClusterNode
+	for i, n := range s.Nodes {
+		switch {
+		case n.Role == api.RoleLeader && release.Same(n.Version, version):
+			return nil
+		case n.Role == api.RoleNone:
+		case release.Same(n.Version, version):
+			upgraded = &s.Nodes[i]
+		case old == nil && release.Refuses(version, n.Version):
+			old = &s.Nodes[i]
 		}
 	}
-	return nil
+	if old == nil {
+		return nil
+	}
+	ways := fmt.Sprintf("Either upgrade through %s, with 'hedgehog cluster upgrade --to %[1]s', or stop", release.Previous)
+	if upgraded != nil {
+		ways = upgraded.Name + " has been upgraded already, so stop"
+	}
+	return fmt.Errorf("%s runs %s, which cannot share a cluster with %s. %s all nodes, install %[3]s on each, and start them again",
+		old.Name, release.Name(old.Version), version, ways)
 }
 
 // nextToUpgrade returns the node that comes next, nil if all have the version. It is the one that is
@@ -152,7 +163,8 @@ func nextToUpgrade(s api.ClusterStatus, version string) (*api.ClusterNode, error
 	if drained != nil {
 		next = drained
 	}
-	if next == nil || release.Same(next.Version, version) || next.State != api.StateAlive || next.Role != api.RoleLeader && next.Role != api.RoleVoter {
+	if next == nil || release.Same(next.Version, version) || next.State != api.StateAlive || next.Excluded ||
+		next.Role != api.RoleLeader && next.Role != api.RoleVoter {
 		return next, nil
 	}
 	if alive, voters := s.Voters(); 2*(alive-1) <= voters {
@@ -161,10 +173,10 @@ func nextToUpgrade(s api.ClusterStatus, version string) (*api.ClusterNode, error
 	return next, nil
 }
 
-// newerNode returns a node with a newer version, nil if there is none.
+// newerNode returns a member with a newer version, nil if there is none.
 func newerNode(s api.ClusterStatus, version string) *api.ClusterNode {
 	i := slices.IndexFunc(s.Nodes, func(n api.ClusterNode) bool {
-		return semver.IsValid("v"+version) && semver.Compare("v"+n.Version, "v"+version) > 0
+		return n.Role != api.RoleNone && semver.IsValid("v"+version) && semver.Compare("v"+n.Version, "v"+version) > 0
 	})
 	if i < 0 {
 		return nil

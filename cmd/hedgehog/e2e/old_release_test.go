@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
-	"hedgehog/exchange"
-	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -49,18 +47,31 @@ func TestOldClusterIsUpgradedWithAllNodesStopped(t *testing.T) {
 	stopped := time.Now()
 	c.startNew("n1", "n2", "n3")
 	c.awaitMembers(3)
+	c.awaitTraders(c.symbols, stopped)
 	c.awaitOrdersAfter(stopped)
 	c.checkContinued(positions)
 	c.finish()
 }
 
-// TestOldNodeIsRefused leaves one voter out of an upgrade.
+// TestOldNodeIsRefused upgrades one node after the other, as if there were a rolling upgrade.
 func TestOldNodeIsRefused(t *testing.T) {
 	c := tradeWithOld(t)
-	c.stopAll()
-	stopped := time.Now()
-	c.start("n3")
-	c.startNew("n1", "n2")
+	c.stop("n1")
+	c.startNew("n1")
+	upgraded := time.Now()
+	eventually(t, "the old majority to trade on", func() bool { return len(c.ordersOf("n2", upgraded))+len(c.ordersOf("n3", upgraded)) > 0 })
+	eventually(t, "the upgraded node to report only that it is left out", func() bool {
+		o, err := c.members["n1"].client.Overview(t.Context())
+		return err == nil && len(o.Issues) == 1 && strings.HasPrefix(o.Issues[0].Text, "Most voters (n2, n3) run an earlier release")
+	})
+
+	c.stop("n2")
+	c.startNew("n2")
+	eventually(t, "the new nodes to own all symbols", func() bool {
+		owners := c.owners()
+		return len(symbolsOf(owners, "n1"))+len(symbolsOf(owners, "n2")) == len(c.symbols)
+	})
+	takenOver := time.Now()
 	old, current := c.members["n3"], c.members["n1"]
 	eventually(t, "a problem that names the old node", func() bool {
 		o, err := current.client.Overview(t.Context())
@@ -69,10 +80,7 @@ func TestOldNodeIsRefused(t *testing.T) {
 		})
 	})
 	c.command("trade", "settings", c.symbols[0], "--book", "naive", "--budget", "777")
-	c.awaitOrdersAfter(stopped)
-	if theirs := symbolsOf(c.owners(), "n3"); len(theirs) > 0 {
-		t.Errorf("the old node owns %v", theirs)
-	}
+	c.awaitOrdersAfter(takenOver)
 
 	// It has received no entry of the log, and its vote makes no quorum.
 	hasBudget := func() bool {
@@ -87,7 +95,7 @@ func TestOldNodeIsRefused(t *testing.T) {
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	if orders := c.ordersOf("n3", stopped); len(orders) > 0 {
+	if orders := c.ordersOf("n3", takenOver); len(orders) > 0 {
 		t.Errorf("the old node has sent %d orders", len(orders))
 	}
 
@@ -108,16 +116,12 @@ func (c *cluster) startNew(names ...string) {
 	}
 }
 
-// awaitOrdersAfter waits until the exchange has accepted an order for each symbol after a time.
+// awaitOrdersAfter waits until all symbols are traded, and the exchange has accepted an order after a time. A single
+// symbol can be without new orders for minutes, while its price is below all of its sell orders.
 func (c *cluster) awaitOrdersAfter(after time.Time) {
 	c.t.Helper()
-	eventuallyWithin(c.t, 4*timeout, 100*time.Millisecond, "new orders for all symbols", func() bool {
-		waiting := slices.Clone(c.symbols)
-		for _, e := range c.entries() {
-			if e.Event == sim.JournalOrder && e.Time > exchange.MicrosOf(after) {
-				waiting = slices.DeleteFunc(waiting, func(symbol string) bool { return symbol == e.Symbol })
-			}
-		}
-		return len(waiting) == 0
+	c.awaitTrading(c.symbols...)
+	eventuallyEvery(c.t, 100*time.Millisecond, "a new order", func() bool {
+		return slices.ContainsFunc(c.running(), func(m *member) bool { return len(c.ordersOf(m.name, after)) > 0 })
 	})
 }
