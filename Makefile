@@ -2,8 +2,9 @@ GO  ?= go
 BIN := bin/hedgehog
 
 # The program, tests and tools are compiled with the settings of a release, so they share the build cache. The tag
-# makes Arrow use the standard library's JSON package instead of a large one of its own.
-BUILD_FLAGS := -trimpath -tags=arrow_json_stdlib
+# makes Arrow use the standard library's JSON package instead of a large one of its own. Debug information would take a
+# tenth of the compiler's time; stack traces and profiles do not need it.
+BUILD_FLAGS := -trimpath -tags=arrow_json_stdlib -gcflags=all=-dwarf=false
 export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS 2>/dev/null))
 export CGO_ENABLED := 0
 export GO

@@ -23,7 +23,7 @@ here=$(go env GOHOSTOS)/$(go env GOHOSTARCH)
 for platform in $(printf '%s\n' "$here" "$@" | sort -u); do
   echo "build $platform" >&2
   CGO_ENABLED=0 GOFLAGS='' GOOS=${platform%/*} GOARCH=${platform#*/} \
-    go build -buildvcs=true -trimpath -tags=arrow_json_stdlib -ldflags='-s -w' -o "$work/$platform/hedgehog" ./cmd/hedgehog
+    go build -buildvcs=true -trimpath -tags=arrow_json_stdlib -gcflags=all=-dwarf=false -ldflags='-s -w' -o "$work/$platform/hedgehog" ./cmd/hedgehog
 done
 version=$("$work/$here/hedgehog" version | cut -d' ' -f2)
 
