@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/cluster/consensus"
@@ -23,8 +24,8 @@ import (
 )
 
 // withDisk returns an environment with a disk of 20 GB, of which free bytes are free.
-func withDisk(free *atomic.Int64) node.Environment {
-	env := node.DefaultEnvironment()
+func withDisk(t *testing.T, free *atomic.Int64) node.Environment {
+	env := environment(t)
 	env.DiskSpace = func(string) (int64, int64, error) { return free.Load(), 20 << 30, nil }
 	env.DiskCheckEvery = 5 * time.Millisecond
 	return env
@@ -45,73 +46,75 @@ func diskIssue(t *testing.T, n *testNode) string {
 }
 
 func TestNodeStopsCollectingBeforeTheDiskIsFull(t *testing.T) {
-	t.Parallel()
-	var free atomic.Int64
-	free.Store(10 << 30)
-	m := newExchange(t)
-	n := startNodeIn(t, withDisk(&free), func(c *node.Config) { c.Exchange = m.url })
-	n.mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
-	waitForStream(t, n)
-	stored := func() (ids []int64) {
-		trades, err := n.Trades(t.Context(), "XRPUSDT", 1000)
-		if err != nil {
-			t.Fatal(err)
+	inVirtualTime(t, func(t *testing.T) {
+		var free atomic.Int64
+		free.Store(10 << 30)
+		m := newExchange(t)
+		n := startNodeIn(t, withDisk(t, &free), func(c *node.Config) { c.Exchange = m.url })
+		n.mustChange(t, "XRPUSDT", allPartsWith(`"budget":"100","params":{"chunks":"1"}`))
+		waitForStream(t, n)
+		stored := func() (ids []int64) {
+			trades, err := n.Trades(t.Context(), "XRPUSDT", 1000)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, s := range trades {
+				ids = append(ids, s.ID)
+			}
+			return ids
 		}
-		for _, s := range trades {
-			ids = append(ids, s.ID)
-		}
-		return ids
-	}
-	m.trade(t, 1, "0.5")
-	waitFor(t, "the first trade to be stored", func() ([]int64, bool) { ids := stored(); return ids, len(ids) == 1 })
+		m.trade(t, 1, "0.5")
+		waitFor(t, "the first trade to be stored", func() ([]int64, bool) { ids := stored(); return ids, len(ids) == 1 })
 
-	free.Store(900 << 20)
-	running := func(want ...string) func() (api.SymbolStatus, bool) {
-		return func() (api.SymbolStatus, bool) {
-			s, err := n.Status(t.Context())
-			if err != nil || len(s.Symbols) != 1 {
-				return api.SymbolStatus{}, false
+		free.Store(900 << 20)
+		running := func(want ...string) func() (api.SymbolStatus, bool) {
+			return func() (api.SymbolStatus, bool) {
+				s, err := n.Status(t.Context())
+				if err != nil || len(s.Symbols) != 1 {
+					return api.SymbolStatus{}, false
+				}
+				var parts []string
+				for _, p := range s.Symbols[0].Parts {
+					parts = append(parts, p.Name)
+				}
+				slices.Sort(parts)
+				return s.Symbols[0], slices.Equal(parts, want)
 			}
-			var parts []string
-			for _, p := range s.Symbols[0].Parts {
-				parts = append(parts, p.Name)
-			}
-			slices.Sort(parts)
-			return s.Symbols[0], slices.Equal(parts, want)
 		}
-	}
-	waitFor(t, "the candles to stop", running("collect", "history", "orders", "stream", "trade naive"))
-	if text := diskIssue(t, n); text == "" {
-		t.Error("the status has no issue with the disk")
-	}
-	m.tradeUntil(t, n, "0.5", "a buy order", func(s api.SymbolStatus) bool { return s.OpenPositions == 1 })
-	m.tradeUntil(t, n, "0.49", "a sell order", func(api.SymbolStatus) bool {
-		open := m.openOrders(t)
-		return len(open) == 1 && open[0].Side == exchange.Sell
+		waitFor(t, "the candles to stop", running("collect", "history", "orders", "stream", "trade naive"))
+		synctest.Wait() // the collector is replaced after that
+		if text := diskIssue(t, n); text == "" {
+			t.Error("the status has no issue with the disk")
+		}
+		m.tradeUntil(t, n, "0.5", "a buy order", func(s api.SymbolStatus) bool { return s.OpenPositions == 1 })
+		m.tradeUntil(t, n, "0.49", "a sell order", func(api.SymbolStatus) bool {
+			open := m.openOrders(t)
+			return len(open) == 1 && open[0].Side == exchange.Sell
+		})
+		if ids := stored(); len(ids) != 1 {
+			t.Errorf("the trades %v are stored without space", ids)
+		}
+
+		free.Store(1100 << 20) // not yet enough to resume
+		last := nextTradeID(m)
+		m.trade(t, last, "0.49")
+		if diskIssue(t, n) == "" {
+			t.Error("the issue is gone with too little space")
+		}
+		free.Store(2 << 30)
+		waitFor(t, "the missing trades", func() ([]int64, bool) { ids := stored(); return ids, len(ids) == int(last) })
+		if text := diskIssue(t, n); text != "" {
+			t.Errorf("the issue is still there: %s", text)
+		}
+		waitFor(t, "the candles to start", running("aggregate", "collect", "history", "orders", "stream", "trade naive"))
 	})
-	if ids := stored(); len(ids) != 1 {
-		t.Errorf("the trades %v are stored without space", ids)
-	}
-
-	free.Store(1100 << 20) // not yet enough to resume
-	last := nextTradeID(m)
-	m.trade(t, last, "0.49")
-	if diskIssue(t, n) == "" {
-		t.Error("the issue is gone with too little space")
-	}
-	free.Store(2 << 30)
-	waitFor(t, "the missing trades", func() ([]int64, bool) { ids := stored(); return ids, len(ids) == int(last) })
-	if text := diskIssue(t, n); text != "" {
-		t.Errorf("the issue is still there: %s", text)
-	}
-	waitFor(t, "the candles to start", running("aggregate", "collect", "history", "orders", "stream", "trade naive"))
 }
 
 func TestUploadLeavesAReserveOnTheDisk(t *testing.T) {
 	t.Parallel()
 	var free atomic.Int64
 	free.Store(2<<30 + 3<<20)
-	n := startNodeIn(t, withDisk(&free), func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+	n := startNodeIn(t, withDisk(t, &free), func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
 	file, err := os.Create(filepath.Join(t.TempDir(), "AUSDT.csv"))
 	if err != nil {
 		t.Fatal(err)
