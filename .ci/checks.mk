@@ -1,7 +1,8 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds seeds-binance seeds-okx \
+  pairs-binance pairs-okx seeds-perpetuals mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -109,14 +110,24 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
-seeds: ## run the seeds of make nightly: every kind of simulation in both protocols
-	$(MAKE) simulate OKX=false SEEDS=100
-	$(MAKE) simulate OKX=false SEEDS=52 LASTING=true
-	$(MAKE) simulate OKX=false SEEDS=100 SIGNALS=true
-	$(MAKE) simulate OKX=true SEEDS=100
-	$(MAKE) simulate OKX=true SEEDS=52 LASTING=true
-	$(MAKE) simulate OKX=true SEEDS=100 SIGNALS=true
-	$(MAKE) simulate-pairs PAIRS=500
+# The parts of make nightly take at most 20 minutes each on two cores.
+seeds: seeds-binance seeds-okx pairs-binance pairs-okx seeds-perpetuals ## run the seeds of make nightly: the next five targets
+
+seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
+seeds-okx: ## the same in OKX's protocol
+seeds-okx: OKX = true
+seeds-binance seeds-okx:
+	$(MAKE) simulate OKX=$(OKX) SEEDS=100
+	$(MAKE) simulate OKX=$(OKX) SEEDS=52 LASTING=true
+	$(MAKE) simulate OKX=$(OKX) SEEDS=100 SIGNALS=true
+
+pairs-binance: ## 500 seeds with protections under two faults, in Binance's protocol
+pairs-okx: ## the same in OKX's protocol
+pairs-okx: OKX = true
+pairs-binance pairs-okx: bin/simulation.test
+	$(SIMULATE) -pairs -okx=$(OKX) -seeds 500
+
+seeds-perpetuals: ## 500 seeds with perpetuals, and all their rows of the matrix
 	$(MAKE) simulate-perpetuals SEEDS=500
 
 mutants: ## show that the simulation finds deliberate faults in the code
