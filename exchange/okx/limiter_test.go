@@ -84,3 +84,27 @@ func TestDelayedOrderIsSentAgainWithoutMeasuringTheClock(t *testing.T) {
 		})
 	}
 }
+
+// distant answers after a second.
+type distant struct{ *canned }
+
+func (x distant) RoundTrip(r *http.Request) (*http.Response, error) {
+	time.Sleep(time.Second)
+	return x.canned.RoundTrip(r)
+}
+
+// Seven requests in a row delayed the exits after a restore.
+func TestOrderHistoryTakesFourRoundTrips(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x := new(canned)
+		c := x.client(t, func(c *exchange.Config) { c.Transport = distant{x} })
+		var took time.Duration
+		for range 2 { // the first call also reads the clock and the instruments
+			began := time.Now()
+			_, err := c.AllOrders(t.Context(), "SOL-EUR", 0, 100)
+			must(t, err)
+			took = time.Since(began)
+		}
+		want(t, took, nil, "4s")
+	})
+}

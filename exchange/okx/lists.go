@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 
+	"golang.org/x/sync/errgroup"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
 	"hedgehog/exchange/okx/wire"
@@ -80,27 +82,40 @@ func (c *Client) listAlgos(ctx context.Context, symbol, state string, s span) ([
 	return list(ctx, c, e, params, s, func(w wire.Algo) string { return w.AlgoID }, c.rememberAlgo)
 }
 
+// readLists reads the first list, and then the others side by side. Put that of the open orders first, so that none is
+// missed that ends meanwhile.
+func readLists[K, T any](ctx context.Context, keys []K, read func(context.Context, K) ([]T, error)) ([]T, error) {
+	lists := make([][]T, len(keys))
+	var err error
+	if lists[0], err = read(ctx, keys[0]); err != nil {
+		return nil, err
+	}
+	reading, ctx := errgroup.WithContext(ctx)
+	for i := 1; i < len(keys); i++ {
+		reading.Go(func() (err error) {
+			lists[i], err = read(ctx, keys[i])
+			return err
+		})
+	}
+	err = reading.Wait()
+	return slices.Concat(lists...), err
+}
+
 // orders returns the algo orders with the states and the normal orders of the endpoints, sorted by id. It reads the algo
 // orders first, so that one that is triggered meanwhile is found through its order.
 func (c *Client) orders(ctx context.Context, symbol string, s span, states []string, endpoints ...endpoint) ([]exchange.Order, error) {
-	var algos []algo
-	for _, state := range states {
-		listed, err := c.listAlgos(ctx, symbol, state, s)
-		if err != nil {
-			return nil, err
-		}
-		algos = append(algos, listed...)
+	algos, err := readLists(ctx, states, func(ctx context.Context, state string) ([]algo, error) { return c.listAlgos(ctx, symbol, state, s) })
+	if err != nil {
+		return nil, err
+	}
+	listed, err := readLists(ctx, endpoints, func(ctx context.Context, e endpoint) ([]order, error) { return c.listOrders(ctx, e, symbol, s) })
+	if err != nil {
+		return nil, err
 	}
 	byID := map[int64]order{}
-	for _, e := range endpoints {
-		listed, err := c.listOrders(ctx, e, symbol, s)
-		if err != nil {
-			return nil, err
-		}
-		for _, o := range listed {
-			if old, ok := byID[o.ID]; !ok || o.Supersedes(&old.Order) {
-				byID[o.ID] = o
-			}
+	for _, o := range listed {
+		if old, ok := byID[o.ID]; !ok || o.Supersedes(&old.Order) {
+			byID[o.ID] = o
 		}
 	}
 	normal := slices.SortedFunc(maps.Values(byID), func(a, b order) int { return cmp.Compare(a.ID, b.ID) })
