@@ -2,7 +2,7 @@
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
   simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds seeds-binance seeds-okx \
-  pairs-binance pairs-okx seeds-perpetuals mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
+  seeds-pairs seeds-perpetuals mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -111,7 +111,7 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly take at most 20 minutes each on two cores.
-seeds: seeds-binance seeds-okx pairs-binance pairs-okx seeds-perpetuals ## run the seeds of make nightly: the next five targets
+seeds: seeds-binance seeds-okx seeds-pairs seeds-perpetuals ## run the seeds of make nightly: the next four targets
 
 seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
 seeds-okx: ## the same in OKX's protocol
@@ -121,11 +121,8 @@ seeds-binance seeds-okx:
 	$(MAKE) simulate OKX=$(OKX) SEEDS=52 LASTING=true
 	$(MAKE) simulate OKX=$(OKX) SEEDS=100 SIGNALS=true
 
-pairs-binance: ## 500 seeds with protections under two faults, in Binance's protocol
-pairs-okx: ## the same in OKX's protocol
-pairs-okx: OKX = true
-pairs-binance pairs-okx: bin/simulation.test
-	$(SIMULATE) -pairs -okx=$(OKX) -seeds 500
+seeds-pairs: ## 500 seeds in each protocol, with protections under two faults
+	$(MAKE) simulate-pairs PAIRS=500
 
 seeds-perpetuals: ## 500 seeds with perpetuals, and all their rows of the matrix
 	$(MAKE) simulate-perpetuals SEEDS=500
