@@ -17,7 +17,7 @@ func TestEachFieldHasOneWriter(t *testing.T) {
 		regexp.MustCompile(`\.(Bought|Cost|Sold|Income|Held|Withdrawn|Fees|Cash|End|changed|short|state)\b`): "ledger",
 		regexp.MustCompile(`\.State$`): "executor.go transition",
 	}
-	copies := map[string]bool{"book.go ask in.Cash": true, "compat.go storedForm p.Withdrawn": true} // not the ledger's values
+	copies := map[string]bool{"book.go ask in.Cash": true} // not the ledger's value
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)

@@ -59,7 +59,7 @@ func TestOldNodeIsRefused(t *testing.T) {
 	c.stop("n1")
 	c.startNew("n1")
 	upgraded := time.Now()
-	eventually(t, "the old majority to trade on", func() bool { return len(c.ordersOf("n2", upgraded))+len(c.ordersOf("n3", upgraded)) > 0 })
+	eventually(t, "the old majority to keep trading", func() bool { return len(c.ordersOf("n2", upgraded))+len(c.ordersOf("n3", upgraded)) > 0 })
 	eventually(t, "the upgraded node to report only that it is left out", func() bool {
 		o, err := c.members["n1"].client.Overview(t.Context())
 		return err == nil && len(o.Issues) == 1 && strings.HasPrefix(o.Issues[0].Text, "Most voters (n2, n3) run an earlier release")
