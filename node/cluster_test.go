@@ -442,7 +442,7 @@ func (c *testCluster) postAs(id peer.Identity, path, body string) (status int, e
 	return answer.StatusCode, answer.Body.Close()
 }
 
-// ofThisRelease are the claims of a node that has not joined a cluster yet.
+// ofThisRelease holds the claims of a current node that has not joined a cluster yet.
 var ofThisRelease = peer.Claims{Commands: int(replicated.CommandVersion)}
 
 func TestNodeCannotRenewTheLeaseOfAnother(t *testing.T) {

@@ -82,8 +82,8 @@ func (c *Client) listAlgos(ctx context.Context, symbol, state string, s span) ([
 	return list(ctx, c, e, params, s, func(w wire.Algo) string { return w.AlgoID }, c.rememberAlgo)
 }
 
-// readLists reads the first list, and then the others side by side. Put that of the open orders first, so that none is
-// missed that ends meanwhile.
+// readLists reads the first list, and then the others concurrently. The list of open orders must come first, so that
+// an order that ends meanwhile is not missed.
 func readLists[K, T any](ctx context.Context, keys []K, read func(context.Context, K) ([]T, error)) ([]T, error) {
 	lists := make([][]T, len(keys))
 	var err error
