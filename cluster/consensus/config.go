@@ -88,6 +88,9 @@ type Config struct {
 	// TrailingLogs is the number of log entries to keep before a snapshot, so that a
 	// follower that was briefly offline can catch up without the whole snapshot.
 	TrailingLogs uint64
+	// BeforeWrite is called before each write of the log or the state machine. Tests in virtual time use it to make the disk
+	// slow. It is usually nil.
+	BeforeWrite func()
 }
 
 // Start is the part of the configuration that a new node knows only after it has met the other nodes.

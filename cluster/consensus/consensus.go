@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -22,16 +24,21 @@ type Consensus struct {
 	log      *slog.Logger
 
 	acks          *acks
+	resignation   *resignation
+	logWrites     *writeTimer
+	stateWrites   *writeTimer
 	verifications *verifyQueue
-	changes       chan Leadership // holds the latest change that was not received yet
-	serversLock   chan struct{}   // holds a value while SetServers runs
-	stopped       chan struct{}   // closed when Run has ended
+	changes       chan Leadership           // holds the latest change that was not received yet
+	serversLock   chan struct{}             // holds a value while SetServers runs
+	stopped       chan struct{}             // closed when Run has ended
+	elected       atomic.Pointer[time.Time] // nil unless this node leads
 
-	mu       sync.Mutex
-	started  bool
-	closing  bool
-	raft     *raft.Raft     // nil unless Run is running
-	inFlight sync.WaitGroup // calls that wait for the library
+	mu        sync.Mutex
+	started   bool
+	closing   bool
+	raft      *raft.Raft     // nil unless Run is running
+	transport *transport     // of raft
+	inFlight  sync.WaitGroup // calls that wait for the library
 }
 
 // New returns a Consensus, which takes ownership of listener. The listener must accept
@@ -51,6 +58,9 @@ func New(config Config, fsm StateMachine, listener net.Listener, dial Dial, log 
 		dial:          dial,
 		log:           log,
 		acks:          newAcks(),
+		resignation:   newResignation(),
+		logWrites:     newWriteTimer(config, config.Timing.Heartbeat/2), // a vote takes three writes within an election timeout
+		stateWrites:   newWriteTimer(config, config.Timing.Heartbeat),
 		verifications: newVerifyQueue(),
 		changes:       make(chan Leadership, 1),
 		serversLock:   make(chan struct{}, 1),
@@ -84,7 +94,7 @@ func (c *Consensus) Run(ctx context.Context, start Start) error {
 	parts.Go(func() { c.watchLeadership(work, instance.raft, instance.leaderNotices) })
 	parts.Go(func() { c.verifyLoop(work, instance.raft) })
 	c.mu.Lock()
-	c.raft = instance.raft
+	c.raft, c.transport = instance.raft, instance.transport
 	c.mu.Unlock()
 
 	select {
@@ -119,7 +129,7 @@ type raftInstance struct {
 
 // open opens the Raft directory and starts the library.
 func (c *Consensus) open(start Start) (*raftInstance, error) {
-	fsm, err := newApplier(c.fsm)
+	fsm, err := newApplier(timedState{c.fsm, c.stateWrites})
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +143,7 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 		return nil, errors.Join(err, stores.close())
 	}
 	i := &raftInstance{stores: stores, fsm: fsm, logger: logger, leaderNotices: make(chan bool)}
-	i.transport = newTransport(c.config.Address, c.listener, c.dial, c.config.Timing, c.acks, logger)
+	i.transport = newTransport(c.config.Address, c.listener, c.dial, c.config.Timing, c.acks, c.resignation, logger)
 	conf := c.config.raftConfig(start, logger)
 	conf.NoSnapshotRestoreOnStart = !restore
 	conf.NotifyCh = i.leaderNotices
@@ -141,7 +151,7 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 		err = stores.bootstrap(conf, Server{Name: c.config.Name, Directory: start.Directory, Address: c.config.Address, Voter: true}, i.transport)
 	}
 	if err == nil {
-		i.raft, err = stores.start(conf, fsm, i.transport)
+		i.raft, err = stores.start(conf, fsm, i.transport, c.logWrites)
 	}
 	if err != nil {
 		return nil, errors.Join(err, i.transport.Close(), stores.close())
@@ -173,7 +183,7 @@ func (c *Consensus) prepareShutdown(ctx context.Context, r *raft.Raft) {
 	c.mu.Unlock()
 	answered := make(chan struct{})
 	go func() { // after the time limit, it ends with the library
-		if hasOtherVoter(c.servers(r), c.config.Name) && r.State() == raft.Leader {
+		if hasOtherVoter(c.servers(r), c.config.Name) && c.leadership(r).Leading {
 			target, err := c.transferTarget(r, "")
 			if err == nil {
 				err = r.LeadershipTransferToServer(target.id(), raft.ServerAddress(target.Address)).Error()

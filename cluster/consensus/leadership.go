@@ -26,7 +26,7 @@ func (c *Consensus) LeadershipChanged() <-chan Leadership { return c.changes }
 // already have replaced it: use VerifyLeader to be certain.
 func (c *Consensus) IsLeader() bool {
 	r := c.running()
-	return r != nil && r.State() == raft.Leader
+	return r != nil && c.leadership(r).Leading
 }
 
 // Term returns the latest term that this node has seen.
@@ -45,7 +45,10 @@ func (c *Consensus) Leader() (Server, bool) {
 		return Server{}, false
 	}
 	address, id := r.LeaderWithID()
-	return serverOf(id, address, true), id != ""
+	if leader := serverOf(id, address, true); leader.Name != c.config.Name || !c.resignation.ends(r.CurrentTerm()) {
+		return leader, id != ""
+	}
+	return Server{}, false
 }
 
 // HasQuorum reports whether the group can commit commands, as far as this node knows. A
@@ -56,14 +59,29 @@ func (c *Consensus) HasQuorum() bool {
 	if r == nil {
 		return false
 	}
-	if l := leadership(r); l.Leading {
+	if l := c.leadership(r); l.Leading {
 		since := time.Now().Add(-c.config.Timing.LeaderLease)
 		return c.acks.hasQuorum(c.servers(r), c.config.Name, func(a ack) bool {
 			return a.term == l.Term && a.at.After(since)
 		})
 	}
-	_, leader := r.LeaderWithID()
-	return leader != "" && time.Since(r.LastContact()) < 2*c.config.Timing.Heartbeat
+	_, known := c.Leader()
+	return known && time.Since(r.LastContact()) < 2*c.config.Timing.Heartbeat
+}
+
+// SilentVoters returns the voters that have not responded to this node within Timing.RPC, or not to its latest entries. A
+// node that does not lead, or has not led for that long, knows none.
+func (c *Consensus) SilentVoters() (names []string) {
+	r, since := c.running(), time.Now().Add(-c.config.Timing.RPC)
+	if elected := c.elected.Load(); r == nil || elected == nil || elected.After(since) {
+		return nil
+	}
+	for _, s := range c.servers(r) {
+		if a := c.acks.of(s.Name); s.Voter && s.Name != c.config.Name && (a.failing || !a.at.After(since)) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 // TransferLeadership makes the voter named to the leader, or the most up-to-date voter
@@ -112,21 +130,26 @@ func (c *Consensus) awaitTransferTarget(ctx context.Context, r *raft.Raft, to st
 // most up-to-date one if to is empty. The voter must have responded recently, and must be
 // receiving entries. Otherwise the library keeps waiting for it, and stops accepting commands when a second transfer
 // is requested (hashicorp/raft issue 696).
-func (c *Consensus) transferTarget(r *raft.Raft, to string) (best Server, err error) {
-	now := leadership(r)
+func (c *Consensus) transferTarget(r *raft.Raft, to string) (Server, error) {
+	now := c.leadership(r)
 	if !now.Leading {
 		return Server{}, c.notLeader(r)
 	}
+	return c.bestVoter(r, now.Term, func(name string) bool { return to == "" || name == to })
+}
+
+// bestVoter returns the most up-to-date of the selected voters that respond to this node in a term.
+func (c *Consensus) bestVoter(r *raft.Raft, term uint64, selected func(name string) bool) (best Server, err error) {
 	since := time.Now().Add(-c.config.Timing.LeaderLease)
 	var lastLog uint64
 	voters := 0
 	for _, s := range c.servers(r) {
-		if !s.Voter || s.Name == c.config.Name || to != "" && s.Name != to {
+		if !s.Voter || s.Name == c.config.Name || !selected(s.Name) {
 			continue
 		}
 		voters++
 		a := c.acks.of(s.Name)
-		if a.term == now.Term && a.at.After(since) && !a.failing && (best.Name == "" || a.lastLog > lastLog) {
+		if a.term == term && a.at.After(since) && !a.failing && (best.Name == "" || a.lastLog > lastLog) {
 			best, lastLog = s, a.lastLog
 		}
 	}
@@ -147,13 +170,15 @@ func (c *Consensus) running() *raft.Raft {
 	return c.raft
 }
 
+func (c *Consensus) leadership(r *raft.Raft) Leadership { return leadership(r, c.resignation) }
+
 // leadership returns the current leadership. A node's term changes only while it is not
 // the leader, so if the term is the same before and after reading the state, the state
 // belongs to that term.
-func leadership(r *raft.Raft) Leadership {
+func leadership(r *raft.Raft, resigned *resignation) Leadership {
 	for {
 		term := r.CurrentTerm()
-		leading := r.State() == raft.Leader
+		leading := r.State() == raft.Leader && !resigned.ends(term)
 		if r.CurrentTerm() == term {
 			return Leadership{Leading: leading, Term: term, Since: time.Now()}
 		}
@@ -164,26 +189,31 @@ func leadership(r *raft.Raft) Leadership {
 // this node is no longer the leader.
 func (c *Consensus) watchLeadership(ctx context.Context, r *raft.Raft, notices <-chan bool) {
 	var last Leadership
-	for {
+	for resigned := c.resignation.watch(); ; {
 		select {
 		case <-notices:
-			now := leadership(r)
-			if now.Leading != last.Leading || now.Leading && now.Term != last.Term {
-				c.publish(now)
-				last = now
-			}
-			c.acks.notify() // wakes callers that wait for responses which will not come
+		case <-resigned:
+			resigned = c.resignation.watch()
 		case <-ctx.Done():
 			if last.Leading {
 				c.publish(Leadership{Term: last.Term, Since: time.Now()})
 			}
 			return
 		}
+		now := c.leadership(r)
+		if now.Leading != last.Leading || now.Leading && now.Term != last.Term {
+			c.publish(now)
+			last = now
+		}
+		c.acks.notify() // wakes callers that wait for responses which will not come
 	}
 }
 
 // publish replaces the latest unreceived change with l. Only watchLeadership calls it.
 func (c *Consensus) publish(l Leadership) {
+	if c.elected.Store(nil); l.Leading {
+		c.elected.Store(&l.Since)
+	}
 	select {
 	case <-c.changes:
 	default:

@@ -26,7 +26,7 @@ func TestAPipelineDoesNotBlockAfterARejection(t *testing.T) {
 		go refuse(theirs)
 		return ours, nil
 	}
-	transport := newTransport("", listener, dial, LocalTiming(), newAcks(), hclog.NewNullLogger())
+	transport := newTransport("", listener, dial, LocalTiming(), newAcks(), newResignation(), hclog.NewNullLogger())
 	defer transport.Close()
 	pipeline, err := transport.AppendEntriesPipeline("n2", "127.0.0.1:1")
 	if errors.Is(err, raft.ErrPipelineReplicationNotSupported) {

@@ -55,9 +55,14 @@ func (c *Consensus) Barrier(ctx context.Context) error {
 // call starts a request to the library and waits for its result or for ctx. The
 // goroutine that waits for the library may outlive the call, but not Run.
 func (c *Consensus) call(ctx context.Context, start func(*raft.Raft, time.Duration) raft.Future) (raft.Future, error) {
+	resigned := c.resignation.watch()
 	r, err := c.beginCall()
 	if err != nil {
 		return nil, err
+	}
+	if c.resignation.ends(r.CurrentTerm()) {
+		c.inFlight.Done()
+		return nil, c.notLeader(r)
 	}
 	type answer struct {
 		future raft.Future
@@ -74,6 +79,8 @@ func (c *Consensus) call(ctx context.Context, start func(*raft.Raft, time.Durati
 		return a.future, c.translateError(r, a.err)
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, ctx.Err())
+	case <-resigned:
+		return nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, errResigned)
 	case <-c.stopped:
 		return nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, ErrStopped)
 	}

@@ -137,7 +137,7 @@ func (c *Consensus) SetServers(ctx context.Context, want []Server) error {
 			return fmt.Errorf("set servers: %w", ErrStopped)
 		}
 		changed := c.acks.watch()
-		now := leadership(r)
+		now := c.leadership(r)
 		if !now.Leading {
 			return fmt.Errorf("set servers: %w", c.notLeader(r))
 		}

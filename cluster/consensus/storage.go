@@ -113,14 +113,15 @@ func (s *stores) bootstrap(conf *raft.Config, self Server, trans raft.Transport)
 }
 
 // start starts the library.
-func (s *stores) start(conf *raft.Config, fsm *applier, trans raft.Transport) (_ *raft.Raft, err error) {
+func (s *stores) start(conf *raft.Config, fsm *applier, trans raft.Transport, writes *writeTimer) (_ *raft.Raft, err error) {
 	defer func() { err = wrapCorrupt(s.dir, fsm.withStateMachineErrors(err)) }()
 	defer recoverPanic(&err)()
-	cached, err := raft.NewLogCache(cachedEntries, s.log)
+	log := timedLog{s.log, writes}
+	cached, err := raft.NewLogCache(cachedEntries, log)
 	if err != nil {
 		return nil, err
 	}
-	return raft.NewRaft(conf, fsm, cached, s.log, s.snapshots, trans)
+	return raft.NewRaft(conf, fsm, cached, log, s.snapshots, trans)
 }
 
 // recoverPanic returns a function to be deferred, which converts a panic to an error.

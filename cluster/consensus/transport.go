@@ -23,10 +23,11 @@ type Dial func(ctx context.Context, to Server) (net.Conn, error)
 // their responses in acks, and validates requests before the library sees them.
 type transport struct {
 	*raft.NetworkTransport
-	stream *streamLayer
-	acks   *acks
-	timing Timing
-	rpcs   chan raft.RPC
+	stream   *streamLayer
+	acks     *acks
+	resigned *resignation
+	timing   Timing
+	rpcs     chan raft.RPC
 	// heartbeats holds one heartbeat that has been answered, until the library has time for it.
 	heartbeats chan raft.RPC
 	raft       atomic.Pointer[raft.Raft] // nil until attach
@@ -36,7 +37,7 @@ type transport struct {
 	checking sync.WaitGroup // the checkInbound goroutine
 }
 
-func newTransport(address string, listener net.Listener, dial Dial, timing Timing, acks *acks, logger hclog.Logger) *transport {
+func newTransport(address string, listener net.Listener, dial Dial, timing Timing, acks *acks, resigned *resignation, logger hclog.Logger) *transport {
 	stream := newStreamLayer(address, listener, dial)
 	t := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
@@ -50,11 +51,12 @@ func newTransport(address string, listener net.Listener, dial Dial, timing Timin
 			// shut down.
 			MaxRPCsInFlight: 1,
 		}),
-		stream: stream,
-		acks:   acks,
-		timing: timing,
-		rpcs:   make(chan raft.RPC),
-		ended:  make(chan struct{}),
+		stream:   stream,
+		acks:     acks,
+		resigned: resigned,
+		timing:   timing,
+		rpcs:     make(chan raft.RPC),
+		ended:    make(chan struct{}),
 
 		heartbeats: make(chan raft.RPC, 1),
 	}
@@ -144,6 +146,9 @@ func (t *transport) Close() error {
 // transport repeats the response instead. The library counts that as contact, so it requires a recent real response: heartbeats
 // are at most a fifth of Timing.Heartbeat apart. Repeated responses are not recorded in acks, so no lease depends on them.
 func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if t.resigned.ends(req.Term) {
+		return errResigned
+	}
 	peer := serverOf(id, address, false)
 	before, position := t.acks.of(peer.Name), logPosition{req.Term, req.PrevLogEntry, req.LeaderCommitIndex}
 	commitOnly := len(req.Entries) == 0 && !isHeartbeat(req)
@@ -216,7 +221,7 @@ func (t *transport) replicated(peer Server, term uint64, err error) {
 	responses := t.acks.setFailing(peer.Name, err != nil)
 	for r := t.raft.Load(); err != nil && r != nil; {
 		changed := t.acks.watch()
-		now := leadership(r)
+		now := leadership(r, t.resigned)
 		follows := slices.ContainsFunc(r.GetConfiguration().Configuration().Servers, func(s raft.Server) bool { return s.ID == peer.id() })
 		if !now.Leading || now.Term != term || !follows || t.acks.of(peer.Name).responses > responses {
 			return
@@ -236,11 +241,17 @@ func (t *transport) RequestVote(id raft.ServerID, address raft.ServerAddress, re
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *transport) RequestPreVote(id raft.ServerID, address raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	if t.resigned.abstains() {
+		return errResigned
+	}
 	return t.NetworkTransport.RequestPreVote(id, dialTarget(id, address), req, resp)
 }
 
 // InstallSnapshot implements raft.Transport.
 func (t *transport) InstallSnapshot(id raft.ServerID, address raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if t.resigned.ends(req.Term) {
+		return errResigned
+	}
 	err := t.NetworkTransport.InstallSnapshot(id, dialTarget(id, address), req, resp, data)
 	t.replicated(serverOf(id, address, false), req.Term, err)
 	return err

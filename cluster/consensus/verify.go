@@ -85,7 +85,7 @@ func (c *Consensus) verifyLoop(ctx context.Context, r *raft.Raft) {
 // verifyOnce waits until a quorum has responded to messages sent from now on. A leader
 // without such responses steps down after LeaderLease, which ends the wait.
 func (c *Consensus) verifyOnce(ctx context.Context, r *raft.Raft) error {
-	began := leadership(r)
+	began := c.leadership(r)
 	if !began.Leading {
 		return c.notLeader(r)
 	}
@@ -98,7 +98,7 @@ func (c *Consensus) verifyOnce(ctx context.Context, r *raft.Raft) error {
 		confirmed := c.acks.hasQuorum(c.servers(r), c.config.Name, func(a ack) bool {
 			return a.term == began.Term && a.seq > mark
 		})
-		switch now := leadership(r); {
+		switch now := c.leadership(r); {
 		case !now.Leading || now.Term != began.Term:
 			return c.notLeader(r)
 		case confirmed:

@@ -1,0 +1,89 @@
+package consensus
+
+import (
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Stalled reports whether this node's disk hangs, or keeps being too slow for commands and elections. It judges by the
+// writes that Raft makes anyway, and does not use the disk itself.
+func (c *Consensus) Stalled() bool { return c.logWrites.isStalled() || c.stateWrites.isStalled() }
+
+// writeTimer measures writes that follow each other. It is stalled while one write has lasted for the limit, and from
+// when slow writes have added up to the limit until a few fast ones have followed.
+type writeTimer struct {
+	slow, limit time.Duration
+	before      func() // see Config.BeforeWrite
+
+	mu      sync.Mutex
+	began   time.Time     // of the write in progress; zero if there is none
+	delay   time.Duration // sum of the slow writes, which each fast one halves
+	stalled bool
+}
+
+func newWriteTimer(c Config, slow time.Duration) *writeTimer {
+	return &writeTimer{slow: slow, limit: 8 * c.Timing.Heartbeat, before: c.BeforeWrite}
+}
+
+// start notes that a write begins, and returns the function to call at its end.
+func (w *writeTimer) start() (end func()) {
+	w.mu.Lock()
+	w.began = time.Now()
+	w.mu.Unlock()
+	if w.before != nil {
+		w.before()
+	}
+	return w.end
+}
+
+func (w *writeTimer) end() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if took := time.Since(w.began); took > w.slow {
+		// One finished write is never enough, however long it took: the process may have been paused.
+		w.delay = min(w.delay+min(took, w.limit/2), 2*w.limit)
+	} else {
+		w.delay /= 2
+	}
+	w.began, w.stalled = time.Time{}, w.delay >= w.limit || w.stalled && w.delay > w.limit/3
+}
+
+func (w *writeTimer) isStalled() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.stalled || !w.began.IsZero() && time.Since(w.began) >= w.limit
+}
+
+// timedLog measures the writes of the library's main loop: entries, terms and votes.
+type timedLog struct {
+	*entryLog
+	writes *writeTimer
+}
+
+func (l timedLog) StoreLogs(entries []*raft.Log) error {
+	defer l.writes.start()()
+	return l.entryLog.StoreLogs(entries)
+}
+
+func (l timedLog) Set(key, value []byte) error {
+	defer l.writes.start()()
+	return l.entryLog.Set(key, value)
+}
+
+func (l timedLog) SetUint64(key []byte, value uint64) error {
+	defer l.writes.start()()
+	return l.entryLog.SetUint64(key, value)
+}
+
+// timedState measures how long a state machine takes to apply commands.
+type timedState struct {
+	StateMachine
+	writes *writeTimer
+}
+
+func (s timedState) ApplyBatch(commands []Command) []any {
+	defer s.writes.start()()
+	return s.StateMachine.ApplyBatch(commands)
+}
