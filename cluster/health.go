@@ -15,6 +15,7 @@ const (
 	FaultAccount  FaultKind = "account"  // the node has no API key, or is still starting
 	FaultKey      FaultKind = "key"      // the API key is rejected, or must not trade
 	FaultExchange FaultKind = "exchange" // the exchange does not answer requests in time
+	FaultStalled  FaultKind = "stalled"  // the disk does not keep up with the replicated log
 	FaultStream   FaultKind = "stream"   // a stream of the exchange is not connected
 	FaultDatabase FaultKind = "database" // writes to the database fail
 	FaultDisk     FaultKind = "disk"     // the disk is too full to store trades
@@ -23,7 +24,7 @@ const (
 
 // FaultKinds returns all kinds of faults, the most severe first.
 func FaultKinds() []FaultKind {
-	return []FaultKind{FaultAccount, FaultKey, FaultExchange, FaultStream, FaultDatabase, FaultDisk, FaultUnstable}
+	return []FaultKind{FaultAccount, FaultKey, FaultExchange, FaultStalled, FaultStream, FaultDatabase, FaultDisk, FaultUnstable}
 }
 
 // Rank orders nodes by their worst fault. Symbols go to the nodes with the lowest rank.
@@ -47,7 +48,7 @@ func (k FaultKind) Rank() Rank {
 		return NoHistory
 	case FaultStream:
 		return NoStream
-	case FaultAccount, FaultKey, FaultExchange:
+	case FaultAccount, FaultKey, FaultExchange, FaultStalled:
 	}
 	return NoOrders
 }

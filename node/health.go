@@ -40,16 +40,16 @@ type probed struct {
 	disk     *diskWatch
 }
 
-// newMonitor returns the monitor of the node's health, which calls changed after a change.
-func (n *Node) newMonitor(p probed, changed func()) *health.Monitor {
+// newMonitor returns the monitor of the node's health.
+func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
 	c := health.Config{
 		Probes: []health.Probe{{
 			Kind: cluster.FaultDatabase, Failure: "the database is not writable", Every: probeDatabaseEvery, Timeout: probeDatabaseTimeout, Try: p.write,
 		}},
 		Conditions: map[cluster.FaultKind]func() string{
-			cluster.FaultAccount: p.claim.Problem, cluster.FaultDisk: p.disk.Problem,
+			cluster.FaultAccount: p.claim.Problem, cluster.FaultDisk: p.disk.Problem, cluster.FaultStalled: m.DiskProblem,
 		},
-		Changed: changed, Now: n.env.Now,
+		Changed: m.Wake, Now: n.env.Now,
 	}
 	if p.watcher != nil {
 		c.Conditions[cluster.FaultKey] = p.watcher.Problem

@@ -20,6 +20,8 @@ const (
 	DismissPath  = "/dismiss"
 	SecretPath   = "/secret"
 	ChecksumPath = "/checksum"
+	ReportPath   = "/report"
+	RelayPath    = "/relay"
 )
 
 // ErrForbidden is returned to a node that asks for what only another node may have.

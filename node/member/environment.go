@@ -73,6 +73,9 @@ type Consensus interface {
 	Servers() []consensus.Server
 	SetServers(ctx context.Context, servers []consensus.Server) error
 	HasQuorum() bool
+	SilentVoters() []string
+	Stalled() bool
+	Resign(successors []string) error
 }
 
 type callerKey struct{}

@@ -1,6 +1,10 @@
 package member
 
-import "hedgehog/cluster"
+import (
+	"slices"
+
+	"hedgehog/cluster"
+)
 
 // Health returns the health of the nodes that have faults or are held back, by name. That of other nodes is from the
 // leader's latest answer to this one. The caller may modify the map.
@@ -13,4 +17,21 @@ func (m *Member) RankedPeers() []cluster.Peer {
 		peers[i].Rank = health[p.Name].Rank()
 	}
 	return peers
+}
+
+// DiskProblem returns the text of the fault cluster.FaultStalled, or "" if the node does not have it.
+func (m *Member) DiskProblem() string {
+	if m.consensus.Stalled() {
+		return "its disk hangs, or is too slow for the replicated log"
+	}
+	return ""
+}
+
+// HasSuccessor reports whether a healthier node can take over this node's symbols.
+func (m *Member) HasSuccessor() bool {
+	view, own := m.View(), m.Health()[m.config.Name].Rank()
+	leader := view.Reports[m.config.Name].Leader
+	return view.Works() && slices.ContainsFunc(m.RankedPeers(), func(p cluster.Peer) bool {
+		return p.Rank < own && !view.Reports[p.Name].NoOrders && !view.Stalled(p.Name) && view.Linked(p.Name, leader)
+	})
 }

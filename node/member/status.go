@@ -90,13 +90,17 @@ func (m *Member) seen(name string) (gossip.Member, bool) {
 	return gossip.Member{}, false
 }
 
-// peerAddress returns the latest address of a node's TLS port that gossip knows.
+// peerAddress returns the latest address of a node's TLS port that gossip knows, or else that in the Raft group.
 func (m *Member) peerAddress(name string) (string, error) {
-	member, ok := m.seen(name)
-	if !ok {
-		return "", fmt.Errorf("%w: %q", replicated.ErrUnknownNode, name)
+	if member, ok := m.seen(name); ok {
+		return member.Meta.Peer, nil
 	}
-	return member.Meta.Peer, nil
+	for _, s := range m.consensus.Servers() {
+		if s.Name == name {
+			return s.Address, nil
+		}
+	}
+	return "", fmt.Errorf("%w: %q", replicated.ErrUnknownNode, name)
 }
 
 // Broadcast tells any number of goroutines that something has changed. Its zero value is

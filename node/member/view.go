@@ -16,6 +16,8 @@ type Node struct {
 	gossip.Member
 	// Server is the node's entry in the Raft group; zero if it has none.
 	Server consensus.Server
+	// Heard is set if the node has reported to this one since gossip has declared it failed.
+	Heard bool
 	// Refused is why this node does not talk to it although it is alive; nil if it does.
 	Refused error
 	// Differs has the parts of the replicated state in which the node has differed from a majority of the voters.
@@ -60,6 +62,7 @@ func (m *Member) Members() []Node {
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		if n := nodes[name]; !state.Removed[name] || n.Server.Name != "" { // its vote counts until Raft has removed it too
 			n.Differs = m.differences(name, n.Meta.Directory)
+			n.Heard = m.isHeard(n.Member)
 			list = append(list, n)
 		}
 	}

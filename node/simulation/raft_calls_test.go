@@ -275,6 +275,43 @@ func (n *raftNode) HasQuorum() bool {
 	}
 }
 
+// SilentVoters implements member.Consensus.
+func (n *raftNode) SilentVoters() (names []string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, s := range n.servers() {
+		if p := n.peers[s.Name]; s.Voter && p != nil && !p.contact {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// Stalled implements member.Consensus. The model's log has no disk; the tests of package node cover stalled ones.
+func (n *raftNode) Stalled() bool { return false }
+
+// Resign implements member.Consensus.
+func (n *raftNode) Resign(successors []string) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if !n.leads {
+		return n.notLeader()
+	}
+	for _, name := range successors {
+		if heir := n.transferTarget(name); heir != nil {
+			n.ask(heir, "raft stand for election", func() func() {
+				heir.campaign(true)
+				return func() {}
+			}, func() {})
+			break
+		}
+	}
+	n.stepDown()
+	n.electionTimer++
+	n.startElectionTimer(10 * n.config.Timing.Election)
+	return nil
+}
+
 func isVoter(servers []consensus.Server, name string) bool {
 	return slices.ContainsFunc(servers, func(s consensus.Server) bool { return s.Voter && s.Name == name })
 }
