@@ -176,7 +176,7 @@ func (c *faultyCluster) wantHealthy(name string) {
 }
 
 // accepted returns the orders of one side that the exchange has accepted.
-func (c *faultyCluster) accepted(side exchange.Side) (orders []sim.JournalEntry) {
+func (c *testCluster) accepted(side exchange.Side) (orders []sim.JournalEntry) {
 	c.t.Helper()
 	journal, err := os.ReadFile(c.exchange.journal)
 	if err != nil {

@@ -103,7 +103,7 @@ type Issue struct {
 	Since  exchange.Micros `json:"since_us,omitempty"`
 }
 
-// NoQuorum reports whether the issue says that nothing is traded because the cluster has no quorum.
+// NoQuorum reports whether the issue says that the node has no quorum.
 func (i Issue) NoQuorum() bool { return i.Kind == "no leader" }
 
 // EquityPoint is the profit of all books with the same quote asset at a time: GET /equity.

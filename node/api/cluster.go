@@ -15,13 +15,18 @@ type ClusterStatus struct {
 	Node   string `json:"node"`   // the node that responded
 	Leader string `json:"leader"` // name of the Raft leader, empty if none is known
 	Term   uint64 `json:"term"`
-	// Whether a majority of the voters is reachable. Without it the cluster accepts no changes and places no orders.
-	Quorum bool          `json:"quorum"`
-	Nodes  []ClusterNode `json:"nodes"`
+	// Whether the node is in contact with a leader that has a majority of the voters. Without one, it accepts no changes and places no orders.
+	Quorum bool `json:"quorum"`
+	// Whether the node has no quorum while other nodes have one, or may have one. What it shows may then be outdated.
+	Isolated bool          `json:"isolated,omitempty"`
+	Nodes    []ClusterNode `json:"nodes"`
 	// Id of the cluster. It is absent until the node has joined one.
 	ClusterID string `json:"cluster_id,omitempty"`
-	// How many more nodes may fail at the same time, whichever they are, before the quorum is lost.
+	// How many more nodes may fail at the same time, whichever they are, before trading stops. It considers the nodes' disks,
+	// and whether they reach each other and the exchange.
 	FailureTolerance int `json:"failure_tolerance"`
+	// The nodes without which trading would stop.
+	Needed []string `json:"needed,omitempty"`
 }
 
 // Voters returns the number of voters that are alive and not excluded, and the number of all voters.
@@ -37,7 +42,15 @@ func (s ClusterStatus) Voters() (alive, all int) {
 	return alive, all
 }
 
-// SpareVoters computes FailureTolerance, which nodes of release 0.5 and earlier do not send.
+// MayFail returns FailureTolerance. Nodes of release 0.5 and earlier send neither that nor a cluster id.
+func (s ClusterStatus) MayFail() int {
+	if s.ClusterID == "" {
+		return s.SpareVoters()
+	}
+	return s.FailureTolerance
+}
+
+// SpareVoters returns how many more voters are alive than a quorum needs.
 func (s ClusterStatus) SpareVoters() int {
 	alive, all := s.Voters()
 	if !s.Quorum {
@@ -105,8 +118,8 @@ type ClusterNode struct {
 
 // NodeFault is a reason why a node cannot do all of its work.
 type NodeFault struct {
-	// account, key, exchange, stream, database, disk or unstable for the node's health; refused, rejoining or replica for an
-	// excluded node.
+	// account, key, exchange, stalled, stream, database, disk or unstable for the node's health; network for a broken connection
+	// with another node; refused, rejoining, replica or silent for an excluded node.
 	Kind string `json:"kind"`
 	Text string `json:"text"`
 }

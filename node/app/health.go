@@ -46,12 +46,26 @@ func (st *Status) Unready() []string {
 	if !st.member.Raft().Quorum {
 		reasons = append(reasons, member.ErrNoLeader.Error())
 	}
+	if leader := st.member.UnreachableLeader(); leader != "" {
+		reasons = append(reasons, "the leader "+leader+" cannot be reached")
+	}
 	return reasons
 }
 
-// healthIssues returns the issues for the faults of a node. The findings of the key check describe the others.
-func healthIssues(node string, h cluster.Health) []api.Issue {
-	var issues []api.Issue
+// takeover says whether healthier nodes take over this node's symbols. It is empty if the node has no leader and cannot know.
+func (st *Status) takeover() string {
+	if !st.member.Raft().Quorum {
+		return ""
+	}
+	if st.member.HasSuccessor() {
+		return " Healthier nodes take over."
+	}
+	return " No healthier node is available."
+}
+
+// healthIssues returns the issues for the faults of this node. The findings of the key check describe the others.
+func (st *Status) healthIssues() (issues []api.Issue) {
+	node, h := st.member.Name(), st.health()
 	for _, f := range h.Faults {
 		add := func(severity api.Severity, kind, format string) {
 			text := fmt.Sprintf(format, node, strings.TrimSuffix(f.Text, "."))
@@ -59,15 +73,19 @@ func healthIssues(node string, h cluster.Health) []api.Issue {
 		}
 		switch f.Kind {
 		case cluster.FaultExchange:
-			add(api.Critical, issueExchange, "Node %s cannot send orders: %s. Healthier nodes take over, if there are any. "+
-				"Check its network, and whether the exchange is down or has banned its address.")
+			add(api.Critical, issueExchange, "Node %s cannot send orders: %s."+st.takeover()+
+				" Check its network, and whether the exchange is down or has banned its address.")
 		case cluster.FaultStream:
 			if h.Rank() < cluster.NoOrders { // otherwise the cause is the same
-				add(api.Warning, issueStream, "Node %s misses trades or order updates: %s. Healthier nodes take over, if there are any. "+
-					"Check that its firewall and proxy allow websockets.")
+				add(api.Warning, issueStream, "Node %s misses trades or order updates: %s."+st.takeover()+
+					" Check that its firewall and proxy allow websockets.")
 			}
+		case cluster.FaultStalled:
+			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+st.takeover()+" Check its disk and its load.")
 		case cluster.FaultDatabase:
-			add(api.Critical, issueDatabase, "Node %s cannot store market data: %s. Healthier nodes take over, if there are any. Check its disk.")
+			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
+				add(api.Critical, issueDatabase, "Node %s cannot store market data: %s."+st.takeover()+" Check its disk.")
+			}
 		case cluster.FaultDisk:
 			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading continues. Free up disk space.")
 		case cluster.FaultUnstable:

@@ -1,8 +1,11 @@
 package app
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"hedgehog/cluster"
@@ -17,7 +20,7 @@ const startupTime = 10 * time.Second
 // maintenanceTime is how long a node can be stopped before that is an issue.
 const maintenanceTime = 5 * time.Minute
 
-// memberIssues returns the problems with the cluster's members and their quorum. missing are the names of the nodes that
+// memberIssues returns the problems with the cluster's members. missing are the names of the nodes that
 // have not answered.
 func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	add := func(severity api.Severity, kind, node, format string, args ...any) {
@@ -25,15 +28,15 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	}
 	now, quorum := ov.now(), ov.member.Raft().Quorum
 	started := now.Sub(ov.started) > startupTime
-	if !quorum && started {
-		add(api.Critical, issueNoLeader, "", "No majority of the voters can be reached, so no node trades: start the missing ones, "+
-			"and run 'hedgehog doctor' if that does not help. If their data is permanently lost, see 'hedgehog cluster recover --help'.")
-	}
-	for _, name := range missing {
-		add(api.Warning, issueNode, name, "Node %s does not answer: run 'hedgehog doctor' there.", name)
-	}
-	for _, n := range ov.member.Members() {
+	members, broken := ov.member.Members(), ov.member.BrokenLinks()
+	silent := ov.silence.update(members, missing, now)
+	for _, n := range members {
 		switch state := api.NodeState(n.State); {
+		case slices.Contains(silent, n.Name), slices.Contains(missing, n.Name) && len(broken[n.Name]) > 0:
+			add(api.Warning, issueNode, n.Name, "Node %s does not answer: run 'hedgehog doctor' there.", n.Name)
+		case len(broken[n.Name]) > 0:
+			add(api.Warning, issueNetwork, n.Name, "Node %s %s: run 'hedgehog doctor' to find the closed port.", n.Name, brokenText(broken[n.Name]))
+		case n.Heard: // its broken link is reported once it has lasted
 		case state == api.StateFailed && (n.Meta.Started != 0 || started):
 			add(api.Warning, issueNode, n.Name, "Node %s has failed: restart it, or remove it with 'hedgehog cluster remove %[1]s'.", n.Name)
 		case state == api.StateLeft && now.Sub(n.Since) > maintenanceTime:
@@ -55,17 +58,47 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	return issues
 }
 
-func olderMajorityIssue(voters []string) api.Issue {
-	return api.Issue{Severity: api.Critical, Kind: issueNoLeader, Text: fmt.Sprintf("Most voters (%s) run an earlier release that cannot share a cluster "+
-		"with this one. They continue without this node, so what it shows is outdated. Stop all nodes, install this release on each, and start them again.",
-		strings.Join(voters, ", "))}
+// silentNodeAfter is how long a living node can fail to answer before that is an issue. One that stops or starts does so briefly.
+const silentNodeAfter = 4 * time.Second
+
+// silence knows since when living nodes have not answered. Its zero value is empty.
+type silence struct {
+	mu    sync.Mutex
+	since map[run]time.Time // guarded by mu
+}
+
+// run identifies one start of a node.
+type run struct {
+	node    string
+	started int64
+}
+
+// update takes the nodes that have just failed to answer, and returns those that have done so for silentNodeAfter.
+func (s *silence) update(members []member.Node, missing []string, now time.Time) (silent []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	since := make(map[run]time.Time)
+	for _, n := range members {
+		if id := (run{n.Name, n.Meta.Started}); n.State == gossip.Alive && slices.Contains(missing, n.Name) {
+			if since[id] = cmp.Or(s.since[id], now); now.Sub(since[id]) >= silentNodeAfter {
+				silent = append(silent, n.Name)
+			}
+		}
+	}
+	s.since = since
+	return silent
+}
+
+func brokenText(others []string) string {
+	return "has no working connection with " + strings.Join(others, ", ")
 }
 
 const replacedText = "has a new data directory, so its vote counts only after a leader has brought it up to date"
 
-// faultsOf returns why a node cannot do all of its work, and whether it is excluded from the quorum.
-func faultsOf(n member.Node, health cluster.Health) (faults []api.NodeFault, excluded bool) {
-	if n.State != gossip.Alive {
+// faultsOf returns why a node cannot do all of its work, and whether it is excluded from the quorum. broken are the nodes with
+// which it has no working connection, and silent says that it does not answer the leader.
+func faultsOf(n member.Node, health cluster.Health, broken []string, silent bool) (faults []api.NodeFault, excluded bool) {
+	if n.State != gossip.Alive && !n.Heard {
 		return nil, false
 	}
 	switch {
@@ -79,8 +112,14 @@ func faultsOf(n member.Node, health cluster.Health) (faults []api.NodeFault, exc
 	if len(faults) > 0 {
 		return faults, true // it gets no lease, so its health is outdated
 	}
+	if len(broken) > 0 {
+		faults = append(faults, api.NodeFault{Kind: issueNetwork, Text: "it " + brokenText(broken)})
+	}
+	if silent {
+		faults = append(faults, api.NodeFault{Kind: "silent", Text: "it does not confirm the leader's log entries, so its vote does not count"})
+	}
 	for _, f := range health.Faults {
 		faults = append(faults, api.NodeFault{Kind: string(f.Kind), Text: f.Text})
 	}
-	return faults, false
+	return faults, silent
 }

@@ -33,6 +33,7 @@ type Overview struct {
 	log       *slog.Logger
 
 	waiting waiting
+	silence silence
 }
 
 // Get returns the money and the problems of the cluster.
@@ -86,10 +87,7 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 	if err != nil {
 		return api.Overview{}, err
 	}
-	o.Issues = sortIssues(append(o.Issues, ofSignals...))
-	if older := ov.member.OlderMajority(); len(older) > 0 { // the other problems would be those of an outdated state
-		o.Issues = []api.Issue{olderMajorityIssue(older)}
-	}
+	o.Issues = sortIssues(ov.withoutLeader(append(o.Issues, ofSignals...), statuses[0].Issues))
 	midnight, err := ov.profitsAtMidnight(ctx)
 	if err != nil {
 		return api.Overview{}, err

@@ -166,7 +166,7 @@ func (st *Status) nodeIssues() []api.Issue {
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueExchange, Node: st.member.Name(), Text: text})
 	}
 	explained := slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == issueExchange })
-	for _, i := range healthIssues(st.member.Name(), st.health()) {
+	for _, i := range st.healthIssues() {
 		if i.Kind != issueExchange || !explained {
 			issues = append(issues, i)
 		}

@@ -73,6 +73,12 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	if err != nil {
 		return err
 	}
+	if status, err := node.Cluster(c.Context); err == nil && status.Isolated { // another node has relayed the halt
+		return command.Print(c, halted{Account: account, Open: []strategy.Order{}}, func(w io.Writer) {
+			writeHalt(w, account, command.Zone(c))
+			_, _ = fmt.Fprintf(w, "node %s is isolated and cannot follow the orders; check on another node with: hedgehog trade positions\n", status.Node)
+		})
+	}
 	var unclaimed api.Unclaimed
 	var errUnclaimed error
 	reading.Go(func() { unclaimed, errUnclaimed = haltUnclaimed(ctx, node) })

@@ -40,8 +40,9 @@ func statusCommand() *cli.Command {
 	return viewCommand(view{
 		name: "status", usage: "show leader, quorum and nodes",
 		description: "The output is the cluster as the node sees it. Quorum means that more than half of the\n" +
-			"voters are up; without it trading stops and nothing can be changed. A node is listed until it\n" +
-			"is removed. Below the table are the reasons why nodes are unhealthy or excluded. Example:\n\n" +
+			"voters are up; without it trading stops and nothing can be changed. \"May fail\" also considers\n" +
+			"disks, connections and the exchange. A node is listed until it is removed. Below the table are\n" +
+			"the reasons why nodes are unhealthy or excluded. Example:\n\n" +
 			"  hedgehog cluster status --node http://127.0.0.1:8082",
 		read: func(c *cli.Context, node *api.Client) (any, func(io.Writer), error) {
 			now, err := readSnapshot(c.Context, node, false)
@@ -109,14 +110,9 @@ func writeCluster(w io.Writer, now snapshot) {
 	if s.Quorum {
 		command.Row(w, "may fail", tolerance(s))
 	}
-	command.Row(w, "symbols", ownership(now.Symbols))
-	switch {
-	case s.Quorum:
-	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Excluded && n.Role == api.RoleVoter }):
-		fmt.Fprintln(w, "\nThe votes of excluded nodes do not count here. 'hedgehog status' says what to do.")
-	default:
-		fmt.Fprintln(w, "\nWithout a quorum there is no trading, and nothing can be changed. Both resume when enough\n"+
-			"voters are back. If they are permanently lost: hedgehog cluster recover --help")
+	command.Row(w, "symbols", ownership(now.Symbols, s.Quorum))
+	if !s.Quorum {
+		_, _ = fmt.Fprintf(w, "\n%s\n", withoutQuorum(s))
 	}
 	fmt.Fprintln(w)
 	command.Row(w, "NODE", "STATE", "ROLE", "VERSION", "UPTIME", "SYMBOLS")
@@ -132,16 +128,39 @@ func writeCluster(w io.Writer, now snapshot) {
 	}
 }
 
+// startupSeconds is how long a node that has started can take to find a leader.
+const startupSeconds = 10
+
+// withoutQuorum says what it means that the node has no quorum.
+func withoutQuorum(s api.ClusterStatus) string {
+	switch {
+	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Name == s.Node && n.UptimeSeconds < startupSeconds }):
+		return "The node has just started, and has no leader yet. Try again in a few seconds."
+	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Excluded && n.Role == api.RoleVoter }):
+		return "The votes of excluded nodes do not count here. 'hedgehog status' says what to do."
+	case s.Isolated:
+		return "This node is isolated, so what it shows may be outdated. If the other voters are running, they\n" +
+			"continue without it: run 'hedgehog doctor'. If they are down, trading has stopped until you\n" +
+			"start them. If they are permanently lost, see \"Recover a lost quorum\" in the manual."
+	default:
+		return "Without a quorum there is no trading, and nothing can be changed. Both resume when enough\n" +
+			"voters are back. If they are permanently lost: hedgehog cluster recover --help"
+	}
+}
+
 // tolerance describes how many nodes of a cluster with a quorum may fail.
 func tolerance(s api.ClusterStatus) string {
-	if spare := s.SpareVoters(); spare > 0 {
+	if spare := s.MayFail(); spare > 0 {
 		return human.Count(spare, "node")
 	}
-	var needed []string
+	needed := s.Needed
 	for _, n := range s.Nodes {
-		if isNeeded(s, n) {
+		if len(s.Needed) == 0 && isNeeded(s, n) { // earlier releases do not name them
 			needed = append(needed, n.Name)
 		}
+	}
+	if len(needed) == 0 {
+		return "none"
 	}
 	text := "none: trading stops without " + strings.Join(needed, " or ")
 	if len(s.Nodes) < 3 {
@@ -165,9 +184,12 @@ func quorum(s api.ClusterStatus) string {
 }
 
 // ownership describes how many of the symbols have an owner.
-func ownership(symbols []api.ClusterSymbol) string {
+func ownership(symbols []api.ClusterSymbol, quorum bool) string {
 	if len(symbols) == 0 {
 		return "none assigned; to trade some: hedgehog trade start SYMBOL…"
+	}
+	if !quorum {
+		return fmt.Sprintf("%d assigned; their owners are unknown without a quorum", len(symbols))
 	}
 	without := 0
 	for _, s := range symbols {

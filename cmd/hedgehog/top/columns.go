@@ -133,6 +133,9 @@ func leaderOf(c *api.ClusterStatus) string {
 
 // quorumOf describes the quorum.
 func quorumOf(c *api.ClusterStatus) string {
+	if c.Isolated {
+		return "lost, this node is isolated: " + votersOf(c)
+	}
 	if !c.Quorum {
 		return "lost, no trading: " + votersOf(c)
 	}

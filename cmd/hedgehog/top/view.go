@@ -85,7 +85,9 @@ func (m *model) header() []string {
 	}
 	if c := m.cluster; c != nil {
 		quorum := "quorum " + quorumOf(c)
-		if !c.Quorum {
+		if c.Isolated {
+			quorum = bad.Render("ISOLATED, may be outdated:") + " " + votersOf(c)
+		} else if !c.Quorum {
 			quorum = bad.Render("NO QUORUM, no trading:") + " " + votersOf(c)
 		}
 		first += "   leader " + leaderOf(c) + "   " + quorum
