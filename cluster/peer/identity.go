@@ -20,7 +20,7 @@ import (
 const (
 	// maxClockSkew is how much the wall clocks of two members may differ.
 	maxClockSkew = 24 * time.Hour
-	// certificateLifetime is how long a node can run without a restart.
+	// certificateLifetime is how long a certificate is valid.
 	certificateLifetime = 10 * 365 * 24 * time.Hour
 
 	// serverName is in every node's certificate, since TLS clients verify a DNS name.
@@ -69,6 +69,8 @@ type Identity struct {
 	certificate tls.Certificate
 	ca          *x509.CertPool
 	admit       func(Remote) error // nil: all nodes with the secret
+	issue       func(notBefore, notAfter time.Time) (tls.Certificate, error)
+	now         func() time.Time // nil unless WithClock has set it
 }
 
 // NewIdentity issues a new certificate for the named node, valid from one day before
@@ -95,13 +97,36 @@ func newIdentity(s Secret, node string, notBefore, notAfter time.Time, claims ..
 	if err != nil {
 		return Identity{}, fmt.Errorf("create the CA certificate: %w", err)
 	}
-	leaf, err := newNodeCertificate(authorityKey, authority, node, notBefore, notAfter, claims)
+	issue := func(notBefore, notAfter time.Time) (tls.Certificate, error) {
+		return newNodeCertificate(authorityKey, authority, node, notBefore, notAfter, claims)
+	}
+	leaf, err := issue(notBefore, notAfter)
 	if err != nil {
 		return Identity{}, fmt.Errorf("create the certificate of node %s: %w", node, err)
 	}
 	members := x509.NewCertPool()
 	members.AddCert(authority)
-	return Identity{node: node, secretID: s.ClusterID(), certificate: leaf, ca: members}, nil
+	return Identity{node: node, secretID: s.ClusterID(), certificate: leaf, ca: members, issue: issue}, nil
+}
+
+// WithClock returns an identity that issues a new certificate for each handshake at which its first one is not valid
+// by the clock now. So a node whose clock was wrong at its start is accepted once the clock has been corrected.
+func (id Identity) WithClock(now func() time.Time) Identity {
+	id.now = now
+	return id
+}
+
+// present returns the certificate for a handshake.
+func (id Identity) present() tls.Certificate {
+	if id.now == nil {
+		return id.certificate
+	}
+	if now, leaf := id.now(), id.certificate.Leaf; now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
+		if renewed, err := id.issue(now.Add(-maxClockSkew), now.Add(certificateLifetime)); err == nil {
+			return renewed
+		}
+	}
+	return id.certificate
 }
 
 // newCA returns the certificate of the cluster's certificate authority. Every node
@@ -191,7 +216,7 @@ func (id Identity) LogValue() slog.Value { return slog.StringValue(id.node) }
 func (id Identity) serverConfig(protocols []string) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
-		Certificates:           []tls.Certificate{id.certificate},
+		Certificates:           []tls.Certificate{id.present()},
 		ClientAuth:             tls.RequireAndVerifyClientCert,
 		ClientCAs:              id.ca,
 		NextProtos:             withDedup(protocols...),
@@ -211,7 +236,7 @@ func (id Identity) serverConfig(protocols []string) *tls.Config {
 func (id Identity) clientConfig(protocol, want string) *tls.Config {
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS13,
-		Certificates: []tls.Certificate{id.certificate},
+		Certificates: []tls.Certificate{id.present()},
 		RootCAs:      id.ca,
 		ServerName:   serverName,
 		NextProtos:   append(withDedup(protocol), secretPrefix+id.secretID),

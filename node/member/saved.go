@@ -161,7 +161,7 @@ func (m *Member) useSecrets() error {
 		if err != nil {
 			return err
 		}
-		members, keys = append(members, id), append(keys, secret.GossipKey())
+		members, keys = append(members, id.WithClock(m.env.Now)), append(keys, secret.GossipKey())
 	}
 	for _, i := range m.saved.Invitations {
 		if !i.IsOpen(now) {
