@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/node/backup"
@@ -93,31 +92,12 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 	if err := errors.Join(err, db.Close()); err != nil || c.DryRun {
 		return r, err
 	}
-	if err := giveToOwner(dir, c.DataDir); err != nil {
-		return r, fmt.Errorf("data directory: %w", err)
-	}
 	for _, name := range clusterFiles {
 		if err := os.Rename(filepath.Join(dir, name), filepath.Join(c.DataDir, name)); err != nil {
 			return r, fmt.Errorf("data directory: %w", err)
 		}
 	}
 	return r, nil
-}
-
-// giveToOwner makes the owner of the data directory that of the files in dir: an administrator may restore
-// the data of a node that runs as another user.
-func giveToOwner(dir, dataDir string) error {
-	info, err := os.Stat(dataDir)
-	if err != nil {
-		return err
-	}
-	owner, ok := info.Sys().(*syscall.Stat_t)
-	if !ok || os.Geteuid() != 0 {
-		return nil
-	}
-	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-		return errors.Join(err, os.Lchown(path, int(owner.Uid), int(owner.Gid)))
-	})
 }
 
 // clusterFiles are the files of a data directory that make its node the member of a cluster.

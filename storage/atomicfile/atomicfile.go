@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"syscall"
 )
 
 // Write writes a file of the current user. If the file exists and replace is false, it returns fs.ErrExist.
@@ -25,18 +24,9 @@ func Write(path, text string, replace bool) error {
 }
 
 // WriteDurably replaces a file of a node with what write writes. It also syncs the directory, so that the new file survives
-// a power failure. If root calls it, the file belongs to the owner of the directory: an administrator may prepare the data
-// directory of a node that runs as another user.
+// a power failure.
 func WriteDurably(path string, write func(io.Writer) error) error {
-	err := create(path, os.Rename, func(f *os.File) error {
-		err := write(f)
-		if dir, statErr := os.Stat(filepath.Dir(path)); os.Geteuid() == 0 && statErr == nil {
-			if owner, ok := dir.Sys().(*syscall.Stat_t); ok {
-				err = errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid)))
-			}
-		}
-		return err
-	})
+	err := create(path, os.Rename, func(f *os.File) error { return write(f) })
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func keepCopy8bdc121(ctx context.Context, f *sqlite.File, work *tally) error {
 	before := work.done
 	err = f.CopyTo(ctx, unfinished, func(copied int64) { work.add(before + copied - work.done) })
 	if err == nil {
-		err = errors.Join(keepOwner(f.Path(), unfinished), atomicfile.Sync(unfinished))
+		err = atomicfile.Sync(unfinished)
 	}
 	if err == nil {
 		err = os.Rename(unfinished, f.Path()+suffix8bdc121)

@@ -37,7 +37,7 @@ func convertB596399(ctx context.Context, path string, work *tally) error {
 		err = errors.Join(copyB596399(ctx, f, path, work), f.Close())
 	}
 	if err == nil {
-		err = errors.Join(keepOwner(path, unfinished), atomicfile.Sync(unfinished), keepCopy(path, path+b596399Suffix))
+		err = errors.Join(atomicfile.Sync(unfinished), keepCopy(path, path+b596399Suffix))
 	}
 	if err == nil {
 		err = os.Rename(unfinished, path)

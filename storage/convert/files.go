@@ -5,7 +5,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"syscall"
 )
 
 // removeDatabase removes the files of a database.
@@ -14,19 +13,6 @@ func removeDatabase(path string) error {
 		if err := os.Remove(path + suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-	}
-	return nil
-}
-
-// keepOwner gives the file to the owner of the one at path: an administrator may convert the data of a node that runs as
-// another user.
-func keepOwner(path, file string) error {
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	if owner, ok := info.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 {
-		return os.Chown(file, int(owner.Uid), int(owner.Gid))
 	}
 	return nil
 }

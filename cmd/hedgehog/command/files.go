@@ -51,6 +51,9 @@ func CreateSecretFile(path string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--out: %w", err)
 	}
+	if err := GiveToService(path); err != nil {
+		return nil, errors.Join(fmt.Errorf("--out: %w", err), file.Close(), os.Remove(path))
+	}
 	return file, nil
 }
 

@@ -2,14 +2,17 @@ package command
 
 import (
 	"os"
+	"os/user"
 	"path/filepath"
+	"strconv"
 
 	"github.com/urfave/cli/v2"
 )
 
-// The systemd service of the Debian package, and its data directory.
+// The systemd service of the Debian package, its user and its data directory.
 const (
 	serviceUnit    = "/lib/systemd/system/hedgehog.service"
+	serviceUser    = "hedgehog"
 	serviceDataDir = "/var/lib/hedgehog"
 	// credentialDir is where systemd reads the secrets of the service.
 	credentialDir = "/etc/credstore"
@@ -47,6 +50,27 @@ func Sudo() string {
 		return ""
 	}
 	return "sudo "
+}
+
+// GiveToService gives a private file to the service's user, if root has created it in the service's configuration
+// directory. For the data directory, see local.KeepOwner.
+func GiveToService(path string) error {
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	dir, _ := os.Stat(filepath.Dir(path)) // nil is the same as no other file
+	if config, _ := os.Stat(filepath.Dir(DefaultConfigFile)); !os.SameFile(dir, config) {
+		return nil
+	}
+	service, err := user.Lookup(serviceUser)
+	if err != nil {
+		return nil // no service is installed
+	}
+	uid, err := strconv.Atoi(service.Uid)
+	if err != nil {
+		return err
+	}
+	return os.Lchown(path, uid, -1)
 }
 
 // StartCommand returns the command that starts a node with the data directory of --data-dir.

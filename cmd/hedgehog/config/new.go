@@ -212,7 +212,10 @@ func write(path, text string, force bool) error {
 	if !force && errors.Is(err, fs.ErrExist) {
 		return exists(path)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return command.GiveToService(path)
 }
 
 // missingFiles says how to create the files with secrets that do not exist.

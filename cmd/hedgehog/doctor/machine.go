@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -84,22 +85,40 @@ func (e *examination) checkDataDir() {
 		e.problem("data directory", "other users can read %s: chmod 700 %[1]s", dir)
 		return
 	}
-	files, err := os.ReadDir(dir)
+	foreign, err := foreignFile(dir, owner(info))
 	if err != nil {
 		e.problem("data directory", "%v: run the command as the node's user", err)
 		return
 	}
-	for _, f := range files {
-		if own, err := f.Info(); err == nil && owner(own) != owner(info) {
-			e.problem("data directory", "%s has a different owner than its directory, so the node may not write it: chown --recursive --reference=%s %[2]s", filepath.Join(dir, f.Name()), dir)
-			return
-		}
+	if foreign != "" {
+		e.problem("data directory", "%s has a different owner than its directory, so the node may not write it: chown --recursive --reference=%s %[2]s", foreign, dir)
+		return
 	}
 	if name, _, err := member.SavedName(dir); err == nil && name != "" && name != e.config.Name && e.config.Name != "" && len(e.config.Join) == 0 {
 		e.problem("data directory", "%s belongs to the node %s: start it with --name %[2]s", dir, name)
 		return
 	}
 	e.ok("data directory", "%s", dir)
+}
+
+// foreignFile returns the path of a file in or below dir that does not belong to the user, "" if there is none.
+func foreignFile(dir string, user uint32) (found string, err error) {
+	err = fs.WalkDir(os.DirFS(dir), ".", func(path string, f fs.DirEntry, err error) error {
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // the node has removed it
+			return nil
+		case err != nil:
+			return fmt.Errorf("%s: %w", dir, err)
+		case path == "lost+found" && f.IsDir(): // dir is a mount point
+			return fs.SkipDir
+		}
+		if info, err := f.Info(); err == nil && owner(info) != user {
+			found = filepath.Join(dir, path)
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return found, err
 }
 
 func owner(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }

@@ -204,7 +204,7 @@ func setDefaults(c *cli.Command) {
 	c.OnUsageError = flagError
 	c.HideHelpCommand = true
 	if c.Action != nil {
-		c.Action = config.Load(c.Action)
+		c.Action = config.Load(local.KeepOwner(c.Action))
 	}
 	if len(c.Subcommands) == 0 {
 		c.CustomHelpTemplate = cli.CommandHelpTemplate
