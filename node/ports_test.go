@@ -22,6 +22,9 @@ func TestNodesTryThePortsOfAllOthers(t *testing.T) {
 			t.Errorf("%+v, want an open port of another node", p)
 		}
 	}
+	if ports[0].RoundTripUS <= 0 || ports[0].Profile != "wan" {
+		t.Errorf("%+v, want a round trip and the profile wan", ports[0])
+	}
 	if from["n1"] != 3 || from["n2"] != 3 {
 		t.Errorf("tried by %v", from)
 	}

@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -115,6 +117,28 @@ func CheckTCP(ctx context.Context, address string) error {
 		return err
 	}
 	return c.Close()
+}
+
+// RoundTrip is CheckTCP, and also returns how long it takes to connect. It takes the best of three attempts, since a
+// packet may be lost.
+func RoundTrip(ctx context.Context, address string) (time.Duration, error) {
+	var began time.Time // after the host's name is resolved
+	dialer := net.Dialer{FallbackDelay: -1, Control: func(string, string, syscall.RawConn) error {
+		began = time.Now()
+		return nil
+	}}
+	var times []time.Duration
+	for range 3 {
+		c, err := dialer.DialContext(ctx, "tcp", address)
+		if err != nil && times == nil {
+			return 0, err
+		}
+		if err == nil {
+			times = append(times, time.Since(began))
+			_ = c.Close()
+		}
+	}
+	return slices.Min(times), nil
 }
 
 // checkUDP sends datagrams to the address until one comes back.

@@ -140,6 +140,32 @@ func TestServersThatReceiveUDPAreNotBlamedForOneThatDoesNot(t *testing.T) {
 	}
 }
 
+func TestDoctorRecommendsTheProfileForTheRoundTrip(t *testing.T) {
+	for _, test := range []struct {
+		profile       string
+		ms            int64
+		status, words string
+		blamesUDP     bool // which gets no answer in time in any of the cases
+	}{
+		{"lan", 2, "ok", "lan suits", true},
+		{"lan", 60, "problem", "profile: wan", true},
+		{"lan", 155, "problem", "n1 and n2 takes 155 ms", false},
+		{"wan", 155, "ok", "wan suits", true},
+		{"wan", 1200, "problem", "closer", false},
+	} {
+		t.Run(fmt.Sprint(test.profile, test.ms), func(t *testing.T) {
+			measured := port("n2", "n1", "TCP 7946", true)
+			measured.Profile, measured.RoundTripUS = test.profile, 1000*test.ms
+			ports := []api.PortCheck{port("n1", "n2", "TCP 7946", true), port("n1", "n2", "UDP 7946", false), measured} // n1 runs release 0.9
+			findings, _ := examine(t, "--node", newNode(t, ports, nil).URL, "--data-dir", t.TempDir())
+			check(t, findings, "profile", test.status, test.words)
+			if slices.ContainsFunc(findings, func(f finding) bool { return strings.Contains(f.Text, "cannot reach UDP") }) != test.blamesUDP {
+				t.Errorf("want a closed UDP port: %t, in %+v", test.blamesUDP, findings)
+			}
+		})
+	}
+}
+
 func TestVersionsDiffer(t *testing.T) {
 	node := newNode(t, nil, nil)
 	status := node.Answers["/api/v1/cluster"].(api.ClusterStatus)
@@ -218,6 +244,7 @@ func TestWrongSecretIsFoundBeforeTheNodeStarts(t *testing.T) {
 	args := []string{"--node", commandtest.ClosedAddress(t), "--data-dir", t.TempDir(), "--join", bind, "--secret-file"}
 	findings, _ := examine(t, append(args, right)...)
 	check(t, findings, "ports", "ok", bind, "same secret")
+	check(t, findings, "profile", "ok", "lan suits")
 	findings, _ = examine(t, append(args, wrong)...)
 	check(t, findings, "ports", "problem", "another cluster secret", "hedgehog join")
 }

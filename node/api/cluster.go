@@ -267,7 +267,11 @@ type PortCheck struct {
 	To      string `json:"to"`
 	Port    string `json:"port"`    // such as UDP 7946
 	Address string `json:"address"` // HOST:PORT
-	Open    bool   `json:"open"`
+	Open    bool   `json:"open"`    // for UDP: the answer came within the time that the profile allows
+	// The time to connect, in microseconds. Only the check of an open TCP port for gossip has it.
+	RoundTripUS int64 `json:"round_trip_us,omitempty"`
+	// The profile of the node that has tried the port.
+	Profile string `json:"profile,omitempty"`
 }
 
 // Ports has every node try the ports of all others. It takes up to ten seconds.

@@ -20,23 +20,26 @@ func (m *Member) Ports(ctx context.Context) []api.PortCheck {
 	ctx, cancel := context.WithTimeout(ctx, portTimeout)
 	defer cancel()
 	var checks []api.PortCheck
-	var tries []func() error
+	var tries []func() (time.Duration, error)
 	for _, other := range m.Members() {
 		if other.Name == m.config.Name || other.State == gossip.Left || other.Address == "" || other.Meta.Peer == "" {
 			continue
 		}
-		add := func(protocol, address string, try func() error) {
+		add := func(protocol, address string, try func() (time.Duration, error)) {
 			_, port, _ := net.SplitHostPort(address)
-			checks = append(checks, api.PortCheck{From: m.config.Name, To: other.Name, Port: protocol + " " + port, Address: address})
+			checks = append(checks, api.PortCheck{From: m.config.Name, To: other.Name, Port: protocol + " " + port, Address: address, Profile: m.config.Timings.Profile})
 			tries = append(tries, try)
 		}
-		add("TCP", other.Address, func() error { return invite.CheckTCP(ctx, other.Address) })
-		add("UDP", other.Address, func() error { return m.gossip.Ping(other.Name, other.Address) })
-		add("TCP", other.Meta.Peer, func() error { return invite.CheckTCP(ctx, other.Meta.Peer) })
+		add("TCP", other.Address, func() (time.Duration, error) { return invite.RoundTrip(ctx, other.Address) })
+		add("UDP", other.Address, func() (time.Duration, error) { return 0, m.gossip.Ping(other.Name, other.Address) })
+		add("TCP", other.Meta.Peer, func() (time.Duration, error) { return 0, invite.CheckTCP(ctx, other.Meta.Peer) })
 	}
 	var trying sync.WaitGroup
 	for i, try := range tries {
-		trying.Go(func() { checks[i].Open = try() == nil })
+		trying.Go(func() {
+			roundTrip, err := try()
+			checks[i].Open, checks[i].RoundTripUS = err == nil, roundTrip.Microseconds()
+		})
 	}
 	trying.Wait()
 	return checks

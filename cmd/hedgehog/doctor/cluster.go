@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -73,6 +74,11 @@ func (e *examination) checkPorts(ctx context.Context, status api.ClusterStatus) 
 		e.problem("ports", "%v", err)
 		return
 	}
+	trips, tried := roundTripsOf(ports), len(ports)
+	defer e.checkProfile(trips)
+	ports = slices.DeleteFunc(ports, func(p api.PortCheck) bool {
+		return strings.HasPrefix(p.Port, "UDP") && !p.Open && trips.tooSlow(linkOf(p))
+	})
 	// UDP is checked with a request and its answer. If other nodes reach the receiver, but none reaches
 	// the sender, the sender's firewall blocks the answer.
 	reached := make(map[string]bool) // over UDP, by node; without the nodes that no other has tried
@@ -112,6 +118,8 @@ func (e *examination) checkPorts(ctx context.Context, status api.ClusterStatus) 
 		e.problem("ports", "%s did not answer, so its connections to the other nodes are unknown: run 'hedgehog doctor' there", name)
 	}
 	switch {
+	case len(ports) < tried:
+		e.note("ports", "the round trips are too long to check UDP with this profile")
 	case len(order)+len(silent) > 0:
 	case len(ports) == 0:
 		e.ok("ports", "%s has no other nodes to reach", status.Node)
@@ -129,52 +137,55 @@ func (e *examination) checkJoin(ctx context.Context) {
 	if saved, err := member.ReadSaved(e.config.DataDir); err == nil && len(saved.Secrets) > 0 {
 		secret = saved.Secrets[0] // as the node does
 	}
+	trips := roundTrips{profile: e.config.Profile, times: make(map[link]time.Duration)}
 	for _, address := range e.config.Join {
 		if address == cmp.Or(e.config.Advertise, e.config.Bind) && e.config.BootstrapExpect > 0 {
 			continue
 		}
-		if problem := tryJoin(ctx, secret, e.config.Name, address); problem != "" {
+		if roundTrip, problem := tryJoin(ctx, secret, e.config.Name, address); problem != "" {
 			e.problem("ports", "%s", problem)
 		} else {
 			e.ok("ports", "the node at %s answers, and has the same secret", address)
+			trips.times[link{"this machine", address}] = roundTrip
 		}
 	}
+	e.checkProfile(trips)
 }
 
 // tryJoin says what keeps this machine from joining the node with the gossip address; "" if nothing does.
-func tryJoin(ctx context.Context, secret peer.Secret, name, address string) string {
+func tryJoin(ctx context.Context, secret peer.Secret, name, address string) (roundTrip time.Duration, problem string) {
 	ctx, cancel := context.WithTimeout(ctx, portTimeout)
 	defer cancel()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return err.Error()
+		return 0, err.Error()
 	}
 	closed := func(port string) string {
 		return fmt.Sprintf("this machine cannot reach TCP %s of %s: start the node there, or allow it in the firewall there for connections from all nodes", port, host)
 	}
-	if invite.CheckTCP(ctx, address) != nil {
-		return closed(port)
+	if roundTrip, err = invite.RoundTrip(ctx, address); err != nil {
+		return 0, closed(port)
 	}
 	number, err := strconv.Atoi(port)
 	if err != nil {
-		return err.Error()
+		return 0, err.Error()
 	}
 	id, err := peer.NewMemberIdentity(secret, name, time.Now(), peer.Claims{}, nil)
 	if err != nil {
-		return err.Error()
+		return 0, err.Error()
 	}
 	next := strconv.Itoa(number + 1) // unless that node has --peer
 	conn, err := id.Dial(ctx, peer.Call, net.JoinHostPort(host, next))
 	switch {
 	case errors.Is(err, peer.ErrOtherSecret):
-		return fmt.Sprintf("the node at %s has another cluster secret: run 'hedgehog cluster invite' there and 'hedgehog join' here", address)
+		return 0, fmt.Sprintf("the node at %s has another cluster secret: run 'hedgehog cluster invite' there and 'hedgehog join' here", address)
 	case errors.Is(err, peer.ErrClocks):
-		return fmt.Sprintf("the clocks of this machine and %s differ by more than a day: synchronize them with NTP", host)
+		return 0, fmt.Sprintf("the clocks of this machine and %s differ by more than a day: synchronize them with NTP", host)
 	case err != nil:
-		return closed(next)
+		return 0, closed(next)
 	}
 	_ = conn.Close()
-	return ""
+	return roundTrip, ""
 }
 
 // checkIssues adds the problems that the nodes report.
