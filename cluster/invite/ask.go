@@ -56,7 +56,8 @@ func explain(address string, err error) error {
 		return fmt.Errorf("no node answers at %s: start it there with 'hedgehog node'. If it runs, allow incoming connections to TCP port %s in its firewall", address, port)
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded), errors.As(err, &timeout) && timeout.Timeout(),
 		errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return fmt.Errorf("%s cannot be reached: allow connections from this machine to TCP port %s of %s, in the firewalls of both and of the provider. If %[3]s is not its address in this network, replace it after the @ of the token", address, port, host)
+		return fmt.Errorf("%s cannot be reached. If this machine knows the other by another address, as behind NAT, stop the node there and run 'hedgehog cluster init --address HOST' for a new token. "+
+			"Otherwise allow connections from this machine to TCP port %s of %s, in the firewalls of both and of the provider", address, port, host)
 	}
 	return err
 }

@@ -56,6 +56,9 @@ func machineID() string {
 type Saved struct {
 	// Settings are values of flags that are not given to "hedgehog node", by their names.
 	Settings map[string]string
+	// FixedAddress is set if the user has chosen the address in Settings. Otherwise it was detected, and the node uses
+	// another while the machine does not have it. Releases up to 0.9 never set it.
+	FixedAddress bool
 	// Secrets replace the configured secret if there are any. The node uses the first; it accepts
 	// the others while the secret is being replaced.
 	Secrets []peer.Secret
@@ -69,11 +72,12 @@ type Saved struct {
 
 // savedDocument is the content of the file.
 type savedDocument struct {
-	Settings    map[string]string   `json:"settings,omitempty"`
-	Secrets     []string            `json:"secrets,omitempty"`
-	Members     map[string]string   `json:"members,omitempty"`
-	Invitations []invite.Invitation `json:"invitations,omitempty"`
-	Successor   *successor          `json:"successor,omitempty"`
+	Settings     map[string]string   `json:"settings,omitempty"`
+	FixedAddress bool                `json:"fixed_address,omitempty"`
+	Secrets      []string            `json:"secrets,omitempty"`
+	Members      map[string]string   `json:"members,omitempty"`
+	Invitations  []invite.Invitation `json:"invitations,omitempty"`
+	Successor    *successor          `json:"successor,omitempty"`
 }
 
 // ReadSaved reads what the node with the data directory has stored. Errors contain no secret.
@@ -90,7 +94,7 @@ func ReadSaved(dataDir string) (s Saved, err error) {
 	if json.Unmarshal(content, &d) != nil { // its error could contain a secret
 		return Saved{}, fmt.Errorf("%s is damaged: remove it, and join the cluster again with 'hedgehog join'", path)
 	}
-	s = Saved{Settings: d.Settings, Members: d.Members, Invitations: d.Invitations, successor: d.Successor}
+	s = Saved{Settings: d.Settings, FixedAddress: d.FixedAddress, Members: d.Members, Invitations: d.Invitations, successor: d.Successor}
 	for _, text := range d.Secrets {
 		secret, err := peer.ParseSecret(text)
 		if err != nil {
@@ -106,7 +110,7 @@ func SavedPath(dataDir string) string { return filepath.Join(dataDir, savedFile)
 
 // Write stores s durably in the data directory, in a file that only its owner can read.
 func (s Saved) Write(dataDir string) error {
-	d := savedDocument{Settings: s.Settings, Members: s.Members, Invitations: s.Invitations, Successor: s.successor}
+	d := savedDocument{Settings: s.Settings, FixedAddress: s.FixedAddress, Members: s.Members, Invitations: s.Invitations, Successor: s.successor}
 	for _, secret := range s.Secrets {
 		d.Secrets = append(d.Secrets, secret.Text())
 	}

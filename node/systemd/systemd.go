@@ -10,17 +10,21 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 )
 
-// Run reports that the service is ready, and when ctx ends, that it is stopping. In between, it
-// calls check four times in each interval of the watchdog, and resets the watchdog when check
-// returns nil. If systemd has not started the process, Run only waits for ctx.
-func Run(ctx context.Context, check func(context.Context) error, log *slog.Logger) {
+// Run reports that the service is ready, and when ctx ends, that it is stopping, unless restarts reports that the
+// process continues. In between, it calls check four times in each interval of the watchdog, and resets the watchdog
+// when check returns nil. If systemd has not started the process, Run only waits for ctx.
+func Run(ctx context.Context, check func(context.Context) error, restarts func() bool, log *slog.Logger) {
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
 			log.Warn("systemd not notified", "state", state, "error", err)
 		}
 	}
 	notify(daemon.SdNotifyReady)
-	defer notify(daemon.SdNotifyStopping)
+	defer func() {
+		if !restarts() {
+			notify(daemon.SdNotifyStopping)
+		}
+	}()
 
 	interval, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {

@@ -54,7 +54,7 @@ func TestWatchdogIsResetOnlyWhileTheCheckSucceeds(t *testing.T) {
 				return errors.New("disk full")
 			}
 			return nil
-		}, slog.New(slog.DiscardHandler))
+		}, func() bool { return false }, slog.New(slog.DiscardHandler))
 	}()
 	if got := next(); got != "READY=1" {
 		t.Errorf("first notification %q, want READY=1", got)
@@ -81,7 +81,7 @@ func TestNothingIsCheckedWithoutAWatchdog(t *testing.T) {
 	systemd.Run(ctx, func(context.Context) error {
 		t.Error("checked without a watchdog")
 		return nil
-	}, slog.New(slog.DiscardHandler))
+	}, func() bool { return false }, slog.New(slog.DiscardHandler))
 	if first, second := next(), next(); first != "READY=1" || second != "STOPPING=1" {
 		t.Errorf("notifications %q and %q, want READY=1 and STOPPING=1", first, second)
 	}

@@ -12,6 +12,7 @@ import (
 	"hedgehog/cluster/invite"
 	"hedgehog/cluster/peer"
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
@@ -34,7 +35,9 @@ func InitCommand() *cli.Command {
 			"and on each of the others, with the token that init has printed:\n\n" +
 			"  hedgehog join TOKEN\n" +
 			"  hedgehog node\n\n" +
-			"The machines have to reach each other at the TCP ports 7946 and 7947 and the UDP port 7946.",
+			"The machines have to reach each other at the TCP ports 7946 and 7947 and the UDP port 7946.\n" +
+			"A detected address follows the machine's; one from --address is fixed. To correct it on any\n" +
+			"node, stop the node and run this command with --address. The node keeps its cluster and data.",
 		Flags: append(setupFlags(),
 			&cli.IntFlag{Name: "uses", Usage: "let `N` machines join with the token", Value: 2},
 			command.TimezoneFlag(), command.JSONFlag()),
@@ -54,10 +57,12 @@ func initialize(c *cli.Context) error {
 	if uses < 1 || uses > api.MaxInviteUses {
 		return command.UsageErrorf(c, "--uses %d: want 1 to %d", uses, api.MaxInviteUses)
 	}
-	if s.host == "" {
-		if s.host, err = ownAddress(); err != nil {
-			return err
-		}
+	host := s.host
+	if host == "" {
+		host = local.SourceHost(c.Context, local.AnyNetwork)
+	}
+	if host == "" {
+		return errors.New("the address of this machine is not clear, since it has no default route: give it with --address HOST")
 	}
 	if err := s.prepareDirectory(); err != nil {
 		return err
@@ -67,20 +72,24 @@ func initialize(c *cli.Context) error {
 		return err
 	}
 	expires := time.Now().Add(Lifetime)
-	invitation, token := invite.New(s.join(s.host, 1), uses, expires)
+	invitation, token := invite.New(s.join(host, 1), uses, expires)
 	saved.Invitations = append(saved.Invitations, invitation)
-	if err := s.write(saved, s.host); err != nil {
+	if err := s.write(saved, host); err != nil {
 		return err
 	}
 	document := api.Invitation{Token: token.Text(), Uses: uses, ExpiresUS: exchange.MicrosOf(expires)}
 	return command.Print(c, document, func(w io.Writer) {
-		fmt.Fprintf(w, "This machine is ready to be the first of a cluster, at %s.\n\n1. Start its node:\n     %s\n2. ", s.host, command.StartCommand(c))
+		ready := "is ready to be the first of a cluster"
+		if len(saved.Members) > 0 {
+			ready = "stays in its cluster"
+		}
+		fmt.Fprintf(w, "This machine %s, at %s.\n\n1. Start its node:\n     %s\n2. ", ready, host, command.StartCommand(c))
 		WriteJoin(w, document, command.Zone(c))
 	})
 }
 
-// newCluster returns what to store for the first node of a cluster. It fails if the data directory
-// belongs to a cluster with other nodes, which have another secret.
+// newCluster returns what to store for the first node of a cluster, or for a node whose address is corrected. It fails if
+// the data directory belongs to a cluster with other nodes, which have another secret.
 func newCluster(c *cli.Context, s setup) (member.Saved, error) {
 	saved, err := member.ReadSaved(s.dataDir)
 	if err != nil {
@@ -90,15 +99,19 @@ func newCluster(c *cli.Context, s setup) (member.Saved, error) {
 	if err != nil {
 		return saved, err
 	}
-	if cluster != "" && len(saved.Secrets) > 0 {
-		return saved, fmt.Errorf("this node belongs to a cluster already: for another join token, run 'hedgehog cluster invite'")
+	prepared := cluster != "" && len(saved.Secrets) > 0
+	if prepared && s.host == "" {
+		return saved, errors.New("this node belongs to a cluster already: for another join token, run 'hedgehog cluster invite'; to correct its address, add --address HOST")
+	}
+	if owner := local.Owner(s.dataDir); prepared && owner != "" && owner != s.name {
+		return saved, fmt.Errorf("data directory %s belongs to the node %s: if that node is stopped, add --name %[2]s", s.dataDir, owner)
 	}
 	if cluster != "" {
 		state, err := node.ReadRecoveryState(c.Context, s.dataDir, s.name)
 		if err != nil && !errors.Is(err, node.ErrNotRecoverable) {
 			return saved, fmt.Errorf("%w: stop the node first", err)
 		}
-		if len(state.Others) > 0 {
+		if len(state.Others) > 0 && !prepared {
 			return saved, fmt.Errorf("this node belongs to a cluster with %s already: for a join token, start it and run 'hedgehog cluster invite'", strings.Join(state.Others, ", "))
 		}
 	}

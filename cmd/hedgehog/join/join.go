@@ -80,7 +80,7 @@ func join(c *cli.Context) error {
 	if err := s.write(saved, answer.Host); err != nil {
 		return err
 	}
-	if err := s.problems(c.Context, answer, secret); err != nil {
+	if err := s.problems(c.Context, token, answer, secret); err != nil {
 		return err
 	}
 	result := joined{Node: s.name, Address: s.join(answer.Host, 0), File: member.SavedPath(s.dataDir), Members: answer.Members}
@@ -135,8 +135,8 @@ func (s setup) ask(c *cli.Context, token invite.Token) (invite.Answer, error) {
 	})
 }
 
-// problems returns an error that names all ports that are closed between the two machines.
-func (s setup) problems(ctx context.Context, a invite.Answer, secret peer.Secret) error {
+// problems returns an error that names all ports that are closed between the two machines, or a wrong address of the other.
+func (s setup) problems(ctx context.Context, token invite.Token, a invite.Answer, secret peer.Secret) error {
 	var found []string
 	if len(a.Unreachable) > 0 {
 		found = append(found, fmt.Sprintf("%s cannot reach %s of this machine at %s: allow it here, and in the firewall of the provider, for connections from all nodes. If this machine has another address for them, join again with --address",
@@ -147,10 +147,17 @@ func (s setup) problems(ctx context.Context, a invite.Answer, secret peer.Secret
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
-	defer cancel()
+	reaches := func(host string) bool {
+		ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+		defer cancel()
+		return invite.CheckTCP(ctx, net.JoinHostPort(host, port)) == nil
+	}
 	var closed []string
-	if invite.CheckTCP(ctx, other) != nil {
+	if !reaches(host) {
+		if asked, _, _ := net.SplitHostPort(token.Address); asked != host && reaches(asked) {
+			return fmt.Errorf("%s answers at %s, but tells other nodes to use %s, which this machine cannot reach: stop its node, "+
+				"run '%shedgehog cluster init --address %[2]s' there, start it, and join with the new token", a.Node, asked, host, command.Sudo())
+		}
 		closed = append(closed, "TCP "+port)
 	}
 	settings := s.settings(a.Host)

@@ -1,7 +1,6 @@
 package join
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -25,7 +24,7 @@ const defaultPort = 7946
 // setup is what the flags say about the new node.
 type setup struct {
 	dataDir, name string
-	host          string // at which other machines reach this one; may be empty
+	host          string // at which other machines reach this one; empty: it is detected
 	port          int    // for gossip
 }
 
@@ -98,7 +97,7 @@ func (s setup) write(saved member.Saved, host string) error {
 	}
 	delete(settings, "advertise")
 	maps.Copy(settings, s.settings(host))
-	saved.Settings = settings
+	saved.Settings, saved.FixedAddress = settings, s.host != ""
 	return saved.Write(s.dataDir)
 }
 
@@ -112,16 +111,4 @@ func (s setup) prepareDirectory() error {
 		return fmt.Errorf("data directory %s: %w: run the command as the user of the node", s.dataDir, err)
 	}
 	return errors.Join(f.Close(), os.Remove(f.Name()))
-}
-
-// ownAddress returns the address that this machine uses for connections to other networks.
-func ownAddress() (string, error) {
-	c, err := net.Dial("udp", "192.0.2.1:9") // sends nothing
-	if err == nil {
-		defer c.Close()
-		if a, ok := c.LocalAddr().(*net.UDPAddr); ok && !a.IP.IsLoopback() {
-			return a.IP.String(), nil
-		}
-	}
-	return "", fmt.Errorf("the address of this machine is not clear: give it with --address HOST: %w", cmp.Or(err, errors.New("only loopback addresses")))
 }

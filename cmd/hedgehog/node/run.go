@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/netip"
 	"strings"
 	"sync"
@@ -23,7 +24,7 @@ import (
 	"hedgehog/storage/sqlite"
 )
 
-// run chooses the node's data directory and ports, and runs it.
+// run runs the node, and starts it again whenever its address changes: gossip cannot change it otherwise.
 func run(c *cli.Context) error {
 	if err := command.NoArguments(c); err != nil {
 		return err
@@ -31,6 +32,21 @@ func run(c *cli.Context) error {
 	if err := checkConfiguredDirectory(command.LoadedConfigFile(c), c.String("data-dir"), syscall.Access); err != nil {
 		return err
 	}
+	addresses := detector{bindGiven: c.IsSet("bind")}
+	for {
+		if err := runOnce(c, &addresses); !errors.Is(err, node.ErrRestart) {
+			return err
+		}
+		// These flags are meant for one start.
+		if err := errors.Join(c.Set("revoke-tokens", "false"), c.Set("new-account", "false")); err != nil {
+			return err
+		}
+	}
+}
+
+// runOnce chooses the node's data directory, ports and address, and runs it. It returns node.ErrRestart after it has
+// stopped the node because of a new address.
+func runOnce(c *cli.Context, addresses *detector) error {
 	var reserved reservation
 	unlock := lockWorkingDirectory(c)
 	release := sync.OnceFunc(func() {
@@ -63,7 +79,7 @@ func run(c *cli.Context) error {
 	if err := reserved.choosePorts(c, &config, early); err != nil {
 		return err
 	}
-	config.Advertise = advertiseAddress(c.Context, config)
+	moved := addresses.detect(c.Context, &config)
 	n, err := node.New(env, config, log)
 	if err != nil {
 		return err
@@ -90,13 +106,32 @@ func run(c *cli.Context) error {
 		defer withdraw()
 		release()
 		_, _ = fmt.Fprint(c.App.Writer, describeChoices(c, config, dirGiven)+describeJoin(c, config, n))
+		announcing.Go(func() {
+			if host := awaitMove(ctx, moved); host != "" {
+				log.Warn("the machine's address has changed, restarting the node", "former", n.Gossip(), "host", host)
+				stop(node.ErrRestart)
+			}
+		})
 		if config.HTTPCert == "" && portOf(config.HTTP) != 0 {
 			rememberNode(ctx, n, config.DataDir, log)
 		}
 		<-ctx.Done()
 	})
-	err = n.Run(c.Context)
+	err = n.Run(ctx)
 	stop(err)
+	if errors.Is(context.Cause(ctx), node.ErrRestart) && c.Context.Err() == nil {
+		if err != nil {
+			log.Warn("the node did not stop cleanly", "error", err)
+		}
+		return node.ErrRestart
+	}
+	if host, _, _ := net.SplitHostPort(config.Bind); errors.Is(err, syscall.EADDRNOTAVAIL) && !isOwnHost(host) {
+		advice := "change --bind"
+		if !addresses.bindGiven {
+			advice = fmt.Sprintf("run '%shedgehog cluster init --address HOST'", command.Sudo())
+		}
+		return fmt.Errorf("this machine does not have the node's address %s: if it has another now, %s", host, advice)
+	}
 	return withAdvice(c, config, n, err)
 }
 
