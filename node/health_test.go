@@ -40,6 +40,7 @@ type nodeFaults struct {
 	route       *exchangeRoute
 	writesFail  atomic.Bool // those of trades
 	stalled     atomic.Bool // its renewals are lost
+	callsFail   atomic.Bool // all of its calls to other nodes, but not Raft
 	diskIsShort atomic.Bool
 }
 
@@ -77,7 +78,7 @@ func (c *faultyCluster) start(name string) {
 	}
 	open := env.OpenCalls
 	env.OpenCalls = func(p member.Port, address func(string) (string, error)) member.Calls {
-		return stalledCalls{open(p, address), &f.stalled}
+		return faultyCalls{open(p, address), f}
 	}
 	c.env = env
 	c.testCluster.start(name)
@@ -95,13 +96,13 @@ func (s failingStore) Write(ctx context.Context, b collector.Batch) error {
 	return s.Store.Write(ctx, b)
 }
 
-type stalledCalls struct {
+type faultyCalls struct {
 	member.Calls
-	stalled *atomic.Bool
+	*nodeFaults
 }
 
-func (c stalledCalls) RoundTrip(r *http.Request) (*http.Response, error) {
-	if c.stalled.Load() && r.URL.Path == member.RenewPath {
+func (c faultyCalls) RoundTrip(r *http.Request) (*http.Response, error) {
+	if c.callsFail.Load() || c.stalled.Load() && r.URL.Path == member.RenewPath {
 		return nil, errors.New("lost")
 	}
 	return c.Calls.RoundTrip(r)

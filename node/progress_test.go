@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -62,6 +63,70 @@ func TestRandomFaults(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestFaultOfAllNodesCausesNoElection(t *testing.T) {
+	parallelIfThreads(t)
+	for _, kind := range []faultKind{diskIsSlow, gossipBlocked} {
+		t.Run(string(kind), func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				s := startTradingSite(t, 3)
+				before := s.nodes["n1"].clusterStatus(t)
+				for _, name := range s.names {
+					s.inject(fault{kind: kind, node: name})
+				}
+				time.Sleep(recoveryTime + orderTime)
+				if after := s.nodes["n1"].clusterStatus(t); after.Term != before.Term || !after.Quorum || after.FailureTolerance != 0 {
+					t.Errorf("status %+v; want a quorum in term %d, and that no node may fail", after, before.Term)
+				}
+				said, _ := s.listen()
+				if len(said) == 0 || slices.ContainsFunc(said, saysNodesTakeOver.MatchString) {
+					t.Errorf("problems %q; want some, and none that promises a takeover", said)
+				}
+			})
+		})
+	}
+}
+
+func TestIsolatedFollowerSaysSo(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		s := startTradingSite(t, 3)
+		s.inject(fault{kind: isolated, node: "n3"})
+		time.Sleep(recoveryTime + orderTime)
+		r := s.nodes["n3"]
+		said := r.problems(t, "no leader")
+		wantTexts(t, said, "Node n3 is isolated")
+		if saysNothingTrades.MatchString(said) || strings.Contains(said, "recover") || r.problems(t, "orders differ") != "" || !r.clusterStatus(t).Isolated {
+			t.Errorf("n3 says %q and %q, with the status %+v", said, r.problems(t, "orders differ"), r.clusterStatus(t))
+		}
+	})
+}
+
+func TestPlannedStopIsNoProblem(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		s := startSite(t, 3, "lan")
+		for i, name := range s.names {
+			witness := s.nodes[s.names[(i+1)%3]]
+			ctx, stop := context.WithCancel(t.Context())
+			var watching sync.WaitGroup
+			watching.Go(func() {
+				for exchange.Sleep(ctx, 100*time.Millisecond) == nil {
+					o, _ := witness.Overview(ctx)
+					if i := slices.IndexFunc(o.Issues, func(i api.Issue) bool { return i.Node != "" && i.Severity != api.Notice }); i >= 0 {
+						t.Errorf("while %s restarts: %+v", name, o.Issues[i])
+						return
+					}
+				}
+			})
+			s.stop(name)
+			s.env = s.environmentOf(name)
+			s.start(name)
+			s.waitForVoters(s.names...)
+			time.Sleep(2 * time.Second)
+			stop()
+			watching.Wait()
+		}
+	})
 }
 
 // startTradingSite returns a cluster that places orders in each symbol every few seconds.

@@ -38,6 +38,8 @@ type Issue struct {
 	Reported bool `json:"reported,omitempty"`
 	// Texts is how many texts of the issue people know. Earlier releases did not store it.
 	Texts int `json:"texts,omitempty"`
+	// Repeated is set if the issue was reported again within the interval. Then its end waits for the interval instead.
+	Repeated bool `json:"repeated,omitempty"`
 
 	earliestEnd time.Time // it is not reported as solved before
 }
@@ -101,7 +103,7 @@ func (r *Reports) observe(now time.Time, issues []api.Issue) (left int) {
 		switch {
 		case exists:
 			if urgency(severity) < urgency(i.Severity) {
-				i.Reported = false
+				i.Reported, i.Repeated = false, false
 			}
 			i.Severity, i.To = severity, 0
 		case i.To == 0:
@@ -162,8 +164,9 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 		_, tooSoon := r.Last[i.repeatKey()]
 		texts := len(linesOf[i.id()]) // 0 if the issue is gone
 		isNew := !i.Reported || texts > max(i.Texts, 1)
+		failsAgain := tooSoon && !i.Reported && i.To == 0 && i.Node != "" // people believe that the node works
 		switch {
-		case c.isQuiet(now, i.Severity), isNew && tooSoon, !isNew && i.To == 0, i.settling(now):
+		case c.isQuiet(now, i.Severity), tooSoon && (isNew && !failsAgain || i.Repeated), !isNew && i.To == 0, i.settling(now):
 			if i.To == 0 {
 				i.Texts = min(i.Texts, texts)
 			}
@@ -175,7 +178,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 				kept = append(kept, i)
 				continue
 			}
-			i.Reported, i.Texts = true, texts
+			i.Reported, i.Texts, i.Repeated = true, texts, failsAgain
 			kept = append(kept, i)
 		default:
 			from, to := i.From.Time().In(c.Location), i.To.Time().In(c.Location)

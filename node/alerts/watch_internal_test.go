@@ -164,6 +164,31 @@ func TestIntervalDelaysOnlyRepetitions(t *testing.T) {
 	})
 }
 
+func TestSecondFailureOfANodeIsReportedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		defer w.lead()()
+		fail := func(d time.Duration) {
+			w.cluster.setIssues(api.Issue{Severity: api.Warning, Kind: "node down", Node: "n2", Text: "restart it"})
+			time.Sleep(d)
+			w.cluster.setIssues()
+		}
+		fail(watchEvery)
+		w.check(head + "WARNING: node down n2: restart it")
+		time.Sleep(time.Minute)
+		w.check(head + "Solved: node down n2 (00:00 to 00:00 UTC)")
+		fail(watchEvery)
+		w.check(head + "WARNING: node down n2: restart it")
+		for range 3 { // a node that keeps failing causes no flood
+			time.Sleep(time.Minute)
+			fail(watchEvery)
+		}
+		w.check("")
+		time.Sleep(w.config.Interval)
+		w.check(head + "Solved: node down n2 (00:01 to 00:04 UTC)")
+	})
+}
+
 func TestCriticalIssuesThatDoNotFitFollowInTheNextMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

@@ -246,13 +246,14 @@ func (m *Member) UnreachableLeader() string {
 	return leader.Name
 }
 
-// Isolation is what a node without a leader knows about the rest of the cluster. It is zero if the node has a leader, or if
-// no other node can have one either.
+// Isolation is what a node without a leader knows about the rest of the cluster. It is zero if the node has a leader.
 type Isolation struct {
 	// Leader leads the other nodes, as one of them has said.
 	Leader string
 	// Unheard has the voters that this node hears nothing from, if they are enough to continue without it.
 	Unheard []string
+	// Recent is set while the other nodes cannot have noticed yet that this one has lost its leader, as during an election.
+	Recent bool
 }
 
 // Isolated reports whether other nodes continue without this one, or may do so.
@@ -266,6 +267,7 @@ func (m *Member) Isolation() (i Isolation) {
 	m.contacts.mu.Lock()
 	noticed := m.contacts.led.Add(m.rounds(noticeAfter)) // earlier reports can name the leader that this node has lost
 	m.contacts.mu.Unlock()
+	i.Recent = m.env.Now().Before(noticed)
 	voters := 0
 	for _, s := range m.consensus.Servers() {
 		seen, _ := m.seen(s.Name)
