@@ -82,7 +82,7 @@ export function world() {
   return {
     session: { access: "open", role: "admin", name: "", tokens: false, node: "n1", version: "1.2.3" },
     tokens: {},
-    cluster: { node: "n1", leader: "n1", term: 4, quorum: true, nodes: [node("n1", { role: "leader" }), node("n2"), node("n3", { zone: "b" })] },
+    cluster: { node: "n1", leader: "n1", term: 4, quorum: true, failure_tolerance: 1, nodes: [node("n1", { role: "leader" }), node("n2"), node("n3", { zone: "b" })] },
     symbols: [owned("BTCUSDT", "n1"), owned("XRPUSDT", "n2", { pin: "n2" }), owned("ETHUSDT", "n3", { next: "n1" }), owned("LTCUSDT", "")],
     status: {
       node: "n1", version: "1.2.3", uptime_seconds: 3725, active_symbols: 4,

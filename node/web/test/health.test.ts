@@ -33,7 +33,7 @@ function known({
   ...more
 }): Known {
   const overview = { account: { halt: { level } }, issues } as unknown as Overview;
-  const cluster = { node: "n1", leader: "n1", term: 1, quorum, failure_tolerance: 0, nodes: all };
+  const cluster = { node: "n1", leader: "n1", term: 1, quorum, failure_tolerance: 2, nodes: all };
   const protections = Array(unprotected).fill({ state: "unprotected", reason: "streaming is off" });
   return {
     overview,
@@ -128,6 +128,18 @@ test("without a quorum, Health says how many nodes to restart", () => {
   ]);
   expect(k.cluster.nodes.map((n) => nodeNote(n, k))).toEqual(["alone", "silent", "silent"]);
   expect(problemsOf(known({ quorum: false }))[0]?.text).toContain("no leader");
+});
+
+test("an isolated node does not claim that nothing is traded", () => {
+  const k = known({ quorum: false, all: nodes("alive", "failed", "failed") });
+  k.cluster.isolated = true;
+  expect(problemsOf(k).map((p) => p.title)).toEqual(["n1 is isolated"]);
+});
+
+test("a cluster whose nodes are all up can still depend on one", () => {
+  const k = known({});
+  Object.assign(k.cluster, { failure_tolerance: 0, needed: ["n2"] });
+  expect(told(resilienceOf(k))).toBe("plain: 3 nodes are up | Trading stops without n2.");
 });
 
 test("only a cluster that survives a failure is called good", () => {

@@ -13,7 +13,8 @@ export const isUp = (n: ClusterNode, missing: string[]) => n.state === "alive" &
 /** Returns how many more voters can fail before trading stops. It is negative without a majority. */
 export function spareVoters(c: ClusterStatus, missing: string[]): number {
   const voters = c.nodes.filter((n) => n.role === "leader" || n.role === "voter");
-  return voters.filter((n) => isUp(n, missing) && !n.excluded).length - (Math.floor(voters.length / 2) + 1);
+  const spare = voters.filter((n) => isUp(n, missing) && !n.excluded).length - (Math.floor(voters.length / 2) + 1);
+  return Math.min(spare, c.failure_tolerance); // the node also knows disks and links, and the page who answers it
 }
 
 /** Returns the class of a node's dot. Without a quorum, the others count as alive until gossip has noticed their failure. */

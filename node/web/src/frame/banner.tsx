@@ -15,7 +15,9 @@ export function Banner() {
   if (cluster.value?.quorum === false) {
     return (
       <Alarm id="quorum" icon="warn" title="No quorum.">
-        Trading is suspended until a majority of nodes responds. Orders at the exchange stay in place.
+        {cluster.value.isolated
+          ? "This node is isolated, so the page may be out of date. Trading continues only if a majority of nodes is running."
+          : "Trading is suspended until a majority of nodes responds. Orders at the exchange stay in place."}
       </Alarm>
     );
   }

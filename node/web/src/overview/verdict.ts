@@ -70,6 +70,12 @@ function nodeDown(n: ClusterNode, k: Known): Verdict {
 }
 
 function noQuorum({ cluster, missing }: Known): Verdict {
+  if (cluster.isolated)
+    return {
+      tone: "danger",
+      title: `${cluster.node} is isolated`,
+      text: "If the other nodes are running, they continue without it. If they are down, trading has stopped: restart them.",
+    };
   const nodes = membersOf(cluster);
   const down = nodes.filter((n) => !isUp(n, missing)).length;
   const needed = Math.floor(nodes.length / 2) + 1 - (nodes.length - down);
@@ -144,7 +150,10 @@ export function resilienceOf(k: Known): Verdict {
     return {
       tone: "plain",
       title: `${nodes} nodes are up`,
-      text: "A failure can stop trading. A takeover needs three voters.",
+      text:
+        nodes > 2 && k.cluster.needed
+          ? `Trading stops without ${k.cluster.needed.join(" or ")}.`
+          : "A failure can stop trading. A takeover needs three voters.",
     };
   const failures = k.moves.filter((m) => m.reason === "failure").sort((a, b) => b.time_us - a.time_us);
   const from = failures[0]?.from;
