@@ -151,13 +151,13 @@ func TestControllerAssignsSymbols(t *testing.T) {
 			h.commit(setDraining("n2", true))
 			h.wait(settleTime)
 		}, "C=n1#1/1 F=n1#1/2"},
-		{"a node is no longer drained", []string{"n1", "n2"}, []string{"C", "F"}, func(h *controllerHarness) {
+		{"a node is no longer drained, and gets its symbol back", []string{"n1", "n2"}, []string{"C", "F"}, func(h *controllerHarness) {
 			h.wait(settleTime)
 			h.commit(setDraining("n2", true))
 			h.wait(settleTime)
 			h.commit(setDraining("n2", false))
 			h.wait(settleTime)
-		}, "C=n2#2/2 F=n1#1/2"},
+		}, "C=n1#1/1 F=n2#2/3"},
 		{"symbols are pinned", []string{"n1", "n2"}, []string{"C", "F"}, func(h *controllerHarness) {
 			h.wait(settleTime)
 			h.commit(setSymbol("C", true, "n2"))

@@ -11,20 +11,34 @@ import (
 // symbols. Peers that are not members yet get none, and unhealthy or draining ones only
 // as candidates describes.
 func Plan(state *State, eligible []Peer) map[string]string {
+	return assign.Plan(planInputs(state, eligible))
+}
+
+// PlanMove is Plan with symbols moved to a node, and others moved to make room; see assign.PlanMove.
+func PlanMove(state *State, eligible []Peer, named []string, node string) map[string]string {
+	members, symbols, current := planInputs(state, eligible)
+	return assign.PlanMove(members, symbols, current, named, node)
+}
+
+// MayOwn reports whether Plan divides the symbols among nodes that include this one.
+func MayOwn(state *State, eligible []Peer, node string) bool {
+	return slices.ContainsFunc(candidates(state, eligible), func(p Peer) bool { return p.Name == node })
+}
+
+func planInputs(state *State, eligible []Peer) (members []assign.Member, symbols []assign.Symbol, current map[string]string) {
 	present := make(map[string]bool, len(eligible))
-	members := make([]assign.Member, 0, len(eligible))
 	for _, p := range candidates(state, eligible) {
 		present[p.Name] = true
-		members = append(members, assign.Member{Name: p.Name, Zone: p.Zone, Weight: max(state.Members[p.Name].Weight, 1)})
+		m := state.Members[p.Name]
+		members = append(members, assign.Member{Name: p.Name, Zone: p.Zone, Weight: max(m.Weight, 1), Joined: m.Joined.UnixMicro()})
 	}
-	var symbols []assign.Symbol
-	current := make(map[string]string)
+	current = make(map[string]string)
 	for _, s := range state.Symbols {
 		if !s.Enabled {
 			continue
 		}
-		symbols = append(symbols, assign.Symbol{Name: s.Name, Weight: max(s.Weight, 1), Pin: s.Pin})
 		a := state.Assignments[s.Name]
+		symbols = append(symbols, assign.Symbol{Name: s.Name, Weight: max(s.Weight, 1), Pin: s.Pin, Since: a.Since.UnixMicro(), Moving: present[a.Next]})
 		switch {
 		case present[a.Next]:
 			current[s.Name] = a.Next // a handover that has begun is not reverted without need
@@ -32,7 +46,7 @@ func Plan(state *State, eligible []Peer) map[string]string {
 			current[s.Name] = a.Node
 		}
 	}
-	return assign.Plan(members, symbols, current)
+	return members, symbols, current
 }
 
 // candidates returns the peers among which the symbols are divided. These are the healthy ones that are not draining,

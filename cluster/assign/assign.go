@@ -1,6 +1,7 @@
 package assign
 
 import (
+	"math"
 	"slices"
 	"strings"
 )
@@ -16,6 +17,8 @@ type Member struct {
 	// Weight is the member's share of the load relative to other members. Values
 	// outside 1 to MaxWeight are clamped.
 	Weight int
+	// Joined is when the member joined the cluster, in microseconds since the Unix epoch.
+	Joined int64
 }
 
 // Symbol is a symbol to be owned by one member. Names must be unique.
@@ -26,6 +29,10 @@ type Symbol struct {
 	// Pin is the member that must own the symbol; empty for any. It has no effect
 	// while that member is absent.
 	Pin string
+	// Since is when the symbol got its owner, in microseconds since the Unix epoch.
+	Since int64
+	// Moving is set while the symbol is being handed over.
+	Moving bool
 }
 
 // Move is a change of a symbol's owner. From is empty if it had none, To if it gets none.
@@ -42,6 +49,23 @@ func Plan(members []Member, symbols []Symbol, current map[string]string) map[str
 	p.place(p.keep(current))
 	p.balance()
 	return p.owners()
+}
+
+// PlanMove is Plan with the named symbols moved to a member. The symbols that have had their
+// owners longest make room. Plan changes nothing of the result, so all of its moves must begin
+// together. A named symbol is elsewhere in the result if Plan would take it from the member.
+func PlanMove(members []Member, symbols []Symbol, current map[string]string, named []string, to string) map[string]string {
+	newcomers, pinned := slices.Clone(members), slices.Clone(symbols)
+	for i := range newcomers {
+		newcomers[i].Joined = math.MaxInt64
+	}
+	named = slices.Sorted(slices.Values(named))
+	for i, s := range pinned {
+		if _, ok := slices.BinarySearch(named, s.Name); ok {
+			pinned[i].Pin = to
+		}
+	}
+	return Plan(members, symbols, Plan(newcomers, pinned, current))
 }
 
 // Moves returns the differences between current and planned, sorted by symbol.

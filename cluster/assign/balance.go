@@ -2,6 +2,7 @@ package assign
 
 import (
 	"cmp"
+	"math"
 	"slices"
 )
 
@@ -33,21 +34,31 @@ func (p *plan) moveOne() bool {
 	})
 	for _, from := range givers {
 		for _, to := range takers {
-			if i := bestMove(from, to); i >= 0 {
-				to.add(from.remove(i))
-				return true
+			i := bestMove(from, to)
+			if i < 0 {
+				continue
 			}
+			for _, other := range givers {
+				if other == from || other.excess() != from.excess() {
+					continue
+				}
+				if j := bestMove(other, to); j >= 0 && to.claim(other.symbols[j]) > to.claim(from.symbols[i]) {
+					from, i = other, j
+				}
+			}
+			to.add(from.remove(i))
+			return true
 		}
 	}
 	return false
 }
 
 // bestMove returns the index of the symbol whose move from one member to the other
-// reduces the imbalance most, or -1 if none does. Among equals it returns the one with the
-// highest score for the new member.
+// reduces the imbalance most, or -1 if none does. Among equals it returns the one to which
+// the new member has the highest claim, and then the highest score.
 func bestMove(from, to *member) int {
 	before := from.imbalance(0) + to.imbalance(0)
-	best, bestGain, bestScore := -1, 0, uint64(0)
+	best, bestGain, bestClaim, bestScore := -1, 0, int64(0), uint64(0)
 	if from == to || before == 0 {
 		return best
 	}
@@ -59,11 +70,26 @@ func bestMove(from, to *member) int {
 		if gain <= 0 || gain < bestGain {
 			continue
 		}
-		if score := score(to, s); best < 0 || gain > bestGain || score > bestScore {
-			best, bestGain, bestScore = i, gain, score
+		claim, score := to.claim(s), score(to, s)
+		if cmp.Or(cmp.Compare(gain, bestGain), cmp.Compare(claim, bestClaim), cmp.Compare(score, bestScore)) > 0 {
+			best, bestGain, bestClaim, bestScore = i, gain, claim, score
 		}
 	}
 	return best
+}
+
+// claim orders the symbols that the member could take, so that balancing spares those that users have
+// moved. A member that returns takes the symbols that have moved last, which are those that it has
+// lost. A new member has lost none, and takes those that have moved first.
+func (m *member) claim(s *symbol) int64 {
+	switch {
+	case s.moving:
+		return math.MinInt64
+	case s.since > m.joined:
+		return s.since
+	default:
+		return -s.since
+	}
 }
 
 // imbalance returns how far the member would be from its share if its load changed by

@@ -12,6 +12,8 @@
 //   - Removing a member moves only its own symbols. Adding one moves at most its share,
 //     rounded down. If the weights of members differ, rounding may move one more symbol
 //     for each member.
+//   - If members have equal weights, one that returns takes only symbols that it has lost,
+//     unless others have moved meanwhile. So the result of PlanMove outlasts its restart.
 //   - A symbol that is pinned to a member runs there. A member with more pinned symbols
 //     than its share gets no others.
 //   - A symbol that has to move, and for which several members have room, goes to the
@@ -21,6 +23,5 @@
 // shares as single moves can.
 //
 // Among members with room, a symbol goes to the one with the highest rendezvous score,
-// a hash of both names. The symbols of a lost member therefore spread over all others,
-// and most return when it comes back.
+// a hash of both names. The symbols of a lost member therefore spread over all others.
 package assign

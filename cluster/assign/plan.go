@@ -20,6 +20,7 @@ type member struct {
 	weight  int
 	zone    *zone
 	hash    uint64
+	joined  int64
 	minLoad int // its share, rounded down
 	maxLoad int // its share, rounded up
 	load    int // total weight of its symbols
@@ -34,6 +35,8 @@ type symbol struct {
 	pin    string
 	pinned bool // Pin is a member
 	hash   uint64
+	since  int64
+	moving bool
 }
 
 // newPlan returns a plan with the members and their shares, and with
@@ -42,7 +45,7 @@ func newPlan(members []Member, symbols []Symbol) *plan {
 	p := &plan{byName: make(map[string]*member)}
 	for _, s := range symbols {
 		w := weight(s.Weight)
-		p.symbols = append(p.symbols, &symbol{name: s.Name, pin: s.Pin, weight: w, hash: hash(s.Name)})
+		p.symbols = append(p.symbols, &symbol{name: s.Name, pin: s.Pin, weight: w, hash: hash(s.Name), since: max(s.Since, 0), moving: s.Moving})
 		p.total += w
 	}
 	zones := make(map[string]*zone)
@@ -55,7 +58,7 @@ func newPlan(members []Member, symbols []Symbol) *plan {
 		w := weight(m.Weight)
 		z.weight += w
 		p.weight += w
-		p.members = append(p.members, &member{name: m.Name, weight: w, zone: z, hash: hash(m.Name)})
+		p.members = append(p.members, &member{name: m.Name, weight: w, zone: z, hash: hash(m.Name), joined: m.Joined})
 	}
 	for _, m := range p.members {
 		m.minLoad = p.total * m.weight / p.weight

@@ -223,6 +223,84 @@ func TestPlanningAgainMovesNothing(t *testing.T) {
 	})
 }
 
+// drawMove returns a member and some symbols to move to it.
+func (s situation) drawMove(t *rapid.T) (named []string, to string) {
+	for _, y := range s.symbols {
+		if rapid.IntRange(0, 9).Draw(t, "named") == 9 {
+			named = append(named, y.Name)
+		}
+	}
+	return named, rapid.SampledFrom(s.members).Draw(t, "to").Name
+}
+
+// commit makes a plan the current owners at a time.
+func (s *situation) commit(plan map[string]string, now int64) {
+	for i, y := range s.symbols {
+		if plan[y.Name] != s.current[y.Name] {
+			s.symbols[i].Since = now
+		}
+	}
+	s.current = plan
+}
+
+func TestPlanKeepsTheResultOfAMove(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := draw(t, everything)
+		named, to := s.drawMove(t)
+		s.commit(assign.PlanMove(s.members, s.symbols, s.current, named, to), 1)
+		if moves := assign.Moves(s.current, s.plan()); len(moves) > 0 {
+			t.Errorf("planning again moves %v", moves)
+		}
+	})
+}
+
+func TestNamedSymbolsMoveIfTheyFitAndStayWhileOthersRestart(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := draw(t, traits{})
+		s.commit(s.plan(), 1)
+		named, to := s.drawMove(t)
+		s.commit(assign.PlanMove(s.members, s.symbols, s.current, named, to), 2)
+		there := func() bool {
+			return !slices.ContainsFunc(named, func(name string) bool { return s.current[name] != to })
+		}
+		if _, most := s.shares(); there() != (len(named) <= most[to]) {
+			t.Fatalf("%v on %s, whose share is %d: %t", named, to, most[to], there())
+		}
+		if !there() || len(s.members) == 1 {
+			return
+		}
+		others := slices.DeleteFunc(slices.Clone(s.members), func(m assign.Member) bool { return m.Name == to })
+		for i, down := range rapid.SliceOfN(rapid.SampledFrom(others), 1, 4).Draw(t, "restarts") {
+			rest := slices.DeleteFunc(slices.Clone(s.members), func(m assign.Member) bool { return m == down })
+			s.commit(assign.Plan(rest, s.symbols, s.current), int64(3+2*i))
+			if s.commit(s.plan(), int64(4+2*i)); !there() {
+				t.Fatalf("after a restart of %s: owners %v, want %v on %s", down.Name, s.current, named, to)
+			}
+		}
+	})
+}
+
+func TestMovedSymbolIsTheLastToMakeRoom(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := situation{members: []assign.Member{{Name: "a"}, {Name: "b"}}}
+		for i := range rapid.IntRange(4, 20).Draw(t, "symbols") {
+			s.symbols = append(s.symbols, assign.Symbol{Name: fmt.Sprint("S", i)})
+		}
+		s.commit(s.plan(), 1)
+		away := slices.DeleteFunc(slices.Sorted(maps.Keys(s.current)), func(name string) bool { return s.current[name] == "a" })
+		for i, name := range away[:2] {
+			s.commit(assign.PlanMove(s.members, s.symbols, s.current, []string{name}, "a"), int64(2+i))
+		}
+		if s.current[away[0]] != "a" {
+			t.Errorf("%s has made room for the next named symbol", away[0])
+		}
+		s.members = append(s.members, assign.Member{Name: "new", Joined: 9})
+		if owner := s.plan()[away[1]]; owner != "a" {
+			t.Errorf("%s goes to %s when a member joins", away[1], owner)
+		}
+	})
+}
+
 func TestPlanIgnoresOrderAndKeepsItsArguments(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := draw(t, everything)

@@ -142,7 +142,8 @@ type AssignRequest struct {
 	// all assigns every spot symbol, or unassigns every symbol.
 	Symbols []string `json:"symbols,omitempty" value:"symbol"`
 	All     bool     `json:"all,omitempty"`
-	// New owner. If it is empty, the cluster chooses one for each symbol.
+	// New owner. Other symbols make room, and the response comes after the move, or after ten seconds. If it is empty, the
+	// cluster chooses one for each symbol.
 	Node string `json:"node,omitempty"`
 	// Expected load of each symbol relative to others. 0 keeps the present weight, which is 1 by default.
 	Weight int `json:"weight,omitempty"`

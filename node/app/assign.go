@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,13 +10,14 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/assign"
+	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 )
 
-// Assign sets whether symbols are to run, and moves them to a node if the request names one.
+// Assign sets whether symbols are to run, and moves them to a node if the request names one. Other symbols then make room.
 func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Plan, error) {
 	if request.Weight < 0 || request.Weight > assign.MaxWeight {
 		return api.Plan{}, invalid("weight %d: want 1 to %d, or 0 to keep it", request.Weight, assign.MaxWeight)
@@ -43,53 +45,119 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 			s.Weight = request.Weight
 		}
 		planned.Symbols[name] = s
-		if request.Node != "" {
-			a := planned.Assignments[name]
-			a.Symbol, a.Node = name, request.Node
-			planned.Assignments[name] = a
-		}
 	}
-	peers := c.member.RankedPeers()
-	for i, p := range peers {
-		if p.Name == request.Node && p.Rank == cluster.Unstable { // the move ends its hold
-			peers[i].Rank = cluster.Healthy
+	before, plan := c.member.State(), c.plan(planned, names)
+	moves := request.Node != "" && !request.Unassign
+	if moves {
+		owners, err := c.planMove(planned, names, request.Node)
+		if err != nil {
+			return api.Plan{}, err
 		}
-	}
-	target := cluster.Plan(planned, peers)
-	if err := c.checkHealth(request.Node, target); err != nil {
-		return api.Plan{}, err
+		plan.Moves = movesTo(before, owners)
 	}
 	if request.DryRun {
-		return api.Plan{Symbols: names, Moves: movesTo(c.member.State(), target)}, nil
+		return plan, nil
 	}
 	ctx, cancel := c.member.Detach(ctx)
 	defer cancel()
-	if _, err := c.member.Propose(ctx, replicated.Command{Enabled: &replicated.EnabledChange{
+	result, err := c.member.Propose(ctx, replicated.Command{Enabled: &replicated.EnabledChange{
 		Symbols: names, Enabled: !request.Unassign, Weight: request.Weight,
-	}}); err != nil {
-		return api.Plan{}, err
+	}})
+	if err != nil || !moves {
+		return plan, err
 	}
-	if request.Node != "" {
-		if err := c.member.HandOver(ctx, names, request.Node); err != nil {
-			return api.Plan{}, err
-		}
+	if err := c.member.AwaitApplied(ctx, result.Index); err != nil {
+		return api.Plan{}, fmt.Errorf("%w: %w", member.ErrNotReady, err)
 	}
-	return api.Plan{Symbols: names, Moves: movesTo(c.member.State(), target)}, nil
+	owners, err := c.move(ctx, names, request.Node)
+	return api.Plan{Symbols: names, Moves: movesTo(before, owners)}, err
 }
 
-// checkHealth returns an error if a node is to get symbols, but would get none because of a fault. A node that is
-// starting or only held back is not refused.
-func (c *Cluster) checkHealth(node string, target map[string]string) error {
-	for _, n := range c.member.Members() {
-		if n.Name == node && len(n.Differs) > 0 {
-			return fmt.Errorf("%w: %s %s", replicated.ErrConflict, node, member.DiffersText(n.Differs))
+// moveAttempts is how often a move is committed. The leader can overwrite one with a plan that it has made just before.
+const moveAttempts = 3
+
+// move moves symbols to a node and waits until they are there, since only the leader knows whether the node renews its
+// lease. It returns the planned owners of all symbols. It is no error if ctx ends during the handover.
+func (c *Cluster) move(ctx context.Context, names []string, node string) (owners map[string]string, err error) {
+	for range moveAttempts {
+		if owners, err = c.planMove(c.member.State(), names, node); err != nil {
+			return nil, err
+		}
+		index, err := c.member.HandOver(ctx, owners)
+		if err != nil {
+			return nil, err
+		}
+		if c.member.AwaitApplied(ctx, index) != nil || !c.moveIsCanceled(ctx, names, node) {
+			return owners, nil
 		}
 	}
-	h := c.member.Health()[node]
-	if h.Rank() <= cluster.Unstable || h.Has(cluster.FaultAccount) || slices.Contains(slices.Collect(maps.Values(target)), node) {
-		return nil
+	return nil, fmt.Errorf("%w: the leader has canceled the move, probably because %s does not renew its lease: see 'hedgehog cluster status'",
+		replicated.ErrConflict, node)
+}
+
+// moveIsCanceled blocks while symbols move to a node, until ctx ends. It reports whether one of them goes elsewhere.
+func (c *Cluster) moveIsCanceled(ctx context.Context, names []string, node string) bool {
+	for {
+		changed, state, moving := c.member.Changed(), c.member.State(), false
+		for _, name := range names {
+			a := state.Assignments[name]
+			if cmp.Or(a.Next, a.Node) != node {
+				return true
+			}
+			moving = moving || a.Node != node
+		}
+		if !moving {
+			return false
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false
+		}
 	}
-	return fmt.Errorf("%w: %s gets no symbols while it is unhealthy: %s", replicated.ErrConflict, node, h.Faults[0].Text)
+}
+
+// planMove returns the owners of all symbols after the named ones have moved to a node, or why they would not stay there.
+func (c *Cluster) planMove(state *cluster.State, names []string, node string) (map[string]string, error) {
+	peers := c.member.RankedPeers()
+	for i, p := range peers {
+		if p.Name == node && p.Rank == cluster.Unstable { // the move ends its hold
+			peers[i].Rank = cluster.Healthy
+		}
+	}
+	if !cluster.MayOwn(state, peers, node) {
+		return nil, fmt.Errorf("%w: %s %s", replicated.ErrConflict, node, c.whyNoOwner(node))
+	}
+	owners := cluster.PlanMove(state, peers, names, node)
+	for _, name := range names {
+		if owner := owners[name]; owner != node && owner == state.Symbols[name].Pin {
+			return nil, fmt.Errorf("%w: %s is pinned to %s: unpin it first, or pin it to %s", replicated.ErrConflict, name, owner, node)
+		}
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return owners[name] != node }) {
+		return nil, fmt.Errorf("%w: %s would have more than its share of the symbols, and no others can make room: to keep them there, use 'hedgehog cluster pin'",
+			replicated.ErrConflict, node)
+	}
+	return owners, nil
+}
+
+// whyNoOwner returns why a member gets no symbols, as a sentence without its name.
+func (c *Cluster) whyNoOwner(node string) string {
+	for _, n := range c.member.Members() {
+		switch {
+		case n.Name != node:
+		case n.State != gossip.Alive:
+			return "is down: start it first"
+		case len(n.Differs) > 0:
+			return member.DiffersText(n.Differs)
+		case n.Refused != nil:
+			return "is refused: " + n.Refused.Error()
+		}
+	}
+	if faults := c.member.Health()[node].Faults; len(faults) > 0 {
+		return "gets no symbols while it is unhealthy: " + faults[0].Text
+	}
+	return "gets no symbols at present: see 'hedgehog cluster status'"
 }
 
 // Pin pins symbols to a node, or unpins them.
@@ -131,16 +199,8 @@ func (c *Cluster) Rebalance(ctx context.Context, query api.RebalanceQuery) (api.
 	}
 	ctx, cancel := c.member.Detach(ctx)
 	defer cancel()
-	byNode := make(map[string][]string)
-	for _, m := range plan.Moves {
-		byNode[m.To] = append(byNode[m.To], m.Symbol)
-	}
-	for _, node := range slices.Sorted(maps.Keys(byNode)) {
-		if err := c.member.HandOver(ctx, byNode[node], node); err != nil {
-			return api.Plan{}, err
-		}
-	}
-	return plan, nil
+	_, err := c.member.HandOver(ctx, target)
+	return plan, err
 }
 
 // plan returns the moves that a planned state leads to.

@@ -50,7 +50,7 @@ func TestAHandOverIsRepeatedWhenTheSymbolHasGotAnOwnerMeanwhile(t *testing.T) {
 		m.changed.Notify()
 		return replicated.Result{}
 	}}
-	if err := m.HandOver(t.Context(), []string{"BTCUSDT"}, "n2"); err != nil {
+	if _, err := m.HandOver(t.Context(), map[string]string{"BTCUSDT": "n2"}); err != nil {
 		t.Fatal(err)
 	}
 	want := replicated.Assignment{Symbol: "BTCUSDT", Node: "n3", Epoch: 1, Next: "n2"}

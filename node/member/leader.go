@@ -83,59 +83,6 @@ func (l leaderLog) Assign(ctx context.Context, term uint64, assignments []cluste
 	return nil
 }
 
-// HandOver has the symbols moved to the node, wherever they are now. It returns when the
-// moves are committed; the controller then carries them out.
-func (m *Member) HandOver(ctx context.Context, symbols []string, node string) error {
-	for {
-		changed := m.Changed()
-		moves, applied := m.movesTo(node, symbols), 0
-		for batch := range slices.Chunk(moves, assignmentsPerCommand) {
-			result, err := m.Propose(ctx, replicated.Command{Assign: batch})
-			if err != nil {
-				return err
-			}
-			applied += result.Applied
-		}
-		if applied == len(moves) {
-			return nil
-		}
-		// Some of the symbols have got another owner meanwhile.
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return fmt.Errorf("move %d symbols to %s: %w", len(moves)-applied, node, context.Cause(ctx))
-		}
-	}
-}
-
-// movesTo returns the changed assignments of the symbols that neither are on the node nor
-// move there already.
-func (m *Member) movesTo(node string, symbols []string) []replicated.Assignment {
-	state := m.State()
-	var incarnation int64
-	for _, p := range m.Peers() {
-		if p.Name == node {
-			incarnation = p.Incarnation
-		}
-	}
-	var moves []replicated.Assignment
-	for _, name := range symbols {
-		a := state.Assignments[name]
-		switch {
-		case a.Node == node, a.Node != "" && a.Next == node:
-		case a.Node == "":
-			moves = append(moves, replicated.Assignment{Symbol: name, Node: node, Incarnation: incarnation, Epoch: int64(a.Epoch) + 1, Since: m.micros()})
-		default:
-			since := exchange.Micros(0)
-			if !a.Since.IsZero() {
-				since = exchange.MicrosOf(a.Since)
-			}
-			moves = append(moves, replicated.Assignment{Symbol: name, Node: a.Node, Incarnation: a.Incarnation, Epoch: int64(a.Epoch), Since: since, Next: node})
-		}
-	}
-	return moves
-}
-
 func (l leaderLog) Register(ctx context.Context, peers []cluster.Peer) error {
 	for _, p := range peers {
 		_, err := l.commit(ctx, replicated.Command{Member: &replicated.MemberChange{

@@ -193,7 +193,7 @@ func stateOf(s replicated.ClusterState) *cluster.State {
 		Assignments: make(map[string]cluster.Assignment, len(s.Assignments)),
 	}
 	for _, m := range s.Members {
-		state.Members[m.Name] = cluster.Member{Name: m.Name, Zone: m.Zone, Weight: m.Weight, Draining: m.Draining}
+		state.Members[m.Name] = cluster.Member{Name: m.Name, Zone: m.Zone, Weight: m.Weight, Draining: m.Draining, Joined: m.Joined.Time()}
 	}
 	for _, name := range s.Removed {
 		state.Removed[name] = true

@@ -14,9 +14,9 @@ func assignCommand() *cli.Command {
 	return changeCommand(change{
 		name: "assign", usage: "assign symbols to nodes", args: "SYMBOL|PATTERN… | --all", choosesOwner: true,
 		description: "The cluster chooses the owners, balanced by weight, and reassigns the symbols of a node that\n" +
-			"fails. With --node the symbols go to that node first; they can move again when the cluster\n" +
-			"balances its nodes (to prevent that, use hedgehog cluster pin). A pattern matches symbols of the exchange:\n" +
-			"* matches any characters, ? a single one.\n\n" +
+			"fails. With --node the symbols move to that node, and others make room. The command fails if the\n" +
+			"node cannot own them, or would have more than its share. To bind symbols to a node permanently, use\n" +
+			"hedgehog cluster pin. A pattern matches symbols of the exchange: * matches any characters, ? a single one.\n\n" +
 			"An owner runs only what is started for a symbol. --start does what stream start, collect start and\n" +
 			"aggregate start do; it does not trade. Examples:\n\n" +
 			"  hedgehog cluster assign XRPUSDT BTCUSDT --start\n" +
