@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +24,43 @@ func TestWatchStreamsEachOrderUpdateOnce(t *testing.T) {
 			watching.Go(func() { watchOrders(t, name, r) })
 		}
 		watching.Wait()
+	})
+}
+
+func TestWatchCountsTheTradesOfAFailover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, "XRPUSDT")
+		owner, other := c.owners()["XRPUSDT"], "n1"
+		if owner == other {
+			other = "n2"
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		var watching sync.WaitGroup
+		var next, skipped int64 // the id that has to follow
+		watching.Go(func() {
+			_ = c.nodes[other].Watch(ctx, "TRADE_EVENTS:XRPUSDT", func(line []byte) error {
+				var m struct {
+					Event   *exchange.TradeEvent
+					Dropped int64
+				}
+				err := json.Unmarshal(line, &m)
+				if next, skipped = next+m.Dropped, skipped+m.Dropped; m.Event != nil {
+					if next != 0 && m.Event.ID != next {
+						t.Errorf("trade %d follows, want %d", m.Event.ID, next)
+					}
+					next = m.Event.ID + 1
+				}
+				return err
+			})
+		})
+		c.tradeFor(3*time.Second, "0.5")
+		c.faults[owner].route.set(routeRefused)
+		c.tradeFor(20*time.Second, "0.5")
+		cancel()
+		watching.Wait()
+		if want := nextTradeID(c.exchange); c.owners()["XRPUSDT"] == owner || skipped == 0 || next != want {
+			t.Errorf("%d trades skipped, next id %d, owners %v; want some, %d and a failover from %s", skipped, next, c.owners(), want, owner)
+		}
 	})
 }
 

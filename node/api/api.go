@@ -240,7 +240,7 @@ type NewScript struct {
 }
 
 // Message is one line of GET /watch: either an event with its topic, or the number of
-// events that were dropped because the client reads too slowly.
+// events that were skipped, because the client reads too slowly or no node has streamed these trades, as during a failover.
 type Message struct {
 	Topic   string `json:"topic,omitempty"`
 	Event   any    `json:"event,omitempty"`

@@ -26,7 +26,7 @@ const (
 	LiveEvents    LiveKind = "events"   // data is a list of ClusterEvents, recent ones at the start and then new ones
 	LiveWatching  LiveKind = "watching" // data is a list of the topics that the client now watches
 	LiveMessage   LiveKind = "message"  // data is an event of the topic
-	LiveDropped   LiveKind = "dropped"  // the client is too slow, and as many events of the topic as count were dropped
+	LiveDropped   LiveKind = "dropped"  // as many events of the topic as count were skipped, for a slow client or during a failover
 	LiveHeartbeat LiveKind = "beat"     // the node's time, sent every second
 	LiveError     LiveKind = "error"    // a request was invalid, or the status is not available
 )

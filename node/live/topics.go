@@ -89,20 +89,12 @@ func (t *topics) watch(ctx context.Context, name string) (*watched, error) {
 // forward forwards the events of a subscription to frames until ctx is done. While the
 // client is slow, events wait in the subscription, which counts those that it drops.
 func (t *topics) forward(ctx context.Context, name string, sub *bus.Subscription) {
-	var reported uint64 // dropped events that the client has been told about
-	var trades Deduplicator
-	for {
-		message, err := sub.Next(ctx)
-		if err != nil {
+	for events := NewReader(sub); ; {
+		message, missed, err := events.Next(ctx)
+		if err != nil || missed > 0 && !t.send(ctx, api.LiveFrame{Kind: api.LiveDropped, Topic: name, Count: missed}) {
 			return
 		}
-		if dropped := sub.Dropped(); dropped > reported {
-			if !t.send(ctx, api.LiveFrame{Kind: api.LiveDropped, Topic: name, Count: dropped - reported}) {
-				return
-			}
-			reported = dropped
-		}
-		if !trades.IsNew(message.Event) {
+		if message.Event == nil {
 			continue
 		}
 		frame := newFrame(api.LiveMessage, message.Event)

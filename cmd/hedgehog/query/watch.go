@@ -23,8 +23,8 @@ func WatchCommand() *cli.Command {
 		Usage:     "print the events of a topic as they happen",
 		ArgsUsage: "KIND:SYMBOL",
 		Description: "The kinds are " + strings.Join(bus.Kinds(), ", ") + ".\n" +
-			"It runs until it is interrupted. If the terminal is too slow, events are skipped and their\n" +
-			"number is printed. Example:\n\n" +
+			"It runs until it is interrupted. Events are skipped if the terminal is too slow, and so are the trades\n" +
+			"of a failover. Their number is printed. Example:\n\n" +
 			"  hedgehog watch TRADE_EVENTS:XRPUSDT --count 10",
 		Flags: command.ClientFlags(&cli.IntFlag{Name: "count", Usage: "stop after `N` events", DefaultText: "no limit"}),
 		Action: func(c *cli.Context) error {
