@@ -207,9 +207,9 @@ func TestLiquidationIsAmongTheFillsAndInTheExport(t *testing.T) {
 			"equity": `,short,leverage,quantity,entry_price,exit_price,funding\n.*liquidation,-100.25,-100.25,true,5,1000,0.5,0.6,0\n$`,
 		} {
 			var file strings.Builder
-			_, err := r.nodes["n1"].Export(t.Context(), api.ExportQuery{Kind: kind, Format: "csv"}, &file)
-			if err != nil || !regexp.MustCompile(want).MatchString(file.String()) {
-				t.Errorf("%s: %v\n%swant %s", kind, err, &file, want)
+			notes, err := r.nodes["n1"].Export(t.Context(), api.ExportQuery{Kind: kind, Format: "csv"}, &file)
+			if err != nil || len(notes.Warnings) > 0 || !regexp.MustCompile(want).MatchString(file.String()) {
+				t.Errorf("%s: %+v, %v\n%swant %s", kind, notes, err, &file, want)
 			}
 		}
 	})

@@ -21,7 +21,7 @@ type ExportQuery struct {
 	ToUS exchange.Micros `query:"to_us" default:"0" minimum:"0" maximum:"4611686018427387904"`
 	// Length of the candles in minutes. All lengths by default.
 	Minutes int `query:"minutes" default:"0" minimum:"0" maximum:"1440"`
-	// csv (the default) or parquet. For fills also koinly or cointracking, with warnings as a JSON array in the header Hedgehog-Warnings.
+	// csv (the default) or parquet. For fills also koinly or cointracking. With any format, the header Hedgehog-Warnings has warnings as a JSON array.
 	Format string `query:"format"`
 	// Send the file even if rows are missing. Otherwise the request fails with status 409.
 	AllowGaps bool `query:"allow_gaps"`

@@ -53,6 +53,15 @@ func Needs(q api.ExportQuery) (r api.FetchRequest, ok bool) {
 
 // Table returns the rows of a valid query, and warnings for the user. The rows are read from the database while they are written.
 func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Table, warnings []string, _ error) {
+	table, warnings, err := selectRows(ctx, db, q)
+	if err != nil {
+		return export.Table{}, nil, err
+	}
+	unstored, err := reports.CheckStored(ctx, db, q)
+	return table, append(warnings, unstored...), err
+}
+
+func selectRows(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Table, warnings []string, _ error) {
 	rows := sqlite.Selection{Symbol: q.Symbol, From: q.FromUS, To: q.ToUS}
 	switch q.Kind {
 	case "trades":

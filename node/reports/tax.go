@@ -3,14 +3,10 @@ package reports
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-	"time"
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
@@ -36,10 +32,6 @@ func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format ex
 	if err != nil {
 		return export.Table{}, nil, err
 	}
-	unstored, err := t.checkStored(ctx)
-	if err != nil {
-		return export.Table{}, nil, err
-	}
 	return export.TaxFills(format, func(yield func(export.TaxFill, error) bool) {
 		for f, err := range db.Market.SelectOrderFills(ctx, s) {
 			if err == nil && t.leavesOut(&f) {
@@ -56,7 +48,7 @@ func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format ex
 				return
 			}
 		}
-	}), append(warnings, unstored...), nil
+	}), warnings, nil
 }
 
 // taxExport attributes fills to strategies and accounts. Stored fills outlast a change of the account, such as the usual
@@ -173,71 +165,4 @@ func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err e
 		warn(noted[""], "the file has %s of an unknown account: check that it traded with real money")
 	}
 	return warnings, nil
-}
-
-// checkStored returns a warning if the books have executed orders whose fills are not stored, as after a restore.
-func (t *taxExport) checkStored(ctx context.Context) (warnings []string, err error) {
-	var symbols []string
-	var times []exchange.Micros
-	for _, symbol := range slices.Sorted(maps.Keys(t.books)) {
-		if exchange.IsPerpetual(symbol) || t.selection.Symbol != "" && t.selection.Symbol != symbol {
-			continue
-		}
-		found, err := t.unstoredOrders(ctx, symbol)
-		if err != nil {
-			return nil, err
-		}
-		if len(found) > 0 {
-			symbols, times = append(symbols, symbol), append(times, found...)
-		}
-	}
-	if len(times) == 0 {
-		return nil, nil
-	}
-	return []string{fmt.Sprintf("the file lacks fills of %s of %s between %s and %s UTC: export again, and if they are still missing, "+
-		"take them from the exchange's own export", human.Count(len(times), "order"), abridge(symbols),
-		slices.Min(times).Time().Format(time.DateTime), slices.Max(times).Time().Format(time.DateTime))}, nil
-}
-
-// unstoredOrders returns the times of the selected orders of a symbol's books that lack fills.
-func (t *taxExport) unstoredOrders(ctx context.Context, symbol string) (times []exchange.Micros, err error) {
-	s, stored := t.selection, make(map[int64]decimal.Decimal)
-	type execution struct {
-		quantity decimal.Decimal
-		time     exchange.Micros
-	}
-	executed, since := make(map[int64]execution), s.From
-	for p, err := range t.db.Replicated.SelectPositions(ctx, symbol, "", s.From) {
-		if err != nil {
-			return nil, err
-		}
-		for i := range p.Orders {
-			if o := &p.Orders[i]; o.ExecutedQuantity.Sign() > 0 && o.UpdateTime >= s.From && (s.To == 0 || o.UpdateTime < s.To) {
-				executed[o.ID], since = execution{o.ExecutedQuantity, o.UpdateTime}, min(since, o.Time)
-			}
-		}
-	}
-	for f, err := range t.db.Market.SelectFills(ctx, sqlite.Selection{Symbol: symbol, From: since, To: s.To}) {
-		if err != nil {
-			return nil, err
-		}
-		if _, ok := executed[f.OrderID]; ok {
-			stored[f.OrderID] = stored[f.OrderID].Add(f.Quantity)
-		}
-	}
-	for id, e := range executed {
-		if stored[id].LessThan(e.quantity) {
-			times = append(times, e.time)
-		}
-	}
-	return times, nil
-}
-
-// abridge lists the first few names.
-func abridge(names []string) string {
-	const shown = 10
-	if len(names) > shown {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-	}
-	return strings.Join(names, ", ")
 }

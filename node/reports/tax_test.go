@@ -12,14 +12,16 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/reports"
+	"hedgehog/node/api"
+	"hedgehog/node/exports"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
 
 // export returns the rows of a tax export, with their cells by column, and its warnings.
 func (a *account) export(format export.Format, s sqlite.Selection) (rows []map[string]string, warnings string) {
-	table, all, err := reports.TaxTable(a.Context(), a.db, s, format)
+	q := api.ExportQuery{Kind: "fills", Format: string(format), Symbol: s.Symbol, FromUS: s.From, ToUS: s.To}
+	table, all, err := exports.Table(a.Context(), a.db, q)
 	must(a.T, err)
 	var file bytes.Buffer
 	_, err = table.Write(a.Context(), &file, format, nil)
@@ -114,16 +116,28 @@ func TestPlayMoneyIsMarkedOrLeftOut(t *testing.T) {
 	}
 }
 
-func TestTaxExportNamesFillsThatAreNotStored(t *testing.T) {
+func TestEveryExportNamesWhatIsNotStored(t *testing.T) {
 	a := newAccount(t, 0, strategy.RealMoney)
 	a.updates = a.updates[1:]
 	a.storeFills()
-	if _, warnings := a.export(export.Koinly, sqlite.Selection{}); !strings.Contains(warnings, "lacks fills of 1 order of XRPETH between 2026-03-20 00:00:00") {
-		t.Errorf("warnings %q, want the first order", warnings)
-	}
-	for _, s := range []sqlite.Selection{{From: start + 1}, {Symbol: "XRPUSDT"}} {
-		if _, warnings := a.export(export.Koinly, s); warnings != "" {
-			t.Errorf("%+v: warnings %q", s, warnings)
+	for _, test := range []struct{ kind, format, lacks string }{
+		{"fills", "koinly", "fills of 1 order"}, {"fills", "cointracking", "fills of 1 order"},
+		{"fills", "csv", "fills of 1 order"}, {"fills", "parquet", "fills of 1 order"},
+		{"orders", "csv", "1 executed order"}, {"orders", "parquet", "1 executed order"},
+	} {
+		warnings := func(q api.ExportQuery) string {
+			q.Kind, q.Format = test.kind, test.format
+			_, all, err := exports.Table(t.Context(), a.db, q)
+			must(t, err)
+			return strings.Join(all, "\n")
+		}
+		if got := warnings(api.ExportQuery{}); !strings.Contains(got, "lacks "+test.lacks+" of XRPETH between 2026-03-20 00:00:00") {
+			t.Errorf("%+v: warnings %q, want the first order", test, got)
+		}
+		for _, q := range []api.ExportQuery{{FromUS: start + 1}, {Symbol: "XRPUSDT"}} {
+			if got := warnings(q); got != "" {
+				t.Errorf("%+v, %+v: warnings %q", test, q, got)
+			}
 		}
 	}
 }
