@@ -194,3 +194,17 @@ func TestUpgradeGoesByTheNumbersOfReleases(t *testing.T) {
 		t.Errorf("upgrade to 0.5.0 as 0.5: output %q, errors %q", r.Stdout, r.Stderr)
 	}
 }
+
+func TestUpgradeRefusesWhatIsNoVersion(t *testing.T) {
+	node := commandtest.NewCluster(t)
+	for _, to := range []string{"banana", "v", "latest", "1.2.3.4", "1,2", "0.10 "} {
+		r := programtest.Run(t.Context(), "cluster", "upgrade", "--to", to, "--node", node.URL)
+		programtest.CheckFailureContains(t, r, program.ExitUsage, "want a version such as")
+	}
+	for _, to := range []string{"29fa757", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1"} {
+		for i := range node.Status.Nodes {
+			node.Status.Nodes[i].Version = to
+		}
+		programtest.MustRun(t, "cluster", "upgrade", "--to", to, "--node", node.URL)
+	}
+}

@@ -46,15 +46,17 @@ func upgradeCommand() *cli.Command {
 			if err := command.NoArguments(c); err != nil {
 				return err
 			}
+			version := c.App.Version // a build can have any text as its version
+			if to := c.String("to"); to != "" && to != version {
+				if version = strings.TrimPrefix(to, "v"); !semver.IsValid("v" + release.Name(version)) {
+					return command.UsageErrorf(c, "--to %q: want a version such as 1.3.0, as 'hedgehog version' of the new program prints it", to)
+				}
+			}
 			node, err := command.Client(c)
 			if err != nil {
 				return err
 			}
-			u := &upgrade{context: c, node: node, version: strings.TrimPrefix(c.String("to"), "v")}
-			if u.version == "" {
-				u.version = c.App.Version
-			}
-			return u.run()
+			return (&upgrade{context: c, node: node, version: version}).run()
 		},
 	}
 }
