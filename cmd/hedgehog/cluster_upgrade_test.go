@@ -101,6 +101,9 @@ func TestUpgradeKeepsTheQuorum(t *testing.T) {
 		{"a stopped node", func(s *api.ClusterStatus) { s.Nodes[1].State = "left" }, "n2 is down: start it first"},
 		{"two are drained", func(s *api.ClusterStatus) { s.Nodes[0].Draining, s.Nodes[2].Draining = true, true }, "n1 and n3 are both drained"},
 		{"one is drained, another is down", func(s *api.ClusterStatus) { s.Nodes[0].Draining, s.Nodes[2].State = true, "failed" }, "n3 is down"},
+		{"the others cannot reach each other", func(s *api.ClusterStatus) {
+			s.Needed, s.Nodes[2].Faults = []string{"n2"}, []api.NodeFault{{Kind: "network", Text: "it has no working connection with n1"}}
+		}, "all trading would pause while n2 is down"},
 		{"no quorum", func(s *api.ClusterStatus) { s.Quorum = false }, "no quorum: start the missing nodes"},
 		{"a newer node", func(s *api.ClusterStatus) { s.Nodes[1].Version = "2.1.0" }, "n2 runs 2.1.0, which is newer than 2.0"},
 		{"a single node", func(s *api.ClusterStatus) { s.Nodes = s.Nodes[:1] }, "add nodes until there are three"},

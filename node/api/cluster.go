@@ -50,6 +50,14 @@ func (s ClusterStatus) MayFail() int {
 	return s.FailureTolerance
 }
 
+// FaultsMakeNeeded reports whether trading would stop without a node because others have faults. A node that is starting or has
+// no API key does not count as faulty.
+func (s ClusterStatus) FaultsMakeNeeded(name string) bool {
+	return slices.Contains(s.Needed, name) && slices.ContainsFunc(s.Nodes, func(n ClusterNode) bool {
+		return slices.ContainsFunc(n.Faults, func(f NodeFault) bool { return f.Kind != "account" })
+	})
+}
+
 // SpareVoters returns how many more voters are alive than a quorum needs.
 func (s ClusterStatus) SpareVoters() int {
 	alive, all := s.Voters()

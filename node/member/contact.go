@@ -237,6 +237,16 @@ func (m *Member) BrokenLinks() map[string][]string {
 	return links
 }
 
+// SilentVoters returns the voters that do not answer the leader's Raft requests. It leaves out those that have only just
+// returned, since the leader's report can be older.
+func (m *Member) SilentVoters() []string {
+	leader, _ := m.consensus.Leader()
+	return slices.DeleteFunc(slices.Clone(m.View().Reports[leader.Name].Silent), func(name string) bool {
+		seen, _ := m.seen(name)
+		return m.env.Now().Sub(seen.Since) < m.rounds(noticeAfter)
+	})
+}
+
 // UnreachableLeader returns the leader if its heartbeats arrive while this node's calls to it fail, or else "".
 func (m *Member) UnreachableLeader() string {
 	leader, _ := m.consensus.Leader()
