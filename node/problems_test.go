@@ -62,7 +62,7 @@ var problemCases = map[string]problemCase{
 		configure: func(_ *problemRun, c *node.Config) { c.Profile = "lan" },
 		cause:     steps{func(r *problemRun) { r.faults["n2"].callsFail.Store(true) }},
 		fix:       steps{func(r *problemRun) { r.faults["n2"].callsFail.Store(false) }}},
-	"downgraded node":                 {alerts: "WARNING: node refused n3", nodes: 3, cause: steps{n3IsDowngraded}, fix: steps{nodeStops("n3"), nodeStarts("n3")}},
+	"downgraded node": {alerts: "WARNING: node refused n3", nodes: 3, cause: steps{n3IsDowngraded}, fix: steps{nodeStops("n3"), nodeStarts("n3")}},
 	"edited database": {alerts: "CRITICAL: replica n3", nodes: 3, given: steps{userBuys},
 		cause: steps{func(r *problemRun) { r.tamper("n3", otherBudget("777")) }},
 		fix:   steps{nodeStops("n3"), func(r *problemRun) { r.reset("n3") }, nodeStarts("n3")}},

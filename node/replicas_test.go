@@ -4,6 +4,7 @@ import (
 	"database/sql"
 	"maps"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +21,13 @@ import (
 func (c *testCluster) tamper(name string, statements ...string) {
 	c.t.Helper()
 	c.stop(name)
+	c.editDatabase(name, statements...)
+	c.start(name)
+}
+
+// editDatabase changes the database of a stopped node with SQL.
+func (c *testCluster) editDatabase(name string, statements ...string) {
+	c.t.Helper()
 	db, err := sql.Open("sqlite", filepath.Join(c.dirs[name], "hedgehog.db"))
 	if err != nil {
 		c.t.Fatal(err)
@@ -36,7 +44,6 @@ func (c *testCluster) tamper(name string, statements ...string) {
 	if err := db.Close(); err != nil {
 		c.t.Fatal(err)
 	}
-	c.start(name)
 }
 
 // otherBudget returns SQL that changes the budgets of all books.
@@ -49,6 +56,7 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 		symbols := sixSymbols[:3]
 		c := startCluster(t, newActiveExchange(t, symbols...), "n1", "n2", "n3")
 		c.startTrading(symbols...)
+		c.useUpRebuilds("n3")
 		c.tamper("n3", otherBudget("777"))
 		c.waitForVoters("n1", "n2", "n3")
 		if _, err := c.any().ChangeNode(t.Context(), "transfer-leader", api.NodeRequest{Node: "n3"}); err != nil {
@@ -59,17 +67,17 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 			problems := r.problems(t, "replica")
 			wantTexts(t, problems, "Node n3 differs", "settings", "hedgehog cluster reset")
 			s := r.clusterStatus(t)
-			if strings.Count(problems, "Node") != 1 || !s.Quorum || s.Nodes[2].Role != api.RoleNonVoter || !s.Nodes[2].Excluded {
+			if strings.Count(problems, " differs ") != 1 || !s.Quorum || s.Nodes[2].Role != api.RoleNonVoter || !s.Nodes[2].Excluded {
 				t.Errorf("%s: %+v, %q; want only n3 excluded, without a vote", name, s, problems)
 			}
 		}
 		c.stop("n3")
 		c.start("n3") // a restart does not help
-		time.Sleep(5 * time.Second)
+		time.Sleep(12 * time.Second)
 		if owners := c.owners(); slices.Contains(slices.Collect(maps.Values(owners)), "n3") {
 			t.Errorf("owners %v", owners)
 		}
-		wantTexts(t, c.nodes["n3"].log.String(), "hedgehog cluster reset")
+		wantTexts(t, c.nodes["n3"].log.String(), "hedgehog cluster reset", "replica not rebuilt")
 		if status, body := c.nodes["n3"].fetch(t, "/readyz", ""); status != http.StatusServiceUnavailable || !strings.Contains(body, "differs") {
 			t.Errorf("/readyz: %d %s", status, body)
 		}
@@ -77,6 +85,9 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 
 		c.stop("n3")
 		c.reset("n3")
+		if err := os.RemoveAll(filepath.Join(c.dirs["n3"], "differed")); err != nil {
+			t.Fatal(err)
+		}
 		c.start("n3")
 		c.waitForVoters("n1", "n2", "n3")
 		time.Sleep(25 * time.Second)
@@ -95,6 +106,7 @@ func TestNodeThatStartsWithAWrongStateSendsNoOrder(t *testing.T) {
 		c.tradeFor(3*time.Second, "0.5") // for the move
 		c.buyWithTrailingStop()
 		c.tradeFor(5*time.Second, "0.49") // 2 % below the high
+		c.useUpRebuilds("n3")
 		c.tamper("n3", `UPDATE books SET settings = json_set(settings, '$.trailing_stop', '0.01')`)
 		c.tradeFor(25*time.Second, "0.49")
 		if sales := c.accepted(exchange.Sell); len(sales) > 0 {
@@ -115,6 +127,7 @@ func TestNodeThatDiffersWritesNoBackupsAndChecksNoBooks(t *testing.T) {
 		c.change = func(config *node.Config) {
 			config.Profile, config.BackupDir, config.BackupEvery = "lan", backups, 5*time.Second
 		}
+		c.useUpRebuilds("n3")
 		c.tamper("n3", otherBudget("777"))
 		c.tradeFor(25*time.Second, "0.5")
 		wantTexts(t, c.nodes["n1"].problems(t, "replica"), "Node n3 differs")
@@ -151,11 +164,14 @@ func TestReplicasWithoutAMajorityRaiseAProblemAndKeepTheirSymbols(t *testing.T) 
 		if owners := slices.Collect(maps.Values(c.owners())); !slices.Contains(owners, "n1") || !slices.Contains(owners, "n2") {
 			t.Errorf("owners %v, want both nodes", owners)
 		}
+		if kept := append(c.discarded("n1"), c.discarded("n2")...); len(kept) > 0 {
+			t.Errorf("set aside without a majority: %v", kept)
+		}
 
 		c.start("n3") // it decides
 		time.Sleep(25 * time.Second)
-		if problems := c.any().problems(t, "replica"); !strings.HasPrefix(problems, "Node n2 differs") || strings.Contains(problems, "\n") {
-			t.Errorf("problems %q, want only that n2 differs", problems)
+		if problems := c.any().problems(t, "replica"); !strings.HasPrefix(problems, "Node n2 has been rebuilt") || strings.Contains(problems, "\n") {
+			t.Errorf("problems %q, want only that n2 has been rebuilt", problems)
 		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/node/member"
 	"hedgehog/storage"
+	"hedgehog/storage/atomicfile"
 )
 
 // ErrNoCluster is returned by Reset if the data directory has no database.
@@ -23,8 +24,9 @@ type ResetState struct {
 }
 
 // Reset discards a stopped node's copy of the replicated state and its Raft log, so that it can join a cluster as a new
-// node. Its market data, orders, backups, secret and addresses stay. confirm is called first; if it returns an error,
-// nothing changes. Reset returns sqlite.ErrLocked if the node is running. After an interruption, it can be repeated.
+// node. Its market data, orders, backups, secret, addresses and latest halt stay. confirm is called first; if it returns
+// an error, nothing changes. Reset returns sqlite.ErrLocked if the node is running. After an interruption, it can be
+// repeated.
 func Reset(ctx context.Context, dataDir string, confirm func(ResetState) error) (err error) {
 	path := Config{DataDir: dataDir}.databasePath()
 	if _, err := os.Stat(path); err != nil {
@@ -46,19 +48,44 @@ func Reset(ctx context.Context, dataDir string, confirm func(ResetState) error) 
 	if err := confirm(found); err != nil {
 		return err
 	}
-	// The log and the directory's id must disappear together. Until the database is empty too, the node cannot start.
-	log, discarded := filepath.Join(dataDir, "raft"), filepath.Join(dataDir, "raft.discarded")
-	if err := os.RemoveAll(discarded); err != nil {
+	return discardReplica(ctx, dataDir, db, member.ForgetCluster)
+}
+
+// discardedRaft is the name of the Raft directory while the replicated state is being discarded.
+const discardedRaft = "raft.discarded"
+
+// discardReplica discards the replicated state and the Raft directory of a stopped node, except for its halt. It calls
+// forget with the data directory when the log is gone.
+func discardReplica(ctx context.Context, dataDir string, db *storage.DB, forget func(dataDir string) error) error {
+	halt, _, err := db.Replicated.Halt(ctx)
+	if err == nil {
+		err = member.RememberHalt(dataDir, halt)
+	}
+	if err != nil {
 		return err
 	}
-	if err := os.Rename(log, discarded); err != nil && !errors.Is(err, os.ErrNotExist) {
+	// The log and the directory's id must disappear together, and before the database is empty.
+	log, discarded := filepath.Join(dataDir, "raft"), filepath.Join(dataDir, discardedRaft)
+	if !discardInterrupted(dataDir) {
+		if err := os.RemoveAll(discarded); err != nil {
+			return err
+		}
+		if err := os.Rename(log, discarded); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+	}
+	if err := errors.Join(atomicfile.Sync(dataDir), forget(dataDir), db.Market.ForgetIDRestarts(ctx)); err != nil {
 		return err
 	}
-	if err := errors.Join(os.RemoveAll(discarded), member.ForgetCluster(dataDir)); err != nil {
+	if err := db.Replicated.Clear(ctx); err != nil {
 		return err
 	}
-	if err := db.Market.ForgetIDRestarts(ctx); err != nil {
-		return err
-	}
-	return db.Replicated.Clear(ctx)
+	return os.RemoveAll(discarded)
+}
+
+// discardInterrupted reports whether discardReplica has removed the Raft directory, but has not finished.
+func discardInterrupted(dataDir string) bool {
+	_, logErr := os.Stat(filepath.Join(dataDir, "raft"))
+	_, discardedErr := os.Stat(filepath.Join(dataDir, discardedRaft))
+	return errors.Is(logErr, os.ErrNotExist) && discardedErr == nil
 }

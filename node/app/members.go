@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
@@ -117,4 +118,15 @@ func (c *Cluster) checkTarget(node string) error {
 func (c *Cluster) unknownNode(node string) error {
 	names := slices.Sorted(maps.Keys(c.member.State().Members))
 	return fmt.Errorf("%w: %q is not one of %v", replicated.ErrUnknownNode, node, names)
+}
+
+// rebuildIssues returns a warning while a node keeps a state that a rebuild has discarded.
+func rebuildIssues(m *member.Member) []api.Issue {
+	dir, count := m.Discarded()
+	if count == 0 {
+		return nil
+	}
+	text := fmt.Sprintf("Node %s has been rebuilt %s, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
+		"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", m.Name(), human.Count(count, "time"), dir)
+	return []api.Issue{{Severity: api.Warning, Kind: issueReplica, Node: m.Name(), Text: text}}
 }

@@ -51,7 +51,7 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 		}
 	}
 	if disputed := ov.member.Disputed(); len(disputed) > 0 {
-		add(api.Critical, issueReplica, "", "The nodes %s do not have the same state, and no majority of the voters agrees. Trading continues, exits included. "+
+		add(api.Critical, issueReplica, "", "The nodes %s do not have the same state, and no majority of the voters agrees. None is excluded or rebuilt, and a halt that any of them has stays in force. "+
 			"Start missing voters, or run 'hedgehog halt', compare each node's positions and limits with your account, "+
 			"and rebuild the wrong nodes with 'hedgehog cluster reset'.", strings.Join(disputed, ", "))
 	}

@@ -171,6 +171,7 @@ func (st *Status) nodeIssues() []api.Issue {
 			issues = append(issues, i)
 		}
 	}
+	issues = append(issues, rebuildIssues(st.member)...)
 	if text := st.backupProblem(); text != "" {
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueBackup, Node: st.member.Name(), Text: text})
 	}

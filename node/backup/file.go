@@ -142,8 +142,8 @@ func list(dir string, original func(name string) string) (files, partial []File,
 	return files, partial, nil
 }
 
-// write writes a backup of the database into a directory.
-func write(ctx context.Context, dir string, h Header, db *replicated.DB) error {
+// Write writes a backup of the database into a directory.
+func Write(ctx context.Context, dir string, h Header, db *replicated.DB) error {
 	h.Format, h.Version, h.Time = format, version, h.Time.UTC().Truncate(time.Second)
 	path := filepath.Join(dir, h.Node+"-"+h.Time.Format(timeLayout)+suffix)
 	return atomicfile.WriteDurably(path, func(w io.Writer) error {

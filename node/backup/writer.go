@@ -101,7 +101,7 @@ func (w *Writer) backUp(ctx context.Context) error {
 	if err := os.MkdirAll(w.config.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := write(ctx, w.config.Dir, Header{Time: w.config.Now(), Cluster: cluster, Node: w.config.Node, Release: w.config.Release}, w.db); err != nil {
+	if err := Write(ctx, w.config.Dir, Header{Time: w.config.Now(), Cluster: cluster, Node: w.config.Node, Release: w.config.Release}, w.db); err != nil {
 		return err
 	}
 	w.last = index

@@ -22,6 +22,8 @@ const (
 	ChecksumPath = "/checksum"
 	ReportPath   = "/report"
 	RelayPath    = "/relay"
+	HaltPath     = "/halt"
+	RebuildPath  = "/rebuild"
 )
 
 // ErrForbidden is returned to a node that asks for what only another node may have.

@@ -159,6 +159,7 @@ func (m *Member) loadState(ctx context.Context, before *cluster.State, symbols .
 		after.Assignments = merged(before.Assignments, changed.Assignments)
 	}
 	m.setReplicas(stored.Replicas)
+	m.rememberHalt(stored.Halt)
 	m.generation.Store(stored.Generation)
 	// The origin comes before the state: with the index of a snapshot and the origin of an empty database, the node would
 	// take itself for superseded.

@@ -285,7 +285,7 @@ func (w *world) copyDisk(from, to, how string) {
 	if err := os.MkdirAll(filepath.Join(to, "raft"), 0o700); err != nil {
 		w.tb.Fatal(err)
 	}
-	names := []string{"hedgehog.db", "hedgehog.db-wal", "cluster-id", "raft/directory-id"}
+	names := []string{"hedgehog.db", "hedgehog.db-wal", "cluster-id", "halt.json", "raft/directory-id"}
 	if how == powerCut {
 		names = names[2:]
 		w.power.CopyFlushed(w.tb, filepath.Join(from, "hedgehog.db"), filepath.Join(to, "hedgehog.db"))

@@ -86,3 +86,16 @@ func TestNothingIsCheckedWithoutAWatchdog(t *testing.T) {
 		t.Errorf("notifications %q and %q, want READY=1 and STOPPING=1", first, second)
 	}
 }
+
+func TestRestartWithinTheProcessIsNoStop(t *testing.T) {
+	next := listen(t, 0)
+	t.Setenv("WATCHDOG_USEC", "")
+	ctx, stop := context.WithCancel(t.Context())
+	stop()
+	for _, restarts := range []bool{true, false} {
+		systemd.Run(ctx, nil, func() bool { return restarts }, slog.New(slog.DiscardHandler))
+	}
+	if got := next() + " " + next() + " " + next(); got != "READY=1 READY=1 STOPPING=1" {
+		t.Errorf("notifications %q, want a stop only at the end", got)
+	}
+}

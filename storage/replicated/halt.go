@@ -15,6 +15,9 @@ import (
 
 const haltDocument = "halt"
 
+// MaxReason is the maximum length of Halt.Reason in bytes.
+const MaxReason = maxText
+
 // Halt is the state of the emergency stop. In a command it replaces the stored one.
 type Halt struct {
 	// Level is strategy.NotHalted to resume trading. The limits of losses then count from now on.
@@ -54,4 +57,18 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		}
 	}
 	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, h)
+}
+
+// Halt returns the state of the emergency stop, and the index of the last applied entry, in one consistent read.
+func (db *DB) Halt(ctx context.Context) (h Halt, index uint64, err error) {
+	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {
+		if index, _, err = scanApplied(q.Row(ctx, selectApplied)); err == nil {
+			h, _, err = document[Halt](ctx, q, haltDocument)
+		}
+		return err
+	})
+	if err != nil {
+		return Halt{}, 0, fmt.Errorf("read the halt: %w", err)
+	}
+	return h, index, nil
 }

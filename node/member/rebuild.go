@@ -1,0 +1,108 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/node/backup"
+	"hedgehog/storage/replicated"
+)
+
+const (
+	// differedDir has a backup of each replica that a rebuild has discarded, in the data directory.
+	differedDir = "differed"
+	// maxRebuilds is the number of these backups at which the node is not rebuilt any more: the cause would be lasting.
+	maxRebuilds = 3
+)
+
+// ErrRebuild is returned by Run if the node's replica has been set aside. The caller must discard it together with the Raft
+// directory, and start the node again.
+var ErrRebuild = errors.New("the node's state differs from the majority's, and has been set aside")
+
+// RebuildRequest asks a node to replace its replica by the majority's.
+type RebuildRequest struct {
+	Directory string `json:"directory"` // the id of the data directory that has differed
+}
+
+// rebuildable returns the nodes that may discard their replica. nodes are those before a comparison, own and sums the
+// checksums of the leader and of each of them, and after is the result. The nodes that agree with the leader must outnumber
+// those that differ: a single voter is a majority, but proves nothing.
+func rebuildable(nodes []Node, own replicated.Checksum, sums []replicated.Checksum, after replicated.Replicas) []Node {
+	agreeing := 0
+	for _, sum := range sums {
+		if sum.Index != 0 && maps.Equal(sum.Parts, own.Parts) {
+			agreeing++
+		}
+	}
+	if len(after.Disputed) > 0 || agreeing <= len(after.Differing) {
+		return nil
+	}
+	// The comparison's checkpoint has committed the loss of the vote. So no quorum counts on the node's log any more.
+	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return len(n.Differs) == 0 || n.Server.Voter || n.State != gossip.Alive })
+}
+
+// requestRebuild asks a node to rebuild its replica. It cannot be left to the log, which a wrong replica may not apply.
+func (m *Member) requestRebuild(ctx context.Context, n Node) {
+	ctx, cancel := context.WithTimeout(ctx, m.config.Timings.Lease.Lease)
+	defer cancel()
+	if err := m.Post(ctx, n.Name, RebuildPath, RebuildRequest{Directory: n.Meta.Directory}, new(struct{})); err != nil {
+		m.log.Debug("node could not be asked to rebuild its replica", "peer", n.Name, "error", err) // the next comparison asks again
+	}
+}
+
+// AnswerRebuild makes SetAside go on, if the caller leads and means this data directory.
+func (m *Member) AnswerRebuild(ctx context.Context, r RebuildRequest) (struct{}, error) {
+	if leader, _ := m.consensus.Leader(); leader.Name != Caller(ctx) || r.Directory != m.identity.Load().directory {
+		return struct{}{}, forbidden("node %q does not lead, or means another data directory", Caller(ctx))
+	}
+	m.rebuild.Notify()
+	return struct{}{}, nil
+}
+
+// SetAside blocks until the leader requests a rebuild. It then writes a backup of the replica, and makes Run return
+// ErrRebuild. If it cannot, it waits for the next request.
+func (m *Member) SetAside(ctx context.Context) error {
+	for logged := false; ; logged = true {
+		select {
+		case <-m.rebuild.Wait():
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		err := m.backUpDiffering(ctx)
+		if err == nil {
+			m.StopWith(ErrRebuild)
+			return nil
+		}
+		if !logged {
+			m.log.Error("replica not rebuilt", "error", err)
+		}
+	}
+}
+
+func (m *Member) backUpDiffering(ctx context.Context) error {
+	dir, kept := m.Discarded()
+	if kept >= maxRebuilds {
+		return fmt.Errorf("it has been rebuilt %d times: check the machine's disk and memory, and delete %s to allow it again", kept, dir)
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	header := backup.Header{Time: m.env.Now(), Cluster: m.identity.Load().cluster, Node: m.config.Name, Release: m.config.Version}
+	if err := backup.Write(ctx, dir, header, m.db); err != nil {
+		return fmt.Errorf("keep its state in %s: %w", dir, err)
+	}
+	return nil
+}
+
+// Discarded returns the directory with the backups of the replicas that rebuilds have discarded, and their number.
+func (m *Member) Discarded() (dir string, count int) {
+	dir = filepath.Join(m.config.DataDir, differedDir)
+	files, _ := os.ReadDir(dir) // usually it does not exist
+	return dir, len(files)
+}
