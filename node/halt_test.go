@@ -111,7 +111,7 @@ func TestHaltOutlivesAVoterWithAnOldCopy(t *testing.T) {
 		old := c.copyOf("n2")
 		c.stop("n3")
 		c.halt("n1", strategy.HaltBuying)
-		for range 200 { // the log of n1 stays longer than the cluster's
+		for range 100 { // the log of n1 stays longer than the cluster's
 			if _, err := c.nodes["n1"].SetLimits(t.Context(), strategy.Limits{}); err != nil {
 				t.Fatal(err)
 			}
@@ -159,6 +159,19 @@ func TestHaltOutlivesReplicasThatLackIt(t *testing.T) {
 	}
 }
 
+func TestHaltOutlivesItsLossOnRunningNodes(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startHaltCluster(t)
+		c.halt("n1", strategy.HaltBuying)
+		halted := time.Now()
+		for _, name := range []string{"n2", "n3"} {
+			c.editDatabase(name, `DELETE FROM documents WHERE name = 'halt'`)
+		}
+		c.tradeFor(15 * time.Second)
+		c.wantHalted(halted, "restored")
+	})
+}
+
 // The node that knows the halt must be reset before it can join.
 func TestHaltOutlivesARecoveryFromANodeThatLacksIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
@@ -174,6 +187,7 @@ func TestHaltOutlivesARecoveryFromANodeThatLacksIt(t *testing.T) {
 		c.awaitPurchase()
 		c.buy()
 
+		wantTexts(t, startError(t, c.configOf("n1", "n3")).Error(), "hedgehog cluster reset", "has a halt")
 		if err := os.RemoveAll(filepath.Join(c.dirs["n1"], "halt.json")); err != nil { // as with release 0.9
 			t.Fatal(err)
 		}
@@ -193,14 +207,13 @@ func TestResumedHaltDoesNotReturnWithAnOldNode(t *testing.T) {
 		c := startHaltCluster(t)
 		c.halt("n1", strategy.HaltBuying)
 		old := c.copyOf("n2")
-		c.stop("n3")
 		c.halt("n1", strategy.NotHalted)
-		c.reset("n3")
-		c.start("n3")
-		c.waitForVoters("n1", "n2", "n3")
 		c.stop("n2")
 		c.dirs["n2"] = old
 		c.start("n2")
+		c.waitForVoters("n1", "n2", "n3")
+		// The log corrects n2, but not a replica that has missed the resume.
+		c.tamper("n3", `UPDATE documents SET document = json_set(document, '$.level', 'halt', '$.time', document ->> 'time' - 1) WHERE name = 'halt'`)
 		c.wantTrading()
 	})
 }

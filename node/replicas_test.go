@@ -25,7 +25,7 @@ func (c *testCluster) tamper(name string, statements ...string) {
 	c.start(name)
 }
 
-// editDatabase changes the database of a stopped node with SQL.
+// editDatabase changes the database of a node with SQL.
 func (c *testCluster) editDatabase(name string, statements ...string) {
 	c.t.Helper()
 	db, err := sql.Open("sqlite", filepath.Join(c.dirs[name], "hedgehog.db"))

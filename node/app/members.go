@@ -8,7 +8,6 @@ import (
 
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
@@ -126,7 +125,7 @@ func rebuildIssues(m *member.Member) []api.Issue {
 	if count == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("Node %s has been rebuilt %s, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
-		"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", m.Name(), human.Count(count, "time"), dir)
+	text := fmt.Sprintf("Node %s has been rebuilt, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
+		"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", m.Name(), dir)
 	return []api.Issue{{Severity: api.Warning, Kind: issueReplica, Node: m.Name(), Text: text}}
 }
