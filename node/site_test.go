@@ -191,7 +191,10 @@ func (s *site) write(name string) {
 	if s.has(name, diskHangs) {
 		<-healed
 	} else if s.has(name, diskIsSlow) {
-		time.Sleep(slow)
+		select {
+		case <-time.After(slow):
+		case <-healed:
+		}
 	}
 }
 

@@ -37,6 +37,7 @@ type contacts struct {
 // contact is what a node knows about its link to one run of another node.
 type contact struct {
 	incarnation int64
+	began       time.Time // the first round
 	// answered is when it last answered a call, and called when it last called. Both begin with the first round.
 	answered, called time.Time
 	report           quorum.Report
@@ -124,7 +125,7 @@ func (m *Member) beginRound() []string {
 			continue
 		}
 		if nodes[name] = m.contacts.nodes[name]; nodes[name] == nil || nodes[name].incarnation != seen.Meta.Started {
-			nodes[name] = &contact{incarnation: seen.Meta.Started, answered: now, called: now}
+			nodes[name] = &contact{incarnation: seen.Meta.Started, began: now, answered: now, called: now}
 		}
 	}
 	m.contacts.nodes = nodes
@@ -171,17 +172,27 @@ func (m *Member) report() (r quorum.Report) {
 		if s.Name == m.config.Name {
 			continue
 		}
-		seen, _ := m.seen(s.Name)
-		c := m.contactOf(s.Name)
-		called := !c.answered.IsZero() && c.incarnation == seen.Meta.Started
-		if seen.State != gossip.Alive || called && (!m.isRecent(c.answered) || !m.isRecent(c.called)) {
+		if m.isUnreachable(s.Name) {
 			r.Unreachable = append(r.Unreachable, s.Name)
 		}
-		if called && m.isRecent(c.reported) && slices.Contains(c.report.Stalled, s.Name) {
+		if c := m.contactOf(s.Name); m.isRecent(c.reported) && slices.Contains(c.report.Stalled, s.Name) {
 			r.Stalled = append(r.Stalled, s.Name)
 		}
 	}
 	return r
+}
+
+// isUnreachable reports whether the link to a node is broken. A node that has just started or joined gets some rounds.
+func (m *Member) isUnreachable(name string) bool {
+	seen, known := m.seen(name)
+	switch c := m.contactOf(name); {
+	case known && seen.State != gossip.Alive:
+		return true
+	case c.began.IsZero() || m.isRecent(c.began) || c.incarnation != seen.Meta.Started:
+		return false
+	default:
+		return !known || !m.isRecent(c.answered) || !m.isRecent(c.called)
+	}
 }
 
 // View returns what this node knows about the links and disks of all members of the Raft group.
