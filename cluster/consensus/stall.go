@@ -50,6 +50,13 @@ func (w *writeTimer) end() {
 	w.began, w.stalled = time.Time{}, w.delay >= w.limit || w.stalled && w.delay > w.limit/3
 }
 
+// isSlow reports whether the latest writes have been slow, even if not for long.
+func (w *writeTimer) isSlow() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.delay > w.slow || !w.began.IsZero() && time.Since(w.began) > w.slow
+}
+
 func (w *writeTimer) isStalled() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -92,7 +92,11 @@ func (c *Consensus) verifyOnce(ctx context.Context, r *raft.Raft) error {
 	mark := c.acks.await()
 	// This makes the library send a heartbeat to every peer now. Its own result is
 	// ignored, because it also counts older responses (see the package documentation).
-	r.VerifyLeader()
+	// If its main loop waits for the disk, such requests pile up and then block the
+	// heartbeats, so the regular ones have to do.
+	if !c.logWrites.isSlow() && !c.stateWrites.isSlow() {
+		r.VerifyLeader()
+	}
 	for {
 		changed := c.acks.watch()
 		confirmed := c.acks.hasQuorum(c.servers(r), c.config.Name, func(a ack) bool {

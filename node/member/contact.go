@@ -40,8 +40,10 @@ type contact struct {
 	began       time.Time // the first round
 	// answered is when it last answered a call, and called when it last called. Both begin with the first round.
 	answered, called time.Time
-	report           quorum.Report
-	reported         time.Time // when the report arrived; zero if none has
+	// doubted is the latest round in which it was running although gossip had declared it failed.
+	doubted  time.Time
+	report   quorum.Report
+	reported time.Time // when the report arrived; zero if none has
 }
 
 // rounds returns the duration of a number of rounds. The odd microseconds keep rounds apart from other timers in the simulation.
@@ -127,6 +129,9 @@ func (m *Member) beginRound() []string {
 		if nodes[name] = m.contacts.nodes[name]; nodes[name] == nil || nodes[name].incarnation != seen.Meta.Started {
 			nodes[name] = &contact{incarnation: seen.Meta.Started, began: now, answered: now, called: now}
 		}
+		if c := nodes[name]; m.isHeard(seen, *c) {
+			c.doubted = now
+		}
 	}
 	m.contacts.nodes = nodes
 	return slices.Sorted(maps.Keys(nodes))
@@ -186,7 +191,7 @@ func (m *Member) report() (r quorum.Report) {
 func (m *Member) isUnreachable(name string) bool {
 	seen, known := m.seen(name)
 	switch c := m.contactOf(name); {
-	case known && seen.State != gossip.Alive:
+	case known && seen.State != gossip.Alive, m.flaps(seen):
 		return true
 	case c.began.IsZero() || m.isRecent(c.began) || c.incarnation != seen.Meta.Started:
 		return false
@@ -210,9 +215,15 @@ func (m *Member) View() quorum.View {
 }
 
 // isHeard reports whether a node that has failed according to gossip is running after all.
-func (m *Member) isHeard(n gossip.Member) bool {
-	reported := m.contactOf(n.Name).reported
-	return n.State == gossip.Failed && m.isRecent(reported) && reported.After(n.Since)
+func (m *Member) isHeard(n gossip.Member, c contact) bool {
+	return n.State == gossip.Failed && m.isRecent(c.reported) && c.reported.After(n.Since)
+}
+
+// flaps reports whether gossip has recently declared a running node failed. With a gossip port that is closed in one direction,
+// the node returns for a second now and then.
+func (m *Member) flaps(n gossip.Member) bool {
+	c := m.contactOf(n.Name)
+	return c.incarnation == n.Meta.Started && m.isRecent(c.doubted)
 }
 
 func (m *Member) countBrokenLinks(view quorum.View) {

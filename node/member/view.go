@@ -62,7 +62,7 @@ func (m *Member) Members() []Node {
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		if n := nodes[name]; !state.Removed[name] || n.Server.Name != "" { // its vote counts until Raft has removed it too
 			n.Differs = m.differences(name, n.Meta.Directory)
-			n.Heard = m.isHeard(n.Member)
+			n.Heard = m.isHeard(n.Member, m.contactOf(name))
 			list = append(list, n)
 		}
 	}
@@ -98,9 +98,12 @@ func (m *Member) workingNodes() []gossip.Member {
 // Peers returns the living nodes of the cluster, this one among them, without removed and refused ones.
 func (m *Member) Peers() []cluster.Peer { return peersOf(m.workingNodes()) }
 
-// trustedPeers returns the Peers that may have a lease: those whose state has not differed from the majority's.
+// trustedPeers returns the Peers that may have a lease: those whose state has not differed from the majority's, and that
+// gossip does not keep losing.
 func (m *Member) trustedPeers() []cluster.Peer {
-	return peersOf(slices.DeleteFunc(m.workingNodes(), func(n gossip.Member) bool { return len(m.differences(n.Name, n.Meta.Directory)) > 0 }))
+	return peersOf(slices.DeleteFunc(m.workingNodes(), func(n gossip.Member) bool {
+		return len(m.differences(n.Name, n.Meta.Directory)) > 0 || m.flaps(n)
+	}))
 }
 
 func peersOf(nodes []gossip.Member) (peers []cluster.Peer) {
