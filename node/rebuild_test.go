@@ -90,14 +90,14 @@ func TestNodeThatDiffersIsRebuiltAndVotesAgain(t *testing.T) {
 				c.waitForVoters(slices.Sorted(maps.Keys(c.nodes))...)
 				c.buy()
 				time.Sleep(12 * time.Second)
-				problems := c.nodes[others[1]].problems(t, "replica")
+				problems := c.nodes[others[1]].problems(t, "replica") + c.nodes[others[1]].problems(t, "rebuilt")
 				if !strings.HasPrefix(problems, "Node "+owner+" has been rebuilt") || strings.Contains(problems, "\n") {
 					t.Errorf("problems %q, want only the warning of the rebuild", problems)
 				}
 				if err := os.RemoveAll(filepath.Dir(kept[0])); err != nil {
 					t.Fatal(err)
 				}
-				if problems := c.nodes[others[1]].problems(t, "replica"); problems != "" {
+				if problems := c.nodes[others[1]].problems(t, "rebuilt"); problems != "" {
 					t.Errorf("problems %q without the old state", problems)
 				}
 

@@ -67,7 +67,7 @@ func TestNodeThatDiffersFromTheMajorityGivesUpSymbolsLeadershipAndVote(t *testin
 			problems := r.problems(t, "replica")
 			wantTexts(t, problems, "Node n3 differs", "settings", "hedgehog cluster reset")
 			s := r.clusterStatus(t)
-			if strings.Count(problems, " differs ") != 1 || !s.Quorum || s.Nodes[2].Role != api.RoleNonVoter || !s.Nodes[2].Excluded {
+			if strings.Count(problems, "Node") != 1 || !s.Quorum || s.Nodes[2].Role != api.RoleNonVoter || !s.Nodes[2].Excluded {
 				t.Errorf("%s: %+v, %q; want only n3 excluded, without a vote", name, s, problems)
 			}
 		}
@@ -170,7 +170,7 @@ func TestReplicasWithoutAMajorityRaiseAProblemAndKeepTheirSymbols(t *testing.T) 
 
 		c.start("n3") // it decides
 		time.Sleep(25 * time.Second)
-		if problems := c.any().problems(t, "replica"); !strings.HasPrefix(problems, "Node n2 has been rebuilt") || strings.Contains(problems, "\n") {
+		if problems := c.any().problems(t, "replica") + c.any().problems(t, "rebuilt"); !strings.HasPrefix(problems, "Node n2 has been rebuilt") || strings.Contains(problems, "\n") {
 			t.Errorf("problems %q, want only that n2 has been rebuilt", problems)
 		}
 	})

@@ -79,7 +79,10 @@ func (v View) Successors(leader string) (voters []string) {
 		if slices.Contains(team, leader) {
 			return nil
 		}
-		voters = append(voters, team[:v.majority()]...)
+		// Without a report from any of its members, nothing is known about a team's links.
+		if slices.ContainsFunc(team, func(node string) bool { _, known := v.Reports[node]; return known }) {
+			voters = append(voters, team[:v.majority()]...)
+		}
 	}
 	slices.Sort(voters)
 	return slices.Compact(voters)
@@ -138,14 +141,10 @@ func (v View) teams() (teams [][]string) {
 	return teams
 }
 
-// majorities returns all ways to complete chosen to a majority of linked voters from rest. Nodes without a report cannot
-// form one by themselves, since nothing is known about their links.
+// majorities returns all ways to complete chosen to a majority of linked voters from rest.
 func (v View) majorities(chosen, rest []string) (all [][]string) {
 	if len(chosen) == v.majority() {
-		if slices.ContainsFunc(chosen, func(node string) bool { _, known := v.Reports[node]; return known }) {
-			all = append(all, chosen)
-		}
-		return all
+		return [][]string{chosen}
 	}
 	for i, node := range rest {
 		if v.linkedToAll(node, chosen) {

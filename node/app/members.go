@@ -127,5 +127,5 @@ func rebuildIssues(m *member.Member) []api.Issue {
 	}
 	text := fmt.Sprintf("Node %s has been rebuilt, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
 		"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", m.Name(), dir)
-	return []api.Issue{{Severity: api.Warning, Kind: issueReplica, Node: m.Name(), Text: text}}
+	return []api.Issue{{Severity: api.Warning, Kind: issueRebuilt, Node: m.Name(), Text: text}}
 }
