@@ -17,6 +17,13 @@ func TestOutputOfTheCluster(t *testing.T) {
 	alone := commandtest.ThreeNodes()
 	alone.Leader, alone.Quorum = "", false
 	alone.Nodes[0].State, alone.Nodes[2].State = "failed", "left"
+	isolated := commandtest.ThreeNodes()
+	isolated.Leader, isolated.Quorum, isolated.Isolated = "", false, true
+	isolated.Nodes[0].State, isolated.Nodes[2].State = "failed", "failed"
+	starting := commandtest.ThreeNodes()
+	starting.Leader, starting.Quorum, starting.Nodes[1].UptimeSeconds = "", false, 1
+	cut := commandtest.ThreeNodes()
+	cut.ClusterID, cut.Needed, cut.Nodes[2].Faults = "k3f9a", []string{"n1"}, []api.NodeFault{{Kind: "network", Text: "it has no working connection with n2"}}
 	draining := commandtest.ThreeNodes()
 	draining.Nodes[1].Draining, draining.Nodes[2].Zone, draining.Nodes[2].Role = true, "west", "non-voter"
 	faulty := commandtest.ThreeNodes()
@@ -36,6 +43,9 @@ func TestOutputOfTheCluster(t *testing.T) {
 	}{
 		{golden: "status", args: "status", status: well, symbols: commandtest.TwoSymbols()},
 		{golden: "status_lost", args: "status", status: alone, symbols: orphaned},
+		{golden: "status_isolated", args: "status", status: isolated, symbols: commandtest.TwoSymbols()},
+		{golden: "status_starting", args: "status", status: starting},
+		{golden: "status_cut", args: "status", status: cut, symbols: commandtest.TwoSymbols()},
 		{golden: "status_faults", args: "status", status: faulty, symbols: commandtest.TwoSymbols()},
 		{golden: "status_empty", args: "status", status: draining},
 		{golden: "nodes", args: "nodes", status: draining},

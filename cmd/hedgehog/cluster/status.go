@@ -188,19 +188,20 @@ func ownership(symbols []api.ClusterSymbol, quorum bool) string {
 	if len(symbols) == 0 {
 		return "none assigned; to trade some: hedgehog trade start SYMBOL…"
 	}
-	if !quorum {
-		return fmt.Sprintf("%d assigned; their owners are unknown without a quorum", len(symbols))
-	}
 	without := 0
 	for _, s := range symbols {
 		if s.Node == "" {
 			without++
 		}
 	}
-	if without == 0 {
+	switch {
+	case without > 0:
+		return fmt.Sprintf("%d assigned, %d without an owner", len(symbols), without)
+	case quorum:
 		return fmt.Sprintf("%d assigned, all with an owner", len(symbols))
+	default:
+		return fmt.Sprintf("%d assigned; their owners are unknown without a quorum", len(symbols))
 	}
-	return fmt.Sprintf("%d assigned, %d without an owner", len(symbols), without)
 }
 
 func writeNodes(w io.Writer, nodes []api.ClusterNode, zone *time.Location) {
