@@ -146,7 +146,7 @@ func startTradingSite(t *testing.T, nodes int) *site {
 // checkRules injects the faults, and checks two rules by the faults themselves and the exchange's journal.
 //
 // Progress: if a majority of the voters have working disks and reach each other and the exchange, every symbol is traded
-// after recoveryTime, and a halt through any of them takes effect.
+// after recoveryTime, elections have ended, and a halt through any of them takes effect.
 //
 // Truth: no node says that nothing trades while orders arrive, or that nodes take over when none can. Trading survives
 // the loss of as many nodes as any node says may fail.
@@ -154,6 +154,7 @@ func (s *site) checkRules(random *rand.Rand, faults ...fault) {
 	s.inject(faults...)
 	time.Sleep(recoveryTime)
 	began, working := time.Now(), s.workingMajorities()
+	_, term := s.latestLeader()
 	said, mayFail := s.listen()
 	time.Sleep(orderTime - time.Since(began))
 	idle := s.idleSince(began)
@@ -173,6 +174,9 @@ func (s *site) checkRules(random *rand.Rand, faults ...fault) {
 	}
 	for _, name := range working {
 		s.checkHalt(name)
+	}
+	if _, later := s.latestLeader(); later != term && len(working) > 0 {
+		s.t.Errorf("progress: elections go on, from term %d to %d", term, later)
 	}
 	if mayFail == 0 || len(idle) == len(threeSymbols) {
 		return
@@ -258,22 +262,22 @@ func (s *site) checkHalt(through string) {
 	}
 }
 
-// leader returns the node that leads the latest term with a quorum.
-func (s *site) leader() (name string) {
-	s.t.Helper()
-	waitFor(s.t, "a leader", func() (string, bool) {
-		var latest api.ClusterStatus
-		for _, r := range s.nodes {
-			ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
-			if status, err := r.Cluster(ctx); err == nil && status.Quorum && status.Term > latest.Term {
-				latest = status
-			}
-			cancel()
+// latestLeader returns the leader of the latest term in which a node has a quorum, or "" and 0.
+func (s *site) latestLeader() (name string, term uint64) {
+	for _, r := range s.nodes {
+		if status := r.clusterStatus(s.t); status.Quorum && status.Term > term {
+			name, term = status.Leader, status.Term
 		}
-		name = latest.Leader
+	}
+	return name, term
+}
+
+func (s *site) leader() string {
+	s.t.Helper()
+	return waitFor(s.t, "a leader", func() (string, bool) {
+		name, _ := s.latestLeader()
 		return name, name != ""
 	})
-	return name
 }
 
 // shuffled returns the nodes in a random order, in which the leader is first half of the time.

@@ -46,7 +46,7 @@ func (st *Status) Unready() []string {
 	if !st.member.Raft().Quorum {
 		reasons = append(reasons, member.ErrNoLeader.Error())
 	}
-	if leader := st.member.UnreachableLeader(); leader != "" {
+	if leader := st.member.Contacts().UnreachableLeader(); leader != "" {
 		reasons = append(reasons, "the leader "+leader+" cannot be reached")
 	}
 	return reasons

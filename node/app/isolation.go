@@ -12,11 +12,11 @@ import (
 // withoutLeader returns what this node can truthfully say, given the problems that its state suggests and those that are its own.
 // Without a leader that state may be outdated, and the node may not know whether the others are down or trade without it.
 func (ov *Overview) withoutLeader(issues, own []api.Issue) []api.Issue {
-	self, isolation := ov.member.Name(), ov.member.Isolation()
+	self, isolation := ov.member.Name(), ov.member.Contacts().Isolation()
 	critical := func(kind, node, format string, args ...any) api.Issue {
 		return api.Issue{Severity: api.Critical, Kind: kind, Node: node, Text: fmt.Sprintf(format, args...)}
 	}
-	switch older, unreachable := ov.member.OlderMajority(), ov.member.UnreachableLeader(); {
+	switch older, unreachable := ov.member.OlderMajority(), ov.member.Contacts().UnreachableLeader(); {
 	case len(older) > 0:
 		return []api.Issue{critical(issueNoLeader, "", "Most voters (%s) run an earlier release that cannot share a cluster with this one. They continue "+
 			"without this node, so what it shows is outdated. Stop all nodes, install this release on each, and start them again.", strings.Join(older, ", "))}

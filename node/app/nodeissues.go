@@ -28,7 +28,7 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	}
 	now, quorum := ov.now(), ov.member.Raft().Quorum
 	started := now.Sub(ov.started) > startupTime
-	members, broken := ov.member.Members(), ov.member.BrokenLinks()
+	members, broken := ov.member.Members(), ov.member.Contacts().BrokenLinks()
 	silent := ov.silence.update(members, missing, now)
 	for _, n := range members {
 		switch state := api.NodeState(n.State); {

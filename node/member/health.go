@@ -29,7 +29,7 @@ func (m *Member) DiskProblem() string {
 
 // HasSuccessor reports whether a healthier node can take over this node's symbols.
 func (m *Member) HasSuccessor() bool {
-	view, own := m.View(), m.Health()[m.config.Name].Rank()
+	view, own := m.contacts.View(), m.Health()[m.config.Name].Rank()
 	leader := view.Reports[m.config.Name].Leader
 	return view.Works() && slices.ContainsFunc(m.RankedPeers(), func(p cluster.Peer) bool {
 		return p.Rank < own && !view.Reports[p.Name].NoOrders && !view.Stalled(p.Name) && view.Linked(p.Name, leader)

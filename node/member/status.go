@@ -50,6 +50,9 @@ func (m *Member) Owned() []string {
 // Guard returns the node's leases.
 func (m *Member) Guard() *lease.Guard { return m.guard }
 
+// Contacts returns what the node knows about the links and disks of all nodes.
+func (m *Member) Contacts() *Contacts { return m.contacts }
+
 // Forwarder returns the forwarder of events between nodes.
 func (m *Member) Forwarder() *forward.Forwarder { return m.forwarder }
 

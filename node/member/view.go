@@ -62,7 +62,7 @@ func (m *Member) Members() []Node {
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		if n := nodes[name]; !state.Removed[name] || n.Server.Name != "" { // its vote counts until Raft has removed it too
 			n.Differs = m.differences(name, n.Meta.Directory)
-			n.Heard = m.isHeard(n.Member, m.contactOf(name))
+			n.Heard = m.contacts.isHeard(n.Member, m.contacts.of(name))
 			list = append(list, n)
 		}
 	}
@@ -102,7 +102,7 @@ func (m *Member) Peers() []cluster.Peer { return peersOf(m.workingNodes()) }
 // gossip does not keep losing.
 func (m *Member) trustedPeers() []cluster.Peer {
 	return peersOf(slices.DeleteFunc(m.workingNodes(), func(n gossip.Member) bool {
-		return len(m.differences(n.Name, n.Meta.Directory)) > 0 || m.flaps(n)
+		return len(m.differences(n.Name, n.Meta.Directory)) > 0 || m.contacts.flaps(n)
 	}))
 }
 

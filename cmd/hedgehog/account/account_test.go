@@ -73,6 +73,14 @@ func TestHaltAndResume(t *testing.T) {
 	}
 }
 
+func TestHaltThroughAnIsolatedNodeDoesNotTrustItsPositions(t *testing.T) {
+	node := newNode(t)
+	node.Answers["/api/v1/cluster"] = api.ClusterStatus{Node: "n3", Isolated: true}
+	if says := programtest.MustRun(t, "halt"); !strings.Contains(says, "entries are blocked") || !strings.Contains(says, "node n3 is isolated") {
+		t.Errorf("says %q, want the halt and that n3 is isolated", says)
+	}
+}
+
 func TestHaltWithoutAMajority(t *testing.T) {
 	node := newNode(t)
 	node.Refusal = "nothing was changed, and while the cluster has no leader no node can trade"
