@@ -19,6 +19,7 @@ func TestLANFaults(t *testing.T) {
 	l := newLAN(t, 1)
 	a, b := newEndpoint(l, "a", lanBase+"1"), newEndpoint(l, "b", lanBase+"2")
 	ab, ba := route{"a", "b"}, route{"b", "a"}
+	var open func()
 	for _, test := range []struct {
 		name       string
 		set, unset func()
@@ -31,6 +32,8 @@ func TestLANFaults(t *testing.T) {
 		{name: "cut one way", set: func() { l.disconnect(ab) }, unset: func() { l.reconnect(ab) }, back: 1},
 		{name: "cut twice and reconnected once", set: func() { l.disconnect(ab); l.disconnect(ab); l.reconnect(ab) }, unset: func() { l.reconnect(ab) }, back: 1},
 		{name: "reconnected", there: 1, back: 1},
+		{name: "port closed one way", set: func() { open = l.closePort(7000, ab) }, unset: func() { open() }, back: 1},
+		{name: "another port closed", set: func() { open = l.closePort(7001, ab, ba) }, unset: func() { open() }, there: 1, back: 1},
 		{name: "slow", set: func() { l.setLink("b", link{delay: 100 * time.Millisecond}) }, there: 1, back: 1, late: 100 * time.Millisecond},
 		{name: "reordered", set: func() { l.setLink("b", link{late: 1}) }, there: 1, back: 1, late: reorderDelay},
 		{name: "lost", set: func() { l.setLink("a", link{loss: 1}) }},

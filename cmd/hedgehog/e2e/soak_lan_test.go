@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"math/rand/v2"
@@ -34,9 +35,10 @@ type lan struct {
 	mu      sync.Mutex // guards what follows
 	random  *rand.Rand
 	ports   map[netip.Addr]*lanPort
-	cut     map[route]int   // number of active disconnects of each route
-	refused map[route]bool  // routes whose TCP connections are reset
-	links   map[string]link // links that are not perfect, by machine
+	cut     map[route]int     // number of active disconnects of each route
+	closed  map[portRoute]int // number of active closures of each port
+	refused map[route]bool    // routes whose TCP connections are reset
+	links   map[string]link   // links that are not perfect, by machine
 }
 
 // lanPort is the connection of a machine.
@@ -47,6 +49,12 @@ type lanPort struct {
 
 // route is the direction from one machine to another.
 type route struct{ from, to string }
+
+// portRoute selects the TCP and UDP packets on a route that are addressed to a port.
+type portRoute struct {
+	route
+	port uint16
+}
 
 // link is the quality of a machine's link in both directions.
 type link struct {
@@ -63,7 +71,7 @@ func newLAN(t testing.TB, seed uint64) *lan {
 	t.Helper()
 	l := &lan{
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), ports: make(map[netip.Addr]*lanPort),
-		cut: make(map[route]int), refused: make(map[route]bool), links: make(map[string]link),
+		cut: make(map[route]int), closed: make(map[portRoute]int), refused: make(map[route]bool), links: make(map[string]link),
 	}
 	t.Cleanup(l.running.Wait) // t.Context has ended by then
 	return l
@@ -130,7 +138,7 @@ func (l *lan) forward(machine string, device *os.File) {
 			_, _ = to.Write(toReceiver)
 			continue
 		}
-		to, delays := l.deliveries(machine, address)
+		to, delays := l.deliveries(machine, address, destinationPort(packet[:n]))
 		for _, delay := range delays {
 			if delay == 0 {
 				_, _ = to.Write(packet[:n]) // packets that the device does not accept are lost
@@ -146,6 +154,16 @@ func (l *lan) forward(machine string, device *os.File) {
 	}
 }
 
+// destinationPort returns the TCP or UDP port to which an IPv4 packet is addressed, or 0.
+func destinationPort(packet []byte) uint16 {
+	payload := packet[min(4*int(packet[0]&0xf), len(packet)):]
+	fragment := binary.BigEndian.Uint16(packet[6:]) & 0x1fff
+	if packet[9] != unix.IPPROTO_TCP && packet[9] != unix.IPPROTO_UDP || fragment != 0 || len(payload) < 4 {
+		return 0
+	}
+	return binary.BigEndian.Uint16(payload[2:])
+}
+
 // refusedReceiver returns the receiver of a packet if its route is refused, and otherwise nil.
 func (l *lan) refusedReceiver(from string, address netip.Addr) io.Writer {
 	l.mu.Lock()
@@ -157,11 +175,11 @@ func (l *lan) refusedReceiver(from string, address netip.Addr) io.Writer {
 }
 
 // deliveries returns the receiver of a packet, and the delay of each copy that arrives.
-func (l *lan) deliveries(from string, address netip.Addr) (to io.Writer, delays []time.Duration) {
+func (l *lan) deliveries(from string, address netip.Addr, destination uint16) (to io.Writer, delays []time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	port := l.ports[address]
-	if port == nil || l.cut[route{from, port.machine}] > 0 {
+	if port == nil || l.cut[route{from, port.machine}] > 0 || l.closed[portRoute{route{from, port.machine}, destination}] > 0 {
 		return nil, nil
 	}
 	delay, copies := time.Duration(0), 1
@@ -203,6 +221,19 @@ func (l *lan) reconnect(ways ...route) {
 	for _, w := range ways {
 		l.cut[w]--
 	}
+}
+
+// closePort drops the packets on the routes that are addressed to a port, as a firewall does, until undo is called.
+func (l *lan) closePort(port uint16, ways ...route) (undo func()) {
+	add := func(n int) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		for _, w := range ways {
+			l.closed[portRoute{w, port}] += n
+		}
+	}
+	add(1)
+	return func() { add(-1) }
 }
 
 // refuse resets all TCP connections on the routes, new and existing ones, until undo is called.
