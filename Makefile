@@ -62,7 +62,7 @@ lint: lint-new ## run all linters
 
 check: check-computed check-timed ## check everything that must hold before a commit
 
-nightly: fuzz mutants seeds old-releases ## run the fuzzers, the mutants, hundreds of seeds, and upgrades from old releases
+nightly: fuzz mutants seeds lasting-faults old-releases ## run the fuzzers, the mutants, hundreds of seeds, lasting faults, and upgrades from old releases
 
 # The built page is committed, so only those who change its sources need npm.
 page: page-modules ## rebuild the page after a change of its sources (needs npm)

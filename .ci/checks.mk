@@ -2,7 +2,7 @@
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
   simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds seeds-binance seeds-okx \
-  seeds-pairs seeds-perpetuals mutants soak faults failover bench bench-age bench-cost bench-peers FORCE
+  seeds-pairs seeds-perpetuals mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -138,13 +138,22 @@ SYMBOLS ?= 0
 SEED    ?= 1
 PROFILE ?= local
 FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE)
-soak faults: bin/e2e.test
+LAST     = $(E2E) -test.v -test.run '^TestLastingFaults$$'
+soak lasting faults: bin/e2e.test
 soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan); OKX=true as above
 	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
+lasting: ## check progress and truth under faults that stay, for MINUTES with NODES and SEED as above; FAULT=regexp runs each matching fault once instead
+	$(LAST) -test.timeout $$(($(MINUTES) + 15))m -lasting $(MINUTES)m -nodes $(NODES) -seed $(SEED) -fault '$(FAULT)'
+
+lasting-faults: ## the part of make nightly with these: ten minutes with three nodes, and six with five
+	$(MAKE) lasting MINUTES=10 NODES=3
+	$(MAKE) lasting MINUTES=6 NODES=5 SEED=$$(($(SEED) + 1))
+
 faults: PROFILE = lan
-faults: ## the same for two to three minutes, with the profile lan
+faults: ## a short soak with the profile lan, and one fault that stays: about three minutes
 	$(FAULTS) -soak 45s
+	$(LAST) -lasting 1m -fault 'leader: disk hung'
 
 failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20); BESIDE=commit compares with a release
 	@RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh

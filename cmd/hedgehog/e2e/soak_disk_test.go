@@ -21,7 +21,7 @@ const (
 	// The ioctls FIFREEZE and FITHAW.
 	freezeRequest, thawRequest = 0xc0045877, 0xc0045878
 	// loopDiskSize is enough for what a node stores in an hour.
-	loopDiskSize = "768M"
+	loopDiskSize = "256M"
 	// slowDiskBurst is how long a slow disk works between two stalls.
 	slowDiskBurst = 10 * time.Millisecond
 )

@@ -21,9 +21,9 @@ import (
 
 var (
 	soakTime    = flag.Duration("soak", 0, "how long TestSoak runs; 0: it is skipped")
-	soakNodes   = flag.Int("nodes", 3, "how many nodes TestSoak has: 3 or 5")
+	soakNodes   = flag.Int("nodes", 3, "how many nodes TestSoak and TestLastingFaults have: 3 or 5")
 	soakCount   = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
-	soakSeed    = flag.Uint64("seed", 1, "what the faults of TestSoak are drawn from")
+	soakSeed    = flag.Uint64("seed", 1, "what the faults of TestSoak and TestLastingFaults are drawn from")
 	soakProfile = flag.String("profile", "local", "the profile of the nodes of TestSoak: local or lan")
 	soakOKX     = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
 )
@@ -37,9 +37,7 @@ func TestSoak(t *testing.T) {
 	if *soakTime == 0 {
 		t.Skip("make soak and make faults run it")
 	}
-	if *soakNodes != 3 && *soakNodes != 5 {
-		t.Fatalf("-nodes %d: want 3 or 5", *soakNodes)
-	}
+	checkNodesFlag(t)
 	if *soakProfile != "local" && *soakProfile != "lan" {
 		t.Fatalf("-profile %s: want local or lan", *soakProfile)
 	}
@@ -58,6 +56,7 @@ func TestSoak(t *testing.T) {
 		}
 	}()
 	s := newSoak(t, *soakNodes, twentySymbols[:count], *soakSeed)
+	smallDisk(t, filepath.Join(s.c.dir, s.names[*soakNodes-1]), systemName("disk"), smallDiskBytes)
 	s.startAll()
 	s.setLimits()
 	s.c.trade()
@@ -79,6 +78,13 @@ func TestSoak(t *testing.T) {
 	s.finish(stopWatching)
 }
 
+func checkNodesFlag(t *testing.T) {
+	t.Helper()
+	if *soakNodes != 3 && *soakNodes != 5 {
+		t.Fatalf("-nodes %d: want 3 or 5", *soakNodes)
+	}
+}
+
 // soak is a run of the soak test.
 type soak struct {
 	t          *testing.T
@@ -90,9 +96,9 @@ type soak struct {
 	operator   *operator
 	market     environment // of the exchange
 	args       []string    // of the exchange
+	rate       float64     // trades a second, of all symbols together
 	began      time.Time
 	collecting time.Time // since when all symbols are collected
-	disk       string    // the directory of the node with the small disk
 	copy       dataCopy  // for the next rollback
 	report
 }
@@ -102,7 +108,8 @@ const (
 	calmWithin      = 15 * time.Second
 	exchangeMachine = "exchange"
 	// lanBase is the prefix of the machines' addresses.
-	lanBase = "10.87.0."
+	lanBase              = "10.87.0."
+	gossipPort, peerPort = 7946, 7947
 	// smallDiskBytes is enough for what a node stores in an hour.
 	smallDiskBytes = 768 << 20
 )
@@ -111,7 +118,7 @@ const (
 var twentySymbols = append(slices.Concat(simulatedSymbols, tenSymbols[:5]),
 	"ETHBTC", "BNBBTC", "LTCETH", "AVAXUSDT", "LINKUSDT", "UNIUSDT", "ATOMUSDT", "XLMUSDT", "NEARUSDT", "FILUSDT")
 
-// newSoak creates the network and the small disk. It starts no processes.
+// newSoak creates the network. It starts no processes.
 func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "hedgehog-soak-")
@@ -119,8 +126,7 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 		t.Fatal(err)
 	}
 	s := &soak{
-		t: t, lan: newLAN(t, seed), seed: seed, planner: newPlanner(seed, nodes), began: time.Now(),
-		disk:   filepath.Join(dir, fmt.Sprint("n", nodes)),
+		t: t, lan: newLAN(t, seed), seed: seed, planner: newPlanner(seed, nodes), rate: 50, began: time.Now(),
 		report: report{faults: make(map[faultKind]int), samples: make(map[string][]sample)},
 		c: &cluster{
 			t: t, dir: dir, journal: filepath.Join(dir, "journal.jsonl"), symbols: symbols, profile: *soakProfile, okx: *soakOKX,
@@ -144,7 +150,6 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 	for n := range nodes {
 		s.names = append(s.names, fmt.Sprint("n", n+1))
 	}
-	smallDisk(t, s.disk, systemName("disk"), smallDiskBytes)
 	s.c.placeNode = s.placeNode
 	return s
 }
@@ -154,7 +159,7 @@ func (s *soak) placeNode(m *member) {
 	s.t.Helper()
 	address := lanBase + strings.TrimPrefix(m.name, "n")
 	namespace := s.lan.addMachine(m.name, netip.MustParseAddr(address))
-	m.bind, m.http = address+":7946", "127.0.0.1:8080"
+	m.bind, m.http = fmt.Sprint(address, ":", gossipPort), "127.0.0.1:8080"
 	m.proxyURL = "http://" + s.lan.proxy(namespace, m.http)
 	m.at = environment{start: startIn(namespace), log: s.logFile(m.name)}
 }
@@ -176,7 +181,7 @@ func (s *soak) startAll() {
 	const at = lanBase + "100"
 	namespace := s.lan.addMachine(exchangeMachine, netip.MustParseAddr(at))
 	s.market = environment{start: startIn(namespace), log: s.logFile(exchangeMachine)}
-	rate := 50 / float64(len(s.c.symbols)) // the same total load for any number of symbols
+	rate := s.rate / float64(len(s.c.symbols))
 	// Five strategies send far more orders than the exchange's usual limits for an account allow.
 	s.args = []string{"exchange", "--order-limit", "1000", "--weight-limit", "60000", "--listen", at + ":9090", "--journal", s.c.journal, "--data-dir", filepath.Join(s.c.dir, exchangeMachine),
 		"--seed", fmt.Sprint(s.seed), "--rate", fmt.Sprint(rate), "--commission", commission, "--symbols", strings.Join(s.c.symbols, ","),
