@@ -2,7 +2,7 @@
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
   simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds seeds-binance seeds-okx \
-  seeds-pairs seeds-perpetuals mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
+  seeds-pairs seeds-perpetuals seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -111,7 +111,7 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly take at most 20 minutes each on two cores.
-seeds: seeds-binance seeds-okx seeds-pairs seeds-perpetuals ## run the seeds of make nightly: the next four targets
+seeds: seeds-binance seeds-okx seeds-pairs seeds-perpetuals seeds-faults ## run the seeds of make nightly: the next five targets
 
 seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
 seeds-okx: ## the same in OKX's protocol
@@ -126,6 +126,9 @@ seeds-pairs: ## 500 seeds in each protocol, with protections under two faults
 
 seeds-perpetuals: ## 500 seeds with perpetuals, and all their rows of the matrix
 	$(MAKE) simulate-perpetuals SEEDS=500
+
+seeds-faults: ## 150 seeds with the real Raft and gossip, under faults of ports, links and disks
+	go test ./node -run '^TestRandomFaults$$' -timeout 30m -fault-seeds 150
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

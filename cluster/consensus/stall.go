@@ -11,15 +11,16 @@ import (
 // writes that Raft makes anyway, and does not use the disk itself.
 func (c *Consensus) Stalled() bool { return c.logWrites.isStalled() || c.stateWrites.isStalled() }
 
-// writeTimer measures writes that follow each other. It is stalled while one write has lasted for the limit, and from
-// when slow writes have added up to the limit until a few fast ones have followed.
+// writeTimer measures writes that follow each other. It is stalled once slow writes, including the one in progress, add up to
+// the limit, and until writes have been fast for a while.
 type writeTimer struct {
 	slow, limit time.Duration
 	before      func() // see Config.BeforeWrite
 
 	mu      sync.Mutex
 	began   time.Time     // of the write in progress; zero if there is none
-	delay   time.Duration // sum of the slow writes, which each fast one halves
+	delay   time.Duration // sum of the slow writes, which fast ones halve
+	changed time.Time     // when delay last changed
 	stalled bool
 }
 
@@ -41,26 +42,34 @@ func (w *writeTimer) start() (end func()) {
 func (w *writeTimer) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if took := time.Since(w.began); took > w.slow {
-		// One finished write is never enough, however long it took: the process may have been paused.
-		w.delay = min(w.delay+min(took, w.limit/2), 2*w.limit)
-	} else {
-		w.delay /= 2
+	switch took := w.slowFor(); {
+	case took > 0: // one finished write is never enough, however long it took: the process may have been paused
+		w.delay, w.changed = min(w.delay+min(took, w.limit/2), 2*w.limit), time.Now()
+	case time.Since(w.changed) >= w.limit/2: // a burst of fast writes between two stalls counts for nothing
+		w.delay, w.changed = w.delay/2, time.Now()
 	}
 	w.began, w.stalled = time.Time{}, w.delay >= w.limit || w.stalled && w.delay > w.limit/3
+}
+
+// slowFor returns how long the write in progress has taken, or 0 unless that is slow. The caller holds mu.
+func (w *writeTimer) slowFor() time.Duration {
+	if took := time.Since(w.began); !w.began.IsZero() && took > w.slow {
+		return took
+	}
+	return 0
 }
 
 // isSlow reports whether the latest writes have been slow, even if not for long.
 func (w *writeTimer) isSlow() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.delay > w.slow || !w.began.IsZero() && time.Since(w.began) > w.slow
+	return w.delay+w.slowFor() > w.slow
 }
 
 func (w *writeTimer) isStalled() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.stalled || !w.began.IsZero() && time.Since(w.began) >= w.limit
+	return w.stalled || w.delay+w.slowFor() >= w.limit
 }
 
 // timedLog measures the writes of the library's main loop: entries, terms and votes.

@@ -8,6 +8,7 @@ import (
 
 func TestDiskIsStalledOnlyWhileItsWritesKeepBeingSlow(t *testing.T) {
 	const fast, slow, long = time.Millisecond, 400 * time.Millisecond, time.Minute
+	const idle = -2 * time.Second // no write
 	repeat := func(n int, writes ...time.Duration) (all []time.Duration) {
 		for range n {
 			all = append(all, writes...)
@@ -18,15 +19,21 @@ func TestDiskIsStalledOnlyWhileItsWritesKeepBeingSlow(t *testing.T) {
 		writes []time.Duration
 		want   bool
 	}{
-		"a paused process":           {[]time.Duration{long}, false},
-		"every other write is slow":  {repeat(100, slow, fast), false},
-		"all writes are slow":        {repeat(8, slow), true},
-		"one fast write among them":  {append(repeat(20, slow), fast), true},
-		"a disk that has got better": {append(repeat(100, long), fast, fast, fast), false},
+		"a paused process":            {[]time.Duration{long}, false},
+		"a slow write now and then":   {repeat(100, slow, idle, fast), false},
+		"all writes are slow":         {repeat(8, slow), true},
+		"they are slow and rare":      {repeat(8, slow, idle), true},
+		"bursts between stalls":       {repeat(8, slow, fast, fast, fast, fast), true},
+		"one fast write after others": {append(repeat(20, slow), idle, fast), true},
+		"a disk that has got better":  {append(repeat(100, long), repeat(3, idle, fast)...), false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWriteTimer(Config{Timing: LANTiming()}, LANTiming().Heartbeat/2)
 			for _, took := range test.writes {
+				if took == idle {
+					time.Sleep(-idle)
+					continue
+				}
 				end := w.start()
 				if time.Sleep(took); took == long && !w.isStalled() {
 					t.Errorf("%s: a write that hangs is not noticed", name)
