@@ -50,7 +50,7 @@ func NewClient(node string) (*Client, error) {
 	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
 		return nil, fmt.Errorf("node %q: want an address such as %s", exchange.RedactURL(node), DefaultNode)
 	}
-	return &Client{base: base, http: &http.Client{}, dial: new(net.Dialer).DialContext, timeout: callTimeout}, nil
+	return &Client{base: base, http: &http.Client{Transport: transport}, dial: new(net.Dialer).DialContext, timeout: callTimeout}, nil
 }
 
 // At returns a client for another node with the same token.
@@ -436,3 +436,18 @@ func unwrapURL(err error) error {
 	}
 	return err
 }
+
+// transport is http.DefaultTransport with connections that discard unsent data when they are closed. Otherwise the system
+// would go on sending a command after it has failed, and it could overwrite a later one.
+var transport = func() *http.Transport {
+	t := http.DefaultTransport.(*http.Transport).Clone()
+	dial := t.DialContext
+	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if tcp, ok := conn.(*net.TCPConn); ok {
+			_ = tcp.SetLinger(0)
+		}
+		return conn, err
+	}
+	return t
+}()

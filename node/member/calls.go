@@ -57,6 +57,7 @@ func (e *CallError) Is(target error) bool {
 type Bytes []byte
 
 // Post sends body to a path of the named node and decodes the answer, both as JSON, unless answer is a *Bytes.
+// The node does not begin to act on it after the deadline of ctx.
 func (m *Member) Post(ctx context.Context, node, path string, body, answer any) error {
 	content, err := json.Marshal(body)
 	if err != nil {
@@ -75,7 +76,12 @@ func (m *Member) call(ctx context.Context, method, node, path string, content []
 	if err != nil {
 		return fmt.Errorf("call %s%s: %w", node, path, err)
 	}
-	response, err := m.client.Do(r)
+	var response *http.Response
+	if method == http.MethodGet || path == RenewPath || path == ReportPath { // harmless when late, and cheap if they stay the same
+		response, err = m.client.Do(r)
+	} else {
+		response, err = m.doExpiring(ctx, node, r, content)
+	}
 	if err != nil {
 		return fmt.Errorf("call %s%s: %w", node, path, err)
 	}

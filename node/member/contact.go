@@ -42,7 +42,7 @@ type Contacts struct {
 
 	mu    sync.Mutex
 	nodes map[string]*contact
-	led   time.Time // the latest round in which this node had a leader
+	led   time.Time // the latest round in which this node had a leader, or its start
 	// broken has the links between running nodes that do not work, with the number of rounds since they broke.
 	broken map[[2]string]int
 }

@@ -1,0 +1,120 @@
+package member
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"hedgehog/cluster/lease"
+	"hedgehog/node/api"
+)
+
+// TCP can deliver a call long after its sender has given up. A resume or a looser stop-loss would then overwrite what the user
+// has decided since. So a call expires when its sender stops waiting. Clocks may differ, so that time is given as the receiver's
+// uptime, which the sender knows from earlier answers. Nodes of release 0.9 neither send nor check it.
+const (
+	expiresHeader = "Hedgehog-Expires" // of a call
+	uptimeHeader  = "Hedgehog-Uptime"  // of its answer
+)
+
+var errExpired = errors.New("the call has arrived too late")
+
+// uptime is a time on the monotonic clock of one run of a node.
+type uptime struct {
+	incarnation int64
+	elapsed     time.Duration
+}
+
+func (u uptime) String() string { return fmt.Sprintf("%d %d", u.incarnation, u.elapsed) }
+
+// parseUptime returns the zero value, which matches no run, for an invalid text.
+func parseUptime(text string) (u uptime) {
+	if _, err := fmt.Sscanf(text, "%d %d", &u.incarnation, &u.elapsed); err != nil {
+		return uptime{}
+	}
+	return u
+}
+
+// uptimes estimates the uptimes of other nodes. Its zero value knows none.
+type uptimes struct {
+	mu     sync.Mutex
+	byNode map[string]uptimeReading
+}
+
+type uptimeReading struct {
+	uptime
+	received time.Time
+}
+
+// record takes the uptime in a node's answer.
+func (us *uptimes) record(node string, u uptime, received time.Time) {
+	us.mu.Lock()
+	defer us.mu.Unlock()
+	if us.byNode == nil {
+		us.byNode = make(map[string]uptimeReading)
+	}
+	us.byNode[node] = uptimeReading{u, received}
+}
+
+// at returns an uptime that the node has certainly reached at a time of this node's clock. It is zero for an unknown node.
+func (us *uptimes) at(node string, t time.Time) uptime {
+	us.mu.Lock()
+	defer us.mu.Unlock()
+	r, known := us.byNode[node]
+	if !known {
+		return uptime{}
+	}
+	since := t.Sub(r.received)
+	return uptime{r.incarnation, r.elapsed + since - since/1e6*2*lease.MaxDrift}
+}
+
+// doExpiring sends a request that expires with its context, or after changeTimeout. A receiver refuses it if this node's estimate
+// of its uptime is missing or too low, so the request is repeated once with the uptime from that answer.
+func (m *Member) doExpiring(ctx context.Context, node string, r *http.Request, body []byte) (*http.Response, error) {
+	for first := true; ; first = false {
+		r = r.Clone(ctx)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		left := changeTimeout
+		if deadline, ok := ctx.Deadline(); ok {
+			left = min(left, time.Until(deadline))
+		}
+		r.Header.Set(expiresHeader, m.uptimes.at(node, m.env.Now().Add(left)).String())
+		response, err := m.client.Do(r)
+		if err != nil {
+			return nil, err
+		}
+		m.uptimes.record(node, parseUptime(response.Header.Get(uptimeHeader)), m.env.Now())
+		if !first || response.StatusCode != http.StatusPreconditionFailed {
+			return response, nil
+		}
+		_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxProblem)) // keeps the connection open
+		_ = response.Body.Close()
+	}
+}
+
+// refuseExpired returns a handler that passes on only the calls that have not expired.
+func (m *Member) refuseExpired(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		text := r.Header.Get(expiresHeader)
+		if text == "" {
+			next.ServeHTTP(w, r)
+			return
+		}
+		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxCall)) // it can arrive later than the header
+		expires, now := parseUptime(text), uptime{m.incarnation, m.env.Now().Sub(m.started)}
+		w.Header().Set(uptimeHeader, now.String())
+		if err != nil || expires.incarnation != now.incarnation || expires.elapsed < now.elapsed {
+			w.WriteHeader(http.StatusPreconditionFailed)
+			_ = json.NewEncoder(w).Encode(api.Problem{Error: errors.Join(errExpired, err).Error()}) // the caller may be gone
+			return
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		next.ServeHTTP(w, r)
+	})
+}
