@@ -93,7 +93,7 @@ func (v View) Works() bool { return len(v.teams()) > 0 }
 
 // Tolerance returns how many nodes can fail, whichever they are, so that a team remains.
 func (v View) Tolerance() (failures int) {
-	for teams := v.teams(); survives(teams, failures+1); {
+	for teams := v.tradingTeams(); survives(teams, failures+1); {
 		failures++
 	}
 	return failures
@@ -101,7 +101,7 @@ func (v View) Tolerance() (failures int) {
 
 // Needed returns the nodes that are in every team, sorted.
 func (v View) Needed() []string {
-	teams := v.teams()
+	teams := v.tradingTeams()
 	return slices.DeleteFunc(slices.Sorted(slices.Values(v.Nodes)), func(node string) bool {
 		return len(teams) == 0 || len(without(teams, node)) > 0
 	})
@@ -137,6 +137,17 @@ func (v View) teams() (teams [][]string) {
 	}
 	if len(teams) == 0 {
 		return majorities
+	}
+	return teams
+}
+
+// tradingTeams is teams, but returns none if the only nodes that can send orders are outside of them.
+func (v View) tradingTeams() [][]string {
+	teams := v.teams()
+	for _, r := range v.Reports {
+		if !r.NoOrders && len(teams) > 0 && len(teams[0]) == v.majority() {
+			return nil
+		}
 	}
 	return teams
 }

@@ -62,6 +62,7 @@ func TestLeaderAndTolerance(t *testing.T) {
 		{voters: "abc", faults: "a:exchange b:exchange", needed: "c"},
 		{voters: "abc", faults: "a:exchange b:exchange a-c", successors: "bc", needed: "bc"},
 		{voters: "abc", faults: "a:exchange b:exchange c:exchange", tolerance: 1},
+		{voters: "abc", faults: "a:exchange c:exchange b-a b-c"},
 		{voters: "abcde", faults: "a:disk", successors: "bcde", tolerance: 1},
 	} {
 		v := viewOf(test.voters, strings.Fields(test.faults)...)

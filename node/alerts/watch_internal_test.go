@@ -168,20 +168,20 @@ func TestSecondFailureOfANodeIsReportedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		defer w.lead()()
-		fail := func(d time.Duration) {
+		fail := func() {
 			w.cluster.setIssues(api.Issue{Severity: api.Warning, Kind: "node down", Node: "n2", Text: "restart it"})
-			time.Sleep(d)
+			time.Sleep(2 * watchEvery)
 			w.cluster.setIssues()
 		}
-		fail(watchEvery)
+		fail()
 		w.check(head + "WARNING: node down n2: restart it")
 		time.Sleep(time.Minute)
 		w.check(head + "Solved: node down n2 (00:00 to 00:00 UTC)")
-		fail(watchEvery)
+		fail()
 		w.check(head + "WARNING: node down n2: restart it")
 		for range 3 { // a node that keeps failing causes no flood
 			time.Sleep(time.Minute)
-			fail(watchEvery)
+			fail()
 		}
 		w.check("")
 		time.Sleep(w.config.Interval)

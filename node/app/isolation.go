@@ -31,7 +31,7 @@ func (ov *Overview) withoutLeader(issues, own []api.Issue) []api.Issue {
 		return append(slices.Clip(own), critical(issueIsolated, self, "Node %s is isolated from the leader %s. The other nodes continue without it, "+
 			"so what it shows is outdated. Run 'hedgehog doctor' there.", self, isolation.Leader))
 	case isolation.Isolated() && isolation.Recent:
-		return append(issues, critical(issueNoLeader, "", "Node %s has just lost its leader, and waits for a new one.", self))
+		return append(issues, critical(issueNoLeader, "", "Node %s has no leader at the moment, and waits for one.", self))
 	case isolation.Isolated():
 		return append(doubted(issues, self), critical(issueNoLeader, "", "Node %s is isolated: it cannot reach a majority of the voters. If %s are running, "+
 			"they continue without it: run 'hedgehog doctor'. If they are down, trading has stopped until you start them.", self, strings.Join(isolation.Unheard, " and ")))

@@ -133,7 +133,7 @@ const startupSeconds = 10
 
 // withoutQuorum says what it means that the node has no quorum.
 func withoutQuorum(s api.ClusterStatus) string {
-	switch {
+	switch alive, voters := s.Voters(); {
 	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Name == s.Node && n.UptimeSeconds >= 0 && n.UptimeSeconds < startupSeconds }):
 		return "The node has just started, and has no leader yet. Try again in a few seconds."
 	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Excluded && n.Role == api.RoleVoter }):
@@ -142,6 +142,9 @@ func withoutQuorum(s api.ClusterStatus) string {
 		return "This node is isolated, so what it shows may be outdated. If the other voters are running, they\n" +
 			"continue without it: run 'hedgehog doctor'. If they are down, trading has stopped until you\n" +
 			"start them. If they are permanently lost, see \"Recover a lost quorum\" in the manual."
+	case 2*alive > voters:
+		return "Without a leader there is no trading. If this lasts, check the load and the disks of the\n" +
+			"servers, and run 'hedgehog doctor'."
 	default:
 		return "Without a quorum there is no trading, and nothing can be changed. Both resume when enough\n" +
 			"voters are back. If they are permanently lost: hedgehog cluster recover --help"
@@ -179,6 +182,9 @@ func quorum(s api.ClusterStatus) string {
 	alive, voters := s.Voters()
 	if s.Quorum {
 		return fmt.Sprintf("yes, %d of %d voters alive", alive, voters)
+	}
+	if alive > voters/2 {
+		return fmt.Sprintf("lost: %d of %d voters are alive, but this node has no leader", alive, voters)
 	}
 	return fmt.Sprintf("lost, %d of %d voters alive, %d needed", alive, voters, voters/2+1)
 }
