@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 )
 
@@ -22,6 +23,9 @@ const (
 
 // Micros returns d in microseconds, to be added to a time of the exchange.
 func (d Duration) Micros() exchange.Micros { return exchange.Micros(time.Duration(d).Microseconds()) }
+
+// Number returns d as a value of the unit Nanoseconds.
+func (d Duration) Number() decimal.Decimal { return decimal.NewFromInt(int64(d)) }
 
 // String returns d without units that are zero: "3d", "1h30m" or "0s".
 func (d Duration) String() string { return human.Duration(time.Duration(d)) }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"reflect"
+	"slices"
 
 	"hedgehog/exchange/decimal"
 )
@@ -97,15 +98,18 @@ func (e *Exits) setTakeProfit(fixed *decimal.Decimal, table *ProfitTable) {
 	}
 }
 
-// namesPriceExit reports whether a valid change has a stop-loss, a trailing stop or a take-profit, which may be the present one.
+// namesPriceExit reports whether a valid change has an exit that is a fraction of the price, even with its present value.
 func namesPriceExit(change json.RawMessage) bool {
-	var named struct {
-		StopLoss     *decimal.Decimal `json:"stop_loss"`
-		TrailingStop *decimal.Decimal `json:"trailing_stop"`
-		TakeProfit   *decimal.Decimal `json:"take_profit"`
-		TrailingFrom *decimal.Decimal `json:"trailing_from"`
-		Table        *ProfitTable     `json:"take_profit_table"`
-	}
-	return json.Unmarshal(change, &named) == nil &&
-		(cmp.Or(named.StopLoss, named.TrailingStop, named.TakeProfit, named.TrailingFrom) != nil || named.Table != nil)
+	var named map[fieldName]*json.RawMessage
+	return json.Unmarshal(change, &named) == nil && slices.ContainsFunc(ExitSettings, func(x *ExitSetting) bool {
+		return x.Unit == Fraction && cmp.Or(named[fieldName(x.Name)], named[fieldName(x.TableName())]) != nil
+	})
+}
+
+// fieldName is a key of a JSON object in lower case. Package json ignores case when it decodes the fields of a struct.
+type fieldName string
+
+func (n *fieldName) UnmarshalText(text []byte) error {
+	*n = fieldName(bytes.ToLower(bytes.ToUpper(text))) // ToLower alone keeps ſ, which json reads as s
+	return nil
 }

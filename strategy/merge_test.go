@@ -88,7 +88,8 @@ func TestNamingAnExitWithItsPresentValueTurnsExitsOn(t *testing.T) {
 	s.StopLoss, s.ExitsOff = decimal.New(1, -1), true
 	for change, want := range map[string]bool{
 		`{"stop_loss":"0.1"}`: false, `{"trailing_stop":"0"}`: false, `{"take_profit":0}`: false, `{"max_age":"1h"}`: false,
-		`{"stop_loss":null}`: true, `{"budget":"10"}`: true,
+		`{"take_profit_table":""}`: false, `{"Stop_Loss":"0.1"}`: false,
+		`{"stop_loss":null}`: true, `{"stop_loss":"0.1","STOP_LOSS":null}`: true, `{"max_age":"0s"}`: true, `{"budget":"10"}`: true,
 	} {
 		if got, err := s.Merge([]byte(change)); err != nil || got.ExitsOff != want {
 			t.Errorf("%s: exits off: %v, %v, want %v", change, got.ExitsOff, err, want)

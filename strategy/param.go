@@ -24,7 +24,19 @@ const (
 	Number   Unit = "number"   // any other number
 )
 
-// Format formats a value for people: a fraction as a percentage, and minutes with their unit.
+// Nanoseconds is the unit of exit settings of type Duration. No parameter has it. It is declared with a conversion, so that the
+// API's description does not list it.
+const Nanoseconds = Unit("nanoseconds")
+
+// Text formats a value as JSON has it: a plain number, or a duration such as 3d.
+func (u Unit) Text(v decimal.Decimal) string {
+	if u == Nanoseconds {
+		return Duration(v.IntPart()).String()
+	}
+	return v.String()
+}
+
+// Format formats a value for people: a fraction as a percentage, and times with their unit.
 func (u Unit) Format(v decimal.Decimal) string {
 	switch u {
 	case Fraction:
@@ -32,7 +44,7 @@ func (u Unit) Format(v decimal.Decimal) string {
 	case Minutes:
 		return v.String() + " min"
 	default:
-		return v.String()
+		return u.Text(v)
 	}
 }
 

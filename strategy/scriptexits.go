@@ -14,35 +14,32 @@ type ScriptExits struct {
 	MaxAge          Duration        `json:"max_age,omitzero" value:"duration"`
 }
 
+// Declarable reports whether scripts can declare the setting.
+func (x *ExitSetting) Declarable() bool { return x.script != nil }
+
+// Declared returns the setting's value in e. It is zero if e is nil or the setting is not declarable.
+func (x *ExitSetting) Declared(e *ScriptExits) ExitValue {
+	if e == nil || !x.Declarable() {
+		return ExitValue{}
+	}
+	return readExit(x.script(e))
+}
+
+// Declare changes the value of a declarable setting in e.
+func (x *ExitSetting) Declare(e *ScriptExits, v ExitValue) { writeExit(x.script(e), v) }
+
 // WithScriptExits returns the settings with a script's exits; nil: it declares none. An exit follows the script if it is 0 or
 // has the script's previous value. Other values are the user's, and stay.
 func (s Settings) WithScriptExits(declared *ScriptExits) Settings {
 	if s.ScriptExits == nil && declared == nil {
 		return s
 	}
-	var old, next ScriptExits
-	if s.ScriptExits != nil {
-		old = *s.ScriptExits
+	for _, x := range ExitSettings {
+		if v := x.Get(&s.Exits); x.Declarable() && (v.IsZero() || v.Equal(x.Declared(s.ScriptExits))) {
+			x.Set(&s.Exits, x.Declared(declared))
+		}
 	}
-	if s.ScriptExits = declared; declared != nil {
-		next = *declared
-	}
-	follows := func(value, old decimal.Decimal) bool { return value.IsZero() || value.Equal(old) }
-	if follows(s.StopLoss, old.StopLoss) {
-		s.StopLoss = next.StopLoss
-	}
-	if follows(s.TrailingStop, old.TrailingStop) {
-		s.TrailingStop = next.TrailingStop
-	}
-	if follows(s.TrailingFrom, old.TrailingFrom) {
-		s.TrailingFrom = next.TrailingFrom
-	}
-	if follows(s.TakeProfit, old.TakeProfit) && (len(s.TakeProfitTable) == 0 || s.TakeProfitTable.Equal(old.TakeProfitTable)) {
-		s.TakeProfit, s.TakeProfitTable = next.TakeProfit, next.TakeProfitTable
-	}
-	if s.MaxAge == 0 || s.MaxAge == old.MaxAge {
-		s.MaxAge = next.MaxAge
-	}
+	s.ScriptExits = declared
 	return s
 }
 

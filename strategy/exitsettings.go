@@ -1,0 +1,223 @@
+package strategy
+
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+)
+
+// Exits end positions of any strategy. 0 disables an exit.
+type Exits struct {
+	// Sell when the price has fallen by this fraction below the average price of the position.
+	StopLoss decimal.Decimal `json:"stop_loss" value:"fraction"`
+	// Sell when the price has fallen by this fraction from its highest since the position was opened.
+	TrailingStop decimal.Decimal `json:"trailing_stop" value:"fraction"`
+	// Start the trailing stop only once the price has been this fraction above the average price of the position.
+	TrailingFrom decimal.Decimal `json:"trailing_from,omitzero" value:"fraction"`
+	// Sell when the price has risen by this fraction above the average price of the position.
+	TakeProfit decimal.Decimal `json:"take_profit" value:"fraction"`
+	// A take-profit that changes with the position's age, such as 0m=7%,90m=2%. Setting it or the fixed take-profit removes the other.
+	TakeProfitTable ProfitTable `json:"take_profit_table,omitempty" value:"table"`
+	MaxAge          Duration    `json:"max_age" value:"duration"` // sell when the position is this old, such as 12h or 3d
+	Pause           Duration    `json:"pause" value:"duration"`   // time after an exit in which no position is opened
+	// How long a buy order may be open without a fill while the price is above it. It is then cancelled, and the
+	// strategy decides anew.
+	BuyTimeout Duration `json:"buy_timeout" value:"duration"`
+}
+
+// StopLossPrice returns the price at which StopLoss sells a position with the average price.
+func (e *Exits) StopLossPrice(average decimal.Decimal) decimal.Decimal {
+	return average.Sub(average.Mul(e.StopLoss))
+}
+
+// Warning describes an exit that has no effect, or returns "".
+func (e *Exits) Warning() string {
+	if e.TrailingFrom.Sign() > 0 && e.TrailingStop.IsZero() {
+		return "trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 2%"
+	}
+	return ""
+}
+
+// HasStop reports whether a stop-loss or a trailing stop is set.
+func (e *Exits) HasStop() bool { return e.StopLoss.Sign() > 0 || e.TrailingStop.Sign() > 0 }
+
+// ExitReason says why the trader has closed a position: one of the Exits, or a user.
+type ExitReason string
+
+// The exits.
+const (
+	ExitStopLoss     ExitReason = "stop_loss"
+	ExitTrailingStop ExitReason = "trailing_stop"
+	ExitTakeProfit   ExitReason = "take_profit"
+	ExitMaxAge       ExitReason = "max_age"
+	ExitManual       ExitReason = "manual" // a user has closed the position
+	ExitHalt         ExitReason = "halt"   // a user has closed all positions
+
+	ExitLiquidation ExitReason = "liquidation" // the margin is lost
+	ExitExchange    ExitReason = "exchange"    // auto-deleveraging, a delisting, or an order that was not the position's
+)
+
+// AutomaticExits are the reasons that come from the settings or the exchange, and not from a command.
+var AutomaticExits = []ExitReason{ExitStopLoss, ExitTrailingStop, ExitTakeProfit, ExitMaxAge, ExitLiquidation, ExitExchange}
+
+// ExitSetting describes a field of Exits. The two forms of the take-profit are one setting.
+type ExitSetting struct {
+	Name      string          // in JSON, scripts and searches; its flag has hyphens instead of underscores
+	Unit      Unit            // Fraction or Nanoseconds
+	Help      string          // the usage of its flag
+	Note      string          // follows the value in a backtest's report
+	Low, High decimal.Decimal // the range that a search tries if the user gives none
+	Optional  bool            // lists of all settings leave it out while it is 0
+
+	belowOne bool                   // 100 % and more are invalid
+	field    func(*Exits) any       // returns a *decimal.Decimal, a *Duration or tableFields
+	script   func(*ScriptExits) any // like field; nil if scripts cannot declare the setting
+}
+
+// ExitSettings are all exit settings, in the order in which users see them. Flags, output, reports, searches, scripts and
+// validation are derived from this table. It must not be modified.
+var ExitSettings = []*ExitSetting{
+	{
+		Name: "stop_loss", Unit: Fraction, Low: decimal.New(5, -3), High: decimal.New(5, -1), belowOne: true,
+		Help:   "close a position when the price is `PERCENT` worse than its average price, such as 5%",
+		Note:   "below the average price",
+		field:  func(e *Exits) any { return &e.StopLoss },
+		script: func(e *ScriptExits) any { return &e.StopLoss },
+	},
+	{
+		Name: "trailing_stop", Unit: Fraction, Low: decimal.New(5, -3), High: decimal.New(5, -1), belowOne: true,
+		Help:   "close a position when the price is `PERCENT` worse than its best since the entry",
+		Note:   "below the highest price",
+		field:  func(e *Exits) any { return &e.TrailingStop },
+		script: func(e *ScriptExits) any { return &e.TrailingStop },
+	},
+	{
+		Name: "trailing_from", Unit: Fraction, Low: decimal.New(5, -3), High: decimal.New(5, -1), Optional: true,
+		Help:   "start the trailing stop once the price has been `PERCENT` better than the average price",
+		Note:   "profit at which the trailing stop starts",
+		field:  func(e *Exits) any { return &e.TrailingFrom },
+		script: func(e *ScriptExits) any { return &e.TrailingFrom },
+	},
+	{
+		Name: "take_profit", Unit: Fraction, Low: decimal.New(5, -3), High: decimal.New(5, -1),
+		Help:   "close a position when the price is `PERCENT` better than its average price; or by age, such as 0m=7%,90m=2%",
+		Note:   "above the average price",
+		field:  func(e *Exits) any { return tableFields{&e.TakeProfit, &e.TakeProfitTable} },
+		script: func(e *ScriptExits) any { return tableFields{&e.TakeProfit, &e.TakeProfitTable} },
+	},
+	{
+		Name: "max_age", Unit: Nanoseconds, Low: Minute.Number(), High: (30 * Day).Number(),
+		Help:   "close a position after `TIME`, such as 12h or 3d",
+		Note:   "until a position is sold",
+		field:  func(e *Exits) any { return &e.MaxAge },
+		script: func(e *ScriptExits) any { return &e.MaxAge },
+	},
+	{
+		Name: "pause", Unit: Nanoseconds, Low: Minute.Number(), High: Day.Number(),
+		Help:  "block entries for `TIME` after one of these exits",
+		Note:  "without buying after one of these exits",
+		field: func(e *Exits) any { return &e.Pause },
+	},
+	{
+		Name: "buy_timeout", Unit: Nanoseconds, Low: Minute.Number(), High: Day.Number(),
+		Help:  "cancel a buy order that has bought nothing for `TIME`",
+		Note:  "until an unfilled buy order is cancelled",
+		field: func(e *Exits) any { return &e.BuyTimeout },
+	},
+}
+
+// FindExitSetting returns the exit setting with a name, or nil.
+func FindExitSetting(name string) *ExitSetting {
+	for _, x := range ExitSettings {
+		if x.Name == name {
+			return x
+		}
+	}
+	return nil
+}
+
+// Get returns the setting's value in e.
+func (x *ExitSetting) Get(e *Exits) ExitValue { return readExit(x.field(e)) }
+
+// Set changes the setting's value in e. A number replaces a table, and a table a number.
+func (x *ExitSetting) Set(e *Exits, v ExitValue) { writeExit(x.field(e), v) }
+
+// TableName returns the JSON name of the setting's table, or "" if it takes only a number.
+func (x *ExitSetting) TableName() string {
+	if _, ok := x.field(new(Exits)).(tableFields); ok {
+		return x.Name + "_table"
+	}
+	return ""
+}
+
+// Format formats a value for people: "5 %", "3d" or "0s=7%,1h30m=2%".
+func (x *ExitSetting) Format(v ExitValue) string {
+	if len(v.Table) > 0 {
+		return v.Table.Percent()
+	}
+	return x.Unit.Format(v.Number)
+}
+
+// maxDuration is the maximum of the durations in Exits.
+const maxDuration = 3650 * Day
+
+// check returns an error that names the setting if n is not a valid number for it.
+func (x *ExitSetting) check(n decimal.Decimal) error {
+	if x.Unit == Nanoseconds {
+		if d := Duration(n.IntPart()); d < 0 || d > maxDuration {
+			return fmt.Errorf("%s %s: want 0 to %s", x.Name, d, maxDuration)
+		}
+		return nil
+	}
+	if err := exchange.CheckAmount(x.Name, n); err != nil {
+		return err
+	}
+	if n.IsNegative() || x.belowOne && n.GreaterThanOrEqual(whole) {
+		return fmt.Errorf("%s %s: want a fraction of the price such as 0.05 (5 %%), or 0 for none", x.Name, n)
+	}
+	return nil
+}
+
+// ExitValue is the value of an exit setting. The zero value disables the exit.
+type ExitValue struct {
+	Number decimal.Decimal // in the setting's unit
+	Table  ProfitTable     // in place of Number, for a setting with a TableName
+}
+
+// IsZero reports whether the value disables the exit.
+func (v ExitValue) IsZero() bool { return v.Number.IsZero() && len(v.Table) == 0 }
+
+// Equal reports whether two values have the same number and the same table.
+func (v ExitValue) Equal(other ExitValue) bool {
+	return v.Number.Equal(other.Number) && v.Table.Equal(other.Table)
+}
+
+// tableFields are the fields of a setting that is either a number or a table.
+type tableFields struct {
+	number *decimal.Decimal
+	table  *ProfitTable
+}
+
+func readExit(field any) (v ExitValue) {
+	switch f := field.(type) {
+	case *decimal.Decimal:
+		v.Number = *f
+	case *Duration:
+		v.Number = f.Number()
+	case tableFields:
+		v.Number, v.Table = *f.number, *f.table
+	}
+	return v
+}
+
+func writeExit(field any, v ExitValue) {
+	switch f := field.(type) {
+	case *decimal.Decimal:
+		*f = v.Number
+	case *Duration:
+		*f = Duration(v.Number.IntPart())
+	case tableFields:
+		*f.number, *f.table = v.Number, v.Table
+	}
+}
