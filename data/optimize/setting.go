@@ -14,49 +14,38 @@ import (
 	"hedgehog/strategy/builtin"
 )
 
-// common are the settings that a study can vary besides the parameters of the strategy. Low and High are
+// budget is the setting that a study can vary besides the exits and the parameters of the strategy. Low and High are
 // the range that is searched if the user gives none.
-var common = []struct {
-	strategy.Param
-	field func(*strategy.Settings) any // *decimal.Decimal or *strategy.Duration
-}{
-	{strategy.Param{Name: "budget", Unit: strategy.Number, Low: decimal.New(10, 0), High: decimal.New(10_000, 0)}, func(s *strategy.Settings) any { return &s.Budget }},
-	{fraction("stop_loss"), func(s *strategy.Settings) any { return &s.StopLoss }},
-	{fraction("trailing_stop"), func(s *strategy.Settings) any { return &s.TrailingStop }},
-	{fraction(trailingFrom), func(s *strategy.Settings) any { return &s.TrailingFrom }},
-	{fraction("take_profit"), func(s *strategy.Settings) any { return &s.TakeProfit }},
-	{duration("max_age", 30*strategy.Day), func(s *strategy.Settings) any { return &s.MaxAge }},
-	{duration("pause", strategy.Day), func(s *strategy.Settings) any { return &s.Pause }},
-	{duration("buy_timeout", strategy.Day), func(s *strategy.Settings) any { return &s.BuyTimeout }},
-}
+var budget = strategy.Param{Name: "budget", Unit: strategy.Number, Low: decimal.New(10, 0), High: decimal.New(10_000, 0)}
 
-const trailingFrom = "trailing_from"
-
-// isParam reports whether a name means the script's parameter even if a common setting has it, too. A script that declares exits
+// isParam reports whether a name means the script's parameter even if another setting has it, too. A script that declares exits
 // passes such a parameter on. trailing_from was a free name until release 0.6.
 func isParam(s *strategy.Settings, name string) bool {
 	_, exists := s.Params[name]
-	return exists && (s.ScriptExits != nil || name == trailingFrom)
+	return exists && (s.ScriptExits != nil || name == "trailing_from")
 }
 
-func fraction(name string) strategy.Param {
-	return strategy.Param{Name: name, Unit: strategy.Fraction, Low: decimal.New(5, -3), High: decimal.New(5, -1)}
+// isBudget reports whether a name means the budget.
+func isBudget(s *strategy.Settings, name string) bool {
+	return name == budget.Name && !isParam(s, name)
 }
 
-// durationUnit is the unit of settings of type strategy.Duration.
-const durationUnit strategy.Unit = "duration"
-
-func duration(name string, high strategy.Duration) strategy.Param {
-	return strategy.Param{Name: name, Unit: durationUnit, Low: decimal.NewFromInt(int64(strategy.Minute)), High: decimal.NewFromInt(int64(high))}
+// exitSetting returns the exit setting that a name means, or nil.
+func exitSetting(s *strategy.Settings, name string) *strategy.ExitSetting {
+	if isParam(s, name) {
+		return nil
+	}
+	return strategy.FindExitSetting(name)
 }
 
 // find returns the setting with the given name, or an error that lists all settings.
 func find(d *strategy.Definition, name string) (strategy.Param, error) {
 	defaults := complete(d, strategy.Settings{})
-	for _, c := range common {
-		if c.Name == name && !isParam(&defaults, name) {
-			return c.Param, nil
-		}
+	if isBudget(&defaults, name) {
+		return budget, nil
+	}
+	if x := exitSetting(&defaults, name); x != nil {
+		return strategy.Param{Name: name, Unit: x.Unit, Low: x.Low, High: x.High}, nil
 	}
 	for _, p := range d.Params {
 		if p.Name == name {
@@ -67,26 +56,27 @@ func find(d *strategy.Definition, name string) (strategy.Param, error) {
 		return strategy.Param{}, errors.New("the leverage cannot be varied: run one optimization for each leverage")
 	}
 	_, err := d.Complete(strategy.Params{name: decimal.Zero}) // the error lists the strategy's parameters
-	for _, c := range common {
-		err = fmt.Errorf("%w\n  %s", err, c.Name)
+	for _, other := range allNames(new(strategy.Settings)) {
+		err = fmt.Errorf("%w\n  %s", err, other)
 	}
 	return strategy.Param{}, err
 }
 
-// Names is allNames for output: trailing_from is left out unless it is set or varied.
+// Names is allNames for output: an optional exit is left out unless it is set or varied.
 func Names(s *strategy.Settings, varied ...string) []string {
 	return slices.DeleteFunc(allNames(s), func(name string) bool {
-		return name == trailingFrom && s.TrailingFrom.IsZero() && !isParam(s, name) && !slices.Contains(varied, name)
+		x := exitSetting(s, name)
+		return x != nil && x.Optional && x.Get(&s.Exits).IsZero() && !slices.Contains(varied, name)
 	})
 }
 
 // allNames returns the names of the settings that a study can vary. s.Params must be complete.
 func allNames(s *strategy.Settings) []string {
-	names := []string{common[0].Name}
+	names := []string{budget.Name}
 	names = append(names, slices.Sorted(maps.Keys(s.Params))...)
-	for _, c := range common[1:] {
-		if !isParam(s, c.Name) {
-			names = append(names, c.Name)
+	for _, x := range strategy.ExitSettings {
+		if !isParam(s, x.Name) {
+			names = append(names, x.Name)
 		}
 	}
 	return names
@@ -94,16 +84,11 @@ func allNames(s *strategy.Settings) []string {
 
 // value returns the value of a setting. Durations are in nanoseconds.
 func value(s *strategy.Settings, name string) decimal.Decimal {
-	for _, c := range common {
-		if c.Name != name || isParam(s, name) {
-			continue
-		}
-		switch field := c.field(s).(type) {
-		case *strategy.Duration:
-			return decimal.NewFromInt(int64(*field))
-		case *decimal.Decimal:
-			return *field
-		}
+	if isBudget(s, name) {
+		return s.Budget
+	}
+	if x := exitSetting(s, name); x != nil {
+		return x.Get(&s.Exits).Number
 	}
 	return s.Params[name]
 }
@@ -113,15 +98,11 @@ func Text(s *strategy.Settings, name string) string {
 	switch {
 	case isParam(s, name):
 		return s.Params[name].String()
-	case isTable(s, name):
+	case name == "take_profit" && len(s.TakeProfitTable) > 0:
 		return s.TakeProfitTable.Percent()
 	default:
 		return textOf(name, value(s, name))
 	}
-}
-
-func isTable(s *strategy.Settings, name string) bool {
-	return name == "take_profit" && len(s.TakeProfitTable) > 0
 }
 
 // Texts returns the values of the parameter as Text does.
@@ -134,45 +115,30 @@ func (p Parameter) Texts() []string {
 }
 
 func textOf(name string, v decimal.Decimal) string {
-	for _, c := range common {
-		if c.Name == name && c.Unit == durationUnit {
-			return strategy.Duration(v.IntPart()).String()
-		}
+	if x := strategy.FindExitSetting(name); x != nil {
+		return x.Unit.Text(v)
 	}
 	return v.String()
 }
 
 // Format is Text for people: it has percentages and units.
 func Format(s *strategy.Settings, name string) string {
-	unit := builtin.Unit(s.Strategy, name)
-	for _, c := range common {
-		if c.Name == name && !isParam(s, name) {
-			unit = c.Unit
-		}
+	if x := exitSetting(s, name); x != nil {
+		return x.Format(x.Get(&s.Exits))
 	}
-	if unit == durationUnit || isTable(s, name) {
-		return Text(s, name)
-	}
-	return unit.Format(value(s, name))
+	return builtin.Unit(s.Strategy, name).Format(value(s, name))
 }
 
 // set changes a setting. It modifies the map s.Params, which must not be shared.
 func set(s *strategy.Settings, name string, v decimal.Decimal) {
-	for _, c := range common {
-		if c.Name != name || isParam(s, name) {
-			continue
-		}
-		switch field := c.field(s).(type) {
-		case *strategy.Duration:
-			*field = strategy.Duration(v.IntPart())
-		case *decimal.Decimal:
-			if *field = v; field == &s.TakeProfit {
-				s.TakeProfitTable = nil
-			}
-		}
-		return
+	switch x := exitSetting(s, name); {
+	case x != nil:
+		x.Set(&s.Exits, strategy.ExitValue{Number: v})
+	case isBudget(s, name):
+		s.Budget = v
+	default:
+		s.Params[name] = v
 	}
-	s.Params[name] = v
 }
 
 // complete returns s with the defaults of missing parameters and the script's exits. It resets the book and the status, which do not
@@ -199,11 +165,11 @@ func parseValue(p strategy.Param, text string) (v decimal.Decimal, err error) {
 	switch {
 	case len(p.Choices) > 0 && strategy.IsChoice(text):
 		return p.Choose(text)
-	case p.Unit == durationUnit:
+	case p.Unit == strategy.Nanoseconds:
 		var d time.Duration
 		d, err = human.ParseDuration(text)
 		v = decimal.NewFromInt(int64(d))
-	case p.Unit == strategy.Fraction, p.Unit == strategy.Number && p.Name != "budget": // scripts have no other unit for fractions
+	case p.Unit == strategy.Fraction, p.Unit == strategy.Number && p.Name != budget.Name: // scripts have no other unit for fractions
 		v, err = human.ParseFraction(text)
 	default:
 		v, err = human.ParseNumber(text)

@@ -40,9 +40,11 @@ func (i *instance) declareExits(_ *starlark.Thread, b *starlark.Builtin, args st
 		return nil, errors.New("exits: name each argument, as in " + exitsExample)
 	}
 	e := new(strategy.ScriptExits)
-	err := starlark.UnpackArgs(b.Name(), nil, kwargs, "take_profit??", takeProfitArg{e}, "stop_loss??", fractionArg{&e.StopLoss},
-		"trailing_stop??", fractionArg{&e.TrailingStop}, "trailing_from??", fractionArg{&e.TrailingFrom}, "max_age??", ageArg{&e.MaxAge})
-	if err != nil {
+	var pairs []any
+	for _, x := range exitArguments() {
+		pairs = append(pairs, x.Name+"??", exitArg{x, e})
+	}
+	if err := starlark.UnpackArgs(b.Name(), nil, kwargs, pairs...); err != nil {
 		return nil, err
 	}
 	if err := strategy.DefaultSettings("any").WithScriptExits(e).Validate(); err != nil {
@@ -52,53 +54,82 @@ func (i *instance) declareExits(_ *starlark.Thread, b *starlark.Builtin, args st
 	return starlark.None, nil
 }
 
-// fractionArg unpacks a fraction of a price.
-type fractionArg struct{ to *decimal.Decimal }
+// exitArguments returns the settings that exits(…) takes, with the take-profit first.
+func exitArguments() []*strategy.ExitSetting {
+	arguments := []*strategy.ExitSetting{strategy.FindExitSetting("take_profit")}
+	for _, x := range strategy.ExitSettings {
+		if x.Declarable() && x != arguments[0] {
+			arguments = append(arguments, x)
+		}
+	}
+	return arguments
+}
 
-func (a fractionArg) Unpack(v starlark.Value) error {
+// exitsSignature returns the signature of exits(…) for the reference.
+func exitsSignature() string {
+	var arguments []string
+	for _, x := range exitArguments() {
+		arguments = append(arguments, x.Name+"=None")
+	}
+	return "exits(" + strings.Join(arguments, ", ") + ")"
+}
+
+// exitArg unpacks an argument of exits(…).
+type exitArg struct {
+	setting *strategy.ExitSetting
+	to      *strategy.ScriptExits
+}
+
+func (a exitArg) Unpack(v starlark.Value) (err error) {
+	var value strategy.ExitValue
+	switch table, isTable := v.(*starlark.Dict); {
+	case isTable && a.setting.TableName() != "":
+		value.Table, err = unpackProfitTable(table)
+	case a.setting.Unit == strategy.Nanoseconds:
+		var age strategy.Duration
+		age, err = unpackAge(v)
+		value.Number = age.Number()
+	default:
+		value.Number, err = unpackFraction(v)
+	}
+	a.setting.Declare(a.to, value)
+	return err
+}
+
+// unpackFraction unpacks a fraction of a price.
+func unpackFraction(v starlark.Value) (decimal.Decimal, error) {
 	if hasFormula(v) {
-		return errors.New("got a series, want a number or a param; for prices from a series, set stop, trail or target")
+		return decimal.Zero, errors.New("got a series, want a number or a param; for prices from a series, set stop, trail or target")
 	}
 	f, err := number(v)
 	if err != nil {
-		return fmt.Errorf("got %.50s, want a fraction such as 0.05 (5 %%)", v.String())
+		return decimal.Zero, fmt.Errorf("got %.50s, want a fraction such as 0.05 (5 %%)", v.String())
 	}
-	*a.to = series.Amount(f).Round(8) // without the noise of float arithmetic
-	return nil
+	return series.Amount(f).Round(8), nil // without the noise of float arithmetic
 }
 
-// ageArg unpacks a position's age.
-type ageArg struct{ to *strategy.Duration }
-
-func (a ageArg) Unpack(v starlark.Value) error {
+// unpackAge unpacks a position's age.
+func unpackAge(v starlark.Value) (strategy.Duration, error) {
 	text, _ := starlark.AsString(v)
 	d, err := human.ParseDuration(text)
 	if err != nil {
-		return fmt.Errorf(`age %.50s: want a text with a unit, such as "90m" or "%%dm" %% minutes`, v.String())
+		return 0, fmt.Errorf(`age %.50s: want a text with a unit, such as "90m" or "%%dm" %% minutes`, v.String())
 	}
-	*a.to = strategy.Duration(d)
-	return nil
+	return strategy.Duration(d), nil
 }
 
-// takeProfitArg unpacks a fraction, or a dictionary of fractions by age.
-type takeProfitArg struct{ to *strategy.ScriptExits }
-
-func (a takeProfitArg) Unpack(v starlark.Value) (err error) {
-	table, ok := v.(*starlark.Dict)
-	if !ok {
-		return fractionArg{&a.to.TakeProfit}.Unpack(v)
-	}
+// unpackProfitTable unpacks a dictionary of fractions by age.
+func unpackProfitTable(table *starlark.Dict) (_ strategy.ProfitTable, err error) {
 	var steps []strategy.ProfitStep
 	for age, profit := range table.Entries() {
 		var s strategy.ProfitStep
-		if err := (ageArg{&s.Age}).Unpack(age); err != nil {
-			return err
+		if s.Age, err = unpackAge(age); err != nil {
+			return nil, err
 		}
-		if err := (fractionArg{&s.Profit}).Unpack(profit); err != nil {
-			return err
+		if s.Profit, err = unpackFraction(profit); err != nil {
+			return nil, err
 		}
 		steps = append(steps, s)
 	}
-	a.to.TakeProfitTable, err = strategy.NewProfitTable(steps)
-	return err
+	return strategy.NewProfitTable(steps)
 }

@@ -134,13 +134,9 @@ func FormatExits(b strategy.Settings) (texts []string) {
 	if b.Leverage > 0 {
 		texts = append(texts, fmt.Sprint("leverage ", b.Leverage))
 	}
-	for _, e := range []struct{ name, value string }{
-		{"stop_loss", human.Percent(b.StopLoss)}, {"trailing_stop", human.Percent(b.TrailingStop)}, {"trailing_from", human.Percent(b.TrailingFrom)},
-		{"take_profit", human.Percent(b.TakeProfit)}, {"take_profit", b.TakeProfitTable.Percent()},
-		{"max_age", b.MaxAge.String()}, {"buy_timeout", b.BuyTimeout.String()},
-	} {
-		if e.value != "" && e.value != "0 %" && e.value != "0s" {
-			texts = append(texts, e.name+" "+e.value)
+	for _, x := range strategy.ExitSettings {
+		if v := x.Get(&b.Exits); !v.IsZero() && x.Name != "pause" { // nearly every book has a pause
+			texts = append(texts, x.Name+" "+x.Format(v))
 		}
 	}
 	if b.ExitsOff {

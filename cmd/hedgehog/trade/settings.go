@@ -12,7 +12,6 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/exchange"
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/start"
 	"hedgehog/strategy"
@@ -114,19 +113,11 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 			}
 			command.Row(w, p.Name, p.Format(value), p.Help)
 		}
-		command.Row(w, "stop_loss", human.Percent(b.StopLoss))
-		command.Row(w, "trailing_stop", human.Percent(b.TrailingStop))
-		if !b.TrailingFrom.IsZero() {
-			command.Row(w, "trailing_from", human.Percent(b.TrailingFrom))
+		for _, x := range strategy.ExitSettings {
+			if v := x.Get(&b.Exits); !x.Optional || !v.IsZero() {
+				command.Row(w, x.Name, x.Format(v))
+			}
 		}
-		if len(b.TakeProfitTable) > 0 {
-			command.Row(w, "take_profit", b.TakeProfitTable.Percent())
-		} else {
-			command.Row(w, "take_profit", human.Percent(b.TakeProfit))
-		}
-		command.Row(w, "max_age", b.MaxAge)
-		command.Row(w, "pause", b.Pause)
-		command.Row(w, "buy_timeout", b.BuyTimeout)
 		if b.ScriptExits != nil {
 			declared := command.FormatExits(strategy.Settings{}.WithScriptExits(b.ScriptExits))
 			command.Row(w, "script_exits", len(declared), "apply unless you set a value other than 0: "+strings.Join(declared, ", "))

@@ -11,6 +11,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/strategy"
 )
 
 // csvTime is the time format: RFC 3339 with microseconds.
@@ -98,9 +99,13 @@ func record(r *backtest.Result, shown layout) []field {
 		}
 		fields = append(fields, f)
 	}
-	for _, e := range exits(r.Settings.Exits) {
-		if shown.allExits || e.name != "trailing_from" && e.name != "take_profit_table" {
-			fields = append(fields, field{e.name, own(e.value.String())})
+	for _, x := range strategy.ExitSettings {
+		v := x.Get(&r.Settings.Exits)
+		if shown.allExits || x.Name != "trailing_from" {
+			fields = append(fields, field{x.Name, own(x.Unit.Text(v.Number))})
+		}
+		if shown.allExits && x.TableName() != "" {
+			fields = append(fields, field{x.TableName(), own(v.Table.String())})
 		}
 	}
 	fields = append(fields, []field{

@@ -249,21 +249,21 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		figures = append(figures, f)
 	}
 	none := len(figures)
-	for _, e := range exits(s.Exits) {
-		f := Figure{Name: words(e.name), Value: e.value.String(), Note: e.note}
+	for _, x := range strategy.ExitSettings {
+		v := x.Get(&s.Exits)
+		if v.IsZero() || x.Name == "pause" && len(figures) == none {
+			continue
+		}
+		f := Figure{Name: words(x.Name), Value: x.Unit.Text(v.Number), Note: x.Note}
 		if perpetual {
 			f.Note = bothDirections.Replace(f.Note)
 		}
-		if fraction, ok := e.value.(decimal.Decimal); ok {
-			f.Share = human.Percent(fraction)
+		if len(v.Table) > 0 {
+			f.Name, f.Value, f.Note = words(x.TableName()), human.Count(len(v.Table), "step"), x.Format(v)+" "+f.Note+", by age"
+		} else if x.Unit == strategy.Fraction {
+			f.Share = x.Format(v)
 		}
-		if table, ok := e.value.(strategy.ProfitTable); ok && len(table) > 0 {
-			f.Value, f.Note = human.Count(len(table), "step"), table.Percent()+" "+f.Note
-		}
-		disabled := f.Value == "" || f.Value == "0" || f.Value == "0s" || e.name == "pause" && len(figures) == none
-		if !disabled {
-			figures = append(figures, f)
-		}
+		figures = append(figures, f)
 	}
 	return figures
 }
@@ -279,26 +279,6 @@ func leverage(r *backtest.Result) string {
 // bothDirections rewords the notes of exits so that they also fit short positions.
 var bothDirections = strings.NewReplacer("below the average", "from the entry", "above the average", "from the entry",
 	"below the highest", "from the best", "sold", "closed", "buying", "entries")
-
-// exit is a field of strategy.Exits.
-type exit struct {
-	name  string // in JSON
-	value fmt.Stringer
-	note  string
-}
-
-func exits(e strategy.Exits) []exit {
-	return []exit{
-		{"stop_loss", e.StopLoss, "below the average price"},
-		{"trailing_stop", e.TrailingStop, "below the highest price"},
-		{"trailing_from", e.TrailingFrom, "profit at which the trailing stop starts"},
-		{"take_profit", e.TakeProfit, "above the average price"},
-		{"take_profit_table", e.TakeProfitTable, "above the average price, by age"},
-		{"max_age", e.MaxAge, "until a position is sold"},
-		{"pause", e.Pause, "without buying after one of these exits"},
-		{"buy_timeout", e.BuyTimeout, "until an unfilled buy order is cancelled"},
-	}
-}
 
 // words replaces the underscores in a name such as profit_target by spaces.
 func words(name string) string { return strings.ReplaceAll(name, "_", " ") }
