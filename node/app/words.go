@@ -44,10 +44,7 @@ func (w words) findsEntry(e *api.AuditEntry) bool {
 
 var sideWords = map[exchange.Side]string{exchange.Buy: "bought buy", exchange.Sell: "sold sell"}
 
-var exitReasons = []strategy.ExitReason{
-	strategy.ExitStopLoss, strategy.ExitTrailingStop, strategy.ExitTakeProfit, strategy.ExitMaxAge, strategy.ExitManual, strategy.ExitHalt,
-	strategy.ExitLiquidation, strategy.ExitExchange,
-}
+var exitReasons = append([]strategy.ExitReason{strategy.ExitManual, strategy.ExitHalt}, strategy.AutomaticExits...)
 
 // findsFill matches a side only as a whole word: "sol" means the coin.
 func (w words) findsFill(f api.PositionFill) bool {

@@ -48,7 +48,7 @@ func SignalIssues(name string, s *follow.State, latest []follow.Record, now exch
 		// A restore ends signals of any age. The basket lacks their weights until the next one.
 		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
 			add(api.Warning, ExpiredKind, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
-		case r.Own() && isAutomatic(exit) && now-r.Received < reportFor:
+		case r.Own() && slices.Contains(strategy.AutomaticExits, exit) && now-r.Received < reportFor:
 			add(api.Notice, ExitKind, r.Received, "Portfolio %s has closed %s (%s). It reopens it only after a new signal or new weights.",
 				name, strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", "), strings.ReplaceAll(r.Source, "_", " "))
 		}
@@ -69,11 +69,4 @@ func SignalIssues(name string, s *follow.State, latest []follow.Record, now exch
 		add(api.Warning, WaitingKind, w.Record.Received, "Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
 	}
 	return issues
-}
-
-// isAutomatic reports whether an exit comes from the settings or the exchange, and not from a command.
-func isAutomatic(exit strategy.ExitReason) bool {
-	return slices.Contains([]strategy.ExitReason{
-		strategy.ExitStopLoss, strategy.ExitTrailingStop, strategy.ExitTakeProfit, strategy.ExitMaxAge, strategy.ExitLiquidation, strategy.ExitExchange,
-	}, exit)
 }
