@@ -158,8 +158,8 @@ faults: ## a short soak with the profile lan, and one fault that stays: about th
 	$(FAULTS) -soak 45s
 	$(LAST) -lasting 1m -fault 'leader: disk hung'
 
-failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20); BESIDE=commit compares with a release
-	@RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh
+failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20), with PROFILE as above; BESIDE=commit compares with a release
+	@CLUSTER_PROFILE=$(PROFILE) RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh
 
 BENCH ?= .
 bench: ## measure; BENCH=regexp chooses
