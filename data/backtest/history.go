@@ -7,7 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/trader"
+	"hedgehog/strategy/candle"
 )
 
 // History returns what is known of the trades in [from, to), which is before a backtest. They are only used to build candles
@@ -16,8 +16,8 @@ type History func(minutes int, from, to exchange.Micros) Trades
 
 // before returns the candles that a node would get from the exchange if it started with the first trade. Those before a
 // jump of the price are left out, since they are probably of another coin. h may be nil.
-func (h History) before(first exchange.Trade, minutes int) (trader.CandleBuilder, error) {
-	b := trader.NewCandleBuilder(minutes)
+func (h History) before(first exchange.Trade, minutes int) (candle.Builder, error) {
+	b := candle.NewBuilder(minutes)
 	if h == nil {
 		return b, nil
 	}
@@ -31,13 +31,13 @@ func (h History) before(first exchange.Trade, minutes int) (trader.CandleBuilder
 			continue
 		}
 		if i := lastJump(price, trades); i >= 0 {
-			b, trades = trader.NewCandleBuilder(minutes), trades[i:]
+			b, trades = candle.NewBuilder(minutes), trades[i:]
 		}
 		b.Add(trades)
 		price = trades[len(trades)-1].Price
 	}
 	if jumps(price, first.Price) {
-		b = trader.NewCandleBuilder(minutes)
+		b = candle.NewBuilder(minutes)
 	}
 	return b, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/candle"
 	"hedgehog/strategy/trader"
 )
 
@@ -87,7 +88,7 @@ func (t *Trader) followCandles() {
 	}
 }
 
-func describeWait(w trader.CandleWait) string {
+func describeWait(w candle.Wait) string {
 	if w.Until == 0 {
 		return ""
 	}

@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/candle"
 )
 
 // feed records where the book's price comes from. While the stream is silent or late, exits follow quotes: prices that were
@@ -49,7 +50,7 @@ func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
 		}
 		b.feed.latest = t
 	}
-	closed := b.candles.add(&t)
+	closed := b.candles.Add(&t)
 	if closed {
 		b.now = now
 		b.decide(strategy.CandleClosed)
@@ -144,7 +145,7 @@ func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
 // price. When a candle has closed, its series becomes missing, and MissedTrades reports true.
 func (b *Book) MissedTrades(now, traded exchange.Micros) (expired bool) {
 	f := &b.feed
-	if now-f.expired >= expireEvery && b.candles.expire(now-quoteLag) {
+	if now-f.expired >= expireEvery && b.candles.Expire(now-quoteLag) {
 		f.expired, expired = now, true
 	}
 	if traded > f.missed && f.confirmed > f.streamed() {
@@ -157,13 +158,13 @@ func (b *Book) MissedTrades(now, traded exchange.Micros) (expired bool) {
 }
 
 // Candles returns the candles of the book's strategy.
-func (b *Book) Candles() *CandleSet { return &b.candles }
+func (b *Book) Candles() *candle.Set { return &b.candles }
 
 // LoadCandles takes the exchange's latest candles for a missing series: MaxCandles, or its Count for another symbol, and the
 // current one. It reports false if they are out of date.
 func (b *Book) LoadCandles(now exchange.Micros, of strategy.Series, candles []exchange.Candle) bool {
 	b.now = now
-	if !b.candles.load(max(now, b.feed.latest.Time), of, candles) {
+	if !b.candles.Load(max(now, b.feed.latest.Time), of, candles) {
 		return false
 	}
 	b.decide(strategy.CandleClosed)
@@ -172,11 +173,11 @@ func (b *Book) LoadCandles(now exchange.Micros, of strategy.Series, candles []ex
 }
 
 // CandleWait returns the series that is complete last, if the strategy is on and waits for one.
-func (b *Book) CandleWait() CandleWait {
+func (b *Book) CandleWait() candle.Wait {
 	if b.settings.Status != strategy.On {
-		return CandleWait{}
+		return candle.Wait{}
 	}
-	return b.candles.wait(b.now)
+	return b.candles.Wait(b.now)
 }
 
 // HitsBoth reports whether prices from low to high reach a stop and a target of one position, and returns the highest such stop.
@@ -205,7 +206,7 @@ func (b *Book) OrderRange() (low, high exchange.Units) {
 func (b *Book) Skip(trades []exchange.Trade) {
 	if len(trades) > 0 {
 		last := &trades[len(trades)-1]
-		b.candles.addAll(trades)
+		b.candles.AddAll(trades)
 		b.in.TradeID, b.tick, b.feed.arrived, b.feed.latest = last.ID, last.Price, last.Time, *last
 	}
 }
@@ -227,7 +228,7 @@ func (b *Book) nextSkipRange() *skipRange {
 	if from != 0 && (offPlan || slices.ContainsFunc(b.ledger.positions.open, b.planner.exits().needsCandles)) {
 		from = 0 // any candle can matter
 	}
-	q.until = min(q.until, b.nextTimer(), b.candles.nextClose(from))
+	q.until = min(q.until, b.nextTimer(), b.candles.NextClose(from))
 	if wake.EveryTrade || b.tick == 0 {
 		q.low, q.high = 1, 0
 	}

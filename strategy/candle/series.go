@@ -1,4 +1,4 @@
-package trader
+package candle
 
 import (
 	"math"
@@ -151,7 +151,7 @@ func (s *series) load(candles []exchange.Candle) bool {
 	if s.start > current.StartTime {
 		return false
 	}
-	s.loadClosed(candles[:len(candles)-1], Never)
+	s.loadClosed(candles[:len(candles)-1], never)
 	s.partial = false
 	units := func(d decimal.Decimal) exchange.Units {
 		u, _ := exchange.UnitsOf(d) // the exchange's prices fit

@@ -1,4 +1,4 @@
-package trader
+package candle
 
 import (
 	"math/rand/v2"
@@ -44,19 +44,19 @@ func TestLookingAheadDoesNotChangeTheCandles(t *testing.T) {
 		now += exchange.Micros(random.ExpFloat64() * float64(30*exchange.Second))
 		trades[i] = exchange.Trade{ID: int64(i), Time: now, Price: exchange.Units(1 + random.IntN(1000)), Quantity: exchange.Units(1 + random.IntN(9))}
 	}
-	var plain CandleSet
-	looking := CandleSet{upcoming: func() []exchange.Trade { return trades }}
-	for _, c := range []*CandleSet{&plain, &looking} {
-		c.reset([]strategy.Series{{Minutes: 1, Count: 1}, {Minutes: 5, Count: 1}})
+	var plain Set
+	looking := Set{upcoming: func() []exchange.Trade { return trades }}
+	for _, c := range []*Set{&plain, &looking} {
+		c.Reset([]strategy.Series{{Minutes: 1, Count: 1}, {Minutes: 5, Count: 1}})
 	}
 	for len(trades) > 0 {
 		batch := trades[:min(1+random.IntN(80), len(trades))]
 		trades = trades[len(batch):]
 		for i := range batch {
-			plain.add(&batch[i])
+			plain.Add(&batch[i])
 		}
-		looking.addAll(batch[:len(batch)-1])
-		looking.add(&batch[len(batch)-1])
+		looking.AddAll(batch[:len(batch)-1])
+		looking.Add(&batch[len(batch)-1])
 		if random.IntN(2) == 0 {
 			looking.lastUpcoming(random.IntN(strategy.BlockLength))
 		}

@@ -1,4 +1,4 @@
-package trader
+package candle
 
 import (
 	"cmp"
@@ -10,19 +10,41 @@ import (
 	"hedgehog/strategy"
 )
 
-// CandleSet has the series of candles that the strategy of a book needs. The zero value has none.
-type CandleSet struct {
+// never is a time that does not come.
+const never = exchange.Micros(math.MaxInt64)
+
+// Set has the series of candles that the strategy of a book needs. The zero value has none.
+type Set struct {
 	series   []*series
-	past     *strategy.Past          // see Config.Past
-	upcoming func() []exchange.Trade // see Config.Upcoming
+	past     *strategy.Past          // see NewSet
+	upcoming func() []exchange.Trade // see NewSet
 
 	// upcomingInputs and lastUpcoming reuse these buffers.
 	inputs []strategy.Input
 	views  []strategy.Candles // of all inputs
 }
 
-// Missing returns the series that the strategy needs before it can decide. Pass their candles to Book.LoadCandles.
-func (c *CandleSet) Missing() (missing []strategy.Series) {
+// NewSet returns a set without series. past has the candles of all trades that it will get, and upcoming returns the trades
+// after the latest one. Only a backtest knows these; both may be nil.
+func NewSet(past *strategy.Past, upcoming func() []exchange.Trade) Set {
+	return Set{past: past, upcoming: upcoming}
+}
+
+// Preview gives a strategy.Skipper or strategy.Batcher access to the upcoming candles, if they are known. latest points to
+// the price of the latest trade.
+func (c *Set) Preview(s strategy.Strategy, latest *exchange.Units) {
+	if c.upcoming == nil {
+		return
+	}
+	if skipper, ok := s.(strategy.Skipper); ok && c.past == nil {
+		skipper.SetUpcoming(c.lastUpcoming)
+	} else if batcher, ok := s.(strategy.Batcher); ok {
+		batcher.SetUpcoming(func(n int) []strategy.Input { return c.upcomingInputs(n, *latest) })
+	}
+}
+
+// Missing returns the series that the strategy needs before it can decide. Pass their candles to Load.
+func (c *Set) Missing() (missing []strategy.Series) {
 	for _, s := range c.series {
 		if !s.complete() {
 			missing = append(missing, s.Series)
@@ -32,7 +54,7 @@ func (c *CandleSet) Missing() (missing []strategy.Series) {
 }
 
 // Shortest returns the length in minutes of the shortest candles of the book's symbol, or 0 if it needs none.
-func (c *CandleSet) Shortest() (minutes int) {
+func (c *Set) Shortest() (minutes int) {
 	for _, s := range c.series {
 		if s.Symbol == "" && (minutes == 0 || s.Minutes < minutes) {
 			minutes = s.Minutes
@@ -42,13 +64,13 @@ func (c *CandleSet) Shortest() (minutes int) {
 }
 
 // Outdated reports whether a candle of another symbol has closed, so that its series is missing again.
-func (c *CandleSet) Outdated() bool {
+func (c *Set) Outdated() bool {
 	return slices.ContainsFunc(c.series, func(s *series) bool { return s.Symbol != "" && s.start == 0 })
 }
 
 // Drop discards the candles of the book's symbol, because trades were missed. The strategy waits until they are
 // loaded again; exits do not.
-func (c *CandleSet) Drop() {
+func (c *Set) Drop() {
 	for i, s := range c.series {
 		if s.Symbol == "" {
 			c.series[i] = newSeries(s.Series)
@@ -56,8 +78,8 @@ func (c *CandleSet) Drop() {
 	}
 }
 
-// expire discards the series whose current candle has closed at a time, and reports whether there were any.
-func (c *CandleSet) expire(at exchange.Micros) (expired bool) {
+// Expire discards the series whose current candle has closed at a time, and reports whether there were any.
+func (c *Set) Expire(at exchange.Micros) (expired bool) {
 	for i, s := range c.series {
 		if s.start != 0 && at >= s.end() {
 			c.series[i], expired = newSeries(s.Series), true
@@ -66,8 +88,8 @@ func (c *CandleSet) expire(at exchange.Micros) (expired bool) {
 	return expired
 }
 
-// reset changes the series, and keeps the candles of those that it had before.
-func (c *CandleSet) reset(wanted []strategy.Series) {
+// Reset changes the series, and keeps the candles of those that it had before.
+func (c *Set) Reset(wanted []strategy.Series) {
 	before := c.series
 	c.series = nil
 	for _, w := range wanted {
@@ -84,16 +106,16 @@ func (c *CandleSet) reset(wanted []strategy.Series) {
 	}
 }
 
-// add adds a trade and reports whether a candle has closed before it.
-func (c *CandleSet) add(t *exchange.Trade) (closed bool) {
+// Add adds a trade and reports whether a candle has closed before it.
+func (c *Set) Add(t *exchange.Trade) (closed bool) {
 	for _, s := range c.series {
 		closed = s.add(t) || closed
 	}
 	return closed
 }
 
-// addAll adds one or more trades.
-func (c *CandleSet) addAll(trades []exchange.Trade) {
+// AddAll adds one or more trades.
+func (c *Set) AddAll(trades []exchange.Trade) {
 	for _, s := range c.series {
 		if s.past != nil {
 			s.add(&trades[len(trades)-1])
@@ -103,8 +125,8 @@ func (c *CandleSet) addAll(trades []exchange.Trade) {
 	}
 }
 
-// load takes the exchange's candles for a series, if that is missing. It reports false if they are out of date.
-func (c *CandleSet) load(now exchange.Micros, of strategy.Series, candles []exchange.Candle) bool {
+// Load takes the exchange's candles for a series, if that is missing. It reports false if they are out of date.
+func (c *Set) Load(now exchange.Micros, of strategy.Series, candles []exchange.Candle) bool {
 	for _, s := range c.series {
 		switch {
 		case s.Series != of || s.complete():
@@ -118,8 +140,8 @@ func (c *CandleSet) load(now exchange.Micros, of strategy.Series, candles []exch
 	return true
 }
 
-// show puts the closed candles of each series into views. It reports false if a series is missing.
-func (c *CandleSet) show(views []strategy.Candles) bool {
+// Show puts the closed candles of each series into views. It reports false if a series is missing.
+func (c *Set) Show(views []strategy.Candles) bool {
 	for i, s := range c.series {
 		if !s.complete() {
 			return false
@@ -131,10 +153,10 @@ func (c *CandleSet) show(views []strategy.Candles) bool {
 	return true
 }
 
-// nextClose returns when the next candle closes that can change something, or Never if there are no series. The strategy
-// needs none before the time from.
-func (c *CandleSet) nextClose(from exchange.Micros) exchange.Micros {
-	next := Never
+// NextClose returns when the next candle closes that can change something, or the greatest time if there are no series.
+// The strategy needs none before the time from.
+func (c *Set) NextClose(from exchange.Micros) exchange.Micros {
+	next := never
 	for _, s := range c.series {
 		if s.past != nil && s.start != 0 && !s.complete() {
 			next = min(next, s.start+exchange.Micros(s.Count-s.past.Closed(s.start))*s.length)
@@ -145,14 +167,14 @@ func (c *CandleSet) nextClose(from exchange.Micros) exchange.Micros {
 	return next
 }
 
-// CandleWait is a series with fewer closed candles than the strategy needs. The zero value is none.
-type CandleWait struct {
+// Wait is a series with fewer closed candles than the strategy needs. The zero value is none.
+type Wait struct {
 	strategy.Series
 	Until exchange.Micros // when the last missing candle closes
 }
 
-// wait returns the missing series that is complete last.
-func (c *CandleSet) wait(now exchange.Micros) (wait CandleWait) {
+// Wait returns the missing series that is complete last.
+func (c *Set) Wait(now exchange.Micros) (wait Wait) {
 	for _, s := range c.series {
 		if s.complete() {
 			continue
@@ -162,7 +184,7 @@ func (c *CandleSet) wait(now exchange.Micros) (wait CandleWait) {
 			start += s.length
 		}
 		if until := start + exchange.Micros(s.Count-len(s.close))*s.length; until > wait.Until {
-			wait = CandleWait{s.Series, until}
+			wait = Wait{s.Series, until}
 		}
 	}
 	return wait
@@ -173,13 +195,13 @@ const maxUpcoming = 4096
 
 // upcomingInputs returns up to n inputs of the decisions that follow the present one when only candles close. price is
 // that of the latest trade.
-func (c *CandleSet) upcomingInputs(n int, price exchange.Units) []strategy.Input {
+func (c *Set) upcomingInputs(n int, price exchange.Units) []strategy.Input {
 	if len(c.series) == 0 || n == 0 {
 		return nil
 	}
 	trades := c.upcoming()
 	trades = trades[:min(len(trades), maxUpcoming)]
-	ahead := CandleSet{series: make([]*series, len(c.series))}
+	ahead := Set{series: make([]*series, len(c.series))}
 	for i, s := range c.series {
 		if s.Symbol != "" {
 			return nil // nobody knows the other symbol's
@@ -188,7 +210,7 @@ func (c *CandleSet) upcomingInputs(n int, price exchange.Units) []strategy.Input
 	}
 	inputs, views := c.inputs[:0], slices.Grow(c.views[:0], n*len(c.series))
 	for i := 0; i < len(trades) && len(inputs) < n; i++ {
-		if ahead.add(&trades[i]) {
+		if ahead.Add(&trades[i]) {
 			for _, s := range ahead.series {
 				views = append(views, s.view())
 			}
@@ -202,7 +224,7 @@ func (c *CandleSet) upcomingInputs(n int, price exchange.Units) []strategy.Input
 
 // lastUpcoming is upcomingInputs for a strategy.Skipper. It returns one input, in which each series ends n candles of the
 // first series later, or with its block or the known trades.
-func (c *CandleSet) lastUpcoming(n int) []strategy.Input {
+func (c *Set) lastUpcoming(n int) []strategy.Input {
 	trades := c.upcoming()
 	if len(c.series) == 0 || len(trades) == 0 {
 		return nil
@@ -223,25 +245,25 @@ func (c *CandleSet) lastUpcoming(n int) []strategy.Input {
 	return c.inputs
 }
 
-// CandleBuilder builds the candles of one length from past trades, as a book does.
-type CandleBuilder struct{ series *series }
+// Builder builds the candles of one length from past trades, as a book does.
+type Builder struct{ series *series }
 
-// NewCandleBuilder returns a builder of candles with a length in minutes.
-func NewCandleBuilder(minutes int) CandleBuilder {
+// NewBuilder returns a builder of candles with a length in minutes.
+func NewBuilder(minutes int) Builder {
 	s := newSeries(strategy.Series{Minutes: minutes})
 	s.keep = math.MaxInt
-	return CandleBuilder{s}
+	return Builder{s}
 }
 
 // Add adds the next trades.
-func (b CandleBuilder) Add(trades []exchange.Trade) { b.series.addAll(trades) }
+func (b Builder) Add(trades []exchange.Trade) { b.series.addAll(trades) }
 
 // Closed returns all candles but the current one. Their Time is 0 before the first trade.
-func (b CandleBuilder) Closed() strategy.Candles { return b.series.from(0) }
+func (b Builder) Closed() strategy.Candles { return b.series.from(0) }
 
 // Preload gives the series of the builder's length the candles before now. In a backtest it takes the place of
-// Book.LoadCandles, and is called before the first trade.
-func (c *CandleSet) Preload(now exchange.Micros, b CandleBuilder) {
+// Load, and is called before the first trade.
+func (c *Set) Preload(now exchange.Micros, b Builder) {
 	if b.series.start == 0 {
 		return
 	}
