@@ -321,8 +321,8 @@ var lastingMutants = mutanttest.Mutants{
 	}`}},
 	"lasting: small positions are not sold together": {
 		{"strategy/trader/planner.go",
-			`if p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() &&`,
-			`if !MUTANT && p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() &&`},
+			`if p.Exit != "" && p.Held.Sign() > 0 && p.shortage.quantity.IsZero() &&`,
+			`if !MUTANT && p.Exit != "" && p.Held.Sign() > 0 && p.shortage.quantity.IsZero() &&`},
 		{"strategy/trader/planner_exits.go",
 			`pl.sellRemainder()`,
 			`if !MUTANT {

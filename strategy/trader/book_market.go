@@ -41,8 +41,12 @@ const (
 
 // Trade takes the next trade. The strategy does not see a trade with a lower id than an earlier one, unless the ids have restarted.
 func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
-	if b.estimate.minutes > 0 {
-		b.beginEstimated(now, t.Time)
+	if b.estimate.active() {
+		closed := b.estimate.beginTrade(b.feed.latest.Time, t.Time)
+		if closed != 0 && stoppedAtClose(b.ledger.positions.open, &b.settings.Exits, closed, b.tick) {
+			b.now, b.skip = now, skipRange{} // the open must not be skipped
+			b.planner.checkExits()
+		}
 	}
 	if t.Time > b.feed.latest.Time {
 		if t.ID < b.feed.latest.ID {

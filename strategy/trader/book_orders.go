@@ -74,7 +74,7 @@ const maxFillAge = 2 * exchange.Second
 func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
 	for i := range fills {
 		f := &fills[i]
-		b.estimate.filled, b.estimate.sold = true, f.Side == exchange.Sell && !b.perpetual // contracts are not sold in parts
+		b.estimate.noteFill(f.Side == exchange.Sell && !b.perpetual) // contracts are not sold in parts
 		if f.TradeID <= b.in.TradeID || b.in.TradeID == 0 && now-f.Time > maxFillAge {
 			continue
 		}
@@ -167,7 +167,7 @@ func (b *Book) Available(now exchange.Micros, free, missing decimal.Decimal) {
 	b.now = now
 	b.executor.balanceRead(free, missing)
 	for i := len(b.ledger.positions.open) - 1; i >= 0; i-- { // backwards, since one may end
-		if p := b.ledger.positions.open[i]; p.short.refused {
+		if p := b.ledger.positions.open[i]; p.shortage.refused {
 			b.ledger.writeOff(p)
 			b.planner.endIfDone(p)
 		}
@@ -194,5 +194,5 @@ func (b *Book) CoinsFreed(now exchange.Micros) {
 // IsShort reports whether the balance did not cover the latest sell order of a position.
 func (b *Book) IsShort(number int64) bool {
 	p := b.ledger.positions.withNumber(number)
-	return p != nil && p.short.refused
+	return p != nil && p.shortage.refused
 }

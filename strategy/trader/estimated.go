@@ -1,6 +1,8 @@
 package trader
 
 import (
+	"slices"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -16,6 +18,39 @@ type estimate struct {
 	sold     bool            // that was a sell order
 }
 
+// deferred has the changes of a position that an estimate holds back until the next open.
+type deferred struct {
+	openHigh decimal.Decimal // High before the candle that has raised it
+	highFrom exchange.Micros // the end of that candle
+	stop     decimal.Decimal // see estimate.deferStop
+	stopFrom exchange.Micros // when it applies; 0: there is none
+}
+
+// active reports whether the trades are made from candles.
+func (e *estimate) active() bool { return e.minutes > 0 }
+
+// beginTrade takes the times of the previous trade and of the next one. If that is an open, it returns the end of the
+// candle whose changes were deferred until now, and otherwise 0.
+func (e *estimate) beginTrade(previous, traded exchange.Micros) (closed exchange.Micros) {
+	closed, e.nextOpen, e.filled, e.sold = e.nextOpen, 0, false, false
+	if start := exchange.CandleStart(traded, e.minutes); previous >= start {
+		e.nextOpen = start + exchange.Minutes(e.minutes)
+		return 0
+	}
+	return closed
+}
+
+// noteFill records that the latest trade has filled an order.
+func (e *estimate) noteFill(sold bool) { e.filled, e.sold = true, sold }
+
+// stepTime returns the time that selects the step of a position's take-profit table. Steps do not begin inside a candle.
+func (e *estimate) stepTime(p *position, now exchange.Micros) exchange.Micros {
+	if e.minutes == 0 {
+		return now
+	}
+	return max(exchange.CandleStart(now, e.minutes), p.Since)
+}
+
 // deadline returns when a waiting time ends: with candles, at the first open from t on.
 func (e *estimate) deadline(t exchange.Micros) exchange.Micros {
 	if e.minutes == 0 {
@@ -24,44 +59,64 @@ func (e *estimate) deadline(t exchange.Micros) exchange.Micros {
 	return exchange.CandleStart(t-1, e.minutes) + exchange.Minutes(e.minutes)
 }
 
-// holdsBack reports whether the high of a position is from the current candle, and does not count yet.
-func (e *estimate) holdsBack(p *position) bool { return e.nextOpen != 0 && p.highFrom == e.nextOpen }
+// deferHigh is called before a position's high rises. Until the next open, its trailing stop follows the present one.
+func (e *estimate) deferHigh(p *position) {
+	if p.deferred.highFrom < e.nextOpen {
+		p.deferred.openHigh, p.deferred.highFrom = p.High, e.nextOpen
+	}
+}
 
-// beginEstimated is called before a trade from a candle. At an open, it sells the positions whose trailing stop the previous
-// candle has raised above its close.
-func (b *Book) beginEstimated(now, traded exchange.Micros) {
-	e := &b.estimate
-	closed := e.nextOpen
-	e.nextOpen, e.filled, e.sold = 0, false, false
-	if start := exchange.CandleStart(traded, e.minutes); b.feed.latest.Time >= start {
-		e.nextOpen = start + exchange.Minutes(e.minutes)
-		return
+// openHigh returns the high that a position's trailing stop follows until the next open, if the current candle has raised it.
+func (e *estimate) openHigh(p *position) (high decimal.Decimal, ok bool) {
+	return p.deferred.openHigh, e.nextOpen != 0 && p.deferred.highFrom == e.nextOpen
+}
+
+// restartDeferredHigh is restartHigh for the high at the open.
+func (p *position) restartDeferredHigh(exits *strategy.Exits, price decimal.Decimal) {
+	if d := &p.deferred; d.highFrom != 0 && p.TrailingStop(exits, d.openHigh).IsZero() {
+		d.openHigh = price
 	}
-	for _, p := range b.ledger.positions.open {
-		if closed != 0 && p.highFrom == closed && p.Stopped(b.tick.Decimal(), p.TrailingStop(&b.settings.Exits, p.High)) {
-			b.now, b.skip = now, skipRange{} // the open must not be skipped
-			b.planner.checkExits()
-			return
-		}
-	}
+}
+
+// stoppedAtClose reports whether the candle that ended at closed has raised the trailing stop of a position above its last price.
+func stoppedAtClose(positions []*position, exits *strategy.Exits, closed exchange.Micros, last exchange.Units) bool {
+	return slices.ContainsFunc(positions, func(p *position) bool {
+		return p.deferred.highFrom == closed && p.Stopped(last.Decimal(), p.TrailingStop(exits, p.High))
+	})
 }
 
 // deferStop keeps a stop that follows a sale inside a candle for the next open, and reports whether it has done so. The
 // invented path would rise on to the high without ever turning back to that stop.
 func (e *estimate) deferStop(p *position, price decimal.Decimal) bool {
-	if e.nextOpen == 0 || !e.sold && p.stopFrom != e.nextOpen || !price.GreaterThan(p.Stop) {
+	d := &p.deferred
+	afterSale := e.sold || d.stopFrom == e.nextOpen
+	if e.nextOpen == 0 || !afterSale || !price.GreaterThan(p.Stop) {
 		return false
 	}
-	p.nextStop, p.stopFrom = decimal.Max(p.nextStop, price), e.nextOpen
+	d.stop, d.stopFrom = decimal.Max(d.stop, price), e.nextOpen
 	return true
 }
 
-// waitsForOpen reports whether a target would buy at once at an invented price. The price of a fill is real, but
-// the candle does not show whether a stop was reached after it.
-func (pl *planner) waitsForOpen(t *strategy.TargetOrder) bool {
-	if pl.estimate.nextOpen == 0 || t.Side != exchange.Buy {
+// stopDue returns when the deferred stop applies, or Never.
+func (d *deferred) stopDue() exchange.Micros {
+	if d.stopFrom == 0 {
+		return Never
+	}
+	return d.stopFrom
+}
+
+// takeStop returns the deferred stop, which then no longer waits.
+func (d *deferred) takeStop() decimal.Decimal {
+	d.stopFrom = 0
+	return d.stop
+}
+
+// defersOrder reports whether a target must wait for the next open, because it would buy at once at an invented price. The
+// price of a fill is real, but the candle does not show whether a stop was reached after it.
+func (e *estimate) defersOrder(t *strategy.TargetOrder, price decimal.Decimal, exits *strategy.Exits) bool {
+	if e.nextOpen == 0 || t.Side != exchange.Buy {
 		return false
 	}
-	atOnce, hasStop := t.Price.IsZero() || t.Price.GreaterThan(pl.price), pl.settings.HasStop() || t.Stop.Sign() > 0
-	return atOnce && (hasStop || !pl.estimate.filled)
+	atOnce, hasStop := t.Price.IsZero() || t.Price.GreaterThan(price), exits.HasStop() || t.Stop.Sign() > 0
+	return atOnce && (hasStop || !e.filled)
 }

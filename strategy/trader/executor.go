@@ -345,7 +345,7 @@ func (x *executor) dropBlockers(purpose Purpose) {
 			return false
 		case purpose != Buying && (p == nil || p.Held.Sign() <= 0):
 			return true
-		case purpose == Selling && (p.Exit != "" || p.short.refused):
+		case purpose == Selling && (p.Exit != "" || p.shortage.refused):
 			return false
 		default:
 			return !x.backoff.scheduled(b.Operation) && (p == nil || !p.busy())

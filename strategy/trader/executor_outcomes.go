@@ -97,7 +97,7 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case !errors.Is(err, exchange.ErrInsufficientBalance):
 	case !o.Opens():
 		if !p.Perpetual() { // contracts are not in the balance, and are never written off
-			x.balance.request(x.now, x.ledger.markShort(p))
+			x.balance.request(x.now, x.ledger.markShortage(p))
 		}
 	case x.retryOrders:
 		x.underfunded = true

@@ -14,7 +14,7 @@ import (
 // The compiler rejects upward calls, but not assignments to the fields of positions and orders.
 func TestEachFieldHasOneWriter(t *testing.T) {
 	writers := map[*regexp.Regexp]string{
-		regexp.MustCompile(`\.(Bought|Cost|Sold|Income|Held|Withdrawn|Fees|Cash|End|changed|short|state)\b`): "ledger",
+		regexp.MustCompile(`\.(Bought|Cost|Sold|Income|Held|Withdrawn|Fees|Cash|End|changed|shortage|state)\b`): "ledger",
 		regexp.MustCompile(`\.State$`): "executor.go transition",
 	}
 	copies := map[string]bool{"book.go ask in.Cash": true} // not the ledger's value

@@ -130,7 +130,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	p.End = start
 
 	next := l.create(number, p.Lot, start)
-	next.Bought, next.Cost, next.Held, next.short = bought, cost, held, p.short
+	next.Bought, next.Cost, next.Held, next.shortage = bought, cost, held, p.shortage
 	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
 	next.RestoredStop = p.RestoredStop
@@ -309,27 +309,27 @@ type shortage struct {
 	confirmed decimal.Decimal // missing in two consecutive reads
 }
 
-// markShort records that the balance did not cover a sale, and reports whether that is new.
-func (l *ledger) markShort(p *position) (first bool) {
-	first, p.short.refused = !p.short.refused, true
+// markShortage records that the balance did not cover a sale, and reports whether that is new.
+func (l *ledger) markShortage(p *position) (first bool) {
+	first, p.shortage.refused = !p.shortage.refused, true
 	return first
 }
 
-// applyBalance divides the free and the missing coins among the positions that are short. It reports whether another read is needed.
+// applyBalance divides the free and the missing coins among the positions with a shortage. It reports whether another read is needed.
 func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
 	for _, p := range l.positions.open {
-		if !p.short.refused {
+		if !p.shortage.refused {
 			continue
 		}
 		wanted := p.Held.Sub(p.onOrder(nil)).Add(l.state.Remainder)
 		s := shortage{refused: true, quantity: decimal.Max(decimal.Zero, wanted.Sub(free))}
 		s.missing = decimal.Min(s.quantity, decimal.Max(decimal.Zero, missing))
-		s.confirmed = decimal.Min(s.missing, p.short.missing)
+		s.confirmed = decimal.Min(s.missing, p.shortage.missing)
 		if s.quantity.IsZero() {
 			s = shortage{}
 		}
 		free, missing = free.Sub(wanted.Sub(s.quantity)), missing.Sub(s.missing)
-		p.short = s
+		p.shortage = s
 		again = again || !s.confirmed.Equal(s.quantity)
 	}
 	return again
@@ -337,14 +337,14 @@ func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
 
 // writeOff books the confirmed shortage as sold at the current price.
 func (l *ledger) writeOff(p *position) {
-	quantity := p.short.confirmed
+	quantity := p.shortage.confirmed
 	if quantity.Sign() <= 0 || l.price.IsZero() {
 		return
 	}
 	l.withdraw(p, quantity, l.price)
-	p.short = shortage{refused: true, quantity: p.short.quantity.Sub(quantity), missing: p.short.missing.Sub(quantity)}
-	if p.short.quantity.IsZero() {
-		p.short = shortage{}
+	p.shortage = shortage{refused: true, quantity: p.shortage.quantity.Sub(quantity), missing: p.shortage.missing.Sub(quantity)}
+	if p.shortage.quantity.IsZero() {
+		p.shortage = shortage{}
 	}
 }
 

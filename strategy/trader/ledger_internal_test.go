@@ -63,7 +63,7 @@ func TestLedgerConservesCoinsAndCash(t *testing.T) {
 func TestLedgerWritesOffOnlyCoinsMissingInTwoReads(t *testing.T) {
 	l := emptyLedger(t)
 	p := l.adopt(0, l.now, parseDecimal("100"), parseDecimal("100"))
-	l.markShort(p)
+	l.markShortage(p)
 	for _, read := range []struct{ missing, wantHeld string }{{"20", "100"}, {"30", "80"}} {
 		l.applyBalance(parseDecimal("50"), parseDecimal(read.missing))
 		if l.writeOff(p); p.Held.String() != read.wantHeld || p.unsold(nil).String() != "50" {

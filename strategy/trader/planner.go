@@ -19,7 +19,7 @@ type planner struct {
 
 	round      int  // counts the plans
 	waiting    bool // a part of the latest plan waits for the outcome of an order
-	deferred   bool // a part of it waits for the next candle; see waitsForOpen
+	deferred   bool // a part of it waits for the next candle; see estimate.defersOrder
 	tracksHigh bool // Wake.High of the latest plan; it stays while the strategy cannot decide
 }
 
@@ -124,7 +124,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case p.Perpetual() && (t.Lot != 0 || !t.Price.IsZero()):
 		pl.executor.fail(op, errPerpetualPlan)
 		return
-	case pl.waitsForOpen(t):
+	case pl.estimate.defersOrder(t, pl.price, &pl.settings.Exits):
 		pl.deferred = true
 		return
 	}
@@ -274,7 +274,7 @@ func (pl *planner) endIfDone(p *position) {
 		pl.ledger.settleLate(p)
 		return
 	}
-	held, remainder, symbol := p.Held.Sub(p.short.confirmed), pl.ledger.state.Remainder, &pl.market.Symbol
+	held, remainder, symbol := p.Held.Sub(p.shortage.confirmed), pl.ledger.state.Remainder, &pl.market.Symbol
 	if !held.LessThan(symbol.Filters.StepSize) {
 		canWait := p.Exit == "" || pl.price.IsZero() // for a better price, or for the first one
 		if pl.sellable(held) || canWait && symbol.Sellable(held, decimal.Min(p.AveragePrice(), p.BuyPrice())) {
@@ -292,7 +292,7 @@ func (pl *planner) endIfDone(p *position) {
 		return
 	}
 	pl.ledger.writeOff(p)
-	if p.Exit != "" && p.Held.Sign() > 0 && p.short.quantity.IsZero() && pl.sellable(p.Held.Add(remainder)) {
+	if p.Exit != "" && p.Held.Sign() > 0 && p.shortage.quantity.IsZero() && pl.sellable(p.Held.Add(remainder)) {
 		pl.ledger.takeRemainder(p) // positions that are too small alone are sold together
 		return
 	}
