@@ -30,7 +30,7 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 		return true
 	}
 	b.now = now
-	p, known := b.billedPosition(bill)
+	p, known := b.ledger.positions.billed(bill, now)
 	if !known {
 		return false
 	}
@@ -49,28 +49,6 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 	}
 	b.finish(now)
 	return true
-}
-
-// billedPosition returns the last position that opened before a bill, or nil. It compares only the exchange's own times.
-func (b *Book) billedPosition(bill *exchange.Bill) (found *position, known bool) {
-	mayAppear := func(o *strategy.Order) bool {
-		return o.Opens() && canAppear(o, b.now) && o.SendBy < bill.Time+billDelay
-	}
-	known = true
-	for p := range b.ledger.positions.all {
-		if p.buying() {
-			return nil, false
-		}
-		known = known && !p.has(mayAppear)
-		fits := p.Since != 0 && p.Since < bill.Time
-		if bill.Fill != nil {
-			fits = p.Held.Sign() > 0 && p.Since <= bill.Time && p.Mirror(bill.Fill.Side) == exchange.Sell
-		}
-		if fits && (found == nil || p.Since > found.Since) {
-			found = p
-		}
-	}
-	return found, known || found != nil
 }
 
 // Billed reports that Bill has accepted all bills up to a time. That settles the positions that ended a minute before it.

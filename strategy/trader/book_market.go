@@ -187,7 +187,7 @@ func (b *Book) CandleWait() candle.Wait {
 // HitsBoth reports whether prices from low to high reach a stop and a target of one position, and returns the highest such stop.
 func (b *Book) HitsBoth(low, high decimal.Decimal) (stop decimal.Decimal, ok bool) {
 	for _, p := range b.ledger.positions.open {
-		if at, hit := b.planner.exits().hitsBoth(p, low, high); hit {
+		if at, hit := b.exits().hitsBoth(p, low, high); hit {
 			stop, ok = decimal.Max(stop, at), true
 		}
 	}
@@ -229,7 +229,7 @@ func (b *Book) nextSkipRange() *skipRange {
 	b.planner.narrow(q)
 	from := wake.Candle
 	offPlan := len(b.executor.blockers) > 0 || b.planner.waiting || b.plan.ends != b.ledger.ends
-	if from != 0 && (offPlan || slices.ContainsFunc(b.ledger.positions.open, b.planner.exits().needsCandles)) {
+	if from != 0 && (offPlan || slices.ContainsFunc(b.ledger.positions.open, b.exits().needsCandles)) {
 		from = 0 // any candle can matter
 	}
 	q.until = min(q.until, b.nextTimer(), b.candles.NextClose(from))

@@ -85,6 +85,18 @@ func (x *executor) resume() {
 	}
 }
 
+// parseID parses the id of an order of this book. It returns ErrForeignID for others.
+func (x *executor) parseID(clientID string) (OrderID, error) {
+	if IsB596399(clientID, x.settings.Book) {
+		return parseB596399(clientID, x.prefix, x.ledger), nil
+	}
+	id, err := ParseOrderID(clientID)
+	if err == nil && !SameBook(id.Prefix, x.prefix) {
+		err = ErrForeignID
+	}
+	return id, err
+}
+
 // investigate queries an order until its outcome is known.
 func (x *executor) investigate(o *strategy.Order) {
 	x.transition(o, strategy.Unknown)

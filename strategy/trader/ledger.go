@@ -53,6 +53,38 @@ func (l *ledger) saveHighs() {
 	}
 }
 
+// trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.
+// It reports whether the position has changed.
+func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
+	if !l.exits().trails(p) {
+		since = 0
+	} else if p.TrailedSince != 0 {
+		return false
+	}
+	changed := p.TrailedSince != since
+	p.TrailedSince = since
+	return changed
+}
+
+// trailFromNow keeps earlier highs from counting for a trailing stop that is new, or whose start a release before 0.6 has not stored.
+func (l *ledger) trailFromNow() {
+	for _, p := range l.positions.open {
+		if l.trailFrom(p, l.now) {
+			l.save(p)
+		}
+	}
+}
+
+// dropRestoredStops lets a new stop-loss setting replace the stops that a recovery has kept or lost.
+func (l *ledger) dropRestoredStops() {
+	for _, p := range l.positions.open {
+		if p.RestoredStop != "" {
+			p.RestoredStop, p.Stop = "", decimal.Zero
+			l.save(p)
+		}
+	}
+}
+
 // takeChanged returns the positions for the next commit.
 func (l *ledger) takeChanged() []*strategy.Position {
 	l.changed = false

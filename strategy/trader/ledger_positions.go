@@ -76,6 +76,28 @@ func (s *positionSet) find(clientID string) (*position, *strategy.Order) {
 	return nil, nil
 }
 
+// billed returns the last position that opened before a bill, or nil. It compares only the exchange's own times.
+func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *position, known bool) {
+	mayAppear := func(o *strategy.Order) bool {
+		return o.Opens() && canAppear(o, now) && o.SendBy < bill.Time+billDelay
+	}
+	known = true
+	for p := range s.all {
+		if p.buying() {
+			return nil, false
+		}
+		known = known && !p.has(mayAppear)
+		fits := p.Since != 0 && p.Since < bill.Time
+		if bill.Fill != nil {
+			fits = p.Held.Sign() > 0 && p.Since <= bill.Time && p.Mirror(bill.Fill.Side) == exchange.Sell
+		}
+		if fits && (found == nil || p.Since > found.Since) {
+			found = p
+		}
+	}
+	return found, known || found != nil
+}
+
 // insert adds a position.
 func (s *positionSet) insert(p *position) {
 	if p.End != 0 {

@@ -17,10 +17,9 @@ type planner struct {
 	ledger   *ledger
 	executor *executor
 
-	round      int  // counts the plans
-	waiting    bool // a part of the latest plan waits for the outcome of an order
-	deferred   bool // a part of it waits for the next candle; see estimate.defersOrder
-	tracksHigh bool // Wake.High of the latest plan; it stays while the strategy cannot decide
+	round    int  // counts the plans
+	waiting  bool // a part of the latest plan waits for the outcome of an order
+	deferred bool // a part of it waits for the next candle; see estimate.defersOrder
 }
 
 // apply compares the orders of a plan with the existing ones. It adds those that are missing and cancels the others.
