@@ -25,8 +25,8 @@ var matrixMutants = mutanttest.Mutants{
 	if MUTANT {
 		t.Stop = decimal.Zero
 	}`}},
-	"matrix: trailing stop": never("strategy/trader/exitrules.go", `p.Stopped(e.price, p.TrailingStop(e.Exits, e.trailedHigh(p)))`),
-	"matrix: max age":       never("strategy/trader/exitrules.go", `e.now >= e.estimate.deadline(p.Since+e.MaxAge.Micros())`),
+	"matrix: trailing stop": never("strategy/trader/exitrules.go", `p.Stopped(e.price, l.trailingStop.price)`),
+	"matrix: max age":       never("strategy/trader/exitrules.go", `e.now >= l.maxAge.deadline`),
 	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.conditions.Halt == strategy.HaltSell`),
 	"matrix: script trail":  never("strategy/series/rules.go", `r.signed(r.value(r.Trail, now)) > r.trailed`),
 	"matrix: script exit":   never("strategy/series/rules.go", `r.values.holds(r.Exit, now)`),

@@ -3,7 +3,6 @@ package trader
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -226,13 +225,12 @@ func (b *Book) nextSkipRange() *skipRange {
 	q.highest = q.high
 	q.below(wake.Below)
 	q.above(wake.Above)
-	b.planner.narrow(q)
-	from := wake.Candle
-	offPlan := len(b.executor.blockers) > 0 || b.planner.waiting || b.plan.ends != b.ledger.ends
-	if from != 0 && (offPlan || slices.ContainsFunc(b.ledger.positions.open, b.exits().needsCandles)) {
-		from = 0 // any candle can matter
+	q.candlesFrom = wake.Candle
+	if offPlan := len(b.executor.blockers) > 0 || b.planner.waiting || b.plan.ends != b.ledger.ends; offPlan {
+		q.candlesFrom = 0
 	}
-	q.until = min(q.until, b.nextTimer(), b.candles.NextClose(from))
+	b.planner.narrow(q)
+	q.until = min(q.until, b.nextTimer(), b.candles.NextClose(q.candlesFrom))
 	if wake.EveryTrade || b.tick == 0 {
 		q.low, q.high = 1, 0
 	}

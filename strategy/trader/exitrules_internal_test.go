@@ -1,8 +1,10 @@
 package trader
 
 import (
+	"fmt"
 	"math"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -71,5 +73,18 @@ func TestRangeHitsTheStopAsItRestsAtTheExchange(t *testing.T) {
 		if stop, ok := rules.hitsBoth(heldAt100(), parseDecimal(tt.low), parseDecimal(tt.high)); ok != tt.want || stop.String() != "94" {
 			t.Errorf("from %s to %s: stop %s, both hit %t, want 94 and %t", tt.low, tt.high, stop, ok, tt.want)
 		}
+	}
+}
+
+func TestLevelsHaveEveryExitAndDoNotAllocate(t *testing.T) {
+	tenth := parseDecimal("0.1")
+	p, rules := heldAt100(), rulesAt("100", strategy.Exits{StopLoss: tenth, TrailingStop: tenth, TakeProfit: tenth, MaxAge: strategy.Duration(time.Hour)})
+	var l exitLevels
+	if n := testing.AllocsPerRun(10, func() { l = rules.levels(p, 0) }); n != 0 {
+		t.Errorf("%v allocations, want none", n)
+	}
+	got := fmt.Sprint(l.stopLoss.price, l.trailingStop.price, l.takeProfit.price)
+	if got != "90 99 110" || l.maxAge.deadline != exchange.Hour {
+		t.Errorf("prices %s and deadline %d, want 90 99 110 and an hour", got, l.maxAge.deadline)
 	}
 }
