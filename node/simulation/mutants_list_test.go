@@ -185,9 +185,9 @@ var mutants = mutanttest.Mutants{
 	"places for stops that other books free stay taken": {{"strategy/trader/executor_slots.go",
 		`if known && (before.ended || !ended) {`,
 		`if known && (before.ended || !ended || MUTANT) {`}},
-	"stop-loss that is set later is not placed": {{"strategy/trader/planner_resting.go",
-		`return !ok || !pl.sellable(`,
-		`return MUTANT || !ok || !pl.sellable(`}},
+	"stop-loss that is set later is not placed": {{"strategy/trader/planner_wanted.go",
+		`pl.canPair(p, o.Price, unsold) &&`,
+		`!MUTANT && pl.canPair(p, o.Price, unsold) &&`}},
 
 	// Stored orders.
 	"orders of the former owner not stored": {{"node/parts/orders.go",

@@ -15,6 +15,12 @@
 //	            │
 //	           ledger     creates positions, changes amounts, and tracks what must be committed
 //
+// # Exits
+//
+// exitRules.levels returns the prices and deadlines at which a position is sold. The node watches them, skips trades by them, and
+// explains them. planner.wantedOrders returns the orders that should rest at the exchange for them, and planner.converge
+// places and cancels the difference. In a backtest on candles, an estimate defers what the invented prices must not cause.
+//
 // # Order states
 //
 // A client order id is used once. An order is committed to the replicated log as pending before it is sent, so the next

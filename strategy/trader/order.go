@@ -35,6 +35,17 @@ func isMarketSale(o *strategy.Order) bool {
 	return !o.Opens() && o.Type == exchange.Market
 }
 
+// isRestingExit reports whether o is a live stop-loss or take-profit.
+func isRestingExit(o *strategy.Order) bool { return o.Live() && restingExit(o) != "" }
+
+// holdsCoins reports whether o is a live sell order that waits for a price. Of an OCO, only the limit order counts.
+func holdsCoins(o *strategy.Order) bool {
+	if !isLiveSale(o) || isPairedStop(o) {
+		return false
+	}
+	return o.Type != exchange.Market && o.Role() != strategy.RoleExit
+}
+
 // isStandby reports whether o is a reduce-only stop without a fill. Other exits can be placed beside it.
 func isStandby(o *strategy.Order) bool {
 	return o.Perpetual() && o.Type.HasStopPrice() && o.ExecutedQuantity.IsZero()

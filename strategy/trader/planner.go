@@ -17,6 +17,8 @@ type planner struct {
 	ledger   *ledger
 	executor *executor
 
+	resting []restingOrder // a buffer for protect
+
 	round    int  // counts the plans
 	waiting  bool // a part of the latest plan waits for the outcome of an order
 	deferred bool // a part of it waits for the next candle; see estimate.defersOrder

@@ -23,38 +23,6 @@ func (pl *planner) superseded(p *position) bool {
 	return p.Perpetual() && pl.ledger.positions.ofLot(p.Lot) != p
 }
 
-// protectContracts maintains the stop order of a perpetual's position. A reduce-only stop locks nothing, so it stays during an
-// exit, and until the exchange has accepted its successor.
-func (pl *planner) protectContracts(p *position) {
-	if p.Held.Sign() <= 0 || pl.superseded(p) {
-		return
-	}
-	var current *strategy.Order
-	for i := len(p.Orders) - 1; i >= 0; i-- {
-		switch o := &p.Orders[i]; {
-		case !isLiveStop(o) || o.Canceling:
-		case current != nil:
-			pl.executor.cancel(o)
-		case inFlight(o) || !isStandby(o):
-			return
-		default:
-			current = o
-		}
-	}
-	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() && o.State != strategy.Unknown })
-	if closing || p.filling(pl.now) {
-		return
-	}
-	rules, quantity := pl.exits(), pl.market.Symbol.FloorQuantity(p.Held)
-	if current != nil && current.OriginalQuantity.Equal(quantity) &&
-		(current.StopPrice.Equal(rules.stopPrice(p)) || rules.lags(p, current) && pl.now < current.SendBy+moveDelay) {
-		return
-	}
-	if pl.mayPlaceStop(p, quantity) {
-		pl.addStop(p, strategy.StopLeg, quantity)
-	}
-}
-
 // endIfFlat is endIfDone for a perpetual, which leaves no remainder.
 func (pl *planner) endIfFlat(p *position) {
 	if p.End != 0 || p.Held.Sign() > 0 || p.buying() {
