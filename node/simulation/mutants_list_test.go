@@ -186,8 +186,8 @@ var mutants = mutanttest.Mutants{
 		`if known && (before.ended || !ended) {`,
 		`if known && (before.ended || !ended || MUTANT) {`}},
 	"stop-loss that is set later is not placed": {{"strategy/trader/planner_wanted.go",
-		`pl.canPair(p, o.Price, unsold) &&`,
-		`!MUTANT && pl.canPair(p, o.Price, unsold) &&`}},
+		`ok && pl.sellable(`,
+		`!MUTANT && ok && pl.sellable(`}},
 
 	// Stored orders.
 	"orders of the former owner not stored": {{"node/parts/orders.go",

@@ -71,7 +71,8 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 func (b *Book) requested(before []strategy.TargetOrder) (orders []Requested) {
 	for _, t := range b.plan.orders {
 		p := b.ledger.positions.ofLot(t.Lot)
-		if p == nil || slices.ContainsFunc(before, func(o strategy.TargetOrder) bool { return o.Lot == t.Lot && o.Side == t.Side && o.Leg == t.Leg }) {
+		sameLeg := func(o strategy.TargetOrder) bool { return o.Lot == t.Lot && o.Side == t.Side && o.Leg == t.Leg }
+		if p == nil || slices.ContainsFunc(before, sameLeg) {
 			continue
 		}
 		id := p.nextID(b.executor.prefix, t.Side, t.Leg)

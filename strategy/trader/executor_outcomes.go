@@ -77,7 +77,7 @@ func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 // rejected records why an order was certainly not accepted.
 func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	op := ordering(p.Lot, o.Intent())
-	if errors.Is(err, exchange.ErrOrderRejected) && (o.Type.HasStopPrice() || o.Pair != "") {
+	if errors.Is(err, exchange.ErrOrderRejected) && carriesStop(o) {
 		op.Purpose = Protecting // the next limit order is placed without a stop-loss
 	}
 	switch filter, _ := errors.AsType[*exchange.FilterError](err); {

@@ -146,6 +146,11 @@ func (s *positionSet) takeChanged() []*strategy.Position {
 	return s.taken
 }
 
+// needTrader reports whether a position is open, or can still change; see NeedsTrader.
+func (s *positionSet) needTrader(now exchange.Micros) bool {
+	return len(s.open) > 0 || slices.ContainsFunc(s.ended, func(p *position) bool { return NeedsTrader(&p.Position, now) })
+}
+
 // stops returns the number of live orders with a stop price.
 func (s *positionSet) stops() (n int) {
 	for _, p := range s.open {

@@ -35,6 +35,23 @@ func isMarketSale(o *strategy.Order) bool {
 	return !o.Opens() && o.Type == exchange.Market
 }
 
+// isOpenLimit reports whether o is an accepted order with a limit price.
+func isOpenLimit(o *strategy.Order) bool { return o.State == strategy.Open && o.Price.Sign() > 0 }
+
+// isStrategyLimit reports whether o is a limit order of the strategy's plan.
+func isStrategyLimit(o *strategy.Order) bool {
+	return o.Role() == strategy.RoleStrategy && o.Type.HasPrice()
+}
+
+// isLimitSale reports whether o is a live sell order with a limit price.
+func isLimitSale(o *strategy.Order) bool { return o.Type.HasPrice() && isLiveSale(o) }
+
+// isSettled reports whether an order can never change again.
+func isSettled(o *strategy.Order) bool { return o.State == strategy.Closed || o.State == strategy.Void }
+
+// carriesStop reports whether cancelling o would remove a stop order: it is one, or a part of an OCO.
+func carriesStop(o *strategy.Order) bool { return o.Type.HasStopPrice() || o.Pair != "" }
+
 // isRestingExit reports whether o is a live stop-loss or take-profit.
 func isRestingExit(o *strategy.Order) bool { return o.Live() && restingExit(o) != "" }
 
@@ -106,6 +123,11 @@ func setTerms(r *exchange.OrderRequest, terms strategy.Terms, intent exchange.Si
 	}
 }
 
+// isEmpty reports whether a request has neither a quantity nor an amount.
+func isEmpty(r *exchange.OrderRequest) bool {
+	return r.Quantity.Sign() <= 0 && r.QuoteAmount.Sign() <= 0
+}
+
 // tooSmall reports whether an order is below the exchange's minimum at the price.
 func tooSmall(r *exchange.OrderRequest, symbol *exchange.Symbol, price decimal.Decimal) bool {
 	if r.QuoteAmount.Sign() > 0 {
@@ -154,5 +176,5 @@ func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decima
 // isDisplaced reports whether self-trade prevention has ended a limit order of the strategy after it had rested. One that
 // ends at once would only meet the same order again.
 func isDisplaced(o *strategy.Order) bool {
-	return o.Status == exchange.ExpiredInMatch && o.Role() == strategy.RoleStrategy && o.Type.HasPrice() && o.UpdateTime-o.Time >= exchange.Second
+	return o.Status == exchange.ExpiredInMatch && isStrategyLimit(o) && o.UpdateTime-o.Time >= exchange.Second
 }

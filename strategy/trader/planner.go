@@ -118,8 +118,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		pl.executor.fail(op, errNoRenewal)
 		return
 	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
-		t.Side == exchange.Buy && (last.Done() || !pl.executor.mayBuy()),
-		t.Side == exchange.Buy && (t.Short != p.Short || p.Perpetual() && !pl.mayEnter(p)),
+		t.Side == exchange.Buy && (last.Done() || !pl.mayAdd(p, t)),
 		t.Side == exchange.Sell && p.hasSold(t, symbol):
 		return
 	case p.Perpetual() && (t.Lot != 0 || !t.Price.IsZero()):
@@ -142,7 +141,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	if p.Perpetual() && t.Spend.Sign() > 0 && r.Quantity.IsZero() {
 		pl.executor.fail(op, fmt.Errorf("%w: the margin is too small for the step size %s: raise the budget", exchange.ErrOrderRejected, symbol.Filters.StepSize))
 	}
-	if empty := r.Quantity.Sign() <= 0 && r.QuoteAmount.Sign() <= 0; empty || last != nil && tooSmall(&r, symbol, pl.price) {
+	if isEmpty(&r) || last != nil && tooSmall(&r, symbol, pl.price) {
 		return
 	}
 	if locking != nil {
@@ -164,6 +163,14 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		pl.setOwnExits(p, t)
 		pl.explainOrder(p, t)
 	}
+}
+
+// mayAdd reports whether a position may get an order for a target that buys.
+func (pl *planner) mayAdd(p *position, t *strategy.TargetOrder) bool {
+	if !pl.executor.mayBuy() || t.Short != p.Short {
+		return false
+	}
+	return !p.Perpetual() || pl.mayEnter(p)
 }
 
 // sellsNow reports whether a target is an outstanding sale of the position that is large enough, and would fill at the current price.
@@ -244,7 +251,7 @@ func (pl *planner) revokeBuys() {
 
 // orderEnded continues with a position after one of its orders has ended. It reports whether the order was replaced.
 func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool) {
-	if !pl.retryOrders && isDisplaced(ended) && p.Exit == "" && p.End == 0 { // strategies ask again by themselves
+	if !pl.retryOrders && isDisplaced(ended) && p.followsPlan() { // strategies ask again by themselves
 		if !ended.Opens() {
 			ended.Replace = true
 		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, setRequest(new(exchange.OrderRequest), ended)) == nil {
@@ -254,7 +261,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 	if p.Held.LessThan(p.onOrder(nil)) { // a late order has sold the same coins, or a commission was paid with them
 		for i := range p.Orders {
 			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling && !isStandby(o) {
-				o.Replace = o.Role() == strategy.RoleStrategy && o.Type.HasPrice()
+				o.Replace = isStrategyLimit(o)
 				pl.executor.cancel(o)
 			}
 		}

@@ -12,42 +12,37 @@ import (
 // its coins should have no order.
 type restingOrder struct {
 	live              *strategy.Order // the order that has these coins now, or the limit order of their OCO; nil: none
+	liveStop          *strategy.Order // the stop order that is live or forms an OCO with it; nil: none
 	hasLimit, hasStop bool
 	limit, stop       decimal.Decimal // prices
 	quantity          decimal.Decimal // includes what live has sold
 }
 
-// stopOf returns the live stop order that is o or forms an OCO with it, or nil.
-func (p *position) stopOf(o *strategy.Order) *strategy.Order {
-	if o.Type.HasStopPrice() {
-		return o
-	}
-	if stop := p.order(o.Pair); stop.Live() {
-		return stop
-	}
-	return nil
-}
-
 // keep makes r the live order o as it is.
 func (r *restingOrder) keep(p *position, o *strategy.Order) {
 	r.live, r.quantity, r.hasLimit, r.limit = o, o.OriginalQuantity, !o.Type.HasStopPrice(), o.Price
-	if stop := p.stopOf(o); stop != nil {
-		r.hasStop, r.stop = true, stop.StopPrice
+	if r.hasLimit {
+		o = p.order(o.Pair)
+	}
+	if o.Live() {
+		r.liveStop, r.hasStop, r.stop = o, true, o.StopPrice
 	}
 }
 
-// matches reports whether the live order o has the terms of r.
-func (r *restingOrder) matches(p *position, o *strategy.Order) bool {
-	stop := p.stopOf(o)
-	switch {
-	case r.hasLimit == o.Type.HasStopPrice(), r.hasStop != (stop != nil):
+// isLive reports whether the live order has the terms of r.
+func (r *restingOrder) isLive() bool {
+	switch o := r.live; {
+	case o == nil, r.hasLimit == (r.liveStop == o), r.hasStop != (r.liveStop != nil):
 		return false
-	case r.hasLimit && !r.limit.Equal(o.Price), r.hasStop && !r.stop.Equal(stop.StopPrice):
+	case r.hasLimit && !same(&r.limit, &o.Price), r.hasStop && !same(&r.stop, &r.liveStop.StopPrice):
 		return false
 	default:
-		return r.quantity.Equal(o.OriginalQuantity)
+		return same(&r.quantity, &o.OriginalQuantity)
 	}
 }
+
+// same is Equal, but faster for copies of one value.
+func same(a, b *decimal.Decimal) bool { return *a == *b || a.Equal(*b) }
 
 // wantedOrders appends the orders that should rest for a position: one for each live order that can change, and last one for the
 // coins without an order. A live order that is not listed stays, as all do while the position waits for fills or outcomes.
@@ -67,7 +62,7 @@ func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrd
 	}
 	for i := range p.Orders {
 		if o := &p.Orders[i]; holdsCoins(o) {
-			wanted = append(wanted, make([]restingOrder, 1)...)
+			wanted = append(wanted, restingOrder{})
 			want := &wanted[len(wanted)-1]
 			if want.keep(p, o); want.hasLimit {
 				pl.reviseLimit(want, p)
@@ -79,16 +74,19 @@ func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrd
 	if !hasExit || p.has(isPlainStop) { // a position has one plain stop, which grows when it is replaced
 		return wanted
 	}
-	free := p.unsold(nil)
-	if !pl.sellable(free) || pl.saleWaits(p) {
-		return wanted
+	if free := p.unsold(nil); pl.sellable(free) && !pl.saleWaits(p) {
+		return pl.wantedNew(wanted, p, pl.market.Symbol.FloorQuantity(free))
 	}
-	want := restingOrder{quantity: pl.market.Symbol.FloorQuantity(free)}
-	if pl.setTarget(&want, p, want.quantity) {
+	return wanted
+}
+
+// wantedNew is the part of wantedOrders for a quantity without an order.
+func (pl *planner) wantedNew(wanted []restingOrder, p *position, quantity decimal.Decimal) []restingOrder {
+	want := restingOrder{quantity: quantity}
+	if pl.setTarget(&want, p, quantity) {
 		return append(wanted, want)
 	}
-	if pl.hasRoomForStop(p, want.quantity) {
-		want.hasStop, want.stop = true, pl.exits().stopPrice(p)
+	if want.stop, want.hasStop = pl.newStop(p, quantity); want.hasStop {
 		return append(wanted, want)
 	}
 	return wanted
@@ -106,15 +104,15 @@ func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 		target := rules.targetPrice(p)
 		higherStep := len(rules.TakeProfitTable) > 0 && want.hasStop && o.Price.GreaterThan(target)
 		stays := higherStep && (pl.saleWaits(p) || !pl.canFollow(p, o))
-		if !stays && !o.Price.Equal(target) {
+		if !stays && !same(&o.Price, &target) {
 			want.limit = target
 			return
 		}
 	}
 	if want.hasStop {
 		pl.reviseStop(want, p)
-	} else if unsold := o.Unsold(); pl.canPair(p, o.Price, unsold) && pl.sellable(unsold) {
-		want.hasStop, want.stop = true, rules.stopPrice(p)
+	} else if stop, ok := pl.pairedStop(p, o.Price, o.Unsold()); ok && pl.sellable(o.Unsold()) {
+		want.hasStop, want.stop = true, stop
 	}
 }
 
@@ -139,7 +137,7 @@ func (pl *planner) revisePlainStop(want *restingOrder, p *position) {
 
 // reviseStop revises the price of a live stop order. It follows a stop that the strategy has raised only after moveDelay.
 func (pl *planner) reviseStop(want *restingOrder, p *position) {
-	stop, rules := p.stopOf(want.live), pl.exits()
+	stop, rules := want.liveStop, pl.exits()
 	switch {
 	case rules.lags(p, stop):
 		delayed := pl.now < stop.SendBy+moveDelay || pl.saleWaits(p) && !p.saleRefused
@@ -162,7 +160,7 @@ func (pl *planner) replaceStop(want *restingOrder, p *position, quantity decimal
 	}
 	price := rules.stopPrice(p)
 	harmless := !price.LessThan(want.stop) || rules.belowBand(price) && price.GreaterThan(rules.symbol.LowestStop(want.stop))
-	if harmless && !pl.acceptsStop(p, quantity) {
+	if harmless && !pl.acceptsStop(p, price, quantity) {
 		return false
 	}
 	want.stop = price
@@ -182,8 +180,8 @@ func (pl *planner) setTarget(want *restingOrder, p *position, quantity decimal.D
 		return false
 	}
 	want.hasLimit, want.limit = true, r.Price
-	if want.live == nil && pl.canPair(p, r.Price, quantity) {
-		want.hasStop, want.stop = true, rules.stopPrice(p)
+	if want.live == nil {
+		want.stop, want.hasStop = pl.pairedStop(p, r.Price, quantity)
 	}
 	return true
 }
@@ -199,7 +197,7 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		switch o := &p.Orders[i]; {
 		case !isLiveStop(o) || o.Canceling:
 		case want.live != nil:
-			wanted = append(wanted, restingOrder{live: o})
+			wanted = append(wanted, restingOrder{live: o, liveStop: o})
 		case inFlight(o) || !isStandby(o):
 			return wanted
 		default:
@@ -211,12 +209,14 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		return wanted
 	}
 	rules, quantity := pl.exits(), pl.market.Symbol.FloorQuantity(p.Held)
-	price, current := rules.stopPrice(p), false
+	var current bool
 	if o := want.live; o != nil && want.quantity.Equal(quantity) {
-		current = want.stop.Equal(price) || rules.lags(p, o) && pl.now < o.SendBy+moveDelay
+		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < o.SendBy+moveDelay
 	}
-	if !current && pl.hasRoomForStop(p, quantity) {
-		want.hasStop, want.stop, want.quantity = true, price, quantity
+	if !current {
+		if price, ok := pl.newStop(p, quantity); ok {
+			want.hasStop, want.stop, want.quantity = true, price, quantity
+		}
 	}
 	if want.hasStop {
 		wanted = append(wanted, want)
@@ -229,27 +229,33 @@ func (pl *planner) saleWaits(p *position) bool {
 	return pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now)
 }
 
-// acceptsStop reports whether the exchange would accept a stop order for a quantity of the position now, given a slot.
-func (pl *planner) acceptsStop(p *position, quantity decimal.Decimal) bool {
+// acceptsStop reports whether the exchange would accept a stop order of the position now, given a slot.
+func (pl *planner) acceptsStop(p *position, price, quantity decimal.Decimal) bool {
 	if pl.executor.backoff.waits(Operation{p.Lot, Protecting}, pl.now) || pl.market.Symbol.Halted() != "" {
 		return false
 	}
-	stop := pl.exits().stopPrice(p)
-	return p.Better(pl.price, stop) && !pl.exits().belowBand(stop) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, stop)
+	return p.Better(pl.price, price) && !pl.exits().belowBand(price) && !strategy.AboveMarketLimit(&pl.market.Symbol, quantity, price)
 }
 
-// hasRoomForStop reports whether the position has a stop-loss, and the exchange would accept a further order for it.
-func (pl *planner) hasRoomForStop(p *position, quantity decimal.Decimal) bool {
-	return p.HasStopLoss(&pl.settings.Exits) && pl.executor.freeStops() > 0 && pl.acceptsStop(p, quantity)
+// newStop returns the price of a further stop order. ok reports whether the position has a stop-loss, and the exchange would accept it.
+func (pl *planner) newStop(p *position, quantity decimal.Decimal) (price decimal.Decimal, ok bool) {
+	if !p.HasStopLoss(&pl.settings.Exits) || pl.executor.freeStops() <= 0 {
+		return decimal.Zero, false
+	}
+	price = pl.exits().stopPrice(p)
+	return price, pl.acceptsStop(p, price, quantity)
 }
 
-// canPair reports whether a limit order can become an OCO now.
-func (pl *planner) canPair(p *position, limit, quantity decimal.Decimal) bool {
-	return limit.GreaterThan(pl.price) && pl.hasRoomForStop(p, quantity)
+// pairedStop is newStop for a stop order that forms an OCO with a limit order.
+func (pl *planner) pairedStop(p *position, limit, quantity decimal.Decimal) (price decimal.Decimal, ok bool) {
+	if !limit.GreaterThan(pl.price) {
+		return decimal.Zero, false
+	}
+	return pl.newStop(p, quantity)
 }
 
 // canFollow reports whether a new stop order could follow at once if a sell order were cancelled: its price is committed, this
 // node stays, and the exchange would accept it.
 func (pl *planner) canFollow(p *position, o *strategy.Order) bool {
-	return pl.executor.allCommitted() && !pl.leaving && pl.acceptsStop(p, o.Unsold())
+	return pl.executor.allCommitted() && !pl.leaving && pl.acceptsStop(p, pl.exits().stopPrice(p), o.Unsold())
 }

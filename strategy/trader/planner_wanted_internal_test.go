@@ -12,11 +12,11 @@ import (
 )
 
 // describeWanted returns each order's terms, after the id of the live order that it keeps (=) or replaces (>).
-func describeWanted(p *position, wanted []restingOrder) string {
+func describeWanted(wanted []restingOrder) string {
 	var all []string
 	for _, w := range wanted {
 		text := "new"
-		if w.live != nil && w.matches(p, w.live) {
+		if w.isLive() {
 			text = w.live.ClientID + " ="
 		} else if w.live != nil {
 			text = w.live.ClientID + " >"
@@ -129,7 +129,7 @@ func TestWantedOrders(t *testing.T) {
 				change(pl, p)
 			}
 			position, executor := p.Clone(), fmt.Sprint(*pl.executor, l.changed)
-			if got := describeWanted(p, pl.wantedOrders(nil, p)); got != tt.want {
+			if got := describeWanted(pl.wantedOrders(nil, p)); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 			if !reflect.DeepEqual(position, p.Clone()) || executor != fmt.Sprint(*pl.executor, l.changed) {
