@@ -74,7 +74,7 @@ func (c *Copier) read(ctx context.Context, node, kind string, query, answer any)
 	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	return c.cluster.Post(ctx, node, ReadPath, ReadRequest{kind, encoded}, answer)
+	return c.cluster.Query(ctx, node, ReadPath, ReadRequest{kind, encoded}, answer)
 }
 
 // NoAnswer returns the reason for a gap whose rows may be on a node that is down or silent.

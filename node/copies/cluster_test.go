@@ -174,7 +174,7 @@ func (n *testNode) Members() (members []member.Node) {
 	return members
 }
 
-func (n *testNode) Post(ctx context.Context, node, path string, body, answer any) (err error) {
+func (n *testNode) Query(ctx context.Context, node, path string, body, answer any) (err error) {
 	n.cluster.calls.Add(1)
 	to := n.cluster.nodes[node]
 	var result any

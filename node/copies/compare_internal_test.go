@@ -65,7 +65,7 @@ func (n *rowsNode) State() *cluster.State {
 	return &cluster.State{Assignments: map[string]cluster.Assignment{"A": {Symbol: "A", Node: "a", Epoch: 1}}}
 }
 
-func (n *rowsNode) Post(ctx context.Context, _, _ string, body, answer any) (err error) {
+func (n *rowsNode) Query(ctx context.Context, _, _ string, body, answer any) (err error) {
 	if n.other.down {
 		return errors.New("connection refused")
 	}

@@ -46,7 +46,7 @@ type Cluster interface {
 	Members() []member.Node
 	State() *cluster.State
 	Changed() <-chan struct{}
-	Post(ctx context.Context, node, path string, body, answer any) error
+	Query(ctx context.Context, node, path string, body, answer any) error
 }
 
 // Copier fetches history for its node, and serves it to the others. It is safe for concurrent use.

@@ -157,7 +157,7 @@ func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q 
 	var asking sync.WaitGroup
 	for i, node := range nodes {
 		asking.Go(func() {
-			if errs[i] = c.cluster.Post(ctx, node, HoldingsPath, q, &answers[i]); errs[i] == nil {
+			if errs[i] = c.cluster.Query(ctx, node, HoldingsPath, q, &answers[i]); errs[i] == nil {
 				errs[i] = validateHoldings(answers[i], len(q.Symbols))
 			}
 		})

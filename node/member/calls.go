@@ -59,29 +59,31 @@ type Bytes []byte
 // Post sends body to a path of the named node and decodes the answer, both as JSON, unless answer is a *Bytes.
 // The node does not begin to act on it after the deadline of ctx.
 func (m *Member) Post(ctx context.Context, node, path string, body, answer any) error {
-	content, err := json.Marshal(body)
-	if err != nil {
-		return fmt.Errorf("call %s%s: %w", node, path, err)
-	}
-	return m.call(ctx, http.MethodPost, node, path, content, answer)
+	return m.call(ctx, m.doExpiring, http.MethodPost, node, path, body, answer)
+}
+
+// Query is Post for a call that does no harm if it arrives late.
+func (m *Member) Query(ctx context.Context, node, path string, body, answer any) error {
+	return m.call(ctx, m.client.Do, http.MethodPost, node, path, body, answer)
 }
 
 // Get decodes the answer of the named node to a query.
 func (m *Member) Get(ctx context.Context, node, path string, answer any) error {
-	return m.call(ctx, http.MethodGet, node, path, nil, answer)
+	return m.call(ctx, m.client.Do, http.MethodGet, node, path, nil, answer)
 }
 
-func (m *Member) call(ctx context.Context, method, node, path string, content []byte, answer any) error {
+func (m *Member) call(ctx context.Context, do func(*http.Request) (*http.Response, error), method, node, path string, request, answer any) (err error) {
+	var content []byte
+	if request != nil {
+		if content, err = json.Marshal(request); err != nil {
+			return fmt.Errorf("call %s%s: %w", node, path, err)
+		}
+	}
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+node+path, bytes.NewReader(content))
 	if err != nil {
 		return fmt.Errorf("call %s%s: %w", node, path, err)
 	}
-	var response *http.Response
-	if method == http.MethodGet || path == RenewPath || path == ReportPath { // harmless when late, and cheap if they stay the same
-		response, err = m.client.Do(r)
-	} else {
-		response, err = m.doExpiring(ctx, node, r, content)
-	}
+	response, err := do(r)
 	if err != nil {
 		return fmt.Errorf("call %s%s: %w", node, path, err)
 	}

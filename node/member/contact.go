@@ -36,7 +36,7 @@ type Contacts struct {
 	raft    Consensus
 	seen    func(node string) (gossip.Member, bool)
 	peers   func() []cluster.Peer
-	post    func(ctx context.Context, node, path string, body, answer any) error
+	query   func(ctx context.Context, node, path string, body, answer any) error
 	health  func() cluster.Health // of this node; may be nil
 	log     *slog.Logger
 
@@ -102,7 +102,7 @@ func (cs *Contacts) exchangeReports(ctx context.Context) {
 	for _, name := range names {
 		calls.Go(func() {
 			var theirs quorum.Report
-			err := cs.post(ctx, name, ReportPath, own, &theirs)
+			err := cs.query(ctx, name, ReportPath, own, &theirs)
 			refusal, refused := errors.AsType[*CallError](err)
 			cs.update(name, func(c *contact, now time.Time) {
 				switch {

@@ -2,7 +2,6 @@ package member
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -52,39 +51,50 @@ type uptimeReading struct {
 	received time.Time
 }
 
-// record takes the uptime in a node's answer.
-func (us *uptimes) record(node string, u uptime, received time.Time) {
-	us.mu.Lock()
-	defer us.mu.Unlock()
-	if us.byNode == nil {
-		us.byNode = make(map[string]uptimeReading)
-	}
-	us.byNode[node] = uptimeReading{u, received}
-}
-
-// at returns an uptime that the node has certainly reached at a time of this node's clock. It is zero for an unknown node.
-func (us *uptimes) at(node string, t time.Time) uptime {
-	us.mu.Lock()
-	defer us.mu.Unlock()
-	r, known := us.byNode[node]
-	if !known {
+// at returns an uptime that the node has certainly reached at a time of this node's clock.
+func (r uptimeReading) at(t time.Time) uptime {
+	if r.incarnation == 0 {
 		return uptime{}
 	}
 	since := t.Sub(r.received)
 	return uptime{r.incarnation, r.elapsed + since - since/1e6*2*lease.MaxDrift}
 }
 
+// record takes the uptime in a node's answer, unless an earlier answer gives a better estimate.
+func (us *uptimes) record(node string, u uptime, received time.Time) {
+	us.mu.Lock()
+	defer us.mu.Unlock()
+	if us.byNode == nil {
+		us.byNode = make(map[string]uptimeReading)
+	}
+	if known := us.byNode[node]; known.incarnation != u.incarnation || known.at(received).elapsed < u.elapsed {
+		us.byNode[node] = uptimeReading{u, received}
+	}
+}
+
+// of returns the best reading of a node's uptime. It is zero for an unknown node.
+func (us *uptimes) of(node string) uptimeReading {
+	us.mu.Lock()
+	defer us.mu.Unlock()
+	return us.byNode[node]
+}
+
 // doExpiring sends a request that expires with its context, or after changeTimeout. A receiver refuses it if this node's estimate
 // of its uptime is missing or too low, so the request is repeated once with the uptime from that answer.
-func (m *Member) doExpiring(ctx context.Context, node string, r *http.Request, body []byte) (*http.Response, error) {
+func (m *Member) doExpiring(r *http.Request) (*http.Response, error) {
+	ctx, node := r.Context(), r.URL.Host
 	for first := true; ; first = false {
+		body, err := r.GetBody()
+		if err != nil {
+			return nil, err
+		}
 		r = r.Clone(ctx)
-		r.Body = io.NopCloser(bytes.NewReader(body))
+		r.Body = body
 		left := changeTimeout
 		if deadline, ok := ctx.Deadline(); ok {
 			left = min(left, time.Until(deadline))
 		}
-		r.Header.Set(expiresHeader, m.uptimes.at(node, m.env.Now().Add(left)).String())
+		r.Header.Set(expiresHeader, m.uptimes.of(node).at(m.env.Now().Add(left)).String())
 		response, err := m.client.Do(r)
 		if err != nil {
 			return nil, err

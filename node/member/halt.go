@@ -49,7 +49,7 @@ func (m *Member) haltReports(ctx context.Context, index uint64) map[string]HaltR
 		if request := (HaltRequest{Index: index}); node == m.config.Name {
 			report, err = m.AnswerHalt(ctx, request)
 		} else {
-			err = m.Post(ctx, node, HaltPath, request, &report)
+			err = m.Query(ctx, node, HaltPath, request, &report)
 		}
 		if err != nil {
 			m.log.Debug("node does not report its halt", "peer", node, "error", err)

@@ -26,7 +26,7 @@ func (l leaderClient) Renew(ctx context.Context, r cluster.Renewal) (cluster.Gra
 		return l.controller.Renew(ctx, r)
 	}
 	var g cluster.Grant
-	err := l.Post(ctx, leader.Name, RenewPath, r, &g)
+	err := l.Query(ctx, leader.Name, RenewPath, r, &g)
 	if err == nil {
 		l.controller.HeardFromLeader(leader.Name)
 	}

@@ -134,7 +134,9 @@ const startupSeconds = 10
 // withoutQuorum says what it means that the node has no quorum.
 func withoutQuorum(s api.ClusterStatus) string {
 	switch alive, voters := s.Voters(); {
-	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Name == s.Node && n.UptimeSeconds >= 0 && n.UptimeSeconds < startupSeconds }):
+	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool {
+		return n.Name == s.Node && n.UptimeSeconds >= 0 && n.UptimeSeconds < startupSeconds
+	}):
 		return "The node has just started, and has no leader yet. Try again in a few seconds."
 	case slices.ContainsFunc(s.Nodes, func(n api.ClusterNode) bool { return n.Excluded && n.Role == api.RoleVoter }):
 		return "The votes of excluded nodes do not count here. 'hedgehog status' says what to do."

@@ -213,7 +213,7 @@ func (j *journalTail) orders() []sim.JournalEntry {
 	j.t.Helper()
 	f, err := os.Open(j.path)
 	check(j.t, err)
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	text, err := io.ReadAll(io.NewSectionReader(f, j.offset, 1<<40))
 	check(j.t, err)
 	entries, err := checkertest.ReadJournal(bytes.NewReader(text)) // without an incomplete last line
