@@ -314,7 +314,7 @@ type lostAnswers struct{ member.Calls }
 
 func (c lostAnswers) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := c.Calls.RoundTrip(r)
-	if err == nil && r.Method == http.MethodPost && r.URL.Path == "/api/v1/orders" {
+	if err == nil && r.Method == http.MethodPost && r.URL.Path == "/api/v1/orders" && answer.StatusCode == http.StatusOK {
 		answer.Body.Close()
 		return nil, io.EOF
 	}

@@ -127,7 +127,7 @@ func TestHaltOutlivesAVoterWithAnOldCopy(t *testing.T) {
 		c.open("n1", "n2", "n3")
 		c.tradeFor(20 * time.Second)
 		c.waitForVoters("n1", "n2", "n3")
-		wantTexts(t, c.nodes["n2"].problems(t, "replica"), "Node n1 has been rebuilt")
+		wantTexts(t, c.nodes["n2"].problems(t, "rebuilt"), "Node n1 has been rebuilt")
 		c.wantHalted(returned, "restored", "n1")
 	})
 }

@@ -139,8 +139,11 @@ func (c Config) selects(i api.Issue) bool {
 	})
 }
 
-// formerKinds are the kinds that issues had up to release 520b5db, which configurations may still name.
-var formerKinds = map[string]string{string(audit.Orders): "books and account differ", string(audit.Coins): "books and account differ"}
+// formerKinds are the kinds that issues had in earlier releases, which configurations may still name.
+var formerKinds = map[string]string{
+	string(audit.Orders): "books and account differ", string(audit.Coins): "books and account differ", // up to 0.4
+	"isolated": "no leader", "network": "node down", "rebuilt": "replica", // up to 0.9
+}
 
 // isQuiet reports whether messages about issues of a severity wait at a time.
 func (c Config) isQuiet(now time.Time, s api.Severity) bool {

@@ -51,8 +51,8 @@ func TestIssuesAreReportedAndSolved(t *testing.T) {
 }
 
 func TestFormerKindSelectsTheIssuesThatHaveReplacedIt(t *testing.T) {
-	c := Config{Kinds: []string{"books and account differ"}}
-	for kind, want := range map[string]bool{"orders differ": true, "coins differ": true, "not sold": false} {
+	c := Config{Kinds: []string{"books and account differ", "no leader"}}
+	for kind, want := range map[string]bool{"orders differ": true, "coins differ": true, "not sold": false, "isolated": true} {
 		if got := c.selects(issue(api.Critical, kind, "XRPUSDT")); got != want {
 			t.Errorf("%s is selected: %t, want %t", kind, got, want)
 		}

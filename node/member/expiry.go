@@ -2,7 +2,6 @@ package member
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"hedgehog/cluster/lease"
-	"hedgehog/node/api"
 )
 
 // TCP can deliver a call long after its sender has given up. A resume or a looser stop-loss would then overwrite what the user
@@ -83,7 +81,7 @@ func (us *uptimes) of(node string) uptimeReading {
 // of its uptime is missing or too low, so the request is repeated once with the uptime from that answer.
 func (m *Member) doExpiring(r *http.Request) (*http.Response, error) {
 	ctx, node := r.Context(), r.URL.Host
-	for first := true; ; first = false {
+	for range 2 {
 		body, err := r.GetBody()
 		if err != nil {
 			return nil, err
@@ -100,12 +98,12 @@ func (m *Member) doExpiring(r *http.Request) (*http.Response, error) {
 			return nil, err
 		}
 		m.uptimes.record(node, parseUptime(response.Header.Get(uptimeHeader)), m.env.Now())
-		if !first || response.StatusCode != http.StatusPreconditionFailed {
+		if response.StatusCode != http.StatusPreconditionFailed {
 			return response, nil
 		}
-		_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxProblem)) // keeps the connection open
 		_ = response.Body.Close()
 	}
+	return nil, errExpired
 }
 
 // refuseExpired returns a handler that passes on only the calls that have not expired.
@@ -117,11 +115,14 @@ func (m *Member) refuseExpired(next http.Handler) http.Handler {
 			return
 		}
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxCall)) // it can arrive later than the header
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
 		expires, now := parseUptime(text), uptime{m.incarnation, m.env.Now().Sub(m.started)}
 		w.Header().Set(uptimeHeader, now.String())
-		if err != nil || expires.incarnation != now.incarnation || expires.elapsed < now.elapsed {
+		if expires.incarnation != now.incarnation || expires.elapsed < now.elapsed {
 			w.WriteHeader(http.StatusPreconditionFailed)
-			_ = json.NewEncoder(w).Encode(api.Problem{Error: errors.Join(errExpired, err).Error()}) // the caller may be gone
 			return
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))

@@ -76,6 +76,7 @@ func TestHaltAndResume(t *testing.T) {
 func TestHaltThroughAnIsolatedNodeDoesNotTrustItsPositions(t *testing.T) {
 	node := newNode(t)
 	node.Answers["/api/v1/cluster"] = api.ClusterStatus{Node: "n3", Isolated: true}
+	node.Answers["POST /api/v1/halt"] = api.Account{Halt: api.Halt{Level: strategy.HaltBuying}}
 	if says := programtest.MustRun(t, "halt"); !strings.Contains(says, "entries are blocked") || !strings.Contains(says, "node n3 is isolated") {
 		t.Errorf("says %q, want the halt and that n3 is isolated", says)
 	}
