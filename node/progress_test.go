@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -14,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -102,29 +102,16 @@ func TestIsolatedFollowerSaysSo(t *testing.T) {
 	})
 }
 
-func TestPlannedStopIsNoProblem(t *testing.T) {
+// A new leader looks for problems at once, while the former one is still stopping.
+func TestPlannedStopSendsNoAlert(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		s := startSite(t, 3, "lan")
-		for i, name := range s.names {
-			witness := s.nodes[s.names[(i+1)%3]]
-			ctx, stop := context.WithCancel(t.Context())
-			var watching sync.WaitGroup
-			watching.Go(func() {
-				for exchange.Sleep(ctx, 100*time.Millisecond) == nil {
-					o, _ := witness.Overview(ctx)
-					if i := slices.IndexFunc(o.Issues, func(i api.Issue) bool { return i.Node != "" && i.Severity != api.Notice }); i >= 0 {
-						t.Errorf("while %s restarts: %+v", name, o.Issues[i])
-						return
-					}
-				}
-			})
-			s.stop(name)
-			s.env = s.environmentOf(name)
-			s.start(name)
-			s.waitForVoters(s.names...)
-			time.Sleep(2 * time.Second)
-			stop()
-			watching.Wait()
+		r := startProblemRun(t, problemCase{nodes: 3, configure: func(_ *problemRun, c *node.Config) { c.Profile = "lan" }})
+		for _, name := range []string{"n1", "n2", "n3"} {
+			steps{nodeStops(name), nodeStarts(name)}.run(r)
+			r.waitForVoters("n1", "n2", "n3")
+		}
+		if r.received("WARNING") || r.received("CRITICAL") {
+			t.Errorf("alerts %q", r.inbox)
 		}
 	})
 }

@@ -1,11 +1,9 @@
 package app
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"hedgehog/cluster"
@@ -28,11 +26,10 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 	}
 	now, quorum := ov.now(), ov.member.Raft().Quorum
 	started := now.Sub(ov.started) > startupTime
-	members, broken := ov.member.Members(), ov.member.Contacts().BrokenLinks()
-	silent := ov.silence.update(members, missing, now)
-	for _, n := range members {
+	broken := ov.member.Contacts().BrokenLinks()
+	for _, n := range ov.member.Members() {
 		switch state := api.NodeState(n.State); {
-		case slices.Contains(silent, n.Name), slices.Contains(missing, n.Name) && len(broken[n.Name]) > 0:
+		case n.State == gossip.Alive && slices.Contains(missing, n.Name):
 			add(api.Warning, issueNode, n.Name, "Node %s does not answer: run 'hedgehog doctor' there.", n.Name)
 		case len(broken[n.Name]) > 0:
 			add(api.Warning, issueNetwork, n.Name, "Node %s %s: run 'hedgehog doctor' to find the closed port.", n.Name, brokenText(broken[n.Name]))
@@ -56,37 +53,6 @@ func (ov *Overview) memberIssues(missing []string) (issues []api.Issue) {
 			"and rebuild the wrong nodes with 'hedgehog cluster reset'.", strings.Join(disputed, ", "))
 	}
 	return issues
-}
-
-// silentNodeAfter is how long a living node can fail to answer before that is an issue. One that stops or starts does so briefly.
-const silentNodeAfter = 4 * time.Second
-
-// silence knows since when living nodes have not answered. Its zero value is empty.
-type silence struct {
-	mu    sync.Mutex
-	since map[run]time.Time // guarded by mu
-}
-
-// run identifies one start of a node.
-type run struct {
-	node    string
-	started int64
-}
-
-// update takes the nodes that have just failed to answer, and returns those that have done so for silentNodeAfter.
-func (s *silence) update(members []member.Node, missing []string, now time.Time) (silent []string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	since := make(map[run]time.Time)
-	for _, n := range members {
-		if id := (run{n.Name, n.Meta.Started}); n.State == gossip.Alive && slices.Contains(missing, n.Name) {
-			if since[id] = cmp.Or(s.since[id], now); now.Sub(since[id]) >= silentNodeAfter {
-				silent = append(silent, n.Name)
-			}
-		}
-	}
-	s.since = since
-	return silent
 }
 
 func brokenText(others []string) string {

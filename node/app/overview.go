@@ -33,7 +33,6 @@ type Overview struct {
 	log       *slog.Logger
 
 	waiting waiting
-	silence silence
 }
 
 // Get returns the money and the problems of the cluster.
