@@ -14,7 +14,7 @@ import (
 	"slices"
 )
 
-// Report is what a node tells all others regularly. It lists only troubles, so the zero value says that all is well.
+// Report is what a node tells all others regularly. It lists only faults, so the zero value describes a healthy node.
 type Report struct {
 	// Leader is the leader that the node is in contact with; empty for none.
 	Leader string `json:"leader,omitempty"`

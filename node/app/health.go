@@ -52,7 +52,7 @@ func (st *Status) Unready() []string {
 	return reasons
 }
 
-// takeover says whether healthier nodes take over this node's symbols. It is empty if the node has no leader and cannot know.
+// takeover returns a sentence on whether healthier nodes take over this node's symbols, or "" if the node has no leader.
 func (st *Status) takeover() string {
 	if !st.member.Raft().Quorum {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy/audit"
 )
 
-// withoutLeader returns what this node can truthfully say, given the problems that its state suggests and those that are its own.
+// withoutLeader returns the issues to report, given those derived from the replicated state and those of the node itself.
 // Without a leader that state may be outdated, and the node may not know whether the others are down or trade without it.
 func (ov *Overview) withoutLeader(issues, own []api.Issue) []api.Issue {
 	self, isolation := ov.member.Name(), ov.member.Contacts().Isolation()

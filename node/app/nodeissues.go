@@ -62,7 +62,7 @@ func brokenText(others []string) string {
 const replacedText = "has a new data directory, so its vote counts only after a leader has brought it up to date"
 
 // faultsOf returns why a node cannot do all of its work, and whether it is excluded from the quorum. broken are the nodes with
-// which it has no working connection, and silent says that it does not answer the leader.
+// which it has no working connection, and silent is true if it does not answer the leader.
 func faultsOf(n member.Node, health cluster.Health, broken []string, silent bool) (faults []api.NodeFault, excluded bool) {
 	if n.State != gossip.Alive && !n.Heard {
 		return nil, false

@@ -86,7 +86,7 @@ type lasting struct {
 	inbox        inbox
 	journal      journalTail
 	stopWatching func()
-	turn         int // chooses the nodes that get the next orders by hand
+	turn         int // selects the nodes for the next manual orders
 
 	damage  damage    // the current faults
 	killed  []*daemon // since the current faults began

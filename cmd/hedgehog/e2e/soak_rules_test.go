@@ -39,7 +39,7 @@ const (
 	haltPatience = 15 * time.Second
 	// haltDelay is how long orders that were accepted before a halt can still arrive at the exchange.
 	haltDelay = time.Second
-	// buyTime is how long the test waits for an order that it places by hand.
+	// buyTime is how long the test waits for a manual order.
 	buyTime = 500 * time.Millisecond
 	// leaseTime is the longest time in which a node can send orders after a fault.
 	leaseTime = 1500 * time.Millisecond
@@ -66,7 +66,7 @@ func (l *lasting) checkProgress(began time.Time) {
 }
 
 // idleSymbols waits until the exchange has accepted an order of each symbol after since. It returns those without one at the
-// deadline. A strategy need not have anything to do, so it also places orders by hand.
+// deadline. Strategies may be idle, so it also places manual orders.
 func (l *lasting) idleSymbols(since, deadline time.Time) []string {
 	l.t.Helper()
 	for ; ; l.superviseUntil(time.Now().Add(50 * time.Millisecond)) {
