@@ -54,6 +54,7 @@ var (
 		{"POST /baskets/{name}/signals", "core", auditedSignal, "^signal: core: request_id s1, status accepted, weights.BTCUSDT 0% → 60%$"},
 		{"POST /baskets/{name}/signals", "core", auditedSignal, ""},
 		{"POST /baskets/{name}/stop", "core", "", "^basket stop: core: status on → off"},
+		{"PATCH /baskets/{name}", "core", `{"trading":{"stop_loss":"0.05"}}`, "^basket settings: core: stop_loss [^,]*5%$"},
 		{"POST /halt", "", `{"level":"halt","reason":"a\nb\u001b[2J"}`, regexp.QuoteMeta(`halt: level halt, reason "a\nb\x1b[2J"`)},
 		{"POST /halt/unclaimed", "", "", ""},
 		{"POST /halt", "", `{"level":""}`, "^resume: level halt → none"},

@@ -63,7 +63,7 @@ func TestBasketTradesWithinItsPlaces(t *testing.T) {
 	if o, err := n.Overview(t.Context()); err != nil || slices.ContainsFunc(o.Issues, func(i api.Issue) bool { return i.Kind == "basket" || i.Kind == "order refused" }) {
 		t.Errorf("issues %+v, %v, want none of waiting books", o.Issues, err)
 	}
-	if _, err := n.Change(t.Context(), first, api.Change{Book: "top", Trading: []byte(`{"budget":"10"}`)}); err == nil || !strings.Contains(err.Error(), "hedgehog basket start top") {
+	if _, err := n.Change(t.Context(), first, api.Change{Book: "top", Trading: []byte(`{"budget":"10"}`)}); err == nil || !strings.Contains(err.Error(), "hedgehog basket settings top") {
 		t.Errorf("change of a basket's book: %v", err)
 	}
 

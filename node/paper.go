@@ -73,7 +73,7 @@ func netPosition(positions []*strategy.Position) (net sim.Position) {
 		if p.Bought.IsZero() {
 			continue
 		}
-		net.Size, net.Notional, net.Leverage, net.Since, net.Funding = p.Signed(p.Held), p.Notional, p.Leverage, p.Since, p.Funding
+		net.Size, net.Notional, net.Leverage, net.Since, net.Funding = p.Signed(p.Held), p.Notional, p.Leverage, p.Since, p.OpenFunding()
 		if p.Held.IsZero() {
 			net.Funding = decimal.Zero
 		}

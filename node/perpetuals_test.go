@@ -64,7 +64,7 @@ func userOpens(short bool, exit string) step {
 }
 
 func isProtected(p *api.Position) bool {
-	return p.Protection != nil && p.Protection.State == strategy.ProtectedByExchange
+	return p.Protection != nil && (p.Protection.State == strategy.ProtectedByExchange || strings.Contains(p.Protection.Reason, "the stop order is at"))
 }
 
 func isBilled(p *api.Position) bool { return p.End != 0 && !p.Unbilled }

@@ -9,8 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"hedgehog/cluster/consensus"
+	"hedgehog/exchange"
 	"hedgehog/node/backup"
 	"hedgehog/node/member"
 	"hedgehog/storage"
@@ -35,6 +37,8 @@ type RestoreConfig struct {
 	Source string
 	// DataDir is the data directory of the new cluster's first node, and Name the name of that node.
 	DataDir, Name string
+	// Halt starts the cluster halted, unless the backup has a halt.
+	Halt bool
 	// DryRun checks everything and changes nothing.
 	DryRun bool
 }
@@ -86,6 +90,10 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 		return r, err
 	}
 	r, err = readBackup(ctx, c.Source, db)
+	if err == nil && c.Halt && !r.Halted {
+		r.Halted = true
+		err = db.Replicated.StartHalted(ctx, replicated.Halt{Level: strategy.HaltBuying, By: "the restore", Time: exchange.MicrosOf(time.Now())})
+	}
 	if err == nil && !c.DryRun {
 		err = createCluster(ctx, dir, c.Name, r.Cluster, db)
 	}

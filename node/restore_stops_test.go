@@ -72,7 +72,7 @@ func TestRestoreKeepsANewerStopUntilTheSettingChanges(t *testing.T) {
 		if r.wantStop("95") != order {
 			r.t.Error("the stop order was replaced")
 		}
-		r.wantProblem("lost stop", api.Warning, "hedgehog basket start model --stop-loss")
+		r.wantProblem("lost stop", api.Warning, "hedgehog basket settings model --stop-loss")
 
 		r.call("POST /baskets/model/start", `{"trading":{"stop_loss":"0.1"}}`, nil)
 		r.price("100")

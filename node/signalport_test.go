@@ -93,8 +93,8 @@ func TestSecretOnlySendsSignalsToItsBasket(t *testing.T) {
 	if o, err := n.Overview(t.Context()); err != nil || !slices.ContainsFunc(o.Issues, func(i api.Issue) bool { return i.Kind == "signal refused" }) {
 		t.Errorf("issues %+v, %v; want the refused signal", o.Issues, err)
 	}
-	if log := newAuditor(t, n).log("by=webhook"); len(log) != 2 || log[0].Lines[0] != "model: request_id b, status refused" {
-		t.Errorf("audit log %+v, want the signals a and b", log)
+	if log := newAuditor(t, n).log("by=webhook"); len(log) != 4 || log[2].Lines[0] != "model: request_id b, status refused" {
+		t.Errorf("audit log %+v, want the signals a and b, and the two that cannot be read", log)
 	}
 
 	admin, err := n.CreateToken(t.Context(), api.NewToken{Name: "root", Role: "admin"}) // it ends local access

@@ -10,10 +10,13 @@ import (
 )
 
 // HeldPrice returns the average price of the coins that the position holds. A sale leaves it unchanged, and a purchase is
-// averaged with the coins that were left. It differs from AveragePrice only if the position has Rebought.
+// averaged with the coins that were left. It differs from AveragePrice only if the position has Rebought, or has an Origin.
 //
 // It is computed from the orders, so it needs no stored field and does not depend on the sequence in which fills are booked.
 func (p *Position) HeldPrice() decimal.Decimal {
+	if p.Origin != nil {
+		return p.Origin.Price
+	}
 	if !p.Rebought() {
 		return p.AveragePrice()
 	}

@@ -23,7 +23,10 @@ const maxChange = 16 << 10
 // Params are merged by name; null restores a parameter's default. If the strategy changes, and not only
 // its version, the parameters of the old one are dropped. The name of a book cannot change. Merge returns an
 // error for unknown fields, and if the result is not valid. script_exits is replaced as a whole, and null removes it.
-func (s Settings) Merge(change json.RawMessage) (Settings, error) {
+func (s Settings) Merge(change json.RawMessage) (Settings, error) { return s.MergeIn(V10, change) }
+
+// MergeIn is Merge in a cluster of a version. Before V10, an exit that equals the script's counts as the script's.
+func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Settings, error) {
 	if len(change) > maxChange {
 		return Settings{}, fmt.Errorf("change of settings with %d bytes: want at most %d", len(change), maxChange)
 	}
@@ -38,6 +41,7 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 		Fixed  *decimal.Decimal            `json:"take_profit"`
 		Table  *ProfitTable                `json:"take_profit_table"`
 		Script json.RawMessage             `json:"script_exits"`
+		Own    json.RawMessage             `json:"own_exits"`
 	}{Settings: s}
 	d := json.NewDecoder(bytes.NewReader(change))
 	d.DisallowUnknownFields()
@@ -56,7 +60,10 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 	if merged.Task != nil {
 		return Settings{}, errors.New("task: only a basket sets it")
 	}
-	after := merged.Settings
+	if merged.Own != nil {
+		return Settings{}, errors.New("own_exits: only nodes set it")
+	}
+	after, named := merged.Settings, namedExits(change)
 	after.setTakeProfit(merged.Fixed, merged.Table)
 	declared := s.ScriptExits
 	if merged.Script != nil {
@@ -65,11 +72,16 @@ func (s Settings) Merge(change json.RawMessage) (Settings, error) {
 			return Settings{}, fmt.Errorf("script_exits: %w", err)
 		}
 	}
-	after = after.WithScriptExits(declared)
+	if !version.Before(V10) {
+		after.OwnExits = slices.Concat(s.OwnExits, named)
+	}
+	if after = after.WithScriptExits(declared); version.Before(V10) {
+		after.OwnExits = nil
+	}
 	if after.Status == On {
 		after.Reason = ""
 	}
-	if after.Status == On || !reflect.DeepEqual(after.Exits, s.Exits) || namesPriceExit(change) {
+	if after.Status == On || !reflect.DeepEqual(after.Exits, s.Exits) || slices.ContainsFunc(named, isPriceExit) {
 		after.ExitsOff = false
 	}
 	after.Params = make(Params)
@@ -98,13 +110,19 @@ func (e *Exits) setTakeProfit(fixed *decimal.Decimal, table *ProfitTable) {
 	}
 }
 
-// namesPriceExit reports whether a valid change has an exit that is a fraction of the price, even with its present value.
-func namesPriceExit(change json.RawMessage) bool {
+// namedExits returns the names of the exit settings that a valid change has, even with their present values.
+func namedExits(change json.RawMessage) (names []string) {
 	var named map[fieldName]*json.RawMessage
-	return json.Unmarshal(change, &named) == nil && slices.ContainsFunc(ExitSettings, func(x *ExitSetting) bool {
-		return x.Unit == Fraction && cmp.Or(named[fieldName(x.Name)], named[fieldName(x.TableName())]) != nil
-	})
+	_ = json.Unmarshal(change, &named) // it is valid
+	for _, x := range ExitSettings {
+		if cmp.Or(named[fieldName(x.Name)], named[fieldName(x.TableName())]) != nil {
+			names = append(names, x.Name)
+		}
+	}
+	return names
 }
+
+func isPriceExit(name string) bool { return FindExitSetting(name).Unit == Fraction }
 
 // fieldName is a key of a JSON object in lower case. Package json ignores case when it decodes the fields of a struct.
 type fieldName string

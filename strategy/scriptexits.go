@@ -1,6 +1,10 @@
 package strategy
 
-import "hedgehog/exchange/decimal"
+import (
+	"slices"
+
+	"hedgehog/exchange/decimal"
+)
 
 // ScriptExits are the exits that a script declares with exits(…). Each is the default for the book's setting with the same name.
 //
@@ -28,15 +32,21 @@ func (x *ExitSetting) Declared(e *ScriptExits) ExitValue {
 // Declare changes the value of a declarable setting in e.
 func (x *ExitSetting) Declare(e *ScriptExits, v ExitValue) { writeExit(x.script(e), v) }
 
-// WithScriptExits returns the settings with a script's exits; nil: it declares none. An exit follows the script if it is 0 or
-// has the script's previous value. Other values are the user's, and stay.
+// WithScriptExits returns the settings with a script's exits; nil: it declares none. An exit that the user has set stays, and all
+// others follow the script. A value is the user's if it differs from the script's previous one, or is in OwnExits.
 func (s Settings) WithScriptExits(declared *ScriptExits) Settings {
+	own := s.OwnExits
+	s.OwnExits = nil
 	if s.ScriptExits == nil && declared == nil {
 		return s
 	}
 	for _, x := range ExitSettings {
-		if v := x.Get(&s.Exits); x.Declarable() && (v.IsZero() || v.Equal(x.Declared(s.ScriptExits))) {
+		switch v := x.Get(&s.Exits); {
+		case !x.Declarable():
+		case v.IsZero(), v.Equal(x.Declared(s.ScriptExits)) && !slices.Contains(own, x.Name):
 			x.Set(&s.Exits, x.Declared(declared))
+		case v.Equal(x.Declared(declared)):
+			s.OwnExits = append(s.OwnExits, x.Name)
 		}
 	}
 	s.ScriptExits = declared

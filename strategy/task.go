@@ -14,6 +14,8 @@ type Task struct {
 	Side exchange.Side `json:"side,omitempty"`
 	// Whether a purchase opens a short position in a perpetual.
 	Short bool `json:"short,omitempty"`
+	// Whether a purchase reopens the position that the task before it has closed, and so keeps its exits.
+	Reopens bool `json:"reopens,omitempty"`
 	// A purchase spends until the book's cash has fallen to this amount. That cash is all its sales minus all its purchases.
 	Cash decimal.Decimal `json:"cash,omitzero" value:"number"`
 	// A sale goes on until the book holds this quantity of the base asset.

@@ -18,7 +18,7 @@ func (d *Definition) Continues(old Definition, markets []Market) bool {
 	switch {
 	case old.outdated():
 		return false
-	case old.Version == v06Version, old.Version == v07Version, old.Version == v08Version:
+	case old.Version >= v06Version && old.Version <= v09Version:
 		return d.sameAs(old)
 	case old.Version != coldVersion, len(old.Others) != len(d.Others):
 		return false

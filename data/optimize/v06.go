@@ -14,11 +14,18 @@ const v07Version = 6
 // a perpetual's position could be stuck or liquidated.
 const v08Version = 7
 
+// v09Version is the definition's version in release 0.9. A strategy's market sale was lost if its signal ended before it was done.
+const v09Version = 8
+
 // outdated reports whether later corrections can change the results of a study. Those in release 0.7 spare the strategies that
 // read no candles, as long as these run on real trades and none of their limit orders can be marketable.
 func (d *Definition) outdated() bool {
 	onCandles := func(m MarketDefinition) bool { return m.CandleMinutes > 0 }
 	switch candles := onCandles(d.MarketDefinition) || slices.ContainsFunc(d.Others, onCandles); {
+	case d.Version > v09Version:
+		return false
+	case (d.PartialFills || d.Latency > 0) && !slices.Contains([]string{"naive", "grid", "dca"}, d.Strategy): // these sell with limit orders
+		return true
 	case d.Version > v08Version:
 		return false
 	case d.Version >= v07Version:

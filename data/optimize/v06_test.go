@@ -35,7 +35,7 @@ func TestAStudyOfRelease06ContinuesOnlyIfItsResultsStand(t *testing.T) {
 	}
 }
 
-func TestAStudyOfRelease07Or08ContinuesOnlyIfItsResultsStand(t *testing.T) {
+func TestAStudyOfRelease07To09ContinuesOnlyIfItsResultsStand(t *testing.T) {
 	candles := optimize.MarketDefinition{CandleMinutes: 1}
 	for _, tt := range []struct {
 		version int
@@ -43,16 +43,20 @@ func TestAStudyOfRelease07Or08ContinuesOnlyIfItsResultsStand(t *testing.T) {
 		want    bool
 	}{
 		{6, optimize.Definition{Source: "digest", MarketDefinition: candles}, true},
-		{6, optimize.Definition{PartialFills: true}, true},
-		{6, optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
-		{6, optimize.Definition{Latency: 1}, false},
-		{7, optimize.Definition{Source: "digest", Latency: 1, MarketDefinition: candles}, true},
-		{7, optimize.Definition{PartialFills: true}, true},
-		{7, optimize.Definition{PartialFills: true, Others: []optimize.MarketDefinition{{Rules: exchange.Symbol{Name: "BTCUSDT.P"}}}}, false},
-		{7, optimize.Definition{PartialFills: true, MarketDefinition: candles}, false},
+		{6, optimize.Definition{Strategy: "grid", PartialFills: true}, true},
+		{6, optimize.Definition{Strategy: "grid", PartialFills: true, MarketDefinition: candles}, false},
+		{6, optimize.Definition{Strategy: "grid", Latency: 1}, false},
+		{7, optimize.Definition{Strategy: "dca", Latency: 1, MarketDefinition: candles}, true},
+		{7, optimize.Definition{Strategy: "grid", PartialFills: true}, true},
+		{8, optimize.Definition{Strategy: "grid", PartialFills: true, MarketDefinition: candles}, true},
+		{8, optimize.Definition{Source: "digest", MarketDefinition: candles}, true},
+		{8, optimize.Definition{Source: "digest", Latency: 1}, false},
+		{8, optimize.Definition{Strategy: "trend", PartialFills: true}, false},
+		{7, optimize.Definition{Strategy: "grid", PartialFills: true, Others: []optimize.MarketDefinition{{Rules: exchange.Symbol{Name: "BTCUSDT.P"}}}}, false},
+		{7, optimize.Definition{Strategy: "grid", PartialFills: true, MarketDefinition: candles}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = tt.version, 8
+		old.Version, tt.now.Version = tt.version, 9
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())

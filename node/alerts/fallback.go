@@ -64,6 +64,7 @@ func (f *fallback) check(ctx context.Context, now time.Time) error {
 	f.since = since
 	next := f.reports.clone()
 	next.observe(now, overdue)
+	next.confirmSales(ctx, f.cluster)
 	if lines := next.take(now, f.config, linesByIssue(overdue)); len(lines) > 0 {
 		if err := f.send(ctx, header(o.Account.Money, f.config.Node)+fit(lines)); err != nil {
 			return err

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/strategy/audit"
 )
 
 const (
@@ -31,6 +33,7 @@ type Issue struct {
 	Kind     string       `json:"kind"`
 	Symbol   string       `json:"symbol,omitempty"`
 	Node     string       `json:"node,omitempty"`
+	Subject  string       `json:"subject,omitempty"`
 	// From and To are when the issue was there. To is 0 as long as it is.
 	From exchange.Micros `json:"from"`
 	To   exchange.Micros `json:"to,omitempty"`
@@ -41,26 +44,54 @@ type Issue struct {
 	// Repeated is set if the issue was reported again within the interval. Then its end waits for the interval instead.
 	Repeated bool `json:"repeated,omitempty"`
 
+	sold        bool      // the position of an issue that was not sold is known to have ended
 	earliestEnd time.Time // it is not reported as solved before
 }
 
 // issueID identifies an issue.
-type issueID struct{ kind, symbol, node string }
+type issueID struct{ kind, symbol, node, subject string }
 
-func idOf(i api.Issue) issueID { return issueID{i.Kind, i.Symbol, i.Node} }
-func (i Issue) id() issueID    { return issueID{i.Kind, i.Symbol, i.Node} }
+func idOf(i api.Issue) issueID { return issueID{i.Kind, i.Symbol, i.Node, i.Subject} }
+func (i Issue) id() issueID    { return issueID{i.Kind, i.Symbol, i.Node, i.Subject} }
 func (i issueID) String() string {
 	return strings.Join(strings.Fields(i.kind+" "+i.symbol+" "+i.node), " ")
 }
 
 // repeatKey is the same for alerts that repeat each other. It is a hash, to keep the State small.
 func (i Issue) repeatKey() string {
-	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Append(nil, i.Severity, " ", i.id())))
+	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Append(nil, i.Severity, " ", i.id(), i.Subject)))
 }
 
 // settling reports whether the issue is gone, but may still return.
 func (i Issue) settling(now time.Time) bool {
 	return i.To != 0 && (now.Sub(i.To.Time()) < settleTime || now.Before(i.earliestEnd))
+}
+
+// endLine returns the line about an issue that is gone. A sale is solved only if its position has ended.
+func (i Issue) endLine(now time.Time, zone *time.Location) string {
+	from, to, layout := i.From.Time().In(zone), i.To.Time().In(zone), "15:04"
+	if now.Sub(from) >= 24*time.Hour {
+		layout = "Jan 2 15:04"
+	}
+	what := fmt.Sprintf("%s (%s to %s)", strings.TrimSuffix(i.id().String()+", "+i.Subject, ", "), from.Format(layout), to.Format(layout+" MST"))
+	if i.Kind == string(audit.Exits) && !i.sold {
+		return "No longer due: " + what + ". The position may still be open: check 'hedgehog positions'."
+	}
+	return "Solved: " + what
+}
+
+// confirmSales finds out whether the positions have ended whose sales are no longer overdue.
+func (r *Reports) confirmSales(ctx context.Context, c Cluster) {
+	for n := range r.Issues {
+		i := &r.Issues[n]
+		if i.Kind != string(audit.Exits) || i.To == 0 || i.sold {
+			continue
+		}
+		open, err := c.Positions(ctx, api.PositionsQuery{Symbol: i.Symbol})
+		i.sold = err == nil && !slices.ContainsFunc(open, func(p *api.Position) bool {
+			return i.Subject == "" || i.Subject == api.PositionSubject(p.Book, p.Number)
+		})
+	}
 }
 
 // Reports has what people have been told about issues.
@@ -115,7 +146,7 @@ func (r *Reports) observe(now time.Time, issues []api.Issue) (left int) {
 		if !isNew {
 			continue
 		}
-		added := Issue{Severity: severity, Kind: i.Kind, Symbol: i.Symbol, Node: i.Node, From: cmp.Or(i.Since, exchange.MicrosOf(now))}
+		added := Issue{Severity: severity, Kind: i.Kind, Symbol: i.Symbol, Node: i.Node, Subject: i.Subject, From: cmp.Or(i.Since, exchange.MicrosOf(now))}
 		if len(r.Issues) < maxIssues {
 			r.Issues = append(r.Issues, added)
 		} else if replaced := r.leastUrgent(severity); replaced != nil {
@@ -181,13 +212,10 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 			i.Reported, i.Texts, i.Repeated = true, texts, failsAgain
 			kept = append(kept, i)
 		default:
-			from, to := i.From.Time().In(c.Location), i.To.Time().In(c.Location)
-			layout := "15:04"
-			if now.Sub(from) >= 24*time.Hour {
-				layout = "Jan 2 15:04"
+			if api.IsEvent(i.Kind) && i.Reported {
+				continue
 			}
-			solved = append(solved, fmt.Sprintf("Solved: %s (%s to %s)", i.id(), from.Format(layout), to.Format(layout+" MST")))
-			if i.Reported {
+			if solved = append(solved, i.endLine(now, c.Location)); i.Reported {
 				continue
 			}
 		}

@@ -27,6 +27,10 @@ type watcher struct {
 	reports Reports
 	summary Summary
 	loaded  bool
+	// left is the number of issues above maxIssues that people know of, and leftTold when they were told.
+	left     int
+	leftTold time.Time
+
 	// sent gets a value when a service has accepted the last message. It is nil when none is on its
 	// way. After expires the message is given up.
 	sent    chan struct{}
@@ -78,13 +82,15 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	if w.sent != nil {
 		return nil
 	}
+	w.reports.confirmSales(ctx, w.cluster)
 	_, err = w.state.change(ctx, func(s *State) {
 		s.Reports, s.Summary, s.Chats = w.reports.clone(), w.summary, w.telegram.chats.all()
 	})
 	lines := w.reports.take(now, w.config, linesByIssue(issues)) // also if the commit failed: the news may be why
-	if len(lines) > 0 && left > 0 {
-		lines = append(lines, fmt.Sprintf("%d more issues: see hedgehog status", left))
+	if left > 0 && (len(lines) > 0 || left > w.left && now.Sub(w.leftTold) >= w.config.Interval) {
+		lines, w.left, w.leftTold = append(lines, fmt.Sprintf("%d more issues: see hedgehog status", left)), left, now
 	}
+	w.left = min(w.left, left)
 	lines = append(lines, w.takeSummary(now, o)...)
 	if len(lines) > 0 {
 		w.queue(header(o.Account.Money, w.config.Node)+fit(lines), now)

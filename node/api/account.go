@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -92,15 +93,26 @@ const (
 	Notice   Severity = "notice"   // for information
 )
 
-// Issue is a problem that a person should know about. kind, symbol and node together identify it.
+// Issue is a problem that a person should know about. kind, symbol, node and subject together identify it.
 type Issue struct {
 	Severity Severity `json:"severity"`
 	// The same for all issues of one kind, such as "order refused".
-	Kind   string          `json:"kind"`
-	Symbol string          `json:"symbol,omitempty"`
-	Node   string          `json:"node,omitempty"`
-	Text   string          `json:"text"` // one sentence, with what to do about it
-	Since  exchange.Micros `json:"since_us,omitempty"`
+	Kind   string `json:"kind"`
+	Symbol string `json:"symbol,omitempty"`
+	Node   string `json:"node,omitempty"`
+	// What it is about, where one symbol or the cluster can have several of the kind: a position such as "grid/3", a signal, or a
+	// strategy with the purpose of its orders.
+	Subject string          `json:"subject,omitempty"`
+	Text    string          `json:"text"` // one sentence, with what to do about it
+	Since   exchange.Micros `json:"since_us,omitempty"`
+}
+
+// PositionSubject returns the Issue.Subject for a position.
+func PositionSubject(book string, number int64) string { return fmt.Sprint(book, "/", number) }
+
+// IsEvent reports whether issues of a kind tell of something that has happened. They are listed for a while, and nothing solves them.
+func IsEvent(kind string) bool {
+	return slices.Contains([]string{"liquidation", "basket exit", "signal refused", "signal expired"}, kind)
 }
 
 // NoQuorum reports whether the issue says that the node has no quorum.

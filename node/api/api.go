@@ -82,6 +82,8 @@ type SymbolStatus struct {
 	TradingError string `json:"trading_error,omitempty"`
 	// The parts of trading_error that concern one strategy, by book.
 	BookErrors map[string]string `json:"book_errors,omitempty"`
+	// The parts of trading_error: the latest error of each strategy and purpose.
+	Failures []Failure `json:"failures,omitempty"`
 	// A sentence for each strategy that waits for candles, with its book and the time at which it begins.
 	Waiting []string `json:"waiting,omitempty"`
 	// The strategies that open no position after an exit, by book, with the end of that pause.
@@ -282,4 +284,12 @@ type Readiness struct {
 // Problem is the body of every error response.
 type Problem struct {
 	Error string `json:"error"`
+}
+
+// Failure is why a strategy does not trade as planned.
+type Failure struct {
+	Book string `json:"book,omitempty"` // missing while all strategies wait after a restore
+	// What fails: settings, decisions, purchases, sales or stop orders; or stopped, or restore.
+	Purpose string `json:"purpose"`
+	Text    string `json:"text"`
 }

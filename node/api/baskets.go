@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"net/http"
 	"net/url"
 
 	"hedgehog/exchange"
@@ -149,6 +150,17 @@ type BasketChange struct {
 	Add *decimal.Decimal `json:"add,omitempty" value:"number"`
 	// Refuse a signal that raises a weight and is older than this; by default 5m, and 0 for no limit.
 	MaxDelay *strategy.Duration `json:"max_delay,omitempty" value:"duration"`
+}
+
+// BasketSettings changes the settings of a basket's books, and starts nothing: PATCH /baskets/NAME.
+type BasketSettings struct {
+	// The fields of a Book that change, such as {"stop_loss":"0.05"}. A portfolio's budget changes only with a start.
+	Trading json.RawMessage `json:"trading" value:"book"`
+}
+
+// ConfigureBasket changes the settings of a basket, which stays stopped if it is.
+func (c *Client) ConfigureBasket(ctx context.Context, name string, s BasketSettings) (Basket, error) {
+	return fetch[Basket](ctx, c, http.MethodPatch, "/baskets/"+url.PathEscape(name), nil, s)
 }
 
 // Baskets returns all baskets, sorted by name.

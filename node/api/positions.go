@@ -37,6 +37,8 @@ type Position struct {
 	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
 	// Whether this answers the repetition of an order by hand that has ended or is open. Nothing was placed.
 	Duplicate bool `json:"duplicate,omitempty"`
+	// In the answer to a market sale of everything: what it has left in limit orders.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // PositionFill is what an order of a position has bought or sold: GET /positions/fills.

@@ -1,20 +1,8 @@
 package app
 
 import (
-	"fmt"
-	"strings"
-
 	"hedgehog/cluster"
-	"hedgehog/exchange"
-	"hedgehog/node/api"
 	"hedgehog/node/member"
-)
-
-// Kinds of issues with the health of a node, besides issueKey, issueExchange and issueDisk.
-const (
-	issueStream   = "stream"
-	issueDatabase = "database"
-	issueUnstable = "unstable node"
 )
 
 // health returns the health of this node.
@@ -50,48 +38,4 @@ func (st *Status) Unready() []string {
 		reasons = append(reasons, "the leader "+leader+" cannot be reached")
 	}
 	return reasons
-}
-
-// takeover returns a sentence on whether healthier nodes take over this node's symbols, or "" if the node has no leader.
-func (st *Status) takeover() string {
-	if !st.member.Raft().Quorum {
-		return ""
-	}
-	if st.member.HasSuccessor() {
-		return " Healthier nodes take over."
-	}
-	return " No healthier node is available."
-}
-
-// healthIssues returns the issues for the faults of this node. The findings of the key check describe the others.
-func (st *Status) healthIssues() (issues []api.Issue) {
-	node, h := st.member.Name(), st.health()
-	for _, f := range h.Faults {
-		add := func(severity api.Severity, kind, format string) {
-			text := fmt.Sprintf(format, node, strings.TrimSuffix(f.Text, "."))
-			issues = append(issues, api.Issue{Severity: severity, Kind: kind, Node: node, Text: text, Since: exchange.MicrosOf(f.Since)})
-		}
-		switch f.Kind {
-		case cluster.FaultExchange:
-			add(api.Critical, issueExchange, "Node %s cannot send orders: %s."+st.takeover()+
-				" Check its network, and whether the exchange is down or has banned its address.")
-		case cluster.FaultStream:
-			if h.Rank() < cluster.NoOrders { // otherwise the cause is the same
-				add(api.Warning, issueStream, "Node %s misses trades or order updates: %s."+st.takeover()+
-					" Check that its firewall and proxy allow websockets.")
-			}
-		case cluster.FaultStalled:
-			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+st.takeover()+" Check its disk and its load.")
-		case cluster.FaultDatabase:
-			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
-				add(api.Critical, issueDatabase, "Node %s cannot store market data: %s."+st.takeover()+" Check its disk.")
-			}
-		case cluster.FaultDisk:
-			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading continues. Free up disk space.")
-		case cluster.FaultUnstable:
-			add(api.Warning, issueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
-		case cluster.FaultAccount, cluster.FaultKey:
-		}
-	}
-	return issues
 }

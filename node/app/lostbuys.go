@@ -68,7 +68,7 @@ func (cs *Claims) EnforceHalt(ctx context.Context) error {
 // stay, and protect the coins. Trading must be halted. A node without an API key asks another one.
 func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err error) {
 	restored, err := cs.lost.state(ctx)
-	if err != nil || restored.generation == 0 {
+	if err != nil || restored.Current == 0 {
 		return left, err
 	}
 	if member.Caller(ctx) == "" { // that node has looked, and this one can be behind
@@ -94,7 +94,7 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 	}
 	ctx, cancel := context.WithTimeout(member.WithCaller(ctx, ""), lostBuysTimeout) // the owners are asked by this node
 	defer cancel()
-	left = api.Unclaimed{Searching: restored.searching, Symbols: make([]api.UnclaimedSymbol, len(restored.Coins))}
+	left = api.Unclaimed{Searching: restored.Searching, Symbols: make([]api.UnclaimedSymbol, len(restored.Coins))}
 	var symbols errgroup.Group
 	symbols.SetLimit(maxLostSymbols)
 	for i, coins := range restored.Coins {

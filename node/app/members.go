@@ -118,14 +118,3 @@ func (c *Cluster) unknownNode(node string) error {
 	names := slices.Sorted(maps.Keys(c.member.State().Members))
 	return fmt.Errorf("%w: %q is not one of %v", replicated.ErrUnknownNode, node, names)
 }
-
-// rebuildIssues returns a warning while a node keeps a state that a rebuild has discarded.
-func rebuildIssues(m *member.Member) []api.Issue {
-	dir, count := m.Discarded()
-	if count == 0 {
-		return nil
-	}
-	text := fmt.Sprintf("Node %s has been rebuilt, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
-		"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", m.Name(), dir)
-	return []api.Issue{{Severity: api.Warning, Kind: issueRebuilt, Node: m.Name(), Text: text}}
-}

@@ -13,6 +13,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/check"
 	"hedgehog/node/member"
+	"hedgehog/node/problems"
 	"hedgehog/node/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy/risk"
@@ -51,42 +52,24 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		return api.Overview{}, err
 	}
 	ov.updatePrices(safety.Assets, risks, symbols)
-	liquidations, err := ov.liquidationIssues(ctx, risks)
-	if err != nil {
-		return api.Overview{}, err
-	}
 	open, markets, err := ov.positions.openPositions(ctx)
 	if err != nil {
 		return api.Overview{}, err
 	}
-	ofBaskets, err := ov.baskets.issues(ctx)
-	if err != nil {
+	s := problems.Snapshot{Risk: safety, Symbols: symbols, Members: ov.members(missing)}
+	for i := range statuses {
+		s.Nodes = append(s.Nodes, statuses[i].Issues)
+	}
+	for _, p := range open {
+		m := markets[p.Symbol]
+		s.Open = append(s.Open, problems.Position{Position: p, Settings: m.book(p.Book), Explained: m.evidence.Against(&p.Position) != nil})
+	}
+	if err := ov.complete(ctx, &s, risks); err != nil {
 		return api.Overview{}, err
 	}
-	restored, err := ov.lost.state(ctx)
-	if err != nil {
-		return api.Overview{}, err
-	}
-	ofRestore, err := ov.lost.issues(ctx, restored)
-	if err != nil {
-		return api.Overview{}, err
-	}
-	rollback, err := ov.db.Rollback(ctx)
-	if err != nil {
-		return api.Overview{}, err
-	}
-	ofRestore = append(ofRestore, rollbackIssues(rollback, exchange.MicrosOf(ov.now()))...)
 	o := api.Overview{
-		Account: apiAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open),
-		Issues: sortIssues(append(ov.issues(safety, statuses, symbols, missing),
-			slices.Concat(findingIssues(restored.withoutLostOrders(ov.check.Report())), protectionIssues(open, markets, exchange.MicrosOf(ov.now())), ofBaskets, ofRestore,
-				lostStopIssues(open, markets), liquidations)...)),
+		Account: apiAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open), Issues: problems.Derive(&s),
 	}
-	ofSignals, err := ov.baskets.signalIssues(ctx, o.Issues, symbols)
-	if err != nil {
-		return api.Overview{}, err
-	}
-	o.Issues = sortIssues(ov.withoutLeader(append(o.Issues, ofSignals...), statuses[0].Issues))
 	midnight, err := ov.profitsAtMidnight(ctx)
 	if err != nil {
 		return api.Overview{}, err

@@ -1,8 +1,6 @@
 package app
 
 import (
-	"fmt"
-	"slices"
 	"testing"
 
 	"hedgehog/cluster"
@@ -12,7 +10,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/audit"
 )
 
 func TestWhoWatchesThePrice(t *testing.T) {
@@ -94,49 +91,6 @@ func TestSinceWhenPositionsAreUnprotected(t *testing.T) {
 	see(60, "", positionsOf(strategy.Unprotected, "no node", 1), 60)
 }
 
-func TestIssuesWithProtection(t *testing.T) {
-	book := strategy.DefaultSettings("grid")
-	book.Status, book.StopLoss = strategy.On, decimal.New(5, -2)
-	off := book
-	off.Status, off.ExitsOff = strategy.Off, true
-	aged := off
-	aged.StopLoss, aged.MaxAge = decimal.Zero, strategy.Day
-	plain := off
-	plain.StopLoss = decimal.Zero
-	const start = exchange.Micros(1e15)
-	for _, tt := range []struct {
-		name     string
-		book     strategy.Settings
-		open     []*api.Position
-		after    exchange.Micros
-		severity api.Severity // empty: no issue
-		kind     string
-	}{
-		{"protected", book, positionsOf(strategy.ProtectedByNode, "", 1, 2), 2 * unprotectedAfter, "", ""},
-		{"during a failover", book, positionsOf(strategy.Unprotected, "no node", 1, 2), unprotectedAfter - 1, "", ""},
-		{"for a minute", book, positionsOf(strategy.Unprotected, "no node", 1, 2), unprotectedAfter, api.Critical, issueUnprotected},
-		{"exits off", off, positionsOf(strategy.Unprotected, "off", 1, 2), 0, api.Warning, issueExitsOff},
-		{"exits off for a minute", off, positionsOf(strategy.Unprotected, "off", 1, 2), unprotectedAfter, api.Critical, issueExitsOff},
-		{"exits off without a stop-loss", aged, positionsOf(strategy.NoStopLoss, "", 1), unprotectedAfter, api.Warning, issueExitsOff},
-		{"exits off without any", plain, positionsOf(strategy.NoStopLoss, "", 1), unprotectedAfter, "", ""},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			markets := map[string]*protectionInputs{"XRPUSDT": {settings: replicated.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{tt.book}}}}
-			new(unprotected).update("", tt.open, start)
-			issues := protectionIssues(tt.open, markets, start+tt.after)
-			if tt.severity == "" {
-				if len(issues) > 0 {
-					t.Errorf("issues %+v, want none", issues)
-				}
-				return
-			}
-			if len(issues) != 1 || issues[0].Severity != tt.severity || issues[0].Kind != tt.kind || issues[0].Symbol != "XRPUSDT" {
-				t.Errorf("issues %+v, want one that is %s about %s", issues, tt.severity, tt.kind)
-			}
-		})
-	}
-}
-
 func TestBuyingWithoutAStopLoss(t *testing.T) {
 	book := strategy.DefaultSettings("grid")
 	order := func(state strategy.OrderState) strategy.Order {
@@ -152,40 +106,6 @@ func TestBuyingWithoutAStopLoss(t *testing.T) {
 		}}
 		if got := buyingUnprotected(open, markets)["USDT"]; !got.Equal(decimal.New(want, 0)) {
 			t.Errorf("with a stop-loss of %s, %s USDT could be bought without one, want %d", stopLoss, got, want)
-		}
-	}
-}
-
-func TestLastingFindingsAreOneIssueForEachSymbolAndKind(t *testing.T) {
-	const now = exchange.Micros(1e15)
-	report := &audit.Report{Time: now, Findings: []audit.Finding{
-		{Kind: audit.Coins, Symbol: "XRPUSDT", Book: "dca", Harmless: true, Since: now - 2*audit.LastsFor},
-		{Kind: audit.Coins, Symbol: "XRPUSDT", Book: "grid", Number: audit.AllPositions, Since: now - audit.LastsFor},
-		{Kind: audit.Coins, Symbol: "BTCUSDT", Harmless: true, Since: now - audit.LastsFor},
-		{Kind: audit.Exits, Symbol: "XRPUSDT", Since: now - audit.LastsFor + 1},
-	}}
-	var got []string
-	for _, i := range findingIssues(report) {
-		got = append(got, fmt.Sprint(i.Severity, " ", i.Kind, " ", i.Symbol, " ", (now-i.Since)/audit.LastsFor))
-	}
-	if want := []string{"critical coins differ XRPUSDT 2", "warning coins differ BTCUSDT 1"}; !slices.Equal(got, want) {
-		t.Errorf("issues %q, want %q", got, want)
-	}
-
-	open := positionsOf(strategy.Unprotected, "coins are missing", 1)
-	markets := map[string]*protectionInputs{"XRPUSDT": {evidence: audit.Evidence{Findings: report.Lasting()}}}
-	if issues := protectionIssues(open, markets, now); len(issues) > 0 {
-		t.Errorf("further issues %+v, want none about the same", issues)
-	}
-}
-
-func TestLostStopIsCriticalWithoutAnother(t *testing.T) {
-	lost := &api.Position{Position: strategy.Position{Symbol: "LTCUSDT", Book: "dip", Held: decimal.New(5, 0), RestoredStop: strategy.StopLost}}
-	for percent, want := range map[int64]api.Severity{0: api.Critical, 30: api.Warning} {
-		book := strategy.Settings{Book: "dip", Exits: strategy.Exits{StopLoss: decimal.New(percent, -2)}}
-		markets := map[string]*protectionInputs{"LTCUSDT": {settings: replicated.Settings{Books: []strategy.Settings{book}}}}
-		if issues := lostStopIssues([]*api.Position{lost, lost}, markets); len(issues) != 1 || issues[0].Severity != want {
-			t.Errorf("stop-loss of %d %%: problems %+v, want one that is %s", percent, issues, want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/node/problems"
 )
 
 // briefSilence is how long a living node can fail to answer before that is worth an alert. A node that stops or starts does so
@@ -34,7 +35,7 @@ func (s *silence) withoutBrief(issues []api.Issue, members []member.Node, now ti
 	since := make(map[run]time.Time)
 	issues = slices.DeleteFunc(issues, func(i api.Issue) bool {
 		at := slices.IndexFunc(members, func(n member.Node) bool { return n.Name == i.Node && n.State == gossip.Alive })
-		if i.Kind != issueNode || at < 0 {
+		if !problems.IsNodeDown(i) || at < 0 {
 			return false
 		}
 		id := run{i.Node, members[at].Meta.Started}

@@ -22,7 +22,7 @@ func TestOnlyALastingSilenceOfALivingNodeIsWorthAnAlert(t *testing.T) {
 		{12, 3, gossip.Failed, true},
 	} {
 		members := []member.Node{{Member: gossip.Member{Name: "n2", State: look.state, Meta: gossip.Meta{Started: look.started}}}}
-		issues := s.withoutBrief([]api.Issue{{Kind: issueNode, Node: "n2"}}, members, time.Unix(look.second, 0))
+		issues := s.withoutBrief([]api.Issue{{Kind: "node down", Node: "n2"}}, members, time.Unix(look.second, 0))
 		if (len(issues) > 0) != look.alert {
 			t.Errorf("%+v: issues %v", look, issues)
 		}

@@ -2,25 +2,23 @@ package app
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/keycheck"
 	"hedgehog/node/access"
 	"hedgehog/node/account"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/node/parts"
+	"hedgehog/node/problems"
 	"hedgehog/node/symbols"
 	"hedgehog/node/trading"
 	"hedgehog/storage"
-	"hedgehog/strategy/audit"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // Status reports the state of this node and of the active symbols.
@@ -97,7 +95,6 @@ func (st *Status) Local(ctx context.Context, _ struct{}) (api.Status, error) {
 		ActiveSymbols: len(active),
 		Symbols:       make([]api.SymbolStatus, 0, len(active)),
 		Replays:       st.replays.progress(),
-		Issues:        st.nodeIssues(),
 	}
 	commissions, err := st.db.Replicated.Commissions(ctx)
 	if err != nil {
@@ -116,23 +113,9 @@ func (st *Status) Local(ctx context.Context, _ struct{}) (api.Status, error) {
 			symbol.Commission = &c.Commission
 		}
 		s.Symbols = append(s.Symbols, symbol)
-		if len(symbol.Parts) > 0 {
-			s.Issues = append(s.Issues, st.saleIssues(settings.Symbol)...)
-		}
 	}
+	s.Issues = st.issues(s.Symbols)
 	return s, nil
-}
-
-// saleIssues returns a problem for each of this node's books of a symbol whose strategy keeps failing to sell. The check
-// cannot find these: only the trader knows the strategy's plan.
-func (st *Status) saleIssues(symbol string) (issues []api.Issue) {
-	for _, t := range st.books.Status(symbol).Traders {
-		if b := t.BlockedSale; b.Err != nil && st.exchangeTime()-b.Since >= audit.LastsFor {
-			issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Exits), Symbol: symbol, Since: b.Since,
-				Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange.", symbol, t.Book, strings.TrimSuffix(b.Err.Error(), "."))})
-		}
-	}
-	return issues
 }
 
 // exchangeStatus returns what is known of the exchange.
@@ -145,35 +128,32 @@ func (st *Status) exchangeStatus() api.ExchangeStatus {
 	return s
 }
 
-// nodeIssues returns the problems that only this node knows, such as those with its API key.
-func (st *Status) nodeIssues() []api.Issue {
-	var issues []api.Issue
-	severities := map[keycheck.Severity]api.Severity{keycheck.Error: api.Critical, keycheck.Warning: api.Warning, keycheck.Notice: api.Notice}
+// issues returns the problems that only this node knows, given its status of the active symbols.
+func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
+	n := problems.Node{
+		Name: st.member.Name(), Time: st.exchangeTime(), Health: st.health(), Quorum: st.member.Raft().Quorum,
+		SymbolsErr: st.symbols.Status().Err, BackupProblem: st.backupProblem(),
+	}
+	n.Successor = len(n.Health.Faults) > 0 && st.member.HasSuccessor()
 	if st.account != nil {
-		for _, f := range st.account.Findings() {
-			kind := issueKey
-			if f.Code == keycheck.RestrictedLocation {
-				kind = issueExchange
+		n.Key = st.account.Findings()
+	}
+	if dir, count := st.member.Discarded(); count > 0 {
+		n.Discarded = dir
+	}
+	for i := range symbols {
+		if len(symbols[i].Parts) == 0 {
+			continue
+		}
+		for _, t := range st.books.Status(symbols[i].Symbol).Traders {
+			b := t.BlockedSale
+			first := slices.IndexFunc(t.Positions, func(p *strategy.Position) bool {
+				return p.Held.Sign() > 0 && (b.Lot == p.Lot || b.Lot == trader.AllLots)
+			})
+			if b.Err != nil && first >= 0 {
+				n.Sales = append(n.Sales, problems.BlockedSale{Symbol: symbols[i].Symbol, Book: t.Book, Position: t.Positions[first].Number, Since: b.Since, Err: b.Err})
 			}
-			issues = append(issues, api.Issue{Severity: severities[f.Severity], Kind: kind, Node: st.member.Name(), Text: f.Text})
 		}
 	}
-	if err := st.symbols.Status().Err; err != nil {
-		text := "The exchange's symbols cannot be read: " + err.Error() + "."
-		if errors.Is(err, exchange.ErrRestrictedLocation) {
-			text = keycheck.LocationText(err)
-		}
-		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueExchange, Node: st.member.Name(), Text: text})
-	}
-	explained := slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == issueExchange })
-	for _, i := range st.healthIssues() {
-		if i.Kind != issueExchange || !explained {
-			issues = append(issues, i)
-		}
-	}
-	issues = append(issues, rebuildIssues(st.member)...)
-	if text := st.backupProblem(); text != "" {
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueBackup, Node: st.member.Name(), Text: text})
-	}
-	return issues
+	return problems.OfNode(&n)
 }

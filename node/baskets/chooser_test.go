@@ -17,6 +17,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/baskets"
 	"hedgehog/node/member"
+	"hedgehog/node/problems"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -168,7 +169,7 @@ func (w *world) after(d time.Duration, members, issue string) {
 	if strings.Join(got, ", ") != members {
 		w.t.Errorf("members %q, want %q", got, members)
 	}
-	if issues := baskets.Issues(&all[0], now()); len(issues) != min(len(issue), 1) || issue != "" && !strings.Contains(issues[0].Text, issue) {
+	if issues := (&problems.Basket{BasketState: all[0]}).Issues(now(), nil); len(issues) != min(len(issue), 1) || issue != "" && !strings.Contains(issues[0].Text, issue) {
 		w.t.Errorf("issues %+v, want %q", issues, issue)
 	}
 }

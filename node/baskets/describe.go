@@ -6,9 +6,7 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"time"
 
-	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -102,56 +100,4 @@ func state(b *replicated.BasketState, symbol string) api.MemberState {
 	default:
 		return api.MemberReady
 	}
-}
-
-// IssueKind is the kind of a basket's issues.
-const IssueKind = "basket"
-
-// A choice is an issue when it is this late. One after a start is more urgent: the user waits for it.
-const (
-	lateChoice      = 24 * time.Hour
-	lateFirstChoice = 10 * time.Minute
-)
-
-// Issues returns the problems of a basket, for the status and for alerts. Waiting for a place is none.
-func Issues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue) {
-	add := func(symbol string, since exchange.Micros, format string, args ...any) {
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: IssueKind, Symbol: symbol, Since: since, Text: fmt.Sprintf(format, args...)})
-	}
-	switch late := now.Time().Sub(b.Due().Time()); {
-	case !b.On(), b.Follow != nil:
-	case late >= lateChoice, b.Chosen == 0 && late >= lateFirstChoice:
-		add("", b.Due(), "The members of basket %s cannot be chosen, so they stay as they are: the leader's log says why.", b.Name())
-	case b.Chosen != 0 && len(b.Members) == 0:
-		add("", 0, "Basket %s has no members: 'hedgehog basket' says why.", b.Name())
-	}
-	for _, symbol := range b.Delisted {
-		if t := b.Totals[symbol]; t.Positions > 0 {
-			add(symbol, 0, "%s was delisted, and basket %s cannot sell it: %s %s of the budget stay in use. Ask the exchange what becomes of the coins.",
-				symbol, b.Name(), t.Used.Round(2), b.Quote)
-		}
-	}
-	for _, symbol := range leftUnsold(b, now) {
-		add(symbol, 0, "%s has weight 0 in portfolio %s, but is not sold because it is stopped: close its position, or use 'hedgehog basket start %[2]s'.", symbol, b.Name())
-	}
-	return issues
-}
-
-// exitTime is how long an exit may take to sell. It sets the weight to 0 first, and also works in a stopped symbol.
-const exitTime = 5 * exchange.Second
-
-// leftUnsold returns the stopped symbols that hold coins although their weight is 0.
-func leftUnsold(b *replicated.BasketState, now exchange.Micros) (symbols []string) {
-	if b.Follow == nil {
-		return nil
-	}
-	for _, symbol := range slices.Sorted(maps.Keys(b.Follow.Members)) {
-		m := b.Follow.Members[symbol]
-		stopped := m.Status == strategy.Off && !slices.Contains(b.Delisted, symbol)
-		exiting := m.Exited > 0 && now-m.Received < exitTime
-		if stopped && !exiting && m.Weight.IsZero() && b.Totals[symbol].Positions > 0 {
-			symbols = append(symbols, symbol)
-		}
-	}
-	return symbols
 }

@@ -39,16 +39,14 @@ func (c *Checker) readFees(ctx context.Context, r *audit.Reading) error {
 
 // feesSince returns the part of the total fees in an asset that is from positions which were open at a time or later. These
 // can be thousands, so it reads them only when the time changes.
-func (c *Checker) feesSince(ctx context.Context, asset string, since exchange.Micros, total decimal.Decimal) (paid decimal.Decimal, _ error) {
+func (c *Checker) feesSince(ctx context.Context, asset string, since exchange.Micros, total decimal.Decimal) (decimal.Decimal, error) {
 	cached, _ := c.earlierFees.Load(asset)
 	if earlier, ok := cached.(earlierFees); ok && earlier.before == since {
 		return total.Sub(earlier.total), nil
 	}
-	for p, err := range c.db.Replicated.SelectPositions(ctx, "", "", since) {
-		if err != nil {
-			return decimal.Zero, err
-		}
-		paid = paid.Add(p.Fees[asset])
+	paid, err := c.db.Replicated.FeesSince(ctx, asset, since)
+	if err != nil {
+		return decimal.Zero, err
 	}
 	c.earlierFees.Store(asset, earlierFees{since, total.Sub(paid)})
 	return paid, nil

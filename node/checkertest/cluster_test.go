@@ -302,7 +302,7 @@ func (c *testCluster) performOne(b *trader.Book, a trader.Action) {
 	case trader.Balance: // after a change of owner, a sell order can be sent before the fills of the former one arrive
 		balances := c.engine.Account(account).Balances
 		i := slices.IndexFunc(balances, func(b exchange.Balance) bool { return b.Asset == c.rules.BaseAsset })
-		b.Available(c.micros(), balances[i].Free, decimal.Zero)
+		b.Available(c.micros(), trader.Coins{Free: balances[i].Free, Missing: decimal.Zero})
 	default:
 		c.tb.Fatalf("action %d was not expected", a.Kind)
 	}

@@ -52,7 +52,7 @@ type signalPort struct {
 	srv *Server
 
 	mu    sync.Mutex
-	rates map[string]*rate.Limiter // by basket; guarded by mu
+	rates map[string]*signalRate // by basket; guarded by mu
 }
 
 func (p *signalPort) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -86,29 +86,37 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 		}
 		return errWrongSecret
 	}
-	if !p.allow(name) {
+	if allowed, first := p.allow(name); !allowed {
+		if first {
+			p.srv.app.Baskets.RecordUnread(r.Context(), name, errSignalRate)
+		}
 		w.Header().Set("Retry-After", "1")
 		return errSignalRate
 	}
 	defer connlimit.Busy(r.Context())()
 	s, err := readSignal(r)
 	if err != nil {
+		p.srv.app.Baskets.RecordUnread(r.Context(), name, err)
 		return err
 	}
 	a, err := p.srv.app.Baskets.SignalWithSecret(r.Context(), name, s)
 	return answer(w, a, err)
 }
 
+// signalRate limits the requests with the secret of a basket.
+type signalRate struct{ allowed, recorded *rate.Limiter }
+
 // allow counts a request with the secret of a basket, and reports whether it is within the limit. Others do not count, so
-// that strangers cannot use the limit up.
-func (p *signalPort) allow(basket string) bool {
+// that strangers cannot use the limit up. first is true for one request a minute that is not.
+func (p *signalPort) allow(basket string) (allowed, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.rates == nil {
-		p.rates = make(map[string]*rate.Limiter)
+		p.rates = make(map[string]*signalRate)
 	}
 	if p.rates[basket] == nil {
-		p.rates[basket] = rate.NewLimiter(rate.Every(time.Minute/signalsPerMinute), signalsPerMinute)
+		p.rates[basket] = &signalRate{rate.NewLimiter(rate.Every(time.Minute/signalsPerMinute), signalsPerMinute), rate.NewLimiter(rate.Every(time.Minute), 1)}
 	}
-	return p.rates[basket].Allow()
+	allowed = p.rates[basket].allowed.Allow()
+	return allowed, !allowed && p.rates[basket].recorded.Allow()
 }

@@ -83,6 +83,7 @@ func (m *Member) call(ctx context.Context, do func(*http.Request) (*http.Respons
 	if err != nil {
 		return fmt.Errorf("call %s%s: %w", node, path, err)
 	}
+	passPending(r)
 	response, err := do(r)
 	if err != nil {
 		return fmt.Errorf("call %s%s: %w", node, path, err)

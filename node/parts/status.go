@@ -9,6 +9,7 @@ import (
 	"hedgehog/node/metrics"
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy/trader"
 )
 
 // Status returns the status of a symbol on this node, with its stored settings. It does not include what
@@ -39,6 +40,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	for _, b := range stored.Books {
 		if b.Reason != "" {
 			addBookError(b.Book, b.Reason)
+			s.Failures = append(s.Failures, api.Failure{Book: b.Book, Purpose: "stopped", Text: b.Reason})
 		}
 	}
 	if v == nil {
@@ -61,11 +63,18 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		s.LastPrice, s.PriceTimeUS = new(q.Price.Decimal()), q.Time
 	}
 	if books.Recovering {
-		addError("trading begins about a minute after the cluster was recovered, in case the former one still trades")
+		const text = "trading begins about a minute after the cluster was recovered, in case the former one still trades"
+		addError(text)
+		s.Failures = append(s.Failures, api.Failure{Purpose: "restore", Text: text})
 	}
 	for _, book := range books.Traders {
 		if len(book.Blockers) > 0 {
 			addBookError(book.Book, book.Blockers.String())
+		}
+		for purpose, text := range book.Blockers.ByPurpose() {
+			if text != "" {
+				s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: trader.Purpose(purpose).String(), Text: text})
+			}
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)

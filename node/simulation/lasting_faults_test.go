@@ -317,7 +317,7 @@ func (e *lastingRun) restoreBackup() error {
 		w.machines[name].crash(powerCut)
 		synctest.Wait() // until everything that depended on the node has noticed
 	}
-	if err := w.startRestored(kept, w.names[0]); err != nil {
+	if err := w.startRestored(kept, false, w.names[0]); err != nil {
 		return err
 	}
 	e.sendsFrom = w.now() + trader.RecoverAfter + restoredBound
@@ -333,9 +333,9 @@ const restoredBound = 5 * time.Second
 
 // startRestored starts a new cluster with the state of a backup. The model of Raft has no snapshots, so each node gets a copy
 // of the restored database.
-func (w *world) startRestored(file string, nodes ...string) error {
+func (w *world) startRestored(file string, halted bool, nodes ...string) error {
 	ctx, m, dir := context.Background(), w.machines[nodes[0]], filepath.Join(w.dir, "restored")
-	r, err := node.Restore(ctx, node.RestoreConfig{Source: file, DataDir: dir, Name: m.name})
+	r, err := node.Restore(ctx, node.RestoreConfig{Source: file, DataDir: dir, Name: m.name, Halt: halted})
 	if err != nil {
 		return err
 	}

@@ -109,7 +109,7 @@ func (r *matrixRun) restore() {
 	for _, name := range r.names {
 		r.kill(name)
 	}
-	r.must(r.startRestored(r.backup, r.names...))
+	r.must(r.startRestored(r.backup, false, r.names...))
 	r.pin()
 	r.ready = r.now() + outcomeWait
 	time.Sleep(restoredBound)

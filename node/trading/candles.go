@@ -67,9 +67,13 @@ func (t *Trader) noteRead(b *trader.Blocker, err error) {
 func (t *Trader) blockedSale() trader.Blocker {
 	if slices.ContainsFunc(t.book.Positions(), func(p *strategy.Position) bool { return p.Held.Sign() > 0 }) {
 		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.unreadCandles, t.highs.unread} {
-			if b.Err != nil {
-				return b
+			if b.Err == nil {
+				continue
 			}
+			if b.Purpose != trader.Selling {
+				b.Lot = trader.AllLots
+			}
+			return b
 		}
 	}
 	return trader.Blocker{}

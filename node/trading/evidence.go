@@ -54,6 +54,7 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if before.Has(audit.Coins, symbol, book) && !report.Has(audit.Coins, symbol, book) {
 				t.CoinsFreed()
 			}
+			t.lacking.Store(report.LacksCoins(symbol, book))
 			t.Prompt(e.Markets.Quote(symbol))
 		}
 	}

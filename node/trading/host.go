@@ -24,25 +24,6 @@ func (h bookHost) OpenOrders(ctx context.Context) ([]exchange.Order, exchange.Mi
 	return h.books.Account.openOrdersOf(ctx, h.market.Symbol.Name)
 }
 
-func (h bookHost) Balance(ctx context.Context) (free, missing decimal.Decimal, err error) {
-	account, err := h.books.node.Client.Account(ctx)
-	if err != nil {
-		return free, missing, err
-	}
-	held, err := h.books.node.DB.Holdings(ctx)
-	if err != nil {
-		return free, missing, err
-	}
-	asset := h.market.Symbol.BaseAsset
-	missing = held[asset].Sub(exchange.InEarn(account.Balances, asset))
-	for _, b := range account.Balances {
-		if b.Asset == asset {
-			free, missing = b.Free, missing.Sub(b.Free).Sub(b.Locked)
-		}
-	}
-	return free, missing, nil
-}
-
 func (h bookHost) Fee(ctx context.Context) decimal.Decimal {
 	return h.books.Fees.storedFee(ctx, h.market.Symbol.Name, h.market.Fee)
 }
@@ -64,9 +45,14 @@ type stepLog struct {
 }
 
 // Commit commits a step, and then publishes the positions that it has changed.
-func (l stepLog) Commit(ctx context.Context, s strategy.Step) (refused map[string]*strategy.Refusal, err error) {
+func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicated.Audit) (refused map[string]*strategy.Refusal, err error) {
 	s.Epoch = int64(l.epoch)
-	result, err := l.node.Member.Propose(ctx, replicated.Command{Step: &replicated.StepChange{Node: l.node.Member.Name(), Step: s}})
+	version := l.node.Member.Version()
+	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s.For(version)}
+	if !version.Before(strategy.V10) {
+		change.Audits = audits
+	}
+	result, err := l.node.Member.Propose(ctx, replicated.Command{Step: change})
 	if err != nil {
 		return nil, err
 	}

@@ -20,6 +20,7 @@ import (
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/trading"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/trader"
@@ -89,7 +90,7 @@ func (m *replayedMarket) Candles(context.Context, string, int, int) ([]exchange.
 // slowLog is a replicated log that needs longer for a step than the exchange for a trade.
 type slowLog struct{ *replayedMarket }
 
-func (l slowLog) Commit(context.Context, strategy.Step) (map[string]*strategy.Refusal, error) {
+func (l slowLog) Commit(context.Context, strategy.Step, []*replicated.Audit) (map[string]*strategy.Refusal, error) {
 	l.passing.Lock()
 	defer l.passing.Unlock()
 	return nil, nil

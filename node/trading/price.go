@@ -14,7 +14,7 @@ func (t *Trader) Prompt(q streamer.Quote) {
 	t.signal()
 }
 
-// CoinsFreed is trader.Book.CoinsFreed. It is safe for concurrent use and does not block.
+// CoinsFreed reports that the account covers the book again. It is safe for concurrent use and does not block.
 func (t *Trader) CoinsFreed() {
 	t.freed.Store(true)
 	t.signal()
@@ -25,8 +25,9 @@ func (t *Trader) Answered() exchange.Micros { return exchange.Micros(t.answered.
 
 // answer passes on what the check has found, and answers the latest Prompt.
 func (t *Trader) answer() {
-	if t.freed.Swap(false) {
-		t.book.CoinsFreed(t.options.Now())
+	if lacking := t.lacking.Load(); t.freed.Swap(false) || lacking != t.lacked {
+		t.lacked = lacking
+		t.book.SetCoins(t.options.Now(), lacking)
 		t.perform()
 	}
 	q := t.prompt.Swap(nil)
@@ -52,13 +53,14 @@ func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
 	if q.Polled {
 		t.book.Quote(now, q.Time, q.Price)
 	}
+	var missed exchange.Micros
 	if q.Missed {
-		if q.Traded != t.missed {
-			t.missed, t.highs.wanted = q.Traded, true
+		if missed = q.Traded; missed != t.missed {
+			t.missed, t.highs.wanted = missed, true
 		}
-		if t.book.MissedTrades(now, q.Traded) {
-			t.loadCandles()
-		}
+	}
+	if q.Polled && t.book.Silence(now, missed) {
+		t.loadCandles()
 	}
 }
 

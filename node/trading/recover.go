@@ -75,6 +75,6 @@ func commitRecovery(ctx context.Context, log Log, b *trader.Book, before strateg
 		return err
 	}
 	step.Memory = before.Memory // only a started book has it
-	_, err = log.Commit(ctx, step)
+	_, err = log.Commit(ctx, step, nil)
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -20,14 +21,20 @@ var ErrStopped = errors.New("the trader has stopped: look at the positions befor
 
 // request is a request of a user.
 type request struct {
-	do   func(b *trader.Book, now exchange.Micros) error
-	done chan error // has capacity for the result
+	do    func(b *trader.Book, now exchange.Micros) error
+	audit *replicated.Audit // nil: none
+	done  chan error        // has capacity for the result
 }
 
 // Do has do called with the Book by the goroutine of Run. It returns when everything that follows is in
 // the log, or with the first error. It is safe for concurrent use.
 func (t *Trader) Do(ctx context.Context, do func(b *trader.Book, now exchange.Micros) error) error {
-	r := &request{do: do, done: make(chan error, 1)}
+	return t.DoAudited(ctx, nil, do)
+}
+
+// DoAudited is Do for a request of a user. If the book accepts it, its entry is committed with the step that follows. entry may be nil.
+func (t *Trader) DoAudited(ctx context.Context, entry *replicated.Audit, do func(b *trader.Book, now exchange.Micros) error) error {
+	r := &request{do: do, audit: entry, done: make(chan error, 1)}
 	t.mu.Lock()
 	if t.ended {
 		t.mu.Unlock()
@@ -156,6 +163,9 @@ func (t *Trader) takeRequests() {
 			r.done <- err
 		} else {
 			t.waiting = append(t.waiting, r)
+			if r.audit != nil {
+				t.audits = append(t.audits, r.audit)
+			}
 		}
 		t.perform()
 	}

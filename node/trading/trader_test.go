@@ -18,6 +18,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/trading"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/naive"
 	"hedgehog/strategy/trader"
@@ -107,7 +108,7 @@ func (h host) Fee(ctx context.Context) decimal.Decimal {
 	return h.fee(ctx)
 }
 
-func (host) Balance(context.Context) (free, missing decimal.Decimal, err error) {
+func (host) Coins(context.Context, exchange.Micros) (trader.Coins, error) {
 	panic("the trader asks for the balance, although no sale has failed")
 }
 
@@ -124,7 +125,7 @@ type memoryLog struct {
 	err     error
 }
 
-func (l *memoryLog) Commit(_ context.Context, s strategy.Step) (map[string]*strategy.Refusal, error) {
+func (l *memoryLog) Commit(_ context.Context, s strategy.Step, _ []*replicated.Audit) (map[string]*strategy.Refusal, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.err == nil {

@@ -31,6 +31,9 @@ func auditShare(kind auditlog.Kind) int64 {
 type Audit struct {
 	// Request identifies the user's request, which has one entry even if it takes several commands or is repeated.
 	Request string `json:"request"`
+	// Settles limits the effect to an entry of the same request whose outcome is unknown. A refused request has one only if a
+	// step has recorded it.
+	Settles bool `json:"settles,omitempty"`
 	auditlog.Entry
 }
 
@@ -48,6 +51,8 @@ func (a *Audit) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	switch {
 	case err != nil:
 		return Result{}, err
+	case a.Settles && (row.Outcome != auditlog.Unknown || !reflect.DeepEqual(row.Changes, a.Changes)):
+		return Result{}, nil
 	case row.Number == 0:
 		row.Entry = a.Entry
 	case row.Outcome == auditlog.Unknown, a.Outcome == auditlog.Refused:

@@ -55,6 +55,9 @@ func (c *BasketChange) action() (auditlog.Kind, string) {
 	if c.Stop {
 		return auditlog.Settings, "basket stop"
 	}
+	if c.KeepStatus {
+		return auditlog.Settings, "basket settings"
+	}
 	return auditlog.Settings, "basket start"
 }
 

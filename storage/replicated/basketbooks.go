@@ -31,7 +31,7 @@ func (b *Basket) setMembers(ctx context.Context, tx sqlite.Tx, members []string,
 	}
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
 		if books[symbol].Status == strategy.On && !slices.Contains(members, symbol) {
-			if err := b.putBook(ctx, tx, symbol, strategy.Shutdown); err != nil {
+			if err := b.putBook(ctx, tx, symbol, strategy.Shutdown, ""); err != nil {
 				return err
 			}
 		}
@@ -48,7 +48,7 @@ func (b *Basket) setMembers(ctx context.Context, tx sqlite.Tx, members []string,
 
 // join turns the book of a symbol on, and streaming and the assignment if they are off.
 func (b *Basket) join(ctx context.Context, tx sqlite.Tx, symbol string) error {
-	if err := b.putBook(ctx, tx, symbol, strategy.On); err != nil {
+	if err := b.putBook(ctx, tx, symbol, strategy.On, ""); err != nil {
 		return err
 	}
 	for _, part := range []struct{ document, statement string }{
@@ -66,14 +66,14 @@ func (b *Basket) join(ctx context.Context, tx sqlite.Tx, symbol string) error {
 	return nil
 }
 
-// putBook stores the book of a symbol with the basket's settings and a status.
-func (b *Basket) putBook(ctx context.Context, tx sqlite.Tx, symbol string, status strategy.Status) error {
+// putBook stores the book of a symbol with the basket's settings, a status and its reason.
+func (b *Basket) putBook(ctx context.Context, tx sqlite.Tx, symbol string, status strategy.Status, reason string) error {
 	s, err := storedSettings(ctx, tx, symbol)
 	if err != nil {
 		return err
 	}
 	book := b.Book()
-	book.Status = status
+	book.Status, book.Reason = status, reason
 	if b.Follow != nil && b.Follow.Members[symbol] != nil {
 		book.Task = b.Follow.Members[symbol].Task
 	}
@@ -174,7 +174,7 @@ func (c *SettingsChange) CheckBaskets(s Settings) (err error) {
 }
 
 func belongsToBasket(name string) error {
-	return fmt.Errorf("%w: the books called %s belong to a basket: change it with 'hedgehog basket start %[2]s', or choose another --book", ErrConflict, name)
+	return fmt.Errorf("%w: the books called %s belong to a basket: change it with 'hedgehog basket settings %[2]s', or choose another --book", ErrConflict, name)
 }
 
 // takeName prepares for a new book that is not a basket's. A basket with its name is deleted if it has ended, and

@@ -26,7 +26,10 @@ type BasketChange struct {
 	Name string          `json:"name"`
 	Time exchange.Micros `json:"time"` // of the exchange's clock
 	// Stop shuts the basket's books down instead. The following fields are ignored.
-	Stop    bool      `json:"stop,omitempty"`
+	Stop bool `json:"stop,omitempty"`
+	// KeepStatus applies only Trading to an existing basket, and starts neither it nor any of its books.
+	KeepStatus bool `json:"keep_status,omitempty"`
+
 	Quote   *string   `json:"quote,omitempty"`
 	Top     *int      `json:"top,omitempty"`
 	Without *[]string `json:"without,omitempty"`
@@ -39,7 +42,9 @@ type BasketChange struct {
 }
 
 // Merge returns a basket as it is after the start, or an error that names the invalid values.
-func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
+func (c *BasketChange) Merge(b Basket) (Basket, error) { return c.mergeIn(CommandVersion, b) }
+
+func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Basket, err error) {
 	before := b
 	if c.Weights != nil && b.Follow == nil {
 		b.Settings.Strategy, b.Settings.Pause = follow.Name, 0
@@ -49,7 +54,7 @@ func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
 	put(&b.Without, c.Without)
 	put(&b.Minutes, c.Minutes)
 	put(&b.Hold, c.Hold)
-	if b.Settings, err = b.Settings.Merge(c.Trading); err != nil {
+	if b.Settings, err = b.Settings.MergeIn(version, c.Trading); err != nil {
 		return Basket{}, err
 	}
 	if c.Weights != nil || b.Follow != nil {
@@ -58,7 +63,14 @@ func (c *BasketChange) Merge(b Basket) (_ Basket, err error) {
 		}
 	}
 	b.Settings.Status, b.Settings.Reason, b.Settings.ExitsOff = strategy.On, "", false
-	b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
+	switch {
+	case !c.KeepStatus:
+		b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
+	case b.Follow != nil && !b.Settings.Budget.Equal(before.Settings.Budget):
+		return Basket{}, fmt.Errorf("another budget makes a portfolio trade: change it with 'hedgehog basket start %s'", b.Name())
+	default:
+		b.Settings.Status = before.Settings.Status
+	}
 	if err := basket.ValidateHold(b.Hold); err != nil {
 		return Basket{}, err
 	}
@@ -82,7 +94,7 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	switch {
 	case err != nil:
 		return Result{}, err
-	case c.Stop && !exists:
+	case (c.Stop || c.KeepStatus) && !exists:
 		return Result{}, fmt.Errorf("%w: there is no basket %s", ErrConflict, c.Name)
 	case c.Stop:
 		return Result{Applied: 1}, b.stop(ctx, tx, c.Time)
@@ -92,7 +104,11 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 			return Result{}, err
 		}
 	}
-	next, err := c.Merge(b)
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
+	next, err := c.mergeIn(version, b)
 	if err != nil {
 		return Result{}, asInvalid(err)
 	}
@@ -101,6 +117,9 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	}
 	if err := next.Book().Validate(); err != nil { // its share of the budget
 		return Result{}, asInvalid(err)
+	}
+	if c.KeepStatus {
+		return Result{Applied: 1}, next.configure(ctx, tx)
 	}
 	if err := next.start(ctx, tx, &b); err != nil {
 		return Result{}, err
@@ -127,15 +146,7 @@ func admitBasket(ctx context.Context, tx sqlite.Tx) error {
 
 // start stores the basket, and gives its settings to the books that it had before.
 func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error {
-	if b.Follow == nil { // a user's script can have the name of that strategy
-		latest := []strategy.Settings{b.Settings}
-		if err := chooseVersions(ctx, tx, latest); err != nil {
-			return err
-		}
-		b.Settings = latest[0]
-	}
-	b.Revision++
-	books, err := b.books(ctx, tx)
+	books, err := b.revise(ctx, tx)
 	if err != nil {
 		return err
 	}
@@ -148,7 +159,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error 
 		case slices.Contains(b.Members, symbol):
 			err = b.join(ctx, tx, symbol)
 		default:
-			err = b.putBook(ctx, tx, symbol, books[symbol].Status)
+			err = b.putBook(ctx, tx, symbol, books[symbol].Status, "")
 		}
 		if err != nil {
 			return err
@@ -158,6 +169,36 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error 
 		return err
 	}
 	return b.put(ctx, tx)
+}
+
+// configure stores the basket, and gives its settings to its books. Each keeps its status, and the reason for it.
+func (b *Basket) configure(ctx context.Context, tx sqlite.Tx) error {
+	books, err := b.revise(ctx, tx)
+	if err != nil {
+		return err
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(books)) {
+		if err := b.putBook(ctx, tx, symbol, books[symbol].Status, books[symbol].Reason); err != nil {
+			return err
+		}
+	}
+	if err := b.put(ctx, tx); err != nil {
+		return err
+	}
+	return b.resizeStored(ctx, tx)
+}
+
+// revise begins a change by a user: it chooses the version of the basket's script. It returns the books.
+func (b *Basket) revise(ctx context.Context, tx sqlite.Tx) (map[string]strategy.Settings, error) {
+	if b.Follow == nil { // a user's script can have the name of that strategy
+		latest := []strategy.Settings{b.Settings}
+		if err := chooseVersions(ctx, tx, latest); err != nil {
+			return nil, err
+		}
+		b.Settings = latest[0]
+	}
+	b.Revision++
+	return b.books(ctx, tx)
 }
 
 // stop shuts all books down.

@@ -304,7 +304,7 @@ func TestStoppedMemberIsLeftOut(t *testing.T) {
 
 func TestOnlyTheBasketChangesItsBooks(t *testing.T) {
 	l := newBasketLog(t, "A")
-	const hint = "hedgehog basket start grid"
+	const hint = "hedgehog basket settings grid"
 	all := settings(replicated.SettingsChange{Symbols: []string{"A"}, Trading: []byte(`{"budget":"99"}`)})
 	l.refuses(all, hint)
 	l.refuses(trading("A", `{"status":"stopping","budget":"99"}`), hint)

@@ -17,7 +17,7 @@ const (
 	// it with every change of their fields or their effect, and return it from Command.Version
 	// for the commands that have changed: nodes that apply a command differently would no longer
 	// have the same state.
-	CommandVersion = strategy.V07
+	CommandVersion = strategy.V10
 	// maxCommand is the maximum size of an encoded command in bytes. Assigning 3,000
 	// symbols takes a tenth of it.
 	maxCommand = 4 << 20
@@ -156,6 +156,9 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,
+		c.Basket != nil && c.Basket.KeepStatus, c.Signal != nil && c.Signal.Refusal != "":
+		return strategy.V10
 	case c.Audit != nil, c.hasPerpetual():
 		return strategy.V07
 	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 )
 
@@ -48,4 +49,15 @@ func (db *DB) Commissions(ctx context.Context) (map[string]Commission, error) {
 		return nil, fmt.Errorf("read commissions: %w", err)
 	}
 	return commissions, nil
+}
+
+// FeesSince returns the commissions in an asset that the positions have paid which were open at a time or later. It reads them all.
+func (db *DB) FeesSince(ctx context.Context, asset string, since exchange.Micros) (paid decimal.Decimal, _ error) {
+	for p, err := range db.SelectPositions(ctx, "", "", since) {
+		if err != nil {
+			return decimal.Zero, err
+		}
+		paid = paid.Add(p.Fees[asset])
+	}
+	return paid, nil
 }

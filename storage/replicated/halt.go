@@ -59,6 +59,15 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, h)
 }
 
+// StartHalted stores a halt outside of the log, for a new cluster with the state of a former one.
+func (db *DB) StartHalted(ctx context.Context, h Halt) error {
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error { return putDocument(ctx, tx, haltDocument, h) })
+	if err != nil {
+		return fmt.Errorf("store the halt: %w", err)
+	}
+	return nil
+}
+
 // Halt returns the state of the emergency stop, and the index of the last applied entry, in one consistent read.
 func (db *DB) Halt(ctx context.Context) (h Halt, index uint64, err error) {
 	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {

@@ -110,9 +110,9 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	for _, asset := range slices.Sorted(maps.Keys(assets)) {
 		a := assets[asset]
 		a.Advance(m.Time)
-		if lost := a.Lost; !rules.Version.Before(strategy.V03) {
-			a.Limit(rules.Limits.Assets[asset])
-			changed[asset] = changed[asset] || a.Lost != lost
+		if lost, also := a.Lost, a.AlsoLost; !rules.Version.Before(strategy.V03) {
+			a.Limit(rules.Limits.Assets[asset], rules.Version)
+			changed[asset] = changed[asset] || a.Lost != lost || a.AlsoLost != also
 		}
 		sample := a.Sample()
 		if !sample && !changed[asset] {

@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -77,7 +78,17 @@ func validPerpetual(p *strategy.Position) error {
 			return err
 		}
 	}
-	return validAmounts(amount{"notional", p.Notional}, amount{"funding", p.Funding}, amount{"margin_stop", p.MarginStop})
+	return cmp.Or(validOrigin(p.Origin),
+		validAmounts(amount{"notional", p.Notional}, amount{"funding", p.Funding}, amount{"closed_funding", p.ClosedFunding}, amount{"margin_stop", p.MarginStop}))
+}
+
+// validOrigin checks an origin, which may be nil.
+func validOrigin(o *strategy.Origin) error {
+	if o == nil {
+		return nil
+	}
+	return cmp.Or(validNumber("held_since of the origin", int64(o.Since), 0),
+		validAmounts(amount{"price of the origin", o.Price}, amount{"high of the origin", o.High}, amount{"margin_stop of the origin", o.MarginStop}))
 }
 
 // Margin is the isolated margin of open positions. It holds their funding until they close, although the books' cash includes that.
@@ -94,7 +105,7 @@ func (db *DB) Margins(ctx context.Context) (map[string]Margin, error) {
 			return err
 		}
 		err := json.Unmarshal(text, &p)
-		margins[asset] = Margin{margins[asset].Initial.Add(p.Margin()), margins[asset].Funding.Add(p.Funding)}
+		margins[asset] = Margin{margins[asset].Initial.Add(p.Margin()), margins[asset].Funding.Add(p.OpenFunding())}
 		return err
 	}, `SELECT risk ->> 'asset', position FROM positions INDEXED BY positions_unsettled CROSS JOIN symbol_risks USING (symbol)
 		WHERE settled = 0 AND symbol GLOB ? AND end_time = 0`, "*"+exchange.PerpetualSuffix)

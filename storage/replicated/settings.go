@@ -132,11 +132,15 @@ func (c *SettingsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error
 	if err != nil {
 		return Result{}, err
 	}
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
 	var scope Scope
 	for i := range list {
 		s := &list[i]
 		before := slices.Clone(s.Books)
-		if err := c.change(s); err != nil {
+		if err := c.change(s, version); err != nil {
 			return Result{}, err
 		}
 		if len(s.Books) > len(before) {
@@ -172,16 +176,20 @@ func (c *SettingsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error
 // completeResult adds the settings as the change left them, apart from settings that it did not
 // change: those are the current ones.
 func (c *SettingsChange) completeResult(ctx context.Context, tx sqlite.Tx, r Result) (_ Result, err error) {
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return r, err
+	}
 	r.Settings, err = storedSettingsOf(ctx, tx, c.Symbols)
 	for i := range r.Settings {
-		_ = c.change(&r.Settings[i]) // a later command may have made it impossible
+		_ = c.change(&r.Settings[i], version) // a later command may have made it impossible
 		err = errors.Join(err, chooseVersions(ctx, tx, r.Settings[i].Books))
 	}
 	return r, err
 }
 
 // change applies c to the settings of a symbol. It returns ErrConflict if they do not allow it.
-func (c *SettingsChange) change(s *Settings) error {
+func (c *SettingsChange) change(s *Settings, version strategy.ClusterVersion) error {
 	put(&s.Streaming, c.Streaming)
 	put(&s.Aggregating, c.Aggregating)
 	put(&s.Collecting.TradeEvents, c.CollectTrades)
@@ -190,7 +198,7 @@ func (c *SettingsChange) change(s *Settings) error {
 	if !c.changesBooks() {
 		return nil
 	}
-	return c.changeBooks(s)
+	return c.changeBooks(s, version)
 }
 
 // switchesOn reports whether c turns anything on.
@@ -229,7 +237,7 @@ func putSettings(ctx context.Context, tx sqlite.Tx, s Settings) error {
 func (c *SettingsChange) changesBooks() bool { return len(c.Trading) > 0 || c.RemoveBook }
 
 // changeBooks changes, creates or removes the books of s that c refers to.
-func (c *SettingsChange) changeBooks(s *Settings) error {
+func (c *SettingsChange) changeBooks(s *Settings, version strategy.ClusterVersion) error {
 	if err := c.CheckBaskets(*s); err != nil {
 		return err
 	}
@@ -259,7 +267,7 @@ func (c *SettingsChange) changeBooks(s *Settings) error {
 			break
 		}
 		var err error
-		if books[i], err = b.Merge(c.Trading); err != nil {
+		if books[i], err = b.MergeIn(version, c.Trading); err != nil {
 			return asInvalid(err)
 		}
 	}

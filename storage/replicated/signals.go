@@ -24,19 +24,21 @@ func signalDocuments(basket string) string { return "signal:" + basket + ":" }
 type SignalChange struct {
 	Basket   string          `json:"basket"`
 	Received exchange.Micros `json:"received"` // by the exchange's clock
+	// Refusal is why a request with the portfolio's secret is no valid signal. It is recorded as a refused one without weights.
+	Refusal string `json:"refusal,omitempty"`
 	// Signal has the time 0 if its sender has named none.
 	follow.Signal
 }
 
 func (c *SignalChange) validate() error {
-	if len(c.Weights) == 0 && !c.Whole {
+	if len(c.Weights) == 0 && !c.Whole && c.Refusal == "" {
 		return invalid("weights", c.Weights, "that of a symbol")
 	}
 	if c.Closes != "" && c.Closes != follow.Long && c.Closes != follow.Short {
 		return invalid("closes", c.Closes, "long or short")
 	}
 	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(follow.CheckWeights(c.Weights)),
-		validText("source", c.Source), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
+		validText("source", c.Source), validText("refusal", c.Refusal), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
 }
 
 func (c *SignalChange) scope() Scope { return Scope{} }
@@ -57,7 +59,11 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	}
 	r.Applied = 1
 	r.Scope.Symbols, err = b.follow(ctx, tx, c.Received, func(books follow.Books) {
-		r.Revision = b.Follow.Receive(c.Signal, c.Received, books).Number
+		if c.Refusal != "" {
+			r.Revision = b.Follow.Refuse(c.Signal, c.Received, c.Refusal).Number
+		} else {
+			r.Revision = b.Follow.Receive(c.Signal, c.Received, books).Number
+		}
 	})
 	return r, err
 }

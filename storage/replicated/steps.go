@@ -34,6 +34,8 @@ type StepChange struct {
 	// proposed earlier and arrive later are refused. The trader continues with what DB.Book
 	// returns for the new revision.
 	Open bool `json:"open,omitempty"`
+	// Audits are the entries of the users' requests that have caused the step, with an unknown outcome; see Audit.Settles.
+	Audits []*Audit `json:"audits,omitempty"`
 	strategy.Step
 }
 
@@ -48,6 +50,15 @@ func (c *StepChange) validate() error {
 			return invalid("open", c.Open, "only a node, symbol, book and epoch beside it")
 		}
 		return nil
+	}
+	for _, a := range c.Audits {
+		if a == nil {
+			return invalid("audits", "null", "entries")
+		}
+		err = cmp.Or(err, a.validate())
+	}
+	if err = cmp.Or(err, validOrigin(c.LastOrigin)); err != nil {
+		return err
 	}
 	if len(c.Memory) > maxMemory || !utf8.Valid(c.Memory) {
 		return invalid("memory size", len(c.Memory), fmt.Sprint("at most ", maxMemory, " bytes of UTF-8"))
@@ -138,6 +149,11 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	r := Result{Applied: 1, Revision: next.Revision}
 	if c.Open {
 		return r, PutBookState(ctx, tx, next)
+	}
+	for _, a := range c.Audits {
+		if _, err := a.apply(ctx, tx); err != nil {
+			return Result{}, err
+		}
 	}
 	b, floor, err := c.tellBasket(ctx, tx)
 	if err != nil {
@@ -298,7 +314,8 @@ func validTotals(t *strategy.Totals) error {
 		}
 	}
 	return cmp.Or(validNumber("positions", int64(t.Positions), 0), validAmounts(amount{"cash", t.Cash}, amount{"held", t.Held},
-		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}, amount{"offset", t.Offset}, amount{"funding", t.Funding}))
+		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}, amount{"offset", t.Offset}, amount{"funding", t.Funding},
+		amount{"missing", t.Missing}, amount{"missing_value", t.MissingValue}))
 }
 
 func validReceipts(receipts []strategy.Receipt) error {
@@ -336,6 +353,14 @@ func validPosition(p *strategy.Position) error {
 	}
 	if err := cmp.Or(p.EntryDecision.Validate(), p.ExitDecision.Validate()); err != nil {
 		return asInvalid(err)
+	}
+	for i, s := range p.DueSales {
+		if s.Leg < 0 || s.Leg > strategy.MaxLeg || i > strategy.MaxLeg {
+			return invalid("leg of a due sale", s.Leg, fmt.Sprint("0 to ", strategy.MaxLeg, ", each once"))
+		}
+		if err := validAmounts(amount{"quantity of a due sale", s.Quantity}); err != nil {
+			return err
+		}
 	}
 	if len(p.SoldLegs) > strategy.MaxLeg+1 || p.FirstLeg < 0 {
 		return invalid("first_leg", p.FirstLeg, "0 or more, and no sold leg twice")

@@ -95,7 +95,10 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 	s.Advance(now, states, version)
 	for _, symbol := range symbols {
 		if book, exists := books[symbol]; exists && book.Task.Number != members[symbol].Task.Number {
-			if err := b.putBook(ctx, tx, symbol, book.Status); err != nil {
+			if version.Before(strategy.V10) {
+				book.Reason = ""
+			}
+			if err := b.putBook(ctx, tx, symbol, book.Status, book.Reason); err != nil {
 				return nil, err
 			}
 			tasked = append(tasked, symbol)

@@ -30,7 +30,8 @@ func checkCoins(r *Reading) (found []Finding) {
 			f.Advice = "Redeem it and turn off Auto-Subscribe; the positions stay open meanwhile"
 		case short:
 			f.Reason, f.Amount = fmt.Sprintf("the account has less %s than the strategies hold", asset), missing.Neg()
-			f.Advice = "If it was sold, withdrawn or used for fees, buy it back or close the positions; 'hedgehog balance' shows both amounts"
+			f.Missing = true
+			f.Advice = "They buy nothing meanwhile. If it was sold, withdrawn or used for fees, buy it back or close the positions; 'hedgehog balance' shows both amounts"
 		case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0:
 			f.Reason = fmt.Sprintf("other orders need the %s that the strategies hold", asset)
 			f.Advice = "Cancel them, or the positions cannot be sold; 'hedgehog reconcile' lists those that Hedgehog has not placed"

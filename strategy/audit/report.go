@@ -88,6 +88,13 @@ func (r *Report) Lasting() []Finding {
 	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return r.Time-f.Since < LastsFor })
 }
 
+// LacksCoins reports whether a lasting finding says that the account lacks the coins of a book.
+func (r *Report) LacksCoins(symbol, book string) bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool {
+		return f.Missing && f.Symbol == symbol && f.Book == book && r.Time-f.Since >= LastsFor
+	})
+}
+
 // Has reports whether the report has a finding of a kind about a book, whether it has lasted or not.
 func (r *Report) Has(kind Kind, symbol, book string) bool {
 	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Kind == kind && f.Symbol == symbol && f.Book == book })

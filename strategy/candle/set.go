@@ -114,6 +114,22 @@ func (c *Set) Add(t *exchange.Trade) (closed bool) {
 	return closed
 }
 
+// Close closes the candles that have ended at a time, up to which there has been no further trade. It reports whether there were any.
+func (c *Set) Close(at exchange.Micros) (closed bool) {
+	for _, s := range c.series {
+		switch {
+		case s.start == 0 || at < s.end():
+			continue
+		case s.Symbol != "":
+			s.start = 0 // the owner has to get the new candle
+		default:
+			s.closeUntil(at)
+		}
+		closed = true
+	}
+	return closed
+}
+
 // AddAll adds one or more trades.
 func (c *Set) AddAll(trades []exchange.Trade) {
 	for _, s := range c.series {

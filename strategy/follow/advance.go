@@ -95,7 +95,7 @@ func (s *State) credit(symbol string, b strategy.BookState) {
 // rest ends a member's work for its signal.
 func (s *State) rest(symbol string, b strategy.BookState) {
 	m := s.Members[symbol]
-	m.Stage, m.Signal, m.Awaits = idle, 0, 0
+	m.Stage, m.Signal, m.Awaits, m.Reopens = idle, 0, 0, false
 	s.credit(symbol, b)
 }
 
@@ -194,6 +194,7 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 		late := now-m.Since > patience
 		if m.Stage == due && (m.Weight.IsZero() || m.mustClose(symbol, b) || priced || late) {
 			s.choose(symbol, value, b)
+			m.Reopens = m.Reopens || m.reopens(symbol) && !version.Before(strategy.V10)
 		}
 		s.expire(symbol, now, books)
 		promised := b.Totals.Buying
@@ -268,7 +269,7 @@ func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int,
 			s.note(m, "%s: there was cash for %s of %s", symbol, spend.Round(2), lacks[symbol].Round(2))
 		}
 		if spend.Sign() > 0 {
-			s.assign(m, buying, strategy.Task{Side: exchange.Buy, Short: m.Weight.IsNegative(), Cash: b.Totals.Cash.Sub(spend)}, b)
+			s.assign(m, buying, strategy.Task{Side: exchange.Buy, Short: m.Weight.IsNegative(), Reopens: m.Reopens, Cash: b.Totals.Cash.Sub(spend)}, b)
 		} else if m.Awaits == 0 {
 			s.rest(symbol, b)
 		}

@@ -83,7 +83,7 @@ func (f *follower) perpetualOrders(p *strategy.Position, in *strategy.Input) (or
 	case o.Side != exchange.Buy || p != nil && p.Bought.Sign() > 0:
 		return nil, true
 	}
-	o.Short, o.Spend = in.Task.Short, in.Cash.Sub(in.Task.Cash)
+	o.Short, o.Reopens, o.Spend = in.Task.Short, in.Task.Reopens, in.Cash.Sub(in.Task.Cash)
 	if most := f.symbol.MarketLimit(in.Price); most.Sign() > 0 {
 		o.Spend = decimal.Min(o.Spend, exchange.Margin(most.Mul(in.Price).Mul(largestPart), f.leverage))
 	}

@@ -131,6 +131,13 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record
 	return r
 }
 
+// Refuse records a request that is no valid signal.
+func (s *State) Refuse(signal Signal, now exchange.Micros, reason string) *Record {
+	r := s.newRecord(signal, now)
+	r.Fate, r.Reason = Refused, reason
+	return r
+}
+
 // judge returns the first fate of a signal, given its weights that are not outdated, and the reason for a refusal.
 func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, string) {
 	raises, changes, total := false, false, sum(weights)

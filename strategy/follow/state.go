@@ -50,6 +50,8 @@ type Member struct {
 	Weight decimal.Decimal `json:"weight"`
 	// Opened is the weight for which a perpetual's position was opened, or 0 if that position must not be kept.
 	Opened decimal.Decimal `json:"opened,omitzero"`
+	// Reopens reports whether a perpetual's position was closed only to be opened again for the present signal.
+	Reopens bool `json:"reopens,omitempty"`
 	// Time and Received are those of the signal that has set the weight.
 	Time     exchange.Micros `json:"time"`
 	Received exchange.Micros `json:"received"`
@@ -88,6 +90,7 @@ func (m *Member) isOff() bool { return m.Status == strategy.Off || m.Status == s
 
 func (m *Member) set(weight decimal.Decimal, at, received exchange.Micros) {
 	m.Weight, m.Time, m.Received = weight, max(m.Time, at), max(m.Received, received)
+	m.Reopens = m.Reopens && !weight.IsZero()
 }
 
 // Worth returns the value of the member's coins, or a perpetual's margin plus unrealized profit.
@@ -141,7 +144,7 @@ func (s *State) Long() decimal.Decimal {
 func (s *State) Value(books Books) (cash, value decimal.Decimal) {
 	cash = s.Funded.Add(s.Added).Sub(s.Earlier)
 	for symbol, b := range books {
-		cash = cash.Add(b.Totals.Cash)
+		cash = cash.Add(b.Totals.Cash).Sub(b.Totals.MissingValue)
 		if m := s.Members[symbol]; m != nil {
 			value = value.Add(m.Worth(b.Totals))
 		}

@@ -21,6 +21,21 @@ type feed struct {
 	confirmed exchange.Micros // the time of the latest quote
 	missed    exchange.Micros // the time of the latest trade that only a quote has shown
 	expired   exchange.Micros // when candles were last discarded for lack of trades
+
+	// filled is the id of the latest trade that is known only from fills. A simulated exchange fills resting orders at their
+	// limits with the id of a trade beyond them, so that trade and the fills nearer to it still count.
+	filled int64
+}
+
+// isNew reports whether a fill is news about the price, given the id and the price of the latest trade.
+func (f *feed) isNew(fill *exchange.Fill, latest int64, price exchange.Units) bool {
+	if fill.TradeID != latest || latest != f.filled {
+		return fill.TradeID > latest
+	}
+	if fill.Side == exchange.Buy {
+		return fill.Price.LessThan(price.Decimal())
+	}
+	return fill.Price.GreaterThan(price.Decimal())
 }
 
 // streamed returns the time of the stream's latest price.
@@ -58,7 +73,11 @@ func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
 		b.now = now
 		b.decide(strategy.CandleClosed)
 	}
-	if handled := (t.ID > b.in.TradeID || b.tick == 0) && b.handleTrade(now, t); handled || closed {
+	isNew := t.ID > b.in.TradeID || b.tick == 0
+	if t.ID == b.feed.filled && t.ID == b.in.TradeID {
+		isNew, b.feed.filled = isNew || t.Price != b.tick, 0
+	}
+	if handled := isNew && b.handleTrade(now, t); handled || closed {
 		b.finish(now)
 	}
 }
@@ -125,7 +144,7 @@ func (b *Book) SetPrice(now, at exchange.Micros, price exchange.Units) {
 	}
 	b.now, b.tick, b.feed.arrived, b.feed.traded = now, price, at, now
 	b.planner.checkExits()
-	if b.followTasks { // a quiet symbol must not hold up its basket
+	if b.followTasks || len(b.ledger.positions.open) > 0 { // a quiet symbol must hold up neither its basket nor a sale
 		b.decide(strategy.Timer)
 	}
 	b.finish(now)
@@ -144,15 +163,26 @@ func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
 	b.finish(now)
 }
 
-// MissedTrades follows Quote while the stream misses trades, the latest of them at traded. The strategy decides on the quoted
-// price. When a candle has closed, its series becomes missing, and MissedTrades reports true.
-func (b *Book) MissedTrades(now, traded exchange.Micros) (expired bool) {
+// Silence follows Quote while the stream has no trades. missed is the time of the latest trade that the stream has failed to
+// deliver, or 0 if the market is quiet. Silence reports whether candles have to be loaded.
+//
+// In a quiet market, candles close by the clock. After missed trades, the strategy decides on the quoted price, and the series of
+// a candle that has closed becomes missing.
+func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 	f := &b.feed
+	if missed == 0 {
+		if b.candles.Close(f.confirmed - quoteLag) {
+			b.now = now
+			b.decide(strategy.CandleClosed)
+			b.finish(now)
+		}
+		return b.candles.Outdated()
+	}
 	if now-f.expired >= expireEvery && b.candles.Expire(now-quoteLag) {
 		f.expired, expired = now, true
 	}
-	if traded > f.missed && f.confirmed > f.streamed() {
-		b.now, f.missed = now, traded
+	if missed > f.missed && f.confirmed > f.streamed() {
+		b.now, f.missed = now, missed
 		b.wakeStrategy()
 		b.executor.backoff.expire(now)
 		b.finish(now)

@@ -1,8 +1,6 @@
 package trader
 
 import (
-	"errors"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -75,12 +73,14 @@ func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
 	for i := range fills {
 		f := &fills[i]
 		b.estimate.noteFill(f.Side == exchange.Sell && !b.perpetual) // contracts are not sold in parts
-		if f.TradeID <= b.in.TradeID || b.in.TradeID == 0 && now-f.Time > maxFillAge {
+		if !b.feed.isNew(f, b.in.TradeID, b.tick) || b.in.TradeID == 0 && now-f.Time > maxFillAge {
 			continue
 		}
 		price, ok := exchange.UnitsOf(f.Price) // with slippage, it has more places than any trade
-		ok = ok && (price.Plain() || price.Places() <= b.market.Symbol.PriceScale().Places())
-		if ok && b.handleTrade(now, exchange.Trade{ID: f.TradeID, Time: f.Time, Price: price}) {
+		if ok = ok && (price.Plain() || price.Places() <= b.market.Symbol.PriceScale().Places()); !ok {
+			continue
+		}
+		if b.feed.filled = f.TradeID; b.handleTrade(now, exchange.Trade{ID: f.TradeID, Time: f.Time, Price: price}) {
 			b.finish(now)
 		}
 	}
@@ -138,7 +138,7 @@ func (b *Book) QueryFailed(now exchange.Micros, clientID string, err error) {
 func (b *Book) CancelFailed(now exchange.Micros, clientID string, err error) {
 	b.now = now
 	if c := b.executor.calls.of(clientID); c != nil {
-		c.cancelFailed(now, errors.Is(err, exchange.ErrUnknownOrder) || b.executor.isDelisted(err))
+		b.executor.cancelFailed(c, err)
 		b.finish(now)
 	}
 }
@@ -162,10 +162,20 @@ func (b *Book) Reconcile(now, asOf exchange.Micros, open []exchange.Order) error
 	return nil
 }
 
-// Available takes the free balance of the base asset, and how much less the account has than all books hold.
-func (b *Book) Available(now exchange.Micros, free, missing decimal.Decimal) {
-	b.now = now
-	b.executor.balanceRead(free, missing)
+// Coins is what the account shows of a book's base asset.
+type Coins struct {
+	Free    decimal.Decimal
+	Missing decimal.Decimal // how much less the account has than all books hold
+	// Sales are the account's latest sales in the symbol that no book has ordered, oldest first.
+	Sales []exchange.Fill
+	// Fees is what other books have paid in the asset since the book's oldest position was opened.
+	Fees decimal.Decimal
+}
+
+// Available takes the outcome of a Balance action.
+func (b *Book) Available(now exchange.Micros, coins Coins) {
+	b.now, b.ledger.outflow = now, coins
+	b.executor.balanceRead(coins.Free, coins.Missing)
 	for i := len(b.ledger.positions.open) - 1; i >= 0; i-- { // backwards, since one may end
 		if p := b.ledger.positions.open[i]; p.shortage.refused {
 			b.ledger.writeOff(p)
@@ -184,10 +194,14 @@ func (b *Book) BalanceFailed(now exchange.Micros) {
 	b.finish(now)
 }
 
-// CoinsFreed reports that the account covers the books again. A book that waits for coins reads its balance at once.
-func (b *Book) CoinsFreed(now exchange.Micros) {
-	b.now = now
-	b.executor.balance.hasten(now)
+// SetCoins takes a change of the check's findings about the book's coins. While the account lacks some, the book buys nothing.
+// Once they are back or free, a book that waits for them reads its balance at once.
+func (b *Book) SetCoins(now exchange.Micros, lacking bool) {
+	b.now, b.lacksCoins = now, lacking && !b.definition.Requests // a manual order is the user's own decision
+	if !lacking {
+		b.executor.balance.hasten(now)
+		b.decide(strategy.Timer)
+	}
 	b.finish(now)
 }
 

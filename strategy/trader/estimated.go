@@ -48,7 +48,7 @@ func (e *estimate) stepTime(p *position, now exchange.Micros) exchange.Micros {
 	if e.minutes == 0 {
 		return now
 	}
-	return max(exchange.CandleStart(now, e.minutes), p.Since)
+	return max(exchange.CandleStart(now, e.minutes), p.AgeFrom())
 }
 
 // deadline returns when a waiting time ends: with candles, at the first open from t on.

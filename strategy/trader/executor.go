@@ -105,7 +105,10 @@ func (x *executor) investigate(o *strategy.Order) {
 
 // mayBuy reports whether buy orders may be placed and stay open.
 func (x *executor) mayBuy() bool {
-	return x.settings.MayBuy(x.conditions) && !x.leaving && x.now >= x.ledger.state.PausedUntil
+	if x.leaving || x.lacksCoins || x.ledger.state.MustStop {
+		return false
+	}
+	return x.settings.MayBuy(x.conditions) && x.now >= x.ledger.state.PausedUntil
 }
 
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
@@ -357,7 +360,7 @@ func (x *executor) dropBlockers(purpose Purpose) {
 			return false
 		case purpose != Buying && (p == nil || p.Held.Sign() <= 0):
 			return true
-		case purpose == Selling && (p.Exit != "" || p.shortage.refused):
+		case purpose == Selling && (p.closing() || p.shortage.refused):
 			return false
 		default:
 			return !x.backoff.scheduled(b.Operation) && (p == nil || !p.busy())

@@ -215,6 +215,16 @@ func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState
 	}
 }
 
+// cancelFailed handles the error of the call c. A stop order that cannot be cancelled keeps its successor away, which is a blocker
+// once it has lasted.
+func (x *executor) cancelFailed(c *call, err error) {
+	gone := errors.Is(err, exchange.ErrUnknownOrder) || x.isDelisted(err)
+	if p, o := x.ledger.positions.find(c.clientID); !gone && x.now-c.since >= maxCallDelay && carriesStop(o) {
+		x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the previous one cannot be cancelled: %w", err))
+	}
+	c.cancelFailed(x.now, gone)
+}
+
 // queryFailed handles the error of the call c, and reports whether its order was given up.
 func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err error) (ended bool) {
 	notFound, delisted := errors.Is(err, exchange.ErrUnknownOrder), x.isDelisted(err)

@@ -25,6 +25,11 @@ const (
 	Protecting // placing a stop order
 )
 
+// String returns what the purpose concerns, such as "stop orders".
+func (p Purpose) String() string {
+	return [...]string{"settings", "decisions", "purchases", "sales", "stop orders"}[p]
+}
+
 // Operation is a purpose in one lot. Backoffs and blockers are kept by operation.
 type Operation struct {
 	Lot     int // or AllLots
@@ -55,16 +60,21 @@ type Blocker struct {
 // Blockers has at most one Blocker for each operation, the latest one last.
 type Blockers []Blocker
 
-// String returns the latest error of each purpose, or "".
+// String returns the result of ByPurpose as one text.
 func (s Blockers) String() string {
-	var latest [Protecting + 1]string
+	latest := s.ByPurpose()
+	return strings.Join(slices.Compact(slices.DeleteFunc(latest[:], func(text string) bool { return text == "" })), "; ")
+}
+
+// ByPurpose returns the latest error of each purpose, or "".
+func (s Blockers) ByPurpose() (latest [Protecting + 1]string) {
 	for _, b := range s {
 		latest[b.Purpose] = b.Err.Error()
 	}
 	if latest[Protecting] != "" {
 		latest[Protecting] = "the stop order was not placed, so only the node watches the stop: " + latest[Protecting]
 	}
-	return strings.Join(slices.Compact(slices.DeleteFunc(latest[:], func(text string) bool { return text == "" })), "; ")
+	return latest
 }
 
 func (s *Blockers) clear(op Operation) {

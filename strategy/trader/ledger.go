@@ -14,8 +14,9 @@ type ledger struct {
 	*env
 	state     strategy.BookState
 	positions positionSet
-	changed   bool // a commit is needed
-	ends      int  // counts the positions that have ended
+	outflow   Coins // of the latest balance read
+	changed   bool  // a commit is needed
+	ends      int   // counts the positions that have ended
 }
 
 // newLedger returns a ledger with the state and the positions of the latest step.
@@ -57,7 +58,7 @@ func (l *ledger) saveHighs() {
 // It reports whether the position has changed.
 func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
 	if !l.exits().trails(p) {
-		since = 0
+		since, p.Trailing = 0, p.Trailing && l.settings.TrailingStop.Sign() > 0
 	} else if p.TrailedSince != 0 {
 		return false
 	}
@@ -149,7 +150,7 @@ func (l *ledger) adopt(lot int, bought exchange.Micros, quantity, cost decimal.D
 // carryOver ends a position with its realized profit, and moves its coins to a new one. That keeps their average price, age,
 // high, stop and target.
 func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *position {
-	cost, bought, held := p.Cost, p.Bought, p.Held
+	cost, bought, held, due := p.Cost, p.Bought, p.Held, p.DueSales
 	if p.Sold.Sign() > 0 { // with more places than Invested, to preserve the average price
 		all := held.Add(p.Sold)
 		cost, bought = cost.Mul(held).DivRound(all, 2*exchange.UnitPlaces), bought.Mul(held).DivRound(all, 2*exchange.UnitPlaces)
@@ -166,7 +167,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
 	next.RestoredStop = p.RestoredStop
-	next.TrailedSince = p.TrailedSince
+	next.TrailedSince, next.Trailing, next.DueSales = p.TrailedSince, p.Trailing, due
 	next.EntryDecision = p.EntryDecision
 	if !l.followTasks { // tasks never repeat a sale
 		next.SoldLegs = p.soldLegs()
@@ -177,9 +178,12 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 
 // end ends a position without live orders. Its coins go to the remainder.
 func (l *ledger) end(p *position) {
-	p.End = l.now
+	p.End, p.DueSales = l.now, nil
 	l.ends++
 	l.save(p)
+	if p.Perpetual() && l.followTasks && p.Since != 0 {
+		l.state.LastOrigin = p.PassOn()
+	}
 	if p.Perpetual() {
 		p.Unbilled = l.lateBills && p.Since != 0
 	} else {
@@ -222,6 +226,9 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 func (l *ledger) apply(p *position, f *exchange.Fill) {
 	symbol, totals := &l.market.Symbol, &l.state.Totals
 	if exits := &l.settings.Exits; p.Mirror(f.Side) == exchange.Buy && exits.TrailingFrom.Sign() > 0 && exits.TrailingStop.Sign() > 0 {
+		if p.Since != 0 {
+			l.exits().startTrailing(p) // before the average price changes
+		}
 		p.restartHigh(exits, f)
 	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
@@ -330,59 +337,4 @@ func (l *ledger) mergeDust() {
 	if largest != nil && l.state.Remainder.Sign() > 0 {
 		l.takeRemainder(largest)
 	}
-}
-
-// shortage is the quantity that a position holds but cannot sell. Coins can be locked by other orders, sold manually, withdrawn
-// or spent on fees. After a sale that the balance did not cover, the book reads the balance and sells the free coins.
-type shortage struct {
-	refused   bool            // the balance did not cover a sell order
-	quantity  decimal.Decimal // not free in the latest balance read
-	missing   decimal.Decimal // the part of quantity that was not on the account at all
-	confirmed decimal.Decimal // missing in two consecutive reads
-}
-
-// markShortage records that the balance did not cover a sale, and reports whether that is new.
-func (l *ledger) markShortage(p *position) (first bool) {
-	first, p.shortage.refused = !p.shortage.refused, true
-	return first
-}
-
-// applyBalance divides the free and the missing coins among the positions with a shortage. It reports whether another read is needed.
-func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
-	for _, p := range l.positions.open {
-		if !p.shortage.refused {
-			continue
-		}
-		wanted := p.Held.Sub(p.onOrder(nil)).Add(l.state.Remainder)
-		s := shortage{refused: true, quantity: decimal.Max(decimal.Zero, wanted.Sub(free))}
-		s.missing = decimal.Min(s.quantity, decimal.Max(decimal.Zero, missing))
-		s.confirmed = decimal.Min(s.missing, p.shortage.missing)
-		if s.quantity.IsZero() {
-			s = shortage{}
-		}
-		free, missing = free.Sub(wanted.Sub(s.quantity)), missing.Sub(s.missing)
-		p.shortage = s
-		again = again || !s.confirmed.Equal(s.quantity)
-	}
-	return again
-}
-
-// writeOff books the confirmed shortage as sold at the current price.
-func (l *ledger) writeOff(p *position) {
-	quantity := p.shortage.confirmed
-	if quantity.Sign() <= 0 || l.price.IsZero() {
-		return
-	}
-	l.withdraw(p, quantity, l.price)
-	p.shortage = shortage{refused: true, quantity: p.shortage.quantity.Sub(quantity), missing: p.shortage.missing.Sub(quantity)}
-	if p.shortage.quantity.IsZero() {
-		p.shortage = shortage{}
-	}
-}
-
-// withdraw books a quantity as sold elsewhere.
-func (l *ledger) withdraw(p *position, quantity, price decimal.Decimal) {
-	l.apply(p, &exchange.Fill{Side: exchange.Sell, Price: price, Quantity: quantity, Time: l.now})
-	p.Withdrawn = p.Withdrawn.Add(quantity)
-	l.save(p)
 }

@@ -157,7 +157,7 @@ func TestRefusedExitKeepsTheStopAndWritesNothingOff(t *testing.T) {
 			d.want("commit", "send "+id)
 			d.wantExit(id, exchange.Buy, "500", "0")
 			d.SendFailed(d.now, d.id(id), refusal)
-			d.Available(d.now, decimal.Zero, amount("500"))
+			d.Available(d.now, trader.Coins{Free: decimal.Zero, Missing: amount("500")})
 			d.wait(10 * second)
 		}
 		d.wantBlockers(refusal)

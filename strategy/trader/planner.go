@@ -41,13 +41,14 @@ func (pl *planner) apply(targets []strategy.TargetOrder) {
 		if p := pl.ledger.positions.ofLot(targets[0].Lot); p == nil {
 			pl.open(targets[:n])
 		} else if p.round = pl.round; p.Exit == "" {
-			pl.adjust(p, targets[:n])
+			pl.adjust(p, pl.keepDue(p, targets[:n]))
 		}
 		targets = targets[n:]
 	}
 	for _, p := range pl.ledger.positions.open {
 		if p.round != pl.round && p.Exit == "" {
 			pl.executor.cancelBuys(p)
+			pl.sellDue(p)
 		}
 	}
 	if len(pl.executor.blockers) > 0 {
@@ -67,6 +68,9 @@ func (pl *planner) open(targets []strategy.TargetOrder) {
 	p := pl.ledger.open(targets[0].Lot)
 	p.round, p.FirstLeg = pl.round, firstLeg(targets)
 	p.Terms = pl.terms(targets[entry].Short)
+	if last := pl.ledger.state.LastOrigin; targets[entry].Reopens && last != nil && last.Short == p.Short {
+		p.Origin = last
+	}
 	for i := range targets {
 		if targets[i].Side == exchange.Buy {
 			pl.place(p, &targets[i])
@@ -268,6 +272,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 	}
 	pl.ledger.cover(p)
 	pl.endIfDone(p)
+	pl.dropDone(p)
 	pl.checkExits()
 	return pl.replace(p, ended)
 }

@@ -206,7 +206,8 @@ func TestMissingCoinsAreBookedWhenTheyAreFound(t *testing.T) {
 	for _, free := range []string{"11.1", "0"} { // then a stop locks them
 		d.take()
 		d.now += 5 * second
-		d.Available(d.now, amount(free), amount("100"))
+		sale := exchange.Fill{Side: exchange.Sell, Price: amount("1"), Quantity: amount("100"), Time: d.now}
+		d.Available(d.now, trader.Coins{Free: amount(free), Missing: amount("100"), Sales: []exchange.Fill{sale}})
 	}
 	if p := d.Positions()[0]; !p.Withdrawn.Equal(amount("100")) || !p.Income.Equal(amount("100")) || !p.Held.Equal(amount("11.1")) {
 		t.Errorf("%s withdrawn for %s, and %s held; want 100, 100 and 11.1", p.Withdrawn, p.Income, p.Held)
@@ -353,11 +354,11 @@ func TestFreedCoinsAreSoldAtOnce(t *testing.T) {
 	d.want("commit", "send 0-0-s2s-1")
 	d.SendFailed(d.now, d.id("0-0-s2s-1"), exchange.ErrInsufficientBalance)
 	d.want("commit", "balance")
-	d.Available(d.now, decimal.Zero, decimal.Zero)
+	d.Available(d.now, trader.Coins{Free: decimal.Zero, Missing: decimal.Zero})
 	d.wait(2 * second)
 	d.want()
-	d.CoinsFreed(d.now)
+	d.SetCoins(d.now, false)
 	d.want("balance")
-	d.Available(d.now, amount("111.1"), decimal.Zero)
+	d.Available(d.now, trader.Coins{Free: amount("111.1"), Missing: decimal.Zero})
 	d.want("commit", "send 0-0-s2s-2")
 }

@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/manual"
+	"hedgehog/strategy/trader"
 )
 
 // held starts a book that holds 111.1 XRP, bought at 0.9, with the given settings.
@@ -31,7 +32,7 @@ func TestWhatTheAccountHasIsSold(t *testing.T) {
 	d.want("commit", "send 0-0-s2s-1")
 	d.SendFailed(d.now, d.id("0-0-s2s-1"), exchange.ErrInsufficientBalance)
 	d.want("commit", "balance")
-	d.Available(d.now, amount("100"), amount("11.1"))
+	d.Available(d.now, trader.Coins{Free: amount("100"), Missing: amount("11.1")})
 	d.now += 2 * second
 	d.TimerFired(d.now)
 	d.want("commit", "send 0-0-s2s-2")
@@ -46,7 +47,7 @@ func TestWhatTheAccountHasIsSold(t *testing.T) {
 	d.now += 10 * second
 	d.TimerFired(d.now)
 	d.want("commit", "balance")
-	d.Available(d.now, amount("0"), amount("11.1"))
+	d.Available(d.now, trader.Coins{Free: amount("0"), Missing: amount("11.1")})
 	if n := len(d.Positions()); n != 0 {
 		t.Errorf("%d positions are open after two readings, want 0", n)
 	}
@@ -73,7 +74,7 @@ func TestMissingCoinsAreWrittenOffSoonAfterALateSaleIsRuledOut(t *testing.T) {
 			case "send":
 				d.SendFailed(d.now, d.id(order), exchange.ErrInsufficientBalance)
 			case "balance":
-				d.Available(d.now, amount("0"), amount("111.1"))
+				d.Available(d.now, trader.Coins{Free: amount("0"), Missing: amount("111.1")})
 			}
 		}
 	}
@@ -91,12 +92,12 @@ func TestLockedCoinsAreSoldLater(t *testing.T) {
 	d.SendFailed(d.now, d.id("0-0-s2s-1"), exchange.ErrInsufficientBalance)
 	d.want("commit", "balance")
 	for range 3 {
-		d.Available(d.now, amount("0"), amount("0"))
+		d.Available(d.now, trader.Coins{Free: amount("0"), Missing: amount("0")})
 		d.now += 60 * second
 		d.TimerFired(d.now)
 		d.want("balance")
 	}
-	d.Available(d.now, amount("111.1"), amount("0"))
+	d.Available(d.now, trader.Coins{Free: amount("111.1"), Missing: amount("0")})
 	d.want("commit", "send 0-0-s2s-2")
 }
 

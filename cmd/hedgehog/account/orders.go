@@ -33,8 +33,8 @@ func BuyCommand() *cli.Command {
 // SellCommand returns "hedgehog sell".
 func SellCommand() *cli.Command {
 	return orderCommand(exchange.Sell, "sell manual holdings; for a strategy's coins, see position close",
-		"It sells at the market price, or at a limit price with --price. To sell the position of a strategy:\n"+
-			"hedgehog position close. Examples:\n\n"+
+		"It sells at the market price, or at a limit price with --price. Coins in earlier limit orders stay there; a market\n"+
+			"sale of all names them, and exits with 1. To sell the position of a strategy: hedgehog position close. Examples:\n\n"+
 			"  hedgehog sell XRPUSDT\n"+
 			"  hedgehog sell XRPUSDT --quantity 50 --price 0.55",
 		&cli.StringFlag{Name: "quantity", Usage: "sell `AMOUNT` of the base asset", DefaultText: "all"})
@@ -123,6 +123,11 @@ func sellNow(c *cli.Context, node *api.Client, order api.ManualOrder) error {
 	})
 	if err != nil {
 		return orInterrupted(c, fmt.Errorf("the order was placed, but its result is unknown: %w; check with: %s", err, look), look)
+	}
+	if order.Quantity.IsZero() {
+		left = func(f *followed) decimal.Decimal {
+			return decimal.Min(f.held(), f.unsold().Add(f.latest.InLimitSales()))
+		}
 	}
 	return printSale(c, node, order.Symbol, positions, left)
 }

@@ -261,6 +261,9 @@ func sales(positions []*followed, left func(*followed) decimal.Decimal) []Sale {
 		s.Dust = s.Dust.Add(f.before.Held).Sub(gone).Sub(f.held())
 		if quantity := left(f); quantity.Sign() > 0 {
 			s.Left, s.Positions = s.Left.Add(quantity), append(s.Positions, requestOf(f.before).String())
+			if f.latest.Exit == "" && quantity.Equal(f.latest.InLimitSales()) {
+				s.Reason = "they are in limit orders: to sell them now, use hedgehog position close " + requestOf(f.before).String()
+			}
 		}
 	}
 	for i := range all {

@@ -34,7 +34,7 @@ func Command() *cli.Command {
 			"  hedgehog basket\n" +
 			"  hedgehog basket trend",
 		Flags:       command.ClientFlags(),
-		Subcommands: []*cli.Command{listCommand(), startCommand(), stopCommand(), secretCommand()},
+		Subcommands: []*cli.Command{listCommand(), startCommand(), settingsCommand(), stopCommand(), secretCommand()},
 		Action:      show,
 	}
 }
@@ -63,8 +63,8 @@ func show(c *cli.Context) error {
 		return err
 	}
 	name, named := c.Args().First(), c.Args().Present()
-	if !named && c.Command.Name == "list" && slices.ContainsFunc(all, func(b api.Basket) bool { return b.Name == "list" }) {
-		name, named = "list", true // as in releases without this subcommand
+	if !named && c.Command.Name != "basket" && slices.ContainsFunc(all, func(b api.Basket) bool { return b.Name == c.Command.Name }) {
+		name, named = c.Command.Name, true // as in releases without this subcommand
 	}
 	if named {
 		if all = slices.DeleteFunc(all, func(b api.Basket) bool { return b.Name != name }); len(all) == 0 {
@@ -97,7 +97,8 @@ func startCommand() *cli.Command {
 			"With --weights or --symbols, it starts a portfolio, which has no strategy. It holds those symbols at the\n" +
 			"target weights set by --weights or 'hedgehog signal'. Its budget is the money put in: raise it to\n" +
 			"deposit, and lower it to withdraw. A symbol that is dropped from both lists is sold.\n\n" +
-			"An existing basket keeps any settings that you leave out. Examples:\n\n" +
+			"An existing basket keeps any settings that you leave out. A stopped one starts again; hedgehog basket settings\n" +
+			"changes it without that. Examples:\n\n" +
 			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
 			"  hedgehog basket start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
@@ -133,6 +134,43 @@ func startCommand() *cli.Command {
 					fmt.Fprintf(w, "\nto see what it trades: hedgehog signal %s\n", b.Name)
 				}
 			})
+		},
+	}
+}
+
+func settingsCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "settings",
+		Usage:     "change the exits or the strategy of a basket, and start nothing",
+		ArgsUsage: "NAME",
+		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Weights, members and\n" +
+			"a portfolio's budget change with hedgehog basket start. Example:\n\n" +
+			"  hedgehog basket settings core --stop-loss 5%",
+		Flags: command.ClientFlags(settings.Flags()...),
+		Action: func(c *cli.Context) error {
+			trading, err := settings.Change(c)
+			if err != nil {
+				return err
+			}
+			if trading == nil {
+				return show(c)
+			}
+			name, err := requireName(c)
+			if err != nil {
+				return err
+			}
+			node, err := command.Client(c)
+			if err != nil {
+				return err
+			}
+			b, err := node.ConfigureBasket(c.Context, name, api.BasketSettings{Trading: trading})
+			if err != nil {
+				return err
+			}
+			for _, warning := range b.Warnings {
+				_, _ = fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+			}
+			return command.Print(c, b, func(w io.Writer) { writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c)) })
 		},
 	}
 }

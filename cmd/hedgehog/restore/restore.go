@@ -25,7 +25,8 @@ func Command() *cli.Command {
 		Description: "Every node writes a backup each minute (hedgehog node --backup-dir). It has the settings,\n" +
 			"strategies, positions, profits, limits and access tokens of the cluster. This command creates\n" +
 			"the data directory of a new cluster's first node from a backup, or from the latest one in DIR.\n" +
-			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n\n" +
+			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n" +
+			"Later halts, stops and changes of settings are lost. To check them before anything is bought, add --halt.\n\n" +
 			"1. Stop all nodes of the old cluster permanently. Otherwise both clusters trade the same positions.\n" +
 			"   If a majority of the nodes still has its data, start these instead: you need no backup.\n" +
 			"2. Run the command without --yes: it checks the backup completely and changes nothing.\n" +
@@ -36,6 +37,7 @@ func Command() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "create the node's data in `DIR`", Value: usual.DataDir, EnvVars: []string{"HEDGEHOG_DATA_DIR"}},
 			&cli.StringFlag{Name: "name", Usage: "the `NAME` of the new cluster's first node", Value: usual.Name, DefaultText: "the host's name", EnvVars: []string{"HEDGEHOG_NAME"}},
+			&cli.BoolFlag{Name: "halt", Usage: "start halted: exits work, but nothing is bought until hedgehog resume", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "yes", Usage: "restore the backup; without it nothing is changed", DisableDefaultText: true},
 			command.TimezoneFlag(), command.JSONFlag(),
 		},
@@ -47,7 +49,7 @@ func run(c *cli.Context) error {
 	if c.NArg() > 1 {
 		return command.UsageErrorf(c, "want one backup, or one directory with backups")
 	}
-	config := node.RestoreConfig{DataDir: c.String("data-dir"), Name: c.String("name"), DryRun: !c.Bool("yes")}
+	config := node.RestoreConfig{DataDir: c.String("data-dir"), Name: c.String("name"), Halt: c.Bool("halt"), DryRun: !c.Bool("yes")}
 	config.Source = cmp.Or(c.Args().First(), filepath.Join(config.DataDir, node.BackupDir))
 	r, err := node.Restore(c.Context, config)
 	if err == nil && !config.DryRun {
@@ -91,6 +93,14 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	command.Row(w, "open positions", r.Positions)
 	if r.Halted {
 		command.Row(w, "halted", "yes: resume trading with 'hedgehog resume'")
+	}
+	_, _ = fmt.Fprintln(w, "\nHalts, stopped strategies and changed stop-losses from after the backup are lost: repeat them when the node runs.")
+	switch {
+	case r.Halted:
+	case r.Restored:
+		_, _ = fmt.Fprintln(w, "Strategies buy again about a minute after its start. To prevent that, run 'hedgehog halt' within that minute.")
+	default:
+		_, _ = fmt.Fprintln(w, "To keep strategies from buying until then, add --halt.")
 	}
 	fmt.Fprintln(w)
 	if !r.Restored {

@@ -99,7 +99,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		}
 		fmt.Fprintf(w, "%s %s: %s\n", s.Symbol, b.Book, command.FormatState(b.Status))
 		if b.Basket {
-			command.Row(w, "basket", b.Book, "to change these settings: hedgehog basket start "+b.Book)
+			command.Row(w, "basket", b.Book, "to change these settings: hedgehog basket settings "+b.Book)
 		}
 		command.Row(w, "strategy", b.Strategy)
 		command.Row(w, "budget", b.Budget)
@@ -121,6 +121,9 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		if b.ScriptExits != nil {
 			declared := command.FormatExits(strategy.Settings{}.WithScriptExits(b.ScriptExits))
 			command.Row(w, "script_exits", len(declared), "apply unless you set a value other than 0: "+strings.Join(declared, ", "))
+		}
+		if len(b.OwnExits) > 0 {
+			command.Row(w, "own_exits", len(b.OwnExits), "set by you, so a new script version keeps them: "+strings.Join(b.OwnExits, ", "))
 		}
 		if b.ExitsOff {
 			command.Row(w, "exits", "off", "until the strategy is started, or turned on with --exits on")

@@ -1,4 +1,4 @@
-package baskets_test
+package problems
 
 import (
 	"slices"
@@ -7,7 +7,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/baskets"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 )
@@ -41,7 +40,7 @@ func TestSignalIssues(t *testing.T) {
 			s.Open = []follow.Work{{Record: r}}
 		}
 		var got strings.Builder
-		for _, i := range baskets.SignalIssues("model", s, tt.latest, now, func(symbol string) string { return "No money for " + symbol + "." }) {
+		for _, i := range signalIssues("model", s, tt.latest, now, func(symbol string) string { return "No money for " + symbol + "." }) {
 			got.WriteString(i.Kind + ": " + i.Text)
 		}
 		if got.String() != tt.want {

@@ -1,0 +1,69 @@
+package app
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// looserStops is the one rule for stops: it returns a warning for each held position whose stop a change weakens, other than by
+// naming that exit. Call it before the change is committed. before are the symbol's books that the change concerns.
+//
+// Only settings can weaken a stop. A strategy's own stop, a margin stop and a trailing stop that has started only tighten.
+func (st *Settings) looserStops(ctx context.Context, symbol string, change json.RawMessage, before ...strategy.Settings) (warnings []string) {
+	open, err := st.db.Replicated.OpenPositions(ctx, symbol)
+	if err != nil {
+		return []string{fmt.Sprintf("%s: its stops could not be checked: look at 'hedgehog positions %[1]s'.", symbol)}
+	}
+	rules, _ := st.symbols.LastRules(ctx, symbol) // without them, prices are not rounded
+	for _, book := range before {
+		asked, errAsked := book.Merge(withField(change, "script_exits", nil))
+		after, errAfter := book.MergeIn(st.member.Version(), change)
+		for _, p := range open {
+			if p.Book != book.Book || errAsked != nil || errAfter != nil { // then the commit fails, too
+				continue
+			}
+			if how := p.LooserStop(&asked.Exits, &after.Exits, &rules); how != "" {
+				warnings = append(warnings, fmt.Sprintf("%s: position %s %s, because its script declares other exits now. To keep a stop, set it with %s.",
+					symbol, api.PositionSubject(p.Book, p.Number), how, stopCommand(symbol, &book)))
+			}
+		}
+	}
+	return warnings
+}
+
+func stopCommand(symbol string, book *strategy.Settings) string {
+	if book.Basket {
+		return fmt.Sprintf("'hedgehog basket settings %s'", book.Book)
+	}
+	return fmt.Sprintf("'hedgehog trade settings %s --book %s'", symbol, book.Book)
+}
+
+// looserBookStops is looserStops for a change of symbols. It returns the warnings by symbol.
+func (st *Settings) looserBookStops(ctx context.Context, c *replicated.SettingsChange) map[string][]string {
+	warnings := make(map[string][]string)
+	for _, symbol := range c.Symbols {
+		s, err := st.db.Replicated.Settings(ctx, symbol)
+		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return c.Book != "" && b.Book != c.Book || c.Skips(b) })
+		if err == nil && len(c.Trading) > 0 && len(books) > 0 {
+			warnings[symbol] = st.looserStops(ctx, symbol, c.Trading, books...)
+		}
+	}
+	return warnings
+}
+
+// looserBasketStops is looserStops for a change of a basket.
+func (st *Settings) looserBasketStops(ctx context.Context, b *replicated.BasketState, change json.RawMessage) (warnings []string) {
+	for _, symbol := range slices.Sorted(maps.Keys(b.Books)) {
+		if len(change) > 0 && b.Totals[symbol].Positions > 0 {
+			warnings = append(warnings, st.looserStops(ctx, symbol, change, b.Books[symbol])...)
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,68 @@
+package problems
+
+import (
+	"fmt"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+)
+
+// nearly is the part of a limit from which on its use is an issue.
+var nearly = decimal.New(9, -1)
+
+// OfAccount returns the problems with the account and the risk limits.
+func OfAccount(s replicated.RiskState) []api.Issue {
+	var issues []api.Issue
+	if s.Halt.Level != strategy.NotHalted {
+		text := "Trading is halted by " + s.Halt.By
+		if s.Halt.Reason != "" {
+			text += " (" + s.Halt.Reason + ")"
+		}
+		resume := "'hedgehog resume'"
+		for _, a := range s.Assets {
+			if a.Lost != "" {
+				resume = risk.Resume
+			}
+		}
+		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueHalted, Text: text + ": resume it with " + resume + ".", Since: s.Halt.Time})
+	}
+	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
+		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."})
+	}
+	for name, a := range s.Assets {
+		l := s.Limits.Assets[name]
+		if a.Lost != "" {
+			issues = append(issues, reachedIssue(name, a.Lost))
+			if a.AlsoLost != "" {
+				issues = append(issues, reachedIssue(name, a.AlsoLost))
+			}
+			continue
+		}
+		for _, used := range []struct {
+			kind        string
+			amount, max decimal.Decimal
+		}{
+			{risk.DailyLoss, a.Midnight.Sub(a.Profit()), l.DailyLoss},
+			{risk.Drawdown, a.High.Sub(a.Profit()), l.Drawdown},
+		} {
+			if used.max.Sign() > 0 && !used.amount.LessThan(used.max.Mul(nearly)) {
+				state := "nearly reached"
+				if !used.amount.LessThan(used.max) {
+					state = "reached at the latest prices"
+				}
+				issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueLimit, Symbol: name, Subject: used.kind,
+					Text: fmt.Sprintf("The %s limit is %s: %s of %s %s. Change it with 'hedgehog limits set'.", used.kind, state, used.amount.Round(2), used.max, name)})
+			}
+		}
+	}
+	return issues
+}
+
+func reachedIssue(asset, limit string) api.Issue {
+	until := map[string]string{risk.DailyLoss: "midnight UTC, or until "}[limit]
+	return api.Issue{Severity: api.Critical, Kind: issueLimit, Symbol: asset, Subject: limit,
+		Text: fmt.Sprintf("The %s limit was reached: entries are blocked for %s until %s%s.", limit, asset, until, risk.Resume)}
+}

@@ -1,0 +1,136 @@
+package problems
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+)
+
+// Basket is a basket or a portfolio.
+type Basket struct {
+	replicated.BasketState
+	Signals []follow.Record // the RecentSignals of a portfolio, newest first
+}
+
+// Issues returns the problems of the basket. causes are those of the cluster, of which a signal that waits names the first that blocks it.
+func (b *Basket) Issues(now exchange.Micros, causes []api.Issue) []api.Issue {
+	issues := choiceIssues(&b.BasketState, now)
+	if b.Follow == nil {
+		return issues
+	}
+	return append(issues, signalIssues(b.Name(), b.Follow, b.Signals, now, func(symbol string) string {
+		if all := Blockers(symbol, b.Quote, &strategy.Settings{Book: b.Name(), Status: strategy.On}, causes); len(all) > 0 {
+			return all[0].Text
+		}
+		return ""
+	})...)
+}
+
+// A choice is an issue when it is this late. One after a start is more urgent: the user waits for it.
+const (
+	lateChoice      = 24 * time.Hour
+	lateFirstChoice = 10 * time.Minute
+)
+
+// choiceIssues returns the problems with the members of a basket. Waiting for a place is none.
+func choiceIssues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue) {
+	add := func(symbol string, since exchange.Micros, format string, args ...any) {
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueBasket, Symbol: symbol, Subject: b.Name(), Since: since, Text: fmt.Sprintf(format, args...)})
+	}
+	switch late := now.Time().Sub(b.Due().Time()); {
+	case !b.On(), b.Follow != nil:
+	case late >= lateChoice, b.Chosen == 0 && late >= lateFirstChoice:
+		add("", b.Due(), "The members of basket %s cannot be chosen, so they stay as they are: the leader's log says why.", b.Name())
+	case b.Chosen != 0 && len(b.Members) == 0:
+		add("", 0, "Basket %s has no members: 'hedgehog basket' says why.", b.Name())
+	}
+	for _, symbol := range b.Delisted {
+		if t := b.Totals[symbol]; t.Positions > 0 {
+			add(symbol, 0, "%s was delisted, and basket %s cannot sell it: %s %s of the budget stay in use. Ask the exchange what becomes of the coins.",
+				symbol, b.Name(), t.Used.Round(2), b.Quote)
+		}
+	}
+	for _, symbol := range leftUnsold(b, now) {
+		add(symbol, 0, "%s has weight 0 in portfolio %s, but is not sold because it is stopped: close its position, or use 'hedgehog basket start %[2]s'.", symbol, b.Name())
+	}
+	return issues
+}
+
+// exitTime is how long an exit may take to sell. It sets the weight to 0 first, and also works in a stopped symbol.
+const exitTime = 5 * exchange.Second
+
+// leftUnsold returns the stopped symbols that hold coins although their weight is 0.
+func leftUnsold(b *replicated.BasketState, now exchange.Micros) (symbols []string) {
+	if b.Follow == nil {
+		return nil
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(b.Follow.Members)) {
+		m := b.Follow.Members[symbol]
+		stopped := m.Status == strategy.Off && !slices.Contains(b.Delisted, symbol)
+		exiting := m.Exited > 0 && now-m.Received < exitTime
+		if stopped && !exiting && m.Weight.IsZero() && b.Totals[symbol].Positions > 0 {
+			symbols = append(symbols, symbol)
+		}
+	}
+	return symbols
+}
+
+const (
+	// RecentSignals is the number of a basket's latest signals that Basket.Issues needs.
+	RecentSignals = 100
+	// reportFor is how long a signal that has ended is an issue. It is longer than the pause between two alerts.
+	reportFor = exchange.Hour
+	// lateSignal is how long a signal may be open before that is an issue.
+	lateSignal = 2 * exchange.Minute
+	// maxPerKind is the number of a basket's latest issues of a kind that are listed.
+	maxPerKind = 5
+)
+
+// signalIssues returns the issues of a portfolio, given its latest signals, newest first. why returns the problem
+// that keeps a symbol from being traded, or "".
+func signalIssues(name string, s *follow.State, latest []follow.Record, now exchange.Micros, why func(symbol string) string) (issues []api.Issue) {
+	counts := make(map[string]int)
+	add := func(severity api.Severity, kind string, r *follow.Record, since exchange.Micros, format string, args ...any) {
+		if counts[kind]++; counts[kind] <= maxPerKind {
+			issues = append(issues, api.Issue{Severity: severity, Kind: kind, Subject: fmt.Sprintf("%s signal %d", name, r.Number), Since: since,
+				Text: strings.TrimSpace(fmt.Sprintf(format, args...))})
+		}
+	}
+	for i := range latest {
+		r := &latest[i]
+		switch exit := strategy.ExitReason(r.Source); {
+		case r.Fate == follow.Refused && now-r.Received < reportFor:
+			add(api.Warning, issueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s.", name, r.Number, r.Reason)
+		// A restore ends signals of any age. The basket lacks their weights until the next one.
+		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
+			add(api.Warning, issueSignalExpired, r, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
+		case r.Own() && slices.Contains(strategy.AutomaticExits, exit) && now-r.Received < reportFor:
+			add(api.Notice, issueBasketExit, r, r.Received, "Portfolio %s has closed %s (%s). It reopens it only after a new signal or new weights.",
+				name, strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", "), strings.ReplaceAll(r.Source, "_", " "))
+		}
+	}
+	for _, w := range s.Open {
+		if now-w.Record.Received < lateSignal {
+			continue
+		}
+		var symbols []string
+		problem := ""
+		for _, symbol := range slices.Sorted(maps.Keys(s.Members)) {
+			if m := s.Members[symbol]; m.Signal == w.Record.Number || m.For == w.Record.Number {
+				if symbols = append(symbols, symbol); problem == "" {
+					problem = why(symbol)
+				}
+			}
+		}
+		add(api.Warning, issueSignalWaits, w.Record, w.Record.Received, "Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
+	}
+	return issues
+}

@@ -1,0 +1,45 @@
+package problems
+
+import (
+	"strings"
+
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+// Blockers returns what keeps a book from trading: its status, and those of the issues that concern it. quote is the quote asset
+// of its symbol.
+func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue) (all []strategy.Blocker) {
+	add := func(kind strategy.BlockerKind, text string) {
+		all = append(all, strategy.Blocker{Kind: kind, Text: text})
+	}
+	switch {
+	case book.Status == strategy.On:
+	case book.Reason != "":
+		add(strategy.BlockedStopped, "the strategy was stopped: "+book.Reason)
+	case book.Status == strategy.Shutdown:
+		add(strategy.BlockedStopped, "the strategy is finishing its positions and opens no new ones")
+	default:
+		add(strategy.BlockedStopped, "the strategy was stopped and opens nothing until it is started again")
+	}
+	for _, i := range issues {
+		switch {
+		case i.Kind == issueHalted:
+			add(strategy.BlockedHalt, i.Text)
+		case i.Kind == issueRealMoney:
+			add(strategy.BlockedRealMoney, i.Text)
+		case i.Kind == issueLimit && i.Severity == api.Critical && i.Symbol == quote:
+			add(strategy.BlockedLimit, i.Text)
+		case i.Symbol != symbol:
+		case i.Kind == issueOrder && strings.HasPrefix(i.Subject, book.Book+" "):
+			add(strategy.BlockedOrder, i.Text)
+		case i.Kind == issueMarket:
+			add(strategy.BlockedMarket, i.Text)
+		case i.Kind == issueSilent:
+			add(strategy.BlockedPrice, i.Text)
+		case i.Kind == issueUnassigned:
+			add(strategy.BlockedNode, i.Text)
+		}
+	}
+	return all
+}

@@ -1,0 +1,121 @@
+package problems
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hedgehog/cluster"
+	"hedgehog/exchange"
+	"hedgehog/exchange/keycheck"
+	"hedgehog/node/api"
+	"hedgehog/strategy/audit"
+)
+
+// Node is what only one node knows.
+type Node struct {
+	Name   string
+	Time   exchange.Micros // by the exchange's clock
+	Health cluster.Health
+	// Quorum reports whether it has a leader, and Successor whether a healthier node can take its symbols.
+	Quorum, Successor bool
+	Key               []keycheck.Finding
+	SymbolsErr        error  // why the exchange's symbols cannot be read
+	Discarded         string // the directory with a state that a rebuild has discarded
+	BackupProblem     string
+	Sales             []BlockedSale
+}
+
+// BlockedSale is why a book of the node would not sell as its strategy wants. The check cannot find most of these: only the trader
+// knows the strategy's plan.
+type BlockedSale struct {
+	Symbol, Book string
+	Position     int64 // the number of the first one that is affected
+	Since        exchange.Micros
+	Err          error
+}
+
+// OfNode returns the problems that only one node knows, such as those with its API key.
+func OfNode(n *Node) (issues []api.Issue) {
+	add := func(severity api.Severity, kind, text string) {
+		issues = append(issues, api.Issue{Severity: severity, Kind: kind, Node: n.Name, Text: text})
+	}
+	severities := map[keycheck.Severity]api.Severity{keycheck.Error: api.Critical, keycheck.Warning: api.Warning, keycheck.Notice: api.Notice}
+	for _, f := range n.Key {
+		kind := issueKey
+		if f.Code == keycheck.RestrictedLocation {
+			kind = issueExchange
+		}
+		add(severities[f.Severity], kind, f.Text)
+	}
+	if errors.Is(n.SymbolsErr, exchange.ErrRestrictedLocation) {
+		add(api.Critical, issueExchange, keycheck.LocationText(n.SymbolsErr))
+	} else if n.SymbolsErr != nil {
+		add(api.Critical, issueExchange, "The exchange's symbols cannot be read: "+n.SymbolsErr.Error()+".")
+	}
+	explained := slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == issueExchange })
+	for _, i := range n.healthIssues() {
+		if i.Kind != issueExchange || !explained {
+			issues = append(issues, i)
+		}
+	}
+	if n.Discarded != "" {
+		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s has been rebuilt, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
+			"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", n.Name, n.Discarded))
+	}
+	if n.BackupProblem != "" {
+		add(api.Warning, issueBackup, n.BackupProblem)
+	}
+	for _, s := range n.Sales {
+		if n.Time-s.Since >= audit.LastsFor {
+			issues = append(issues, cannotSell(s.Symbol, s.Book, s.Position, s.Err.Error(), s.Since))
+		}
+	}
+	return issues
+}
+
+// takeover returns a sentence on whether healthier nodes take over the node's symbols, or "" if it has no leader.
+func (n *Node) takeover() string {
+	switch {
+	case !n.Quorum:
+		return ""
+	case n.Successor:
+		return " Healthier nodes take over."
+	default:
+		return " No healthier node is available."
+	}
+}
+
+// healthIssues returns the issues for the faults of the node. The findings of the key check describe the others.
+func (n *Node) healthIssues() (issues []api.Issue) {
+	node, h := n.Name, n.Health
+	for _, f := range h.Faults {
+		add := func(severity api.Severity, kind, format string) {
+			text := fmt.Sprintf(format, node, strings.TrimSuffix(f.Text, "."))
+			issues = append(issues, api.Issue{Severity: severity, Kind: kind, Node: node, Text: text, Since: exchange.MicrosOf(f.Since)})
+		}
+		switch f.Kind {
+		case cluster.FaultExchange:
+			add(api.Critical, issueExchange, "Node %s cannot send orders: %s."+n.takeover()+
+				" Check its network, and whether the exchange is down or has banned its address.")
+		case cluster.FaultStream:
+			if h.Rank() < cluster.NoOrders { // otherwise the cause is the same
+				add(api.Warning, issueStream, "Node %s misses trades or order updates: %s."+n.takeover()+
+					" Check that its firewall and proxy allow websockets.")
+			}
+		case cluster.FaultStalled:
+			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+" Check its disk and its load.")
+		case cluster.FaultDatabase:
+			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
+				add(api.Critical, issueDatabase, "Node %s cannot store market data: %s."+n.takeover()+" Check its disk.")
+			}
+		case cluster.FaultDisk:
+			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading continues. Free up disk space.")
+		case cluster.FaultUnstable:
+			add(api.Warning, issueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
+		case cluster.FaultAccount, cluster.FaultKey:
+		}
+	}
+	return issues
+}

@@ -1,0 +1,135 @@
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
+)
+
+// Position is an open position with its protection.
+type Position struct {
+	*api.Position
+	Settings strategy.Settings // of its book
+	// Explained reports whether a finding of the check says why the position is unprotected.
+	Explained bool
+}
+
+// Liquidation is a position that the exchange has liquidated.
+type Liquidation struct {
+	*strategy.Position
+	Asset string // the quote asset
+}
+
+const (
+	// LiquidatedFor is how long a liquidation is a problem.
+	LiquidatedFor = exchange.Hour
+	// unprotectedAfter is how long a position may be unprotected before that is an issue. A failover takes some seconds.
+	unprotectedAfter = exchange.Minute
+)
+
+// findingIssues returns the lasting findings of a report as problems. Missing coins are one for each symbol, and others one
+// for each book.
+func findingIssues(report *audit.Report, restore *Restore) (issues []api.Issue) {
+	type group struct {
+		kind         audit.Kind
+		symbol, book string
+	}
+	findings, index := report.Lasting(), make(map[group]int)
+	slices.SortStableFunc(findings, func(a, b audit.Finding) int {
+		return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.Number, b.Number))
+	})
+	for _, f := range findings {
+		if restore.expects(&f, report.Time) {
+			continue
+		}
+		of, subject := group{f.Kind, f.Symbol, f.Book}, f.Book
+		if f.Kind == audit.Coins {
+			of.book, subject = "", ""
+		} else if f.Kind == audit.Exits && f.Number >= 0 {
+			subject = api.PositionSubject(f.Book, f.Number)
+		}
+		if _, known := index[of]; !known {
+			if subject != "" {
+				f.Reason += " (" + subject + ")"
+			}
+			index[of] = len(issues)
+			issues = append(issues, api.Issue{Severity: api.Warning, Kind: string(f.Kind), Symbol: f.Symbol, Subject: subject, Since: f.Since, Text: f.Text()})
+		}
+		if !f.Harmless {
+			issues[index[of]].Severity = api.Critical
+		}
+	}
+	return issues
+}
+
+// protectionIssues returns the problems with the protection of open positions, except for those that findingIssues explains:
+// one for each stopped book whose exits are off, and one for each book and reason.
+func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []api.Issue {
+	type group struct{ symbol, book, reason string }
+	groups, after := make(map[group]*api.Issue), unprotectedAfter
+	if restore.Searching {
+		after = restoreWait
+	}
+	for _, p := range open {
+		late := p.Protection.State == strategy.Unprotected && now-p.Protection.Since >= after
+		of := group{p.Symbol, p.Book, p.Protection.Reason}
+		issue := api.Issue{Severity: api.Critical, Kind: issueUnprotected, Symbol: p.Symbol, Subject: p.Book, Since: p.Protection.Since,
+			Text: fmt.Sprintf("Positions of %s (%s) have a stop-loss that would not execute: %s. Look at 'hedgehog trade positions %[1]s'.", p.Symbol, p.Book, p.Protection.Reason)}
+		switch {
+		case p.Held.Sign() > 0 && !p.Settings.ExitsApply() && p.HasExits(&p.Settings.Exits):
+			of.reason = ""
+			issue.Kind, issue.Text = issueExitsOff, fmt.Sprintf("The exits of the stopped strategy %s of %s are off: turn them on with 'hedgehog trade settings %[2]s --book %[1]s --exits on'.", p.Book, p.Symbol)
+			if !late {
+				issue.Severity = api.Warning
+			}
+		case !late, p.Explained:
+			continue
+		}
+		if known := groups[of]; known == nil {
+			groups[of] = &issue
+		} else {
+			known.Since = min(known.Since, issue.Since)
+			if issue.Severity == api.Critical {
+				known.Severity = issue.Severity
+			}
+		}
+	}
+	issues := make([]api.Issue, 0, len(groups))
+	for _, i := range groups {
+		issues = append(issues, *i)
+	}
+	return issues
+}
+
+// failedBookIssues returns a problem for each book that holds coins although its strategy was switched off, and can never sell them.
+func failedBookIssues(open []Position) (issues []api.Issue) {
+	reported := make(map[[2]string]bool)
+	for _, p := range open {
+		book, reason := [2]string{p.Symbol, p.Book}, p.Settings.Reason
+		if p.Held.Sign() > 0 && reason != "" && reason != strategy.SoldElsewhere && !reported[book] {
+			reported[book], issues = true, append(issues, cannotSell(p.Symbol, p.Book, p.Number, reason, 0))
+		}
+	}
+	return issues
+}
+
+func cannotSell(symbol, book string, position int64, reason string, since exchange.Micros) api.Issue {
+	return api.Issue{Severity: api.Critical, Kind: string(audit.Exits), Symbol: symbol, Subject: api.PositionSubject(book, position), Since: since,
+		Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange.", symbol, book, strings.TrimSuffix(reason, "."))}
+}
+
+func liquidationIssues(all []Liquidation) (issues []api.Issue) {
+	for _, p := range all {
+		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueLiquidation, Symbol: p.Symbol, Subject: api.PositionSubject(p.Book, p.Number), Since: p.End,
+			Text: fmt.Sprintf("Position %s/%s/%d (%s) was liquidated and lost %s %s. Consider a lower --leverage, or stop the strategy.",
+				p.Symbol, p.Book, p.Number, p.Label(), human.Money(p.Profit().Neg()), p.Asset)})
+	}
+	return issues
+}

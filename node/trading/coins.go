@@ -1,0 +1,71 @@
+package trading
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// Coins implements Host. If it cannot find out where missing coins have gone, it reports none as missing, so that the
+// book sells what is free and asks again.
+func (h bookHost) Coins(ctx context.Context, since exchange.Micros) (c trader.Coins, err error) {
+	n, asset := h.books.node, h.market.Symbol.BaseAsset
+	account, err := n.Client.Account(ctx)
+	if err != nil {
+		return c, err
+	}
+	held, err := n.DB.Holdings(ctx)
+	if err != nil {
+		return c, err
+	}
+	c.Missing = held[asset].Sub(exchange.InEarn(account.Balances, asset))
+	for _, b := range account.Balances {
+		if b.Asset == asset {
+			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
+		}
+	}
+	if c.Missing.Sign() <= 0 {
+		return c, nil
+	}
+	if c.Sales, err = h.outsideSales(ctx); err == nil {
+		c.Fees, err = n.DB.Replicated.FeesSince(ctx, asset, since)
+	}
+	if err != nil {
+		n.Log.Warn("sales outside of Hedgehog not read, trying again", "symbol", h.market.Symbol.Name, "error", err)
+		return trader.Coins{Free: c.Free}, nil
+	}
+	return c, nil
+}
+
+// outsideSales returns the account's latest sales in the symbol that this cluster has not ordered.
+func (h bookHost) outsideSales(ctx context.Context) ([]exchange.Fill, error) {
+	client, symbol := h.books.node.Client, h.market.Symbol.Name
+	fills, err := client.RecentFills(ctx, symbol, recoverOrders)
+	if err != nil {
+		return nil, err
+	}
+	orders, err := client.AllOrders(ctx, symbol, 0, recoverOrders)
+	if err != nil {
+		return nil, err
+	}
+	cluster, _ := h.books.node.Member.Cluster()
+	outside := make(map[int64]bool)
+	for _, o := range orders {
+		outside[o.ID] = !strings.HasPrefix(o.ClientID, trader.ClusterPrefix(cluster)) && trader.PositionB596399(o.ClientID) == 0
+	}
+	return slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] }), nil
+}
+
+// heldSince returns when the oldest of the positions got its first coins, or now.
+func heldSince(positions []*strategy.Position, now exchange.Micros) exchange.Micros {
+	for _, p := range positions {
+		if p.Held.Sign() > 0 {
+			now = min(now, p.Since)
+		}
+	}
+	return now
+}

@@ -1,0 +1,108 @@
+package trader
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// shortage is the quantity that a position holds but cannot sell. Coins can be locked by other orders, sold manually, withdrawn
+// or spent on fees. After a sale that the balance did not cover, the book reads the balance and sells the free coins.
+type shortage struct {
+	refused   bool            // the balance did not cover a sell order
+	quantity  decimal.Decimal // not free in the latest balance read
+	missing   decimal.Decimal // the part of quantity that was not on the account at all
+	confirmed decimal.Decimal // missing in two consecutive reads
+}
+
+// markShortage records that the balance did not cover a sale, and reports whether that is new.
+func (l *ledger) markShortage(p *position) (first bool) {
+	first, p.shortage.refused = !p.shortage.refused, true
+	return first
+}
+
+// applyBalance divides the free and the missing coins among the positions with a shortage. It reports whether another read is needed.
+func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
+	for _, p := range l.positions.open {
+		if !p.shortage.refused {
+			continue
+		}
+		wanted := p.Held.Sub(p.onOrder(nil)).Add(l.state.Remainder)
+		s := shortage{refused: true, quantity: decimal.Max(decimal.Zero, wanted.Sub(free))}
+		s.missing = decimal.Min(s.quantity, decimal.Max(decimal.Zero, missing))
+		s.confirmed = decimal.Min(s.missing, p.shortage.missing)
+		if s.quantity.IsZero() {
+			s = shortage{}
+		}
+		free, missing = free.Sub(wanted.Sub(s.quantity)), missing.Sub(s.missing)
+		p.shortage = s
+		again = again || !s.confirmed.Equal(s.quantity)
+	}
+	return again
+}
+
+// writeOff takes the confirmed shortage out of a position. What the account has sold elsewhere counts at the prices of those
+// sales, and the rest at its cost. Unless fees explain it all, the book must stop buying.
+func (l *ledger) writeOff(p *position) {
+	quantity := p.shortage.confirmed
+	if quantity.Sign() <= 0 || l.price.IsZero() {
+		return
+	}
+	missing := quantity.Sub(l.bookOutsideSales(p, quantity))
+	if missing.Sign() > 0 {
+		l.withdrawMissing(p, missing, p.Invested().DivRound(p.Held, 2*exchange.UnitPlaces))
+	}
+	p.shortage = shortage{refused: true, quantity: p.shortage.quantity.Sub(quantity), missing: p.shortage.missing.Sub(quantity)}
+	if p.shortage.quantity.IsZero() {
+		p.shortage = shortage{}
+	}
+	if missing.Equal(quantity) && !l.sellable(missing.Sub(l.outflow.Fees)) { // fees or dust
+		return
+	}
+	if l.settings.Reason == "" && l.exitsApply() { // a reason would turn the exits on
+		l.state.MustStop = true
+	}
+	if ordered := p.Exit == strategy.ExitManual || p.Exit == strategy.ExitHalt; !ordered && !l.sellable(p.Held) {
+		p.Exit = strategy.ExitElsewhere
+		l.explainExit(p)
+	}
+}
+
+// bookOutsideSales books up to a quantity from the account's latest sales since the position was opened, and returns how much
+// that was. No other position of the book gets the same sales.
+func (l *ledger) bookOutsideSales(p *position, most decimal.Decimal) (booked decimal.Decimal) {
+	for i, sale := range slices.Backward(l.outflow.Sales) {
+		part := decimal.Min(sale.Quantity, most.Sub(booked))
+		if sale.Time < p.Since || part.Sign() <= 0 {
+			continue
+		}
+		f, rest := sale, &l.outflow.Sales[i]
+		f.Quantity, f.Commission = part, sale.Commission.Mul(part).DivRound(sale.Quantity, exchange.UnitPlaces)
+		rest.Quantity, rest.Commission = sale.Quantity.Sub(part), sale.Commission.Sub(f.Commission)
+		l.withdraw(p, &f)
+		booked = booked.Add(part)
+	}
+	return booked
+}
+
+// withdrawMissing books a quantity that has left the account without a known sale. The account has received nothing for it.
+func (l *ledger) withdrawMissing(p *position, quantity, price decimal.Decimal) {
+	t := &l.state.Totals
+	t.Missing, t.MissingValue = t.Missing.Add(quantity), t.MissingValue.Add(quantity.Mul(price))
+	l.withdraw(p, &exchange.Fill{Side: exchange.Sell, Price: price, Quantity: quantity, Time: l.now})
+}
+
+func (l *ledger) withdraw(p *position, f *exchange.Fill) {
+	l.apply(p, f)
+	p.Withdrawn = p.Withdrawn.Add(f.Quantity)
+	l.save(p)
+}
+
+// noteStopped ends BookState.MustStop once the settings have a reason.
+func (l *ledger) noteStopped() {
+	if l.state.MustStop && l.settings.Reason != "" {
+		l.state.MustStop, l.changed = false, true
+	}
+}

@@ -1,0 +1,88 @@
+package trader
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// A strategy decides from the latest candle, so a signal can be over before its sale has succeeded. The planner therefore stores
+// each market sale in the position, and repeats it until it is done: after a refusal, on another node, and without the strategy.
+// Manual orders are not repeated, and a portfolio's tasks are stored anyway.
+
+// keepDue stores the market sales among the targets of a position. It returns the targets, or the due sales alone if the
+// targets lack one of them.
+func (pl *planner) keepDue(p *position, targets []strategy.TargetOrder) []strategy.TargetOrder {
+	if !pl.retryOrders || pl.followTasks {
+		return targets
+	}
+	pl.dropDone(p)
+	planned := 0
+	for i := range targets {
+		t := &targets[i]
+		if t.Keep || !t.Price.IsZero() || !pl.sellsNow(p, t) {
+			continue
+		}
+		planned++
+		at := slices.IndexFunc(p.DueSales, func(s strategy.DueSale) bool { return s.Leg == t.Leg })
+		if at < 0 {
+			p.DueSales = append(slices.Clip(p.DueSales), strategy.DueSale{Leg: t.Leg, Quantity: t.Quantity})
+			pl.ledger.save(p)
+		} else if due := p.DueSales[at].Quantity; !due.Equal(t.Quantity) {
+			p.DueSales = slices.Clone(p.DueSales)
+			p.DueSales[at].Quantity = t.Quantity
+			pl.ledger.save(p)
+		}
+	}
+	if planned < len(p.DueSales) {
+		return dueTargets(p)
+	}
+	return targets
+}
+
+// sellDue continues with the due sales of a position for which there is no plan.
+func (pl *planner) sellDue(p *position) {
+	if pl.dropDone(p); len(p.DueSales) > 0 && p.Exit == "" {
+		pl.adjust(p, dueTargets(p))
+	}
+}
+
+// sellAllDue takes the place of a plan while the strategy cannot decide.
+func (pl *planner) sellAllDue() {
+	if pl.tick == 0 {
+		return
+	}
+	for _, p := range pl.ledger.positions.open {
+		if len(p.DueSales) > 0 {
+			pl.syncPrice()
+			pl.sellDue(p)
+		}
+	}
+}
+
+// dropDone forgets the due sales that are done, or whose rest is too small for the exchange.
+func (pl *planner) dropDone(p *position) {
+	if len(p.DueSales) == 0 || pl.tick == 0 {
+		return
+	}
+	done := func(s strategy.DueSale) bool {
+		t := dueTarget(p, s)
+		return !pl.sellsNow(p, &t)
+	}
+	if pl.syncPrice(); slices.ContainsFunc(p.DueSales, done) {
+		p.DueSales = slices.DeleteFunc(slices.Clone(p.DueSales), done)
+		pl.ledger.save(p)
+	}
+}
+
+func dueTargets(p *position) (targets []strategy.TargetOrder) {
+	for _, s := range p.DueSales {
+		targets = append(targets, dueTarget(p, s))
+	}
+	return targets
+}
+
+func dueTarget(p *position, s strategy.DueSale) strategy.TargetOrder {
+	return strategy.TargetOrder{Lot: p.Lot, Leg: s.Leg, Side: exchange.Sell, Short: p.Short, Quantity: s.Quantity}
+}
